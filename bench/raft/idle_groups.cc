@@ -28,7 +28,7 @@
 #include "raft/runtime/replica_config.h"
 #include "raft/storage/posix_file.h"
 #include "raft/storage/wal.h"
-#include "rpc/transport/tcp_socket.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/transport/tcp_transport.h"
 
 namespace blixard::bench {

@@ -13,7 +13,7 @@
 #include "raft/storage/directory_path.h"
 #include "raft/storage/snapshot_store.h"
 #include "rpc/backup/backup_file.h"
-#include "rpc/client/host_port.h"
+#include "rpc/net/host_port.h"
 #include "scheduler/replicated/placement_state_machine.h"
 #include "scheduler/replicated/state_snapshot.h"
 

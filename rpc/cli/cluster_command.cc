@@ -10,8 +10,8 @@
 #include "rpc/cli/cluster_status.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/members_command.h"
-#include "rpc/client/host_port.h"
 #include "rpc/client/replica_client.h"
+#include "rpc/net/host_port.h"
 #include "rpc/proto/output.pb.h"
 
 namespace blixard::rpc {

@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_join.h"
 #include "rpc/client/placement_client.h"
-#include "rpc/transport/tls.h"
+#include "rpc/net/tls.h"
 
 namespace blixard::rpc {
 

@@ -15,7 +15,7 @@
 #include "rpc/cli/contexts.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/name_flag.h"
-#include "rpc/client/host_port.h"
+#include "rpc/net/host_port.h"
 
 namespace blixard::rpc {
 namespace {

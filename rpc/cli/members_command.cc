@@ -12,9 +12,9 @@
 #include "absl/time/time.h"
 #include "rpc/cli/confirmation.h"
 #include "rpc/cli/json.h"
-#include "rpc/client/host_port.h"
 #include "rpc/client/member_id.h"
 #include "rpc/client/membership_client.h"
+#include "rpc/net/host_port.h"
 #include "rpc/proto/membership.pb.h"
 #include "rpc/proto/output.pb.h"
 

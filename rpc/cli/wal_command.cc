@@ -23,7 +23,7 @@
 #include "rpc/cli/json.h"
 #include "rpc/cli/wal_report.h"
 #include "rpc/client/member_id.h"
-#include "rpc/client/valid_text.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {

@@ -8,7 +8,7 @@
 #include "raft/core/entry.h"
 #include "raft/storage/segment.h"
 #include "raft/storage/wal_frame.h"
-#include "rpc/client/valid_text.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {

@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "raft/core/checksum.h"
 #include "rpc/client/steady_timer.h"
+#include "rpc/net/channel.h"
 #include "rpc/proto/backup.grpc.pb.h"
-#include "rpc/service/error_status.h"
-#include "rpc/transport/channel.h"
+#include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
 namespace {

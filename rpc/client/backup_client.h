@@ -9,8 +9,8 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "rpc/net/tls.h"
 #include "rpc/proto/placement.pb.h"
-#include "rpc/transport/tls.h"
 
 namespace blixard::rpc {
 

@@ -5,9 +5,9 @@
 
 #include <optional>
 
-#include "rpc/client/host_port.h"
-#include "rpc/service/error_status.h"
-#include "rpc/transport/channel.h"
+#include "rpc/net/channel.h"
+#include "rpc/net/host_port.h"
+#include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
 

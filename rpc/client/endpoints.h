@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
+#include "rpc/net/tls.h"
 #include "rpc/proto/membership.grpc.pb.h"
 #include "rpc/proto/placement.grpc.pb.h"
-#include "rpc/transport/tls.h"
 
 namespace blixard::rpc {
 

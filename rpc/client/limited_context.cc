@@ -1,6 +1,6 @@
 #include "rpc/client/limited_context.h"
 
-#include "rpc/transport/deadline.h"
+#include "rpc/net/deadline.h"
 
 namespace blixard::rpc {
 namespace {

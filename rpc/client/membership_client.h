@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "rpc/net/tls.h"
 #include "rpc/proto/membership.pb.h"
-#include "rpc/transport/tls.h"
 
 namespace blixard::rpc {
 

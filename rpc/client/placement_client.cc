@@ -16,14 +16,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "rpc/client/endpoints.h"
-#include "rpc/client/host_port.h"
 #include "rpc/client/last_answer.h"
 #include "rpc/client/limited_context.h"
 #include "rpc/client/open_numbers.h"
 #include "rpc/client/steady_timer.h"
+#include "rpc/net/host_port.h"
 #include "rpc/proto/membership.grpc.pb.h"
 #include "rpc/proto/placement.grpc.pb.h"
-#include "rpc/service/error_status.h"
+#include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
 namespace {

@@ -14,9 +14,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "rpc/net/tls.h"
 #include "rpc/proto/cluster.pb.h"
 #include "rpc/proto/placement.pb.h"
-#include "rpc/transport/tls.h"
 
 // Each has a Request and a Response of its name.
 #define BLIXARD_UNARY_PLACEMENT_CALLS(of)                                                          \

@@ -4,10 +4,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "rpc/client/limited_context.h"
+#include "rpc/net/channel.h"
 #include "rpc/proto/cluster.grpc.pb.h"
 #include "rpc/proto/placement.grpc.pb.h"
-#include "rpc/service/error_status.h"
-#include "rpc/transport/channel.h"
+#include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
 namespace {

@@ -12,10 +12,10 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "rpc/cli/command_line.h"
-#include "rpc/client/valid_text.h"
 #include "rpc/daemon/dev_cluster.h"
 #include "rpc/daemon/termination.h"
 #include "rpc/proto/output.pb.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "raft/runtime/replica_status.h"
-#include "rpc/daemon/repeating_thread.h"
 #include "rpc/monitoring/health.h"
+#include "rpc/monitoring/repeating_thread.h"
 #include "rpc/server/grpc_server.h"
 
 namespace blixard::rpc {

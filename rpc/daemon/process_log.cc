@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "rpc/client/valid_text.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {

@@ -12,8 +12,8 @@
 #include "absl/time/time.h"
 #include "raft/core/types.h"
 #include "raft/runtime/replica_config.h"
+#include "rpc/net/tls.h"
 #include "rpc/server/client_limits.h"
-#include "rpc/transport/tls.h"
 
 namespace blixard::rpc {
 

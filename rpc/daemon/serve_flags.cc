@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
-#include "rpc/client/host_port.h"
 #include "rpc/client/member_id.h"
 #include "rpc/daemon/process_log.h"
+#include "rpc/net/host_port.h"
 
 namespace blixard::rpc {
 namespace {

@@ -15,10 +15,10 @@
 #include "rpc/client/replica_client.h"
 #include "rpc/client/state_differences.h"
 #include "rpc/daemon/confirmed_differences.h"
-#include "rpc/daemon/repeating_thread.h"
 #include "rpc/daemon/slow_disk.h"
+#include "rpc/monitoring/repeating_thread.h"
+#include "rpc/net/tls.h"
 #include "rpc/proto/cluster.pb.h"
-#include "rpc/transport/tls.h"
 
 namespace blixard::rpc {
 

@@ -7,7 +7,7 @@
 
 #include "raft/core/types.h"
 #include "raft/runtime/replica_status.h"
-#include "rpc/daemon/repeating_thread.h"
+#include "rpc/monitoring/repeating_thread.h"
 
 namespace blixard::rpc {
 

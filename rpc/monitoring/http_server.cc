@@ -26,8 +26,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "raft/runtime/replica/shortage.h"
-#include "rpc/transport/listening.h"
-#include "rpc/transport/tls_context.h"
+#include "rpc/net/listening.h"
+#include "rpc/net/tls_context.h"
 
 namespace blixard::rpc {
 namespace {

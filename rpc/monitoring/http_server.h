@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "rpc/transport/tcp_socket.h"
-#include "rpc/transport/tls.h"
+#include "rpc/net/tcp_socket.h"
+#include "rpc/net/tls.h"
 
 namespace blixard::rpc {
 

@@ -9,10 +9,10 @@
 
 #include "absl/status/statusor.h"
 #include "raft/core/types.h"
-#include "rpc/daemon/repeating_thread.h"
 #include "rpc/monitoring/http_server.h"
 #include "rpc/monitoring/pages.h"
 #include "rpc/monitoring/reading.h"
+#include "rpc/monitoring/repeating_thread.h"
 
 namespace blixard::rpc {
 

@@ -22,7 +22,7 @@
 #include "absl/time/time.h"
 #include "memory_optimization/allocation_tracker.h"
 #include "memory_optimization/pool_registry.h"
-#include "rpc/transport/certificates.h"
+#include "rpc/net/certificates.h"
 
 namespace blixard::rpc {
 namespace {

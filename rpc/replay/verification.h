@@ -9,11 +9,11 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "rpc/net/tls.h"
 #include "rpc/proto/cluster.pb.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/replay/replay.h"
 #include "rpc/replay/traces/trace.h"
-#include "rpc/transport/tls.h"
 
 namespace blixard::rpc {
 

@@ -7,9 +7,9 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "rpc/net/certificates.h"
 #include "rpc/server/client_limits.h"
 #include "rpc/server/request_head.h"
-#include "rpc/transport/certificates.h"
 
 namespace blixard::rpc {
 

@@ -12,10 +12,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "rpc/net/http2_header.h"
+#include "rpc/net/socket_address.h"
+#include "rpc/net/tls_context.h"
 #include "rpc/server/status_headers.h"
-#include "rpc/transport/http2_header.h"
-#include "rpc/transport/socket_address.h"
-#include "rpc/transport/tls_context.h"
 
 namespace blixard::rpc {
 namespace {

@@ -15,14 +15,14 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
+#include "rpc/net/socket_poller.h"
+#include "rpc/net/tcp_socket.h"
+#include "rpc/net/tls_session.h"
 #include "rpc/server/call.h"
 #include "rpc/server/call_context.h"
 #include "rpc/server/call_hooks.h"
 #include "rpc/server/request_head.h"
 #include "rpc/server/service_methods.h"
-#include "rpc/transport/socket_poller.h"
-#include "rpc/transport/tcp_socket.h"
-#include "rpc/transport/tls_session.h"
 
 namespace blixard::rpc {
 

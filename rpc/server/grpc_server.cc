@@ -10,16 +10,16 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "raft/runtime/replica/shortage.h"
-#include "rpc/client/host_port.h"
+#include "rpc/net/accept_loop.h"
+#include "rpc/net/connection_bound.h"
+#include "rpc/net/host_port.h"
+#include "rpc/net/listening.h"
+#include "rpc/net/socket_poller.h"
+#include "rpc/net/tls_context.h"
 #include "rpc/server/connection.h"
 #include "rpc/server/health_service.h"
 #include "rpc/server/reflection_service.h"
 #include "rpc/server/server_thread.h"
-#include "rpc/transport/accept_loop.h"
-#include "rpc/transport/connection_bound.h"
-#include "rpc/transport/listening.h"
-#include "rpc/transport/socket_poller.h"
-#include "rpc/transport/tls_context.h"
 
 namespace blixard::rpc {
 namespace {

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "rpc/net/tcp_socket.h"
+#include "rpc/net/tls.h"
 #include "rpc/server/call_hooks.h"
 #include "rpc/server/service_methods.h"
-#include "rpc/transport/tcp_socket.h"
-#include "rpc/transport/tls.h"
 
 namespace blixard::rpc {
 

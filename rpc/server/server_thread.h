@@ -12,10 +12,10 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
+#include "rpc/net/socket_poller.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/server/call.h"
 #include "rpc/server/connection.h"
-#include "rpc/transport/socket_poller.h"
-#include "rpc/transport/tcp_socket.h"
 
 namespace blixard::rpc {
 

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "rpc/service/error_status.h"
+#include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
 namespace {

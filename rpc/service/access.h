@@ -12,9 +12,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "rpc/net/certificates.h"
 #include "rpc/service/access_tokens.h"
 #include "rpc/service/role.h"
-#include "rpc/transport/certificates.h"
 
 namespace blixard::rpc {
 

@@ -12,8 +12,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "memory_optimization/flat_map.h"
+#include "rpc/net/watched_file.h"
 #include "rpc/service/role.h"
-#include "rpc/transport/watched_file.h"
 
 namespace blixard::rpc {
 

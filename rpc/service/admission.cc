@@ -5,7 +5,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "rpc/server/call_context.h"
-#include "rpc/service/error_status.h"
+#include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
 namespace {

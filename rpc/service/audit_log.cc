@@ -14,8 +14,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "rpc/client/valid_text.h"
 #include "rpc/proto/output.pb.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {

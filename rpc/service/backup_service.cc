@@ -8,8 +8,8 @@
 #include "raft/core/checksum.h"
 #include "raft/runtime/read_listener.h"
 #include "raft/runtime/snapshot_stream.h"
-#include "rpc/service/error_status.h"
 #include "rpc/service/refused_stream.h"
+#include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
 namespace {

@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "rpc/service/access.h"
 #include "rpc/service/change_requests.h"
-#include "rpc/service/error_status.h"
+#include "rpc/status/error_status.h"
 #include "scheduler/replicated/request.h"
 
 namespace blixard::rpc {

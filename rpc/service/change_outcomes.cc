@@ -5,7 +5,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "rpc/service/error_status.h"
+#include "rpc/status/error_status.h"
 #include "scheduler/core/tenants.h"
 #include "scheduler/replicated/batch_results.h"
 #include "scheduler/replicated/command.h"

@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "raft/core/types.h"
-#include "rpc/service/error_status.h"
 #include "rpc/service/specs.h"
+#include "rpc/status/error_status.h"
 #include "scheduler/core/tenants.h"
 #include "scheduler/replicated/change_feed.h"
 

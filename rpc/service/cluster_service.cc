@@ -9,7 +9,7 @@
 #include "raft/runtime/replica_status.h"
 #include "raft/runtime/stage_latencies.h"
 #include "raft/storage/log_storage.h"
-#include "rpc/client/valid_text.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {

@@ -9,9 +9,9 @@
 #include "raft/core/configuration_change.h"
 #include "raft/runtime/replica_request.h"
 #include "raft/runtime/replica_status.h"
-#include "rpc/client/host_port.h"
 #include "rpc/client/member_id.h"
-#include "rpc/service/error_status.h"
+#include "rpc/net/host_port.h"
+#include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
 namespace {

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/object_pool.h"
 #include "rpc/service/change_outcomes.h"
-#include "rpc/service/error_status.h"
+#include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
 namespace {

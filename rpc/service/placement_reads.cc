@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/object_pool.h"
-#include "rpc/service/error_status.h"
 #include "rpc/service/placement_answers.h"
 #include "rpc/service/placement_questions.h"
+#include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
 namespace {

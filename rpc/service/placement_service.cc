@@ -10,8 +10,8 @@
 #include "rpc/service/access.h"
 #include "rpc/service/batch_stream.h"
 #include "rpc/service/change_requests.h"
-#include "rpc/service/error_status.h"
 #include "rpc/service/refused_stream.h"
+#include "rpc/status/error_status.h"
 #include "scheduler/replicated/request.h"
 
 namespace blixard::rpc {

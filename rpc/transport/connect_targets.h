@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "rpc/transport/name_lookup.h"
-#include "rpc/transport/socket_address.h"
+#include "rpc/net/name_lookup.h"
+#include "rpc/net/socket_address.h"
 
 namespace blixard::rpc {
 

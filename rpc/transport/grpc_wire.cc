@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "rpc/client/host_port.h"
+#include "rpc/net/host_port.h"
+#include "rpc/net/http2_header.h"
 #include "rpc/proto/peer.pb.h"
-#include "rpc/transport/http2_header.h"
 #include "rpc/transport/introduction.h"
 
 namespace blixard::rpc {

@@ -12,11 +12,11 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "raft/core/types.h"
+#include "rpc/net/tls.h"
+#include "rpc/net/tls_context.h"
+#include "rpc/net/tls_session.h"
 #include "rpc/server/message_reader.h"
 #include "rpc/transport/peer_wire.h"
-#include "rpc/transport/tls.h"
-#include "rpc/transport/tls_context.h"
-#include "rpc/transport/tls_session.h"
 
 namespace blixard::rpc {
 

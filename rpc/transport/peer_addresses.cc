@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "rpc/client/host_port.h"
+#include "rpc/net/host_port.h"
 
 namespace blixard::rpc {
 

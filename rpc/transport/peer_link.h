@@ -15,12 +15,12 @@
 #include "absl/strings/string_view.h"
 #include "raft/core/message.h"
 #include "raft/core/types.h"
+#include "rpc/net/name_lookup.h"
+#include "rpc/net/socket_poller.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/transport/connect_targets.h"
 #include "rpc/transport/link_limits.h"
-#include "rpc/transport/name_lookup.h"
 #include "rpc/transport/peer_wire.h"
-#include "rpc/transport/socket_poller.h"
-#include "rpc/transport/tcp_socket.h"
 
 namespace blixard::rpc {
 

@@ -16,9 +16,9 @@
 #include "raft/core/message.h"
 #include "raft/core/types.h"
 #include "raft/runtime/transport.h"
+#include "rpc/net/socket_poller.h"
+#include "rpc/net/tls.h"
 #include "rpc/transport/peer_links.h"
-#include "rpc/transport/socket_poller.h"
-#include "rpc/transport/tls.h"
 
 namespace blixard::rpc {
 

@@ -9,9 +9,9 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "raft/core/types.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/transport/message_intake.h"
 #include "rpc/transport/tcp_hello.h"
-#include "rpc/transport/tcp_socket.h"
 
 namespace blixard::rpc {
 

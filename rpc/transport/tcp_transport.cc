@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "raft/runtime/replica/shortage.h"
-#include "rpc/client/host_port.h"
-#include "rpc/transport/listening.h"
+#include "rpc/net/host_port.h"
+#include "rpc/net/listening.h"
 #include "rpc/transport/tcp_hello.h"
 #include "rpc/transport/tcp_wire.h"
 

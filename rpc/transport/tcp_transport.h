@@ -21,13 +21,13 @@
 #include "raft/core/types.h"
 #include "raft/runtime/message_receiver.h"
 #include "raft/runtime/transport.h"
-#include "rpc/transport/acceptor.h"
+#include "rpc/net/acceptor.h"
+#include "rpc/net/name_lookup.h"
+#include "rpc/net/socket_poller.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/transport/link_limits.h"
 #include "rpc/transport/message_intake.h"
-#include "rpc/transport/name_lookup.h"
 #include "rpc/transport/peer_links.h"
-#include "rpc/transport/socket_poller.h"
-#include "rpc/transport/tcp_socket.h"
 #include "rpc/transport/tcp_stream.h"
 
 namespace blixard::rpc {

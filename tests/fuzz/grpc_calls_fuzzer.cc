@@ -13,6 +13,9 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "rpc/net/http2_header.h"
+#include "rpc/net/socket_poller.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/proto/health.pb.h"
 #include "rpc/proto/reflection.pb.h"
 #include "rpc/server/call.h"
@@ -20,9 +23,6 @@
 #include "rpc/server/health_service.h"
 #include "rpc/server/message_reader.h"
 #include "rpc/server/reflection_service.h"
-#include "rpc/transport/http2_header.h"
-#include "rpc/transport/socket_poller.h"
-#include "rpc/transport/tcp_socket.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace blixard::fuzz {

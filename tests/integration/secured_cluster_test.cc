@@ -15,12 +15,12 @@
 #include "absl/time/clock.h"
 #include "rpc/client/placement_client.h"
 #include "rpc/client/replica_client.h"
+#include "rpc/net/channel.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/proto/peer.grpc.pb.h"
 #include "rpc/proto/placement.pb.h"
-#include "rpc/transport/channel.h"
 #include "tests/integration/cluster_processes.h"
-#include "tests/rpc/transport/test_authority.h"
+#include "tests/rpc/net/test_authority.h"
 
 namespace blixard::rpc {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "examples/raft_kv/key_value.grpc.pb.h"
 #include "examples/raft_kv/key_value.pb.h"
-#include "rpc/transport/channel.h"
+#include "rpc/net/channel.h"
 
 namespace blixard::example {
 

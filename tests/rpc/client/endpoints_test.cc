@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "rpc/service/error_status.h"
+#include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
 namespace {

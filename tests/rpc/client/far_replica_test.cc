@@ -15,10 +15,10 @@
 #include "absl/time/time.h"
 #include "rpc/client/membership_client.h"
 #include "rpc/client/replica_client.h"
+#include "rpc/net/socket_address.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/proto/cluster.grpc.pb.h"
 #include "rpc/proto/membership.grpc.pb.h"
-#include "rpc/transport/socket_address.h"
-#include "rpc/transport/tcp_socket.h"
 
 namespace blixard::rpc {
 namespace {

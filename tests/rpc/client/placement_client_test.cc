@@ -14,7 +14,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "rpc/proto/placement.grpc.pb.h"
-#include "rpc/service/error_status.h"
+#include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
 namespace {

@@ -19,15 +19,15 @@
 #include "absl/time/clock.h"
 #include "rpc/daemon/child_process.h"
 #include "rpc/daemon/reserved_port.h"
+#include "rpc/net/channel.h"
+#include "rpc/net/tls.h"
 #include "rpc/proto/backup.grpc.pb.h"
 #include "rpc/proto/cluster.grpc.pb.h"
 #include "rpc/proto/membership.grpc.pb.h"
 #include "rpc/proto/placement.grpc.pb.h"
-#include "rpc/transport/channel.h"
-#include "rpc/transport/tls.h"
 #include "tests/raft/storage/volatile_directory.h"
 #include "tests/rpc/monitoring/http_client.h"
-#include "tests/rpc/transport/test_authority.h"
+#include "tests/rpc/net/test_authority.h"
 
 namespace blixard::rpc {
 namespace {

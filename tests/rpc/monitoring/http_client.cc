@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "rpc/transport/socket_address.h"
+#include "rpc/net/socket_address.h"
 
 namespace blixard::rpc {
 

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "rpc/transport/tls.h"
+#include "rpc/net/tls.h"
 
 namespace blixard::rpc {
 

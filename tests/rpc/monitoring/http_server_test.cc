@@ -15,11 +15,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "rpc/daemon/reserved_port.h"
-#include "rpc/transport/tls.h"
+#include "rpc/net/tls.h"
 #include "tests/raft/storage/status_matchers.h"
 #include "tests/raft/storage/volatile_directory.h"
 #include "tests/rpc/monitoring/http_client.h"
-#include "tests/rpc/transport/test_authority.h"
+#include "tests/rpc/net/test_authority.h"
 
 namespace blixard::rpc {
 namespace {

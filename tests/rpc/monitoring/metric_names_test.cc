@@ -13,7 +13,7 @@
 #include "rpc/monitoring/pages.h"
 #include "rpc/monitoring/reading.h"
 #include "tests/raft/storage/volatile_directory.h"
-#include "tests/rpc/transport/test_authority.h"
+#include "tests/rpc/net/test_authority.h"
 
 namespace blixard::rpc {
 namespace {

@@ -18,14 +18,14 @@
 
 #include "absl/strings/string_view.h"
 #include "rpc/daemon/reserved_port.h"
+#include "rpc/net/http2_header.h"
+#include "rpc/net/socket_address.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/proto/placement.grpc.pb.h"
 #include "rpc/server/call_context.h"
 #include "rpc/server/grpc_server.h"
 #include "rpc/server/message_reader.h"
 #include "rpc/server/service_methods.h"
-#include "rpc/transport/http2_header.h"
-#include "rpc/transport/socket_address.h"
-#include "rpc/transport/tcp_socket.h"
 
 namespace blixard::rpc {
 namespace {

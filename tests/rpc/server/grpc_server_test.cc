@@ -13,9 +13,9 @@
 
 #include "absl/status/status.h"
 #include "rpc/daemon/reserved_port.h"
+#include "rpc/net/socket_address.h"
 #include "rpc/proto/cluster.grpc.pb.h"
-#include "rpc/transport/socket_address.h"
-#include "tests/rpc/transport/scarce_descriptors.h"
+#include "tests/rpc/net/scarce_descriptors.h"
 
 namespace blixard::rpc {
 namespace {

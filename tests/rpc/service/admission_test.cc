@@ -15,13 +15,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "rpc/daemon/reserved_port.h"
+#include "rpc/net/channel.h"
 #include "rpc/proto/cluster.grpc.pb.h"
 #include "rpc/proto/membership.grpc.pb.h"
 #include "rpc/server/grpc_server.h"
-#include "rpc/service/error_status.h"
-#include "rpc/transport/channel.h"
+#include "rpc/status/error_status.h"
 #include "tests/raft/storage/volatile_directory.h"
-#include "tests/rpc/transport/test_authority.h"
+#include "tests/rpc/net/test_authority.h"
 
 namespace blixard::rpc {
 namespace {

@@ -10,7 +10,7 @@
 #include "rpc/client/placement_client.h"
 #include "rpc/daemon/dev_cluster.h"
 #include "rpc/proto/placement.grpc.pb.h"
-#include "rpc/service/error_status.h"
+#include "rpc/status/error_status.h"
 #include "tests/raft/storage/volatile_directory.h"
 
 namespace blixard::rpc {

@@ -14,7 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "rpc/service/change_outcomes.h"
-#include "rpc/service/error_status.h"
+#include "rpc/status/error_status.h"
 #include "scheduler/replicated/outcome.h"
 
 namespace blixard::rpc {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "rpc/service/error_status.h"
+#include "rpc/status/error_status.h"
 #include "tests/rpc/service/played_reads.h"
 
 namespace blixard::rpc {

@@ -16,7 +16,7 @@
 #include "rpc/daemon/dev_cluster.h"
 #include "rpc/proto/cluster.grpc.pb.h"
 #include "rpc/proto/placement.grpc.pb.h"
-#include "rpc/service/error_status.h"
+#include "rpc/status/error_status.h"
 #include "tests/raft/storage/volatile_directory.h"
 
 namespace blixard::rpc {

@@ -15,8 +15,8 @@
 #include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "rpc/transport/name_lookup.h"
-#include "rpc/transport/socket_address.h"
+#include "rpc/net/name_lookup.h"
+#include "rpc/net/socket_address.h"
 
 namespace blixard::rpc {
 namespace {

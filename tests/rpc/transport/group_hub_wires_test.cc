@@ -14,9 +14,9 @@
 #include "raft/runtime/blocking_calls.h"
 #include "raft/runtime/group_hub.h"
 #include "raft/runtime/transport.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/transport/peer_service.h"
 #include "rpc/transport/peer_transport.h"
-#include "rpc/transport/tcp_socket.h"
 #include "rpc/transport/tcp_transport.h"
 #include "tests/raft/runtime/group_host.h"
 

@@ -10,7 +10,7 @@
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "rpc/transport/tcp_socket.h"
+#include "rpc/net/tcp_socket.h"
 
 namespace blixard::rpc {
 namespace {

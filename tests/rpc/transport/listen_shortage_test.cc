@@ -7,12 +7,12 @@
 
 #include "absl/status/status.h"
 #include "absl/time/clock.h"
+#include "rpc/net/name_lookup.h"
+#include "rpc/net/socket_address.h"
 #include "rpc/transport/grpc_transport.h"
-#include "rpc/transport/name_lookup.h"
-#include "rpc/transport/socket_address.h"
 #include "rpc/transport/tcp_transport.h"
 #include "tests/raft/runtime/scarce_threads.h"
-#include "tests/rpc/transport/scarce_descriptors.h"
+#include "tests/rpc/net/scarce_descriptors.h"
 
 namespace blixard::rpc {
 namespace {

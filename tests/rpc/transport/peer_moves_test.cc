@@ -13,8 +13,8 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "raft/runtime/message_receiver.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/transport/grpc_transport.h"
-#include "rpc/transport/tcp_socket.h"
 
 namespace blixard::rpc {
 namespace {

@@ -20,8 +20,8 @@
 #include "raft/core/node_status.h"
 #include "raft/runtime/blocking_calls.h"
 #include "rpc/daemon/child_process.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/transport/link_limits.h"
-#include "rpc/transport/tcp_socket.h"
 #include "tests/rpc/transport/networked_replica.h"
 
 namespace blixard::rpc {

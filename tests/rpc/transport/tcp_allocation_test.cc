@@ -20,7 +20,7 @@
 #include "raft/runtime/message_receiver.h"
 #include "raft/runtime/replica.h"
 #include "raft/runtime/transport.h"
-#include "rpc/transport/tcp_socket.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/transport/tcp_transport.h"
 #include "tests/raft/runtime/steady_group.h"
 

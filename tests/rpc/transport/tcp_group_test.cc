@@ -17,7 +17,7 @@
 #include "raft/runtime/pass_through_planner.h"
 #include "raft/runtime/replica.h"
 #include "raft/storage/wal.h"
-#include "rpc/transport/tcp_socket.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/transport/tcp_transport.h"
 #include "tests/raft/runtime/stateless_machine.h"
 #include "tests/raft/storage/memory_file_system.h"

@@ -27,10 +27,10 @@
 #include "raft/runtime/pass_through_planner.h"
 #include "raft/runtime/replica.h"
 #include "raft/storage/wal.h"
-#include "rpc/transport/name_lookup.h"
-#include "rpc/transport/socket_address.h"
+#include "rpc/net/name_lookup.h"
+#include "rpc/net/socket_address.h"
+#include "rpc/net/tcp_socket.h"
 #include "rpc/transport/tcp_hello.h"
-#include "rpc/transport/tcp_socket.h"
 #include "tests/raft/runtime/stateless_machine.h"
 #include "tests/raft/storage/memory_file_system.h"
 

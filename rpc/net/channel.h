@@ -1,0 +1,31 @@
+// How our clients of gRPC connect: every option stands here, with its reason.
+#ifndef BLIXARD_RPC_NET_CHANNEL_H_
+#define BLIXARD_RPC_NET_CHANNEL_H_
+
+#include <memory>
+#include <string>
+
+#include "rpc/net/tls.h"
+
+namespace grpc {
+class Channel;
+}  // namespace grpc
+
+namespace blixard::rpc {
+
+// gRPC would by itself go through the proxy that http_proxy names, which companies set for the web
+// and which leads to no replica.
+enum class Proxy {
+  kNever,         // between peers
+  kIfAskedByGrpc  // only where the variable grpc_proxy, which nobody but gRPC reads, names one
+};
+
+// To "host:port" (ParseHostPort). Connects lazily; a connection of its own even where other
+// channels go to the same address.
+std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
+                                           Proxy proxy = Proxy::kIfAskedByGrpc,
+                                           const TlsFiles& tls = {});
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_NET_CHANNEL_H_

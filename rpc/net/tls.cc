@@ -1,0 +1,139 @@
+#include "rpc/net/tls.h"
+
+#include <grpcpp/grpcpp.h>
+#include <grpcpp/security/tls_certificate_provider.h>
+#include <grpcpp/security/tls_credentials_options.h>
+
+#include <algorithm>
+#include <map>
+#include <mutex>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "rpc/net/certificates.h"
+#include "rpc/net/watched_file.h"
+
+namespace blixard::rpc {
+namespace {
+
+using grpc::experimental::FileWatcherCertificateProvider;
+
+constexpr unsigned kSecondsBetweenLooks = 5;
+
+std::shared_ptr<FileWatcherCertificateProvider> Watch(const TlsFiles& files) {
+  if (files.certificate.empty()) {
+    return std::make_shared<FileWatcherCertificateProvider>(files.authority, kSecondsBetweenLooks);
+  }
+  return std::make_shared<FileWatcherCertificateProvider>(files.key, files.certificate,
+                                                          files.authority, kSecondsBetweenLooks);
+}
+
+// As of RFC 6750, section 2.1, without what editors add at the end. No error shows it.
+absl::StatusOr<std::string> ParseToken(absl::string_view text) {
+  constexpr size_t kLongest = 4096;  // gRPC takes 8 KiB of headers
+  const absl::string_view token = absl::StripTrailingAsciiWhitespace(text);
+  const bool has_others = std::any_of(token.begin(), token.end(), [](char character) {
+    return !absl::ascii_isalnum(character) && !absl::StrContains("-._~+/=", character);
+  });
+  if (!token.empty() && token.size() <= kLongest && !has_others) return std::string(token);
+  return absl::InvalidArgumentError(absl::StrCat(
+      "want one token, of at most ", kLongest, " letters, digits and -._~+/=, got something else"));
+}
+
+// gRPC sends what it says over connections that are secured alone.
+class SentToken : public grpc::MetadataCredentialsPlugin {
+ public:
+  explicit SentToken(std::unique_ptr<WatchedFile<std::string>> file) : file_(std::move(file)) {}
+
+  bool IsBlocking() const override { return false; }
+  const char* GetType() const override { return "blixard-token"; }
+  grpc::Status GetMetadata(grpc::string_ref /*url*/, grpc::string_ref /*method*/,
+                           const grpc::AuthContext& /*channel*/,
+                           std::multimap<std::string, std::string>* metadata) override {
+    metadata->emplace("authorization", absl::StrCat("Bearer ", *file_->Get()));
+    return grpc::Status::OK;
+  }
+
+ private:
+  const std::unique_ptr<WatchedFile<std::string>> file_;
+};
+
+// No connection is made when the token cannot be read, which Validate told before.
+std::shared_ptr<grpc::ChannelCredentials> WithToken(
+    std::shared_ptr<grpc::ChannelCredentials> credentials, const std::string& path) {
+  if (path.empty()) return credentials;
+  auto file = WatchedFile<std::string>::Open(path, ParseToken);
+  if (!file.ok()) return nullptr;
+  return grpc::CompositeChannelCredentials(
+      credentials,
+      grpc::MetadataCredentialsFromPlugin(std::make_unique<SentToken>(*std::move(file))));
+}
+
+absl::Status Named(absl::string_view name, const absl::Status& status) {
+  if (status.ok()) return status;
+  return {status.code(), absl::StrCat(name, ": ", status.message())};
+}
+
+}  // namespace
+
+absl::Status TlsFiles::Validate() const {
+  if (!IsSet()) return absl::OkStatus();
+  if (!token.empty()) {
+    const absl::Status read = WatchedFile<std::string>::Open(token, ParseToken).status();
+    if (!read.ok()) return Named("token-file", read);
+  }
+  for (const auto& [name, path] :
+       {std::pair("tls-ca", &authority), {"tls-cert", &certificate}, {"tls-key", &key}}) {
+    const bool token_suffices =
+        !token.empty() && path != &authority && certificate.empty() && key.empty();
+    if (!path->empty() || token_suffices) continue;
+    if (!token.empty() && path == &authority) {
+      return absl::InvalidArgumentError(
+          "tls-ca: want a file, as a token is sent over TLS alone, got none");
+    }
+    return absl::InvalidArgumentError(
+        absl::StrCat(name, ": want a file, as tls-ca, tls-cert and tls-key go together, got none"));
+  }
+  absl::Status valid = Named("tls-ca", CheckCertificates(authority));
+  if (!valid.ok() || certificate.empty()) return valid;
+  valid = Named("tls-cert", CheckCertificates(certificate));
+  return valid.ok() ? Named("tls-key", CheckKey(key, certificate)) : valid;
+}
+
+std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials(const TlsFiles& files) {
+  if (!files.IsSet()) return grpc::InsecureChannelCredentials();
+  static std::mutex mutex;
+  static auto* const known = new std::map<TlsFiles, std::shared_ptr<grpc::ChannelCredentials>>();
+  const std::lock_guard lock(mutex);
+  std::shared_ptr<grpc::ChannelCredentials>& credentials = (*known)[files];
+  if (credentials == nullptr) {
+    grpc::experimental::TlsChannelCredentialsOptions options;
+    options.set_certificate_provider(Watch(files));
+    options.watch_root_certs();
+    if (!files.certificate.empty()) options.watch_identity_key_cert_pairs();
+    credentials = WithToken(grpc::experimental::TlsCredentials(options), files.token);
+  }
+  return credentials;
+}
+
+absl::Status ServerTls::Validate() const {
+  if (mode == TlsMode::kOff) {
+    if (!files.IsSet() && peer_authority.empty() && tokens.empty()) return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        "tls: want both or only with tls-ca, tls-cert, tls-key, tls-peer-ca or tokens, got off");
+  }
+  if (!files.IsSet()) {
+    return absl::InvalidArgumentError("tls-ca: want a file unless tls = off, got none");
+  }
+  if (absl::Status valid = files.Validate(); !valid.ok()) return valid;
+  if (peer_authority.empty()) {
+    return absl::InvalidArgumentError(
+        "tls-peer-ca: want the authority of the replicas' certificates, got none");
+  }
+  return Named("tls-peer-ca", CheckCertificates(peer_authority));
+}
+
+}  // namespace blixard::rpc

@@ -1,0 +1,61 @@
+// TLS with certificates on both sides, read from files, and read again when these change.
+#ifndef BLIXARD_RPC_NET_TLS_H_
+#define BLIXARD_RPC_NET_TLS_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+
+namespace grpc {
+class ChannelCredentials;
+}  // namespace grpc
+
+namespace blixard::rpc {
+
+// PEM, each file. None at all: connections are plain. New files count for connections that are
+// made five seconds later; key and certificate must change together, as by renaming their folder.
+struct TlsFiles {
+  std::string authority = {};    // whose certificates the other side may have; may hold several
+  std::string certificate = {};  // own, followed by those between it and its authority
+  std::string key = {};          // of the certificate
+  // Of a client, in place of certificate and key or beside them: a file with a token, which is sent
+  // with every call and stands for a role (rpc/service/access_tokens.h).
+  std::string token = {};
+
+  bool IsSet() const {
+    return !authority.empty() || !certificate.empty() || !key.empty() || !token.empty();
+  }
+  auto operator<=>(const TlsFiles&) const = default;
+
+  // As a client's. kInvalidArgument naming the file that is missing, holds something else, or a
+  // certificate that is not valid now or not of this key.
+  absl::Status Validate() const;
+};
+
+// The same for the same files, so that they are watched once.
+std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials(const TlsFiles& files);
+
+// Whom a server lets in.
+enum class TlsMode {
+  kOff,   // who speaks plainly
+  kBoth,  // either; for the time in which a cluster moves from one to the other
+  kOnly   // who has a certificate
+};
+
+struct ServerTls {
+  TlsMode mode = TlsMode::kOff;
+  TlsFiles files = {};              // its authorities are those of clients and of replicas
+  std::string peer_authority = {};  // PEM: that of the replicas alone
+  std::string tokens = {};  // a file (rpc/service/access_tokens.h); empty: certificates alone
+
+  // What this replica shows to others, and wants of them.
+  TlsFiles ToPeers() const {
+    return {.authority = peer_authority, .certificate = files.certificate, .key = files.key};
+  }
+  absl::Status Validate() const;  // kInvalidArgument naming the setting of blixardd
+};
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_NET_TLS_H_

@@ -1,0 +1,45 @@
+// TLS over bytes that somebody else receives and sends.
+#ifndef BLIXARD_RPC_NET_TLS_SESSION_H_
+#define BLIXARD_RPC_NET_TLS_SESSION_H_
+
+#include <openssl/ssl.h>
+
+#include <memory>
+#include <string>
+
+#include "absl/strings/string_view.h"
+
+namespace blixard::rpc {
+
+// One side of one connection. Not thread-safe.
+class TlsSession {
+ public:
+  // The server's, or with `host` the side of a client, which wants a certificate for that host.
+  explicit TlsSession(const std::shared_ptr<SSL_CTX>& context, const std::string& host = "");
+
+  // Appends what `received` says to `text`. False: the connection is of no use any more; what
+  // TakeOutput has then tells the client why.
+  bool Decrypt(absl::string_view received, std::string& text);
+
+  // Of a session that is established. Nothing is sent by one that broke (Decrypt).
+  void Encrypt(absl::string_view text);
+
+  // Appends what has to be sent.
+  void TakeOutput(std::string& to);
+
+  bool is_established() const { return SSL_is_init_finished(ssl_.get()) == 1; }
+  const SSL* get() const { return ssl_.get(); }
+
+ private:
+  struct Free {
+    void operator()(SSL* ssl) const { SSL_free(ssl); }
+  };
+
+  const std::unique_ptr<SSL, Free> ssl_;
+  BIO* const received_;  // both belong to ssl_
+  BIO* const output_;
+};
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_NET_TLS_SESSION_H_

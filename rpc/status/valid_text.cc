@@ -1,0 +1,58 @@
+#include "rpc/status/valid_text.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/strings/str_cat.h"
+
+namespace blixard::rpc {
+namespace {
+
+// Characters by their first byte: how many bytes they have, and which the second may be. What is
+// missing would be a longer way to write another one, a half of a pair of UTF-16, or no character.
+struct Kind {
+  uint8_t first_low, first_high;
+  size_t size;
+  uint8_t second_low, second_high;
+};
+constexpr Kind kKinds[] = {
+    {0x00, 0x7F, 1, 0, 0},       {0xC2, 0xDF, 2, 0x80, 0xBF}, {0xE0, 0xE0, 3, 0xA0, 0xBF},
+    {0xE1, 0xEC, 3, 0x80, 0xBF}, {0xED, 0xED, 3, 0x80, 0x9F}, {0xEE, 0xEF, 3, 0x80, 0xBF},
+    {0xF0, 0xF0, 4, 0x90, 0xBF}, {0xF1, 0xF3, 4, 0x80, 0xBF}, {0xF4, 0xF4, 4, 0x80, 0x8F}};
+
+bool IsBetween(char c, uint8_t low, uint8_t high) {
+  return static_cast<uint8_t>(c) >= low && static_cast<uint8_t>(c) <= high;
+}
+
+// Of the character that `text` begins with; 0 when it begins with none.
+size_t SizeOfFirst(absl::string_view text) {
+  for (const Kind& kind : kKinds) {
+    if (!IsBetween(text[0], kind.first_low, kind.first_high)) continue;
+    if (kind.size == 1) return 1;
+    const absl::string_view rest = text.substr(1, kind.size - 1);
+    const bool is_whole =
+        rest.size() == kind.size - 1 && IsBetween(rest[0], kind.second_low, kind.second_high) &&
+        std::all_of(rest.begin(), rest.end(), [](char c) { return IsBetween(c, 0x80, 0xBF); });
+    return is_whole ? kind.size : 0;
+  }
+  return 0;
+}
+
+}  // namespace
+
+std::string ValidText(absl::string_view bytes) {
+  std::string text;
+  while (!bytes.empty()) {
+    const size_t size = SizeOfFirst(bytes);
+    if (size > 0) {
+      absl::StrAppend(&text, bytes.substr(0, size));
+    } else {
+      absl::StrAppend(&text, "\\x", absl::Hex(static_cast<uint8_t>(bytes[0]), absl::kZeroPad2));
+    }
+    bytes.remove_prefix(std::max<size_t>(size, 1));
+  }
+  return text;
+}
+
+}  // namespace blixard::rpc

@@ -1,0 +1,42 @@
+// Certificates for tests, made on the spot.
+#ifndef BLIXARD_TESTS_RPC_NET_TEST_AUTHORITY_H_
+#define BLIXARD_TESTS_RPC_NET_TEST_AUTHORITY_H_
+
+#include <openssl/evp.h>
+#include <openssl/x509.h>
+
+#include <string>
+
+#include "rpc/net/tls.h"
+
+namespace blixard::rpc {
+
+class TestAuthority {
+ public:
+  // Its certificate is `name`.pem in `directory`, where all files go.
+  TestAuthority(std::string directory, std::string name);
+  ~TestAuthority();
+  TestAuthority(const TestAuthority&) = delete;
+  TestAuthority& operator=(const TestAuthority&) = delete;
+
+  std::string path() const { return PathOf(name_); }
+
+  // Makes `name`.pem and `name`.key. `names` as in OpenSSL's subjectAltName: "IP:127.0.0.1".
+  // Valid for `seconds` from now on; below 0 it has expired. The authority of the result is not
+  // set.
+  TlsFiles Issue(const std::string& name, const std::string& names, long seconds = 3600) const;
+
+ private:
+  std::string PathOf(const std::string& name) const { return directory_ + "/" + name + ".pem"; }
+  X509* Make(const std::string& name, const std::string& names, long seconds, EVP_PKEY* key,
+             X509* issuer) const;
+
+  const std::string directory_;
+  const std::string name_;
+  EVP_PKEY* const key_;
+  X509* const certificate_;
+};
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_TESTS_RPC_NET_TEST_AUTHORITY_H_

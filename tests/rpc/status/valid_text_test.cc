@@ -1,0 +1,42 @@
+#include "rpc/status/valid_text.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+namespace blixard::rpc {
+namespace {
+
+// The first and the last character of each length, and those around what is left out.
+TEST(ValidTextTest, CharactersStayAsTheyAre) {
+  for (const char* text : {"", "data/1 \"wal\" \\x41\n", "\x7F", "\xC2\x80", "caf\xC3\xA9/wal",
+                           "\xDF\xBF", "\xE0\xA0\x80", "\xED\x9F\xBF\xEE\x80\x80", "\xEF\xBF\xBF",
+                           "\xF0\x90\x80\x80", "\xF4\x8F\xBF\xBF"}) {
+    EXPECT_EQ(ValidText(text), text);
+  }
+}
+
+TEST(ValidTextTest, OtherBytesAreShown) {
+  struct Case {
+    std::string bytes;
+    std::string text;
+  };
+  for (const Case& c :
+       std::vector<Case>{{"caf\xE9/wal", "caf\\xe9/wal"},                // Latin-1
+                         {"\x80", "\\x80"},                              // begins nothing
+                         {"a\xC3", "a\\xc3"},                            // is cut short
+                         {"\xE2\x82", "\\xe2\\x82"},                     // likewise
+                         {"\xE2\x82x", "\\xe2\\x82x"},                   // likewise
+                         {"\xC0\xAF", "\\xc0\\xaf"},                     // a long way to write /
+                         {"\xE0\x9F\xBF", "\\xe0\\x9f\\xbf"},            // likewise
+                         {"\xF0\x8F\xBF\xBF", "\\xf0\\x8f\\xbf\\xbf"},   // likewise
+                         {"\xED\xA0\x80", "\\xed\\xa0\\x80"},            // half of a pair
+                         {"\xF4\x90\x80\x80", "\\xf4\\x90\\x80\\x80"},   // beyond the last
+                         {"\xFF\xC3\xA9\xFE", "\\xff\xC3\xA9\\xfe"}}) {  // one is right
+    EXPECT_EQ(ValidText(c.bytes), c.text);
+  }
+}
+
+}  // namespace
+}  // namespace blixard::rpc
