@@ -20,6 +20,7 @@ struct Method {
 constexpr std::array kMethods = {
     Method{"/grpc.health.v1.Health/Check", Role::kNone},
     Method{"/grpc.health.v1.Health/Watch", Role::kNone},
+    Method{"/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Role::kNone},
     Method{"/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Role::kNone},
 
     Method{"/blixard.v1.Cluster/GetStatus", Role::kViewer},
@@ -49,6 +50,7 @@ constexpr std::array kMethods = {
     Method{"/blixard.v1.Placement/SetGroup", Role::kOperator},
     Method{"/blixard.v1.Placement/SetQuota", Role::kOperator},
 
+    Method{"/blixard.v1.PeerForwarding/Forward", Role::kReplica},
     Method{"/blixard.v1.PeerTransport/Exchange", Role::kReplica},
 };
 

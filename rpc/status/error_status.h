@@ -33,6 +33,10 @@ grpc::Status BusyStatus(absl::string_view message,
 std::string FindReason(const grpc::Status& status);
 absl::Duration FindRetryDelay(const grpc::Status& status);
 
+// Request header. With any non-empty value, a follower responds NotLeader instead of forwarding the
+// write. For clients that track the leader themselves.
+inline constexpr char kNoForwardHeader[] = "blixard-no-forward";
+
 // FAILED_PRECONDITION with `not_leader` in the error details.
 grpc::Status NotLeaderStatus(const v1::NotLeader& not_leader);
 
