@@ -61,6 +61,19 @@ raft::Configuration ConfigurationOf(const RestoreOptions& options, bool is_raise
   return configuration;
 }
 
+// Leaves room below 2^53, up to which JSON numbers are exact.
+constexpr uint64_t kMaxFirstIndex = uint64_t{1} << 52;
+
+// A watch position is a bare log index, so the restored log must start after every index that any
+// earlier cluster has used, including an earlier restore of the same backup. The wall clock in
+// units of 10 us guarantees that for clusters that average fewer than 100,000 entries a second. If
+// the clock is behind the backup, a fixed gap has to do.
+raft::LogIndex FirstIndex(raft::LogIndex backup, absl::Time now) {
+  constexpr uint64_t kGap = uint64_t{1} << 40;
+  const auto by_clock = static_cast<uint64_t>(absl::ToUnixMicros(now) / 10);
+  return {by_clock > backup.value ? by_clock : backup.value + kGap};
+}
+
 absl::Status Validate(const RestoreOptions& options) {
   if (options.directory.empty()) {
     return absl::InvalidArgumentError("directory: want a path, got none");
@@ -98,7 +111,12 @@ absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
   if (!state.ok()) return state.status();
   BackupSummary summary = Summarize(*state, (*reader)->bytes());
   state->cluster->SkipNumbers();
-  state->applied = std::max(state->applied, raft::LogIndex{1});  // no snapshot is of entry 0
+  state->applied = FirstIndex(state->applied, options.time);
+  if (state->applied.value > kMaxFirstIndex) {
+    return absl::InvalidArgumentError(absl::StrCat("cannot restore at log index ",
+                                                   state->applied.value, ", which exceeds ",
+                                                   kMaxFirstIndex, "; check the system clock"));
+  }
 
   absl::Status made = raft::MakeDirectories(files, options.directory);
   if (!made.ok()) return made;

@@ -31,13 +31,14 @@ struct RestoreOptions {
   raft::ClusterId cluster{1};
   std::map<raft::ReplicaId, std::string> voters;  // with the address of each
   uint64_t random = 0;  // other for each restore: the identity of the group
-  absl::Time time;      // now: its seconds are the term it begins in
+  absl::Time time;      // now; determines the first term and log index
 };
 
 // Makes the data directory that each of `voters` begins with: all of them get a copy of it. They
 // are a group of their own: nothing that a replica of the old one still has comes into it. Numbers
 // of nodes and VMs go on far above those of the backup, so that what was given after it was taken
-// is not given again. Errors as VerifyBackup; kInvalidArgument naming the field;
+// is not given again. The log index also skips ahead, so that watches from before the restore fail
+// with OUT_OF_RANGE. Errors as VerifyBackup; kInvalidArgument naming the field;
 // kFailedPrecondition when the directory holds a replica.
 absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
                                              const RestoreOptions& options);

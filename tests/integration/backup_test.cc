@@ -122,6 +122,15 @@ TEST_F(BackupTest, ALostClusterBeginsAnewFromTheBackup) {
   EXPECT_GT(fresh->placement().vm_id(), later->placement().vm_id() + 1'000'000)
       << "no number is given twice";
 
+  // Both the position of the backup and a later one belong to the old history.
+  for (const uint64_t index : {restored->applied_index, restored->applied_index + 1}) {
+    v1::WatchRequest watch;
+    watch.set_after_index(index);
+    const auto client = PlacementClient::Create({.endpoints = addresses()}).value();
+    EXPECT_EQ(client->Watch(watch, [](const v1::WatchResponse&) { return false; }).code(),
+              absl::StatusCode::kOutOfRange);
+  }
+
   // A replica that comes back on what it had belongs to the old group: it gets nothing.
   cluster_->Signal(3, SIGTERM);
   const std::string data = cluster_->members()[2].data_directory;

@@ -86,10 +86,18 @@ TEST_F(RestoredClusterTest, TheNewGroupBeginsWithTheStateAndItsOwnMembers) {
   ASSERT_THAT(store, IsOk());
   const std::optional<raft::SnapshotMeta> newest = (*store)->newest();
   ASSERT_TRUE(newest.has_value());
-  EXPECT_EQ(newest->last, (raft::EntryId{.term = {1'800'000'000}, .index = {17}}));
+  EXPECT_EQ(newest->last, (raft::EntryId{.term = {1'800'000'000}, .index = {180'000'000'000'000}}));
   EXPECT_THAT(newest->configuration.voters, ::testing::ElementsAre(ReplicaId{1}, ReplicaId{2}));
   ASSERT_EQ(newest->configuration.addresses.size(), 2u);
   EXPECT_EQ(newest->configuration.addresses[1].address, "10.0.0.2:7000");
+}
+
+TEST_F(RestoredClusterTest, ClockThatWouldExhaustTheLogIndexIsRefused) {
+  Save();
+  RestoreOptions options = Options();
+  options.time = absl::FromUnixSeconds(100'000'000'000);
+  EXPECT_THAT(RestoreCluster(files_, options),
+              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("system clock")));
 }
 
 TEST_F(RestoredClusterTest, AnEmptyClusterCanBeRestored) {
