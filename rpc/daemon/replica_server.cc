@@ -35,8 +35,11 @@
 #include "rpc/service/access_tokens.h"
 #include "rpc/service/admission.h"
 #include "rpc/service/audit_log.h"
+#include "rpc/service/auditor.h"
 #include "rpc/service/backup_service.h"
 #include "rpc/service/cluster_service.h"
+#include "rpc/service/forwarded_call.h"
+#include "rpc/service/forwarder.h"
 #include "rpc/service/membership_service.h"
 #include "rpc/service/placement_service.h"
 #include "rpc/transport/message_intake.h"
@@ -63,6 +66,11 @@ raft::ReplicaConfig RaftConfig(const ReplicaServerOptions& options) {
   if (options.join) return config;  // it waits for a leader
   for (const auto& [id, address] : options.peers) config.voters.push_back(id);
   return config;
+}
+
+// Long enough for a failover with a split vote, so that watches survive an ordinary election.
+std::chrono::nanoseconds WatchTimeout(const raft::ReplicaConfig& config) {
+  return absl::ToChronoNanoseconds(absl::Seconds(2) + 4 * config.election_ticks * config.tick);
 }
 
 absl::Status MakeDataDirectory(const std::string& path) {
@@ -139,16 +147,21 @@ struct ReplicaServer::Parts {
     if (access != nullptr) {
       server_options.hooks.check_access = [this](const CallOrigin& origin,
                                                  const RequestHead& head) {
-        return access->Check(head.path(), origin.certificate, head.Find("authorization"));
+        grpc::Status allowed =
+            access->Check(head.path(), origin.certificate, head.Find("authorization"));
+        if (!allowed.ok() && auditor.has_value()) auditor->RecordDenied(origin, head, allowed);
+        return allowed;
+      };
+      server_options.hooks.recheck_access = [this](const CallContext& call) {
+        return admission->Recheck(call);
       };
     }
     if (audit_log != nullptr) {
       auditor.emplace(
           *audit_log, static_cast<uint64_t>(options.replica.id),
           [this] { return state_machine.applied_index().value; }, access.get());
-      server_options.hooks.make_witness = [this](const CallOrigin& origin,
-                                                 const RequestHead& head) {
-        return auditor->Begin(origin, head);
+      server_options.hooks.make_observer = [this](CallContext& call) {
+        return auditor->Observe(call);
       };
     }
     return server_options;
@@ -207,16 +220,6 @@ struct ReplicaServer::Parts {
     return absl::OkStatus();
   }
 
-  v1::NotLeader FindLeader() const {
-    v1::NotLeader not_leader;
-    const raft::Replica* const running = running_replica.load(std::memory_order_acquire);
-    const raft::ReplicaId leader = running == nullptr ? raft::kNoReplica : running->leader();
-    if (leader == raft::kNoReplica) return not_leader;
-    not_leader.set_leader_id(static_cast<uint64_t>(leader));
-    not_leader.set_leader_address(transport->AddressOf(leader));
-    return not_leader;
-  }
-
   const ReplicaServerOptions options;
   const std::function<void(const absl::Status&)> on_failure;
   std::atomic<bool> failed{false};
@@ -227,6 +230,7 @@ struct ReplicaServer::Parts {
   std::unique_ptr<raft::ReplicaOnDisk> on_disk;
   std::unique_ptr<Access> access;  // null without TLS
   std::optional<Admission> admission;
+  std::optional<Forwarder> forwarder;
   std::optional<PlacementService> placement_service;
   std::optional<ClusterService> cluster_service;
   std::optional<MembershipService> membership_service;
@@ -277,14 +281,20 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
   const bool is_open = options.tls.mode != TlsMode::kOnly && !IsOnLoopbackOnly(listen);
   LOG_IF(WARNING, is_open) << "whoever reaches " << listen
                            << " may read and change everything: see --tls";
-  const auto find_leader = [all] { return all->FindLeader(); };
-  all->placement_service.emplace(replica, all->state_machine, find_leader, &*all->admission);
+  const auto find_address = [all](raft::ReplicaId id) { return all->transport->AddressOf(id); };
+  all->forwarder.emplace(ForwarderOptions{.cluster = options.replica.cluster,
+                                          .self = options.replica.id,
+                                          .is_enabled = options.forward_writes,
+                                          .tls = options.tls.ToPeers(),
+                                          .leader = [&replica] { return replica.leader(); },
+                                          .find_address = find_address});
+  const auto find_leader = [all] { return all->forwarder->FindLeader(); };
+  all->placement_service.emplace(replica, all->state_machine, *all->admission, *all->forwarder,
+                                 WatchTimeout(options.replica));
   all->cluster_service.emplace(replica, all->state_machine, find_leader,
-                               raft::WalOptions().segment_bytes, is_open, &*all->admission);
-  all->membership_service.emplace(
-      replica, find_leader, [all](raft::ReplicaId id) { return all->transport->AddressOf(id); },
-      &*all->admission);
-  all->backup_service.emplace(replica, all->state_machine, &*all->admission);
+                               raft::WalOptions().segment_bytes, is_open, *all->admission);
+  all->membership_service.emplace(replica, *all->forwarder, find_address, *all->admission);
+  all->backup_service.emplace(replica, all->state_machine, *all->admission);
   all->peer_service.emplace(
       options.replica.cluster, options.replica.id, replica,
       [all](raft::ReplicaId peer, absl::string_view address) {
@@ -295,7 +305,8 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
       GrpcServer::Start(all->ServerOptions(listen),
                         {all->placement_service->Methods(), all->cluster_service->Methods(),
                          all->membership_service->Methods(), all->backup_service->Methods(),
-                         all->peer_service->Methods()});
+                         all->peer_service->Methods(),
+                         ForwardingMethods(options.replica.cluster, options.replica.id)});
   if (!listening.ok()) return listening.status();
   all->server = *std::move(listening);
   all->health.emplace(*all->server, [&replica] { return replica.Status(); });

@@ -30,6 +30,7 @@ struct ReplicaServerOptions {
   bool reuse_port = false;          // see ReservedPort
   ServerTls tls = {};
   ClientLimit client_limit = {};
+  bool forward_writes = true;  // to the leader, when this replica follows
   std::string audit_log = {};  // a file (rpc/service/audit_log.h); empty: none
   std::string http = {};       // host:port of health and metrics (rpc/monitoring); empty: none
 

@@ -32,6 +32,8 @@ void AddIdentity(CLI::App& command, ServeFlags& flags) {
   command.add_flag("--join", flags.join,
                    "For a replica that did not begin the cluster: with an empty directory it waits "
                    "until it is added (blixardctl cluster add); no harm later on");
+  command.add_flag("--no-forwarding", flags.no_forwarding,
+                   "Respond NotLeader instead of forwarding writes to the leader");
   command.add_option("--data-dir", flags.data_directory,
                      "Directory of this replica alone, made if missing; required");
   command.add_option("--listen", flags.listen,
@@ -208,6 +210,7 @@ absl::StatusOr<ReplicaServerOptions> ServeFlags::Parse() const {
               .peer_authority = tls_peer_authority,
               .tokens = tokens},
       .client_limit = {.calls = client_calls, .calls_per_second = client_calls_per_second},
+      .forward_writes = !no_forwarding,
       .audit_log = audit_log,
       .http = WithHost(http),
       .disk_reserve_bytes = disk_reserve_mib * kMib,

@@ -31,6 +31,7 @@ struct ServeFlags {
   std::string tokens;
   uint32_t client_calls = ClientLimit().calls;
   uint32_t client_calls_per_second = ClientLimit().calls_per_second;
+  bool no_forwarding = false;
   std::string audit_log;
   std::string http;
   std::string log_level = "info";

@@ -1,4 +1,4 @@
-// One call between its connection and the service that answers it.
+// The state of one call between its HTTP/2 stream and its handler.
 #ifndef BLIXARD_RPC_SERVER_CALL_H_
 #define BLIXARD_RPC_SERVER_CALL_H_
 
@@ -10,119 +10,145 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "absl/strings/string_view.h"
 #include "rpc/server/call_context.h"
-#include "rpc/server/call_witness.h"
+#include "rpc/server/call_hooks.h"
+#include "rpc/server/call_observer.h"
+#include "rpc/server/handler.h"
+#include "rpc/server/memory_budget.h"
 #include "rpc/server/message_reader.h"
+#include "rpc/server/method.h"
 #include "rpc/server/request_head.h"
 
 namespace blixard::rpc {
 
 class Call;
 
-// What a service wants of its call.
-struct CallWishes {
-  google::protobuf::Message* read = nullptr;           // the next message, into this one
-  const google::protobuf::Message* written = nullptr;  // sent; it stays as it is until that is done
-  bool ends = false;
+// Operations that a handler has started.
+struct CallOps {
+  google::protobuf::Message* read = nullptr;
+  const google::protobuf::Message* written = nullptr;
+  bool finishes = false;
 };
 
-// The thread that serves a connection, as its calls know it.
+// The server thread of a call.
 class CallThread {
  public:
   virtual ~CallThread() = default;
-  // Has that thread call Call::Carry soon, and never within this. Thread-safe.
-  virtual void Ask(Call& call, const CallWishes& wishes) = 0;
+  // Makes the thread run Call::Execute soon, never inline. Thread-safe.
+  virtual void Submit(Call& call, const CallOps& ops) = 0;
   virtual void CountCalls(int change) = 0;  // on that thread
 };
 
-// The connection of a call, as the call knows it.
+// The HTTP/2 session of a call.
 class CallWire {
  public:
   virtual ~CallWire() = default;
-  virtual void Send(Call& call) = 0;                     // soon: there is output, or an end
-  virtual void Admit(int32_t stream, size_t bytes) = 0;  // the client may send so many more
+  virtual void Send(Call& call) = 0;  // the call has output or a status
+  virtual void OpenWindow(int32_t stream, size_t bytes) = 0;
 };
 
-// Belongs to the thread of its connection, except where it says otherwise.
-class Call {
+// A call lives until its stream is closed and its handler has finished, and then releases itself.
+// The ServerStream methods are thread-safe; all others belong to the server thread.
+class Call : public ServerStream {
  public:
+  using Clock = CallContext::Clock;
+
   struct Begin {
     CallThread& thread;
     CallWire& wire;
-    int32_t stream;  // its number on the connection
-    const std::shared_ptr<const CallOrigin>& origin;
-    RequestHead& head;                     // left with what an earlier call had
-    std::unique_ptr<CallWitness> witness;  // may be null
+    int32_t stream;
+    std::shared_ptr<const CallOrigin> origin;
+    RequestHead& head;  // swapped with the call's empty one
+    std::shared_ptr<MemoryAccount> account;
+    const CallHooks& hooks;
   };
 
-  Call() = default;
-  virtual ~Call() = default;
+  explicit Call(CallKind kind) : kind_(kind) {}
   Call(const Call&) = delete;
   Call& operator=(const Call&) = delete;
+
+  CallContext& context() final { return *context_; }
+  void StartRead(google::protobuf::Message& message) final;
+  void StartWrite(const google::protobuf::Message& message) final;
+  void Finish(grpc::Status status) override;
 
   void Start(Begin begin);
   void Receive(absl::string_view bytes);
   void ReceiveEnd();
-  void Carry(const CallWishes& wishes);
-
-  // Nobody hears or says anything any more. This may be the end of the call.
+  void Execute(const CallOps& ops);
+  // Ends the call with `status` and cancels the handler. Does nothing if the call has ended.
+  void Abort(const grpc::Status& status);
+  // The stream is closed. May release the call.
   void Close();
 
+  CallKind kind() const { return kind_; }
   int32_t stream() const { return stream_; }
   bool has_output() const { return sent_ < sending_.size(); }
-  size_t TakeOutput(uint8_t* to, size_t size);  // how much it was
-  // Behind the output comes the status.
+  size_t TakeOutput(uint8_t* to, size_t size);  // returns the bytes copied
+  // The status is final. It is sent after the remaining output.
   bool has_ended() const { return is_finished_ || failure_.has_value(); }
   const grpc::Status& status() const { return failure_.has_value() ? *failure_ : status_; }
 
-  size_t place = 0;          // among the calls of its connection
-  bool is_answered = false;  // the head of the answer was sent
+  // State that the session keeps for the call.
+  size_t index = 0;
+  bool has_sent_headers = false;
+  Clock::time_point expires_at{};  // the deadline; after an abort, the time to reset the stream
 
  protected:
-  // The service's half, on any thread.
-  void AddOutput(const google::protobuf::Message& message) { AppendFramed(message, written_); }
-  void SetStatus(grpc::Status status) { status_ = std::move(status); }
-  void Ask(const CallWishes& wishes) { thread_->Ask(*this, wishes); }
-
-  // Called whenever something came, went out, was asked or ended.
+  // Advances the handler after any event.
   virtual void React() = 0;
-  virtual void Release() = 0;  // gives the object back
+  virtual void Release() = 0;
 
-  // False if there was none that can be read: then the call has failed.
+  // Thread-safe. Writes and finishes in one step.
+  void FinishWith(const google::protobuf::Message& response);
+
+  // Both fail the call and return false if there is no valid message.
   bool TakeMessage(google::protobuf::Message& message);
-  void Fail(const grpc::Status& status);  // whatever the service does
-  void Leave();                           // the last thing that is done
+  bool TakeOnlyMessage(google::protobuf::Message& message);
+  void FailIfTruncated();
+  void Leave();  // resets and releases the call
 
-  const CallOrigin& origin() const { return *origin_; }
-  const RequestHead& head() const { return head_; }
   bool has_message() const { return input_.has_message(); }
   bool has_all_input() const { return has_all_input_; }
   bool is_closed() const { return wire_ == nullptr; }
-  bool is_finished() const { return is_finished_; }  // by the service
+  bool is_aborted() const { return failure_.has_value(); }
+  bool is_finished() const { return is_finished_; }  // by the handler
+  bool was_large() const { return was_large_; }      // it exceeded kSmallCallBytes at some time
 
   google::protobuf::Message* reading_ = nullptr;
   bool is_writing_ = false;
-  bool gives_data_ = false;  // many responses to one request: no witness wants to hear them
 
  private:
-  void AdmitMore();
+  void Fail(const grpc::Status& status);
+  void QueueOutput();
+  void OpenWindow();
+  void UpdateCharge();
+  bool IsOverBudget() const;
+  void EnforceBudget();
+  size_t spare_bytes() const;
 
+  const CallKind kind_;
   CallThread* thread_ = nullptr;
   CallWire* wire_ = nullptr;
   int32_t stream_ = 0;
   std::shared_ptr<const CallOrigin> origin_;
   RequestHead head_;
-  std::unique_ptr<CallWitness> witness_;
+  std::optional<CallContext> context_;
+  std::unique_ptr<CallObserver> observer_;
+
+  std::shared_ptr<MemoryAccount> account_;
+  size_t charged_bytes_ = 0;
+  size_t request_bytes_ = 0;  // of the parsed request that the handler holds
+  bool was_large_ = false;
 
   MessageReader input_;
-  size_t not_admitted_ = 0;  // bytes of the input that the client may not replace yet
+  size_t withheld_window_ = 0;  // bytes received and not yet returned to the flow-control window
   bool has_all_input_ = false;
 
-  std::string written_;  // the service's, until it asks to have it sent
-  grpc::Status status_;  // the service's, until it ends the call
+  std::string written_;  // belongs to the handler until it submits the write
+  grpc::Status status_;  // belongs to the handler until it finishes
   std::string sending_;
   size_t sent_ = 0;  // of sending_
   bool is_finished_ = false;

@@ -1,46 +1,59 @@
-// What a service may know of a call beside its request.
+// The metadata of a call: its caller, headers, deadline and cancellation.
 #ifndef BLIXARD_RPC_SERVER_CALL_CONTEXT_H_
 #define BLIXARD_RPC_SERVER_CALL_CONTEXT_H_
 
-#include <grpcpp/server_context.h>
-
+#include <atomic>
+#include <chrono>
 #include <string>
 
-#include "absl/strings/string_view.h"
 #include "rpc/net/certificates.h"
 #include "rpc/server/client_limits.h"
 #include "rpc/server/request_head.h"
 
 namespace blixard::rpc {
 
-// Where a connection comes from.
+// Where a call comes from. For a forwarded call this describes the original client.
 struct CallOrigin {
   std::string address = {};  // "ipv4:10.0.0.1:4242", as gRPC writes it
   std::string host = {};     // the same without the port: a client may have several connections
   bool is_secured = false;
   ShownCertificate certificate = {};  // of a secured connection
+  std::string forwarded_by = {};      // address of the forwarding replica; empty for a direct call
+  bool continues_stream = false;      // a forwarded message that is not the first of its stream
 };
 
-// Of calls that come by GrpcServer; services get them as grpc::CallbackServerContext, of which only
-// DefaultReactor works here.
-class CallContext : public grpc::CallbackServerContext {
+class CallContext {
  public:
-  // Both outlive it.
-  CallContext(const CallOrigin& origin, const RequestHead& head) : origin_(origin), head_(head) {}
+  using Clock = std::chrono::steady_clock;
+  static constexpr Clock::time_point kNoDeadline = Clock::time_point::max();
+
+  // `origin` and `head` outlive the context.
+  CallContext(const CallOrigin& origin, const RequestHead& head,
+              Clock::time_point deadline = kNoDeadline)
+      : origin_(origin), head_(head), deadline_(deadline) {}
 
   const CallOrigin& origin() const { return origin_; }
   const RequestHead& head() const { return head_; }
+  Clock::time_point deadline() const { return deadline_; }
 
-  ClientLimits::Place place;  // of its client; given back when the call has ended
+  // True once the client cannot receive a response: it cancelled or disconnected, the deadline
+  // passed, or the server aborted the call. Thread-safe and cheap enough to poll in a loop.
+  bool is_cancelled() const { return is_cancelled_.load(std::memory_order_relaxed); }
+  void Cancel() { is_cancelled_.store(true, std::memory_order_relaxed); }
+
+  // Set when the call is admitted.
+  ClientLimits::Place place;  // counts toward the client's limit until the call ends
+  std::string tenant;         // the only tenant that the caller may access; empty: all
+
+  // The latest request was forwarded, and the leader has audited its outcome.
+  std::atomic<bool> is_audited_by_leader{false};
 
  private:
   const CallOrigin& origin_;
   const RequestHead& head_;
+  const Clock::time_point deadline_;
+  std::atomic<bool> is_cancelled_{false};
 };
-
-// What a client sent beside its request under that name, in small letters; empty: nothing.
-// Whichever server the call came by.
-absl::string_view FindHeader(const grpc::CallbackServerContext& call, absl::string_view name);
 
 }  // namespace blixard::rpc
 

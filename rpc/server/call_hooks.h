@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "rpc/server/call_context.h"
-#include "rpc/server/call_witness.h"
+#include "rpc/server/call_observer.h"
 #include "rpc/server/request_head.h"
 
 namespace blixard::rpc {
@@ -17,9 +17,10 @@ namespace blixard::rpc {
 struct CallHooks {
   // Asked about each call over TLS; null: they may call everything.
   std::function<grpc::Status(const CallOrigin&, const RequestHead&)> check_access = nullptr;
-  // Who is told of a call; null: nobody.
-  std::function<std::unique_ptr<CallWitness>(const CallOrigin&, const RequestHead&)> make_witness =
-      nullptr;
+  // Called once a second for each open stream over TLS. An error ends the stream.
+  std::function<grpc::Status(const CallContext&)> recheck_access = nullptr;
+  // May return null. The context outlives the observer.
+  std::function<std::unique_ptr<CallObserver>(CallContext&)> make_observer = nullptr;
   // Before and after a thread takes requests, as many as have come: for services that do better
   // with many at once (raft::Replica::Gather).
   std::function<void()> before_requests = nullptr;

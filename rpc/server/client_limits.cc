@@ -19,14 +19,14 @@ void ClientLimits::Change(const ClientLimit& limit) {
   limit_ = limit;
 }
 
-ClientLimits::Decision ClientLimits::Admit(absl::string_view client, Place& place) {
+ClientLimits::Decision ClientLimits::Admit(absl::string_view client, Place& place, Cost cost) {
   constexpr absl::Duration kUntilOneEnds = absl::Milliseconds(100);
   const uint64_t number = absl::Hash<absl::string_view>()(client);
   const std::lock_guard lock(mutex_);
   const auto [entry, is_new] = clients_.try_emplace(number);
   Client& known = entry->second;
   if (known.calls >= limit_.calls) return {Answer::kTooMany, kUntilOneEnds, limit_};
-  if (limit_.calls_per_second > 0) {
+  if (limit_.calls_per_second > 0 && cost == Cost::kNewCall) {
     const double rate = limit_.calls_per_second;
     const auto now = clock_();
     const double earned = is_new ? rate : SecondsBetween(known.counted_at, now) * rate;

@@ -38,6 +38,8 @@ class ClientLimits {
     Place(const Place&) = delete;
     Place& operator=(const Place&) = delete;
 
+    bool is_taken() const { return limits_ != nullptr; }
+
    private:
     friend class ClientLimits;
     void Leave();
@@ -56,9 +58,10 @@ class ClientLimits {
     absl::Duration retry_delay{};
     ClientLimit limit{};  // that decided
   };
+  enum class Cost { kNewCall, kContinuation };  // a continuation is exempt from the rate limit
   // `place` is that of a new call. Clients are told apart by `client`. Allocates nothing for one
   // who is known.
-  Decision Admit(absl::string_view client, Place& place);
+  Decision Admit(absl::string_view client, Place& place, Cost cost = Cost::kNewCall);
 
   size_t known_clients() const;  // for tests: memory stays bounded
 

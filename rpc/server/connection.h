@@ -1,39 +1,30 @@
-// One client's connection: HTTP/2, with or without TLS, and the calls that it carries.
+// One client's connection: its socket, TLS and timeouts.
 #ifndef BLIXARD_RPC_SERVER_CONNECTION_H_
 #define BLIXARD_RPC_SERVER_CONNECTION_H_
 
-#include <grpcpp/support/status.h>
-#include <nghttp2/nghttp2.h>
 #include <openssl/ssl.h>
 
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "rpc/net/socket_poller.h"
 #include "rpc/net/tcp_socket.h"
 #include "rpc/net/tls_session.h"
 #include "rpc/server/call.h"
 #include "rpc/server/call_context.h"
-#include "rpc/server/call_hooks.h"
-#include "rpc/server/request_head.h"
-#include "rpc/server/service_methods.h"
+#include "rpc/server/call_rules.h"
+#include "rpc/server/http2_session.h"
 
 namespace blixard::rpc {
 
-// What a server answers, and to whom. Used by all its threads at once.
-struct CallRules {
-  absl::flat_hash_map<std::string, const Method*> methods;  // by their paths
-  CallHooks hooks;
-};
-
 // Belongs to one thread.
-class Connection final : public SocketListener, public CallWire {
+class Connection final : public SocketListener {
  public:
   using Clock = std::chrono::steady_clock;
 
@@ -49,8 +40,6 @@ class Connection final : public SocketListener, public CallWire {
 
   int fd() const { return socket_.fd(); }
   void OnSocketEvents(uint32_t events) override;
-  void Send(Call& call) override;
-  void Admit(int32_t stream, size_t bytes) override;
 
   // Sends what there is. False: the connection has ended.
   bool Flush(SocketPoller& poller);
@@ -58,39 +47,47 @@ class Connection final : public SocketListener, public CallWire {
   // Takes no call any more, and ends with those that it has.
   void Leave();
 
-  // Whether somebody is there who says something, or did lately.
-  bool IsInUse(Clock::time_point now) const;
+  // Enforces ConnectionTimeouts and rechecks credentials. Call it about once a second.
+  void Tick(Clock::time_point now);
+
+  // See Http2Session.
+  void ExpireCalls(Clock::time_point now);
+  Clock::time_point next_expiry() const;
 
  private:
-  struct Callbacks;  // of nghttp2
+  enum class Shutdown { kNone, kAnnounced, kFinal };
 
   void Open();
   bool Take(absl::string_view received);
   bool TakeSecured(absl::string_view received);
-  void BeginCall(int32_t stream);
-  void Refuse(int32_t stream, const grpc::Status& status);
-  void EndCall(Call& call);
   void Activate();
   void FillOutput();
+  void End();
+  void CheckKeepalive(Clock::time_point now);
+  void CheckLifetime(Clock::time_point now);
 
   TcpSocket socket_;
   const Security security_;
   const CallRules& rules_;
   CallThread& thread_;
   std::vector<Connection*>& active_;
-  std::shared_ptr<CallOrigin> origin_;
-  std::unique_ptr<TlsSession> tls_;     // null: plain, or not known yet
-  nghttp2_session* session_ = nullptr;  // null: not known yet how the client speaks
-  RequestHead head_;                    // of the call that begins
-  std::vector<Call*> calls_;
+  CallOrigin origin_;
+  std::unique_ptr<TlsSession> tls_;        // null: plain, or not known yet
+  std::unique_ptr<Http2Session> session_;  // null until the TLS handshake is done or ruled out
   std::string output_;
   size_t sent_ = 0;  // of output_
   bool is_active_ = false;
   bool is_blocked_ = false;     // the client does not read
   bool awaits_reader_ = false;  // as the poller was told
   bool has_ended_ = false;
-  bool has_greeted_ = false;  // with HTTP/2's first frame
+
+  // Tick samples the activity, so that no request has to read the clock for these.
+  bool has_had_traffic_ = false;  // since the last tick
+  int32_t last_stream_ = 0;       // at the last tick
+  Clock::time_point traffic_at_ = Clock::now();
   Clock::time_point used_at_ = Clock::now();
+  std::optional<Clock::time_point> pinged_at_;
+  Shutdown shutdown_ = Shutdown::kNone;
 };
 
 }  // namespace blixard::rpc

@@ -35,8 +35,11 @@ struct GrpcServer::Parts {
   Parts(const GrpcServerOptions& options, std::vector<ServiceMethods> others)
       : mode(options.tls.mode), bound(options.max_connections), services(std::move(others)) {
     rules.hooks = options.hooks;
+    rules.timeouts = options.timeouts;
+    rules.memory.limits = options.memory;
     services.push_back(health.Methods());
-    services.push_back(reflection.Methods());
+    services.push_back(reflection.Methods("v1"));
+    services.push_back(reflection.Methods("v1alpha"));
     std::vector<std::string> names;
     for (const ServiceMethods& service : services) {
       names.push_back(service.service());

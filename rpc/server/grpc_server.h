@@ -14,6 +14,8 @@
 #include "rpc/net/tcp_socket.h"
 #include "rpc/net/tls.h"
 #include "rpc/server/call_hooks.h"
+#include "rpc/server/connection_timeouts.h"
+#include "rpc/server/memory_budget.h"
 #include "rpc/server/service_methods.h"
 
 namespace blixard::rpc {
@@ -27,6 +29,8 @@ struct GrpcServerOptions {
   size_t max_connections = 8192;
   ServerTls tls = {};
   CallHooks hooks = {};
+  ConnectionTimeouts timeouts = {};
+  MemoryLimits memory = {};
 };
 
 class GrpcServer {

@@ -8,9 +8,10 @@ using health::HealthCheckRequest;
 using health::HealthCheckResponse;
 
 // Deletes itself when the call has ended. All but its making with the owner's mutex held.
-class HealthService::Watcher : public grpc::ServerWriteReactor<HealthCheckResponse> {
+class HealthService::Watcher : public StreamHandler {
  public:
-  Watcher(HealthService& owner, std::string name) : owner_(owner), name_(std::move(name)) {}
+  Watcher(HealthService& owner, ServerStream& stream, std::string name)
+      : owner_(owner), stream_(stream), name_(std::move(name)) {}
 
   void Tell() {
     const Status now = owner_.Find(name_);
@@ -18,7 +19,7 @@ class HealthService::Watcher : public grpc::ServerWriteReactor<HealthCheckRespon
     is_writing_ = true;
     told_ = now;
     response_.set_status(now);
-    StartWrite(&response_);
+    stream_.StartWrite(response_);
   }
 
   void OnWriteDone(bool ok) override {
@@ -29,7 +30,7 @@ class HealthService::Watcher : public grpc::ServerWriteReactor<HealthCheckRespon
   void OnCancel() override {
     const std::lock_guard lock(owner_.mutex_);
     has_finished_ = true;
-    Finish(grpc::Status::CANCELLED);
+    stream_.Finish(grpc::Status::CANCELLED);
   }
   void OnDone() override {
     {
@@ -41,6 +42,7 @@ class HealthService::Watcher : public grpc::ServerWriteReactor<HealthCheckRespon
 
  private:
   HealthService& owner_;
+  ServerStream& stream_;
   const std::string name_;
   HealthCheckResponse response_;
   Status told_ = HealthCheckResponse::UNKNOWN;
@@ -74,23 +76,19 @@ void HealthService::StopServing() {
   for (Watcher* const watcher : watchers_) watcher->Tell();
 }
 
-grpc::ServerUnaryReactor* HealthService::Check(grpc::CallbackServerContext* context,
-                                               const HealthCheckRequest* request,
-                                               HealthCheckResponse* response) {
-  grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
+void HealthService::Check(ServerCall& call, const HealthCheckRequest& request,
+                          HealthCheckResponse& response) {
   {
     const std::lock_guard lock(mutex_);
-    response->set_status(Find(request->service()));
+    response.set_status(Find(request.service()));
   }
-  const bool is_known = response->status() != HealthCheckResponse::SERVICE_UNKNOWN;
-  reactor->Finish(is_known ? grpc::Status::OK
-                           : grpc::Status(grpc::StatusCode::NOT_FOUND, "service name unknown"));
-  return reactor;
+  const bool is_known = response.status() != HealthCheckResponse::SERVICE_UNKNOWN;
+  call.Finish(is_known ? grpc::Status::OK
+                       : grpc::Status(grpc::StatusCode::NOT_FOUND, "service name unknown"));
 }
 
-grpc::ServerWriteReactor<HealthCheckResponse>* HealthService::Watch(
-    grpc::CallbackServerContext*, const HealthCheckRequest* request) {
-  auto* const watcher = new Watcher(*this, request->service());
+StreamHandler* HealthService::Watch(ServerStream& stream, const HealthCheckRequest& request) {
+  auto* const watcher = new Watcher(*this, stream, request.service());
   const std::lock_guard lock(mutex_);
   watchers_.insert(watcher);
   watcher->Tell();

@@ -7,29 +7,26 @@
 #include <set>
 #include <string>
 
-#include "rpc/proto/health.grpc.pb.h"
+#include "rpc/proto/health.pb.h"
 #include "rpc/server/service_methods.h"
 
 namespace blixard::rpc {
 
 // Thread-safe. Knows what it was told, and the empty name, which is served from the start.
-class HealthService : public health::Health::CallbackService {
+class HealthService {
  public:
   ServiceMethods Methods();
 
   void SetServing(const std::string& name, bool is_serving);
   void StopServing();  // nothing, for good
 
-  grpc::ServerUnaryReactor* Check(grpc::CallbackServerContext* context,
-                                  const health::HealthCheckRequest* request,
-                                  health::HealthCheckResponse* response) override;
-  grpc::ServerWriteReactor<health::HealthCheckResponse>* Watch(
-      grpc::CallbackServerContext* context, const health::HealthCheckRequest* request) override;
-
  private:
   class Watcher;
   using Status = health::HealthCheckResponse::ServingStatus;
 
+  void Check(ServerCall& call, const health::HealthCheckRequest& request,
+             health::HealthCheckResponse& response);
+  StreamHandler* Watch(ServerStream& stream, const health::HealthCheckRequest& request);
   Status Find(const std::string& name) const;
 
   mutable std::mutex mutex_;

@@ -6,8 +6,10 @@
 
 #include <cstdint>
 #include <cstring>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "rpc/server/parsed_size.h"
 
 namespace blixard::rpc {
 namespace {
@@ -51,6 +53,12 @@ void MessageReader::Clear() {
   encoding_ = MessageEncoding::kIdentity;
 }
 
+void MessageReader::Shrink(size_t spare_bytes) {
+  if (bytes_.capacity() <= spare_bytes + 4 * buffered_bytes()) return;
+  bytes_.erase(0, std::exchange(begin_, 0));
+  bytes_.shrink_to_fit();
+}
+
 grpc::Status MessageReader::Add(absl::string_view bytes) {
   bytes_.append(bytes.data(), bytes.size());
   return CheckFirst();
@@ -74,17 +82,32 @@ bool MessageReader::has_message() const {
   return left >= kPrefixBytes && left - kPrefixBytes >= FirstLength();
 }
 
-grpc::Status MessageReader::Take(google::protobuf::MessageLite& message) {
+grpc::Status MessageReader::Take(google::protobuf::Message& message) {
   const bool is_compressed = bytes_[begin_] != 0;
   const absl::string_view framed(bytes_.data() + begin_ + kPrefixBytes, FirstLength());
   std::string decompressed;
   if (is_compressed) {
-    if (encoding_ == MessageEncoding::kUnknown || encoding_ == MessageEncoding::kIdentity) {
+    if (bytes_[begin_] != 1)
+      return {grpc::StatusCode::INTERNAL, "the compressed flag is neither 0 nor 1"};
+    if (encoding_ == MessageEncoding::kIdentity) {
+      return {grpc::StatusCode::INTERNAL,
+              "the message is compressed, but grpc-encoding names no algorithm"};
+    }
+    if (encoding_ == MessageEncoding::kUnknown) {
       return {grpc::StatusCode::UNIMPLEMENTED, "grpc-encoding: want identity, gzip or deflate"};
     }
     if (grpc::Status done = Decompress(framed, decompressed); !done.ok()) return done;
   }
   const absl::string_view text = is_compressed ? absl::string_view(decompressed) : framed;
+  constexpr size_t kScanAboveBytes = 256;  // smaller messages cannot grow enough to matter
+  parsed_bytes_ = text.size() <= kScanAboveBytes
+                      ? text.size()
+                      : EstimateParsedBytes(*message.GetDescriptor(), text, kMaxParsedBytes);
+  if (parsed_bytes_ > kMaxParsedBytes) {
+    return {grpc::StatusCode::RESOURCE_EXHAUSTED,
+            absl::StrCat("the request has too many fields: parsing it needs more than ",
+                         kMaxParsedBytes >> 20, " MiB; split it into smaller requests")};
+  }
   if (!message.ParseFromArray(text.data(), static_cast<int>(text.size()))) {
     return Unreadable("bytes that are none");
   }

@@ -2,7 +2,7 @@
 #ifndef BLIXARD_RPC_SERVER_MESSAGE_READER_H_
 #define BLIXARD_RPC_SERVER_MESSAGE_READER_H_
 
-#include <google/protobuf/message_lite.h>
+#include <google/protobuf/message.h>
 #include <grpcpp/support/status.h>
 
 #include <cstddef>
@@ -19,8 +19,11 @@ class MessageReader {
  public:
   static constexpr size_t kPrefixBytes = 5;  // whether it is compressed, and its length
   static constexpr size_t kMaxMessageBytes = size_t{4} << 20;  // decompressed, too
+  static constexpr size_t kMaxParsedBytes = size_t{32} << 20;  // see parsed_size.h
 
   void Clear();
+  // Frees the unused part of the buffer if that is more than `spare_bytes` and most of the buffer.
+  void Shrink(size_t spare_bytes);
   void SetEncoding(MessageEncoding encoding) { encoding_ = encoding; }
 
   // RESOURCE_EXHAUSTED for the begin of a message that is too large.
@@ -28,11 +31,17 @@ class MessageReader {
 
   bool has_message() const;  // a whole one
   bool is_empty() const { return begin_ == bytes_.size(); }
+  bool has_bytes_after_message() const {
+    return has_message() && buffered_bytes() > kPrefixBytes + FirstLength();
+  }
+  size_t buffered_bytes() const { return bytes_.size() - begin_; }
+  // The estimated memory of the message that Take parsed last.
+  size_t parsed_bytes() const { return parsed_bytes_; }
 
   // The next message, of which all is there. INTERNAL for one that cannot be read,
-  // RESOURCE_EXHAUSTED for one that is too large when it is decompressed, UNIMPLEMENTED for an
-  // unknown encoding.
-  grpc::Status Take(google::protobuf::MessageLite& message);
+  // RESOURCE_EXHAUSTED for one that is too large when it is decompressed or parsed, UNIMPLEMENTED
+  // for an unknown encoding.
+  grpc::Status Take(google::protobuf::Message& message);
 
  private:
   size_t FirstLength() const;  // without its prefix, which is there
@@ -40,6 +49,7 @@ class MessageReader {
 
   std::string bytes_;
   size_t begin_ = 0;  // of what was not taken
+  size_t parsed_bytes_ = 0;
   MessageEncoding encoding_ = MessageEncoding::kIdentity;
 };
 

@@ -2,14 +2,12 @@
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/descriptor.pb.h>
-#include <google/protobuf/text_format.h>
 
-#include <array>
 #include <set>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
+#include "rpc/proto/reflection.pb.h"
+#include "rpc/server/standard_descriptors.h"
 
 namespace blixard::rpc {
 namespace {
@@ -19,25 +17,19 @@ using google::protobuf::FileDescriptor;
 using reflection::ServerReflectionRequest;
 using reflection::ServerReflectionResponse;
 
-// gRPC's own services are known by its names, and described by ours (rpc/proto/health.proto).
-constexpr std::array<std::pair<const char*, const char*>, 2> kNamesOfGrpc = {
-    {{"grpc.health.v1", "blixard.rpc.health"},
-     {"grpc.reflection.v1alpha", "blixard.rpc.reflection"}}};
+const FileDescriptor* FindFile(const std::string& name) {
+  const FileDescriptor* const file = StandardDescriptors().FindFileByName(name);
+  return file != nullptr ? file : DescriptorPool::generated_pool()->FindFileByName(name);
+}
 
-std::string OurName(std::string symbol) {
-  for (const auto& [theirs, ours] : kNamesOfGrpc) {
-    if (absl::StartsWith(symbol, theirs)) return absl::StrReplaceAll(symbol, {{theirs, ours}});
-  }
-  return symbol;
+const FileDescriptor* FindSymbol(const std::string& name) {
+  const FileDescriptor* const file = StandardDescriptors().FindFileContainingSymbol(name);
+  return file != nullptr ? file : DescriptorPool::generated_pool()->FindFileContainingSymbol(name);
 }
 
 std::string Describe(const FileDescriptor& file) {
   google::protobuf::FileDescriptorProto proto;
   file.CopyTo(&proto);
-  std::string text;
-  google::protobuf::TextFormat::PrintToString(proto, &text);
-  for (const auto& [theirs, ours] : kNamesOfGrpc) absl::StrReplaceAll({{ours, theirs}}, &text);
-  google::protobuf::TextFormat::ParseFromString(text, &proto);
   return proto.SerializeAsString();
 }
 
@@ -64,16 +56,14 @@ void AddFile(const FileDescriptor* file, const std::string& name,
 // Our messages have no extensions.
 void Answer(const ServerReflectionRequest& request, const std::vector<std::string>& services,
             ServerReflectionResponse& response) {
-  const DescriptorPool& known = *DescriptorPool::generated_pool();
   response.set_valid_host(request.host());
   *response.mutable_original_request() = request;
   switch (request.message_request_case()) {
     case ServerReflectionRequest::kFileByFilename:
-      return AddFile(known.FindFileByName(request.file_by_filename()), request.file_by_filename(),
-                     response);
+      return AddFile(FindFile(request.file_by_filename()), request.file_by_filename(), response);
     case ServerReflectionRequest::kFileContainingSymbol:
-      return AddFile(known.FindFileContainingSymbol(OurName(request.file_containing_symbol())),
-                     request.file_containing_symbol(), response);
+      return AddFile(FindSymbol(request.file_containing_symbol()), request.file_containing_symbol(),
+                     response);
     case ServerReflectionRequest::kListServices:
       for (const std::string& name : services) {
         response.mutable_list_services_response()->add_service()->set_name(name);
@@ -82,7 +72,7 @@ void Answer(const ServerReflectionRequest& request, const std::vector<std::strin
     case ServerReflectionRequest::kFileContainingExtension:
       return AddNotFound(request.file_containing_extension().containing_type(), response);
     case ServerReflectionRequest::kAllExtensionNumbersOfType:
-      if (known.FindMessageTypeByName(request.all_extension_numbers_of_type()) == nullptr) {
+      if (FindSymbol(request.all_extension_numbers_of_type()) == nullptr) {
         return AddNotFound(request.all_extension_numbers_of_type(), response);
       }
       response.mutable_all_extension_numbers_response()->set_base_type_name(
@@ -98,35 +88,40 @@ void Answer(const ServerReflectionRequest& request, const std::vector<std::strin
 }  // namespace
 
 // One question after the other; deletes itself when the call has ended.
-class ReflectionService::Stream
-    : public grpc::ServerBidiReactor<ServerReflectionRequest, ServerReflectionResponse> {
+class ReflectionService::Stream : public StreamHandler {
  public:
-  explicit Stream(const ReflectionService& owner) : owner_(owner) { StartRead(&request_); }
+  Stream(const ReflectionService& owner, ServerStream& stream) : owner_(owner), stream_(stream) {
+    stream_.StartRead(request_);
+  }
 
   void OnReadDone(bool ok) override {
-    if (!ok) return Finish(grpc::Status::OK);
-    response_.Clear();
+    if (!ok) return stream_.Finish(grpc::Status::OK);
     Answer(request_, owner_.services_, response_);
-    StartWrite(&response_);
+    stream_.StartWrite(response_);
   }
-  void OnWriteDone(bool) override { StartRead(&request_); }
+  void OnWriteDone(bool) override {
+    // Frees both messages: an idle stream must not hold large ones.
+    request_ = {};
+    response_ = {};
+    stream_.StartRead(request_);
+  }
   void OnDone() override { delete this; }
 
  private:
   const ReflectionService& owner_;
+  ServerStream& stream_;
   ServerReflectionRequest request_;
   ServerReflectionResponse response_;
 };
 
-ServiceMethods ReflectionService::Methods() {
-  ServiceMethods methods("grpc.reflection.v1alpha.ServerReflection");
+ServiceMethods ReflectionService::Methods(absl::string_view version) {
+  ServiceMethods methods(absl::StrCat("grpc.reflection.", version, ".ServerReflection"));
   methods.Add("ServerReflectionInfo", *this, &ReflectionService::ServerReflectionInfo);
   return methods;
 }
 
-grpc::ServerBidiReactor<ServerReflectionRequest, ServerReflectionResponse>*
-ReflectionService::ServerReflectionInfo(grpc::CallbackServerContext*) {
-  return new Stream(*this);
+StreamHandler* ReflectionService::ServerReflectionInfo(ServerStream& stream) {
+  return new Stream(*this, stream);
 }
 
 }  // namespace blixard::rpc

@@ -6,25 +6,24 @@
 #include <utility>
 #include <vector>
 
-#include "rpc/proto/reflection.grpc.pb.h"
+#include "absl/strings/string_view.h"
 #include "rpc/server/service_methods.h"
 
 namespace blixard::rpc {
 
 // Thread-safe.
-class ReflectionService : public reflection::ServerReflection::CallbackService {
+class ReflectionService {
  public:
-  ServiceMethods Methods();
+  // `version` is "v1" or "v1alpha". Both have the same messages.
+  ServiceMethods Methods(absl::string_view version);
 
   // Before the first call.
   void SetServices(std::vector<std::string> names) { services_ = std::move(names); }
 
-  grpc::ServerBidiReactor<reflection::ServerReflectionRequest,
-                          reflection::ServerReflectionResponse>*
-  ServerReflectionInfo(grpc::CallbackServerContext* context) override;
-
  private:
   class Stream;
+
+  StreamHandler* ServerReflectionInfo(ServerStream& stream);
 
   std::vector<std::string> services_;
 };

@@ -1,6 +1,13 @@
 #include "rpc/server/request_head.h"
 
+#include <algorithm>
+#include <array>
+#include <cstdint>
+
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "rpc/server/memory_budget.h"
 
 namespace blixard::rpc {
 namespace {
@@ -26,11 +33,32 @@ bool IsOfGrpc(absl::string_view type) {
   return type.empty() || type.front() == ';' || type == "+proto";
 }
 
+// Digits and a unit, e.g. "100m" (PROTOCOL-HTTP2.md). Capped so that adding it to the clock cannot
+// overflow.
+std::optional<std::chrono::nanoseconds> ParseTimeout(absl::string_view text) {
+  using namespace std::chrono_literals;
+  constexpr absl::string_view kUnitNames = "HMSmun";
+  constexpr std::array<std::chrono::nanoseconds, 6> kUnits = {1h, 1min, 1s, 1ms, 1us, 1ns};
+  constexpr std::chrono::nanoseconds kLongest = std::chrono::years(100);
+  if (text.empty() || !absl::ascii_isdigit(text.front())) return std::nullopt;
+  const size_t unit = kUnitNames.find(text.back());
+  text.remove_suffix(1);
+  int64_t count = 0;
+  if (unit == absl::string_view::npos || !absl::SimpleAtoi(text, &count)) return std::nullopt;
+  return std::min<int64_t>(count, kLongest / kUnits[unit]) * kUnits[unit];
+}
+
 }  // namespace
 
 void RequestHead::Clear() {
   path_.clear();
   others_.clear();
+  if (bytes_ > kSmallCallBytes) {
+    path_.shrink_to_fit();
+    others_.shrink_to_fit();
+  }
+  timeout_.reset();
+  has_invalid_timeout_ = false;
   encoding_ = MessageEncoding::kIdentity;
   is_post_ = false;
   is_grpc_ = false;
@@ -48,6 +76,9 @@ void RequestHead::Add(absl::string_view name, absl::string_view value) {
     is_grpc_ = IsOfGrpc(value);
   } else if (name == "grpc-encoding") {
     encoding_ = EncodingNamed(value);
+  } else if (name == "grpc-timeout") {
+    timeout_ = ParseTimeout(value);
+    has_invalid_timeout_ = !timeout_.has_value();
   } else if (!IsOfTheProtocol(name)) {
     for (const absl::string_view text : {name, value}) {
       others_.append(text.data(), text.size());

@@ -2,7 +2,9 @@
 #ifndef BLIXARD_RPC_SERVER_REQUEST_HEAD_H_
 #define BLIXARD_RPC_SERVER_REQUEST_HEAD_H_
 
+#include <chrono>
 #include <cstddef>
+#include <optional>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -26,6 +28,11 @@ class RequestHead {
   bool is_post() const { return is_post_; }
   bool is_grpc() const { return is_grpc_; }
   bool is_too_long() const { return bytes_ > kMaxBytes; }
+  size_t bytes() const { return bytes_; }
+
+  // The value of grpc-timeout, if there is a valid one.
+  std::optional<std::chrono::nanoseconds> timeout() const { return timeout_; }
+  bool has_invalid_timeout() const { return has_invalid_timeout_; }
 
   // Of those that are no business of HTTP and gRPC; empty: there is none.
   absl::string_view Find(absl::string_view name) const;
@@ -36,6 +43,8 @@ class RequestHead {
   MessageEncoding encoding_ = MessageEncoding::kIdentity;
   bool is_post_ = false;
   bool is_grpc_ = false;
+  std::optional<std::chrono::nanoseconds> timeout_;
+  bool has_invalid_timeout_ = false;
   size_t bytes_ = 0;
 };
 

@@ -2,13 +2,15 @@
 
 #include <sys/epoll.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace blixard::rpc {
 namespace {
 
-constexpr auto kLookEvery = std::chrono::seconds(1);  // for connections that nobody uses
-constexpr auto kLookWhileStopping = std::chrono::milliseconds(10);
+constexpr auto kTickInterval = std::chrono::seconds(1);
+// Timers scan all connections, so they run at most this often.
+constexpr auto kTimerResolution = std::chrono::milliseconds(10);
 constexpr auto kNeverSpin = std::chrono::nanoseconds(0);
 constexpr int kRoundsAtOnce = 16;  // of what calls ask; then the sockets have their turn
 
@@ -28,6 +30,7 @@ ServerThread::ServerThread(const CallRules& rules, std::unique_ptr<SocketPoller>
 ServerThread::~ServerThread() {
   BeginStop(std::chrono::milliseconds(0));
   thread_.join();
+  while (waking_.load() > 0) std::this_thread::yield();
 }
 
 void ServerThread::Take(TcpSocket socket, Connection::Security security) {
@@ -49,35 +52,32 @@ void ServerThread::Post(std::function<void()> task) {
   poller_->Wake();
 }
 
-void ServerThread::Ask(Call& call, const CallWishes& wishes) {
-  bool is_first = false;
+void ServerThread::Submit(Call& call, const CallOps& ops) {
+  if (this_thread == this) has_own_asks_ = true;
   {
     const std::lock_guard lock(mutex_);
-    is_first = asked_.empty();
-    asked_.push_back({&call, wishes});
+    asked_.push_back({&call, ops});
+    if (this_thread == this || asked_.size() > 1) return;
+    ++waking_;  // once the lock is released, the last call may end and the server stop
   }
-  if (this_thread == this) {
-    has_own_asks_ = true;
-  } else if (is_first) {
-    poller_->Wake();
-  }
+  poller_->Wake();
+  --waking_;
 }
 
 void ServerThread::Run() {
   this_thread = this;
+  Clock::time_point now = Clock::now();
   while (true) {
-    const std::chrono::milliseconds patience =
-        cancel_at_.has_value() ? kLookWhileStopping : std::chrono::milliseconds(kLookEvery);
     if (rules_.hooks.before_requests != nullptr) rules_.hooks.before_requests();
-    poller_->Wait(has_own_asks_ ? std::chrono::milliseconds(0) : patience);
+    poller_->Wait(PollTimeout(now));
     if (rules_.hooks.after_requests != nullptr) rules_.hooks.after_requests();
     for (int round = 0; round < kRoundsAtOnce; ++round) {
       const bool had_any = CarryOut();
       FlushAll();
       if (!had_any && !has_own_asks_) break;
     }
-    const Clock::time_point now = Clock::now();
-    if (now >= look_at_) CloseUnused(now);
+    now = Clock::now();
+    if (now >= std::max(next_timer_, timers_ran_at_ + kTimerResolution)) RunTimers(now);
     if (cancel_at_.has_value() && HasStopped(now)) return;
   }
 }
@@ -91,7 +91,7 @@ bool ServerThread::CarryOut() {
     if (!tasks_.empty()) std::swap(tasks, tasks_);
   }
   for (const std::function<void()>& task : tasks) task();
-  for (const Asked& one : carried_) one.call->Carry(one.wishes);
+  for (const Asked& one : carried_) one.call->Execute(one.ops);
   const bool had_any = !carried_.empty() || !tasks.empty();
   carried_.clear();
   return had_any;
@@ -101,16 +101,32 @@ void ServerThread::FlushAll() {
   while (!active_.empty()) {
     Connection* const connection = active_.back();
     active_.pop_back();
-    if (!connection->Flush(*poller_)) connections_.erase(connection);
+    if (connection->Flush(*poller_)) {
+      next_timer_ = std::min(next_timer_, connection->next_expiry());
+    } else {
+      connections_.erase(connection);
+    }
   }
 }
 
-void ServerThread::CloseUnused(Clock::time_point now) {
-  look_at_ = now + kLookEvery;
-  for (auto one = connections_.begin(); one != connections_.end();) {
-    const auto here = one++;
-    if (!here->first->IsInUse(now)) connections_.erase(here);
+void ServerThread::RunTimers(Clock::time_point now) {
+  const bool ticks = now >= tick_at_;
+  if (ticks) tick_at_ = now + kTickInterval;
+  timers_ran_at_ = now;
+  next_timer_ = tick_at_;
+  for (const auto& [connection, owned] : connections_) {
+    if (ticks) connection->Tick(now);
+    connection->ExpireCalls(now);
+    next_timer_ = std::min(next_timer_, connection->next_expiry());
   }
+  FlushAll();
+}
+
+std::chrono::milliseconds ServerThread::PollTimeout(Clock::time_point now) const {
+  if (has_own_asks_) return std::chrono::milliseconds(0);
+  if (cancel_at_.has_value()) return kTimerResolution;
+  return std::max(std::chrono::ceil<std::chrono::milliseconds>(next_timer_ - now),
+                  kTimerResolution);
 }
 
 void ServerThread::BeginStop(std::chrono::milliseconds grace) {
@@ -122,8 +138,8 @@ void ServerThread::BeginStop(std::chrono::milliseconds grace) {
 }
 
 bool ServerThread::HasStopped(Clock::time_point now) {
-  if (calls_ == 0 || now >= cancel_at_.value_or(now)) connections_.clear();
-  return calls_ == 0;
+  if (now >= cancel_at_.value_or(now)) connections_.clear();
+  return calls_ == 0 && connections_.empty();
 }
 
 }  // namespace blixard::rpc

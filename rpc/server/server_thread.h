@@ -2,6 +2,7 @@
 #ifndef BLIXARD_RPC_SERVER_SERVER_THREAD_H_
 #define BLIXARD_RPC_SERVER_SERVER_THREAD_H_
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -28,7 +29,7 @@ class ServerThread final : public CallThread {
   // From now on it serves this connection. Thread-safe.
   void Take(TcpSocket socket, Connection::Security security);
 
-  void Ask(Call& call, const CallWishes& wishes) override;
+  void Submit(Call& call, const CallOps& ops) override;
   void CountCalls(int change) override { calls_ += change; }
 
   // Takes no call any more, gives those under way `grace` to end and cancels the others. Again:
@@ -39,7 +40,7 @@ class ServerThread final : public CallThread {
   using Clock = std::chrono::steady_clock;
   struct Asked {
     Call* call;
-    CallWishes wishes;
+    CallOps ops;
   };
 
   ServerThread(const CallRules& rules, std::unique_ptr<SocketPoller> poller);
@@ -48,23 +49,27 @@ class ServerThread final : public CallThread {
   void Run();
   bool CarryOut();  // what was posted and asked; whether there was any
   void FlushAll();
-  void CloseUnused(Clock::time_point now);
+  void RunTimers(Clock::time_point now);
+  std::chrono::milliseconds PollTimeout(Clock::time_point now) const;
   bool HasStopped(Clock::time_point now);
 
   const CallRules& rules_;
   const std::unique_ptr<SocketPoller> poller_;
 
+  std::atomic<int> waking_{0};  // threads in Submit that still need poller_
   std::mutex mutex_;
   std::vector<Asked> asked_;                  // guarded by mutex_
   std::vector<std::function<void()>> tasks_;  // guarded by mutex_
 
   // Of the thread.
-  absl::flat_hash_map<Connection*, std::unique_ptr<Connection>> connections_;
   std::vector<Connection*> active_;
+  absl::flat_hash_map<Connection*, std::unique_ptr<Connection>> connections_;
   std::vector<Asked> carried_;
   bool has_own_asks_ = false;  // which wake nobody
   int calls_ = 0;
-  Clock::time_point look_at_{};
+  Clock::time_point tick_at_{};
+  Clock::time_point timers_ran_at_{};
+  Clock::time_point next_timer_{};              // the next tick, or the earliest deadline of a call
   std::optional<Clock::time_point> cancel_at_;  // it stops
 
   std::thread thread_;

@@ -1,31 +1,46 @@
 #include "rpc/server/stream_call.h"
 
+#include <utility>
+
 namespace blixard::rpc {
 
-// A reaction may end the service's part in the call, but never the call itself: what the service
-// asks is carried out later.
+// A handler's operations run later, so no event can release the call while it is delivered.
 void StreamCall::React() {
-  if (served() == nullptr && !is_closed() && !has_ended()) Serve();
-  if (served() == nullptr) {
-    if (is_closed()) Leave();
-    return;
-  }
-  if (is_closed() && !is_finished() && !std::exchange(is_cancelled_, true)) served()->OnCancel();
-  if (reading_ != nullptr) TellOfRead();
-  if (is_writing_ && (is_closed() || !has_output())) {
-    is_writing_ = false;
-    OnWriteDone(!is_closed());
-  }
-  if (!is_closed() || !is_finished() || reading_ != nullptr || is_writing_) return;
-  served()->OnDone();
+  if (!has_started_ && !is_closed() && !has_ended()) StartHandler();
+  if (handler_ != nullptr) NotifyHandler();
+  if (!is_closed() || (has_started_ && !is_finished())) return;
+  if (handler_ != nullptr) handler_->OnDone();
   Leave();
 }
 
-void StreamCall::TellOfRead() {
-  const bool has_next = has_message() && !is_closed() && !has_ended();
-  if (!has_next && !has_all_input() && !is_closed() && !has_ended()) return;
+void StreamCall::StartHandler() {
+  if (kind() == CallKind::kServerStream) {
+    if (!has_all_input()) return;
+    request_.reset(method_.request->New());
+    if (!TakeOnlyMessage(*request_)) return request_.reset();
+  }
+  has_started_ = true;
+  handler_ = method_.handler(*this, request_.get());
+}
+
+void StreamCall::NotifyHandler() {
+  if (reading_ != nullptr) CompleteRead();
+  const bool is_cancelled = is_closed() || is_aborted();
+  if (is_cancelled && !is_finished() && !std::exchange(has_notified_cancel_, true)) {
+    handler_->OnCancel();
+  }
+  if (is_writing_ && (is_cancelled || !has_output())) {
+    is_writing_ = false;
+    handler_->OnWriteDone(!is_cancelled);
+  }
+}
+
+void StreamCall::CompleteRead() {
+  FailIfTruncated();
+  const bool is_open = !is_closed() && !has_ended();
+  if (is_open && !has_message() && !has_all_input()) return;
   google::protobuf::Message& message = *std::exchange(reading_, nullptr);
-  OnReadDone(has_next && TakeMessage(message));
+  handler_->OnReadDone(is_open && has_message() && TakeMessage(message));
 }
 
 }  // namespace blixard::rpc

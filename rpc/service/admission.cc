@@ -23,27 +23,37 @@ grpc::Status RefusedStatus(const std::string& client, const ClientLimits::Decisi
 
 }  // namespace
 
-grpc::Status Admission::Admit(grpc::CallbackServerContext& call, std::string& tenant) {
-  auto* const context = dynamic_cast<CallContext*>(&call);
-  if (context == nullptr) return grpc::Status::OK;
-  const CallOrigin& origin = context->origin();
-  std::string name;
-  if (access_ != nullptr) {
-    absl::StatusOr<Caller> caller =
-        access_->Identify(origin.certificate, context->head().Find("authorization"));
-    if (!caller.ok()) return ToGrpcStatus(caller.status());
-    tenant = std::move(caller->tenant);
-    name = std::move(caller->name);
-  }
-  const std::string& client = name.empty() ? origin.host : name;
-  const ClientLimits::Decision decision = limits_.Admit(client, context->place);
+// The server has checked the role when the headers arrived, but the request may come much later.
+absl::StatusOr<Caller> Admission::Authorize(const CallContext& call) const {
+  if (access_ == nullptr) return Caller();
+  absl::StatusOr<Caller> caller =
+      access_->Identify(call.origin().certificate, call.head().Find("authorization"));
+  if (!caller.ok() || !call.origin().is_secured || MayCall(caller->role, call.head().path()))
+    return caller;
+  return absl::PermissionDeniedError(
+      absl::StrCat("the role ", NameOf(caller->role), " may not call ", call.head().path()));
+}
+
+grpc::Status Admission::Admit(CallContext& call) {
+  absl::StatusOr<Caller> caller = Authorize(call);
+  if (!caller.ok()) return ToGrpcStatus(caller.status());
+  call.tenant = std::move(caller->tenant);
+  const std::string& client = caller->name.empty() ? call.origin().host : caller->name;
+  const auto cost = call.origin().continues_stream ? ClientLimits::Cost::kContinuation
+                                                   : ClientLimits::Cost::kNewCall;
+  const ClientLimits::Decision decision = limits_.Admit(client, call.place, cost);
   return decision.answer == ClientLimits::Answer::kAdmitted ? grpc::Status::OK
                                                             : RefusedStatus(client, decision);
 }
 
-grpc::Status Admit(Admission* admission, grpc::CallbackServerContext& call) {
-  std::string tenant;
-  return admission == nullptr ? grpc::Status::OK : admission->Admit(call, tenant);
+grpc::Status Admission::Recheck(const CallContext& call) const {
+  const absl::StatusOr<Caller> caller = Authorize(call);
+  if (!caller.ok()) return ToGrpcStatus(caller.status());
+  if (!call.place.is_taken() || caller->tenant.empty() || caller->tenant == call.tenant)
+    return grpc::Status::OK;
+  return {grpc::StatusCode::PERMISSION_DENIED,
+          absl::StrCat("the caller is now restricted to tenant \"", caller->tenant,
+                       "\"; start a new call")};
 }
 
 }  // namespace blixard::rpc

@@ -2,11 +2,10 @@
 #ifndef BLIXARD_RPC_SERVICE_ADMISSION_H_
 #define BLIXARD_RPC_SERVICE_ADMISSION_H_
 
-#include <grpcpp/server_context.h>
 #include <grpcpp/support/status.h>
 
-#include <string>
-
+#include "absl/status/statusor.h"
+#include "rpc/server/call_context.h"
 #include "rpc/server/client_limits.h"
 #include "rpc/service/access.h"
 
@@ -21,18 +20,19 @@ class Admission {
 
   void Change(const ClientLimit& limit) { limits_.Change(limit); }
 
-  // OK: the call takes a place until it ends, and `tenant` is whose VMs alone it may be about,
-  // empty for those of all. Else UNAUTHENTICATED, or RESOURCE_EXHAUSTED with a RetryInfo. Calls of
-  // another server than GrpcServer are all admitted.
-  grpc::Status Admit(grpc::CallbackServerContext& call, std::string& tenant);
+  // Authorizes the caller and applies its limits. On OK, sets the tenant and the place of `call`.
+  // Errors: UNAUTHENTICATED, PERMISSION_DENIED, or RESOURCE_EXHAUSTED with a RetryInfo.
+  grpc::Status Admit(CallContext& call);
+
+  // Checks that the credentials of an open stream still grant what it was admitted with.
+  grpc::Status Recheck(const CallContext& call) const;
 
  private:
+  absl::StatusOr<Caller> Authorize(const CallContext& call) const;
+
   const Access* const access_;
   ClientLimits limits_;
 };
-
-// The same for a call that is about no tenant's VMs. OK without `admission`.
-grpc::Status Admit(Admission* admission, grpc::CallbackServerContext& call);
 
 }  // namespace blixard::rpc
 

@@ -8,7 +8,6 @@
 #include "raft/core/checksum.h"
 #include "raft/runtime/read_listener.h"
 #include "raft/runtime/snapshot_stream.h"
-#include "rpc/service/refused_stream.h"
 #include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
@@ -28,15 +27,16 @@ class AwaitedRead : public raft::ReadListener {
 }  // namespace
 
 // Deletes itself when gRPC is done with it, for which the thread that writes waits.
-class BackupService::Stream : public grpc::ServerWriteReactor<v1::BackupPiece>,
-                              public raft::SnapshotSink {
+class BackupService::Stream : public StreamHandler, public raft::SnapshotSink {
  public:
+  explicit Stream(ServerStream& call) : call_(call) {}
+
   // Of the thread that writes.
   void Run(BackupService& service, v1::Consistency consistency) {
     const absl::Status written = SendAll(service, consistency);
     {
       std::unique_lock lock(mutex_);
-      Finish(ToGrpcStatus(written));
+      call_.Finish(ToGrpcStatus(written));
       done_.wait(lock, [this] { return is_done_; });
     }
     delete this;
@@ -89,13 +89,14 @@ class BackupService::Stream : public grpc::ServerWriteReactor<v1::BackupPiece>,
     std::unique_lock lock(mutex_);
     if (!is_broken_) {
       is_writing_ = true;
-      StartWrite(&piece_);
+      call_.StartWrite(piece_);
       done_.wait(lock, [this] { return !is_writing_; });
     }
     piece_.Clear();
     return is_broken_ ? absl::CancelledError("the client is gone") : absl::OkStatus();
   }
 
+  ServerStream& call_;
   v1::BackupPiece piece_;
   uint64_t bytes_ = 0;
   uint32_t crc32c_ = 0;
@@ -112,26 +113,25 @@ BackupService::~BackupService() {
 }
 
 ServiceMethods BackupService::Methods() {
-  ServiceMethods methods(v1::Backup::service_full_name());
+  ServiceMethods methods("blixard.v1.Backup");
   methods.Add("Save", *this, &BackupService::Save);
   return methods;
 }
 
-grpc::ServerWriteReactor<v1::BackupPiece>* BackupService::Save(
-    grpc::CallbackServerContext* context, const v1::SaveBackupRequest* request) {
-  using Refused = RefusedStream<grpc::ServerWriteReactor<v1::BackupPiece>>;
-  if (const grpc::Status admitted = Admit(admission_, *context); !admitted.ok()) {
-    return new Refused(admitted);
+StreamHandler* BackupService::Save(ServerStream& call, const v1::SaveBackupRequest& request) {
+  if (const grpc::Status admitted = admission_.Admit(call.context()); !admitted.ok()) {
+    return Reject(call, admitted);
   }
   const std::lock_guard lock(mutex_);
   if (is_busy_) {
-    return new Refused(BusyStatus(
-        "this replica gives another copy already: ask another one, or later", absl::Seconds(1)));
+    return Reject(call,
+                  BusyStatus("this replica gives another copy already: ask another one, or later",
+                             absl::Seconds(1)));
   }
   if (thread_.joinable()) thread_.join();  // it has given its copy, and ends
   is_busy_ = true;
-  auto* const stream = new Stream();
-  thread_ = std::thread([this, stream, consistency = request->consistency()] {
+  auto* const stream = new Stream(call);
+  thread_ = std::thread([this, stream, consistency = request.consistency()] {
     stream->Run(*this, consistency);
     const std::lock_guard done(mutex_);
     is_busy_ = false;

@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "raft/runtime/replica.h"
-#include "rpc/proto/backup.grpc.pb.h"
+#include "rpc/proto/backup.pb.h"
 #include "rpc/server/service_methods.h"
 #include "rpc/service/admission.h"
 #include "scheduler/replicated/placement_state_machine.h"
@@ -15,25 +15,23 @@ namespace blixard::rpc {
 
 // One copy at a time, in a thread of its own, which the client's reading slows down and nobody
 // else. Thread-safe. All it is given outlives the server, and this too.
-class BackupService : public v1::Backup::CallbackService {
+class BackupService {
  public:
-  // Without `admission` anybody may ask as often as they like.
   BackupService(raft::Replica& replica, scheduler::PlacementStateMachine& state,
-                Admission* admission = nullptr)
+                Admission& admission)
       : replica_(replica), state_(state), admission_(admission) {}
-  ~BackupService() override;  // once the server has ended every call
+  ~BackupService();  // once the server has ended every call
 
   ServiceMethods Methods();  // for GrpcServer
-
-  grpc::ServerWriteReactor<v1::BackupPiece>* Save(grpc::CallbackServerContext* context,
-                                                  const v1::SaveBackupRequest* request) override;
 
  private:
   class Stream;
 
+  StreamHandler* Save(ServerStream& call, const v1::SaveBackupRequest& request);
+
   raft::Replica& replica_;
   scheduler::PlacementStateMachine& state_;
-  Admission* const admission_;
+  Admission& admission_;
   std::mutex mutex_;
   bool is_busy_ = false;  // guarded by mutex_
   std::thread thread_;    // guarded by mutex_

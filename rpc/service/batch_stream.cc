@@ -4,94 +4,90 @@
 #include <string>
 #include <utility>
 
-#include "absl/status/status.h"
 #include "rpc/service/access.h"
-#include "rpc/service/change_requests.h"
 #include "rpc/status/error_status.h"
-#include "scheduler/replicated/request.h"
 
 namespace blixard::rpc {
 
-BatchStream::BatchStream(PlacementCalls& calls, std::string tenant)
-    : calls_(calls), tenant_(std::move(tenant)) {
+BatchStream::BatchStream(ServerStream& stream, PlacementCalls& calls, Forwarder& forwarder)
+    : stream_(stream), calls_(calls), forwarder_(forwarder) {
   for (Batch& batch : batches_) batch.stream = this;
   const std::lock_guard lock(mutex_);
   ReadNext();
 }
 
 void BatchStream::ReadNext() {
-  if (reading_ || has_read_all_ || has_finished_ || is_cancelled_ || count_ == kWindow) return;
+  if (reading_ || is_forwarding_ || count_ == kWindow) return;
+  if (has_read_all_ || has_failed_ || has_finished_ || is_cancelled_) return;
   reading_ = true;
-  StartRead(&at(count_).request);
+  arena_.Reset();
+  request_ = v1::PlaceVmsRequest::default_instance().New(&arena_);
+  stream_.StartRead(*request_);
 }
 
 // The next batch is read only after this one has been proposed: they keep their order.
 void BatchStream::OnReadDone(bool ok) {
-  Batch* batch = nullptr;
-  {
-    const std::lock_guard lock(mutex_);
-    if (!ok) {
-      reading_ = false;
-      has_read_all_ = true;
-      return WriteNext();
-    }
-    batch = &at(count_++);
-    ++users_;
+  std::unique_lock lock(mutex_);
+  if (!ok || has_failed_) {
+    reading_ = false;
+    has_read_all_ = true;
+    return WriteNext();
   }
-  std::string body;
-  scheduler::Request request;
-  const grpc::Status allowed = CheckCaller(batch->request);
-  const absl::Status valid = Convert(batch->request, body, request);
-  if (!allowed.ok()) {
-    batch->Finish(allowed);
-  } else if (valid.ok()) {
-    calls_.Start(request, static_cast<BatchCall*>(batch), &batch->response);
-  } else {
-    batch->Finish(ToGrpcStatus(valid));
-  }
-  const std::lock_guard lock(mutex_);
+  is_forwarding_ = count_ == 0 && forwarder_.ShouldForward(stream_.context());
+  Batch& batch = at(count_++);
+  ++in_flight_;
+  lock.unlock();
+  Dispatch(batch, std::exchange(position_, StreamPosition::kContinuation));
+  lock.lock();
   reading_ = false;
   ReadNext();
 }
 
+void BatchStream::Dispatch(Batch& batch, StreamPosition position) {
+  if (grpc::Status allowed = CheckCaller(*request_); !allowed.ok()) return batch.Finish(allowed);
+  if (is_forwarding_) return forwarder_.Forward(batch, *request_, batch.response, position);
+  calls_.Start(batch, *request_, batch.response);
+}
+
 grpc::Status BatchStream::CheckCaller(const v1::PlaceVmsRequest& batch) const {
-  if (tenant_.empty()) return grpc::Status::OK;
+  const std::string& tenant = stream_.context().tenant;
+  if (tenant.empty()) return grpc::Status::OK;
   const bool takes_over =
       batch.like().runs() || std::any_of(batch.vms().begin(), batch.vms().end(),
                                          [](const v1::NewVm& vm) { return vm.runs(); });
-  return takes_over ? TakesOverStatus() : CheckTenant(tenant_, batch.tenant());
+  return takes_over ? TakesOverStatus() : CheckTenant(tenant, batch.tenant());
 }
 
 void BatchStream::OnBatchEnd(Batch& batch, grpc::Status status) {
-  {
-    const std::lock_guard lock(mutex_);
-    batch.status = std::move(status);
-    batch.has_ended = true;
-    WriteNext();
-  }
-  Leave();
+  const std::lock_guard lock(mutex_);
+  has_failed_ = has_failed_ || !status.ok();
+  batch.status = std::move(status);
+  batch.has_ended = true;
+  --in_flight_;
+  WriteNext();
 }
 
+// Responses are written also after a cancellation, so that the audit log sees their outcome.
 void BatchStream::WriteNext() {
   if (writing_ || has_finished_) return;
-  if (is_cancelled_) return End(grpc::Status::CANCELLED);
   if (count_ == 0) {
-    if (has_read_all_) End(grpc::Status::OK);
+    if (is_cancelled_) return EndWhenDrained(grpc::Status::CANCELLED);
+    if (has_read_all_) EndWhenDrained(grpc::Status::OK);
     return;
   }
   Batch& next = at(0);
   if (!next.has_ended) return;
-  if (!next.status.ok()) return End(next.status);
+  if (!next.status.ok()) return EndWhenDrained(next.status);
   writing_ = true;
-  StartWrite(&next.response);
+  stream_.StartWrite(next.response);
 }
 
 void BatchStream::OnWriteDone(bool ok) {
   const std::lock_guard lock(mutex_);
   writing_ = false;
+  is_forwarding_ = false;
   is_cancelled_ = is_cancelled_ || !ok;
   Batch& written = at(0);
-  written.request.Clear();
   written.response.Clear();
   written.has_ended = false;
   first_ = (first_ + 1) % kWindow;
@@ -106,18 +102,24 @@ void BatchStream::OnCancel() {
   WriteNext();
 }
 
-void BatchStream::End(const grpc::Status& status) {
+// Batches in flight use the call's context, and count toward the client's limit through it.
+void BatchStream::EndWhenDrained(const grpc::Status& status) {
+  if (in_flight_ > 0) return;
   has_finished_ = true;
-  Finish(status);
+  // NotLeader promises that no batch without a response was executed.
+  for (size_t i = 1; i < count_ && FindNotLeader(status).has_value(); ++i) {
+    if (FindNotLeader(at(i).status).has_value()) continue;
+    return stream_.Finish({grpc::StatusCode::UNAVAILABLE,
+                           "leadership changed during the stream; retry the batches without a "
+                           "response with the same request_id"});
+  }
+  stream_.Finish(status);
 }
 
-void BatchStream::OnDone() { Leave(); }
-
-void BatchStream::Leave() {
+void BatchStream::OnDone() {
   {
     const std::lock_guard lock(mutex_);
-    if (--users_ > 0) return;
-  }
+  }  // waits for the thread that called Finish
   delete this;
 }
 

@@ -3,25 +3,28 @@
 #ifndef BLIXARD_RPC_SERVICE_BATCH_STREAM_H_
 #define BLIXARD_RPC_SERVICE_BATCH_STREAM_H_
 
-#include <grpcpp/support/server_callback.h>
+#include <google/protobuf/arena.h>
 
 #include <array>
 #include <cstddef>
 #include <mutex>
 
 #include "rpc/proto/placement.pb.h"
+#include "rpc/server/handler.h"
+#include "rpc/service/forwarder.h"
 #include "rpc/service/placement_calls.h"
 
 namespace blixard::rpc {
 
-// Deletes itself when gRPC is done with it and no batch is under way.
-class BatchStream : public grpc::ServerBidiReactor<v1::PlaceVmsRequest, v1::PlaceVmsResponse> {
+// The leader pipelines up to kWindow batches. A follower forwards one batch at a time, which keeps
+// their order and lets the stream outlive a leader change. Deletes itself when the call is done.
+class BatchStream : public StreamHandler {
  public:
   // That were read and not answered; gRPC holds the client back meanwhile.
   static constexpr size_t kWindow = 8;
 
-  // `calls` outlives every call. All batches have to be of `tenant`, if it is not empty.
-  explicit BatchStream(PlacementCalls& calls, std::string tenant = "");
+  // `calls` and `forwarder` outlive every call.
+  BatchStream(ServerStream& stream, PlacementCalls& calls, Forwarder& forwarder);
 
   void OnReadDone(bool ok) override;
   void OnWriteDone(bool ok) override;
@@ -29,11 +32,11 @@ class BatchStream : public grpc::ServerBidiReactor<v1::PlaceVmsRequest, v1::Plac
   void OnDone() override;
 
  private:
-  struct Batch : public BatchCall {
+  struct Batch : public ServerCall {
+    CallContext& context() override { return stream->stream_.context(); }
     void Finish(grpc::Status ended) override { stream->OnBatchEnd(*this, std::move(ended)); }
 
     BatchStream* stream = nullptr;
-    v1::PlaceVmsRequest request;
     v1::PlaceVmsResponse response;
     bool has_ended = false;
     grpc::Status status;
@@ -43,21 +46,27 @@ class BatchStream : public grpc::ServerBidiReactor<v1::PlaceVmsRequest, v1::Plac
   Batch& at(size_t place) { return batches_[(first_ + place) % kWindow]; }
   void ReadNext();
   void WriteNext();
-  void End(const grpc::Status& status);
+  void EndWhenDrained(const grpc::Status& status);
 
   void OnBatchEnd(Batch& batch, grpc::Status status);
-  void Leave();  // the last user deletes the stream
+  void Dispatch(Batch& batch, StreamPosition position);
 
   grpc::Status CheckCaller(const v1::PlaceVmsRequest& batch) const;
 
+  ServerStream& stream_;
   PlacementCalls& calls_;
-  const std::string tenant_;
+  Forwarder& forwarder_;
   std::mutex mutex_;
   // All below guarded by mutex_; but a batch's messages belong to whom it was given.
   std::array<Batch, kWindow> batches_;
   size_t first_ = 0;
   size_t count_ = 0;  // that were read and not answered
-  size_t users_ = 1;  // gRPC, and batches under way
+  size_t in_flight_ = 0;
+  google::protobuf::Arena arena_;  // holds request_; reset for each batch
+  v1::PlaceVmsRequest* request_ = nullptr;
+  StreamPosition position_ = StreamPosition::kFirst;
+  bool is_forwarding_ = false;
+  bool has_failed_ = false;
   bool reading_ = false;
   bool writing_ = false;
   bool has_read_all_ = false;

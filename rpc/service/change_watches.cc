@@ -24,6 +24,10 @@ constexpr int kEnoughChanges = 1000;
 constexpr auto kPause = std::chrono::milliseconds(1);
 // How far the state is, for those whom no change concerned.
 constexpr auto kTellProgressEvery = std::chrono::seconds(1);
+// An idle watch still gets a response this often, well within the idle timeouts of proxies.
+constexpr auto kIdleProgressInterval = std::chrono::seconds(5);
+// Shorter than the interval of the probe, so that a poll can find it with no read in flight.
+constexpr auto kPollInterval = std::chrono::milliseconds(250);
 
 bool IsOfVm(const StateChange& change) {
   return change.kind == StateChange::Kind::kVm || change.kind == StateChange::Kind::kVmGone;
@@ -47,14 +51,20 @@ grpc::Status Stopping() {
           "this replica stops: go on at another one, behind the last applied_index"};
 }
 
+grpc::Status CutOff() {
+  return {grpc::StatusCode::UNAVAILABLE,
+          "this replica is cut off from the leader and may miss changes; resume the watch at "
+          "another replica from the last applied_index"};
+}
+
 }  // namespace
 
 // Deletes itself when gRPC is done with it.
-class ChangeWatches::Watch : public grpc::ServerWriteReactor<v1::WatchResponse> {
+class ChangeWatches::Watch : public StreamHandler {
  public:
-  // `owner` null: it was refused.
-  Watch(ChangeWatches* owner, const v1::WatchRequest& request)
+  Watch(ChangeWatches* owner, ServerStream& stream, const v1::WatchRequest& request)
       : owner_(owner),
+        stream_(stream),
         request_(request),
         told_{request.after_index()},
         written_{request.after_index()} {
@@ -72,13 +82,12 @@ class ChangeWatches::Watch : public grpc::ServerWriteReactor<v1::WatchResponse> 
   }
 
   void OnCancel() override {
-    if (owner_ == nullptr) return;
     const std::lock_guard lock(owner_->mutex_);
     EndSoon(grpc::Status::CANCELLED);
   }
 
   void OnDone() override {
-    if (owner_ != nullptr) {
+    {
       const std::lock_guard lock(owner_->mutex_);
       owner_->watches_.erase(this);
     }
@@ -93,10 +102,12 @@ class ChangeWatches::Watch : public grpc::ServerWriteReactor<v1::WatchResponse> 
 
   void End(const grpc::Status& status) {
     if (std::exchange(has_finished_, true)) return;
-    Finish(status);
+    stream_.Finish(status);
   }
 
-  void TellNext(const scheduler::PlacementStateMachine& state) {
+  void TellNext(const scheduler::PlacementStateMachine& state,
+                const FreshnessProbe::Freshness& freshness) {
+    if (freshness.is_cut_off) return EndSoon(CutOff());
     if (is_writing_ || has_finished_) return;
     response_.Clear();
     raft::LogIndex last = told_;
@@ -110,15 +121,21 @@ class ChangeWatches::Watch : public grpc::ServerWriteReactor<v1::WatchResponse> 
           return true;
         });
     if (!applied) return End(Forgotten());
+    if (told_ > std::max(*applied, freshness.committed)) {
+      // Either this replica lags, or the position is not from this cluster's history.
+      if (freshness.confirmed_at > started_at_) End(AheadOfCluster(freshness.committed));
+      return;
+    }
     told_ = is_full ? last : std::max(told_, *applied);
     const auto time = std::chrono::steady_clock::now();
-    const bool is_due = told_ > written_ && time >= written_at_ + kTellProgressEvery;
+    const bool is_due =
+        time >= written_at_ + (told_ > written_ ? kTellProgressEvery : kIdleProgressInterval);
     if (response_.changes().empty() && !is_due) return;
     response_.set_applied_index(told_.value);
     written_ = told_;
     written_at_ = time;
     is_writing_ = true;
-    StartWrite(&response_);
+    stream_.StartWrite(response_);
   }
 
  private:
@@ -133,41 +150,48 @@ class ChangeWatches::Watch : public grpc::ServerWriteReactor<v1::WatchResponse> 
 
   grpc::Status Forgotten() const {
     return {grpc::StatusCode::OUT_OF_RANGE,
-            absl::StrCat("after_index: want an entry whose later changes this replica still knows, "
-                         "got ",
-                         told_.value, ": list nodes and VMs anew, and go on from there")};
+            absl::StrCat("after_index ", told_.value,
+                         " is too old or from before a restore; list nodes and VMs again and watch "
+                         "from their applied_index")};
+  }
+
+  grpc::Status AheadOfCluster(raft::LogIndex committed) const {
+    return {grpc::StatusCode::OUT_OF_RANGE,
+            absl::StrCat("after_index ", told_.value,
+                         " is ahead of the cluster, which is at index ", committed.value,
+                         "; list nodes and VMs again and watch from their applied_index")};
   }
 
   ChangeWatches* const owner_;
+  ServerStream& stream_;
+  const std::chrono::steady_clock::time_point started_at_ = std::chrono::steady_clock::now();
   v1::WatchRequest request_;
   // All below guarded by the owner's mutex.
   v1::WatchResponse response_;
   raft::LogIndex told_;  // up to here nothing is left to tell
   raft::LogIndex written_;
-  std::chrono::steady_clock::time_point written_at_{};
+  std::chrono::steady_clock::time_point written_at_ = started_at_ - kIdleProgressInterval;
   std::optional<grpc::Status> end_;
   bool is_writing_ = false;
   bool has_finished_ = false;
 };
 
-ChangeWatches::ChangeWatches(const scheduler::PlacementStateMachine& state)
-    : state_(state), thread_([this] { Run(); }) {
+ChangeWatches::ChangeWatches(const scheduler::PlacementStateMachine& state,
+                             FreshnessProbe::Read read, std::chrono::nanoseconds cut_off_timeout)
+    : state_(state), probe_(std::move(read), cut_off_timeout), thread_([this] { Run(); }) {
   state_.SetAppliedListener(this);
 }
 
 ChangeWatches::~ChangeWatches() { Stop(); }
 
-grpc::ServerWriteReactor<v1::WatchResponse>* ChangeWatches::Start(const v1::WatchRequest& request) {
+StreamHandler* ChangeWatches::Start(ServerStream& stream, const v1::WatchRequest& request) {
   const std::lock_guard lock(mutex_);
-  if (stops_ || watches_.size() >= kMaxWatches) {
-    auto* const refused = new Watch(nullptr, request);
-    refused->End(stops_ ? Stopping()
-                        : BusyStatus(absl::StrCat("want at most ", kMaxWatches,
-                                                  " watches at one replica, got one more: watch "
-                                                  "another one")));
-    return refused;
+  if (stops_) return Reject(stream, Stopping());
+  if (watches_.size() >= kMaxWatches) {
+    return Reject(stream, BusyStatus(absl::StrCat("this replica already serves its limit of ",
+                                                  kMaxWatches, " watches; watch another replica")));
   }
-  auto* const watch = new Watch(this, request);
+  auto* const watch = new Watch(this, stream, request);
   watches_.insert(watch);
   is_watched_.store(true);
   Wake();
@@ -183,20 +207,21 @@ void ChangeWatches::Wake() {
 }
 
 void ChangeWatches::Run() {
-  bool is_watched = false;
+  bool polls = false;
   while (true) {
-    if (!is_watched) {
+    if (!polls) {
       woken_.acquire();
       is_woken_.store(false);
-    } else if (woken_.try_acquire_for(kTellProgressEvery)) {
+    } else if (woken_.try_acquire_for(kPollInterval)) {
       is_woken_.store(false);
     }
+    const FreshnessProbe::Freshness freshness = probe_.Poll(std::chrono::steady_clock::now());
     {
       const std::lock_guard lock(mutex_);
       if (stops_) return;
-      for (Watch* const watch : watches_) watch->TellNext(state_);
-      is_watched = !watches_.empty();
-      is_watched_.store(is_watched);
+      for (Watch* const watch : watches_) watch->TellNext(state_, freshness);
+      polls = !watches_.empty() || freshness.is_waiting;
+      is_watched_.store(!watches_.empty());
     }
     std::this_thread::sleep_for(kPause);
   }

@@ -2,9 +2,8 @@
 #ifndef BLIXARD_RPC_SERVICE_CHANGE_WATCHES_H_
 #define BLIXARD_RPC_SERVICE_CHANGE_WATCHES_H_
 
-#include <grpcpp/support/server_callback.h>
-
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <mutex>
 #include <semaphore>
@@ -12,6 +11,8 @@
 #include <thread>
 
 #include "rpc/proto/placement.pb.h"
+#include "rpc/server/handler.h"
+#include "rpc/service/freshness_probe.h"
 #include "scheduler/replicated/placement_state_machine.h"
 
 namespace blixard::rpc {
@@ -22,11 +23,13 @@ inline constexpr size_t kMaxWatches = 1024;  // beyond, they are refused with RE
 // nobody.
 class ChangeWatches : public scheduler::AppliedListener {
  public:
-  // `state` outlives it.
-  explicit ChangeWatches(const scheduler::PlacementStateMachine& state);
+  // `state` outlives it. Watches end with UNAVAILABLE when `read` has not succeeded for
+  // `cut_off_timeout`.
+  ChangeWatches(const scheduler::PlacementStateMachine& state, FreshnessProbe::Read read,
+                std::chrono::nanoseconds cut_off_timeout);
   ~ChangeWatches() override;  // after Stop, once gRPC has ended every call
 
-  grpc::ServerWriteReactor<v1::WatchResponse>* Start(const v1::WatchRequest& request);
+  StreamHandler* Start(ServerStream& stream, const v1::WatchRequest& request);
 
   // Ends every watch with UNAVAILABLE: clients go on elsewhere. Nothing is applied any more.
   void Stop();
@@ -40,6 +43,7 @@ class ChangeWatches : public scheduler::AppliedListener {
   void Wake();
 
   const scheduler::PlacementStateMachine& state_;
+  FreshnessProbe probe_;
   std::atomic<bool> is_watched_{false};
   std::atomic<bool> is_woken_{false};
   std::binary_semaphore woken_{0};

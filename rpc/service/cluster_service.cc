@@ -139,25 +139,20 @@ void FillInPools(v1::ReplicaStatus* response) {
 }  // namespace
 
 ServiceMethods ClusterService::Methods() {
-  ServiceMethods methods(v1::Cluster::service_full_name());
+  ServiceMethods methods("blixard.v1.Cluster");
   methods.Add("GetStatus", *this, &ClusterService::GetStatus);
   return methods;
 }
 
-grpc::ServerUnaryReactor* ClusterService::GetStatus(grpc::CallbackServerContext* context,
-                                                    const v1::GetStatusRequest*,
-                                                    v1::ReplicaStatus* response) {
-  grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-  if (const grpc::Status admitted = Admit(admission_, *context); !admitted.ok()) {
-    reactor->Finish(admitted);
-    return reactor;
-  }
-  FillInPools(response);
-  replica_.AskStatus([this, reactor, response](const raft::ReplicaStatus& status) {
-    Describe(status, response);
-    reactor->Finish(grpc::Status::OK);
+void ClusterService::GetStatus(ServerCall& call, const v1::GetStatusRequest&,
+                               v1::ReplicaStatus& response) {
+  const grpc::Status admitted = admission_.Admit(call.context());
+  if (!admitted.ok()) return call.Finish(admitted);
+  FillInPools(&response);
+  replica_.AskStatus([this, &call, &response](const raft::ReplicaStatus& status) {
+    Describe(status, &response);
+    call.Finish(grpc::Status::OK);
   });
-  return reactor;
 }
 
 void ClusterService::Describe(const raft::ReplicaStatus& status,

@@ -7,7 +7,7 @@
 
 #include "raft/runtime/replica.h"
 #include "raft/runtime/replica_status.h"
-#include "rpc/proto/cluster.grpc.pb.h"
+#include "rpc/proto/cluster.pb.h"
 #include "rpc/server/service_methods.h"
 #include "rpc/service/admission.h"
 #include "scheduler/replicated/placement_state_machine.h"
@@ -16,14 +16,13 @@ namespace blixard::rpc {
 
 // Thread-safe. All it is given outlives the server. No call waits in a thread of the server: the
 // replica finishes it.
-class ClusterService : public v1::Cluster::CallbackService {
+class ClusterService {
  public:
   // `log_file_bytes` is the size of each file of the replica's log. `is_open`: others than programs
-  // of this machine reach it without a certificate. Without `admission` anybody may ask as often as
-  // they like.
+  // of this machine reach it without a certificate.
   ClusterService(raft::Replica& replica, const scheduler::PlacementStateMachine& state,
-                 std::function<v1::NotLeader()> find_leader, uint64_t log_file_bytes,
-                 bool is_open = false, Admission* admission = nullptr)
+                 std::function<v1::NotLeader()> find_leader, uint64_t log_file_bytes, bool is_open,
+                 Admission& admission)
       : replica_(replica),
         state_(state),
         find_leader_(std::move(find_leader)),
@@ -33,20 +32,19 @@ class ClusterService : public v1::Cluster::CallbackService {
 
   ServiceMethods Methods();  // for GrpcServer
 
-  grpc::ServerUnaryReactor* GetStatus(grpc::CallbackServerContext* context,
-                                      const v1::GetStatusRequest* request,
-                                      v1::ReplicaStatus* response) override;
-
   // What GetStatus answers, without the pools, when the replica says `status` of itself.
   void Describe(const raft::ReplicaStatus& status, v1::ReplicaStatus* response) const;
 
  private:
+  void GetStatus(ServerCall& call, const v1::GetStatusRequest& request,
+                 v1::ReplicaStatus& response);
+
   raft::Replica& replica_;
   const scheduler::PlacementStateMachine& state_;
   const std::function<v1::NotLeader()> find_leader_;
   const uint64_t log_file_bytes_;
   const bool is_open_;
-  Admission* const admission_;
+  Admission& admission_;
 };
 
 }  // namespace blixard::rpc

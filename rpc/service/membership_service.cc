@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <type_traits>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -43,7 +44,9 @@ ReplicaRequest Changing(MemberChange change) {
   return request;
 }
 
-absl::StatusOr<ReplicaRequest> PlanPromote(const NodeStatus& now, uint64_t id) {
+absl::StatusOr<ReplicaRequest> Plan(const NodeStatus& now,
+                                    const v1::PromoteMemberRequest& request) {
+  const uint64_t id = request.replica_id();
   if (absl::Status member = CheckMember(now, id); !member.ok()) return member;
   return Changing({.type = MemberChangeType::kAddVoter, .id = ReplicaId{id}});
 }
@@ -72,7 +75,8 @@ absl::Status CheckEnoughAreLeft(const NodeStatus& now, uint64_t removed) {
                    "promote another one first"));
 }
 
-absl::StatusOr<ReplicaRequest> PlanRemove(const NodeStatus& now, uint64_t id) {
+absl::StatusOr<ReplicaRequest> Plan(const NodeStatus& now, const v1::RemoveMemberRequest& request) {
+  const uint64_t id = request.replica_id();
   if (absl::Status member = CheckMember(now, id); !member.ok()) return member;
   if (now.configuration.HasVoter(ReplicaId{id})) {
     if (absl::Status enough = CheckEnoughAreLeft(now, id); !enough.ok()) return enough;
@@ -80,7 +84,9 @@ absl::StatusOr<ReplicaRequest> PlanRemove(const NodeStatus& now, uint64_t id) {
   return Changing({.type = MemberChangeType::kRemove, .id = ReplicaId{id}});
 }
 
-absl::StatusOr<ReplicaRequest> PlanTransfer(const NodeStatus& now, uint64_t id) {
+absl::StatusOr<ReplicaRequest> Plan(const NodeStatus& now,
+                                    const v1::TransferLeadershipRequest& request) {
+  const uint64_t id = request.replica_id();
   const ReplicaRequest transfer{.kind = ReplicaRequest::Kind::kTransfer, .to = ReplicaId{id}};
   if (id == 0) return transfer;
   if (absl::Status member = CheckMember(now, id); !member.ok()) return member;
@@ -116,23 +122,17 @@ void FillIn(const PeerStatus& peer, const NodeStatus& now, v1::Member* member) {
 }  // namespace
 
 ServiceMethods MembershipService::Methods() {
-  ServiceMethods methods(v1::Membership::service_full_name());
-  methods.Add("ListMembers", *this, &MembershipService::ListMembers);
-  methods.Add("AddMember", *this, &MembershipService::AddMember);
-  methods.Add("PromoteMember", *this, &MembershipService::PromoteMember);
-  methods.Add("RemoveMember", *this, &MembershipService::RemoveMember);
-  methods.Add("TransferLeadership", *this, &MembershipService::TransferLeadership);
+  using Self = MembershipService;
+  ServiceMethods methods("blixard.v1.Membership");
+  methods.Add("ListMembers", *this, &Self::Serve<v1::ListMembersRequest, v1::ListMembersResponse>);
+  methods.Add("AddMember", *this, &Self::Serve<v1::AddMemberRequest, v1::ChangeMembersResponse>);
+  methods.Add("PromoteMember", *this,
+              &Self::Serve<v1::PromoteMemberRequest, v1::ChangeMembersResponse>);
+  methods.Add("RemoveMember", *this,
+              &Self::Serve<v1::RemoveMemberRequest, v1::ChangeMembersResponse>);
+  methods.Add("TransferLeadership", *this,
+              &Self::Serve<v1::TransferLeadershipRequest, v1::TransferLeadershipResponse>);
   return methods;
-}
-
-grpc::ServerUnaryReactor* MembershipService::ListMembers(grpc::CallbackServerContext* context,
-                                                         const v1::ListMembersRequest*,
-                                                         v1::ListMembersResponse* response) {
-  return OnLeader(context,
-                  [this, response](const NodeStatus& now, grpc::ServerUnaryReactor* reactor) {
-                    Describe(now, response);
-                    reactor->Finish(grpc::Status::OK);
-                  });
 }
 
 void MembershipService::Describe(const NodeStatus& now, v1::ListMembersResponse* response) const {
@@ -174,67 +174,34 @@ absl::StatusOr<ReplicaRequest> MembershipService::PlanAdd(
                    .address = request.address()});
 }
 
-grpc::ServerUnaryReactor* MembershipService::AddMember(grpc::CallbackServerContext* context,
-                                                       const v1::AddMemberRequest* request,
-                                                       v1::ChangeMembersResponse*) {
-  return Execute(context,
-                 [this, request](const NodeStatus& now) { return PlanAdd(now, *request); });
-}
-
-grpc::ServerUnaryReactor* MembershipService::PromoteMember(grpc::CallbackServerContext* context,
-                                                           const v1::PromoteMemberRequest* request,
-                                                           v1::ChangeMembersResponse*) {
-  return Execute(context, [request](const NodeStatus& now) {
-    return PlanPromote(now, request->replica_id());
+template <class Request, class Response>
+void MembershipService::Serve(ServerCall& call, const Request& request, Response& response) {
+  const grpc::Status admitted = admission_.Admit(call.context());
+  if (!admitted.ok()) return call.Finish(admitted);
+  if (forwarder_.ShouldForward(call.context())) return forwarder_.Forward(call, request, response);
+  replica_.AskStatus([&, this](const raft::ReplicaStatus& status) {
+    const NodeStatus& now = status.node;
+    if (now.role != raft::Role::kLeader)
+      return call.Finish(forwarder_.RefusalStatus(call.context()));
+    if constexpr (std::is_same_v<Request, v1::ListMembersRequest>) {
+      Describe(now, &response);
+      call.Finish(grpc::Status::OK);
+    } else if constexpr (std::is_same_v<Request, v1::AddMemberRequest>) {
+      Submit(call, now.id, PlanAdd(now, request));
+    } else {
+      Submit(call, now.id, Plan(now, request));
+    }
   });
 }
 
-grpc::ServerUnaryReactor* MembershipService::RemoveMember(grpc::CallbackServerContext* context,
-                                                          const v1::RemoveMemberRequest* request,
-                                                          v1::ChangeMembersResponse*) {
-  return Execute(
-      context, [request](const NodeStatus& now) { return PlanRemove(now, request->replica_id()); });
-}
-
-grpc::ServerUnaryReactor* MembershipService::TransferLeadership(
-    grpc::CallbackServerContext* context, const v1::TransferLeadershipRequest* request,
-    v1::TransferLeadershipResponse*) {
-  return Execute(context, [request](const NodeStatus& now) {
-    return PlanTransfer(now, request->replica_id());
-  });
-}
-
-grpc::ServerUnaryReactor* MembershipService::OnLeader(grpc::CallbackServerContext* context,
-                                                      Answer answer) {
-  grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-  if (const grpc::Status admitted = Admit(admission_, *context); !admitted.ok()) {
-    reactor->Finish(admitted);
-    return reactor;
-  }
-  replica_.AskStatus(
-      [this, reactor, answer = std::move(answer)](const raft::ReplicaStatus& status) {
-        if (status.node.role != raft::Role::kLeader) {
-          reactor->Finish(NotLeaderStatus(find_leader_()));
-        } else {
-          answer(status.node, reactor);
-        }
-      });
-  return reactor;
-}
-
-grpc::ServerUnaryReactor* MembershipService::Execute(grpc::CallbackServerContext* context,
-                                                     Plan plan) {
-  return OnLeader(context, [this, plan = std::move(plan)](const NodeStatus& now,
-                                                          grpc::ServerUnaryReactor* reactor) {
-    absl::StatusOr<ReplicaRequest> request = plan(now);
-    if (!request.ok()) return reactor->Finish(ToGrpcStatus(request.status()));
-    const ReplicaId self = now.id;
-    request->done = [this, self, reactor](const absl::Status& ended) {
-      const bool moved = absl::IsFailedPrecondition(ended) && replica_.leader() != self;
-      reactor->Finish(moved ? NotLeaderStatus(find_leader_()) : ToGrpcStatus(ended));
-    };
-    replica_.Request(*std::move(request));
-  });
+void MembershipService::Submit(ServerCall& call, ReplicaId self,
+                               absl::StatusOr<ReplicaRequest> request) {
+  if (!request.ok()) return call.Finish(ToGrpcStatus(request.status()));
+  request->done = [this, self, &call](const absl::Status& ended) {
+    const bool moved = absl::IsFailedPrecondition(ended) && replica_.leader() != self;
+    call.Finish(moved ? forwarder_.RefusalStatus(call.context()) : ToGrpcStatus(ended));
+  };
+  replica_.Request(*std::move(request));
 }
 
 }  // namespace blixard::rpc

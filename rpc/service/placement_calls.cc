@@ -1,10 +1,15 @@
 #include "rpc/service/placement_calls.h"
 
+#include <random>
+#include <string>
+
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/object_pool.h"
+#include "raft/runtime/repeat_terms.h"
 #include "rpc/service/change_outcomes.h"
+#include "rpc/service/change_requests.h"
 #include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
@@ -13,6 +18,11 @@ namespace {
 grpc::Status OverloadedStatus(const char* what) {
   return BusyStatus(
       absl::StrCat("too many ", what, " are under way; nothing was done, retry later"));
+}
+
+uint64_t RandomClientId() {
+  std::random_device random;
+  return std::uniform_int_distribution<uint64_t>(1)(random);
 }
 
 ChangeRefusal RefusalOf(const absl::Status& refused) {
@@ -31,7 +41,7 @@ ChangeRefusal RefusalOf(const absl::Status& refused) {
 }  // namespace
 
 // Waits for the proposal of one call. Pooled: gRPC's objects stay valid until Finish.
-template <class Call, class Response>
+template <class Response>
 class PlacementCalls::Pending : public raft::ProposalListener {
  public:
   static memory::ObjectPool<Pending>& Pool() {
@@ -43,7 +53,7 @@ class PlacementCalls::Pending : public raft::ProposalListener {
   }
 
   // Takes `body_bytes` of those that may be under way, until it ends.
-  void Expect(PlacementCalls& calls, size_t body_bytes, Call* call, Response* response) {
+  void Expect(PlacementCalls& calls, size_t body_bytes, ServerCall* call, Response* response) {
     calls_ = &calls;
     body_bytes_ = body_bytes;
     call_ = call;
@@ -52,7 +62,7 @@ class PlacementCalls::Pending : public raft::ProposalListener {
 
   void OnProposalEnd(const raft::RaftProposal& proposal, raft::ProposalEnd end) override {
     const grpc::Status status = AnswerTo(proposal, end);
-    Call* const call = call_;
+    ServerCall* const call = call_;
     Pool().Attach(this).Reset();
     call->Finish(status);
   }
@@ -72,40 +82,58 @@ class PlacementCalls::Pending : public raft::ProposalListener {
         break;
       case raft::ProposalEnd::kRefused:
         calls_->counts_.CountRefusal(ChangeRefusal::kNotLeader);
-        return NotLeaderStatus(calls_->find_leader_());
+        return calls_->forwarder_.RefusalStatus(call_->context());
       case raft::ProposalEnd::kUnknown:
         calls_->counts_.CountRefusal(ChangeRefusal::kUnknown);
         return {grpc::StatusCode::UNAVAILABLE,
                 "leadership was lost before the outcome was known: retry with the same request_id"};
     }
-    const absl::StatusOr<scheduler::Request> request = scheduler::DecodeRequest(proposal.request);
+    absl::StatusOr<scheduler::Request> request = scheduler::DecodeRequest(proposal.request);
     if (!request.ok()) return ToGrpcStatus(absl::InternalError(request.status().message()));
     calls_->counts_.CountOutcome(*request, proposal.outcome);
+    if (request->id.client_id == calls_->own_client_id_) request->id = {};  // as the client sent it
     return Answer(proposal.outcome, *request, response_);
   }
 
   PlacementCalls* calls_ = nullptr;
   size_t body_bytes_ = 0;
-  Call* call_ = nullptr;
+  ServerCall* call_ = nullptr;
   Response* response_ = nullptr;
 };
 
-template <class Call, class Response>
-void PlacementCalls::Start(const scheduler::Request& request, Call* call, Response* response) {
-  if (absl::Status valid = scheduler::ValidateRequest(request); !valid.ok()) {
+PlacementCalls::PlacementCalls(raft::Replica& replica, const Forwarder& forwarder)
+    : replica_(replica), forwarder_(forwarder), own_client_id_(RandomClientId()) {}
+
+// Every command in the log needs an ID. No client can retry with this one, so it gets the shortest
+// retry window and soon leaves the deduplication table.
+void PlacementCalls::AssignIdIfMissing(scheduler::Request& request) {
+  if (request.id.client_id != 0 || request.id.sequence != 0 || request.terms != raft::RepeatTerms{})
+    return;
+  request.id = {.client_id = own_client_id_, .sequence = ++own_sequence_};
+  request.terms.repeat_seconds = 1;
+}
+
+template <class Request, class Response>
+void PlacementCalls::Start(ServerCall& call, const Request& message, Response& response) {
+  std::string encoded_body;
+  scheduler::Request request;
+  absl::Status valid = Convert(message, encoded_body, request);
+  AssignIdIfMissing(request);
+  if (valid.ok()) valid = scheduler::ValidateRequest(request);
+  if (!valid.ok()) {
     counts_.CountRefusal(ChangeRefusal::kBadInput);
-    return call->Finish(ToGrpcStatus(valid));
+    return call.Finish(ToGrpcStatus(valid));
   }
   memory::Pooled<raft::RaftProposal> proposal = raft::AcquireRaftProposal();
   if (!proposal) {
     counts_.CountRefusal(ChangeRefusal::kOverloaded);
-    return call->Finish(OverloadedStatus("requests"));
+    return call.Finish(OverloadedStatus("requests"));
   }
   scheduler::EncodeRequest(request, &proposal->request);
-  using Waiter = Pending<Call, Response>;
+  using Waiter = Pending<Response>;
   memory::Pooled<Waiter> pending = Waiter::Pool().Acquire();
   const size_t body = request.body.size();
-  pending->Expect(*this, body, call, response);
+  pending->Expect(*this, body, &call, &response);
   const bool has_room =
       body == 0 ||
       body_bytes_.fetch_add(body, std::memory_order_relaxed) + body <= kMaxBodyBytesUnderWay;
@@ -116,30 +144,22 @@ void PlacementCalls::Start(const scheduler::Request& request, Call* call, Respon
   if (queued.ok()) return;
   Waiter::Pool().Attach(waiting).Reset();
   counts_.CountRefusal(RefusalOf(queued));
-  call->Finish(has_room ? RefusedStatus(queued) : OverloadedStatus("large requests"));
+  if (absl::IsFailedPrecondition(queued))
+    return call.Finish(forwarder_.RefusalStatus(call.context()));
+  call.Finish(has_room ? ToGrpcStatus(queued) : OverloadedStatus("large requests"));
 }
 
-grpc::Status PlacementCalls::RefusedStatus(const absl::Status& refused) const {
-  if (absl::IsFailedPrecondition(refused)) return NotLeaderStatus(find_leader_());
-  return ToGrpcStatus(refused);
-}
-
-template void PlacementCalls::Start(const scheduler::Request&, grpc::ServerUnaryReactor*,
-                                    v1::RegisterNodeResponse*);
-template void PlacementCalls::Start(const scheduler::Request&, grpc::ServerUnaryReactor*,
-                                    v1::RemoveNodeResponse*);
-template void PlacementCalls::Start(const scheduler::Request&, grpc::ServerUnaryReactor*,
-                                    v1::UpdateNodeResponse*);
-template void PlacementCalls::Start(const scheduler::Request&, grpc::ServerUnaryReactor*,
-                                    v1::CreateVmResponse*);
-template void PlacementCalls::Start(const scheduler::Request&, grpc::ServerUnaryReactor*,
-                                    v1::DeleteVmResponse*);
-template void PlacementCalls::Start(const scheduler::Request&, grpc::ServerUnaryReactor*,
-                                    v1::UpdateVmResponse*);
-template void PlacementCalls::Start(const scheduler::Request&, grpc::ServerUnaryReactor*,
-                                    v1::SetGroupResponse*);
-template void PlacementCalls::Start(const scheduler::Request&, grpc::ServerUnaryReactor*,
-                                    v1::SetQuotaResponse*);
-template void PlacementCalls::Start(const scheduler::Request&, BatchCall*, v1::PlaceVmsResponse*);
+template void PlacementCalls::Start(ServerCall&, const v1::RegisterNodeRequest&,
+                                    v1::RegisterNodeResponse&);
+template void PlacementCalls::Start(ServerCall&, const v1::RemoveNodeRequest&,
+                                    v1::RemoveNodeResponse&);
+template void PlacementCalls::Start(ServerCall&, const v1::UpdateNodeRequest&,
+                                    v1::UpdateNodeResponse&);
+template void PlacementCalls::Start(ServerCall&, const v1::CreateVmRequest&, v1::CreateVmResponse&);
+template void PlacementCalls::Start(ServerCall&, const v1::DeleteVmRequest&, v1::DeleteVmResponse&);
+template void PlacementCalls::Start(ServerCall&, const v1::UpdateVmRequest&, v1::UpdateVmResponse&);
+template void PlacementCalls::Start(ServerCall&, const v1::SetGroupRequest&, v1::SetGroupResponse&);
+template void PlacementCalls::Start(ServerCall&, const v1::SetQuotaRequest&, v1::SetQuotaResponse&);
+template void PlacementCalls::Start(ServerCall&, const v1::PlaceVmsRequest&, v1::PlaceVmsResponse&);
 
 }  // namespace blixard::rpc

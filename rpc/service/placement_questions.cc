@@ -95,6 +95,36 @@ class TriedScheduler {
   scheduler::Scheduler scheduler_;
 };
 
+// A dry run that searches no more nodes once its call is cancelled.
+class CancellablePlan : public scheduler::PlannedState {
+ public:
+  CancellablePlan(const scheduler::PlacementStateMachine& state, const CallContext& call)
+      : PlannedState(state), call_(call) {}
+
+  // Hides the base method for the PlaceVms template.
+  scheduler::VmDecision DecisionOn(const scheduler::Command& command, size_t position,
+                                   const scheduler::NewVm& vm, const scheduler::Claim& claim) {
+    if (call_.is_cancelled()) return {};
+    return PlannedState::DecisionOn(command, position, vm, claim);
+  }
+
+ private:
+  const CallContext& call_;
+};
+
+// Places copies of `vm` on a disposable scheduler until one does not fit.
+absl::StatusOr<size_t> CountPlacements(scheduler::Scheduler& scheduler,
+                                       const scheduler::PlaceRequest& vm, size_t at_most,
+                                       const CallContext& call) {
+  for (size_t count = 0; count < at_most; ++count) {
+    if (call.is_cancelled()) return absl::CancelledError();
+    const absl::Status placed = scheduler.Place(vm).status();
+    if (absl::IsResourceExhausted(placed)) return count;
+    if (!placed.ok()) return placed;
+  }
+  return at_most;
+}
+
 // The VM as it was asked for, or as it is there.
 scheduler::VmNeeds NeedsOf(const v1::NewVm& vm, const std::optional<scheduler::VmDetails>& there) {
   if (vm.has_resources() || !there) return ToNeeds(vm.resources(), vm.needs());
@@ -213,7 +243,7 @@ absl::Status CheckRead(const v1::CountVmsRequest& request) {
   return status;
 }
 
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
+grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state, const CallContext& call,
                         const v1::ExplainVmRequest& request, v1::ExplainVmResponse* response) {
   TriedScheduler tried(state, request.tenant(), request.vm().name());
   if (!tried.vm() && !request.vm().has_resources()) {
@@ -235,7 +265,9 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
           std::string(scheduler::ExcessStatus(tenant->name, *excess).message()));
     }
   }
+  if (call.is_cancelled()) return grpc::Status::CANCELLED;
   absl::Status explained = ExplainBest(vm, request.best(), tried, response);
+  if (call.is_cancelled()) return grpc::Status::CANCELLED;
   explained.Update(ExplainNodes(vm, request, tried, response));
   response->set_applied_index(tried.applied_index());
   response->set_consistency(request.consistency());
@@ -243,11 +275,11 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
 }
 
 // By the planner's own rules, in a plan that never becomes an entry.
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
+grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state, const CallContext& call,
                         const v1::TryVmsRequest& request, v1::TryVmsResponse* response) {
   response->set_applied_index(state.applied_index().value);
   response->set_consistency(request.consistency());
-  scheduler::PlannedState tried(state);
+  CancellablePlan tried(state, call);
   tried.CopyApplied();
   tried.BeginEntry({UINT64_MAX});
   if (absl::Status changed = ChangeNodes(request, tried); !changed.ok()) {
@@ -263,6 +295,7 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
   scheduler::BodyScratch scratch;
   tried.BeginBatch(static_cast<size_t>(request.batch().vms().size()));
   PlaceVms(command, tried, scratch);
+  if (call.is_cancelled()) return grpc::Status::CANCELLED;
   for (size_t i = 0; i < scratch.results.size(); ++i) {
     const scheduler::VmResult& result = scratch.results[i];
     v1::TriedVm& vm = *response->add_vms();
@@ -277,14 +310,14 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
   return grpc::Status();
 }
 
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
+grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state, const CallContext& call,
                         const v1::CountVmsRequest& request, v1::CountVmsResponse* response) {
   constexpr uint32_t kUsual = 1000;
   TriedScheduler tried(state, request.tenant(), "");
   const uint32_t at_most = request.at_most() == 0 ? kUsual : request.at_most();
   const scheduler::PlaceRequest vm =
       tried.ToRequest(ToNeeds(request.vm().resources(), request.vm().needs()), request.vm().node());
-  const absl::StatusOr<size_t> fit = tried.get().CountThatFit(vm, at_most);
+  const absl::StatusOr<size_t> fit = CountPlacements(tried.get(), vm, at_most, call);
   if (!fit.ok()) return ToGrpcStatus(fit.status());
   response->set_vms(static_cast<uint32_t>(*fit));
   if (request.has_on_nodes_like()) {

@@ -47,11 +47,10 @@ class PlacementReads::Call final : public PlacementReads::Waiting {
     return pool;
   }
 
-  void Expect(PlacementReads& reads, const Request& request, grpc::ServerUnaryReactor* reactor,
-              Response* response) {
+  void Expect(PlacementReads& reads, const Request& request, ServerCall* call, Response* response) {
     reads_ = &reads;
     request_ = &request;
-    reactor_ = reactor;
+    call_ = call;
     response_ = response;
   }
 
@@ -61,25 +60,33 @@ class PlacementReads::Call final : public PlacementReads::Waiting {
   }
 
   void Finish() override {
-    grpc::Status status = end_ == raft::ReadEnd::kReady
-                              ? AnswerRead(reads_->state_, *request_, response_)
-                              : UnconfirmedStatus();
-    grpc::ServerUnaryReactor* const reactor = reactor_;
+    grpc::Status status = Respond();
+    ServerCall* const call = call_;
     Pool().Attach(this).Reset();
-    reactor->Finish(std::move(status));
+    call->Finish(std::move(status));
   }
 
   void Reset() {
     reads_ = nullptr;
     request_ = nullptr;
-    reactor_ = nullptr;
+    call_ = nullptr;
     response_ = nullptr;
   }
 
  private:
+  grpc::Status Respond() {
+    if (call_->context().is_cancelled()) return grpc::Status::CANCELLED;
+    if (end_ != raft::ReadEnd::kReady) return UnconfirmedStatus();
+    if constexpr (kIsQuestion<Request>) {
+      return AnswerRead(reads_->state_, call_->context(), *request_, response_);
+    } else {
+      return AnswerRead(reads_->state_, *request_, response_);
+    }
+  }
+
   PlacementReads* reads_ = nullptr;
   const Request* request_ = nullptr;
-  grpc::ServerUnaryReactor* reactor_ = nullptr;
+  ServerCall* call_ = nullptr;
   Response* response_ = nullptr;
   raft::ReadEnd end_ = raft::ReadEnd::kRefused;
 };
@@ -95,29 +102,27 @@ PlacementReads::PlacementReads(std::function<absl::Status(const raft::ReadReques
           [](std::vector<Waiting*>& calls) { calls.clear(); }) {}
 
 template <class Request, class Response>
-void PlacementReads::Start(const Request& request, grpc::ServerUnaryReactor* reactor,
-                           Response* response) {
+void PlacementReads::Start(const Request& request, ServerCall* call, Response* response) {
   if (absl::Status valid = CheckRead(request); !valid.ok()) {
-    return reactor->Finish(ToGrpcStatus(valid));
+    return call->Finish(ToGrpcStatus(valid));
   }
   const bool is_stale = request.consistency() == v1::CONSISTENCY_STALE;
-  if (is_stale && kIsShort<Request>) {
-    return reactor->Finish(AnswerRead(state_, request, response));
+  if constexpr (kIsShort<Request>) {
+    if (is_stale) return call->Finish(AnswerRead(state_, request, response));
   }
   using Waiter = Call<Request, Response>;
-  memory::Pooled<Waiter> call = Waiter::Pool().Acquire();
-  if (!call) {
-    return reactor->Finish(
-        BusyStatus("too many reads wait already; nothing was done, retry later"));
+  memory::Pooled<Waiter> waiter = Waiter::Pool().Acquire();
+  if (!waiter) {
+    return call->Finish(BusyStatus("too many reads wait already; nothing was done, retry later"));
   }
-  call->Expect(*this, request, reactor, response);
-  Waiter* const waiting = call.Detach();  // comes back in Finish
+  waiter->Expect(*this, request, call, response);
+  Waiter* const waiting = waiter.Detach();  // comes back in Finish
   waiting_.fetch_add(1, std::memory_order_relaxed);
   if (is_stale) return waiting->OnReadEnd(0, raft::ReadEnd::kReady, {});
   if (absl::Status asked = ask_({.listener = waiting}); !asked.ok()) {
     waiting_.fetch_sub(1, std::memory_order_relaxed);
     Waiter::Pool().Attach(waiting).Reset();
-    reactor->Finish(RefusedStatus(asked));
+    call->Finish(RefusedStatus(asked));
   }
 }
 
@@ -130,21 +135,17 @@ void PlacementReads::OnEnd(Waiting* call, bool is_short) {
   lane_.Submit(ended_);
 }
 
-template void PlacementReads::Start(const v1::GetVmRequest&, grpc::ServerUnaryReactor*,
-                                    v1::GetVmResponse*);
-template void PlacementReads::Start(const v1::ListVmsRequest&, grpc::ServerUnaryReactor*,
-                                    v1::ListVmsResponse*);
-template void PlacementReads::Start(const v1::ListNodesRequest&, grpc::ServerUnaryReactor*,
+template void PlacementReads::Start(const v1::GetVmRequest&, ServerCall*, v1::GetVmResponse*);
+template void PlacementReads::Start(const v1::ListVmsRequest&, ServerCall*, v1::ListVmsResponse*);
+template void PlacementReads::Start(const v1::ListNodesRequest&, ServerCall*,
                                     v1::ListNodesResponse*);
-template void PlacementReads::Start(const v1::ListGroupsRequest&, grpc::ServerUnaryReactor*,
+template void PlacementReads::Start(const v1::ListGroupsRequest&, ServerCall*,
                                     v1::ListGroupsResponse*);
-template void PlacementReads::Start(const v1::ListTenantsRequest&, grpc::ServerUnaryReactor*,
+template void PlacementReads::Start(const v1::ListTenantsRequest&, ServerCall*,
                                     v1::ListTenantsResponse*);
-template void PlacementReads::Start(const v1::ExplainVmRequest&, grpc::ServerUnaryReactor*,
+template void PlacementReads::Start(const v1::ExplainVmRequest&, ServerCall*,
                                     v1::ExplainVmResponse*);
-template void PlacementReads::Start(const v1::TryVmsRequest&, grpc::ServerUnaryReactor*,
-                                    v1::TryVmsResponse*);
-template void PlacementReads::Start(const v1::CountVmsRequest&, grpc::ServerUnaryReactor*,
-                                    v1::CountVmsResponse*);
+template void PlacementReads::Start(const v1::TryVmsRequest&, ServerCall*, v1::TryVmsResponse*);
+template void PlacementReads::Start(const v1::CountVmsRequest&, ServerCall*, v1::CountVmsResponse*);
 
 }  // namespace blixard::rpc

@@ -2,8 +2,6 @@
 #ifndef BLIXARD_RPC_SERVICE_PLACEMENT_READS_H_
 #define BLIXARD_RPC_SERVICE_PLACEMENT_READS_H_
 
-#include <grpcpp/support/server_callback.h>
-
 #include <atomic>
 #include <cstddef>
 #include <functional>
@@ -14,6 +12,7 @@
 #include "raft/runtime/read_listener.h"
 #include "raft/runtime/replica/task_lane.h"
 #include "rpc/proto/placement.pb.h"
+#include "rpc/server/handler.h"
 #include "scheduler/replicated/placement_state_machine.h"
 
 namespace blixard::rpc {
@@ -30,12 +29,12 @@ class PlacementReads {
   PlacementReads(std::function<absl::Status(const raft::ReadRequest&)> ask,
                  const scheduler::PlacementStateMachine& state);
 
-  // Finishes `reactor` exactly once, `response` filled in before: a stale GetVm now, a linearizable
+  // Finishes `call` exactly once, `response` filled in before: a stale GetVm now, a linearizable
   // one when the replica has confirmed it, or says that it does not. Bad input is refused first.
   // For every read of the service. What waits for a question (placement_questions.h) waits for
   // those before it: let an object of its own answer them.
   template <class Request, class Response>
-  void Start(const Request& request, grpc::ServerUnaryReactor* reactor, Response* response);
+  void Start(const Request& request, ServerCall* call, Response* response);
 
  private:
   // A call that waits for the replica.
@@ -60,21 +59,21 @@ class PlacementReads {
   raft::TaskLane<Waiting*> lane_;
 };
 
-extern template void PlacementReads::Start(const v1::GetVmRequest&, grpc::ServerUnaryReactor*,
+extern template void PlacementReads::Start(const v1::GetVmRequest&, ServerCall*,
                                            v1::GetVmResponse*);
-extern template void PlacementReads::Start(const v1::ListVmsRequest&, grpc::ServerUnaryReactor*,
+extern template void PlacementReads::Start(const v1::ListVmsRequest&, ServerCall*,
                                            v1::ListVmsResponse*);
-extern template void PlacementReads::Start(const v1::ListNodesRequest&, grpc::ServerUnaryReactor*,
+extern template void PlacementReads::Start(const v1::ListNodesRequest&, ServerCall*,
                                            v1::ListNodesResponse*);
-extern template void PlacementReads::Start(const v1::ListGroupsRequest&, grpc::ServerUnaryReactor*,
+extern template void PlacementReads::Start(const v1::ListGroupsRequest&, ServerCall*,
                                            v1::ListGroupsResponse*);
-extern template void PlacementReads::Start(const v1::ListTenantsRequest&, grpc::ServerUnaryReactor*,
+extern template void PlacementReads::Start(const v1::ListTenantsRequest&, ServerCall*,
                                            v1::ListTenantsResponse*);
-extern template void PlacementReads::Start(const v1::ExplainVmRequest&, grpc::ServerUnaryReactor*,
+extern template void PlacementReads::Start(const v1::ExplainVmRequest&, ServerCall*,
                                            v1::ExplainVmResponse*);
-extern template void PlacementReads::Start(const v1::TryVmsRequest&, grpc::ServerUnaryReactor*,
+extern template void PlacementReads::Start(const v1::TryVmsRequest&, ServerCall*,
                                            v1::TryVmsResponse*);
-extern template void PlacementReads::Start(const v1::CountVmsRequest&, grpc::ServerUnaryReactor*,
+extern template void PlacementReads::Start(const v1::CountVmsRequest&, ServerCall*,
                                            v1::CountVmsResponse*);
 
 }  // namespace blixard::rpc

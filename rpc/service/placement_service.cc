@@ -1,18 +1,12 @@
 #include "rpc/service/placement_service.h"
 
+#include <functional>
 #include <optional>
 #include <string>
-#include <utility>
 
-#include "absl/status/status.h"
-#include "raft/runtime/read_listener.h"
 #include "rpc/monitoring/change_counts.h"
 #include "rpc/service/access.h"
 #include "rpc/service/batch_stream.h"
-#include "rpc/service/change_requests.h"
-#include "rpc/service/refused_stream.h"
-#include "rpc/status/error_status.h"
-#include "scheduler/replicated/request.h"
 
 namespace blixard::rpc {
 namespace {
@@ -44,58 +38,46 @@ grpc::Status CheckRequest(const std::string& tenant, const Request& request) {
 
 PlacementService::PlacementService(raft::Replica& replica,
                                    const scheduler::PlacementStateMachine& state,
-                                   std::function<v1::NotLeader()> find_leader, Admission* admission)
+                                   Admission& admission, Forwarder& forwarder,
+                                   std::chrono::nanoseconds watch_timeout)
     : admission_(admission),
-      calls_(replica, std::move(find_leader)),
-      reads_([&replica](const raft::ReadRequest& read) { return replica.Read(read); }, state),
-      questions_([&replica](const raft::ReadRequest& read) { return replica.Read(read); }, state),
-      watches_(state) {}
+      forwarder_(forwarder),
+      calls_(replica, forwarder),
+      reads_(std::bind_front(&raft::Replica::Read, &replica), state),
+      questions_(std::bind_front(&raft::Replica::Read, &replica), state),
+      watches_(state, std::bind_front(&raft::Replica::Read, &replica), watch_timeout) {}
 
 ServiceMethods PlacementService::Methods() {
-  ServiceMethods methods(v1::Placement::service_full_name());
-  methods.Add("RegisterNode", *this, &PlacementService::RegisterNode);
-  methods.Add("RemoveNode", *this, &PlacementService::RemoveNode);
-  methods.Add("UpdateNode", *this, &PlacementService::UpdateNode);
-  methods.AddPooled("CreateVm", "create_vm_messages", *this, &PlacementService::CreateVm);
-  methods.AddPooled("DeleteVm", "delete_vm_messages", *this, &PlacementService::DeleteVm);
-  methods.Add("UpdateVm", *this, &PlacementService::UpdateVm);
-  methods.Add("SetGroup", *this, &PlacementService::SetGroup);
-  methods.Add("SetQuota", *this, &PlacementService::SetQuota);
-  methods.Add("PlaceVms", *this, &PlacementService::PlaceVms);
-  methods.AddPooled("GetVm", "get_vm_messages", *this, &PlacementService::GetVm);
-  methods.Add("ListVms", *this, &PlacementService::ListVms);
-  methods.Add("ListNodes", *this, &PlacementService::ListNodes);
-  methods.Add("ListGroups", *this, &PlacementService::ListGroups);
-  methods.Add("ListTenants", *this, &PlacementService::ListTenants);
-  methods.Add("ExplainVm", *this, &PlacementService::ExplainVm);
-  methods.Add("TryVms", *this, &PlacementService::TryVms);
-  methods.Add("CountVms", *this, &PlacementService::CountVms);
-  methods.Add("Watch", *this, &PlacementService::Watch);
+  using Self = PlacementService;
+  ServiceMethods methods("blixard.v1.Placement");
+  methods.Add("RegisterNode", *this,
+              &Self::Write<v1::RegisterNodeRequest, v1::RegisterNodeResponse>);
+  methods.Add("RemoveNode", *this, &Self::Write<v1::RemoveNodeRequest, v1::RemoveNodeResponse>);
+  methods.Add("UpdateNode", *this, &Self::Write<v1::UpdateNodeRequest, v1::UpdateNodeResponse>);
+  methods.Add("CreateVm", *this, &Self::Write<v1::CreateVmRequest, v1::CreateVmResponse>,
+              "create_vm_messages");
+  methods.Add("DeleteVm", *this, &Self::Write<v1::DeleteVmRequest, v1::DeleteVmResponse>,
+              "delete_vm_messages");
+  methods.Add("UpdateVm", *this, &Self::Write<v1::UpdateVmRequest, v1::UpdateVmResponse>);
+  methods.Add("SetGroup", *this, &Self::Write<v1::SetGroupRequest, v1::SetGroupResponse>);
+  methods.Add("SetQuota", *this, &Self::Write<v1::SetQuotaRequest, v1::SetQuotaResponse>);
+  methods.Add("GetVm", *this, &Self::Read<v1::GetVmRequest, v1::GetVmResponse>, "get_vm_messages");
+  methods.Add("ListVms", *this, &Self::Read<v1::ListVmsRequest, v1::ListVmsResponse>);
+  methods.Add("ListNodes", *this, &Self::Read<v1::ListNodesRequest, v1::ListNodesResponse>);
+  methods.Add("ListGroups", *this, &Self::Read<v1::ListGroupsRequest, v1::ListGroupsResponse>);
+  methods.Add("ListTenants", *this, &Self::Read<v1::ListTenantsRequest, v1::ListTenantsResponse>);
+  methods.Add("ExplainVm", *this, &Self::Query<v1::ExplainVmRequest, v1::ExplainVmResponse>);
+  methods.Add("TryVms", *this, &Self::Query<v1::TryVmsRequest, v1::TryVmsResponse>);
+  methods.Add("CountVms", *this, &Self::Query<v1::CountVmsRequest, v1::CountVmsResponse>);
+  methods.Add("PlaceVms", *this, &Self::PlaceVms);
+  methods.Add("Watch", *this, &Self::Watch);
   return methods;
 }
 
-grpc::Status PlacementService::Admit(grpc::CallbackServerContext& context, std::string& tenant) {
-  return admission_ == nullptr ? grpc::Status::OK : admission_->Admit(context, tenant);
-}
-
 template <class Request>
-grpc::Status PlacementService::Admit(grpc::CallbackServerContext& context, const Request& request) {
-  std::string tenant;
-  grpc::Status admitted = Admit(context, tenant);
-  return admitted.ok() ? CheckRequest(tenant, request) : admitted;
-}
-
-template <class Request, class Response>
-grpc::ServerUnaryReactor* PlacementService::Read(PlacementReads& reads,
-                                                 grpc::CallbackServerContext* context,
-                                                 const Request& request, Response* response) {
-  grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-  if (grpc::Status admitted = Admit(*context, request); !admitted.ok()) {
-    reactor->Finish(admitted);
-  } else {
-    reads.Start(request, reactor, response);
-  }
-  return reactor;
+grpc::Status PlacementService::Admit(CallContext& call, const Request& request) {
+  grpc::Status admitted = admission_.Admit(call);
+  return admitted.ok() ? CheckRequest(call.tenant, request) : admitted;
 }
 
 void PlacementService::CountRefused(const grpc::Status& admission) {
@@ -104,140 +86,40 @@ void PlacementService::CountRefused(const grpc::Status& admission) {
 }
 
 template <class Request, class Response>
-grpc::ServerUnaryReactor* PlacementService::Change(grpc::CallbackServerContext* context,
-                                                   const Request& message, Response* response) {
-  grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-  if (grpc::Status admitted = Admit(*context, message); !admitted.ok()) {
+void PlacementService::Write(ServerCall& call, const Request& request, Response& response) {
+  if (const grpc::Status admitted = Admit(call.context(), request); !admitted.ok()) {
     CountRefused(admitted);
-    reactor->Finish(admitted);
-    return reactor;
+    return call.Finish(admitted);
   }
-  std::string body;
-  scheduler::Request request;
-  const absl::Status valid = Convert(message, body, request);
-  if (valid.ok()) {
-    calls_.Start(request, reactor, response);
-  } else {
-    calls_.counts().CountRefusal(ChangeRefusal::kBadInput);
-    reactor->Finish(ToGrpcStatus(valid));
-  }
-  return reactor;
+  if (forwarder_.ShouldForward(call.context())) return forwarder_.Forward(call, request, response);
+  calls_.Start(call, request, response);
 }
 
-grpc::ServerUnaryReactor* PlacementService::RegisterNode(grpc::CallbackServerContext* context,
-                                                         const v1::RegisterNodeRequest* request,
-                                                         v1::RegisterNodeResponse* response) {
-  return Change(context, *request, response);
+template <class Request, class Response>
+void PlacementService::Read(ServerCall& call, const Request& request, Response& response) {
+  const grpc::Status admitted = Admit(call.context(), request);
+  if (!admitted.ok()) return call.Finish(admitted);
+  reads_.Start(request, &call, &response);
 }
 
-grpc::ServerUnaryReactor* PlacementService::RemoveNode(grpc::CallbackServerContext* context,
-                                                       const v1::RemoveNodeRequest* request,
-                                                       v1::RemoveNodeResponse* response) {
-  return Change(context, *request, response);
+template <class Request, class Response>
+void PlacementService::Query(ServerCall& call, const Request& request, Response& response) {
+  const grpc::Status admitted = Admit(call.context(), request);
+  if (!admitted.ok()) return call.Finish(admitted);
+  questions_.Start(request, &call, &response);
 }
 
-grpc::ServerUnaryReactor* PlacementService::UpdateNode(grpc::CallbackServerContext* context,
-                                                       const v1::UpdateNodeRequest* request,
-                                                       v1::UpdateNodeResponse* response) {
-  return Change(context, *request, response);
-}
-
-grpc::ServerUnaryReactor* PlacementService::CreateVm(grpc::CallbackServerContext* context,
-                                                     const v1::CreateVmRequest* request,
-                                                     v1::CreateVmResponse* response) {
-  return Change(context, *request, response);
-}
-
-grpc::ServerUnaryReactor* PlacementService::DeleteVm(grpc::CallbackServerContext* context,
-                                                     const v1::DeleteVmRequest* request,
-                                                     v1::DeleteVmResponse* response) {
-  return Change(context, *request, response);
-}
-
-grpc::ServerUnaryReactor* PlacementService::UpdateVm(grpc::CallbackServerContext* context,
-                                                     const v1::UpdateVmRequest* request,
-                                                     v1::UpdateVmResponse* response) {
-  return Change(context, *request, response);
-}
-
-grpc::ServerUnaryReactor* PlacementService::SetGroup(grpc::CallbackServerContext* context,
-                                                     const v1::SetGroupRequest* request,
-                                                     v1::SetGroupResponse* response) {
-  return Change(context, *request, response);
-}
-
-grpc::ServerUnaryReactor* PlacementService::SetQuota(grpc::CallbackServerContext* context,
-                                                     const v1::SetQuotaRequest* request,
-                                                     v1::SetQuotaResponse* response) {
-  return Change(context, *request, response);
-}
-
-grpc::ServerBidiReactor<v1::PlaceVmsRequest, v1::PlaceVmsResponse>* PlacementService::PlaceVms(
-    grpc::CallbackServerContext* context) {
-  std::string tenant;
-  const grpc::Status admitted = Admit(*context, tenant);
-  if (!admitted.ok()) {
+StreamHandler* PlacementService::PlaceVms(ServerStream& stream) {
+  if (const grpc::Status admitted = admission_.Admit(stream.context()); !admitted.ok()) {
     CountRefused(admitted);
-    return new RefusedStream<grpc::ServerBidiReactor<v1::PlaceVmsRequest, v1::PlaceVmsResponse>>(
-        admitted);
+    return Reject(stream, admitted);
   }
-  return new BatchStream(calls_, std::move(tenant));
+  return new BatchStream(stream, calls_, forwarder_);
 }
 
-grpc::ServerUnaryReactor* PlacementService::GetVm(grpc::CallbackServerContext* context,
-                                                  const v1::GetVmRequest* request,
-                                                  v1::GetVmResponse* response) {
-  return Read(reads_, context, *request, response);
-}
-
-grpc::ServerUnaryReactor* PlacementService::ListVms(grpc::CallbackServerContext* context,
-                                                    const v1::ListVmsRequest* request,
-                                                    v1::ListVmsResponse* response) {
-  return Read(reads_, context, *request, response);
-}
-
-grpc::ServerUnaryReactor* PlacementService::ListNodes(grpc::CallbackServerContext* context,
-                                                      const v1::ListNodesRequest* request,
-                                                      v1::ListNodesResponse* response) {
-  return Read(reads_, context, *request, response);
-}
-
-grpc::ServerUnaryReactor* PlacementService::ListGroups(grpc::CallbackServerContext* context,
-                                                       const v1::ListGroupsRequest* request,
-                                                       v1::ListGroupsResponse* response) {
-  return Read(reads_, context, *request, response);
-}
-
-grpc::ServerUnaryReactor* PlacementService::ListTenants(grpc::CallbackServerContext* context,
-                                                        const v1::ListTenantsRequest* request,
-                                                        v1::ListTenantsResponse* response) {
-  return Read(reads_, context, *request, response);
-}
-
-grpc::ServerUnaryReactor* PlacementService::ExplainVm(grpc::CallbackServerContext* context,
-                                                      const v1::ExplainVmRequest* request,
-                                                      v1::ExplainVmResponse* response) {
-  return Read(questions_, context, *request, response);
-}
-
-grpc::ServerUnaryReactor* PlacementService::TryVms(grpc::CallbackServerContext* context,
-                                                   const v1::TryVmsRequest* request,
-                                                   v1::TryVmsResponse* response) {
-  return Read(questions_, context, *request, response);
-}
-
-grpc::ServerUnaryReactor* PlacementService::CountVms(grpc::CallbackServerContext* context,
-                                                     const v1::CountVmsRequest* request,
-                                                     v1::CountVmsResponse* response) {
-  return Read(questions_, context, *request, response);
-}
-
-grpc::ServerWriteReactor<v1::WatchResponse>* PlacementService::Watch(
-    grpc::CallbackServerContext* context, const v1::WatchRequest* request) {
-  if (const grpc::Status admitted = Admit(*context, *request); !admitted.ok()) {
-    return new RefusedStream<grpc::ServerWriteReactor<v1::WatchResponse>>(admitted);
-  }
-  return watches_.Start(*request);
+StreamHandler* PlacementService::Watch(ServerStream& stream, const v1::WatchRequest& request) {
+  const grpc::Status admitted = Admit(stream.context(), request);
+  return admitted.ok() ? watches_.Start(stream, request) : Reject(stream, admitted);
 }
 
 }  // namespace blixard::rpc

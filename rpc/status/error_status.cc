@@ -3,6 +3,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {
@@ -17,11 +18,11 @@ grpc::Status WithDetail(const grpc::Status& status, const char* url, const Messa
   v1::ErrorStatus details;
   details.ParseFromString(status.error_details());  // ours, or none
   details.set_code(status.error_code());
-  details.set_message(status.error_message());
+  details.set_message(TruncateMessage(status.error_message()));
   v1::ErrorDetail& detail = *details.add_details();
   detail.set_type_url(url);
   detail.set_value(message.SerializeAsString());
-  return {status.error_code(), status.error_message(), details.SerializeAsString()};
+  return {status.error_code(), details.message(), details.SerializeAsString()};
 }
 
 template <class Message>

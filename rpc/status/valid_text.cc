@@ -55,4 +55,16 @@ std::string ValidText(absl::string_view bytes) {
   return text;
 }
 
+std::string TruncateMessage(absl::string_view message) {
+  constexpr size_t kMaxBytes = 1024;
+  if (message.size() <= kMaxBytes) return std::string(message);
+  const auto is_continuation = [&](size_t at) { return (message[at] & 0xC0) == 0x80; };
+  size_t begin = kMaxBytes / 2;
+  size_t end = message.size() - kMaxBytes / 4;
+  while (begin > 0 && is_continuation(begin)) --begin;
+  while (end < message.size() && is_continuation(end)) ++end;
+  return absl::StrCat(message.substr(0, begin), "[... ", end - begin, " bytes omitted ...]",
+                      message.substr(end));
+}
+
 }  // namespace blixard::rpc

@@ -12,6 +12,10 @@ namespace blixard::rpc {
 // any bytes; a string of protobuf that is not UTF-8 is refused by whoever reads it, as is JSON.
 std::string ValidText(absl::string_view bytes);
 
+// Shortens an error message to 1 KiB, so that a status fits into the 8 KiB of metadata that gRPC
+// clients accept. Cuts the middle, which is where long input is quoted, at UTF-8 boundaries.
+std::string TruncateMessage(absl::string_view message);
+
 }  // namespace blixard::rpc
 
 #endif  // BLIXARD_RPC_STATUS_VALID_TEXT_H_

@@ -33,9 +33,13 @@ class PeerService : public v1::PeerTransport::CallbackService {
       grpc::CallbackServerContext* context) override;
 
  private:
-  class Stream;
+  class Handler;  // a stream on GrpcServer
+  class Reactor;  // a stream on grpc::Server
 
-  void HearIntroduction(const grpc::CallbackServerContext& context) const;
+  StreamHandler* Serve(ServerStream& stream);
+  // Reports the address in the peer's headers to `on_peer_`, and returns the response.
+  v1::PeerHello Greet(const std::function<absl::string_view(const char*)>& find_header) const;
+  grpc::Status Take(const v1::PeerFrame& frame);
 
   const raft::ClusterId cluster_;
   const raft::ReplicaId self_;

@@ -37,8 +37,8 @@ class PlayedThread : public rpc::CallThread {
     }
   }
 
-  void Ask(rpc::Call& call, const rpc::CallWishes& wishes) override {
-    asked_.emplace_back(&call, wishes);
+  void Submit(rpc::Call& call, const rpc::CallOps& ops) override {
+    asked_.emplace_back(&call, ops);
   }
   void CountCalls(int change) override { calls_ += change; }
 
@@ -68,18 +68,18 @@ class PlayedThread : public rpc::CallThread {
  private:
   void CarryOut() {
     while (!asked_.empty()) {
-      for (const auto& [call, wishes] : std::exchange(asked_, {})) call->Carry(wishes);
+      for (const auto& [call, ops] : std::exchange(asked_, {})) call->Execute(ops);
     }
   }
 
   rpc::HealthService health_;
   rpc::ReflectionService reflection_;
   const rpc::ServiceMethods health_methods_ = health_.Methods();
-  const rpc::ServiceMethods reflection_methods_ = reflection_.Methods();
+  const rpc::ServiceMethods reflection_methods_ = reflection_.Methods("v1alpha");
   rpc::CallRules rules_;
   const std::unique_ptr<rpc::SocketPoller> poller_ =
       rpc::SocketPoller::Create(std::chrono::nanoseconds(0)).value();
-  std::vector<std::pair<rpc::Call*, rpc::CallWishes>> asked_;
+  std::vector<std::pair<rpc::Call*, rpc::CallOps>> asked_;
   std::vector<rpc::Connection*> active_;
   int calls_ = 0;
 };

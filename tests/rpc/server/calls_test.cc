@@ -32,84 +32,78 @@ namespace {
 
 constexpr char kStrange[] = "100 % of \"größe\"\n";
 
-class Service : public v1::Placement::CallbackService {
+class Service {
  public:
   // Answers with the length of the name; "wait": once Release is called; "fail": with an error.
-  grpc::ServerUnaryReactor* CreateVm(grpc::CallbackServerContext* context,
-                                     const v1::CreateVmRequest* request,
-                                     v1::CreateVmResponse* response) override {
-    grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-    response->mutable_placement()->set_vm_id(request->name().size());
-    if (request->name() == "wait") {
-      waiting_.set_value(reactor);
-    } else if (request->name() == "fail") {
-      reactor->Finish({grpc::StatusCode::ABORTED, kStrange, std::string("\0\xFF details", 10)});
+  void CreateVm(ServerCall& call, const v1::CreateVmRequest& request,
+                v1::CreateVmResponse& response) {
+    response.mutable_placement()->set_vm_id(request.name().size());
+    if (request.name() == "wait") {
+      waiting_.set_value(&call);
+    } else if (request.name() == "fail") {
+      call.Finish({grpc::StatusCode::ABORTED, kStrange, std::string("\0\xFF details", 10)});
     } else {
-      reactor->Finish(grpc::Status::OK);
+      call.Finish(grpc::Status::OK);
     }
-    return reactor;
   }
 
   // Gives back what it gets as the name of a VM.
-  grpc::ServerUnaryReactor* GetVm(grpc::CallbackServerContext* context,
-                                  const v1::GetVmRequest* request,
-                                  v1::GetVmResponse* response) override {
-    grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-    response->mutable_vm()->set_name(request->name());
-    caller_ = dynamic_cast<CallContext&>(*context).origin().host;
-    reactor->Finish(grpc::Status::OK);
-    return reactor;
+  void GetVm(ServerCall& call, const v1::GetVmRequest& request, v1::GetVmResponse& response) {
+    response.mutable_vm()->set_name(request.name());
+    caller_ = call.context().origin().host;
+    call.Finish(grpc::Status::OK);
   }
 
   // Answers each batch with as many results as it has VMs.
-  grpc::ServerBidiReactor<v1::PlaceVmsRequest, v1::PlaceVmsResponse>* PlaceVms(
-      grpc::CallbackServerContext*) override {
-    struct Echo : grpc::ServerBidiReactor<v1::PlaceVmsRequest, v1::PlaceVmsResponse> {
-      Echo() { StartRead(&request); }
+  StreamHandler* PlaceVms(ServerStream& stream) {
+    struct Echo : StreamHandler {
+      explicit Echo(ServerStream& stream) : stream(stream) { stream.StartRead(request); }
       void OnReadDone(bool ok) override {
-        if (!ok) return Finish(grpc::Status::OK);
+        if (!ok) return stream.Finish(grpc::Status::OK);
         response.Clear();
         for (int i = 0; i < request.vms_size(); ++i) response.add_results();
-        StartWrite(&response);
+        stream.StartWrite(response);
       }
-      void OnWriteDone(bool) override { StartRead(&request); }
+      void OnWriteDone(bool) override { stream.StartRead(request); }
       void OnDone() override { delete this; }
+      ServerStream& stream;
       v1::PlaceVmsRequest request;
       v1::PlaceVmsResponse response;
     };
-    return new Echo();
+    return new Echo(stream);
   }
 
   // Tells one index after the other until the client goes.
-  grpc::ServerWriteReactor<v1::WatchResponse>* Watch(grpc::CallbackServerContext*,
-                                                     const v1::WatchRequest* request) override {
-    struct Counter : grpc::ServerWriteReactor<v1::WatchResponse> {
-      Counter(std::atomic<int>& ended, uint64_t first) : ended(ended) {
+  StreamHandler* Watch(ServerStream& stream, const v1::WatchRequest& request) {
+    struct Counter : StreamHandler {
+      Counter(ServerStream& stream, std::atomic<int>& ended, uint64_t first)
+          : stream(stream), ended(ended) {
         response.set_applied_index(first);
-        StartWrite(&response);
+        stream.StartWrite(response);
       }
       void OnWriteDone(bool ok) override {
-        if (!ok) return Finish(grpc::Status::CANCELLED);
+        if (!ok) return stream.Finish(grpc::Status::CANCELLED);
         response.set_applied_index(response.applied_index() + 1);
-        StartWrite(&response);
+        stream.StartWrite(response);
       }
       void OnDone() override {
         ended.fetch_add(1);
         delete this;
       }
+      ServerStream& stream;
       std::atomic<int>& ended;
       v1::WatchResponse response;
     };
-    return new Counter(ended_watches_, request->after_index());
+    return new Counter(stream, ended_watches_, request.after_index());
   }
 
   std::string caller() const { return caller_; }
-  grpc::ServerUnaryReactor* AwaitWaiting() { return waiting_.get_future().get(); }
+  ServerCall* AwaitWaiting() { return waiting_.get_future().get(); }
   int ended_watches() const { return ended_watches_.load(); }
 
  private:
   std::string caller_;  // of the latest GetVm
-  std::promise<grpc::ServerUnaryReactor*> waiting_;
+  std::promise<ServerCall*> waiting_;
   std::atomic<int> ended_watches_{0};
 };
 
@@ -117,7 +111,7 @@ class CallsTest : public ::testing::Test {
  protected:
   CallsTest() {
     ServiceMethods methods(v1::Placement::service_full_name());
-    methods.AddPooled("CreateVm", "tested_messages", service_, &Service::CreateVm);
+    methods.Add("CreateVm", service_, &Service::CreateVm, "tested_messages");
     methods.Add("GetVm", service_, &Service::GetVm);
     methods.Add("PlaceVms", service_, &Service::PlaceVms);
     methods.Add("Watch", service_, &Service::Watch);
@@ -246,7 +240,7 @@ TEST_F(CallsTest, AClientThatReadsSlowlyGetsEverythingAndKeepsNobody) {
 
 TEST_F(CallsTest, AStopWaitsForTheCallsUnderWay) {
   auto answer = std::async(std::launch::async, [this] { return Create("wait"); });
-  grpc::ServerUnaryReactor* const waiting = service_.AwaitWaiting();
+  ServerCall* const waiting = service_.AwaitWaiting();
   std::thread stop([this] { server_->Stop(std::chrono::seconds(60)); });
   std::this_thread::sleep_for(std::chrono::milliseconds(50));
   waiting->Finish(grpc::Status::OK);
@@ -256,7 +250,7 @@ TEST_F(CallsTest, AStopWaitsForTheCallsUnderWay) {
 
 TEST_F(CallsTest, AStopWithoutGraceLeavesNoCallBehind) {
   auto answer = std::async(std::launch::async, [this] { return Create("wait"); });
-  grpc::ServerUnaryReactor* const waiting = service_.AwaitWaiting();
+  ServerCall* const waiting = service_.AwaitWaiting();
   grpc::ClientContext context;
   const auto stream = stub_->Watch(&context, {});
   v1::WatchResponse response;

@@ -49,7 +49,7 @@ TEST(MessageReaderTest, WhatIsNoMessageIsRefused) {
   for (const Case& one :
        {Case{broken, MessageEncoding::kIdentity, grpc::StatusCode::INTERNAL, "want a message"},
         Case{packed, MessageEncoding::kGzip, grpc::StatusCode::INTERNAL, "was not compressed"},
-        Case{packed, MessageEncoding::kIdentity, grpc::StatusCode::UNIMPLEMENTED, "grpc-encoding"},
+        Case{packed, MessageEncoding::kIdentity, grpc::StatusCode::INTERNAL, "grpc-encoding"},
         Case{packed, MessageEncoding::kUnknown, grpc::StatusCode::UNIMPLEMENTED,
              "grpc-encoding"}}) {
     MessageReader reader;

@@ -2,7 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
+#include <optional>
 #include <string>
+#include <utility>
 
 namespace blixard::rpc {
 namespace {
@@ -51,6 +54,30 @@ TEST(RequestHeadTest, HasALargestSize) {
   EXPECT_FALSE(head.is_too_long());
   head.Add("other", "");
   EXPECT_TRUE(head.is_too_long());
+}
+
+TEST(RequestHeadTest, ParsesTimeouts) {
+  using namespace std::chrono_literals;
+  const std::pair<const char*, std::optional<std::chrono::nanoseconds>> cases[] = {
+      {"2H", 2h},
+      {"2M", 2min},
+      {"2S", 2s},
+      {"2m", 2ms},
+      {"2u", 2us},
+      {"0n", 0ns},
+      {"99999999H", std::chrono::years(100)},
+      {"", {}},
+      {"S", {}},
+      {"2", {}},
+      {"2s", {}},
+      {"-2S", {}},
+      {"1.5S", {}}};
+  for (const auto& [text, want] : cases) {
+    RequestHead head;
+    head.Add("grpc-timeout", text);
+    EXPECT_EQ(head.timeout(), want) << text;
+    EXPECT_EQ(head.has_invalid_timeout(), !want.has_value()) << text;
+  }
 }
 
 }  // namespace

@@ -17,20 +17,17 @@ namespace blixard::rpc {
 namespace {
 
 // Answers at once, with the number of the request.
-class Service : public v1::Placement::CallbackService {
+class Service {
  public:
-  grpc::ServerUnaryReactor* CreateVm(grpc::CallbackServerContext* context,
-                                     const v1::CreateVmRequest* request,
-                                     v1::CreateVmResponse* response) override {
-    grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-    auto& call = dynamic_cast<CallContext&>(*context);
-    EXPECT_EQ(limits_.Admit(call.origin().host, call.place).answer,
+  void CreateVm(ServerCall& call, const v1::CreateVmRequest& request,
+                v1::CreateVmResponse& response) {
+    CallContext& context = call.context();
+    EXPECT_EQ(limits_.Admit(context.origin().host, context.place).answer,
               ClientLimits::Answer::kAdmitted);
-    EXPECT_EQ(response->ByteSizeLong(), 0u) << "what an earlier call was answered";
-    seen_ = request;
-    response->mutable_placement()->set_vm_id(request->request_id().sequence());
-    reactor->Finish(grpc::Status::OK);
-    return reactor;
+    EXPECT_EQ(response.ByteSizeLong(), 0u) << "what an earlier call was answered";
+    seen_ = &request;
+    response.mutable_placement()->set_vm_id(request.request_id().sequence());
+    call.Finish(grpc::Status::OK);
   }
 
   const v1::CreateVmRequest* seen() const { return seen_; }
@@ -44,15 +41,15 @@ class Service : public v1::Placement::CallbackService {
 class UnaryCallAllocationTest : public ::testing::Test, public CallThread, public CallWire {
  protected:
   UnaryCallAllocationTest() {
-    methods_.AddPooled("CreateVm", "played_messages", service_, &Service::CreateVm);
+    methods_.Add("CreateVm", service_, &Service::CreateVm, "played_messages");
     origin_->host = "ipv4:a client whose name is longer than a std::string holds by itself";
     asked_.reserve(1);
   }
 
-  void Ask(Call& call, const CallWishes& wishes) override { asked_.emplace_back(&call, wishes); }
+  void Submit(Call& call, const CallOps& ops) override { asked_.emplace_back(&call, ops); }
   void CountCalls(int change) override { calls_ += change; }
   void Send(Call&) override {}
-  void Admit(int32_t, size_t bytes) override { admitted_ += bytes; }
+  void OpenWindow(int32_t, size_t bytes) override { admitted_ += bytes; }
 
   static std::string CreateVmBytes(size_t name_bytes) {
     v1::CreateVmRequest request;
@@ -68,17 +65,19 @@ class UnaryCallAllocationTest : public ::testing::Test, public CallThread, publi
   void Serve(const std::string& bytes) {
     head_.Clear();
     head_.Add(":path", "/blixard.v1.Placement/CreateVm");
+    head_.Add("grpc-timeout", "5S");
     Call& call = *methods_.all().front().make_call();
     call.Start({.thread = *this,
                 .wire = *this,
                 .stream = 1,
                 .origin = origin_,
                 .head = head_,
-                .witness = nullptr});
+                .account = account_,
+                .hooks = {}});
     call.Receive(bytes);
     call.ReceiveEnd();
     ASSERT_EQ(asked_.size(), 1u);
-    call.Carry(asked_.front().second);
+    call.Execute(asked_.front().second);
     asked_.clear();
     EXPECT_GT(call.TakeOutput(sent_.data(), sent_.size()), MessageReader::kPrefixBytes);
     EXPECT_TRUE(!call.has_output() && call.has_ended() && call.status().ok());
@@ -89,8 +88,10 @@ class UnaryCallAllocationTest : public ::testing::Test, public CallThread, publi
   Service service_;
   ServiceMethods methods_{v1::Placement::service_full_name()};
   std::shared_ptr<CallOrigin> origin_ = std::make_shared<CallOrigin>();
+  MemoryBudget budget_;
+  std::shared_ptr<MemoryAccount> account_ = std::make_shared<MemoryAccount>(budget_);
   RequestHead head_;
-  std::vector<std::pair<Call*, CallWishes>> asked_;
+  std::vector<std::pair<Call*, CallOps>> asked_;
   std::array<uint8_t, 256> sent_{};
   int calls_ = 0;
   size_t admitted_ = 0;

@@ -34,22 +34,18 @@ constexpr char kTokens[] =
     "81b637d8fcd2c6da6359e6963113a1170de795e4b725b84d1e0b4cfd9ec58ce9 viewer bob\n";
 
 // Answers only when it is told to.
-class SlowCluster : public v1::Cluster::CallbackService {
+class SlowCluster {
  public:
   explicit SlowCluster(Admission& admission) : admission_(admission) {}
 
-  grpc::ServerUnaryReactor* GetStatus(grpc::CallbackServerContext* context,
-                                      const v1::GetStatusRequest*, v1::ReplicaStatus*) override {
-    grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-    std::string tenant;
-    if (const grpc::Status admitted = admission_.Admit(*context, tenant); !admitted.ok()) {
-      reactor->Finish(admitted);
-      return reactor;
+  void GetStatus(ServerCall& call, const v1::GetStatusRequest&, v1::ReplicaStatus&) {
+    if (const grpc::Status admitted = admission_.Admit(call.context()); !admitted.ok()) {
+      call.Finish(admitted);
+      return;
     }
     const std::lock_guard lock(mutex_);
-    waiting_.push_back(reactor);
+    waiting_.push_back(&call);
     changed_.notify_all();
-    return reactor;
   }
 
   void Await(size_t calls) {
@@ -60,7 +56,7 @@ class SlowCluster : public v1::Cluster::CallbackService {
   void AnswerAll(size_t calls) {
     Await(calls);
     const std::lock_guard lock(mutex_);
-    for (grpc::ServerUnaryReactor* reactor : waiting_) reactor->Finish(grpc::Status::OK);
+    for (ServerCall* call : waiting_) call->Finish(grpc::Status::OK);
     waiting_.clear();
   }
 
@@ -68,7 +64,7 @@ class SlowCluster : public v1::Cluster::CallbackService {
   Admission& admission_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::vector<grpc::ServerUnaryReactor*> waiting_;
+  std::vector<ServerCall*> waiting_;
 };
 
 class AdmissionTest : public ::testing::Test {

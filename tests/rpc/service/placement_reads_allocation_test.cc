@@ -23,7 +23,7 @@ TEST_F(PlacementReadsAllocationTest, GetsAllocateNothingInSteadyState) {
   const auto read = [&](v1::Consistency consistency) {
     request.set_consistency(consistency);
     response.Clear();
-    reads_.Start(request, calls[used++]->reactor(), &response);
+    reads_.Start(request, calls[used++].get(), &response);
     if (consistency == v1::CONSISTENCY_LINEARIZABLE) EndOldest(raft::ReadEnd::kReady);
   };
   for (int i = 0; i < kReads; ++i) read(v1::CONSISTENCY_LINEARIZABLE);

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "rpc/service/placement_questions.h"
 #include "rpc/status/error_status.h"
 #include "tests/rpc/service/played_reads.h"
 
@@ -22,7 +23,7 @@ TEST_F(PlacementReadsTest, GetWaitsForTheReplicaAndShowsWhatWasAppliedMeanwhile)
   PlayedCall call;
   const v1::GetVmRequest request = Get("later");
   v1::GetVmResponse response;
-  reads_.Start(request, call.reactor(), &response);
+  reads_.Start(request, &call, &response);
   EXPECT_FALSE(call.answered());
   Apply(2, {scheduler::CreateVm(3, "later")});
   EndOldest(raft::ReadEnd::kReady);
@@ -38,7 +39,7 @@ TEST_F(PlacementReadsTest, AStaleReadAsksNobody) {
   v1::GetVmRequest request = Get(kName);
   request.set_consistency(v1::CONSISTENCY_STALE);
   v1::GetVmResponse response;
-  reads_.Start(request, call.reactor(), &response);
+  reads_.Start(request, &call, &response);
   ASSERT_TRUE(call.answered());
   EXPECT_TRUE(asked_.empty());
   EXPECT_EQ(response.vm().node_name(), "n1");
@@ -49,7 +50,7 @@ TEST_F(PlacementReadsTest, WhatNoLeaderConfirmedIsUnavailableAndSaysWhatToDo) {
   PlayedCall call;
   const v1::GetVmRequest request = Get(kName);
   v1::GetVmResponse response;
-  reads_.Start(request, call.reactor(), &response);
+  reads_.Start(request, &call, &response);
   EndOldest(raft::ReadEnd::kRefused);
   call.Await();
   EXPECT_EQ(call.status().error_code(), grpc::StatusCode::UNAVAILABLE);
@@ -65,7 +66,7 @@ TEST_F(PlacementReadsTest, WhatTheReplicaDoesNotTakeIsAnsweredAtOnce) {
     PlayedCall call;
     const v1::ListNodesRequest request;
     v1::ListNodesResponse response;
-    reads_.Start(request, call.reactor(), &response);
+    reads_.Start(request, &call, &response);
     ASSERT_TRUE(call.answered());
     EXPECT_EQ(call.status().error_code(), want);
     EXPECT_THAT(call.status().error_message(), HasSubstr(std::string(refused.message())));
@@ -79,7 +80,7 @@ TEST_F(PlacementReadsTest, BadInputIsRefusedBeforeAnybodyIsAsked) {
   for (const v1::GetVmRequest& request : {unnamed, inconsistent}) {
     PlayedCall call;
     v1::GetVmResponse response;
-    reads_.Start(request, call.reactor(), &response);
+    reads_.Start(request, &call, &response);
     ASSERT_TRUE(call.answered());
     EXPECT_EQ(call.status().error_code(), grpc::StatusCode::INVALID_ARGUMENT);
     EXPECT_THAT(call.status().error_message(), HasSubstr("want"));
@@ -88,7 +89,7 @@ TEST_F(PlacementReadsTest, BadInputIsRefusedBeforeAnybodyIsAsked) {
   v1::ListVmsRequest large;
   large.set_page_size(10'001);
   v1::ListVmsResponse page;
-  reads_.Start(large, call.reactor(), &page);
+  reads_.Start(large, &call, &page);
   EXPECT_EQ(call.status().error_code(), grpc::StatusCode::INVALID_ARGUMENT);
   EXPECT_TRUE(asked_.empty());
 }
@@ -99,7 +100,7 @@ TEST_F(PlacementReadsTest, RefusalsHaveTheReasonsOfChanges) {
   v1::GetVmRequest absent = Get("absent");
   absent.set_consistency(v1::CONSISTENCY_STALE);
   v1::GetVmResponse vm;
-  reads_.Start(absent, get.reactor(), &vm);
+  reads_.Start(absent, &get, &vm);
   get.Await();
   EXPECT_EQ(FindReason(get.status()), "NOT_FOUND");
 
@@ -108,7 +109,7 @@ TEST_F(PlacementReadsTest, RefusalsHaveTheReasonsOfChanges) {
   why.mutable_vm()->set_name("absent");
   why.set_consistency(v1::CONSISTENCY_STALE);
   v1::ExplainVmResponse reasons;
-  reads_.Start(why, explain.reactor(), &reasons);
+  reads_.Start(why, &explain, &reasons);
   explain.Await();
   EXPECT_EQ(FindReason(explain.status()), "NOT_FOUND");
 
@@ -120,7 +121,7 @@ TEST_F(PlacementReadsTest, RefusalsHaveTheReasonsOfChanges) {
   many.mutable_on_nodes_like()->mutable_capacity()->set_vcpu_milli(1000);
   many.set_consistency(v1::CONSISTENCY_STALE);
   v1::CountVmsResponse counted;
-  reads_.Start(many, count.reactor(), &counted);
+  reads_.Start(many, &count, &counted);
   count.Await();
   EXPECT_EQ(FindReason(count.status()), "UNSUITABLE") << count.status().error_message();
 }
@@ -133,10 +134,10 @@ TEST_F(PlacementReadsTest, ReadsThatEndTogetherAreEachAnsweredOnce) {
   v1::ListVmsResponse page;
   for (v1::GetVmResponse& response : found) {
     calls.push_back(std::make_unique<PlayedCall>());
-    reads_.Start(get, calls.back()->reactor(), &response);
+    reads_.Start(get, calls.back().get(), &response);
   }
   calls.push_back(std::make_unique<PlayedCall>());
-  reads_.Start(list, calls.back()->reactor(), &page);
+  reads_.Start(list, calls.back().get(), &page);
   EndOldest(raft::ReadEnd::kReady);
   EndOldest(raft::ReadEnd::kRefused);
   EndOldest(raft::ReadEnd::kReady);
@@ -146,6 +147,39 @@ TEST_F(PlacementReadsTest, ReadsThatEndTogetherAreEachAnsweredOnce) {
   EXPECT_EQ(calls[1]->status().error_code(), grpc::StatusCode::UNAVAILABLE);
   EXPECT_EQ(found[0].vm().name(), kName);
   EXPECT_EQ(page.vms_size(), 1);
+}
+
+TEST_F(PlacementReadsTest, ReadThatIsCancelledWhileWaitingIsNotExecuted) {
+  PlayedCall call;
+  const v1::ListVmsRequest request;
+  v1::ListVmsResponse response;
+  reads_.Start(request, &call, &response);
+  call.context().Cancel();
+  EndOldest(raft::ReadEnd::kReady);
+  call.Await();
+  EXPECT_EQ(call.status().error_code(), grpc::StatusCode::CANCELLED);
+  EXPECT_TRUE(response.vms().empty());
+}
+
+TEST_F(PlacementReadsTest, WhatIfQueriesStopWhenCancelled) {
+  v1::CountVmsRequest count;
+  count.mutable_vm()->set_name("new");
+  count.mutable_vm()->mutable_resources()->set_vcpu_milli(1);
+  count.mutable_vm()->mutable_resources()->set_memory_mib(1);
+  v1::TryVmsRequest dry_run;
+  *dry_run.mutable_batch()->add_vms() = count.vm();
+  v1::ExplainVmRequest explain;
+  *explain.mutable_vm() = count.vm();
+  PlayedCall call;
+  const auto run = [&](const auto& request, auto response) {
+    return AnswerRead(state_, call.context(), request, &response).error_code();
+  };
+  for (const grpc::StatusCode want : {grpc::StatusCode::OK, grpc::StatusCode::CANCELLED}) {
+    EXPECT_EQ(run(count, v1::CountVmsResponse()), want);
+    EXPECT_EQ(run(dry_run, v1::TryVmsResponse()), want);
+    EXPECT_EQ(run(explain, v1::ExplainVmResponse()), want);
+    call.context().Cancel();
+  }
 }
 
 }  // namespace

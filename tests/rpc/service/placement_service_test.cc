@@ -120,6 +120,7 @@ class PlacementServiceTest : public ::testing::Test {
   grpc::Status CreateAt(size_t replica, const v1::CreateVmRequest& request,
                         v1::CreateVmResponse* response) {
     grpc::ClientContext context;
+    context.AddMetadata(kNoForwardHeader, "1");
     return placement_[replica]->CreateVm(&context, request, response);
   }
 

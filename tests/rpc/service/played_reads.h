@@ -18,6 +18,7 @@
 #include "raft/runtime/read_listener.h"
 #include "raft/runtime/state_machine.h"
 #include "rpc/proto/placement.pb.h"
+#include "rpc/server/handler.h"
 #include "rpc/service/placement_reads.h"
 #include "scheduler/replicated/command.h"
 #include "scheduler/replicated/placement_state_machine.h"
@@ -31,30 +32,25 @@ class IgnoredOutcomes : public raft::OutcomeSink {
   void Set(size_t, absl::string_view) override {}
 };
 
-// A unary call as gRPC's server has it: takes the answer.
-class PlayedCall : public grpc::ServerCallbackUnary {
+// A unary call as the server has it: takes the answer.
+class PlayedCall : public ServerCall {
  public:
-  PlayedCall() { BindReactor(&reactor_); }
+  CallContext& context() override { return context_; }
 
   void Finish(grpc::Status status) override {
     EXPECT_EQ(++finished_, 1) << "a call is answered once";
     status_ = std::move(status);
     done_.set_value();
   }
-  void SendInitialMetadata() override {}
 
-  grpc::ServerUnaryReactor* reactor() override { return &reactor_; }
   bool answered() const { return finished_ > 0; }
   void Await() { done_.get_future().wait(); }
   const grpc::Status& status() const { return status_; }
 
  private:
-  struct Reactor : public grpc::ServerUnaryReactor {
-    void OnDone() override {}
-  };
-  void CallOnDone() override {}
-
-  Reactor reactor_;
+  CallOrigin origin_;
+  RequestHead head_;
+  CallContext context_{origin_, head_};
   int finished_ = 0;
   grpc::Status status_;
   std::promise<void> done_;

@@ -16,9 +16,12 @@
 #include "raft/runtime/local_transport.h"
 #include "raft/runtime/replica_on_disk.h"
 #include "raft/runtime/replica_request.h"
+#include "rpc/daemon/reserved_port.h"
+#include "rpc/net/channel.h"
 #include "rpc/proto/cluster.grpc.pb.h"
 #include "rpc/proto/membership.grpc.pb.h"
 #include "rpc/proto/placement.grpc.pb.h"
+#include "rpc/server/grpc_server.h"
 #include "rpc/service/cluster_service.h"
 #include "rpc/service/membership_service.h"
 #include "rpc/service/placement_service.h"
@@ -43,28 +46,25 @@ class StuckReplicaTest : public ::testing::Test {
     on_disk_ = *std::move(started);
     while (replica().leader() != raft::ReplicaId{1}) absl::SleepFor(absl::Milliseconds(1));
     const auto find_leader = [] { return v1::NotLeader(); };
-    cluster_ = std::make_unique<ClusterService>(replica(), state_, find_leader, 1);
-    membership_ = std::make_unique<MembershipService>(replica(), find_leader,
-                                                      [](raft::ReplicaId) { return "here:1"; });
-    placement_ = std::make_unique<PlacementService>(replica(), state_, find_leader);
-    grpc::ServerBuilder builder;
-    int port = 0;
-    builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
-    for (grpc::Service* service :
-         std::vector<grpc::Service*>{cluster_.get(), membership_.get(), placement_.get()}) {
-      builder.RegisterService(service);
-    }
-    server_ = builder.BuildAndStart();
-    ASSERT_NE(server_, nullptr);
-    grpc::ChannelArguments direct;
-    direct.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-    channel_ = grpc::CreateCustomChannel(absl::StrCat("127.0.0.1:", port),
-                                         grpc::InsecureChannelCredentials(), direct);
+    cluster_ =
+        std::make_unique<ClusterService>(replica(), state_, find_leader, 1, false, admission_);
+    membership_ = std::make_unique<MembershipService>(
+        replica(), forwarder_, [](raft::ReplicaId) { return "here:1"; }, admission_);
+    placement_ = std::make_unique<PlacementService>(replica(), state_, admission_, forwarder_,
+                                                    std::chrono::seconds(5));
+    server_ =
+        GrpcServer::Start({.listen = port_.address(),
+                           .port = TcpSocket::Port::kShared,
+                           .hooks = {.before_requests = [this] { replica().Gather(); },
+                                     .after_requests = [this] { replica().CarryOut(); }}},
+                          {cluster_->Methods(), membership_->Methods(), placement_->Methods()})
+            .value();
+    channel_ = MakeChannel(port_.address(), Proxy::kNever, {});
   }
 
   void TearDown() override {
     if (on_disk_ != nullptr) replica().Stop();
-    if (server_ != nullptr) server_->Shutdown();
+    server_.reset();
   }
 
   raft::Replica& replica() { return on_disk_->replica(); }
@@ -88,10 +88,15 @@ class StuckReplicaTest : public ::testing::Test {
   scheduler::PlacementStateMachine state_{scheduler::PlacementOptions{}};
   scheduler::PlacementPlanner planner_{state_};
   std::unique_ptr<raft::ReplicaOnDisk> on_disk_;
+  const ReservedPort port_ = ReservedPort::Take().value();
+  Admission admission_{nullptr, {}};
+  Forwarder forwarder_{{.self = raft::ReplicaId{1},
+                        .leader = [this] { return replica().leader(); },
+                        .find_address = [](raft::ReplicaId) { return "here:1"; }}};
   std::unique_ptr<ClusterService> cluster_;
   std::unique_ptr<MembershipService> membership_;
   std::unique_ptr<PlacementService> placement_;
-  std::unique_ptr<grpc::Server> server_;
+  std::unique_ptr<GrpcServer> server_;
   std::shared_ptr<grpc::Channel> channel_;
   std::vector<std::thread> callers_;
   std::atomic<size_t> asked_{0};

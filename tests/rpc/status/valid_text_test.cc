@@ -38,5 +38,15 @@ TEST(ValidTextTest, OtherBytesAreShown) {
   }
 }
 
+TEST(TruncateMessageTest, KeepsBothEndsAndValidUtf8) {
+  std::string message = "name ";
+  for (int i = 0; i < 5000; ++i) message += "ö";
+  const std::string cut = TruncateMessage(message + " is missing");
+  EXPECT_LE(cut.size(), 1024u);
+  EXPECT_TRUE(cut.starts_with("name ö") && cut.ends_with("ö is missing")) << cut;
+  EXPECT_EQ(ValidText(cut), cut);
+  EXPECT_EQ(TruncateMessage(cut), cut);
+}
+
 }  // namespace
 }  // namespace blixard::rpc

@@ -1,0 +1,84 @@
+// gRPC over HTTP/2 for one connection: maps streams to calls. Does no I/O.
+#ifndef BLIXARD_RPC_SERVER_HTTP2_SESSION_H_
+#define BLIXARD_RPC_SERVER_HTTP2_SESSION_H_
+
+#include <grpcpp/support/status.h>
+#include <nghttp2/nghttp2.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "rpc/server/call.h"
+#include "rpc/server/call_context.h"
+#include "rpc/server/call_rules.h"
+#include "rpc/server/memory_budget.h"
+#include "rpc/server/request_head.h"
+
+namespace blixard::rpc {
+
+// Belongs to one server thread.
+class Http2Session final : public CallWire {
+ public:
+  using Clock = Call::Clock;
+
+  // `rules` and `thread` outlive the session. A call that has new output invokes `on_output`.
+  Http2Session(const CallOrigin& origin, const CallRules& rules, CallThread& thread,
+               std::function<void()> on_output);
+  ~Http2Session() override;  // cancels the open calls
+  Http2Session(const Http2Session&) = delete;
+  Http2Session& operator=(const Http2Session&) = delete;
+
+  // Both return false after a fatal error.
+  bool Receive(absl::string_view bytes);
+  bool AppendOutput(std::string& output, size_t enough_bytes);
+
+  void Send(Call& call) override;
+  void OpenWindow(int32_t stream, size_t bytes) override;
+
+  // Ends the calls whose deadline has passed. No call expires before next_expiry().
+  void ExpireCalls(Clock::time_point now);
+  Clock::time_point next_expiry() const { return next_expiry_; }
+
+  // Ends the streams that CallHooks::recheck_access rejects.
+  void RecheckAccess();
+
+  void Ping();
+  // The two steps of a graceful shutdown (RFC 9113, section 6.8). After the first, the client
+  // starts no new calls. After the second, the session accepts none and ends with its last call.
+  void AnnounceGoAway();
+  void GoAway();
+
+  bool has_received_settings() const { return has_received_settings_; }
+  bool has_calls() const { return !calls_.empty(); }
+  int32_t last_stream() const { return nghttp2_session_get_last_proc_stream_id(session_); }
+  bool is_over() const;
+
+ private:
+  struct Callbacks;  // of nghttp2
+
+  void BeginCall(int32_t stream);
+  void EndCall(Call& call);
+  void SendHttpError(int32_t stream, absl::string_view http_status);
+  void SendTrailersOnly(int32_t stream, const grpc::Status& status);
+
+  const std::shared_ptr<const CallOrigin> origin_;
+  const CallRules& rules_;
+  CallThread& thread_;
+  const std::function<void()> on_output_;
+  const std::shared_ptr<MemoryAccount>
+      account_;  // shared with calls, which may outlive the session
+  nghttp2_session* const session_;
+  RequestHead head_;  // of the call whose headers are arriving
+  std::vector<Call*> calls_;
+  Clock::time_point next_expiry_ = CallContext::kNoDeadline;
+  bool has_received_settings_ = false;
+};
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_SERVER_HTTP2_SESSION_H_

@@ -1,0 +1,54 @@
+// Type-erased descriptions of gRPC methods. ServiceMethods builds them from member functions.
+#ifndef BLIXARD_RPC_SERVER_METHOD_H_
+#define BLIXARD_RPC_SERVER_METHOD_H_
+
+#include <google/protobuf/message.h>
+#include <grpcpp/support/status.h>
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "rpc/server/call_context.h"
+#include "rpc/server/handler.h"
+#include "rpc/server/request_head.h"
+
+namespace blixard::rpc {
+
+class Call;
+
+enum class CallKind {
+  kUnary,
+  kServerStream,
+  kBidiStream,
+  // A bidirectional stream between replicas. It keeps its buffers and is exempt from the server's
+  // memory limit, so that clients cannot starve replication.
+  kPeerStream
+};
+
+struct UnaryMethod {
+  const google::protobuf::Message* request;   // prototype
+  const google::protobuf::Message* response;  // prototype
+  std::function<void(ServerCall&, const google::protobuf::Message&, google::protobuf::Message&)>
+      handler;
+};
+
+struct StreamMethod {
+  CallKind kind;
+  const google::protobuf::Message* request;  // prototype; null unless kServerStream
+  std::function<StreamHandler*(ServerStream&, const google::protobuf::Message*)> handler;
+};
+
+// Replaces the origin and the headers of a call with those of the call that it carries.
+using TunnelMethod = std::function<grpc::Status(std::shared_ptr<const CallOrigin>&, RequestHead&)>;
+
+// Exactly one of the two functions is set.
+struct Method {
+  std::string path;  // "/blixard.v1.Placement/GetVm"
+  std::function<Call*()> make_call = nullptr;
+  TunnelMethod unwrap = nullptr;
+};
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_SERVER_METHOD_H_

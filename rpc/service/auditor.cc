@@ -1,0 +1,109 @@
+#include "rpc/service/auditor.h"
+
+#include <google/protobuf/message.h>
+#include <google/protobuf/util/json_util.h>
+
+#include <deque>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "rpc/proto/output.pb.h"
+#include "rpc/status/valid_text.h"
+
+namespace blixard::rpc {
+namespace {
+
+// The record of a rejected request omits a longer request, so that it cannot fill the disk.
+constexpr size_t kMaxRejectedRequestBytes = 2048;
+
+std::string ToJson(const google::protobuf::Message& message) {
+  google::protobuf::util::JsonPrintOptions options;
+  options.preserve_proto_field_names = true;
+  std::string json;
+  const auto printed = google::protobuf::util::MessageToJsonString(message, &json, options);
+  return printed.ok() ? json : "null";
+}
+
+std::string CallerName(const Access* access, const CallContext& call) {
+  if (access == nullptr) return "";
+  const ShownCertificate& certificate = call.origin().certificate;
+  const absl::StatusOr<Caller> caller =
+      access->Identify(certificate, call.head().Find("authorization"));
+  return ValidText(caller.ok() ? caller->name : certificate.name);
+}
+
+bool MayHaveExecuted(const grpc::Status& status) {
+  return status.ok() || status.error_code() == grpc::StatusCode::UNAVAILABLE ||
+         status.error_code() == grpc::StatusCode::CANCELLED ||
+         status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED;
+}
+
+}  // namespace
+
+// Pairs the responses of a stream with its requests, in order.
+class Auditor::Observer final : public CallObserver {
+ public:
+  Observer(const Auditor& owner, CallContext& call) : owner_(owner), call_(call) {
+    const std::string& path = call.head().path();
+    record_.set_replica(static_cast<double>(owner.replica_));
+    record_.set_caller(CallerName(owner.access_, call));
+    record_.set_peer(call.origin().address);
+    record_.set_forwarded_by(call.origin().forwarded_by);
+    record_.set_method(path.substr(path.rfind('/') + 1));
+  }
+
+  void OnRequest(const google::protobuf::Message& request) override {
+    requests_.push_back(ToJson(request));
+  }
+
+  void OnResponse(const google::protobuf::Message& response) override {
+    if (requests_.empty()) return;
+    Record(grpc::Status::OK, requests_.front(), ToJson(response));
+    requests_.pop_front();
+  }
+
+  void OnEnd(const grpc::Status& status) override {
+    const bool is_rejection = !MayHaveExecuted(status);
+    if (requests_.empty() && is_rejection) Record(status, "null", "null");
+    for (const std::string& request : requests_) {
+      const bool is_omitted = is_rejection && request.size() > kMaxRejectedRequestBytes;
+      Record(status, is_omitted ? "null" : absl::string_view(request), "null");
+    }
+  }
+
+ private:
+  void Record(const grpc::Status& status, absl::string_view request, absl::string_view response) {
+    if (call_.is_audited_by_leader.exchange(false)) return;
+    record_.set_time(absl::FormatTime(absl::RFC3339_full, absl::Now(), absl::UTCTimeZone()));
+    record_.set_outcome(
+        absl::StatusCodeToString(static_cast<absl::StatusCode>(status.error_code())));
+    record_.set_error(ValidText(TruncateMessage(status.error_message())));
+    record_.set_applied_index(static_cast<double>(owner_.applied_index_()));
+    std::string line = ToJson(record_);
+    line.pop_back();
+    absl::StrAppend(&line, ",\"request\":", request, ",\"response\":", response, "}");
+    owner_.log_.Write(std::move(line));
+  }
+
+  const Auditor& owner_;
+  CallContext& call_;
+  v1::AuditRecord record_;
+  std::deque<std::string> requests_;  // JSON of the requests without a response
+};
+
+std::unique_ptr<CallObserver> Auditor::Observe(CallContext& call) const {
+  return IsForOperators(call.head().path()) ? std::make_unique<Observer>(*this, call) : nullptr;
+}
+
+void Auditor::RecordDenied(const CallOrigin& origin, const RequestHead& head,
+                           const grpc::Status& status) const {
+  CallContext call(origin, head);
+  if (const auto observer = Observe(call)) observer->OnEnd(status);
+}
+
+}  // namespace blixard::rpc

@@ -1,0 +1,27 @@
+// The wire format of a forwarded call, for both ends (rpc/proto/forwarding.proto).
+#ifndef BLIXARD_RPC_SERVICE_FORWARDED_CALL_H_
+#define BLIXARD_RPC_SERVICE_FORWARDED_CALL_H_
+
+#include <string>
+
+#include "raft/core/types.h"
+#include "rpc/server/call_context.h"
+#include "rpc/server/service_methods.h"
+
+namespace blixard::rpc {
+
+inline constexpr char kForwardPath[] = "/blixard.v1.PeerForwarding/Forward";
+inline constexpr char kForwardedHeader[] = "blixard-forwarded";
+
+enum class StreamPosition { kFirst, kContinuation };
+
+// Returns the value of kForwardedHeader that carries `call` to `leader`.
+std::string EncodeForwardedCall(const CallContext& call, raft::ClusterId cluster,
+                                raft::ReplicaId leader, StreamPosition position);
+
+// The service PeerForwarding of replica `self`. It accepts writes and membership calls only.
+ServiceMethods ForwardingMethods(raft::ClusterId cluster, raft::ReplicaId self);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_SERVICE_FORWARDED_CALL_H_

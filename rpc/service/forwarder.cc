@@ -1,0 +1,174 @@
+#include "rpc/service/forwarder.h"
+
+#include <grpcpp/client_context.h>
+#include <grpcpp/generic/generic_stub.h>
+#include <grpcpp/impl/codegen/proto_utils.h>
+
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "rpc/net/channel.h"
+#include "rpc/net/deadline.h"
+#include "rpc/status/error_status.h"
+
+namespace blixard::rpc {
+namespace {
+
+using google::protobuf::Message;
+using Clock = std::chrono::steady_clock;
+
+constexpr auto kSweepInterval = std::chrono::milliseconds(500);
+// A deposed leader that is alive responds by itself within this many sweeps.
+constexpr int kMaxSweepsAfterLeaderChange = 2;
+constexpr auto kReconnectInterval = std::chrono::milliseconds(100);
+
+grpc::Status NoLeaderStatus() {
+  return {grpc::StatusCode::UNAVAILABLE,
+          "there is no leader, or leadership is changing; the request was not executed, retry it"};
+}
+
+// Under TLS, released versions deny an unknown method instead of responding UNIMPLEMENTED.
+bool IsForwardingUnsupported(const grpc::Status& status) {
+  return status.error_code() == grpc::StatusCode::UNIMPLEMENTED ||
+         (status.error_code() == grpc::StatusCode::PERMISSION_DENIED &&
+          absl::StartsWith(status.error_message(), kForwardPath));
+}
+
+// gRPC itself produces these codes when the transport fails (statuscodes.md).
+bool IsOutcomeUnknown(const grpc::Status& status) {
+  switch (status.error_code()) {
+    case grpc::StatusCode::CANCELLED:
+    case grpc::StatusCode::UNKNOWN:
+    case grpc::StatusCode::INTERNAL:
+    case grpc::StatusCode::UNAVAILABLE:
+      return true;
+    case grpc::StatusCode::RESOURCE_EXHAUSTED:
+      return FindReason(status).empty();
+    default:
+      return false;
+  }
+}
+
+// Translates the status of the hop into the status for the client.
+grpc::Status ClientStatus(const grpc::Status& status, const v1::NotLeader& leader,
+                          CallContext& call) {
+  if (IsForwardingUnsupported(status)) return NotLeaderStatus(leader);
+  if (FindNotLeader(status).has_value()) return NoLeaderStatus();
+  if (IsOutcomeUnknown(status)) {
+    return {grpc::StatusCode::UNAVAILABLE,
+            absl::StrCat("the outcome of the request forwarded to replica ", leader.leader_id(),
+                         " is unknown; retry with the same request_id: ", status.error_message())};
+  }
+  call.is_audited_by_leader = status.error_code() != grpc::StatusCode::DEADLINE_EXCEEDED;
+  return status;
+}
+
+}  // namespace
+
+struct Forwarder::Hop {
+  ServerCall* call = nullptr;  // valid while the hop is in hops_
+  v1::NotLeader leader;
+  grpc::ClientContext context;
+  int sweeps_after_leader_change = 0;
+};
+
+Forwarder::Forwarder(ForwarderOptions options)
+    : options_(std::move(options)), sweeper_(kSweepInterval, [this] { CancelAbandonedHops(); }) {}
+
+bool Forwarder::MayForward(const CallContext& call) const {
+  return options_.is_enabled && call.origin().forwarded_by.empty() &&
+         call.head().Find(kNoForwardHeader).empty() &&
+         (!call.origin().is_secured || options_.tls.IsSet());
+}
+
+bool Forwarder::ShouldForward(const CallContext& call) const {
+  const raft::ReplicaId leader = options_.leader();
+  return leader != options_.self && leader != raft::kNoReplica && MayForward(call);
+}
+
+grpc::Status Forwarder::RefusalStatus(const CallContext& call) const {
+  return MayForward(call) ? NoLeaderStatus() : NotLeaderStatus(FindLeader());
+}
+
+v1::NotLeader Forwarder::FindLeader() const {
+  v1::NotLeader found;
+  const raft::ReplicaId leader = options_.leader();
+  if (leader == raft::kNoReplica) return found;
+  found.set_leader_id(static_cast<uint64_t>(leader));
+  found.set_leader_address(options_.find_address(leader));
+  return found;
+}
+
+// A failed channel rejects calls until its backoff ends, even if the leader is back.
+std::shared_ptr<grpc::Channel> Forwarder::Refresh(CachedChannel& cached, const std::string& address,
+                                                  const TlsFiles& tls) {
+  const bool is_usable = cached.address == address &&
+                         (cached.channel->GetState(false) != GRPC_CHANNEL_TRANSIENT_FAILURE ||
+                          Clock::now() - cached.created_at < kReconnectInterval);
+  if (is_usable) return nullptr;
+  return std::exchange(cached, {address, MakeChannel(address, Proxy::kNever, tls), Clock::now()})
+      .channel;
+}
+
+void Forwarder::Forward(ServerCall& call, const Message& request, Message& response,
+                        StreamPosition position) {
+  const CallContext& client = call.context();
+  const auto hop = std::make_shared<Hop>();
+  hop->call = &call;
+  hop->leader = FindLeader();
+  const std::string& address = hop->leader.leader_address();
+  if (address.empty()) return call.Finish(NoLeaderStatus());
+  hop->context.AddMetadata(kForwardedHeader,
+                           EncodeForwardedCall(client, options_.cluster,
+                                               raft::ReplicaId{hop->leader.leader_id()}, position));
+  if (client.deadline() != CallContext::kNoDeadline) {
+    hop->context.set_deadline(DeadlineIn(client.deadline() - Clock::now()));
+  }
+  // gRPC joins its callback threads when the last channel that has used them is destroyed, which
+  // must not happen in a callback. So the replaced channel lives until the new one has a call.
+  std::shared_ptr<grpc::Channel> replaced;
+  std::shared_ptr<grpc::Channel> channel;
+  {
+    const std::lock_guard lock(mutex_);
+    const bool is_secured = client.origin().is_secured;
+    replaced =
+        is_secured ? Refresh(secured_, address, options_.tls) : Refresh(plaintext_, address, {});
+    channel = (is_secured ? secured_ : plaintext_).channel;
+    hops_.emplace(hop.get(), hop);
+  }
+  static const std::string& path = *new std::string(kForwardPath);
+  grpc::TemplatedGenericStub<Message, Message>(channel).UnaryCall(
+      &hop->context, path, {}, &request, &response,
+      [this, sent = hop.get()](const grpc::Status& status) { Complete(*sent, status); });
+}
+
+void Forwarder::Complete(Hop& hop, const grpc::Status& status) {
+  ServerCall& call = *hop.call;
+  grpc::Status result = ClientStatus(status, hop.leader, call.context());
+  std::unique_lock lock(mutex_);
+  std::shared_ptr<Hop> ended = std::move(hops_.extract(&hop).mapped());
+  lock.unlock();
+  ended.reset();
+  call.Finish(std::move(result));  // last: the server may stop, and this object be destroyed
+}
+
+// Without this, a call to a frozen or partitioned leader would wait for the keepalive timeout.
+void Forwarder::CancelAbandonedHops() {
+  std::vector<std::shared_ptr<Hop>> abandoned;
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [key, hop] : hops_) {
+      const bool still_leads = raft::ReplicaId{hop->leader.leader_id()} == options_.leader();
+      hop->sweeps_after_leader_change = still_leads ? 0 : hop->sweeps_after_leader_change + 1;
+      if (hop->call->context().is_cancelled() ||
+          hop->sweeps_after_leader_change >= kMaxSweepsAfterLeaderChange) {
+        abandoned.push_back(hop);
+      }
+    }
+  }
+  for (const auto& hop : abandoned) hop->context.TryCancel();  // may run Complete inline
+}
+
+}  // namespace blixard::rpc

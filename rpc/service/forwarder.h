@@ -1,0 +1,83 @@
+// Forwards calls that need the leader, so that clients need no leader discovery.
+#ifndef BLIXARD_RPC_SERVICE_FORWARDER_H_
+#define BLIXARD_RPC_SERVICE_FORWARDER_H_
+
+#include <google/protobuf/message.h>
+#include <grpcpp/channel.h>
+#include <grpcpp/support/status.h>
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "absl/container/flat_hash_map.h"
+#include "raft/core/types.h"
+#include "rpc/monitoring/repeating_thread.h"
+#include "rpc/net/tls.h"
+#include "rpc/proto/cluster.pb.h"
+#include "rpc/server/handler.h"
+#include "rpc/service/forwarded_call.h"
+
+namespace blixard::rpc {
+
+struct ForwarderOptions {
+  raft::ClusterId cluster{0};
+  raft::ReplicaId self = raft::kNoReplica;
+  bool is_enabled = true;
+  TlsFiles tls = {};  // of this replica toward its peers
+  // Both are thread-safe. `leader` runs for every write and must not allocate.
+  std::function<raft::ReplicaId()> leader;
+  std::function<std::string(raft::ReplicaId)> find_address;  // empty: unknown
+};
+
+// A call is forwarded at most once and never retried. The hop uses TLS exactly if the client does,
+// so the leader applies the same rules as to a direct call. Thread-safe; outlives the server.
+class Forwarder {
+ public:
+  explicit Forwarder(ForwarderOptions options);
+
+  // Whether another replica leads and `call` may be forwarded to it.
+  bool ShouldForward(const CallContext& call) const;
+
+  // Sends `request` to the leader and finishes `call` with the leader's response. An unknown
+  // outcome is UNAVAILABLE. NotLeader means that the leader does not support forwarding.
+  void Forward(ServerCall& call, const google::protobuf::Message& request,
+               google::protobuf::Message& response,
+               StreamPosition position = StreamPosition::kFirst);
+
+  // The status for a call that this replica did not execute because it does not lead: NotLeader if
+  // the call may not be forwarded, otherwise UNAVAILABLE, which plain clients retry.
+  grpc::Status RefusalStatus(const CallContext& call) const;
+
+  v1::NotLeader FindLeader() const;
+
+ private:
+  struct Hop;
+  struct CachedChannel {
+    std::string address;
+    std::shared_ptr<grpc::Channel> channel;
+    std::chrono::steady_clock::time_point created_at;
+  };
+
+  bool MayForward(const CallContext& call) const;
+  // With mutex_ held. Returns the channel that was replaced, if any.
+  static std::shared_ptr<grpc::Channel> Refresh(CachedChannel& cached, const std::string& address,
+                                                const TlsFiles& tls);
+  void Complete(Hop& hop, const grpc::Status& status);
+  void CancelAbandonedHops();
+
+  const ForwarderOptions options_;
+  std::mutex mutex_;
+  // Guarded by mutex_.
+  CachedChannel plaintext_;
+  CachedChannel secured_;
+  absl::flat_hash_map<const Hop*, std::shared_ptr<Hop>> hops_;
+
+  RepeatingThread sweeper_;  // last, because it uses the other members
+};
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_SERVICE_FORWARDER_H_

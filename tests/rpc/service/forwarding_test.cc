@@ -1,0 +1,138 @@
+// Writes through followers, with generated stubs that have no leader logic.
+#include <gmock/gmock.h>
+#include <grpcpp/generic/generic_stub.h>
+#include <grpcpp/grpcpp.h>
+#include <gtest/gtest.h>
+
+#include <future>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "rpc/service/forwarded_call.h"
+#include "rpc/status/error_status.h"
+#include "tests/rpc/service/service_cluster.h"
+
+namespace blixard::rpc {
+namespace {
+
+using grpc::StatusCode;
+
+class ForwardingTest : public ServiceCluster {
+ protected:
+  // Calls PeerForwarding.Forward on `replica`, on behalf of a client with `role`.
+  grpc::Status Forward(size_t replica, const TlsFiles& tls, const std::string& role,
+                       const std::string& path = "/blixard.v1.Placement/CreateVm") {
+    const CallOrigin origin = {.certificate = {.uris = {"blixard:" + role}}};
+    RequestHead head;
+    head.Add(":path", path);
+    grpc::TemplatedGenericStub<v1::CreateVmRequest, v1::CreateVmResponse> stub(
+        Channel(replica, tls));
+    grpc::ClientContext context;
+    context.AddMetadata(kForwardedHeader,
+                        EncodeForwardedCall({origin, head}, cluster_, raft::ReplicaId{replica + 1},
+                                            StreamPosition::kFirst));
+    const v1::CreateVmRequest request = VmNamed("a", "blue");
+    v1::CreateVmResponse response;
+    std::promise<grpc::Status> done;
+    stub.UnaryCall(&context, kForwardPath, {}, &request, &response,
+                   [&](const grpc::Status& status) { done.set_value(status); });
+    return done.get_future().get();
+  }
+
+  raft::ClusterId cluster_{1};
+};
+
+TEST_F(ForwardingTest, RetryIsIdempotentOnlyWithARequestId) {
+  Start();
+  EXPECT_TRUE(Create(follower(), VmNamed("a")).ok());
+  EXPECT_EQ(FindReason(Create(follower(), VmNamed("a"))), "ALREADY_EXISTS");
+  v1::CreateVmRequest request = VmNamed("b");
+  request.mutable_request_id()->set_client_id(7);
+  EXPECT_EQ(FindReason(Create(follower(), request)), "INVALID") << "half an ID";
+  request.mutable_request_id()->set_sequence(1);
+  for (size_t replica = 0; replica < 3; ++replica) EXPECT_TRUE(Create(replica, request).ok());
+}
+
+TEST_F(ForwardingTest, StreamKeepsItsOrderAcrossLeaderChanges) {
+  Start();
+  grpc::ClientContext context;
+  const auto stream = Stub(follower())->PlaceVms(&context);
+  uint64_t last_id = 0;
+  for (int round = 0; round < 3; ++round) {  // the replica follows, leads, and follows again
+    for (int i = 0; i < 20; ++i)
+      ASSERT_TRUE(stream->Write(BatchNamed(absl::StrCat(round, "-", i))));
+    for (int i = 0; i < 20; ++i) {
+      v1::PlaceVmsResponse response;
+      ASSERT_TRUE(stream->Read(&response)) << stream->Finish().error_message();
+      EXPECT_EQ(response.sequence(), 0u);
+      EXPECT_EQ(response.results(0).vm_id(), ++last_id);
+    }
+    TransferLeadership(follower());
+  }
+  stream->WritesDone();
+  EXPECT_TRUE(stream->Finish().ok());
+}
+
+TEST_F(ForwardingTest, DisabledForwardingRespondsNotLeader) {
+  options_.forward_writes = false;
+  Start();
+  EXPECT_EQ(
+      FindNotLeader(Create(follower(), VmNamed("a"))).value_or(v1::NotLeader()).leader_address(),
+      ports_[leader_].address());
+}
+
+TEST_F(ForwardingTest, LeaderAuditsEachForwardedRequestOnceUnderTheClientsName) {
+  Secure();
+  Start();
+  EXPECT_EQ(Create(follower(), VmNamed("a"), WithToken()).error_message(), "");
+  EXPECT_TRUE(Create(follower(), VmNamed("b", "red"), WithCertificate("ci", "tenant:red")).ok());
+  const auto records = StopAndReadAudit("CreateVm");
+  ASSERT_EQ(records.size(), 2u);
+  EXPECT_EQ(records[0].caller(), "ann");
+  EXPECT_EQ(records[1].caller(), "ci");
+  EXPECT_EQ(records[1].replica(), leader_ + 1);
+  EXPECT_THAT(records[1].forwarded_by(), ::testing::StartsWith("ipv4:127.0.0.1:"));
+  EXPECT_NE(records[1].peer(), records[1].forwarded_by());
+}
+
+TEST_F(ForwardingTest, LeaderAppliesTheClientsRateLimitOncePerStream) {
+  Secure();
+  Start();
+  servers_[leader_]->Change({.calls_per_second = 1});
+  grpc::Status status;
+  ASSERT_TRUE(Eventually([&] {
+    status = Create(follower(), VmNamed("a"), WithToken());
+    return FindReason(status) == "BUSY";
+  }));
+  EXPECT_THAT(status.error_message(), ::testing::HasSubstr("ann"));
+  grpc::ClientContext context;
+  const auto stream = Stub(follower(), WithCertificate("other", "operator"))->PlaceVms(&context);
+  v1::PlaceVmsResponse response;
+  for (int i = 0; i < 10; ++i)
+    ASSERT_TRUE(stream->Write(BatchNamed("b")) && stream->Read(&response));
+}
+
+TEST_F(ForwardingTest, LeaderAuthorizesBothTheReplicaAndTheClient) {
+  Secure();
+  Start();
+  const TlsFiles replica = options_.tls.ToPeers();
+  for (const TlsFiles& client : {WithToken(), WithCertificate("printer", "none")}) {
+    EXPECT_EQ(Forward(leader_, client, "operator").error_code(), StatusCode::PERMISSION_DENIED);
+  }
+  for (const char* role : {"viewer", "tenant:red"}) {
+    EXPECT_EQ(Forward(leader_, replica, role).error_code(), StatusCode::PERMISSION_DENIED) << role;
+  }
+  for (const char* path :
+       {kForwardPath, "/blixard.v1.Backup/Save", "/blixard.v1.PeerTransport/Exchange"}) {
+    EXPECT_EQ(Forward(leader_, replica, "operator", path).error_code(),
+              StatusCode::INVALID_ARGUMENT);
+  }
+  EXPECT_TRUE(FindNotLeader(Forward(follower(), replica, "operator")).has_value())
+      << "no second hop";
+  EXPECT_TRUE(Forward(leader_, replica, "tenant:blue").ok());
+  cluster_ = raft::ClusterId{2};
+  EXPECT_TRUE(FindNotLeader(Forward(leader_, replica, "operator")).has_value());
+}
+
+}  // namespace
+}  // namespace blixard::rpc
