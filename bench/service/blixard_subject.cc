@@ -49,8 +49,8 @@ std::optional<rpc::DevCluster::Member> FindLeader(const rpc::DevCluster& cluster
 
 class Blixard : public Subject {
  public:
-  Blixard(std::unique_ptr<rpc::DevCluster> cluster, const rpc::DevCluster::Member& leader)
-      : cluster_(std::move(cluster)), metrics_(leader.http), vms_(leader.address) {}
+  Blixard(std::unique_ptr<rpc::DevCluster> cluster, const rpc::DevCluster::Member& entry)
+      : cluster_(std::move(cluster)), metrics_(entry.http), vms_(entry.address) {}
   UnaryLoad& load() override { return load_; }
   std::string metrics() const override { return metrics_; }
 
@@ -91,7 +91,7 @@ class EchoService : public v1::Placement::CallbackService {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Subject>> StartBlixard(const std::string& program,
-                                                      const std::string& directory) {
+                                                      const std::string& directory, Entry entry) {
   auto cluster = rpc::DevCluster::Start(
       {.replicas = 3, .data_directory = directory, .program = program, .has_http = true}, nullptr);
   if (!cluster.ok()) return cluster.status();
@@ -100,7 +100,9 @@ absl::StatusOr<std::unique_ptr<Subject>> StartBlixard(const std::string& program
   if (absl::Status registered = RegisterNodes(endpoints); !registered.ok()) return registered;
   const auto leader = FindLeader(**cluster);
   if (!leader.has_value()) return absl::UnavailableError("blixardd: no replica leads");
-  return std::make_unique<Blixard>(*std::move(cluster), *leader);
+  const rpc::DevCluster::Member follower = (*cluster)->members()[leader->id % 3];
+  return std::make_unique<Blixard>(*std::move(cluster),
+                                   entry == Entry::kLeader ? *leader : follower);
 }
 
 absl::StatusOr<std::unique_ptr<Subject>> StartEcho(const std::string& program,

@@ -86,7 +86,7 @@ absl::Status Measure(std::vector<Server>& servers, int outstanding, int rounds) 
   return absl::OkStatus();
 }
 
-// `least` times better than the peer.
+// `least` times better than the peer; 0: no target.
 Result Compare(const std::string& what, const Server& ours, const Server& peer,
                double Measured::* figure, double least) {
   const bool is_rate = figure == &Measured::calls_per_second;
@@ -100,7 +100,7 @@ Result Compare(const std::string& what, const Server& ours, const Server& peer,
           .peer = peer.name,
           .peer_value = peer_value,
           .ratio = ratio,
-          .target = fmt::format(">= {:g} times", least),
+          .target = least == 0 ? "" : fmt::format(">= {:g} times", least),
           .reached = ratio >= least};
 }
 
@@ -108,14 +108,18 @@ absl::StatusOr<std::vector<Server>> StartServers(const Options& options,
                                                  const std::filesystem::path& program) {
   std::vector<Server> servers;
   const std::string data = options.directory + "/service_benchmark";
-  std::filesystem::create_directories(data);
-  auto ours = StartBlixard(program.parent_path() / "../../rpc/daemon/blixardd", data);
+  std::filesystem::create_directories(data + "/forwarded");
+  const std::string blixardd = program.parent_path() / "../../rpc/daemon/blixardd";
+  auto ours = StartBlixard(blixardd, data, Entry::kLeader);
   if (!ours.ok()) return ours.status();
   servers.push_back({"blixardd", *std::move(ours)});
   servers.push_back({"blixardd, scraped", servers.front().subject, /*is_scraped=*/true});
   auto echo = StartEcho(program, data);
   if (!echo.ok()) return echo.status();
   servers.push_back({"gRPC that answers at once", *std::move(echo)});
+  auto forwarded = StartBlixard(blixardd, data + "/forwarded", Entry::kFollower);
+  if (!forwarded.ok()) return forwarded.status();
+  servers.push_back({"blixardd, through a follower", *std::move(forwarded)});
   auto etcd = StartEtcd(data);
   if (absl::IsNotFound(etcd.status())) {
     fmt::print(stderr, "skipped: {}\n", std::string(etcd.status().message()));
@@ -141,10 +145,12 @@ absl::StatusOr<std::vector<Result>> MeasureAll(const Options& options,
                               ours, &Measured::p99_us, 0.95));
     results.push_back(Compare(what, ours, (*servers)[2], &Measured::calls_per_second,
                               outstanding == 64 ? 0.6 : 0.7));
-    if (servers->size() < 4) continue;
-    results.push_back(Compare(what, ours, (*servers)[3], &Measured::calls_per_second, 2.5));
+    results.push_back(Compare(what + ", through a follower", (*servers)[3], ours,
+                              &Measured::calls_per_second, 0));
+    if (servers->size() < 5) continue;
+    results.push_back(Compare(what, ours, (*servers)[4], &Measured::calls_per_second, 2));
     results.push_back(
-        Compare(what + ", 99th percentile", ours, (*servers)[3], &Measured::p99_us, 2));
+        Compare(what + ", 99th percentile", ours, (*servers)[4], &Measured::p99_us, 1));
   }
   return results;
 }

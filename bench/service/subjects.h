@@ -19,9 +19,11 @@ class Subject {
   virtual std::string metrics() const { return ""; }  // host:port of them; empty: it has none
 };
 
+enum class Entry { kLeader, kFollower };  // the replica that receives the calls
+
 // CreateVm on three replicas of `program`, blixardd, which keep their logs in `directory`.
 absl::StatusOr<std::unique_ptr<Subject>> StartBlixard(const std::string& program,
-                                                      const std::string& directory);
+                                                      const std::string& directory, Entry entry);
 
 // CreateVm answered at once, without anything behind it: `program` runs ServeEcho.
 absl::StatusOr<std::unique_ptr<Subject>> StartEcho(const std::string& program,
