@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 
 namespace blixard::rpc {
@@ -17,21 +16,24 @@ struct ShownCertificate {
   std::string name = {};               // its common name
   std::vector<std::string> uris = {};  // among its alternative names
   std::string chain = {};              // PEM: its own, then those between it and its authority
+  absl::Time expires_at = absl::InfiniteFuture();  // the earliest expiry in the verified chain
+  std::string local_certificate = {};              // PEM: the leaf that this side presented
 };
 
-// kInvalidArgument naming the file: it cannot be read, holds no certificate in PEM, or one that is
-// not valid now.
-absl::Status CheckCertificates(const std::string& path);
+// kInvalidArgument naming the file: it cannot be read, or has no PEM certificate that is valid now.
+absl::Status CheckCaBundle(const std::string& path);
+
+// Likewise, but the first certificate must be valid, and so must its issuer if the file has it.
+absl::Status CheckCertificateChain(const std::string& path);
+
+// Logs a warning for each certificate in the file that has expired or is not valid yet.
+void WarnOfInvalidCertificates(const std::string& path);
 
 // The same, for the key of the first certificate in the other file.
 absl::Status CheckKey(const std::string& path, const std::string& certificate_path);
 
 // When the first certificate in the file ceases to be valid; nothing: there is none.
 std::optional<absl::Time> ExpiryOf(const std::string& path);
-
-// Whether the first certificate of `chain` (PEM) is valid now, under one of those in the file at
-// `authority_path`, which is read anew.
-bool IsIssuedBy(const std::string& authority_path, absl::string_view chain);
 
 }  // namespace blixard::rpc
 

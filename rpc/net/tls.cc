@@ -14,6 +14,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "rpc/net/certificates.h"
+#include "rpc/net/channel_verifier.h"
+#include "rpc/net/trust_store.h"
 #include "rpc/net/watched_file.h"
 
 namespace blixard::rpc {
@@ -72,6 +74,13 @@ std::shared_ptr<grpc::ChannelCredentials> WithToken(
       grpc::MetadataCredentialsFromPlugin(std::make_unique<SentToken>(*std::move(file))));
 }
 
+absl::Status VerifyServer(const TlsFiles& files, absl::string_view chain) {
+  const absl::StatusOr<TrustStore> store = TrustStore::Read(files.authority);
+  if (!store.ok()) return store.status();
+  if (!files.require_replica) return store->VerifyServer(chain);
+  return store->VerifyReplica(chain, ReadSmallFile(files.certificate).value_or(""));
+}
+
 absl::Status Named(absl::string_view name, const absl::Status& status) {
   if (status.ok()) return status;
   return {status.code(), absl::StrCat(name, ": ", status.message())};
@@ -97,9 +106,9 @@ absl::Status TlsFiles::Validate() const {
     return absl::InvalidArgumentError(
         absl::StrCat(name, ": want a file, as tls-ca, tls-cert and tls-key go together, got none"));
   }
-  absl::Status valid = Named("tls-ca", CheckCertificates(authority));
+  absl::Status valid = Named("tls-ca", CheckCaBundle(authority));
   if (!valid.ok() || certificate.empty()) return valid;
-  valid = Named("tls-cert", CheckCertificates(certificate));
+  valid = Named("tls-cert", CheckCertificateChain(certificate));
   return valid.ok() ? Named("tls-key", CheckKey(key, certificate)) : valid;
 }
 
@@ -112,7 +121,9 @@ std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials(const TlsFiles& fil
   if (credentials == nullptr) {
     grpc::experimental::TlsChannelCredentialsOptions options;
     options.set_certificate_provider(Watch(files));
-    options.watch_root_certs();
+    options.watch_root_certs();  // or gRPC would load the system's roots
+    VerifyServersWith([files](absl::string_view chain) { return VerifyServer(files, chain); },
+                      options);
     if (!files.certificate.empty()) options.watch_identity_key_cert_pairs();
     credentials = WithToken(grpc::experimental::TlsCredentials(options), files.token);
   }
@@ -133,7 +144,7 @@ absl::Status ServerTls::Validate() const {
     return absl::InvalidArgumentError(
         "tls-peer-ca: want the authority of the replicas' certificates, got none");
   }
-  return Named("tls-peer-ca", CheckCertificates(peer_authority));
+  return Named("tls-peer-ca", CheckCaBundle(peer_authority));
 }
 
 }  // namespace blixard::rpc

@@ -22,6 +22,8 @@ struct TlsFiles {
   // Of a client, in place of certificate and key or beside them: a file with a token, which is sent
   // with every call and stands for a role (rpc/service/access_tokens.h).
   std::string token = {};
+  // For connections between replicas: the server must present a replica certificate.
+  bool require_replica = false;
 
   bool IsSet() const {
     return !authority.empty() || !certificate.empty() || !key.empty() || !token.empty();
@@ -51,7 +53,10 @@ struct ServerTls {
 
   // What this replica shows to others, and wants of them.
   TlsFiles ToPeers() const {
-    return {.authority = peer_authority, .certificate = files.certificate, .key = files.key};
+    return {.authority = peer_authority,
+            .certificate = files.certificate,
+            .key = files.key,
+            .require_replica = true};
   }
   absl::Status Validate() const;  // kInvalidArgument naming the setting of blixardd
 };

@@ -2,14 +2,16 @@
 
 #include <glog/logging.h>
 #include <openssl/err.h>
-#include <openssl/pem.h>
-#include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <fstream>
 #include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "rpc/net/trust_store.h"
+#include "rpc/net/watched_file.h"
+#include "rpc/net/x509.h"
 
 namespace blixard::rpc {
 namespace {
@@ -39,12 +41,59 @@ int ChooseHttp2(SSL*, const unsigned char** chosen, unsigned char* length,
   return SSL_TLSEXT_ERR_OK;
 }
 
+bool SetAlgorithms(SSL_CTX* context) {
+  // At least 112 bits of security, however OpenSSL was built.
+  SSL_CTX_set_security_level(context, std::max(2, SSL_CTX_get_security_level(context)));
+  // HTTP/2 requires TLS 1.2 with an ephemeral key exchange and an AEAD cipher (RFC 9113, section
+  // 9.2). All of TLS 1.3 qualifies. Finite-field groups are left out because they let an
+  // unauthenticated client choose a very expensive handshake.
+  return SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1 &&
+         SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1 &&
+         SSL_CTX_set1_groups_list(context, "X25519:P-256:P-384:P-521") == 1;
+}
+
+// Records keep the full 16 KiB, which costs the least CPU per byte. SSL_MODE_RELEASE_BUFFERS stays
+// off: it saves two record buffers per idle connection, but allocates for every record.
+void SetLimits(SSL_CTX* context) {
+  SetVerifyParameters(SSL_CTX_get0_param(context));
+  // Buffered before the sender is authenticated. Enough for ten large RSA certificates.
+  SSL_CTX_set_max_cert_list(context, 64 << 10);
+  // A resumed session would skip verification against the current CAs.
+  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_num_tickets(context, 0);
+  SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
+  // Early data can be replayed.
+  SSL_CTX_set_max_early_data(context, 0);
+  // HTTP/2 prohibits both (RFC 9113, section 9.2.1).
+  SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
+}
+
+int VerifyReplica(X509_STORE_CTX* chain, void* context) {
+  if (X509_verify_cert(chain) != 1) return 0;
+  if (CheckReplicaChain(chain, SSL_CTX_get0_certificate(static_cast<SSL_CTX*>(context))).ok())
+    return 1;
+  X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REJECTED);
+  return 0;
+}
+
+// Only a warning, since peers may have other CAs during a rotation.
+void WarnIfPeersWouldReject(const TlsFiles& files) {
+  const absl::StatusOr<TrustStore> store = TrustStore::Read(files.authority);
+  const absl::StatusOr<std::string> chain = ReadSmallFile(files.certificate);
+  if (!store.ok() || !chain.ok()) return;
+  absl::Status valid = store->VerifyClient(*chain);
+  valid.Update(store->VerifyReplica(*chain, *chain));
+  LOG_IF(WARNING, !valid.ok())
+      << "TLS: " << files.certificate << " is not a valid replica certificate: " << valid.message()
+      << ". It must chain to tls-peer-ca, allow both serverAuth and clientAuth, and have no role";
+}
+
 absl::StatusOr<std::shared_ptr<SSL_CTX>> MakeContext(const TlsFiles& files, TlsContext::Use use) {
   const std::shared_ptr<SSL_CTX> context(
       SSL_CTX_new(use == TlsContext::Use::kPeer ? TLS_client_method() : TLS_server_method()),
       &SSL_CTX_free);
   SSL_CTX* const raw = context.get();
-  const bool is_made = raw != nullptr && SSL_CTX_set_min_proto_version(raw, TLS1_2_VERSION) == 1 &&
+  const bool is_made = raw != nullptr && SetAlgorithms(raw) &&
                        SSL_CTX_use_certificate_chain_file(raw, files.certificate.c_str()) == 1 &&
                        SSL_CTX_use_PrivateKey_file(raw, files.key.c_str(), SSL_FILETYPE_PEM) == 1 &&
                        SSL_CTX_load_verify_locations(raw, files.authority.c_str(), nullptr) == 1;
@@ -64,10 +113,8 @@ absl::StatusOr<std::shared_ptr<SSL_CTX>> MakeContext(const TlsFiles& files, TlsC
   } else if (use != TlsContext::Use::kHttp) {
     SSL_CTX_set_alpn_select_cb(raw, ChooseHttp2, nullptr);
   }
-  // A resumed session would show the certificate of an earlier connection.
-  SSL_CTX_set_session_cache_mode(raw, SSL_SESS_CACHE_OFF);
-  SSL_CTX_set_num_tickets(raw, 0);
-  SSL_CTX_set_options(raw, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
+  if (files.require_replica) SSL_CTX_set_cert_verify_callback(raw, VerifyReplica, raw);
+  SetLimits(raw);
   return context;
 }
 
@@ -86,6 +133,9 @@ absl::Status TlsContext::Load(const std::string& content) {
   absl::StatusOr<std::shared_ptr<SSL_CTX>> made = MakeContext(files_, use_);
   if (!made.ok()) return made.status();
   context_ = *std::move(made);
+  WarnOfInvalidCertificates(files_.authority);
+  WarnOfInvalidCertificates(files_.certificate);
+  if (files_.require_replica) WarnIfPeersWouldReject(files_);
   return absl::OkStatus();
 }
 
@@ -99,52 +149,20 @@ std::shared_ptr<SSL_CTX> TlsContext::Get() {
   return context_;
 }
 
-namespace {
-
-std::string CommonNameOf(X509* certificate) {
-  X509_NAME* const subject = X509_get_subject_name(certificate);
-  const int place = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  if (place < 0) return "";
-  const ASN1_STRING* const name = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, place));
-  return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(name)),
-          static_cast<size_t>(ASN1_STRING_length(name))};
-}
-
-std::vector<std::string> UrisOf(X509* certificate) {
-  std::vector<std::string> uris;
-  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names(
-      static_cast<GENERAL_NAMES*>(
-          X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
-      &GENERAL_NAMES_free);
-  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
-    if (name->type != GEN_URI) continue;
-    const ASN1_IA5STRING* const uri = name->d.uniformResourceIdentifier;
-    uris.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(uri)),
-                      static_cast<size_t>(ASN1_STRING_length(uri)));
-  }
-  return uris;
-}
-
-void AppendPem(X509* certificate, std::string& text) {
-  const std::unique_ptr<BIO, decltype(&BIO_free)> memory(BIO_new(BIO_s_mem()), &BIO_free);
-  PEM_write_bio_X509(memory.get(), certificate);
-  char* bytes = nullptr;
-  const long size = BIO_get_mem_data(memory.get(), &bytes);
-  text.append(bytes, static_cast<size_t>(size));
-}
-
-}  // namespace
-
 ShownCertificate CertificateOf(const SSL* connection) {
   const std::unique_ptr<X509, decltype(&X509_free)> certificate(
       SSL_get1_peer_certificate(connection), &X509_free);
   if (certificate == nullptr || SSL_get_verify_result(connection) != X509_V_OK) return {};
   ShownCertificate shown = {.name = CommonNameOf(certificate.get()),
                             .uris = UrisOf(certificate.get())};
-  AppendPem(certificate.get(), shown.chain);
+  shown.chain = ToPem(certificate.get());
   const STACK_OF(X509)* const between = SSL_get_peer_cert_chain(connection);
-  for (int i = 0; i < sk_X509_num(between); ++i) AppendPem(sk_X509_value(between, i), shown.chain);
+  for (int i = 0; i < sk_X509_num(between); ++i) shown.chain += ToPem(sk_X509_value(between, i));
+  const STACK_OF(X509)* const verified = SSL_get0_verified_chain(connection);
+  for (int i = 0; i < sk_X509_num(verified); ++i) {
+    shown.expires_at = std::min(shown.expires_at, NotAfter(sk_X509_value(verified, i)));
+  }
+  shown.local_certificate = ToPem(SSL_get_certificate(connection));
   return shown;
 }
 

@@ -2,10 +2,47 @@
 
 #include <glog/logging.h>
 #include <openssl/bio.h>
+#include <openssl/buffer.h>
 #include <openssl/err.h>
 #include <openssl/x509_vfy.h>
 
+#include <cstdint>
+
 namespace blixard::rpc {
+namespace {
+
+// A larger output buffer is freed after use, so that one large message does not pin memory.
+constexpr long kMaxIdleOutputBytes = 256 << 10;
+
+std::string DescribeVerifyError(long error) {
+  const std::string reason = X509_verify_cert_error_string(error);
+  switch (error) {
+    case X509_V_ERR_CERT_REJECTED:
+      return "not a replica certificate (it has a client role, or its issuer is not a replica CA "
+             "in tls-peer-ca)";
+    case X509_V_ERR_INVALID_PURPOSE:
+      return reason + " (clients need clientAuth; replicas need serverAuth and clientAuth)";
+    default:
+      return reason;
+  }
+}
+
+// Reads this thread's OpenSSL error queue.
+std::string DescribeFailure(const SSL* ssl) {
+  if (const long result = SSL_get_verify_result(ssl); result != X509_V_OK) {
+    return "certificate verification failed: " + DescribeVerifyError(result);
+  }
+  const unsigned long error = ERR_peek_error();
+  if (ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) >= SSL_AD_REASON_OFFSET &&
+      ERR_GET_REASON(error) <= SSL_AD_REASON_OFFSET + UINT8_MAX) {
+    return std::string("rejected by the remote side: ") +
+           SSL_alert_desc_string_long(ERR_GET_REASON(error) - SSL_AD_REASON_OFFSET);
+  }
+  const char* const reason = ERR_reason_error_string(error);
+  return reason == nullptr ? "protocol error" : reason;
+}
+
+}  // namespace
 
 TlsSession::TlsSession(const std::shared_ptr<SSL_CTX>& context, const std::string& host)
     : ssl_(SSL_new(context.get())), received_(BIO_new(BIO_s_mem())), output_(BIO_new(BIO_s_mem())) {
@@ -38,9 +75,11 @@ bool TlsSession::Decrypt(absl::string_view received, std::string& text) {
     const int read = SSL_read(ssl_.get(), text.data() + size, kRecordBytes);
     text.resize(size + static_cast<size_t>(read > 0 ? read : 0));
     if (read > 0) continue;
-    const bool waits = SSL_get_error(ssl_.get(), read) == SSL_ERROR_WANT_READ;
+    const int result = SSL_get_error(ssl_.get(), read);
+    const bool failed = result != SSL_ERROR_WANT_READ && result != SSL_ERROR_ZERO_RETURN;
+    if (failed && error_.empty()) error_ = DescribeFailure(ssl_.get());
     ERR_clear_error();
-    return waits;
+    return result == SSL_ERROR_WANT_READ;
   }
 }
 
@@ -53,7 +92,13 @@ void TlsSession::TakeOutput(std::string& to) {
   char* bytes = nullptr;
   const long size = BIO_get_mem_data(output_, &bytes);
   to.append(bytes, static_cast<size_t>(size));
-  (void)BIO_reset(output_);
+  if (size == 0) return;
+  BUF_MEM* const empty = size > kMaxIdleOutputBytes ? BUF_MEM_new() : nullptr;
+  if (empty != nullptr) {
+    BIO_set_mem_buf(output_, empty, BIO_CLOSE);
+  } else {
+    (void)BIO_reset(output_);
+  }
 }
 
 }  // namespace blixard::rpc

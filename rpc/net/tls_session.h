@@ -27,6 +27,9 @@ class TlsSession {
   // Appends what has to be sent.
   void TakeOutput(std::string& to);
 
+  // Why the handshake or the session failed. Empty while it works and after a clean close.
+  const std::string& error() const { return error_; }
+
   bool is_established() const { return SSL_is_init_finished(ssl_.get()) == 1; }
   const SSL* get() const { return ssl_.get(); }
 
@@ -38,6 +41,7 @@ class TlsSession {
   const std::unique_ptr<SSL, Free> ssl_;
   BIO* const received_;  // both belong to ssl_
   BIO* const output_;
+  std::string error_;
 };
 
 }  // namespace blixard::rpc

@@ -4,8 +4,13 @@
 #include <array>
 #include <vector>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "absl/time/clock.h"
+#include "rpc/net/replica_verifier.h"
 #include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
@@ -74,9 +79,23 @@ Caller CertifiedCaller(const ShownCertificate& certificate) {
   return caller;
 }
 
+// Bounds and escapes request text for an error message.
+std::string Excerpt(absl::string_view text) {
+  constexpr size_t kMaxBytes = 128;
+  return absl::StrCat(absl::CHexEscape(text.substr(0, kMaxBytes)),
+                      text.size() > kMaxBytes ? "..." : "");
+}
+
+// Empty for another scheme. The scheme is case-insensitive (RFC 9110, section 11.1).
+absl::string_view BearerToken(absl::string_view authorization) {
+  constexpr absl::string_view kScheme = "Bearer ";
+  if (!absl::StartsWithIgnoreCase(authorization, kScheme)) return "";
+  return absl::StripAsciiWhitespace(authorization.substr(kScheme.size()));
+}
+
 grpc::Status DeniedStatus(absl::string_view path, const Caller& caller, bool is_known) {
   const Method* const method = Find(path);
-  const std::string message = absl::StrCat(path, ": want the role ",
+  const std::string message = absl::StrCat(Excerpt(path), ": want the role ",
                                            method == nullptr ? "of nobody" : NameOf(method->least),
                                            ", got ", NameOf(caller.role));
   return is_known ? grpc::Status(grpc::StatusCode::PERMISSION_DENIED, message)
@@ -104,12 +123,17 @@ grpc::Status CheckTenant(absl::string_view callers, std::optional<absl::string_v
   if (callers.empty() || callers == tenant) return grpc::Status::OK;
   return {grpc::StatusCode::PERMISSION_DENIED,
           absl::StrCat("tenant: want ", callers, ", the caller's own, got ",
-                       tenant.value_or("none, which stands for all"))};
+                       Excerpt(tenant.value_or("none, which stands for all")))};
 }
 
 grpc::Status TakesOverStatus() {
   return {grpc::StatusCode::PERMISSION_DENIED, "runs: want the role operator, got tenant"};
 }
+
+Access::Access(const std::string& peer_authority, std::unique_ptr<AccessTokens> tokens)
+    : replicas_(std::make_unique<ReplicaVerifier>(peer_authority)), tokens_(std::move(tokens)) {}
+
+Access::~Access() = default;
 
 absl::StatusOr<Caller> Access::CallerWithToken(absl::string_view token) const {
   if (const std::shared_ptr<const Caller> known = tokens_->Find(token)) return *known;
@@ -127,12 +151,18 @@ absl::StatusOr<Caller> Access::Identify(const std::vector<std::string>& certific
 
 absl::StatusOr<Caller> Access::Identify(const ShownCertificate& certificate,
                                         absl::string_view authorization) const {
+  if (absl::Now() >= certificate.expires_at) {
+    return absl::UnauthenticatedError(
+        absl::StrCat("the certificate chain of this connection expired at ",
+                     absl::FormatTime(certificate.expires_at, absl::UTCTimeZone()),
+                     "; reconnect with a renewed certificate"));
+  }
   if (tokens_ != nullptr && !authorization.empty()) {
-    return CallerWithToken(absl::ConsumePrefix(&authorization, "Bearer ") ? authorization : "");
+    return CallerWithToken(BearerToken(authorization));
   }
   Caller caller = CertifiedCaller(certificate);
   if (caller.role != Role::kNone) return caller;
-  if (!certificate.chain.empty() && IsIssuedBy(peer_authority_, certificate.chain)) {
+  if (!certificate.chain.empty() && replicas_->Verify(certificate).ok()) {
     caller.role = Role::kReplica;
   }
   return caller;
@@ -143,7 +173,14 @@ grpc::Status Access::Check(absl::string_view path, const ShownCertificate& certi
   const absl::StatusOr<Caller> caller = Identify(certificate, authorization);
   if (!caller.ok()) return ToGrpcStatus(caller.status());
   if (MayCall(caller->role, path)) return grpc::Status::OK;
-  return DeniedStatus(path, *caller, !certificate.chain.empty() || caller->role != Role::kNone);
+  const bool has_certificate = !certificate.chain.empty();
+  const grpc::Status denied =
+      DeniedStatus(path, *caller, has_certificate || caller->role != Role::kNone);
+  const Method* const method = Find(path);
+  if (!has_certificate || method == nullptr || method->least != Role::kReplica) return denied;
+  const absl::Status verified = replicas_->Verify(certificate);
+  if (verified.ok()) return denied;  // a token took precedence
+  return {denied.error_code(), absl::StrCat(denied.error_message(), ": ", verified.message())};
 }
 
 }  // namespace blixard::rpc

@@ -32,18 +32,20 @@ grpc::Status CheckTenant(absl::string_view callers, std::optional<absl::string_v
 // For a tenant's caller who says that a VM runs already: it would need no room.
 grpc::Status TakesOverStatus();
 
+class ReplicaVerifier;
+
 // Who calls. The role stands in the certificate as a URI among its alternative names:
 // blixard:viewer, blixard:operator or blixard:tenant:NAME. A token goes before a certificate. A
-// replica is who has a certificate of the replicas' authority, whatever stands in it, and nobody
-// else. Thread-safe.
+// replica is identified by its issuer (CheckReplicaChain in rpc/net/trust_store.h). Thread-safe.
 class Access {
  public:
   // `peer_authority` is a file in PEM; without `tokens` certificates alone count.
-  explicit Access(std::string peer_authority, std::unique_ptr<AccessTokens> tokens = nullptr)
-      : peer_authority_(std::move(peer_authority)), tokens_(std::move(tokens)) {}
+  explicit Access(const std::string& peer_authority,
+                  std::unique_ptr<AccessTokens> tokens = nullptr);
+  ~Access();
 
-  // `authorization` is the header of that name, empty without one. kUnauthenticated: its token
-  // stands for nobody.
+  // `authorization` is the header of that name, empty without one. kUnauthenticated: the token
+  // is unknown, or the certificate has expired since the handshake.
   absl::StatusOr<Caller> Identify(const ShownCertificate& certificate,
                                   absl::string_view authorization) const;
 
@@ -58,7 +60,7 @@ class Access {
  private:
   absl::StatusOr<Caller> CallerWithToken(absl::string_view token) const;  // where there are tokens
 
-  const std::string peer_authority_;
+  const std::unique_ptr<ReplicaVerifier> replicas_;
   const std::unique_ptr<AccessTokens> tokens_;
 };
 

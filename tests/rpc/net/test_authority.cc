@@ -35,13 +35,36 @@ void AddExtension(X509* certificate, X509* issuer, int kind, const std::string& 
   X509_EXTENSION_free(extension);
 }
 
+X509* NewCertificate(const std::string& name, long seconds, EVP_PKEY* key) {
+  static std::atomic<long> serial{1};
+  X509* const certificate = X509_new();
+  X509_set_version(certificate, X509_VERSION_3);
+  ASN1_INTEGER_set(X509_get_serialNumber(certificate), serial.fetch_add(1));
+  X509_gmtime_adj(X509_getm_notBefore(certificate), kHourBefore);
+  X509_gmtime_adj(X509_getm_notAfter(certificate), seconds);
+  X509_set_pubkey(certificate, key);
+  X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_UTF8,
+                             reinterpret_cast<const unsigned char*>(name.c_str()), -1, -1, 0);
+  return certificate;
+}
+
+void Sign(X509* certificate, const X509* issuer, EVP_PKEY* issuer_key) {
+  X509_set_issuer_name(certificate, X509_get_subject_name(issuer));
+  CHECK_GT(X509_sign(certificate, issuer_key, EVP_sha256()), 0);
+}
+
 }  // namespace
 
-TestAuthority::TestAuthority(std::string directory, std::string name)
+TestAuthority::TestAuthority(std::string directory, std::string name, const TestAuthority* parent,
+                             long seconds)
     : directory_(std::move(directory)),
       name_(std::move(name)),
+      is_intermediate_(parent != nullptr),
       key_(EVP_EC_gen("P-256")),
-      certificate_(Make(name_, "", 3600, key_, nullptr)) {
+      certificate_(NewCertificate(name_, seconds, key_)) {
+  const TestAuthority& issuer = parent == nullptr ? *this : *parent;
+  AddExtension(certificate_, issuer.certificate_, NID_basic_constraints, "critical,CA:TRUE");
+  Sign(certificate_, issuer.certificate_, issuer.key_);
   SaveCertificate(path(), certificate_);
 }
 
@@ -50,39 +73,25 @@ TestAuthority::~TestAuthority() {
   EVP_PKEY_free(key_);
 }
 
-TlsFiles TestAuthority::Issue(const std::string& name, const std::string& names,
-                              long seconds) const {
+TlsFiles TestAuthority::Issue(const std::string& name, const std::string& names, long seconds,
+                              const std::string& usage) const {
   EVP_PKEY* const key = EVP_EC_gen("P-256");
-  X509* const certificate = Make(name, names, seconds, key, certificate_);
+  X509* const certificate = NewCertificate(name, seconds, key);
+  AddExtension(certificate, certificate_, NID_basic_constraints, "critical,CA:FALSE");
+  if (!names.empty()) AddExtension(certificate, certificate_, NID_subject_alt_name, names);
+  if (!usage.empty()) AddExtension(certificate, certificate_, NID_ext_key_usage, usage);
+  Sign(certificate, certificate_, key_);
   const TlsFiles files = {.certificate = PathOf(name), .key = directory_ + "/" + name + ".key"};
-  SaveCertificate(files.certificate, certificate);
+  Save(files.certificate, [&](FILE* file) {
+    const int written = PEM_write_X509(file, certificate);
+    return written == 1 && is_intermediate_ ? PEM_write_X509(file, certificate_) : written;
+  });
   Save(files.key, [&](FILE* file) {
     return PEM_write_PrivateKey(file, key, nullptr, nullptr, 0, nullptr, nullptr);
   });
   X509_free(certificate);
   EVP_PKEY_free(key);
   return files;
-}
-
-// Of an authority when there is no issuer: then it signs itself.
-X509* TestAuthority::Make(const std::string& name, const std::string& names, long seconds,
-                          EVP_PKEY* key, X509* issuer) const {
-  static std::atomic<long> serial{1};
-  X509* const certificate = X509_new();
-  X509_set_version(certificate, 2);  // the third
-  ASN1_INTEGER_set(X509_get_serialNumber(certificate), serial.fetch_add(1));
-  X509_gmtime_adj(X509_getm_notBefore(certificate), kHourBefore);
-  X509_gmtime_adj(X509_getm_notAfter(certificate), seconds);
-  X509_set_pubkey(certificate, key);
-  X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_UTF8,
-                             reinterpret_cast<const unsigned char*>(name.c_str()), -1, -1, 0);
-  X509* const signer = issuer == nullptr ? certificate : issuer;
-  X509_set_issuer_name(certificate, X509_get_subject_name(signer));
-  AddExtension(certificate, signer, NID_basic_constraints,
-               issuer == nullptr ? "critical,CA:TRUE" : "critical,CA:FALSE");
-  if (!names.empty()) AddExtension(certificate, signer, NID_subject_alt_name, names);
-  CHECK_GT(X509_sign(certificate, key_, EVP_sha256()), 0);
-  return certificate;
 }
 
 }  // namespace blixard::rpc

@@ -14,7 +14,9 @@ namespace blixard::rpc {
 class TestAuthority {
  public:
   // Its certificate is `name`.pem in `directory`, where all files go.
-  TestAuthority(std::string directory, std::string name);
+  // With a `parent` it is an intermediate CA, which is appended to the certificates it issues.
+  TestAuthority(std::string directory, std::string name, const TestAuthority* parent = nullptr,
+                long seconds = 3600);
   ~TestAuthority();
   TestAuthority(const TestAuthority&) = delete;
   TestAuthority& operator=(const TestAuthority&) = delete;
@@ -23,16 +25,16 @@ class TestAuthority {
 
   // Makes `name`.pem and `name`.key. `names` as in OpenSSL's subjectAltName: "IP:127.0.0.1".
   // Valid for `seconds` from now on; below 0 it has expired. The authority of the result is not
-  // set.
-  TlsFiles Issue(const std::string& name, const std::string& names, long seconds = 3600) const;
+  // set. `usage` is an extendedKeyUsage, e.g. "serverAuth".
+  TlsFiles Issue(const std::string& name, const std::string& names, long seconds = 3600,
+                 const std::string& usage = "") const;
 
  private:
   std::string PathOf(const std::string& name) const { return directory_ + "/" + name + ".pem"; }
-  X509* Make(const std::string& name, const std::string& names, long seconds, EVP_PKEY* key,
-             X509* issuer) const;
 
   const std::string directory_;
   const std::string name_;
+  const bool is_intermediate_;
   EVP_PKEY* const key_;
   X509* const certificate_;
 };

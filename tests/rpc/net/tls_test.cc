@@ -18,8 +18,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "rpc/daemon/reserved_port.h"
-#include "rpc/net/certificates.h"
 #include "rpc/net/channel.h"
+#include "rpc/net/replica_verifier.h"
 #include "rpc/net/socket_address.h"
 #include "rpc/net/tcp_socket.h"
 #include "rpc/net/tls_context.h"
@@ -253,12 +253,15 @@ TEST_F(TlsTest, AReplicasCertificateIsOneOfItsAuthority) {
     text << std::ifstream(files.certificate).rdbuf();
     return text.str();
   };
-  EXPECT_TRUE(IsIssuedBy(replicas_.path(), chain_of(replicas_.Issue("r1", kHere))));
-  EXPECT_FALSE(IsIssuedBy(replicas_.path(), chain_of(replicas_.Issue("old", kHere, -60))));
-  EXPECT_FALSE(IsIssuedBy(replicas_.path(), chain_of(clients_.Issue("r1", kHere))))
+  const auto is_replica = [](const std::string& peer_ca, const std::string& chain) {
+    return ReplicaVerifier(peer_ca).Verify({.chain = chain}).ok();
+  };
+  EXPECT_TRUE(is_replica(replicas_.path(), chain_of(replicas_.Issue("r1", kHere))));
+  EXPECT_FALSE(is_replica(replicas_.path(), chain_of(replicas_.Issue("old", kHere, -60))));
+  EXPECT_FALSE(is_replica(replicas_.path(), chain_of(clients_.Issue("r1", kHere))))
       << "whatever name it bears";
-  EXPECT_FALSE(IsIssuedBy(replicas_.path(), ""));
-  EXPECT_FALSE(IsIssuedBy("/no/such.pem", chain_of(replicas_.Issue("r2", kHere))));
+  EXPECT_FALSE(is_replica(replicas_.path(), ""));
+  EXPECT_FALSE(is_replica("/no/such.pem", chain_of(replicas_.Issue("r2", kHere))));
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "rpc/proto/backup.pb.h"
 #include "rpc/proto/cluster.pb.h"
 #include "rpc/proto/membership.pb.h"
@@ -120,6 +121,25 @@ TEST(AccessTest, ATokenStandsForItsRole) {
         << other;
   }
   EXPECT_EQ(access.Identify(nobody, "")->role, Role::kNone);
+  for (const char* spelling : {"bearer test-token", "BEARER  test-token"}) {
+    EXPECT_TRUE(access.Identify(nobody, spelling).ok()) << spelling;
+  }
+}
+
+TEST(AccessTest, ExpiredCertificateIsUnauthenticated) {
+  const auto check = [](absl::Duration remaining) {
+    const ShownCertificate certificate = {.uris = {"blixard:viewer"},
+                                          .expires_at = absl::Now() + remaining};
+    return Access("").Check("/blixard.v1.Placement/Watch", certificate, "").error_code();
+  };
+  EXPECT_EQ(check(absl::Hours(1)), grpc::StatusCode::OK);
+  EXPECT_EQ(check(-absl::Seconds(1)), grpc::StatusCode::UNAUTHENTICATED);
+}
+
+TEST(AccessTest, ErrorsTruncateRequestText) {
+  const std::string text(100'000, '\xff');
+  EXPECT_LT(CheckTenant("blue", text).error_message().size(), 1000u);
+  EXPECT_LT(Access("").Check(text, {}, "").error_message().size(), 1000u);
 }
 
 TEST(AccessTest, AWrongLineOfTokensIsNamedAndNotRepeated) {

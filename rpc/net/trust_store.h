@@ -1,0 +1,50 @@
+// Certificate chain verification, and the rule that identifies a replica.
+#ifndef BLIXARD_RPC_NET_TRUST_STORE_H_
+#define BLIXARD_RPC_NET_TRUST_STORE_H_
+
+#include <openssl/x509_vfy.h>
+
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "rpc/net/x509.h"
+
+namespace blixard::rpc {
+
+// The CAs of a PEM bundle. Each one is a trust anchor, whether root or intermediate. Thread-safe.
+class TrustStore {
+ public:
+  // kInvalidArgument if there is no certificate, or the file cannot be read.
+  static absl::StatusOr<TrustStore> Parse(absl::string_view pem);
+  static absl::StatusOr<TrustStore> Read(const std::string& path);
+
+  // `chain` is PEM, leaf first. kUnauthenticated with the reason. Host names are not checked.
+  absl::Status VerifyServer(absl::string_view chain) const;
+  absl::Status VerifyClient(absl::string_view chain) const;
+
+  // VerifyServer, since every replica is a server, and then CheckReplicaChain.
+  absl::Status VerifyReplica(absl::string_view chain, absl::string_view local_certificate) const;
+
+ private:
+  explicit TrustStore(OpenSslPtr<X509_STORE, X509_STORE_free> store) : store_(std::move(store)) {}
+
+  OpenSslPtr<X509_STORE, X509_STORE_free> store_;
+};
+
+// Applies the trust anchor rule and the limits that every verification shares.
+void SetVerifyParameters(X509_VERIFY_PARAM* parameters);
+
+// Checks that a chain, already verified against tls-peer-ca, identifies a replica. Reaching a trust
+// anchor is not enough, because the client CA may share the root. The leaf must have no client
+// role, and either be listed in the bundle itself or be issued directly by
+// - a CA in the bundle, other than the parent of an intermediate in the bundle, or
+// - the CA that issued `local_certificate`, this replica's own (may be null).
+// kUnauthenticated with the reason.
+absl::Status CheckReplicaChain(const X509_STORE_CTX* verified, X509* local_certificate);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_NET_TRUST_STORE_H_
