@@ -121,7 +121,10 @@ class Scheduler {
   // is no room or quota for it.
   absl::Status Change(PlacedVm& vm, const VmSpec& to);
 
-  // Nothing is changed by these. The node that Place would take, quota aside; or why there is none.
+  // Queries. They allocate no resources, but may influence later choices: CountThatFit with `until`
+  // set, for one, leaves the nodes' expected end times raised, which `lifetime_aware` reads.
+  //
+  // Find returns the node that Place would choose, ignoring quota, or why no node fits.
   struct Choice {
     NodeId node = kNoNode;
     Refusal refusal{};

@@ -1,5 +1,5 @@
-// Feasibility, in one place: whoever asks whether a VM fits a node (the chooser, the proposer, the
-// applier) asks this function, so that they can never disagree.
+// The vCPU, memory and disk feasibility check of Inventory. Scheduler and the placement service use
+// Fleet::Check instead.
 #ifndef BLIXARD_SCHEDULER_CORE_SHORTAGE_H_
 #define BLIXARD_SCHEDULER_CORE_SHORTAGE_H_
 
