@@ -35,6 +35,7 @@ void ConnectTargets::TakeAnswer() {
   const std::optional<NameLookup::Answer> answer = lookup_.AnswerTo(*question_);
   if (!answer.has_value()) return;
   question_.reset();
+  lookup_status_ = answer->status();
   if (!answer->ok()) {
     LOG_EVERY_N(WARNING, 100) << answer->status();
     return;

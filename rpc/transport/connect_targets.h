@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "rpc/net/name_lookup.h"
 #include "rpc/net/socket_address.h"
 
@@ -26,6 +27,9 @@ class ConnectTargets {
   // The current one could not be reached.
   void TurnToNext();
 
+  // The result of the latest name lookup.
+  const absl::Status& lookup_status() const { return lookup_status_; }
+
  private:
   void TakeAnswer();
 
@@ -33,6 +37,7 @@ class ConnectTargets {
   NameLookup& lookup_;
   const bool is_in_digits_;
   std::vector<SocketAddress> known_;
+  absl::Status lookup_status_;
   size_t current_ = 0;
   std::shared_ptr<NameLookup::Question> question_;  // null: none is open
 };

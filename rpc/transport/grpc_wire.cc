@@ -19,7 +19,29 @@
 namespace blixard::rpc {
 namespace {
 
-constexpr absl::string_view kInvalidArgument = "3";  // as gRPC writes it
+// The peer sends only a hello of two integers and the status of the call, so HTTP/2's initial
+// window (64 KiB) and frame size (16 KiB) are ample.
+constexpr size_t kMaxHeaderBytes = 8 << 10;  // gRPC's default
+constexpr size_t kMaxResponseBytes = 4 << 10;
+constexpr std::array<nghttp2_settings_entry, 2> kSettings = {
+    {{NGHTTP2_SETTINGS_ENABLE_PUSH, 0}, {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, kMaxHeaderBytes}}};
+
+// The limits on stream resets and retained closed streams concern servers only. nghttp2's limit of
+// eight CONTINUATION frames is above what kMaxHeaderBytes needs.
+nghttp2_session* NewSession(const nghttp2_session_callbacks* callbacks, void* user_data) {
+  nghttp2_option* limits = nullptr;
+  CHECK_EQ(nghttp2_option_new(&limits), 0);
+  nghttp2_option_set_max_reserved_remote_streams(limits, 0);  // gRPC has no server push
+  nghttp2_option_set_peer_max_concurrent_streams(limits, 1);  // one call per connection
+  nghttp2_option_set_max_send_header_block_length(limits, kMaxHeaderBytes);
+  nghttp2_option_set_max_settings(limits, 32);       // per frame; gRPC sends fewer than ten
+  nghttp2_option_set_max_outbound_ack(limits, 100);  // more PINGs in one read are a flood
+  nghttp2_session* session = nullptr;
+  CHECK_EQ(nghttp2_session_client_new2(&session, callbacks, user_data, limits), 0);
+  nghttp2_option_del(limits);
+  nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, kSettings.data(), kSettings.size());
+  return session;
+}
 
 // `messages` as a PeerFrame, in the form in which gRPC sends it.
 void AppendPeerFrame(absl::string_view messages, std::string& bytes) {
@@ -43,8 +65,20 @@ struct GrpcWire::Callbacks {
                       const uint8_t* value, size_t value_size, uint8_t, void* self) {
     const absl::string_view key(reinterpret_cast<const char*>(name), name_size);
     const absl::string_view text(reinterpret_cast<const char*>(value), value_size);
-    if (key == "grpc-status") Of(self).is_refused_ = text == kInvalidArgument;
-    if (key == "grpc-message") Of(self).reason_ = std::string(text);
+    std::string& reason = Of(self).reason_;
+    if (key == ":status" && text != "200") reason = absl::StrCat("HTTP status ", text);
+    if (key == "grpc-status" && reason.empty()) reason = absl::StrCat("gRPC status ", text);
+    if (key == "grpc-message" && !text.empty()) reason = std::string(text);
+    return 0;
+  }
+
+  static int OnFrame(nghttp2_session*, const nghttp2_frame* frame, void* self) {
+    if (frame->hd.type == NGHTTP2_GOAWAY) Of(self).OnGoaway(frame->goaway);
+    // Our half never ends, so trailers alone would not close the stream.
+    const bool is_response = frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
+    if (is_response && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) {
+      Of(self).EndStream(NGHTTP2_NO_ERROR);
+    }
     return 0;
   }
 
@@ -54,8 +88,8 @@ struct GrpcWire::Callbacks {
     return 0;
   }
 
-  static int OnClose(nghttp2_session*, int32_t, uint32_t, void* self) {
-    Of(self).EndStream();
+  static int OnClose(nghttp2_session*, int32_t, uint32_t error_code, void* self) {
+    Of(self).EndStream(error_code);
     return 0;
   }
 
@@ -76,6 +110,7 @@ struct GrpcWire::Callbacks {
       nghttp2_session_callbacks_set_on_header_callback(made, OnHeader);
       nghttp2_session_callbacks_set_on_data_chunk_recv_callback(made, OnData);
       nghttp2_session_callbacks_set_on_stream_close_callback(made, OnClose);
+      nghttp2_session_callbacks_set_on_frame_recv_callback(made, OnFrame);
       return made;
     }();
     return all;
@@ -93,7 +128,8 @@ void GrpcWire::Begin(std::string& output) {
   frames_.clear();
   sent_ = 0;
   hello_.Clear();
-  is_refused_ = false;
+  response_bytes_ = 0;
+  keepalive_ = {};
   reason_.clear();
   failure_ = absl::OkStatus();
   ChooseSecurity();
@@ -111,7 +147,6 @@ void GrpcWire::ChooseSecurity() {
     auto opened = TlsContext::Open(options_.tls.ToPeers(), TlsContext::Use::kPeer);
     if (!opened.ok()) {
       failure_ = opened.status();
-      LOG_EVERY_T(ERROR, 10) << "nothing is sent to replica " << options_.peer << ": " << failure_;
       return;
     }
     context_ = *std::move(opened);
@@ -120,8 +155,7 @@ void GrpcWire::ChooseSecurity() {
 }
 
 void GrpcWire::OpenStream() {
-  CHECK_EQ(nghttp2_session_client_new(&session_, Callbacks::All(), this), 0);
-  nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, nullptr, 0);
+  session_ = NewSession(Callbacks::All(), this);
   const std::string cluster = absl::StrCat(static_cast<uint64_t>(options_.cluster));
   const std::string self = absl::StrCat(static_cast<uint64_t>(options_.self));
   std::vector<nghttp2_nv> headers = {Http2Header(":method", "POST"),
@@ -150,42 +184,79 @@ void GrpcWire::Send(absl::string_view messages, std::string& output) {
 }
 
 absl::Status GrpcWire::Receive(absl::string_view received, std::string& output) {
+  if (session_ == nullptr) return failure_;
+  keepalive_.OnReceived();
   std::string text;
-  if (tls_ != nullptr) {
-    if (!tls_->Decrypt(received, text)) {
-      failure_.Update(absl::UnavailableError("TLS: the connection ended"));
-    }
-    received = text;
-  }
+  const bool tls_ended = tls_ != nullptr && !tls_->Decrypt(received, text);
+  if (tls_ != nullptr) received = text;
   const auto* const bytes = reinterpret_cast<const uint8_t*>(received.data());
-  if (session_ != nullptr && nghttp2_session_mem_recv(session_, bytes, received.size()) < 0) {
-    failure_.Update(absl::UnavailableError("the peer does not speak HTTP/2"));
+  if (const ssize_t read = nghttp2_session_mem_recv(session_, bytes, received.size()); read < 0) {
+    Fail(absl::StrCat("HTTP/2: ", nghttp2_strerror(static_cast<int>(read))));
+  }
+  if (tls_ended) {
+    Fail(tls_->error().empty() ? "the peer closed the connection" : "TLS: " + tls_->error());
   }
   FillOutput(output);
+  // After most protocol errors nghttp2 sends GOAWAY and stops reading, but returns no error.
+  if (nghttp2_session_want_read(session_) == 0) Fail("HTTP/2: protocol error");
+  return failure_;
+}
+
+absl::Status GrpcWire::Tick(std::chrono::steady_clock::time_point now, std::string& output) {
+  if (!failure_.ok()) return failure_;
+  switch (keepalive_.Tick(now)) {
+    case Keepalive::Action::kNone:
+      break;
+    case Keepalive::Action::kSendProbe:
+      // An empty SETTINGS frame must be acknowledged like a PING (RFC 9113, section 6.5.3). A
+      // default grpc::Server allows only one PING in five minutes on a call on which it sends
+      // nothing, and disconnects clients that send more.
+      nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, nullptr, 0);
+      FillOutput(output);
+      break;
+    case Keepalive::Action::kHandshakeTimedOut:
+      Fail(tls_ != nullptr && !tls_->is_established() ? "TLS: handshake timed out"
+                                                      : "timed out waiting for the peer's hello");
+      break;
+    case Keepalive::Action::kProbeTimedOut:
+      Fail("keepalive timed out");
+      break;
+  }
   return failure_;
 }
 
 void GrpcWire::TakeHello(absl::string_view bytes) {
-  v1::PeerHello hello;
-  if (!hello_.Add(bytes).ok()) return;
-  if (!hello_.has_message() || !hello_.Take(hello).ok()) return;
-  was_greeted_ = hello.cluster_id() == static_cast<uint64_t>(options_.cluster) &&
-                 hello.replica_id() == static_cast<uint64_t>(options_.peer);
   if (was_greeted_) return;
-  LOG(ERROR) << "peer at " << options_.address << ": want replica " << options_.peer
-             << " of cluster " << options_.cluster << ", got replica " << hello.replica_id()
-             << " of cluster " << hello.cluster_id() << "; check the peer addresses";
-  failure_ = absl::InvalidArgumentError("another replica is there");
+  response_bytes_ += bytes.size();
+  v1::PeerHello hello;
+  const bool fits = response_bytes_ <= kMaxResponseBytes && hello_.Add(bytes).ok();
+  if (fits && !hello_.has_message()) return;
+  if (!fits || !hello_.Take(hello).ok()) return Fail(reason_.empty() ? "malformed hello" : reason_);
+  const auto cluster = static_cast<uint64_t>(options_.cluster);
+  const auto peer = static_cast<uint64_t>(options_.peer);
+  was_greeted_ = hello.cluster_id() == cluster && hello.replica_id() == peer;
+  if (was_greeted_) return keepalive_.OnHandshakeDone();
+  Fail(absl::StrCat("reached replica ", hello.replica_id(), " of cluster ", hello.cluster_id(),
+                    " instead of replica ", peer, " of cluster ", cluster,
+                    "; check the peer addresses"));
 }
 
-// A peer that cannot or must not take what is sent says why, each time anew.
-void GrpcWire::EndStream() {
-  failure_.Update(absl::UnavailableError("the peer ended the call"));
-  if (!is_refused_ || reason_ == told_reason_) return;
-  told_reason_ = reason_;
-  LOG(WARNING) << "replica " << options_.peer << " at " << options_.address
-               << " refuses what this one sends: " << reason_;
+void GrpcWire::EndStream(uint32_t error_code) {
+  Fail(absl::StrCat("the peer ended the call: ",
+                    reason_.empty() ? nghttp2_http2_strerror(error_code) : reason_));
 }
+
+// After a graceful GOAWAY the call continues: a draining leader still needs our acknowledgements.
+// If the server has not accepted the call, nghttp2 closes the stream.
+void GrpcWire::OnGoaway(const nghttp2_goaway& goaway) {
+  const absl::string_view debug(reinterpret_cast<const char*>(goaway.opaque_data),
+                                goaway.opaque_data_len);
+  reason_ = absl::StrCat("GOAWAY ", nghttp2_http2_strerror(goaway.error_code),
+                         debug.empty() ? "" : " ", debug);
+  if (goaway.error_code != NGHTTP2_NO_ERROR) EndStream(goaway.error_code);
+}
+
+void GrpcWire::Fail(absl::string_view reason) { failure_.Update(absl::UnavailableError(reason)); }
 
 void GrpcWire::FillOutput(std::string& output) {
   if (tls_ != nullptr) tls_->TakeOutput(output);

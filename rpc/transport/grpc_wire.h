@@ -5,7 +5,9 @@
 
 #include <nghttp2/nghttp2.h>
 
+#include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -16,6 +18,7 @@
 #include "rpc/net/tls_context.h"
 #include "rpc/net/tls_session.h"
 #include "rpc/server/message_reader.h"
+#include "rpc/transport/keepalive.h"
 #include "rpc/transport/peer_wire.h"
 
 namespace blixard::rpc {
@@ -37,6 +40,8 @@ class GrpcWire : public PeerWire {
   void Begin(std::string& output) override;
   void Send(absl::string_view messages, std::string& output) override;
   absl::Status Receive(absl::string_view received, std::string& output) override;
+  absl::Status Tick(std::chrono::steady_clock::time_point now, std::string& output) override;
+  bool is_established() const override { return was_greeted_; }
   size_t held_back() const override { return frames_.size() - sent_; }
 
  private:
@@ -45,7 +50,9 @@ class GrpcWire : public PeerWire {
   void ChooseSecurity();
   void OpenStream();
   void TakeHello(absl::string_view bytes);
-  void EndStream();
+  void EndStream(uint32_t error_code);
+  void OnGoaway(const nghttp2_goaway& goaway);
+  void Fail(absl::string_view reason);
   void FillOutput(std::string& output);
 
   const GrpcWireOptions options_;
@@ -60,13 +67,11 @@ class GrpcWire : public PeerWire {
   std::string frames_;  // for the stream
   size_t sent_ = 0;     // of frames_
   MessageReader hello_;
-  std::string plain_;  // keeps its memory between two uses
-  // What the peer says when it ends the call, and whether that is about what it was sent.
-  bool is_refused_ = false;
-  std::string reason_;
+  size_t response_bytes_ = 0;  // given to hello_
+  std::string plain_;          // keeps its memory between two uses
+  Keepalive keepalive_;
+  std::string reason_;    // from the response headers, the trailers or GOAWAY
   absl::Status failure_;  // why the connection has to end
-
-  std::string told_reason_;  // the latest that the log has
 };
 
 }  // namespace blixard::rpc

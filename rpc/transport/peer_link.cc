@@ -93,7 +93,12 @@ absl::Status PeerLink::Read() {
   std::array<char, kReadAtOnce> buffer;
   const ssize_t got = recv(socket_.fd(), buffer.data(), buffer.size(), MSG_DONTWAIT);
   if (got > 0) return wire_->Receive({buffer.data(), static_cast<size_t>(got)}, output_);
-  if (got == 0) return absl::UnavailableError("the peer closed the connection");
+  if (got == 0) {
+    return absl::UnavailableError(wire_->is_established()
+                                      ? "the peer closed the connection"
+                                      : "the peer closed the connection during the handshake; "
+                                        "check its log and that both sides use the same TLS mode");
+  }
   if (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR) return absl::OkStatus();
   return ConnectionError("receive", errno);
 }
@@ -122,13 +127,29 @@ void PeerLink::WatchWritable(bool watch) {
   poller_.Change(socket_.fd(), watch ? kAlways | EPOLLOUT : kAlways, *this);
 }
 
-bool PeerLink::Reopen(Clock::time_point now) {
+std::string PeerLink::error() const {
+  const std::lock_guard lock(mutex_);
+  return options_.on_demand ? "" : error_.text();
+}
+
+absl::Status PeerLink::CheckTimers(Clock::time_point now) {
+  if (state_ == State::kConnecting) {
+    return now < connected_by_ ? absl::OkStatus()
+                               : absl::DeadlineExceededError("connect: timed out");
+  }
+  const size_t queued = output_.size();
+  const absl::Status alive = wire_->Tick(now, output_);
+  return alive.ok() && output_.size() > queued ? Write() : alive;
+}
+
+bool PeerLink::Tick(Clock::time_point now) {
   {
     const std::lock_guard lock(mutex_);
-    if (state_ == State::kOpen || closed_) return false;
+    if (closed_) return false;
     if (state_ == State::kAway) return Connect(now);
-    if (now < connected_by_) return true;
-    Break(absl::DeadlineExceededError("connect: no answer"));
+    const absl::Status alive = CheckTimers(now);
+    if (alive.ok()) return state_ == State::kConnecting;
+    Break(alive);
   }
   on_unreachable_();
   return true;
@@ -136,13 +157,17 @@ bool PeerLink::Reopen(Clock::time_point now) {
 
 bool PeerLink::Connect(Clock::time_point now) {
   if (options_.on_demand && !asked_for_) return false;
-  const SocketAddress* const target = now < reopen_at_ ? nullptr : targets_.Current();
-  if (target == nullptr) return true;
+  if (now < reopen_at_) return true;
+  const SocketAddress* const target = targets_.Current();
+  if (target == nullptr) {
+    if (!targets_.lookup_status().ok()) RecordError(targets_.lookup_status());
+    return true;
+  }
   reopen_at_ = now + kReopenAfter;
   asked_for_ = false;
   absl::StatusOr<TcpSocket> socket = TcpSocket::Connect(*target);
   if (!socket.ok()) {
-    LOG_EVERY_N(WARNING, 100) << "replica " << options_.peer << ": " << socket.status();
+    RecordError(socket.status());
     targets_.TurnToNext();
     return true;
   }
@@ -167,22 +192,37 @@ void PeerLink::OnSocketEvents(uint32_t events) {
     if (state_ == State::kAway) return;
     absl::Status status;
     if (state_ == State::kConnecting) status = socket_.PendingError();
-    if (status.ok() && (events & ~EPOLLOUT) != 0) status = Read();
     if (status.ok()) {
       state_ = State::kOpen;
-      CloseBatch();
-      status = Write();
+      if ((events & ~EPOLLOUT) != 0) status = Read();
+      if (status.ok()) CloseBatch();
+      // Also after an error, so that the peer gets the TLS alert and can log the reason.
+      if (status.ok() || !wire_->is_established()) status.Update(Write());
     }
-    if (status.ok()) return;
+    if (status.ok()) {
+      if (wire_->is_established()) error_.Clear();
+      return;
+    }
     Break(status);
   }
   on_unreachable_();
 }
 
+void PeerLink::RecordError(const absl::Status& reason) {
+  if (!error_.Set(reason.message(), Clock::now())) return;
+  LOG(WARNING) << "connection to replica " << options_.peer << " at " << options_.address
+               << " failed: " << error_.text();
+}
+
 void PeerLink::Break(const absl::Status& reason) {
-  VLOG(1) << "connection to replica " << options_.peer << " ended: " << reason;
+  if (!closed_) RecordError(reason);
   socket_.Close();
-  if (state_ == State::kConnecting) targets_.TurnToNext();
+  // Each address gets two handshakes, because a wire may alternate between TLS and plaintext.
+  const bool handshake_failed = state_ == State::kOpen && !wire_->is_established();
+  failed_handshakes_ = handshake_failed ? failed_handshakes_ + 1 : 0;
+  if (state_ == State::kConnecting || (handshake_failed && failed_handshakes_ % 2 == 0)) {
+    targets_.TurnToNext();
+  }
   state_ = State::kAway;
   batch_.clear();
   output_.clear();

@@ -19,6 +19,7 @@
 #include "rpc/net/socket_poller.h"
 #include "rpc/net/tcp_socket.h"
 #include "rpc/transport/connect_targets.h"
+#include "rpc/transport/link_error.h"
 #include "rpc/transport/link_limits.h"
 #include "rpc/transport/peer_wire.h"
 
@@ -51,9 +52,12 @@ class PeerLink : public SocketListener {
   // What the socket has not taken, nor the peer.
   size_t waiting_bytes() const;
 
-  // Connects again if the connection is away and has been long enough, and gives up a connect that
-  // takes too long. Returns whether this wants to be called again. Never blocks.
-  bool Reopen(std::chrono::steady_clock::time_point now);
+  // Why the link is down. Empty once it is established, and for an on-demand link. Any thread.
+  std::string error() const;
+
+  // Reconnects, and runs the connect, handshake and keepalive timers. Call at least once a second,
+  // and sooner while it returns true. Never blocks.
+  bool Tick(std::chrono::steady_clock::time_point now);
 
   // Drops the connection for good.
   void Close();
@@ -72,6 +76,8 @@ class PeerLink : public SocketListener {
   absl::Status Write();
   void WatchWritable(bool watch);
   bool Connect(std::chrono::steady_clock::time_point now);
+  absl::Status CheckTimers(std::chrono::steady_clock::time_point now);
+  void RecordError(const absl::Status& reason);
   void Break(const absl::Status& reason);
 
   const PeerLinkOptions options_;
@@ -91,6 +97,8 @@ class PeerLink : public SocketListener {
   bool closed_ = false;
   bool asked_for_ = false;  // something was to be sent while the connection was away
   ConnectTargets targets_;
+  unsigned failed_handshakes_ = 0;
+  LinkError error_;
   std::chrono::steady_clock::time_point reopen_at_{};
   std::chrono::steady_clock::time_point connected_by_{};  // kConnecting: or else it is given up
 };

@@ -9,7 +9,7 @@ namespace blixard::rpc {
 namespace {
 
 constexpr auto kRetryInterval = std::chrono::milliseconds(50);
-constexpr auto kForever = std::chrono::milliseconds(-1);
+constexpr auto kTickInterval = std::chrono::milliseconds(1000);
 
 }  // namespace
 
@@ -33,6 +33,14 @@ size_t PeerLinks::WaitingBytes(raft::ReplicaId peer) const {
   size_t bytes = 0;
   links_.With(peer, [&](const PeerLink& link) { bytes = link.waiting_bytes(); });
   return bytes;
+}
+
+std::map<raft::ReplicaId, std::string> PeerLinks::ConnectionErrors() const {
+  std::map<raft::ReplicaId, std::string> errors;
+  links_.ForEach([&](raft::ReplicaId peer, const PeerLink& link) {
+    if (std::string error = link.error(); !error.empty()) errors[peer] = std::move(error);
+  });
+  return errors;
 }
 
 void PeerLinks::Flush() {
@@ -106,8 +114,8 @@ void PeerLinks::FollowAddresses() {
 std::chrono::milliseconds PeerLinks::Tend(std::chrono::steady_clock::time_point now) {
   if (addresses_changed_.exchange(false, std::memory_order_acquire)) FollowAddresses();
   bool any_away = false;
-  links_.ForEach([&](raft::ReplicaId, PeerLink& link) { any_away = link.Reopen(now) || any_away; });
-  return any_away ? kRetryInterval : kForever;
+  links_.ForEach([&](raft::ReplicaId, PeerLink& link) { any_away = link.Tick(now) || any_away; });
+  return any_away ? kRetryInterval : kTickInterval;
 }
 
 void PeerLinks::Close() {

@@ -60,9 +60,10 @@ class PeerLinks {
   void Learn(raft::ReplicaId peer, absl::string_view address);  // the peer said so itself
   std::string AddressOf(raft::ReplicaId peer) const;            // empty when it is not known
   size_t WaitingBytes(raft::ReplicaId peer) const;
+  std::map<raft::ReplicaId, std::string> ConnectionErrors() const;  // see PeerLink::error
 
   // Makes and closes links as they are wanted, and connects those that are away. The poller's
-  // thread calls it before each wait, which may take no longer than this says (negative: for ever).
+  // thread calls it before each wait, which may take no longer than this says.
   std::chrono::milliseconds Tend(std::chrono::steady_clock::time_point now);
 
   void Close();  // all of them, for good; that thread has ended

@@ -54,6 +54,11 @@ class PeerTransport : public raft::Transport {
   // What waits for `peer`; at most kMaxWaitingBytes and one message.
   size_t WaitingBytes(raft::ReplicaId peer) const { return links_.WaitingBytes(peer); }
 
+  // The latest error of each peer whose link is down, in printable ASCII. Any thread.
+  std::map<raft::ReplicaId, std::string> ConnectionErrors() const {
+    return links_.ConnectionErrors();
+  }
+
  private:
   void Run();
 

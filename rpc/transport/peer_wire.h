@@ -2,6 +2,7 @@
 #ifndef BLIXARD_RPC_TRANSPORT_PEER_WIRE_H_
 #define BLIXARD_RPC_TRANSPORT_PEER_WIRE_H_
 
+#include <chrono>
 #include <cstddef>
 #include <string>
 
@@ -23,6 +24,14 @@ class PeerWire {
 
   // What the peer said; an error ends the connection.
   virtual absl::Status Receive(absl::string_view received, std::string& output) = 0;
+
+  // Runs the timers of an open connection, at least once a second. An error ends the connection.
+  virtual absl::Status Tick(std::chrono::steady_clock::time_point, std::string& /*output*/) {
+    return absl::OkStatus();
+  }
+
+  // Whether the handshake, if the protocol has one, is complete.
+  virtual bool is_established() const { return true; }
 
   // Of what was sent, bytes that the peer does not take yet.
   virtual size_t held_back() const = 0;

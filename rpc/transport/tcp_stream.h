@@ -29,6 +29,7 @@ class TcpStream {
   // the connection: kUnavailable when the peer closed it, anything else is worth a log line.
   absl::Status OnReadable();
 
+  bool has_hello() const { return hello_taken_; }
   int fd() const { return socket_.fd(); }
 
  private:

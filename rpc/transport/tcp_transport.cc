@@ -45,9 +45,14 @@ class TcpTransport::Stream : public SocketListener {
 
   int fd() const { return stream_.fd(); }
 
+  bool IsHelloOverdue(std::chrono::steady_clock::time_point now) const {
+    return !stream_.has_hello() && now - accepted_at_ >= owner_.options_.hello_timeout;
+  }
+
  private:
   TcpTransport& owner_;
   TcpStream stream_;
+  const std::chrono::steady_clock::time_point accepted_at_ = std::chrono::steady_clock::now();
 };
 
 absl::StatusOr<std::unique_ptr<TcpTransport>> TcpTransport::Listen(
@@ -118,6 +123,7 @@ void TcpTransport::Run() {
   while (!stop_.load(std::memory_order_acquire)) {
     const auto now = std::chrono::steady_clock::now();
     const std::chrono::milliseconds patience = links_.Tend(now);
+    CloseSilentStreams(now);
     poller_->Wait(acceptor_.Resume(now) ? kRetryInterval : patience);
   }
 }
@@ -136,6 +142,13 @@ void TcpTransport::Take(TcpSocket socket) {
   auto stream = std::make_unique<Stream>(*this, std::move(socket));
   poller_->Add(fd, EPOLLIN, *stream);
   streams_[fd] = std::move(stream);
+}
+
+// They would otherwise use up kMaxStreams and lock the peers out.
+void TcpTransport::CloseSilentStreams(std::chrono::steady_clock::time_point now) {
+  if (now < next_sweep_) return;
+  next_sweep_ = now + std::chrono::seconds(1);
+  std::erase_if(streams_, [now](const auto& entry) { return entry.second->IsHelloOverdue(now); });
 }
 
 void TcpTransport::Forget(Stream& stream) { streams_.erase(stream.fd()); }

@@ -1,6 +1,9 @@
 // The replica's Transport over plain TCP: for replicas on a network that only they can reach. It
 // does less than gRPC (peer_transport.h): no TLS, no other service on its port, one thread; and so
 // a lone proposal is answered sooner.
+//
+// The receiving side never writes, so only TCP keepalive detects a dead connection. A proxy that
+// acknowledges data and drops it goes unnoticed: use the gRPC transport behind proxies.
 #ifndef BLIXARD_RPC_TRANSPORT_TCP_TRANSPORT_H_
 #define BLIXARD_RPC_TRANSPORT_TCP_TRANSPORT_H_
 
@@ -45,6 +48,8 @@ struct TcpTransportOptions {
   std::chrono::microseconds spin_limit{100};
   // How names of peers are looked up, on a thread of its own: Stop does not wait for it.
   NameLookup::Find find_addresses = FindByResolver;
+  // An accepted connection that has not sent its hello by then is closed.
+  std::chrono::milliseconds hello_timeout{10'000};
 };
 
 // Links follow the membership: made and closed while others send.
@@ -98,6 +103,7 @@ class TcpTransport : public raft::Transport {
   void OnUnreachable(raft::ReplicaId peer);
   void Take(TcpSocket socket);
   void Forget(Stream& stream);
+  void CloseSilentStreams(std::chrono::steady_clock::time_point now);
 
   const TcpTransportOptions options_;
   const TcpSocket listening_;
@@ -112,6 +118,7 @@ class TcpTransport : public raft::Transport {
   // The thread's own, from Serve on.
   std::unique_ptr<MessageIntake> intake_;
   std::map<int, std::unique_ptr<Stream>> streams_;  // by descriptor
+  std::chrono::steady_clock::time_point next_sweep_;
   std::thread thread_;
 };
 

@@ -2,14 +2,17 @@
 // what is meant for another cluster does not.
 #include "rpc/transport/peer_transport.h"
 
+#include <fcntl.h>
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
+#include <sys/socket.h>
 
 #include <map>
 #include <memory>
 #include <mutex>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "raft/core/configuration.h"
@@ -17,9 +20,16 @@
 #include "raft/runtime/replica.h"
 #include "raft/storage/wal.h"
 #include "rpc/daemon/reserved_port.h"
+#include "rpc/net/socket_address.h"
+#include "rpc/net/tcp_socket.h"
+#include "rpc/net/watched_file.h"
+#include "rpc/transport/grpc_wire.h"
+#include "rpc/transport/keepalive.h"
 #include "rpc/transport/peer_service.h"
 #include "tests/raft/runtime/stateless_machine.h"
 #include "tests/raft/storage/memory_file_system.h"
+#include "tests/raft/storage/volatile_directory.h"
+#include "tests/rpc/net/test_authority.h"
 
 namespace blixard::rpc {
 namespace {
@@ -62,6 +72,7 @@ class PeerTransportTest : public ::testing::Test {
   void TearDown() override { StopServer(); }
 
   void StartServer() {
+    server_.reset();
     service_ =
         std::make_unique<PeerService>(kCluster, raft::ReplicaId{2}, *replica_,
                                       [this](raft::ReplicaId peer, absl::string_view address) {
@@ -69,7 +80,7 @@ class PeerTransportTest : public ::testing::Test {
                                         heard_[peer] = std::string(address);
                                       });
     grpc::ServerBuilder builder;
-    builder.AddListeningPort(port_->address(), grpc::InsecureServerCredentials());
+    builder.AddListeningPort(port_->address(), credentials_);
     builder.RegisterService(service_.get());
     server_ = builder.BuildAndStart();
     ASSERT_NE(server_, nullptr);
@@ -85,7 +96,50 @@ class PeerTransportTest : public ::testing::Test {
         cluster, raft::ReplicaId{1},
         std::map<raft::ReplicaId, std::string>{{raft::ReplicaId{1}, "127.0.0.1:1"},
                                                {raft::ReplicaId{2}, port_->address()}},
-        [this](raft::ReplicaId) { ++unreachable_; });
+        [this](raft::ReplicaId) { ++unreachable_; }, tls_);
+  }
+
+  // Restarts the grpc::Server with mutual TLS and a certificate for `server_names`.
+  void UseTls(const std::string& server_names) {
+    const TlsFiles files = ca_.Issue("server", server_names);
+    grpc::SslServerCredentialsOptions options(
+        GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY);
+    options.pem_root_certs = ReadSmallFile(ca_.path()).value();
+    options.pem_key_cert_pairs = {
+        {ReadSmallFile(files.key).value(), ReadSmallFile(files.certificate).value()}};
+    credentials_ = grpc::SslServerCredentials(options);
+    tls_.mode = TlsMode::kOnly;
+    StopServer();
+    StartServer();
+  }
+
+  // Runs the wire's keepalive on virtual time, over a real connection.
+  void ExpectProbesAreAcknowledged() {
+    GrpcWire wire({.cluster = kCluster,
+                   .self = raft::ReplicaId{1},
+                   .peer = raft::ReplicaId{2},
+                   .address = port_->address(),
+                   .tls = tls_});
+    const TcpSocket socket =
+        TcpSocket::Connect(FindAddresses(port_->address(), 0)->front()).value();
+    fcntl(socket.fd(), F_SETFL, 0);  // blocking
+    std::string output;
+    const auto round_trip = [&] {
+      send(socket.fd(), output.data(), output.size(), MSG_NOSIGNAL);
+      output.clear();
+      char bytes[4096];
+      const ssize_t size = recv(socket.fd(), bytes, sizeof(bytes), 0);
+      if (size <= 0) return absl::UnavailableError("closed");
+      return wire.Receive({bytes, static_cast<size_t>(size)}, output);
+    };
+    wire.Begin(output);
+    while (!wire.is_established()) ASSERT_EQ(round_trip(), absl::OkStatus());
+    Keepalive::Time now;
+    for (int probe = 0; probe < 50; ++probe) {
+      ASSERT_EQ(wire.Tick(now, output), absl::OkStatus());
+      ASSERT_EQ(wire.Tick(now += Keepalive::kIdleTime, output), absl::OkStatus());
+      ASSERT_EQ(round_trip(), absl::OkStatus());
+    }
   }
 
   // Sends heartbeats of ever higher terms until replica 2 has taken one; its term tells.
@@ -110,6 +164,10 @@ class PeerTransportTest : public ::testing::Test {
   }
 
   static constexpr raft::ClusterId kCluster{5};
+  const VolatileDirectory directory_;
+  const TestAuthority ca_{directory_.path(), "replicas"};
+  ServerTls tls_ = {.files = ca_.Issue("sender", "IP:127.0.0.1"), .peer_authority = ca_.path()};
+  std::shared_ptr<grpc::ServerCredentials> credentials_ = grpc::InsecureServerCredentials();
   std::optional<ReservedPort> port_;
   raft::MemoryFileSystem files_;
   std::unique_ptr<raft::Wal> wal_;
@@ -182,6 +240,41 @@ TEST_F(PeerTransportTest, BrokenStreamIsReportedAndOpenedAgain) {
   EXPECT_GT(unreachable_, 0);
   StartServer();
   EXPECT_TRUE(ReachesTheReplica(*transport, kCluster));
+}
+
+TEST_F(PeerTransportTest, MessagesArriveOverMutualTls) {
+  UseTls("IP:127.0.0.1");
+  EXPECT_TRUE(ReachesTheReplica(*Connect(kCluster), kCluster));
+}
+
+TEST_F(PeerTransportTest, DefaultGrpcServerToleratesKeepalive) {
+  ExpectProbesAreAcknowledged();
+  UseTls("IP:127.0.0.1");
+  ExpectProbesAreAcknowledged();
+}
+
+void AwaitError(const PeerTransport& transport, const char* text) {
+  while (!absl::StrContains(transport.ConnectionErrors()[raft::ReplicaId{2}], text)) {
+    absl::SleepFor(absl::Milliseconds(5));
+  }
+}
+
+TEST_F(PeerTransportTest, TlsErrorIsReportedUntilLinkRecovers) {
+  UseTls("DNS:replica.invalid");
+  const std::unique_ptr<PeerTransport> transport = Connect(kCluster);
+  AwaitError(*transport, "TLS: certificate verification failed: IP address mismatch");
+  UseTls("IP:127.0.0.1");
+  while (!transport->ConnectionErrors().empty()) absl::SleepFor(absl::Milliseconds(5));
+  EXPECT_TRUE(ReachesTheReplica(*transport, kCluster));
+}
+
+TEST_F(PeerTransportTest, SilentListenerTimesOut) {
+  const TcpSocket silent = TcpSocket::Listen("127.0.0.1:0").value();
+  const auto transport = std::make_unique<PeerTransport>(
+      kCluster, raft::ReplicaId{1},
+      std::map<raft::ReplicaId, std::string>{{raft::ReplicaId{2}, silent.LocalAddress()}},
+      [](raft::ReplicaId) {});
+  AwaitError(*transport, "timed out waiting for the peer's hello");
 }
 
 }  // namespace

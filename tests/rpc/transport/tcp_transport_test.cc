@@ -426,5 +426,15 @@ TEST(TcpTransportListenTest, RefusesBadAddresses) {
       TcpTransport::Listen({.cluster = kCluster, .self = kSender, .addresses = {}}).status()));
 }
 
+TEST_F(TcpTransportTest, ConnectionWithoutHelloIsClosed) {
+  const auto transport = TcpTransport::Listen({.cluster = kCluster,
+                                               .self = kReceiver,
+                                               .addresses = {{kReceiver, "127.0.0.1:0"}},
+                                               .hello_timeout = std::chrono::milliseconds(10)})
+                             .value();
+  transport->Serve(*replica_);
+  EXPECT_TRUE(RawPeer(transport->address()).IsClosed());
+}
+
 }  // namespace
 }  // namespace blixard::rpc
