@@ -104,7 +104,8 @@ class Import {
     if (report_.troubles().empty()) return absl::OkStatus();
     for (const std::string& trouble : report_.troubles()) std::cerr << trouble << "\n";
     return absl::FailedPreconditionError(
-        absl::StrCat(report_.troubles_size(), " could not be imported"));
+        absl::StrCat(report_.troubles_size(),
+                     " failed or have an unknown outcome; repeating the import is safe"));
   }
 
  private:

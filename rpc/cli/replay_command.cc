@@ -96,7 +96,7 @@ absl::Status Answered(const ReplayLog& log) {
   const uint32_t rejected = std::accumulate(std::begin(log.rejected), std::end(log.rejected), 0u);
   if (log.requested == 0 || log.placed + rejected > 0) return absl::OkStatus();
   return absl::AbortedError(
-      fmt::format("none of {} VMs was created: {}", log.requested, log.first_failure));
+      fmt::format("none of {} VMs is known to be created: {}", log.requested, log.first_failure));
 }
 
 absl::Status Replay(const ReplayFlags& flags, CommandContext& context) {

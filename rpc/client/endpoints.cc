@@ -82,6 +82,7 @@ size_t Endpoints::FindOrAdd(const std::string& given) {
   if (list_.size() == kMaxEndpoints) return list_.size();
   const std::shared_ptr<grpc::Channel> channel = MakeChannel(address, Proxy::kIfAskedByGrpc, tls_);
   list_.push_back({.address = address,
+                   .channel = channel,
                    .stub = v1::Placement::NewStub(channel),
                    .membership = v1::Membership::NewStub(channel)});
   return list_.size() - 1;

@@ -2,6 +2,7 @@
 #ifndef BLIXARD_RPC_CLIENT_ENDPOINTS_H_
 #define BLIXARD_RPC_CLIENT_ENDPOINTS_H_
 
+#include <grpcpp/channel.h>
 #include <grpcpp/support/status.h>
 
 #include <cstddef>
@@ -22,6 +23,7 @@ class Endpoints {
  public:
   struct Endpoint {
     std::string address;
+    std::shared_ptr<grpc::Channel> channel;
     std::unique_ptr<v1::Placement::Stub> stub;
     std::unique_ptr<v1::Membership::Stub> membership;
     // Whether it is worth a try: one that the caller named, or a member as of the last list.
@@ -38,7 +40,7 @@ class Endpoints {
   // What an error means for the call that got it.
   enum class Meaning {
     kFinal,       // asking again gives the same
-    kBusy,        // nothing was done; later it may be
+    kBusy,        // overloaded; retry at the same replica
     kRedirected,  // nothing was done; another replica leads
     kNotLeading,  // nothing was done; nobody knows who leads
     kUnclear      // whether anything was done is not known

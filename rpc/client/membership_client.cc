@@ -4,6 +4,7 @@
 #include <grpcpp/grpcpp.h>
 
 #include <algorithm>
+#include <future>
 #include <memory>
 
 #include "absl/strings/str_cat.h"
@@ -12,6 +13,7 @@
 #include "rpc/client/last_answer.h"
 #include "rpc/client/limited_context.h"
 #include "rpc/client/steady_timer.h"
+#include "rpc/client/write_outcome.h"
 #include "rpc/net/host_port.h"
 #include "rpc/status/error_status.h"
 
@@ -23,27 +25,47 @@ constexpr absl::Duration kPause = absl::Milliseconds(100);
 constexpr absl::Duration kTransferPatience = absl::Seconds(10);
 constexpr absl::StatusCode kNothingMeansDone = absl::StatusCode::kOk;
 
+enum class CallKind { kRead, kWrite };
+
+grpc::Status AwaitConnection(const Endpoints::Endpoint& endpoint, absl::Duration timeout) {
+  const auto result = std::make_shared<std::promise<grpc::Status>>();
+  EnsureConnected(endpoint.channel, timeout,
+                  [result](const grpc::Status& status) { result->set_value(status); });
+  return result->get_future().get();
+}
+
 // Asks the leader until its answer is final or `timeout` is over. An error of code `means_done` is
 // a success when nobody knows what became of an attempt before it.
 template <class Ask>
 absl::Status AskLeader(Endpoints& endpoints, absl::Duration timeout, const Ask& ask,
-                       absl::StatusCode means_done) {
+                       absl::StatusCode means_done, CallKind kind = CallKind::kWrite) {
   const SteadyTime give_up_at = After(timeout);
-  bool may_be_done = false;
+  const auto attempt_timeout = [&] { return std::min(TimeUntil(give_up_at), kAttemptTimeout); };
+  const bool is_write = kind == CallKind::kWrite;
+  WriteOutcome outcome;
   LastAnswer last_answer;
   while (true) {
     const Endpoints::Endpoint* const endpoint = endpoints.Leader();
-    const LimitedContext context(std::min(TimeUntil(give_up_at), kAttemptTimeout));
-    const grpc::Status answer = context.Explain(ask(*endpoint->membership, context.get()));
+    grpc::Status answer =
+        is_write ? AwaitConnection(*endpoint, attempt_timeout()) : grpc::Status::OK;
+    const bool is_sent = answer.ok();
+    if (is_sent) {
+      const LimitedContext context(attempt_timeout());
+      context.get()->AddMetadata(kNoForwardHeader, "1");
+      answer = context.Explain(ask(*endpoint->membership, context.get()));
+    }
     const absl::Status status = FromGrpcStatus(answer);
-    if (status.ok() || (may_be_done && status.code() == means_done)) return absl::OkStatus();
+    if (status.ok()) return status;
+    if (outcome.may_be_applied() && status.code() == means_done) return absl::OkStatus();
     const Endpoints::Meaning meaning = endpoints.Learn(endpoint, answer);
-    if (meaning == Endpoints::Meaning::kFinal) return status;
-    may_be_done = may_be_done || meaning == Endpoints::Meaning::kUnclear;
+    if (meaning == Endpoints::Meaning::kFinal) return outcome.Qualify(status);
+    if (is_write && is_sent) outcome.RecordAttempt(answer);
     last_answer.Note(endpoint->address, status);
-    if (After(kPause) >= give_up_at) {
-      return absl::DeadlineExceededError(absl::StrCat(
-          "not done within ", absl::FormatDuration(timeout), "; ", last_answer.ToString()));
+    if (!outcome.HasTimeToRetry(TimeUntil(give_up_at) - kPause, timeout)) {
+      const std::string limit = absl::FormatDuration(timeout);
+      return absl::DeadlineExceededError(
+          is_write ? absl::StrCat("timed out after ", limit, " and ", outcome.Describe(last_answer))
+                   : absl::StrCat("not done within ", limit, "; ", last_answer.ToString()));
     }
     // After a redirect, too: two replicas may take each other for the leader.
     absl::SleepFor(kPause);
@@ -67,7 +89,7 @@ absl::StatusOr<v1::ListMembersResponse> MembershipClient::List() {
         response.Clear();
         return stub.ListMembers(context, v1::ListMembersRequest(), &response);
       },
-      kNothingMeansDone);
+      kNothingMeansDone, CallKind::kRead);
   if (!listed.ok()) return listed;
   return response;
 }
@@ -127,7 +149,12 @@ absl::StatusOr<uint64_t> MembershipClient::Transfer(uint64_t to) {
   const SteadyTime give_up_at = After(std::min(timeout_, kTransferPatience));
   while (TimeUntil(give_up_at) > absl::ZeroDuration()) {
     const absl::StatusOr<v1::ListMembersResponse> now = List();
-    if (!now.ok()) return now.status();
+    if (!now.ok()) {
+      return absl::Status(
+          now.status().code(),
+          absl::StrCat("the transfer started and its outcome is unknown; listing members: ",
+                       now.status().message()));
+    }
     const bool moved = to != 0 ? now->leader_id() == to : now->leader_id() != before->leader_id();
     if (moved) return now->leader_id();
     absl::SleepFor(kPause);

@@ -19,8 +19,8 @@ namespace blixard::rpc {
 class Endpoints;
 
 // Every method waits for its answer, `timeout` at most over all attempts: then it is
-// kDeadlineExceeded, saying what was answered last, and whether the change was executed is
-// not known. Changes may be repeated: one that was executed by an attempt whose answer was lost
+// kDeadlineExceeded, saying what was answered last, and whether the change may have been
+// applied. Changes may be repeated: one that was executed by an attempt whose answer was lost
 // counts as done. Other errors are those of membership.proto. Not thread-safe.
 class MembershipClient {
  public:

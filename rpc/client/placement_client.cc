@@ -12,7 +12,6 @@
 #include <utility>
 
 #include "absl/random/random.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "rpc/client/endpoints.h"
@@ -20,6 +19,7 @@
 #include "rpc/client/limited_context.h"
 #include "rpc/client/open_numbers.h"
 #include "rpc/client/steady_timer.h"
+#include "rpc/client/write_outcome.h"
 #include "rpc/net/host_port.h"
 #include "rpc/proto/membership.grpc.pb.h"
 #include "rpc/proto/placement.grpc.pb.h"
@@ -71,13 +71,6 @@ void Send(AsyncStub& stub, grpc::ClientContext* context, const v1::PlaceVmsReque
 template <class Request>
 constexpr bool kIsChange = requires(Request request) { request.mutable_request_id(); };
 
-// Whether the request of a call that failed had reached a connection. gRPC tells it by the peer:
-// that is an address only then, and before the name that was to be called.
-bool WasSent(const grpc::ClientContext& context) {
-  const std::string peer = context.peer();
-  return absl::StartsWith(peer, "ipv4:") || absl::StartsWith(peer, "ipv6:");
-}
-
 uint32_t RoundedUpSeconds(absl::Duration duration) {
   return static_cast<uint32_t>(1 + absl::ToInt64Seconds(duration));
 }
@@ -85,7 +78,9 @@ uint32_t RoundedUpSeconds(absl::Duration duration) {
 constexpr absl::Duration kLearnMembersEvery = absl::Seconds(5);
 
 struct Listing {
-  explicit Listing(absl::Duration limit) : context(limit) {}
+  explicit Listing(absl::Duration limit) : context(limit) {
+    context.get()->AddMetadata(kNoForwardHeader, "1");
+  }
 
   LimitedContext context;
   v1::ListMembersRequest request;
@@ -184,13 +179,26 @@ class PlacementClient::Impl {
       client_.attempts_.fetch_add(1, std::memory_order_relaxed);
       if (attempts_++ > 0) client_.retries_.fetch_add(1, std::memory_order_relaxed);
       endpoint_ = client_.endpoints_.Leader();
-      context_.emplace(std::min(TimeUntil(give_up_at_), client_.options_.attempt_timeout));
+      if (!kIsChange<Request>) return SendRequest();
+      EnsureConnected(endpoint_->channel, AttemptTimeout(), [this](const grpc::Status& connected) {
+        if (connected.ok()) return SendRequest();
+        Retry(connected, client_.endpoints_.Learn(endpoint_, connected));
+      });
+    }
+
+   private:
+    absl::Duration AttemptTimeout() const {
+      return std::min(TimeUntil(give_up_at_), client_.options_.attempt_timeout);
+    }
+
+    void SendRequest() {
+      context_.emplace(AttemptTimeout());
+      context_->get()->AddMetadata(kNoForwardHeader, "1");
       response_.Clear();
       Send(*endpoint_->stub->async(), context_->get(), request_, &response_,
            [this](const grpc::Status& status) { Answer(context_->Explain(status)); });
     }
 
-   private:
     void Answer(const grpc::Status& status) {
       if (status.ok()) {
         client_.LearnMembers(*endpoint_);
@@ -198,22 +206,28 @@ class PlacementClient::Impl {
       }
       // Anything else may be asked again: the request id makes that safe.
       const Endpoints::Meaning meaning = client_.endpoints_.Learn(endpoint_, status);
-      if (meaning == Endpoints::Meaning::kFinal) return End(FromGrpcStatus(status));
+      if (meaning == Endpoints::Meaning::kFinal) {
+        return End(outcome_.Qualify(FromGrpcStatus(status)));
+      }
+      if (kIsChange<Request>) outcome_.RecordAttempt(status);
+      Retry(status, meaning);
+    }
+
+    void Retry(const grpc::Status& status, Endpoints::Meaning meaning) {
       last_answer_.Note(endpoint_->address, FromGrpcStatus(status));
-      if (meaning == Endpoints::Meaning::kUnclear && WasSent(*context_->get())) may_be_done_ = true;
       const absl::Duration pause = std::max(PauseAfter(meaning), FindRetryDelay(status));
-      if (After(pause) >= give_up_at_) {
+      if (!outcome_.HasTimeToRetry(TimeUntil(give_up_at_) - pause, limit_)) {
         return End(absl::DeadlineExceededError(
             absl::StrCat("no answer within ", absl::FormatDuration(limit_), " and ", attempts_,
-                         " attempts, so ", Outcome(), "; ", last_answer_.ToString())));
+                         " attempts, so ", Outcome())));
       }
       if (pause == absl::ZeroDuration()) return Attempt();
       SteadyTimer::Shared().Set(After(pause), [this] { Attempt(); });
     }
 
-    const char* Outcome() const {
-      if (!kIsChange<Request>) return "nothing was read";
-      return may_be_done_ ? "the outcome is unknown" : "nothing was done";
+    std::string Outcome() const {
+      if (kIsChange<Request>) return outcome_.Describe(last_answer_);
+      return absl::StrCat("nothing was read; ", last_answer_.ToString());
     }
 
     absl::Duration PauseAfter(Endpoints::Meaning meaning) {
@@ -237,7 +251,7 @@ class PlacementClient::Impl {
     const absl::Duration limit_;
     const SteadyTime give_up_at_;
     int attempts_ = 0;
-    bool may_be_done_ = false;  // some attempt was sent, and not refused
+    WriteOutcome outcome_;
     LastAnswer last_answer_;
     const Endpoints::Endpoint* endpoint_ = nullptr;
     std::optional<LimitedContext> context_;

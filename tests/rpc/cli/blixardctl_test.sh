@@ -226,7 +226,7 @@ grep -q "<svg" report/index.html || { echo "FAILED: no picture in the report"; f
 expect 0 "failed                   " replay --sample-vms 500
 printf 'vmId;cores;ram;starttime;endtime\r\n1;50;1,5;0;inf\r\n;;;;\r\n' >one.csv
 expect 0 "placed                   1" replay --trace one.csv --format azure-packing --uniform-nodes 1:48:768
-expect 1 "none of 1 VMs was created" replay --trace one.csv --format azure-packing --uniform-nodes 1:48:768
+expect 1 "none of 1 VMs is known to be created" replay --trace one.csv --format azure-packing --uniform-nodes 1:48:768
 # What does not fit is an answer, and no failure.
 printf 'vmId;cores;ram;starttime;endtime\r\n2;50;1000000,5;0;inf\r\n' >large.csv
 expect 0 "larger than any node: 1" replay --trace large.csv --format azure-packing --uniform-nodes 1:48:768

@@ -158,16 +158,18 @@ TEST_F(PlacementClientTest, ACallEndsAtItsDeadlineAndSaysWhatIsKnown) {
 }
 
 TEST_F(PlacementClientTest, AChangeThatWasRefusedEachTimeIsKnownNotToBeDone) {
-  const grpc::Status full(grpc::StatusCode::RESOURCE_EXHAUSTED, "too many requests are under way");
+  const grpc::Status full =
+      BusyStatus("too many requests; nothing was done", absl::Milliseconds(1));
   first_.Answer({ToSecond()});
   second_.Answer({full});
-  const auto refused = Connect(absl::Milliseconds(200))->CreateVm(v1::CreateVmRequest());
+  const auto refused = Connect(absl::Seconds(2))->CreateVm(v1::CreateVmRequest());
   EXPECT_TRUE(absl::IsDeadlineExceeded(refused.status())) << refused.status();
-  EXPECT_THAT(std::string(refused.status().message()), HasSubstr("nothing was done"));
+  EXPECT_THAT(std::string(refused.status().message()), HasSubstr("so nothing was done"));
 
   second_.Answer({kUnavailable, full});  // the first attempt may have been executed
-  const auto unknown = Connect(absl::Milliseconds(200))->CreateVm(v1::CreateVmRequest());
+  const auto unknown = Connect(absl::Seconds(1))->CreateVm(v1::CreateVmRequest());
   EXPECT_THAT(std::string(unknown.status().message()), HasSubstr("the outcome is unknown"));
+  EXPECT_THAT(unknown.status().ToString(), ::testing::Not(HasSubstr("nothing was done")));
 }
 
 TEST_F(PlacementClientTest, AChangeThatReachedNobodyIsKnownNotToBeDone) {
