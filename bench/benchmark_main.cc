@@ -63,6 +63,7 @@ class Figures : public benchmark::BenchmarkReporter {
   }
 
   bool Has(const std::string& key) const { return values_.contains(key); }
+  const std::vector<double>& samples(const std::string& key) const { return values_.at(key); }
   double Median(const std::string& key) const {
     std::vector<double> sorted = values_.at(key);
     const auto middle = sorted.begin() + static_cast<std::ptrdiff_t>(sorted.size() / 2);
@@ -119,6 +120,7 @@ std::vector<Result> Compute(const Options& options, const Figures& figures) {
     Result result{.group = options.group,
                   .subject = row.subject,
                   .value = figures.Median(key),
+                  .range = RangeOf(figures.samples(key)),
                   .unit = row.unit};
     if (row.reach.has_value() || row.peers.empty()) results.push_back(result);
     if (row.reach.has_value()) {

@@ -44,19 +44,27 @@ std::string Json(const Result& result) {
       result.reached.has_value() ? (*result.reached ? "true" : "false") : "null";
   return fmt::format(
       R"({{"group": {}, "subject": {}, "value": {:.6g}, "unit": {}, "peer": {}, "peer_value": {}, )"
-      R"("ratio": {}, "lowest_ratio": {}, "highest_ratio": {}, "target": {}, "reached": {}}})",
+      R"("ratio": {}, "lowest_ratio": {}, "highest_ratio": {}, "target": {}, "reached": {}, )"
+      R"("lowest_value": {}, "highest_value": {}}})",
       Quoted(result.group), Quoted(result.subject), result.value, Quoted(result.unit),
       result.peer.empty() ? "null" : Quoted(result.peer), NumberOrNull(result.peer_value),
       NumberOrNull(result.ratio), NumberOrNull(result.lowest_ratio),
       NumberOrNull(result.highest_ratio), result.target.empty() ? "null" : Quoted(result.target),
-      reached);
+      reached, result.range.has_value() ? NumberOrNull(result.range->lowest) : "null",
+      result.range.has_value() ? NumberOrNull(result.range->highest) : "null");
 }
 
 }  // namespace
 
+std::optional<Range> RangeOf(const std::vector<double>& samples) {
+  if (samples.size() < 2) return std::nullopt;
+  const auto [lowest, highest] = std::minmax_element(samples.begin(), samples.end());
+  return Range{.lowest = *lowest, .highest = *highest};
+}
+
 void PrintText(const std::vector<Result>& results, std::FILE* out) {
   size_t subject_width = 7;
-  size_t peer_width = 4;
+  size_t peer_width = 8;
   size_t spread_width = 0;
   for (const Result& result : results) {
     subject_width = std::max(subject_width, result.subject.size());
@@ -67,8 +75,8 @@ void PrintText(const std::vector<Result>& results, std::FILE* out) {
     return spread_width == 0 ? "" : fmt::format("  {:<{}}", text, spread_width);
   };
   fmt::print(out, "{:<{}}  {:>16}  {:<{}}  {:>16}  {:>8}{}  {:<16}  {}\n", "subject", subject_width,
-             "value", "peer", peer_width, "peer's", "ratio", spread("of rounds"), "target",
-             "reached");
+             "value", "baseline", peer_width, "baseline value", "ratio", spread("of rounds"),
+             "target", "reached");
   size_t targets = 0;
   size_t reached = 0;
   for (const Result& result : results) {

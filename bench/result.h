@@ -9,10 +9,29 @@
 
 namespace blixard::bench {
 
+struct Range {
+  double lowest = 0;
+  double highest = 0;
+};
+
+// Returns nullopt for fewer than two samples, which say nothing about the spread.
+std::optional<Range> RangeOf(const std::vector<double>& samples);
+
+// The range of one field over several rounds.
+template <class Round>
+std::optional<Range> RangeOf(const std::vector<Round>& rounds, double Round::* field,
+                             double scale = 1) {
+  std::vector<double> samples;
+  samples.reserve(rounds.size());
+  for (const Round& round : rounds) samples.push_back(round.*field * scale);
+  return RangeOf(samples);
+}
+
 struct Result {
   std::string group = {};
   std::string subject = {};
   double value = 0;
+  std::optional<Range> range = {};  // of the rounds that `value` is the median of
   std::string unit = {};
   std::string peer = {};  // empty: none
   std::optional<double> peer_value = {};

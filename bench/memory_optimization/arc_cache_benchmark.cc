@@ -200,7 +200,7 @@ const bool kRows = Promise({
      .unit = "%",
      .higher_is_better = true,
      .peers = {{.name = "LRU", .benchmark = "BM_MutexLruScanned", .ratio = 1}}},
-    {.subject = "JSON inventory kept per byte, zstd level 1",
+    {.subject = "compression ratio of a JSON inventory, zstd level 1",
      .benchmark = "BM_InventoryZstd",
      .counter = "text_per_stored",
      .unit = "times",

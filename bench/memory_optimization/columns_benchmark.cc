@@ -24,7 +24,7 @@ constexpr int32_t kWantDisk = 100;
 const bool rows = bench::Promise({
     {.subject = "which of 10,000 nodes fit: columns + Highway",
      .benchmark = "BM_FitMaskColumns",
-     .peers = {{.name = "columns, one by one", .benchmark = "BM_FitMaskColumnsScalar"},
+     .peers = {{.name = "scalar columns", .benchmark = "BM_FitMaskColumnsScalar"},
                {.name = "array of structs", .benchmark = "BM_FitMaskStructs"}}},
     {.subject = "first of 10,000 full nodes that fits: columns + Highway",
      .benchmark = "BM_FirstFitColumns",

@@ -208,13 +208,11 @@ std::string Named(const char* benchmark, const char* source) {
      .benchmark = Named(kPair, "FromPool", 2),
      .reach = 1.8,
      .peers =
-         {{.name = "the same on 1 thread",
-           .benchmark = Named(kPair, "FromPool", 1),
-           .ratio = 1 / 1.2},
+         {{.name = "1 thread", .benchmark = Named(kPair, "FromPool", 1), .ratio = 1 / 1.2},
           {.name = "mutex + vector", .benchmark = Named(kPair, "FromMutexPool", 2), .ratio = 50},
           {.name = "glibc new/delete", .benchmark = Named(kPair, "FromGlibc", 2)},
           {.name = "tbb::scalable_allocator", .benchmark = Named(kPair, "FromTbb", 2)}}},
-    {.subject = "acquire here, release on another thread",
+    {.subject = "pool acquire, release on another thread",
      .benchmark = Named(kTravel, "FromPool"),
      .reach = 6,
      .peers =

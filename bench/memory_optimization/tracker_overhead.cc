@@ -92,12 +92,13 @@ class Overhead {
     for (const Side& side : sides) {
       Pairs pairs;
       if (!Measure(plain_, hooked_ + side.mode + time_, options_.pairs, pairs)) return false;
-      Add(side, Median(pairs.ratios));
+      Add(side, pairs.ratios);
       plain_nanoseconds_.insert(plain_nanoseconds_.end(), pairs.plain.begin(), pairs.plain.end());
     }
     results_.insert(results_.begin(), {.group = "memory",
                                        .subject = "load of 30 allocations, without the tracker",
                                        .value = Median(plain_nanoseconds_),
+                                       .range = RangeOf(plain_nanoseconds_),
                                        .unit = "ns"});
     return true;
   }
@@ -117,11 +118,13 @@ class Overhead {
     return measured;
   }
 
-  void Add(const Side& side, double value) {
+  void Add(const Side& side, const std::vector<double>& ratios) {
+    const double value = Median(ratios);
     Result result = {.group = "memory",
                      .subject = side.subject,
                      .value = value,
-                     .unit = "of the run time without",
+                     .range = RangeOf(ratios),
+                     .unit = "x run time",
                      .target = fmt::format("<= {}", side.reach),
                      .reached = value <= side.reach};
     if (heaptrack_.has_value()) {

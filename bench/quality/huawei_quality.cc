@@ -142,7 +142,7 @@ HUAWEI(C2);
 HUAWEI(C4);
 
 Row HuaweiRow(const std::string& sequence) {
-  return {.subject = absl::StrCat("VMs placed of Huawei ", sequence, ", all rules held"),
+  return {.subject = absl::StrCat("VMs placed, Huawei ", sequence),
           .benchmark = absl::StrCat("BM_Huawei/", sequence, "/iterations:1"),
           .counter = "placed",
           .unit = "",

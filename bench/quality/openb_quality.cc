@@ -144,7 +144,7 @@ OPENB(gpuspec33_full, "gpuspec33", 100, "");
 OPENB(default_fullest, "default", 130, "least_available");
 
 Row OpenbRow(const std::string& subject, const std::string& name, double reach) {
-  return {.subject = "GPUs handed out, openb " + subject,
+  return {.subject = "GPUs allocated, openb " + subject,
           .benchmark = "BM_Openb/" + name + "/iterations:10",
           .counter = "allocated",
           .unit = "%",

@@ -175,9 +175,9 @@ class Comparison {
         SpreadOf(count, [&](size_t i) { return ours[i].per_second / theirs[i].per_second; });
     Result result = {
         .group = "raft",
-        .subject = fmt::format("3 processes, fsync, 256 B, {}, {} outstanding", side.name,
-                               window.outstanding),
+        .subject = fmt::format("Raft commits, {}, {} in flight", side.name, window.outstanding),
         .value = Median(count, [&](size_t i) { return ours[i].per_second / 1000; }),
+        .range = RangeOf(ours, &LoadResult::per_second, 1e-3),
         .unit = "thousand/s",
         .peer = sides_.front().name,
         .peer_value = Median(count, [&](size_t i) { return theirs[i].per_second / 1000; }),
@@ -198,9 +198,10 @@ class Comparison {
     const Spread ratio =
         SpreadOf(count, [&](size_t i) { return theirs[i].p99_us / ours[i].p99_us; });
     return {.group = "raft",
-            .subject = fmt::format("  99th percentile of the latency, {}, {} outstanding",
-                                   side.name, window.outstanding),
+            .subject =
+                fmt::format("Raft commits, {}, {} in flight, p99", side.name, window.outstanding),
             .value = Median(count, [&](size_t i) { return ours[i].p99_us; }),
+            .range = RangeOf(ours, &LoadResult::p99_us),
             .unit = "us",
             .peer = sides_.front().name,
             .peer_value = Median(count, [&](size_t i) { return theirs[i].p99_us; }),

@@ -186,10 +186,10 @@ absl::StatusOr<IdleCost> Measure(const Load& load, absl::Duration gather,
 
 Result RowOf(const std::string& what, const std::string& unit, double gathered, double alone) {
   return {.group = "raft",
-          .subject = what + " of an idle group, heartbeats of all groups gathered",
+          .subject = what + " per idle group, coalesced heartbeats",
           .value = gathered,
           .unit = unit,
-          .peer = "each group sends its own",
+          .peer = "not coalesced",
           .peer_value = alone,
           .ratio = alone / gathered};
 }

@@ -76,9 +76,8 @@ BENCHMARK(BM_SessionEncodeFull);
 
 const bool kRows = Promise(
     {{.subject = "sessions: a new request among 4096 clients", .benchmark = "BM_SessionNewRequest"},
-     {.subject = "sessions: a repeated request among 4096 clients",
-      .benchmark = "BM_SessionRepeatedRequest"},
-     {.subject = "sessions: encode the table at its default bounds",
+     {.subject = "sessions: a retry among 4096 clients", .benchmark = "BM_SessionRepeatedRequest"},
+     {.subject = "sessions: encode the table at its default limits",
       .benchmark = "BM_SessionEncodeFull"}});
 
 }  // namespace

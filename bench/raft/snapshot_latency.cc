@@ -133,11 +133,12 @@ Result Row(const char* name, double LoadResult::* figure, std::vector<LoadResult
   const double value = Median(beside, figure);
   const double peer = Median(alone, figure);
   return {.group = "raft",
-          .subject = fmt::format("{} of a proposal, one voter, a snapshot written at {:.0f} MiB/s",
-                                 name, SnapshotBytesPerSecond() / (1 << 20)),
+          .subject = fmt::format("{} latency during a snapshot at {:.0f} MiB/s", name,
+                                 SnapshotBytesPerSecond() / (1 << 20)),
           .value = value,
+          .range = RangeOf(beside, figure),
           .unit = "us",
-          .peer = "without a snapshot",
+          .peer = "no snapshot",
           .peer_value = peer,
           .ratio = peer / value};
 }

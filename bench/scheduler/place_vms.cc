@@ -107,7 +107,9 @@ class Load {
   absl::Status failure_;  // guarded by mutex_
 };
 
-absl::StatusOr<double> MeasureVmsPerSecond(const Options& options, const std::string& program) {
+// Returns the rate of each round, in ascending order.
+absl::StatusOr<std::vector<double>> MeasureVmsPerSecond(const Options& options,
+                                                        const std::string& program) {
   const std::string data = absl::StrCat(options.directory, "/place_vms_data");
   auto cluster =
       rpc::DevCluster::Start({.replicas = 3, .data_directory = data, .program = program}, nullptr);
@@ -131,25 +133,25 @@ absl::StatusOr<double> MeasureVmsPerSecond(const Options& options, const std::st
   (*cluster)->Stop();
   std::filesystem::remove_all(data);
   if (absl::Status failure = load.failure(); !failure.ok()) return failure;
-  std::nth_element(rates.begin(), rates.begin() + static_cast<std::ptrdiff_t>(rates.size() / 2),
-                   rates.end());
-  return rates[rates.size() / 2];
+  std::sort(rates.begin(), rates.end());
+  return rates;
 }
 
 int Run(const Options& options, const std::string& program) {
-  const absl::StatusOr<double> rate = MeasureVmsPerSecond(options, program);
-  if (!rate.ok()) {
-    fmt::print(stderr, "place_vms: {}\n", rate.status().ToString());
+  const absl::StatusOr<std::vector<double>> rates = MeasureVmsPerSecond(options, program);
+  if (!rates.ok()) {
+    fmt::print(stderr, "place_vms: {}\n", rates.status().ToString());
     return 1;
   }
+  const double rate = (*rates)[rates->size() / 2];
   const std::vector<Result> results = {
       {.group = "scheduler",
-       .subject =
-           fmt::format("PlaceVms on three replicas with fsync, {} VMs in a batch", kVmsInABatch),
-       .value = *rate,
+       .subject = fmt::format("PlaceVms, batches of {}", kVmsInABatch),
+       .value = rate,
+       .range = RangeOf(*rates),
        .unit = "VMs/s",
        .target = fmt::format(">= {:.0f} VMs/s", kPromisedVmsPerSecond),
-       .reached = *rate >= kPromisedVmsPerSecond}};
+       .reached = rate >= kPromisedVmsPerSecond}};
   options.output == "json" ? PrintJson(results, stdout) : PrintText(results, stdout);
   return 0;
 }

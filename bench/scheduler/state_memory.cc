@@ -95,11 +95,11 @@ std::vector<Result> Measure() {
             {.vcpu_milli = 1000, .memory_mib = 1024});
   }
   const double with_vms = ResidentMiB("self");
-  return {RowOf("a node in the applied state, beside its name", with_nodes - empty, kNodes,
+  return {RowOf("a node in the applied state, excluding its name", with_nodes - empty, kNodes,
                 kPromisedOfANode),
-          RowOf("a node in a leader's plan, beside its name", with_plan - with_nodes, kNodes,
+          RowOf("a node in a leader's plan, excluding its name", with_plan - with_nodes, kNodes,
                 kPromisedOfANode),
-          RowOf("a VM, beside its name", with_vms - with_plan, kVms, kPromisedOfAVm)};
+          RowOf("a VM, excluding its name", with_vms - with_plan, kVms, kPromisedOfAVm)};
 }
 
 }  // namespace

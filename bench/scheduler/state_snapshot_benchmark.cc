@@ -216,20 +216,20 @@ void BM_Churn(benchmark::State& state) {
 BENCHMARK(BM_Churn)->DenseRange(0, 2);
 
 const bool rows = Promise(
-    {{.subject = "freeze a state of 50,000 VMs, 1,000 nodes and 262,144 requests",
+    {{.subject = "freeze 50,000 VMs, 1,000 nodes and 262,144 requests",
       .benchmark = "BM_FreezeState/50000",
       .reach = 200'000,
-      .peers = {{.name = "encoding it at once", .benchmark = "BM_WriteState/50000", .ratio = 10}}},
-     {.subject = "freeze a state of 500,000 VMs, 10,000 nodes and 262,144 requests",
+      .peers = {{.name = "full encoding", .benchmark = "BM_WriteState/50000", .ratio = 10}}},
+     {.subject = "freeze 500,000 VMs, 10,000 nodes and 262,144 requests",
       .benchmark = "BM_FreezeState/500000"},
-     {.subject = "delete and create a VM, a snapshot being taken",
+     {.subject = "delete + create during a snapshot",
       .benchmark = "BM_ChurnBesideView/50000/10000",
-      .peers = {{.name = "none being taken", .benchmark = "BM_ChurnBesideView/50000/0"}}},
-     {.subject = "the same, a snapshot begun after each 100 of them",
+      .peers = {{.name = "no snapshot", .benchmark = "BM_ChurnBesideView/50000/0"}}},
+     {.subject = "delete + create, new snapshot every 100",
       .benchmark = "BM_ChurnBesideView/50000/100"},
-     {.subject = "the same, none being taken, clients say nothing",
+     {.subject = "delete + create, default retry window",
       .benchmark = "BM_Churn/1",
-      .peers = {{.name = "clients that say what they have", .benchmark = "BM_Churn/2"},
+      .peers = {{.name = "with answered_through", .benchmark = "BM_Churn/2"},
                 {.name = "below feature level 1", .benchmark = "BM_Churn/0"}}},
      {.subject = "restore a state of 50,000 VMs", .benchmark = "BM_RestoreState/50000"}});
 

@@ -96,6 +96,7 @@ Result Compare(const std::string& what, const Server& ours, const Server& peer,
   return {.group = "service",
           .subject = what,
           .value = value,
+          .range = RangeOf(ours.rounds, figure),
           .unit = is_rate ? "calls/s" : "us",
           .peer = peer.name,
           .peer_value = peer_value,
@@ -116,7 +117,7 @@ absl::StatusOr<std::vector<Server>> StartServers(const Options& options,
   servers.push_back({"blixardd, scraped", servers.front().subject, /*is_scraped=*/true});
   auto echo = StartEcho(program, data);
   if (!echo.ok()) return echo.status();
-  servers.push_back({"gRPC that answers at once", *std::move(echo)});
+  servers.push_back({"no-op grpc::Server", *std::move(echo)});
   auto forwarded = StartBlixard(blixardd, data + "/forwarded", Entry::kFollower);
   if (!forwarded.ok()) return forwarded.status();
   servers.push_back({"blixardd, through a follower", *std::move(forwarded)});
@@ -126,7 +127,7 @@ absl::StatusOr<std::vector<Server>> StartServers(const Options& options,
     return servers;
   }
   if (!etcd.ok()) return etcd.status();
-  servers.push_back({"etcd, put", *std::move(etcd)});
+  servers.push_back({"etcd put", *std::move(etcd)});
   return servers;
 }
 
@@ -139,18 +140,17 @@ absl::StatusOr<std::vector<Result>> MeasureAll(const Options& options,
     const absl::Status measured =
         Measure(*servers, outstanding, options.quick ? 3 : options.rounds);
     if (!measured.ok()) return measured;
-    const std::string what = fmt::format("CreateVm, {} outstanding", outstanding);
+    const std::string what = fmt::format("CreateVm, {} in flight", outstanding);
     const Server& ours = servers->front();
-    results.push_back(Compare(what + ", metrics read every second, 99th percentile", (*servers)[1],
-                              ours, &Measured::p99_us, 0.95));
+    results.push_back(Compare(what + ", scraped every second, p99", (*servers)[1], ours,
+                              &Measured::p99_us, 0.95));
     results.push_back(Compare(what, ours, (*servers)[2], &Measured::calls_per_second,
                               outstanding == 64 ? 0.6 : 0.7));
     results.push_back(Compare(what + ", through a follower", (*servers)[3], ours,
                               &Measured::calls_per_second, 0));
     if (servers->size() < 5) continue;
     results.push_back(Compare(what, ours, (*servers)[4], &Measured::calls_per_second, 2));
-    results.push_back(
-        Compare(what + ", 99th percentile", ours, (*servers)[4], &Measured::p99_us, 1));
+    results.push_back(Compare(what + ", p99", ours, (*servers)[4], &Measured::p99_us, 1));
   }
   return results;
 }

@@ -43,14 +43,14 @@ TEST(ResultTest, JsonIsAListOfObjectsWithEveryField) {
   ASSERT_TRUE(google::protobuf::util::JsonStringToMessage(json, &list).ok()) << json;
   ASSERT_EQ(list.values_size(), 2);
   const auto& first = list.values(0).struct_value().fields();
-  EXPECT_EQ(first.size(), 11u);
+  EXPECT_EQ(first.size(), 13u);
   EXPECT_EQ(first.at("subject").string_value(), "pool \"a\\b\"");
   EXPECT_EQ(first.at("ratio").number_value(), 8);
   EXPECT_TRUE(first.at("reached").bool_value());
   const auto& second = list.values(1).struct_value().fields();
-  EXPECT_EQ(second.size(), 11u);
-  for (const char* absent :
-       {"peer", "peer_value", "ratio", "lowest_ratio", "highest_ratio", "target", "reached"}) {
+  EXPECT_EQ(second.size(), 13u);
+  for (const char* absent : {"peer", "peer_value", "ratio", "lowest_ratio", "highest_ratio",
+                             "target", "reached", "lowest_value", "highest_value"}) {
     EXPECT_TRUE(second.at(absent).has_null_value()) << absent;
   }
 }
@@ -60,6 +60,12 @@ TEST(ResultTest, WhatIsNoNumberIsNullInJson) {
   result.ratio = std::numeric_limits<double>::infinity();  // the peer got nothing done
   const std::string json = Printed(PrintJson, {result});
   EXPECT_NE(json.find("\"ratio\": null"), std::string::npos) << json;
+}
+
+TEST(ResultTest, JsonReportsTheRangeOfSeveralRounds) {
+  const std::string json = Printed(PrintJson, {{.value = 2, .range = RangeOf({2, 7, 1.5})}});
+  EXPECT_NE(json.find(R"("lowest_value": 1.5, "highest_value": 7})"), std::string::npos) << json;
+  EXPECT_FALSE(RangeOf({2}).has_value());
 }
 
 TEST(ResultTest, NoResultsAreAnEmptyList) {

@@ -1,0 +1,64 @@
+"""Tests the generator of the benchmark tables."""
+
+import tempfile
+import unittest
+from pathlib import Path
+
+from bench_docs import HEADLINES, Result, number, table, update
+
+
+def result(subject: str, peer: str | None) -> Result:
+    return Result(
+        group="raft", subject=subject, value=1.5, unit="ns",
+        lowest_value=1.25, highest_value=2,
+        peer=peer, peer_value=6 if peer else None, ratio=4 if peer else None,
+    )
+
+
+def page(name: str, body: str = "old\n") -> str:
+    return f"before\n<!-- bench:{name} -->\n{body}<!-- /bench -->\nafter\n"
+
+
+class FormatTest(unittest.TestCase):
+    def test_rounds_numbers(self) -> None:
+        self.assertEqual(
+            [number(n) for n in (0, 0.09984, 95.84, 1291, 218_432.1)],
+            ["0", "0.0998", "95.8", "1,291", "218,000"],
+        )
+
+    def test_lists_a_subject_once_with_all_baselines(self) -> None:
+        text = table([result("a", peer) for peer in (None, "x", "y")])
+        self.assertEqual(
+            text.splitlines()[2:],
+            ["| a | 1.50 ns | 1.25–2 | x: 6 | 4 |", "|  |  |  | y: 6 | 4 |"],
+        )
+
+    def test_omits_empty_columns(self) -> None:
+        self.assertNotIn("Baseline", table([result("a", None)]))
+
+
+class UpdateTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.docs = self.root / "docs/benchmarks.md"
+        self.docs.parent.mkdir()
+        self.docs.write_text(page("run") + page("raft"))
+        (self.root / "README.md").write_text(page("headlines"))
+        self.results = [result(*key) for key in HEADLINES]
+
+    def test_replaces_only_marked_blocks(self) -> None:
+        update(self.root, self.results, "new\n")
+        self.assertEqual(
+            self.docs.read_text("utf-8"),
+            page("run", "new\n") + page("raft", table(self.results)),
+        )
+
+    def test_incomplete_run_changes_nothing(self) -> None:
+        for first, missing in ((len(self.results), "raft"), (1, "CreateVm")):
+            with self.assertRaisesRegex(ValueError, missing):
+                update(self.root, self.results[first:], "new\n")
+            self.assertEqual(self.docs.read_text(), page("run") + page("raft"))
+
+
+if __name__ == "__main__":
+    unittest.main()
