@@ -21,6 +21,21 @@ inline constexpr size_t kSmallCallBytes = size_t{4} << 10;
 struct MemoryBudget {
   MemoryLimits limits = {};
   std::atomic<size_t> used_bytes{0};
+  std::atomic<size_t> burst_charges{0};  // charges while used_bytes exceeded kBurstBytes
+
+  static constexpr size_t kBurstBytes = size_t{16} << 20;
+};
+
+// Allocators keep freed pages, per thread, until they are needed again. This returns them to the
+// operating system once a burst of large calls is over. Each server thread has its own.
+class HeapTrimmer {
+ public:
+  // Call it about once a second.
+  void Tick(const MemoryBudget& budget);
+
+ private:
+  size_t seen_charges_ = 0;
+  size_t trimmed_charges_ = 0;
 };
 
 // One connection's share of the budget, which outlives it. Not thread-safe.
@@ -30,7 +45,7 @@ class MemoryAccount {
 
   void Charge(size_t bytes) {
     used_bytes_ += bytes;
-    budget_.used_bytes.fetch_add(bytes, std::memory_order_relaxed);
+    if ((budget_.used_bytes += bytes) > MemoryBudget::kBurstBytes) ++budget_.burst_charges;
   }
   void Refund(size_t bytes) {
     used_bytes_ -= bytes;

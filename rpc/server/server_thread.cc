@@ -111,7 +111,10 @@ void ServerThread::FlushAll() {
 
 void ServerThread::RunTimers(Clock::time_point now) {
   const bool ticks = now >= tick_at_;
-  if (ticks) tick_at_ = now + kTickInterval;
+  if (ticks) {
+    tick_at_ = now + kTickInterval;
+    trimmer_.Tick(rules_.memory);
+  }
   timers_ran_at_ = now;
   next_timer_ = tick_at_;
   for (const auto& [connection, owned] : connections_) {

@@ -17,6 +17,7 @@
 #include "rpc/net/tcp_socket.h"
 #include "rpc/server/call.h"
 #include "rpc/server/connection.h"
+#include "rpc/server/memory_budget.h"
 
 namespace blixard::rpc {
 
@@ -67,6 +68,7 @@ class ServerThread final : public CallThread {
   std::vector<Asked> carried_;
   bool has_own_asks_ = false;  // which wake nobody
   int calls_ = 0;
+  HeapTrimmer trimmer_;
   Clock::time_point tick_at_{};
   Clock::time_point timers_ran_at_{};
   Clock::time_point next_timer_{};              // the next tick, or the earliest deadline of a call
