@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/time/clock.h"
 #include "rpc/net/socket_address.h"
 #include "rpc/net/tls_context.h"
 
@@ -98,6 +99,10 @@ bool Connection::TakeSecured(absl::string_view received) {
     origin_.is_secured = true;
     origin_.certificate = CertificateOf(tls_->get());
     Open();
+  }
+  if (session_ == nullptr && !tls_->error().empty()) {
+    LOG_EVERY_T(WARNING, 5) << "TLS handshake with " << origin_.address
+                            << " failed: " << tls_->error();
   }
   if (session_ == nullptr) return goes_on;
   return session_->Receive(text) && goes_on;
@@ -186,7 +191,9 @@ void Connection::CheckLifetime(Clock::time_point now) {
   const int32_t last_stream = session_->last_stream();
   if (std::exchange(last_stream_, last_stream) != last_stream || session_->has_calls())
     used_at_ = now;
-  if (now - used_at_ < rules_.timeouts.idle) return;
+  // A client that has renewed its certificate reconnects before any of its calls is rejected.
+  const bool expires_soon = absl::Now() + absl::Seconds(3) >= origin_.certificate.expires_at;
+  if (now - used_at_ < rules_.timeouts.idle && !expires_soon) return;
   shutdown_ = Shutdown::kAnnounced;
   session_->AnnounceGoAway();
 }
