@@ -15,7 +15,20 @@ bool RawNode::HasUnappliedChange() const {
          state_.configuration_index;
 }
 
+bool RawNode::MustYield() const {
+  if (!stalled_) return false;
+  return !IsQuorum(state_.configuration, [this](ReplicaId voter) { return voter == id(); });
+}
+
+void RawNode::SetStalled(bool stalled) {
+  stalled_ = stalled;
+  if (role_ == Role::kFollower || !MustYield()) return;
+  if (leadership_.has_value()) leadership_->HandOver();
+  BecomeFollower(state_.term, kNoReplica);
+}
+
 bool RawNode::MayCampaign() const {
+  if (MustYield()) return false;
   if (!state_.IsVoter() || lost_data_) return false;
   if (state_.config.lease.enabled && IgnoresCandidates()) return false;
   return !HasUnappliedChange();

@@ -46,6 +46,8 @@ class Leader {
   size_t UncommittedBytesLeft() const;
   void CommitTo(LogIndex index);     // as others know already
   void TransferTo(ReplicaId voter);  // itself: ends a transfer
+  // Asks the most up-to-date other voter to campaign now. This leader must then step down.
+  void HandOver();
   ReplicaId transferee() const { return transferee_; }
   size_t uncommitted_bytes() const { return uncommitted_bytes_; }
   std::vector<PeerStatus> PeerStatuses() const;
@@ -127,7 +129,6 @@ class Leader {
   EntryId AppendChange(const ConfigurationChange& change, memory::Buffer payload);
   void LeaveJointIfDue();
   void ConfirmChange();
-  void HandOver();
   FeatureLevel LevelOfAll() const;
   void RaiseLevelIfDue();
 

@@ -136,11 +136,11 @@ void Leader::ConfirmChange() {
   if (!state_.IsVoter()) HandOver();
 }
 
-// A leader that is no voter any more hands over to the voter that has most, so that the group is
-// not without a leader until a timeout (openraft #2091).
+// Spares the group an election timeout without a leader (openraft #2091).
 void Leader::HandOver() {
   const Member* best = nullptr;
   for (const Member& member : members_) {
+    if (&member == self_) continue;
     if (!state_.configuration.HasVoter(member.id) || HasLostData(member)) continue;
     if (best == nullptr || member.progress.match() > best->progress.match()) best = &member;
   }

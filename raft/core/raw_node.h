@@ -175,6 +175,11 @@ class RawNode {
   // election timeout. Nothing on a leader, and nothing with leases.
   void ForgetLeader();
 
+  // Reports whether the owner's log or state machine is stuck. A stalled replica does not campaign,
+  // and a stalled leader steps down and asks the most up-to-date voter to campaign. The only voter
+  // of a group is exempt, so repeat the call while the stall lasts: the membership may change.
+  void SetStalled(bool stalled);
+
   // The transport lost messages to `peer` or its connection: probe before sending ahead again.
   // Nothing unless leader; unknown peers are ignored.
   void ReportUnreachable(ReplicaId peer);
@@ -272,6 +277,7 @@ class RawNode {
 
   // election.cc
   bool HasUnappliedChange() const;
+  bool MustYield() const;
   bool MayCampaign() const;
   void StartElection();
   void BecomeFollower(Term term, ReplicaId leader);
@@ -327,6 +333,7 @@ class RawNode {
   std::vector<VoterBallot> ballots_;  // ascending by voter
   ReplicaId leader_ = kNoReplica;
   bool lost_data_ = false;
+  bool stalled_ = false;
   uint64_t campaigns_ = 0;
 
   memory::SplitMix random_;

@@ -32,7 +32,7 @@ void RawNode::HandleTimeoutNow(const Message& message) {
 }
 
 void RawNode::CampaignIfAsked() {
-  if (asked_to_campaign_until_ == 0 || role_ != Role::kFollower) return;
+  if (asked_to_campaign_until_ == 0 || role_ != Role::kFollower || MustYield()) return;
   if (state_.ticks >= asked_to_campaign_until_) {
     asked_to_campaign_until_ = 0;
     return;
