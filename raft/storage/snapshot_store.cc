@@ -167,10 +167,7 @@ absl::StatusOr<std::unique_ptr<SnapshotWriter>> SnapshotStore::Create(const Snap
     path = PathOf(absl::StrCat(SnapshotFileName(meta.last), ".", ++files_made_, kUnfinishedSuffix));
   }
   absl::StatusOr<std::unique_ptr<File>> file = files_.Open(path, OpenMode::kCreate);
-  if (!file.ok()) {
-    const std::lock_guard lock(mutex_);
-    return Keep(file.status());
-  }
+  if (!file.ok()) return Keep(file.status());
   SnapshotWriter::Place place{
       .adopt = [this, path, meta] { return Adopt(path, meta); },
       .abandon = [this, path](const absl::Status& failure) { Abandon(path, failure); },
@@ -184,16 +181,18 @@ absl::StatusOr<std::unique_ptr<SnapshotWriter>> SnapshotStore::Create(const Snap
 }
 
 absl::Status SnapshotStore::Adopt(const std::string& path, const SnapshotMeta& meta) {
-  const std::lock_guard lock(mutex_);
-  if (!status_.ok()) return status_;
+  const std::lock_guard lock(adopt_mutex_);
+  if (absl::Status failure = status(); !failure.ok()) return failure;
   return Keep(Insert(path, meta));
 }
 
 absl::Status SnapshotStore::Insert(const std::string& path, const SnapshotMeta& meta) {
   absl::Status status = files_.Rename({.from = path, .to = PathOf(SnapshotFileName(meta.last))});
   if (!status.ok()) return status;
+  const absl::Status synced = files_.SyncDirectory(options_.directory);
+  std::unique_lock lock(mutex_);
   // Final whatever it says, as every failed sync.
-  status_.Update(files_.SyncDirectory(options_.directory));
+  status_.Update(synced);
   if (!status_.ok()) return status_;
   const auto older = [](const SnapshotMeta& kept, const SnapshotMeta& added) {
     return kept.last.index > added.last.index ||
@@ -205,26 +204,31 @@ absl::Status SnapshotStore::Insert(const std::string& path, const SnapshotMeta& 
   } else {
     kept_.insert(place, meta);
   }
+  lock.unlock();
   return Prune();
 }
 
 // Only after the directory was synced: the old ones go when the new one is there to stay.
 absl::Status SnapshotStore::Prune() {
   while (kept_.size() > kKept) {
-    absl::Status removed = files_.Remove(PathOf(SnapshotFileName(kept_.back().last)));
+    const EntryId oldest = kept_.back().last;
+    {
+      const std::lock_guard lock(mutex_);
+      kept_.pop_back();
+    }
+    absl::Status removed = files_.Remove(PathOf(SnapshotFileName(oldest)));
     if (!removed.ok()) return removed;
-    kept_.pop_back();
   }
   return absl::OkStatus();
 }
 
 void SnapshotStore::Abandon(const std::string& path, const absl::Status& failure) {
-  const std::lock_guard lock(mutex_);
   Keep(failure).IgnoreError();
   files_.Remove(path).IgnoreError();  // else the next Open removes it
 }
 
 absl::Status SnapshotStore::Keep(absl::Status status) {
+  const std::lock_guard lock(mutex_);
   if (!absl::IsResourceExhausted(status)) status_.Update(status);
   return status;
 }

@@ -96,6 +96,8 @@ class SnapshotStore {
   const SnapshotStoreOptions options_;
   const std::unique_ptr<DirectoryLock> lock_;
 
+  std::mutex adopt_mutex_;  // serializes Adopt, the only writer of kept_ after Open
+  // Never held during disk access: the protocol thread takes it.
   mutable std::mutex mutex_;
   std::vector<std::string> damage_;  // guarded by mutex_
   std::vector<SnapshotMeta> kept_;   // newest first; guarded by mutex_
