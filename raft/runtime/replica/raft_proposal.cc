@@ -12,7 +12,8 @@ namespace {
 constexpr size_t kKeptBytes = 4096;
 
 void Empty(std::string& bytes) {
-  if (bytes.capacity() > kKeptBytes) bytes = std::string();
+  // Assigning an empty string would keep the capacity.
+  if (bytes.capacity() > kKeptBytes) std::string().swap(bytes);
   bytes.clear();
 }
 
