@@ -14,6 +14,13 @@ namespace blixard::raft {
 // Called by one thread at a time: the replica's own, or one that executes a round in its place
 // (Replica::CarryOut), such as a transport's. A thread that stands still here holds up the replica.
 // Meanwhile the apply thread may be in StateMachine::Apply.
+//
+// With ReplicaConfig::async_planning the calls come from a planning thread and the replica goes on
+// meanwhile. A step-down, a leadership transfer or another entry can then overtake a plan. Its
+// payload is discarded and EndTerm follows. If the replica still leads, BeginTerm is called again
+// with the same term once the whole log is applied, and the requests are planned again.
+//
+// In both modes, no later leader's entry or snapshot is applied during BeginTerm or Plan.
 class Planner {
  public:
   virtual ~Planner() = default;
@@ -33,6 +40,11 @@ class Planner {
   // (ReplicaConfig::max_request_bytes).
   virtual size_t Plan(LogIndex index, absl::Span<const absl::string_view> requests,
                       memory::Buffer& payload) = 0;
+
+  // Only with async_planning: the result of the current Plan will be discarded, so it may return
+  // early. Called from another thread, possibly just before or after that Plan, and always before
+  // the EndTerm that follows it. Must not block.
+  virtual void CancelPlan() {}
 };
 
 }  // namespace blixard::raft

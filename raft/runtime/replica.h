@@ -44,7 +44,8 @@ struct ReplicaParts {
 // and tells the transport who the members are, one writes snapshots and one carries them to peers.
 // What comes alone is written and applied by the first, or by whoever brought it (CarryOut),
 // because waking the others would cost it more than the work. All methods may be called from any
-// thread.
+// thread. ReplicaConfig::async_tasks and async_planning turn that shortcut off, and add a thread
+// each.
 class Replica : public MessageReceiver {
  public:
   // `recovered` is what `parts.storage` held. `on_failure` is called once, from the replica's own
@@ -88,7 +89,8 @@ class Replica : public MessageReceiver {
 
   // If the protocol's thread only waits and there is little to do, CarryOut does it here,
   // which spares a lone request the waking of a thread, on both sides of the network. It may take
-  // as long as a few disk writes, and answers proposals whose listeners run in it.
+  // as long as a few disk writes (unless async_tasks is set), and answers proposals whose listeners
+  // run in it.
   void Deliver(memory::Pooled<Message> message) override = 0;
   void CarryOut() override = 0;
 

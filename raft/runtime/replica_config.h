@@ -66,6 +66,17 @@ struct ReplicaConfig {
   // Written and sent per tick, so that the log's syncs are not starved (consul #9623).
   uint64_t snapshot_bytes_per_tick = uint64_t{4} << 20;
 
+  // Calls the Planner on a thread of its own, so that a slow plan delays neither heartbeats nor
+  // reads. A plan can then be discarded: see planner.h.
+  bool async_planning = false;
+  // Keeps all disk access and all applies off the threads that run the protocol, including those in
+  // Replica::CarryOut. By default small tasks run inline, which saves a lone request two wake-ups.
+  bool async_tasks = false;
+  // The replica is stalled while a log write, plan or apply has been unfinished for this long. It
+  // reports that in ReplicaStatus::stall, and does not lead unless it is the only voter. Work that
+  // blocks the protocol itself is not detected, so set both options above as well.
+  absl::Duration stall_timeout = absl::InfiniteDuration();
+
   // InvalidArgument naming the field, what is wanted and what was given.
   absl::Status Validate() const;
 };

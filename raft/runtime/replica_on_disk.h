@@ -49,7 +49,8 @@ class ReplicaOnDisk {
   // Recovers what the directory holds: wal/ and snapshots/. Writes to the process's log what it
   // found, what a crash had torn and was cut, and which snapshots are damaged. `on_failure` and
   // errors as for Replica::Start; besides those of Wal::Open and SnapshotStore::Open. Settings that
-  // are wrong leave nothing on the disk.
+  // are wrong leave nothing on the disk. kDataLoss if the directory had a log and its files are
+  // gone.
   static absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> Start(
       const ReplicaConfig& config, const DiskOptions& disk, const ReplicaOnDiskParts& parts,
       std::function<void(const absl::Status&)> on_failure);

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "raft/core/node_status.h"
@@ -52,6 +53,9 @@ struct ReplicaStatus {
   LogStorageStats storage = {};
   LogSpace space = {};
   absl::Status failure = absl::OkStatus();  // OK while the replica runs
+  // Describes the oldest work that has exceeded ReplicaConfig::stall_timeout; empty if there is
+  // none.
+  std::string stall = {};
 };
 
 }  // namespace blixard::raft

@@ -292,14 +292,8 @@ BUGS = [
             ),
             (
                 "raft/runtime/replica:proposal_pipeline.cc",
-                """void ProposalPipeline::EndTerm() {
-  if (planning_) planner_.EndTerm();
-  planning_ = false;
-  EndPending();""",
-                """void ProposalPipeline::EndTerm() {
-  if (planning_) planner_.EndTerm();
-  planning_ = false;
-  if (!BUG) EndPending();""",
+                "  }\n  EndPending();",
+                "  }\n  if (!BUG) EndPending();",
             ),
         ],
         hangs = True,
@@ -1140,5 +1134,65 @@ BUGS = [
             "SnapshotTransferPaceTest.TheSenderKeepsToItsRate",
         ],
         edits = [("raft/storage:byte_budget.h", "return per_tick_ == 0;", "return per_tick_ == 0 || BUG;")],
+    ),
+    _bug(
+        "kS27AppendsOvertakenPlan",
+        "a plan is appended at another index than it was made for",
+        tests = ["AsyncLoopTest.PlanOvertakenByAnotherEntryIsPlannedAgain"],
+        edits = [
+            (
+                "raft/runtime/replica:proposal_pipeline.cc",
+                "!= task_.entry.index) return true;",
+                "!= task_.entry.index && !BUG) return true;",
+            ),
+        ],
+    ),
+    _bug(
+        "kS27ReplansTooEarly",
+        "the planned state is rebuilt while earlier plans are in flight",
+        tests = ["AsyncLoopTest.PlannedStateIsRebuiltOnlyAfterEarlierPlansAreApplied"],
+        edits = [
+            (
+                "raft/runtime/replica:proposal_pipeline.cc",
+                "  caught_up_at_ = node_.last_index();",
+                "  if (!BUG) caught_up_at_ = node_.last_index();",
+            ),
+        ],
+    ),
+    _bug(
+        "kS27AppliesUnderPlanner",
+        "the next leader's entries are applied during a plan",
+        tests = ["AsyncLoopTest.EntriesOfTheNextLeaderWaitForThePlanner"],
+        edits = [
+            (
+                "raft/runtime/replica:proposal_pipeline.cc",
+                "return led_term_ != task_.entry.term;",
+                "return led_term_ != task_.entry.term && !BUG;",
+            ),
+        ],
+    ),
+    _bug(
+        "kL17StalledLeaderStays",
+        "a leader whose disk hangs keeps leading",
+        tests = ["AsyncLoopTest.LeaderStepsDownWhenItsOldestWriteExceedsTheTimeout"],
+        edits = [
+            (
+                "raft/core:election.cc",
+                "|| !MustYield()) return;",
+                "|| !MustYield() || BUG) return;",
+            ),
+        ],
+    ),
+    _bug(
+        "kL17StalledReplicaCampaigns",
+        "a stalled replica starts elections",
+        tests = ["AsyncLoopTest.StalledReplicaCampaignsOnlyAfterItRecovers"],
+        edits = [
+            (
+                "raft/core:election.cc",
+                "if (MustYield()) return false;",
+                "if (MustYield() && !BUG) return false;",
+            ),
+        ],
     ),
 ]

@@ -34,6 +34,8 @@ class DroppedOutcomes : public OutcomeSink {
 
 void Applier::Run(ApplyTask& task) {
   if (failure_.ok() && task.restore.has_value()) failure_ = Restore(*task.restore);
+  // Closing a pruned snapshot frees its blocks, which must not happen on the protocol thread.
+  if (task.restore.has_value()) task.restore->data = nullptr;
   for (ApplyItem& item : task.items) {
     if (item.entry.type == EntryType::kConfiguration) failure_.Update(FollowLevel(item.entry));
     if (!failure_.ok()) break;

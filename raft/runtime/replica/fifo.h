@@ -23,6 +23,11 @@ class Fifo {
     return slots_[first_];
   }
 
+  const T& front() const {
+    CHECK_GT(size_, 0u);
+    return slots_[first_];
+  }
+
   void push_back(T value) {
     if (size_ == slots_.size()) Grow();
     slots_[(first_ + size_) % slots_.size()] = std::move(value);

@@ -75,16 +75,22 @@ void Inbox::PushUnreachable(ReplicaId peer) {
   WakeTaker(lock);
 }
 
-void Inbox::PushAppended(AppendTasks& tasks) {
+void Inbox::PushAppended(AppendTasks& tasks, Waking waking) {
   std::unique_lock lock(mutex_);
   MoveToEnd(tasks, waiting_.appended);
-  WakeTaker(lock);
+  if (waking == Waking::kTaker) WakeTaker(lock);
 }
 
-void Inbox::PushApplied(ApplyTasks& tasks) {
+void Inbox::PushApplied(ApplyTasks& tasks, Waking waking) {
   std::unique_lock lock(mutex_);
   MoveToEnd(tasks, waiting_.applied);
-  WakeTaker(lock);
+  if (waking == Waking::kTaker) WakeTaker(lock);
+}
+
+void Inbox::PushPlanned(Waking waking) {
+  std::unique_lock lock(mutex_);
+  waiting_.planned = true;
+  if (waking == Waking::kTaker) WakeTaker(lock);
 }
 
 void Inbox::PushSnapshotEvents(SnapshotEvents& events) {
@@ -113,8 +119,9 @@ void Inbox::WakeTaker(std::unique_lock<std::mutex>& lock) {
 }
 
 bool Inbox::HasWork(Wants wants) const {
-  return waiting_.stop || woken_ || !waiting_.messages.empty() || !waiting_.unreachable.empty() ||
-         !waiting_.requests.empty() || !waiting_.appended.empty() || !waiting_.applied.empty() ||
+  return waiting_.stop || woken_ || waiting_.planned || !waiting_.messages.empty() ||
+         !waiting_.unreachable.empty() || !waiting_.requests.empty() ||
+         !waiting_.appended.empty() || !waiting_.applied.empty() ||
          !waiting_.snapshot_events.empty() || (wants.proposals && !waiting_.proposals.empty()) ||
          (wants.reads && !waiting_.reads.empty());
 }
@@ -150,6 +157,7 @@ void Inbox::Fill(Batch& batch) {
   batch.snapshot_events.swap(waiting_.snapshot_events);
   if (taker_wants_.proposals) batch.proposals.swap(waiting_.proposals);
   if (taker_wants_.reads) batch.reads.swap(waiting_.reads);
+  batch.planned = std::exchange(waiting_.planned, false);
   batch.stop = waiting_.stop;
   outside_.store(false, std::memory_order_relaxed);
 }

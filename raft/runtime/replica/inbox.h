@@ -39,6 +39,7 @@ class Inbox {
     AppendTasks appended;  // executed, in the order the loop submitted them
     ApplyTasks applied;    // the same
     SnapshotEvents snapshot_events;
+    bool planned = false;  // the PlanTask was executed
     bool stop = false;
   };
   // What the taker cannot work on yet stays where it is, and wakes nobody.
@@ -66,8 +67,9 @@ class Inbox {
   void PushUnreachable(ReplicaId peer);
   // Completions are always taken; their number is bounded by what the loop submitted. `tasks` comes
   // back empty.
-  void PushAppended(AppendTasks& tasks);
-  void PushApplied(ApplyTasks& tasks);
+  void PushAppended(AppendTasks& tasks, Waking waking = Waking::kTaker);
+  void PushApplied(ApplyTasks& tasks, Waking waking = Waking::kTaker);
+  void PushPlanned(Waking waking);
   void PushSnapshotEvents(SnapshotEvents& events);
   // Ends a Take although nothing has come.
   void Wake();

@@ -29,7 +29,7 @@ ProposalPipeline::ProposalPipeline(const ReplicaConfig& config, RawNode& node, P
 
 bool ProposalPipeline::wants_proposals() const {
   if (node_.role() != Role::kLeader) return backlog_.empty();
-  return planning_ && waiting() < kMaxRequestsPerEntry;
+  return planned_ == PlannedState::kValid && waiting() < kMaxRequestsPerEntry;
 }
 
 void ProposalPipeline::Take(std::vector<memory::Pooled<RaftProposal>>& proposals) {
@@ -45,11 +45,43 @@ void ProposalPipeline::Take(std::vector<memory::Pooled<RaftProposal>>& proposals
 
 void ProposalPipeline::Run(const ApplyState& state) {
   FollowLeadership();
-  if (led_term_.has_value() && !planning_ && state.applied >= caught_up_at_) {
-    planner_.BeginTerm(*led_term_);
-    planning_ = true;
-  }
-  ProposeBacklog(state);
+  if (!led_term_.has_value()) RefuseBacklog();
+  if (has_plan() && IsOvertaken()) DiscardPlannedState();
+  do {
+    if (task_state_ == TaskState::kDone) FinishTask();
+  } while (task_state_ == TaskState::kIdle && StartNextTask(state));
+  backlog_.erase(backlog_.begin(), backlog_.begin() + static_cast<ptrdiff_t>(backlog_done_));
+  backlog_done_ = 0;
+}
+
+PlanTask* ProposalPipeline::TakeTask() {
+  if (task_state_ != TaskState::kStarted) return nullptr;
+  task_state_ = TaskState::kInFlight;
+  return &task_;
+}
+
+void ProposalPipeline::OnTaskDone() {
+  CHECK(task_state_ == TaskState::kInFlight) << "no planner task is in flight";
+  task_state_ = TaskState::kDone;
+}
+
+bool ProposalPipeline::blocks_applies() const {
+  if (task_state_ == TaskState::kIdle || task_.kind == PlanTask::Kind::kEndTerm) return false;
+  return led_term_ != task_.entry.term;
+}
+
+// The planned state is rebuilt from the applied state, which must first hold all earlier plans.
+void ProposalPipeline::DiscardPlannedState() {
+  if (planned_ != PlannedState::kValid) return;
+  planned_ = PlannedState::kDiscarded;
+  caught_up_at_ = node_.last_index();
+  if (has_plan()) planner_.CancelPlan();
+}
+
+// Another entry has taken the plan's index, or a leadership transfer has closed the log.
+bool ProposalPipeline::IsOvertaken() const {
+  if (node_.last_index() + 1 != task_.entry.index) return true;
+  return node_.UncommittedBytesLeft() < config_.max_batch_bytes;
 }
 
 // Another entry at the index of a pending one means that ours was lost; FollowLeadership, which
@@ -64,8 +96,8 @@ memory::Pooled<ProposalBatch> ProposalPipeline::TakeBatchOf(EntryId entry) {
 
 void ProposalPipeline::EndAll() {
   RefuseBacklog();
-  if (planning_) planner_.EndTerm();
-  planning_ = false;
+  refused_.clear();
+  if (std::exchange(task_.in_term, false)) planner_.EndTerm();
   EndPending();
 }
 
@@ -81,8 +113,10 @@ void ProposalPipeline::FollowLeadership() {
 // Decisions of a term die with it: what was not committed is answered "unknown", never proposed
 // again.
 void ProposalPipeline::EndTerm() {
-  if (planning_) planner_.EndTerm();
-  planning_ = false;
+  DiscardPlannedState();
+  if (task_state_ == TaskState::kIdle && planned_ == PlannedState::kDiscarded) {
+    StartTask(PlanTask::Kind::kEndTerm);
+  }
   EndPending();
 }
 
@@ -90,12 +124,46 @@ void ProposalPipeline::EndPending() {
   while (!pending_.empty()) pending_.pop_front()->End(ProposalEnd::kUnknown);
 }
 
-void ProposalPipeline::ProposeBacklog(const ApplyState& state) {
-  if (!led_term_.has_value()) RefuseBacklog();
-  while (planning_ && backlog_done_ < backlog_.size() && HasRoomForAnEntry(state)) ProposeEntry();
-  if (backlog_done_ < backlog_.size()) return;
-  backlog_.clear();
-  backlog_done_ = 0;
+bool ProposalPipeline::StartNextTask(const ApplyState& state) {
+  switch (planned_) {
+    case PlannedState::kNone:
+      if (!led_term_.has_value() || state.applied < caught_up_at_) return false;
+      StartTask(PlanTask::Kind::kBeginTerm);
+      break;
+    case PlannedState::kValid:
+      if (waiting() == 0 || !HasRoomForAnEntry(state)) return false;
+      StartPlan();
+      break;
+    case PlannedState::kDiscarded:
+      StartTask(PlanTask::Kind::kEndTerm);
+      break;
+  }
+  return true;
+}
+
+// The proposals stay in the backlog until their entry is appended.
+void ProposalPipeline::StartPlan() {
+  const size_t end = std::min(backlog_.size(), backlog_done_ + kMaxRequestsPerEntry);
+  task_.requests.clear();
+  for (size_t i = backlog_done_; i < end; ++i) task_.requests.push_back(backlog_[i]->request);
+  plan_begun_ns_ = latencies_.NowNanoseconds();
+  StartTask(PlanTask::Kind::kPlan);
+}
+
+void ProposalPipeline::StartTask(PlanTask::Kind kind) {
+  task_.kind = kind;
+  task_.entry = {.term = node_.term(), .index = node_.last_index() + 1};
+  planned_ = kind == PlanTask::Kind::kEndTerm ? PlannedState::kNone : PlannedState::kValid;
+  task_state_ = TaskState::kStarted;
+  if (config_.async_planning) return;
+  task_.Run(planner_);
+  task_state_ = TaskState::kDone;
+}
+
+void ProposalPipeline::FinishTask() {
+  if (has_plan() && planned_ == PlannedState::kValid) ProposeEntry();
+  refused_.clear();
+  task_state_ = TaskState::kIdle;
 }
 
 // While as many are on their way as wait, those that wait are joined by others: fewer entries mean
@@ -112,22 +180,21 @@ bool ProposalPipeline::HasRoomForAnEntry(const ApplyState& state) {
   if (node_.UncommittedBytesLeft() < config_.max_batch_bytes) return false;
   if (!next_batch_) next_batch_ = batches_.Acquire();
   if (!next_batch_) return false;
-  if (scratch_ && scratch_.unique()) return true;
+  if (task_.payload && task_.payload.unique()) return true;
   absl::StatusOr<memory::Buffer> scratch =
       memory::BufferPool::Default().Acquire(config_.max_batch_bytes);
   if (!scratch.ok()) return false;
-  scratch_ = *std::move(scratch);
+  task_.payload = *std::move(scratch);
   return true;
 }
 
 void ProposalPipeline::ProposeEntry() {
   memory::Pooled<ProposalBatch> batch = std::move(next_batch_);
-  const uint64_t begun_ns = latencies_.NowNanoseconds();
-  memory::Buffer payload = PlanPayload(*batch);
+  memory::Buffer payload = TakePayload(*batch);
   batch->proposed_ns = latencies_.NowNanoseconds();
-  latencies_.Record(Stage::kPlan, {.begin_ns = begun_ns, .end_ns = batch->proposed_ns});
+  latencies_.Record(Stage::kPlan, {.begin_ns = plan_begun_ns_, .end_ns = batch->proposed_ns});
   for (const memory::Pooled<RaftProposal>& proposal : batch->proposals) {
-    latencies_.Record(Stage::kQueue, {.begin_ns = proposal->queued_ns, .end_ns = begun_ns});
+    latencies_.Record(Stage::kQueue, {.begin_ns = proposal->queued_ns, .end_ns = plan_begun_ns_});
   }
   absl::StatusOr<EntryId> entry = node_.Propose(std::move(payload));
   CHECK(entry.ok()) << "the room was there before planning: " << entry.status();
@@ -139,26 +206,24 @@ void ProposalPipeline::ProposeEntry() {
 }
 
 // Moves the planned proposals from the backlog into `batch`.
-memory::Buffer ProposalPipeline::PlanPayload(ProposalBatch& batch) {
-  const size_t end = std::min(backlog_.size(), backlog_done_ + kMaxRequestsPerEntry);
-  requests_.clear();
-  for (size_t i = backlog_done_; i < end; ++i) requests_.push_back(backlog_[i]->request);
-  scratch_.Resize(0);
-  const size_t taken = planner_.Plan(node_.last_index() + 1, requests_, scratch_);
-  CHECK(taken >= 1 && taken <= requests_.size())
-      << "planner took " << taken << " of " << requests_.size() << " requests";
+memory::Buffer ProposalPipeline::TakePayload(ProposalBatch& batch) {
+  const size_t taken = task_.taken;
+  CHECK(taken >= 1 && taken <= task_.requests.size())
+      << "planner took " << taken << " of " << task_.requests.size() << " requests";
   for (size_t i = 0; i < taken; ++i) {
     batch.proposals.push_back(std::move(backlog_[backlog_done_++]));
   }
   absl::StatusOr<memory::Buffer> payload =
-      memory::BufferPool::Default().AcquireCopy(scratch_.view());
-  return payload.ok() ? *std::move(payload) : scratch_;  // short of memory: give the large one away
+      memory::BufferPool::Default().AcquireCopy(task_.payload.view());
+  // Short of memory: give the large buffer away.
+  return payload.ok() ? *std::move(payload) : task_.payload;
 }
 
 void ProposalPipeline::RefuseBacklog() {
   for (; backlog_done_ < backlog_.size(); ++backlog_done_) {
     EndProposal(*backlog_[backlog_done_], ProposalEnd::kRefused);
   }
+  if (has_plan() && refused_.empty()) refused_.swap(backlog_);
   backlog_.clear();
   backlog_done_ = 0;
 }

@@ -7,13 +7,13 @@
 #include <optional>
 #include <vector>
 
-#include "absl/strings/string_view.h"
 #include "memory_optimization/buffer_pool.h"
 #include "memory_optimization/object_pool.h"
 #include "raft/core/raw_node.h"
 #include "raft/runtime/planner.h"
 #include "raft/runtime/raft_proposal.h"
 #include "raft/runtime/replica/fifo.h"
+#include "raft/runtime/replica/plan_task.h"
 #include "raft/runtime/replica/proposal_batch.h"
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/stage_latencies.h"
@@ -47,23 +47,43 @@ class ProposalPipeline {
   // The proposals of a committed entry; empty if they were not proposed here, or were ended.
   memory::Pooled<ProposalBatch> TakeBatchOf(EntryId entry);
 
+  // With async_planning: the task that Run has started, once; otherwise null. The caller has it
+  // executed and then calls OnTaskDone. At most one task is in flight.
+  PlanTask* TakeTask();
+  void OnTaskDone();
+  // The planner is still working for a term that is over, and must not see later entries applied.
+  bool blocks_applies() const;
+  // Marks the planned state as invalid, and cancels a plan in flight.
+  void DiscardPlannedState();
+
   // Refuses what was not proposed and ends what was with "unknown"; the planner's term ends.
-  // Nothing may follow.
+  // No task may be executing, and nothing may follow.
   void EndAll();
 
   uint64_t proposals() const { return proposals_; }  // planned into entries
   uint64_t entries() const { return entries_; }
 
  private:
+  enum class TaskState : uint8_t { kIdle, kStarted, kInFlight, kDone };
+  // Of the planner, once its current task has finished.
+  enum class PlannedState : uint8_t { kNone, kValid, kDiscarded };
+
   void FollowLeadership();
   void EndTerm();
   void EndPending();
-  void ProposeBacklog(const ApplyState& state);
+  bool has_plan() const {
+    return task_state_ != TaskState::kIdle && task_.kind == PlanTask::Kind::kPlan;
+  }
+  bool IsOvertaken() const;
+  bool StartNextTask(const ApplyState& state);
+  void StartPlan();
+  void StartTask(PlanTask::Kind kind);
+  void FinishTask();
   size_t waiting() const { return backlog_.size() - backlog_done_; }
   bool IsGathering() const;
   bool HasRoomForAnEntry(const ApplyState& state);
   void ProposeEntry();
-  memory::Buffer PlanPayload(ProposalBatch& batch);
+  memory::Buffer TakePayload(ProposalBatch& batch);
   void RefuseBacklog();
 
   const ReplicaConfig& config_;
@@ -72,8 +92,8 @@ class ProposalPipeline {
   StageLatencies& latencies_;
 
   std::optional<Term> led_term_;  // the term this replica leads
-  LogIndex caught_up_at_;  // its own empty entry of that term; planning waits for it to apply
-  bool planning_ = false;  // between BeginTerm and EndTerm of the planner
+  LogIndex caught_up_at_;         // BeginTerm waits until this entry is applied
+  PlannedState planned_ = PlannedState::kNone;
 
   memory::ObjectPool<ProposalBatch> batches_;
   std::vector<memory::Pooled<RaftProposal>> backlog_;  // taken from the inbox
@@ -83,8 +103,12 @@ class ProposalPipeline {
   uint64_t commit_ns_ = 0;                             // that the latest of them took
   memory::Pooled<ProposalBatch> next_batch_;           // for the entry planned next
 
-  memory::Buffer scratch_;                   // room for the largest batch, used again and again
-  std::vector<absl::string_view> requests_;  // reused
+  PlanTask task_;
+  TaskState task_state_ = TaskState::kIdle;
+  uint64_t plan_begun_ns_ = 0;
+  // Already refused, but kept alive because the plan in flight reads their requests.
+  std::vector<memory::Pooled<RaftProposal>> refused_;
+
   uint64_t proposals_ = 0;
   uint64_t entries_ = 0;
 };

@@ -28,6 +28,7 @@ ReplicaLoop::ReplicaLoop(const ReplicaConfig& config, std::unique_ptr<RawNode> n
       pipeline_(config_, *node_, parts.planner, parts.latencies),
       reads_(2 * config.election_ticks),
       membership_(*node_),
+      stalls_({.timeout = config.stall_timeout, .tick = config.tick}),
       applied_(node_->snapshot().last),
       log_bytes_(config.max_retained_bytes / 64 + 1),
       submitted_(applied_),
@@ -46,11 +47,13 @@ absl::Status ReplicaLoop::Round(Inbox::Batch& batch, uint64_t ticks, uint64_t mi
   clock_ticks_ += ticks + missed_ticks;
   node_->ClockIsAt(clock_ticks_);
   Accept(batch, ticks);
+  node_->SetStalled(stalls_.stalled());
   StartReads();
   ProcessReady();
   pipeline_.Run({.applied = applied_.index, .waiting_bytes = unapplied_bytes_});
   membership_.Follow();
   ProcessReady();
+  HoldOrReleaseApplies();
   TellLeadership();
   return absl::OkStatus();
 }
@@ -74,6 +77,7 @@ void ReplicaLoop::Refuse(Inbox::Batch& batch) {
 
 void ReplicaLoop::EndAll() {
   pipeline_.EndAll();
+  EndHeldApplies();
   reads_.RefuseAll();
   membership_.EndAll();
   Tell({.term = node_->term()});
@@ -82,6 +86,7 @@ void ReplicaLoop::EndAll() {
 ReplicaStatus ReplicaLoop::Status() const {
   ReplicaStatus status;
   status.node = node_->GetStatus();
+  status.stall = stalls_.Describe();
   status.applied = applied_.index;
   status.counters.proposals = pipeline_.proposals();
   status.counters.entries_proposed = pipeline_.entries();
@@ -96,6 +101,9 @@ void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
   for (uint64_t tick = 0; tick < ticks; ++tick) {
     node_->Tick();
     reads_.Tick();
+    stalls_.Tick();
+    // A restore takes as long as the state is large, and later applies wait for it.
+    if (open_restores_ > 0) stalls_.ResetAge(StallDetector::Work::kApply);
     if (++ticks_since_compaction_ >= config_.election_ticks) CompactLog();
   }
   for (ReplicaId peer : batch.unreachable) node_->ReportUnreachable(peer);

@@ -22,7 +22,9 @@
 #include "raft/runtime/replica/inbox.h"
 #include "raft/runtime/replica/log_bytes.h"
 #include "raft/runtime/replica/membership_requests.h"
+#include "raft/runtime/replica/plan_task.h"
 #include "raft/runtime/replica/proposal_pipeline.h"
+#include "raft/runtime/replica/stall_detector.h"
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/replica_status.h"
 #include "raft/runtime/snapshots/opened_snapshot.h"
@@ -73,6 +75,14 @@ class ReplicaLoop {
   ApplyTasks& applies() { return applies_; }
   SnapshotTasks& snapshot_tasks() { return snapshot_tasks_; }
 
+  // With async_planning: the planner task to execute, or null. Inbox::Batch::planned returns it.
+  PlanTask* TakePlanTask();
+  // Asks a plan in flight to return early, before the owner waits for it and calls EndAll.
+  void CancelPlan() { pipeline_.DiscardPlannedState(); }
+
+  // The loop tracks its own tasks here. The owner adds what only it knows.
+  StallDetector& stalls() { return stalls_; }
+
   // None of an earlier time is still open, so that these may be executed on the spot without
   // overtaking any.
   bool appends_are_alone() const { return open_appends_ == appends_.size(); }
@@ -117,12 +127,15 @@ class ReplicaLoop {
   void SubmitAppend(const ReadyAppend& append);
   void SubmitApply(const ReadyApply& apply);
   void SubmitRestore(OpenedSnapshot&& snapshot);
+  void HoldOrReleaseApplies();
+  void EndHeldApplies();
   AppendTask& NewAppend();
   ApplyTask& NewApply();
 
   // replica_loop_snapshots.cc
   bool SnapshotIsDue() const;
   void StepSnapshot(Message& message);
+  void StepOpenedSnapshot(Message& message, OpenedSnapshot opened);
   bool StandsForDurable(Message& message) const;
   OpenedSnapshot TakeOpened(const EntryId& last);
   absl::Status CheckSnapshots(const SnapshotEvents& events) const;
@@ -142,6 +155,7 @@ class ReplicaLoop {
   ProposalPipeline pipeline_;
   ReadQueue reads_;
   MembershipRequests membership_;
+  StallDetector stalls_;
 
   absl::Status failure_;      // of Round; final
   uint64_t clock_ticks_ = 0;  // went by, missed ones included
@@ -156,6 +170,7 @@ class ReplicaLoop {
   LogIndex snapshot_asked_at_;  // and with it
   uint64_t snapshot_asked_bytes_ = 0;
   bool snapshot_under_way_ = false;
+  bool opening_snapshot_ = false;  // a SnapshotTask::Kind::kOpen is in flight
   uint32_t ticks_since_compaction_ = 0;
   EntryId compacted_;         // up to here the log on disk was given up
   OpenedSnapshot opened_;     // for the install that the node wants next
@@ -163,6 +178,7 @@ class ReplicaLoop {
 
   AppendTasks appends_, spare_appends_;
   ApplyTasks applies_, spare_applies_;
+  ApplyTasks held_applies_;  // while ProposalPipeline::blocks_applies
   SnapshotTasks snapshot_tasks_;
   size_t open_appends_ = 0;  // submitted and not completed
   size_t open_applies_ = 0;

@@ -40,8 +40,14 @@ bool ReplicaLoop::StandsForDurable(Message& message) const {
 // any more, or enough others are on their way into the state machine.
 void ReplicaLoop::StepSnapshot(Message& message) {
   if (open_restores_ >= kMaxRestores || !StandsForDurable(message)) return;
-  OpenedSnapshot opened{
-      .last = message.log, .data = OpenData(*snapshots_, message.log), .level = {}};
+  if (!config_.async_tasks) {
+    StepOpenedSnapshot(message, {.last = message.log, .data = OpenData(*snapshots_, message.log)});
+  } else if (!std::exchange(opening_snapshot_, true)) {
+    snapshot_tasks_.push_back({.kind = SnapshotTask::Kind::kOpen, .message = std::move(message)});
+  }
+}
+
+void ReplicaLoop::StepOpenedSnapshot(Message& message, OpenedSnapshot opened) {
   if (absl::IsNotFound(opened.data.status())) return;
   const EntryId before = node_->snapshot().last;
   const absl::Status taken = node_->Step(message);
@@ -96,6 +102,10 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
           << "snapshot for replica " << event.peer << ": " << event.status;
       ++(event.status.ok() ? snapshot_counters_.sent : snapshot_counters_.not_sent);
       node_->ReportSnapshot(event.peer, event.status.ok());
+      return;
+    case SnapshotEvent::Kind::kOpened:
+      opening_snapshot_ = false;
+      if (open_restores_ < kMaxRestores) StepOpenedSnapshot(event.message, std::move(event.opened));
       return;
     case SnapshotEvent::Kind::kReceived: {
       const absl::Status taken = node_->Step(event.message);

@@ -26,6 +26,7 @@ absl::Status ReplicaLoop::Complete(Inbox::Batch& batch) {
     if (failure.ok()) CompleteAppend(*task);
     task->Reset();
     --open_appends_;
+    stalls_.Finish(StallDetector::Work::kWrite);
     spare_appends_.push_back(std::move(task));
   }
   for (std::unique_ptr<ApplyTask>& task : batch.applied) {
@@ -33,7 +34,12 @@ absl::Status ReplicaLoop::Complete(Inbox::Batch& batch) {
     if (failure.ok()) CompleteApply(*task);
     task->Reset();
     --open_applies_;
+    stalls_.Finish(StallDetector::Work::kApply);
     spare_applies_.push_back(std::move(task));
+  }
+  if (std::exchange(batch.planned, false)) {
+    pipeline_.OnTaskDone();
+    stalls_.Finish(StallDetector::Work::kPlan);
   }
   batch.appended.clear();
   batch.applied.clear();
@@ -109,9 +115,34 @@ void ReplicaLoop::SubmitRestore(OpenedSnapshot&& snapshot) {
   NewApply().restore = std::move(snapshot);
 }
 
+PlanTask* ReplicaLoop::TakePlanTask() {
+  PlanTask* const task = pipeline_.TakeTask();
+  if (task != nullptr) stalls_.Begin(StallDetector::Work::kPlan);
+  return task;
+}
+
+// A planner reads the applied state and relies on it changing only by its own plans.
+void ReplicaLoop::HoldOrReleaseApplies() {
+  const bool hold = pipeline_.blocks_applies();
+  if (!hold && held_applies_.empty()) return;
+  for (std::unique_ptr<ApplyTask>& task : applies_) held_applies_.push_back(std::move(task));
+  applies_.clear();
+  if (!hold) applies_.swap(held_applies_);
+}
+
+void ReplicaLoop::EndHeldApplies() {
+  for (const std::unique_ptr<ApplyTask>& task : held_applies_) {
+    for (ApplyItem& item : task->items) {
+      if (item.batch) item.batch->End(ProposalEnd::kUnknown);
+    }
+  }
+  held_applies_.clear();
+}
+
 AppendTask& ReplicaLoop::NewAppend() {
   appends_.push_back(TakeSpare(spare_appends_));
   ++open_appends_;
+  stalls_.Begin(StallDetector::Work::kWrite);
   appends_.back()->submitted_ns = latencies_.NowNanoseconds();
   return *appends_.back();
 }
@@ -119,6 +150,7 @@ AppendTask& ReplicaLoop::NewAppend() {
 ApplyTask& ReplicaLoop::NewApply() {
   applies_.push_back(TakeSpare(spare_applies_));
   ++open_applies_;
+  stalls_.Begin(StallDetector::Work::kApply);
   applies_.back()->submitted_ns = latencies_.NowNanoseconds();
   return *applies_.back();
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/configuration_codec.h"
+#include "raft/runtime/replica/log_marker.h"
 #include "raft/runtime/replica/shortage.h"
 #include "raft/storage/directory_path.h"
 
@@ -36,9 +37,11 @@ absl::Status Validate(const ReplicaConfig& config, const DiskOptions& disk) {
 
 absl::StatusOr<OpenedWal> OpenLog(FileSystem& files, const ReplicaConfig& config,
                                   const DiskOptions& disk) {
+  if (absl::Status found = CheckLogIsPresent(files, disk.directory); !found.ok()) return found;
   absl::StatusOr<OpenedWal> log =
       Wal::Open(files, memory::BufferPool::Default(), LogOptions(config, disk));
   if (!log.ok()) return log;
+  if (absl::Status marked = WriteLogMarker(files, disk.directory); !marked.ok()) return marked;
   LOG(INFO) << "replica " << config.id << " of cluster " << config.cluster << ": "
             << log->recovered.entries.size() << " entries in " << disk.directory;
   if (!log->recovered.note.empty()) LOG(WARNING) << log->recovered.note;

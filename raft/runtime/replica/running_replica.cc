@@ -90,13 +90,22 @@ absl::StatusOr<std::unique_ptr<Replica>> RunningReplica::Make(
       new RunningReplica(config, parts, *std::move(node), std::move(on_failure)));
 }
 
+// With async_tasks no round can block, so the lane's thread runs the next round itself. That saves
+// a wake-up at every stage.
+template <class Push>
+void RunningReplica::ReturnFromLane(Push push) {
+  push(config_.async_tasks ? Inbox::Waking::kNobody : Inbox::Waking::kTaker);
+  if (config_.async_tasks) CarryOut();
+}
+
 RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& parts,
                                std::unique_ptr<RawNode> node,
                                std::function<void(const absl::Status&)> on_failure)
     : config_(config),
       on_failure_(std::move(on_failure)),
       storage_(parts.storage),
-      snapshots_(parts.snapshots),
+      disk_(parts.storage, parts.snapshots,
+            config.async_tasks ? DiskMonitor::Mode::kBackground : DiskMonitor::Mode::kInline),
       state_machine_(parts.state_machine, config.cluster, config.id),
       inbox_(BoundsOf(config)),
       writer_(parts.storage, parts.transport, latencies_),
@@ -116,14 +125,20 @@ RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& 
       identity_(static_cast<uint64_t>(loop_.node().identity())),
       status_(CurrentStatus()),
       background_(parts.storage, parts.transport),
-      storage_lane_([this](AppendTasks& tasks) { WriteUntilDone(tasks); },
-                    [this](AppendTasks& tasks) { inbox_.PushAppended(tasks); }),
+      storage_lane_(
+          [this](AppendTasks& tasks) { WriteUntilDone(tasks); },
+          [this](AppendTasks& tasks) {
+            ReturnFromLane([&](Inbox::Waking waking) { inbox_.PushAppended(tasks, waking); });
+          }),
       apply_lane_(
           [this](ApplyTasks& tasks) {
             const ReplicaDuty duty(this, ReplicaDuty::Kind::kTasks);
             for (std::unique_ptr<ApplyTask>& task : tasks) applier_.Run(*task);
           },
-          [this](ApplyTasks& tasks) { inbox_.PushApplied(tasks); }),
+          [this](ApplyTasks& tasks) {
+            ReturnFromLane([&](Inbox::Waking waking) { inbox_.PushApplied(tasks, waking); });
+          }),
+      plan_lane_(MakePlanLane(parts.planner)),
       saver_lane_(parts.snapshots == nullptr
                       ? nullptr
                       : std::make_unique<TaskLane<SnapshotTask>>(
@@ -141,7 +156,7 @@ absl::Status RunningReplica::Propose(memory::Pooled<RaftProposal>& proposal) {
         absl::StrCat("request: want 1 to ", config_.max_request_bytes, " bytes, got ", bytes));
   }
   if (leader() != config_.id) return NotLeading();
-  if (space_is_low_.load(std::memory_order_relaxed)) {
+  if (disk_.space_is_low()) {
     refused_.fetch_add(1, std::memory_order_relaxed);
     return SpaceError();
   }
@@ -236,7 +251,7 @@ void RunningReplica::Run() {
   const ReplicaDuty duty(this, ReplicaDuty::Kind::kProtocol);
   failure_ = RunUntilStop();
   // Where the data are gone, that is why something failed, whatever it was.
-  const absl::Status place = failure_.ok() ? failure_ : CheckPlace();
+  const absl::Status place = failure_.ok() ? failure_ : disk_.CheckPlace();
   if (!place.ok()) failure_ = place;
   End();
   if (!failure_.ok() && on_failure_) on_failure_(failure_);
@@ -252,9 +267,10 @@ absl::Status RunningReplica::RunUntilStop() {
     RunRound(batch);
     if (!failure_.ok()) return failure_;
     if (ticks_.next() != next_tick) {  // whoever worked it off
-      failure_ = CheckPlace();
+      failure_ = disk_.Tick(loop_.stalls());
       if (!failure_.ok()) return failure_;
-      LookAtSpace();
+      // A full disk responds, is reported as full, and is not cured by a restart.
+      if (found_disk_full_.exchange(false)) loop_.stalls().ResetAge(StallDetector::Work::kWrite);
       pace_.Tick();
       if (courier_ != nullptr) courier_->Tick();
     }
@@ -262,6 +278,19 @@ absl::Status RunningReplica::RunUntilStop() {
     AnswerStatus();
     if (batch.stop) return absl::OkStatus();
   }
+}
+
+std::unique_ptr<TaskLane<PlanTask*>> RunningReplica::MakePlanLane(Planner& planner) {
+  if (!config_.async_planning) return nullptr;
+  return std::make_unique<TaskLane<PlanTask*>>(
+      [this, &planner](std::vector<PlanTask*>& tasks) {
+        const ReplicaDuty duty(this, ReplicaDuty::Kind::kTasks);
+        tasks.front()->Run(planner);
+      },
+      [this](std::vector<PlanTask*>& tasks) {
+        tasks.clear();
+        ReturnFromLane([this](Inbox::Waking waking) { inbox_.PushPlanned(waking); });
+      });
 }
 
 std::unique_ptr<SnapshotCourier> RunningReplica::MakeCourier(const ReplicaParts& parts) {
@@ -290,6 +319,7 @@ void RunningReplica::WriteUntilDone(AppendTasks& tasks) {
   const ReplicaDuty duty(this, ReplicaDuty::Kind::kTasks);
   while (!log_is_given_up_ && writer_.Write(tasks) == LogWriter::Outcome::kDiskFull) {
     LOG_EVERY_N(WARNING, 100) << "the disk of the log is full; waiting for space";
+    found_disk_full_.store(true);
     log_is_given_up_ = stopping_.load();
     if (!log_is_given_up_) absl::SleepFor(config_.tick);
   }
@@ -298,19 +328,8 @@ void RunningReplica::WriteUntilDone(AppendTasks& tasks) {
   for (std::unique_ptr<AppendTask>& task : tasks) task->status = SpaceError();
 }
 
-// Nothing need be written for it to show: an idle replica without its data is none.
-absl::Status RunningReplica::CheckPlace() const {
-  absl::Status there = storage_.CheckPlace();
-  if (there.ok() && snapshots_ != nullptr) there = snapshots_->CheckPlace();
-  return there;
-}
-
-void RunningReplica::LookAtSpace() {
-  space_is_low_.store(storage_.space_is_low(), std::memory_order_relaxed);
-}
-
 absl::Status RunningReplica::SpaceError() const {
-  const LogSpace space = storage_.space();
+  const LogSpace space = disk_.space();
   return absl::ResourceExhaustedError(absl::StrCat("disk of ", space.directory, ": want ",
                                                    space.wanted_bytes, " bytes free, got ",
                                                    space.free_bytes, "; retry later"));
@@ -323,11 +342,14 @@ void RunningReplica::End() {
   inbox_.Stop();
   TellStatus(Goes::kNoFurther);  // callbacks in the threads awaited below may ask
   pace_.Stop();
+  loop_.CancelPlan();
+  if (plan_lane_ != nullptr) plan_lane_->Stop();
   storage_lane_.Stop();
   apply_lane_.Stop();
   if (saver_lane_ != nullptr) saver_lane_->Stop();
   if (courier_ != nullptr) courier_->Stop();
   background_.Stop();
+  disk_.Stop();
   // Proposals may have come in since the last round; nothing is added after Stop.
   Inbox::Batch rest;
   inbox_.Take(Clock::now(), {}, rest);

@@ -27,9 +27,11 @@
 #include "raft/runtime/replica.h"
 #include "raft/runtime/replica/applier.h"
 #include "raft/runtime/replica/background_thread.h"
+#include "raft/runtime/replica/disk_monitor.h"
 #include "raft/runtime/replica/inbox.h"
 #include "raft/runtime/replica/log_writer.h"
 #include "raft/runtime/replica/named_state_machine.h"
+#include "raft/runtime/replica/plan_task.h"
 #include "raft/runtime/replica/proposal_share.h"
 #include "raft/runtime/replica/replica_loop.h"
 #include "raft/runtime/replica/task_lane.h"
@@ -93,13 +95,15 @@ class RunningReplica final : public Replica {
   Inbox::Waking WhomToWake() const;
   void RunRound(Inbox::Batch& batch);
   bool Dispatch(Inbox::Batch& batch);
+  void DispatchPlan();
   void DispatchSnapshots();
+  template <class Push>
+  void ReturnFromLane(Push push);
+  std::unique_ptr<TaskLane<PlanTask*>> MakePlanLane(Planner& planner);
   std::unique_ptr<SnapshotCourier> MakeCourier(const ReplicaParts& parts);
   void SaveSnapshots(SnapshotTasks& tasks);
   void WriteUntilDone(AppendTasks& tasks);
-  void LookAtSpace();
   absl::Status SpaceError() const;
-  absl::Status CheckPlace() const;
   void End();
 
   // replica_answers.cc; all but LatestStatus only for whoever runs the protocol.
@@ -112,7 +116,7 @@ class RunningReplica final : public Replica {
   const ReplicaConfig config_;
   const std::function<void(const absl::Status&)> on_failure_;
   LogStorage& storage_;
-  const SnapshotStore* const snapshots_;  // null without a store
+  DiskMonitor disk_;
   NamedStateMachine state_machine_;
   ProposalShare share_;  // outlives the proposals, which are in what follows
   MonotonicClock clock_;
@@ -129,6 +133,7 @@ class RunningReplica final : public Replica {
   TickCounter ticks_;
   absl::Status failure_;
   Inbox::Batch lent_batch_;
+  std::vector<PlanTask*> plans_;  // reused to submit the task
 
   std::atomic<uint64_t> leader_{0};              // written after every round
   std::atomic<uint64_t> identity_;               // likewise
@@ -136,7 +141,7 @@ class RunningReplica final : public Replica {
   std::atomic<uint64_t> reads_refused_{0};       // by the full queue
   std::atomic<uint64_t> dropped_queue_full_{0};  // messages of peers
   std::atomic<uint64_t> dropped_no_memory_{0};   // the same
-  std::atomic<bool> space_is_low_{false};
+  std::atomic<bool> found_disk_full_{false};     // by a write since the last tick
   std::atomic<bool> stopping_{false};
   bool log_is_given_up_ = false;  // the storage lane only: stopped while the disk was full
 
@@ -152,6 +157,7 @@ class RunningReplica final : public Replica {
   BackgroundThread background_;
   TaskLane<std::unique_ptr<AppendTask>> storage_lane_;
   TaskLane<std::unique_ptr<ApplyTask>> apply_lane_;
+  const std::unique_ptr<TaskLane<PlanTask*>> plan_lane_;      // null without async_planning
   const std::unique_ptr<TaskLane<SnapshotTask>> saver_lane_;  // null without a store
   const std::unique_ptr<SnapshotCourier> courier_;            // likewise
   std::thread thread_;

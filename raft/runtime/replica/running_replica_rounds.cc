@@ -56,6 +56,7 @@ void RunningReplica::CarryOut() {
   int rounds = 0;
   do {
     RunRound(lent_batch_);
+    if (config_.async_tasks) background_.WakeIfWanted();
     AnswerStatus();
     if (!failure_.ok()) inbox_.Wake();  // for the own thread to end with
   } while (inbox_.TakeMore(loop_.wants(), failure_.ok() && ++rounds < kMaxLentRounds, lent_batch_));
@@ -73,13 +74,15 @@ void RunningReplica::RunRound(Inbox::Batch& batch) {
 
 // Executes what the loop submitted, or has it executed. True when `batch` holds completions.
 bool RunningReplica::Dispatch(Inbox::Batch& batch) {
+  DispatchPlan();
+  const bool may_inline = !config_.async_tasks;
   AppendTasks& appends = loop_.appends();
   if (!appends.empty()) {
     const auto write = [this](AppendTasks& tasks) {
       return writer_.Write(tasks) == LogWriter::Outcome::kDone;
     };
     const bool is_spared = !inbox_.busy() && loop_.appends_are_alone() && writer_.is_quick();
-    if (is_spared && storage_lane_.TryRunHere(appends, write)) {
+    if (may_inline && is_spared && storage_lane_.TryRunHere(appends, write)) {
       batch.appended.swap(appends);
     } else {
       storage_lane_.Submit(appends);
@@ -91,7 +94,8 @@ bool RunningReplica::Dispatch(Inbox::Batch& batch) {
       for (std::unique_ptr<ApplyTask>& task : tasks) applier_.Run(*task);
       return true;
     };
-    if (IsSmall(applies) && loop_.applies_are_alone() && apply_lane_.TryRunHere(applies, apply)) {
+    if (may_inline && IsSmall(applies) && loop_.applies_are_alone() &&
+        apply_lane_.TryRunHere(applies, apply)) {
       batch.applied.swap(applies);
     } else {
       apply_lane_.Submit(applies);
@@ -99,6 +103,13 @@ bool RunningReplica::Dispatch(Inbox::Batch& batch) {
   }
   DispatchSnapshots();
   return !batch.appended.empty() || !batch.applied.empty();
+}
+
+void RunningReplica::DispatchPlan() {
+  PlanTask* const task = loop_.TakePlanTask();
+  if (task == nullptr) return;
+  plans_.push_back(task);
+  plan_lane_->Submit(plans_);
 }
 
 void RunningReplica::DispatchSnapshots() {

@@ -50,12 +50,14 @@ class TaskLane {
 
   // Leaves `tasks` empty, with its capacity.
   void Submit(Tasks& tasks) {
-    std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
     CHECK(!stop_) << "work after Stop";
     queue_.insert(queue_.end(), std::make_move_iterator(tasks.begin()),
                   std::make_move_iterator(tasks.end()));
     tasks.clear();
-    if (!running_) arrived_.notify_one();
+    if (running_) return;
+    lock.unlock();  // the woken thread needs the lock at once
+    arrived_.notify_one();
   }
 
   // Executes what was submitted, then ends the thread.

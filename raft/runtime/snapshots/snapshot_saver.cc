@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "raft/core/configuration_codec.h"
+#include "raft/runtime/snapshots/opened_snapshot.h"
 
 namespace blixard::raft {
 namespace {
@@ -39,6 +40,12 @@ class SnapshotSaver::Sink : public SnapshotSink {
 };
 
 SnapshotEvent SnapshotSaver::Execute(SnapshotTask& task) {
+  if (task.kind == SnapshotTask::Kind::kOpen) {
+    const EntryId last = task.message.log;
+    return {.kind = SnapshotEvent::Kind::kOpened,
+            .message = std::move(task.message),
+            .opened = {.last = last, .data = OpenData(store_, last)}};
+  }
   SnapshotEvent event{.kind = SnapshotEvent::Kind::kWritten, .meta = task.meta};
   if (task.kind == SnapshotTask::Kind::kBegin) {
     event.kind = SnapshotEvent::Kind::kReceived;

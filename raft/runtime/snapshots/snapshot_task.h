@@ -10,6 +10,7 @@
 #include "raft/core/message.h"
 #include "raft/core/snapshot_meta.h"
 #include "raft/core/types.h"
+#include "raft/runtime/snapshots/opened_snapshot.h"
 #include "raft/runtime/state_machine.h"
 
 namespace blixard::raft {
@@ -20,6 +21,7 @@ struct SnapshotTask {
     kWrite,  // make `view` a durable snapshot under `meta`
     kSend,   // bring the newest snapshot to message.to, for which the leader sends `message`
     kBegin,  // a leader's `message` tells how the group began: a snapshot without data
+    kOpen,   // open the stored snapshot that a leader's `message` announces
   };
   Kind kind = Kind::kWrite;
   SnapshotMeta meta = {};
@@ -34,12 +36,14 @@ struct SnapshotEvent {
     kNotWritten,  // or not received. Why: `status`; what the store's status() says is final
     kDelivered,   // to `peer`, or not: `status`
     kReceived,    // what `message` stands for is durable here: step it
+    kOpened,      // `opened` is the snapshot that `message` announces
   };
   Kind kind = Kind::kWritten;
   SnapshotMeta meta = {};
   ReplicaId peer = kNoReplica;
   Message message = {};
   absl::Status status = absl::OkStatus();
+  OpenedSnapshot opened = {};
 };
 
 using SnapshotTasks = std::vector<SnapshotTask>;

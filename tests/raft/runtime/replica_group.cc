@@ -52,9 +52,26 @@ class JournalView : public StateView {
   const std::vector<std::string> journal_;
 };
 
+class HookedPlanner : public Planner {
+ public:
+  explicit HookedPlanner(std::function<void(Callback)> before) : before_(std::move(before)) {}
+
+  void BeginTerm(Term) override { before_(Callback::kBeginTerm); }
+  void EndTerm() override {}
+  size_t Plan(LogIndex index, absl::Span<const absl::string_view> requests,
+              memory::Buffer& payload) override {
+    before_(Callback::kPlan);
+    return PassThroughPlanner().Plan(index, requests, payload);
+  }
+
+ private:
+  const std::function<void(Callback)> before_;
+};
+
 }  // namespace
 
 void JournalStateMachine::Apply(EntryId, absl::string_view payload, OutcomeSink& outcomes) {
+  if (before_) before_(Callback::kApply);
   std::lock_guard lock(mutex_);
   PassThroughReader reader(payload);
   for (size_t position = 0;; ++position) {
@@ -71,6 +88,7 @@ std::unique_ptr<StateView> JournalStateMachine::Freeze() {
 }
 
 absl::Status JournalStateMachine::Restore(SnapshotSource& source) {
+  if (before_) before_(Callback::kRestore);
   std::string bytes;
   std::array<char, 4096> piece;
   while (true) {
@@ -220,10 +238,13 @@ void ReplicaGroup::Start(uint64_t id) {
     CHECK(snapshots.ok()) << snapshots.status();
     started.snapshots = *std::move(snapshots);
   }
+  const auto before = [this, id](Callback callback) {
+    if (options_.before_callback) options_.before_callback(id, callback);
+  };
   started.state_machine = std::make_unique<JournalStateMachine>(
-      options_.newest_level ? options_.newest_level(config.id) : 0);
+      options_.newest_level ? options_.newest_level(config.id) : 0, before);
   started.leadership = std::make_unique<LeadershipJournal>();
-  started.planner = std::make_unique<PassThroughPlanner>();
+  started.planner = std::make_unique<HookedPlanner>(before);
   started.link = std::make_unique<Link>(*this, id);
   absl::StatusOr<std::unique_ptr<Replica>> replica =
       Replica::Start(config,

@@ -13,6 +13,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -28,10 +29,15 @@
 
 namespace blixard::raft {
 
+// A call from a replica into its planner or state machine.
+enum class Callback : uint8_t { kBeginTerm, kPlan, kApply, kRestore };
+
 // Remembers every request it was given; answers request r as the n-th with "n:r".
 class JournalStateMachine : public StateMachine {
  public:
-  explicit JournalStateMachine(uint32_t newest_level = 0) : newest_level_(newest_level) {}
+  explicit JournalStateMachine(uint32_t newest_level = 0,
+                               std::function<void(Callback)> before = nullptr)
+      : newest_level_(newest_level), before_(std::move(before)) {}
 
   void Apply(EntryId id, absl::string_view payload, OutcomeSink& outcomes) override;
   // The journal as an entry of the pass-through planner holds requests.
@@ -52,6 +58,7 @@ class JournalStateMachine : public StateMachine {
 
  private:
   const uint32_t newest_level_;
+  const std::function<void(Callback)> before_;
   mutable std::mutex mutex_;
   std::vector<std::string> journal_;  // guarded by mutex_
   Raise last_raise_;                  // guarded by mutex_
@@ -120,6 +127,8 @@ struct ReplicaGroupOptions {
   std::function<uint32_t(ReplicaId)> newest_level = nullptr;
   // Called by whoever sends, before the message goes out; may keep it waiting.
   std::function<void(const Message&)> on_send = nullptr;
+  // Called at the start of each callback, and may block it.
+  std::function<void(uint64_t id, Callback)> before_callback = nullptr;
 };
 
 class ReplicaGroup {
@@ -172,7 +181,7 @@ class ReplicaGroup {
     std::unique_ptr<SnapshotStore> snapshots;
     std::unique_ptr<JournalStateMachine> state_machine;
     std::unique_ptr<LeadershipJournal> leadership;
-    std::unique_ptr<PassThroughPlanner> planner;
+    std::unique_ptr<Planner> planner;
     std::unique_ptr<Link> link;
     std::unique_ptr<Replica> replica;
     bool isolated = false;

@@ -231,5 +231,17 @@ TEST_F(ReplicaOnDiskTest, RefusesAnothersDataAndADirectoryThatIsInUse) {
   EXPECT_EQ(Start(other, 0).status().code(), absl::StatusCode::kInvalidArgument);
 }
 
+TEST_F(ReplicaOnDiskTest, RefusesToStartWithoutItsLogUntilTheLogIsBack) {
+  Text first, second;
+  EXPECT_EQ(Propose(Start(first).value()->replica(), "a"), "a");
+  const std::string log = directory_ + "/wal";
+  std::filesystem::rename(log, log + ".moved");
+  EXPECT_EQ(Start(second).status().code(), absl::StatusCode::kDataLoss);
+  std::filesystem::create_directory(log);
+  EXPECT_THAT(Start(second).status().ToString(), HasSubstr(log + " are missing"));
+  std::filesystem::rename(log + ".moved", log);
+  EXPECT_EQ(Propose(Start(second).value()->replica(), "b"), "ab");
+}
+
 }  // namespace
 }  // namespace blixard::raft

@@ -61,6 +61,9 @@ class MemoryFileSystem final : public FileSystem {
   void DieAt(uint64_t calls);
   bool dead() const;
 
+  // Every call hangs for as long as the returned lock is held.
+  [[nodiscard]] std::unique_lock<std::mutex> Hang() { return std::unique_lock(mutex_); }
+
   // Bytes of all files together; beyond it writes and Allocate give kResourceExhausted. A write
   // leaves what there is room for.
   void set_capacity_bytes(uint64_t bytes);

@@ -1,0 +1,60 @@
+// Checks that the data directories still exist, and how much space is free.
+#ifndef BLIXARD_RAFT_RUNTIME_REPLICA_DISK_MONITOR_H_
+#define BLIXARD_RAFT_RUNTIME_REPLICA_DISK_MONITOR_H_
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "raft/runtime/replica/stall_detector.h"
+#include "raft/runtime/replica/task_lane.h"
+#include "raft/storage/log_storage.h"
+#include "raft/storage/snapshot_store.h"
+
+namespace blixard::raft {
+
+// Both checks are system calls that block when the file system hangs. In kBackground mode they run
+// on a thread of their own, and callers get the latest results.
+class DiskMonitor {
+ public:
+  enum class Mode : uint8_t { kInline, kBackground };
+
+  // `snapshots` may be null. Both stores outlive the monitor.
+  DiskMonitor(const LogStorage& log, const SnapshotStore* snapshots, Mode mode);
+
+  // Starts a check unless one is in flight, and tracks it in `stalls`. Returns the error of
+  // CheckPlace, in kBackground mode that of an earlier check. One caller at a time.
+  absl::Status Tick(StallDetector& stalls);
+  // Waits for the check in flight. No Tick may follow.
+  void Stop();
+
+  // Thread-safe. CheckPlace accesses the disk in both modes.
+  absl::Status CheckPlace() const;
+  bool space_is_low() const { return space_is_low_.load(std::memory_order_relaxed); }
+  LogSpace space() const;
+
+ private:
+  using CheckNumbers = std::vector<uint64_t>;
+
+  void CheckInBackground(uint64_t number);
+
+  const LogStorage& log_;
+  const SnapshotStore* const snapshots_;
+  std::atomic<bool> space_is_low_{false};
+
+  mutable std::mutex mutex_;
+  LogSpace space_;  // guarded by mutex_
+
+  std::atomic<bool> checking_{false};
+  absl::Status place_;  // belongs to the lane while checking_
+  uint64_t checks_ = 0;
+  CheckNumbers to_submit_;
+  std::unique_ptr<TaskLane<uint64_t>> lane_;  // null in kInline mode
+};
+
+}  // namespace blixard::raft
+
+#endif  // BLIXARD_RAFT_RUNTIME_REPLICA_DISK_MONITOR_H_
