@@ -15,6 +15,7 @@ enum class EventKind : uint8_t {
   kFrameArrives,    // a = replica, b = slot of the piece of a snapshot
   kAppends,         // a = replica, b = life
   kApplies,         // likewise
+  kPlan,            // likewise
   kPrepare,         // likewise
   kSnapshots,       // likewise
   kCourier,         // likewise

@@ -69,7 +69,10 @@ absl::string_view RareName(Rare rare) {
                                                                        "request_repeated",
                                                                        "session_lost",
                                                                        "outcome_unknown",
-                                                                       "cas_lost"};
+                                                                       "cas_lost",
+                                                                       "plan_overtaken",
+                                                                       "plan_outlived_term",
+                                                                       "stalled_leader_deposed"};
   return kNames[static_cast<size_t>(rare)];
 }
 

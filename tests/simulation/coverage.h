@@ -79,6 +79,9 @@ enum class Rare : uint8_t {
   kSessionLost,      // it was evicted
   kOutcomeUnknown,
   kCasLost,
+  kPlanOvertaken,     // another entry of the same leader took its index
+  kPlanOutlivedTerm,  // its leader stepped down meanwhile
+  kStalledLeaderDeposed,
   kCount,
 };
 

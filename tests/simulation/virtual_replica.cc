@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/node_status.h"
 #include "raft/core/raft_log.h"
@@ -21,23 +22,28 @@ namespace {
 // Limits so small that every one of them is met.
 ReplicaConfig ConfigOf(const VirtualReplicaOptions& options) {
   const size_t times = options.state.times_larger;
-  return {.cluster = ClusterId{77},
-          .id = options.id,
-          .voters = options.voters,
-          .seed = options.seed,
-          .priority = options.priority,
-          .lease = options.elections.lease,
-          .max_request_bytes = 64 * times,
-          .max_batch_bytes = 128 * times,
-          .max_append_bytes = 512 * times,
-          .max_inflight_messages = 8,
-          .max_inflight_bytes = 2048 * times,
-          .max_uncommitted_bytes = 256 * times,
-          .max_unapplied_bytes = 1024 * times,
-          .max_waiting_bytes = 1024 * times,
-          .snapshot_entries = 60,
-          .snapshot_bytes = 4096 * times,
-          .max_retained_bytes = 1024 * times};
+  return {
+      .cluster = ClusterId{77},
+      .id = options.id,
+      .voters = options.voters,
+      .seed = options.seed,
+      .tick = absl::Nanoseconds(kTickTime),
+      .priority = options.priority,
+      .lease = options.elections.lease,
+      .max_request_bytes = 64 * times,
+      .max_batch_bytes = 128 * times,
+      .max_append_bytes = 512 * times,
+      .max_inflight_messages = 8,
+      .max_inflight_bytes = 2048 * times,
+      .max_uncommitted_bytes = 256 * times,
+      .max_unapplied_bytes = 1024 * times,
+      .max_waiting_bytes = 1024 * times,
+      .snapshot_entries = 60,
+      .snapshot_bytes = 4096 * times,
+      .max_retained_bytes = 1024 * times,
+      .async_planning = options.asynchronous,
+      .async_tasks = options.asynchronous,
+      .stall_timeout = options.asynchronous ? absl::Milliseconds(1500) : absl::InfiniteDuration()};
 }
 
 // So small that a snapshot is many pieces, and more than fit the window.
@@ -214,6 +220,8 @@ void VirtualReplica::End() {
   }
   waiting_.clear();
   waiting_reads_.clear();
+  plan_ = nullptr;
+  applied_term_ = {};
   applies_.clear();
   appends_.clear();
   snapshot_tasks_.clear();
@@ -316,6 +324,10 @@ void VirtualReplica::TakeWork() {
   const bool applies_idle = applies_.empty();
   MoveTo(loop_->applies(), applies_);
   if (applies_idle && !applies_.empty()) surroundings_.ScheduleApplies(options_.id);
+  if (PlanTask* const task = loop_->TakePlanTask()) {
+    plan_ = task;
+    surroundings_.SchedulePlan(options_.id);
+  }
   const bool was_idle = snapshot_tasks_.empty();
   for (SnapshotTask& task : loop_->snapshot_tasks()) {
     const bool sends = task.kind == SnapshotTask::Kind::kSend;
@@ -356,6 +368,7 @@ void VirtualReplica::Watch() {
   if (node.role() != role_) {
     if (role_ == Role::kLeader) {
       coverage_.Hit(Rare::kLeaderDeposed);
+      if (loop_->stalls().stalled()) coverage_.Hit(Rare::kStalledLeaderDeposed);
       if (!node.configuration().HasVoter(node.id())) coverage_.Hit(Rare::kLeaderRemoved);
     }
     role_ = node.role();
@@ -363,6 +376,10 @@ void VirtualReplica::Watch() {
       coverage_.Hit(Rare::kLeaderElected);
       if (node.term() == forced_term_) coverage_.Hit(Rare::kTransferDone);
     }
+  }
+  if (role_ == Role::kLeader && loop_->stalls().stalled() &&
+      node.configuration().voters.size() > 1) {
+    checks_.Fail("a stalled replica leads although there are other voters");
   }
   WatchMembers(node);
   WatchLimits(node);
@@ -417,11 +434,36 @@ void VirtualReplica::RunAppends() {
 void VirtualReplica::RunApplies() {
   for (std::unique_ptr<ApplyTask>& task : applies_) {
     applier_->Run(*task);
+    applied_term_ = task->applied.term;
     if (task->status.ok()) ReportApplied(*task);
     state_machine_->records().clear();
   }
   batch_.applied.swap(applies_);
   Round();
+}
+
+void VirtualReplica::RunPlan() {
+  CheckPlannerContract();
+  std::exchange(plan_, nullptr)->Run(state_machine_->planner());
+  batch_.planned = true;
+  Round();
+}
+
+void VirtualReplica::CheckPlannerContract() {
+  const bool begins = plan_->kind == PlanTask::Kind::kBeginTerm;
+  if (begins == plan_->in_term) checks_.Fail("BeginTerm and EndTerm do not alternate");
+  if (plan_->kind == PlanTask::Kind::kEndTerm) return;
+  if (applied_term_ != plan_->entry.term) checks_.Fail("a planner sees the state of another term");
+  if (node().role() != Role::kLeader || node().term() != plan_->entry.term) {
+    coverage_.Hit(Rare::kPlanOutlivedTerm);
+  } else if (begins) {
+    for (LogIndex index = applied() + 1; index <= node().last_index(); ++index) {
+      if (node().log().At(index).type != EntryType::kCommand) continue;
+      checks_.Fail("BeginTerm is called with a command in flight");
+    }
+  } else if (node().last_index() >= plan_->entry.index) {
+    coverage_.Hit(Rare::kPlanOvertaken);
+  }
 }
 
 void VirtualReplica::RunPrepare() {

@@ -20,6 +20,7 @@
 #include "raft/runtime/replica/applier.h"
 #include "raft/runtime/replica/inbox.h"
 #include "raft/runtime/replica/log_writer.h"
+#include "raft/runtime/replica/plan_task.h"
 #include "raft/runtime/replica/replica_loop.h"
 #include "raft/runtime/replica/tick_counter.h"
 #include "raft/runtime/replica_config.h"
@@ -62,6 +63,7 @@ class ReplicaSurroundings : public Transport, public StageClock, public AnswerTa
   // Each calls its Run function of this life of the replica once, after the time that takes here.
   virtual void ScheduleAppends(ReplicaId replica) = 0;
   virtual void ScheduleApplies(ReplicaId replica) = 0;
+  virtual void SchedulePlan(ReplicaId replica) = 0;
   virtual void SchedulePrepare(ReplicaId replica) = 0;
   virtual void ScheduleSnapshots(ReplicaId replica) = 0;
   virtual void ScheduleCourier(ReplicaId replica) = 0;
@@ -90,6 +92,7 @@ struct VirtualReplicaOptions {
   // So many of its first lives are of a version that knows no feature levels.
   uint32_t old_lives = 0;
   ReplicatedState state = {};
+  bool asynchronous = false;  // sets async_planning, async_tasks and a stall timeout
 };
 
 // Where the world's checks and counters are told of it all.
@@ -126,6 +129,7 @@ class VirtualReplica {
   void Request(ReplicaRequest request);
   void RunAppends();
   void RunApplies();
+  void RunPlan();
   void RunPrepare();
   void RunSnapshots();
   void RunCourier();
@@ -153,6 +157,7 @@ class VirtualReplica {
   void Fail(absl::Status failure);
   void Watch();
   void WatchMembers(const RawNode& node);
+  void CheckPlannerContract();
   void WatchLimits(const RawNode& node);
   void WatchWindows(const RawNode& node);
   TickCounter::TimePoint LocalNow() const;
@@ -205,6 +210,8 @@ class VirtualReplica {
   std::vector<ReadRequest> waiting_reads_;
   AppendTasks appends_;  // waiting for the disk
   ApplyTasks applies_;
+  PlanTask* plan_ = nullptr;      // waiting for the planner
+  Term applied_term_;             // of the last applied entry
   SnapshotTasks snapshot_tasks_;  // for the saver
   SnapshotTasks to_send_;         // for the exchange, like what follows
   std::vector<std::string> frames_;

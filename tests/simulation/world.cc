@@ -65,6 +65,11 @@ uint32_t PriorityOf(const WorldOptions& options, uint32_t index) {
   return kHighestPriority - static_cast<uint32_t>(below);
 }
 
+// Half of the worlds run as blixardd does, the others with the library's defaults.
+bool IsAsynchronous(const WorldOptions& options) {
+  return memory::SplitMix(options.seed ^ 0x6173796e63).Below(2) == 0;
+}
+
 class World final : public ReplicaSurroundings {
  public:
   explicit World(const WorldOptions& options);
@@ -80,6 +85,7 @@ class World final : public ReplicaSurroundings {
   uint64_t NowNanoseconds() override { return static_cast<uint64_t>(agenda_.now()); }
   void ScheduleAppends(ReplicaId replica) override;
   void ScheduleApplies(ReplicaId replica) override;
+  void SchedulePlan(ReplicaId replica) override;
   void SchedulePrepare(ReplicaId replica) override;
   void ScheduleSnapshots(ReplicaId replica) override;
   void ScheduleCourier(ReplicaId replica) override;
@@ -154,7 +160,8 @@ void World::AddMachines() {
                                   .seed = random_.Next(),
                                   .priority = PriorityOf(options_, i),
                                   .elections = ElectionsOf(options_),
-                                  .state = options_.state};
+                                  .state = options_.state,
+                                  .asynchronous = IsAsynchronous(options_)};
     if (i < voters_) {
       replica.voters = voters;
       replica.old_lives = static_cast<uint32_t>((options_.seed + i) % 3);
@@ -194,6 +201,7 @@ void World::Handle(const Event& event) {
     case EventKind::kFrameArrives:
     case EventKind::kAppends:
     case EventKind::kApplies:
+    case EventKind::kPlan:
     case EventKind::kPrepare:
     case EventKind::kSnapshots:
     case EventKind::kCourier:
@@ -275,6 +283,9 @@ void World::HandleWork(const Event& event, EventKind kind) {
       break;
     case EventKind::kAppends:
       replica.RunAppends();
+      break;
+    case EventKind::kPlan:
+      replica.RunPlan();
       break;
     case EventKind::kPrepare:
       replica.RunPrepare();
@@ -360,6 +371,14 @@ void World::ScheduleAppends(ReplicaId replica) {
 void World::ScheduleApplies(ReplicaId replica) {
   const VirtualTime drawn = DrawMicroseconds(0, 1000);
   ScheduleWork(replica, EventKind::kApplies, drawn < 500 * kMicrosecond ? 0 : drawn);
+}
+
+// Some plans are slow enough to be overtaken, and a few exceed the stall timeout.
+void World::SchedulePlan(ReplicaId replica) {
+  const uint64_t draw = random_.Below(400);
+  uint64_t longest_us = draw < 20 ? 100'000 : 1000;
+  if (draw == 0 && !healed_) longest_us = 4'000'000;
+  ScheduleWork(replica, EventKind::kPlan, DrawMicroseconds(0, longest_us));
 }
 
 // Sometimes so late that the log has to make its segment itself.
