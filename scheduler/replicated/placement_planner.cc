@@ -29,6 +29,7 @@ constexpr size_t kOldEntryBytes = size_t{64} << 10;
 
 PlacementPlanner::PlacementPlanner(const PlacementStateMachine& applied, PlannerOptions options)
     : max_remembered_(options.max_remembered),
+      budget_(options.clock, options.time_limit),
       clock_(std::move(options.clock)),
       planned_(applied, std::move(options.scores)) {}
 
@@ -40,6 +41,7 @@ void PlacementPlanner::BeginTerm(raft::Term term) {
 
 void PlacementPlanner::EndTerm() {
   planned_.Clear();
+  budget_.Resume();
   clock_.Stop();
   term_ = raft::Term{};
 }
@@ -55,10 +57,12 @@ size_t PlacementPlanner::Plan(raft::LogIndex index, absl::Span<const absl::strin
                               memory::Buffer& payload) {
   CHECK_GT(term_, raft::Term{}) << "entry " << index << " planned outside of a term";
   CHECK(!requests.empty());
+  budget_.BeginEntry();
   planned_.BeginEntry(index);
   CommandWriter writer(payload, TimeOfEntry());
   size_t taken = 0;
   for (absl::string_view request : requests) {
+    if (taken > 0 && !budget_.AdmitsRequest()) break;
     Command command = Decide(request);
     if (!writer.Fits(command)) break;
     if (taken > 0 && !planned_.raised() && payload.size() >= kOldEntryBytes) break;
@@ -88,7 +92,7 @@ Command PlacementPlanner::Decide(absl::string_view bytes) {
   }
   if (command.op == CommandOp::kPlaceVms) {
     if (!scratch_.batch.Open(command.body)) return {.op = CommandOp::kInvalid};
-    planned_.BeginBatch(scratch_.batch.size());
+    planned_.BeginBatch(scratch_.batch.size(), &budget_);
     command.decisions = planned_.decisions();
   }
   if (command.op == CommandOp::kCreateVm) ChooseNode(command);

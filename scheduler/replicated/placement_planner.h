@@ -3,6 +3,7 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_PLACEMENT_PLANNER_H_
 #define BLIXARD_SCHEDULER_REPLICATED_PLACEMENT_PLANNER_H_
 
+#include <chrono>
 #include <cstddef>
 #include <optional>
 #include <vector>
@@ -17,6 +18,7 @@
 #include "scheduler/replicated/bodies.h"
 #include "scheduler/replicated/command.h"
 #include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/plan_budget.h"
 #include "scheduler/replicated/planned_state.h"
 
 namespace blixard::scheduler {
@@ -34,6 +36,9 @@ struct PlannerOptions {
   size_t max_remembered = kMaxRememberedRequests;
   // Of the embedding program; they act on the leader alone, when it chooses.
   std::vector<CustomScore> scores{};
+  // Planning time for one entry, by `clock`; zero means no limit. The VMs of a batch that are not
+  // reached in time get OutcomeCode::kConflict. The search for one VM is never interrupted.
+  std::chrono::nanoseconds time_limit{0};
 };
 
 // Thread-safety as raft::Planner demands: one thread plans while another applies.
@@ -48,6 +53,7 @@ class PlacementPlanner : public raft::Planner {
 
   void BeginTerm(raft::Term term) override;
   void EndTerm() override;
+  void CancelPlan() override { budget_.Cancel(); }
 
   // A request that cannot be decoded takes its place in the batch with the outcome kInvalid. One
   // that was executed before, or is in flight, is written again and gets the first one's
@@ -65,6 +71,7 @@ class PlacementPlanner : public raft::Planner {
   void ChooseNode(Command& command);  // for a VM that needs its resources alone
 
   const size_t max_remembered_;
+  PlanBudget budget_;
   raft::LogClock clock_;
   PlannedState planned_;
   BodyScratch scratch_;

@@ -211,7 +211,7 @@ absl::Status PlacementStateMachine::Restore(raft::SnapshotSource& source) {
       source, {.limits = options_.limits, .checkpoint_interval = options_.checkpoint_interval});
   if (!restored.ok()) return restored.status();
   const std::unique_lock lock(mutex_);
-  state_ = std::move(restored->cluster);
+  state_.swap(restored->cluster);  // the old state is freed after readers are let in again
   checkpoints_ = restored->checkpoints;
   applied_ = restored->applied;
   feed_.Restart(applied_);

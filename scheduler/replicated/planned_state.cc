@@ -9,6 +9,13 @@
 #include "scheduler/replicated/spec_codec.h"
 
 namespace blixard::scheduler {
+namespace {
+
+// No node has this registration, so replicas of every version apply the decision as kConflict:
+// nothing changes, and the client is told to ask again.
+constexpr VmDecision kDeferred = {.node = NodeId{1}, .registration = kNoRegistration};
+
+}  // namespace
 
 PlannedState::PlannedState(const PlacementStateMachine& applied, std::vector<CustomScore> scores)
     : applied_(applied),
@@ -144,7 +151,11 @@ VmDecision PlannedState::DecisionOn(const Command& /*command*/, size_t position,
   VmDecision decision;
   if (vm.runs) {
     decision.node = fleet.Find(vm.node);
+  } else if (has_searched_ && budget_ != nullptr && budget_->IsExhausted()) {
+    VmDecisions::Set(position, kDeferred, decisions_);
+    return kDeferred;
   } else {
+    has_searched_ = true;
     const absl::StatusOr<Scheduler::Choice> choice = scheduler_->Find(claim, vm.node);
     if (choice.ok()) decision.node = choice->node;
     const auto& reasons = choice.ok() ? choice->refusal.reasons : Refusal().reasons;

@@ -33,6 +33,7 @@
 #include "scheduler/replicated/known_needs.h"
 #include "scheduler/replicated/outcome.h"
 #include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/plan_budget.h"
 #include "scheduler/replicated/request.h"
 #include "scheduler/replicated/request_record.h"
 #include "scheduler/replicated/vm_batch.h"
@@ -88,7 +89,12 @@ class PlannedState {
     return scheduler_->Find(request);
   }
   // The decisions on the VMs of a batch, one after the other; then all of them.
-  void BeginBatch(size_t vms) { VmDecisions::Reset(vms, decisions_); }
+  // Once `budget` is exhausted the remaining VMs are deferred. It outlives the batch.
+  void BeginBatch(size_t vms, const PlanBudget* budget = nullptr) {
+    VmDecisions::Reset(vms, decisions_);
+    budget_ = budget;
+    has_searched_ = false;
+  }
   VmDecision DecisionOn(const Command& command, size_t position, const NewVm& vm,
                         const Claim& claim);
   NodeReasons ReasonsOf(const Command& /*command*/) const {
@@ -152,6 +158,8 @@ class PlannedState {
   mutable KnownNeeds known_needs_;
   std::string decisions_;     // of the batch being planned; keeps its room
   mutable std::string text_;  // the same
+  const PlanBudget* budget_ = nullptr;
+  bool has_searched_ = false;  // every batch gets one search, so retries make progress
   size_t vm_count_ = 0;
   VmId next_vm_id_{1};
   uint64_t next_position_ = 0;  // of the request table, below level 1
