@@ -27,6 +27,12 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} lacks what it had acknowledged: replace it"
+      - alert: BlixardStalled
+        # No delay: the stall timeout has passed already, and a watchdog may restart the replica soon.
+        expr: blixard_stalled == 1
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} is stalled: a log write, plan or apply does not finish"
       - alert: BlixardDiskFull
         expr: blixard_disk_free_bytes < blixard_disk_reserve_bytes
         for: 1m

@@ -20,8 +20,8 @@ namespace {
 constexpr double kMaxSecondsEach = 3;
 
 // All at once: those that do not answer take their time together.
-v1::ClusterStatus AskAll(const std::vector<std::string>& endpoints, absl::Duration timeout,
-                         const TlsFiles& tls) {
+std::vector<ReplicaAnswer> AskAll(const std::vector<std::string>& endpoints, absl::Duration timeout,
+                                  const TlsFiles& tls) {
   std::vector<ReplicaAnswer> answers;
   for (const std::string& endpoint : endpoints) answers.push_back({.address = endpoint});
   std::vector<std::thread> asking;
@@ -31,10 +31,10 @@ v1::ClusterStatus AskAll(const std::vector<std::string>& endpoints, absl::Durati
     });
   }
   for (std::thread& one : asking) one.join();
-  return Describe(answers);
+  return answers;
 }
 
-absl::StatusOr<v1::ClusterStatus> AskAll(const CommandContext& context) {
+absl::StatusOr<std::vector<ReplicaAnswer>> AskAll(const CommandContext& context) {
   for (const std::string& endpoint : context.endpoints) {
     absl::Status valid = CheckHostPort("--endpoints", endpoint);
     if (!valid.ok()) return valid;
@@ -44,10 +44,11 @@ absl::StatusOr<v1::ClusterStatus> AskAll(const CommandContext& context) {
 }
 
 absl::Status Status(CommandContext& context) {
-  const absl::StatusOr<v1::ClusterStatus> status = AskAll(context);
-  if (!status.ok()) return status.status();
-  std::cout << (context.json() ? ToJson(*status) + "\n" : Format(*status));
-  const auto& members = status->members();
+  const absl::StatusOr<std::vector<ReplicaAnswer>> answers = AskAll(context);
+  if (!answers.ok()) return answers.status();
+  const v1::ClusterStatus status = Describe(*answers);
+  std::cout << (context.json() ? ToJson(status) + "\n" : Format(status));
+  const auto& members = status.members();
   if (std::any_of(members.begin(), members.end(),
                   [](const v1::ClusterMember& member) { return !member.error().empty(); })) {
     context.exit_code = kExitUnavailable;
@@ -56,11 +57,16 @@ absl::Status Status(CommandContext& context) {
 }
 
 absl::Status Health(CommandContext& context) {
-  const absl::StatusOr<v1::ClusterStatus> status = AskAll(context);
-  if (!status.ok()) return status.status();
-  const v1::ClusterHealth health = HealthOf(*status);
+  const absl::StatusOr<std::vector<ReplicaAnswer>> answers = AskAll(context);
+  if (!answers.ok()) return answers.status();
+  const v1::ClusterStatus status = Describe(*answers);
+  std::vector<v1::ReplicaStatus> replicas;
+  for (const ReplicaAnswer& answer : *answers) {
+    if (answer.status.ok()) replicas.push_back(*answer.status);
+  }
+  const v1::ClusterHealth health = HealthOf(status, replicas);
   std::cout << (context.json() ? ToJson(health) + "\n" : Format(health));
-  const auto& members = status->members();
+  const auto& members = status.members();
   const bool is_silent =
       std::none_of(members.begin(), members.end(),
                    [](const v1::ClusterMember& member) { return member.error().empty(); });

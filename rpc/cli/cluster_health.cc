@@ -53,9 +53,32 @@ void AddStranger(const v1::ClusterMember& member, const v1::ClusterMember& leade
       leader.replica_id()));
 }
 
+bool IsStalled(double id, const std::vector<v1::ReplicaStatus>& replicas) {
+  return std::any_of(replicas.begin(), replicas.end(), [id](const v1::ReplicaStatus& replica) {
+    return static_cast<double>(replica.replica_id()) == id && !replica.stall().empty();
+  });
+}
+
+void AddStalls(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
+  for (const v1::ReplicaStatus& replica : replicas) {
+    if (replica.stall().empty()) continue;
+    health.add_troubles(
+        fmt::format("replica {}: stalled: {}", replica.replica_id(), replica.stall()));
+  }
+}
+
+void AddPeerErrors(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
+  for (const v1::ReplicaStatus& replica : replicas) {
+    for (const v1::PeerError& peer : replica.peer_errors()) {
+      health.add_troubles(fmt::format("replica {}: cannot connect to replica {}: {}",
+                                      replica.replica_id(), peer.replica_id(), peer.error()));
+    }
+  }
+}
+
 // What a leader knows of the replicas that were not asked, or do not answer.
 void AddFollowers(const v1::ClusterMember& leader, const v1::ClusterStatus& status,
-                  v1::ClusterHealth& health) {
+                  const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
   uint32_t answering = 1;  // itself
   for (const v1::ClusterFollower& follower : leader.followers()) {
     const double id = follower.replica_id();
@@ -68,7 +91,8 @@ void AddFollowers(const v1::ClusterMember& leader, const v1::ClusterStatus& stat
                       "and the network between them",
                       id, leader.replica_id()));
     } else if (!follower.lost_data()) {
-      answering += Has(leader.voters(), id) ? 1 : 0;
+      // A stalled follower responds to heartbeats, but a quorum cannot rely on it.
+      answering += Has(leader.voters(), id) && !IsStalled(id, replicas) ? 1 : 0;
     } else if (!says_so_itself) {
       health.add_troubles(fmt::format(
           "replica {}: lacks what it had acknowledged, says leader {}: remove it and add one with "
@@ -109,7 +133,8 @@ std::vector<std::string> FindTroubles(const v1::ClusterStatus& status) {
   return troubles;
 }
 
-v1::ClusterHealth HealthOf(const v1::ClusterStatus& status) {
+v1::ClusterHealth HealthOf(const v1::ClusterStatus& status,
+                           const std::vector<v1::ReplicaStatus>& replicas) {
   v1::ClusterHealth health;
   for (const v1::ClusterMember& member : status.members()) {
     if (!member.error().empty()) {
@@ -122,10 +147,12 @@ v1::ClusterHealth HealthOf(const v1::ClusterStatus& status) {
         "no replica that answers leads: nothing can be changed until a majority of the voters "
         "runs and finds each other");
   } else {
-    AddFollowers(*leader, status, health);
+    AddFollowers(*leader, status, replicas, health);
   }
   for (std::string& trouble : FindTroubles(status)) health.add_troubles(std::move(trouble));
+  AddStalls(replicas, health);
   health.set_healthy(health.troubles().empty());
+  if (!health.healthy()) AddPeerErrors(replicas, health);
   return health;
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "rpc/proto/cluster.pb.h"
 #include "rpc/proto/output.pb.h"
 
 namespace blixard::rpc {
@@ -15,8 +16,11 @@ const v1::ClusterMember* FindLeader(const v1::ClusterStatus& status);
 // A sentence for each thing that the replicas say is wrong with them, or with each other's state.
 std::vector<std::string> FindTroubles(const v1::ClusterStatus& status);
 
-// These, who does not answer, and how many voters may still fail.
-v1::ClusterHealth HealthOf(const v1::ClusterStatus& status);
+// These, who does not answer, and how many voters may still fail. `replicas` are the responses that
+// `status` was built from. They add stalls and, if the cluster is unhealthy, peer connection
+// errors.
+v1::ClusterHealth HealthOf(const v1::ClusterStatus& status,
+                           const std::vector<v1::ReplicaStatus>& replicas = {});
 
 std::string Format(const v1::ClusterHealth& health);
 

@@ -15,7 +15,7 @@ bool MayLead(const v1::ReplicaStatus& leader, const v1::ReplicaStatus& replica) 
     return one.replica_id() == replica.replica_id();
   });
   return peer != peers.end() && peer->is_voter() && peer->active() && !peer->lost_data() &&
-         peer->state() == "replicate" && replica.failure().empty() &&
+         peer->state() == "replicate" && replica.failure().empty() && replica.stall().empty() &&
          replica.disk().free_bytes() / 2 >= replica.disk().reserve_bytes();
 }
 

@@ -1,15 +1,21 @@
 #include "rpc/daemon/health_report.h"
 
+#include <array>
 #include <chrono>
 #include <utility>
 
 namespace blixard::rpc {
 namespace {
 
+// The server as a whole, and the full service names that stock gRPC probes ask for.
+constexpr std::array kLivenessNames = {"", "blixard.v1.Backup", "blixard.v1.Cluster",
+                                       "blixard.v1.Membership", "blixard.v1.Placement"};
+
 std::map<std::string, bool> BeginWithout(GrpcServer& server) {
-  server.SetServing("reads", false);
-  server.SetServing("writes", false);
-  return {{"", true}, {"reads", false}, {"writes", false}};
+  std::map<std::string, bool> serving = {{"reads", false}, {"writes", false}};
+  for (const char* name : kLivenessNames) serving[name] = true;
+  for (const auto& [name, is_serving] : serving) server.SetServing(name, is_serving);
+  return serving;
 }
 
 }  // namespace
@@ -23,7 +29,7 @@ HealthReport::HealthReport(GrpcServer& server, std::function<raft::ReplicaStatus
 HealthReport::~HealthReport() { server_.StopServing(); }
 
 void HealthReport::Tell(const Health& health) {
-  Tell("", health.runs.ok());
+  for (const char* name : kLivenessNames) Tell(name, health.runs.ok());
   Tell("reads", health.reads.ok());
   Tell("writes", health.writes.ok());
 }

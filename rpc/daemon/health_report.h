@@ -14,7 +14,7 @@
 namespace blixard::rpc {
 
 // Looks at the replica once a second, in a thread of its own. Health::runs is asked for with an
-// empty name, the others as "reads" and "writes".
+// empty name or a full service name, the others as "reads" and "writes".
 class HealthReport {
  public:
   // `server` outlives this; `get_status` is called from that thread until the destructor returns.

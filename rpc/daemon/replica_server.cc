@@ -60,6 +60,8 @@ constexpr auto kShutdownGrace = std::chrono::milliseconds(500);
 raft::ReplicaConfig RaftConfig(const ReplicaServerOptions& options) {
   raft::ReplicaConfig config = options.replica;
   config.seed = std::random_device()();
+  config.async_planning = true;
+  config.async_tasks = true;
   config.max_request_bytes = std::max(config.max_request_bytes, kLargestRequestBytes);
   config.max_batch_bytes = std::max(config.max_batch_bytes, 2 * kLargestRequestBytes);
   config.max_append_bytes = std::max(config.max_append_bytes, 2 * kLargestRequestBytes);
@@ -71,6 +73,13 @@ raft::ReplicaConfig RaftConfig(const ReplicaServerOptions& options) {
 // Long enough for a failover with a split vote, so that watches survive an ordinary election.
 std::chrono::nanoseconds WatchTimeout(const raft::ReplicaConfig& config) {
   return absl::ToChronoNanoseconds(absl::Seconds(2) + 4 * config.election_ticks * config.tick);
+}
+
+// A plan that reached the stall timeout would depose every leader at which it is retried. The
+// default limit, 2 s, also ends before the client's attempt timeout.
+scheduler::PlannerOptions PlannerOptionsOf(const ReplicaServerOptions& options) {
+  return {.clock = std::chrono::steady_clock::now,
+          .time_limit = absl::ToChronoNanoseconds(options.replica.stall_timeout / 5)};
 }
 
 absl::Status MakeDataDirectory(const std::string& path) {
@@ -224,7 +233,7 @@ struct ReplicaServer::Parts {
   const std::function<void(const absl::Status&)> on_failure;
   std::atomic<bool> failed{false};
   scheduler::PlacementStateMachine state_machine{scheduler::PlacementOptions{}};
-  scheduler::PlacementPlanner planner{state_machine, {.clock = std::chrono::steady_clock::now}};
+  scheduler::PlacementPlanner planner{state_machine, PlannerOptionsOf(options)};
   std::unique_ptr<PeerTransport> transport;
   std::atomic<raft::Replica*> running_replica{nullptr};
   std::unique_ptr<raft::ReplicaOnDisk> on_disk;
@@ -354,7 +363,7 @@ void ReplicaServer::Stop() {
 
 void ReplicaServer::Change(const ClientLimit& limit) { parts_->admission->Change(limit); }
 
-void ReplicaServer::AwaitSignOfLife() { parts_->on_disk->replica().Status(); }
+bool ReplicaServer::IsLive() { return parts_->on_disk->replica().Status().stall.empty(); }
 
 bool ReplicaServer::HasLeader() const {
   return parts_->on_disk->replica().leader() != raft::kNoReplica;

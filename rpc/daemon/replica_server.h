@@ -18,7 +18,8 @@
 namespace blixard::rpc {
 
 struct ReplicaServerOptions {
-  // Voters and seed are filled in; requests may be as large as a batch of VMs.
+  // Voters and seed are filled in; requests may be as large as a batch of VMs. Planning and tasks
+  // are always asynchronous.
   raft::ReplicaConfig replica = {.cluster = raft::ClusterId{1}};
   std::string listen = {};  // host:port of the gRPC server
   // host:port of every replica, this one included. Those that the log gives an address are found
@@ -63,8 +64,8 @@ class ReplicaServer {
 
   void Change(const ClientLimit& limit);
 
-  // Returns when the protocol's thread answers, which a disk that hangs keeps from it.
-  void AwaitSignOfLife();
+  // False while the replica is stalled. Blocks until the protocol thread responds.
+  bool IsLive();
 
   // Whether some replica leads, as far as this one knows.
   bool HasLeader() const;

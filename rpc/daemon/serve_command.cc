@@ -76,8 +76,7 @@ int Serve(const SettingsSource& source) {
   for (Wakeup why = AwaitReloadOrTermination(interval); why != Wakeup::kEnd;
        why = AwaitReloadOrTermination(interval)) {
     if (why == Wakeup::kReload) reload.Run();
-    (*server)->AwaitSignOfLife();
-    TellServiceManager("WATCHDOG=1");
+    if ((*server)->IsLive()) TellServiceManager("WATCHDOG=1");
   }
   TellServiceManager("STOPPING=1");
   (*server)->Stop();

@@ -121,6 +121,9 @@ void AddDisk(CLI::App& command, ServeFlags& flags) {
   AddNumber(command, "--slow-disk-s", flags.slow_disk_s, 0, 86'400,
             "Seconds after which a leader hands over whose disk is far slower than another's; 0: "
             "never");
+  AddNumber(command, "--stall-timeout-s", flags.stall_timeout_s, 1, 86'400,
+            "Seconds that a log write, plan or apply may take before the replica reports itself "
+            "unhealthy and stops leading. Planning one batch is limited to a fifth of this");
   AddNumber(command, "--hand-over-ms", flags.hand_over_ms, 0, 600'000,
             "Milliseconds that a stopping leader waits for another to take over");
 }
@@ -201,7 +204,8 @@ absl::StatusOr<ReplicaServerOptions> ServeFlags::Parse() const {
                   .snapshot_entries = snapshot_entries,
                   .snapshot_bytes = snapshot_log_mib * kMib,
                   .max_retained_bytes = retained_log_mib * kMib,
-                  .snapshot_bytes_per_tick = snapshot_mib_per_s * kMib * tick_ms / 1000},
+                  .snapshot_bytes_per_tick = snapshot_mib_per_s * kMib * tick_ms / 1000,
+                  .stall_timeout = absl::Seconds(stall_timeout_s)},
       .join = join,
       .data_directory = data_directory,
       .reuse_port = reuse_port,

@@ -50,6 +50,7 @@ struct ServeFlags {
   uint64_t snapshot_mib_per_s = 80;
   uint64_t disk_reserve_mib = 64;
   uint32_t slow_disk_s = 30;
+  uint32_t stall_timeout_s = 10;
   uint32_t hand_over_ms = 5000;
 
   // Adds an option for each; `command` must not outlive this object.

@@ -36,6 +36,11 @@ std::vector<StatusChange> FindStatusChanges(
   const raft::NodeStatus& was = before.node;
   const raft::NodeStatus& is = now.node;
 
+  if (now.stall.empty() != before.stall.empty()) {
+    changes.push_back(now.stall.empty() ? StatusChange{false, "no longer stalled"}
+                                        : StatusChange{true, absl::StrCat("stalled: ", now.stall)});
+  }
+
   if (is.leader != was.leader) {
     if (is.leader == raft::kNoReplica) {
       changes.push_back({true, absl::StrCat("no replica leads", TermAndIndex(is))});

@@ -28,6 +28,9 @@ absl::Status CanWrite(const raft::ReplicaStatus& status) {
 Health HealthOf(const raft::ReplicaStatus& status) {
   Health health;
   health.runs = status.failure;
+  if (!status.stall.empty()) {
+    health.runs.Update(absl::UnavailableError(absl::StrCat("stalled: ", status.stall)));
+  }
   health.reads = health.runs.ok() ? CanRead(status) : health.runs;
   health.writes = health.reads.ok() ? CanWrite(status) : health.reads;
   return health;

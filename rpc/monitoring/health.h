@@ -9,7 +9,7 @@ namespace blixard::rpc {
 
 // OK, or the reason in words.
 struct Health {
-  absl::Status runs;    // its disk and state are sound
+  absl::Status runs;    // its disk and state are sound, and it is not stalled
   absl::Status reads;   // it also knows a leader, which confirms them
   absl::Status writes;  // it also leads, and its disk has room
 };

@@ -48,6 +48,9 @@ void AddLeadership(const Reading& reading, MetricFamilies& all) {
   all.push_back(GaugeOf({"blixard_lost_data", "1 when it lacks what it had acknowledged"},
                         node.lost_data ? 1 : 0));
   all.push_back(
+      GaugeOf({"blixard_stalled", "1 while a log write, plan or apply exceeds the stall timeout"},
+              reading.replica.stall.empty() ? 0 : 1));
+  all.push_back(
       GaugeOf({"blixard_members", "Replicas of the cluster"},
               Samples{{{{"role", "voter"}}, Number(node.configuration.voters.size())},
                       {{{"role", "learner"}}, Number(node.configuration.learners.size())}}));

@@ -173,6 +173,7 @@ void ClusterService::Describe(const raft::ReplicaStatus& status,
     FillIn(status.latencies[stage], &latency);
   }
   if (!status.failure.ok()) response->set_failure(ValidText(status.failure.ToString()));
+  response->set_stall(status.stall);
   response->set_is_open(is_open_);
   const v1::NotLeader leader = find_leader_();
   response->set_leader_id(leader.leader_id());

@@ -24,6 +24,7 @@ for _ in $(seq 100); do # it is looked at once a second
   sleep 0.1
 done
 say "replicas that run" 3 "$(count '')"
+say "health by service name" 3 "$(count blixard.v1.Placement)"
 say "replicas that read" 3 "$(count reads)"
 say "replicas that write" 1 "$(count writes)"
 say "a name that nobody knows" "5 service name unknown" "$("$client" "${replicas[0]}" health no-such 2>&1)"

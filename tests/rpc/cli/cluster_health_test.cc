@@ -96,5 +96,27 @@ TEST(ClusterHealthTest, AFullDiskAndStatesThatDifferNeedAPerson) {
                                                        "replica 3 differs: replace it"));
 }
 
+TEST(ClusterHealthTest, StalledFollowerIsReportedAndNotCountedOn) {
+  v1::ReplicaStatus replica;
+  replica.set_replica_id(2);
+  replica.set_stall("a log write");
+  const v1::ClusterHealth health = HealthOf(Healthy(), {replica});
+  EXPECT_FALSE(health.healthy());
+  EXPECT_THAT(health.troubles(), ElementsAre("replica 2: stalled: a log write"));
+  EXPECT_EQ(health.may_fail(), 0U);
+}
+
+TEST(ClusterHealthTest, PeerErrorsAreShownOnlyWithAnotherProblem) {
+  v1::ReplicaStatus replica;
+  replica.set_replica_id(2);
+  replica.add_peer_errors()->set_replica_id(3);
+  replica.mutable_peer_errors(0)->set_error("certificate has expired");
+  v1::ClusterStatus status = Healthy();
+  EXPECT_THAT(HealthOf(status, {replica}).troubles(), ElementsAre());
+  status.mutable_members(0)->set_role("follower");
+  EXPECT_THAT(Format(HealthOf(status, {replica})),
+              HasSubstr("replica 2: cannot connect to replica 3: certificate has expired"));
+}
+
 }  // namespace
 }  // namespace blixard::rpc

@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <memory>
 #include <string>
@@ -44,15 +45,22 @@ class SlowLeaderTest : public ::testing::Test {
   }
 
   // Replica 1 gets a disk that is slow while `slow_` stands.
-  void ReplaceDisk() {
+  void ReplaceDisk(const std::vector<std::string>& flags) {
     while (LeaderOf(1) == 0) absl::SleepFor(absl::Milliseconds(10));
     cluster_->Signal(1, SIGTERM);
     ASSERT_EQ(cluster_->Wait(1, kPatience), 0);
     setenv("BLIXARD_SLOW_WRITES", slow_.c_str(), 1);
     setenv("LD_PRELOAD", BuiltFile("tests/rpc/daemon/slow_writes.so").c_str(), 1);
-    const absl::Status started = cluster_->Restart(1, {"--slow-disk-s", "6"});
+    const absl::Status started = cluster_->Restart(1, flags);
     unsetenv("LD_PRELOAD");
     ASSERT_TRUE(started.ok()) << started;
+  }
+
+  void TransferToFirst() {
+    while (LeaderOf(1) != 1) {  // it may not answer the others yet
+      (void)MembershipClient(addresses_, kPatience).Transfer(1);
+      absl::SleepFor(absl::Milliseconds(10));
+    }
   }
 
   // No node fits, which the log has as any other decision.
@@ -78,13 +86,26 @@ class SlowLeaderTest : public ::testing::Test {
 };
 
 TEST_F(SlowLeaderTest, HandsOver) {
-  ReplaceDisk();
-  while (LeaderOf(1) != 1) {  // it may not answer the others yet
-    (void)MembershipClient(addresses_, kPatience).Transfer(1);
-    absl::SleepFor(absl::Milliseconds(10));
-  }
+  ReplaceDisk({"--slow-disk-s", "6"});
+  TransferToFirst();
   std::ofstream file(slow_);
   while (LeaderOf(1) == 1) ChangeSomething();
+  ChangeSomething();
+}
+
+TEST_F(SlowLeaderTest, LeaderWithAHungDiskStepsDownKeepsRespondingAndRecovers) {
+  ReplaceDisk({"--stall-timeout-s", "1"});
+  TransferToFirst();
+  const auto stall = [this] {
+    return ReplicaClient(addresses_[0], kPatience).GetStatus().value().stall();
+  };
+  std::filesystem::create_directory(slow_);
+  ChangeSomething();
+  while (stall().empty()) absl::SleepFor(absl::Milliseconds(10));
+  EXPECT_NE(LeaderOf(1), 1U);
+  std::filesystem::remove(slow_);
+  while (!stall().empty()) absl::SleepFor(absl::Milliseconds(10));
+  TransferToFirst();
   ChangeSomething();
 }
 

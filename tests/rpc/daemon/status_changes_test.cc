@@ -115,5 +115,15 @@ TEST(StatusChangesTest, AReplicaOnAWrongDiskIsToldFromOneThatLostItsOwn) {
   EXPECT_THAT(Told(Leading(), lost), Contains(HasSubstr("start it with its own data directory")));
 }
 
+TEST(StatusChangesTest, StallIsLoggedWhenItBeginsAndEnds) {
+  raft::ReplicaStatus stalled = Leading();
+  stalled.stall = "for 10s";
+  raft::ReplicaStatus later = Leading();
+  later.stall = "for 11s";
+  EXPECT_THAT(Told(Leading(), stalled), ElementsAre("! stalled: for 10s"));
+  EXPECT_THAT(Told(stalled, later), ElementsAre());
+  EXPECT_THAT(Told(later, Leading()), ElementsAre("no longer stalled"));
+}
+
 }  // namespace
 }  // namespace blixard::rpc

@@ -118,3 +118,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations: {summary: "The certificate of a expires in 13d 23h 59m 59s"}
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_stalled{job="vms", instance="a"}', values: 0 1 0}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: BlixardStalled, exp_alerts: []}
+      - eval_time: 1m
+        alertname: BlixardStalled
+        exp_alerts:
+          - exp_labels: {severity: page, job: vms, instance: a}
+            exp_annotations: {summary: "a is stalled: a log write, plan or apply does not finish"}
+      - {eval_time: 2m, alertname: BlixardStalled, exp_alerts: []}

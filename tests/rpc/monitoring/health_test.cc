@@ -28,5 +28,12 @@ TEST(HealthTest, WhatIsServedFollowsFromTheStatus) {
   EXPECT_EQ(Served(status), (std::array{false, false, false}));
 }
 
+TEST(HealthTest, StalledLeaderFailsEveryProbe) {
+  raft::ReplicaStatus status;
+  status.node.id = status.node.leader = raft::ReplicaId{1};
+  status.stall = "a log write has not finished for 11s";
+  EXPECT_EQ(Served(status), (std::array{false, false, false}));
+}
+
 }  // namespace
 }  // namespace blixard::rpc
