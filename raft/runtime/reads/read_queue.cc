@@ -61,7 +61,7 @@ void ReadQueue::AnswerUpTo(LogIndex applied) {
   if (ended) DropEnded();
 }
 
-// A confirmed round waits for apply only, which always comes.
+// A confirmed round waits for apply only. If that stalls, RefuseConfirmed ends it.
 void ReadQueue::Tick() {
   bool ended = false;
   for (Round& round : rounds_) {
@@ -70,6 +70,13 @@ void ReadQueue::Tick() {
     ended = true;
   }
   if (ended) DropEnded();
+}
+
+void ReadQueue::RefuseConfirmed() {
+  for (Round& round : rounds_) {
+    if (round.index.has_value()) End(round, ReadEnd::kRefused);
+  }
+  DropEnded();
 }
 
 void ReadQueue::RefuseAll() {

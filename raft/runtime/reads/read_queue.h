@@ -45,6 +45,8 @@ class ReadQueue {
 
   void Tick();
   void RefuseAll();
+  // Refuses the reads that wait only for the state machine to catch up.
+  void RefuseConfirmed();
 
   size_t size() const;
   // Reads so far that were refused here.

@@ -47,12 +47,14 @@ absl::Status ReplicaLoop::Round(Inbox::Batch& batch, uint64_t ticks, uint64_t mi
   clock_ticks_ += ticks + missed_ticks;
   node_->ClockIsAt(clock_ticks_);
   Accept(batch, ticks);
-  node_->SetStalled(stalls_.stalled());
+  const bool stalled = stalls_.stalled();
+  node_->SetStalled(stalled);
   StartReads();
   ProcessReady();
   pipeline_.Run({.applied = applied_.index, .waiting_bytes = unapplied_bytes_});
   membership_.Follow();
   ProcessReady();
+  if (stalled) reads_.RefuseConfirmed();
   HoldOrReleaseApplies();
   TellLeadership();
   return absl::OkStatus();

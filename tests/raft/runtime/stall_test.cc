@@ -151,6 +151,8 @@ TEST_F(StallTest, LeaderWithAHungDiskStepsDownWithoutBlockingItsCaller) {
     EXPECT_EQ(box_.Await(2).back().end, ProposalEnd::kUnknown);
     Propose(AwaitSuccessor(leader), "third");
     EXPECT_EQ(box_.Await(3).back().end, ProposalEnd::kCommitted);
+    ReplicaGroup::Await([&] { return group_.replica(leader).leader() != kNoReplica; }, "no leader");
+    EXPECT_EQ(Read(leader), ReadEnd::kRefused) << "it cannot catch up, so the read must not wait";
   }
   AwaitRecovery(leader);
   group_.AwaitApplied(3);
