@@ -373,11 +373,11 @@ void World::ScheduleApplies(ReplicaId replica) {
   ScheduleWork(replica, EventKind::kApplies, drawn < 500 * kMicrosecond ? 0 : drawn);
 }
 
-// Some plans are slow enough to be overtaken, and a few exceed the stall timeout.
+// Some plans are slow enough to be overtaken. On a slowed machine some exceed the stall timeout.
 void World::SchedulePlan(ReplicaId replica) {
   const uint64_t draw = random_.Below(400);
   uint64_t longest_us = draw < 20 ? 100'000 : 1000;
-  if (draw == 0 && !healed_) longest_us = 4'000'000;
+  if (draw < 100 && room_.of(replica).disk_slower > 0) longest_us = 4'000'000;
   ScheduleWork(replica, EventKind::kPlan, DrawMicroseconds(0, longest_us));
 }
 
