@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # What the project needs of Debian 12, and how it gets there. Sourced by the commands in tools/.
-#   ensure_packages install|refuse   "refuse": print what is missing and stop (--no-install)
+#   ensure_packages install|refuse [LIST]   "refuse": print what is missing and stop (--no-install)
+#                                           LIST: a function that prints packages (default: blixard_packages)
 # Everything is said on standard error. Exit code 2: nothing was installed and something is missing.
 
 # Package, then what it is for.
@@ -49,9 +50,20 @@ shellcheck               tools/lint
 LIST
 }
 
+# A separate list, because the versions of blixard_packages are part of the build cache key.
+lint_packages() {
+  blixard_packages
+  cat <<'LIST'
+git                      tools/lint
+python3                  tools/lint
+flake8                   tools/lint
+mypy                     tools/lint
+LIST
+}
+
 missing_packages() {
   local package
-  blixard_packages | while read -r package _; do
+  "$1" | while read -r package _; do
     dpkg-query -W -f='${Status}' "$package" 2>/dev/null | grep -q ' installed$' || echo "$package"
   done
 }
@@ -61,19 +73,19 @@ is_debian_12() {
 }
 
 ensure_packages() {
-  local mode=$1 missing as_root=()
+  local mode=$1 list=${2:-blixard_packages} missing as_root=()
   if ! is_debian_12 || ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
     {
       echo "This is not Debian 12, so nothing is installed for you. Needed, under Debian's names:"
-      blixard_packages | sed 's/^/  /'
+      "$list" | sed 's/^/  /'
     } >&2
     exit 2
   fi
-  missing=$(missing_packages)
+  missing=$(missing_packages "$list")
   [ -n "$missing" ] || return 0
   {
     echo "Missing packages of Debian, each with what it is for:"
-    blixard_packages | while read -r package purpose; do
+    "$list" | while read -r package purpose; do
       if grep -qxF "$package" <<<"$missing"; then printf '  %-24s %s\n' "$package" "$purpose"; fi
     done
   } >&2

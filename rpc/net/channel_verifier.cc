@@ -41,6 +41,7 @@ void VerifyServersWith(ChainCheck check,
                        grpc::experimental::TlsChannelCredentialsOptions& options) {
   options.set_verify_server_certs(false);
   options.set_certificate_verifier(
+      // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): gRPC core deletes the verifier.
       ExternalCertificateVerifier::Create<ChannelVerifier>(std::move(check)));
 }
 
