@@ -2,6 +2,20 @@
 
 StaticLibraryInfo = provider(fields = {"archives": "Bazel's archives whose objects this library or one of its deps has."})
 
+def _insert_system_flags(ctx, draft, response_files, output):
+    """Replaces @SYSTEM_FLAGS@ with the flags from pkg-config in the compiler's syntax, keeping the last of each."""
+    ctx.actions.run_shell(
+        command = """
+            flags=$(cat /dev/null "${@:3}" | tac | awk '!seen[$0]++' | tac |
+                sed '/^-[^lL]/ { s/ /,/g; s/^/-Wl,/ }' | paste -sd' ')
+            sed "s|@SYSTEM_FLAGS@|$flags|" "$1" >"$2"
+        """,
+        arguments = [file.path for file in [draft, output] + response_files],
+        inputs = [draft] + response_files,
+        outputs = [output],
+        use_default_shell_env = True,
+    )
+
 def _static_library_impl(ctx):
     infos = [door[CcInfo] for door in ctx.attr.doors]
     context = cc_common.merge_cc_infos(direct_cc_infos = infos)
@@ -9,9 +23,11 @@ def _static_library_impl(ctx):
     taken = {archive: True for archive in in_deps.to_list()}
 
     flags = []
+    response_files = []
     libraries = []
     for linked in context.linking_context.linker_inputs.to_list():
-        flags += linked.user_link_flags
+        flags += [flag for flag in linked.user_link_flags if not flag.startswith("-Wl,@")]
+        response_files += linked.additional_inputs
         libraries += [library for library in linked.libraries if library.static_library not in taken]
 
     for library in libraries:
@@ -22,7 +38,8 @@ def _static_library_impl(ctx):
     archive = ctx.actions.declare_file("libblixard_%s.a" % ctx.label.name)
     objects = [object for library in libraries for object in library.objects]
     ctx.actions.run(
-        executable = "/usr/bin/ar",
+        executable = "ar",
+        use_default_shell_env = True,
         arguments = [ctx.actions.args().add("qcsD").add(archive).add_all(objects)],
         inputs = objects,
         outputs = [archive],
@@ -33,18 +50,20 @@ def _static_library_impl(ctx):
     outputs = [archive]
     for template in ctx.files._templates:
         output = ctx.actions.declare_file("blixard_%s.%s" % (ctx.label.name, template.extension))
+        draft = ctx.actions.declare_file(output.basename + ".in")
         ctx.actions.expand_template(
             template = template,
-            output = output,
+            output = draft,
             substitutions = {
                 "@DESCRIPTION@": ctx.attr.description,
-                "@FLAGS@": " ".join(depset(flags).to_list()),
+                "@FLAGS@": " ".join(depset(flags).to_list() + ["@SYSTEM_FLAGS@"]),
                 "@NAME@": ctx.label.name,
                 "@REQUIRES@": " ".join(["blixard_" + dep.label.name for dep in ctx.attr.deps]),
                 "@TARGETS@": " ".join(["blixard::" + dep.label.name for dep in ctx.attr.deps]),
                 "@WHOLE@": "-Wl,--whole-archive,${libdir}/%s,--no-whole-archive" % archive.basename if whole else "",
             },
         )
+        _insert_system_flags(ctx, draft, response_files, output)
         outputs.append(output)
 
     # What users may include, by the path under which they do.

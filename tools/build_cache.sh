@@ -7,17 +7,29 @@
 build_cache=${XDG_CACHE_HOME:-~/.cache}/blixard-build  # also where nobody set HOME
 build_cache_mib=20480
 
-# write_build_cache_settings   prints the path of a bazelrc that uses the cache.
+# Prints the versions of the compilers and libraries, which Bazel does not track.
+dependency_versions() {
+  local module
+  blixard_packages all | cut -d' ' -f1 | xargs dpkg-query -W -f='${Package}=${Version}\n' 2>/dev/null || true
+  if [ -n "${PKG_CONFIG_PATH:-}" ] || ! is_supported_debian; then
+    g++ --version 2>/dev/null || true
+    for module in $(blixard_modules) libglog mimalloc CLI11; do query_module --modversion "$module" || true; done
+  fi
+}
+
+# write_build_cache_settings [LINE]   prints the path of a bazelrc with the cache, the search paths and LINE.
 write_build_cache_settings() {
-  local settings=$build_cache/bazelrc packages
-  # Compilers, headers and libraries come from there, and Bazel does not watch them.
-  packages=$(blixard_packages | cut -d' ' -f1 | xargs dpkg-query -W -f='${Package}=${Version}\n' 2>/dev/null | md5sum)
+  local draft=$build_cache/bazelrc.$$ settings
   mkdir -p "$build_cache"
-  cat >"$settings.$$" <<RC
+  cat >"$draft" <<RC
 build --disk_cache=$build_cache/parts
-build --action_env=BLIXARD_DEBIAN_PACKAGES=${packages%% *}
+build --action_env=BLIXARD_DEBIAN_PACKAGES=$(dependency_versions | md5sum | cut -d' ' -f1)
+$(blixard_modules | search_path_settings)
+${1:-}
 RC
-  mv "$settings.$$" "$settings"  # at once: other commands read it, too
+  # Named after its content and renamed atomically: concurrent commands may have different search paths.
+  settings=$build_cache/$(md5sum <"$draft" | cut -d' ' -f1).bazelrc
+  mv "$draft" "$settings"
   echo "$settings"
 }
 

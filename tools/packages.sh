@@ -1,94 +1,110 @@
 # shellcheck shell=bash
-# What the project needs of Debian 12, and how it gets there. Sourced by the commands in tools/.
-#   ensure_packages install|refuse [LIST]   "refuse": print what is missing and stop (--no-install)
-#                                           LIST: a function that prints packages (default: blixard_packages)
-# Everything is said on standard error. Exit code 2: nothing was installed and something is missing.
+# The project's dependencies. Sourced by the commands in tools/.
+#   ensure_packages install|refuse [programs|all|lint]
+# Installs missing packages on Debian 12 and 13, unless told to refuse. On other systems it only checks. "programs" is
+# the subset that blixardd and blixardctl need. Writes to standard error; exits with 2 if something is still missing.
+# shellcheck source=tools/search_paths.sh
+. "$(dirname "${BASH_SOURCE[0]}")/search_paths.sh"
 
-# Package, then what it is for.
+# blixard_packages [programs|all|lint]   prints: Debian package, how to detect it elsewhere (see is_available), purpose.
 blixard_packages() {
   cat <<'LIST'
-g++                      the compiler of the programs
-clang-19                 the compiler of the tests and of sanitizers
-libclang-rt-19-dev       the sanitizers themselves, and libFuzzer
-lld-19                   its linker
-llvm-19                  names in the reports of sanitizers
-bazel-bootstrap          the build
-bazel-rules-java         rules that Bazel looks for even without Java code
-bazel-rules-proto        rules for protobuf
-bazel-platforms          platform definitions of Bazel
-bazel-skylib             Starlark library of the rules
-protobuf-compiler        protoc
-protobuf-compiler-grpc   protoc's plugin for service stubs
-libprotobuf-dev          messages of the service, JSON output
-libgrpc++-dev            the service and its client
-libnghttp2-dev           HTTP/2 for the service
-zlib1g-dev               requests that are compressed
-libabsl-dev              Status, strings, hash maps, time
-libgoogle-glog-dev       LOG and CHECK
-libisal-dev              CRC32C
-libxxhash-dev            hashes of texts, state digests
-libboost-dev             vectors of fixed capacity; peers in the benchmarks
-libhwy-dev               vector instructions over columns
-libzstd-dev              compression of cold cache values
-liblz4-dev               compression of hot cache values
-libjemalloc-dev          --config=jemalloc
-libgoogle-perftools-dev  --config=tcmalloc
-libtbb-dev               peers in the benchmarks
-libraft-dev              a peer in the benchmarks
-libuv1-dev               the event loop of that peer
-valgrind                 its headers: pools tell it what is idle
-libmimalloc-dev          allocator of the binaries
-libcli11-dev             command lines
-prometheus-cpp-dev       what Prometheus reads of a replica
-libfmt-dev               formatting
-libgtest-dev             tests
-libgmock-dev             tests
-libbenchmark-dev         benchmarks
-clang-format-19          tools/format
-clang-tidy-19            tools/lint
-shellcheck               tools/lint
+g++                      program:g++                 compiler for the programs
+pkgconf                  program:pkg-config          linker flags of the libraries
+bazel-bootstrap          program:bazel               build system
+bazel-rules-java         -                           rules that Bazel looks for even without Java code
+bazel-rules-proto        -                           rules for protobuf
+bazel-platforms          -                           platform definitions of Bazel
+bazel-skylib             -                           Starlark library of the rules
+protobuf-compiler        program:protoc              protoc
+protobuf-compiler-grpc   program:grpc_cpp_plugin     protoc's plugin for service stubs
+libprotobuf-dev          module:protobuf             messages of the service, JSON output
+libgrpc++-dev            module:grpc++               the service and its client
+libnghttp2-dev           module:libnghttp2           HTTP/2 for the service
+libssl-dev               module:openssl              TLS
+zlib1g-dev               module:zlib                 compressed requests
+libabsl-dev              module:absl_base            Status, strings, hash maps, time
+libgoogle-glog-dev       header:glog/logging.h       LOG and CHECK
+libisal-dev              module:libisal              CRC32C
+libxxhash-dev            module:libxxhash            string hashes, state digests
+libboost-dev             header:boost/version.hpp    static_vector, benchmark baselines
+valgrind                 header:valgrind/memcheck.h  Memcheck annotations in pools (headers only)
+libmimalloc-dev          header:mimalloc.h           allocator of the binaries
+libcli11-dev             header:CLI/CLI.hpp          command lines
+prometheus-cpp-dev       module:prometheus-cpp-core  metrics
+libfmt-dev               module:fmt                  formatting
+LIST
+  [ "${1:-all}" = programs ] || cat <<'LIST'
+clang-19                 program:clang-19            compiler for tests and sanitizers
+libclang-rt-19-dev       -                           sanitizer runtimes and libFuzzer
+lld-19                   -                           linker for clang
+llvm-19                  -                           symbols in sanitizer reports
+libhwy-dev               module:libhwy               SIMD column kernels
+libzstd-dev              module:libzstd              compression of cold cache values
+liblz4-dev               module:liblz4               compression of hot cache values
+libjemalloc-dev          module:jemalloc             --config=jemalloc
+libgoogle-perftools-dev  module:libtcmalloc_minimal  --config=tcmalloc
+libtbb-dev               module:tbb                  benchmark baseline
+libraft-dev              module:raft                 benchmark baseline
+libuv1-dev               module:libuv                event loop for libraft
+libgtest-dev             module:gtest_main           tests
+libgmock-dev             module:gmock                tests
+libbenchmark-dev         module:benchmark            benchmarks
+clang-format-19          program:clang-format-19     tools/format
+clang-tidy-19            program:clang-tidy-19       tools/lint
+shellcheck               program:shellcheck          tools/lint
+LIST
+  # Not in "all", whose versions are part of the build cache key.
+  [ "${1:-all}" != lint ] || cat <<'LIST'
+git                      program:git                 tools/lint
+python3                  program:python3             tools/lint
+flake8                   program:flake8              tools/lint
+mypy                     program:mypy                tools/lint
 LIST
 }
 
-# A separate list, because the versions of blixard_packages are part of the build cache key.
-lint_packages() {
-  blixard_packages
-  cat <<'LIST'
-git                      tools/lint
-python3                  tools/lint
-flake8                   tools/lint
-mypy                     tools/lint
-LIST
+is_supported_debian() {
+  [ -r /etc/os-release ] && (. /etc/os-release && [[ ${ID:-}-${VERSION_ID:-} == debian-1[23] ]])
 }
 
+is_installed() { [[ $(dpkg-query -W -f='${Status}' "$1" 2>/dev/null) == *' installed' ]]; }
+
+# is_available program:NAME|module:NAME|header:PATH|-   "-" marks what only Debian packages separately.
+is_available() {
+  local name=${1#*:}
+  case $1 in
+    program:*) command -v "$name" ;;
+    module:*) query_module --exists "$name" ;;
+    header:*) printf '#if !__has_include(<%s>)\n#error\n#endif\n' "$name" | g++ -E -x c++ - ;;
+  esac >/dev/null 2>&1
+}
+
+# The pkg-config modules in the list.
+blixard_modules() { blixard_packages all | sed -n 's/.* module:\([^ ]*\).*/\1/p'; }
+
+# missing_packages programs|all|lint   prints the rows of blixard_packages that this system lacks.
 missing_packages() {
-  local package
-  "$1" | while read -r package _; do
-    dpkg-query -W -f='${Status}' "$package" 2>/dev/null | grep -q ' installed$' || echo "$package"
+  local package probe purpose debian=yes headers=
+  is_supported_debian || { debian=no; headers=$(blixard_modules | header_search_path); }
+  blixard_packages "$1" | while read -r package probe purpose; do
+    case $debian in
+      yes) is_installed "$package" || printf '  %-24s %s\n' "$package" "$purpose" ;;
+      no) CPLUS_INCLUDE_PATH=$headers is_available "$probe" ||
+        printf '  %-27s %s (Debian: %s)\n' "${probe/:/ }" "$purpose" "$package" ;;
+    esac
   done
 }
 
-is_debian_12() {
-  [ -r /etc/os-release ] && (. /etc/os-release && [ "${ID:-}" = debian ] && [ "${VERSION_ID:-}" = 12 ])
-}
-
 ensure_packages() {
-  local mode=$1 list=${2:-blixard_packages} missing as_root=()
-  if ! is_debian_12 || ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
-    {
-      echo "This is not Debian 12, so nothing is installed for you. Needed, under Debian's names:"
-      "$list" | sed 's/^/  /'
-    } >&2
+  local mode=$1 rows missing as_root=()
+  rows=$(missing_packages "${2:-all}")
+  [ -n "$rows" ] || return 0
+  printf 'Missing dependencies:\n%s\n' "$rows" >&2
+  if ! is_supported_debian; then
+    echo "Install them, or add them to PATH and PKG_CONFIG_PATH; see docs/building.md." >&2
     exit 2
   fi
-  missing=$(missing_packages "$list")
-  [ -n "$missing" ] || return 0
-  {
-    echo "Missing packages of Debian, each with what it is for:"
-    "$list" | while read -r package purpose; do
-      if grep -qxF "$package" <<<"$missing"; then printf '  %-24s %s\n' "$package" "$purpose"; fi
-    done
-  } >&2
+  missing=$(awk '{ print $1 }' <<<"$rows")
   if [ "$mode" = refuse ]; then
     echo "Not installed because of --no-install. Run: apt-get install" $missing >&2
     exit 2

@@ -7,6 +7,8 @@ Programs that embed the project get the plain rules, unless they ask for it, too
 `is_small_work` is for what takes far longer to optimize than it will ever run.
 """
 
+load("@rules_cc//cc:defs.bzl", _cc_binary = "cc_binary", _cc_library = "cc_library", _cc_test = "cc_test")
+
 _TEST_FOLDERS = ["bench", "examples", "tests"]
 
 # Tests that compute for longer than it takes to optimize them.
@@ -45,7 +47,7 @@ def _with_precompiled_headers(arguments):
     headers = _headers_of(deps, is_small_work)
     repository = native.repository_name()[1:]  # empty in this workspace, else what embeds us calls us
     home = ""
-    if repository == "planted_bugs":  # a copy of this one, which takes what is made here
+    if repository.endswith("planted_bugs"):  # a copy of this one, which takes what is made here
         home = "@blixard"
         repository = ""
     folder = "$(BINDIR)/%stools/cc" % ("external/%s/" % repository if repository else "")
@@ -66,10 +68,10 @@ def _with_precompiled_headers(arguments):
     )
 
 def cc_binary(**arguments):
-    native.cc_binary(**_with_precompiled_headers(arguments))
+    _cc_binary(**_with_precompiled_headers(arguments))
 
 def cc_library(**arguments):
-    native.cc_library(**_with_precompiled_headers(arguments))
+    _cc_library(**_with_precompiled_headers(arguments))
 
 def cc_test(**arguments):
-    native.cc_test(**_with_precompiled_headers(arguments))
+    _cc_test(**_with_precompiled_headers(arguments))

@@ -50,9 +50,10 @@ def _precompiled_headers_impl(ctx):
     # From standard input, so that no path of this build is in the output. Generated headers stand there whole, after
     # those that they include.
     ctx.actions.run_shell(
-        command = "cat %s | grep -v '^#include \"rpc/' | \"$@\"" % " ".join([header.path for header in headers]),
+        command = "cat %s | grep -v '^#include \"rpc/' | PWD=/proc/self/cwd \"$@\"" %
+                  " ".join([header.path for header in headers]),
         arguments = [arguments],
-        env = {"PATH": "/bin:/usr/bin", "PWD": "/proc/self/cwd"},
+        use_default_shell_env = True,
         inputs = depset(headers, transitive = [toolchain.all_files]),
         outputs = [output],
         mnemonic = "PrecompileHeaders",
@@ -76,4 +77,5 @@ precompiled_headers = rule(
         "_cc_toolchain": attr.label(default = "@bazel_tools//tools/cpp:current_cc_toolchain"),
     },
     fragments = ["cpp"],
+    toolchains = ["@bazel_tools//tools/cpp:toolchain_type"],
 )

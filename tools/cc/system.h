@@ -1,5 +1,6 @@
 // The headers of the system that most of our files include.
 // None that has <iostream> in it: that would put a static initializer into every file.
+#define GLOG_USE_GLOG_EXPORT 1  // as in //third_party/system:glog
 #include <fmt/format.h>
 #include <glog/logging.h>
 
