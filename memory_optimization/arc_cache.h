@@ -15,8 +15,6 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_ARC_CACHE_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_ARC_CACHE_H_
 
-#include <glog/logging.h>
-
 #include <algorithm>
 #include <cstdint>
 #include <memory>
@@ -32,6 +30,7 @@
 #include "memory_optimization/cache/arc_cache_options.h"
 #include "memory_optimization/cache/arc_cache_single_flight.h"
 #include "memory_optimization/cache/arc_cache_stats.h"
+#include "memory_optimization/logging/check.h"
 
 namespace blixard::memory {
 
@@ -163,7 +162,7 @@ ArcCache<K, V, Keys>::ArcCache(ArcCacheOptions<K, V, Keys> options)
              .max_entries = options_.max_entries,
              .max_weight = options_.max_weight}) {
   const absl::Status status = Validate(options_);
-  CHECK(status.ok()) << "cache " << options_.name << ": " << status;
+  BLIXARD_CHECK(status.ok()) << "cache " << options_.name << ": " << status;
 }
 
 template <class K, class V, class Keys>

@@ -8,8 +8,6 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_ARENA_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_ARENA_H_
 
-#include <glog/logging.h>
-
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -25,6 +23,7 @@
 #include "absl/status/status.h"
 #include "memory_optimization/arenas/arena_pages.h"
 #include "memory_optimization/arenas/arena_poison.h"
+#include "memory_optimization/logging/check.h"
 
 namespace blixard::memory {
 
@@ -64,7 +63,7 @@ class Arena {
   // nullptr: max_bytes would be passed, the size is absurd, or the heap has nothing; the arena is
   // then as before, and Refusal says which. Never throws.
   void* TryAllocate(size_t bytes, size_t alignment = alignof(std::max_align_t)) {
-    DCHECK(std::has_single_bit(alignment)) << alignment;
+    BLIXARD_DCHECK(std::has_single_bit(alignment)) << alignment;
     const size_t footprint = internal::ArenaFootprint(bytes);
     if (footprint <= cursor_ - begin_ && alignment <= internal::kArenaBlockAlignment) [[likely]] {
       // `begin_` is a multiple of every alignment that comes here: rounding down stays above it.

@@ -7,8 +7,6 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_BUFFER_POOL_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_BUFFER_POOL_H_
 
-#include <glog/logging.h>
-
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -20,6 +18,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "memory_optimization/logging/check.h"
 #include "memory_optimization/pool_config.h"
 #include "memory_optimization/pool_registry.h"
 #include "memory_optimization/pools/magazine_depot.h"
@@ -85,14 +84,14 @@ class Buffer {
 
   // For writing up to capacity() bytes; CHECKs that this is the only share. Null when empty.
   char* mutable_data() {
-    CHECK(unique()) << "write to a shared buffer of " << size() << " bytes";
+    BLIXARD_CHECK(unique()) << "write to a shared buffer of " << size() << " bytes";
     return block_ == nullptr ? nullptr : block_->bytes();
   }
   // Sets size(); bytes that come into view keep whatever value the block holds. CHECKs size <=
   // capacity() and that this is the only share.
   void Resize(size_t size) {
-    CHECK_LE(size, capacity()) << "resize beyond the block";
-    CHECK(unique()) << "resize of a shared buffer of " << this->size() << " bytes";
+    BLIXARD_CHECK_LE(size, capacity()) << "resize beyond the block";
+    BLIXARD_CHECK(unique()) << "resize of a shared buffer of " << this->size() << " bytes";
     if (block_ != nullptr) block_->size = static_cast<uint32_t>(size);
   }
 

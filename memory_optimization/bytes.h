@@ -12,8 +12,6 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_BYTES_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_BYTES_H_
 
-#include <glog/logging.h>
-
 #include <compare>
 #include <cstddef>
 #include <optional>
@@ -25,6 +23,7 @@
 #include "absl/strings/string_view.h"
 #include "memory_optimization/buffer_pool.h"
 #include "memory_optimization/bytes/foreign_block.h"
+#include "memory_optimization/logging/check.h"
 #include "memory_optimization/pools/shared_block.h"
 
 namespace blixard::memory {

@@ -4,8 +4,6 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_BYTES_MUT_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_BYTES_MUT_H_
 
-#include <glog/logging.h>
-
 #include <cstddef>
 #include <cstring>
 #include <optional>
@@ -17,6 +15,7 @@
 #include "absl/types/span.h"
 #include "memory_optimization/buffer_pool.h"
 #include "memory_optimization/bytes.h"
+#include "memory_optimization/logging/check.h"
 #include "memory_optimization/pools/shared_block.h"
 
 namespace blixard::memory {
@@ -76,7 +75,7 @@ class BytesMut {
   // For writing in place: fill spare() from its front, then Commit what was filled.
   absl::Span<char> spare() { return {data_ + size_, capacity_ - size_}; }
   void Commit(size_t bytes) {
-    CHECK_LE(bytes, capacity_ - size_) << "commit beyond the spare room";
+    BLIXARD_CHECK_LE(bytes, capacity_ - size_) << "commit beyond the spare room";
     size_ += bytes;
   }
 

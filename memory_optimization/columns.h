@@ -4,8 +4,6 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_COLUMNS_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_COLUMNS_H_
 
-#include <glog/logging.h>
-
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -19,6 +17,7 @@
 #include <utility>
 
 #include "absl/types/span.h"
+#include "memory_optimization/logging/check.h"
 
 namespace blixard::memory {
 
@@ -130,10 +129,10 @@ class Columns {
   std::tuple<Ts&...> Row(size_t row, std::index_sequence<kColumn...>) {
     return std::tie(Start<kColumn>()[row]...);
   }
-  void CheckRow(size_t row) const { CHECK_LT(row, size_) << "row of a table of columns"; }
+  void CheckRow(size_t row) const { BLIXARD_CHECK_LT(row, size_) << "row of a table of columns"; }
 
   void Grow(size_t rows) {
-    CHECK_LE(rows, kMaxRows) << "rows of a table of columns";
+    BLIXARD_CHECK_LE(rows, kMaxRows) << "rows of a table of columns";
     Columns grown;
     grown.block_.reset(
         static_cast<char*>(::operator new(BlockBytes(rows), std::align_val_t{kAlignment})));

@@ -1,5 +1,7 @@
 #include "memory_optimization/arena.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"

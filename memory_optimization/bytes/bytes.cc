@@ -1,5 +1,7 @@
 #include "memory_optimization/bytes.h"
 
+#include <glog/logging.h>
+
 #include <cstring>
 
 #include "memory_optimization/pools/block_source.h"

@@ -1,5 +1,7 @@
 #include "memory_optimization/bytes_mut.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <functional>
 

@@ -3,19 +3,19 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_POOLS_OBJECT_POOL_CORE_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_POOLS_OBJECT_POOL_CORE_H_
 
-#include <glog/logging.h>
-#include <glog/raw_logging.h>
-
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
 #include <memory>
 #include <new>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "memory_optimization/logging/check.h"
 #include "memory_optimization/pool_checks.h"
 #include "memory_optimization/pool_config.h"
 #include "memory_optimization/pool_registry.h"
@@ -123,7 +123,7 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
 
   // Without object: it was not detached from this pool, which was reported.
   Taken Attach(T* object) {
-    CHECK(object != nullptr) << "object pool \"" << name_ << "\": attach of nullptr";
+    BLIXARD_CHECK(object != nullptr) << "object pool \"" << name_ << "\": attach of nullptr";
     ObjectHeader* header = HeaderOf(object);
     if (header->pool != this) {
       ReportPoolMisuse({.misuse = PoolMisuse::kForeignObject, .pool = name_, .object = object});
@@ -214,8 +214,9 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
   }
 
   static PoolConfig Checked(std::string_view name, const PoolConfig& config) {
-    CHECK_GE(config.max_size, 1u) << "object pool \"" << name << "\": max_size";
-    CHECK_LE(config.min_size, config.max_size) << "object pool \"" << name << "\": min_size";
+    BLIXARD_CHECK_GE(config.max_size, 1u) << "object pool \"" << name << "\": max_size";
+    BLIXARD_CHECK_LE(config.min_size, config.max_size)
+        << "object pool \"" << name << "\": min_size";
     return config;
   }
   MagazineDepotOptions DepotOptions() {
@@ -323,15 +324,18 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
       const std::string sites = is_recorded_
                                     ? records_.DescribeLive()
                                     : "record_call_sites (pool_config.h) would tell who has them\n";
-      CHECK(config_.on_leak != OnLeak::kAbort)
+      BLIXARD_CHECK(config_.on_leak != OnLeak::kAbort)
           << "object pool \"" << name_ << "\" destroyed with " << live << " objects out\n"
           << sites;
-      LOG(ERROR) << "object pool \"" << name_ << "\" destroyed with " << live << " objects out\n"
-                 << sites;
+      BLIXARD_LOG_ERROR() << "object pool \"" << name_ << "\" destroyed with " << live
+                          << " objects out\n"
+                          << sites;
     } catch (const std::bad_alloc&) {  // no memory to say by whom
-      RAW_CHECK(config_.on_leak != OnLeak::kAbort, "an object pool was destroyed with objects out");
-      RAW_LOG(ERROR, "an object pool was destroyed with %zu objects out",
-              static_cast<size_t>(live));
+      std::array<char, 80> message;
+      std::snprintf(message.data(), message.size(),
+                    "an object pool was destroyed with %zu objects out", static_cast<size_t>(live));
+      if (config_.on_leak == OnLeak::kAbort) RawLogFatal(message.data());
+      RawLogError(message.data());
     }
   }
 

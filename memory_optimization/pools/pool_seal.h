@@ -3,11 +3,10 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_POOLS_POOL_SEAL_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_POOLS_POOL_SEAL_H_
 
-#include <glog/logging.h>
-
 #include <atomic>
 #include <string_view>
 
+#include "memory_optimization/logging/check.h"
 #include "memory_optimization/pools/call_site.h"
 
 namespace blixard::memory {
@@ -19,9 +18,11 @@ class PoolSeal {
   bool is_set() const { return sealed_.load(std::memory_order_relaxed); }
 
   void CheckMayGrow(std::string_view pool, CallSite site) const {
-    CHECK(!is_set()) << "pool \"" << pool << "\" is sealed and would grow: no idle object for "
-                     << site.file_name() << ":" << site.line() << " (" << site.function_name()
-                     << "); raise min_size or the limits it is added up from";
+    BLIXARD_CHECK(!is_set()) << "pool \"" << pool
+                             << "\" is sealed and would grow: no idle object for "
+                             << site.file_name() << ":" << site.line() << " ("
+                             << site.function_name()
+                             << "); raise min_size or the limits it is added up from";
   }
 
  private:

@@ -2,11 +2,11 @@
 #ifndef BLIXARD_RAFT_CORE_FIXED_RING_H_
 #define BLIXARD_RAFT_CORE_FIXED_RING_H_
 
-#include <glog/logging.h>
-
 #include <array>
 #include <cstddef>
 #include <utility>
+
+#include "memory_optimization/logging/check.h"
 
 namespace blixard::raft {
 
@@ -20,7 +20,7 @@ class FixedRing {
 
   // 0 is the oldest. CHECKs position < size().
   T& operator[](size_t position) {
-    CHECK(position < size_) << "position " << position << " of " << size_;
+    BLIXARD_CHECK(position < size_) << "position " << position << " of " << size_;
     return elements_[(first_ + position) % N];
   }
   T& front() { return (*this)[0]; }
@@ -30,7 +30,7 @@ class FixedRing {
 
   // A new element as T{}, to be filled where it stands. CHECKs !full().
   T& emplace_back() {
-    CHECK(!full());
+    BLIXARD_CHECK(!full());
     return elements_[(first_ + size_++) % N] = T{};
   }
 
@@ -43,7 +43,7 @@ class FixedRing {
 
   // Forgets the oldest. CHECKs !empty().
   void drop_front() {
-    CHECK(!empty());
+    BLIXARD_CHECK(!empty());
     first_ = (first_ + 1) % N;
     --size_;
   }

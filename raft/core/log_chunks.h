@@ -3,8 +3,6 @@
 #ifndef BLIXARD_RAFT_CORE_LOG_CHUNKS_H_
 #define BLIXARD_RAFT_CORE_LOG_CHUNKS_H_
 
-#include <glog/logging.h>
-
 #include <array>
 #include <cstddef>
 #include <memory>
@@ -12,6 +10,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "memory_optimization/logging/check.h"
 #include "raft/core/entry.h"
 
 namespace blixard::raft {
@@ -30,7 +29,7 @@ class LogChunks {
 
   // `position` counts from 0 at the front and is below size() (CHECKed).
   const Entry& At(size_t position) const {
-    CHECK(position < size_) << "position " << position << " of " << size_;
+    BLIXARD_CHECK(position < size_) << "position " << position << " of " << size_;
     return Slot(front_ + position);
   }
 
@@ -57,8 +56,8 @@ class LogChunks {
   // one. They stay as they are until EndViews, even if they are truncated; payloads are kept as
   // long. CHECKs that there are fewer than kMaxLogViews already.
   absl::Span<const Entry> View(size_t position, size_t count) {
-    CHECK(views_ < kMaxLogViews);
-    CHECK(count > 0 && count <= CountAdjacent(position) && position + count <= size_);
+    BLIXARD_CHECK(views_ < kMaxLogViews);
+    BLIXARD_CHECK(count > 0 && count <= CountAdjacent(position) && position + count <= size_);
     const size_t slot = front_ + position;
     const Chunk* chunk = chunks_[slot / kLogChunkEntries].get();
     viewed_[views_++] = chunk;

@@ -2,11 +2,10 @@
 #ifndef BLIXARD_RAFT_CORE_PROGRESS_H_
 #define BLIXARD_RAFT_CORE_PROGRESS_H_
 
-#include <glog/logging.h>
-
 #include <cstddef>
 #include <cstdint>
 
+#include "memory_optimization/logging/check.h"
 #include "raft/core/inflights.h"
 #include "raft/core/node_status.h"
 #include "raft/core/types.h"
@@ -98,7 +97,7 @@ class Progress {
 
   // The leader's own: what is stable locally.
   void SetOwnMatch(LogIndex stable) {
-    CHECK(stable >= match_) << stable << " after " << match_;
+    BLIXARD_CHECK(stable >= match_) << stable << " after " << match_;
     match_ = stable;
     next_ = stable + 1;
   }

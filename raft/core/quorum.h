@@ -4,13 +4,12 @@
 #ifndef BLIXARD_RAFT_CORE_QUORUM_H_
 #define BLIXARD_RAFT_CORE_QUORUM_H_
 
-#include <glog/logging.h>
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
 #include "absl/types/span.h"
+#include "memory_optimization/logging/check.h"
 #include "raft/core/configuration.h"
 #include "raft/core/types.h"
 
@@ -54,7 +53,7 @@ LogIndex MajorityIndex(absl::Span<const ReplicaId> voters, const Acked& acked) {
     if (voters.size() <= kSmallGroup) [[likely]]
       return MajorityIndex<kSmallGroup>(voters, acked);
   }
-  CHECK_LE(voters.size(), kMost);
+  BLIXARD_CHECK_LE(voters.size(), kMost);
   LogIndex indexes[kMost];
   LogIndex* end = indexes;
   for (ReplicaId voter : voters) *end++ = acked(voter);

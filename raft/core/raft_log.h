@@ -9,14 +9,13 @@
 #ifndef BLIXARD_RAFT_CORE_RAFT_LOG_H_
 #define BLIXARD_RAFT_CORE_RAFT_LOG_H_
 
-#include <glog/logging.h>
-
 #include <algorithm>
 #include <cstddef>
 #include <utility>
 #include <vector>
 
 #include "absl/types/span.h"
+#include "memory_optimization/logging/check.h"
 #include "raft/core/entry.h"
 #include "raft/core/log_chunks.h"
 #include "raft/core/types.h"
@@ -74,9 +73,11 @@ class RaftLog {
   // CHECKs that it continues the log. Takes a chunk per kLogChunkEntries entries, a spare one if
   // compaction left one.
   void Append(Entry&& entry) {
-    CHECK(entry.index == last_index() + 1) << entry.index << " after " << last_index();  // no holes
-    CHECK(entry.term >= TermAt(last_index())) << entry.term << " after " << TermAt(last_index());
-    CHECK(entry.term > Term{0});
+    BLIXARD_CHECK(entry.index == last_index() + 1)
+        << entry.index << " after " << last_index();  // no holes
+    BLIXARD_CHECK(entry.term >= TermAt(last_index()))
+        << entry.term << " after " << TermAt(last_index());
+    BLIXARD_CHECK(entry.term > Term{0});
     waiting_bytes_ += EntryBytes(entry);
     chunks_.PushBack(std::move(entry));
   }
@@ -84,7 +85,7 @@ class RaftLog {
   void TruncateFrom(LogIndex from);
   // CHECKs index <= last_index(). An index below the present one changes nothing.
   void CommitTo(LogIndex index) {
-    CHECK(index <= last_index()) << "an entry that is not here was committed: " << index;
+    BLIXARD_CHECK(index <= last_index()) << "an entry that is not here was committed: " << index;
     commit_ = std::max(commit_, index);
   }
   // Drops entries up to `through` from memory; they must have been handed out (CHECKed) and not be
@@ -121,7 +122,8 @@ class RaftLog {
   bool HasUnstable() const { return persisting_ < last_index(); }
   absl::Span<const Entry> TakeUnstable(std::vector<Entry>& room);
   void StableTo(LogIndex index) {
-    CHECK(index <= last_index()) << index << " is stable and the log ends at " << last_index();
+    BLIXARD_CHECK(index <= last_index())
+        << index << " is stable and the log ends at " << last_index();
     stable_ = std::max(stable_, index);
     persisting_ = std::max(persisting_, stable_);
   }

@@ -2,8 +2,6 @@
 #ifndef BLIXARD_RPC_TRANSPORT_LINK_TABLE_H_
 #define BLIXARD_RPC_TRANSPORT_LINK_TABLE_H_
 
-#include <glog/logging.h>
-
 #include <array>
 #include <atomic>
 #include <cstddef>
@@ -12,6 +10,7 @@
 #include <thread>
 #include <utility>
 
+#include "memory_optimization/logging/check.h"
 #include "raft/core/types.h"
 
 namespace blixard::rpc {
@@ -45,10 +44,10 @@ class LinkTable {
 
   // CHECKs that there is room, and no link to `id`.
   void Add(raft::ReplicaId id, std::unique_ptr<Link> link) {
-    CHECK(!With(id, [](Link&) {})) << "there is a link to replica " << id;
+    BLIXARD_CHECK(!With(id, [](Link&) {})) << "there is a link to replica " << id;
     size_t free = 0;
     while (free < kMaxLinks && slots_[free].link != nullptr) ++free;
-    CHECK_LT(free, kMaxLinks) << "no room for a link to replica " << id;
+    BLIXARD_CHECK_LT(free, kMaxLinks) << "no room for a link to replica " << id;
     slots_[free].link = std::move(link);
     slots_[free].id.store(id, std::memory_order_seq_cst);
     if (free >= in_use_.load(std::memory_order_relaxed)) {

@@ -6,8 +6,6 @@
 #ifndef BLIXARD_RAFT_RUNTIME_SESSIONS_ROW_INDEX_H_
 #define BLIXARD_RAFT_RUNTIME_SESSIONS_ROW_INDEX_H_
 
-#include <glog/logging.h>
-
 #include <array>
 #include <bit>
 #include <cstddef>
@@ -16,6 +14,7 @@
 #include <memory>
 #include <vector>
 
+#include "memory_optimization/logging/check.h"
 #include "raft/runtime/sessions/reused_rows.h"
 
 namespace blixard::raft {
@@ -46,7 +45,7 @@ class RowIndex {
 
   // CHECKs that it is present.
   void Erase(uint32_t hash, uint32_t row) {
-    CHECK_GT(buckets_, 0u) << "row " << row << " is not in the index";
+    BLIXARD_CHECK_GT(buckets_, 0u) << "row " << row << " is not in the index";
     Bucket* bucket = &First(hash);
     uint32_t* link = nullptr;  // that leads to `bucket`
     while (true) {
@@ -63,7 +62,7 @@ class RowIndex {
         --size_;
         return;
       }
-      CHECK_NE(bucket->more, kNone) << "row " << row << " is not in the index";
+      BLIXARD_CHECK_NE(bucket->more, kNone) << "row " << row << " is not in the index";
       link = &bucket->more;
       bucket = &more_.rows.Mutable(*link);
     }

@@ -4,8 +4,6 @@
 #ifndef BLIXARD_RAFT_RUNTIME_SESSIONS_SHARED_PAGES_H_
 #define BLIXARD_RAFT_RUNTIME_SESSIONS_SHARED_PAGES_H_
 
-#include <glog/logging.h>
-
 #include <cstddef>
 #include <type_traits>
 #include <utility>
@@ -13,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "memory_optimization/buffer_pool.h"
+#include "memory_optimization/logging/check.h"
 
 namespace blixard::raft {
 
@@ -54,14 +53,14 @@ class SharedPages {
  private:
   static memory::Buffer NewPage() {
     absl::StatusOr<memory::Buffer> page = SharedPagePool().Acquire(kSharedPageBytes);
-    CHECK(page.ok()) << page.status();
+    BLIXARD_CHECK(page.ok()) << page.status();
     page->Resize(kSharedPageBytes);
     return *std::move(page);
   }
 
   static memory::Buffer CopyOf(const memory::Buffer& page) {
     absl::StatusOr<memory::Buffer> copy = SharedPagePool().AcquireCopy(page.view());
-    CHECK(copy.ok()) << copy.status();
+    BLIXARD_CHECK(copy.ok()) << copy.status();
     return *std::move(copy);
   }
 
