@@ -44,7 +44,7 @@ void BM_MessageArena(benchmark::State& state) {
   const std::string bytes = Request();
   google::protobuf::Arena arena;
   for (auto _ : state) {
-    auto* message = google::protobuf::Arena::CreateMessage<v1::CreateVmRequest>(&arena);
+    auto* message = v1::CreateVmRequest::default_instance().New(&arena);
     benchmark::DoNotOptimize(message->ParseFromString(bytes));
     arena.Reset();
   }

@@ -2,6 +2,7 @@
 
 #include <grpc/slice.h>
 #include <grpcpp/impl/grpc_library.h>
+#include <grpcpp/version_info.h>
 
 #include <cstddef>
 #include <new>
@@ -13,8 +14,10 @@
 namespace blixard::memory {
 namespace {
 
+#if GRPC_CPP_VERSION_MAJOR == 1 && GRPC_CPP_VERSION_MINOR <= 51
 // grpc::Slice works through a table that this fills, also before the first channel or server.
 const grpc::internal::GrpcLibraryInitializer initializer;
+#endif
 
 void DropShare(void* block) {
   internal::SharedBlock::Drop(static_cast<internal::SharedBlock*>(block));

@@ -34,13 +34,22 @@ absl::string_view NameOf(google::LogSeverity severity) {
   return kLogLevels[static_cast<size_t>(severity)];
 }
 
+// glog 0.7 deprecates timestamp() in favour of when(), which 0.6 lacks.
+absl::Time TimeOf(const auto& time) {
+  if constexpr (requires { time.when(); }) {
+    return absl::FromChrono(time.when());
+  } else {
+    return absl::FromTimeT(time.timestamp()) + absl::Microseconds(time.usec());
+  }
+}
+
 class JsonLines : public google::LogSink {
  public:
   using google::LogSink::send;
   // The log's lock is held: one line at a time.
   void send(google::LogSeverity severity, const char* /*path*/, const char* file, int line,
             const google::LogMessageTime& time, const char* message, size_t size) override {
-    const absl::Time at = absl::FromTimeT(time.timestamp()) + absl::Microseconds(time.usec());
+    const absl::Time at = TimeOf(time);
     const std::string text = absl::StrCat(
         ToJson({.time = absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", at, absl::UTCTimeZone()),
                 .level = NameOf(severity),
@@ -81,7 +90,7 @@ void SetLogFormat(const std::string& format) {
     google::AddLogSink(lines);
     // glog would write into files what it does not write to standard error.
     for (int severity = 0; severity < google::NUM_SEVERITIES; ++severity) {
-      google::SetLogDestination(severity, "");
+      google::SetLogDestination(static_cast<google::LogSeverity>(severity), "");
     }
     FLAGS_stderrthreshold = google::NUM_SEVERITIES;
   }
