@@ -1,0 +1,64 @@
+#!/usr/bin/env bash
+# examples/embedding with Bazel 7, through bazel_dep and a git override. No Bazel registry is contacted: Bazel comes
+# from conda-forge, and its rule sets are unpacked from the packages of Debian 14 (forky).
+set -euo pipefail
+# shellcheck source=tests/outside/platforms/platform.sh
+. "$TEST_SRCDIR/$TEST_WORKSPACE/tests/outside/platforms/platform.sh"
+
+work=$cache/bzlmod
+
+# Leaves this machine's apt state alone.
+unpack_rule_sets() {
+  local apt=$TEST_TMPDIR/apt mirror package
+  local options=(-qq -o Dir::Etc::sourcelist="$apt/sources.list" -o Dir::Etc::sourceparts="$apt/none"
+    -o Dir::State::lists="$apt/lists" -o Dir::State::status="$apt/status" -o Dir::Cache="$apt")
+  mirror=$(debian_mirror)
+  mkdir -p "$apt"/{lists/partial,none}
+  : >"$apt/status"
+  echo "deb $mirror forky main" >"$apt/sources.list"
+  apt-get "${options[@]}" update
+  env -C "$apt" apt-get "${options[@]}" download bazel-{platforms,skylib,features} \
+    bazel-rules-{cc,java,license,proto,python}
+  for package in "$apt"/*.deb; do dpkg --extract "$package" "$apt/root"; done
+  mv "$apt/root/usr/share/bazel" "$work/rule_sets"
+}
+
+print_settings() {
+  local name
+  echo "startup --batch --output_base=$work/output"
+  echo "build --disk_cache=$work/disk_cache --test_output=errors"
+  echo "common --registry=file://$work/registry --repository_disable_download --lockfile_mode=off"
+  echo "common --override_module=platforms=$work/rule_sets/tools/platforms"
+  for name in skylib features; do echo "common --override_module=bazel_$name=$work/rule_sets/tools/$name"; done
+  for name in cc java license proto python; do
+    echo "common --override_module=rules_$name=$work/rule_sets/rules/$name"
+  done
+  # Bazel declares these modules. Leaving them empty also shows that Blixard does not use the embedder's protobuf.
+  for name in buildozer protobuf zlib apple_support; do
+    mkdir -p "$work/empty/$name"
+    : >"$work/empty/$name/BUILD"
+    echo "module(name = '$name')" >"$work/empty/$name/MODULE.bazel"
+    echo "common --override_module=$name=$work/empty/$name"
+  done
+  # Every test rule depends on this download, which only `bazel coverage` runs.
+  name=bazel_tools~remote_coverage_tools_extension~remote_coverage_tools
+  echo "common --override_repository=$name=$work/blixard/third_party/remote_coverage_tools"
+}
+
+bazel7() {
+  in_clean_environment JAVA_HOME="$cache/bazel7/lib/jvm" "$cache/bazel7/bin/bazel" \
+    --nosystem_rc --bazelrc="$work/bazelrc" "$@"
+}
+
+conda_environment "$cache/bazel7" bazel=7.7.1
+mkdir -p "$work/registry"
+[ -d "$work/rule_sets" ] || unpack_rule_sets
+print_settings >"$work/bazelrc"
+clone_into "$work/blixard"
+
+rm -rf "$work/program"
+cp -r "$work/blixard/examples/embedding" "$work/program"
+cd "$work/program"
+sed -i "s|/path/to/blixard|$work/blixard|; s|COMMIT|$(git -C "$work/blixard" rev-parse HEAD)|" MODULE.bazel
+bazel7 build --nobuild //... @blixard//:all
+bazel7 test --keep_going //...

@@ -1,0 +1,24 @@
+#!/usr/bin/env bash
+# tools/demo, tools/package and tools/test in a Debian 13 root that starts with only git. Arguments go to tools/test.
+set -euo pipefail
+# shellcheck source=tests/outside/platforms/platform.sh
+. "$TEST_SRCDIR/$TEST_WORKSPACE/tests/outside/platforms/platform.sh"
+
+[ "$(id -u)" -eq 0 ] || fail "this test needs root"
+require mmdebstrap unshare
+root=$cache/debian13
+if [ ! -d "$root" ]; then
+  mirror=$(debian_mirror)
+  rm -rf --one-file-system "$root.partial"
+  # In a hook, $1 is the new root.
+  # shellcheck disable=SC2016
+  mmdebstrap --variant=apt --include=git --quiet --dpkgopt=force-unsafe-io --format=directory \
+    --setup-hook='cp -r /etc/apt/apt.conf.d "$1/etc/apt/"' trixie "$root.partial" "$mirror" </dev/null
+  mv "$root.partial" "$root"
+fi
+cp /etc/{hosts,resolv.conf} "$root/etc"
+clone_into "$root/blixard"
+
+# Mounts and processes end with their namespaces.
+in_clean_environment HOME=/root unshare --mount --pid --kill-child --mount-proc --root="$root" --wd=/blixard \
+  tests/outside/platforms/debian_13_steps.sh "$@"
