@@ -1,0 +1,55 @@
+#!/usr/bin/env bash
+# Library lookup against a fake installation prefix: linker flags, search paths and the report of what is missing.
+set -euo pipefail
+cd "$TEST_SRCDIR/$TEST_WORKSPACE"
+# shellcheck source=tools/packages.sh
+. tools/packages.sh
+prefix=$TEST_TMPDIR/prefix
+mkdir -p "$prefix"/{bin,include,lib/pkgconfig}
+export PKG_CONFIG_PATH=$prefix/lib/pkgconfig
+
+# module NAME REQUIRES [FLAGS]
+module() {
+  printf '%s\n' "includedir=$prefix/include" "libdir=$prefix/lib" "Name: $1" "Description: $1" "Version: 1" \
+    "Requires: $2" "Libs: -l$1 ${3:-}" >"$PKG_CONFIG_PATH/$1.pc"
+}
+
+# expect STATUS PATTERN COMMAND...   matches the command's output, joined into one line.
+expect() {
+  local output status=0
+  output=$("${@:3}" 2>&1 | paste -sd' ') || status=$?
+  # shellcheck disable=SC2053
+  [[ $status == "$1" && $output == $2 ]] || { echo "${*:3}: want $1 and \"$2\", got $status and \"$output\""; exit 1; }
+}
+
+link_flags=third_party/system/link_flags.sh
+module bottom '' '-Wl,--push-state,--as-needed -latomic -Wl,--pop-state'
+module middle 'bottom = 1'
+module top 'bottom, middle'
+module broken absent
+expect 0 '-ltop -lmiddle -lbottom --push-state --as-needed -latomic --pop-state' $link_flags '' top
+expect 0 '-lfallback' $link_flags -lfallback absent
+expect 1 'pkg-config cannot find absent*' $link_flags '' absent
+expect 1 '*' $link_flags '' broken
+
+# A graph with 2^38 paths, which pkgconf 1.x does not finish on its own.
+requires=
+for layer in {1..40}; do
+  module "layer$layer" "$requires"
+  requires+=" layer$layer"
+done
+expect 0 "$(echo -llayer{40..1})" $link_flags '' layer40
+
+install /dev/null "$prefix/bin/protoc"
+PATH=$prefix/bin:$PATH expect 0 "*'PATH=$prefix/bin:*CPLUS_INCLUDE_PATH=*$prefix/include'*-rpath,$prefix/lib'" \
+  search_path_settings <<<layer40
+PATH=/usr/bin:/bin PKG_CONFIG_PATH='' CPLUS_INCLUDE_PATH='' expect 0 '' search_path_settings <<<zlib
+
+# On another distribution nothing is installed, and only what is missing is reported.
+is_supported_debian() { false; }
+blixard_packages() { printf '%s\n' 'a program:sh A' 'b module:top B' 'c module:extra C' 'd header:extra.h D' 'e - E'; }
+expect 2 'Missing dependencies:   module extra * C (Debian: c)   header extra.h * D (Debian: d) Install*' \
+  ensure_packages install
+module extra ''
+touch "$prefix/include/extra.h"
+expect 0 '' ensure_packages install
