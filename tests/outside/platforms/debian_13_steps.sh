@@ -2,9 +2,6 @@
 # The part of debian_13_test.sh that runs inside the root, in a clone.
 set -euxo pipefail
 grep -qx 'VERSION_ID="13"' /etc/os-release
-mount -t tmpfs tmpfs /dev/shm
-mount -t devpts devpts /dev/pts
-mount -t sysfs -o ro sysfs /sys
 trap 'bazel shutdown' EXIT
 
 development_packages() { dpkg --get-selections 'clang*' shellcheck 'libbenchmark*' 'libraft*' 'libgtest*' 2>/dev/null; }

@@ -20,5 +20,10 @@ cp /etc/{hosts,resolv.conf} "$root/etc"
 clone_into "$root/blixard"
 
 # Mounts and processes end with their namespaces.
-in_clean_environment HOME=/root unshare --mount --pid --kill-child --mount-proc --root="$root" --wd=/blixard \
-  tests/outside/platforms/debian_13_steps.sh "$@"
+cd "$root"
+in_clean_environment HOME=/root unshare --mount --pid --kill-child sh -ec '
+  mount -t proc proc proc
+  mount -t sysfs -o ro sysfs sys
+  mount -t tmpfs tmpfs dev/shm
+  mount -t devpts devpts dev/pts
+  exec chroot . env -C /blixard tests/outside/platforms/debian_13_steps.sh "$@"' sh "$@"
