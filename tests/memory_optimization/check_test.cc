@@ -4,10 +4,6 @@
 
 #include <cstdlib>
 
-#if defined(LOG) || defined(CHECK)
-#error "glog's macros are defined despite BLIXARD_NO_GLOG_MACROS"
-#endif
-
 namespace blixard::memory {
 namespace {
 

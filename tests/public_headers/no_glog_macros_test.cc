@@ -1,4 +1,6 @@
 // With BLIXARD_NO_GLOG_MACROS, no public header defines or uses LOG and CHECK.
+#ifndef __clang_analyzer__  // tools/lint does not have the generated list of headers
+
 #include <gmock/gmock.h>
 
 // The program's own macros. A header that used one like glog's would not compile.
@@ -21,3 +23,5 @@ TEST(NoGlogMacrosTest, ProgramKeepsItsOwnMacros) {
 
 }  // namespace
 }  // namespace blixard
+
+#endif
