@@ -21,7 +21,7 @@ std::string FolderOf(const std::string& path) {
 }
 
 absl::Status Damaged(const std::string& path, absl::string_view what) {
-  return absl::DataLossError(absl::StrCat(path, ": want a whole backup, got ", what));
+  return absl::DataLossError(absl::StrCat(path, " is not a valid backup: ", what));
 }
 
 }  // namespace
@@ -67,7 +67,8 @@ absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::Open(raft::FileSyste
   if (!file.ok()) return file.status();
   const absl::StatusOr<uint64_t> size = (*file)->Size();
   if (!size.ok()) return size.status();
-  if (*size < kMagic.size() + kTrailerBytes) return Damaged(path, absl::StrCat(*size, " bytes"));
+  if (*size < kMagic.size() + kTrailerBytes)
+    return Damaged(path, absl::StrCat("the file has only ", *size, " bytes"));
   std::array<char, kMagic.size()> magic;
   std::array<char, kTrailerBytes> trailer;
   for (const auto& [at, into] :
@@ -75,16 +76,17 @@ absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::Open(raft::FileSyste
         std::pair(*size - kTrailerBytes, absl::MakeSpan(trailer.data(), trailer.size()))}) {
     const absl::StatusOr<size_t> read = (*file)->Read(at, into);
     if (!read.ok()) return read.status();
-    if (*read != into.size()) return Damaged(path, "one that grows shorter");
+    if (*read != into.size()) return Damaged(path, "the file shrank while being read");
   }
-  if (absl::string_view(magic.data(), magic.size()) != kMagic) return Damaged(path, "another file");
+  if (absl::string_view(magic.data(), magic.size()) != kMagic)
+    return Damaged(path, "unrecognized file format");
   auto reader = std::unique_ptr<BackupReader>(new BackupReader(path));
   memory::ByteReader end({trailer.data(), trailer.size()});
   reader->file_ = *std::move(file);
   reader->bytes_ = end.Get<uint64_t>();
   reader->wanted_crc32c_ = end.Get<uint32_t>();
   if (reader->bytes_ != *size - kMagic.size() - kTrailerBytes) {
-    return Damaged(path, "one that was cut off");
+    return Damaged(path, "the file is truncated");
   }
   return reader;
 }
@@ -93,11 +95,10 @@ absl::StatusOr<size_t> BackupReader::Read(absl::Span<char> into) {
   const size_t wanted = static_cast<size_t>(std::min<uint64_t>(into.size(), bytes_ - read_));
   const absl::StatusOr<size_t> read = file_->Read(kMagic.size() + read_, into.subspan(0, wanted));
   if (!read.ok()) return read.status();
-  if (*read != wanted) return Damaged(path_, "one that grows shorter");
+  if (*read != wanted) return Damaged(path_, "the file shrank while being read");
   crc32c_ = raft::ExtendCrc32c(crc32c_, {into.data(), wanted});
   read_ += wanted;
-  if (read_ == bytes_ && crc32c_ != wanted_crc32c_)
-    return Damaged(path_, "other bytes than were written");
+  if (read_ == bytes_ && crc32c_ != wanted_crc32c_) return Damaged(path_, "checksum mismatch");
   return wanted;
 }
 

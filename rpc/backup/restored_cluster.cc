@@ -76,13 +76,12 @@ raft::LogIndex FirstIndex(raft::LogIndex backup, absl::Time now) {
 
 absl::Status Validate(const RestoreOptions& options) {
   if (options.directory.empty()) {
-    return absl::InvalidArgumentError("directory: want a path, got none");
+    return absl::InvalidArgumentError("a target directory is required");
   }
   if (absl::ToUnixSeconds(options.time) <= 0) {
-    return absl::InvalidArgumentError("time: want that of the restore, got none");
+    return absl::InvalidArgumentError("the restore time is required");
   }
-  if (options.voters.empty())
-    return absl::InvalidArgumentError("peers: want at least one, got none");
+  if (options.voters.empty()) return absl::InvalidArgumentError("at least one peer is required");
   for (const auto& [id, address] : options.voters) {
     absl::Status valid = CheckHostPort("peers", address);
     if (!valid.ok()) return valid;
@@ -128,7 +127,7 @@ absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
   const absl::StatusOr<std::vector<std::string>> log = files.List(options.directory + "/wal");
   if ((*store)->newest().has_value() || (log.ok() && !log->empty())) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "directory: want an empty one, got ", options.directory, ", which holds a replica"));
+        options.directory, " already holds a replica's data; restore to an empty directory"));
   }
   // Groups of before, with an identity or without: their terms are elections, or earlier seconds.
   // So a log that one of their replicas still has never passes for one that goes on from here.

@@ -61,7 +61,7 @@ absl::Status Print(const BackupSummary& summary, const std::string& file, const 
     report.set_bytes(summary.bytes);
     std::cout << ToJson(report) << "\n";
   } else {
-    std::cout << fmt::format("{}: {} nodes, {} VMs, {} bytes, as of entry {}\n", done,
+    std::cout << fmt::format("{}: {} nodes, {} VMs, {} bytes, at log index {}\n", done,
                              summary.nodes, summary.vms, summary.bytes, summary.applied_index);
   }
   return absl::OkStatus();
@@ -107,7 +107,7 @@ absl::Status ConfirmReplacing(const BackupFlags& flags) {
   const uintmax_t bytes = std::filesystem::file_size(flags.file, none);
   if (none || !flags.confirmation.IsWanted()) return absl::OkStatus();
   return flags.confirmation.Ask(
-      fmt::format("{} is there already, with {} bytes, and will be replaced", flags.file, bytes));
+      fmt::format("{} already exists ({} bytes) and will be overwritten", flags.file, bytes));
 }
 
 absl::Status ConfirmFilling(const BackupFlags& flags) {
@@ -115,15 +115,15 @@ absl::Status ConfirmFilling(const BackupFlags& flags) {
   const std::filesystem::directory_iterator files(flags.directory, none);
   const auto count = std::distance(begin(files), end(files));
   if (count == 0 || !flags.confirmation.IsWanted()) return absl::OkStatus();
-  return flags.confirmation.Ask(fmt::format(
-      "{} is there already, with {} files or folders, and will get the state of a replica",
-      flags.directory, count));
+  return flags.confirmation.Ask(
+      fmt::format("{} already exists and has {} entries; the backup will be restored into it",
+                  flags.directory, count));
 }
 
 absl::Status Save(const BackupFlags& flags, const CommandContext& context) {
   raft::PosixFileSystem files;
   if (flags.file.empty() == flags.folder.empty()) {
-    return absl::InvalidArgumentError("want a file or --folder, got both or none");
+    return absl::InvalidArgumentError("specify either a file or --folder");
   }
   if (absl::Status wanted = ConfirmReplacing(flags); !wanted.ok()) return wanted;
   std::string file = flags.file;
@@ -147,7 +147,7 @@ absl::Status Verify(const BackupFlags& flags, const CommandContext& context) {
   raft::PosixFileSystem files;
   const absl::StatusOr<BackupSummary> summary = VerifyBackup(files, flags.file);
   if (!summary.ok()) return summary.status();
-  return Print(*summary, flags.file, absl::StrCat(flags.file, " is whole"), context);
+  return Print(*summary, flags.file, absl::StrCat(flags.file, " is valid"), context);
 }
 
 absl::Status AddPeer(const std::string& word, RestoreOptions& options) {
@@ -159,7 +159,7 @@ absl::Status AddPeer(const std::string& word, RestoreOptions& options) {
         absl::StrCat("--peer: want ID=HOST:PORT, got \"", word, "\"; ", wrong));
   }
   if (options.voters.emplace(raft::ReplicaId{id}, parts.second).second) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("--peer: want each id once, got ", id, " twice"));
+  return absl::InvalidArgumentError(absl::StrCat("--peer: duplicate replica ID ", id));
 }
 
 absl::Status Restore(const BackupFlags& flags, const CommandContext& context) {
@@ -180,7 +180,8 @@ absl::Status Restore(const BackupFlags& flags, const CommandContext& context) {
   absl::Status printed =
       Print(*summary, flags.file, absl::StrCat("restored to ", flags.directory), context);
   if (!context.json()) {
-    std::cout << "copy it to where each replica keeps its data, then start them: blixardd serve\n";
+    std::cout << "copy this directory to each replica's --data-dir, then start the replicas with "
+                 "blixardd serve\n";
   }
   return printed;
 }
@@ -190,13 +191,14 @@ absl::Status Restore(const BackupFlags& flags, const CommandContext& context) {
 void AddBackupCommand(CLI::App& app, CommandContext& context) {
   auto flags = std::make_shared<BackupFlags>();
   CLI::App* const backup =
-      app.add_subcommand("backup", "Copies of the whole state: save, verify, restore");
+      app.add_subcommand("backup", "Save, verify and restore backups of the cluster state");
   backup->require_subcommand(1);
   backup->footer(
       "Examples:\n"
       "  blixardctl backup save today.backup\n"
-      "  blixardctl backup verify today.backup\n"
-      "Exit codes: 0 done; 1 refused, or the copy is damaged; 2 wrong usage; 3 no answer.");
+      "  blixardctl backup verify today.backup\n\n"
+      "Exit codes: 0 success; 1 rejected, or corrupt backup; 2 usage error; 3 cluster "
+      "unavailable.");
   const auto add = [&](const char* verb, const char* what, auto step) {
     CLI::App* const command = backup->add_subcommand(verb, what);
     command->callback([flags, &context, step] {
@@ -205,12 +207,12 @@ void AddBackupCommand(CLI::App& app, CommandContext& context) {
     });
     return command;
   };
-  CLI::App* const save =
-      add("save", "Fetch a copy from a replica, which goes on serving, and verify it", Save);
-  save->add_option("file", flags->file, "Where it goes");
-  save->add_option("--folder", flags->folder, "Or a folder, where its name tells the time");
+  CLI::App* const save = add("save", "Save and verify an online backup", Save);
+  save->add_option("file", flags->file, "Backup file to write; required unless --folder is set");
+  save->add_option("--folder", flags->folder,
+                   "Directory in which to write a backup with a timestamped name");
   save->add_option("--keep", flags->keep,
-                   "With --folder: remove all but so many of the latest; 0 = none")
+                   "With --folder, keep only this many of the newest backups; 0 keeps all")
       ->capture_default_str();
   flags->reads.AddTo(*save);
   flags->confirmation.AddTo(*save);
@@ -219,28 +221,32 @@ void AddBackupCommand(CLI::App& app, CommandContext& context) {
       "  blixardctl backup save today.backup\n"
       "  blixardctl backup save --folder /var/backups/blixard --keep 14");
   CLI::App* const verify =
-      add("verify", "Read a copy through, down to the digest of the state", Verify);
-  verify->add_option("file", flags->file, "The copy")->required();
+      add("verify", "Verify the checksum and state digest of a backup", Verify);
+  verify->footer("Example:\n  blixardctl backup verify today.backup");
+  verify->add_option("file", flags->file, "Backup file to read")->required();
   CLI::App* const restore =
-      add("restore", "Make the data of the replicas of a new cluster from a copy", Restore);
-  restore->add_option("file", flags->file, "The copy")->required();
-  restore->add_option("--to", flags->directory, "A folder that is made; no replica may be there")
+      add("restore", "Create the data directory of a new cluster from a backup", Restore);
+  restore->add_option("file", flags->file, "Backup file to read")->required();
+  restore
+      ->add_option("--to", flags->directory,
+                   "Data directory to create; must not hold a replica's data")
       ->required();
   restore
       ->add_option("--peer", flags->peers,
-                   "ID=HOST:PORT of every replica that begins the new cluster; may be repeated")
+                   "Initial voter of the new cluster, ID=HOST:PORT. Repeat for every replica")
       ->required()
       ->allow_extra_args(false);
-  restore->add_option("--cluster", flags->cluster, "As for blixardd serve")
+  restore
+      ->add_option("--cluster", flags->cluster, "Cluster ID; must match blixardd serve --cluster")
       ->capture_default_str()
       ->check(WrongMemberId);
   flags->confirmation.AddTo(*restore);
   restore->footer(
-      "Every replica begins with a copy of the same folder. Nothing that a replica of the old "
-      "cluster "
-      "still has comes into theirs.\nExample:\n"
-      "  blixardctl backup restore today.backup --to data --peer 1=10.0.0.1:7001 "
-      "--peer 2=10.0.0.2:7001 --peer 3=10.0.0.3:7001");
+      "Restore once and start every replica from a copy of the resulting directory. Replicas of "
+      "the old cluster cannot join the new cluster with their old data.\n\n"
+      "Example:\n"
+      "  blixardctl backup restore today.backup --to data \\\n"
+      "    --peer 1=10.0.0.1:7001 --peer 2=10.0.0.2:7001 --peer 3=10.0.0.3:7001");
 }
 
 }  // namespace blixard::rpc

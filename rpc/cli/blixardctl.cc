@@ -22,27 +22,28 @@ int main(int argc, char** argv) {
   FLAGS_logtostderr = true;
   google::InitGoogleLogging(argv[0]);
   blixard::rpc::CommandContext context;
-  CLI::App app("Talk to a Blixard placement cluster", "blixardctl");
+  CLI::App app("Command-line client for a Blixard placement cluster", "blixardctl");
   app.require_subcommand(1);
   blixard::rpc::AddCommonFlags(app);
   blixard::rpc::AddConnectionFlags(app, context);
-  app.add_option("--output", context.output, "How results are printed: text or json")
+  app.add_option("--output", context.output, "Output format")
       ->capture_default_str()
       ->check(CLI::IsMember({"text", "json"}));
-  app.add_option("--timeout", context.timeout_s, "Seconds until a call is given up")
+  app.add_option("--timeout", context.timeout_s,
+                 "Timeout of each request, including retries, in seconds")
       ->capture_default_str()
       ->check(CLI::Range(0.1, 3600.0));
   app.footer(
+      "These options are accepted by every subcommand. Precedence: flags (including --context), "
+      "environment, current context. Setting endpoints disables any context of lower "
+      "precedence.\n\n"
+      "With --output json, IDs, counts and sizes are JSON numbers, exact up to 2^53 - 1.\n\n"
       "Example:\n"
       "  export BLIXARD_ENDPOINTS=127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003\n"
       "  blixardctl node register rack1-a --vcpu 48 --memory-gib 768\n"
-      "  blixardctl vm create web-1 --vcpu 2 --memory-gib 512M\n"
-      "Flags, --context too, count more than the environment, which counts more than the context "
-      "in use\n(blixardctl context use), which counts more than defaults. Endpoints make a context "
-      "void that\ncounts less than they do.\n"
-      "With --output json, numbers are numbers of JSON: ids, counts and sizes are exact up to 2^53 "
-      "- 1.\n"
-      "Exit codes: 0 done; 1 refused, or a check failed; 2 wrong usage; 3 no answer.");
+      "  blixardctl vm create web-1 --vcpu 2 --memory-gib 512M\n\n"
+      "Exit codes: 0 success; 1 rejected, or a check failed; 2 usage error; 3 cluster "
+      "unavailable.");
   app.fallthrough();
   blixard::rpc::AddBackupCommand(app, context);
   blixard::rpc::AddClusterCommand(app, context);

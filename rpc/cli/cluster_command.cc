@@ -77,32 +77,36 @@ absl::Status Health(CommandContext& context) {
 }  // namespace
 
 void AddClusterCommand(CLI::App& app, CommandContext& context) {
-  CLI::App* const cluster = app.add_subcommand("cluster", "The cluster as a whole");
+  CLI::App* const cluster =
+      app.add_subcommand("cluster", "Inspect the cluster and manage its members");
   cluster->require_subcommand(1);
   cluster->footer(
       "Examples:\n"
       "  blixardctl cluster health\n"
       "  blixardctl cluster status\n"
       "  blixardctl cluster members\n"
-      "  blixardctl cluster add 4 10.0.0.4:7000\n"
-      "Exit codes: 0 done; 1 refused; 2 wrong usage; 3 no answer.");
+      "  blixardctl cluster add 4 10.0.0.4:7000\n\n"
+      "Exit codes: 0 success; 1 rejected; 2 usage error; 3 cluster unavailable.");
   CLI::App* const status =
-      cluster->add_subcommand("status", "Ask every replica of --endpoints about itself");
+      cluster->add_subcommand("status", "Show the status of every replica in --endpoints");
   status->footer(
-      "Shows how far the log of each replica goes, its newest snapshot and its disk, what is "
-      "wrong, "
-      "and of the\nleader how its followers keep up and where proposals spend their time.\n"
-      "Exit code 3 if a replica does not answer.");
+      "Shows each replica's log indexes, latest snapshot, disk space and problems. For the leader, "
+      "also shows replication progress and proposal latency by stage.\n\n"
+      "Example:\n"
+      "  blixardctl cluster status\n\n"
+      "Exits with code 3 if a replica is unreachable.");
   status->callback([&context] {
     const absl::Status done = Status(context);
     if (!done.ok()) context.Fail(done);
   });
   CLI::App* const health =
-      cluster->add_subcommand("health", "Say whether anything needs a person, and what");
+      cluster->add_subcommand("health", "Check cluster health and list problems");
   health->footer(
-      "Asks every replica of --endpoints. Exit codes: 0 healthy; 1 something needs a person; 3 "
-      "nobody answers.\nExample, for cron or a monitor:\n"
-      "  report=$(blixardctl cluster health) || mail -s blixard root <<<\"$report\"");
+      "Queries every replica in --endpoints.\n\n"
+      "Examples:\n"
+      "  blixardctl cluster health\n"
+      "  report=$(blixardctl cluster health) || mail -s blixard root <<<\"$report\"\n\n"
+      "Exit codes: 0 healthy; 1 unhealthy; 2 usage error; 3 no replica is reachable.");
   health->callback([&context] {
     const absl::Status done = Health(context);
     if (!done.ok()) context.Fail(done);

@@ -131,10 +131,10 @@ std::string FormatCounters(const v1::ClusterStatus& status) {
 std::string FormatFollowers(const v1::ClusterMember& leader) {
   std::string text = fmt::format("\nfollowers of replica {}\n{:>7} {:<8} {:<10} {:>9} {:>9}  {}\n",
                                  leader.replica_id(), "replica", "role", "state", "match", "behind",
-                                 "sent nothing because");
+                                 "pause reason");
   for (const v1::ClusterFollower& follower : leader.followers()) {
     std::string why = follower.paused_because() == "none" ? "" : follower.paused_because();
-    if (!follower.active()) why += why.empty() ? "(silent)" : " (silent)";
+    if (!follower.active()) why += why.empty() ? "(unreachable)" : " (unreachable)";
     text +=
         fmt::format("{:>7} {:<8} {:<10} {:>9} {:>9}  {}\n", follower.replica_id(), follower.role(),
                     follower.state(), follower.match_index(), follower.behind(), why);
@@ -220,13 +220,13 @@ std::string Format(const v1::ClusterStatus& status) {
   for (const std::string& trouble : FindTroubles(status)) text += trouble + "\n";
   for (const v1::ClusterMember& member : status.members()) {
     if (member.outgoing_voters_size() > 0) {
-      text +=
-          fmt::format("replica {}: a change of several voters is under way\n", member.replica_id());
+      text += fmt::format("replica {}: a joint consensus membership change is in progress\n",
+                          member.replica_id());
     }
     if (member.is_open()) {
-      text +=
-          fmt::format("replica {}: whoever reaches {} may read and change everything: see --tls\n",
-                      member.replica_id(), member.address());
+      text += fmt::format(
+          "replica {}: {} allows unauthenticated read and write access; see blixardd serve --tls\n",
+          member.replica_id(), member.address());
     }
   }
   text += FormatCounters(status);

@@ -40,7 +40,7 @@ struct CommandContext {
 
  private:
   static constexpr char kLookAtTheCluster[] =
-      "check that the replicas named by --endpoints run: blixardctl cluster status";
+      "check that the replicas in --endpoints are running: blixardctl cluster status";
 };
 
 }  // namespace blixard::rpc

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "rpc/cli/help_format.h"
 #include "rpc/cli/usage_error.h"
 
 namespace blixard::rpc {
@@ -41,8 +42,9 @@ int Parse(CLI::App& app, const Arguments& arguments, const int& command_exit_cod
 }  // namespace
 
 void AddCommonFlags(CLI::App& app) {
-  app.set_help_all_flag("--help-all", "Help of all sub-commands");
-  app.set_version_flag("--version", app.get_name() + " " + kVersion, "Show the version");
+  SetHelpFormat(app);
+  app.set_help_all_flag("--help-all", "Print the help of all subcommands and exit");
+  app.set_version_flag("--version", app.get_name() + " " + kVersion, "Print the version and exit");
   app.failure_message(DescribeUsageError);
 }
 

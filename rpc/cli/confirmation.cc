@@ -14,7 +14,7 @@ bool Confirmation::IsWanted() const {
 }
 
 absl::Status Confirmation::Ask(const std::string& what) const {
-  std::cerr << what << "\nGo on? Only yes does: " << std::flush;
+  std::cerr << what << "\nType \"yes\" to continue: " << std::flush;
   std::string answer;
   if (!std::getline(std::cin, answer)) std::cerr << "\n";  // Ctrl-D ends no line
   if (absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(answer), "yes")) return absl::OkStatus();

@@ -13,7 +13,7 @@ struct Confirmation {
   bool yes = false;
 
   // `command` must not outlive this object.
-  void AddTo(CLI::App& command) { command.add_flag("--yes", yes, "Do it without asking"); }
+  void AddTo(CLI::App& command) { command.add_flag("--yes", yes, "Skip the confirmation prompt"); }
 
   // Only on a terminal, so that scripts run as ever.
   bool IsWanted() const;

@@ -82,20 +82,23 @@ absl::Status AddContext(CLI::App& app, CommandContext& context) {
 }  // namespace
 
 void AddConnectionFlags(CLI::App& app, CommandContext& context) {
-  app.add_option(kContext, context.name, "A cluster by its name: blixardctl context add")
+  app.add_option(kContext, context.name,
+                 "Context to use (see blixardctl context). Default: the current context")
       ->envname("BLIXARD_CONTEXT");
-  app.add_option(kEndpoints, context.endpoints, "HOST:PORT of the replicas, with commas between")
+  app.add_option(kEndpoints, context.endpoints, "Comma-separated replica addresses, HOST:PORT")
       ->delimiter(',')
       ->allow_extra_args(false)  // what comes next may be a name
       ->envname("BLIXARD_ENDPOINTS");
   app.add_option(kTlsCa, context.tls.authority,
-                 "PEM: the authority of the replicas' certificates, if they want TLS")
+                 "CA certificate (PEM) for verifying the replicas; enables TLS")
       ->envname("BLIXARD_TLS_CA");
-  app.add_option(kTlsCert, context.tls.certificate, "PEM: your certificate")
+  app.add_option(kTlsCert, context.tls.certificate, "Client certificate (PEM) for mutual TLS")
       ->envname("BLIXARD_TLS_CERT");
-  app.add_option(kTlsKey, context.tls.key, "PEM: its key")->envname("BLIXARD_TLS_KEY");
-  app.add_option(kTokenFile, context.tls.token,
-                 "A file that holds your token, if you have one in place of a certificate")
+  app.add_option(kTlsKey, context.tls.key, "Private key (PEM) for --tls-cert")
+      ->envname("BLIXARD_TLS_KEY");
+  app.add_option(
+         kTokenFile, context.tls.token,
+         "File with a bearer token, an alternative to a client certificate; requires --tls-ca")
       ->envname("BLIXARD_TOKEN_FILE");
 }
 
@@ -105,8 +108,8 @@ void CompleteConnection(CLI::App& app, CommandContext& context) {
     if (!added.ok()) throw CLI::ValidationError(std::string(added.message()));
     if (context.endpoints.empty()) {
       throw CLI::ValidationError(
-          "--endpoints: want HOST:PORT of the replicas, or a context in use (blixardctl context "
-          "use), got neither");
+          "no endpoints configured: set --endpoints or BLIXARD_ENDPOINTS, or select a context with "
+          "blixardctl context use");
     }
   }
   const absl::Status valid = context.tls.Validate();

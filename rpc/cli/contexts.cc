@@ -28,14 +28,13 @@ std::string FromEnvironment(const char* name) {
 absl::Status Validate(const v1::Contexts& contexts) {
   std::set<absl::string_view> names;
   for (const v1::Context& one : contexts.contexts()) {
-    if (one.name().empty()) return absl::InvalidArgumentError("name: want one, got none");
+    if (one.name().empty()) return absl::InvalidArgumentError("a context has no name");
     if (!names.insert(one.name()).second) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("name: want each once, got ", one.name(), " twice"));
+      return absl::InvalidArgumentError(absl::StrCat("duplicate context \"", one.name(), "\""));
     }
     if (one.endpoints().empty()) {
       return absl::InvalidArgumentError(
-          absl::StrCat("endpoints of ", one.name(), ": want HOST:PORT of the replicas, got none"));
+          absl::StrCat("context \"", one.name(), "\" has no endpoints"));
     }
   }
   return absl::OkStatus();
@@ -67,8 +66,8 @@ absl::StatusOr<v1::Contexts> ReadContexts(const std::string& path) {
   if (!text.ok()) return absl::InvalidArgumentError(text.status().message());
   const auto parsed = google::protobuf::util::JsonStringToMessage(*text, &contexts);
   if (!parsed.ok()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        path, ": want contexts as blixardctl context add writes them, got ", parsed.ToString()));
+    return absl::InvalidArgumentError(
+        absl::StrCat(path, ": invalid contexts file: ", parsed.ToString()));
   }
   const absl::Status valid = Validate(contexts);
   if (valid.ok()) return contexts;
@@ -77,7 +76,8 @@ absl::StatusOr<v1::Contexts> ReadContexts(const std::string& path) {
 
 absl::Status WriteContexts(const std::string& path, const v1::Contexts& contexts) {
   if (path.empty()) {
-    return absl::InvalidArgumentError("HOME or XDG_CONFIG_HOME: want a folder, got none");
+    return absl::InvalidArgumentError(
+        "cannot locate the contexts file: set HOME or XDG_CONFIG_HOME");
   }
   google::protobuf::util::JsonPrintOptions options;
   options.add_whitespace = true;
@@ -106,10 +106,10 @@ absl::StatusOr<v1::Context> FindContext(const v1::Contexts& contexts, absl::stri
     if (one.name() == name) return one;
     names.push_back(one.name());
   }
-  return absl::NotFoundError(absl::StrCat(
-      "context: want ",
-      names.empty() ? "one that blixardctl context add made" : absl::StrJoin(names, " or "),
-      ", got ", name));
+  return absl::NotFoundError(
+      absl::StrCat("context \"", name, "\" not found; ",
+                   names.empty() ? "create it with blixardctl context add" : "available contexts: ",
+                   absl::StrJoin(names, ", ")));
 }
 
 }  // namespace blixard::rpc

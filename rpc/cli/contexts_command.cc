@@ -44,10 +44,11 @@ absl::Status Add(const ContextFlags& flags, const CommandContext& context) {
   if (!contexts.ok()) return contexts.status();
   if (FindContext(*contexts, flags.name).ok()) {
     return absl::AlreadyExistsError(fmt::format(
-        "name: want one that is not taken, got {0}; blixardctl context remove {0}", flags.name));
+        "context \"{0}\" already exists; remove it first with blixardctl context remove {0}",
+        flags.name));
   }
   if (context.endpoints.empty()) {
-    return absl::InvalidArgumentError("--endpoints: want HOST:PORT of the replicas, got none");
+    return absl::InvalidArgumentError("--endpoints is required to add a context");
   }
   v1::Context& added = *contexts->add_contexts();
   added.set_name(flags.name);
@@ -60,7 +61,8 @@ absl::Status Add(const ContextFlags& flags, const CommandContext& context) {
   added.set_tls_key(Absolute(context.tls.key));
   added.set_token_file(Absolute(context.tls.token));
   added.set_tenant(flags.tenant);
-  return Keep(*contexts, added, "added; use it with --context, or blixardctl context use", context);
+  return Keep(*contexts, added, "added; select it with --context or blixardctl context use",
+              context);
 }
 
 absl::Status List(const ContextFlags&, const CommandContext& context) {
@@ -70,7 +72,7 @@ absl::Status List(const ContextFlags&, const CommandContext& context) {
     std::cout << ToJson(*contexts) << "\n";
     return absl::OkStatus();
   }
-  std::cout << fmt::format("{:<6} {:<24} {:<16} {}\n", "in use", "name", "tenant", "endpoints");
+  std::cout << fmt::format("{:<6} {:<24} {:<16} {}\n", "active", "name", "tenant", "endpoints");
   for (const v1::Context& one : contexts->contexts()) {
     std::cout << fmt::format("{:<6} {:<24} {:<16} {}\n",
                              one.name() == contexts->in_use() ? "*" : "", one.name(), one.tenant(),
@@ -85,7 +87,7 @@ absl::Status Use(const ContextFlags& flags, const CommandContext& context) {
   const absl::StatusOr<v1::Context> chosen = FindContext(*contexts, flags.name);
   if (!chosen.ok()) return chosen.status();
   contexts->set_in_use(flags.name);
-  return Keep(*contexts, *chosen, "is in use", context);
+  return Keep(*contexts, *chosen, "is now the current context", context);
 }
 
 absl::Status Show(const ContextFlags& flags, const CommandContext& context) {
@@ -93,7 +95,8 @@ absl::Status Show(const ContextFlags& flags, const CommandContext& context) {
   if (!contexts.ok()) return contexts.status();
   const std::string& in_use = context.name.empty() ? contexts->in_use() : context.name;
   const std::string& name = flags.name.empty() ? in_use : flags.name;
-  if (name.empty()) return absl::NotFoundError("name: want one, as no context is in use, got none");
+  if (name.empty())
+    return absl::NotFoundError("no current context; specify a name or run blixardctl context use");
   const absl::StatusOr<v1::Context> shown = FindContext(*contexts, name);
   if (!shown.ok()) return shown.status();
   if (context.json()) {
@@ -131,34 +134,41 @@ absl::Status Remove(const ContextFlags& flags, const CommandContext& context) {
 void AddContextCommand(CLI::App& app, CommandContext& context) {
   auto flags = std::make_shared<ContextFlags>();
   CLI::App* const group =
-      app.add_subcommand("context", "Names for clusters: add, list, use, show, remove");
+      app.add_subcommand("context", "Manage contexts: named connection settings");
   group->require_subcommand(1);
   group->footer(
       "Examples:\n"
       "  blixardctl context add lab --endpoints 10.0.0.1:7000,10.0.0.2:7000,10.0.0.3:7000\n"
-      "  blixardctl context use lab\n"
-      "Exit codes: 0 done; 1 refused; 2 wrong usage.");
+      "  blixardctl context use lab\n\n"
+      "Exit codes: 0 success; 1 rejected; 2 usage error.");
   const auto add = [&](const char* verb, const char* what, auto step) {
     CLI::App* const command = group->add_subcommand(verb, what);
     RunStep(*command, flags, context, step);
     return command;
   };
   CLI::App* const create =
-      add("add", "Keep under a name what --endpoints, --tls-... and --token-file say", Add);
+      add("add", "Save --endpoints, --tls-* and --token-file as a context", Add);
   AddName(*create, flags->name);
-  create->add_option("--tenant", flags->tenant, "What --tenant is where it is not given");
+  create->add_option("--tenant", flags->tenant,
+                     "Default --tenant for commands that use this context");
   create->footer(
-      "Of the files only the paths are kept.\n"
+      "A context stores the paths of certificate, key and token files, not their contents.\n\n"
       "Examples:\n"
       "  blixardctl context add lab --endpoints 10.0.0.1:7000,10.0.0.2:7000,10.0.0.3:7000\n"
       "  blixardctl context add shop --endpoints 10.0.0.1:7000 --tenant shop \\\n"
       "    --tls-ca ca.pem --tls-cert me.pem --tls-key me.key\n"
       "  blixardctl --context shop vm list");
-  add("list", "Show every context", List);
-  AddName(*add("use", "Take this one wherever nothing else names a cluster", Use), flags->name);
-  CLI::App* const show = add("show", "Show one context, by default the one that counts", Show);
-  show->add_option("name", flags->name, "Its name");
-  AddName(*add("remove", "Forget a context; its files stay", Remove), flags->name);
+  add("list", "List contexts", List)->footer("Example:\n  blixardctl context list");
+  CLI::App* const use = add("use", "Set the current context", Use);
+  use->footer("Example:\n  blixardctl context use lab");
+  AddName(*use, flags->name);
+  CLI::App* const show = add("show", "Show the settings of a context", Show);
+  show->footer("Example:\n  blixardctl context show lab");
+  show->add_option("name", flags->name, "Context name. Default: the context in effect");
+  CLI::App* const remove =
+      add("remove", "Remove a context; its certificate and token files are kept", Remove);
+  remove->footer("Example:\n  blixardctl context remove lab");
+  AddName(*remove, flags->name);
 }
 
 }  // namespace blixard::rpc

@@ -49,7 +49,8 @@ absl::Status AddRules(const GroupFlags& flags, const std::vector<std::string>& w
     uint32_t skew = 0;
     if (kind != v1::GroupRule::SPREAD || !absl::SimpleAtoi(parts.second, &skew) || skew == 0) {
       return absl::InvalidArgumentError(
-          absl::StrCat("want KEY, and for --spread KEY or KEY:DIFFERENCE, got ", word));
+          absl::StrCat("invalid group rule \"", word,
+                       "\": use LABEL, or LABEL:MAX_SKEW with --spread and a skew of at least 1"));
     }
     rule.set_max_skew(skew);
   }
@@ -63,8 +64,8 @@ absl::Status SetGroup(const GroupFlags& flags, const CommandContext& context) {
   valid.Update(AddRules(flags, flags.apart, v1::GroupRule::APART, request));
   valid.Update(AddRules(flags, flags.spread, v1::GroupRule::SPREAD, request));
   if (request.rules().empty()) {
-    valid.Update(
-        absl::InvalidArgumentError("want --together, --apart or --spread, got no rule at all"));
+    valid.Update(absl::InvalidArgumentError(
+        "a group needs at least one rule: set --together, --apart or --spread"));
   }
   if (!valid.ok()) return valid;
   return AskAndPrint(context, request, [&](const v1::SetGroupResponse&) {
@@ -81,12 +82,12 @@ absl::Status RemoveGroup(const GroupFlags& flags, const CommandContext& context)
 }
 
 std::string DescribeRule(const v1::GroupRule& rule) {
-  const char* const kind = rule.kind() == v1::GroupRule::TOGETHER ? "together"
-                           : rule.kind() == v1::GroupRule::APART  ? "apart"
+  const char* const kind = rule.kind() == v1::GroupRule::TOGETHER ? "affinity"
+                           : rule.kind() == v1::GroupRule::APART  ? "anti-affinity"
                                                                   : "spread";
   std::string text = absl::StrCat(kind, " by ", rule.key().empty() ? kNodeKey : rule.key());
   if (rule.max_skew() > 1) absl::StrAppend(&text, ":", rule.max_skew());
-  if (rule.preferred()) absl::StrAppend(&text, " if possible");
+  if (rule.preferred()) absl::StrAppend(&text, " (preferred)");
   return text;
 }
 
@@ -161,8 +162,8 @@ absl::Status SetQuota(const TenantFlags& flags, const CommandContext& context) {
     (*quota.mutable_others())[amount->name()] = amount->amount();
   }
   return AskAndPrint(context, request, [&](const v1::SetQuotaResponse&) {
-    return fmt::format("tenant {} has {}\n", flags.name,
-                       quota.ByteSizeLong() == 0 ? "no quota any more" : "a new quota");
+    return fmt::format("quota of tenant {} {}\n", flags.name,
+                       quota.ByteSizeLong() == 0 ? "removed" : "set");
   });
 }
 
@@ -208,69 +209,81 @@ absl::Status ListTenants(const TenantFlags& flags, const CommandContext& context
 
 void AddGroupCommand(CLI::App& app, CommandContext& context) {
   auto flags = std::make_shared<GroupFlags>();
-  CLI::App* const group =
-      app.add_subcommand("group", "Groups of VMs that stay together or apart: add, remove, list");
+  CLI::App* const group = app.add_subcommand(
+      "group", "Manage placement groups: affinity, anti-affinity and topology spread");
   group->require_subcommand(1);
   group->footer(
       "Examples:\n"
       "  blixardctl group add db --apart zone\n"
-      "  blixardctl vm create db-1 --vcpu 2 --memory-gib 8 --group db\n"
-      "Exit codes: 0 done; 1 refused; 2 wrong usage; 3 no answer.");
-  CLI::App* const add = group->add_subcommand("add", "Add a group; VMs join it with --group");
+      "  blixardctl vm create db-1 --vcpu 2 --memory-gib 8 --group db\n\n"
+      "Exit codes: 0 success; 1 rejected; 2 usage error; 3 cluster unavailable.");
+  CLI::App* const add =
+      group->add_subcommand("add", "Create a placement group; VMs join it with --group");
   AddName(*add, flags->name);
   const auto rules = [&](const char* flag, std::vector<std::string>& words, const char* help) {
     add->add_option(flag, words, help)->allow_extra_args(false);
   };
   rules("--together", flags->together,
-        "All members where this label of nodes has one value, as zone; or on one node");
+        "Affinity: all members share one value of this node label (e.g. zone), or one \"node\". "
+        "Repeatable");
   rules("--apart", flags->apart,
-        "Each member where it has another value, as rack; or on its own node");
+        "Anti-affinity: at most one member per value of this node label (e.g. rack), or per "
+        "\"node\". Repeatable");
   rules("--spread", flags->spread,
-        "As many members for each value, as zone, or zone:2 for a difference of up to 2");
+        "Topology spread, LABEL[:MAX_SKEW], e.g. zone:2. Default skew: 1. Repeatable");
   add->add_flag("--preferred", flags->preferred,
-                "Take a node that breaks the rules when nothing else fits");
+                "Make the rules soft: violate them if no other node fits");
   add->footer(
       "Examples:\n"
       "  blixardctl group add db --apart zone\n"
       "  blixardctl group add web --spread zone --spread node:2");
   RunStep(*add, flags, context, SetGroup);
-  CLI::App* const remove = group->add_subcommand("remove", "Take away a group without members");
+  CLI::App* const remove = group->add_subcommand("remove", "Remove an empty placement group");
+  remove->footer("Example:\n  blixardctl group remove db");
   AddName(*remove, flags->name);
   RunStep(*remove, flags, context, RemoveGroup);
-  CLI::App* const list = group->add_subcommand("list", "Show every group");
+  CLI::App* const list = group->add_subcommand("list", "List placement groups and their rules");
+  list->footer("Example:\n  blixardctl group list");
   flags->reads.AddTo(*list);
   RunStep(*list, flags, context, ListGroups);
 }
 
 void AddTenantCommand(CLI::App& app, CommandContext& context) {
   auto flags = std::make_shared<TenantFlags>();
-  CLI::App* const tenant = app.add_subcommand("tenant", "Tenants: quota, list");
+  CLI::App* const tenant = app.add_subcommand("tenant", "Manage tenant quotas and show usage");
   tenant->require_subcommand(1);
   tenant->footer(
       "Examples:\n"
       "  blixardctl tenant quota blue --vms 100 --vcpu 400\n"
-      "  blixardctl tenant list\n"
-      "Exit codes: 0 done; 1 refused; 2 wrong usage; 3 no answer.");
+      "  blixardctl tenant list\n\n"
+      "Exit codes: 0 success; 1 rejected; 2 usage error; 3 cluster unavailable.");
   CLI::App* const quota =
-      tenant->add_subcommand("quota", "Bound what a tenant may have, from now on");
+      tenant->add_subcommand("quota", "Set the quota of a tenant; existing VMs are not affected");
   flags->quota = quota;
   AddName(*quota, flags->name);
-  quota->add_option("--vms", flags->vms, "VMs");
-  quota->add_option("--vcpu", flags->vcpu, "vCPUs of all its VMs")->check(CLI::Range(0.0, 1e12));
+  quota->add_option("--vms", flags->vms, "Limit on the number of VMs");
+  quota->add_option("--vcpu", flags->vcpu, "Limit on total vCPUs")->check(CLI::Range(0.0, 1e12));
   TakeSizes(quota->add_option("--memory-gib", flags->memory_gib,
-                              "Their memory, as 512G or 2T, or in GiB"),
+                              "Limit on total memory, in GiB or with a unit, e.g. 512G or 2T"),
             {.unit_bytes = traces::kMib, .most_bytes = kMaxQuotaGib * traces::kGib})
       ->check(CLI::Range(0.0, kMaxQuotaGib));
-  TakeSizes(quota->add_option("--disk-gib", flags->disk_gib, "Their disk, in the same way"),
+  TakeSizes(quota->add_option("--disk-gib", flags->disk_gib,
+                              "Limit on total disk, in GiB or with a unit, e.g. 10T"),
             {.unit_bytes = traces::kGib, .most_bytes = kMaxQuotaGib * traces::kGib});
-  quota->add_option("--gpus", flags->gpus, "Their GPUs")->check(CLI::Range(0.0, 1e12));
-  quota->add_option("--resource", flags->resources, "NAME=AMOUNT; may be repeated")
+  quota->add_option("--gpus", flags->gpus, "Limit on total GPUs")->check(CLI::Range(0.0, 1e12));
+  quota
+      ->add_option("--resource", flags->resources,
+                   "Limit on an extended resource, NAME=AMOUNT, e.g. ports=100. Repeatable")
       ->allow_extra_args(false);
   quota->footer(
-      "What is not given has no bound. The tenant of VMs that name none is \"default\".\n"
-      "Example:\n  blixardctl tenant quota blue --vms 100 --vcpu 400 --memory-gib 1.5T");
+      "Replaces the whole quota: an omitted resource is unlimited, and omitting all of them "
+      "removes the quota. VMs created without a tenant belong to the tenant \"default\".\n\n"
+      "Example:\n"
+      "  blixardctl tenant quota blue --vms 100 --vcpu 400 --memory-gib 1.5T");
   RunStep(*quota, flags, context, SetQuota);
-  CLI::App* const list = tenant->add_subcommand("list", "Show what tenants have and may have");
+  CLI::App* const list =
+      tenant->add_subcommand("list", "List tenants with their usage and quota (used/limit)");
+  list->footer("Example:\n  blixardctl tenant list");
   flags->reads.AddTo(*list);
   RunStep(*list, flags, context, ListTenants);
 }

@@ -32,20 +32,20 @@ struct ImportFlags {
   bool is_dry_run = false;
 
   void AddTo(CLI::App& command) {
-    command.add_option("file", file, "CSV, as any spreadsheet saves it, or JSON")->required();
+    command.add_option("file", file, "Inventory file, CSV or JSON")->required();
     command
         .add_option("--format", kind,
-                    "own: columns name, vcpu, memory and disk, sizes in GiB unless they say "
-                    "otherwise; rvtools; kubectl: what it prints with -o json")
+                    "File format. own: columns name, vcpu, memory, disk and (for VMs) node, with "
+                    "sizes in GiB unless they have a unit. rvtools: an RVTools export. kubectl: "
+                    "the output of kubectl get -o json")
         ->capture_default_str()
         ->check(CLI::IsMember({"own", "rvtools", "kubectl"}));
     command
-        .add_option(
-            "--column", columns,
-            "FIELD=COLUMN, for a file that calls it otherwise: memory=RAM, or memory=RAM:MiB "
-            "for the unit of its numbers; may be repeated")
+        .add_option("--column", columns,
+                    "Column mapping, FIELD=COLUMN[:UNIT], e.g. memory=RAM:MiB. FIELD is name, "
+                    "vcpu, memory, disk or node. Repeatable")
         ->allow_extra_args(false);
-    command.add_flag("--dry-run", is_dry_run, "Only say what would change");
+    command.add_flag("--dry-run", is_dry_run, "Show the result without changing anything");
   }
 };
 
@@ -95,11 +95,10 @@ class Import {
         for (const std::string& change : report_.changes()) std::cout << change << "\n";
       }
       std::cout << fmt::format(
-          "{}{} new, {} changed, {} as they were{}\n", flags_.is_dry_run ? "would be: " : "",
+          "{}{} created, {} updated, {} unchanged{}\n", flags_.is_dry_run ? "dry run: " : "",
           report_.created(), report_.updated(), report_.unchanged(),
-          report_.left_out() == 0
-              ? ""
-              : fmt::format(", {} left out: they do not run", report_.left_out()));
+          report_.left_out() == 0 ? ""
+                                  : fmt::format(", {} skipped (not running)", report_.left_out()));
     }
     if (report_.troubles().empty()) return absl::OkStatus();
     for (const std::string& trouble : report_.troubles()) std::cerr << trouble << "\n";
@@ -114,7 +113,7 @@ class Import {
     absl::Status done = answer.status();
     if constexpr (requires { answer->no_fit(); }) {
       if (done.ok() && answer->has_no_fit()) {
-        done = absl::ResourceExhaustedError("its node has no room for that");
+        done = absl::ResourceExhaustedError("the new size does not fit on the VM's node");
       }
     }
     if (!done.ok()) {
@@ -169,15 +168,15 @@ absl::Status ImportVms(const ImportFlags& flags, const CommandContext& context) 
 }
 
 constexpr char kNames[] =
-    "Names keep letters, digits, . and _; all else becomes one -. Nothing is removed, and the same "
-    "file again changes nothing.\n";
+    "The import is idempotent and never removes anything. In names, each run of characters other "
+    "than letters, digits, \".\" and \"_\" becomes one \"-\".\n\n";
 
 }  // namespace
 
 void AddNodeImport(CLI::App& node, CommandContext& context) {
   auto flags = std::make_shared<ImportFlags>();
   CLI::App* const import = node.add_subcommand(
-      "import", "Register, or change, the nodes of a list: CSV, RVTools or kubectl");
+      "import", "Register or update nodes from a CSV, RVTools or kubectl inventory");
   flags->AddTo(*import);
   import->footer(absl::StrCat(kNames,
                               "Examples:\n"
@@ -191,16 +190,17 @@ void AddNodeImport(CLI::App& node, CommandContext& context) {
 
 void AddVmImport(CLI::App& vm, CommandContext& context) {
   auto flags = std::make_shared<ImportFlags>();
-  CLI::App* const import = vm.add_subcommand(
-      "import", "Take over the running VMs of a list, with their nodes: CSV, RVTools or kubectl");
+  CLI::App* const import =
+      vm.add_subcommand("import", "Adopt running VMs from a CSV, RVTools or kubectl inventory");
   flags->AddTo(*import);
-  import->add_option("--tenant", flags->tenant, "Whose they are");
-  import->footer(absl::StrCat(kNames,
-                              "Import their nodes first.\n"
-                              "Examples:\n"
-                              "  blixardctl vm import vInfo.csv --format rvtools --dry-run\n"
-                              "  kubectl get vmi -A -o json | blixardctl vm import /dev/stdin "
-                              "--format kubectl"));
+  import->add_option("--tenant", flags->tenant,
+                     "Tenant that owns the VMs. Default: the context's tenant, or \"default\"");
+  import->footer(absl::StrCat(
+      kNames,
+      "Import the nodes first, with blixardctl node import.\n\n"
+      "Examples:\n"
+      "  blixardctl vm import vInfo.csv --format rvtools --dry-run\n"
+      "  kubectl get vmi -A -o json | blixardctl vm import /dev/stdin --format kubectl"));
   RunStep(*import, flags, context, ImportVms);
 }
 

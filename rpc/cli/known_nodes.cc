@@ -51,8 +51,8 @@ absl::Status CheckSizes(absl::Span<const traces::NodeSpec> nodes,
     const auto found = sizes.find(node.name);
     if (found == sizes.end() || found->second == node.capacity) continue;
     return absl::FailedPreconditionError(
-        fmt::format("node {}: want {} as the cluster knows it, got {}; remove the node first, or "
-                    "give this one another name",
+        fmt::format("node \"{}\" is already registered with {}, not {}; remove the node first or "
+                    "use another name",
                     node.name, Describe(found->second), Describe(node.capacity)));
   }
   return absl::OkStatus();

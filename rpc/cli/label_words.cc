@@ -102,7 +102,7 @@ absl::StatusOr<v1::Gpus> ParseGpus(absl::string_view text) {
   const std::pair<std::string, std::string> parts = absl::StrSplit(text, absl::MaxSplits(':', 1));
   uint32_t count = 1;
   if (parts.first.empty() || (!parts.second.empty() && !absl::SimpleAtoi(parts.second, &count))) {
-    return Want("MODEL or MODEL:COUNT, as T4:2", text);
+    return Want("MODEL or MODEL:COUNT (e.g. T4:2)", text);
   }
   v1::Gpus gpus;
   gpus.set_model(parts.first);
@@ -114,7 +114,7 @@ absl::StatusOr<v1::NamedAmount> ParseAmount(absl::string_view text) {
   const std::pair<std::string, std::string> parts = absl::StrSplit(text, absl::MaxSplits('=', 1));
   uint32_t number = 0;
   if (parts.first.empty() || !absl::SimpleAtoi(parts.second, &number)) {
-    return Want("NAME=AMOUNT, as ports=10", text);
+    return Want("NAME=AMOUNT (e.g. ports=10)", text);
   }
   v1::NamedAmount amount;
   amount.set_name(parts.first);
@@ -127,9 +127,9 @@ absl::Status AddLabels(const std::vector<std::string>& words,
   for (const std::string& word : words) {
     const std::pair<std::string, std::string> parts = absl::StrSplit(word, absl::MaxSplits('=', 1));
     if (parts.first.empty() || word.find('=') == std::string::npos) {
-      return Want("KEY=VALUE, as zone=north", word);
+      return Want("KEY=VALUE (e.g. zone=north)", word);
     }
-    if (labels->contains(parts.first)) return Want("each label once", word);
+    if (labels->contains(parts.first)) return Want("unique label keys", word);
     (*labels)[parts.first] = parts.second;
   }
   return absl::OkStatus();

@@ -58,8 +58,8 @@ v1::MemberList Describe(const v1::ListMembersResponse& members) {
 }
 
 std::string Remark(const v1::MemberList::Member& member) {
-  if (member.lost_data()) return "lost its data: remove it and add one with a new id";
-  if (!member.answers()) return "does not answer";
+  if (member.lost_data()) return "lost its data: remove it and add a replica with a new ID";
+  if (!member.answers()) return "unreachable";
   return member.paused().empty() ? "" : "paused: " + member.paused();
 }
 
@@ -103,33 +103,32 @@ void Say(const CommandContext& context, const std::string& text) {
 
 CLI::App* AddChange(CLI::App& cluster, const char* name, const char* what, MemberFlags& flags) {
   CLI::App* const command = cluster.add_subcommand(name, what);
-  command->add_option("ID", flags.id, "The replica's id, above 0")
-      ->required()
-      ->check(WrongMemberId);
+  command->add_option("ID", flags.id, "Replica ID, 1 or higher")->required()->check(WrongMemberId);
   return command;
 }
 
 void AddAdd(CLI::App& cluster, CommandContext& context, const std::shared_ptr<MemberFlags>& flags) {
   CLI::App* const add =
-      AddChange(cluster, "add", "Add a replica as a learner, or say where a member moved", *flags);
-  add->add_option("ADDRESS", flags->address, "HOST:PORT where replicas and clients reach it")
+      AddChange(cluster, "add", "Add a replica as a learner, or change a member's address", *flags);
+  add->add_option("ADDRESS", flags->address,
+                  "Address at which peers and clients reach the replica, HOST:PORT")
       ->required();
   add->footer(
-      "Start the new replica first, with an id that was never used and an empty directory:\n"
+      "Start the new replica first, with a never-used ID and an empty data directory. A learner "
+      "replicates the log but does not count toward the quorum until it is promoted. For an "
+      "existing member, only the address changes. Waits for any membership change in progress.\n\n"
+      "Example:\n"
       "  blixardd serve --join --id 4 --data-dir /var/lib/blixard/4 --peer 4=10.0.0.4:7000 \\\n"
       "    --peer 1=10.0.0.1:7000 --peer 2=10.0.0.2:7000 --peer 3=10.0.0.3:7000\n"
-      "Then:\n"
-      "  blixardctl cluster add 4 10.0.0.4:7000\n"
-      "It receives the log and counts in no majority until it is promoted. Of a member, only the\n"
-      "address is changed. Waits while another change is under way.");
+      "  blixardctl cluster add 4 10.0.0.4:7000");
   add->callback([&context, flags] {
     Run(context, [&](MembershipClient& client) {
       absl::Status valid = CheckHostPort("ADDRESS", flags->address);
       if (!valid.ok()) return valid;
       absl::Status added = client.Add(flags->id, flags->address);
       if (added.ok()) {
-        Say(context, fmt::format("replica {} is a member at {}; a new one is a learner: when it is "
-                                 "no longer behind, blixardctl cluster promote {}",
+        Say(context, fmt::format("replica {} is a member at {}; a new member is a learner: once it "
+                                 "has caught up, run blixardctl cluster promote {}",
                                  flags->id, flags->address, flags->id));
       }
       return added;
@@ -139,14 +138,15 @@ void AddAdd(CLI::App& cluster, CommandContext& context, const std::shared_ptr<Me
 
 void AddPromote(CLI::App& cluster, CommandContext& context,
                 const std::shared_ptr<MemberFlags>& flags) {
-  CLI::App* const promote = AddChange(cluster, "promote", "Make a learner a voter", *flags);
+  CLI::App* const promote = AddChange(cluster, "promote", "Promote a learner to voter", *flags);
   promote->footer(
-      "Example:\n  blixardctl cluster promote 4\n"
-      "Refused, with exit code 1, while the learner is too far behind; the answer says how far.");
+      "Example:\n"
+      "  blixardctl cluster promote 4\n\n"
+      "Exits with code 1 and reports the lag if the learner is too far behind.");
   promote->callback([&context, flags] {
     Run(context, [&](MembershipClient& client) {
       absl::Status promoted = client.Promote(flags->id);
-      if (promoted.ok()) Say(context, fmt::format("replica {} votes", flags->id));
+      if (promoted.ok()) Say(context, fmt::format("replica {} promoted to voter", flags->id));
       return promoted;
     });
   });
@@ -169,20 +169,21 @@ absl::Status ConfirmRemove(const MemberFlags& flags, const CommandContext& conte
 
 void AddRemove(CLI::App& cluster, CommandContext& context,
                const std::shared_ptr<MemberFlags>& flags) {
-  CLI::App* const remove = AddChange(cluster, "remove", "Take a voter or learner out", *flags);
+  CLI::App* const remove =
+      AddChange(cluster, "remove", "Remove a voter or learner from the cluster", *flags);
   flags->confirmation.AddTo(*remove);
   remove->footer(
-      "Example:\n  blixardctl cluster remove 2\n"
-      "Stop its process afterwards, and never use its id again: what comes in its place gets a "
-      "new\n"
-      "one. Refused for the last voter; waits, and then gives up, while the voters that would be "
-      "left\ndo not answer.");
+      "Stop the replica afterwards and never reuse its ID. The last voter cannot be removed. If "
+      "the remaining voters would have no reachable quorum, the command retries until "
+      "--timeout.\n\n"
+      "Example:\n"
+      "  blixardctl cluster remove 2");
   remove->callback([&context, flags] {
     Run(context, [&](MembershipClient& client) {
       absl::Status removed = ConfirmRemove(*flags, context, client);
       if (removed.ok()) removed = client.Remove(flags->id);
       if (removed.ok()) {
-        Say(context, fmt::format("replica {} is no member any more: stop its process", flags->id));
+        Say(context, fmt::format("replica {} removed; stop its process", flags->id));
       }
       return removed;
     });
@@ -192,16 +193,20 @@ void AddRemove(CLI::App& cluster, CommandContext& context,
 void AddTransfer(CLI::App& cluster, CommandContext& context,
                  const std::shared_ptr<MemberFlags>& flags) {
   CLI::App* const transfer =
-      cluster.add_subcommand("transfer", "Have another voter take over the leadership");
-  transfer->add_option("ID", flags->id, "Who shall lead; left out: the voter with most of the log")
+      cluster.add_subcommand("transfer", "Transfer leadership to another voter");
+  transfer
+      ->add_option("ID", flags->id,
+                   "Replica ID of the new leader. Default: the most up-to-date voter")
       ->check(WrongMemberId);
   transfer->footer(
-      "Examples:\n  blixardctl cluster transfer 3\n  blixardctl cluster transfer\n"
-      "Waits until it leads; exit code 3 if it does not within ten seconds.");
+      "Examples:\n"
+      "  blixardctl cluster transfer 3\n"
+      "  blixardctl cluster transfer\n\n"
+      "Exits with code 3 if the transfer does not complete within 10 seconds.");
   transfer->callback([&context, flags] {
     Run(context, [&](MembershipClient& client) {
       const absl::StatusOr<uint64_t> leader = client.Transfer(flags->id);
-      if (leader.ok()) Say(context, fmt::format("replica {} leads", *leader));
+      if (leader.ok()) Say(context, fmt::format("replica {} is the leader", *leader));
       return leader.status();
     });
   });
@@ -211,11 +216,12 @@ void AddTransfer(CLI::App& cluster, CommandContext& context,
 
 void AddMembersCommands(CLI::App& cluster, CommandContext& context) {
   CLI::App* const members =
-      cluster.add_subcommand("members", "Who belongs to the cluster, as its leader sees it");
+      cluster.add_subcommand("members", "List the cluster members as seen by the leader");
   members->footer(
-      "Example:\n  blixardctl --output json cluster members\n"
-      "State: probe (its log is being looked for), replicate (it follows), snapshot (it is sent "
-      "one).\nBehind: entries of the leader's log that it lacks.");
+      "The state is probe (finding the last matching log entry), replicate (streaming entries) or "
+      "snapshot (receiving a snapshot). \"behind\" is the replication lag in log entries.\n\n"
+      "Example:\n"
+      "  blixardctl cluster members --output json");
   members->callback(
       [&context] { Run(context, [](MembershipClient&) { return absl::OkStatus(); }); });
   const auto flags = std::make_shared<MemberFlags>();  // the callbacks own it

@@ -15,11 +15,13 @@ namespace blixard::rpc {
 // `name` must outlive `command`.
 inline void AddName(CLI::App& command, std::string& name) {
   const std::string wanted =
-      absl::StrCat("1 to ", scheduler::kMaxNameBytes, " of A-Z a-z 0-9 . _ -");
-  command.add_option("name", name, wanted)->required()->check([wanted](const std::string& text) {
-    if (scheduler::IsValidName(text)) return std::string();
-    return absl::StrCat("want ", wanted, ", got \"", absl::CHexEscape(text), "\"");
-  });
+      absl::StrCat("1 to ", scheduler::kMaxNameBytes, " characters of A-Z a-z 0-9 . _ -");
+  command.add_option("name", name, "Name, " + wanted)
+      ->required()
+      ->check([wanted](const std::string& text) {
+        if (scheduler::IsValidName(text)) return std::string();
+        return absl::StrCat("want ", wanted, ", got \"", absl::CHexEscape(text), "\"");
+      });
 }
 
 }  // namespace blixard::rpc

@@ -42,7 +42,7 @@ absl::Status Register(const NodeFlags& flags, const CommandContext& context) {
   }
   if (!valid.ok()) return valid;
   return AskAndPrint(context, request, [&](const v1::RegisterNodeResponse& answer) {
-    return fmt::format("node {} registered with id {}\n", flags.name, answer.node_id());
+    return fmt::format("node {} registered with ID {}\n", flags.name, answer.node_id());
   });
 }
 
@@ -54,7 +54,7 @@ absl::StatusOr<v1::Node> FindNode(PlacementClient& client, const std::string& na
   for (const v1::Node& node : all->nodes()) {
     if (node.name() == name) return node;
   }
-  return absl::NotFoundError(absl::StrCat("name: want one that exists, got ", name));
+  return absl::NotFoundError(absl::StrCat("node \"", name, "\" not found"));
 }
 
 absl::Status Update(const NodeFlags& flags, const CommandContext& context) {
@@ -81,7 +81,7 @@ absl::Status SetCordoned(const NodeFlags& flags, const CommandContext& context, 
   request.set_name(flags.name);
   request.set_cordoned(cordoned);
   return AskAndPrint(context, request, [&](const v1::UpdateNodeResponse&) {
-    return fmt::format("node {} takes {}\n", flags.name, cordoned ? "no further VM" : "VMs again");
+    return fmt::format("node {} {}\n", flags.name, cordoned ? "cordoned" : "uncordoned");
   });
 }
 
@@ -159,7 +159,8 @@ absl::Status List(const NodeFlags& flags, const CommandContext& context) {
 void AddNodeCommand(CLI::App& app, CommandContext& context) {
   auto flags = std::make_shared<NodeFlags>();
   CLI::App* const node =
-      app.add_subcommand("node", "Nodes: register, update, cordon, uncordon, remove, list, import");
+      app.add_subcommand("node", "Manage nodes, the hosts that VMs are placed on");
+  node->footer("Example:\n  blixardctl node list");
   node->require_subcommand(1);
   const auto add = [&](const char* verb, const char* what, auto step) {
     CLI::App* const command = node->add_subcommand(verb, what);
@@ -168,32 +169,36 @@ void AddNodeCommand(CLI::App& app, CommandContext& context) {
     return command;
   };
 
-  CLI::App* const create = add("register", "Add a node that VMs can be placed on", Register);
+  CLI::App* const create =
+      add("register", "Register a node so that VMs can be placed on it", Register);
   flags->capacity.AddTo(*create);
   flags->traits.AddTo(*create);
   create->footer(
       "Examples:\n"
       "  blixardctl node register rack1-a --vcpu 48 --memory-gib 768 --disk-gib 1.5T\n"
-      "  blixardctl node register gpu-1 --vcpu 96 --memory-gib 768 --label zone=north --numa-cells "
-      "2 "
-      "--gpu A100:8");
-  CLI::App* const update = add(
-      "update", "Change a node in place; its VMs stay, also where they are too many then", Update);
+      "  blixardctl node register gpu-1 --vcpu 96 --memory-gib 768 --label zone=north \\\n"
+      "    --numa-cells 2 --gpu A100:8");
+  CLI::App* const update = add("update", "Change the capacity or attributes of a node", Update);
   flags->capacity.AddTo(*update, ResourceFlags::Asked::kIfWanted);
   flags->traits.AddTo(*update);
   update->footer(
-      "Sizes that are not given stay. Of the other flags one replaces all: labels, taints, GPUs "
-      "and "
-      "whatever else the node had.\n"
-      "Example:\n  blixardctl node update rack1-a --memory-gib 1536 --label zone=north --label "
-      "rack=1");
-  add("cordon", "Let a node take no further VM", Cordon);
-  add("uncordon", "Let it take VMs again", Uncordon);
-  flags->confirmation.AddTo(*add("remove", "Take away a node that holds no VM", Remove));
+      "Omitted sizes are unchanged. VMs stay on the node even if they exceed its new capacity.\n\n"
+      "Setting any of --label, --taint, --gpu, --resource, --numa-cells, --overcommit-* or "
+      "--cordoned replaces ALL of these attributes. Repeat the ones you want to keep.\n\n"
+      "Example:\n"
+      "  blixardctl node update rack1-a --memory-gib 1536 --label zone=north --label rack=1");
+  add("cordon", "Mark a node as unschedulable; its VMs stay", Cordon)
+      ->footer("Example:\n  blixardctl node cordon rack1-a");
+  add("uncordon", "Mark a node as schedulable", Uncordon)
+      ->footer("Example:\n  blixardctl node uncordon rack1-a");
+  CLI::App* const remove = add("remove", "Remove a node that hosts no VMs", Remove);
+  remove->footer("Example:\n  blixardctl node remove rack1-a --yes");
+  flags->confirmation.AddTo(*remove);
 
-  CLI::App* const list = node->add_subcommand("list", "Show every node with what is used of it");
+  CLI::App* const list = node->add_subcommand("list", "List nodes with their usage and capacity");
+  list->footer("Example:\n  blixardctl node list --label zone=north");
   list->add_option("--label", flags->selected,
-                   absl::StrCat("Only nodes for which this holds: ", kExpressionHelp))
+                   absl::StrCat("Label selector: ", kExpressionHelp, ". Repeatable"))
       ->allow_extra_args(false);
   flags->reads.AddTo(*list);
   RunStep(*list, flags, context, List);

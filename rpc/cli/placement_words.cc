@@ -12,7 +12,7 @@
 namespace blixard::rpc {
 
 std::string Words(v1::Reason reason) {
-  if (!v1::Reason_IsValid(reason)) return "another reason";
+  if (!v1::Reason_IsValid(reason)) return "unknown reason";
   return std::string(scheduler::MisfitName(static_cast<scheduler::Misfit>(reason)));
 }
 
@@ -21,30 +21,30 @@ std::string Words(v1::VmOutcome outcome) {
     case v1::VM_OUTCOME_PLACED:
       return "placed";
     case v1::VM_OUTCOME_NOT_PLACED:
-      return "no place";
+      return "not placed";
     case v1::VM_OUTCOME_ALREADY_EXISTS:
-      return "the name is taken";
+      return "already exists";
     case v1::VM_OUTCOME_NO_SUCH_NODE:
-      return "no node has that name";
+      return "node not found";
     case v1::VM_OUTCOME_NO_SUCH_GROUP:
-      return "no group has that name";
+      return "group not found";
     case v1::VM_OUTCOME_OVER_QUOTA:
-      return "more than the tenant's quota";
+      return "tenant quota exceeded";
     case v1::VM_OUTCOME_NODE_UNSUITABLE:
-      return "the node lacks what the VM has";
+      return "node lacks the required NUMA cells, GPUs or extended resources";
     case v1::VM_OUTCOME_LIMIT_REACHED:
-      return "the cluster holds as many VMs as it can";
+      return "cluster VM limit reached";
     case v1::VM_OUTCOME_ASK_AGAIN:
-      return "ask again";
+      return "conflict, retry";
     default:
-      return "another outcome";
+      return "unknown outcome";
   }
 }
 
 std::string DescribeReasons(const v1::NoFit& no_fit) {
   std::vector<std::string> reasons;
   for (const v1::NodesByReason& counted : no_fit.reasons()) {
-    reasons.push_back(absl::StrCat(Words(counted.reason()), " ", counted.nodes()));
+    reasons.push_back(absl::StrCat(Words(counted.reason()), " (", counted.nodes(), ")"));
   }
   return absl::StrJoin(reasons, ", ");
 }

@@ -14,8 +14,8 @@ struct ReadFlags {
   // `command` must not outlive this object.
   void AddTo(CLI::App& command) {
     command.add_flag("--stale", stale,
-                     "Show what the asked replica has, however old, also when nobody leads; "
-                     "otherwise a majority confirms that nothing newer is missing");
+                     "Allow a stale read from the contacted replica; works without a leader. "
+                     "Default: linearizable");
   }
 
   v1::Consistency consistency() const {

@@ -46,13 +46,13 @@ struct ReplayFlags {
 absl::StatusOr<Trace> ReadVms(const ReplayFlags& flags) {
   if (flags.trace_file.empty()) {
     if (!flags.format.empty()) {
-      return absl::InvalidArgumentError("--format: want it with --trace, got it alone");
+      return absl::InvalidArgumentError("--format requires --trace");
     }
     return traces::GenerateSample({.seed = flags.seed, .vms = flags.sample_vms});
   }
   if (flags.format.empty()) {
     return absl::InvalidArgumentError(
-        "--format: want azure-packing, openb or huawei-topology with --trace, got none");
+        "--trace requires --format: azure-packing, openb or huawei-topology");
   }
   const absl::StatusOr<traces::TraceFormat> format = traces::ParseTraceFormat(flags.format);
   if (!format.ok()) return format.status();
@@ -61,7 +61,7 @@ absl::StatusOr<Trace> ReadVms(const ReplayFlags& flags) {
 
 absl::StatusOr<std::vector<NodeSpec>> ReadNodes(const ReplayFlags& flags, Trace& trace) {
   if (!flags.nodes_file.empty() && !flags.uniform_nodes.empty()) {
-    return absl::InvalidArgumentError("--nodes: want it or --uniform-nodes, got both");
+    return absl::InvalidArgumentError("--nodes and --uniform-nodes are mutually exclusive");
   }
   if (!flags.nodes_file.empty()) return traces::ReadNodeFile(flags.nodes_file);
   if (!flags.uniform_nodes.empty()) {
@@ -69,8 +69,7 @@ absl::StatusOr<std::vector<NodeSpec>> ReadNodes(const ReplayFlags& flags, Trace&
   }
   if (trace.nodes.empty()) {
     return absl::InvalidArgumentError(
-        "--nodes: want a file of nodes, or --uniform-nodes N:VCPU:MEMORY_GIB, with --trace, got "
-        "neither");
+        "--trace requires --nodes FILE or --uniform-nodes N:VCPU:MEMORY_GIB");
   }
   return std::move(trace.nodes);
 }
@@ -130,7 +129,7 @@ absl::Status Replay(const ReplayFlags& flags, CommandContext& context) {
   progress.Finish();
   if (log.failed > 0) std::cerr << "first failure: " << log.first_failure << "\n";
 
-  std::cerr << "comparing the replicas with what was acknowledged\n";
+  std::cerr << "verifying the replicas against the acknowledged requests\n";
   const absl::StatusOr<std::vector<ReplicaContent>> replicas =
       ReadReplicas(context.endpoints, kConvergenceTimeout, context.tls);
   if (!replicas.ok()) return Unavailable(replicas.status());
@@ -154,38 +153,41 @@ absl::Status Replay(const ReplayFlags& flags, CommandContext& context) {
 
 void AddReplayCommand(CLI::App& app, CommandContext& context) {
   auto flags = std::make_shared<ReplayFlags>();
-  CLI::App* const replay = app.add_subcommand(
-      "replay", "Register nodes, replay VM requests, and check every replica against the answers");
+  CLI::App* const replay =
+      app.add_subcommand("replay", "Replay a trace of VM requests and verify every replica");
   replay->add_option("--trace", flags->trace_file,
-                     "CSV file of VM requests, as any spreadsheet saves it; without it a generated "
-                     "sample, shaped by the "
-                     "published figures of Azure's 2020 packing trace");
+                     "CSV file of VM requests. Default: a synthetic sample based on the published "
+                     "statistics of Azure's 2020 packing trace");
   replay->add_option("--format", flags->format,
                      "Format of --trace: azure-packing, openb or huawei-topology");
+  replay->add_option("--nodes", flags->nodes_file,
+                     "CSV file of nodes with the columns name, vcpu_milli, memory_mib and "
+                     "disk_gib, or an openb or huawei-topology node list");
   replay->add_option(
-      "--nodes", flags->nodes_file,
-      "CSV file of nodes: name, vcpu_milli, memory_mib, disk_gib; or a node list of openb "
-      "or huawei-topology");
-  replay->add_option("--uniform-nodes", flags->uniform_nodes,
-                     "N:VCPU:MEMORY_GIB, that many equal nodes, as 1460:48:768 or 100:64:1.5T");
-  replay->add_option("--requests", flags->requests, "Only the first so many VMs; 0 = all")
+      "--uniform-nodes", flags->uniform_nodes,
+      "Register N identical nodes, N:VCPU:MEMORY_GIB, e.g. 1460:48:768 or 100:64:1.5T");
+  replay
+      ->add_option("--requests", flags->requests,
+                   "Replay only this many VMs from the start of the trace; 0 means all")
       ->capture_default_str();
-  replay->add_option("--seed", flags->seed, "Of the generated sample")->capture_default_str();
-  replay->add_option("--sample-vms", flags->sample_vms, "VMs in the generated sample")
+  replay->add_option("--seed", flags->seed, "Random seed of the synthetic sample")
+      ->capture_default_str();
+  replay->add_option("--sample-vms", flags->sample_vms, "Number of VMs in the synthetic sample")
       ->capture_default_str()
       ->check(CLI::Range(size_t{1}, traces::kMaxSampleVms));
-  replay->add_option("--outstanding", flags->outstanding, "Requests under way at once")
+  replay->add_option("--outstanding", flags->outstanding, "Maximum number of requests in flight")
       ->capture_default_str()
       ->check(CLI::Range(1, 16'384));
   replay->add_option("--report", flags->report_directory,
-                     "Directory for a page with pictures of the result");
+                     "Directory in which to write an HTML report. Default: no report");
   replay->footer(
-      "--endpoints must name every replica: each is checked.\n"
+      "Registers the nodes and creates the VMs in the cluster. --endpoints must list every "
+      "replica.\n\n"
       "Example:\n"
-      "  blixardctl --endpoints 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003 replay \\\n"
-      "    --trace bernoulli_0.csv --format azure-packing --uniform-nodes 1460:48:768\n"
-      "Exit code 0 only if some VM was answered for, all replicas are equal and no acknowledged VM "
-      "is\nlost or doubled.");
+      "  blixardctl replay --endpoints 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003 \\\n"
+      "    --trace bernoulli_0.csv --format azure-packing --uniform-nodes 1460:48:768\n\n"
+      "Exits with code 0 only if at least one VM request got a result, all replicas have the same "
+      "state, and no acknowledged VM is lost or duplicated.");
   replay->callback([flags, &context] {
     const absl::Status done = Replay(*flags, context);
     if (!done.ok()) context.Fail(done);

@@ -39,15 +39,16 @@ std::string Describe(const v1::Resources& resources) {
 
 void ResourceFlags::AddTo(CLI::App& command, Asked asked) {
   const bool required = asked == Asked::kAlways;
-  command.add_option("--vcpu", vcpu, "vCPUs; fractions down to 0.001")->required(required);
-  TakeSizes(command.add_option("--memory-gib", memory_gib,
-                               "Memory, as 4G or 512MiB, or in GiB, whose fractions are rounded up "
-                               "to MiB"),
+  command.add_option("--vcpu", vcpu, "Number of vCPUs, in steps of 0.001")->required(required);
+  TakeSizes(command.add_option(
+                "--memory-gib", memory_gib,
+                "Memory, in GiB (rounded up to whole MiB) or with a unit, e.g. 4G or 512MiB"),
             {.unit_bytes = traces::kMib, .most_bytes = scheduler::kMaxAmount * traces::kMib})
       ->required(required);
-  TakeSizes(command.add_option("--disk-gib", disk_gib, "Disk, as 100G or 1.5T, or in GiB"),
-            {.unit_bytes = traces::kGib, .most_bytes = scheduler::kMaxAmount * traces::kGib})
-      ->capture_default_str();
+  TakeSizes(
+      command.add_option("--disk-gib", disk_gib, "Disk, in GiB or with a unit, e.g. 100G or 1.5T"),
+      {.unit_bytes = traces::kGib, .most_bytes = scheduler::kMaxAmount * traces::kGib})
+      ->default_str(required ? "0" : "");
 }
 
 void ResourceFlags::Complete(const v1::Resources& resources) {

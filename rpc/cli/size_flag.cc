@@ -23,7 +23,8 @@ std::string ToGib(std::string& text, const SizeRange& range) {
   double number = 0;
   if (absl::SimpleAtod(text, &number)) return "";
   const std::optional<double> bytes = traces::ParseBytes(text, kGib);
-  if (!bytes.has_value()) return want("a size, as 4G, 512MiB, 1.5T or a number of GiB");
+  if (!bytes.has_value())
+    return want("a number of GiB or a size with a unit (e.g. 4G, 512MiB, 1.5T)");
   if (*bytes > range.most_bytes) {
     return want(absl::StrFormat("up to %.0f GiB", std::floor(range.most_bytes / kGib)));
   }

@@ -5,6 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "rpc/cli/label_words.h"
+#include "scheduler/core/policies.h"
+#include "scheduler/core/policy_names.h"
 
 namespace blixard::rpc {
 namespace {
@@ -26,22 +28,25 @@ uint32_t Thousandths(double times) { return static_cast<uint32_t>(std::lround(ti
 }  // namespace
 
 void TraitFlags::AddTo(CLI::App& command) {
-  AddWords(command, "--label", labels, "KEY=VALUE, as zone=north; may be repeated");
-  AddWords(
-      command, "--taint", taints,
-      "KEY[=VALUE][:PreferNoSchedule]: keeps away VMs that do not tolerate it; may be repeated");
-  AddWords(command, "--gpu", gpus, "MODEL:COUNT, as T4:2; may be repeated");
+  AddWords(command, "--label", labels, "Node label, KEY=VALUE, e.g. zone=north. Repeatable");
+  AddWords(command, "--taint", taints,
+           "Taint, KEY[=VALUE][:EFFECT]; repels VMs that do not tolerate it. EFFECT is NoSchedule "
+           "(default) or PreferNoSchedule. Repeatable");
+  AddWords(command, "--gpu", gpus, "GPUs of the node, MODEL[:COUNT], e.g. T4:2. Repeatable");
   AddWords(command, "--resource", resources,
-           "NAME=AMOUNT of something else to count, as ports=10; may be repeated");
-  command.add_option("--numa-cells", numa_cells, "NUMA cells, with equal shares of the node")
+           "Extended resource capacity, NAME=AMOUNT, e.g. ports=10. Repeatable");
+  command
+      .add_option("--numa-cells", numa_cells,
+                  "Number of NUMA cells; vCPUs and memory are split evenly. Default: 1")
       ->check(CLI::Range(1, 8));
   const auto overcommit = [&](const char* flag, double& times, const char* help) {
     command.add_option(flag, times, help)->check(CLI::Range(0.001, 100.0));
   };
-  overcommit("--overcommit-vcpu", overcommit_vcpu, "How often vCPUs are promised to VMs, as 4");
-  overcommit("--overcommit-memory", overcommit_memory, "The same of memory, as 1.2");
-  overcommit("--overcommit-disk", overcommit_disk, "The same of disk");
-  command.add_flag("--cordoned", cordoned, "Takes no VM yet");
+  overcommit("--overcommit-vcpu", overcommit_vcpu, "vCPU overcommit ratio, e.g. 4. Default: 1");
+  overcommit("--overcommit-memory", overcommit_memory,
+             "Memory overcommit ratio, e.g. 1.2. Default: 1");
+  overcommit("--overcommit-disk", overcommit_disk, "Disk overcommit ratio, e.g. 2. Default: 1");
+  command.add_flag("--cordoned", cordoned, "Mark the node as unschedulable");
 }
 
 bool TraitFlags::any() const {
@@ -73,23 +78,31 @@ absl::Status TraitFlags::FillIn(const v1::Resources& capacity, v1::NodeTraits* t
 }
 
 void NeedFlags::AddTo(CLI::App& command) {
-  AddWords(
-      command, "--require", required,
-      absl::StrCat("What must hold for the node's labels: ", kExpressionHelp, "; may be repeated"));
-  AddWords(command, "--prefer", preferred, "The same, where possible; may be repeated");
+  AddWords(command, "--require", required,
+           absl::StrCat("Required node label selector: ", kExpressionHelp, ". Repeatable"));
+  AddWords(command, "--prefer", preferred,
+           "Preferred node label selector, in the syntax of --require. Repeatable");
   AddWords(command, "--tolerate", tolerated,
-           "KEY, KEY=VALUE or *: taints that do not matter; may be repeated");
+           "Taint toleration: KEY, KEY=VALUE, or * for all taints. Repeatable");
   AddWords(command, "--group", groups,
-           "A group that it becomes a member of (blixardctl group); may be repeated");
-  AddWords(command, "--resource", resources, "NAME=AMOUNT, as ports=2; may be repeated");
-  command.add_option("--gpus", gpus, "Whole GPUs, or a share of one, as 0.5");
-  AddWords(command, "--gpu-model", gpu_models, "A model that will do; may be repeated");
+           "Placement group to join (see blixardctl group). Repeatable");
+  AddWords(command, "--resource", resources,
+           "Extended resource request, NAME=AMOUNT, e.g. ports=2. Repeatable");
+  command.add_option(
+      "--gpus", gpus,
+      "Number of whole GPUs (up to 16), or a fraction of one GPU, e.g. 0.5. Default: 0");
+  AddWords(command, "--gpu-model", gpu_models,
+           "Acceptable GPU model, e.g. T4; requires --gpus. Repeatable. Default: any model");
   command
-      .add_option("--numa-cells", numa_cells, "1: within one NUMA cell; more: evenly over as many")
+      .add_option("--numa-cells", numa_cells,
+                  "Number of NUMA cells to split the VM across evenly. Default: no NUMA constraint")
       ->check(CLI::Range(1, 8));
   command.add_option("--policy", policy,
-                     "How the node is chosen, as balanced or spread_across_failure_domains");
-  command.add_option("--lifetime-s", lifetime_s, "Seconds for which it is expected to run");
+                     absl::StrCat("Placement policy: ", scheduler::PolicyNames(),
+                                  ". Default: ", scheduler::kDefaultPolicy));
+  command.add_option(
+      "--lifetime-s", lifetime_s,
+      "Expected lifetime of the VM in seconds, for the lifetime_aware policy. Default: unknown");
 }
 
 bool NeedFlags::any() const {
@@ -115,13 +128,13 @@ absl::Status NeedFlags::FillIn(v1::VmNeeds* needs) const {
   const bool is_share = gpus > 0 && gpus < 1;
   if (gpus < 0 || (!is_share && gpus != std::floor(gpus)) || gpus > 16) {
     status.Update(absl::InvalidArgumentError(
-        absl::StrCat("--gpus: want whole ones up to 16, or a share below 1, got ", gpus)));
+        absl::StrCat("--gpus: want a whole number up to 16 or a fraction below 1, got ", gpus)));
   } else if (gpus > 0) {
     needs->mutable_gpus()->set_count(is_share ? 1 : static_cast<uint32_t>(gpus));
     if (is_share) needs->mutable_gpus()->set_share_milli(Thousandths(gpus));
     for (const std::string& model : gpu_models) needs->mutable_gpus()->add_models(model);
   } else if (!gpu_models.empty()) {
-    status.Update(absl::InvalidArgumentError("--gpu-model: want it with --gpus, got it alone"));
+    status.Update(absl::InvalidArgumentError("--gpu-model requires --gpus"));
   }
   return status;
 }

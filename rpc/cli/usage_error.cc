@@ -24,10 +24,12 @@ std::string DescribeUnknownWord(const CLI::App& app, const ChosenCommand& chosen
   const std::vector<const CLI::App*> commands =
       chosen.command->get_subcommands([](const CLI::App*) { return true; });
   for (const std::string& word : unknown) {
-    if (absl::StartsWith(word, "-")) return absl::StrCat(word, ": no flag of ", PathOf(chosen));
+    if (absl::StartsWith(word, "-"))
+      return absl::StrCat("unknown flag ", word, " for ", PathOf(chosen));
   }
   if (unknown.empty() || commands.empty()) return "";
-  return absl::StrCat(unknown.front(), ": want a command of ", PathOf(chosen), ": ",
+  return absl::StrCat("unknown command \"", unknown.front(), "\" for ", PathOf(chosen),
+                      "; valid commands: ",
                       absl::StrJoin(commands, ", ", [](std::string* text, const CLI::App* command) {
                         absl::StrAppend(text, command->get_name());
                       }));
@@ -42,7 +44,7 @@ std::string DescribeNoNumber(absl::string_view message, const CLI::App& app) {
   if (option == nullptr) return absl::StrCat(parts.first, ": want a number, got ", parts.second);
   const bool has_fractions = option->get_type_name() == "FLOAT";
   return absl::StrCat(parts.first, ": want a ", has_fractions ? "" : "whole ", "number, got ",
-                      parts.second, "; it means: ", option->get_description());
+                      parts.second, " (", option->get_description(), ")");
 }
 
 }  // namespace

@@ -6,13 +6,16 @@
 #include <iostream>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/import_command.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/name_flag.h"
+#include "rpc/cli/node_names.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/vm_flags.h"
@@ -25,30 +28,40 @@ constexpr uint32_t kPageSize = 5000;
 
 // Why no node took the VM. A cluster that tells no reasons counted what is lacking alone.
 std::string DescribeNoFit(const v1::NoFit& no_fit) {
-  const std::string reasons = DescribeReasons(no_fit);
-  if (!reasons.empty()) return fmt::format("of {} nodes: {}", no_fit.nodes(), reasons);
-  std::string text = fmt::format("of {} nodes {} lack vCPU, {} memory, {} disk", no_fit.nodes(),
-                                 no_fit.lack_vcpu(), no_fit.lack_memory(), no_fit.lack_disk());
-  const uint32_t lacking = no_fit.lack_vcpu() + no_fit.lack_memory() + no_fit.lack_disk();
-  if (lacking < no_fit.nodes()) text += ", the others take no such VM";
-  return text;
+  if (no_fit.nodes() == 0) return "no nodes are registered";
+  std::vector<std::string> reasons;
+  const auto add = [&](const std::string& reason, int64_t nodes) {
+    if (nodes > 0) reasons.push_back(fmt::format("{} ({})", reason, nodes));
+  };
+  if (no_fit.reasons().empty()) {
+    add(Words(v1::REASON_VCPU), no_fit.lack_vcpu());
+    add(Words(v1::REASON_MEMORY), no_fit.lack_memory());
+    add(Words(v1::REASON_DISK), no_fit.lack_disk());
+    add("cordoned, tainted or otherwise unsuitable",
+        int64_t{no_fit.nodes()} - no_fit.lack_vcpu() - no_fit.lack_memory() - no_fit.lack_disk());
+  } else {
+    reasons.push_back(DescribeReasons(no_fit));
+  }
+  return fmt::format("0 of {} nodes fit: {}", no_fit.nodes(), absl::StrJoin(reasons, ", "));
 }
 
-absl::Status Print(const v1::CreateVmResponse& answer, const VmFlags& flags,
-                   const CommandContext& context) {
+absl::Status Print(PlacementClient& client, const v1::CreateVmResponse& answer,
+                   const VmFlags& flags, const CommandContext& context) {
   const std::string name = VmName(flags.tenant, flags.name);
   if (context.json()) std::cout << ToJson(answer) << "\n";
   if (answer.has_placement()) {
     if (!context.json()) {
-      std::cout << fmt::format("VM {} placed on node {} with id {}\n", name,
-                               answer.placement().node_id(), answer.placement().vm_id());
+      std::cout << fmt::format(
+          "VM {} placed on {} (VM ID {})\n", name,
+          NodeNames(client, flags.tenant).Find(answer.placement().node_id(), flags.name),
+          answer.placement().vm_id());
     }
     return absl::OkStatus();
   }
-  return absl::NotFoundError(fmt::format(
-      "no node fits VM {}: {}; blixardctl vm explain says more of each node, blixardctl "
-      "node register adds one",
-      name, DescribeNoFit(answer.no_fit())));
+  return absl::NotFoundError(
+      fmt::format("cannot place VM \"{}\": {}; see blixardctl vm explain for details, or add a "
+                  "node with blixardctl node register",
+                  name, DescribeNoFit(answer.no_fit())));
 }
 
 absl::Status Ask(const v1::CreateVmRequest& request, const VmFlags& flags,
@@ -56,7 +69,7 @@ absl::Status Ask(const v1::CreateVmRequest& request, const VmFlags& flags,
   const absl::StatusOr<std::unique_ptr<PlacementClient>> client = context.Connect();
   if (!client.ok()) return client.status();
   const absl::StatusOr<v1::CreateVmResponse> answer = (*client)->Ask(request);
-  return answer.ok() ? Print(*answer, flags, context) : answer.status();
+  return answer.ok() ? Print(**client, *answer, flags, context) : answer.status();
 }
 
 absl::Status Create(const VmFlags& flags, const CommandContext& context) {
@@ -92,6 +105,7 @@ absl::Status Place(const VmFlags& flags, const CommandContext& context) {
   const absl::StatusOr<v1::PlaceVmsResponse> answer = (*client)->Ask(request);
   if (!answer.ok()) return answer.status();
   if (context.json()) std::cout << ToJson(*answer) << "\n";
+  NodeNames nodes(**client, flags.tenant);
   int placed = 0;
   for (int i = 0; i < answer->results_size(); ++i) {
     const v1::VmResult& vm = answer->results(i);
@@ -100,14 +114,13 @@ absl::Status Place(const VmFlags& flags, const CommandContext& context) {
     std::cout << fmt::format("{:<24} {}", VmName(flags.tenant, flags.names[i]),
                              Words(vm.outcome()));
     if (vm.outcome() == v1::VM_OUTCOME_PLACED)
-      std::cout << fmt::format(" on node {}", vm.node_id());
+      std::cout << " on " << nodes.Find(vm.node_id(), flags.names[i]);
     std::cout << "\n";
   }
   if (placed == answer->results_size()) return absl::OkStatus();
-  return absl::NotFoundError(
-      fmt::format("{} of {} VMs have a place{}{}", placed, answer->results_size(),
-                  answer->has_no_fit() ? "; " : "",
-                  answer->has_no_fit() ? DescribeNoFit(answer->no_fit()) : ""));
+  return absl::NotFoundError(fmt::format(
+      "placed {} of {} VMs{}{}", placed, answer->results_size(), answer->has_no_fit() ? "; " : "",
+      answer->has_no_fit() ? DescribeNoFit(answer->no_fit()) : ""));
 }
 
 absl::Status Update(const VmFlags& flags, const CommandContext& context) {
@@ -136,7 +149,7 @@ absl::Status Update(const VmFlags& flags, const CommandContext& context) {
   const std::string name = VmName(flags.tenant, flags.name);
   if (context.json()) std::cout << ToJson(*answer) << "\n";
   if (answer->has_no_fit()) {
-    return absl::NotFoundError(fmt::format("the node of VM {} has no room for that: {}", name,
+    return absl::NotFoundError(fmt::format("cannot resize VM \"{}\" on its node: {}", name,
                                            DescribeNoFit(answer->no_fit())));
   }
   if (!context.json()) std::cout << fmt::format("VM {} updated\n", name);
@@ -215,8 +228,8 @@ absl::Status List(const VmFlags& flags, const CommandContext& context) {
 
 void AddVmCommand(CLI::App& app, CommandContext& context) {
   auto flags = std::make_shared<VmFlags>();
-  CLI::App* const vm = app.add_subcommand(
-      "vm", "VMs: create, delete, get, list, place, adopt, update, explain, count, import");
+  CLI::App* const vm = app.add_subcommand("vm", "Place, inspect and delete VMs");
+  vm->footer("Example:\n  blixardctl vm create web-1 --vcpu 2 --memory-gib 4");
   vm->require_subcommand(1);
   const auto add = [&](const char* verb, const char* what, auto step) {
     CLI::App* const command = vm->add_subcommand(verb, what);
@@ -229,79 +242,91 @@ void AddVmCommand(CLI::App& app, CommandContext& context) {
     return command;
   };
 
-  CLI::App* const create = named("create", "Place a VM", Create);
+  CLI::App* const create = named("create", "Create a VM and place it on a node", Create);
   flags->AddSpec(*create);
-  create->add_option("--node", flags->node, "On this node, if it will do; otherwise on any");
+  create->add_option(
+      "--node", flags->node,
+      "Place on this node and fail if the VM does not fit. Default: the scheduler chooses");
   create->footer(
       "Examples:\n"
       "  blixardctl vm create web-1 --vcpu 2 --memory-gib 512M\n"
       "  blixardctl vm create db-1 --vcpu 8 --memory-gib 32 --numa-cells 1 --require zone=north "
-      "--group db\n"
-      "Exit code 1 if no node fits.");
-  CLI::App* const remove = named("delete", "Remove a VM", Delete);
+      "--group db\n\n"
+      "Exits with code 1 if no node fits.");
+  CLI::App* const remove = named("delete", "Delete a VM and release its resources", Delete);
+  remove->footer("Example:\n  blixardctl vm delete web-1 --yes");
   flags->AddTenant(*remove);
   flags->confirmation.AddTo(*remove);
   CLI::App* const get = named("get", "Show a VM", Get);
+  get->footer("Example:\n  blixardctl vm get web-1 --output json");
   flags->AddTenant(*get);
   flags->reads.AddTo(*get);
 
-  CLI::App* const list = add("list", "Show every VM", List);
-  list->add_option("--tenant", flags->tenant, "Only VMs of this tenant");
-  list->add_option("--node", flags->node, "Only those on this node");
+  CLI::App* const list = add("list", "List VMs", List);
+  list->footer("Example:\n  blixardctl vm list --tenant blue --label app=web");
+  list->add_option("--tenant", flags->tenant, "List only the VMs of this tenant");
+  list->add_option("--node", flags->node, "List only the VMs on this node");
   list->add_option("--label", flags->selected,
-                   absl::StrCat("Only those for which this holds: ", kExpressionHelp))
+                   absl::StrCat("Label selector: ", kExpressionHelp, ". Repeatable"))
       ->allow_extra_args(false);
   flags->reads.AddTo(*list);
 
-  CLI::App* const place = add("place", "Place several equal VMs at once", Place);
-  place->add_option("names", flags->names, "Their names; up to 1000")->required();
+  CLI::App* const place = add("place", "Place a batch of identical VMs", Place);
+  place->add_option("names", flags->names, "VM names, at most 1000")->required();
   flags->AddSpec(*place);
-  place->add_option("--node", flags->node, "On this node, if it will do; otherwise on any");
-  CLI::Option* const at_least = place->add_option("--at-least", flags->at_least,
-                                                  "None of them if fewer than this find a place");
-  place->add_flag("--all", flags->all, "None of them unless all find a place")->excludes(at_least);
-  place->add_flag("--dry-run", flags->dry_run, "Only say what would come of it");
+  place->add_option(
+      "--node", flags->node,
+      "Place on this node and fail if the VM does not fit. Default: the scheduler chooses");
+  CLI::Option* const at_least = place->add_option(
+      "--at-least", flags->at_least, "Place no VM unless at least this many fit. Default: 0");
+  place->add_flag("--all", flags->all, "Place all VMs or none (gang scheduling)")
+      ->excludes(at_least);
+  place->add_flag("--dry-run", flags->dry_run, "Show the result without changing anything");
   place->footer(
-      "Example: three VMs in three zones, or none\n"
+      "Example (three VMs in three zones, or none):\n"
       "  blixardctl group add db --apart zone\n"
-      "  blixardctl vm place db-1 db-2 db-3 --all --group db --vcpu 8 --memory-gib 32\n"
-      "Exit code 1 if some have no place.");
+      "  blixardctl vm place db-1 db-2 db-3 --all --group db --vcpu 8 --memory-gib 32\n\n"
+      "Exits with code 1 if any VM is not placed, except with --dry-run.");
 
-  CLI::App* const adopt =
-      named("adopt",
-            "Take over a VM that runs already, with its node, whether there is room or not", Adopt);
+  CLI::App* const adopt = named(
+      "adopt", "Record a VM that already runs on a node, ignoring free capacity and quota", Adopt);
   flags->AddSpec(*adopt);
-  adopt->add_option("--node", flags->node, "The node that it runs on")->required();
+  adopt->add_option("--node", flags->node, "Node that the VM runs on")->required();
   adopt->footer("Example:\n  blixardctl vm adopt old-1 --node rack1-a --vcpu 4 --memory-gib 16");
 
-  CLI::App* const update = named("update", "Change a VM where it is", Update);
+  CLI::App* const update = named("update", "Resize a VM in place or replace its labels", Update);
   flags->AddTenant(*update);
   flags->resources.AddTo(*update, ResourceFlags::Asked::kIfWanted);
   update
       ->add_option("--label", flags->labels,
-                   "KEY=VALUE; the labels that are given replace all that it had")
+                   "VM label, KEY=VALUE; replaces all existing labels. Repeatable")
       ->allow_extra_args(false);
   update->footer(
-      "Sizes that are not given stay.\nExample:\n  blixardctl vm update web-1 --memory-gib 8");
+      "Omitted sizes are unchanged.\n\n"
+      "Example:\n"
+      "  blixardctl vm update web-1 --memory-gib 8");
 
-  CLI::App* const explain = named(
-      "explain", "Say why a VM is where it is, or with --vcpu and --memory-gib where one could be",
-      ExplainVm);
+  CLI::App* const explain =
+      named("explain", "Show which nodes fit a VM and how they score", ExplainVm);
   flags->AddSpec(*explain, ResourceFlags::Asked::kIfWanted);
-  explain->add_option("--best", flags->best, "How many of the best nodes are shown")
+  explain->add_option("--best", flags->best, "Number of top-scoring nodes to show, at most 100")
       ->capture_default_str();
-  explain->add_flag("--each-node", flags->each_node, "Show what each node says");
+  explain->add_flag("--each-node", flags->each_node,
+                    "Show for every node whether the VM fits, or why not");
   flags->reads.AddTo(*explain);
   explain->footer(
+      "Evaluates an existing VM as if it were placed now. Set --vcpu and --memory-gib to evaluate "
+      "a hypothetical VM.\n\n"
       "Examples:\n"
       "  blixardctl vm explain web-1\n"
       "  blixardctl vm explain new --vcpu 64 --memory-gib 512 --each-node");
 
-  CLI::App* const count = add("count", "Count how many more such VMs would find a place", CountVms);
+  CLI::App* const count = add("count", "Count how many more VMs of a given size fit", CountVms);
   flags->AddSpec(*count);
-  count->add_option("--at-most", flags->at_most, "Count no further")->capture_default_str();
+  count->add_option("--at-most", flags->at_most, "Stop counting at this many VMs, at most 100000")
+      ->capture_default_str();
   count->add_option("--on-nodes-like", flags->like_node,
-                    "Also how many empty nodes like this one that many VMs need");
+                    "Also report how many empty copies of this node are needed for --at-most VMs");
   flags->reads.AddTo(*count);
   count->footer(
       "Example:\n  blixardctl vm count --vcpu 4 --memory-gib 16 --at-most 200 --on-nodes-like "

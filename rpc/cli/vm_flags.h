@@ -38,14 +38,16 @@ struct VmFlags {
   std::vector<std::string> selected;  // by label
 
   void AddTenant(CLI::App& command) {
-    command.add_option("--tenant", tenant, "Whose VM it is; names are unique within a tenant");
+    command.add_option("--tenant", tenant,
+                       "Tenant that owns the VM; VM names are unique per tenant. Default: the "
+                       "context's tenant, or \"default\"");
   }
   // What a VM that is to be placed may say.
   void AddSpec(CLI::App& command, ResourceFlags::Asked asked = ResourceFlags::Asked::kAlways) {
     AddTenant(command);
     resources.AddTo(command, asked);
     needs.AddTo(command);
-    command.add_option("--label", labels, "KEY=VALUE, to find it by; may be repeated")
+    command.add_option("--label", labels, "VM label, KEY=VALUE, e.g. app=web. Repeatable")
         ->allow_extra_args(false);
   }
 

@@ -21,19 +21,20 @@ constexpr uint32_t kPageSize = 5000;
 std::string Describe(const v1::ExplainVmResponse& answer, const std::string& name) {
   std::string text;
   if (answer.has_placed()) {
-    text += fmt::format("VM {} is on node {}; if it were asked for now:\n", name,
+    text += fmt::format("VM {} is on node {}; if it were placed now:\n", name,
                         answer.placed().node_name());
   }
-  text += fmt::format("{} of {} nodes would take it\n", answer.suitable(),
+  text += fmt::format("{} of {} nodes fit\n", answer.suitable(),
                       answer.suitable() + answer.others().nodes());
   const std::string reasons = DescribeReasons(answer.others());
-  if (!reasons.empty()) absl::StrAppend(&text, "the others: ", reasons, "\n");
+  if (!reasons.empty()) absl::StrAppend(&text, "filtered out: ", reasons, "\n");
   if (!answer.nearest_node().empty()) {
-    text += fmt::format("nearest: {}, which lacks least\n", answer.nearest_node());
+    text += fmt::format("closest to fitting: {}\n", answer.nearest_node());
   }
   if (!answer.over_quota().empty()) absl::StrAppend(&text, answer.over_quota(), "\n");
   if (!answer.best().empty()) {
-    text += fmt::format("{:<24} {:>8}  {}\n", "best nodes", "score", "lower is better");
+    text +=
+        fmt::format("{:<24} {:>8}  {}\n", "best nodes", "score", "components (lower is better)");
   }
   for (const v1::ScoredNode& node : answer.best()) {
     std::vector<std::string> pieces;
@@ -46,10 +47,24 @@ std::string Describe(const v1::ExplainVmResponse& answer, const std::string& nam
   return text;
 }
 
+std::string WithUnit(v1::Reason reason, int64_t amount) {
+  switch (reason) {
+    case v1::REASON_VCPU:
+      return fmt::format("{} vCPU", static_cast<double>(amount) / 1000);
+    case v1::REASON_MEMORY:
+      return fmt::format("{} GiB", static_cast<double>(amount) / 1024);
+    case v1::REASON_DISK:
+      return fmt::format("{} GiB", amount);
+    default:
+      return fmt::format("{}", amount);
+  }
+}
+
 std::string Describe(const v1::NodeVerdict& node) {
   std::string text = fmt::format("{:<24} {}", node.node_name(), Words(node.reason()));
   if (node.wanted() > 0) {
-    text += fmt::format(": wanted {}, available {}", node.wanted(), node.available());
+    text += fmt::format(": requested {}, available {}", WithUnit(node.reason(), node.wanted()),
+                        WithUnit(node.reason(), node.available()));
   }
   return text + "\n";
 }
@@ -68,7 +83,7 @@ absl::StatusOr<v1::NewNode> FindNode(PlacementClient& client, const std::string&
     found.mutable_traits()->set_cordoned(false);
     return found;
   }
-  return absl::NotFoundError(absl::StrCat("--on-nodes-like: want a node that exists, got ", name));
+  return absl::NotFoundError(absl::StrCat("--on-nodes-like: node \"", name, "\" not found"));
 }
 
 }  // namespace
@@ -115,10 +130,10 @@ absl::Status CountVms(const VmFlags& flags, const CommandContext& context) {
     *request.mutable_on_nodes_like() = *node;
   }
   return AskAndPrint(context, request, [&](const v1::CountVmsResponse& answer) {
-    std::string text = fmt::format("{}{} such VMs find a place now\n",
+    std::string text = fmt::format("{}{} more VMs of this size fit\n",
                                    answer.vms() == flags.at_most ? "at least " : "", answer.vms());
     if (request.has_on_nodes_like()) {
-      text += fmt::format("{} of them need {} empty nodes like {}\n", flags.at_most, answer.nodes(),
+      text += fmt::format("{} VMs need {} empty nodes like {}\n", flags.at_most, answer.nodes(),
                           flags.like_node);
     }
     return text;
@@ -129,14 +144,14 @@ absl::Status TryVms(const v1::PlaceVmsRequest& batch, const CommandContext& cont
   v1::TryVmsRequest request;
   *request.mutable_batch() = batch;
   return AskAndPrint(context, request, [&](const v1::TryVmsResponse& answer) {
-    std::string text = "nothing is changed; now this would come of it:\n";
+    std::string text = "dry run, nothing was changed:\n";
     for (int i = 0; i < answer.vms_size(); ++i) {
       const v1::TriedVm& vm = answer.vms(i);
       text += fmt::format("{:<24} {}{}\n", batch.vms(i).name(), Words(vm.outcome()),
-                          vm.node_name().empty() ? "" : " on node " + vm.node_name());
+                          vm.node_name().empty() ? "" : " on " + vm.node_name());
     }
     const std::string reasons = DescribeReasons(answer.no_fit());
-    if (!reasons.empty()) absl::StrAppend(&text, "why not: ", reasons, "\n");
+    if (!reasons.empty()) absl::StrAppend(&text, "filtered out: ", reasons, "\n");
     return text;
   });
 }

@@ -29,7 +29,7 @@ namespace blixard::rpc {
 namespace {
 
 // What it means that a log is not available.
-constexpr char kReplicaRuns[] = "the replica runs: stop it first, and look at its log then";
+constexpr char kReplicaRuns[] = "the replica is running; stop it and retry";
 
 struct WalFlags {
   std::string directory;
@@ -70,9 +70,9 @@ absl::Status Report(const WalFlags& flags, Shown shown, CommandContext& context)
   } else if (!wal->sound()) {
     std::cout << "DAMAGED: " << wal->damage.message() << "\n";
   } else {
-    std::cout << "sound: entries " << report.base_index() + 1 << " to " << report.last_index()
+    std::cout << "OK: entries " << report.base_index() + 1 << " to " << report.last_index()
               << " in " << report.segments_size() << " segments"
-              << (report.torn().empty() ? "" : "; torn end: " + report.torn()) << "\n";
+              << (report.torn().empty() ? "" : "; torn write: " + report.torn()) << "\n";
   }
   return absl::OkStatus();
 }
@@ -110,8 +110,8 @@ absl::StatusOr<raft::SnapshotMeta> FindStart(raft::FileSystem& files, const Reco
   }
   if (flags.initial_voters.empty()) {
     return absl::InvalidArgumentError(
-        "--snapshots or --initial-voters: want a directory with a snapshot, or the voters that the "
-        "group was started with, got neither");
+        "cannot determine the current membership: set --snapshots to a directory with a snapshot, "
+        "or --initial-voters to the voters that bootstrapped the cluster");
   }
   raft::SnapshotMeta start;
   start.configuration.voters = Ids(flags.initial_voters);
@@ -138,9 +138,9 @@ v1::MembershipRecovery Describe(const std::string& directory,
 absl::Status Recover(const RecoveryFlags& flags, CommandContext& context) {
   if (!flags.accept_data_loss) {
     return absl::InvalidArgumentError(
-        "recover-membership: want --i-accept-data-loss, got none. Writes that only the lost "
-        "replicas held will be gone, also acknowledged ones. Only for a group whose majority will "
-        "never come back; on one replica, the survivor with the highest last term and index");
+        "recover-membership requires --i-accept-data-loss: writes stored only on the lost replicas "
+        "are discarded, even if they were acknowledged. Use it only after a permanent loss of "
+        "quorum, and only on the survivor with the highest last term and index");
   }
   raft::PosixFileSystem files;
   const absl::StatusOr<raft::SnapshotMeta> start = FindStart(files, flags);
@@ -156,37 +156,36 @@ absl::Status Recover(const RecoveryFlags& flags, CommandContext& context) {
 
 void AddRecovery(CLI::App* wal, CommandContext& context) {
   auto flags = std::make_shared<RecoveryFlags>();
-  CLI::App* const recover =
-      wal->add_subcommand("recover-membership",
-                          "After a majority was lost for good: make this replica's group smaller");
-  recover->add_option("DIR", flags->directory, "The log's directory; the replica must not run")
-      ->required();
+  CLI::App* const recover = wal->add_subcommand(
+      "recover-membership", "Force a smaller membership after a permanent loss of quorum");
+  recover->add_option("DIR", flags->directory, "WAL directory of a stopped replica")->required();
   recover
       ->add_option("--voters", flags->voters,
-                   "Ids of the voters from now on, commas between; members of the group")
+                   "Comma-separated IDs of the new voters; all must be current members")
       ->delimiter(',')
       ->allow_extra_args(false)
       ->check(WrongMemberId)
       ->required();
-  recover->add_option("--snapshots", flags->snapshots, "The replica's directory of snapshots");
+  recover->add_option("--snapshots", flags->snapshots,
+                      "Snapshot directory of the replica: snapshots/ in its data directory");
   recover
       ->add_option("--initial-voters", flags->initial_voters,
-                   "The voters that the group was started with; for a replica without snapshots")
+                   "Comma-separated IDs of the voters that bootstrapped the cluster; needed if the "
+                   "replica has no snapshot")
       ->delimiter(',')
       ->allow_extra_args(false)
       ->check(WrongMemberId);
-  recover->add_flag("--i-accept-data-loss", flags->accept_data_loss, "Nothing is done without it");
+  recover->add_flag("--i-accept-data-loss", flags->accept_data_loss,
+                    "Confirm that acknowledged writes may be lost. Required");
   recover->footer(
-      "Writes that only the lost replicas held are gone. The lost replicas must never come back.\n"
-      "Run it on one replica: the survivor with the highest last term and index, of its log or of "
-      "its\n"
-      "newest snapshot. Then start it and the other survivors named by --voters; add new replicas "
-      "as\n"
-      "usual. A run that was cut short may be repeated.\n"
-      "Example, replica 1 of 1, 2, 3 is all that is left:\n"
+      "Writes stored only on the lost replicas are discarded, and those replicas must never "
+      "restart. Run this on one replica only: the survivor with the highest last term and index in "
+      "its log or latest snapshot. Then start it and the other survivors in --voters, and add new "
+      "replicas as usual. An interrupted run is safe to repeat.\n\n"
+      "Example (replica 1 is the only survivor):\n"
       "  blixardctl wal recover-membership data/1/wal --snapshots data/1/snapshots \\\n"
-      "      --voters 1 --i-accept-data-loss\n"
-      "Exit codes: 0 done; 1 refused (damaged log); 2 wrong usage; 3 the replica runs.");
+      "    --voters 1 --i-accept-data-loss\n\n"
+      "Exit codes: 0 success; 1 rejected (damaged log); 2 usage error; 3 the replica is running.");
   recover->callback([flags, &context] {
     const absl::Status done = Recover(*flags, context);
     if (!done.ok()) context.Fail(done, kReplicaRuns);
@@ -194,9 +193,7 @@ void AddRecovery(CLI::App* wal, CommandContext& context) {
 }
 
 void AddDirectory(CLI::App* command, WalFlags& flags) {
-  command
-      ->add_option("DIR", flags.directory,
-                   "The log's directory: wal/ in a replica's data directory")
+  command->add_option("DIR", flags.directory, "WAL directory: wal/ in a replica's data directory")
       ->required();
 }
 
@@ -212,33 +209,38 @@ void Run(CLI::App* command, CommandContext& context, const Work& work) {
 }  // namespace
 
 void AddWalCommand(CLI::App& app, CommandContext& context) {
-  CLI::App* const wal = app.add_subcommand("wal", "A replica's log, on the machine that holds it");
+  CLI::App* const wal =
+      app.add_subcommand("wal", "Inspect or recover the write-ahead log (WAL) of a local replica");
   wal->require_subcommand(1);
   wal->footer(
-      "inspect, verify and dump change nothing and work while the replica runs.\n"
-      "Exit codes: 0 sound; 1 damaged; 2 wrong usage.\n"
+      "inspect, verify and dump are read-only and work while the replica is running.\n\n"
       "Examples:\n"
       "  blixardctl wal inspect data/1/wal\n"
-      "  blixardctl wal verify data/1/wal --output json\n"
-      "  blixardctl wal dump data/1/wal --payload-bytes 32 | less");
+      "  blixardctl wal verify data/1/wal --output json\n\n"
+      "Exit codes: 0 the log is intact; 1 the log is damaged; 2 usage error.");
   auto flags = std::make_shared<WalFlags>();
 
-  CLI::App* const inspect = wal->add_subcommand("inspect", "Show files, entries and state");
+  CLI::App* const inspect =
+      wal->add_subcommand("inspect", "Show the segments, entry range and hard state of a WAL");
+  inspect->footer("Example:\n  blixardctl wal inspect data/1/wal");
   AddDirectory(inspect, *flags);
   Run(inspect, context, [flags, &context] { return Report(*flags, Shown::kAll, context); });
 
   CLI::App* const verify =
-      wal->add_subcommand("verify", "Read every byte; one line says how it is");
+      wal->add_subcommand("verify", "Verify all checksums of a WAL and print a one-line result");
+  verify->footer("Example:\n  blixardctl wal verify data/1/wal --output json");
   AddDirectory(verify, *flags);
   Run(verify, context, [flags, &context] { return Report(*flags, Shown::kVerdict, context); });
 
-  CLI::App* const dump = wal->add_subcommand("dump", "Print every frame, one a line");
+  CLI::App* const dump = wal->add_subcommand("dump", "Print every frame of a WAL, one per line");
   dump->footer(
-      "With --output json a last object, \"end\", tells how many frames there were and what is "
-      "torn\n"
-      "or damaged; without it the output was cut short.");
+      "With --output json, a final \"end\" object reports the frame count and any torn write or "
+      "damage. If that object is missing, the output was truncated.\n\n"
+      "Example:\n"
+      "  blixardctl wal dump data/1/wal --payload-bytes 32 | less");
   AddDirectory(dump, *flags);
-  dump->add_option("--payload-bytes", flags->payload_bytes, "Show so much of each payload")
+  dump->add_option("--payload-bytes", flags->payload_bytes,
+                   "Number of bytes to show of each payload")
       ->capture_default_str()
       ->check(CLI::Range(0, 1 << 20));
   Run(dump, context, [flags, &context] { return Dump(*flags, context); });

@@ -129,20 +129,21 @@ std::string ToText(const v1::WalReport& report) {
                   report.directory(), report.replica_id(), report.cluster_id(), "file", "bytes",
                   "end", "frames", "entries", "indexes");
   for (const v1::WalSegment& segment : report.segments()) text += SegmentLine(segment);
-  for (const std::string& name : report.free_files()) text += name + " waits for its next use\n";
+  for (const std::string& name : report.free_files()) text += name + " is free for reuse\n";
   for (const std::string& name : report.unfinished_files()) {
-    text += name + " is unfinished; the next start removes it\n";
+    text += name + " is incomplete and will be removed at the next start\n";
   }
   for (const std::string& name : report.leftover_files()) {
-    text += name + " is not needed; the next start gives it up\n";
+    text += name + " is obsolete and will be released at the next start\n";
   }
   const v1::WalHardState& state = report.hard_state();
   text += fmt::format("hard state: term {}, vote {}, commit {}\n", state.term(), state.vote(),
                       state.commit());
   text += fmt::format("entries: {} to {} (base term {}, last term {})\n", report.base_index() + 1,
                       report.last_index(), report.base_term(), report.last_term());
-  if (!report.torn().empty()) text += "torn end: " + report.torn() + "; the next start cuts it\n";
-  text += report.sound() ? "sound\n" : "DAMAGED: " + report.damage() + "\n";
+  if (!report.torn().empty())
+    text += "torn write: " + report.torn() + "; it will be truncated at the next start\n";
+  text += report.sound() ? "OK\n" : "DAMAGED: " + report.damage() + "\n";
   return text;
 }
 

@@ -29,17 +29,17 @@ std::string Describe(const v1::Change& change) {
                          change.resources().vcpu_milli() / 1000.0,
                          change.resources().memory_mib() / 1024.0, change.resources().disk_gib());
     case v1::Change::NODE_GONE:
-      return fmt::format("node {} is gone", change.node_name());
+      return fmt::format("node {} removed", change.node_name());
     case v1::Change::VM:
       return fmt::format("VM {} on node {}: {:g} vCPU, {:g} GiB memory",
                          VmName(change.tenant(), change.vm_name()), change.node_name(),
                          change.resources().vcpu_milli() / 1000.0,
                          change.resources().memory_mib() / 1024.0);
     case v1::Change::VM_GONE:
-      return fmt::format("VM {} is gone from node {}", VmName(change.tenant(), change.vm_name()),
+      return fmt::format("VM {} deleted from node {}", VmName(change.tenant(), change.vm_name()),
                          change.node_name());
     default:
-      return "a change that this version does not know";
+      return "unknown event type; upgrade blixardctl";
   }
 }
 
@@ -74,17 +74,17 @@ absl::Status Watch(const WatchFlags& flags, const CommandContext& context) {
 
 void AddWatchCommand(CLI::App& app, CommandContext& context) {
   auto flags = std::make_shared<WatchFlags>();
-  CLI::App* const watch = app.add_subcommand(
-      "watch", "Show every change of nodes and VMs, a line each, until it is ended");
+  CLI::App* const watch =
+      app.add_subcommand("watch", "Stream changes to nodes and VMs, one per line");
   watch->add_option("--after", flags->after,
-                    "An index of the log, as the first column shows it, or applied_index of a "
-                    "listing: begin behind it; otherwise with what comes next");
-  watch->add_option("--tenant", flags->tenant, "Only VMs of this tenant");
-  watch->add_option("--node", flags->node, "Only this node and its VMs");
-  watch->add_option("--count", flags->count, "End after so many changes; 0 = never")
+                    "Start after this log index, taken from the first output column or from "
+                    "applied_index of a listing. Default: new changes only");
+  watch->add_option("--tenant", flags->tenant, "Watch only the VMs of this tenant");
+  watch->add_option("--node", flags->node, "Watch only this node and its VMs");
+  watch->add_option("--count", flags->count, "Exit after this many changes; 0 means no limit")
       ->capture_default_str();
   watch->footer(
-      "When a replica stops the watch goes on at another one, without a gap or a repeat.\n"
+      "If a replica stops, the watch fails over to another replica without gaps or duplicates.\n\n"
       "Examples:\n"
       "  blixardctl watch --tenant blue\n"
       "  blixardctl watch --after 0 --output json");

@@ -11,7 +11,7 @@ namespace blixard::rpc {
 namespace {
 
 std::string Describe(const v1::Resources& size) {
-  return fmt::format("{} vCPU, {} GiB, {} GiB disk", size.vcpu_milli() / 1000.0,
+  return fmt::format("{} vCPU, {} GiB memory, {} GiB disk", size.vcpu_milli() / 1000.0,
                      size.memory_mib() / 1024.0, size.disk_gib());
 }
 
@@ -81,10 +81,10 @@ VmChanges FindChanges(absl::Span<const InventoryRow> rows, const v1::ListVmsResp
     }
     const v1::Vm& vm = *found->second;
     if (vm.node_name() != row.node) {
-      changes.troubles.push_back(fmt::format(
-          "{}: {} runs on {}, the cluster has it on {}: delete it there, then import it "
-          "again",
-          row.where, row.name, row.node, vm.node_name()));
+      changes.troubles.push_back(
+          fmt::format("{}: VM \"{}\" runs on {} but is recorded on {}; delete it with blixardctl "
+                      "vm delete and import it again",
+                      row.where, row.name, row.node, vm.node_name()));
       continue;
     }
     const v1::Resources wanted = WantedSize(row, vm.resources());

@@ -69,29 +69,31 @@ class Reader {
   absl::Status TakeName(const Record& record, InventoryRow& row) {
     row.name = DeriveName(*record.values[kName]);
     if (row.name.empty()) {
-      return record.Error(fields_[kName], kName, "a name with letters or digits of English");
+      return record.Error(fields_[kName], kName, "a name with ASCII letters or digits");
     }
     const auto [other, is_new] = places_.emplace(row.name, record.where);
     if (is_new) return absl::OkStatus();
     return record.Error(fields_[kName], kName,
-                        absl::StrCat("one that does not become ", row.name, ", as the one at ",
-                                     other->second, " does"));
+                        absl::StrCat("a unique name (it normalizes to ", row.name,
+                                     ", like the name at ", other->second, ")"));
   }
 
   absl::Status TakeSize(const Record& record, InventoryRow& row) const {
     const auto vcpu = Whole(traces::ParseVcpus(*record.values[kVcpu], record.mark), 0.001);
-    if (vcpu.value_or(0) == 0) return record.Error(fields_[kVcpu], kVcpu, "vCPUs, as 8 or 500m");
+    if (vcpu.value_or(0) == 0)
+      return record.Error(fields_[kVcpu], kVcpu, "a vCPU count (e.g. 8 or 500m)");
     const auto memory =
         Whole(traces::ParseBytes(*record.values[kMemory], format_.memory_unit, record.mark), kMib);
     if (memory.value_or(0) == 0) {
-      return record.Error(fields_[kMemory], kMemory, "memory, as 16 or 16GiB");
+      return record.Error(fields_[kMemory], kMemory, "a memory size (e.g. 16 or 16GiB)");
     }
     row.size.set_vcpu_milli(*vcpu);
     row.size.set_memory_mib(*memory);
     const std::optional<std::string>& disk_text = record.values[kDisk];
     if (!disk_text.has_value() || disk_text->empty()) return absl::OkStatus();
     const auto disk = Whole(traces::ParseBytes(*disk_text, format_.disk_unit, record.mark), kGib);
-    if (!disk.has_value()) return record.Error(fields_[kDisk], kDisk, "a disk, as 100 or 100GiB");
+    if (!disk.has_value())
+      return record.Error(fields_[kDisk], kDisk, "a disk size (e.g. 100 or 100GiB)");
     row.size.set_disk_gib(*disk);
     row.has_disk = true;
     return absl::OkStatus();
@@ -171,10 +173,10 @@ absl::Status SetColumn(const std::string& text, InventoryFormat& format) {
                              : parts.first == "node"   ? &format.node
                                                        : nullptr;
   if (field == nullptr || column.empty() || (unit.has_value() && !takes_unit)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "--column: want FIELD=COLUMN with name, vcpu, memory, disk or node, and for sizes :MiB or "
-        "another unit behind it, got \"",
-        text, "\""));
+    return absl::InvalidArgumentError(
+        absl::StrCat("--column: want FIELD=COLUMN, where FIELD is name, vcpu, memory, disk or node "
+                     "and sizes may add a unit (e.g. :MiB), got \"",
+                     text, "\""));
   }
   *field = column;
   if (unit.has_value()) (parts.first == "memory" ? format.memory_unit : format.disk_unit) = *unit;

@@ -49,7 +49,7 @@ absl::Status VisitItem(const Value& item, const std::vector<RecordField>& fields
   for (const RecordField& field : fields) {
     record.values.push_back(field.name.empty() ? std::nullopt : TextOf(Find(item, field.name)));
     if (record.values.back().has_value() || field.optional) continue;
-    return record.Error(field, record.values.size() - 1, "a text or a number");
+    return record.Error(field, record.values.size() - 1, "a string or a number");
   }
   return visit(record);
 }
@@ -60,12 +60,12 @@ absl::Status ForEachItem(const std::string& path, const std::string& text,
   Value root;
   const auto parsed = google::protobuf::util::JsonStringToMessage(text, &root);
   if (!parsed.ok()) {
-    return absl::InvalidArgumentError(absl::StrCat(path, ": want JSON, got ", parsed.ToString()));
+    return absl::InvalidArgumentError(absl::StrCat(path, ": invalid JSON: ", parsed.ToString()));
   }
   const Value* const items = root.has_list_value() ? &root : Find(root, "items");
   if (items == nullptr || !items->has_list_value()) {
     return absl::InvalidArgumentError(
-        absl::StrCat(path, ": want a list, or an object with a list called items"));
+        absl::StrCat(path, ": the JSON must be an array or an object with an \"items\" array"));
   }
   Record record;
   for (int i = 0; i < items->list_value().values_size(); ++i) {

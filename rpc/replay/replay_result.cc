@@ -152,13 +152,14 @@ std::string RenderTable(const v1::ReplayResult& result) {
   const v1::LatencyUs& latency = result.latency_us();
   row("requested", fmt::format("{}", result.requested()));
   row("placed", fmt::format("{}", result.placed()));
-  row("rejected", fmt::format("{} (no room: vCPU {}, memory {}, disk {}; larger than any node: {}; "
-                              "no nodes: {})",
-                              result.rejected(), reasons.vcpu(), reasons.memory(), reasons.disk(),
-                              reasons.larger_than_any_node(), reasons.no_nodes()));
+  row("rejected",
+      fmt::format(
+          "{} (insufficient vCPU {}, memory {}, disk {}; larger than any node: {}; no nodes: {})",
+          result.rejected(), reasons.vcpu(), reasons.memory(), reasons.disk(),
+          reasons.larger_than_any_node(), reasons.no_nodes()));
   row("deleted", fmt::format("{}", result.deleted()));
   row("failed", fmt::format("{}", result.failed()));
-  row("placements per second", fmt::format("{:.0f} (with deletes {:.0f} requests)",
+  row("placements per second", fmt::format("{:.0f} ({:.0f} requests per second including deletes)",
                                            result.placements_per_s(), result.requests_per_s()));
   row("latency in us", fmt::format("p50 {:.0f}, p99 {:.0f}, p99.9 {:.0f}, max {:.0f}",
                                    latency.p50(), latency.p99(), latency.p999(), latency.max()));
@@ -167,10 +168,10 @@ std::string RenderTable(const v1::ReplayResult& result) {
   row("retries", fmt::format("{}", result.retries()));
   row("nodes", fmt::format("{} used, {} empty", result.nodes_used(), result.nodes_empty()));
   row("CPU utilisation",
-      fmt::format("{} of all nodes, {} of the used", Percent(result.cpu_utilisation()),
+      fmt::format("{} of all nodes, {} of used nodes", Percent(result.cpu_utilisation()),
                   Percent(result.cpu_utilisation_used_nodes())));
   row("memory utilisation",
-      fmt::format("{} of all nodes, {} of the used", Percent(result.memory_utilisation()),
+      fmt::format("{} of all nodes, {} of used nodes", Percent(result.memory_utilisation()),
                   Percent(result.memory_utilisation_used_nodes())));
   for (const v1::ReplicaResult& replica : result.replicas()) {
     row(fmt::format("replica {}", replica.replica_id()),
@@ -199,7 +200,7 @@ Report MakeReport(const v1::ReplayResult& result, const ReplayLog& log,
       {"CPU of used nodes", Percent(result.cpu_utilisation_used_nodes()), ""},
       {"Memory of used nodes", Percent(result.memory_utilisation_used_nodes()), ""},
       {"Replicas", result.digests_equal() ? "equal" : "DIFFER", ""},
-      {"Lost or doubled", fmt::format("{}", result.vms_lost() + result.vms_duplicated()), "VMs"},
+      {"Lost or duplicated", fmt::format("{}", result.vms_lost() + result.vms_duplicated()), "VMs"},
   };
   if (!replicas.empty()) report.nodes = ToReportNodes(replicas.front().nodes);
   report.series = MakeSeries(log);

@@ -59,13 +59,12 @@ std::string RenderNodes(const std::vector<ReportNode>& nodes) {
   const std::vector<ReportNode> shown = GroupForShow(nodes);
   const std::string squares =
       shown.size() == nodes.size()
-          ? "A square is a node"
-          : absl::StrCat("A square is ", (nodes.size() - 1) / shown.size() + 1,
-                         " neighbouring nodes");
-  absl::StrAppend(
-      &html, "<p class=\"note\">", squares,
-      ", row by row in the order of ids and at the same place in both maps. The stronger the "
-      "colour, the fuller the node; an outline is an empty node.</p>\n");
+          ? "Each square is a node"
+          : absl::StrCat("Each square is ", (nodes.size() - 1) / shown.size() + 1,
+                         " adjacent nodes");
+  absl::StrAppend(&html, "<p class=\"note\">", squares,
+                  ", ordered by node ID, at the same position in both maps. A stronger colour "
+                  "means higher utilisation; an outline is an empty node.</p>\n");
   absl::StrAppend(&html, "<div class=\"pair\">\n", RenderMap("vCPU", shown, &VcpuShare),
                   RenderMap("Memory", shown, &MemoryShare), "</div>\n", RenderHeatLegend());
   return absl::StrCat(html, "</section>\n");
@@ -86,14 +85,14 @@ std::string RenderFacts(const std::vector<ReportNode>& nodes) {
       RenderFact("VMs", FormatGrouped(sums.all.vms)),
       RenderFact("vCPU in use", absl::StrCat(FormatVcpus(sums.all.vcpu_milli_used), " of ",
                                              FormatVcpus(sums.all.vcpu_milli_capacity))),
-      RenderFact("vCPU share, nodes in use", FormatPercent(VcpuShare(sums.in_use))),
-      RenderFact("vCPU share, all nodes", FormatPercent(VcpuShare(sums.all))));
+      RenderFact("vCPU utilisation, nodes in use", FormatPercent(VcpuShare(sums.in_use))),
+      RenderFact("vCPU utilisation, all nodes", FormatPercent(VcpuShare(sums.all))));
   absl::StrAppend(
       &html,
       RenderFact("Memory in use", absl::StrCat(FormatMemory(sums.all.memory_mib_used), " of ",
                                                FormatMemory(sums.all.memory_mib_capacity))),
-      RenderFact("Memory share, nodes in use", FormatPercent(MemoryShare(sums.in_use))),
-      RenderFact("Memory share, all nodes", FormatPercent(MemoryShare(sums.all))),
+      RenderFact("Memory utilisation, nodes in use", FormatPercent(MemoryShare(sums.in_use))),
+      RenderFact("Memory utilisation, all nodes", FormatPercent(MemoryShare(sums.all))),
       RenderFact("Stranded vCPU", FormatVcpus(sums.stranded_vcpu_milli)),
       RenderFact("Stranded memory", FormatMemory(sums.stranded_memory_mib)));
   return absl::StrCat(html, "</dl>\n");
@@ -101,11 +100,11 @@ std::string RenderFacts(const std::vector<ReportNode>& nodes) {
 
 std::string RenderBalance(const std::vector<ReportNode>& nodes) {
   if (nodes.empty()) return "";
-  ShareScatter scatter{.label = "Share of vCPU against share of memory on nodes in use",
+  ShareScatter scatter{.label = "vCPU versus memory utilisation of nodes in use",
                        .x_name = "vCPU in use",
                        .y_name = "memory in use",
-                       .below_diagonal = "memory left over",
-                       .above_diagonal = "vCPU left over",
+                       .below_diagonal = "spare memory",
+                       .above_diagonal = "spare vCPU",
                        .points = {}};
   for (const ReportNode& node : nodes) {
     if (IsInUse(node)) scatter.points.push_back({VcpuShare(node), MemoryShare(node)});
@@ -139,14 +138,14 @@ std::string RenderSeries(const Report& report) {
   return absl::StrCat(
       html, "<p class=\"note\">Seconds since the run began.</p>\n<div class=\"stack\">\n",
       RenderSeriesLine(report,
-                       {.label = "Placements a second",
-                        .unit = "placements a second",
+                       {.label = "Placements per second",
+                        .unit = "placements per second",
                         .style = "first",
                         .points = {}},
                        &ReportPoint::placements_per_second),
-      RenderSeriesLine(report,
-                       {.label = "VMs alive", .unit = "VMs alive", .style = "second", .points = {}},
-                       &ReportPoint::vms_alive),
+      RenderSeriesLine(
+          report, {.label = "Active VMs", .unit = "Active VMs", .style = "second", .points = {}},
+          &ReportPoint::vms_alive),
       "</div>\n</section>\n");
 }
 
@@ -180,7 +179,7 @@ std::string RenderLatency(const ReportLatency& latency) {
   }
   return absl::StrCat(
       html, "<p class=\"note\">", FormatGrouped(requests),
-      " requests from sending to answer; time on a logarithmic scale.</p>\n<div class=\"wide\">",
+      " requests from send to response; time on a logarithmic scale.</p>\n<div class=\"wide\">",
       RenderLogHistogram(MakeHistogram(latency)), "</div>\n</section>\n");
 }
 

@@ -23,7 +23,7 @@ absl::Status WriteFile(const std::string& path, absl::string_view content) {
 
 absl::Status WriteReport(const Report& report, const std::string& directory) {
   if (directory.empty()) {
-    return absl::InvalidArgumentError("report directory: want a path, got \"\"");
+    return absl::InvalidArgumentError("the report directory must not be empty");
   }
   std::error_code error;
   std::filesystem::create_directories(directory, error);

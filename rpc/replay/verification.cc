@@ -47,7 +47,7 @@ absl::StatusOr<std::vector<v1::ReplicaStatus>> AwaitTogether(
     absl::StatusOr<std::vector<v1::ReplicaStatus>> statuses = ReadStatuses(clients);
     if (!statuses.ok() || AreTogether(*statuses)) return statuses;
     if (std::chrono::steady_clock::now() > deadline) {
-      std::string error = "the replicas did not come together in time:";
+      std::string error = "timed out waiting for the replicas to converge:";
       for (const v1::ReplicaStatus& status : *statuses) {
         absl::StrAppend(&error, " replica ", status.replica_id(), " has applied ",
                         status.applied_index(), " of ", status.last_index(), " entries;");

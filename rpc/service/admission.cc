@@ -14,10 +14,11 @@ grpc::Status RefusedStatus(const std::string& client, const ClientLimits::Decisi
   const bool is_fast = decision.answer == ClientLimits::Answer::kTooFast;
   return BusyStatus(
       is_fast
-          ? absl::StrCat("client-calls-per-second: want at most ", decision.limit.calls_per_second,
-                         " from ", client, ", got more; nothing was done, retry later")
-          : absl::StrCat("client-calls: want at most ", decision.limit.calls, " under way from ",
-                         client, ", got one more; nothing was done, retry later"),
+          ? absl::StrCat(
+                "client ", client, " exceeded the rate limit of ", decision.limit.calls_per_second,
+                " calls per second (--client-calls-per-second); nothing was done, retry later")
+          : absl::StrCat("client ", client, " exceeded the limit of ", decision.limit.calls,
+                         " calls in flight (--client-calls); nothing was done, retry later"),
       decision.retry_delay);
 }
 

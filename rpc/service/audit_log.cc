@@ -28,7 +28,7 @@ absl::StatusOr<std::unique_ptr<AuditLog>> AuditLog::Open(const std::string& path
   const int file = OpenFile(path);
   if (file < 0) {
     return absl::InvalidArgumentError(
-        absl::StrCat("audit-log: want a file that can be written, got ", path, ": ", ErrorText()));
+        absl::StrCat("audit-log: cannot open ", path, " for writing: ", ErrorText()));
   }
   close(file);
   return std::unique_ptr<AuditLog>(new AuditLog(path));

@@ -71,8 +71,8 @@ class BackupService::Stream : public StreamHandler, public raft::SnapshotSink {
       if (!asked.ok()) return asked;
       if (read.Await() != raft::ReadEnd::kReady) {
         return absl::UnavailableError(
-            "no leader confirmed that nothing newer is missing: ask again, or with "
-            "CONSISTENCY_STALE for what this replica has");
+            "no leader confirmed that this replica is up to date; retry, or allow a stale backup "
+            "(--stale, CONSISTENCY_STALE)");
       }
     }
     absl::Status written = service.state_.Freeze()->WriteTo(*this);
@@ -93,7 +93,7 @@ class BackupService::Stream : public StreamHandler, public raft::SnapshotSink {
       done_.wait(lock, [this] { return !is_writing_; });
     }
     piece_.Clear();
-    return is_broken_ ? absl::CancelledError("the client is gone") : absl::OkStatus();
+    return is_broken_ ? absl::CancelledError("the client disconnected") : absl::OkStatus();
   }
 
   ServerStream& call_;
@@ -124,9 +124,10 @@ StreamHandler* BackupService::Save(ServerStream& call, const v1::SaveBackupReque
   }
   const std::lock_guard lock(mutex_);
   if (is_busy_) {
-    return Reject(call,
-                  BusyStatus("this replica gives another copy already: ask another one, or later",
-                             absl::Seconds(1)));
+    return Reject(
+        call, BusyStatus(
+                  "a backup is already running on this replica; retry later or use another replica",
+                  absl::Seconds(1)));
   }
   if (thread_.joinable()) thread_.join();  // it has given its copy, and ends
   is_busy_ = true;

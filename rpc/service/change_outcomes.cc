@@ -5,6 +5,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "rpc/service/rejection_details.h"
 #include "rpc/status/error_status.h"
 #include "scheduler/core/tenants.h"
 #include "scheduler/replicated/batch_results.h"
@@ -47,6 +48,21 @@ absl::string_view KindOf(scheduler::CommandOp op) {
   }
 }
 
+// Names the object of `request`, e.g. `node "n1"`.
+std::string Subject(const Request& request) {
+  switch (request.op) {
+    case scheduler::RequestOp::kRegisterNode:
+    case scheduler::RequestOp::kAddNode:
+    case scheduler::RequestOp::kRemoveNode:
+    case scheduler::RequestOp::kUpdateNode:
+      return absl::StrCat("node \"", request.name, "\"");
+    case scheduler::RequestOp::kSetGroup:
+      return absl::StrCat("group \"", request.name, "\"");
+    default:
+      return absl::StrCat("VM \"", request.name, "\"");
+  }
+}
+
 // `bytes` hold the outcome.
 grpc::Status ReusedStatus(absl::string_view bytes, const Request& request) {
   const scheduler::EarlierRequest earlier =
@@ -57,17 +73,18 @@ grpc::Status ReusedStatus(absl::string_view bytes, const Request& request) {
       earlier.op == scheduler::CommandOp::kPlaceVms ? absl::string_view() : earlier.name;
   const bool differs_in_size = earlier_name == request.name && KindOf(earlier.op) == kind;
   return {grpc::StatusCode::INVALID_ARGUMENT,
-          absl::StrCat("request_id: want another sequence for each request, got ",
-                       request.id.client_id, "/", request.id.sequence, " for ", kind, " ",
-                       request.name, ", which stands for ", KindOf(earlier.op), " ", earlier_name,
-                       differs_in_size ? " with other resources" : "", "; nothing was changed")};
+          absl::StrCat("request_id ", request.id.client_id, "/", request.id.sequence, " of ", kind,
+                       " ", request.name, " was already used for ", KindOf(earlier.op), " ",
+                       earlier_name, differs_in_size ? " with different resources" : "",
+                       "; nothing was changed. Use a new sequence for each request")};
 }
 
 grpc::Status AnsweredStatus(const scheduler::RequestId& id) {
   return {grpc::StatusCode::INVALID_ARGUMENT,
-          absl::StrCat("request_id.sequence: want one above answered_through, up to which client ",
-                       id.client_id, " said that it sends nothing again, got ", id.sequence,
-                       "; nothing was changed. A client that counts anew needs another client_id")};
+          absl::StrCat("request_id.sequence ", id.sequence,
+                       " is not above the answered_through that client ", id.client_id,
+                       " sent earlier; nothing was changed. A client that restarts its sequence "
+                       "needs a new client_id")};
 }
 
 // Of a request with a body, which the planner took for none.
@@ -75,29 +92,30 @@ grpc::Status NotRaisedStatus(const Request& request) {
   if (!HasBody(request.op)) {
     return {grpc::StatusCode::INTERNAL, "the request could not be decoded; nothing was changed"};
   }
-  return {
-      grpc::StatusCode::RESOURCE_EXHAUSTED,
-      absl::StrCat(KindOf(static_cast<scheduler::CommandOp>(request.op)),
-                   " as asked for: want a cluster of feature level 1, got one of 0, which rises "
-                   "by itself once every replica runs this version and none holds it back: "
-                   "nothing was done, retry later")};
+  return {grpc::StatusCode::RESOURCE_EXHAUSTED,
+          absl::StrCat(
+              "cannot ", KindOf(static_cast<scheduler::CommandOp>(request.op)),
+              ": the request needs feature level 1 and the cluster is at level 0 until every "
+              "replica is upgraded and none sets --hold-level; nothing was done, retry later")};
 }
 
 grpc::Status NotEmptyStatus(const Request& request) {
   const bool is_group = request.op == scheduler::RequestOp::kSetGroup;
   return {grpc::StatusCode::FAILED_PRECONDITION,
-          absl::StrCat("name: want a ", is_group ? "group" : "node", " without VMs, got ",
-                       request.name, ", which has some: delete them first")};
+          absl::StrCat("cannot remove ", is_group ? "group" : "node", " \"", request.name,
+                       "\" while it has VMs; delete them first")};
 }
 
 grpc::Status UnsuitableStatus(const Request& request) {
-  const absl::string_view expectation =
-      request.op == scheduler::RequestOp::kUpdateNode
-          ? "traits: want what goes with the node's capacity, and its NUMA cells, GPUs and named "
-            "resources as they are while VMs are there"
-          : "node: want the NUMA cells, GPUs and named resources of the VM that runs there";
-  return {grpc::StatusCode::FAILED_PRECONDITION,
-          absl::StrCat(expectation, ", got others for ", request.name, "; nothing was changed")};
+  const bool is_update = request.op == scheduler::RequestOp::kUpdateNode;
+  return {
+      grpc::StatusCode::FAILED_PRECONDITION,
+      absl::StrCat(
+          is_update ? "cannot update " : "cannot adopt ", Subject(request),
+          is_update ? ": its NUMA cells, GPUs and extended resources cannot change while it hosts "
+                      "VMs, and must match its capacity"
+                    : ": the node lacks the NUMA cells, GPUs or extended resources that it needs",
+          "; nothing was changed")};
 }
 
 // What docs/calling.md tells programs to go by.
@@ -148,42 +166,40 @@ grpc::Status Describe(OutcomeCode code, const Request& request) {
     case OutcomeCode::kNoFit:
       return grpc::Status::OK;
     case OutcomeCode::kAlreadyExists:
-      return {grpc::StatusCode::ALREADY_EXISTS,
-              absl::StrCat("name: want one that is not taken, got ", request.name)};
+      return {grpc::StatusCode::ALREADY_EXISTS, absl::StrCat(Subject(request), " already exists")};
     case OutcomeCode::kNotFound:
-      return {grpc::StatusCode::NOT_FOUND,
-              absl::StrCat("name: want one that exists, got ", request.name)};
+      return {grpc::StatusCode::NOT_FOUND, absl::StrCat(Subject(request), " not found")};
     case OutcomeCode::kNodeNotEmpty:
       return NotEmptyStatus(request);
     case OutcomeCode::kConflict:
       return {grpc::StatusCode::ABORTED,
-              "the decision did not hold when it was applied and nothing was changed; send the "
-              "request again with a new request_id"};
+              "the placement conflicted with a concurrent change and nothing was changed; retry "
+              "with a new request_id"};
     case OutcomeCode::kLimitReached:
       return {grpc::StatusCode::OUT_OF_RANGE,
-              "the cluster holds as many nodes, VMs or other names as it can; nothing was changed"};
+              "the cluster has reached its limit of nodes, VMs, groups, tenants or resource names; "
+              "nothing was changed"};
     case OutcomeCode::kInvalid:
       return NotRaisedStatus(request);
     case OutcomeCode::kBusy:
-      return {grpc::StatusCode::RESOURCE_EXHAUSTED,
-              "the cluster remembers as many requests as it may, and nothing was changed: retry "
-              "later, and set answered_through and repeat_seconds in each request_id, so that what "
-              "was answered need not be remembered"};
+      return {
+          grpc::StatusCode::RESOURCE_EXHAUSTED,
+          "the deduplication table is full and nothing was changed; retry later, and set "
+          "answered_through and repeat_seconds in each request_id so that entries expire sooner"};
     case OutcomeCode::kQuota:
       return {grpc::StatusCode::FAILED_PRECONDITION,
-              absl::StrCat("tenant ",
+              absl::StrCat("VM \"", request.name, "\" exceeds the quota of tenant \"",
                            request.tenant.empty() ? scheduler::kDefaultTenant : request.tenant,
-                           ": want a VM that its quota has room for, got ", request.name,
-                           "; ListTenants shows quota and use, ExplainVm what is passed")};
+                           "\"; see blixardctl tenant list")};
     case OutcomeCode::kUnsuitable:
       return UnsuitableStatus(request);
     case OutcomeCode::kNoGroup:
-      return {grpc::StatusCode::NOT_FOUND, "needs.groups: want those that exist, got others"};
+      return {grpc::StatusCode::NOT_FOUND, "placement group not found; see blixardctl group list"};
     case OutcomeCode::kIdReused:
     case OutcomeCode::kIdAnswered:
       break;  // told with what they name
   }
-  return {grpc::StatusCode::INTERNAL, "the outcome has a code that this version does not know"};
+  return {grpc::StatusCode::INTERNAL, "unknown outcome code; upgrade this replica"};
 }
 
 grpc::Status ToStatus(OutcomeCode code, const Request& request) {
@@ -228,15 +244,15 @@ grpc::Status ExplainLone(OutcomeCode code, Request request) {
   const scheduler::NewVm vm = batch.Next().value_or(scheduler::NewVm());
   request.name = vm.name;
   if (code == OutcomeCode::kNotFound) {
-    return Reasoned(code, {grpc::StatusCode::NOT_FOUND,
-                           absl::StrCat("node: want one that exists, got ", vm.node)});
+    return Reasoned(
+        code, {grpc::StatusCode::NOT_FOUND, absl::StrCat("node \"", vm.node, "\" not found")});
   }
   if (code == OutcomeCode::kNoGroup) {
     const absl::StatusOr<scheduler::VmNeeds> needs = scheduler::DecodeNeeds(vm.needs);
-    return Reasoned(code,
-                    {grpc::StatusCode::NOT_FOUND,
-                     absl::StrCat("needs.groups: want those that exist, got ",
-                                  needs.ok() ? absl::StrJoin(needs->groups, ", ") : "others")});
+    return Reasoned(code, {grpc::StatusCode::NOT_FOUND,
+                           absl::StrCat("placement group not found (requested: ",
+                                        needs.ok() ? absl::StrJoin(needs->groups, ", ") : "others",
+                                        "); see blixardctl group list")});
   }
   return ToStatus(code, request);
 }
@@ -339,6 +355,17 @@ grpc::Status Answer(absl::string_view bytes, const Request& request,
   const scheduler::NodeReasons reasons = results.reasons();
   if (reasons != scheduler::NodeReasons{}) FillIn(reasons, response->mutable_no_fit());
   return status;
+}
+
+grpc::Status WithDetails(grpc::Status status, absl::string_view bytes, const Request& request,
+                         const scheduler::PlacementStateMachine& state) {
+  if (status.error_code() != grpc::StatusCode::FAILED_PRECONDITION) return status;
+  Outcome outcome;
+  if (Read(bytes, request, outcome).ok()) {  // a batch of one VM, which has its own outcome
+    outcome.code = scheduler::BatchResults(bytes.substr(scheduler::kOutcomeBytes)).at(0).code;
+  }
+  const std::string message = DescribeRejection(outcome.code, request, state);
+  return message.empty() ? status : Reasoned(outcome.code, {status.error_code(), message});
 }
 
 void FillIn(const scheduler::NodeReasons& reasons, v1::NoFit* message) {

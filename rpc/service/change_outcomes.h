@@ -7,6 +7,7 @@
 #include "absl/strings/string_view.h"
 #include "rpc/proto/placement.pb.h"
 #include "scheduler/replicated/outcome.h"
+#include "scheduler/replicated/placement_state_machine.h"
 #include "scheduler/replicated/request.h"
 #include "scheduler/replicated/vm_batch.h"
 
@@ -32,6 +33,12 @@ grpc::Status Answer(absl::string_view bytes, const scheduler::Request& request,
                     v1::SetQuotaResponse* response);
 grpc::Status Answer(absl::string_view bytes, const scheduler::Request& request,
                     v1::PlaceVmsResponse* response);
+
+// Adds numbers from `state` (rejection_details.h) to the message of `status`, which Answer returned
+// for `bytes` and `request`. Code and reason stay. Does not allocate or lock if `status` is OK.
+grpc::Status WithDetails(grpc::Status status, absl::string_view bytes,
+                         const scheduler::Request& request,
+                         const scheduler::PlacementStateMachine& state);
 
 // With every reason.
 void FillIn(const scheduler::NodeReasons& reasons, v1::NoFit* message);

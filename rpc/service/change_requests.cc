@@ -85,9 +85,9 @@ absl::Status CheckPlace(const Message& vm, const v1::VmNeeds& needs) {
   if (!vm.node().empty()) {
     status.Update(scheduler::ValidateName({.field = "node", .value = vm.node()}));
   } else if (vm.runs()) {
-    status.Update(absl::InvalidArgumentError("node: want the one that the VM runs on, got none"));
+    status.Update(absl::InvalidArgumentError("node: required to adopt a running VM"));
   } else if (needs.policy() == scheduler::kManualPolicy) {
-    status.Update(absl::InvalidArgumentError("node: want one, as the policy is manual, got none"));
+    status.Update(absl::InvalidArgumentError("node: required by the policy \"manual\""));
   }
   return status;
 }
@@ -223,7 +223,7 @@ absl::Status Convert(const v1::PlaceVmsRequest& message, std::string& body,
   }
   if (message.at_least() > vms) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "at_least: want at most as many as there are VMs, ", vms, ", got ", message.at_least()));
+        "at_least: want at most ", vms, " (the number of VMs), got ", message.at_least()));
   }
   VmTexts like;
   if (message.has_like()) {

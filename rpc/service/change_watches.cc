@@ -48,7 +48,8 @@ void FillIn(const StateChange& change, v1::Change* message) {
 
 grpc::Status Stopping() {
   return {grpc::StatusCode::UNAVAILABLE,
-          "this replica stops: go on at another one, behind the last applied_index"};
+          "this replica is shutting down; resume the watch at another replica from the last "
+          "applied_index"};
 }
 
 grpc::Status CutOff() {

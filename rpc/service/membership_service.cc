@@ -34,8 +34,8 @@ const PeerStatus* FindPeer(const NodeStatus& status, ReplicaId id) {
 absl::Status CheckMember(const NodeStatus& now, uint64_t id) {
   if (absl::Status valid = CheckMemberId("replica_id", id); !valid.ok()) return valid;
   if (now.configuration.HasMember(ReplicaId{id})) return absl::OkStatus();
-  return absl::NotFoundError(
-      absl::StrCat("replica ", id, " is no member; they are ", raft::ToString(now.configuration)));
+  return absl::NotFoundError(absl::StrCat(
+      "replica ", id, " is not a member; current membership: ", raft::ToString(now.configuration)));
 }
 
 ReplicaRequest Changing(MemberChange change) {
@@ -62,17 +62,14 @@ absl::Status CheckEnoughAreLeft(const NodeStatus& now, uint64_t removed) {
   }
   if (left == 0) {
     return absl::FailedPreconditionError(
-        absl::StrCat("replica ", removed,
-                     " is the last voter: add and promote another one before it is removed"));
+        absl::StrCat("cannot remove replica ", removed,
+                     ": it is the last voter; add and promote another replica first"));
   }
   if (2 * active > left) return absl::OkStatus();
-  return absl::UnavailableError(
-      absl::StrCat("without replica ", removed, " ", left,
-                   " voters are left: want more than half of them to "
-                   "answer, got ",
-                   active,
-                   ", and nothing could be decided any more; start them, or add and "
-                   "promote another one first"));
+  return absl::UnavailableError(absl::StrCat("removing replica ", removed,
+                                             " would lose quorum: only ", active, " of the ", left,
+                                             " remaining voters are reachable; start the others, "
+                                             "or add and promote another replica first"));
 }
 
 absl::StatusOr<ReplicaRequest> Plan(const NodeStatus& now, const v1::RemoveMemberRequest& request) {
@@ -91,14 +88,14 @@ absl::StatusOr<ReplicaRequest> Plan(const NodeStatus& now,
   if (id == 0) return transfer;
   if (absl::Status member = CheckMember(now, id); !member.ok()) return member;
   if (!now.configuration.HasVoter(ReplicaId{id})) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("replica ", id, " is a learner, which cannot lead: promote it first"));
+    return absl::FailedPreconditionError(absl::StrCat("cannot transfer leadership to replica ", id,
+                                                      ": it is a learner; promote it first"));
   }
   const PeerStatus* const peer = FindPeer(now, ReplicaId{id});
   if (peer == nullptr || (peer->recent_active && !peer->lost_data)) return transfer;
-  return absl::FailedPreconditionError(absl::StrCat(
-      "replica ", id, peer->lost_data ? " lost what it had acknowledged" : " does not answer",
-      ", so it cannot take over"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("cannot transfer leadership: replica ", id,
+                   peer->lost_data ? " lost acknowledged log entries" : " is unreachable"));
 }
 
 v1::MemberRole RoleOf(const Configuration& configuration, ReplicaId id) {
@@ -164,9 +161,9 @@ absl::StatusOr<ReplicaRequest> MembershipService::PlanAdd(
   const Configuration& configuration = now.configuration;
   for (ReplicaId id : configuration.Members()) {
     if (!AreOnePlace(find_address_(id), request.address())) continue;
-    return absl::AlreadyExistsError(absl::StrCat("replica ", static_cast<uint64_t>(id), " is a ",
-                                                 configuration.HasVoter(id) ? "voter" : "learner",
-                                                 " at ", request.address(), " already"));
+    return absl::AlreadyExistsError(
+        absl::StrCat("replica ", static_cast<uint64_t>(id), " is already a ",
+                     configuration.HasVoter(id) ? "voter" : "learner", " at ", request.address()));
   }
   return Changing({.type = configuration.HasVoter(added) ? MemberChangeType::kAddVoter
                                                          : MemberChangeType::kAddLearner,

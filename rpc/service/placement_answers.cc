@@ -155,8 +155,7 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
   const scheduler::VmReading reading =
       state.FindVm({scheduler::TenantKey(request.tenant()), request.name()});
   if (!reading.vm.has_value()) {
-    return ToGrpcStatus(
-        absl::NotFoundError(absl::StrCat("name: want a VM that exists, got ", request.name())));
+    return ToGrpcStatus(absl::NotFoundError(absl::StrCat("VM \"", request.name(), "\" not found")));
   }
   FillIn(*reading.vm, response->mutable_vm());
   response->set_applied_index(reading.applied_index.value);

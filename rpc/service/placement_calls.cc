@@ -17,7 +17,7 @@ namespace {
 
 grpc::Status OverloadedStatus(const char* what) {
   return BusyStatus(
-      absl::StrCat("too many ", what, " are under way; nothing was done, retry later"));
+      absl::StrCat("too many ", what, " are in flight; nothing was done, retry later"));
 }
 
 uint64_t RandomClientId() {
@@ -92,7 +92,8 @@ class PlacementCalls::Pending : public raft::ProposalListener {
     if (!request.ok()) return ToGrpcStatus(absl::InternalError(request.status().message()));
     calls_->counts_.CountOutcome(*request, proposal.outcome);
     if (request->id.client_id == calls_->own_client_id_) request->id = {};  // as the client sent it
-    return Answer(proposal.outcome, *request, response_);
+    return WithDetails(Answer(proposal.outcome, *request, response_), proposal.outcome, *request,
+                       calls_->state_);
   }
 
   PlacementCalls* calls_ = nullptr;
@@ -101,8 +102,10 @@ class PlacementCalls::Pending : public raft::ProposalListener {
   Response* response_ = nullptr;
 };
 
-PlacementCalls::PlacementCalls(raft::Replica& replica, const Forwarder& forwarder)
-    : replica_(replica), forwarder_(forwarder), own_client_id_(RandomClientId()) {}
+PlacementCalls::PlacementCalls(raft::Replica& replica,
+                               const scheduler::PlacementStateMachine& state,
+                               const Forwarder& forwarder)
+    : replica_(replica), state_(state), forwarder_(forwarder), own_client_id_(RandomClientId()) {}
 
 // Every command in the log needs an ID. No client can retry with this one, so it gets the shortest
 // retry window and soon leaves the deduplication table.

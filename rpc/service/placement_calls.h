@@ -14,6 +14,7 @@
 #include "rpc/server/handler.h"
 #include "rpc/service/forwarder.h"
 #include "scheduler/replicated/outcome.h"
+#include "scheduler/replicated/placement_state_machine.h"
 #include "scheduler/replicated/request.h"
 
 namespace blixard::rpc {
@@ -21,10 +22,11 @@ namespace blixard::rpc {
 // Of requests with a body that are under way; beyond, they are refused with RESOURCE_EXHAUSTED.
 inline constexpr size_t kMaxBodyBytesUnderWay = size_t{64} << 20;
 
-// Thread-safe. `replica` and `forwarder` outlive it and every call in flight.
+// Thread-safe. `replica`, `state` and `forwarder` outlive it and every call in flight.
 class PlacementCalls {
  public:
-  PlacementCalls(raft::Replica& replica, const Forwarder& forwarder);
+  PlacementCalls(raft::Replica& replica, const scheduler::PlacementStateMachine& state,
+                 const Forwarder& forwarder);
 
   // Validates `message` and proposes it. Finishes `call` exactly once, now or when the outcome is
   // known. `message` is not used after Start returns. Instantiated for every write method.
@@ -40,6 +42,7 @@ class PlacementCalls {
   void AssignIdIfMissing(scheduler::Request& request);
 
   raft::Replica& replica_;
+  const scheduler::PlacementStateMachine& state_;
   const Forwarder& forwarder_;
   const uint64_t own_client_id_;  // for requests without an ID
   std::atomic<uint64_t> own_sequence_{0};

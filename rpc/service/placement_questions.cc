@@ -191,7 +191,7 @@ absl::Status ChangeNodes(const v1::TryVmsRequest& request, scheduler::PlannedSta
   for (const std::string& name : request.without_nodes()) {
     const NodeId id = fleet.Find(name);
     if (id == scheduler::kNoNode) {
-      return absl::NotFoundError(absl::StrCat("without_nodes: want nodes that exist, got ", name));
+      return absl::NotFoundError(absl::StrCat("without_nodes: node \"", name, "\" not found"));
     }
     scheduler::NodeSpec node = fleet.spec(id);
     node.cordoned = true;
@@ -248,7 +248,8 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state, const Cal
   TriedScheduler tried(state, request.tenant(), request.vm().name());
   if (!tried.vm() && !request.vm().has_resources()) {
     return ToGrpcStatus(absl::NotFoundError(
-        absl::StrCat("vm.name: want a VM that exists, or resources, got ", request.vm().name())));
+        absl::StrCat("VM \"", request.vm().name(),
+                     "\" not found; specify resources to explain a hypothetical VM")));
   }
   if (tried.vm()) FillIn(*tried.vm(), response->mutable_placed());
   const scheduler::VmNeeds needs = NeedsOf(request.vm(), tried.vm());

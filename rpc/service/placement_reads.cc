@@ -14,13 +14,13 @@ namespace {
 
 grpc::Status RefusedStatus(const absl::Status& refused) {
   if (!absl::IsUnavailable(refused)) return ToGrpcStatus(refused);
-  return {grpc::StatusCode::UNAVAILABLE, absl::StrCat(refused.message(), ": ask another replica")};
+  return {grpc::StatusCode::UNAVAILABLE, absl::StrCat(refused.message(), "; try another replica")};
 }
 
 grpc::Status UnconfirmedStatus() {
   return {grpc::StatusCode::UNAVAILABLE,
-          "no leader confirmed the read in time, an election may be running: ask again, here or at "
-          "another replica, or with CONSISTENCY_STALE for what this one has applied"};
+          "no leader confirmed the read in time; an election may be in progress. Retry, or allow a "
+          "stale read (--stale, CONSISTENCY_STALE)"};
 }
 
 // The others take long enough to need a thread of their own: whoever reads the requests has more
@@ -113,7 +113,7 @@ void PlacementReads::Start(const Request& request, ServerCall* call, Response* r
   using Waiter = Call<Request, Response>;
   memory::Pooled<Waiter> waiter = Waiter::Pool().Acquire();
   if (!waiter) {
-    return call->Finish(BusyStatus("too many reads wait already; nothing was done, retry later"));
+    return call->Finish(BusyStatus("too many reads are pending; nothing was done, retry later"));
   }
   waiter->Expect(*this, request, call, response);
   Waiter* const waiting = waiter.Detach();  // comes back in Finish

@@ -42,7 +42,7 @@ PlacementService::PlacementService(raft::Replica& replica,
                                    std::chrono::nanoseconds watch_timeout)
     : admission_(admission),
       forwarder_(forwarder),
-      calls_(replica, forwarder),
+      calls_(replica, state, forwarder),
       reads_(std::bind_front(&raft::Replica::Read, &replica), state),
       questions_(std::bind_front(&raft::Replica::Read, &replica), state),
       watches_(state, std::bind_front(&raft::Replica::Read, &replica), watch_timeout) {}

@@ -56,9 +56,9 @@ absl::Status FromGrpcStatus(const grpc::Status& status) {
 grpc::Status NotLeaderStatus(const v1::NotLeader& not_leader) {
   const std::string message =
       not_leader.leader_id() == 0
-          ? "this replica does not lead, and knows of no leader: an election may be running"
-          : absl::StrCat("this replica does not lead; replica ", not_leader.leader_id(), " at ",
-                         not_leader.leader_address(), " does");
+          ? "this replica is not the leader and no leader is known; an election may be in progress"
+          : absl::StrCat("this replica is not the leader; the leader is replica ",
+                         not_leader.leader_id(), " at ", not_leader.leader_address());
   // The only detail, as the released clients expect it.
   return WithDetail({grpc::StatusCode::FAILED_PRECONDITION, message}, kNotLeaderUrl, not_leader);
 }

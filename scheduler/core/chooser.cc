@@ -6,9 +6,9 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "scheduler/core/names.h"
+#include "scheduler/core/policy_names.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -44,8 +44,7 @@ absl::StatusOr<ShapeId> Chooser::Hold(const VmSpec& vm) {
     if (absl::Status status = ValidateVm(vm); !status.ok()) return status;
     const Policy* policy = FindPolicy(vm.policy);
     if (policy == nullptr) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("policy: want one of policies.h, as \"balanced\", got \"", vm.policy, "\""));
+      return UnknownPolicyError(vm.policy);
     }
     if (idle_shapes_ >= kMaxIdleShapes) DropIdleShapes();
     ++idle_shapes_;

@@ -59,10 +59,11 @@ bool CarryOver(const NodeParts& before, const Overcommit& was, NodeParts& after)
 absl::StatusOr<NodeId> Fleet::AddNode(const NodeSpec& node) {
   if (absl::Status status = ValidateNode(node); !status.ok()) return status;
   if (Find(node.name) != kNoNode) {
-    return absl::AlreadyExistsError(absl::StrCat("node ", node.name, " is there already"));
+    return absl::AlreadyExistsError(absl::StrCat("node \"", node.name, "\" already exists"));
   }
   if (size() >= kMaxNodes) {
-    return absl::ResourceExhaustedError(absl::StrCat("nodes: want at most ", kMaxNodes));
+    return absl::ResourceExhaustedError(
+        absl::StrCat("cannot add a node: the limit of ", kMaxNodes, " nodes is reached"));
   }
   if (absl::Status status = LearnNames(node); !status.ok()) return status;
   last_registration_ = RegistrationId{static_cast<uint64_t>(last_registration_) + 1};
@@ -101,16 +102,15 @@ void Fleet::PutNode(size_t row, const NodeSpec& node, RegistrationId registratio
 absl::Status Fleet::UpdateNode(const NodeSpec& node) {
   if (absl::Status status = ValidateNode(node); !status.ok()) return status;
   const NodeId id = Find(node.name);
-  if (id == kNoNode) return absl::NotFoundError(absl::StrCat("no node is called ", node.name));
+  if (id == kNoNode) return absl::NotFoundError(absl::StrCat("node \"", node.name, "\" not found"));
   const size_t row = RowOf(id);
   if (absl::Status status = LearnNames(node); !status.ok()) return status;
   NodeParts after = MakeParts(node);
   if (rooms_[row].vms > 0 && !CarryOver(parts(row), origins_[row].overcommit, after)) {
     DropUnusedNames();
-    return absl::FailedPreconditionError(
-        absl::StrCat("node ", node.name,
-                     ": want as many cells, the same devices and every named resource while ",
-                     rooms_[row].vms, " VMs are on it"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "cannot change the NUMA cell count or GPUs of node \"", node.name,
+        "\", or remove its extended resources, while it hosts ", rooms_[row].vms, " VMs"));
   }
   const uint32_t profile = profiles_.Hold({.labels = node.labels, .taints = node.taints});
   profiles_.Release(std::exchange(rooms_[row].profile, profile));
@@ -127,13 +127,13 @@ void Fleet::SetCordoned(NodeId node, bool cordoned) {
 
 absl::Status Fleet::RemoveNode(NodeId node) {
   if (!Contains(node)) {
-    return absl::NotFoundError(absl::StrCat("no node has the id ", static_cast<uint32_t>(node)));
+    return absl::NotFoundError(absl::StrCat("node ID ", static_cast<uint32_t>(node), " not found"));
   }
   const size_t row = RowOf(node);
   NodeRoom& room = rooms_[row];
   if (room.vms > 0) {
     return absl::FailedPreconditionError(
-        absl::StrCat("node ", name(node), ": want it empty, got ", room.vms, " VMs on it"));
+        absl::StrCat("cannot remove node \"", name(node), "\" while it hosts ", room.vms, " VMs"));
   }
   by_name_.Erase({.hash = HashName(name(node)), .position = static_cast<uint32_t>(row)});
   profiles_.Release(room.profile);
@@ -282,10 +282,10 @@ void Fleet::Release(const Demand& demand, const Holding& holding) {
 absl::Status Fleet::LearnNames(const NodeSpec& node) {
   absl::Status status;
   for (const DeviceSpec& device : node.devices) {
-    status.Update(models_.Learn("models of devices", device.model));
+    status.Update(models_.Learn("GPU models", device.model));
   }
   for (const NamedAmount& other : node.others) {
-    status.Update(others_.Learn("named resources", other.name));
+    status.Update(others_.Learn("extended resources", other.name));
   }
   if (!status.ok()) DropUnusedNames();
   return status;

@@ -20,7 +20,7 @@ absl::Status ValidateRules(absl::string_view field, const std::vector<GroupRule>
     const std::string place = absl::StrCat(field, "[", i, "]");
     if (rule.kind < GroupRuleKind::kTogether || rule.kind > GroupRuleKind::kSpread) {
       return absl::InvalidArgumentError(
-          absl::StrCat(place, ".kind: want a known one, got ", static_cast<int>(rule.kind)));
+          absl::StrCat(place, ".kind: unknown value ", static_cast<int>(rule.kind)));
     }
     if (rule.max_skew == 0) {
       return absl::InvalidArgumentError(absl::StrCat(place, ".max_skew: want 1 or more, got 0"));
@@ -38,11 +38,11 @@ absl::StatusOr<GroupTable::GroupId> GroupTable::Define(const Fleet& fleet, absl:
   status.Update(ValidateRules("rules", rules));
   if (!status.ok()) return status;
   if (by_name_.contains(name)) {
-    return absl::AlreadyExistsError(absl::StrCat("group ", name, " is there already"));
+    return absl::AlreadyExistsError(absl::StrCat("group \"", name, "\" already exists"));
   }
   if (groups_.size() >= kMaxGroups && numbers_.size() >= kMaxGroups) {
-    return absl::ResourceExhaustedError(
-        absl::StrCat("groups: want at most ", kMaxGroups, ", got also ", name));
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "cannot add group \"", name, "\": the limit of ", kMaxGroups, " groups is reached"));
   }
   return Insert(fleet, name, std::move(rules));
 }
@@ -77,8 +77,8 @@ absl::Status GroupTable::Remove(absl::string_view name) {
   const absl::StatusOr<GroupId> group = Find(name);
   if (!group.ok()) return group.status();
   if (members(*group) > 0) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("group ", name, ": want it empty, got ", members(*group), " members"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "cannot remove group \"", name, "\" while it has ", members(*group), " members"));
   }
   Erase(*group);
   return absl::OkStatus();
@@ -92,7 +92,7 @@ void GroupTable::DropIfEmpty(GroupId id) {
 absl::StatusOr<GroupTable::GroupId> GroupTable::Find(absl::string_view name) const {
   const auto found = by_name_.find(name);
   if (found == by_name_.end())
-    return absl::NotFoundError(absl::StrCat("no group is called ", name));
+    return absl::NotFoundError(absl::StrCat("group \"", name, "\" not found"));
   return GroupId{found->second};
 }
 

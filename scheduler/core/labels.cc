@@ -22,9 +22,9 @@ bool IsKey(absl::string_view key) {
 
 absl::Status CheckKey(absl::string_view field, absl::string_view key) {
   if (IsKey(key)) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat(field, ".key: want 1 to ", kMaxLabelKeyBytes, " of A-Z a-z 0-9 . _ - /, got \"",
-                   absl::CHexEscape(key.substr(0, kMaxLabelKeyBytes + 1)), "\""));
+  return absl::InvalidArgumentError(absl::StrCat(
+      field, ".key: want 1 to ", kMaxLabelKeyBytes, " characters of A-Z a-z 0-9 . _ - /, got \"",
+      absl::CHexEscape(key.substr(0, kMaxLabelKeyBytes + 1)), "\""));
 }
 
 absl::Status CheckValue(absl::string_view field, absl::string_view value) {
@@ -59,23 +59,24 @@ absl::Status CheckNumberOfValues(absl::string_view field, const LabelExpression&
     case LabelOperator::kNotIn:
       if (count > 0 && count <= kMaxLabels) return absl::OkStatus();
       return absl::InvalidArgumentError(absl::StrCat(field, ".values: want 1 to ", kMaxLabels,
-                                                     " for in and not in, got ", count));
+                                                     " values for the operators in and notin, got ",
+                                                     count));
     case LabelOperator::kExists:
     case LabelOperator::kDoesNotExist:
       if (count == 0) return absl::OkStatus();
       return absl::InvalidArgumentError(
-          absl::StrCat(field, ".values: want none for exists, got ", count));
+          absl::StrCat(field, ".values: want no values for an existence test, got ", count));
     case LabelOperator::kGreater:
     case LabelOperator::kLess:
       break;
     default:
       return absl::InvalidArgumentError(
-          absl::StrCat(field, ".op: want a known one, got ", static_cast<int>(expression.op)));
+          absl::StrCat(field, ".op: unknown value ", static_cast<int>(expression.op)));
   }
   int64_t number = 0;
   if (count == 1 && absl::SimpleAtoi(expression.values.front(), &number)) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
-      field, ".values: want one whole number for greater and less, got ",
+      field, ".values: want one integer for the operators > and <, got ",
       count == 1 ? absl::StrCat("\"", absl::CHexEscape(expression.values.front()), "\"")
                  : absl::StrCat(count, " values")));
 }
@@ -126,7 +127,7 @@ absl::Status ValidateLabels(absl::string_view field, absl::Span<const Label> lab
     for (size_t before = 0; before < i && status.ok(); ++before) {
       if (labels[before].key != labels[i].key) continue;
       status = absl::InvalidArgumentError(
-          absl::StrCat(At(field, i), ".key: want each key once, got ", labels[i].key, " again"));
+          absl::StrCat(At(field, i), ".key: duplicate key \"", labels[i].key, "\""));
     }
   }
   return status;
@@ -139,8 +140,8 @@ absl::Status ValidateTaints(absl::string_view field, absl::Span<const Taint> tai
     status.Update(CheckValue(absl::StrCat(At(field, i), ".value"), taints[i].value));
     if (taints[i].effect != TaintEffect::kNoSchedule &&
         taints[i].effect != TaintEffect::kPreferNoSchedule) {
-      status.Update(absl::InvalidArgumentError(absl::StrCat(
-          At(field, i), ".effect: want a known one, got ", static_cast<int>(taints[i].effect))));
+      status.Update(absl::InvalidArgumentError(absl::StrCat(At(field, i), ".effect: unknown value ",
+                                                            static_cast<int>(taints[i].effect))));
     }
   }
   return status;
@@ -164,7 +165,7 @@ absl::Status ValidateTolerations(absl::string_view field,
     status.Update(CheckValue(absl::StrCat(At(field, i), ".value"), toleration.value));
     if (toleration.any_value && !toleration.value.empty()) {
       status.Update(absl::InvalidArgumentError(
-          absl::StrCat(At(field, i), ".value: want none with any_value, got \"",
+          absl::StrCat(At(field, i), ".value: must be empty with any_value, got \"",
                        absl::CHexEscape(toleration.value), "\"")));
     }
   }

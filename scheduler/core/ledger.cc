@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/core/policy_names.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -72,16 +73,14 @@ absl::StatusOr<Claim> Ledger::ResolveNames(const VmRequest& request) {
   }
   const Policy* policy = FindPolicy(request.vm.policy);
   if (policy == nullptr) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "policy: want one of policies.h, as \"balanced\", got \"", request.vm.policy, "\""));
+    return UnknownPolicyError(request.vm.policy);
   }
   Claim claim = {.vm = &request.vm, .until = request.until};
   for (const std::string& name : request.groups) {
     const absl::StatusOr<GroupTable::GroupId> group = groups_.Find(name);
     if (!group.ok()) return group.status();
     if (std::count(claim.groups.begin(), claim.groups.begin() + claim.group_count, *group) > 0) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("groups: want each once, got ", name, " again"));
+      return absl::InvalidArgumentError(absl::StrCat("groups: duplicate group \"", name, "\""));
     }
     claim.groups[claim.group_count++] = *group;
   }

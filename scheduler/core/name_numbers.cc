@@ -14,8 +14,8 @@ absl::Status NameNumbers::Learn(absl::string_view kind, absl::string_view name) 
   if (Find(name) != kNone) return absl::OkStatus();
   const uint32_t free = Find("");
   if (free == kNone) {
-    return absl::ResourceExhaustedError(
-        absl::StrCat(kind, ": want at most ", kMax, " different ones, got also ", name));
+    return absl::ResourceExhaustedError(absl::StrCat("cannot add \"", name, "\": the limit of ",
+                                                     kMax, " distinct ", kind, " is reached"));
   }
   names_[free] = std::string(name);
   ++version_;

@@ -30,10 +30,10 @@ bool IsValidName(absl::string_view name) {
 absl::Status ValidateName(NamedField name) {
   if (IsValidName(name.value)) return absl::OkStatus();
   const absl::string_view shown = name.value.substr(0, kMaxNameBytes + 1);
-  return absl::InvalidArgumentError(
-      absl::StrCat(name.field, ": want 1 to ", kMaxNameBytes, " of A-Z a-z 0-9 . _ -, got \"",
-                   absl::CHexEscape(shown), shown.size() < name.value.size() ? "..." : "", "\" (",
-                   name.value.size(), " bytes)"));
+  return absl::InvalidArgumentError(absl::StrCat(
+      name.field, ": want 1 to ", kMaxNameBytes, " characters of A-Z a-z 0-9 . _ -, got \"",
+      absl::CHexEscape(shown), shown.size() < name.value.size() ? "..." : "", "\" (",
+      name.value.size(), " bytes)"));
 }
 
 InlineName::InlineName(absl::string_view name) : size_(static_cast<uint8_t>(name.size())) {

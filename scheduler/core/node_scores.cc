@@ -164,7 +164,7 @@ std::vector<ScorePiece> NodeScores::PiecesOf(Shape& shape, size_t row) const {
   ScoreRoom(shape, row, UnusableOn(row), add);
   add("labels, taints and cost", VerdictOn(shape, fleet_.room(row).profile).penalty);
   for (const CustomScore& custom : custom_) {
-    add("own score", custom(fleet_, Fleet::IdOfRow(row), shape.spec));
+    add("custom score", custom(fleet_, Fleet::IdOfRow(row), shape.spec));
   }
   return pieces;
 }
@@ -192,18 +192,18 @@ void NodeScores::ScoreRoom(const Shape& shape, size_t row, float unusable, const
   };
   const float vcpu = left(0, want.vcpu_milli);
   const float memory = left(1, want.memory_mib);
-  add("room left", weights.left * (vcpu + kLessScarce * (memory + left(2, want.disk_gib))));
-  add("few VMs", weights.few_vms * static_cast<float>(NodeRoom::kMostCrowded - room.crowd()));
-  add("vCPU and memory out of proportion", weights.uneven * std::abs(vcpu - memory));
+  add("free capacity", weights.left * (vcpu + kLessScarce * (memory + left(2, want.disk_gib))));
+  add("low VM count", weights.few_vms * static_cast<float>(NodeRoom::kMostCrowded - room.crowd()));
+  add("vCPU/memory imbalance", weights.uneven * std::abs(vcpu - memory));
   if (weights.unusable > 0) {
     const float more = MixFor(parts).UnusableAfter(shape.demand, room, parts) - unusable;
     const float worth = parts.device_count > 0 ? 1 : kVcpusBesideADevice * room.per_unit[0];
-    add("made useless for others", weights.unusable * worth * more);
+    add("fragmentation", weights.unusable * worth * more);
   }
   const bool wastes_disk = want.disk_gib == 0 && room.promised[2] > 0;
   const bool wastes_devices = shape.demand.devices == 0 && parts.device_count > 0;
-  add("disk that others want", wastes_disk ? weights.scarce * kScarceKind : 0);
-  add("a node with GPUs that others want", wastes_devices ? weights.scarce * kScarceKind : 0);
+  add("unneeded disk", wastes_disk ? weights.scarce * kScarceKind : 0);
+  add("unneeded GPUs", wastes_devices ? weights.scarce * kScarceKind : 0);
   if (parts.device_count > 0) ScoreDevices(shape, parts, vcpu, add);
 }
 
@@ -218,8 +218,8 @@ void NodeScores::ScoreDevices(const Shape& shape, const NodeParts& parts, float 
     left += static_cast<float>(parts.devices[i].free) / kWholeDevice;
   }
   left /= static_cast<float>(parts.device_count);
-  add("GPUs left without vCPUs", weights.starved * std::max(left - vcpu_left, 0.0F));
-  add("GPUs that others insist on", weights.scarce * taken * scarcity_[parts.devices[0].model]);
+  add("stranded GPUs", weights.starved * std::max(left - vcpu_left, 0.0F));
+  add("scarce GPU model", weights.scarce * taken * scarcity_[parts.devices[0].model]);
 }
 
 }  // namespace blixard::scheduler

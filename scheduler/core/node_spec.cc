@@ -14,8 +14,9 @@ absl::Status CheckOvercommit(absl::string_view field, uint32_t amount, uint32_t 
   }
   const uint64_t promised = uint64_t{amount} * ratio / 1000;
   if (promised <= kMaxAmount && (promised > 0 || amount == 0)) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("overcommit.", field, ": want 1 to ", kMaxAmount,
-                                                 " promised, got ", promised, " of ", amount));
+  return absl::InvalidArgumentError(
+      absl::StrCat("overcommit.", field, ": want an allocatable amount of 1 to ", kMaxAmount,
+                   ", got ", promised, " from a capacity of ", amount));
 }
 
 absl::Status CheckCells(const NodeSpec& node) {
@@ -33,9 +34,10 @@ absl::Status CheckCells(const NodeSpec& node) {
   if (vcpu_milli == node.capacity.vcpu_milli && memory_mib == node.capacity.memory_mib) {
     return absl::OkStatus();
   }
-  return absl::InvalidArgumentError(absl::StrCat(
-      "cells: want ", node.capacity.vcpu_milli, " vcpu_milli and ", node.capacity.memory_mib,
-      " memory_mib together, as the node has, got ", vcpu_milli, " and ", memory_mib));
+  return absl::InvalidArgumentError(absl::StrCat("cells: the NUMA cells must add up to the node's ",
+                                                 node.capacity.vcpu_milli, " vcpu_milli and ",
+                                                 node.capacity.memory_mib, " memory_mib, got ",
+                                                 vcpu_milli, " and ", memory_mib));
 }
 
 absl::Status CheckDevices(const NodeSpec& node) {
@@ -74,7 +76,7 @@ absl::Status ValidateOthers(absl::string_view field, const std::vector<NamedAmou
     for (size_t before = 0; before < i; ++before) {
       if (others[before].name != others[i].name) continue;
       return absl::InvalidArgumentError(
-          absl::StrCat(place, ".name: want each once, got ", others[i].name, " again"));
+          absl::StrCat(place, ".name: duplicate resource \"", others[i].name, "\""));
     }
   }
   return absl::OkStatus();

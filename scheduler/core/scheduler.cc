@@ -12,18 +12,18 @@
 namespace blixard::scheduler {
 namespace {
 
-constexpr std::array<absl::string_view, kMisfits> kReasons = {"room",
+constexpr std::array<absl::string_view, kMisfits> kReasons = {"fits",
                                                               "cordoned",
-                                                              "other labels than required",
-                                                              "a taint not tolerated",
-                                                              "too little vCPU",
-                                                              "too little memory",
-                                                              "too little disk",
-                                                              "too little of a named resource",
-                                                              "no NUMA cell with room",
-                                                              "no such device free",
-                                                              "a rule of a group",
-                                                              "left out by a filter"};
+                                                              "label selector mismatch",
+                                                              "untolerated taint",
+                                                              "insufficient vCPU",
+                                                              "insufficient memory",
+                                                              "insufficient disk",
+                                                              "insufficient extended resource",
+                                                              "insufficient NUMA cell capacity",
+                                                              "insufficient matching GPUs",
+                                                              "group rule violation",
+                                                              "rejected by a custom filter"};
 
 // A VM that keeps its node busy for no more than so many seconds longer is in the same class: none,
 // an hour, six, a day, a week.
@@ -73,17 +73,17 @@ void FillInAmounts(const Fleet& fleet, const Demand& demand, NodeVerdict& verdic
 absl::string_view MisfitName(Misfit misfit) { return kReasons[static_cast<size_t>(misfit)]; }
 
 std::string Describe(const Refusal& refusal, const Fleet& fleet) {
-  if (refusal.nodes == 0) return "there are no nodes";
+  if (refusal.nodes == 0) return "no nodes are registered";
   std::vector<std::string> reasons;
   for (size_t i = 1; i < kMisfits; ++i) {
     if (refusal.reasons[i] > 0) {
-      reasons.push_back(absl::StrCat(kReasons[i], " ", refusal.reasons[i]));
+      reasons.push_back(absl::StrCat(kReasons[i], " (", refusal.reasons[i], ")"));
     }
   }
   std::string text =
-      absl::StrCat("no node of ", refusal.nodes, " will do: ", absl::StrJoin(reasons, ", "));
+      absl::StrCat("0 of ", refusal.nodes, " nodes fit: ", absl::StrJoin(reasons, ", "));
   if (refusal.nearest != kNoNode) {
-    absl::StrAppend(&text, "; nearest: ", fleet.name(refusal.nearest));
+    absl::StrAppend(&text, "; closest to fitting: ", fleet.name(refusal.nearest));
   }
   return text;
 }
@@ -175,18 +175,17 @@ absl::Status Scheduler::Undo(absl::Span<const absl::StatusOr<PlacedVm>> vms) {
 absl::StatusOr<PlacedVm> Scheduler::Adopt(const PlaceRequest& request) {
   const NodeId node = fleet().Find(request.node);
   if (node == kNoNode) {
-    return absl::NotFoundError(
-        absl::StrCat("node: want one that is there, got \"", request.node, "\""));
+    return absl::NotFoundError(absl::StrCat("node \"", request.node, "\" not found"));
   }
   absl::StatusOr<PlacedVm> vm = Resolve(request.view());
   if (!vm.ok()) return vm;
   const Claim claim = ClaimOf(*vm);
   if (!fleet().CanAdopt(node, claim.demand)) {
     Drop(*vm);
-    return absl::FailedPreconditionError(
-        absl::StrCat("node ", request.node,
-                     ": want the cells, devices and named resources of the VM on it, and at most ",
-                     kMaxAmount, " of each in use"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "cannot adopt the VM: node \"", request.node,
+        "\" lacks its NUMA cells, GPUs or extended resources, or usage of a resource would exceed ",
+        kMaxAmount));
   }
   vm->holding = ledger_.Adopt(claim, node);
   return vm;
@@ -207,8 +206,9 @@ absl::Status Scheduler::Change(PlacedVm& vm, const VmSpec& to) {
   if (!changed.ok()) {
     chooser_.Release(*shape);
     if (changed.excess) return ExcessStatus(tenants().at(vm.tenant).name, *changed.excess);
-    return absl::ResourceExhaustedError(absl::StrCat("node ", fleet().name(vm.node()), ": ",
-                                                     MisfitName(changed.misfit), " for that"));
+    return absl::ResourceExhaustedError(absl::StrCat("cannot resize the VM on node \"",
+                                                     fleet().name(vm.node()),
+                                                     "\": ", MisfitName(changed.misfit)));
   }
   chooser_.Release(vm.shape);
   vm.shape = *shape;
@@ -304,7 +304,7 @@ absl::StatusOr<size_t> Scheduler::CountThatFit(const PlaceRequest& request, size
 
 absl::StatusOr<PlacedVm> Scheduler::Resolve(const VmRequest& request) {
   if (request.vm.policy == kManualPolicy && request.node.empty()) {
-    return absl::InvalidArgumentError("node: want one with the policy manual, got none");
+    return absl::InvalidArgumentError("node: required by the policy \"manual\"");
   }
   const absl::StatusOr<Claim> claim = ledger_.ResolveNames(request);
   if (!claim.ok()) return claim.status();
@@ -365,10 +365,10 @@ absl::Status Scheduler::Refuse(const PlacedVm& vm, absl::string_view name) {
   if (name.empty()) return absl::ResourceExhaustedError(Describe(CountReasons(vm), fleet()));
   const NodeId node = fleet().Find(name);
   if (node == kNoNode) {
-    return absl::NotFoundError(absl::StrCat("node: want one that is there, got \"", name, "\""));
+    return absl::NotFoundError(absl::StrCat("node \"", name, "\" not found"));
   }
-  return absl::ResourceExhaustedError(
-      absl::StrCat("node ", name, " will not do: ", MisfitName(Examine(vm, ClaimOf(vm), node))));
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "the VM does not fit on node \"", name, "\": ", MisfitName(Examine(vm, ClaimOf(vm), node))));
 }
 
 Refusal Scheduler::CountReasons(const PlacedVm& vm) {
@@ -407,7 +407,7 @@ absl::StatusOr<size_t> CountNodesFor(const NodeSpec& node, const VmSpec& vm, siz
   if (!each.ok() || count == 0) return each;
   if (*each > 0) return (count + *each - 1) / *each;
   return absl::ResourceExhaustedError(
-      absl::StrCat("node ", node.name, ": want room for one such VM at least"));
+      absl::StrCat("the VM does not fit on an empty node like \"", node.name, "\""));
 }
 
 }  // namespace blixard::scheduler

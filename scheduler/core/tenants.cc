@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "scheduler/core/names.h"
 
 namespace blixard::scheduler {
@@ -30,6 +31,22 @@ bool Exceeds(const QuotaExcess& asked) {
   return asked.wanted > 0 && (asked.used > asked.quota || asked.wanted > asked.quota - asked.used);
 }
 
+// How messages show a quota amount.
+struct QuotaUnit {
+  absl::string_view resource;
+  double divisor = 1;
+  absl::string_view suffix{};
+};
+
+QuotaUnit UnitOf(absl::string_view amount) {
+  if (amount == "vms") return {.resource = "VM"};
+  if (amount == "vcpu_milli") return {.resource = "vCPU", .divisor = 1000};
+  if (amount == "memory_mib") return {.resource = "memory", .divisor = 1024, .suffix = " GiB"};
+  if (amount == "disk_gib") return {.resource = "disk", .suffix = " GiB"};
+  if (amount == "device_thousandths") return {.resource = "GPU", .divisor = 1000};
+  return {.resource = amount};
+}
+
 }  // namespace
 
 bool IsTenantKey(absl::string_view text) {
@@ -47,15 +64,19 @@ absl::Status ValidateQuota(absl::string_view field, const TenantQuota& quota) {
     if (!name.ok()) return name;
     if (FindTotal(quota.others, quota.others[i].name) == &quota.others[i]) continue;
     return absl::InvalidArgumentError(
-        absl::StrCat(place, ": want each once, got ", quota.others[i].name, " again"));
+        absl::StrCat(place, ": duplicate resource \"", quota.others[i].name, "\""));
   }
   return absl::OkStatus();
 }
 
 absl::Status ExcessStatus(absl::string_view tenant, const QuotaExcess& excess) {
-  return absl::ResourceExhaustedError(
-      absl::StrCat("tenant ", tenant, ": ", excess.amount, ": want at most ", excess.quota,
-                   ", got ", excess.wanted, " more than the ", excess.used, " it has"));
+  const QuotaUnit unit = UnitOf(excess.amount);
+  const auto show = [&](uint64_t amount) {
+    return absl::StrFormat("%.15g%s", static_cast<double>(amount) / unit.divisor, unit.suffix);
+  };
+  return absl::ResourceExhaustedError(absl::StrCat(
+      unit.resource, " quota of tenant \"", tenant, "\" exceeded: requested ", show(excess.wanted),
+      ", used ", show(excess.used), ", limit ", show(excess.quota)));
 }
 
 TenantTable::TenantTable() { FindOrAdd(kDefaultTenant).IgnoreError(); }
@@ -68,8 +89,8 @@ absl::StatusOr<TenantTable::TenantId> TenantTable::FindOrAdd(absl::string_view n
     return status;
   }
   if (numbers_.size() >= kMaxTenants) {
-    return absl::ResourceExhaustedError(
-        absl::StrCat("tenants: want at most ", kMaxTenants, ", got also ", name));
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "cannot add tenant \"", name, "\": the limit of ", kMaxTenants, " tenants is reached"));
   }
   const uint32_t index = numbers_.TakeLowest();
   if (index >= tenants_.size()) tenants_.resize(index + 1);

@@ -13,9 +13,9 @@ absl::Status CheckDevices(const DeviceWish& wish) {
   }
   if (wish.share == 0 || wish.share > kWholeDevice ||
       (wish.share < kWholeDevice && wish.count > 1)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("devices.share: want 1 to ", kWholeDevice, " thousandths of one device, or ",
-                     kWholeDevice, " of each of several, got ", wish.share, " of ", wish.count));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "devices.share: want 1 to ", kWholeDevice, " thousandths for one GPU, or ", kWholeDevice,
+        " for multiple GPUs, got ", wish.share, " with a count of ", wish.count));
   }
   if (wish.models.size() > kMaxDevices) {
     return absl::InvalidArgumentError(

@@ -10,6 +10,7 @@
 #include "scheduler/core/ledger.h"
 #include "scheduler/core/names.h"
 #include "scheduler/core/policies.h"
+#include "scheduler/core/policy_names.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -266,8 +267,7 @@ absl::Status ValidateNeeds(const VmNeeds& needs) {
         ValidateName({.field = absl::StrCat("groups[", i, "]"), .value = needs.groups[i]}));
   }
   if (FindPolicy(needs.vm.policy) == nullptr) {
-    status.Update(absl::InvalidArgumentError(absl::StrCat(
-        "policy: want one of policies.h, as \"balanced\", got \"", needs.vm.policy, "\"")));
+    status.Update(UnknownPolicyError(needs.vm.policy));
   }
   return status;
 }

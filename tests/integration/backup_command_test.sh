@@ -16,12 +16,12 @@ expect 2 "--folder" "$ctl" backup save
 expect 2 "--folder" "$ctl" backup save one.backup --folder many
 expect 1 "no/such" "$ctl" backup save no/such/folder
 unset BLIXARD_ENDPOINTS # the rest asks nobody
-expect 0 "one.backup is whole" "$ctl" backup verify one.backup
+expect 0 "one.backup is valid" "$ctl" backup verify one.backup
 head -c -1 one.backup >cut.backup
 expect 1 "cut.backup" "$ctl" backup verify cut.backup
 expect 1 "cut.backup" "$ctl" backup restore cut.backup --to data --peer 1=127.0.0.1:7001
 expect 2 "ID=HOST:PORT" "$ctl" backup restore one.backup --to data --peer 127.0.0.1:7001
-expect 2 "twice" "$ctl" backup restore one.backup --to data --peer 1=a:1 --peer 1=b:1
+expect 2 "duplicate replica ID 1" "$ctl" backup restore one.backup --to data --peer 1=a:1 --peer 1=b:1
 expect 0 "restored to data" "$ctl" backup restore one.backup --to data --peer 1=127.0.0.1:7001
 expect 1 "holds a replica" "$ctl" backup restore one.backup --to data --peer 1=127.0.0.1:7001
 

@@ -74,9 +74,9 @@ absl::StatusOr<std::string> ReadNewName(const CsvRow& row, size_t column, absl::
   // Said of the column's own text: the prefix is ours.
   if (row.Text(column).empty() || !scheduler::IsValidName(name)) {
     return row.Error(column, absl::StrCat("1 to ", scheduler::kMaxNameBytes - prefix.size(),
-                                          " of A-Z a-z 0-9 . _ -"));
+                                          " characters of A-Z a-z 0-9 . _ -"));
   }
-  if (!seen.insert(name).second) return row.Error(column, "a value not seen before");
+  if (!seen.insert(name).second) return row.Error(column, "a unique value");
   return name;
 }
 

@@ -33,7 +33,7 @@ absl::Status CsvRecords::ReadRecord() {
   ++position_;  // beyond the text, where its last line has no end: Next sees that
   if (record.size() <= kMaxCsvLineBytes) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      absl::StrCat("line: want at most ", kMaxCsvLineBytes, " bytes, got more"));
+      absl::StrCat("the line is longer than ", kMaxCsvLineBytes, " bytes"));
 }
 
 absl::Status CsvRecords::ReadField(std::string& field) {
@@ -54,7 +54,7 @@ absl::Status CsvRecords::ReadQuoted(std::string& field) {
   while (true) {
     const size_t quote = text_.find('"', position_);
     if (quote == absl::string_view::npos || quote - begin_ > kMaxCsvLineBytes) {
-      return absl::InvalidArgumentError("quote: want one that is closed, got one left open");
+      return absl::InvalidArgumentError("unterminated quoted field");
     }
     absl::StrAppend(&field, text_.substr(position_, quote - position_));
     position_ = quote + 1;

@@ -46,7 +46,7 @@ absl::StatusOr<double> CsvRow::Number(size_t column, absl::string_view want) con
   if (number.has_value()) return *number;
   // It would be one, if the file told what its points and commas are.
   const bool unclear = ParseNumber(Text(column), DecimalMark::kPoint).has_value();
-  return Error(column, unclear ? "a number that is the same with decimal point and comma" : want);
+  return Error(column, unclear ? "a number with an unambiguous decimal separator" : want);
 }
 
 absl::Status CsvRow::Error(size_t column, absl::string_view want) const {
@@ -64,7 +64,7 @@ absl::StatusOr<CsvTable> CsvTable::Open(const std::string& path) {
 absl::Status CsvTable::HeaderError(const CsvHeader& header, absl::string_view want) const {
   if (header.line == 0) {
     return absl::InvalidArgumentError(
-        absl::StrCat(path_, ": want a header line, got an empty file"));
+        absl::StrCat(path_, ": the file is empty; a header line is required"));
   }
   const absl::string_view separator(&header.separator, 1);
   return Invalid(
@@ -99,8 +99,8 @@ absl::Status CsvTable::ForEachRecord(
     while (width > header.width && fields[width - 1].empty()) --width;
     if (width < header.names.size() || width > header.width) {
       return Invalid(path_, records.line(),
-                     absl::StrCat("columns: want ", header.names.size(), " as in the header, got ",
-                                  width, ", the first ", Shown(fields[0])));
+                     absl::StrCat("the row starting with ", Shown(fields[0]), " has ", width,
+                                  " columns, but the header has ", header.names.size()));
     }
     if (absl::Status visited = visit(records.line(), fields); !visited.ok()) return visited;
   }
@@ -140,7 +140,8 @@ absl::Status CsvTable::ForEachRow(const std::vector<CsvColumn>& columns,
     has_rows = true;
     if (const auto total = std::find_if(row.begin(), row.end(), IsTotal); total != row.end()) {
       return Invalid(path_, line,
-                     absl::StrCat("want one machine in each row, no sums, got ", Shown(*total)));
+                     absl::StrCat("found a totals row (", Shown(*total),
+                                  "); remove it so that each row is one machine"));
     }
     CsvRow::Values values{};  // columns that the file lacks stay nullptr
     for (size_t i = 0; i < columns.size(); ++i) {
@@ -149,7 +150,7 @@ absl::Status CsvTable::ForEachRow(const std::vector<CsvColumn>& columns,
     return visit(CsvRow({path_, &columns, line, mark}, values));
   });
   if (!read.ok() || has_rows) return read;
-  return Invalid(path_, header.line, "want rows below the header, got none");
+  return Invalid(path_, header.line, "no data rows after the header");
 }
 
 absl::Status ForEachCsvRow(const std::string& path, const std::vector<CsvColumn>& columns,

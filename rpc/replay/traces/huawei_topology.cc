@@ -30,10 +30,10 @@ absl::StatusOr<uint32_t> ReadBothHalves(const CsvRow& row, const NumaColumns& co
   const absl::StatusOr<uint32_t> second = ReadAmount(row, columns.second, unit);
   if (!second.ok()) return second;
   const uint32_t sum = *first + *second;  // two amounts up to scheduler::kMaxAmount: no overflow
-  if (sum == 0) return row.Error(columns.first, "above 0 on one NUMA node at least");
+  if (sum == 0) return row.Error(columns.first, "above 0 on at least one NUMA node");
   if (sum <= scheduler::kMaxAmount) return sum;
   return row.Error(columns.second, absl::StrCat("at most ", scheduler::kMaxAmount / unit.per_unit,
-                                                " with its other half"));
+                                                " across both NUMA nodes"));
 }
 
 absl::StatusOr<scheduler::Resources> ReadCapacity(const CsvRow& row) {

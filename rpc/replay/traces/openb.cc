@@ -31,7 +31,8 @@ absl::StatusOr<double> ReadDeletion(const CsvRow& row, double arrives_days) {
 
 absl::StatusOr<Lifetime> ReadLifetime(const CsvRow& row) {
   if (!row.Has(kCreation) && !row.Has(kDeletion)) return Lifetime{};
-  if (!row.Has(kCreation)) return row.Error(kCreation, "a column beside deletion_time");
+  if (!row.Has(kCreation))
+    return row.Error(kCreation, "this column whenever deletion_time is present");
   const absl::StatusOr<double> arrives = ReadSeconds(row, kCreation);
   if (!arrives.ok()) return arrives.status();
   const absl::StatusOr<double> departs = ReadDeletion(row, *arrives);

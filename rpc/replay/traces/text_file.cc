@@ -37,7 +37,7 @@ absl::StatusOr<std::string> ReadBytes(const std::string& path) {
     bytes.append(block.data(), got);
     if (bytes.size() > kMaxTextBytes) {
       return absl::InvalidArgumentError(
-          absl::StrCat(path, ": want at most ", kMaxTextBytes, " bytes, got more"));
+          absl::StrCat(path, ": the file is larger than ", kMaxTextBytes, " bytes"));
     }
   }
   if (std::ferror(file) != 0) return absl::ErrnoToStatus(errno, absl::StrCat("read ", path));
@@ -67,8 +67,8 @@ absl::StatusOr<std::string> ToUtf8(const std::string& path, const char* encoding
   char* to = text.data();
   size_t to_left = text.size();
   if (iconv(converter, &from, &from_left, &to, &to_left) == static_cast<size_t>(-1)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        path, ": want whole ", encoding, " text, got none at byte ", bytes.size() - from_left));
+    return absl::InvalidArgumentError(
+        absl::StrCat(path, ": invalid ", encoding, " at byte ", bytes.size() - from_left));
   }
   text.resize(text.size() - to_left);
   return text;
@@ -91,7 +91,7 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
   if (!text.ok()) return text;
   for (const OtherKind& kind : kOtherKinds) {
     if (!absl::StartsWith(*text, kind.first_bytes)) continue;
-    return absl::InvalidArgumentError(absl::StrCat(path, ": want text, got ", kind.advice));
+    return absl::InvalidArgumentError(absl::StrCat(path, ": not a text file but ", kind.advice));
   }
   if (const char* const utf16 = FindUtf16(*text)) text = ToUtf8(path, utf16, *text);
   if (!text.ok()) return text;
@@ -101,7 +101,8 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
   if (zero == std::string::npos) return text;
   const auto line =
       1 + std::count(text->begin(), text->begin() + static_cast<ptrdiff_t>(zero), '\n');
-  return absl::InvalidArgumentError(absl::StrCat(path, ":", line, ": want text, got a byte 0"));
+  return absl::InvalidArgumentError(
+      absl::StrCat(path, ":", line, ": not a text file: found a NUL byte"));
 }
 
 }  // namespace blixard::rpc::traces

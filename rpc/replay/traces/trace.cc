@@ -40,9 +40,9 @@ absl::StatusOr<TraceFormat> ParseTraceFormat(absl::string_view name) {
   for (const NamedFormat& known : kFormats) {
     if (known.name == name) return known.format;
   }
-  return absl::InvalidArgumentError(absl::StrCat("trace format: want one of ", FormatNames(),
-                                                 ", got \"", absl::CHexEscape(name.substr(0, 64)),
-                                                 "\""));
+  return absl::InvalidArgumentError(absl::StrCat("unknown trace format \"",
+                                                 absl::CHexEscape(name.substr(0, 64)),
+                                                 "\"; valid formats: ", FormatNames()));
 }
 
 }  // namespace blixard::rpc::traces

@@ -126,7 +126,7 @@ TEST_F(RestoredClusterTest, WrongOptionsAreNamed) {
   RestoreOptions options = Options();
   options.voters.clear();
   EXPECT_THAT(RestoreCluster(files_, options),
-              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("peers")));
+              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("at least one peer")));
   options = Options();
   options.voters[ReplicaId{2}] = "nowhere";
   EXPECT_THAT(RestoreCluster(files_, options),

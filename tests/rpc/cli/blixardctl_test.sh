@@ -33,16 +33,16 @@ expect() {
 }
 
 expect 0 "Exit codes" --help
-expect 0 "numbers are numbers" --help
+expect 0 "are JSON numbers" --help
 expect 0 "Example" replay --help
 expect 2 "subcommand"
 expect 0 "blixardctl 0." --version
 expect 0 "--i-accept-data-loss" --help-all
-expect 2 "ls: want a command of blixardctl vm: create, delete, get, list" vm ls
-expect 2 "--vcpu: want a number, got 4G; it means: vCPUs" vm create web --vcpu 4G --memory-gib 4
-expect 2 "--memory-gib: want a size, as 4G, 512MiB, 1.5T or a number of GiB, got 4X" vm create web --vcpu 1 --memory-gib 4X
+expect 2 "unknown command \"ls\" for blixardctl vm; valid commands: create, delete, get, list" vm ls
+expect 2 "--vcpu: want a number, got 4G (Number of vCPUs" vm create web --vcpu 4G --memory-gib 4
+expect 2 "--memory-gib: want a number of GiB or a size with a unit (e.g. 4G, 512MiB, 1.5T), got 4X" vm create web --vcpu 1 --memory-gib 4X
 expect 2 "--disk-gib: want a whole number of GiB, got 512M" vm create web --vcpu 1 --memory-gib 4G --disk-gib 512M
-expect 2 'want 1 to 63 of A-Z a-z 0-9 . _ -, got "caf\xe9"' vm get $'caf\xe9'
+expect 2 'want 1 to 63 characters of A-Z a-z 0-9 . _ -, got "caf\xe9"' vm get $'caf\xe9'
 expect 2 "--vcpu" vm create web --memory-gib 1
 expect 2 "--output" --output xml cluster status
 expect 2 "want above 0" vm create web --vcpu 0 --memory-gib 1
@@ -70,14 +70,14 @@ trap 'kill $cluster; wait $cluster; remove_scratch' EXIT
 for _ in $(seq 2400); do [ -s ready ] && break; sleep 0.05; done
 endpoints=$(grep -o '"address":"[^"]*"' ready | cut -d'"' -f4 | paste -sd,)
 
-expect 1 "no node fits" vm create web --vcpu 1 --memory-gib 1
+expect 1 "cannot place VM \"web\": no nodes are registered" vm create web --vcpu 1 --memory-gib 1
 expect 1 '{"no_fit":{"nodes":0,"lack_vcpu":0,' --output json vm create web --vcpu 1 --memory-gib 1
 expect 0 "registered" node register n1 --vcpu 4 --memory-gib 8192M --disk-gib 100G
-expect 1 "name: want one that is not taken, got n1" node register n1 --vcpu 4 --memory-gib 8
-expect 0 "placed on node" vm create web --vcpu 1.5 --memory-gib 2
-expect 1 "name: want one that is not taken, got web" vm create web --vcpu 1 --memory-gib 1
+expect 1 "node \"n1\" already exists" node register n1 --vcpu 4 --memory-gib 8
+expect 0 "VM web placed on n1 (VM ID 1)" vm create web --vcpu 1.5 --memory-gib 2
+expect 1 "VM \"web\" already exists" vm create web --vcpu 1 --memory-gib 1
 expect 2 "name" vm create "a b" --vcpu 1 --memory-gib 1
-expect 1 "lack vCPU" vm create large --vcpu 3 --memory-gib 1
+expect 1 "0 of 1 nodes fit: insufficient vCPU (1)" vm create large --vcpu 3 --memory-gib 1
 expect 0 "n1" vm get web
 expect 0 "n1" vm get web --stale
 expect 0 "n1" vm get --endpoints "$endpoints" web
@@ -101,56 +101,56 @@ expect 0 '{}' --output json vm delete api
 expect 0 '"consistency":"CONSISTENCY_LINEARIZABLE"' --output json vm list
 expect 0 '"consistency":"CONSISTENCY_STALE"' --output json vm list --stale
 expect 0 '"consistency":"CONSISTENCY_STALE"' --output json node list --stale
-expect 1 "want a VM that exists" vm get other
+expect 1 'VM "other" not found' vm get other
 expect 0 '"vcpu_milli":1500' --output json vm list
 expect 0 "1.5/4" node list
-expect 1 "name: want a node without VMs, got n1" node remove n1
+expect 1 "cannot remove node \"n1\" while it has VMs" node remove n1
 expect 0 "deleted" vm delete web
-expect 1 "name: want one that exists, got web" vm delete web
+expect 1 "VM \"web\" not found" vm delete web
 expect 0 "removed" node remove n1
 
 # Nodes with traits, groups, tenants, and what is asked of them.
-expect 2 '--label: want KEY=VALUE, as zone=north, got "zone"' node register a --vcpu 1 --memory-gib 1 --label zone
+expect 2 '--label: want KEY=VALUE (e.g. zone=north), got "zone"' node register a --vcpu 1 --memory-gib 1 --label zone
 expect 2 "labels[0].key: want" node register a --vcpu 1 --memory-gib 1 --label "zo ne=north"
 for zone in north south west; do
   expect 0 "registered" node register "$zone" --vcpu 16 --memory-gib 64 --label "zone=$zone" --numa-cells 2
 done
 expect 0 "west updated" node update west --label zone=west --taint dedicated=db
 expect 0 "tainted" node list --label zone=west
-expect 2 "got no rule at all" group add db
+expect 2 "needs at least one rule" group add db
 expect 0 "added" group add db --apart zone
-expect 1 "want one that is not taken, got db" group add db --apart zone
-expect 1 "0 of 3 VMs have a place; of 3 nodes: a taint not tolerated 1, a rule of a group 2" \
+expect 1 "group \"db\" already exists" group add db --apart zone
+expect 1 "placed 0 of 3 VMs; 0 of 3 nodes fit: untolerated taint (1), group rule violation (2)" \
   vm place db-1 db-2 db-3 --all --group db --vcpu 4 --memory-gib 8
-expect 0 "db-3                     placed on node west" \
+expect 0 "db-3                     placed on west" \
   vm place db-1 db-2 db-3 --all --group db --vcpu 4 --memory-gib 8 --tolerate dedicated=db --dry-run
-expect 1 "want a VM that exists" vm get db-3
-expect 0 "db-3                     placed on node" \
+expect 1 'VM "db-3" not found' vm get db-3
+expect 0 "db-3                     placed on west" \
   vm place db-1 db-2 db-3 --all --group db --vcpu 4 --memory-gib 8 --tolerate dedicated=db
-expect 0 "apart by zone" group list
-expect 1 "want a group without VMs" group remove db
-expect 1 "needs.groups: want those that exist, got web" vm create web --vcpu 1 --memory-gib 1 --group web
-expect 1 "node: want one that exists, got east" vm create web --vcpu 1 --memory-gib 1 --node east
+expect 0 "anti-affinity by zone" group list
+expect 1 "cannot remove group \"db\" while it has VMs" group remove db
+expect 1 "placement group not found (requested: web)" vm create web --vcpu 1 --memory-gib 1 --group web
+expect 1 "node \"east\" not found" vm create web --vcpu 1 --memory-gib 1 --node east
 expect 2 'want KEY=VALUE, KEY!=VALUE' vm create web --vcpu 1 --memory-gib 1 --require "zone north"
-expect 1 "other labels than required 3" vm create web --vcpu 1 --memory-gib 1 --require "zone in (east, up)"
-expect 2 'policy: want one of' vm create web --vcpu 1 --memory-gib 1 --policy best
+expect 1 "label selector mismatch (3)" vm create web --vcpu 1 --memory-gib 1 --require "zone in (east, up)"
+expect 2 'unknown policy "best"; valid policies: balanced, least_available,' vm create web --vcpu 1 --memory-gib 1 --policy best
 expect 0 "VM blue/db-1 placed" vm create db-1 --tenant blue --vcpu 2 --memory-gib 4 --label role=db --require zone=south
 expect 0 "blue/db-1" vm list --label role=db --node south
 expect 0 '"tenant":"blue"' --output json vm get db-1 --tenant blue
 expect 0 "VM old placed" vm adopt old --vcpu 20 --memory-gib 4 --node north
 expect 0 "24.0/16.0" node list
-expect 0 "no further VM" node cordon north
-expect 0 "cordoned 1" vm explain new --vcpu 1 --memory-gib 1
-expect 0 "wanted 64000" vm explain new --vcpu 64 --memory-gib 1 --each-node
+expect 0 "node north cordoned" node cordon north
+expect 0 "cordoned (1)" vm explain new --vcpu 1 --memory-gib 1
+expect 0 "requested 64 vCPU" vm explain new --vcpu 64 --memory-gib 1 --each-node
 expect 0 "is on node south" vm explain db-1 --tenant blue
-expect 0 "VMs again" node uncordon north
+expect 0 "node north uncordoned" node uncordon north
 expect 0 "updated" vm update db-1 --tenant blue --memory-gib 8
 expect 0 "8.00" vm get db-1 --tenant blue
-expect 1 "has no room for that" vm update db-1 --tenant blue --vcpu 100
-expect 0 "has a new quota" tenant quota blue --vms 1 --memory-gib 1.5T
-expect 1 "tenant blue: want a VM that its quota has room for" vm create more --tenant blue --vcpu 1 --memory-gib 1
+expect 1 "on its node: 0 of 1 nodes fit: insufficient vCPU (1)" vm update db-1 --tenant blue --vcpu 100
+expect 0 "quota of tenant blue set" tenant quota blue --vms 1 --memory-gib 1.5T
+expect 1 "VM quota of tenant \"blue\" exceeded" vm create more --tenant blue --vcpu 1 --memory-gib 1
 expect 0 "1/1" tenant list
-expect 0 "no quota any more" tenant quota blue
+expect 0 "quota of tenant blue removed" tenant quota blue
 expect 0 "need 25 empty nodes like south" vm count --vcpu 8 --memory-gib 1 --at-most 50 --on-nodes-like south
 expect 0 "VM blue/db-1 on node south" watch --after 0 --tenant blue --count 1
 expect 0 '"kind":"NODE_GONE"' --output json watch --after 0 --node n1 --count 6
@@ -161,14 +161,14 @@ done
 for zone in north south west; do expect 0 "removed" node remove "$zone"; done
 printf 'name,vcpu,memory,disk\nimported 1,8,16,100\nimported 2,8,16G,100\n' >nodes.csv
 printf 'name,vcpu,memory,node\nold 1,2,4,imported 1\nold 2,2,4,imported 2\n' >vms.csv
-expect 0 "register imported-1: 8 vCPU, 16 GiB, 100 GiB disk" node import nodes.csv --dry-run
-expect 1 "want one that exists, got imported-1" vm import vms.csv
-expect 0 "2 new, 0 changed, 0 as they were" node import nodes.csv
-expect 0 "0 new, 0 changed, 2 as they were" node import nodes.csv
-expect 0 "2 new, 0 changed, 0 as they were" vm import vms.csv
+expect 0 "register imported-1: 8 vCPU, 16 GiB memory, 100 GiB disk" node import nodes.csv --dry-run
+expect 1 "node \"imported-1\" not found" vm import vms.csv
+expect 0 "2 created, 0 updated, 0 unchanged" node import nodes.csv
+expect 0 "0 created, 0 updated, 2 unchanged" node import nodes.csv
+expect 0 "2 created, 0 updated, 0 unchanged" vm import vms.csv
 expect 0 '"unchanged":2' --output json vm import vms.csv
 expect 0 "imported-2" vm get old-2
-expect 2 "nodes.csv:2: name: want vCPUs, as 8 or 500m" node import nodes.csv --column vcpu=name
+expect 2 "nodes.csv:2: name: want a vCPU count (e.g. 8 or 500m)" node import nodes.csv --column vcpu=name
 expect 2 "FIELD=COLUMN" node import nodes.csv --column vcpu
 expect 1 "no-such.csv" node import no-such.csv
 for i in 1 2; do
@@ -200,19 +200,19 @@ for id in -1 -18446744073709551615 9007199254740992 x; do
   expect 2 "want an id from 1 to 9007199254740991, got $id" cluster transfer "$id"
   expect 2 "want an id from 1 to 9007199254740991, got $id" cluster add "$id" 127.0.0.1:1
 done
-expect 1 "is no member" cluster promote 9
-expect 1 "is no member" cluster remove 9
-expect 1 "is no member" cluster transfer 9
+expect 1 "is not a member" cluster promote 9
+expect 1 "is not a member" cluster remove 9
+expect 1 "is not a member" cluster transfer 9
 expect 1 "is a voter already" cluster promote 2
 expect 1 "already" cluster add 9 "${endpoints%%,*}"
 first=${endpoints%%,*}
 expect 1 "already" cluster add 9 "localhost:${first##*:}"
 expect 0 "blixardctl cluster promote 9" cluster add 9 127.0.0.1:1 # nobody is there
 expect 1 "entries behind" cluster promote 9
-expect 1 "cannot lead" cluster transfer 9
+expect 1 "it is a learner" cluster transfer 9
 expect 0 '"role":"learner"' --output json cluster members
-expect 0 "is no member any more" cluster remove 9
-expect 0 "leads" cluster transfer
+expect 0 "replica 9 removed" cluster remove 9
+expect 0 "is the leader" cluster transfer
 endpoints=127.0.0.1:1 expect 3 "not done within" --timeout 0.5 cluster members
 
 expect 0 '"vms_lost":0' --output json replay --sample-vms 500 --report report
@@ -230,7 +230,7 @@ expect 1 "none of 1 VMs is known to be created" replay --trace one.csv --format 
 # What does not fit is an answer, and no failure.
 printf 'vmId;cores;ram;starttime;endtime\r\n2;50;1000000,5;0;inf\r\n' >large.csv
 expect 0 "larger than any node: 1" replay --trace large.csv --format azure-packing --uniform-nodes 1:48:768
-expect 1 "node node-00001: want 48 vCPU, 768 GiB memory, 0 GiB disk as the cluster knows it, got 64 vCPU" \
+expect 1 "node \"node-00001\" is already registered with 48 vCPU, 768 GiB memory, 0 GiB disk, not 64 vCPU" \
   replay --sample-vms 5 --uniform-nodes 1:64:768
 
 # The logs of the running replicas; no endpoints needed, and nothing is changed.
@@ -248,7 +248,7 @@ wal_expect() {
 wal=$(find "$scratch/data" -type d -name wal | sort | head -1)
 wal_expect 0 "Exit codes" --help
 wal_expect 0 "0000000000000001.wal" inspect "$wal"
-wal_expect 0 "sound: entries 1 to" verify "$wal"
+wal_expect 0 "OK: entries 1 to" verify "$wal"
 wal_expect 0 '"sound":true' inspect "$wal" --output=json
 wal_expect 0 "hard-state" dump "$wal"
 wal_expect 0 '"entry_type":"command"' --output json dump "$wal" --payload-bytes 16
@@ -264,7 +264,7 @@ wal_expect 2 "DIR" dump
 wal_expect 2 "--i-accept-data-loss" recover-membership "$wal" --voters 1
 wal_expect 2 "--initial-voters" recover-membership "$wal" --voters 1 --i-accept-data-loss
 wal_expect 3 "$wal" recover-membership "$wal" --voters 1 --initial-voters 1,2,3 --i-accept-data-loss
-wal_expect 3 "stop it first" recover-membership "$wal" --voters 1 --initial-voters 1,2,3 --i-accept-data-loss
+wal_expect 3 "stop it and retry" recover-membership "$wal" --voters 1 --initial-voters 1,2,3 --i-accept-data-loss
 wal_expect 2 "--voters: want an id from 1" recover-membership "$wal" --voters=1,-1 --initial-voters 1 \
   --i-accept-data-loss
 wal_expect 2 "--initial-voters: want an id from 1" recover-membership "$wal" --voters 1 \

@@ -60,7 +60,7 @@ TEST(ClusterStatusTest, ALeaderIsShownWithItsLogFollowersAndLatencies) {
   EXPECT_THAT(text, HasSubstr("latencies of replica 2"));
   EXPECT_THAT(text, HasSubstr("1234"));
   EXPECT_THAT(text, Not(HasSubstr("refuses"))) << "nothing is wrong";
-  EXPECT_THAT(text, Not(HasSubstr("silent")));
+  EXPECT_THAT(text, Not(HasSubstr("unreachable")));
 }
 
 TEST(ClusterStatusTest, IdsAreShownWhole) {
@@ -102,9 +102,9 @@ TEST(ClusterStatusTest, WhatAPersonHasToLookAfterIsSaid) {
   EXPECT_THAT(text, HasSubstr("replica 2: lacks what it had acknowledged"));
   EXPECT_THAT(text, HasSubstr("stopped by itself: INTERNAL: fsync"));
   EXPECT_THAT(text, HasSubstr("refuses changes: /data/wal has 64 MiB free, want 64"));
-  EXPECT_THAT(text, HasSubstr("a change of several voters"));
+  EXPECT_THAT(text, HasSubstr("a joint consensus membership change"));
   EXPECT_THAT(text, HasSubstr("learner"));
-  EXPECT_THAT(text, HasSubstr("inflight-bytes (silent)"));
+  EXPECT_THAT(text, HasSubstr("inflight-bytes (unreachable)"));
 }
 
 TEST(ClusterStatusTest, WhatWasRefusedDroppedAndCarriedIsShownOfEveryReplica) {

@@ -74,14 +74,16 @@ TEST(CommandLineTest, WrongUsageNamesTheWordAndWhatIsWanted) {
     const char* want;
   };
   for (const Case& c : std::vector<Case>{
-           {{"box", "ls"}, "ls: want a command of tool box: open, shut\nSee tool box --help\n"},
-           {{"bax"}, "bax: want a command of tool: box\nSee tool --help\n"},
+           {{"box", "ls"},
+            "unknown command \"ls\" for tool box; valid commands: open, shut\nSee tool box "
+            "--help\n"},
+           {{"bax"}, "unknown command \"bax\" for tool; valid commands: box\nSee tool --help\n"},
            {{"box"}, "A subcommand is required\nSee tool box --help\n"},
            {{"box", "open", "a", "--size", "4G"},
-            "--size: want a number, got 4G; it means: In metres\nSee tool box open --help\n"},
+            "--size: want a number, got 4G (In metres)\nSee tool box open --help\n"},
            {{"box", "open", "a", "--count", "1.5"},
-            "--count: want a whole number, got 1.5; it means: How many\n"},
-           {{"box", "open", "--length", "4"}, "--length: no flag of tool box open\n"},
+            "--count: want a whole number, got 1.5 (How many)\n"},
+           {{"box", "open", "--length", "4"}, "unknown flag --length for tool box open\n"},
            {{"box", "open"}, "name is required\n"},
            {{"box", "open", "a", "b"}, "not expected: b\n"}}) {
     const Said said = RunTool(c.words);

@@ -72,14 +72,14 @@ TEST(ContextsTest, ABrokenFileIsNamedWithWhatIsWrong) {
     const char* wrong;
   };
   for (const Case& c : std::vector<Case>{
-           {"", "want contexts"},
-           {"{\"contexts\":[{\"name\":\"lab\"", "want contexts"},
+           {"", "invalid contexts file"},
+           {"{\"contexts\":[{\"name\":\"lab\"", "invalid contexts file"},
            {"{\"contexts\":[{\"nam\":\"lab\"}]}", "nam"},
-           {"{\"contexts\":[{\"endpoints\":[\"a:1\"]}]}", "name: want one, got none"},
-           {"{\"contexts\":[{\"name\":\"lab\"}]}", "endpoints of lab: want HOST:PORT"},
+           {"{\"contexts\":[{\"endpoints\":[\"a:1\"]}]}", "a context has no name"},
+           {"{\"contexts\":[{\"name\":\"lab\"}]}", "context \"lab\" has no endpoints"},
            {"{\"contexts\":[{\"name\":\"a\",\"endpoints\":[\"a:1\"]},"
             "{\"name\":\"a\",\"endpoints\":[\"a:1\"]}]}",
-            "name: want each once, got a twice"}}) {
+            "duplicate context \"a\""}}) {
     SCOPED_TRACE(c.text);
     std::ofstream(path) << c.text;
     const auto read = ReadContexts(path);
@@ -91,7 +91,8 @@ TEST(ContextsTest, ABrokenFileIsNamedWithWhatIsWrong) {
 TEST(ContextsTest, AnUnknownNameIsAnsweredWithThoseThatExist) {
   EXPECT_EQ(FindContext(Two(), "shop")->name(), "shop");
   EXPECT_THAT(FindContext(Two(), "sho"),
-              StatusIs(absl::StatusCode::kNotFound, HasSubstr("want lab or shop, got sho")));
+              StatusIs(absl::StatusCode::kNotFound,
+                       HasSubstr("context \"sho\" not found; available contexts: lab, shop")));
   EXPECT_THAT(FindContext(v1::Contexts(), "lab"),
               StatusIs(absl::StatusCode::kNotFound, HasSubstr("blixardctl context add")));
 }

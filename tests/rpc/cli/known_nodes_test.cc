@@ -36,9 +36,8 @@ TEST(KnownNodesTest, ANodeInAnotherSizeIsRefusedWithBoth) {
   const absl::Status refused = CheckSizes(nodes, KnownNode("a", kSmall));
   EXPECT_EQ(refused.code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(std::string(refused.message()),
-            "node a: want 32 vCPU, 256 GiB memory, 1000 GiB disk as the cluster knows it, got 64 "
-            "vCPU, 256 GiB memory, 1000 GiB disk; remove the node first, or give this one another "
-            "name");
+            "node \"a\" is already registered with 32 vCPU, 256 GiB memory, 1000 GiB disk, not 64 "
+            "vCPU, 256 GiB memory, 1000 GiB disk; remove the node first or use another name");
 }
 
 }  // namespace

@@ -66,17 +66,18 @@ TEST(SizeFlagTest, NamesFlagExpectationAndValueOfWhatIsNoSuchSize) {
     const char* size;
     const char* error;
   };
-  for (const Case& c :
-       std::vector<Case>{{"--memory", "4X",
-                          "--memory: want a size, as 4G, 512MiB, 1.5T or a number of GiB, got 4X"},
-                         {"--memory", "-4G",
-                          "--memory: want a size, as 4G, 512MiB, 1.5T or a number of GiB, got -4G"},
-                         {"--memory", "G", "got G"},
-                         {"--memory", "1536K", "--memory: want a whole number of MiB, got 1536K"},
-                         {"--memory", "2049G", "--memory: want up to 2048 GiB, got 2049G"},
-                         {"--memory", "1e300T", "--memory: want up to 2048 GiB, got 1e300T"},
-                         {"--disk", "512M", "--disk: want a whole number of GiB, got 512M"},
-                         {"--disk", "1.5", "1.5"}}) {
+  for (const Case& c : std::vector<Case>{
+           {"--memory", "4X",
+            "--memory: want a number of GiB or a size with a unit (e.g. 4G, 512MiB, 1.5T), got 4X"},
+           {"--memory", "-4G",
+            "--memory: want a number of GiB or a size with a unit (e.g. 4G, 512MiB, 1.5T), got "
+            "-4G"},
+           {"--memory", "G", "got G"},
+           {"--memory", "1536K", "--memory: want a whole number of MiB, got 1536K"},
+           {"--memory", "2049G", "--memory: want up to 2048 GiB, got 2049G"},
+           {"--memory", "1e300T", "--memory: want up to 2048 GiB, got 1e300T"},
+           {"--disk", "512M", "--disk: want a whole number of GiB, got 512M"},
+           {"--disk", "1.5", "1.5"}}) {
     SCOPED_TRACE(c.size);
     EXPECT_THAT(ReadFlag(c.flag, c.size).error, HasSubstr(c.error));
   }

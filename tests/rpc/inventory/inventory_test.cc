@@ -92,17 +92,17 @@ TEST_F(InventoryTest, WhatKubectlPrints) {
 }
 
 TEST_F(InventoryTest, WhatIsWrongIsNamedWithItsPlace) {
-  ExpectRefused("name,vcpu,memory\na,8,16\nb,eight,16\n", "list:3: vcpu: want vCPUs");
-  ExpectRefused("name,vcpu,memory\na,8,0\n", "list:2: memory: want memory");
+  ExpectRefused("name,vcpu,memory\na,8,16\nb,eight,16\n", "list:3: vcpu: want a vCPU count");
+  ExpectRefused("name,vcpu,memory\na,8,0\n", "list:2: memory: want a memory size");
   ExpectRefused("name,vcpu,memory\na,8,99999999999T\n", "list:2: memory");
   ExpectRefused("name,vcpu\na,8\n", "memory");
-  ExpectRefused("name,vcpu,memory\n***,8,16\n", "list:2: name: want a name with letters");
+  ExpectRefused("name,vcpu,memory\n***,8,16\n", "list:2: name: want a name with ASCII letters");
   ExpectRefused("name,vcpu,memory\na b,8,16\na-b,8,16\n",
-                "list:3: name: want one that does not become a-b, as the one at");
+                "list:3: name: want a unique name (it normalizes to a-b, like the name at");
   ExpectRefused(R"([{"name": "a", "vcpu": 8}])",
-                "item 1: memory: want a text or a number, got none");
-  ExpectRefused(R"({"nodes": []})", "a list called items");
-  ExpectRefused(R"([{"name": )", "want JSON");
+                "item 1: memory: want a string or a number, got none");
+  ExpectRefused(R"({"nodes": []})", "an \"items\" array");
+  ExpectRefused(R"([{"name": )", "invalid JSON");
 }
 
 TEST(DeriveNameTest, NamesStayWithinWhatTheClusterTakes) {
@@ -130,12 +130,12 @@ TEST(ChangesTest, OnlyWhatDiffersChanges) {
   const NodeChanges changes = FindChanges({Row("a", 8000), Row("b", 4000)}, known);
   EXPECT_EQ(changes.unchanged, 1u) << "the file knows no disk: it stays";
   ASSERT_EQ(changes.create.size(), 1u);
-  EXPECT_EQ(changes.create[0].text, "register b: 4 vCPU, 1 GiB, 0 GiB disk");
+  EXPECT_EQ(changes.create[0].text, "register b: 4 vCPU, 1 GiB memory, 0 GiB disk");
   const NodeChanges grown = FindChanges({Row("a", 16000)}, known);
   ASSERT_EQ(grown.update.size(), 1u);
   EXPECT_EQ(grown.update[0].request.capacity().disk_gib(), 100u);
   EXPECT_EQ(grown.update[0].text,
-            "update a: 8 vCPU, 1 GiB, 100 GiB disk -> 16 vCPU, 1 GiB, 100 GiB disk");
+            "update a: 8 vCPU, 1 GiB memory, 100 GiB disk -> 16 vCPU, 1 GiB memory, 100 GiB disk");
 }
 
 TEST(ChangesTest, AVmElsewhereIsForAPerson) {
@@ -149,7 +149,7 @@ TEST(ChangesTest, AVmElsewhereIsForAPerson) {
   const VmChanges moved =
       FindChanges({Row("web", 8000, "b"), Row("new", 1000, "b")}, known, "blue");
   EXPECT_THAT(moved.troubles,
-              ElementsAre(HasSubstr("list:2: web runs on b, the cluster has it on a")));
+              ElementsAre(HasSubstr("list:2: VM \"web\" runs on b but is recorded on a")));
   ASSERT_EQ(moved.create.size(), 1u);
   EXPECT_TRUE(moved.create[0].request.runs());
   EXPECT_EQ(moved.create[0].request.node(), "b");

@@ -46,8 +46,8 @@ TEST(RenderReportTest, ShowsEveryPartOfTheInput) {
   EXPECT_THAT(html, HasSubstr("three replicas"));
   EXPECT_THAT(html, HasSubstr("20,000"));
   EXPECT_THAT(html, HasSubstr("node-1: 24 of 48 vCPU (50 %), 384 GiB of 768 GiB (50 %), 7 VMs"));
-  EXPECT_THAT(html, HasSubstr("1 s: 200 placements a second"));
-  EXPECT_THAT(html, HasSubstr("1 s: 150 VMs alive"));
+  EXPECT_THAT(html, HasSubstr("1 s: 200 placements per second"));
+  EXPECT_THAT(html, HasSubstr("1 s: 150 Active VMs"));
   EXPECT_THAT(html, HasSubstr("100 µs to 1 ms: 95 requests"));
   EXPECT_THAT(html, HasSubstr("p50 400 µs"));
 }
@@ -112,7 +112,7 @@ TEST(RenderReportTest, ManyThousandNodesStayAFewMegabytes) {
   const std::string html = RenderReport(report);
   EXPECT_EQ(WhatIsMalformed(html), "");
   EXPECT_LT(html.size(), size_t{6} << 20);
-  EXPECT_THAT(html, HasSubstr("A square is 10 neighbouring nodes"));
+  EXPECT_THAT(html, HasSubstr("Each square is 10 adjacent nodes"));
   EXPECT_THAT(html, HasSubstr("node-0 to node-9: 100 of 480 vCPU"));
   EXPECT_THAT(html, HasSubstr("100,000 of 100,000"));
 }

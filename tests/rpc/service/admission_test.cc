@@ -149,7 +149,7 @@ TEST_F(AdmissionTest, WhoAsksTooMuchLeavesTheOthersTheirShare) {
   const grpc::Status refused = Ask(*ann);
   EXPECT_EQ(refused.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
   EXPECT_THAT(refused.error_message(),
-              HasSubstr("client-calls: want at most 2 under way from ann"));
+              HasSubstr("client ann exceeded the limit of 2 calls in flight (--client-calls)"));
   EXPECT_GT(FindRetryDelay(refused), absl::ZeroDuration());
   answers.push_back(std::async(std::launch::async, [&] { return Ask(*bob); }));
   service_->AnswerAll(3);

@@ -49,16 +49,18 @@ TEST(ChangeRequestsTest, ErrorsNameFieldExpectationAndValue) {
       {{node + "traits { labels { key: \"zone\" value: \"a\" } }", ""},
        {node + "traits { labels { key: \"a b\" } }", "labels[0].key: want"},
        {node + "traits { gpus { model: \"T4\" } }", "devices[0].count: want"},
-       {node + "traits { cells { vcpu_milli: 3 memory_mib: 4 } }", "cells: want"},
+       {node + "traits { cells { vcpu_milli: 3 memory_mib: 4 } }",
+        "cells: the NUMA cells must add up"},
        {node + "traits { others { name: \"\" } }", "others[0].name: want"}});
   ExpectEach<v1::CreateVmRequest>(
       {{"name: \"a\" labels { key: \"k\" value: \"v\" }" + kSize, ""},
        {"name: \"a\" labels { key: \"\" value: \"v\" }" + kSize, "labels[0].key: want"},
        {"name: \"a\" node: \"a b\"" + kSize, "node: want"},
-       {"name: \"a\" runs: true" + kSize, "node: want the one that the VM runs on"},
-       {"name: \"a\" needs { policy: \"manual\" }" + kSize, "node: want one, as the policy"},
+       {"name: \"a\" runs: true" + kSize, "node: required to adopt a running VM"},
+       {"name: \"a\" needs { policy: \"manual\" }" + kSize, "node: required by the policy"},
        {"name: \"a\" needs { policy: \"manual\" } node: \"n\"" + kSize, ""},
-       {"name: \"a\" needs { policy: \"best\" }" + kSize, "policy: want"},
+       {"name: \"a\" needs { policy: \"best\" }" + kSize,
+        "unknown policy \"best\"; valid policies: balanced"},
        {"name: \"a\" needs { cells: 9 }" + kSize, "cells: want at most 8, got 9"},
        {"name: \"a\" needs { gpus { count: 2 share_milli: 500 } }" + kSize, "devices.share: want"},
        {"name: \"a\" needs { groups: \"a b\" }" + kSize, "groups[0]: want"},
@@ -82,7 +84,7 @@ TEST(ChangeRequestsTest, OfABatchTheyNameTheVm) {
        {"vms { name: \"a\" } vms { name: \"b c\" } like {" + kSize + "}", "vms[1].name: want"},
        {"vms { name: \"a\" } like { }", "like.resources.vcpu_milli: want"},
        {"vms { name: \"a\" } like {" + kSize + "} at_least: 2",
-        "at_least: want at most as many as there are VMs, 1, got 2"}});
+        "at_least: want at most 1 (the number of VMs), got 2"}});
 }
 
 TEST(ChangeRequestsTest, VmsWithoutResourcesAreAsTheOneThatTheyAreLike) {

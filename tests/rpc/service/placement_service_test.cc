@@ -340,8 +340,8 @@ TEST_F(PlacementServiceTest, AnIdThatStandsForAnotherRequestIsRefusedNamingBoth)
   } while (refused.ok() && absl::Now() < deadline);
   EXPECT_EQ(refused.error_code(), grpc::StatusCode::INVALID_ARGUMENT);
   EXPECT_THAT(refused.error_message(),
-              HasSubstr(absl::StrCat("got 77/", second.request_id().sequence(),
-                                     " for create VM second, which stands for create VM first")));
+              HasSubstr(absl::StrCat("request_id 77/", second.request_id().sequence(),
+                                     " of create VM second was already used for create VM first")));
   EXPECT_FALSE(GetAt(0, "second").has_vm());
 
   v1::CreateVmRequest late = VmRequest("late", 1);

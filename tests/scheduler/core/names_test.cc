@@ -36,7 +36,8 @@ TEST(NamesTest, EveryOtherNameIsRefusedWithFieldAndValue) {
     EXPECT_FALSE(IsValidName(c.name));
     const absl::Status status = ValidateName({.field = "vm.name", .value = c.name});
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
-    EXPECT_TRUE(absl::StartsWith(status.message(), "vm.name: want 1 to 63 of A-Z a-z 0-9 . _ -"));
+    EXPECT_TRUE(absl::StartsWith(status.message(),
+                                 "vm.name: want 1 to 63 characters of A-Z a-z 0-9 . _ -"));
     EXPECT_TRUE(absl::StrContains(status.message(), c.shown)) << status;
   }
 }

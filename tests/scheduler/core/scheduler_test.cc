@@ -28,7 +28,8 @@ TEST(SchedulerTest, AScoreOfTheProgramsOwnDecidesAndLeavesOut) {
   EXPECT_EQ(scheduler.fleet().name(vm->node()), "b");
   PlaceRequest there = OneVcpu();
   there.node = "c";
-  EXPECT_EQ(scheduler.Place(there).status().message(), "node c will not do: left out by a filter");
+  EXPECT_EQ(scheduler.Place(there).status().message(),
+            "the VM does not fit on node \"c\": rejected by a custom filter");
 }
 
 // More than fits is adopted and comes back whole; more than can be counted is refused.

@@ -138,7 +138,7 @@ TEST(RequestTest, ValidationNamesTheFieldOfTheProto) {
             .terms = {.answered_through = {1}},
             .name = "v",
             .resources = kSize}},
-          {"name: want 1 to 63 of A-Z a-z 0-9 . _ -, got \"\" (0 bytes)",
+          {"name: want 1 to 63 characters of A-Z a-z 0-9 . _ -, got \"\" (0 bytes)",
            {.id = id, .name = "", .resources = kSize}},
           {"resources.memory_mib: want 1 to 2147483647, got 0",
            {.id = id, .name = "v", .resources = {.vcpu_milli = 1}}},

@@ -53,8 +53,9 @@ TEST(AzurePackingTest, RejectsTheFirstWrongLine) {
     const char* want;
   };
   for (const Case& c : std::vector<Case>{
-           {"1,1,50,7,0,0,1", ".csv:3: vmId: want a value not seen before, got \"1\""},
-           {"a/b,1,50,7,0,0,1", ".csv:3: vmId: want 1 to 60 of A-Z a-z 0-9 . _ -, got \"a/b\""},
+           {"1,1,50,7,0,0,1", ".csv:3: vmId: want a unique value, got \"1\""},
+           {"a/b,1,50,7,0,0,1",
+            ".csv:3: vmId: want 1 to 60 characters of A-Z a-z 0-9 . _ -, got \"a/b\""},
            {"2,1,0,7,0,0,1",
             ".csv:3: cores: want a number above 0 and at most 107374182, got \"0\""},
            {"2,1,50,-7,0,0,1",

@@ -124,12 +124,11 @@ TEST(ReadNewNameTest, RejectsBadNamesAndRepetitions) {
     SCOPED_TRACE(text);
     const auto name = ReadNewName(Row(text), 0, "vm-", seen);
     EXPECT_THAT(std::string(name.status().message()),
-                HasSubstr("field: want 1 to 60 of A-Z a-z 0-9 . _ -"));
+                HasSubstr("field: want 1 to 60 characters of A-Z a-z 0-9 . _ -"));
   }
   ASSERT_TRUE(ReadNewName(Row("1"), 0, "vm-", seen).ok());
   const auto again = ReadNewName(Row("1"), 0, "vm-", seen);
-  EXPECT_EQ(std::string(again.status().message()),
-            "FILE:7: field: want a value not seen before, got \"1\"");
+  EXPECT_EQ(std::string(again.status().message()), "FILE:7: field: want a unique value, got \"1\"");
 }
 
 }  // namespace

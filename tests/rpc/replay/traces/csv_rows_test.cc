@@ -94,12 +94,13 @@ TEST(CsvRowsTest, RejectsWithFileLineAndReason) {
     const char* want;
   };
   for (const Case& c : std::vector<Case>{
-           {"empty", "", ".csv: want a header line, got an empty file"},
-           {"blank lines only", "\n\n", ".csv: want a header line, got an empty file"},
-           {"UTF-8 mark only", "\xEF\xBB\xBF", ".csv: want a header line, got an empty file"},
-           {"header alone", "name,size", ".csv:1: want rows below the header, got none"},
+           {"empty", "", ".csv: the file is empty; a header line is required"},
+           {"blank lines only", "\n\n", ".csv: the file is empty; a header line is required"},
+           {"UTF-8 mark only", "\xEF\xBB\xBF",
+            ".csv: the file is empty; a header line is required"},
+           {"header alone", "name,size", ".csv:1: no data rows after the header"},
            {"header and bare separators", "May\nname,size\n,\n",
-            ".csv:2: want rows below the header, got none"},
+            ".csv:2: no data rows after the header"},
            {"missing column", "name,sizes\na,1\n",
             ".csv:1: header: want a column \"size\", got \"name,sizes\""},
            {"missing column below a title", "Machines\nname;sizes\na;1\n",
@@ -107,13 +108,12 @@ TEST(CsvRowsTest, RejectsWithFileLineAndReason) {
            {"repeated column", "name,size,name\na,1,b\n",
             ".csv:1: header: want one column \"name\", got \"name,size,name\""},
            {"too few", "name,size\na,1\nb\n",
-            ".csv:3: columns: want 2 as in the header, got 1, the first \"b\""},
+            ".csv:3: the row starting with \"b\" has 1 columns, but the header has 2"},
            {"too many", "name,size\na,1,2\n",
-            ".csv:2: columns: want 2 as in the header, got 3, the first \"a\""},
-           {"open quote", "name,size\na,\"1\n",
-            ".csv:2: quote: want one that is closed, got one left open"},
+            ".csv:2: the row starting with \"a\" has 3 columns, but the header has 2"},
+           {"open quote", "name,size\na,\"1\n", ".csv:2: unterminated quoted field"},
            {"byte 0", std::string("name,size\na,1\0,2\n", 17),
-            ".csv:2: want text, got a byte 0"}}) {
+            ".csv:2: not a text file: found a NUL byte"}}) {
     SCOPED_TRACE(c.reason);
     const Read read = ReadAll(CsvFile(c.text));
     EXPECT_EQ(read.status.code(), absl::StatusCode::kInvalidArgument);
@@ -124,8 +124,7 @@ TEST(CsvRowsTest, RejectsWithFileLineAndReason) {
 TEST(CsvRowsTest, RowOfSumsIsRefusedWhereverItsWordStands) {
   for (const char* row : {"Total,,3", "Total:,,3", ",Grand total,3", "SUMME,,3", "x,sum,3"}) {
     const Read read = ReadAll(CsvFile(absl::StrCat("name,note,size\na,,1\nb,,2\n", row, "\n")));
-    EXPECT_THAT(std::string(read.status.message()),
-                HasSubstr(".csv:4: want one machine in each row, no sums, got \""))
+    EXPECT_THAT(std::string(read.status.message()), HasSubstr(".csv:4: found a totals row (\""))
         << row;
   }
   EXPECT_TRUE(ReadAll(CsvFile("name,note,size\ntotal-1,in total 2,1\n")).status.ok());
@@ -172,9 +171,10 @@ TEST(CsvRowsTest, TheWholeFileTellsItsDecimalMark) {
 
 TEST(CsvRowsTest, NumberThatNothingMakesClearIsRefused) {
   for (const char* text : {"name;size\na;1.234\n", "name;size\na;1.234\nb;2,5\nc;2.5\n"}) {
-    EXPECT_THAT(std::string(Sizes(text).status().message()),
-                EndsWith(".csv:2: size: want a number that is the same with decimal point and "
-                         "comma, got \"1.234\""));
+    EXPECT_THAT(
+        std::string(Sizes(text).status().message()),
+        EndsWith(
+            ".csv:2: size: want a number with an unambiguous decimal separator, got \"1.234\""));
   }
 }
 
@@ -186,7 +186,7 @@ TEST(CsvRowsTest, LineLengthIsBounded) {
     const Read read = ReadAll(CsvFile(header + longest + tail));
     EXPECT_EQ(read.status.code(), absl::StatusCode::kInvalidArgument);
     EXPECT_THAT(std::string(read.status.message()),
-                EndsWith(".csv:2: line: want at most 65536 bytes, got more"));
+                EndsWith(".csv:2: the line is longer than 65536 bytes"));
   }
 }
 

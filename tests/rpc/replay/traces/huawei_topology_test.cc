@@ -29,12 +29,12 @@ TEST(HuaweiNodesTest, RejectsTheFirstWrongLine) {
     const char* want;
   };
   for (const Case& c : std::vector<Case>{
-           {"0,1,0,1", ".csv:3: CPU1: want above 0 on one NUMA node at least, got \"0\""},
-           {"1,0,1,0", ".csv:3: RAM1: want above 0 on one NUMA node at least, got \"0\""},
+           {"0,1,0,1", ".csv:3: CPU1: want above 0 on at least one NUMA node, got \"0\""},
+           {"1,0,1,0", ".csv:3: RAM1: want above 0 on at least one NUMA node, got \"0\""},
            {"1,-1,1,1", ".csv:3: RAM1: want a whole number from 0 to 2097151, got \"-1\""},
            {"1,2000000,1,2000000",
-            ".csv:3: RAM2: want at most 2097151 with its other half, got \"2000000\""},
-           {"1,1,1", ".csv:3: columns: want 4 as in the header, got 3, the first \"1\""}}) {
+            ".csv:3: RAM2: want at most 2097151 across both NUMA nodes, got \"2000000\""},
+           {"1,1,1", ".csv:3: the row starting with \"1\" has 3 columns, but the header has 4"}}) {
     SCOPED_TRACE(c.row);
     const auto nodes = ReadHuaweiNodes(
         *CsvTable::Open(CsvFile(absl::StrCat("CPU1,RAM1,CPU2,RAM2\n1,1,1,1\n", c.row, "\n"))));

@@ -76,8 +76,9 @@ TEST(NodeFileTest, RejectsTheFirstWrongLine) {
     const char* want;
   };
   for (const Case& c : std::vector<Case>{
-           {"a,1,1,0", ".csv:3: name: want a value not seen before, got \"a\""},
-           {"Total,1,1,0", ".csv:3: want one machine in each row, no sums, got \"Total\""},
+           {"a,1,1,0", ".csv:3: name: want a unique value, got \"a\""},
+           {"Total,1,1,0",
+            ".csv:3: found a totals row (\"Total\"); remove it so that each row is one machine"},
            {"b,0,1,0", ".csv:3: vcpu_milli: want a whole number from 1 to 2147483647, got \"0\""},
            {"b,1,0,0", ".csv:3: memory_mib: want a whole number from 1 to 2147483647, got \"0\""},
            {"b,1,1,-1",
@@ -91,7 +92,7 @@ TEST(NodeFileTest, RejectsTheFirstWrongLine) {
 
 TEST(NodeFileTest, EmptyAndMissingFilesAreErrors) {
   EXPECT_THAT(std::string(ReadNodeFile(CsvFile("")).status().message()),
-              EndsWith("want a header line, got an empty file"));
+              EndsWith("the file is empty; a header line is required"));
   EXPECT_EQ(ReadNodeFile(testing::TempDir() + "/absent.csv").status().code(),
             absl::StatusCode::kNotFound);
 }

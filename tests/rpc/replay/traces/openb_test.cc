@@ -30,7 +30,7 @@ TEST(OpenbNodesTest, RejectsTheFirstWrongLine) {
     const char* want;
   };
   for (const Case& c : std::vector<Case>{
-           {"n,1000,1024,0,", ".csv:3: sn: want a value not seen before, got \"n\""},
+           {"n,1000,1024,0,", ".csv:3: sn: want a unique value, got \"n\""},
            {"m,0,1024,0,",
             ".csv:3: cpu_milli: want a whole number from 1 to 2147483647, got \"0\""},
            {"m,1,,0,", ".csv:3: memory_mib: want a whole number from 1 to 2147483647, got \"\""}}) {
@@ -88,7 +88,7 @@ TEST(OpenbPodsTest, RejectsTheFirstWrongLine) {
     const char* want;
   };
   for (const Case& c : std::vector<Case>{
-           {"a,1,1,0,0,,LS,Running,5,9,5", ".csv:3: name: want a value not seen before, got \"a\""},
+           {"a,1,1,0,0,,LS,Running,5,9,5", ".csv:3: name: want a unique value, got \"a\""},
            {"b,0,1,0,0,,LS,Running,5,9,5",
             ".csv:3: cpu_milli: want a whole number from 1 to 2147483647, got \"0\""},
            {"b,1,-1,0,0,,LS,Running,5,9,5",
@@ -110,8 +110,8 @@ TEST(OpenbPodsTest, RejectsTheFirstWrongLine) {
 TEST(OpenbPodsTest, RejectsDeletionWithoutCreation) {
   const auto pods = ReadOpenbPods(CsvFile("name,cpu_milli,memory_mib,deletion_time\na,1,1,5\n"));
   EXPECT_THAT(std::string(pods.status().message()),
-              EndsWith(".csv:2: creation_time: want a column beside deletion_time, got no such "
-                       "column"));
+              EndsWith(".csv:2: creation_time: want this column whenever deletion_time is present, "
+                       "got no such column"));
 }
 
 TEST(OpenbTest, ReadsThePublicLists) {

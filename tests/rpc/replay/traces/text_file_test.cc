@@ -62,14 +62,14 @@ TEST(TextFileTest, WhatIsNoTextIsNamed) {
     const char* want;
   };
   for (const Case& c : std::vector<Case>{
-           {std::string("ab\nc\0d", 6), ".csv:2: want text, got a byte 0"},
+           {std::string("ab\nc\0d", 6), ".csv:2: not a text file: found a NUL byte"},
            {"\xFF\xFE"
             "abc",
-            ".csv: want whole UTF-16LE text, got none at byte 4"},
+            ".csv: invalid UTF-16LE at byte 4"},
            {"PK\x03\x04"
             "xl",
-            "want text, got a workbook or another zip archive: save the sheet as CSV"},
-           {"\x1F\x8B\x08", "want text, got a compressed file: unpack it with gunzip"}}) {
+            "not a text file but a workbook or another zip archive: save the sheet as CSV"},
+           {"\x1F\x8B\x08", "not a text file but a compressed file: unpack it with gunzip"}}) {
     const auto text = ReadTextFile(CsvFile(c.bytes));
     EXPECT_EQ(text.status().code(), absl::StatusCode::kInvalidArgument);
     EXPECT_THAT(std::string(text.status().message()), EndsWith(c.want));

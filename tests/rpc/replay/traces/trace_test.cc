@@ -26,7 +26,7 @@ TEST(TraceFormatTest, UnknownNameListsWhatThereIs) {
     const auto parsed = ParseTraceFormat(name);
     EXPECT_EQ(parsed.status().code(), absl::StatusCode::kInvalidArgument);
     EXPECT_THAT(parsed.status().message(),
-                HasSubstr("want one of azure-packing, openb, huawei-topology, got \""));
+                HasSubstr("\"; valid formats: azure-packing, openb, huawei-topology"));
     EXPECT_THAT(parsed.status().message(), HasSubstr(name));
   }
 }
