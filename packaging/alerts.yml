@@ -1,32 +1,32 @@
-# Alerts of Blixard for Prometheus: name this file under rule_files. docs/monitoring.md says what to do about each.
-# Severity: page, somebody has to come now; ticket, within days.
+# Prometheus alerting rules for Blixard: list this file under rule_files. docs/monitoring.md describes each alert.
+# Severity: page needs immediate action; ticket needs action within days.
 groups:
   - name: blixard
     rules:
       - alert: BlixardReplicaDown
-        # Every replica that was scraped within the last day; a removed one is forgotten then.
+        # Covers replicas scraped in the last day, so a removed replica stops alerting after a day.
         expr: up == 0 and on (job, instance) max_over_time(blixard_replica_info[1d])
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is down or unreachable"
       - alert: BlixardNoLeader
         expr: sum by (job) (blixard_is_leader) == 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "No replica of {{ $labels.job }} leads: nothing can be placed"
+          summary: "Cluster {{ $labels.job }} has no leader: writes are unavailable"
       - alert: BlixardPeerSilent
         expr: min by (job, peer) (blixard_peer_active) == 0
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "Replica {{ $labels.peer }} does not answer the leader"
+          summary: "Replica {{ $labels.peer }} is unreachable from the leader"
       - alert: BlixardLostData
         expr: blixard_lost_data == 1
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} lacks what it had acknowledged: replace it"
+          summary: "{{ $labels.instance }} lost acknowledged log entries: replace it"
       - alert: BlixardStalled
         # No delay: the stall timeout has passed already, and a watchdog may restart the replica soon.
         expr: blixard_stalled == 1
@@ -38,13 +38,13 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is short of room: it refuses changes"
+          summary: "The disk of {{ $labels.instance }} is almost full: the replica rejects writes"
       - alert: BlixardDiskFillsUp
         expr: blixard_disk_free_bytes < 4 * blixard_disk_reserve_bytes
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left on its disk"
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space"
       - alert: BlixardSlowDisk
         expr: >
           rate(blixard_proposal_stage_seconds_sum{stage="store"}[5m])
@@ -52,7 +52,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to store a batch of its log"
+          summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} per log write"
       - alert: BlixardFollowerFarBehind
         expr: blixard_peer_lag_entries > 100000
         for: 10m
@@ -63,13 +63,13 @@ groups:
         expr: increase(blixard_leader_changes_total[15m]) > 5
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} saw {{ $value | humanize }} new leaders within 15 minutes"
+          summary: "{{ $labels.instance }} saw {{ $value | humanize }} leader changes in 15 minutes"
       - alert: BlixardOverloaded
         expr: rate(blixard_changes_refused_total{reason="overloaded"}[5m]) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} refuses changes: a queue or its disk is full"
+          summary: "{{ $labels.instance }} rejects writes: a queue or its disk is full"
       - alert: BlixardSnapshotsFail
         expr: increase(blixard_snapshots_total{event="failed"}[1h]) > 0
         labels: {severity: ticket}
@@ -80,7 +80,7 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its descriptors open"
+          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its file descriptor limit in use"
       - alert: BlixardCertificateExpires
         expr: blixard_certificate_expiry_time_seconds - time() < 14 * 86400
         labels: {severity: ticket}

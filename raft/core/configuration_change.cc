@@ -130,7 +130,7 @@ absl::Status CheckNotJoint(const Configuration& from) {
   CHECK(CheckConfiguration(from).ok()) << CheckConfiguration(from);
   if (!from.IsJoint()) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      absl::StrCat("configuration: want one that is not joint, got ", ToString(from)));
+      absl::StrCat("a joint consensus membership change is in progress: ", ToString(from)));
 }
 
 // At most one voter more or less keeps any two majorities overlapping (thesis, section 4.1).
@@ -144,15 +144,15 @@ absl::Status CheckEffect(const Configuration& from, const MemberChange& change) 
   if (change.type == MemberChangeType::kRemove) {
     if (from.HasMember(change.id)) return absl::OkStatus();
     return absl::NotFoundError(
-        absl::StrCat("remove: want a member, got ", id, "; they are ", ToString(from)));
+        absl::StrCat("cannot remove replica ", id, ": it is not a member of ", ToString(from)));
   }
   const bool votes = change.type == MemberChangeType::kAddVoter;
   const bool has_role = Has(votes ? from.voters : from.learners, change.id);
   const absl::string_view address = from.AddressOf(change.id);
   if (!has_role || (!change.address.empty() && change.address != address)) return absl::OkStatus();
-  return absl::AlreadyExistsError(absl::StrCat(
-      TypeName(change.type), ": want a change, got replica ", id, ", which is a ",
-      votes ? "voter" : "learner", " already", address.empty() ? "" : " at ", address));
+  return absl::AlreadyExistsError(absl::StrCat(TypeName(change.type), ": replica ", id,
+                                               " is already a ", votes ? "voter" : "learner",
+                                               address.empty() ? "" : " at ", address));
 }
 
 absl::Status CheckRaise(const ConfigurationChange& change) {

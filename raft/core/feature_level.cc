@@ -6,10 +6,10 @@ namespace blixard::raft {
 
 absl::Status CheckKnown(const FeatureLevel& known, const FeatureLevel& group) {
   if (known.Covers(group)) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "feature level of the group: want at most ", known.raft, " of raft and ", known.state_machine,
-      " of the state machine, which this program knows, got ", group.raft, " and ",
-      group.state_machine, ": run the version that the other members run"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("the cluster is at feature level ", group.raft, ".", group.state_machine,
+                   ", but this version supports at most ", known.raft, ".", known.state_machine,
+                   "; run the same version as the other members"));
 }
 
 }  // namespace blixard::raft

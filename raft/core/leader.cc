@@ -103,8 +103,9 @@ bool Leader::QuorumIsActive() const {
 }
 
 absl::Status Leader::Transferring() const {
-  return absl::UnavailableError(absl::StrCat("leadership is on its way to replica ",
-                                             static_cast<uint64_t>(transferee_), "; retry later"));
+  return absl::UnavailableError(absl::StrCat("a leadership transfer to replica ",
+                                             static_cast<uint64_t>(transferee_),
+                                             " is in progress; retry later"));
 }
 
 absl::StatusOr<EntryId> Leader::Propose(memory::Buffer&& payload) {

@@ -23,8 +23,8 @@ GroupIdentity DrawIdentity(const RawNodeConfig& config) {
 absl::Status Leader::CheckMayChange() const {
   if (transferee_ != kNoReplica) return Transferring();
   if (!HasCommittedInTerm()) {
-    return absl::UnavailableError(absl::StrCat("nothing of the leader's term ", state_.term.value,
-                                               " is committed yet; retry later"));
+    return absl::UnavailableError(absl::StrCat("the leader has not committed an entry in term ",
+                                               state_.term.value, " yet; retry later"));
   }
   if (pending_change_ > state_.applied) {
     return absl::UnavailableError(absl::StrCat("the change at index ", pending_change_.value,
@@ -34,7 +34,7 @@ absl::Status Leader::CheckMayChange() const {
   if (state_.confirmed_change < state_.configuration_index) {
     return absl::UnavailableError(
         absl::StrCat("the change at index ", state_.configuration_index.value,
-                     " is not confirmed by those who vote now; retry later"));
+                     " is not confirmed by the new voters yet; retry later"));
   }
   return absl::OkStatus();
 }
@@ -54,16 +54,14 @@ absl::Status Leader::CheckNewVoter(ReplicaId id) const {
   if (member == nullptr) {
     if (max_lag == kAnyLag) return absl::OkStatus();
     return absl::FailedPreconditionError(
-        absl::StrCat(name,
-                     ": want a learner to make a voter of, got no member; add it as a learner"
-                     " first"));
+        absl::StrCat("cannot promote ", name, ": it is not a member; add it as a learner first"));
   }
   const Progress& progress = member->progress;
   if (progress.lost_data()) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        name,
-        ": want one that has what it acknowledged, got one that lost it; remove it and add "
-        "it with an empty directory under a new id"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("cannot promote ", name,
+                     ": it lost acknowledged log entries; remove it and add it with an empty "
+                     "directory under a new ID"));
   }
   if (max_lag == kAnyLag) return absl::OkStatus();
   const LogIndex last = state_.log.last_index();
@@ -74,14 +72,14 @@ absl::Status Leader::CheckNewVoter(ReplicaId id) const {
     if (!known.ok()) return absl::Status(known.code(), absl::StrCat(name, ": ", known.message()));
     if (progress.IsActive(state_.ticks)) return absl::OkStatus();
     return absl::UnavailableError(absl::StrCat(
-        name, " does not answer: want a learner that was heard from within the last ",
-        state_.config.election_ticks, " ticks; check that it runs and can be reached, and retry"));
+        "cannot promote ", name, ": it has not responded in the last ",
+        state_.config.election_ticks, " ticks; check that it is running and reachable, and retry"));
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat(name, ": want a learner that follows at most ", max_lag,
-                   " entries behind, got one in state ", ProgressStateName(progress.state()),
-                   " that is ", lag, " behind (it has ", progress.match().value, " of ", last.value,
-                   "); wait until it has caught up, and check that it runs and can be reached"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "cannot promote ", name, ": it is ", lag, " entries behind (index ", progress.match().value,
+      " of ", last.value, ", state ", ProgressStateName(progress.state()),
+      ") and must be replicating with a lag of at most ", max_lag,
+      "; check that it is reachable and wait until it has caught up"));
 }
 
 absl::StatusOr<EntryId> Leader::ProposeChange(const ConfigurationChange& change) {

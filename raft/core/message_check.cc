@@ -72,8 +72,8 @@ absl::Status CheckIdentity(GroupIdentity own, const Message& message) {
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(absl::StrFormat(
-      "message.identity: replica %d belongs to the group %x, got a message of the group %x from "
-      "replica %d: one of the two was given the data, or the address, of another group's",
+      "cluster identity mismatch: replica %d has identity %x, but received identity %x from "
+      "replica %d; one of them uses the data directory or address of another cluster",
       static_cast<uint64_t>(message.to), static_cast<uint64_t>(own),
       static_cast<uint64_t>(message.identity), static_cast<uint64_t>(message.from)));
 }

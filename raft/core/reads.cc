@@ -7,11 +7,11 @@
 namespace blixard::raft {
 
 absl::StatusOr<ReadToken> RawNode::ReadIndex() {
-  if (leader_ == kNoReplica) return absl::UnavailableError("leader: want one known, got none");
+  if (leader_ == kNoReplica) return absl::UnavailableError("no leader is known");
   const bool has_room =
       leadership_.has_value() ? leadership_->HasRoomForReads() : !forwarded_reads_.full();
   if (!has_room) {
-    return absl::ResourceExhaustedError("reads: max_pending_reads of them wait already");
+    return absl::ResourceExhaustedError("too many reads are pending; retry later");
   }
   const ReadToken token{next_token_++};
   if (leadership_.has_value()) {

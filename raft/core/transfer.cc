@@ -8,10 +8,11 @@ namespace blixard::raft {
 
 absl::Status RawNode::TransferLeader(ReplicaId to) {
   if (!state_.configuration.HasVoter(to)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("to: want a voter, got ", static_cast<uint64_t>(to)));
+    return absl::InvalidArgumentError(absl::StrCat("cannot transfer leadership to replica ",
+                                                   static_cast<uint64_t>(to),
+                                                   ": it is not a voter"));
   }
-  if (leader_ == kNoReplica) return absl::UnavailableError("leader: want one known, got none");
+  if (leader_ == kNoReplica) return absl::UnavailableError("no leader is known");
   if (leadership_.has_value()) {
     leadership_->TransferTo(to);
   } else {

@@ -17,9 +17,9 @@ bool Continues(const RecoveredLog& log, EntryId snapshot) {
 absl::Status CheckMayReplace(EntryId snapshot, const RecoveredLog& log) {
   if (snapshot.index >= log.hard_state.commit) return absl::OkStatus();
   return absl::DataLossError(absl::StrCat(
-      "snapshot: want one that the log goes on from, as its entries up to ",
-      log.hard_state.commit.value, " are committed, got one of entry ", snapshot.index.value,
-      " of term ", snapshot.term.value, ", where the log has another: is it this replica's?"));
+      "the snapshot at index ", snapshot.index.value, ", term ", snapshot.term.value,
+      " conflicts with the log, which is committed up to index ", log.hard_state.commit.value,
+      "; check that the snapshot belongs to this replica"));
 }
 
 absl::Status ReplaceLog(EntryId snapshot, LogStorage& storage, RecoveredLog& log) {

@@ -11,8 +11,7 @@ namespace {
 
 // A type of a later version of ours: its meaning is not known, so nothing behind it is safe.
 absl::Status UnknownType(absl::string_view what, int type) {
-  return absl::FailedPreconditionError(
-      absl::StrCat(what, ": want one that this version knows, got ", type));
+  return absl::FailedPreconditionError(absl::StrCat(what, ": unknown value ", type));
 }
 
 absl::Status CheckSuccessor(const HardState& before, const HardState& after) {

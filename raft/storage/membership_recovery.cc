@@ -46,17 +46,16 @@ absl::Status CheckRequest(const MembershipRecoveryOptions& options, ReplicaId re
   absl::Status valid = CheckConfiguration(wanted);
   if (!valid.ok()) return valid;
   if (Contains(options.voters, replica)) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat("voters: want replica ", static_cast<uint64_t>(replica),
-                   " among them, whose log this is, got others only"));
+  return absl::InvalidArgumentError(absl::StrCat(
+      "voters: must include replica ", static_cast<uint64_t>(replica), ", which owns this log"));
 }
 
 // Whether a replica with this log may start from `start`, and from nowhere else.
 absl::Status CheckStart(const RecoveredLog& log, EntryId start) {
   if (start.index < log.base.index) {
     return absl::FailedPreconditionError(
-        absl::StrCat("start: want a snapshot up to at least entry ", log.base.index.value,
-                     ", behind which the log begins, got one up to ", start.index.value));
+        absl::StrCat("the log is compacted up to index ", log.base.index.value,
+                     ", but the snapshot only reaches index ", start.index.value));
   }
   if (Continues(log, start)) return absl::OkStatus();
   return CheckMayReplace(start, log);
@@ -85,8 +84,8 @@ absl::Status CheckMembers(const std::vector<ReplicaId>& voters, const Configurat
   for (const ReplicaId id : voters) {
     if (before.HasMember(id)) continue;
     return absl::InvalidArgumentError(
-        absl::StrCat("voters: want members of the group, which is ", ToString(before), ", got ",
-                     static_cast<uint64_t>(id), "; add others once it has a leader"));
+        absl::StrCat("voters: replica ", static_cast<uint64_t>(id), " is not a member of ",
+                     ToString(before), "; add new replicas once the cluster has a leader"));
   }
   return absl::OkStatus();
 }
@@ -167,8 +166,8 @@ absl::StatusOr<MembershipRecovery> Sum(const RecoveredLog& log, EntryId start, c
   const EntryId last = Continues(log, start) ? LastOf(log) : start;
   const LogIndex committed = std::max(log.hard_state.commit, start.index);
   if (plan.changes().empty() && committed == last.index) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "voters: want others than the membership has already, which is ", ToString(before)));
+    return absl::InvalidArgumentError(
+        absl::StrCat("voters: the membership is already ", ToString(before)));
   }
   return MembershipRecovery{
       .before = std::move(before),
@@ -242,7 +241,7 @@ std::vector<std::string> Warnings(const MembershipRecovery& recovery) {
                    "(compare with: blixardctl wal verify) or of its newest snapshot, and the only "
                    "one on which this is run."),
       absl::StrCat("Never start the ", lost,
-                   " on their old data again: they would form a group of their own.")};
+                   " on their old data again: they would form a separate cluster (split brain).")};
   if (recovery.made_committed > 0) {
     warnings.push_back(absl::StrCat(
         recovery.made_committed,

@@ -100,8 +100,7 @@ absl::Status CheckHasName(int fd, const std::string& opened_as) {
   if (fstat(fd, &facts) != 0) return SystemError(errno, opened_as, "stat");
   if (facts.st_nlink > 0) return absl::OkStatus();
   return absl::DataLossError(
-      absl::StrCat(NameOf(fd, opened_as),
-                   ": somebody deleted this file while it was in use; what it held is lost"));
+      absl::StrCat(NameOf(fd, opened_as), ": the file was deleted while in use; its data is lost"));
 }
 
 bool IsDirect(uint64_t offset, absl::string_view bytes) {
@@ -216,9 +215,9 @@ class PosixDirectoryLock final : public DirectoryLock {
     if (found_any && held.st_ino == found.st_ino && held.st_dev == found.st_dev) {
       return absl::OkStatus();
     }
-    return absl::DataLossError(absl::StrCat(
-        directory_, ": somebody deleted, moved or replaced this directory while it was in use (",
-        path_, found_any ? " is another file)" : " is gone)"));
+    return absl::DataLossError(
+        absl::StrCat(directory_, ": the directory was deleted, moved or replaced while in use (",
+                     path_, found_any ? " is another file)" : " is gone)"));
   }
 
  private:
@@ -297,7 +296,7 @@ absl::StatusOr<uint64_t> PosixFileSystem::FreeBytes(const std::string& directory
   // "Fields that are undefined for a particular file system are set to 0" (statfs(2)).
   if (facts.f_blocks == 0) {
     return absl::UnimplementedError(
-        absl::StrCat(directory, ": this file system does not tell its size"));
+        absl::StrCat(directory, ": the file system does not report its size"));
   }
   constexpr uint64_t kMost = std::numeric_limits<uint64_t>::max();
   uint64_t bytes = 0;  // some that have no end of room say so with numbers whose product overflows
@@ -314,8 +313,8 @@ absl::StatusOr<std::unique_ptr<DirectoryLock>> PosixFileSystem::LockDirectory(
     return std::make_unique<PosixDirectoryLock>(*std::move(fd), path, lock_path);
   }
   if (errno != EWOULDBLOCK) return SystemError(errno, lock_path, "flock");
-  return absl::UnavailableError(
-      absl::StrCat(path, ": another process holds this directory (", lock_path, " is locked)"));
+  return absl::UnavailableError(absl::StrCat(path, ": the directory is in use by another process (",
+                                             lock_path, " is locked)"));
 }
 
 }  // namespace blixard::raft

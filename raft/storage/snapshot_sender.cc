@@ -106,9 +106,9 @@ void SnapshotSender::Tick() {
   budget_.Tick();
   if (next_ == acked_ && !last_sent_) return;  // the budget is what keeps it waiting
   if (++idle_ticks_ >= options_.timeout_ticks) {
-    return Fail(absl::UnavailableError(absl::StrCat("replica ", static_cast<uint64_t>(route_.to),
-                                                    " was silent for ", idle_ticks_, " ticks, ",
-                                                    acked_, " of ", total_, " bytes sent")));
+    return Fail(absl::UnavailableError(
+        absl::StrCat("replica ", static_cast<uint64_t>(route_.to), " did not respond for ",
+                     idle_ticks_, " ticks, ", acked_, " of ", total_, " bytes sent")));
   }
   if (++retry_ticks_ >= options_.retry_ticks) SendAgain();
 }

@@ -123,9 +123,10 @@ absl::Status SnapshotStore::SetAside(size_t place, const absl::Status& reason) {
   if (!status.ok()) return status;
   kept_.erase(kept_.begin() + static_cast<std::ptrdiff_t>(place));
   const std::string instead =
-      place < kept_.size() ? absl::StrCat("the snapshot of entry ", kept_[place].last.index.value,
-                                          " takes its place: the log must go on from there")
-                           : std::string("there is no older one: the log must go back to entry 1");
+      place < kept_.size()
+          ? absl::StrCat("falling back to the snapshot at index ", kept_[place].last.index.value,
+                         ", which needs the log from that index")
+          : std::string("there is no older snapshot, so recovery needs the log from index 1");
   damage_.push_back(absl::StrCat("snapshot ", PathOf(name),
                                  " is damaged and set aside: ", reason.message(), "; ", instead));
   return absl::OkStatus();

@@ -110,8 +110,9 @@ absl::Status SnapshotWriter::CheckRoom(size_t bytes) const {
     return absl::OkStatus();
   }
   return absl::ResourceExhaustedError(
-      absl::StrCat("disk of the snapshot of entry ", meta_.last.index.value, ": want ", bytes,
-                   " bytes and ", options_.reserve_bytes, " more for the log free, got ", free));
+      absl::StrCat("not enough disk space for the snapshot at index ", meta_.last.index.value,
+                   ": it needs ", bytes, " bytes plus ", options_.reserve_bytes,
+                   " reserved for the log, and ", free, " are free"));
 }
 
 absl::Status SnapshotWriter::Sync() {

@@ -72,8 +72,8 @@ absl::StatusOr<OpenedWal> Wal::Open(FileSystem& files, memory::BufferPool& paylo
   if (!recovery.ok()) return recovery.status();
   Blocks buffer(static_cast<char*>(std::aligned_alloc(kDirectBytes, options.segment_bytes)));
   if (buffer == nullptr) {
-    return absl::InternalError(absl::StrCat("log in ", options.directory, ": want ",
-                                            options.segment_bytes, " bytes of memory, got none"));
+    return absl::InternalError(absl::StrCat("log in ", options.directory, ": cannot allocate ",
+                                            options.segment_bytes, " bytes of memory"));
   }
   auto wal = std::unique_ptr<Wal>(new Wal(files, options, *std::move(lock), std::move(buffer)));
   status = wal->Start(*recovery, *names);

@@ -116,8 +116,8 @@ absl::StatusOr<InspectedWal> InspectOnce(FileSystem& files, memory::BufferPool& 
   const SegmentList list = ListSegments(*names);
   if (list.last == 0) {
     return absl::NotFoundError(absl::StrCat(
-        directory, ": want the directory of a write-ahead log, got one without segments (",
-        SegmentName(1), " and on)"));
+        directory, ": not a write-ahead log directory: it has no segment files such as ",
+        SegmentName(1)));
   }
   InspectedWal wal;
   wal.directory = directory;

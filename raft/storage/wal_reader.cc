@@ -99,8 +99,8 @@ absl::Status WalReader::CheckBeginning(const SegmentList& list) const {
   absl::Status status = replay_.CheckWhole();
   if (status.ok()) return status;
   return absl::DataLossError(absl::StrCat(SegmentPath(options_, list.first - 1),
-                                          ": want this segment before ", SegmentName(list.first),
-                                          ", got no such file: ", status.message()));
+                                          ": the segment before ", SegmentName(list.first),
+                                          " is missing: ", status.message()));
 }
 
 absl::Status WalReader::ReplayFrames(uint64_t sequence, SegmentContent& segment) {

@@ -69,7 +69,7 @@ class Recoverer {
     result.retained = std::move(reader_.retained());
     result.log.torn_bytes = last().torn_bytes();
     if (result.log.torn_bytes > 0) {
-      result.log.note = absl::StrCat(last().path, ": cut ", result.log.torn_bytes,
+      result.log.note = absl::StrCat(last().path, ": truncated ", result.log.torn_bytes,
                                      " bytes of a torn write at offset ", last().end, " (",
                                      last().end_reason.message(), ")");
     }

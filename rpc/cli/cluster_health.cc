@@ -20,15 +20,18 @@ void AddOwnTroubles(const v1::ClusterMember& member, Troubles& troubles) {
   const auto add = [&](const std::string& what) {
     troubles.push_back(fmt::format("replica {}: {}", member.replica_id(), what));
   };
-  if (!member.failure().empty()) add("has stopped by itself: " + member.failure());
+  if (!member.failure().empty()) add("stopped after a fatal error: " + member.failure());
   if (member.lost_data() && member.last_index() == 0) {
-    add("has nothing, though the cluster began long ago: start it with its own data directory; if "
-        "that is lost, remove it and add one with a new id");
+    add("has an empty data directory, but the cluster is already initialized; restart it with its "
+        "original data directory, or remove it and add a replica with a new ID");
   } else if (member.lost_data()) {
-    add("lacks what it had acknowledged and does not vote: remove it and add one with a new id");
+    add("lost acknowledged log entries and does not vote; remove it and add a replica with a new "
+        "ID");
   }
   if (member.disk().low()) {
-    add(fmt::format("refuses changes: {} has {:.0f} MiB free, want {:.0f}: make room",
+    add(
+        fmt::format("rejects writes: {} has {:.0f} MiB free, below the reserve of {:.0f} MiB; free "
+                    "up disk space",
                     member.disk().directory(), Mib(member.disk().free_bytes()),
                     Mib(member.disk().reserve_bytes())));
   }
@@ -38,19 +41,20 @@ void AddOwnTroubles(const v1::ClusterMember& member, Troubles& troubles) {
 void AddStranger(const v1::ClusterMember& member, const v1::ClusterMember& leader,
                  Troubles& troubles) {
   if (!member.group().empty() && !leader.group().empty() && member.group() != leader.group()) {
-    troubles.push_back(fmt::format(
-        "replica {}: belongs to another cluster ({}, that of leader {} is {}): it was given the "
-        "data directory, or the address, of another one's",
-        member.replica_id(), member.group(), leader.replica_id(), leader.group()));
+    troubles.push_back(
+        fmt::format("replica {}: belongs to another cluster (identity {}, but leader {} has {}); "
+                    "check its data directory and address",
+                    member.replica_id(), member.group(), leader.replica_id(), leader.group()));
     return;
   }
   const double id = member.replica_id();
   if (Has(leader.voters(), id) || Has(leader.outgoing_voters(), id) || Has(leader.learners(), id)) {
     return;
   }
-  troubles.push_back(fmt::format(
-      "replica {}: is no member, says leader {}: stop its process, or add it if it is new", id,
-      leader.replica_id()));
+  troubles.push_back(
+      fmt::format("replica {}: is not a member according to leader {}; stop its process, or add it "
+                  "with blixardctl cluster add",
+                  id, leader.replica_id()));
 }
 
 bool IsStalled(double id, const std::vector<v1::ReplicaStatus>& replicas) {
@@ -86,18 +90,17 @@ void AddFollowers(const v1::ClusterMember& leader, const v1::ClusterStatus& stat
         std::any_of(status.members().begin(), status.members().end(),
                     [id](const v1::ClusterMember& member) { return member.replica_id() == id; });
     if (!follower.active()) {
-      health.add_troubles(
-          fmt::format("replica {}: leader {} hears nothing of it: see to its process, its machine "
-                      "and the network between them",
-                      id, leader.replica_id()));
+      health.add_troubles(fmt::format(
+          "replica {}: unreachable from leader {}; check its process, its host and the network", id,
+          leader.replica_id()));
     } else if (!follower.lost_data()) {
       // A stalled follower responds to heartbeats, but a quorum cannot rely on it.
       answering += Has(leader.voters(), id) && !IsStalled(id, replicas) ? 1 : 0;
     } else if (!says_so_itself) {
-      health.add_troubles(fmt::format(
-          "replica {}: lacks what it had acknowledged, says leader {}: remove it and add one with "
-          "a new id",
-          id, leader.replica_id()));
+      health.add_troubles(
+          fmt::format("replica {}: lost acknowledged log entries according to leader {}; remove it "
+                      "and add a replica with a new ID",
+                      id, leader.replica_id()));
     }
   }
   health.set_leader_id(leader.replica_id());
@@ -138,14 +141,13 @@ v1::ClusterHealth HealthOf(const v1::ClusterStatus& status,
   v1::ClusterHealth health;
   for (const v1::ClusterMember& member : status.members()) {
     if (!member.error().empty()) {
-      health.add_troubles(fmt::format("{}: does not answer: {}", member.address(), member.error()));
+      health.add_troubles(fmt::format("{}: unreachable: {}", member.address(), member.error()));
     }
   }
   const v1::ClusterMember* const leader = FindLeader(status);
   if (leader == nullptr) {
     health.add_troubles(
-        "no replica that answers leads: nothing can be changed until a majority of the voters "
-        "runs and finds each other");
+        "no leader: writes are unavailable until a quorum of voters is up and connected");
   } else {
     AddFollowers(*leader, status, replicas, health);
   }
@@ -160,9 +162,10 @@ std::string Format(const v1::ClusterHealth& health) {
   std::string text;
   for (const std::string& trouble : health.troubles()) text += trouble + "\n";
   if (health.leader_id() == 0) return text;
-  return text + fmt::format("{}replica {} leads; {} of {} voters answer, {} more may fail\n",
-                            health.healthy() ? "healthy: " : "", health.leader_id(),
-                            health.answering_voters(), health.voters(), health.may_fail());
+  return text + fmt::format(
+                    "{}replica {} is the leader; {} of {} voters reachable, failure tolerance {}\n",
+                    health.healthy() ? "healthy: " : "", health.leader_id(),
+                    health.answering_voters(), health.voters(), health.may_fail());
 }
 
 }  // namespace blixard::rpc

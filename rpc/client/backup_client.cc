@@ -56,7 +56,7 @@ absl::Status SaveState(const SaveOptions& options,
   v1::BackupPiece piece;
   uint64_t bytes = 0;
   uint32_t crc32c = 0;
-  absl::Status status = absl::DataLossError("the copy ended early");
+  absl::Status status = absl::DataLossError("the backup was truncated in transfer");
   while (stream->Read(&piece)) {
     patience.Renew();
     bytes += piece.data().size();
@@ -68,8 +68,8 @@ absl::Status SaveState(const SaveOptions& options,
     }
     if (!piece.has_end()) continue;
     const bool is_whole = piece.end().bytes() == bytes && piece.end().crc32c() == crc32c;
-    status = is_whole ? absl::OkStatus()
-                      : absl::DataLossError("the copy came with other bytes than were sent");
+    status =
+        is_whole ? absl::OkStatus() : absl::DataLossError("the backup was corrupted in transfer");
   }
   const grpc::Status ended = stream->Finish();
   return ended.ok() ? status : FromGrpcStatus(ended);

@@ -10,7 +10,7 @@ namespace blixard::rpc {
 namespace {
 
 std::string Wanted(const absl::AlphaNum& got) {
-  return absl::StrCat("want an id from 1 to ", kMaxMemberId, ", got ", got);
+  return absl::StrCat("want an ID from 1 to ", kMaxMemberId, ", got ", got);
 }
 
 }  // namespace

@@ -65,7 +65,7 @@ absl::Status AskLeader(Endpoints& endpoints, absl::Duration timeout, const Ask& 
       const std::string limit = absl::FormatDuration(timeout);
       return absl::DeadlineExceededError(
           is_write ? absl::StrCat("timed out after ", limit, " and ", outcome.Describe(last_answer))
-                   : absl::StrCat("not done within ", limit, "; ", last_answer.ToString()));
+                   : absl::StrCat("timed out after ", limit, "; ", last_answer.ToString()));
     }
     // After a redirect, too: two replicas may take each other for the leader.
     absl::SleepFor(kPause);
@@ -160,8 +160,8 @@ absl::StatusOr<uint64_t> MembershipClient::Transfer(uint64_t to) {
     absl::SleepFor(kPause);
   }
   return absl::UnavailableError(
-      absl::StrCat("the leadership did not move: replica ", before->leader_id(),
-                   " was asked to hand it over; look at the members and try again"));
+      absl::StrCat("the leadership transfer from replica ", before->leader_id(),
+                   " did not complete; check blixardctl cluster members and retry"));
 }
 
 }  // namespace blixard::rpc

@@ -48,7 +48,7 @@ class LoneBatch : public grpc::ClientBidiReactor<v1::PlaceVmsRequest, v1::PlaceV
   void OnReadDone(bool ok) override { is_answered_ = ok; }
   void OnDone(const grpc::Status& status) override {
     const bool is_cut = status.ok() && !is_answered_;
-    ended_(is_cut ? grpc::Status(grpc::StatusCode::UNAVAILABLE, "the answer did not come")
+    ended_(is_cut ? grpc::Status(grpc::StatusCode::UNAVAILABLE, "no response was received")
                   : status);
     delete this;
   }
@@ -152,7 +152,7 @@ class PlacementClient::Impl {
       }
       if (TimeUntil(give_up_at) <= absl::ZeroDuration()) {
         return absl::UnavailableError(
-            absl::StrCat("no replica can be watched; ", last_answer.ToString()));
+            absl::StrCat("cannot watch any replica; ", last_answer.ToString()));
       }
       absl::SleepFor(options_.retry_pause);
     }
@@ -218,7 +218,7 @@ class PlacementClient::Impl {
       const absl::Duration pause = std::max(PauseAfter(meaning), FindRetryDelay(status));
       if (!outcome_.HasTimeToRetry(TimeUntil(give_up_at_) - pause, limit_)) {
         return End(absl::DeadlineExceededError(
-            absl::StrCat("no answer within ", absl::FormatDuration(limit_), " and ", attempts_,
+            absl::StrCat("timed out after ", absl::FormatDuration(limit_), " and ", attempts_,
                          " attempts, so ", Outcome())));
       }
       if (pause == absl::ZeroDuration()) return Attempt();
@@ -312,7 +312,7 @@ class PlacementClient::Impl {
 absl::StatusOr<std::unique_ptr<PlacementClient>> PlacementClient::Create(
     const ClientOptions& options) {
   if (options.endpoints.empty()) {
-    return absl::InvalidArgumentError("endpoints: want at least one host:port, got none");
+    return absl::InvalidArgumentError("endpoints: at least one host:port is required");
   }
   for (const std::string& endpoint : options.endpoints) {
     if (absl::Status valid = CheckHostPort("endpoints", endpoint); !valid.ok()) return valid;

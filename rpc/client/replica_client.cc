@@ -33,7 +33,7 @@ struct ReplicaClient::Stubs {
     if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED) {
       // It may be far away, or busy: that is all there is to say of it.
       return absl::DeadlineExceededError(
-          absl::StrCat("no answer within ", absl::FormatDuration(timeout)));
+          absl::StrCat("no response within ", absl::FormatDuration(timeout)));
     }
     if (!status.ok()) return FromGrpcStatus(status);
     return response;

@@ -132,7 +132,7 @@ std::vector<StateDifference> FindStateDifferences(const v1::ReplicaStatus& infor
 
 std::string ToString(const StateDifference& difference) {
   const std::string where =
-      absl::StrCat(" after entry ", difference.index, difference.parts.empty() ? "" : " in ",
+      absl::StrCat(" at log index ", difference.index, difference.parts.empty() ? "" : " in ",
                    absl::StrJoin(difference.parts, ", "));
   const auto append = [](std::string* out, const std::vector<uint64_t>& side) {
     absl::StrAppend(out, absl::StrJoin(side, ", "));
@@ -142,7 +142,7 @@ std::string ToString(const StateDifference& difference) {
                         absl::StrJoin(difference.sides.front(), ", "), ")", where);
   }
   return absl::StrCat("replicas differ", where, " and no majority agrees: ",
-                      absl::StrJoin(difference.sides, " against ", append));
+                      absl::StrJoin(difference.sides, " versus ", append));
 }
 
 }  // namespace blixard::rpc

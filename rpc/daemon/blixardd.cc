@@ -19,11 +19,9 @@ int main(int argc, char** argv) {
   app.require_subcommand(1);
   blixard::rpc::AddCommonFlags(app);
   app.footer(
-      "Example, three replicas on this machine:\n"
-      "  blixardd dev --data-dir ./cluster\n"
-      "Exit codes: 0 stopped as asked; 1 cannot start, or its disk or state failed; 2 wrong usage. "
-      "Each\n"
-      "sub-command has a --help of its own.");
+      "Example (three replicas on this machine):\n"
+      "  blixardd dev --data-dir ./cluster\n\n"
+      "Exit codes: 0 clean shutdown; 1 startup, disk or state failure; 2 usage error.");
   int exit_code = 0;
   blixard::rpc::AddCheckConfigCommand(app, &exit_code);
   blixard::rpc::AddDevCommand(app, &exit_code);

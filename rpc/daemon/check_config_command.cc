@@ -29,13 +29,14 @@ absl::Status Check(const std::string& path) {
 
 void AddCheckConfigCommand(CLI::App& app, int* exit_code) {
   auto path = std::make_shared<std::string>();
-  CLI::App* const check = app.add_subcommand(
-      "check-config", "Check a config file of serve and print every setting it leads to");
-  check->add_option("FILE", *path, "The file, with lines like: id = 1")->required();
+  CLI::App* const check =
+      app.add_subcommand("check-config", "Validate a config file and print the effective settings");
+  check->add_option("FILE", *path, "Config file with NAME = VALUE lines, e.g. id = 1")->required();
   check->footer(
-      "Example:\n  blixardd check-config /etc/blixard/replica-1.toml\n"
-      "Names are those of the flags of blixardd serve. What is printed is a config file again.\n"
-      "Exit codes: 0 it may be used; 2 it may not, and why.");
+      "Setting names are the flags of blixardd serve. The output is itself a valid config file.\n\n"
+      "Example:\n"
+      "  blixardd check-config /etc/blixard/blixardd.conf\n\n"
+      "Exit codes: 0 valid; 2 invalid.");
   check->callback([path, exit_code] {
     const absl::Status checked = Check(*path);
     if (checked.ok()) return;

@@ -56,17 +56,17 @@ bool IsOpenList(absl::string_view text) {
 absl::StatusOr<std::vector<Statement>> ReadStatements(const std::string& path) {
   std::error_code error;
   if (std::filesystem::is_directory(path, error)) {
-    return absl::InvalidArgumentError(absl::StrCat(path, ": want a file, got a directory"));
+    return absl::InvalidArgumentError(absl::StrCat(path, ": is a directory, not a config file"));
   }
   std::ifstream file(path);
-  if (!file) return absl::InvalidArgumentError(absl::StrCat(path, ": want a file, cannot read it"));
+  if (!file) return absl::InvalidArgumentError(absl::StrCat(path, ": cannot read the config file"));
   std::vector<Statement> statements;
   std::string line;
   for (size_t number = 1; std::getline(file, line); ++number) {
     if (number == 1 && absl::StartsWith(line, kUtf8Mark)) line.erase(0, kUtf8Mark.size());
     if (HasRemarkInQuotes(line)) {
       return absl::InvalidArgumentError(
-          absl::StrCat(path, ":", number, ": want no # between quotes, got ", line));
+          absl::StrCat(path, ":", number, ": # is not allowed inside quotes: ", line));
     }
     const bool goes_on = !statements.empty() && IsOpenList(statements.back().text);
     if (!goes_on) {
@@ -76,8 +76,8 @@ absl::StatusOr<std::vector<Statement>> ReadStatements(const std::string& path) {
     }
   }
   if (!statements.empty() && IsOpenList(statements.back().text)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        path, ":", statements.back().line, ": want ] behind the values, got the end of the file"));
+    return absl::InvalidArgumentError(
+        absl::StrCat(path, ":", statements.back().line, ": unterminated list: missing ]"));
   }
   return statements;
 }
@@ -93,8 +93,8 @@ absl::Status Set(const CLI::ConfigItem& item, const Statement& statement, CLI::A
   CLI::Option* const option = command.get_option_no_throw("--" + item.name);
   if (option == nullptr || !option->get_configurable() || !item.parents.empty()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("want a line like: id = 1, with the name of a flag that a file may set, got ",
-                     statement.text));
+        absl::StrCat("unknown setting or invalid syntax: ", statement.text,
+                     "; use NAME = VALUE with a flag of blixardd serve, e.g. id = 1"));
   }
   if (option->count() > 0) return absl::OkStatus();
   try {  // CLI11 reports by throwing
@@ -114,8 +114,8 @@ class Settings {
     Seen now{.line = statement.line, .values = absl::StrJoin(item.inputs, ",")};
     const auto [before, fresh] = seen_.emplace(item.fullname(), now);
     if (fresh) return absl::OkStatus();
-    return absl::InvalidArgumentError(absl::StrCat(item.fullname(), ": want it once, got ",
-                                                   now.values, " after ", before->second.values,
+    return absl::InvalidArgumentError(absl::StrCat(item.fullname(), ": set to ", now.values,
+                                                   ", but already set to ", before->second.values,
                                                    " in line ", before->second.line));
   }
 

@@ -9,7 +9,7 @@ void RaiseDescriptorLimit() {
   rlimit limit = {};
   PCHECK(getrlimit(RLIMIT_NOFILE, &limit) == 0);
   limit.rlim_cur = limit.rlim_max;
-  PLOG_IF(WARNING, setrlimit(RLIMIT_NOFILE, &limit) != 0) << "the limit of open files stays";
+  PLOG_IF(WARNING, setrlimit(RLIMIT_NOFILE, &limit) != 0) << "cannot raise the open file limit";
 }
 
 }  // namespace blixard::rpc

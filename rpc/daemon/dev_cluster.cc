@@ -87,8 +87,8 @@ absl::Status DevCluster::StartProcess(Replica& replica, const std::vector<std::s
   raft::PosixFileSystem files;
   // Here, because the process's messages go into it. What the process finds it takes to be synced.
   if (absl::Status made = raft::MakeDirectories(files, options.data_directory); !made.ok()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        options.data_directory, ": want a directory that can be made, got: ", made.message()));
+    return absl::InvalidArgumentError(absl::StrCat("cannot create the data directory ",
+                                                   options.data_directory, ": ", made.message()));
   }
   std::vector<std::string> command = {program_,
                                       "serve",
@@ -128,7 +128,7 @@ void DevCluster::Signal(uint64_t id, int signal) { replicas_.at(id - 1).process-
 absl::Status DevCluster::Restart(uint64_t id, const std::vector<std::string>& flags) {
   Replica& replica = replicas_.at(id - 1);
   if (!replica.process->Wait(kStopGrace).has_value()) {
-    return absl::FailedPreconditionError(absl::StrCat("replica ", id, " still runs"));
+    return absl::FailedPreconditionError(absl::StrCat("replica ", id, " is still running"));
   }
   return StartProcess(replica, flags);
 }

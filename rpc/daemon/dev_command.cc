@@ -64,8 +64,9 @@ void Print(const DevCluster& cluster, const std::string& output) {
       metrics += "metrics: http://" + replica.http_address() + "/metrics\n";
     }
   }
-  std::cout << "paste this where you call blixardctl:\n  export BLIXARD_ENDPOINTS=" << endpoints
-            << "\n"
+  std::cout << "to connect with blixardctl, run:\n"
+               "  export BLIXARD_ENDPOINTS="
+            << endpoints << "\n"
             << metrics << "stop with Ctrl-C\n"
             << std::flush;
 }
@@ -74,7 +75,8 @@ int Dev(DevFlags flags) {
   const bool temporary = flags.data_directory.empty();
   if (temporary) flags.data_directory = MakeTemporaryDirectory();
   if (flags.data_directory.empty()) {
-    std::cerr << "blixardd dev: TMPDIR: want a folder that can be written to, or --data-dir\n";
+    std::cerr << "blixardd dev: cannot create a temporary directory; set TMPDIR to a writable "
+                 "directory or use --data-dir\n";
     return 2;
   }
   const absl::Cleanup remove_temporary = [&flags, temporary] {
@@ -109,23 +111,26 @@ int Dev(DevFlags flags) {
 
 void AddDevCommand(CLI::App& app, int* exit_code) {
   auto flags = std::make_shared<DevFlags>();
-  CLI::App* const dev = app.add_subcommand(
-      "dev", "Run a whole cluster on this machine, on free ports of the loopback interface");
-  dev->add_option("--replicas", flags->replicas, "How many replicas")
+  CLI::App* const dev =
+      app.add_subcommand("dev", "Run a local development cluster on free loopback ports");
+  dev->add_option("--replicas", flags->replicas, "Number of replicas")
       ->capture_default_str()
       ->check(CLI::Range(1, 9));
-  dev->add_option("--data-dir", flags->data_directory,
-                  "Where the logs stand; without it a temporary directory, removed at the end");
-  dev->add_flag("--processes", flags->processes, "One blixardd serve process for each replica");
-  dev->add_flag("--http", flags->has_http, "A port for health and metrics at each replica");
-  dev->add_option("--output", flags->output, "How the addresses are printed: text or json")
+  dev->add_option(
+      "--data-dir", flags->data_directory,
+      "Data directory of the cluster. Default: a temporary directory that is removed on exit");
+  dev->add_flag("--processes", flags->processes,
+                "Run each replica as a separate blixardd serve process");
+  dev->add_flag("--http", flags->has_http,
+                "Serve health probes and metrics over HTTP on each replica");
+  dev->add_option("--output", flags->output, "Output format of the replica addresses")
       ->capture_default_str()
       ->check(CLI::IsMember({"text", "json"}));
   dev->footer(
-      "Example:\n  blixardd dev --data-dir ./cluster\n"
-      "Exit codes: 0 stopped by SIGTERM or SIGINT; 1 cannot start, or a disk or state failed; 2 "
-      "wrong "
-      "usage.");
+      "Example:\n"
+      "  blixardd dev --replicas 5 --http\n\n"
+      "Exit codes: 0 stopped by SIGTERM or SIGINT; 1 startup, disk or state failure; 2 usage "
+      "error.");
   dev->callback([flags, exit_code] { *exit_code = Dev(*flags); });
 }
 

@@ -13,7 +13,7 @@ namespace blixard::rpc {
 
 void Reload::Run() {
   const absl::Status done = TryAll();
-  LOG_IF(ERROR, !done.ok()) << "reload: nothing is changed: " << done.message();
+  LOG_IF(ERROR, !done.ok()) << "reload failed, keeping the current settings: " << done.message();
 }
 
 absl::Status Reload::TryAll() {
@@ -36,7 +36,7 @@ void Reload::TellOfOthers(const std::string& text) const {
     const bool is_taken = std::any_of(steps_.begin(), steps_.end(),
                                       [&](const ReloadStep& step) { return step.name == name; });
     LOG_IF(WARNING, !is_taken && before.count(line) == 0)
-        << "reload: " << line << " counts from the next start on";
+        << "reload: " << line << " takes effect after a restart";
   }
 }
 

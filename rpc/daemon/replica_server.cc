@@ -87,15 +87,15 @@ absl::Status MakeDataDirectory(const std::string& path) {
   const absl::Status made = raft::MakeDirectories(files, path);
   if (made.ok()) return made;
   return absl::InvalidArgumentError(
-      absl::StrCat("data-dir ", path, ": want one that can be made, got: ", made.message()));
+      absl::StrCat("cannot create --data-dir ", path, ": ", made.message()));
 }
 
 absl::Status CheckHttp(const ReplicaServerOptions& options) {
   if (options.http.empty()) return absl::OkStatus();
   if (absl::Status valid = CheckHostPort("http", options.http); !valid.ok()) return valid;
   if (!AreOnePlace(options.http, options.listen)) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat("http: want another port than that of the service, got ", options.http));
+  return absl::InvalidArgumentError(absl::StrCat(
+      "http: ", options.http, " uses the port of the gRPC service; choose another port"));
 }
 
 // As the log says: a cluster may have grown since the options were written.
@@ -108,10 +108,9 @@ bool HasOtherVoters(const raft::NodeStatus& node) {
 // What is wrong in memory alone is read anew at the next start; what is on the disk comes again.
 absl::Status WrongState(const StateDifference& difference, const std::string& data_directory) {
   return absl::DataLossError(absl::StrCat(
-      ToString(difference),
-      ": nobody may rely on it any more. Start it again once; if it stops again, set ",
-      data_directory,
-      " aside and replace the replica (docs/operating.md, \"Replace a failed replica\")"));
+      "state divergence: ", ToString(difference),
+      ". Restart the replica once; if it stops again, move ", data_directory,
+      " aside and replace the replica (see \"Replace a failed replica\" in the runbook)"));
 }
 
 }  // namespace
@@ -125,7 +124,7 @@ absl::Status ReplicaServerOptions::Validate() const {
     if (absl::Status valid = AccessTokens::Open(tls.tokens).status(); !valid.ok()) return valid;
   }
   if (data_directory.empty()) {
-    return absl::InvalidArgumentError("data-dir: want a path, got none");
+    return absl::InvalidArgumentError("--data-dir is required");
   }
   return RaftConfig(*this).Validate();
 }
@@ -288,8 +287,8 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
 
   const std::string listen = WhereToListen(options.listen, options.peers);
   const bool is_open = options.tls.mode != TlsMode::kOnly && !IsOnLoopbackOnly(listen);
-  LOG_IF(WARNING, is_open) << "whoever reaches " << listen
-                           << " may read and change everything: see --tls";
+  LOG_IF(WARNING, is_open) << "the listener at " << listen
+                           << " allows unauthenticated read and write access; see --tls";
   const auto find_address = [all](raft::ReplicaId id) { return all->transport->AddressOf(id); };
   all->forwarder.emplace(ForwarderOptions{.cluster = options.replica.cluster,
                                           .self = options.replica.id,
@@ -346,7 +345,7 @@ void ReplicaServer::Stop() {
   raft::Replica& replica = parts_->on_disk->replica();
   if (parts_->server != nullptr && limit > absl::ZeroDuration() && !replica.HandOver(limit) &&
       HasOtherVoters(replica.Status().node)) {
-    LOG(WARNING) << "stops as the leader: no other voter took over";
+    LOG(WARNING) << "leadership transfer failed; shutting down as the leader";
   }
   parts_->watch.reset();
   parts_->log.reset();

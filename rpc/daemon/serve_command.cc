@@ -61,7 +61,7 @@ int Serve(const SettingsSource& source) {
   std::atomic<bool> failed{false};
   absl::StatusOr<std::unique_ptr<ReplicaServer>> server =
       ReplicaServer::Start(*options, [&failed](const absl::Status& failure) {
-        LOG(ERROR) << "the replica stops: " << failure;
+        LOG(ERROR) << "fatal error, stopping the replica: " << failure;
         failed.store(true);
         RequestTermination();
       });
@@ -69,7 +69,7 @@ int Serve(const SettingsSource& source) {
     std::cerr << "blixardd serve: " << server.status().message() << "\n";
     return 1;
   }
-  LOG(INFO) << "replica " << options->replica.id << " serves at " << options->listen;
+  LOG(INFO) << "replica " << options->replica.id << " is listening on " << options->listen;
   TellServiceManager("READY=1");
   Reload reload(source, *std::move(settings), StepsFor(*options, **server));
   const absl::Duration interval = std::min(WatchdogInterval(), absl::Hours(1));
@@ -91,21 +91,22 @@ void AddServeCommand(CLI::App& app, int* exit_code) {
   CLI::App* const serve = app.add_subcommand("serve", "Run one replica of a cluster");
   serve
       ->add_option("--config", *config,
-                   "File with more flags, in lines like: id = 1; the command line wins; blixardd "
-                   "check-config tells whether it is right")
+                   "Config file with NAME = VALUE lines, e.g. id = 1. Flags take precedence. "
+                   "Validate it with blixardd check-config")
       ->configurable(false);  // a file does not name another
   flags->AddTo(*serve);
   serve->footer(
-      "Example, one of three:\n"
+      "With --tls off (the default), clients are not authenticated: listen only on a trusted "
+      "network.\n\n"
+      "Example (bootstrap one of three replicas):\n"
       "  blixardd serve --id 1 --data-dir /var/lib/blixard/1 \\\n"
-      "    --peer 1=127.0.0.1:7001 --peer 2=127.0.0.1:7002 --peer 3=127.0.0.1:7003\n"
-      "One that joins them later (then: blixardctl cluster add 4 127.0.0.1:7004):\n"
+      "    --peer 1=127.0.0.1:7001 --peer 2=127.0.0.1:7002 --peer 3=127.0.0.1:7003\n\n"
+      "Example (join an existing cluster):\n"
       "  blixardd serve --join --id 4 --data-dir /var/lib/blixard/4 --peer 4=127.0.0.1:7004 \\\n"
       "    --peer 1=127.0.0.1:7001 --peer 2=127.0.0.1:7002 --peer 3=127.0.0.1:7003\n"
-      "With --tls off, which is the default, listen only where every client may be trusted.\n"
-      "Exit codes: 0 stopped by SIGTERM or SIGINT; 1 cannot start, or its disk or state failed; 2 "
-      "wrong "
-      "usage.");
+      "  blixardctl cluster add 4 127.0.0.1:7004\n\n"
+      "Exit codes: 0 stopped by SIGTERM or SIGINT; 1 startup, disk or state failure; 2 usage "
+      "error.");
   serve->callback(
       [serve, flags, config, exit_code] { *exit_code = Serve(SettingsSource(*serve, *config)); });
 }

@@ -24,108 +24,113 @@ void AddNumber(CLI::App& command, const char* name, auto& value, uint64_t low, u
 }
 
 void AddIdentity(CLI::App& command, ServeFlags& flags) {
-  command.add_option("--id", flags.id, "This replica's id, above 0; required")
+  command.add_option("--id", flags.id, "ID of this replica, 1 or higher. Required")
       ->check(WrongMemberId);
   command.add_option("--peer", flags.peers,
-                     "ID=HOST:PORT of every replica, this one included; repeat the flag; required. "
-                     "Addresses that the cluster's log holds count more");
+                     "Replica address, ID=HOST:PORT. Repeat for every replica, including this one. "
+                     "Addresses stored in the cluster membership take precedence. Required");
   command.add_flag("--join", flags.join,
-                   "For a replica that did not begin the cluster: with an empty directory it waits "
-                   "until it is added (blixardctl cluster add); no harm later on");
+                   "Join an existing cluster instead of bootstrapping: with an empty data "
+                   "directory, wait for blixardctl cluster add. Safe to leave set afterwards");
   command.add_flag("--no-forwarding", flags.no_forwarding,
                    "Respond NotLeader instead of forwarding writes to the leader");
   command.add_option("--data-dir", flags.data_directory,
-                     "Directory of this replica alone, made if missing; required");
+                     "Data directory, exclusive to this replica; created if missing. Required");
   command.add_option("--listen", flags.listen,
-                     "HOST:PORT to listen on, if not this replica's --peer");
+                     "Listen address, HOST:PORT. Default: this replica's --peer address");
   command
-      .add_option("--cluster", flags.cluster, "Id of the cluster; replicas of another are refused")
+      .add_option("--cluster", flags.cluster, "Cluster ID; peers with a different ID are rejected")
       ->capture_default_str()
       ->check(WrongMemberId);
   command.add_flag("--reuse-port", flags.reuse_port,
-                   "Share the port with a socket that the starter holds to reserve it");
+                   "Set SO_REUSEPORT, to bind a port that the parent process has reserved");
 }
 
 void AddTls(CLI::App& command, ServeFlags& flags) {
   command
-      .add_option(
-          "--tls", flags.tls,
-          "only: who connects needs a certificate. off: nobody does, and whoever reaches the "
-          "port may do everything. both: either, while a cluster moves from one to the other")
+      .add_option("--tls", flags.tls,
+                  "TLS mode. only: require TLS and authentication. off: plaintext, with full "
+                  "access for every client. both: accept either, during a migration")
       ->capture_default_str()
       ->check(CLI::IsMember({"off", "both", "only"}));
   command.add_option("--tls-ca", flags.tls_authority,
-                     "PEM: authorities of the clients' and of the replicas' certificates");
-  command.add_option("--tls-cert", flags.tls_certificate,
-                     "PEM: this replica's certificate, for the names by which it is reached");
-  command.add_option("--tls-key", flags.tls_key, "PEM: its key");
+                     "CA bundle (PEM) for verifying client and replica certificates");
+  command.add_option(
+      "--tls-cert", flags.tls_certificate,
+      "Certificate (PEM) of this replica, valid for every name that it is reached by");
+  command.add_option("--tls-key", flags.tls_key, "Private key (PEM) for --tls-cert");
   command.add_option("--tls-peer-ca", flags.tls_peer_authority,
-                     "PEM: the authority of the replicas' certificates alone; one of the clients' "
-                     "makes no replica");
+                     "CA certificate (PEM) for verifying peers. Use a different CA for clients, so "
+                     "that they cannot pose as replicas");
   command.add_option("--tokens", flags.tokens,
-                     "File with tokens for clients without a certificate: a line for each with its "
-                     "SHA-256, a role (viewer, operator or tenant:NAME) and a name");
-  AddNumber(
-      command, "--client-calls", flags.client_calls, 1, 1'000'000,
-      "Calls of one client under way at once; the next is refused, and told when to try again");
+                     "Bearer token file. Each line has the SHA-256 of a token, a role (viewer, "
+                     "operator or tenant:NAME) and a client name");
+  AddNumber(command, "--client-calls", flags.client_calls, 1, 1'000'000,
+            "Maximum calls in flight per client; further calls are rejected with a retry delay");
   AddNumber(command, "--client-calls-per-second", flags.client_calls_per_second, 0, 100'000'000,
-            "The same for calls a second; 0: any number");
+            "Rate limit per client, in calls per second; 0 means no limit");
   command.add_option("--audit-log", flags.audit_log,
-                     "File for a line of JSON on each change: who, what, and how it ended");
+                     "Audit log file: one JSON line per write, with caller, request and result. "
+                     "Default: disabled");
 }
 
 void AddMonitoring(CLI::App& command, ServeFlags& flags) {
   command.add_option("--http", flags.http,
-                     "HOST:PORT for /healthz, /readyz and Prometheus' /metrics; a port alone: for "
-                     "programs of this machine. With --tls it speaks HTTPS");
-  command.add_option("--log-level", flags.log_level, "The least that is logged")
+                     "Address for /healthz, /readyz and Prometheus /metrics: HOST:PORT, or PORT "
+                     "for loopback only. Uses HTTPS if TLS is enabled. Default: disabled");
+  command.add_option("--log-level", flags.log_level, "Minimum severity to log")
       ->capture_default_str()
       ->check(CLI::IsMember(kLogLevels));
   command
-      .add_option("--log-format", flags.log_format,
-                  "json: an object a line, with time, level, source and message")
+      .add_option(
+          "--log-format", flags.log_format,
+          "Log format; json writes one object per line with time, level, source and message")
       ->capture_default_str()
       ->check(CLI::IsMember(kLogFormats));
 }
 
 void AddProtocol(CLI::App& command, ServeFlags& flags) {
-  AddNumber(command, "--tick-ms", flags.tick_ms, 1, 10'000, "Milliseconds of a tick");
+  AddNumber(command, "--tick-ms", flags.tick_ms, 1, 10'000, "Raft tick interval, in milliseconds");
   AddNumber(command, "--heartbeat-ticks", flags.heartbeat_ticks, 1, 1000,
-            "Ticks between a leader's heartbeats");
+            "Heartbeat interval, in ticks");
   AddNumber(command, "--election-ticks", flags.election_ticks, 2, 1000,
-            "Ticks without a leader before a replica stands for election");
+            "Election timeout, in ticks; must exceed --heartbeat-ticks");
   AddNumber(command, "--lease-clock-error-ticks", flags.lease_clock_error_ticks, 0, 1000,
-            "0: every read asks a majority. Above: the leader answers reads alone while its lease "
-            "lasts, which is linearizable only if all replicas' clocks measure --election-ticks "
-            "with less than so many ticks of error, pauses included; the same on all replicas");
+            "Clock error bound for lease reads, in ticks. With 0, a quorum confirms every read. "
+            "Otherwise the leader serves reads locally during its lease, which is linearizable "
+            "only if every replica measures the election timeout with less than this error, "
+            "including pauses. Use the same value on all replicas");
   AddNumber(command, "--max-inflight-mib", flags.max_inflight_mib, 1, 1024,
-            "MiB of the log on their way to one follower before the leader waits for it");
+            "Maximum unacknowledged log data per follower, in MiB");
   command.add_flag("--hold-level", flags.hold_level,
-                   "Keep log and snapshots as the version before wrote them, so that every replica "
-                   "can go back to it. Without it the cluster takes up what is new as soon as all "
-                   "replicas know it, for good; one that sets it holds all");
+                   "Hold the cluster at its current feature level, so that replicas can be rolled "
+                   "back to the previous version. Setting it on one replica is enough. Default: "
+                   "finalize the upgrade, irreversibly, once all replicas support the new level");
 }
 
 void AddDisk(CLI::App& command, ServeFlags& flags) {
-  AddNumber(command, "--snapshot-entries", flags.snapshot_entries, 1, uint64_t{1} << 40,
-            "Entries of the log after which a snapshot is taken...");
-  AddNumber(command, "--snapshot-log-mib", flags.snapshot_log_mib, 1, kMaxMib,
-            "...or MiB of it, whichever comes first");
+  AddNumber(
+      command, "--snapshot-entries", flags.snapshot_entries, 1, uint64_t{1} << 40,
+      "Take a snapshot after this many log entries, unless --snapshot-log-mib is reached first");
+  AddNumber(
+      command, "--snapshot-log-mib", flags.snapshot_log_mib, 1, kMaxMib,
+      "Take a snapshot after this many MiB of log, unless --snapshot-entries is reached first");
   AddNumber(command, "--retained-log-mib", flags.retained_log_mib, 0, kMaxMib,
-            "MiB of the log kept in memory behind a snapshot for slow followers; one that needs "
-            "more is sent the snapshot");
+            "Log kept in memory for slow followers after a snapshot, in MiB. A follower that lags "
+            "further receives the snapshot");
   AddNumber(command, "--snapshot-mib-per-s", flags.snapshot_mib_per_s, 1, kMaxMib,
-            "MiB of snapshots written and sent a second, so that the log's syncs do not wait");
+            "Rate limit for writing and sending snapshots, in MiB per second; protects log write "
+            "latency");
   AddNumber(command, "--disk-reserve-mib", flags.disk_reserve_mib, 0, kMaxMib,
-            "MiB that stay free on the disk: with less, changes are refused and reads go on");
+            "Minimum free disk space, in MiB. Below it, writes are rejected and reads continue");
   AddNumber(command, "--slow-disk-s", flags.slow_disk_s, 0, 86'400,
-            "Seconds after which a leader hands over whose disk is far slower than another's; 0: "
-            "never");
+            "Transfer leadership after the leader's disk has been much slower than another voter's "
+            "for this many seconds; 0 disables the transfer");
   AddNumber(command, "--stall-timeout-s", flags.stall_timeout_s, 1, 86'400,
             "Seconds that a log write, plan or apply may take before the replica reports itself "
             "unhealthy and stops leading. Planning one batch is limited to a fifth of this");
   AddNumber(command, "--hand-over-ms", flags.hand_over_ms, 0, 600'000,
-            "Milliseconds that a stopping leader waits for another to take over");
+            "Time that a leader waits for a leadership transfer at shutdown, in milliseconds");
 }
 
 absl::Status AddPeer(const std::string& peer, ReplicaServerOptions& options) {
@@ -140,7 +145,7 @@ absl::Status AddPeer(const std::string& peer, ReplicaServerOptions& options) {
     return absl::InvalidArgumentError(absl::StrCat("--peer ", peer, ": ", wrong));
   }
   if (options.peers.emplace(raft::ReplicaId{id}, parts.second).second) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("--peer: want each id once, got ", id, " twice"));
+  return absl::InvalidArgumentError(absl::StrCat("--peer: duplicate replica ID ", id));
 }
 
 // A port alone is one that only this machine reaches.
@@ -173,9 +178,9 @@ absl::Status CheckTicks(const ServeFlags& flags) {
   const uint64_t least =
       (kMinSnapshotBytesPerTick * 1000 + flags.tick_ms * kMib - 1) / (flags.tick_ms * kMib);
   if (flags.snapshot_mib_per_s < least) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "snapshot-mib-per-s: want at least ", least, ", a chunk of 64 KiB in every tick of ",
-        flags.tick_ms, "ms, got ", flags.snapshot_mib_per_s));
+    return absl::InvalidArgumentError(absl::StrCat("snapshot-mib-per-s: want at least ", least,
+                                                   " (one 64 KiB chunk per tick of ", flags.tick_ms,
+                                                   "ms), got ", flags.snapshot_mib_per_s));
   }
   return absl::OkStatus();
 }
@@ -220,14 +225,14 @@ absl::StatusOr<ReplicaServerOptions> ServeFlags::Parse() const {
       .disk_reserve_bytes = disk_reserve_mib * kMib,
       .slow_disk_patience = absl::Seconds(slow_disk_s),
       .hand_over_limit = absl::Milliseconds(hand_over_ms)};
-  if (id == 0) return absl::InvalidArgumentError("--id: want an id above 0, got none");
+  if (id == 0) return absl::InvalidArgumentError("--id is required");
   for (const std::string& peer : peers) {
     if (absl::Status added = AddPeer(peer, options); !added.ok()) return added;
   }
   const auto self = options.peers.find(options.replica.id);
   if (self == options.peers.end()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("--peer: want one for every replica, --id ", id, " included"));
+        absl::StrCat("--peer must list every replica, including this one (--id ", id, ")"));
   }
   options.listen = listen.empty() ? self->second : listen;
   if (absl::Status valid = CheckTicks(*this); !valid.ok()) return valid;

@@ -55,14 +55,15 @@ void StateWatch::LookForLeader(const v1::ReplicaStatus& self,
       absl::UnixEpoch() + absl::FromChrono(std::chrono::steady_clock::now().time_since_epoch());
   const std::optional<SlowDisk::Finding> slow = slow_disk_.Look(self, replicas, now);
   if (const uint64_t better = FindBetterLeader(self, replicas); better != 0) {
-    LOG(WARNING) << "replica " << self.replica_id() << ": its disk is short of room, replica "
-                 << better << " takes over";
+    LOG(WARNING) << "replica " << self.replica_id()
+                 << ": low disk space, transferring leadership to replica " << better
+                 << " takes over";
     hand_over_(raft::ReplicaId{better});
   } else if (slow.has_value()) {
-    LOG(WARNING) << "replica " << self.replica_id() << ": its disk takes "
-                 << absl::ToInt64Microseconds(slow->own_time) << " us for a batch, that of replica "
-                 << slow->better << " " << absl::ToInt64Microseconds(slow->its_time)
-                 << ", which takes over";
+    LOG(WARNING) << "replica " << self.replica_id() << ": slow disk ("
+                 << absl::ToInt64Microseconds(slow->own_time)
+                 << " us per batch), transferring leadership to replica " << slow->better << " ("
+                 << absl::ToInt64Microseconds(slow->its_time) << " us per batch)";
     hand_over_(raft::ReplicaId{slow->better});
   }
 }

@@ -24,7 +24,7 @@ const raft::PeerStatus* FindPeer(const raft::NodeStatus& node, raft::ReplicaId i
 }
 
 std::string TermAndIndex(const raft::NodeStatus& node) {
-  return absl::StrCat(" (term ", node.term.value, ", entry ", node.commit_index.value, ")");
+  return absl::StrCat(" (term ", node.term.value, ", commit index ", node.commit_index.value, ")");
 }
 
 }  // namespace
@@ -43,12 +43,12 @@ std::vector<StatusChange> FindStatusChanges(
 
   if (is.leader != was.leader) {
     if (is.leader == raft::kNoReplica) {
-      changes.push_back({true, absl::StrCat("no replica leads", TermAndIndex(is))});
+      changes.push_back({true, absl::StrCat("no leader", TermAndIndex(is))});
     } else if (is.leader == is.id) {
-      changes.push_back({false, absl::StrCat("this replica leads", TermAndIndex(is))});
+      changes.push_back({false, absl::StrCat("this replica is the leader", TermAndIndex(is))});
     } else {
-      changes.push_back({false, absl::StrCat(Name(is.leader, address_of(is.leader)), " leads",
-                                             TermAndIndex(is))});
+      changes.push_back({false, absl::StrCat(Name(is.leader, address_of(is.leader)),
+                                             " is the leader", TermAndIndex(is))});
     }
   }
 
@@ -60,43 +60,44 @@ std::vector<StatusChange> FindStatusChanges(
     if (last == nullptr) continue;
     const std::string name = Name(peer.id, address_of(peer.id));
     if (last->recent_active && !peer.recent_active) {
-      changes.push_back({true, absl::StrCat(name, " does not answer")});
+      changes.push_back({true, absl::StrCat(name, " is unreachable")});
     } else if (!last->recent_active && peer.recent_active) {
-      changes.push_back({false, absl::StrCat(name, " answers")});
+      changes.push_back({false, absl::StrCat(name, " is reachable")});
     }
     if (!last->lost_data && peer.lost_data) {
-      changes.push_back({true, absl::StrCat(name, " no longer has what it had acknowledged")});
+      changes.push_back({true, absl::StrCat(name, " lost acknowledged log entries")});
     }
   }
 
   if (is.configuration != was.configuration) {
-    changes.push_back({false, absl::StrCat("members are now ", ToString(is.configuration))});
+    changes.push_back({false, absl::StrCat("membership changed to ", ToString(is.configuration))});
   }
   if (is.lost_data && !was.lost_data) {
     changes.push_back(
         {true, is.configuration.IsEmpty()
-                   ? "this replica has nothing, though it belongs to a group that began long ago: "
-                     "it votes for nobody and is given nothing; start it with its own data "
-                     "directory, or, if that is lost, remove it and add one anew"
-                   : "this replica no longer has what it had acknowledged: it votes for nobody; "
-                     "remove it and add it anew"});
+                   ? "this replica has an empty data directory, but the cluster is already "
+                     "initialized, so it neither votes nor replicates; restart it with its "
+                     "original data directory, or remove it and add a replica with a new ID"
+                   : "this replica lost acknowledged log entries and does not vote; remove it and "
+                     "add a replica with a new ID"});
   }
 
   if (now.space.low() != before.space.low()) {
-    const std::string room = absl::StrCat(now.space.directory, " has ", now.space.free_bytes >> 20,
-                                          " MiB left, wanted are ", now.space.wanted_bytes >> 20);
+    const std::string room =
+        absl::StrCat(now.space.directory, " has ", now.space.free_bytes >> 20,
+                     " MiB free and the reserve is ", now.space.wanted_bytes >> 20, " MiB");
     changes.push_back(now.space.low()
-                          ? StatusChange{true, absl::StrCat(room, ": changes are refused")}
-                          : StatusChange{false, absl::StrCat(room, ": changes are taken again")});
+                          ? StatusChange{true, absl::StrCat(room, ": rejecting writes")}
+                          : StatusChange{false, absl::StrCat(room, ": accepting writes again")});
   }
 
   const raft::SnapshotCounters& shots = now.counters.snapshots;
   const raft::SnapshotCounters& shots_before = before.counters.snapshots;
-  const std::string up_to = absl::StrCat(" up to entry ", is.snapshot_index.value);
+  const std::string up_to = absl::StrCat(" at index ", is.snapshot_index.value);
   if (shots.received > shots_before.received) {
-    changes.push_back({false, absl::StrCat("received a snapshot of everything", up_to)});
+    changes.push_back({false, absl::StrCat("received a snapshot", up_to)});
   } else if (shots.taken > shots_before.taken) {
-    changes.push_back({false, absl::StrCat("took a snapshot of everything", up_to)});
+    changes.push_back({false, absl::StrCat("took a snapshot", up_to)});
   }
   return changes;
 }

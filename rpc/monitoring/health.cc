@@ -10,17 +10,18 @@ namespace {
 
 absl::Status CanRead(const raft::ReplicaStatus& status) {
   if (status.node.leader != raft::kNoReplica) return absl::OkStatus();
-  return absl::UnavailableError("no replica leads, as far as this one knows");
+  return absl::UnavailableError("no leader is known");
 }
 
 absl::Status CanWrite(const raft::ReplicaStatus& status) {
   if (status.node.leader != status.node.id) {
     return absl::FailedPreconditionError(
-        absl::StrCat("replica ", static_cast<uint64_t>(status.node.leader), " leads"));
+        absl::StrCat("replica ", static_cast<uint64_t>(status.node.leader), " is the leader"));
   }
   if (!status.space.low()) return absl::OkStatus();
-  return absl::ResourceExhaustedError(absl::StrCat("disk: want ", status.space.wanted_bytes,
-                                                   " bytes free, got ", status.space.free_bytes));
+  return absl::ResourceExhaustedError(absl::StrCat("low disk space: ", status.space.free_bytes,
+                                                   " bytes free, ", status.space.wanted_bytes,
+                                                   " required"));
 }
 
 }  // namespace

@@ -106,14 +106,14 @@ class Exchange final : public Connection, public std::enable_shared_from_this<Ex
     if (!error) return Send(AnswerTo(request_.get()));
     if (const unsigned status = StatusOf(error); status != 0) {
       Send({.status = status,
-            .text =
-                absl::StrCat("want a request of HTTP with at most ", kMaxHeaderBytes, " bytes\n")});
+            .text = absl::StrCat("malformed HTTP request, or headers larger than ", kMaxHeaderBytes,
+                                 " bytes\n")});
     }
   }
 
   HttpAnswer AnswerTo(const http::request<http::empty_body>& request) {
     if (request.method() != http::verb::get && request.method() != http::verb::head) {
-      return {.status = 405, .text = "want GET or HEAD\n"};
+      return {.status = 405, .text = "method not allowed; use GET or HEAD\n"};
     }
     const absl::string_view target = ViewOf(request.target());
     HttpRequest asked = {.path = std::string(target.substr(0, target.find('?')))};
@@ -257,9 +257,8 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(
     absl::StatusOr<std::vector<TcpSocket>> sockets = ListenOnAll(options.listen, options.port);
     if (absl::IsResourceExhausted(sockets.status())) return sockets.status();
     if (!sockets.ok()) {
-      return absl::UnavailableError(
-          absl::StrCat("http: want an address of this machine with a free port, got ",
-                       options.listen, ": ", sockets.status().message()));
+      return absl::UnavailableError(absl::StrCat("http: cannot listen on ", options.listen, ": ",
+                                                 sockets.status().message()));
     }
     for (TcpSocket& socket : *sockets) parts->Listen(std::move(socket));
     parts->thread = std::thread([all = parts.get()] { all->Run(); });

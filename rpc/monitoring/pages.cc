@@ -29,14 +29,17 @@ absl::Status CheckAge(Pages::Clock::duration age, std::chrono::seconds limit) {
   if (age <= limit) return absl::OkStatus();
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(age).count();
   return absl::UnavailableError(
-      absl::StrCat("the replica has not answered for ", seconds, " s, its disk may hang"));
+      absl::StrCat("the replica has been unresponsive for ", seconds, " s; its disk may be hung"));
 }
 
 HttpAnswer Refusal(const HttpRequest& request) {
   if (request.certificate_uris.empty() && request.bearer_token.empty()) {
-    return {.status = 401, .text = "want the role viewer, got neither certificate nor token\n"};
+    return {.status = 401,
+            .text =
+                "authentication required: provide a client certificate or a bearer token with the "
+                "role viewer\n"};
   }
-  return {.status = 403, .text = "want the role viewer, got less\n"};
+  return {.status = 403, .text = "permission denied: the role viewer is required\n"};
 }
 
 }  // namespace
@@ -62,7 +65,8 @@ HttpAnswer Pages::Answer(const HttpRequest& request, Clock::time_point now) {
   if (request.path == "/readyz") return ShowReadiness(For::kReads, now);
   if (request.path == "/readyz/writes") return ShowReadiness(For::kWrites, now);
   if (request.path != "/metrics") {
-    return {.status = 404, .text = "want /healthz, /readyz, /readyz/writes or /metrics\n"};
+    return {.status = 404,
+            .text = "not found; valid paths: /healthz, /readyz, /readyz/writes, /metrics\n"};
   }
   if (may_read_ && !may_read_(request.certificate_uris, request.bearer_token)) {
     return Refusal(request);
@@ -83,10 +87,10 @@ HttpAnswer Pages::ShowReadiness(For what, Clock::time_point now) const {
   absl::Status ready = absl::OkStatus();
   {
     const std::lock_guard lock(mutex_);
-    if (stops_) ready = absl::UnavailableError("the replica stops");
+    if (stops_) ready = absl::UnavailableError("the replica is shutting down");
   }
   if (shown == nullptr) {
-    ready.Update(absl::UnavailableError("the replica starts"));
+    ready.Update(absl::UnavailableError("the replica is starting"));
   } else {
     ready.Update(CheckAge(now - shown->taken_at, kReadyWithin));
   }

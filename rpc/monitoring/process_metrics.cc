@@ -125,28 +125,30 @@ void AddSystem(const ProcessSources& sources, MetricFamilies& all) {
   const double ticks_per_second = Number(sysconf(_SC_CLK_TCK));
   rlimit limit = {};
   getrlimit(RLIMIT_NOFILE, &limit);
-  all.push_back(GaugeOf({"process_start_time_seconds", "When it started, since 1970"},
-                        BootTime() + stat.start_ticks / ticks_per_second));
-  all.push_back(CounterOf({"process_cpu_seconds_total", "Processor time of user and system"},
+  all.push_back(GaugeOf(
+      {"process_start_time_seconds", "Start time of the process, in seconds since the Unix epoch"},
+      BootTime() + stat.start_ticks / ticks_per_second));
+  all.push_back(CounterOf({"process_cpu_seconds_total", "User and system CPU time, in seconds"},
                           stat.cpu_ticks / ticks_per_second));
-  all.push_back(GaugeOf({"process_resident_memory_bytes", "Memory in use"},
+  all.push_back(GaugeOf({"process_resident_memory_bytes", "Resident memory size, in bytes"},
                         stat.resident_pages * Number(sysconf(_SC_PAGESIZE))));
+  all.push_back(GaugeOf({"process_virtual_memory_bytes", "Virtual memory size, in bytes"},
+                        stat.virtual_bytes));
+  all.push_back(GaugeOf({"process_open_fds", "Open file descriptors"}, Number(descriptors.open)));
   all.push_back(
-      GaugeOf({"process_virtual_memory_bytes", "Memory that has addresses"}, stat.virtual_bytes));
-  all.push_back(GaugeOf({"process_open_fds", "Open descriptors"}, Number(descriptors.open)));
-  all.push_back(GaugeOf({"process_max_fds", "Descriptors it may have"}, Number(limit.rlim_cur)));
-  all.push_back(GaugeOf({"blixard_connections", "Connections of clients and peers to this replica"},
+      GaugeOf({"process_max_fds", "Limit on open file descriptors"}, Number(limit.rlim_cur)));
+  all.push_back(GaugeOf({"blixard_connections", "Inbound client and peer connections"},
                         Number(descriptors.connections)));
-  all.push_back(GaugeOf({"blixard_snapshots_size_bytes", "Size of the snapshots' files"},
+  all.push_back(GaugeOf({"blixard_snapshots_size_bytes", "Size of the snapshot files, in bytes"},
                         BytesOfFiles(sources.snapshots)));
 }
 
 void AddCertificate(const std::string& path, MetricFamilies& all) {
   const std::optional<absl::Time> expiry = path.empty() ? std::nullopt : ExpiryOf(path);
   if (!expiry.has_value()) return;
-  all.push_back(GaugeOf(
-      {"blixard_certificate_expiry_time_seconds", "When its certificate expires, since 1970"},
-      Number(absl::ToUnixSeconds(*expiry))));
+  all.push_back(GaugeOf({"blixard_certificate_expiry_time_seconds",
+                         "Expiry of the replica's certificate, in seconds since the Unix epoch"},
+                        Number(absl::ToUnixSeconds(*expiry))));
 }
 
 // Several pools may have one name; a metric has each only once.
@@ -180,19 +182,23 @@ void AddPools(MetricFamilies& all) {
     exhausted.push_back({{{"pool", name}}, Number(stats.exhausted)});
   }
   all.push_back(GaugeOf({"blixard_pool_objects", "Objects of a pool, in use or idle"}, objects));
-  all.push_back(GaugeOf({"blixard_pool_peak_objects", "Most that were in use at once"}, peaks));
-  all.push_back(CounterOf({"blixard_pool_acquired_total", "Objects taken from a pool"}, acquired));
   all.push_back(
-      CounterOf({"blixard_pool_misses_total", "Of these, made because none was idle"}, misses));
-  all.push_back(CounterOf({"blixard_pool_exhausted_total", "Refused: all were in use"}, exhausted));
+      GaugeOf({"blixard_pool_peak_objects", "Peak number of pool objects in use"}, peaks));
+  all.push_back(
+      CounterOf({"blixard_pool_acquired_total", "Objects acquired from a pool"}, acquired));
+  all.push_back(CounterOf(
+      {"blixard_pool_misses_total", "Acquisitions that created an object because none was idle"},
+      misses));
+  all.push_back(CounterOf(
+      {"blixard_pool_exhausted_total", "Acquisitions that found the pool exhausted"}, exhausted));
 }
 
 void AddAllocations(MetricFamilies& all) {
   if (!memory::AllocationTracker::Counting()) return;
   const memory::AllocationCounts totals = memory::AllocationTotals();
-  all.push_back(CounterOf({"blixard_allocations_total", "Allocations on the heap"},
-                          Number(totals.allocations)));
-  all.push_back(CounterOf({"blixard_allocated_bytes_total", "Bytes that they asked for"},
+  all.push_back(
+      CounterOf({"blixard_allocations_total", "Heap allocations"}, Number(totals.allocations)));
+  all.push_back(CounterOf({"blixard_allocated_bytes_total", "Bytes requested from the heap"},
                           Number(totals.bytes)));
 }
 

@@ -35,23 +35,23 @@ void AddLeadership(const Reading& reading, MetricFamilies& all) {
   const raft::NodeStatus& node = reading.replica.node;
   const bool leads = node.role == raft::Role::kLeader;
   const std::string cluster = absl::StrCat(static_cast<uint64_t>(node.cluster));
-  all.push_back(GaugeOf({"blixard_replica_info", "Always 1; the labels say which replica it is"},
+  all.push_back(GaugeOf({"blixard_replica_info", "Always 1; the labels identify the replica"},
                         Samples{{{{"cluster_id", cluster}, {"replica_id", Text(node.id)}}, 1}}));
-  all.push_back(GaugeOf({"blixard_is_leader", "1 while this replica leads"}, leads ? 1 : 0));
-  all.push_back(GaugeOf({"blixard_has_leader", "1 while this replica knows who leads"},
+  all.push_back(GaugeOf({"blixard_is_leader", "1 if this replica is the leader"}, leads ? 1 : 0));
+  all.push_back(GaugeOf({"blixard_has_leader", "1 if this replica knows of a leader"},
                         node.leader == raft::kNoReplica ? 0 : 1));
   all.push_back(GaugeOf({"blixard_term", "Raft term"}, Number(node.term.value)));
-  all.push_back(CounterOf({"blixard_leader_changes_total", "New leaders that this replica saw"},
+  all.push_back(CounterOf({"blixard_leader_changes_total", "Leader changes seen by this replica"},
                           Number(reading.leader_changes)));
-  all.push_back(CounterOf({"blixard_elections_total", "Elections that this replica stood for"},
+  all.push_back(CounterOf({"blixard_elections_total", "Elections started by this replica"},
                           Number(reading.replica.counters.elections)));
-  all.push_back(GaugeOf({"blixard_lost_data", "1 when it lacks what it had acknowledged"},
+  all.push_back(GaugeOf({"blixard_lost_data", "1 if this replica lost acknowledged log entries"},
                         node.lost_data ? 1 : 0));
   all.push_back(
       GaugeOf({"blixard_stalled", "1 while a log write, plan or apply exceeds the stall timeout"},
               reading.replica.stall.empty() ? 0 : 1));
   all.push_back(
-      GaugeOf({"blixard_members", "Replicas of the cluster"},
+      GaugeOf({"blixard_members", "Cluster members, by role"},
               Samples{{{{"role", "voter"}}, Number(node.configuration.voters.size())},
                       {{{"role", "learner"}}, Number(node.configuration.learners.size())}}));
 }
@@ -68,41 +68,43 @@ void AddPeers(const raft::NodeStatus& node, MetricFamilies& all) {
     lag.push_back({labels, Number(behind)});
     inflight.push_back({labels, Number(peer.inflight_bytes)});
   }
-  all.push_back(
-      GaugeOf({"blixard_peer_active", "On the leader: 1 while the peer answers"}, active));
-  all.push_back(GaugeOf({"blixard_peer_lag_entries",
-                         "On the leader: entries of its log that the peer has not stored"},
-                        lag));
   all.push_back(GaugeOf(
-      {"blixard_peer_inflight_bytes", "On the leader: log on its way to the peer"}, inflight));
+      {"blixard_peer_active", "1 if the peer responds to the leader (leader only)"}, active));
+  all.push_back(GaugeOf(
+      {"blixard_peer_lag_entries", "Replication lag of the peer, in log entries (leader only)"},
+      lag));
+  all.push_back(GaugeOf(
+      {"blixard_peer_inflight_bytes", "Log bytes in flight to the peer (leader only)"}, inflight));
 }
 
 void AddLog(const Reading& reading, MetricFamilies& all) {
   const raft::ReplicaStatus& replica = reading.replica;
   const raft::NodeStatus& node = replica.node;
-  all.push_back(GaugeOf({"blixard_log_first_index", "Oldest entry of the log in memory"},
+  all.push_back(GaugeOf({"blixard_log_first_index", "Index of the first log entry in memory"},
                         Number(node.first_index.value)));
-  all.push_back(GaugeOf({"blixard_log_last_index", "Newest entry of the log"},
+  all.push_back(GaugeOf({"blixard_log_last_index", "Index of the last log entry"},
                         Number(node.last_index.value)));
-  all.push_back(GaugeOf({"blixard_log_commit_index", "Newest entry known to be on a majority"},
+  all.push_back(GaugeOf({"blixard_log_commit_index", "Index of the last committed log entry"},
                         Number(node.commit_index.value)));
-  all.push_back(GaugeOf({"blixard_log_applied_index", "Newest entry that the state shows"},
+  all.push_back(GaugeOf({"blixard_log_applied_index", "Index of the last applied log entry"},
                         Number(replica.applied.value)));
-  all.push_back(
-      GaugeOf({"blixard_snapshot_index", "Last entry of the newest snapshot; 0: none yet"},
-              Number(node.snapshot_index.value)));
-  all.push_back(GaugeOf({"blixard_log_size_bytes", "Size of the log's files, filled or not"},
-                        Number(reading.log_bytes)));
-  all.push_back(CounterOf({"blixard_log_written_bytes_total", "Appended to the log"},
+  all.push_back(GaugeOf(
+      {"blixard_snapshot_index", "Log index of the latest snapshot, or 0 without a snapshot"},
+      Number(node.snapshot_index.value)));
+  all.push_back(GaugeOf(
+      {"blixard_log_size_bytes", "Size of the WAL files including preallocated space, in bytes"},
+      Number(reading.log_bytes)));
+  all.push_back(CounterOf({"blixard_log_written_bytes_total", "Bytes appended to the WAL"},
                           Number(replica.counters.wal_bytes)));
-  all.push_back(CounterOf({"blixard_log_syncs_total", "Syncs of the log that reached the disk"},
+  all.push_back(CounterOf({"blixard_log_syncs_total", "Completed WAL syncs"},
                           Number(replica.counters.wal_syncs)));
-  all.push_back(GaugeOf({"blixard_disk_free_bytes", "Room on the disk of the log"},
+  all.push_back(GaugeOf({"blixard_disk_free_bytes", "Free space on the WAL's disk, in bytes"},
                         Number(replica.space.free_bytes)));
-  all.push_back(GaugeOf({"blixard_disk_reserve_bytes", "With less room changes are refused"},
-                        Number(replica.space.wanted_bytes)));
+  all.push_back(GaugeOf(
+      {"blixard_disk_reserve_bytes", "Free space below which writes are rejected, in bytes"},
+      Number(replica.space.wanted_bytes)));
   const raft::SnapshotCounters& shots = replica.counters.snapshots;
-  all.push_back(CounterOf({"blixard_snapshots_total", "Snapshots, by what became of them"},
+  all.push_back(CounterOf({"blixard_snapshots_total", "Snapshot events, by type"},
                           Samples{{{{"event", "taken"}}, Number(shots.taken)},
                                   {{{"event", "failed"}}, Number(shots.failed)},
                                   {{{"event", "sent"}}, Number(shots.sent)},
@@ -126,22 +128,24 @@ void AddProposals(const Reading& reading, MetricFamilies& all) {
   const raft::ReplicaCounters& counters = reading.replica.counters;
   prometheus::MetricFamily& stages = all.emplace_back();
   stages.name = "blixard_proposal_stage_seconds";
-  stages.help = "How long proposals, and the batches that they are in, took in each stage";
+  stages.help = "Latency of proposals and their batches by stage, in seconds";
   stages.type = prometheus::MetricType::Histogram;
   for (size_t stage = 0; stage < raft::kStages; ++stage) {
     stages.metric.push_back(HistogramOf(static_cast<raft::Stage>(stage), reading.latencies[stage]));
   }
-  all.push_back(CounterOf({"blixard_proposals_total", "Requests planned into entries of the log"},
+  all.push_back(CounterOf({"blixard_proposals_total", "Proposals batched into log entries"},
                           Number(counters.proposals)));
-  all.push_back(CounterOf({"blixard_entries_applied_total", "Entries applied to the state"},
-                          Number(counters.entries_applied)));
-  all.push_back(CounterOf({"blixard_proposals_refused_total", "The queue or the disk was full"},
-                          Number(counters.proposals_refused)));
-  all.push_back(CounterOf(
-      {"blixard_reads_refused_total", "The queue was full, or no leader confirmed the read"},
-      Number(counters.reads_refused)));
   all.push_back(
-      CounterOf({"blixard_messages_dropped_total", "Messages between replicas, which repeat them"},
+      CounterOf({"blixard_entries_applied_total", "Log entries applied to the state machine"},
+                Number(counters.entries_applied)));
+  all.push_back(CounterOf({"blixard_proposals_refused_total",
+                           "Proposals rejected because the queue or the disk was full"},
+                          Number(counters.proposals_refused)));
+  all.push_back(CounterOf({"blixard_reads_refused_total",
+                           "Reads rejected because the queue was full or no leader confirmed them"},
+                          Number(counters.reads_refused)));
+  all.push_back(
+      CounterOf({"blixard_messages_dropped_total", "Raft messages dropped, by reason"},
                 Samples{{{{"reason", "queue_full"}}, Number(counters.messages_dropped_queue_full)},
                         {{{"reason", "no_memory"}}, Number(counters.messages_dropped_no_memory)},
                         {{{"reason", "link_full"}}, Number(counters.transport.link_full)},
@@ -161,16 +165,18 @@ void AddChanges(const ChangeCounts& changes, MetricFamilies& all) {
     }
   }
   all.push_back(CounterOf(
-      {"blixard_changes_total", "Decided changes that were asked for here, each VM of a batch"},
+      {"blixard_changes_total",
+       "Committed writes proposed by this replica, by outcome; each VM of a batch counts once"},
       outcomes));
   Samples refusals;
   for (size_t i = 0; i < kChangeRefusalNames.size(); ++i) {
     refusals.push_back({{{"reason", std::string(kChangeRefusalNames[i])}},
                         Number(changes.Of(static_cast<ChangeRefusal>(i)))});
   }
-  all.push_back(CounterOf(
-      {"blixard_changes_refused_total", "Changes that were asked for here and not decided"},
-      refusals));
+  all.push_back(
+      CounterOf({"blixard_changes_refused_total",
+                 "Writes that were rejected before commit or whose outcome is unknown, by reason"},
+                refusals));
 }
 
 }  // namespace

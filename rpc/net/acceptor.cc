@@ -42,7 +42,7 @@ void Acceptor::OnSocketEvents(uint32_t) {
       return;
     }
     LOG_IF(WARNING, std::exchange(has_failed_, false))
-        << listening_.LocalAddress() << ": connections are accepted again";
+        << listening_.LocalAddress() << ": accepting connections again";
     take_(std::move(accepted));
   }
 }
@@ -50,7 +50,7 @@ void Acceptor::OnSocketEvents(uint32_t) {
 void Acceptor::Pause(int error) {
   LOG_IF(ERROR, !std::exchange(has_failed_, true))
       << listening_.LocalAddress()
-      << ": connections have to wait: " << std::generic_category().message(error);
+      << ": cannot accept connections: " << std::generic_category().message(error);
   is_paused_ = true;
   resume_at_ = std::chrono::steady_clock::now() + kPause;
   poller_.Change(listening_.fd(), 0, *this);

@@ -32,12 +32,11 @@ std::string ValidityOf(const X509Ptr& certificate) {
 
 absl::Status CheckAnyIsValid(std::span<const X509Ptr> certificates, const std::string& path) {
   if (certificates.empty()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("want a certificate in PEM, got none in ", path));
+    return absl::InvalidArgumentError(absl::StrCat("no PEM certificate found in ", path));
   }
   if (std::ranges::any_of(certificates, IsValidNow)) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("want a certificate that is valid now, got one ",
-                                                 ValidityOf(certificates.front()), " in ", path));
+  return absl::InvalidArgumentError(absl::StrCat("expired or not yet valid: the certificate in ",
+                                                 path, " is ", ValidityOf(certificates.front())));
 }
 
 // Asked for a password it gives none: a daemon has nobody to ask.
@@ -80,7 +79,7 @@ absl::Status CheckKey(const std::string& path, const std::string& certificate_pa
   ERR_clear_error();
   if (key == nullptr) {
     return absl::InvalidArgumentError(
-        absl::StrCat("want a private key in PEM, without a password, got none in ", path));
+        absl::StrCat("no unencrypted PEM private key found in ", path));
   }
   const absl::StatusOr<std::string> certificate_pem = ReadSmallFile(certificate_path);
   if (!certificate_pem.ok()) return certificate_pem.status();
@@ -89,8 +88,8 @@ absl::Status CheckKey(const std::string& path, const std::string& certificate_pa
       !certificates.empty() && X509_check_private_key(certificates.front().get(), key.get()) == 1;
   ERR_clear_error();
   if (fits) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat("want the key of ", certificate_path, ", got another one's in ", path));
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the private key in ", path, " does not match the certificate ", certificate_path));
 }
 
 std::optional<absl::Time> ExpiryOf(const std::string& path) {

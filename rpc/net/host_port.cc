@@ -98,7 +98,7 @@ absl::StatusOr<HostPort> ParseHostPort(absl::string_view text) {
   absl::string_view host = rest.substr(0, colon);
   if (!port.has_value() || host.size() > kMaxHostBytes) return Wrong(text);
   if (ParseIpv6(host).has_value()) {
-    return Wrong(text, absl::StrCat("; IPv6 stands in brackets: [", host, "]:", *port));
+    return Wrong(text, absl::StrCat("; put an IPv6 address in brackets: [", host, "]:", *port));
   }
   const bool has_brackets = absl::StartsWith(host, "[") && absl::EndsWith(host, "]");
   std::optional<std::string> parsed =
@@ -142,8 +142,8 @@ absl::Status CheckReachable(absl::string_view field, absl::string_view address) 
   if (absl::Status valid = CheckHostPort(field, address); !valid.ok()) return valid;
   if (!IsEveryAddress(*ParseHostPort(address))) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      absl::StrCat(field, ": want an address at which others reach it, got \"", address,
-                   "\", which is only one to listen on"));
+      absl::StrCat(field, ": \"", address,
+                   "\" is a wildcard address; use an address that peers can connect to"));
 }
 
 }  // namespace blixard::rpc

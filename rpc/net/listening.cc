@@ -48,14 +48,15 @@ std::string WhereToListen(const std::string& address,
   const NameLookup::Answer found = find(address);
   if (!found.ok() || !std::all_of(found->begin(), found->end(), IsLoopback)) return address;
   const std::string leads_to =
-      absl::StrCat(address, " leads to ", ToString(found->front()), " on this machine");
+      absl::StrCat(address, " resolves to ", ToString(found->front()), " on this machine");
   if (std::none_of(replicas.begin(), replicas.end(),
                    [&](const auto& one) { return IsOnAnotherHost(one.second, own->host); })) {
-    LOG(WARNING) << leads_to << ": no other machine reaches it there";
+    LOG(WARNING) << leads_to << ", which other machines cannot reach";
     return address;
   }
   const std::string everywhere = ToString(HostPort{.host = "::", .port = own->port});
-  LOG(WARNING) << leads_to << ", where no peer comes: listens on all its addresses, " << everywhere;
+  LOG(WARNING) << leads_to
+               << ", which peers cannot reach; listening on all interfaces instead: " << everywhere;
   return everywhere;
 }
 
@@ -83,7 +84,8 @@ absl::StatusOr<std::vector<TcpSocket>> ListenOnAll(const std::string& address,
     }
   }
   if (listening.empty()) return failed;
-  LOG_IF(WARNING, !failed.ok()) << address << ": listens only on some of its addresses: " << failed;
+  LOG_IF(WARNING, !failed.ok()) << address
+                                << ": cannot listen on some of its addresses: " << failed;
   return listening;
 }
 

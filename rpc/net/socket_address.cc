@@ -41,8 +41,8 @@ absl::StatusOr<std::vector<SocketAddress>> FindAddresses(const std::string& addr
   const int error =
       getaddrinfo(parsed->host.c_str(), absl::StrCat(parsed->port).c_str(), &hints, &first);
   if (error != 0) {
-    return absl::InvalidArgumentError(absl::StrCat("address: want one that can be looked up, got ",
-                                                   address, ": ", gai_strerror(error)));
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot resolve ", address, ": ", gai_strerror(error)));
   }
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> owned(first, &freeaddrinfo);
   std::vector<SocketAddress> found;

@@ -24,7 +24,7 @@ absl::StatusOr<std::unique_ptr<SocketPoller>> SocketPoller::Create(
     std::chrono::nanoseconds spin_limit) {
   std::unique_ptr<SocketPoller> made(new SocketPoller(spin_limit));
   if (made->epoll_ < 0 || made->wake_ < 0) {
-    return absl::ErrnoToStatus(errno, "want two descriptors to wait for sockets with");
+    return absl::ErrnoToStatus(errno, "cannot create the epoll and eventfd descriptors");
   }
   made->Control(EPOLL_CTL_ADD, made->wake_, EPOLLIN, nullptr);
   return made;

@@ -41,8 +41,8 @@ absl::StatusOr<std::string> ParseToken(absl::string_view text) {
     return !absl::ascii_isalnum(character) && !absl::StrContains("-._~+/=", character);
   });
   if (!token.empty() && token.size() <= kLongest && !has_others) return std::string(token);
-  return absl::InvalidArgumentError(absl::StrCat(
-      "want one token, of at most ", kLongest, " letters, digits and -._~+/=, got something else"));
+  return absl::InvalidArgumentError(absl::StrCat("the file must contain one token of at most ",
+                                                 kLongest, " letters, digits and -._~+/="));
 }
 
 // gRPC sends what it says over connections that are secured alone.
@@ -101,10 +101,10 @@ absl::Status TlsFiles::Validate() const {
     if (!path->empty() || token_suffices) continue;
     if (!token.empty() && path == &authority) {
       return absl::InvalidArgumentError(
-          "tls-ca: want a file, as a token is sent over TLS alone, got none");
+          "tls-ca: required with a token, because tokens are only sent over TLS");
     }
-    return absl::InvalidArgumentError(
-        absl::StrCat(name, ": want a file, as tls-ca, tls-cert and tls-key go together, got none"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        name, ": required, because tls-ca, tls-cert and tls-key must be set together"));
   }
   absl::Status valid = Named("tls-ca", CheckCaBundle(authority));
   if (!valid.ok() || certificate.empty()) return valid;
@@ -134,15 +134,17 @@ absl::Status ServerTls::Validate() const {
   if (mode == TlsMode::kOff) {
     if (!files.IsSet() && peer_authority.empty() && tokens.empty()) return absl::OkStatus();
     return absl::InvalidArgumentError(
-        "tls: want both or only with tls-ca, tls-cert, tls-key, tls-peer-ca or tokens, got off");
+        "tls: must be \"both\" or \"only\" when tls-ca, tls-cert, tls-key, tls-peer-ca or tokens "
+        "is set");
   }
   if (!files.IsSet()) {
-    return absl::InvalidArgumentError("tls-ca: want a file unless tls = off, got none");
+    return absl::InvalidArgumentError("tls-ca: required unless tls = off");
   }
   if (absl::Status valid = files.Validate(); !valid.ok()) return valid;
   if (peer_authority.empty()) {
     return absl::InvalidArgumentError(
-        "tls-peer-ca: want the authority of the replicas' certificates, got none");
+        "tls-peer-ca: required unless tls = off; set it to the CA that issues the replica "
+        "certificates");
   }
   return Named("tls-peer-ca", CheckCaBundle(peer_authority));
 }

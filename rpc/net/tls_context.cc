@@ -100,8 +100,8 @@ absl::StatusOr<std::shared_ptr<SSL_CTX>> MakeContext(const TlsFiles& files, TlsC
   if (!is_made) {
     const std::string reason = ERR_error_string(ERR_get_error(), nullptr);
     ERR_clear_error();
-    return absl::InvalidArgumentError(
-        absl::StrCat("want certificates and a key for TLS, got ", files.certificate, ": ", reason));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "cannot load the TLS certificate ", files.certificate, " with its key and CA: ", reason));
   }
   SSL_CTX_set_client_CA_list(raw, SSL_load_client_CA_file(files.authority.c_str()));
   const bool is_wanted = use == TlsContext::Use::kGrpcWithCertificate;
@@ -145,7 +145,8 @@ std::shared_ptr<SSL_CTX> TlsContext::Get() {
   const std::string content = ContentOf(files_);
   if (content == content_) return context_;
   const absl::Status loaded = Load(content);
-  LOG_IF(WARNING, !loaded.ok()) << "TLS: the certificates of before go on: " << loaded.message();
+  LOG_IF(WARNING, !loaded.ok()) << "TLS: reload failed, keeping the current certificates: "
+                                << loaded.message();
   return context_;
 }
 

@@ -20,12 +20,11 @@ absl::StatusOr<std::string> ReadSmallFile(const std::string& path) {
     text.append(part.data(), static_cast<size_t>(file.gcount()));
   }
   if (!file.is_open() || file.bad()) {
-    return absl::InvalidArgumentError(absl::StrCat("want a file that can be read, got ", path, ": ",
-                                                   std::generic_category().message(errno)));
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot read ", path, ": ", std::generic_category().message(errno)));
   }
   if (text.size() <= kLimit) return text;
-  return absl::InvalidArgumentError(
-      absl::StrCat("want a file of at most 1 MiB, got a larger one: ", path));
+  return absl::InvalidArgumentError(absl::StrCat(path, " is larger than 1 MiB"));
 }
 
 }  // namespace blixard::rpc

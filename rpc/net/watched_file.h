@@ -41,7 +41,8 @@ class WatchedFile {
       next_look_ = now + kBetweenLooks;
       if (Version::Of(path_) != version_) {
         const absl::Status read = Read();
-        LOG_IF(ERROR, !read.ok()) << path_ << " is not read again: " << read.message();
+        LOG_IF(ERROR, !read.ok()) << path_ << ": reload failed, keeping the previous contents: "
+                                  << read.message();
       }
     }
     return content_;

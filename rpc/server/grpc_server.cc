@@ -51,7 +51,7 @@ struct GrpcServer::Parts {
   // On the thread of the loop.
   void Take(TcpSocket socket) {
     if (!bound.Admit(socket)) {
-      LOG_EVERY_N(WARNING, 1000) << "a connection is turned away: there are too many";
+      LOG_EVERY_N(WARNING, 1000) << "connection limit reached; rejecting a new connection";
       return;
     }
     next = (next + 1) % threads.size();
@@ -81,8 +81,7 @@ absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(
     if (absl::IsResourceExhausted(listening.status())) return listening.status();
     if (!listening.ok()) {
       return absl::UnavailableError(
-          absl::StrCat("listen: want an address of this machine with a free port, got ",
-                       options.listen, ": ", listening.status().message()));
+          absl::StrCat("cannot listen on ", options.listen, ": ", listening.status().message()));
     }
     auto parts = std::make_unique<Parts>(options, std::move(services));
     if (options.tls.mode != TlsMode::kOff) {

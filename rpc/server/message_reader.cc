@@ -21,7 +21,7 @@ grpc::Status TooLarge(size_t bytes) {
 }
 
 grpc::Status Unreadable(absl::string_view why) {
-  return {grpc::StatusCode::INTERNAL, absl::StrCat("request: want a message, got ", why)};
+  return {grpc::StatusCode::INTERNAL, absl::StrCat("cannot decode the request: ", why)};
 }
 
 grpc::Status Decompress(absl::string_view packed, std::string& text) {
@@ -42,7 +42,7 @@ grpc::Status Decompress(absl::string_view packed, std::string& text) {
   }
   inflateEnd(&stream);
   if (text.size() > MessageReader::kMaxMessageBytes) return TooLarge(text.size());
-  return result == Z_STREAM_END ? grpc::Status::OK : Unreadable("one that was not compressed");
+  return result == Z_STREAM_END ? grpc::Status::OK : Unreadable("decompression failed");
 }
 
 }  // namespace
@@ -94,7 +94,8 @@ grpc::Status MessageReader::Take(google::protobuf::Message& message) {
               "the message is compressed, but grpc-encoding names no algorithm"};
     }
     if (encoding_ == MessageEncoding::kUnknown) {
-      return {grpc::StatusCode::UNIMPLEMENTED, "grpc-encoding: want identity, gzip or deflate"};
+      return {grpc::StatusCode::UNIMPLEMENTED,
+              "unsupported grpc-encoding; use identity, gzip or deflate"};
     }
     if (grpc::Status done = Decompress(framed, decompressed); !done.ok()) return done;
   }
@@ -109,7 +110,7 @@ grpc::Status MessageReader::Take(google::protobuf::Message& message) {
                          kMaxParsedBytes >> 20, " MiB; split it into smaller requests")};
   }
   if (!message.ParseFromArray(text.data(), static_cast<int>(text.size()))) {
-    return Unreadable("bytes that are none");
+    return Unreadable("invalid protobuf message");
   }
   begin_ += kPrefixBytes + framed.size();
   if (is_empty()) {

@@ -35,7 +35,7 @@ std::string Describe(const FileDescriptor& file) {
 
 void AddNotFound(absl::string_view what, ServerReflectionResponse& response) {
   response.mutable_error_response()->set_error_code(grpc::StatusCode::NOT_FOUND);
-  response.mutable_error_response()->set_error_message(absl::StrCat(what, ": not known here"));
+  response.mutable_error_response()->set_error_message(absl::StrCat(what, ": not found"));
 }
 
 // With all that it imports, so that nothing has to be asked again.
@@ -80,7 +80,7 @@ void Answer(const ServerReflectionRequest& request, const std::vector<std::strin
       return;
     case ServerReflectionRequest::MESSAGE_REQUEST_NOT_SET:
       response.mutable_error_response()->set_error_code(grpc::StatusCode::INVALID_ARGUMENT);
-      response.mutable_error_response()->set_error_message("message_request: want one, got none");
+      response.mutable_error_response()->set_error_message("message_request is required");
       return;
   }
 }

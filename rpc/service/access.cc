@@ -95,12 +95,15 @@ absl::string_view BearerToken(absl::string_view authorization) {
 
 grpc::Status DeniedStatus(absl::string_view path, const Caller& caller, bool is_known) {
   const Method* const method = Find(path);
-  const std::string message = absl::StrCat(Excerpt(path), ": want the role ",
-                                           method == nullptr ? "of nobody" : NameOf(method->least),
-                                           ", got ", NameOf(caller.role));
+  const std::string message =
+      absl::StrCat(Excerpt(path),
+                   method == nullptr ? " is not available to clients"
+                                     : absl::StrCat(" requires the role ", NameOf(method->least)),
+                   "; the caller has the role ", NameOf(caller.role));
   return is_known ? grpc::Status(grpc::StatusCode::PERMISSION_DENIED, message)
-                  : grpc::Status(grpc::StatusCode::UNAUTHENTICATED,
-                                 absl::StrCat(message, ": no certificate or token was shown"));
+                  : grpc::Status(
+                        grpc::StatusCode::UNAUTHENTICATED,
+                        absl::StrCat(message, "; provide a client certificate or a bearer token"));
 }
 
 }  // namespace
@@ -122,12 +125,14 @@ grpc::Status CheckTenant(absl::string_view callers, std::optional<absl::string_v
   if (tenant.has_value() && tenant->empty()) tenant = "default";
   if (callers.empty() || callers == tenant) return grpc::Status::OK;
   return {grpc::StatusCode::PERMISSION_DENIED,
-          absl::StrCat("tenant: want ", callers, ", the caller's own, got ",
-                       Excerpt(tenant.value_or("none, which stands for all")))};
+          absl::StrCat("the caller is restricted to tenant \"", callers, "\" and cannot access ",
+                       tenant.has_value() ? absl::StrCat("tenant \"", Excerpt(*tenant), "\"")
+                                          : "all tenants")};
 }
 
 grpc::Status TakesOverStatus() {
-  return {grpc::StatusCode::PERMISSION_DENIED, "runs: want the role operator, got tenant"};
+  return {grpc::StatusCode::PERMISSION_DENIED,
+          "adopting a running VM requires the role operator; the caller has the role tenant"};
 }
 
 Access::Access(const std::string& peer_authority, std::unique_ptr<AccessTokens> tokens)
@@ -138,7 +143,8 @@ Access::~Access() = default;
 absl::StatusOr<Caller> Access::CallerWithToken(absl::string_view token) const {
   if (const std::shared_ptr<const Caller> known = tokens_->Find(token)) return *known;
   return absl::UnauthenticatedError(
-      "authorization: want \"Bearer \" and a token of this cluster, got another");
+      "invalid bearer token: the authorization header must be \"Bearer TOKEN\" with a token of "
+      "this cluster");
 }
 
 absl::StatusOr<Caller> Access::Identify(const std::vector<std::string>& certificate_uris,

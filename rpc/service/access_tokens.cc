@@ -48,13 +48,12 @@ absl::StatusOr<AccessTokens::Callers> AccessTokens::Parse(absl::string_view text
           absl::StrCat("line ", number,
                        ": want the SHA-256 of a token in 64 hexadecimal digits, a role "
                        "(viewer, operator or tenant:NAME) and a name, got ",
-                       hash.has_value() ? absl::StrCat(words.size(), " words, or another role")
-                                        : "something else first"));
+                       hash.has_value() ? absl::StrCat(words.size(), " fields or an unknown role")
+                                        : "an invalid hash"));
     }
     caller->name = std::string(words[2]);
     if (callers.emplace(*hash, *std::move(caller)).second) continue;
-    return absl::InvalidArgumentError(
-        absl::StrCat("line ", number, ": want each token once, got one a second time"));
+    return absl::InvalidArgumentError(absl::StrCat("line ", number, ": duplicate token"));
   }
   return callers;
 }

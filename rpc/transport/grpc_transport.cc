@@ -76,9 +76,9 @@ absl::StatusOr<std::unique_ptr<GrpcTransport>> GrpcTransport::Listen(
     const GrpcTransportOptions& options) {
   const auto self = options.addresses.find(options.self);
   if (self == options.addresses.end()) {
-    return absl::InvalidArgumentError(absl::StrCat("addresses: want one for replica ",
-                                                   static_cast<uint64_t>(options.self),
-                                                   " itself, got none"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("addresses: missing the address of this replica (",
+                     static_cast<uint64_t>(options.self), ")"));
   }
   if (absl::Status valid = CheckPeers(options.self, options.addresses); !valid.ok()) return valid;
   auto parts = raft::ShortageAsStatus(

@@ -19,8 +19,8 @@ absl::Status CheckAddresses(const std::map<raft::ReplicaId, std::string>& addres
       return AreOnePlace(one.second, address);
     });
     if (owner->first == replica) continue;
-    return absl::InvalidArgumentError(absl::StrCat(field, ": want an address of its own, got ",
-                                                   address, ", which is that of peer ",
+    return absl::InvalidArgumentError(absl::StrCat(field, ": address ", address,
+                                                   " is already used by peer ",
                                                    static_cast<uint64_t>(owner->first)));
   }
   return absl::OkStatus();

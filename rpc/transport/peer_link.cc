@@ -60,7 +60,7 @@ bool PeerLink::HasRoom() {
   if (waiting() < options_.max_waiting_bytes) return true;
   dropped_.fetch_add(1, std::memory_order_relaxed);
   LOG_EVERY_N(WARNING, 10'000) << "messages to replica " << options_.peer
-                               << " are dropped: " << waiting() << " bytes wait for its connection";
+                               << " are dropped: " << waiting() << " bytes are already queued";
   return false;
 }
 

@@ -50,8 +50,9 @@ void PeerLinks::Flush() {
 // A member whose address is not known here must not stop those that are.
 void PeerLinks::CountLost(raft::ReplicaId to) {
   lost_.fetch_add(1, std::memory_order_relaxed);
-  LOG_EVERY_N(WARNING, 1000) << "messages to replica " << to << " are dropped: want its address in "
-                             << "the log or among the peers that were given, got none";
+  LOG_EVERY_N(WARNING, 1000) << "messages to replica " << to
+                             << " are dropped: its address is in neither "
+                             << "the membership nor the configured peers";
 }
 
 raft::TransportCounters PeerLinks::counters() const {
@@ -74,7 +75,7 @@ void PeerLinks::Learn(raft::ReplicaId peer, absl::string_view address) {
     const std::lock_guard lock(mutex_);
     if (!addresses_.Learn(peer, address)) return;
   }
-  LOG(INFO) << "replica " << peer << " says that it is reached at " << address;
+  LOG(INFO) << "replica " << peer << " advertises the address " << address;
   addresses_changed_.store(true, std::memory_order_release);
   poller_.Wake();
 }

@@ -93,7 +93,7 @@ grpc::Status PeerService::Take(const v1::PeerFrame& frame) {
   const absl::Status taken = intake_.Take(frame.messages());
   if (taken.ok()) return grpc::Status::OK;
   // A peer that is wrong here, or of another version, tries again several times a second.
-  LOG_EVERY_T(ERROR, 10) << "stream of a peer is closed: " << taken;
+  LOG_EVERY_T(ERROR, 10) << "closing a peer stream: " << taken;
   return {grpc::StatusCode::INVALID_ARGUMENT, std::string(taken.message())};
 }
 

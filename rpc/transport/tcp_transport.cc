@@ -39,7 +39,7 @@ class TcpTransport::Stream : public SocketListener {
   void OnSocketEvents(uint32_t) override {
     const absl::Status status = stream_.OnReadable();
     if (status.ok()) return;
-    LOG_IF(ERROR, !absl::IsUnavailable(status)) << "connection of a peer is closed: " << status;
+    LOG_IF(ERROR, !absl::IsUnavailable(status)) << "closing a peer connection: " << status;
     owner_.Forget(*this);  // deletes this
   }
 
@@ -66,9 +66,9 @@ absl::StatusOr<std::unique_ptr<TcpTransport>> TcpTransport::Make(
     const TcpTransportOptions& options) {
   const auto own = options.addresses.find(options.self);
   if (own == options.addresses.end()) {
-    return absl::InvalidArgumentError(absl::StrCat("addresses: want one for replica ",
-                                                   static_cast<uint64_t>(options.self),
-                                                   " itself, got none"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("addresses: missing the address of this replica (",
+                     static_cast<uint64_t>(options.self), ")"));
   }
   if (absl::Status valid = CheckPeers(options.self, options.addresses); !valid.ok()) return valid;
   absl::StatusOr<TcpSocket> listening =
@@ -135,7 +135,8 @@ void TcpTransport::OnUnreachable(raft::ReplicaId peer) {
 
 void TcpTransport::Take(TcpSocket socket) {
   if (streams_.size() >= kMaxStreams) {
-    LOG_EVERY_N(WARNING, 100) << kMaxStreams << " connections of peers stand: one is refused";
+    LOG_EVERY_N(WARNING, 100) << kMaxStreams
+                              << " peer connections are open; rejecting a new connection";
     return;
   }
   const int fd = socket.fd();

@@ -14,7 +14,7 @@ void TcpWire::Send(absl::string_view messages, std::string& output) {
 }
 
 absl::Status TcpWire::Receive(absl::string_view, std::string&) {
-  return absl::InvalidArgumentError("want nothing from a peer that is sent to, got something");
+  return absl::InvalidArgumentError("unexpected data on a send-only peer connection");
 }
 
 }  // namespace blixard::rpc

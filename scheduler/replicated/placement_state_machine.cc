@@ -195,9 +195,8 @@ void PlacementStateMachine::Compare(const Checkpoint& theirs) {
   // Nothing: forgotten, the comparison took more than CheckpointRing::kKept checkpoints.
   if (!ours || *ours == theirs.digest || told_of_difference_) return;
   told_of_difference_ = true;
-  LOG(WARNING) << "replicas differed after entry " << theirs.index
-               << ": this one's state digest is " << *ours << ", that of the leader then was "
-               << theirs.digest;
+  LOG(WARNING) << "state divergence at log index " << theirs.index << ": this replica's digest is "
+               << *ours << ", the leader's was " << theirs.digest;
 }
 
 std::unique_ptr<raft::StateView> PlacementStateMachine::Freeze() {

@@ -40,9 +40,9 @@ absl::Status Bad(absl::string_view field, absl::string_view want, uint64_t got) 
 // An option of the snapshot against this replica's.
 absl::Status CheckOption(absl::string_view name, uint64_t ours, uint64_t theirs) {
   if (ours == theirs) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(name, ": want ", theirs,
-                                                    ", with which the snapshot was taken, got ",
-                                                    ours, ": all replicas must have the same"));
+  return absl::FailedPreconditionError(absl::StrCat(name, ": the snapshot was taken with ", theirs,
+                                                    ", but this replica uses ", ours,
+                                                    "; the value must match on all replicas"));
 }
 
 // Reads one piece after the other into a state of its own. ClusterState CHECKs what it is given, so

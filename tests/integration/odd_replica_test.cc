@@ -187,7 +187,7 @@ TEST_F(OddReplicaTest, AnOddLeaderEndsOnceAMajorityAgreesAndTheOthersServeOn) {
   for (uint64_t id : {uint64_t{1}, odd}) {
     Await(absl::StrCat("replica ", id, " tells of the difference"), [&] {
       const std::string log = LogOf(id);
-      return log.find("no majority agrees: 1 against 3") != std::string::npos;
+      return log.find("no majority agrees: 1 versus 3") != std::string::npos;
     });
   }
   EXPECT_TRUE(Runs(1));

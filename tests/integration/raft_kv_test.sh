@@ -99,7 +99,7 @@ stop_group() {
 expect 0 "--peers" "$raft_kv" --help
 expect 2 "--directory" "$raft_kv"
 expect 2 "--network" "$raft_kv" --network none --clients 127.0.0.1:1 --directory d
-expect 2 "want one for replica 2 itself, got none" \
+expect 2 "missing the address of this replica (2)" \
   "$raft_kv" --network "$network" --id 2 --peers 127.0.0.1:1 --clients 127.0.0.1:1 --directory d
 expect 1 "cannot listen on 127.0.0.1:1" "$raft_kv" --clients 127.0.0.1:1 127.0.0.1:1 --directory d
 expect 0 "Exit codes" "$raft_kv_client" --help

@@ -84,7 +84,7 @@ await has_all
 if BLIXARD_TLS_CERT=dashboard.pem BLIXARD_TLS_KEY=dashboard.key ctl vm delete new-1 --yes >said 2>&1; then
   fail "want a viewer refused"
 fi
-grep -q "want the role operator" said || fail "want a viewer told what it lacks, got $(cat said)"
+grep -q "requires the role operator" said || fail "want a viewer told what it lacks, got $(cat said)"
 if env -u BLIXARD_TLS_CERT -u BLIXARD_TLS_KEY ip netns exec "$network" "$(command -v blixardctl)" --timeout 3 vm list; then
   fail "want nobody let in without a certificate"
 fi

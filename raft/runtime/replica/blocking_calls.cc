@@ -24,7 +24,7 @@ absl::StatusOr<std::string> ResultOf(const RaftProposal& proposal, ProposalEnd e
     case ProposalEnd::kCommitted:
       return proposal.outcome;
     case ProposalEnd::kRefused:
-      return absl::FailedPreconditionError("this replica does not lead, or stops");
+      return absl::FailedPreconditionError("this replica is not the leader or is shutting down");
     case ProposalEnd::kUnknown:
       return absl::UnknownError("leadership was lost before the proposal was applied");
   }
@@ -79,7 +79,7 @@ absl::StatusOr<std::string> ProposeAndWait(Replica& replica, absl::string_view r
   replica.CheckMayWait("ProposeAndWait");
   memory::Pooled<RaftProposal> proposal = AcquireRaftProposal();
   if (!proposal) {
-    return absl::ResourceExhaustedError("proposals: as many as may live are out; retry later");
+    return absl::ResourceExhaustedError("too many proposals are in flight; retry later");
   }
   const std::shared_ptr<Answer> answer = Answer::Make();
   proposal->request.assign(request.data(), request.size());

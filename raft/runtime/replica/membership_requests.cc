@@ -6,8 +6,8 @@ namespace blixard::raft {
 
 void MembershipRequests::Take(ReplicaRequest request) {
   if (pending_.has_value()) {
-    return request.End(absl::UnavailableError(
-        "membership: want no change under way, got one that is not executed yet; retry later"));
+    return request.End(
+        absl::UnavailableError("another membership change is in progress; retry later"));
   }
   if (node_.IsConfirming()) {
     pending_.emplace(Pending{.request = std::move(request), .entry = {}});
@@ -33,12 +33,12 @@ void MembershipRequests::Follow() {
   if (node_.confirmed_change() >= pending_->entry.index) return End(absl::OkStatus());
   if (node_.role() == Role::kLeader && node_.term() == pending_->entry.term) return;
   End(absl::UnavailableError(
-      "leadership was lost before the change was confirmed: ask the leader for it again"));
+      "leadership was lost before the change was confirmed; retry at the new leader"));
 }
 
 void MembershipRequests::EndAll() {
   if (!pending_.has_value()) return;
-  End(absl::UnavailableError("the replica stops: ask the leader for the change again"));
+  End(absl::UnavailableError("the replica is shutting down; retry the change at the leader"));
 }
 
 void MembershipRequests::End(const absl::Status& status) {

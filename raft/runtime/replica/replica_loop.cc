@@ -131,7 +131,7 @@ void ReplicaLoop::Step(Message& message) {
     return;
   }
   const absl::Status taken = node_->Step(message);
-  LOG_IF_EVERY_N(WARNING, !taken.ok(), 1000) << "a message is dropped: " << taken;
+  LOG_IF_EVERY_N(WARNING, !taken.ok(), 1000) << "dropped a message: " << taken;
 }
 
 void ReplicaLoop::Execute(ReplicaRequest& request) {
@@ -164,7 +164,8 @@ void ReplicaLoop::Execute(ReplicaRequest& request) {
 absl::Status ReplicaLoop::Transfer(ReplicaId to) {
   if (to != kNoReplica) return node_->TransferLeader(to);
   if (node_->role() != Role::kLeader) {
-    return absl::UnavailableError("transfer: want a leader to choose a voter, got a follower");
+    return absl::UnavailableError(
+        "cannot transfer leadership: only the leader can choose the target");
   }
   const NodeStatus status = node_->GetStatus();
   bool alone = true;
@@ -175,9 +176,10 @@ absl::Status ReplicaLoop::Transfer(ReplicaId to) {
     if (!peer.recent_active || peer.lost_data) continue;
     if (best == nullptr || peer.match > best->match) best = &peer;
   }
-  if (alone) return absl::FailedPreconditionError("transfer: want another voter, got none");
+  if (alone)
+    return absl::FailedPreconditionError("cannot transfer leadership: there is no other voter");
   if (best == nullptr) {
-    return absl::UnavailableError("transfer: want another voter that answers, got none");
+    return absl::UnavailableError("cannot transfer leadership: no other voter is reachable");
   }
   return node_->TransferLeader(best->id);
 }

@@ -51,7 +51,7 @@ void ReplicaLoop::StepOpenedSnapshot(Message& message, OpenedSnapshot opened) {
   if (absl::IsNotFound(opened.data.status())) return;
   const EntryId before = node_->snapshot().last;
   const absl::Status taken = node_->Step(message);
-  LOG_IF(WARNING, !taken.ok()) << "a snapshot is dropped: " << taken;
+  LOG_IF(WARNING, !taken.ok()) << "dropped a snapshot: " << taken;
   if (node_->snapshot().last == before) return;
   opened.level = node_->snapshot().configuration.feature_level;
   opened_ = std::move(opened);
@@ -95,7 +95,8 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
     case SnapshotEvent::Kind::kNotWritten:
       ++snapshot_counters_.failed;
       snapshot_under_way_ = false;  // the next one is due after as many entries again
-      LOG(WARNING) << "no snapshot of entry " << event.meta.last.index << ": " << event.status;
+      LOG(WARNING) << "cannot take a snapshot at index " << event.meta.last.index << ": "
+                   << event.status;
       return;
     case SnapshotEvent::Kind::kDelivered:
       LOG_IF(WARNING, !event.status.ok())
@@ -109,7 +110,7 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
       return;
     case SnapshotEvent::Kind::kReceived: {
       const absl::Status taken = node_->Step(event.message);
-      LOG_IF(WARNING, !taken.ok()) << "a snapshot is dropped: " << taken;
+      LOG_IF(WARNING, !taken.ok()) << "dropped a snapshot: " << taken;
       return;
     }
   }

@@ -30,17 +30,17 @@ absl::StatusOr<RestoredLog> RestoreState(DiskState disk, StateMachine& state_mac
   if (!disk.snapshot.has_value()) disk.snapshot = {.last = {}, .configuration = disk.bootstrap};
   if (disk.snapshot->configuration.IsEmpty() && !log.entries.empty()) {
     return absl::DataLossError(
-        absl::StrCat("configuration: want a snapshot that tells which group the log's ",
-                     log.entries.size(), " entries belong to, got none: restore the snapshot or ",
-                     "start the replica anew with an empty directory"));
+        absl::StrCat("the log has ", log.entries.size(),
+                     " entries, but the snapshot with its membership is missing; restore the "
+                     "snapshot or replace the replica, starting from an empty directory"));
   }
   const EntryId last = disk.snapshot->last;
   if (last.index < log.base.index) {
     return absl::DataLossError(
-        absl::StrCat("snapshot: want one of entry ", log.base.index.value,
-                     " or later, where the log begins, got ", last.index.value,
-                     ": the entries between are gone; restore the snapshot or start the replica "
-                     "anew with an empty directory"));
+        absl::StrCat("the log is compacted up to index ", log.base.index.value,
+                     ", but the latest snapshot is at index ", last.index.value,
+                     ", so entries are missing; restore the snapshot or replace the replica, "
+                     "starting from an empty directory"));
   }
   if (absl::Status restored = RestoreMachine(disk, state_machine); !restored.ok()) return restored;
   if (!Continues(log, last)) {

@@ -163,9 +163,8 @@ absl::Status RunningReplica::Propose(memory::Pooled<RaftProposal>& proposal) {
   if (!proposal->TakeFrom(share_)) {
     refused_.fetch_add(1, std::memory_order_relaxed);
     return absl::ResourceExhaustedError(
-        absl::StrCat("proposals of this replica: ", share_.held(),
-                     " are open, which leaves none to take from what all replicas of the process "
-                     "share; retry later"));
+        absl::StrCat("this replica has ", share_.held(),
+                     " proposals in flight and the process-wide pool is exhausted; retry later"));
   }
   proposal->queued_ns = clock_.NowNanoseconds();
   const Inbox::Push pushed = inbox_.PushProposal(proposal, WhomToWake());
@@ -173,13 +172,13 @@ absl::Status RunningReplica::Propose(memory::Pooled<RaftProposal>& proposal) {
   proposal->GiveBackShare();
   if (pushed == Inbox::Push::kStopped) return absl::UnavailableError("this replica has stopped");
   refused_.fetch_add(1, std::memory_order_relaxed);
-  return absl::ResourceExhaustedError(absl::StrCat("proposal queue: ", config_.max_queued_proposals,
-                                                   " proposals wait already; retry later"));
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "the proposal queue is full (", config_.max_queued_proposals, " proposals); retry later"));
 }
 
 absl::Status RunningReplica::NotLeading() const {
   if (stopping_.load()) return absl::UnavailableError("this replica has stopped");
-  return absl::FailedPreconditionError("this replica does not lead");
+  return absl::FailedPreconditionError("this replica is not the leader");
 }
 
 absl::Status RunningReplica::Read(const ReadRequest& read) {
@@ -190,8 +189,8 @@ absl::Status RunningReplica::Read(const ReadRequest& read) {
       return absl::UnavailableError("this replica has stopped");
     case Inbox::Push::kFull:
       reads_refused_.fetch_add(1, std::memory_order_relaxed);
-      return absl::ResourceExhaustedError(absl::StrCat("read queue: ", config_.max_queued_reads,
-                                                       " reads wait already; retry later"));
+      return absl::ResourceExhaustedError(absl::StrCat(
+          "the read queue is full (", config_.max_queued_reads, " reads); retry later"));
   }
   LOG(FATAL) << "no such answer of the inbox";
 }
@@ -203,8 +202,8 @@ void RunningReplica::Request(ReplicaRequest request) {
     case Inbox::Push::kStopped:
       return request.End(absl::UnavailableError("this replica has stopped"));
     case Inbox::Push::kFull:
-      return request.End(absl::ResourceExhaustedError(
-          absl::StrCat("request queue: ", kMaxQueuedRequests, " wait already; retry later")));
+      return request.End(absl::ResourceExhaustedError(absl::StrCat(
+          "the request queue is full (", kMaxQueuedRequests, " requests); retry later")));
   }
 }
 
@@ -330,9 +329,9 @@ void RunningReplica::WriteUntilDone(AppendTasks& tasks) {
 
 absl::Status RunningReplica::SpaceError() const {
   const LogSpace space = disk_.space();
-  return absl::ResourceExhaustedError(absl::StrCat("disk of ", space.directory, ": want ",
-                                                   space.wanted_bytes, " bytes free, got ",
-                                                   space.free_bytes, "; retry later"));
+  return absl::ResourceExhaustedError(absl::StrCat("low disk space in ", space.directory, ": ",
+                                                   space.free_bytes, " bytes free, ",
+                                                   space.wanted_bytes, " required; retry later"));
 }
 
 // What the lanes have is executed first, so that what was committed is answered as such.

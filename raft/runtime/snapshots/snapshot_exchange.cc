@@ -43,8 +43,8 @@ void SnapshotExchange::Receive(absl::string_view frame) {
     const auto sending = sendings_.find(ack.route.from);
     if (sending != sendings_.end()) sending->second.sender->OnAck(ack);
   } else {
-    LOG_EVERY_N(WARNING, 100) << "a frame of a snapshot is dropped: " << frame.size()
-                              << " bytes that are no chunk and no acknowledgement";
+    LOG_EVERY_N(WARNING, 100) << "dropped a snapshot frame: " << frame.size()
+                              << " bytes that are neither a chunk nor an acknowledgement";
   }
 }
 

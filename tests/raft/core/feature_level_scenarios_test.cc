@@ -114,8 +114,8 @@ TEST(FeatureLevelTest, AnOlderVersionDoesNotStartOnTheLog) {
   EXPECT_TRUE(start({.raft = 1, .state_machine = 2}).ok());
   EXPECT_TRUE(start({.raft = 2, .state_machine = 5}).ok());
   EXPECT_EQ(start({.raft = 1, .state_machine = 1}).message(),
-            "feature level of the group: want at most 1 of raft and 1 of the state machine, which "
-            "this program knows, got 1 and 2: run the version that the other members run");
+            "the cluster is at feature level 1.2, but this version supports at most 1.1; run the "
+            "same version as the other members");
   EXPECT_TRUE(absl::IsFailedPrecondition(start({})));
   group.TakeSnapshot(kTwo);  // the entry may be gone
   group.Compact(kTwo, group.node(kTwo).applied_index());
@@ -155,7 +155,7 @@ TEST(FeatureLevelTest, MessagesOfAnotherGroupAreRefusedByName) {
   heartbeat.identity = GroupIdentity{0xdef};
   const absl::Status refused = node->Step(heartbeat);
   EXPECT_TRUE(absl::IsInvalidArgument(refused));
-  EXPECT_NE(refused.message().find("belongs to the group abc, got a message of the group def"),
+  EXPECT_NE(refused.message().find("has identity abc, but received identity def"),
             std::string::npos)
       << refused;
   EXPECT_EQ(node->term(), Term{1});

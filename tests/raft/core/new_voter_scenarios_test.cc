@@ -23,22 +23,21 @@ TEST(MembershipScenariosTest, NewVoterMustBeALearnerThatFollows) {
   const ConfigurationChange promotion = One(MemberChangeType::kAddVoter, 4);
   const auto refusal = [&] { return node->ProposeConfigurationChange(promotion).status(); };
   EXPECT_EQ(refusal().message(),
-            "replica 4: want a learner to make a voter of, got no member; add it as a learner "
-            "first");
+            "cannot promote replica 4: it is not a member; add it as a learner first");
   ASSERT_TRUE(node->ProposeConfigurationChange(One(MemberChangeType::kAddLearner, 4)).ok());
   node.Work();
   node.Take(Ack({.replica = 2}, LogIndex{2}));
   EXPECT_THAT(std::string(refusal().message()), testing::HasSubstr("2 is not confirmed"));
   node.Take(Ack({.replica = 2}, LogIndex{3}));
   EXPECT_THAT(std::string(refusal().message()),
-              testing::HasSubstr("state probe that is 3 behind (it has 0 of 3)"));
+              testing::HasSubstr("3 entries behind (index 0 of 3, state probe)"));
   node.Take(Ack({.replica = 4}, LogIndex{3}));
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(node->Propose(BufferOf("a")).ok());
   node.Work();
   EXPECT_EQ(refusal().code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_THAT(std::string(refusal().message()),
-              testing::HasSubstr("at most 2 entries behind, got one in state replicate that is 3 "
-                                 "behind (it has 3 of 6)"));
+              testing::HasSubstr("3 entries behind (index 3 of 6, state replicate) and must be "
+                                 "replicating with a lag of at most 2"));
   node.Take(Ack({.replica = 4}, LogIndex{4}));
   for (uint32_t tick = 0; tick < config.election_ticks; ++tick) {
     node->Tick();
@@ -46,7 +45,8 @@ TEST(MembershipScenariosTest, NewVoterMustBeALearnerThatFollows) {
     node.Take(From({.replica = 2}, MessageType::kHeartbeatReply));
   }
   EXPECT_EQ(refusal().code(), absl::StatusCode::kUnavailable);
-  EXPECT_THAT(std::string(refusal().message()), testing::HasSubstr("replica 4 does not answer"));
+  EXPECT_THAT(std::string(refusal().message()),
+              testing::HasSubstr("replica 4: it has not responded"));
   node.Take(From({.replica = 4}, MessageType::kHeartbeatReply));
   EXPECT_TRUE(node->ProposeConfigurationChange(promotion).ok());
 }

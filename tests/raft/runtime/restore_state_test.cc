@@ -185,7 +185,7 @@ TEST_F(RestoreStateTest, LogThatBeginsBehindTheSnapshotIsALoss) {
   Open();
   const absl::Status lost = Restore(At(5, 2)).status();
   EXPECT_EQ(lost.code(), absl::StatusCode::kDataLoss);
-  EXPECT_THAT(std::string(lost.message()), HasSubstr("the entries between are gone"));
+  EXPECT_THAT(std::string(lost.message()), HasSubstr("entries are missing"));
   EXPECT_EQ(machine_.text, "") << "nothing was begun";
   Open();
   EXPECT_EQ(Restore().status().code(), absl::StatusCode::kDataLoss) << "nor without any";

@@ -78,7 +78,8 @@ TEST_F(RestoreUnknownGroupTest, AReplicaThatNobodyAddedYetMayHaveATermButNoEntri
 TEST_F(RestoreUnknownGroupTest, ALogWhoseGroupIsNotKnownIsRefused) {
   const absl::StatusOr<RestoredLog> restored = Restore(LogWith(3), {});
   EXPECT_EQ(restored.status().code(), absl::StatusCode::kDataLoss);
-  EXPECT_THAT(std::string(restored.status().message()), HasSubstr("configuration"));
+  EXPECT_THAT(std::string(restored.status().message()),
+              HasSubstr("the snapshot with its membership is missing"));
 }
 
 }  // namespace

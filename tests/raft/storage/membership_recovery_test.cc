@@ -124,9 +124,9 @@ TEST_F(MembershipRecoveryTest, HistoryMayStartWithASnapshot) {
   Fill(9);
   CompactThrough(7);
   wal_.reset();
-  EXPECT_THAT(Recover(Ids({2})).status(),
-              StatusIs(absl::StatusCode::kFailedPrecondition,
-                       AllOf(HasSubstr("at least entry 7"), HasSubstr("up to 0"))));
+  EXPECT_THAT(Recover(Ids({2})).status(), StatusIs(absl::StatusCode::kFailedPrecondition,
+                                                   AllOf(HasSubstr("compacted up to index 7"),
+                                                         HasSubstr("only reaches index 0"))));
   start_.last = {.term = {1}, .index = {8}};
   ASSERT_THAT(Recover(Ids({2})), IsOk());
   EXPECT_EQ(Applied().voters, Ids({2}));
@@ -151,7 +151,7 @@ TEST_F(MembershipRecoveryTest, OpenChangeThatLeadsToTheWishIsCommitted) {
   files_.Crash();
   EXPECT_EQ(Applied().voters, Ids({2}));
   EXPECT_THAT(Recover(Ids({2})).status(),
-              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("has already")));
+              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("the membership is already")));
 }
 
 // Wherever the machine dies, the command may be given again.
@@ -172,7 +172,7 @@ TEST_F(MembershipRecoveryTest, ItMayBeRepeatedAfterACrashAtAnyMoment) {
     files_.Crash(&random);
     const absl::Status again = Recover(Ids({2})).status();
     if (absl::IsInvalidArgument(again)) {
-      EXPECT_THAT(again.message(), HasSubstr("has already"));
+      EXPECT_THAT(again.message(), HasSubstr("the membership is already"));
       ++completed;
     } else {
       EXPECT_THAT(again, IsOk());
@@ -192,7 +192,7 @@ TEST_F(MembershipRecoveryTest, OnlyMembersMayVoteFromNowOn) {
   const std::string before = files_.Content(Path(1));
   EXPECT_THAT(Recover(Ids({2, 5})).status(),
               StatusIs(absl::StatusCode::kInvalidArgument,
-                       AllOf(HasSubstr("voters: want members of the group"), HasSubstr("got 5"))));
+                       AllOf(HasSubstr("is not a member of"), HasSubstr("replica 5"))));
   EXPECT_EQ(files_.Content(Path(1)), before);
   ASSERT_THAT(Recover(Ids({2, 4})), IsOk());
   EXPECT_EQ(Applied().voters, Ids({2, 4}));
@@ -206,7 +206,7 @@ TEST_F(MembershipRecoveryTest, SnapshotOfAnotherHistoryIsRefused) {
   const std::string before = files_.Content(Path(1));
   start_.last = {.term = {2}, .index = {4}};
   EXPECT_THAT(Recover(Ids({2})).status(),
-              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("entry 4 of term 2")));
+              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("index 4, term 2")));
   EXPECT_EQ(files_.Content(Path(1)), before);
 }
 
@@ -216,11 +216,11 @@ TEST_F(MembershipRecoveryTest, RequestsThatMakeNoSenseChangeNothing) {
   wal_.reset();
   const std::string before = files_.Content(Path(1));
   EXPECT_THAT(Recover(Ids({1, 3})).status(),
-              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("want replica 2")));
+              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("must include replica 2")));
   EXPECT_THAT(Recover(Ids({})).status(),
               StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("voters")));
   EXPECT_THAT(Recover(Ids({1, 2, 3})).status(),
-              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("has already")));
+              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("the membership is already")));
   start_ = SnapshotMeta();
   EXPECT_THAT(Recover(Ids({2})).status(),
               StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("start: want")));

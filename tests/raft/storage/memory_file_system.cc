@@ -328,7 +328,8 @@ absl::StatusOr<std::unique_ptr<DirectoryLock>> MemoryFileSystem::LockDirectory(
     return absl::NotFoundError(absl::StrCat(path, ": lock: No such file or directory"));
   }
   if (!locked_.insert(path).second) {
-    return absl::UnavailableError(absl::StrCat(path, ": another process holds this directory"));
+    return absl::UnavailableError(
+        absl::StrCat(path, ": the directory is in use by another process"));
   }
   return std::make_unique<MemoryLock>(*this, path);
 }

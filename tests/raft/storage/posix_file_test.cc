@@ -142,8 +142,8 @@ TEST_F(PosixFileTest, SyncsOfADeletedFileFailAndNameIt) {
 }
 
 TEST_F(PosixFileTest, LockTellsWhenItsDirectoryIsDeletedMovedOrReplaced) {
-  const auto gone =
-      StatusIs(absl::StatusCode::kDataLoss, HasSubstr(Path("d") + ": somebody deleted, moved"));
+  const auto gone = StatusIs(absl::StatusCode::kDataLoss,
+                             HasSubstr(Path("d") + ": the directory was deleted, moved"));
   const RenamePaths away = {.from = Path("d"), .to = Path("away")};
   ASSERT_THAT(files_.MakeDirectory(Path("d")), IsOk());
   auto lock = files_.LockDirectory(Path("d"));
@@ -236,7 +236,7 @@ TEST_F(PosixFileTest, LockExcludesThisProcessAndOthers) {
   ASSERT_THAT(lock, IsOk());
   EXPECT_THAT(files_.LockDirectory(directory_),
               StatusIs(absl::StatusCode::kUnavailable,
-                       AllOf(HasSubstr(directory_), HasSubstr("another process holds"))));
+                       AllOf(HasSubstr(directory_), HasSubstr("in use by another process"))));
   const pid_t child = fork();
   ASSERT_GE(child, 0);
   if (child == 0) {
@@ -277,7 +277,7 @@ TEST_F(PosixFileTest, AForkedChildThatTidiesUpLeavesTheLockToItsParent) {
   }
   ASSERT_EQ(waitpid(child, nullptr, 0), child);
   EXPECT_THAT(files_.LockDirectory(directory_),
-              StatusIs(absl::StatusCode::kUnavailable, HasSubstr("another process holds")));
+              StatusIs(absl::StatusCode::kUnavailable, HasSubstr("in use by another process")));
 }
 
 TEST_F(PosixFileTest, DescriptorsDoNotSurviveExec) {

@@ -229,8 +229,8 @@ TEST_F(SnapshotStoreTest, ReserveForTheLogIsLeft) {
   leave(kReserve + 1500);
   std::unique_ptr<SnapshotWriter> writer = store_->Create(MetaOf(1)).value();
   ASSERT_THAT(writer->Write(stream), IsOk());
-  EXPECT_THAT(writer->Commit(),
-              StatusIs(absl::StatusCode::kResourceExhausted, HasSubstr("10000 more for the log")));
+  EXPECT_THAT(writer->Commit(), StatusIs(absl::StatusCode::kResourceExhausted,
+                                         HasSubstr("10000 reserved for the log")));
   EXPECT_GE(files_.FreeBytes("/").value(), kReserve);
   EXPECT_THAT(store_->status(), IsOk());
   leave(kReserve - 1);
@@ -290,7 +290,7 @@ TEST_F(SnapshotStoreTest, ADamagedNewestGivesWayToTheOlderOneAndSaysSo) {
   ASSERT_EQ(store_->damage().size(), 1u);
   EXPECT_THAT(store_->damage()[0], HasSubstr(PathOf(9)));
   EXPECT_THAT(store_->damage()[0], HasSubstr("checksum"));
-  EXPECT_THAT(store_->damage()[0], HasSubstr("the snapshot of entry 5 takes its place"));
+  EXPECT_THAT(store_->damage()[0], HasSubstr("falling back to the snapshot at index 5"));
   EXPECT_EQ(files_.Content(PathOf(9) + ".damaged"), bytes) << "kept to look at";
   Reopen();
   EXPECT_TRUE(store_->damage().empty()) << "said once";
@@ -304,7 +304,7 @@ TEST_F(SnapshotStoreTest, WhenAllAreDamagedTheLogMustHoldEverything) {
   Reopen();
   EXPECT_FALSE(store_->newest().has_value());
   ASSERT_EQ(store_->damage().size(), 2u);
-  EXPECT_THAT(store_->damage()[1], HasSubstr("the log must go back to entry 1"));
+  EXPECT_THAT(store_->damage()[1], HasSubstr("recovery needs the log from index 1"));
 }
 
 TEST_F(SnapshotStoreTest, DamagedFilesDoNotPileUp) {

@@ -24,7 +24,7 @@ TEST(SnapshotTransferFailureTest, ASilentReceiverIsGivenUp) {
   }
   EXPECT_EQ(leader.sender().state(), SnapshotSender::State::kFailed);
   EXPECT_THAT(leader.sender().status(),
-              StatusIs(absl::StatusCode::kUnavailable, HasSubstr("replica 9 was silent")));
+              StatusIs(absl::StatusCode::kUnavailable, HasSubstr("replica 9 did not respond")));
 }
 
 TEST(SnapshotTransferFailureTest, ASilentSenderIsGivenUpAndItsFileGoes) {

@@ -121,7 +121,7 @@ TEST_F(WalInspectionTest, DirectoryWithoutALogIsNotFound) {
   EXPECT_THAT(Inspect().status(), StatusIs(absl::StatusCode::kNotFound, HasSubstr("/wal")));
   ASSERT_THAT(files_.MakeDirectory("/wal"), IsOk());
   EXPECT_THAT(Inspect().status(),
-              StatusIs(absl::StatusCode::kNotFound, HasSubstr("without segments")));
+              StatusIs(absl::StatusCode::kNotFound, HasSubstr("no segment files")));
 }
 
 }  // namespace

@@ -177,8 +177,8 @@ for i in 1 2; do
 done
 expect 0 "healthy: replica" cluster health
 expect 0 '"healthy":true' --output json cluster health
-expect 1 "does not answer" --endpoints "$endpoints,127.0.0.1:1" cluster health
-endpoints=127.0.0.1:1 expect 3 "does not answer" cluster health
+expect 1 "unreachable" --endpoints "$endpoints,127.0.0.1:1" cluster health
+endpoints=127.0.0.1:1 expect 3 "unreachable" cluster health
 expect 0 "leader" cluster status
 expect 0 "followers of replica" cluster status
 expect 0 "p99.9" cluster status
@@ -197,13 +197,13 @@ expect 2 "host:port" cluster add 4 nowhere
 expect 2 "ID" cluster promote
 expect 2 "ID" cluster remove 0
 for id in -1 -18446744073709551615 9007199254740992 x; do
-  expect 2 "want an id from 1 to 9007199254740991, got $id" cluster transfer "$id"
-  expect 2 "want an id from 1 to 9007199254740991, got $id" cluster add "$id" 127.0.0.1:1
+  expect 2 "want an ID from 1 to 9007199254740991, got $id" cluster transfer "$id"
+  expect 2 "want an ID from 1 to 9007199254740991, got $id" cluster add "$id" 127.0.0.1:1
 done
 expect 1 "is not a member" cluster promote 9
 expect 1 "is not a member" cluster remove 9
 expect 1 "is not a member" cluster transfer 9
-expect 1 "is a voter already" cluster promote 2
+expect 1 "is already a voter" cluster promote 2
 expect 1 "already" cluster add 9 "${endpoints%%,*}"
 first=${endpoints%%,*}
 expect 1 "already" cluster add 9 "localhost:${first##*:}"
@@ -213,7 +213,7 @@ expect 1 "it is a learner" cluster transfer 9
 expect 0 '"role":"learner"' --output json cluster members
 expect 0 "replica 9 removed" cluster remove 9
 expect 0 "is the leader" cluster transfer
-endpoints=127.0.0.1:1 expect 3 "not done within" --timeout 0.5 cluster members
+endpoints=127.0.0.1:1 expect 3 "timed out after" --timeout 0.5 cluster members
 
 expect 0 '"vms_lost":0' --output json replay --sample-vms 500 --report report
 for key in requested placed rejected deleted failed placements_per_s latency_us p50 p99 p999 fsyncs \
@@ -258,16 +258,16 @@ grep -qE '^\{"end":\{"frames":[0-9]+,"sound":true,"torn":"[^"]*","damage":""\}\}
   { echo "FAILED: want a last object of a sound log, got: $said"; failures=$((failures + 1)); }
 "$ctl" wal dump "$wal" | grep -q '"end"' && { echo "FAILED: want no JSON among lines"; failures=$((failures + 1)); }
 wal_expect 2 "subcommand"
-wal_expect 2 "without segments" inspect "$scratch"
+wal_expect 2 "no segment files" inspect "$scratch"
 wal_expect 2 "no-such" verify "$scratch/no-such"
 wal_expect 2 "DIR" dump
 wal_expect 2 "--i-accept-data-loss" recover-membership "$wal" --voters 1
 wal_expect 2 "--initial-voters" recover-membership "$wal" --voters 1 --i-accept-data-loss
 wal_expect 3 "$wal" recover-membership "$wal" --voters 1 --initial-voters 1,2,3 --i-accept-data-loss
 wal_expect 3 "stop it and retry" recover-membership "$wal" --voters 1 --initial-voters 1,2,3 --i-accept-data-loss
-wal_expect 2 "--voters: want an id from 1" recover-membership "$wal" --voters=1,-1 --initial-voters 1 \
+wal_expect 2 "--voters: want an ID from 1" recover-membership "$wal" --voters=1,-1 --initial-voters 1 \
   --i-accept-data-loss
-wal_expect 2 "--initial-voters: want an id from 1" recover-membership "$wal" --voters 1 \
+wal_expect 2 "--initial-voters: want an ID from 1" recover-membership "$wal" --voters 1 \
   --initial-voters=-1 --i-accept-data-loss
 if "$ctl" wal recover-membership "$wal" --voters 1 --initial-voters 1 --i-accept-data-loss 2>&1 |
   grep -F -e "--endpoints"; then
@@ -280,9 +280,9 @@ trap remove_scratch EXIT
 # JSON is UTF-8, whatever a directory is called.
 cp -r "$wal" $'caf\xe9'
 wal_expect 0 '"directory":"caf\\xe9"' inspect $'caf\xe9' --output json
-wal_expect 2 "want replica 1" recover-membership "$wal" --voters 2 --initial-voters 1,2,3 \
+wal_expect 2 "must include replica 1" recover-membership "$wal" --voters 2 --initial-voters 1,2,3 \
   --i-accept-data-loss
-wal_expect 2 "got 7" recover-membership "$wal" --voters 1,7 --initial-voters 1,2,3 \
+wal_expect 2 "replica 7 is not a member" recover-membership "$wal" --voters 1,7 --initial-voters 1,2,3 \
   --i-accept-data-loss
 wal_expect 2 "$scratch/snapshotz" recover-membership "$wal" --voters 1 --snapshots "$scratch/snapshotz" \
   --initial-voters 1,2,3 --i-accept-data-loss

@@ -38,7 +38,8 @@ v1::ClusterStatus Healthy() {
 TEST(ClusterHealthTest, SaysHowManyMoreMayFail) {
   const v1::ClusterHealth health = HealthOf(Healthy());
   EXPECT_TRUE(health.healthy());
-  EXPECT_EQ(Format(health), "healthy: replica 1 leads; 3 of 3 voters answer, 1 more may fail\n");
+  EXPECT_EQ(Format(health),
+            "healthy: replica 1 is the leader; 3 of 3 voters reachable, failure tolerance 1\n");
 }
 
 TEST(ClusterHealthTest, AReplicaThatIsDownIsNamedByItsIdAndAddress) {
@@ -49,8 +50,8 @@ TEST(ClusterHealthTest, AReplicaThatIsDownIsNamedByItsIdAndAddress) {
   status.mutable_members(2)->set_error("connection refused");
   const v1::ClusterHealth health = HealthOf(status);
   EXPECT_FALSE(health.healthy());
-  EXPECT_THAT(health.troubles(), ElementsAre("127.0.0.1:7003: does not answer: connection refused",
-                                             HasSubstr("replica 3: leader 1 hears nothing of it")));
+  EXPECT_THAT(health.troubles(), ElementsAre("127.0.0.1:7003: unreachable: connection refused",
+                                             HasSubstr("replica 3: unreachable from leader 1")));
   EXPECT_EQ(health.answering_voters(), 2u);
   EXPECT_EQ(health.may_fail(), 0u);
 }
@@ -72,7 +73,7 @@ TEST(ClusterHealthTest, NobodyLeads) {
   v1::ClusterStatus status = Healthy();
   status.mutable_members(0)->set_role("candidate");
   const v1::ClusterHealth health = HealthOf(status);
-  EXPECT_THAT(health.troubles(), ElementsAre(HasSubstr("no replica that answers leads")));
+  EXPECT_THAT(health.troubles(), ElementsAre(HasSubstr("no leader: writes are unavailable")));
   EXPECT_EQ(health.leader_id(), 0);
 }
 
@@ -80,10 +81,11 @@ TEST(ClusterHealthTest, LostDataIsToldOnceAndCountsAsAFailure) {
   v1::ClusterStatus status = Healthy();
   status.mutable_members(0)->mutable_followers(0)->set_lost_data(true);
   status.mutable_members(1)->set_lost_data(true);
-  EXPECT_THAT(HealthOf(status).troubles(), ElementsAre(HasSubstr("replica 2: lacks what it")));
+  EXPECT_THAT(HealthOf(status).troubles(),
+              ElementsAre(HasSubstr("replica 2: lost acknowledged log entries")));
   EXPECT_EQ(HealthOf(status).may_fail(), 0u) << "it does not vote";
   status.mutable_members()->DeleteSubrange(1, 1);  // it was not asked
-  EXPECT_THAT(HealthOf(status).troubles(), ElementsAre(HasSubstr("says leader 1")));
+  EXPECT_THAT(HealthOf(status).troubles(), ElementsAre(HasSubstr("according to leader 1")));
 }
 
 TEST(ClusterHealthTest, AFullDiskAndStatesThatDifferNeedAPerson) {
@@ -92,8 +94,8 @@ TEST(ClusterHealthTest, AFullDiskAndStatesThatDifferNeedAPerson) {
   v1::ClusterDifference* const difference = status.add_differences();
   difference->set_text("replica 3 differs");
   difference->set_odd_replica_id(3);
-  EXPECT_THAT(HealthOf(status).troubles(), ElementsAre(HasSubstr("replica 2: refuses changes"),
-                                                       "replica 3 differs: replace it"));
+  EXPECT_THAT(HealthOf(status).troubles(),
+              ElementsAre(HasSubstr("replica 2: rejects writes"), "replica 3 differs: replace it"));
 }
 
 TEST(ClusterHealthTest, StalledFollowerIsReportedAndNotCountedOn) {

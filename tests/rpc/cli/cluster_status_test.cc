@@ -59,7 +59,7 @@ TEST(ClusterStatusTest, ALeaderIsShownWithItsLogFollowersAndLatencies) {
   EXPECT_THAT(text, HasSubstr("followers of replica 2"));
   EXPECT_THAT(text, HasSubstr("latencies of replica 2"));
   EXPECT_THAT(text, HasSubstr("1234"));
-  EXPECT_THAT(text, Not(HasSubstr("refuses"))) << "nothing is wrong";
+  EXPECT_THAT(text, Not(HasSubstr("rejects"))) << "nothing is wrong";
   EXPECT_THAT(text, Not(HasSubstr("unreachable")));
 }
 
@@ -99,9 +99,10 @@ TEST(ClusterStatusTest, WhatAPersonHasToLookAfterIsSaid) {
   status.mutable_peers(0)->set_active(false);
   status.mutable_peers(0)->set_paused_because("inflight-bytes");
   const std::string text = Shown(status);
-  EXPECT_THAT(text, HasSubstr("replica 2: lacks what it had acknowledged"));
-  EXPECT_THAT(text, HasSubstr("stopped by itself: INTERNAL: fsync"));
-  EXPECT_THAT(text, HasSubstr("refuses changes: /data/wal has 64 MiB free, want 64"));
+  EXPECT_THAT(text, HasSubstr("replica 2: lost acknowledged log entries"));
+  EXPECT_THAT(text, HasSubstr("stopped after a fatal error: INTERNAL: fsync"));
+  EXPECT_THAT(text,
+              HasSubstr("rejects writes: /data/wal has 64 MiB free, below the reserve of 64 MiB"));
   EXPECT_THAT(text, HasSubstr("a joint consensus membership change"));
   EXPECT_THAT(text, HasSubstr("learner"));
   EXPECT_THAT(text, HasSubstr("inflight-bytes (unreachable)"));
@@ -145,11 +146,12 @@ TEST(ClusterStatusTest, AReplicaThatIsNoMemberIsToldApart) {
   *all.add_members() = Describe("127.0.0.1:7001", removed);
   *all.add_members() = Describe("127.0.0.1:7004", learner);
   *all.add_members() = Describe("127.0.0.1:7005", absl::UnavailableError("refused"));
-  EXPECT_THAT(Format(all), Not(HasSubstr("is no member"))) << "no leader says so";
+  EXPECT_THAT(Format(all), Not(HasSubstr("is not a member"))) << "no leader says so";
   *all.add_members() = Describe("127.0.0.1:7002", leader);
-  EXPECT_THAT(Format(all), HasSubstr("replica 1: is no member, says leader 2: stop its process"));
-  EXPECT_THAT(Format(all), Not(HasSubstr("replica 4: is no member")));
-  EXPECT_THAT(Format(all), Not(HasSubstr("replica 2: is no member")));
+  EXPECT_THAT(Format(all),
+              HasSubstr("replica 1: is not a member according to leader 2; stop its process"));
+  EXPECT_THAT(Format(all), Not(HasSubstr("replica 4: is not a member")));
+  EXPECT_THAT(Format(all), Not(HasSubstr("replica 2: is not a member")));
   EXPECT_THAT(Format(all), Not(HasSubstr("replica 0")));
 }
 
@@ -167,8 +169,9 @@ TEST(ClusterStatusTest, AReplicaOfAnotherClusterIsToldApart) {
     *all.add_members() = Describe("127.0.0.1:7002", leader);
     return Format(all);
   };
-  EXPECT_THAT(shown(), HasSubstr("replica 1: belongs to another cluster (def, that of leader 2 is "
-                                 "abc)"));
+  EXPECT_THAT(
+      shown(),
+      HasSubstr("replica 1: belongs to another cluster (identity def, but leader 2 has abc)"));
   other.set_group_identity(0);  // it has not heard yet
   EXPECT_THAT(shown(), Not(HasSubstr("another cluster")));
 }
@@ -176,10 +179,10 @@ TEST(ClusterStatusTest, AReplicaOfAnotherClusterIsToldApart) {
 TEST(ClusterStatusTest, AReplicaWithoutAnythingIsAskedForItsOwnDisk) {
   v1::ReplicaStatus lost = Leader();
   lost.set_lost_data(true);
-  EXPECT_THAT(Shown(lost), HasSubstr("remove it and add one"));
-  EXPECT_THAT(Shown(lost), Not(HasSubstr("its own data directory")));
+  EXPECT_THAT(Shown(lost), HasSubstr("remove it and add a replica"));
+  EXPECT_THAT(Shown(lost), Not(HasSubstr("its original data directory")));
   lost.set_last_index(0);
-  EXPECT_THAT(Shown(lost), HasSubstr("start it with its own data directory"));
+  EXPECT_THAT(Shown(lost), HasSubstr("start it with its original data directory"));
 }
 
 // A follower whose state has this digest after entry 9.
@@ -202,16 +205,17 @@ TEST(ClusterStatusTest, ReplicasWhoseStatesDifferAreNamed) {
   ASSERT_EQ(odd.differences_size(), 1);
   EXPECT_EQ(odd.differences(0).odd_replica_id(), 1);
   EXPECT_EQ(odd.differences(0).index(), 9);
-  EXPECT_THAT(Format(odd), HasSubstr("\nreplica 1 differs from the majority (2, 3) after entry 9: "
-                                     "replace it\n"));
+  EXPECT_THAT(
+      Format(odd),
+      HasSubstr("\nreplica 1 differs from the majority (2, 3) at log index 9: replace it\n"));
   const v1::ClusterStatus open =
       Describe({Answer(1, "b"),
                 {.address = "127.0.0.1:7002", .status = absl::UnavailableError("refused")},
                 Answer(3, "a")});
   ASSERT_EQ(open.differences_size(), 1);
   EXPECT_EQ(open.differences(0).odd_replica_id(), 0);
-  EXPECT_THAT(Format(open), HasSubstr("\nreplicas differ after entry 9 and no majority agrees: 1 "
-                                      "against 3\n"));
+  EXPECT_THAT(Format(open),
+              HasSubstr("\nreplicas differ at log index 9 and no majority agrees: 1 versus 3\n"));
 }
 
 // A replica that was removed may think that it is still one of three.

@@ -54,7 +54,7 @@ expect 2 "context \"sho\" not found; available contexts: lab, shop" --context sh
 
 # Files are found from any directory, and belong to the endpoints that they came with.
 echo "secret words" >token
-expect 2 "--token-file: want one token" --endpoints 127.0.0.1:1 --token-file token vm list
+expect 2 "--token-file: the file must contain one token" --endpoints 127.0.0.1:1 --token-file token vm list
 "$ctl" --endpoints 127.0.0.1:1 --token-file token vm list 2>&1 | grep -q secret && fail "a token was shown"
 if command -v openssl >/dev/null; then
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=me -keyout me.key \
@@ -63,7 +63,7 @@ if command -v openssl >/dev/null; then
   expect 0 "tls-key    $TEST_TMPDIR/me.key" context show safe
   expect 0 "safe is now the current context" context use safe
   rm me.key
-  expect 2 "--tls-key: want a file that can be read, got $TEST_TMPDIR/me.key: No such file or directory (context safe)" \
+  expect 2 "--tls-key: cannot read $TEST_TMPDIR/me.key: No such file or directory (context safe)" \
     vm list
   expect 3 "127.0.0.1:1" --endpoints 127.0.0.1:1 cluster status
   expect 0 "safe removed" context remove safe

@@ -122,7 +122,7 @@ TEST(SilentReplicaTest, IsSaidToBeSilentAndNotDead) {
   const absl::Status status =
       ReplicaClient(silent.LocalAddress(), absl::Milliseconds(100)).GetStatusNow().status();
   EXPECT_TRUE(absl::IsDeadlineExceeded(status)) << status;
-  EXPECT_EQ(status.message(), "no answer within 100ms");
+  EXPECT_EQ(status.message(), "no response within 100ms");
 }
 
 }  // namespace

@@ -12,21 +12,21 @@ const absl::Status kSilence = absl::DeadlineExceededError("Deadline Exceeded");
 
 TEST(LastAnswerTest, IsWhatTheLastReplicaSaid) {
   LastAnswer last;
-  EXPECT_EQ(last.ToString(), "nobody was asked");
+  EXPECT_EQ(last.ToString(), "no replica was contacted");
   last.Note("a:1", absl::ResourceExhaustedError("busy"));
   last.Note("b:2", kElection);
-  EXPECT_EQ(last.ToString(), "b:2 said: an election");
+  EXPECT_EQ(last.ToString(), "b:2 responded: an election");
 }
 
 TEST(LastAnswerTest, AnAttemptWithoutAnAnswerDoesNotHideTheOneBefore) {
   LastAnswer last;
   last.Note("a:1", kSilence);
-  EXPECT_EQ(last.ToString(), "a:1 did not answer");
+  EXPECT_EQ(last.ToString(), "a:1 did not respond");
   last.Note("b:2", kElection);
-  EXPECT_EQ(last.ToString(), "b:2 said: an election");
+  EXPECT_EQ(last.ToString(), "b:2 responded: an election");
   last.Note("a:1", kSilence);
   last.Note("c:3", kSilence);
-  EXPECT_EQ(last.ToString(), "b:2 said: an election; then c:3 did not answer");
+  EXPECT_EQ(last.ToString(), "b:2 responded: an election; then c:3 did not respond");
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ TEST(MemberIdTest, OthersAreRefusedAndNamed) {
     EXPECT_NE(WrongMemberId(std::to_string(id)), "") << id;
   }
   EXPECT_EQ(CheckMemberId("--id", 0).message(),
-            "--id: want an id from 1 to 9007199254740991, got 0");
+            "--id: want an ID from 1 to 9007199254740991, got 0");
 }
 
 // Read as an unsigned number -1 is 2^64 - 1, and -18446744073709551615 is 1.

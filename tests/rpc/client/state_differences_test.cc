@@ -75,15 +75,14 @@ TEST(StateDifferencesTest, WhoIsAloneAgainstAMajorityIsOdd) {
   EXPECT_THAT(found[0].sides, ElementsAre(ElementsAre(1, 2), ElementsAre(3)));
   EXPECT_THAT(found[0].parts, ElementsAre("VMs", "requests"));
   EXPECT_EQ(ToString(found[0]),
-            "replica 3 differs from the majority (1, 2) after entry 8 in VMs, requests");
+            "replica 3 differs from the majority (1, 2) at log index 8 in VMs, requests");
 }
 
 // Nobody asks who leads: replica 1 may.
 TEST(StateDifferencesTest, TheFirstToAnswerMayBeTheOddOne) {
   EXPECT_THAT(
       Told(Find({Replica(1, {{8, "Abc"}}), Replica(2, {{8, "abc"}}), Replica(3, {{8, "abc"}})})),
-      ElementsAre("replica 1 differs from the majority (2, 3) after entry 8 in "
-                  "nodes"));
+      ElementsAre("replica 1 differs from the majority (2, 3) at log index 8 in nodes"));
 }
 
 TEST(StateDifferencesTest, TwoMayBeOddEachInItsWay) {
@@ -91,10 +90,8 @@ TEST(StateDifferencesTest, TwoMayBeOddEachInItsWay) {
       Told(Find({Replica(1, {{8, "abc"}}), Replica(2, {{8, "abC"}}), Replica(3, {{8, "abc"}}),
                  Replica(4, {{8, "Abc"}}), Replica(5, {{8, "abc"}})},
                 {.voters = {1, 2, 3, 4, 5}})),
-      ElementsAre("replica 2 differs from the majority (1, 3, 5) after entry 8 in "
-                  "requests",
-                  "replica 4 differs from the majority (1, 3, 5) after entry 8 in "
-                  "nodes"));
+      ElementsAre("replica 2 differs from the majority (1, 3, 5) at log index 8 in requests",
+                  "replica 4 differs from the majority (1, 3, 5) at log index 8 in nodes"));
 }
 
 TEST(StateDifferencesTest, WithoutAMajorityThatAgreesNobodyIsOdd) {
@@ -103,13 +100,14 @@ TEST(StateDifferencesTest, WithoutAMajorityThatAgreesNobodyIsOdd) {
   ASSERT_THAT(apart, SizeIs(1));
   EXPECT_EQ(apart[0].odd, 0u);
   EXPECT_EQ(ToString(apart[0]),
-            "replicas differ after entry 8 in VMs, requests and no majority agrees: 1 against 2 "
-            "against 3");
-  EXPECT_THAT(Told(Find({Replica(1, {{8, "abc"}}), Replica(2, {{8, "aBc"}}),
-                         Replica(3, {{8, "abc"}}), Replica(4, {{8, "aBc"}})},
-                        {.voters = {1, 2, 3, 4}})),
-              ElementsAre("replicas differ after entry 8 in VMs and no majority agrees: 1, 3 "
-                          "against 2, 4"));
+            "replicas differ at log index 8 in VMs, requests and no majority agrees: 1 versus 2 "
+            "versus 3");
+  EXPECT_THAT(
+      Told(Find({Replica(1, {{8, "abc"}}), Replica(2, {{8, "aBc"}}), Replica(3, {{8, "abc"}}),
+                 Replica(4, {{8, "aBc"}})},
+                {.voters = {1, 2, 3, 4}})),
+      ElementsAre(
+          "replicas differ at log index 8 in VMs and no majority agrees: 1, 3 versus 2, 4"));
 }
 
 TEST(StateDifferencesTest, TooFewAnswersDecideNothing) {
@@ -139,8 +137,7 @@ TEST(StateDifferencesTest, LearnersDecideNothingButMayBeOdd) {
   EXPECT_THAT(
       Told(Find({Replica(1, {{8, "abc"}}), Replica(2, {{8, "abc"}}), Replica(4, {{8, "aBc"}})},
                 members)),
-      ElementsAre("replica 4 differs from the majority (1, 2) after entry 8 in "
-                  "VMs"));
+      ElementsAre("replica 4 differs from the majority (1, 2) at log index 8 in VMs"));
   const auto found =
       Find({Replica(1, {{8, "abc"}}), Replica(4, {{8, "aBc"}}), Replica(5, {{8, "aBc"}})}, members);
   ASSERT_THAT(found, SizeIs(1));
@@ -172,8 +169,7 @@ TEST(StateDifferencesTest, EachIsJudgedWhereItCanBeCompared) {
   EXPECT_THAT(Told(Find({Replica(1, {{4, "abc"}, {8, "def"}, {11, "xxx"}}),
                          Replica(2, {{4, "abc"}, {8, "def"}, {12, "yyy"}}),
                          Replica(3, {{4, "aBc"}, {5, "zzz"}})})),
-              ElementsAre("replica 3 differs from the majority (1, 2) after entry 4 in "
-                          "VMs"));
+              ElementsAre("replica 3 differs from the majority (1, 2) at log index 4 in VMs"));
   EXPECT_THAT(Told(Find({Replica(1, {{4, "abc"}, {9, "def"}}), Replica(2, {{4, "abc"}}),
                          Replica(3, {{4, "aBc"}, {9, "dEf"}})})),
               SizeIs(1))
@@ -202,10 +198,10 @@ v1::ReplicaStatus WithoutParts(v1::ReplicaStatus replica) {
 TEST(StateDifferencesTest, PartsThatCameWithASnapshotAreNotKnown) {
   const v1::ReplicaStatus odd = WithoutParts(Replica(3, {{8, "aBc"}}));
   EXPECT_THAT(Told(Find({Replica(1, {{8, "abc"}}), Replica(2, {{8, "abc"}}), odd})),
-              ElementsAre("replica 3 differs from the majority (1, 2) after entry 8"));
+              ElementsAre("replica 3 differs from the majority (1, 2) at log index 8"));
   EXPECT_THAT(Told(Find({WithoutParts(Replica(1, {{8, "abc"}})), Replica(2, {{8, "abc"}}),
                          Replica(3, {{8, "aBc"}})})),
-              ElementsAre("replica 3 differs from the majority (1, 2) after entry 8 in VMs"))
+              ElementsAre("replica 3 differs from the majority (1, 2) at log index 8 in VMs"))
       << "one of the majority knows them";
 }
 

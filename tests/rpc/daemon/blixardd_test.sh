@@ -28,14 +28,14 @@ expect 0 "Example" dev --help
 expect 2 "subcommand" # none given
 expect 2 "--no-such-flag" dev --no-such-flag
 expect 2 "--replicas" dev --replicas 0
-expect 2 "want a directory that can be made" dev --replicas 1 --processes --data-dir /proc/none
+expect 2 "cannot create the data directory" dev --replicas 1 --processes --data-dir /proc/none
 expect 2 "--id" serve --peer 1=127.0.0.1:1 --data-dir d
 expect 2 "--peer: want ID=HOST:PORT" serve --id 1 --peer 127.0.0.1:1 --data-dir d
-expect 2 "want an id from 1 to 9007199254740991, got -1" serve --id 1 --peer=-1=127.0.0.1:1 --data-dir d
-expect 2 "want an id from 1" serve --id 1 --peer 9007199254740992=127.0.0.1:1 --data-dir d
-expect 2 "--id: want an id from 1 to 9007199254740991, got -1" serve --id=-1 --peer 1=127.0.0.1:1 --data-dir d
-expect 2 "want each id once" serve --id 1 --peer 1=127.0.0.1:1 --peer 1=127.0.0.1:2 --data-dir d
-expect 2 "--id 2 included" serve --id 2 --peer 1=127.0.0.1:1 --data-dir d
+expect 2 "want an ID from 1 to 9007199254740991, got -1" serve --id 1 --peer=-1=127.0.0.1:1 --data-dir d
+expect 2 "want an ID from 1" serve --id 1 --peer 9007199254740992=127.0.0.1:1 --data-dir d
+expect 2 "--id: want an ID from 1 to 9007199254740991, got -1" serve --id=-1 --peer 1=127.0.0.1:1 --data-dir d
+expect 2 "duplicate replica ID 1" serve --id 1 --peer 1=127.0.0.1:1 --peer 1=127.0.0.1:2 --data-dir d
+expect 2 "including this one (--id 2)" serve --id 2 --peer 1=127.0.0.1:1 --data-dir d
 expect 2 "port from 1 to 65535" serve --id 1 --peer 1=127.0.0.1:70000 --data-dir d
 # An address that reaches nobody is refused here, not a second later; its neighbour is right.
 two="--id 1 --data-dir /proc/none --peer 1=127.0.0.1:1"
@@ -47,12 +47,12 @@ peer 2 'peer 2: want host:port with a port from 1 to 65535, got "mÃ¼nchen:1"' mÃ
 peer 2 'got "host:1\r"' $'host:1\r'
 peer 2 'got "127.0.0.1:2 3=127.0.0.1:3"' "127.0.0.1:2 3=127.0.0.1:3"
 peer 2 'got "unix:/run/blixard:1"' unix:/run/blixard:1
-peer 2 'IPv6 stands in brackets: [::1]:7001' ::1:7001
+peer 2 'put an IPv6 address in brackets: [::1]:7001' ::1:7001
 peer 1 "data-dir" "[::1]:7001"
-peer 2 "peer 2: want an address of its own, got http://127.0.0.1:1, which is that of peer 1" http://127.0.0.1:1
-peer 2 "peer 2: want an address of its own, got localhost:1, which is that of peer 1" localhost:1
+peer 2 "peer 2: address http://127.0.0.1:1 is already used by peer 1" http://127.0.0.1:1
+peer 2 "peer 2: address localhost:1 is already used by peer 1" localhost:1
 peer 1 "data-dir" http://127.0.0.1:2
-peer 2 "peer 2: want an address at which others reach it" 0.0.0.0:2
+peer 2 "peer 2: \"0.0.0.0:2\" is a wildcard address" 0.0.0.0:2
 # shellcheck disable=SC2086
 expect 1 "data-dir" serve $two --listen 0.0.0.0:1
 expect 1 "data-dir" serve --id 1 --peer 1=127.0.0.1:1 --data-dir /proc/none
@@ -67,10 +67,10 @@ expect 2 "missing-file" serve --config missing-file
 printf '\xEF\xBB\xBFid = 1\npeer = ["1=127.0.0.1:1"]\ndata-dir = "d"\n' >config
 expect 0 "id=1" check-config config
 printf 'id = 1\n\xEF\xBB\xBFpeer = ["1=127.0.0.1:1"]\ndata-dir = "d"\n' >config
-expect 2 "config:2: want a line like: id = 1" check-config config
+expect 2 "config:2: unknown setting or invalid syntax" check-config config
 
 printf 'id = -1\npeer = ["1=127.0.0.1:1"]\ndata-dir = "d"\n' >config
-expect 2 "--id: want an id from 1 to 9007199254740991, got -1" check-config config
+expect 2 "--id: want an ID from 1 to 9007199254740991, got -1" check-config config
 
 # Every setting: a bad value is named with what is wanted, its neighbour is right.
 base='id = 1\npeer = ["1=127.0.0.1:1", "2=127.0.0.1:2"]\ndata-dir = "d"\n'
@@ -80,8 +80,8 @@ setting() {
   expect 2 "$2" check-config config
   expect 2 "$2" serve --config config
 }
-setting "cluster = -1" "--cluster: want an id from 1 to 9007199254740991, got -1"
-setting "cluster = 0" "--cluster: want an id from 1"
+setting "cluster = -1" "--cluster: want an ID from 1 to 9007199254740991, got -1"
+setting "cluster = 0" "--cluster: want an ID from 1"
 setting "tick-ms = 0" "not in range 1 to 10000"
 setting "heartbeat-ticks = 10" "election-ticks: want above heartbeat-ticks = 10, got 10"
 setting "election-ticks = 1" "--election-ticks: Value 1 not in range"
@@ -90,7 +90,7 @@ setting "max-inflight-mib = 0" "--max-inflight-mib: Value 0 not in range"
 setting "snapshot-entries = 0" "--snapshot-entries: Value 0 not in range"
 setting "snapshot-log-mib = -1" "--snapshot-log-mib: Value -1 not in range"
 setting "retained-log-mib = many" "--retained-log-mib"
-setting "snapshot-mib-per-s = 1" "snapshot-mib-per-s: want at least 2, a chunk of 64 KiB in every tick of 50ms, got 1"
+setting "snapshot-mib-per-s = 1" "snapshot-mib-per-s: want at least 2 (one 64 KiB chunk per tick of 50ms), got 1"
 setting "disk-reserve-mib = 1048577" "--disk-reserve-mib: Value 1048577 not in range"
 setting "hand-over-ms = 600001" "--hand-over-ms: Value 600001 not in range"
 setting "stall-timeout-s = 0" "--stall-timeout-s: Value 0 not in range"
@@ -99,41 +99,41 @@ setting 'log-level = "loud"' "--log-level: loud not in {info,warning,error}"
 setting 'log-format = "xml"' "--log-format: xml not in {text,json}"
 setting 'http = "10.0.0.1"' "http: want host:port"
 setting 'http = "70000"' "http: want host:port with a port from 1 to 65535"
-setting 'http = "127.0.0.1:1"' "http: want another port than that of the service, got 127.0.0.1:1"
+setting 'http = "127.0.0.1:1"' "http: 127.0.0.1:1 uses the port of the gRPC service"
 printf "$base"'http = 9100\n' >config
 expect 0 'http=9100' check-config config
 # A setting stands once in a file, wherever the second stands; the command line counts more.
-setting "id = 2" "config:4: id: want it once, got 2 after 1 in line 1"
-setting 'data-dir = "e"' "config:4: data-dir: want it once, got e after d in line 3"
+setting "id = 2" "config:4: id: set to 2, but already set to 1 in line 1"
+setting 'data-dir = "e"' "config:4: data-dir: set to e, but already set to d in line 3"
 setting 'peer = ["3=127.0.0.1:3"]' \
-  "config:4: peer: want it once, got 3=127.0.0.1:3 after 1=127.0.0.1:1,2=127.0.0.1:2 in line 2"
-setting 'tick-ms = 20\n# a remark\n\ntick-ms = 20' "config:7: tick-ms: want it once, got 20 after 20 in line 4"
-setting 'join = true\njoin' "config:5: join: want it once, got true after true in line 4"
+  "config:4: peer: set to 3=127.0.0.1:3, but already set to 1=127.0.0.1:1,2=127.0.0.1:2 in line 2"
+setting 'tick-ms = 20\n# a remark\n\ntick-ms = 20' "config:7: tick-ms: set to 20, but already set to 20 in line 4"
+setting 'join = true\njoin' "config:5: join: set to true, but already set to true in line 4"
 setting 'tick-ms = 0' "config:4: --tick-ms: Value 0 not in range"
-setting '[more]\ntick-ms = 20' "config:4: want a line like: id = 1, with the name of a flag that a file may set, got [more]"
-setting 'config = "more"' "config:4: want a line like: id = 1, with the name of a flag that a file may set, got config"
-setting 'help = true' "config:4: want a line like: id = 1, with the name of a flag that a file may set, got help"
-setting 'tick-ms = "20#1"' 'config:4: want no # between quotes, got tick-ms = "20#1"'
-setting "snapshot-entries = '#'" "config:4: want no # between quotes"
+setting '[more]\ntick-ms = 20' "config:4: unknown setting or invalid syntax: [more]"
+setting 'config = "more"' "config:4: unknown setting or invalid syntax: config"
+setting 'help = true' "config:4: unknown setting or invalid syntax: help"
+setting 'tick-ms = "20#1"' 'config:4: # is not allowed inside quotes: tick-ms = "20#1"'
+setting "snapshot-entries = '#'" "config:4: # is not allowed inside quotes"
 printf "$base; it's a #remark\ntick-ms = \"20\" # \"it's\" one, too\n" >config
 expect 0 'tick-ms=20' check-config config
 printf 'id = 1\nid = 2\npeer = ["1=127.0.0.1:1"]\ndata-dir = "d"\n' >config
-expect 2 "config:2: id: want it once, got 2 after 1 in line 1" check-config config
-expect 2 "config:2: id: want it once, got 2 after 1 in line 1" serve --config config --id 2
+expect 2 "config:2: id: set to 2, but already set to 1 in line 1" check-config config
+expect 2 "config:2: id: set to 2, but already set to 1 in line 1" serve --config config --id 2
 printf 'id = 1\npeer = [ # all of them\n  "1=127.0.0.1:1", # this one\n\n  "2=127.0.0.1:2",\n]\ndata-dir = "d"\nid = 3\n' >config
-expect 2 "config:8: id: want it once, got 3 after 1 in line 1" check-config config
+expect 2 "config:8: id: set to 3, but already set to 1 in line 1" check-config config
 sed -i '$d' config
 expect 0 'peer=["1=127.0.0.1:1", "2=127.0.0.1:2"]' check-config config
-expect 2 "--id 3 included" serve --config config --id 3
-expect 2 "--id 1 included" serve --config config --peer 3=127.0.0.1:3
+expect 2 "including this one (--id 3)" serve --config config --id 3
+expect 2 "including this one (--id 1)" serve --config config --peer 3=127.0.0.1:3
 printf 'id = 1\npeer = ["1=127.0.0.1:1",\n' >config
-expect 2 "config:2: want ] behind the values, got the end of the file" check-config config
+expect 2 "config:2: unterminated list: missing ]" check-config config
 
 expect 2 "FILE is required" check-config
 expect 2 "missing-file" check-config missing-file
-expect 2 "want a file, got a directory" check-config /tmp
-expect 2 "want a file, got a directory" serve --config /tmp
-expect 2 "data-dir: want a path, got none" serve --id 1 --peer 1=127.0.0.1:1
+expect 2 "is a directory, not a config file" check-config /tmp
+expect 2 "is a directory, not a config file" serve --config /tmp
+expect 2 "--data-dir is required" serve --id 1 --peer 1=127.0.0.1:1
 expect 2 "peer 1: want host:port" serve --id 1 --peer 1=127.0.0.1:70000 --data-dir d
 expect 2 "listen: want host:port" serve --id 1 --peer 1=127.0.0.1:1 --listen 127.0.0.1:70000 --data-dir d
 expect 0 "Example" check-config --help

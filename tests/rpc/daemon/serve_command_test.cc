@@ -182,11 +182,11 @@ TEST_F(ServeCommandTest, TakesUpNewSettingsWhileItRuns) {
   Start();
   Configure("log-format = \"json\"\nlog-level = \"warning\"\nsnapshot-log-mib = 128\n");
   process_->Signal(SIGHUP);
-  AwaitLog("snapshot-log-mib=128 counts from the next start on");
+  AwaitLog("snapshot-log-mib=128 takes effect after a restart");
   EXPECT_THAT(Log(), Not(HasSubstr("log-level: done"))) << "which is no warning";
   Configure("log-format = \"json\"\nsnapshot-log-mib = 0\n");
   process_->Signal(SIGHUP);
-  AwaitLog("reload: nothing is changed: ");
+  AwaitLog("reload failed, keeping the current settings: ");
   process_->Signal(SIGTERM);
   EXPECT_EQ(process_->Wait(kPatience), 0) << Log();
   for (const absl::string_view line : absl::StrSplit(Log(), '\n', absl::SkipEmpty())) {

@@ -53,8 +53,9 @@ TEST(StatusChangesTest, NothingIsToldTwice) {
 }
 
 TEST(StatusChangesTest, TheFirstLookTellsLeaderAndMembers) {
-  EXPECT_THAT(Told({}, Leading()), ElementsAre("this replica leads (term 5, entry 70)",
-                                               "members are now voters=(1 2 3)"));
+  EXPECT_THAT(Told({}, Leading()),
+              ElementsAre("this replica is the leader (term 5, commit index 70)",
+                          "membership changed to voters=(1 2 3)"));
 }
 
 TEST(StatusChangesTest, LeadershipIsTold) {
@@ -64,19 +65,19 @@ TEST(StatusChangesTest, LeadershipIsTold) {
   follower.node.peers.clear();
   follower.node.leader = ReplicaId{2};
   EXPECT_THAT(Told(Leading(), follower),
-              ElementsAre("replica 2 at host-2 leads (term 6, entry 70)"));
+              ElementsAre("replica 2 at host-2 is the leader (term 6, commit index 70)"));
   raft::ReplicaStatus lost = follower;
   lost.node.leader = raft::kNoReplica;
-  EXPECT_THAT(Told(follower, lost), ElementsAre("! no replica leads (term 6, entry 70)"));
+  EXPECT_THAT(Told(follower, lost), ElementsAre("! no leader (term 6, commit index 70)"));
 }
 
 TEST(StatusChangesTest, APeerThatFallsSilentIsToldAndWhenItAnswersAgain) {
   raft::ReplicaStatus silent = Leading();
   silent.node.peers[0].recent_active = silent.node.peers[1].recent_active = false;
   EXPECT_THAT(Told(Leading(), silent),
-              ElementsAre("! replica 2 at host-2 does not answer", "! replica 3 does not answer"));
+              ElementsAre("! replica 2 at host-2 is unreachable", "! replica 3 is unreachable"));
   EXPECT_THAT(Told(silent, Leading()),
-              ElementsAre("replica 2 at host-2 answers", "replica 3 answers"));
+              ElementsAre("replica 2 at host-2 is reachable", "replica 3 is reachable"));
 }
 
 TEST(StatusChangesTest, WhoANewLeaderHasNotHeardYetIsNotCalledSilent) {
@@ -90,9 +91,10 @@ TEST(StatusChangesTest, AFullDiskIsToldWithItsDirectory) {
   raft::ReplicaStatus full = Leading();
   full.space.free_bytes = 10 << 20;
   EXPECT_THAT(Told(Leading(), full),
-              ElementsAre("! /data has 10 MiB left, wanted are 64: changes are refused"));
-  EXPECT_THAT(Told(full, Leading()),
-              ElementsAre("/data has 900 MiB left, wanted are 64: changes are taken again"));
+              ElementsAre("! /data has 10 MiB free and the reserve is 64 MiB: rejecting writes"));
+  EXPECT_THAT(
+      Told(full, Leading()),
+      ElementsAre("/data has 900 MiB free and the reserve is 64 MiB: accepting writes again"));
 }
 
 TEST(StatusChangesTest, SnapshotsMembersAndLostDataAreTold) {
@@ -102,17 +104,19 @@ TEST(StatusChangesTest, SnapshotsMembersAndLostDataAreTold) {
   later.node.configuration.learners = {ReplicaId{4}};
   later.node.peers[1].lost_data = true;
   EXPECT_THAT(Told(Leading(), later),
-              ElementsAre("! replica 3 no longer has what it had acknowledged",
-                          "members are now voters=(1 2 3) learners=(4)",
-                          "took a snapshot of everything up to entry 60"));
+              ElementsAre("! replica 3 lost acknowledged log entries",
+                          "membership changed to voters=(1 2 3) learners=(4)",
+                          "took a snapshot at index 60"));
 }
 
 TEST(StatusChangesTest, AReplicaOnAWrongDiskIsToldFromOneThatLostItsOwn) {
   raft::ReplicaStatus lost = Leading();
   lost.node.lost_data = true;
-  EXPECT_THAT(Told(Leading(), lost), ElementsAre(HasSubstr("remove it and add it anew")));
+  EXPECT_THAT(Told(Leading(), lost),
+              ElementsAre(HasSubstr("does not vote; remove it and add a replica with a new ID")));
   lost.node.configuration = {};
-  EXPECT_THAT(Told(Leading(), lost), Contains(HasSubstr("start it with its own data directory")));
+  EXPECT_THAT(Told(Leading(), lost),
+              Contains(HasSubstr("start it with its original data directory")));
 }
 
 TEST(StatusChangesTest, StallIsLoggedWhenItBeginsAndEnds) {

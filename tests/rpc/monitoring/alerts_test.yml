@@ -22,37 +22,37 @@ tests:
         alertname: BlixardReplicaDown
         exp_alerts:
           - exp_labels: {severity: page, job: vms, instance: b}
-            exp_annotations: {summary: "b does not answer"}
+            exp_annotations: {summary: "b is down or unreachable"}
       - {eval_time: 9m, alertname: BlixardNoLeader, exp_alerts: []}
       - eval_time: 13m
         alertname: BlixardNoLeader
         exp_alerts:
           - exp_labels: {severity: page, job: vms}
-            exp_annotations: {summary: "No replica of vms leads: nothing can be placed"}
+            exp_annotations: {summary: "Cluster vms has no leader: writes are unavailable"}
       - {eval_time: 4m, alertname: BlixardPeerSilent, exp_alerts: []}
       - eval_time: 10m
         alertname: BlixardPeerSilent
         exp_alerts:
           - exp_labels: {severity: page, job: vms, peer: 2}
-            exp_annotations: {summary: "Replica 2 does not answer the leader"}
+            exp_annotations: {summary: "Replica 2 is unreachable from the leader"}
       - {eval_time: 4m, alertname: BlixardLostData, exp_alerts: []}
       - eval_time: 7m
         alertname: BlixardLostData
         exp_alerts:
           - exp_labels: {severity: page, job: vms, instance: a}
-            exp_annotations: {summary: "a lacks what it had acknowledged: replace it"}
+            exp_annotations: {summary: "a lost acknowledged log entries: replace it"}
       - {eval_time: 4m, alertname: BlixardDiskFull, exp_alerts: []}
       - eval_time: 8m
         alertname: BlixardDiskFull
         exp_alerts:
           - exp_labels: {severity: page, job: vms, instance: a}
-            exp_annotations: {summary: "The disk of a is short of room: it refuses changes"}
+            exp_annotations: {summary: "The disk of a is almost full: the replica rejects writes"}
       - {eval_time: 8m, alertname: BlixardDiskFillsUp, exp_alerts: []}
       - eval_time: 20m
         alertname: BlixardDiskFillsUp
         exp_alerts:
           - exp_labels: {severity: ticket, job: vms, instance: a}
-            exp_annotations: {summary: "a has 99B left on its disk"}
+            exp_annotations: {summary: "a has 99B of free disk space"}
 
   - name: what can wait
     interval: 1m
@@ -86,7 +86,7 @@ tests:
         alertname: BlixardSlowDisk
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a, stage: store}
-            exp_annotations: {summary: "a takes 200ms to store a batch of its log"}
+            exp_annotations: {summary: "a takes 200ms per log write"}
       - eval_time: 30m
         alertname: BlixardFollowerFarBehind
         exp_alerts:
@@ -96,12 +96,12 @@ tests:
         alertname: BlixardLeaderChangesOften
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a}
-            exp_annotations: {summary: "a saw 15 new leaders within 15 minutes"}
+            exp_annotations: {summary: "a saw 15 leader changes in 15 minutes"}
       - eval_time: 30m
         alertname: BlixardOverloaded
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a, reason: overloaded}
-            exp_annotations: {summary: "a refuses changes: a queue or its disk is full"}
+            exp_annotations: {summary: "a rejects writes: a queue or its disk is full"}
       - {eval_time: 30m, alertname: BlixardSnapshotsFail, exp_alerts: []}
       - eval_time: 45m
         alertname: BlixardSnapshotsFail
@@ -112,7 +112,7 @@ tests:
         alertname: BlixardDescriptorsRunOut
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a}
-            exp_annotations: {summary: "a has 81% of its descriptors open"}
+            exp_annotations: {summary: "a has 81% of its file descriptor limit in use"}
       - eval_time: 30m
         alertname: BlixardCertificateExpires
         exp_alerts:

@@ -105,8 +105,10 @@ TEST_F(HttpServerTest, AnAddressIsOneThatIsFree) {
     return HttpServer::Start({.listen = address}, [](const HttpRequest&) { return HttpAnswer(); })
         .status();
   };
-  EXPECT_THAT(start("nowhere"), StatusIs(absl::StatusCode::kUnavailable, HasSubstr("http: want")));
-  EXPECT_THAT(start(address()), StatusIs(absl::StatusCode::kUnavailable, HasSubstr("http: want")))
+  EXPECT_THAT(start("nowhere"),
+              StatusIs(absl::StatusCode::kUnavailable, HasSubstr("http: cannot listen on")));
+  EXPECT_THAT(start(address()),
+              StatusIs(absl::StatusCode::kUnavailable, HasSubstr("http: cannot listen on")))
       << "somebody has it";
   EXPECT_THAT(start("127.0.0.1:0"), IsOk());
 }

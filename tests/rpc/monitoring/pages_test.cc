@@ -50,7 +50,8 @@ class PagesTest : public ::testing::Test {
 };
 
 TEST_F(PagesTest, ReadinessSaysWhatIsServedAndWhyTheRestIsNot) {
-  EXPECT_EQ(Ask("/readyz").text, "reads: no: the replica starts\nwrites: no: the replica starts\n");
+  EXPECT_EQ(Ask("/readyz").text,
+            "reads: no: the replica is starting\nwrites: no: the replica is starting\n");
   EXPECT_EQ(Ask("/readyz").status, 503u);
   EXPECT_EQ(Ask("/healthz").status, 200u) << "it reads its log";
   Reading reading = Leading();
@@ -60,7 +61,7 @@ TEST_F(PagesTest, ReadinessSaysWhatIsServedAndWhyTheRestIsNot) {
 
   reading.replica.node.leader = raft::ReplicaId{2};
   pages_.Show(reading, kNow);
-  EXPECT_EQ(Ask("/readyz").text, "reads: yes\nwrites: no: replica 2 leads\n");
+  EXPECT_EQ(Ask("/readyz").text, "reads: yes\nwrites: no: replica 2 is the leader\n");
   EXPECT_EQ(Ask("/readyz").status, 200u);
   EXPECT_EQ(Ask("/readyz/writes").status, 503u);
 
@@ -79,7 +80,7 @@ TEST_F(PagesTest, AReplicaThatNoLongerAnswersIsFirstNotReadyAndThenNotAlive) {
   pages_.Show(Leading(), kNow);
   EXPECT_EQ(Ask("/readyz", 5 * kSecond).status, 200u);
   EXPECT_THAT(Ask("/readyz", 6 * kSecond).text,
-              HasSubstr("no: the replica has not answered for 6"));
+              HasSubstr("no: the replica has been unresponsive for 6"));
   EXPECT_EQ(Ask("/readyz", 6 * kSecond).status, 503u);
   EXPECT_EQ(Ask("/healthz", 30 * kSecond).status, 200u);
   EXPECT_EQ(Ask("/healthz", 31 * kSecond).status, 503u);
@@ -88,7 +89,8 @@ TEST_F(PagesTest, AReplicaThatNoLongerAnswersIsFirstNotReadyAndThenNotAlive) {
 TEST_F(PagesTest, WhoStopsIsNotReady) {
   pages_.Show(Leading(), kNow);
   pages_.BeginStop();
-  EXPECT_EQ(Ask("/readyz").text, "reads: no: the replica stops\nwrites: no: the replica stops\n");
+  EXPECT_EQ(Ask("/readyz").text,
+            "reads: no: the replica is shutting down\nwrites: no: the replica is shutting down\n");
   EXPECT_EQ(Ask("/healthz").status, 200u);
 }
 

@@ -95,8 +95,8 @@ TEST_F(TlsTest, TheModeDecidesWhoGetsIn) {
     bool with_certificate;
   };
   ServerTls contradicting = {.files = replicas_.Issue("server", kHere)};
-  EXPECT_THAT(contradicting.Validate(),
-              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("tls: want both or only")));
+  EXPECT_THAT(contradicting.Validate(), StatusIs(absl::StatusCode::kInvalidArgument,
+                                                 HasSubstr("tls: must be \"both\" or \"only\"")));
   for (const Case& one : {Case{TlsMode::kOff, true, false}, Case{TlsMode::kBoth, true, true},
                           Case{TlsMode::kOnly, false, true}}) {
     const auto server = Start(one.mode);
@@ -211,19 +211,19 @@ TEST_F(TlsTest, WrongFilesAreNamed) {
   };
   TlsFiles files = good;
   files.key.clear();
-  refuses(files, "tls-key: want a file");
+  refuses(files, "tls-key: required");
   files.key = Client(clients_, "berta").key;
-  refuses(files, "tls-key: want the key of");
+  refuses(files, "tls-key: the private key in");
   files.key = good.certificate;
-  refuses(files, "tls-key: want a private key in PEM");
+  refuses(files, "tls-key: no unencrypted PEM private key found");
   files = good;
   files.authority = "/no/such.pem";
-  refuses(files, "tls-ca: want a file that can be read, got /no/such.pem: No such file");
+  refuses(files, "tls-ca: cannot read /no/such.pem: No such file");
   files.authority = good.key;
-  refuses(files, "tls-ca: want a certificate in PEM, got none");
+  refuses(files, "tls-ca: no PEM certificate found");
   files = clients_.Issue("late", kHere, -60);
   files.authority = good.authority;
-  refuses(files, "tls-cert: want a certificate that is valid now");
+  refuses(files, "tls-cert: expired or not yet valid");
 }
 
 TEST_F(TlsTest, ATokenIsOneLineAndNeverShown) {
@@ -235,14 +235,14 @@ TEST_F(TlsTest, ATokenIsOneLineAndNeverShown) {
     EXPECT_THAT(files.Validate(), IsOk());
   }
   EXPECT_THAT(TlsFiles{.token = files.token}.Validate(),
-              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("over TLS alone")));
+              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("only sent over TLS")));
   for (const char* const text :
        {"", "\n", "secret secret", "secret\nsecret", "\"secret\"", "secret\xC3\xA9"}) {
     SCOPED_TRACE(text);
     std::ofstream(files.token) << text;
     const absl::Status status = files.Validate();
     EXPECT_THAT(status, StatusIs(absl::StatusCode::kInvalidArgument,
-                                 HasSubstr("token-file: want one token")));
+                                 HasSubstr("token-file: the file must contain one token")));
     EXPECT_THAT(std::string(status.message()), ::testing::Not(HasSubstr("secret")));
   }
 }

@@ -47,8 +47,9 @@ TEST(MessageReaderTest, WhatIsNoMessageIsRefused) {
   const std::string broken("\0\0\0\0\x02\x0A\x7F", 7);
   const std::string packed("\1\0\0\0\x02xx", 7);
   for (const Case& one :
-       {Case{broken, MessageEncoding::kIdentity, grpc::StatusCode::INTERNAL, "want a message"},
-        Case{packed, MessageEncoding::kGzip, grpc::StatusCode::INTERNAL, "was not compressed"},
+       {Case{broken, MessageEncoding::kIdentity, grpc::StatusCode::INTERNAL,
+             "cannot decode the request"},
+        Case{packed, MessageEncoding::kGzip, grpc::StatusCode::INTERNAL, "decompression failed"},
         Case{packed, MessageEncoding::kIdentity, grpc::StatusCode::INTERNAL, "grpc-encoding"},
         Case{packed, MessageEncoding::kUnknown, grpc::StatusCode::UNIMPLEMENTED,
              "grpc-encoding"}}) {

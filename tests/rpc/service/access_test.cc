@@ -95,7 +95,8 @@ TEST(AccessTest, WhoLacksARoleIsToldWhich) {
   const grpc::Status denied = check("/blixard.v1.Placement/RemoveNode", {"blixard:viewer"});
   EXPECT_EQ(denied.error_code(), grpc::StatusCode::PERMISSION_DENIED);
   EXPECT_EQ(denied.error_message(),
-            "/blixard.v1.Placement/RemoveNode: want the role operator, got viewer");
+            "/blixard.v1.Placement/RemoveNode requires the role operator; the caller has the role "
+            "viewer");
   EXPECT_FALSE(check("/blixard.v1.Placement/ListNodes", {"blixard:replica"}).ok())
       << "no name makes a replica";
 }
@@ -149,8 +150,8 @@ TEST(AccessTest, AWrongLineOfTokensIsNamedAndNotRepeated) {
   for (const auto& [text, error] : std::vector<std::pair<std::string, std::string>>{
            {"secret operator anna", "line 1: want the SHA-256 of a token"},
            {"\n" + hash + " replica anna", "line 2: want the SHA-256"},
-           {hash + " operator", "got 2 words"},
-           {hash + " operator a\n" + hash + " viewer b", "line 2: want each token once"}}) {
+           {hash + " operator", "got 2 fields"},
+           {hash + " operator a\n" + hash + " viewer b", "line 2: duplicate token"}}) {
     std::ofstream(path) << text;
     const absl::Status status = AccessTokens::Open(path).status();
     EXPECT_THAT(status.ToString(), AllOf(HasSubstr(error), Not(HasSubstr("secret"))));
@@ -163,7 +164,7 @@ TEST(AccessTest, ATenantsCallerNamesNoOther) {
   EXPECT_TRUE(CheckTenant("blue", "blue").ok());
   EXPECT_TRUE(CheckTenant("default", "").ok());
   EXPECT_EQ(CheckTenant("blue", "").error_message(),
-            "tenant: want blue, the caller's own, got default");
+            "the caller is restricted to tenant \"blue\" and cannot access tenant \"default\"");
   EXPECT_EQ(CheckTenant("blue", "red").error_code(), grpc::StatusCode::PERMISSION_DENIED);
   EXPECT_TRUE(CheckTenant("", std::nullopt).ok());
   for (const char* tenant : {"blue", "all", "default"}) {

@@ -79,7 +79,8 @@ class ForwarderTest : public ::testing::Test, public ServerCall {
 };
 
 TEST_F(ForwarderTest, OldLeaderYieldsNotLeader) {
-  const std::string denied = std::string(kForwardPath) + ": want the role of nobody, got replica";
+  const std::string denied =
+      std::string(kForwardPath) + " is not available to clients; the caller has the role replica";
   EXPECT_TRUE(FindNotLeader(StatusIfLeaderResponds({StatusCode::UNIMPLEMENTED, ""})));
   EXPECT_TRUE(FindNotLeader(StatusIfLeaderResponds({StatusCode::PERMISSION_DENIED, denied})));
   EXPECT_EQ(StatusIfLeaderResponds({StatusCode::PERMISSION_DENIED, "tenant"}).error_code(),

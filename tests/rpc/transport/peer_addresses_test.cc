@@ -33,7 +33,7 @@ TEST(CheckAddressesTest, OnePlaceMayHaveTwoNames) {
     return CheckAddresses({{kSelf, one}, {kTwo, two}});
   };
   EXPECT_EQ(check("127.0.0.1:1", "localhost:1").message(),
-            "peer 2: want an address of its own, got localhost:1, which is that of peer 1");
+            "peer 2: address localhost:1 is already used by peer 1");
   EXPECT_FALSE(check("localhost:1", "[::1]:1").ok());
   EXPECT_TRUE(check("127.0.0.1:1", "localhost:2").ok());
   EXPECT_TRUE(check("127.0.0.1:1", "[::1]:1").ok()) << "two sockets";

@@ -169,10 +169,10 @@ TEST_F(PlacementStateMachineTest, AComparisonWithAnotherDigestIsToldOnceAndChang
   EXPECT_EQ(outcomes[0].code, OutcomeCode::kNotFound);
   Apply(7, {CompareDigest(checkpoint)});
   EXPECT_EQ(machine_.applied_index(), raft::LogIndex{7});
-  EXPECT_THAT(warnings.texts(), testing::ElementsAre(absl::StrCat(
-                                    "replicas differed after entry 4: this one's state digest is ",
-                                    FormatDigest(ours), ", that of the leader then was ",
-                                    FormatDigest(checkpoint.digest))));
+  EXPECT_THAT(warnings.texts(),
+              testing::ElementsAre(absl::StrCat(
+                  "state divergence at log index 4: this replica's digest is ", FormatDigest(ours),
+                  ", the leader's was ", FormatDigest(checkpoint.digest))));
 }
 
 TEST_F(PlacementStateMachineTest, ReplicasAreComparedAtCheckpointsAndNow) {
