@@ -1,21 +1,40 @@
-"""Asks a running cluster for a VM, with nothing but what protoc makes of rpc/proto. README.md has the commands.
+"""Places a VM using only the generated stubs. See docs/calling.md.
 
-Usage: place_vm.py HOST:PORT[,HOST:PORT...]"""
+Usage: place_vm.py HOST:PORT[,HOST:PORT...]
+"""
 import random
 import sys
+import time
 
 import grpc
 from rpc.proto import placement_pb2 as pb
 from rpc.proto.placement_pb2_grpc import PlacementStub
 
-client_id = random.randrange(1, 2**64)
-vm = pb.CreateVmRequest(name="from-python", resources=pb.Resources(vcpu_milli=2000, memory_mib=4096),
-                        request_id=pb.RequestId(client_id=client_id, sequence=1, repeat_seconds=30))
-for endpoint in sys.argv[1].split(",") * 5:  # only the leader takes changes; the id lets each try be safe
+RETRYABLE = (
+    grpc.StatusCode.UNAVAILABLE,
+    grpc.StatusCode.DEADLINE_EXCEEDED,
+    grpc.StatusCode.RESOURCE_EXHAUSTED,
+)
+
+# Any replica accepts the write, and the request ID makes retries idempotent.
+vm = pb.CreateVmRequest(
+    name="from-python",
+    resources=pb.Resources(vcpu_milli=2000, memory_mib=4096),
+    request_id=pb.RequestId(client_id=random.randrange(1, 2**64), sequence=1),
+)
+for endpoint in sys.argv[1].split(",") * 5:
     try:
-        answer = PlacementStub(grpc.insecure_channel(endpoint)).CreateVm(vm, timeout=3)
-        print(vm.name, "is on node", answer.placement.node_id) if answer.HasField("placement") else print(answer)
+        with grpc.insecure_channel(endpoint) as channel:
+            response = PlacementStub(channel).CreateVm(vm, timeout=3)
         break
     except grpc.RpcError as error:
-        if error.code() not in (grpc.StatusCode.FAILED_PRECONDITION, grpc.StatusCode.UNAVAILABLE):
+        if error.code() not in RETRYABLE:
             sys.exit(error.details())
+        time.sleep(0.5)
+else:
+    sys.exit("the cluster is unavailable; the VM may or may not exist")
+
+if response.HasField("placement"):
+    print(vm.name, "is on node", response.placement.node_id)
+else:
+    print(response)
