@@ -13,7 +13,7 @@ strip "$tree"/usr/bin/*
 install -D -m 0644 -t "$tree/lib/systemd/system" "$root/packaging/blixardd.service"
 install -D -m 0644 -t "$tree/etc/blixard" "$root/packaging/blixardd.conf"
 install -D -m 0644 "$root/packaging/blixardctl.completion" "$tree/usr/share/bash-completion/completions/blixardctl"
-install -D -m 0644 -t "$tree/usr/share/doc/blixard" "$root"/docs/{monitoring,operating,scheduler}.md "$root/CHANGELOG.md"
+install -D -m 0644 -t "$tree/usr/share/doc/blixard" "$root"/docs/*.md "$root/CHANGELOG.md"
 install -D -m 0644 -t "$tree/usr/share/doc/blixard/examples" "$root/packaging/alerts.yml"
 
 # manual PROGRAM: its help, with that of all sub-commands, as a page of man.

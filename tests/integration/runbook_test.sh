@@ -1,6 +1,6 @@
 #!/bin/bash
-# Each bad day of docs/operating.md, mended as the page says: its commands are typed as they stand there, on hosts with
-# the page's addresses and folders, in namespaces of their own. Skipped where those are not permitted.
+# Runs the recovery procedures of docs/runbook.md and docs/backup.md as written, with their addresses and directories,
+# in private network and mount namespaces. Skipped where namespaces are not permitted.
 set -u
 if [ "${1:-}" != inside ]; then
   as_root=()
@@ -11,7 +11,7 @@ if [ "${1:-}" != inside ]; then
 fi
 
 root=$TEST_SRCDIR/$TEST_WORKSPACE
-guide=$root/docs/operating.md
+guides=("$root"/docs/{backup,runbook,security,setup}.md)
 export PATH=$root/rpc/cli:$root/rpc/daemon:$PATH
 export BLIXARD_ENDPOINTS=10.0.0.1:7000,10.0.0.2:7000,10.0.0.3:7000
 disk=/var/lib/blixard
@@ -36,12 +36,13 @@ await() {
 
 # What a heading of the guide has under it.
 section() {
-  awk -v heading="$1" '/^#+ / { under = ($0 ~ "^#+ " heading "$"); next } under' "$guide"
+  awk -v heading="$1" '/^#+ / { under = ($0 ~ "^#+ " heading "$"); next } under' "${guides[@]}"
 }
 
 # Its commands, one a line, from blocks and sentences.
 commands_of() {
-  section "$1" | grep -oE '^ *blixard(ctl|d) .*|`blixard(ctl|d) [^`]+`' | sed 's/^ *//; s/`//g'
+  section "$1" | sed -z 's/\\\n *//g' |
+    grep -oE '^ *blixard(ctl|d) .*|`blixard(ctl|d) [^`]+`' | sed 's/^ *//; s/`//g'
 }
 
 # follow HEADING [COMMAND]: types them, up to that one. What serves goes on in the background.
@@ -64,7 +65,7 @@ follow() {
 
 # The settings of the guide for replica 1, as those of replica $1.
 start() {
-  section Settings | sed -n '/^id = /,/^snapshot-log-mib/p' |
+  section Bootstrap | sed -n '/^id = /,/^snapshot-log-mib/p' |
     sed "s/^id = .*/id = $1/; s|^\(data-dir = \).*|\1\"$disk/$1\"|" >"$disk/$1.conf"
   echo "snapshot-entries = 20" >>"$disk/$1.conf"
   blixardd serve --config "$disk/$1.conf" "${@:2}" >>"$disk/log$1" 2>&1 &
@@ -142,7 +143,7 @@ is_well
 stop 1
 lose 2
 lose 3
-follow "Quorum lost for good"
+follow "Permanent quorum loss"
 start 1
 BLIXARD_ENDPOINTS=10.0.0.1:7000 is_well
 
@@ -151,7 +152,7 @@ begin_secured() {
   local id
   for id in "${!running[@]}"; do stop "$id"; done
   rm -rf "${disk:?}"/*
-  section "Certificates and roles" | sed -n '/^openssl req/,/^```/p' | sed '/^```/d' >make-certificates
+  section "Create certificates" | sed -n '/^openssl req/,/^```/p' | sed '/^```/d' >make-certificates
   # shellcheck source=/dev/null
   . ./make-certificates 2>openssl.log || fail "$(cat openssl.log)"
   for id in 2 3; do issue replicas "replica-$id" "IP:10.0.0.$id" 2>>openssl.log; done

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# What docs/operating.md says, done as it says on three new machines with systemd and Debian's packages alone: a cluster
+# Follows the operator guides on three new machines with systemd and Debian's packages alone: a cluster
 # under TLS, what people have imported, a replica replaced, an upgrade, a backup restored.
 set -euo pipefail
 # shellcheck source=tests/outside/new_debian.sh
 . "$TEST_SRCDIR/$TEST_WORKSPACE/tests/outside/new_debian.sh"
 # shellcheck source=tests/outside/machines.sh
 . "$TEST_SRCDIR/$TEST_WORKSPACE/tests/outside/machines.sh"
-guide=$TEST_SRCDIR/$TEST_WORKSPACE/docs/operating.md
+guide=$TEST_SRCDIR/$TEST_WORKSPACE/docs/security.md
 export PATH=$TEST_SRCDIR/$TEST_WORKSPACE/rpc/cli:$PATH
 cd "$TEST_TMPDIR"
 

@@ -1,4 +1,4 @@
-// What the handbook tells an operator to do about a lost disk (docs/operating.md).
+// What the handbook tells an operator to do about a lost disk (docs/runbook.md).
 #ifndef BLIXARD_TESTS_SIMULATION_DISK_OPERATOR_H_
 #define BLIXARD_TESTS_SIMULATION_DISK_OPERATOR_H_
 

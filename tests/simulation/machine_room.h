@@ -60,7 +60,7 @@ class MachineRoom {
   uint32_t size() const { return static_cast<uint32_t>(machines_.size()); }
 
   // Starts what is down. A lost disk is started `blank` only, and only while somebody leads: that
-  // leader finds out what is missing, another one could not (docs/embedding_raft.md, Versions).
+  // leader finds out what is missing, another one could not (docs/raft.md, Lost disks).
   void Restart(uint32_t index, bool blank);
   void PowerOff(uint32_t index, VirtualTime down_for);
   void EndProcess(uint32_t index, VirtualTime down_for);

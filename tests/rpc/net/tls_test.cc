@@ -173,13 +173,13 @@ TEST_F(TlsTest, ABrokenConnectionHarmsNobodyElse) {
   EXPECT_TRUE(IsServed(files));
 }
 
-// What docs/operating.md tells an operator to type.
+// What docs/security.md tells an operator to type.
 TEST_F(TlsTest, TheHandbooksCommandsMakeCertificatesThatAreLetIn) {
   if (std::system("command -v openssl >/dev/null") != 0) GTEST_SKIP() << "no openssl here";
   const std::string folder = directory_.path() + "/handbook";
   std::filesystem::create_directory(folder);
   const std::string handbook = absl::StrCat(std::getenv("TEST_SRCDIR"), "/",
-                                            std::getenv("TEST_WORKSPACE"), "/docs/operating.md");
+                                            std::getenv("TEST_WORKSPACE"), "/docs/security.md");
   const std::string typed =
       absl::StrCat("cd ", folder, " && sed -n '/^openssl req/,/^```/p' ", handbook,
                    " | sed '/^```/d; s/10.0.0.1/127.0.0.1/' | bash -e 2>log");
