@@ -117,7 +117,7 @@ begin
 stop 2
 mv "$disk/2" "$disk/unmounted"
 start 2
-await grep -q "lost" "$disk/log2"
+await grep -q "has an empty data directory" "$disk/log2"
 stop 2
 rm -r "${disk:?}/2"
 mv "$disk/unmounted" "$disk/2"
