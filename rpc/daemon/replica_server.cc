@@ -300,7 +300,8 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
   all->placement_service.emplace(replica, all->state_machine, *all->admission, *all->forwarder,
                                  WatchTimeout(options.replica));
   all->cluster_service.emplace(replica, all->state_machine, find_leader,
-                               raft::WalOptions().segment_bytes, is_open, *all->admission);
+                               raft::WalOptions().segment_bytes, is_open, *all->admission,
+                               [all] { return all->transport->ConnectionErrors(); });
   all->membership_service.emplace(replica, *all->forwarder, find_address, *all->admission);
   all->backup_service.emplace(replica, all->state_machine, *all->admission);
   all->peer_service.emplace(

@@ -178,6 +178,12 @@ void ClusterService::Describe(const raft::ReplicaStatus& status,
   const v1::NotLeader leader = find_leader_();
   response->set_leader_id(leader.leader_id());
   response->set_leader_address(leader.leader_address());
+  if (find_peer_errors_ == nullptr) return;
+  for (const auto& [peer, error] : find_peer_errors_()) {
+    v1::PeerError& added = *response->add_peer_errors();
+    added.set_replica_id(static_cast<uint64_t>(peer));
+    added.set_error(error);
+  }
 }
 
 }  // namespace blixard::rpc

@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <string>
 
 #include "raft/runtime/replica.h"
 #include "raft/runtime/replica_status.h"
@@ -18,17 +20,21 @@ namespace blixard::rpc {
 // replica finishes it.
 class ClusterService {
  public:
+  // Returns the latest connection error of each peer that has one.
+  using FindPeerErrors = std::function<std::map<raft::ReplicaId, std::string>()>;
+
   // `log_file_bytes` is the size of each file of the replica's log. `is_open`: others than programs
   // of this machine reach it without a certificate.
   ClusterService(raft::Replica& replica, const scheduler::PlacementStateMachine& state,
                  std::function<v1::NotLeader()> find_leader, uint64_t log_file_bytes, bool is_open,
-                 Admission& admission)
+                 Admission& admission, FindPeerErrors find_peer_errors = nullptr)
       : replica_(replica),
         state_(state),
         find_leader_(std::move(find_leader)),
         log_file_bytes_(log_file_bytes),
         is_open_(is_open),
-        admission_(admission) {}
+        admission_(admission),
+        find_peer_errors_(std::move(find_peer_errors)) {}
 
   ServiceMethods Methods();  // for GrpcServer
 
@@ -45,6 +51,7 @@ class ClusterService {
   const uint64_t log_file_bytes_;
   const bool is_open_;
   Admission& admission_;
+  const FindPeerErrors find_peer_errors_;
 };
 
 }  // namespace blixard::rpc
