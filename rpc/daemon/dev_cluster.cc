@@ -49,10 +49,10 @@ absl::StatusOr<DevCluster::Replica*> DevCluster::AddReplica() {
   if (!port.ok()) return port.status();
   const uint64_t id = replicas_.size() + 1;
   Replica& replica = replicas_.emplace_back();
-  replica.options = {.replica = {.cluster = raft::ClusterId{1}, .id = raft::ReplicaId{id}},
-                     .listen = port->address(),
+  replica.options = {.listen = port->address(),
                      .data_directory = absl::StrCat(data_directory_, "/replica-", id),
                      .reuse_port = true};
+  replica.options.replica.id = raft::ReplicaId{id};
   replica.port = *std::move(port);
   if (!has_http_) return &replica;
   absl::StatusOr<ReservedPort> http_port = ReservedPort::Take();

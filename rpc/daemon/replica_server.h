@@ -20,7 +20,7 @@ namespace blixard::rpc {
 struct ReplicaServerOptions {
   // Voters and seed are filled in; requests may be as large as a batch of VMs. Planning and tasks
   // are always asynchronous.
-  raft::ReplicaConfig replica = {.cluster = raft::ClusterId{1}};
+  raft::ReplicaConfig replica = {.cluster = raft::ClusterId{1}, .stall_timeout = absl::Seconds(10)};
   std::string listen = {};  // host:port of the gRPC server
   // host:port of every replica, this one included. Those that the log gives an address are found
   // there instead (rpc/transport/peer_addresses.h).
