@@ -210,8 +210,10 @@ void PeerLink::OnSocketEvents(uint32_t events) {
 
 void PeerLink::RecordError(const absl::Status& reason) {
   if (!error_.Set(reason.message(), Clock::now())) return;
-  LOG(WARNING) << "connection to replica " << options_.peer << " at " << options_.address
-               << " failed: " << error_.text();
+  // Replicas start and restart at different times, so a failed connect is routine.
+  LOG_AT_LEVEL(state_ == State::kConnecting ? google::GLOG_INFO : google::GLOG_WARNING)
+      << "connection to replica " << options_.peer << " at " << options_.address
+      << " failed: " << error_.text();
 }
 
 void PeerLink::Break(const absl::Status& reason) {
