@@ -138,9 +138,11 @@ class PlacementClient::Impl {
       const auto stream = endpoint->stub->Watch(&context, request);
       v1::WatchResponse response;
       while (stream->Read(&response)) {
+        // A response that repeats the position only shows that the watch is alive.
+        const bool advances = response.applied_index() > request.after_index();
         request.set_after_index(response.applied_index());
         give_up_at = After(options_.call_timeout);
-        if (visit(response)) continue;
+        if (!advances || visit(response)) continue;
         context.TryCancel();
         stream->Finish();
         return absl::OkStatus();
