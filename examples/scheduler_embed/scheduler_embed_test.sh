@@ -18,10 +18,10 @@ a joined
 b joined
 web-1 runs on a
 web-2 runs on b
-no node of 2 will do: a rule of a group 2
+0 of 2 nodes fit: group rule violation (2)
 web-1 is gone
 web-3 runs on a
-no node of 2 will do: too little vCPU 2; nearest: a
+0 of 2 nodes fit: insufficient vCPU (2); closest to fitting: a
 want a command, a name, vCPUs and GiB
 want node, vm or gone, got stop
 TEXT

@@ -19,8 +19,8 @@ grpc::Status RefusedStatus(const absl::Status& refused) {
 
 grpc::Status UnconfirmedStatus() {
   return {grpc::StatusCode::UNAVAILABLE,
-          "no leader confirmed the read in time; an election may be in progress. Retry, or allow a "
-          "stale read (--stale, CONSISTENCY_STALE)"};
+          "no leader confirmed the read in time; an election may be in progress. Retry here or on "
+          "another replica, or allow a stale read (--stale, CONSISTENCY_STALE)"};
 }
 
 // The others take long enough to need a thread of their own: whoever reads the requests has more

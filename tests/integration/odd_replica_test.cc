@@ -130,7 +130,7 @@ class OddReplicaTest : public ClusterProcesses {
     const std::string log = LogOf(id);
     EXPECT_THAT(log, HasSubstr(absl::StrCat("replica ", id, " differs from the majority (")));
     EXPECT_THAT(log, HasSubstr("in nodes, VMs, requests"));
-    EXPECT_THAT(log, HasSubstr(absl::StrCat("set ", cluster_->members()[id - 1].data_directory,
+    EXPECT_THAT(log, HasSubstr(absl::StrCat("move ", cluster_->members()[id - 1].data_directory,
                                             " aside and replace the replica")));
   }
 

@@ -21,10 +21,15 @@ PeerAddresses Given() { return {kSelf, {{kSelf, "a:1"}, {kTwo, "b:2"}, {kThree, 
 TEST(CheckAddressesTest, EveryReplicaHasOneOfItsOwnWhereOthersReachIt) {
   EXPECT_TRUE(CheckAddresses({{kSelf, "a:1"}, {kTwo, "a:2"}}).ok());
   EXPECT_TRUE(CheckAddresses({{kSelf, "0.0.0.0:1"}}).ok()) << "it is alone";
-  for (const char* bad : {"", "b", "0.0.0.0:1", "a:1", "http://A:1"}) {
+  for (const auto& [bad, reason] : {std::pair("", "want"),
+                                    {"b", "want"},
+                                    {"0.0.0.0:1", "wildcard"},
+                                    {"a:1", "used by peer 1"},
+                                    {"http://A:1", "used by peer 1"}}) {
     const absl::Status status = CheckAddresses({{kSelf, "a:1"}, {kTwo, bad}});
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << bad;
-    EXPECT_THAT(std::string(status.message()), ::testing::StartsWith("peer 2: want"));
+    EXPECT_THAT(std::string(status.message()), ::testing::StartsWith("peer 2: "));
+    EXPECT_THAT(std::string(status.message()), ::testing::HasSubstr(reason));
   }
 }
 
