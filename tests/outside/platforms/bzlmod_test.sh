@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # examples/embedding with Bazel 7, through bazel_dep and a git override. No Bazel registry is contacted: Bazel comes
-# from conda-forge, and its rule sets are unpacked from the packages of Debian 14 (forky).
+# from conda-forge, and its rule sets are unpacked from the packages of Debian 14 (forky). Arguments go to Bazel.
 set -euo pipefail
 # shellcheck source=tests/outside/platforms/platform.sh
 . "$TEST_SRCDIR/$TEST_WORKSPACE/tests/outside/platforms/platform.sh"
@@ -61,4 +61,4 @@ cp -r "$work/blixard/examples/embedding" "$work/program"
 cd "$work/program"
 sed -i "s|/path/to/blixard|$work/blixard|; s|COMMIT|$(git -C "$work/blixard" rev-parse HEAD)|" MODULE.bazel
 bazel7 build --nobuild //... @blixard//:all
-bazel7 test --keep_going //...
+bazel7 test --keep_going "$@" //...
