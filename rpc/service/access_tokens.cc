@@ -26,7 +26,13 @@ std::string HashOf(absl::string_view token) {
 std::optional<std::string> ParseHash(absl::string_view text) {
   const bool is_hex = text.size() == 2 * SHA256_DIGEST_LENGTH &&
                       text.find_first_not_of("0123456789abcdefABCDEF") == absl::string_view::npos;
-  return is_hex ? std::optional(absl::HexStringToBytes(text)) : std::nullopt;
+  if (!is_hex) return std::nullopt;
+#if defined(ABSL_LTS_RELEASE_VERSION) && ABSL_LTS_RELEASE_VERSION < 20240722
+  return absl::HexStringToBytes(text);
+#else
+  std::string bytes;
+  return absl::HexStringToBytes(text, &bytes) ? std::optional(bytes) : std::nullopt;
+#endif
 }
 
 }  // namespace
