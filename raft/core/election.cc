@@ -17,6 +17,8 @@ bool RawNode::HasUnappliedChange() const {
 
 bool RawNode::MustYield() const {
   if (!stalled_) return false;
+  if (!state_.configuration.HasVoter(id()))
+    return true;  // a joining replica has no voters to count
   return !IsQuorum(state_.configuration, [this](ReplicaId voter) { return voter == id(); });
 }
 

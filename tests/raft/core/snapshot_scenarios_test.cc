@@ -375,6 +375,14 @@ TEST(SnapshotScenariosTest, L11_VoterAddedAnewIsFedWithASnapshotOfAfterItsRemova
   EXPECT_TRUE(sends_snapshot());
 }
 
+TEST(SnapshotScenariosTest, StalledReplicaWithoutConfigurationStaysAFollower) {
+  DrivenNode node(ConfigOfOne(), RestoredLog{});
+  node->SetStalled(true);
+  for (int tick = 0; tick < 100; ++tick) node->Tick();
+  node->Campaign();
+  EXPECT_EQ(node->role(), Role::kFollower);
+}
+
 TEST(SnapshotScenariosTest, L11_ReplicaWithoutConfigurationVotesForNobodyAndAsksForASnapshot) {
   DrivenNode node(ConfigOfOne(), RestoredLog{});
   for (int tick = 0; tick < 100; ++tick) node->Tick();
