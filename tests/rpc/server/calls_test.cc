@@ -266,6 +266,9 @@ TEST_F(CallsTest, AStopWithoutGraceLeavesNoCallBehind) {
 TEST_F(CallsTest, WhoFloodsAndNeverReadsIsHeldBackAlone) {
   constexpr size_t kFarTooMuch = size_t{256} << 20;
   const TcpSocket client = ConnectSocket();
+  // A slow build must fill this buffer before the server's TCP_USER_TIMEOUT ends the connection.
+  const int buffer_bytes = 128 << 10;
+  ASSERT_EQ(setsockopt(client.fd(), SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof(buffer_bytes)), 0);
   nghttp2_session_callbacks* callbacks = nullptr;
   ASSERT_EQ(nghttp2_session_callbacks_new(&callbacks), 0);
   nghttp2_option* option = nullptr;
