@@ -128,9 +128,10 @@ class PlacementClient {
     return Ask(std::move(request));
   }
 
-  // Calls `visit` with every response until it returns false, and goes on at another replica when
-  // one ends. Errors: kOutOfRange when the replica that was asked has forgotten what comes next;
-  // kUnavailable when none answers for call_timeout. Not from a callback.
+  // Calls `visit` with every response that advances applied_index until it returns false, and goes
+  // on at another replica when one ends. Errors: kOutOfRange when the replica that was asked has
+  // forgotten what comes next; kUnavailable when none answers for call_timeout. Not from a
+  // callback.
   absl::Status Watch(v1::WatchRequest request,
                      const std::function<bool(const v1::WatchResponse&)>& visit);
 

@@ -66,7 +66,7 @@ struct Refusal {
   NodeId nearest = kNoNode;  // the node that lacks least of an amount, where that is all it lacks
   double lacks = 0;          // as a share of what is wanted
 };
-// "no node of 3 will do: cordoned 1, too little memory 2; nearest: rack1-a"
+// "0 of 2 nodes fit: insufficient vCPU (2); closest to fitting: rack1-a"
 std::string Describe(const Refusal& refusal, const Fleet& fleet);
 absl::string_view MisfitName(Misfit misfit);
 
