@@ -45,7 +45,7 @@ void EnsureConnected(const std::shared_ptr<grpc::Channel>& channel, absl::Durati
       [check, done = std::move(done)](const grpc::Status& ended) {
         const grpc::Status status = check->context.Explain(ended);
         delete check;
-        // Any response will do, including UNIMPLEMENTED.
+        // Any response counts, including UNIMPLEMENTED.
         const bool failed = status.error_code() == grpc::StatusCode::UNAVAILABLE ||
                             status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED;
         done(failed ? status : grpc::Status::OK);
@@ -64,7 +64,7 @@ bool WriteOutcome::HasTimeToRetry(absl::Duration remaining, absl::Duration timeo
 
 std::string WriteOutcome::Describe(const LastAnswer& last_answer) const {
   if (!may_be_applied_) return absl::StrCat("nothing was done; ", last_answer.ToString());
-  // A replica's message speaks for one attempt only.
+  // A replica's message describes one attempt only.
   constexpr char kRejected[] = "this attempt was rejected";
   return absl::StrCat(
       "the outcome is unknown; ",
