@@ -33,13 +33,13 @@ libmimalloc-dev          header:mimalloc.h           allocator of the binaries
 libcli11-dev             header:CLI/CLI.hpp          command lines
 prometheus-cpp-dev       module:prometheus-cpp-core  metrics
 libfmt-dev               module:fmt                  formatting
+libhwy-dev               module:libhwy               SIMD column kernels
 LIST
   [ "${1:-all}" = programs ] || cat <<'LIST'
 clang-19                 program:clang-19            compiler for tests and sanitizers
 libclang-rt-19-dev       -                           sanitizer runtimes and libFuzzer
 lld-19                   -                           linker for clang
 llvm-19                  -                           symbols in sanitizer reports
-libhwy-dev               module:libhwy               SIMD column kernels
 libzstd-dev              module:libzstd              compression of cold cache values
 liblz4-dev               module:liblz4               compression of hot cache values
 libjemalloc-dev          module:jemalloc             --config=jemalloc

@@ -6,7 +6,7 @@
 #include "absl/strings/string_view.h"
 #include "rpc/cli/label_words.h"
 #include "scheduler/core/policies.h"
-#include "scheduler/core/policy_names.h"
+#include "scheduler/model/policy_names.h"
 
 namespace blixard::rpc {
 namespace {

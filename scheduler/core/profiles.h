@@ -1,57 +1,7 @@
-// Labels and taints of nodes, each different set once. There are far fewer sets than nodes, so what
-// an expression says of a set is found out once for all nodes that have it.
+// The public path of state/profiles.h.
 #ifndef BLIXARD_SCHEDULER_CORE_PROFILES_H_
 #define BLIXARD_SCHEDULER_CORE_PROFILES_H_
 
-#include <cstddef>
-#include <cstdint>
-#include <memory>
-#include <vector>
-
-#include "scheduler/core/labels.h"
-#include "scheduler/core/position_index.h"
-#include "scheduler/core/slot_set.h"
-
-namespace blixard::scheduler {
-
-struct Profile {
-  std::vector<Label> labels{};  // sorted by key
-  std::vector<Taint> taints{};  // sorted
-
-  friend bool operator==(const Profile&, const Profile&) = default;
-};
-
-// Numbers are this object's own; one is given again once no node has it. Copies share the sets. Not
-// thread-safe.
-class ProfileTable {
- public:
-  // The number of an equal set; each call is undone by one of Release.
-  uint32_t Hold(Profile profile);
-  void Release(uint32_t number);
-
-  const Profile& at(uint32_t number) const { return *rows_[number].profile; }
-
-  bool Contains(uint32_t number) const { return numbers_.Contains(number); }
-  size_t end() const { return rows_.size(); }  // above every number
-
-  // Differs whenever the number stands for another set than before.
-  uint64_t version(uint32_t number) const { return rows_[number].version; }
-  uint64_t changes() const { return changes_; }  // sets that came or went
-
- private:
-  struct Row {
-    std::shared_ptr<const Profile> profile{};
-    uint64_t version = 0;
-    uint32_t nodes = 0;
-    uint32_t hash = 0;
-  };
-
-  std::vector<Row> rows_;
-  SlotSet numbers_;
-  PositionIndex by_content_;
-  uint64_t changes_ = 0;
-};
-
-}  // namespace blixard::scheduler
+#include "scheduler/state/profiles.h"  // IWYU pragma: export
 
 #endif  // BLIXARD_SCHEDULER_CORE_PROFILES_H_

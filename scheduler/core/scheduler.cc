@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "scheduler/core/policies.h"
+#include "scheduler/model/policies.h"
 
 namespace blixard::scheduler {
 namespace {

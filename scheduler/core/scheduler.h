@@ -20,14 +20,15 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "scheduler/core/chooser.h"
-#include "scheduler/core/demand.h"
-#include "scheduler/core/fleet.h"
-#include "scheduler/core/groups.h"
-#include "scheduler/core/ledger.h"
-#include "scheduler/core/node_spec.h"
-#include "scheduler/core/tenants.h"
-#include "scheduler/core/vm_spec.h"
+#include "scheduler/legacy/chooser.h"
+#include "scheduler/legacy/inventory.h"
+#include "scheduler/model/demand.h"
+#include "scheduler/model/node_spec.h"
+#include "scheduler/model/vm_spec.h"
+#include "scheduler/state/fleet.h"
+#include "scheduler/state/groups.h"
+#include "scheduler/state/ledger.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::scheduler {
 

@@ -1,56 +1,7 @@
-// What somebody asks a VM to be and where it may go.
+// The public path of model/vm_spec.h.
 #ifndef BLIXARD_SCHEDULER_CORE_VM_SPEC_H_
 #define BLIXARD_SCHEDULER_CORE_VM_SPEC_H_
 
-#include <cstddef>
-#include <cstdint>
-#include <string>
-#include <vector>
-
-#include "absl/status/status.h"
-#include "scheduler/core/labels.h"
-#include "scheduler/core/node_spec.h"
-#include "scheduler/core/resources.h"
-
-namespace blixard::scheduler {
-
-inline constexpr uint32_t kWholeDevice = 1000;  // thousandths
-
-// GPUs: `count` whole ones, or a share of a single one. Shares of two devices are never added up.
-struct DeviceWish {
-  uint32_t count = 0;
-  uint32_t share = kWholeDevice;      // thousandths of each; below 1000 only with count 1
-  std::vector<std::string> models{};  // any of these; none: any model
-
-  friend auto operator<=>(const DeviceWish&, const DeviceWish&) = default;
-};
-
-// A node where the expression holds is preferred over one where it does not.
-struct Preference {
-  LabelExpression expression;
-  uint32_t weight = 1;  // 1 to 100, beside those of the VM's other preferences
-
-  friend auto operator<=>(const Preference&, const Preference&) = default;
-};
-
-// What of a request decides which nodes are good for it. Requests that are equal here share what
-// the scheduler found out for one of them, and there are few different ones.
-struct VmSpec {
-  Resources resources{};
-  std::vector<NamedAmount> others{};
-  uint32_t cells = 0;  // 0: wherever in the node; 1: within one NUMA cell; k: evenly over k of them
-  DeviceWish devices{};
-  std::vector<LabelExpression> required{};
-  std::vector<Preference> preferred{};
-  std::vector<Toleration> tolerations{};
-  std::string policy{};  // empty: "balanced"; see policies.h
-
-  friend bool operator==(const VmSpec&, const VmSpec&) = default;
-};
-
-// kInvalidArgument naming field, expectation and value.
-absl::Status ValidateVm(const VmSpec& vm);
-
-}  // namespace blixard::scheduler
+#include "scheduler/model/vm_spec.h"  // IWYU pragma: export
 
 #endif  // BLIXARD_SCHEDULER_CORE_VM_SPEC_H_

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "scheduler/core/demand.h"
-#include "scheduler/core/types.h"
+#include "scheduler/model/demand.h"
+#include "scheduler/model/types.h"
 #include "scheduler/replicated/outcome.h"
 #include "scheduler/replicated/vm_batch.h"
 

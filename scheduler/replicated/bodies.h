@@ -19,7 +19,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "scheduler/core/ledger.h"
 #include "scheduler/replicated/batch_results.h"
 #include "scheduler/replicated/command.h"
 #include "scheduler/replicated/known_needs.h"
@@ -29,6 +28,7 @@
 #include "scheduler/replicated/updates.h"
 #include "scheduler/replicated/vm_batch.h"
 #include "scheduler/replicated/vm_key.h"
+#include "scheduler/state/ledger.h"
 
 namespace blixard::scheduler {
 
@@ -45,7 +45,7 @@ bool HasRoomForANode(const State& state) {
   // A registration that users are shown must have a number that is left.
   constexpr RegistrationId kLast{UINT32_MAX};
   const Fleet& fleet = state.ledger().fleet();
-  const size_t most = state.raised() && state.limits().max_nodes == Inventory::kMaxNodes
+  const size_t most = state.raised() && state.limits().max_nodes == kMaxNodesAtLevel0
                           ? Fleet::kMaxNodes
                           : state.limits().max_nodes;
   return fleet.size() < most && (!state.raised() || fleet.last_registration() < kLast);

@@ -8,9 +8,9 @@
 
 #include "raft/core/types.h"
 #include "raft/runtime/sessions/shared_pages.h"
-#include "scheduler/core/names.h"
-#include "scheduler/core/resources.h"
-#include "scheduler/core/types.h"
+#include "scheduler/model/names.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/types.h"
 
 namespace blixard::scheduler {
 

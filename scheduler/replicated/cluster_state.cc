@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
-#include "scheduler/core/names.h"
+#include "scheduler/model/names.h"
 #include "scheduler/replicated/shown_node.h"
 #include "scheduler/replicated/state_elements.h"
 #include "scheduler/replicated/state_rows.h"
@@ -24,7 +24,7 @@ CountersElement CountersOf(const ClusterState& state) {
 
 ClusterState::ClusterState(const ClusterLimits& limits)
     : limits_(limits), requests_(std::make_unique<RequestTable>(limits.remembered_requests)) {
-  CHECK_LE(limits.max_nodes, Inventory::kMaxNodes);
+  CHECK_LE(limits.max_nodes, kMaxNodesAtLevel0);
   CHECK_LE(limits.max_vms, VmTable::kMaxVms);
 }
 

@@ -17,11 +17,9 @@
 #include "raft/runtime/log_clock.h"
 #include "raft/runtime/remembered_requests.h"
 #include "raft/runtime/sessions/shared_pages.h"
-#include "scheduler/core/ledger.h"
-#include "scheduler/core/names.h"
-#include "scheduler/core/resources.h"
-#include "scheduler/core/slot_set.h"
-#include "scheduler/core/types.h"
+#include "scheduler/model/names.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/types.h"
 #include "scheduler/replicated/change_feed.h"
 #include "scheduler/replicated/command.h"
 #include "scheduler/replicated/definitions.h"
@@ -31,16 +29,19 @@
 #include "scheduler/replicated/request_record.h"
 #include "scheduler/replicated/request_table.h"
 #include "scheduler/replicated/shared_texts.h"
+#include "scheduler/replicated/shown_node.h"
 #include "scheduler/replicated/state_digest.h"
 #include "scheduler/replicated/vm_key.h"
 #include "scheduler/replicated/vm_table.h"
+#include "scheduler/state/ledger.h"
+#include "scheduler/state/slot_set.h"
 
 namespace blixard::scheduler {
 
 // Bounds of the state. They decide outcomes, so they must be the same on every replica.
 struct ClusterLimits {
   // Of this very number there may be Fleet::kMaxNodes from feature level 1 on.
-  size_t max_nodes = Inventory::kMaxNodes;
+  size_t max_nodes = kMaxNodesAtLevel0;
   size_t max_vms = VmTable::kMaxVms;
   size_t remembered_requests = kRequestTableBound;  // below level 1; a leader bounds them above it
 };

@@ -8,10 +8,10 @@
 #include "absl/types/span.h"
 #include "memory_optimization/byte_reader.h"
 #include "memory_optimization/byte_writer.h"
-#include "scheduler/core/tenants.h"
 #include "scheduler/replicated/resources_codec.h"
 #include "scheduler/replicated/terms_codec.h"
 #include "scheduler/replicated/vm_batch.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::scheduler {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "raft/core/types.h"
-#include "scheduler/core/position_index.h"
+#include "scheduler/state/position_index.h"
 
 namespace blixard::scheduler {
 

@@ -13,13 +13,13 @@
 #include <cstdint>
 #include <optional>
 
-#include "scheduler/core/ledger.h"
-#include "scheduler/core/types.h"
+#include "scheduler/model/types.h"
 #include "scheduler/replicated/bodies.h"
 #include "scheduler/replicated/command.h"
 #include "scheduler/replicated/outcome.h"
 #include "scheduler/replicated/shown_node.h"
 #include "scheduler/replicated/vm_key.h"
+#include "scheduler/state/ledger.h"
 
 namespace blixard::scheduler {
 

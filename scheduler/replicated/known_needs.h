@@ -9,9 +9,9 @@
 
 #include "absl/strings/string_view.h"
 #include "memory_optimization/flat_map.h"
-#include "scheduler/core/ledger.h"
-#include "scheduler/core/resources.h"
+#include "scheduler/model/resources.h"
 #include "scheduler/replicated/spec_codec.h"
+#include "scheduler/state/ledger.h"
 
 namespace blixard::scheduler {
 

@@ -10,8 +10,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "scheduler/core/no_fit.h"
-#include "scheduler/core/types.h"
+#include "scheduler/model/no_fit.h"
+#include "scheduler/model/types.h"
 
 namespace blixard::scheduler {
 

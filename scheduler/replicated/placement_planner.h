@@ -14,7 +14,7 @@
 #include "raft/core/types.h"
 #include "raft/runtime/log_clock.h"
 #include "raft/runtime/planner.h"
-#include "scheduler/core/chooser.h"
+#include "scheduler/legacy/chooser.h"
 #include "scheduler/replicated/bodies.h"
 #include "scheduler/replicated/command.h"
 #include "scheduler/replicated/placement_state_machine.h"

@@ -25,11 +25,10 @@
 #include "raft/runtime/log_clock.h"
 #include "raft/runtime/snapshot_stream.h"
 #include "raft/runtime/state_machine.h"
-#include "scheduler/core/labels.h"
-#include "scheduler/core/ledger.h"
-#include "scheduler/core/names.h"
-#include "scheduler/core/resources.h"
-#include "scheduler/core/types.h"
+#include "scheduler/model/labels.h"
+#include "scheduler/model/names.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/types.h"
 #include "scheduler/replicated/bodies.h"
 #include "scheduler/replicated/change_feed.h"
 #include "scheduler/replicated/checkpoint_ring.h"
@@ -38,6 +37,7 @@
 #include "scheduler/replicated/outcome.h"
 #include "scheduler/replicated/state_digest.h"
 #include "scheduler/replicated/vm_key.h"
+#include "scheduler/state/ledger.h"
 
 namespace blixard::scheduler {
 

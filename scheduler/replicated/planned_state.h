@@ -22,11 +22,10 @@
 #include "raft/core/types.h"
 #include "raft/runtime/log_clock.h"
 #include "raft/runtime/repeat_terms.h"
-#include "scheduler/core/ledger.h"
-#include "scheduler/core/names.h"
-#include "scheduler/core/resources.h"
 #include "scheduler/core/scheduler.h"
-#include "scheduler/core/types.h"
+#include "scheduler/model/names.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/types.h"
 #include "scheduler/replicated/cluster_state.h"
 #include "scheduler/replicated/command.h"
 #include "scheduler/replicated/inflight_map.h"
@@ -39,6 +38,7 @@
 #include "scheduler/replicated/vm_batch.h"
 #include "scheduler/replicated/vm_key.h"
 #include "scheduler/replicated/vm_table.h"
+#include "scheduler/state/ledger.h"
 
 namespace blixard::scheduler {
 

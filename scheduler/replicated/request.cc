@@ -5,9 +5,9 @@
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/byte_reader.h"
 #include "memory_optimization/byte_writer.h"
-#include "scheduler/core/tenants.h"
 #include "scheduler/replicated/resources_codec.h"
 #include "scheduler/replicated/terms_codec.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::scheduler {
 namespace {

@@ -13,8 +13,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "raft/runtime/repeat_terms.h"
-#include "scheduler/core/names.h"
-#include "scheduler/core/resources.h"
+#include "scheduler/model/names.h"
+#include "scheduler/model/resources.h"
 
 namespace blixard::scheduler {
 

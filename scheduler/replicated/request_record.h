@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "raft/runtime/remembered_requests.h"
-#include "scheduler/core/names.h"
+#include "scheduler/model/names.h"
 #include "scheduler/replicated/command.h"
 #include "scheduler/replicated/outcome.h"
 #include "scheduler/replicated/vm_batch.h"

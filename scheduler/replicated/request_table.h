@@ -10,9 +10,9 @@
 #include <optional>
 
 #include "raft/runtime/sessions/shared_pages.h"
-#include "scheduler/core/position_index.h"
 #include "scheduler/replicated/outcome.h"
 #include "scheduler/replicated/request.h"
+#include "scheduler/state/position_index.h"
 
 namespace blixard::scheduler {
 

@@ -7,7 +7,7 @@
 
 #include "memory_optimization/byte_reader.h"
 #include "memory_optimization/byte_writer.h"
-#include "scheduler/core/resources.h"
+#include "scheduler/model/resources.h"
 
 namespace blixard::scheduler {
 

@@ -11,7 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "raft/runtime/sessions/reused_rows.h"
 #include "raft/runtime/sessions/shared_pages.h"
-#include "scheduler/core/position_index.h"
+#include "scheduler/state/position_index.h"
 
 namespace blixard::scheduler {
 

@@ -2,12 +2,16 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_SHOWN_NODE_H_
 #define BLIXARD_SCHEDULER_REPLICATED_SHOWN_NODE_H_
 
+#include <cstddef>
 #include <cstdint>
 
-#include "scheduler/core/inventory.h"
-#include "scheduler/core/types.h"
+#include "scheduler/model/node_view.h"
+#include "scheduler/model/types.h"
 
 namespace blixard::scheduler {
+
+// The default of ClusterLimits::max_nodes, which stands for Fleet::kMaxNodes from level 1 on.
+inline constexpr size_t kMaxNodesAtLevel0 = size_t{1} << 17;
 
 // Registered below feature level 1, it keeps the number it had: the row it stands in. Later nodes
 // have their registration, which is above all rows of the others and never given twice. State is

@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/byte_reader.h"
 #include "memory_optimization/byte_writer.h"
-#include "scheduler/core/ledger.h"
-#include "scheduler/core/names.h"
-#include "scheduler/core/policies.h"
-#include "scheduler/core/policy_names.h"
+#include "scheduler/model/names.h"
+#include "scheduler/model/policies.h"
+#include "scheduler/model/policy_names.h"
+#include "scheduler/state/ledger.h"
 
 namespace blixard::scheduler {
 namespace {

@@ -12,11 +12,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "scheduler/core/groups.h"
-#include "scheduler/core/labels.h"
-#include "scheduler/core/node_spec.h"
-#include "scheduler/core/tenants.h"
-#include "scheduler/core/vm_spec.h"
+#include "scheduler/model/labels.h"
+#include "scheduler/model/node_spec.h"
+#include "scheduler/model/vm_spec.h"
+#include "scheduler/state/groups.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::scheduler {
 

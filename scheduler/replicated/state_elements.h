@@ -13,14 +13,14 @@
 #include "absl/types/span.h"
 #include "memory_optimization/byte_writer.h"
 #include "raft/runtime/log_clock.h"
-#include "scheduler/core/ledger.h"
-#include "scheduler/core/types.h"
+#include "scheduler/model/types.h"
 #include "scheduler/replicated/definitions.h"
 #include "scheduler/replicated/outcome.h"
 #include "scheduler/replicated/request_table.h"
 #include "scheduler/replicated/resources_codec.h"
 #include "scheduler/replicated/shared_texts.h"
 #include "scheduler/replicated/state_rows.h"
+#include "scheduler/state/ledger.h"
 
 namespace blixard::scheduler {
 

@@ -5,9 +5,9 @@
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/byte_reader.h"
 #include "memory_optimization/flat_map.h"
-#include "scheduler/core/inventory.h"
-#include "scheduler/core/names.h"
-#include "scheduler/core/resources.h"
+#include "scheduler/model/names.h"
+#include "scheduler/model/node_view.h"
+#include "scheduler/model/resources.h"
 #include "scheduler/replicated/outcome.h"
 #include "scheduler/replicated/resources_codec.h"
 #include "scheduler/replicated/snapshot_buffering.h"
@@ -151,7 +151,7 @@ class StateReader {
 
   size_t MaxNodes() const {
     const size_t most = options_.limits.max_nodes;
-    return timed_ && most == Inventory::kMaxNodes ? Fleet::kMaxNodes : most;
+    return timed_ && most == kMaxNodesAtLevel0 ? Fleet::kMaxNodes : most;
   }
 
   absl::StatusOr<absl::string_view> TakeLong() {

@@ -6,8 +6,8 @@
 #include <cstdint>
 
 #include "memory_optimization/byte_writer.h"
-#include "scheduler/core/resources.h"
-#include "scheduler/core/types.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/types.h"
 #include "scheduler/replicated/resources_codec.h"
 #include "scheduler/replicated/vm_table.h"
 

@@ -4,12 +4,12 @@
 
 #include "absl/types/span.h"
 #include "memory_optimization/byte_writer.h"
-#include "scheduler/core/slot_set.h"
 #include "scheduler/replicated/outcome.h"
 #include "scheduler/replicated/snapshot_buffering.h"
 #include "scheduler/replicated/state_format.h"
 #include "scheduler/replicated/state_rows.h"
 #include "scheduler/replicated/state_snapshot.h"
+#include "scheduler/state/slot_set.h"
 
 namespace blixard::scheduler {
 namespace {

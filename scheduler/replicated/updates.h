@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "scheduler/core/resources.h"
+#include "scheduler/model/resources.h"
 
 namespace blixard::scheduler {
 

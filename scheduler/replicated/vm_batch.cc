@@ -8,7 +8,7 @@
 #include "absl/types/span.h"
 #include "memory_optimization/byte_reader.h"
 #include "memory_optimization/byte_writer.h"
-#include "scheduler/core/names.h"
+#include "scheduler/model/names.h"
 #include "scheduler/replicated/resources_codec.h"
 #include "scheduler/replicated/spec_codec.h"
 

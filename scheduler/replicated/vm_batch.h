@@ -21,10 +21,10 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "scheduler/core/demand.h"
-#include "scheduler/core/inventory.h"
-#include "scheduler/core/resources.h"
-#include "scheduler/core/types.h"
+#include "scheduler/model/demand.h"
+#include "scheduler/model/node_view.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/types.h"
 
 namespace blixard::scheduler {
 

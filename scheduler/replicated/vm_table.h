@@ -12,13 +12,13 @@
 
 #include "absl/strings/string_view.h"
 #include "raft/runtime/sessions/shared_pages.h"
-#include "scheduler/core/demand.h"
-#include "scheduler/core/names.h"
-#include "scheduler/core/position_index.h"
-#include "scheduler/core/resources.h"
-#include "scheduler/core/slot_set.h"
-#include "scheduler/core/types.h"
+#include "scheduler/model/demand.h"
+#include "scheduler/model/names.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/types.h"
 #include "scheduler/replicated/shared_texts.h"
+#include "scheduler/state/position_index.h"
+#include "scheduler/state/slot_set.h"
 
 namespace blixard::scheduler {
 

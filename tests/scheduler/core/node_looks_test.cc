@@ -1,4 +1,4 @@
-#include "scheduler/core/node_looks.h"
+#include "scheduler/legacy/node_looks.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "scheduler/core/rankings.h"
+#include "scheduler/legacy/rankings.h"
 
 #include <gtest/gtest.h>
 
@@ -6,10 +6,10 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "scheduler/core/change_log.h"
 #include "scheduler/core/fleet.h"
 #include "scheduler/core/node_scores.h"
 #include "scheduler/core/policies.h"
+#include "scheduler/state/change_log.h"
 
 namespace blixard::scheduler {
 namespace {

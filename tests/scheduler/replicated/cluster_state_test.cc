@@ -122,7 +122,7 @@ TEST(ClusterStateTest, PartsTellWhatChanged) {
 }
 
 TEST(ClusterStateDeathTest, LimitsBeyondTheTablesStopTheProcess) {
-  EXPECT_DEATH(ClusterState({.max_nodes = Inventory::kMaxNodes + 1}), "max_nodes");
+  EXPECT_DEATH(ClusterState({.max_nodes = kMaxNodesAtLevel0 + 1}), "max_nodes");
   EXPECT_DEATH(ClusterState({.max_vms = VmTable::kMaxVms + 1}), "max_vms");
   EXPECT_DEATH(ClusterState({.remembered_requests = 0}), "bound");
 }

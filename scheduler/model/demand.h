@@ -1,0 +1,65 @@
+// What a VM takes of a node, in numbers, and why a node may not have it.
+#ifndef BLIXARD_SCHEDULER_MODEL_DEMAND_H_
+#define BLIXARD_SCHEDULER_MODEL_DEMAND_H_
+
+#include <array>
+#include <cstdint>
+
+#include "scheduler/model/node_spec.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/types.h"
+#include "scheduler/model/vm_spec.h"
+
+namespace blixard::scheduler {
+
+inline constexpr uint64_t kAnyModel = ~uint64_t{0};
+
+// Made by Fleet::Count from a VmSpec, whose names it gives numbers.
+struct Demand {
+  static constexpr uint16_t kUnknownKind = 0xffff;  // no node has it
+
+  struct Other {
+    uint16_t kind = 0;
+    uint32_t amount = 0;
+  };
+
+  Resources resources{};
+  std::array<Other, kMaxOthers> others{};
+  uint8_t other_count = 0;
+  uint8_t cells = 0;
+  uint8_t devices = 0;
+  uint16_t device_share = kWholeDevice;
+  uint64_t device_models = 0;  // bit i: model i will do
+
+  bool needs_parts() const { return other_count > 0 || cells > 0 || devices > 0; }
+};
+
+// What a VM has of its node beside amounts. Whoever placed it keeps this, to give it back.
+struct Holding {
+  NodeId node = kNoNode;
+  uint16_t devices = 0;  // bit i: the node's device i
+  uint8_t cells = 0;     // bit i: its cell i
+
+  friend bool operator==(const Holding&, const Holding&) = default;
+};
+
+// Why a node does not take a VM: the first that applies, in this order.
+enum class Misfit : uint8_t {
+  kNone = 0,
+  kCordoned = 1,
+  kLabels = 2,  // a required expression does not hold
+  kTaint = 3,   // one that the VM does not tolerate
+  kVcpu = 4,
+  kMemory = 5,
+  kDisk = 6,
+  kOther = 7,    // a named resource
+  kCells = 8,    // no NUMA cell has that much left, or too few have
+  kDevices = 9,  // no GPU of a model that will do has that much left, or too few have
+  kGroup = 10,   // a rule of one of the VM's groups
+  kFilter = 11,  // a filter of the embedding program
+};
+inline constexpr size_t kMisfits = 12;
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_MODEL_DEMAND_H_

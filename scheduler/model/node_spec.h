@@ -1,0 +1,80 @@
+// What somebody says that a node is. Texts are owned: this is the form in which nodes come in and
+// are shown; Fleet keeps what it needs for placement.
+#ifndef BLIXARD_SCHEDULER_MODEL_NODE_SPEC_H_
+#define BLIXARD_SCHEDULER_MODEL_NODE_SPEC_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "scheduler/model/labels.h"
+#include "scheduler/model/resources.h"
+
+namespace blixard::scheduler {
+
+// A countable resource beside vCPU, memory and disk: network ports, licences.
+struct NamedAmount {
+  std::string name;
+  uint32_t amount = 0;
+
+  friend bool operator==(const NamedAmount&, const NamedAmount&) = default;
+};
+
+// One NUMA node.
+struct CellSpec {
+  uint32_t vcpu_milli = 0;
+  uint32_t memory_mib = 0;
+
+  friend bool operator==(const CellSpec&, const CellSpec&) = default;
+};
+
+struct DeviceSpec {
+  std::string model;
+  uint32_t count = 1;
+
+  friend bool operator==(const DeviceSpec&, const DeviceSpec&) = default;
+};
+
+// How much of a resource is promised to VMs, in thousandths of what there is: 2000 = twice.
+struct Overcommit {
+  uint32_t vcpu = 1000;
+  uint32_t memory = 1000;
+  uint32_t disk = 1000;
+
+  friend bool operator==(const Overcommit&, const Overcommit&) = default;
+};
+
+struct NodeSpec {
+  std::string name;
+  Resources capacity{};
+  Overcommit overcommit{};
+  std::vector<NamedAmount> others{};  // capacity as it is promised
+  std::vector<CellSpec> cells{};      // none: the node is one cell; else they add up to `capacity`
+  std::vector<DeviceSpec> devices{};  // GPUs
+  std::vector<Label> labels{};
+  std::vector<Taint> taints{};
+  bool cordoned = false;  // takes no further VM
+
+  friend bool operator==(const NodeSpec&, const NodeSpec&) = default;
+};
+
+inline constexpr size_t kMaxCells = 8;
+inline constexpr size_t kMaxDevices = 16;
+inline constexpr size_t kMaxOthers = 8;  // of a node, and of a VM
+inline constexpr uint32_t kMinOvercommit = 1;
+inline constexpr uint32_t kMaxOvercommit = 100'000;
+
+// kInvalidArgument naming field, expectation and value.
+absl::Status ValidateNode(const NodeSpec& node);
+absl::Status ValidateOthers(absl::string_view field, const std::vector<NamedAmount>& others);
+
+// What of `amount` is promised. Valid specs stay within kMaxAmount.
+inline uint32_t Promised(uint32_t amount, uint32_t overcommit) {
+  return static_cast<uint32_t>(uint64_t{amount} * overcommit / 1000);
+}
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_MODEL_NODE_SPEC_H_

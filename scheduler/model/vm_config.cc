@@ -1,0 +1,46 @@
+#include "scheduler/model/vm_config.h"
+
+namespace blixard::scheduler {
+
+void VmConfig::SetSpec(const VmSpec& from) {
+  // Once all vectors have the right sizes, copy assignment reuses every element.
+  Resize(spec.others, from.others.size());
+  Resize(spec.devices.models, from.devices.models.size());
+  Resize(spec.required, from.required.size());
+  for (size_t i = 0; i < from.required.size(); ++i) {
+    Resize(spec.required[i].values, from.required[i].values.size());
+  }
+  Resize(spec.preferred, from.preferred.size());
+  for (size_t i = 0; i < from.preferred.size(); ++i) {
+    Resize(spec.preferred[i].expression.values, from.preferred[i].expression.values.size());
+  }
+  Resize(spec.tolerations, from.tolerations.size());
+  spec = from;
+  resources = from.resources;
+}
+
+void VmConfig::Reset() noexcept {
+  name.clear();
+  tenant.clear();
+  node.clear();
+  lifetime_s = 0;
+  Resize(labels, 0);
+  Resize(groups, 0);
+  SetSpec({});
+}
+
+memory::Pooled<VmConfig> internal::AcquireScratchVmConfig() {
+  static auto& pool = *new memory::ObjectPool<VmConfig>(
+      "scratch_vm_config",
+      {.min_size = 4, .max_size = 256, .on_exhausted = memory::OnExhausted::kHeap});
+  return pool.Acquire();
+}
+
+memory::Pooled<VmConfig> AcquireVmConfig() {
+  // Never destroyed: static objects of other files may hold some until the end.
+  static auto& pool = *new memory::ObjectPool<VmConfig>(
+      kVmConfigBudget.pool, kVmConfigBudget.Configure({.min_size = 64}));
+  return pool.Acquire();
+}
+
+}  // namespace blixard::scheduler

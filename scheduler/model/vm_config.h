@@ -1,0 +1,84 @@
+// A whole decoded VM request. It is pooled and keeps its capacity, so decoding does not allocate.
+#ifndef BLIXARD_SCHEDULER_MODEL_VM_CONFIG_H_
+#define BLIXARD_SCHEDULER_MODEL_VM_CONFIG_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "memory_optimization/object_pool.h"
+#include "memory_optimization/pool_budget.h"
+#include "scheduler/model/labels.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/vm_spec.h"
+
+namespace blixard::scheduler {
+
+namespace internal {
+
+// Elements removed from a VmConfig's vectors, kept for the heap memory that they own.
+using SpareElements =
+    std::tuple<std::vector<std::string>, std::vector<Label>, std::vector<NamedAmount>,
+               std::vector<LabelExpression>, std::vector<Preference>, std::vector<Toleration>>;
+
+}  // namespace internal
+
+struct VmConfig {
+  std::string name;
+  Resources resources;
+  VmSpec spec{};  // the constraints; `spec.resources` repeats `resources`
+  std::string tenant{};
+  std::vector<std::string> groups{};
+  std::vector<Label> labels{};
+  std::string node{};       // empty: any node
+  uint32_t lifetime_s = 0;  // expected; 0: unknown
+  internal::SpareElements spare{};
+
+  // Resizes a vector of this object without freeing the memory of removed elements. Added elements
+  // have unspecified values: assign every field.
+  template <class T>
+  void Resize(std::vector<T>& elements, size_t size) {
+    std::vector<T>& unused = std::get<std::vector<T>>(spare);
+    for (; elements.size() > size; elements.pop_back())
+      unused.push_back(std::move(elements.back()));
+    for (; elements.size() < size && !unused.empty(); unused.pop_back()) {
+      elements.push_back(std::move(unused.back()));
+    }
+    elements.resize(size);
+  }
+
+  // Copies `from` into a vector of this object, reusing memory.
+  template <class T, class Range>
+  void Assign(std::vector<T>& elements, const Range& from) {
+    Resize(elements, static_cast<size_t>(from.size()));
+    std::copy(from.begin(), from.end(), elements.begin());
+  }
+
+  // Sets `spec` and `resources`, reusing memory.
+  void SetSpec(const VmSpec& from);
+
+  void Reset() noexcept;
+};
+
+inline constexpr std::array kVmConfigLimits = {
+    memory::PoolLimit{.holder = "waiting to be asked for", .objects = 16'384},
+    memory::PoolLimit{.holder = "asked for, not answered yet", .objects = 16'384}};
+inline constexpr memory::PoolBudget kVmConfigBudget{.pool = "vm_config", .limits = kVmConfigLimits};
+
+// From the process-wide pool; empty when kVmConfigBudget is used up. Thread-safe.
+memory::Pooled<VmConfig> AcquireVmConfig();
+
+namespace internal {
+
+// From the service's own pool, which falls back to the heap: applying an entry must not fail.
+memory::Pooled<VmConfig> AcquireScratchVmConfig();
+
+}  // namespace internal
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_MODEL_VM_CONFIG_H_

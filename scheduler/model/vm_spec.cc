@@ -1,0 +1,68 @@
+#include "scheduler/model/vm_spec.h"
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/model/names.h"
+
+namespace blixard::scheduler {
+namespace {
+
+absl::Status CheckDevices(const DeviceWish& wish) {
+  if (wish.count > kMaxDevices) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("devices.count: want at most ", kMaxDevices, ", got ", wish.count));
+  }
+  if (wish.share == 0 || wish.share > kWholeDevice ||
+      (wish.share < kWholeDevice && wish.count > 1)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "devices.share: want 1 to ", kWholeDevice, " thousandths for one GPU, or ", kWholeDevice,
+        " for multiple GPUs, got ", wish.share, " with a count of ", wish.count));
+  }
+  if (wish.models.size() > kMaxDevices) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("devices.models: want at most ", kMaxDevices, ", got ", wish.models.size()));
+  }
+  for (size_t i = 0; i < wish.models.size(); ++i) {
+    absl::Status model =
+        ValidateName({.field = absl::StrCat("devices.models[", i, "]"), .value = wish.models[i]});
+    if (!model.ok()) return model;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckExpressions(const VmSpec& vm) {
+  if (vm.required.size() > kMaxLabels || vm.preferred.size() > kMaxLabels) {
+    return absl::InvalidArgumentError(absl::StrCat("required, preferred: want at most ", kMaxLabels,
+                                                   " each, got ", vm.required.size(), " and ",
+                                                   vm.preferred.size()));
+  }
+  absl::Status status;
+  for (size_t i = 0; i < vm.required.size(); ++i) {
+    status.Update(ValidateExpression(absl::StrCat("required[", i, "]"), vm.required[i]));
+  }
+  for (size_t i = 0; i < vm.preferred.size(); ++i) {
+    const std::string field = absl::StrCat("preferred[", i, "]");
+    status.Update(ValidateExpression(field, vm.preferred[i].expression));
+    const uint32_t weight = vm.preferred[i].weight;
+    if (weight >= 1 && weight <= 100) continue;
+    status.Update(
+        absl::InvalidArgumentError(absl::StrCat(field, ".weight: want 1 to 100, got ", weight)));
+  }
+  return status;
+}
+
+}  // namespace
+
+absl::Status ValidateVm(const VmSpec& vm) {
+  absl::Status status = ValidateResources("resources", vm.resources);
+  status.Update(ValidateOthers("others", vm.others));
+  if (vm.cells > kMaxCells) {
+    status.Update(absl::InvalidArgumentError(
+        absl::StrCat("cells: want at most ", kMaxCells, ", got ", vm.cells)));
+  }
+  status.Update(CheckDevices(vm.devices));
+  status.Update(CheckExpressions(vm));
+  status.Update(ValidateTolerations("tolerations", vm.tolerations));
+  return status;
+}
+
+}  // namespace blixard::scheduler

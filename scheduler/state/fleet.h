@@ -1,0 +1,194 @@
+// The nodes of a cluster with everything that placement asks of them, and what is left on each.
+// Whether a VM fits a node is decided here and nowhere else.
+//
+// Deterministic: the same calls in the same order give the same ids, amounts, cells and devices.
+// Amounts of one node are 32-bit numbers. Copyable. Not thread-safe.
+#ifndef BLIXARD_SCHEDULER_STATE_FLEET_H_
+#define BLIXARD_SCHEDULER_STATE_FLEET_H_
+
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "scheduler/model/demand.h"
+#include "scheduler/model/names.h"
+#include "scheduler/model/node_spec.h"
+#include "scheduler/model/node_view.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/types.h"
+#include "scheduler/model/vm_spec.h"
+#include "scheduler/state/change_log.h"
+#include "scheduler/state/name_numbers.h"
+#include "scheduler/state/node_parts.h"
+#include "scheduler/state/position_index.h"
+#include "scheduler/state/profiles.h"
+#include "scheduler/state/slot_set.h"
+
+namespace blixard::scheduler {
+
+// What a choice looks at, in one cache line.
+struct alignas(64) NodeRoom {
+  static constexpr int32_t kNobody =
+      std::numeric_limits<int32_t>::min();  // free vCPU of a row without a node
+
+  RegistrationId registration = kNoRegistration;
+  // In the order of kDimensions. Free is promised less what VMs have, and below 0 where a running
+  // VM was adopted, or capacity taken away, beyond it: no VM fits then.
+  std::array<int32_t, 3> free = {kNobody, 0, 0};
+  std::array<int32_t, 3> promised{};
+  std::array<float, 3> per_unit{};  // 1 / promised; 0 where nothing is
+  uint32_t profile = 0;
+  uint32_t parts = 0;  // 0: it has none
+  uint32_t vms = 0;
+  uint32_t version = 0;  // changes with everything above
+  bool cordoned = false;
+
+  bool is_node() const { return free[0] != kNobody; }
+  // About how many VMs it has: 0, 1, 2 to 3, 4 to 7, or more.
+  static constexpr uint32_t kMostCrowded = 4;
+  static uint32_t CrowdOf(uint32_t vms) {
+    return std::min(static_cast<uint32_t>(std::bit_width(vms)), kMostCrowded);
+  }
+  uint32_t crowd() const { return CrowdOf(vms); }
+};
+static_assert(sizeof(NodeRoom) == 64);
+
+class Fleet {
+ public:
+  static constexpr size_t kMaxNodes = size_t{1} << 20;
+  // Models of devices that nodes have; as many named resources.
+  static constexpr size_t kMaxNamesOfAKind = NameNumbers::kMax;
+
+  // kInvalidArgument as ValidateNode; kAlreadyExists; kResourceExhausted at a bound. Ids are dense
+  // from 1; the lowest free one is given.
+  absl::StatusOr<NodeId> AddNode(const NodeSpec& node);
+  NodeId next_node_id() const { return IdOfRow(rows_.LowestFree()); }
+
+  // The node of that name becomes as described; its VMs stay, and may then be more than it has room
+  // for. kNotFound; kFailedPrecondition when cells or devices change, or a named resource goes,
+  // while VMs are on the node.
+  absl::Status UpdateNode(const NodeSpec& node);
+  void SetCordoned(NodeId node, bool cordoned);  // CHECKs that it is there
+
+  // kFailedPrecondition while VMs are on it.
+  absl::Status RemoveNode(NodeId node);
+
+  NodeId Find(absl::string_view name) const;  // kNoNode: nobody has the name
+  bool Contains(NodeId node) const {
+    return RowOf(node) < rooms_.size() && rooms_[RowOf(node)].is_node();
+  }
+  NodeSpec spec(NodeId node) const;  // as it was given, labels and taints sorted
+  absl::string_view name(NodeId node) const { return origins_[RowOf(node)].name.view(); }
+  size_t size() const { return rows_.size(); }
+  NodeView view(NodeId node) const;  // CHECKs that it is there; `capacity` as it was given
+  RegistrationId registration(NodeId node) const { return rooms_[RowOf(node)].registration; }
+  RegistrationId last_registration() const { return last_registration_; }
+  NodeId FirstNodeAtOrAfter(NodeId node) const;  // kNoNode: none
+  const SlotSet& taken_rows() const { return rows_; }
+
+  // Puts a node back where it stood, with nothing used, as AddNode does. CHECKs that the id is
+  // free.
+  struct Place {
+    NodeId id = kNoNode;
+    RegistrationId registration = kNoRegistration;
+  };
+  absl::Status RestoreNode(const NodeSpec& node, const Place& place);
+  // Every registration so far; CHECKs that it covers those of the nodes.
+  void RestoreLastRegistration(RegistrationId last);
+
+  // The numbers of what a VM asks for. What no node has gets none and fits nowhere; they change
+  // with names_version().
+  Demand Count(const VmSpec& vm) const;
+  uint64_t names_version() const { return models_.version() + others_.version(); }
+
+  // What a node lacks for a VM of that size: kNone, or kVcpu to kDevices. O(1).
+  Misfit Check(NodeId node, const Demand& demand) const { return CheckRow(RowOf(node), demand); }
+  bool HasAmounts(size_t row, const Resources& want) const {
+    const std::array<int32_t, 3>& free = rooms_[row].free;
+    return free[0] >= static_cast<int32_t>(want.vcpu_milli) &&
+           free[1] >= static_cast<int32_t>(want.memory_mib) &&
+           free[2] >= static_cast<int32_t>(want.disk_gib);
+  }
+  Misfit CheckRow(size_t row, const Demand& demand) const {
+    const NodeRoom& room = rooms_[row];
+    if (room.free[0] < static_cast<int32_t>(demand.resources.vcpu_milli)) return Misfit::kVcpu;
+    if (room.free[1] < static_cast<int32_t>(demand.resources.memory_mib)) return Misfit::kMemory;
+    if (room.free[2] < static_cast<int32_t>(demand.resources.disk_gib)) return Misfit::kDisk;
+    return demand.needs_parts() ? CheckParts(parts(row), demand) : Misfit::kNone;
+  }
+
+  // Takes room for one VM. CHECKs Check.
+  Holding Reserve(NodeId node, const Demand& demand);
+  // The same for a VM that runs there already, whether there is room or not: the node needs the
+  // parts that the VM has, and its VMs together have at most kMaxAmount of everything.
+  bool CanAdopt(NodeId node, const Demand& demand) const;
+  Holding Adopt(NodeId node, const Demand& demand);
+  // Takes just what a VM had there before.
+  void Restore(const Demand& demand, const Holding& holding);
+  // Whether a VM with this demand can have had that.
+  bool CanRestore(const Demand& demand, const Holding& holding) const;
+  // Gives back what one of them took.
+  void Release(const Demand& demand, const Holding& holding);
+
+  // When the last of its VMs is expected to end, as far as somebody said so, in seconds of the
+  // caller's clock; 0: nobody did, or it is empty.
+  uint32_t busy_until(size_t row) const { return busy_until_[row]; }
+  void KeepBusy(NodeId node, uint32_t until) {
+    busy_until_[RowOf(node)] = std::max(busy_until_[RowOf(node)], until);
+  }
+
+  // For choosers. Row i is that of NodeId i + 1; rows() counts also those without a node.
+  size_t rows() const { return rooms_.size(); }
+  const NodeRoom& room(size_t row) const { return rooms_[row]; }
+  const NodeParts& parts(size_t row) const { return parts_[rooms_[row].parts]; }
+  bool has_parts() const { return part_slots_.size() > 0; }  // some node
+  const ProfileTable& profiles() const { return profiles_; }
+  const ChangeLog& log() const { return log_; }  // of rows
+
+  static size_t RowOf(NodeId node) { return static_cast<uint32_t>(node) - 1; }
+  static NodeId IdOfRow(size_t row) { return NodeId{static_cast<uint32_t>(row) + 1}; }
+
+ private:
+  // What is shown, not looked at.
+  struct Origin {
+    InlineName name{};
+    Resources capacity{};
+    Overcommit overcommit{};
+  };
+
+  absl::Status LearnNames(const NodeSpec& node);
+  void CountNames(const NodeParts& parts, bool in_use);
+  void DropUnusedNames();
+  void PutNode(size_t row, const NodeSpec& node, RegistrationId registration);
+  NodeParts MakeParts(const NodeSpec& node) const;
+  void Describe(size_t row, const NodeSpec& node);
+  void SetParts(size_t row, const NodeParts& parts);
+  Holding Take(NodeId node, const Demand& demand);
+  void TakeJust(const Demand& demand, const Holding& holding);
+  void Add(NodeRoom& room, const Resources& resources, int32_t sign);
+  void NoteChange(size_t row);
+
+  SlotSet rows_;
+  PositionIndex by_name_;
+  std::vector<NodeRoom> rooms_;
+  std::vector<Origin> origins_;
+  SlotSet part_slots_;
+  std::vector<NodeParts> parts_ = {NodeParts{}};  // the first is that of nodes without
+  ProfileTable profiles_;
+  NameNumbers models_;
+  NameNumbers others_;
+  std::vector<uint32_t> busy_until_;
+  RegistrationId last_registration_ = kNoRegistration;
+  ChangeLog log_;
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_STATE_FLEET_H_

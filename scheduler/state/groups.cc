@@ -1,0 +1,257 @@
+#include "scheduler/state/groups.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/model/names.h"
+
+namespace blixard::scheduler {
+
+absl::Status ValidateRules(absl::string_view field, const std::vector<GroupRule>& rules) {
+  if (rules.empty() || rules.size() > kMaxGroupRules) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(field, ": want 1 to ", kMaxGroupRules, ", got ", rules.size()));
+  }
+  for (size_t i = 0; i < rules.size(); ++i) {
+    const GroupRule& rule = rules[i];
+    const std::string place = absl::StrCat(field, "[", i, "]");
+    if (rule.kind < GroupRuleKind::kTogether || rule.kind > GroupRuleKind::kSpread) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(place, ".kind: unknown value ", static_cast<int>(rule.kind)));
+    }
+    if (rule.max_skew == 0) {
+      return absl::InvalidArgumentError(absl::StrCat(place, ".max_skew: want 1 or more, got 0"));
+    }
+    if (rule.key.empty()) continue;
+    absl::Status key = ValidateExpression(place, {.key = rule.key, .op = LabelOperator::kExists});
+    if (!key.ok()) return key;
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<GroupTable::GroupId> GroupTable::Define(const Fleet& fleet, absl::string_view name,
+                                                       std::vector<GroupRule> rules) {
+  absl::Status status = ValidateName({.field = "group", .value = name});
+  status.Update(ValidateRules("rules", rules));
+  if (!status.ok()) return status;
+  if (by_name_.contains(name)) {
+    return absl::AlreadyExistsError(absl::StrCat("group \"", name, "\" already exists"));
+  }
+  if (groups_.size() >= kMaxGroups && numbers_.size() >= kMaxGroups) {
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "cannot add group \"", name, "\": the limit of ", kMaxGroups, " groups is reached"));
+  }
+  return Insert(fleet, name, std::move(rules));
+}
+
+GroupTable::GroupId GroupTable::Insert(const Fleet& fleet, absl::string_view name,
+                                       std::vector<GroupRule> rules) {
+  const uint32_t index = numbers_.TakeLowest();
+  if (index >= groups_.size()) groups_.resize(index + 1);
+  Group& group = groups_[index];
+  group = {.name = std::string(name)};
+  for (GroupRule& rule : rules) {
+    const size_t topology = rule.key.empty() ? 0 : UseTopology(fleet, rule.key);
+    group.rules.push_back({.rule = std::move(rule), .topology = topology});
+  }
+  by_name_.emplace(group.name, index);
+  return GroupId{index};
+}
+
+void GroupTable::Erase(GroupId id) {
+  Group& group = groups_[Index(id)];
+  by_name_.erase(group.name);
+  for (const Rule& rule : group.rules) {
+    if (rule.rule.key.empty()) continue;
+    Topology& topology = topologies_[rule.topology];
+    if (--topology.rules == 0) topology = Topology{};
+  }
+  group = Group{};
+  numbers_.Release(static_cast<uint32_t>(id));
+}
+
+absl::Status GroupTable::Remove(absl::string_view name) {
+  const absl::StatusOr<GroupId> group = Find(name);
+  if (!group.ok()) return group.status();
+  if (members(*group) > 0) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "cannot remove group \"", name, "\" while it has ", members(*group), " members"));
+  }
+  Erase(*group);
+  return absl::OkStatus();
+}
+
+void GroupTable::DropIfEmpty(GroupId id) {
+  const Group& group = groups_[Index(id)];
+  if (group.is_own && group.members == 0) Erase(id);
+}
+
+absl::StatusOr<GroupTable::GroupId> GroupTable::Find(absl::string_view name) const {
+  const auto found = by_name_.find(name);
+  if (found == by_name_.end())
+    return absl::NotFoundError(absl::StrCat("group \"", name, "\" not found"));
+  return GroupId{found->second};
+}
+
+float GroupTable::Judge(GroupId id, size_t row) const {
+  const Group& group = groups_[Index(id)];
+  float penalty = 0;
+  for (const Rule& rule : group.rules) penalty += JudgeRule(rule, row);
+  return penalty;
+}
+
+float GroupTable::JudgeRule(const Rule& rule, size_t row) const {
+  const uint32_t domain = DomainOf(rule, row);
+  const float broken = rule.rule.required ? kForbidden : 1.0F;
+  if (domain == kNoDomain) return broken;  // nobody knows where that is
+  const auto found = rule.members.find(domain);
+  const uint32_t here = found == rule.members.end() ? 0 : found->second;
+  switch (rule.rule.kind) {
+    case GroupRuleKind::kTogether:
+      return here > 0 || rule.members.empty() ? 0 : broken;
+    case GroupRuleKind::kApart:
+      return here == 0 ? 0 : broken * static_cast<float>(here);
+    case GroupRuleKind::kSpread: {
+      const uint32_t ahead = here + 1 - std::min(here + 1, Fewest(rule));
+      return ahead <= rule.rule.max_skew ? 0 : broken * static_cast<float>(ahead);
+    }
+  }
+  return 0;
+}
+
+uint32_t GroupTable::Fewest(const Rule& rule) const {
+  const size_t domains = rule.rule.key.empty() ? nodes_ : topologies_[rule.topology].domains.size();
+  return rule.members.size() < domains ? 0 : rule.fewest;
+}
+
+void GroupTable::AddMember(GroupId id, NodeId node) {
+  Group& group = groups_[Index(id)];
+  ++group.members;
+  ++group.nodes[static_cast<uint32_t>(Fleet::RowOf(node))];
+  CountInDomains(group, Fleet::RowOf(node), 1);
+}
+
+void GroupTable::RemoveMember(GroupId id, NodeId node) {
+  Group& group = groups_[Index(id)];
+  const auto here = group.nodes.find(static_cast<uint32_t>(Fleet::RowOf(node)));
+  CHECK(here != group.nodes.end()) << "group " << group.name << " has no member on node " << node;
+  --group.members;
+  if (--here->second == 0) group.nodes.erase(here);
+  CountInDomains(group, Fleet::RowOf(node), -1);
+}
+
+void GroupTable::AddNode(const Fleet& fleet, NodeId node) {
+  ++nodes_;
+  for (Topology& topology : topologies_) {
+    if (topology.rules > 0) EnterNode(fleet, Fleet::RowOf(node), topology);
+  }
+  CountNode(Fleet::RowOf(node), 1);
+}
+
+void GroupTable::RemoveNode(NodeId node) {
+  --nodes_;
+  CountNode(Fleet::RowOf(node), -1);
+  for (Topology& topology : topologies_) {
+    if (topology.rules > 0) LeaveNode(Fleet::RowOf(node), topology);
+  }
+}
+
+void GroupTable::CountNode(size_t row, int32_t sign) {
+  for (Group& group : groups_) {
+    const auto here = group.nodes.find(static_cast<uint32_t>(row));
+    if (here == group.nodes.end()) continue;
+    CountInDomains(group, row, sign * static_cast<int32_t>(here->second));
+  }
+}
+
+void GroupTable::CountInDomains(Group& group, size_t row, int32_t by) {
+  for (Rule& rule : group.rules) {
+    const uint32_t domain = DomainOf(rule, row);
+    if (domain == kNoDomain) continue;
+    const auto members = rule.members.try_emplace(domain, 0).first;
+    const uint32_t before = members->second;
+    const uint32_t after = before + static_cast<uint32_t>(by);
+    members->second = after;
+    if (after == 0) rule.members.erase(members);
+    NoteFewest(rule, {.before = before, .after = after});
+  }
+}
+
+// When the last domain of the lowest count changes, only a look at all of them tells the next one:
+// in a group that is spread evenly that is once for as many members as there are domains.
+void GroupTable::NoteFewest(Rule& rule, const Count& count) {
+  if (count.before > 0 && count.before == rule.fewest) --rule.have_fewest;
+  if (rule.have_fewest > 0 && (count.after == 0 || count.after > rule.fewest)) return;
+  if (rule.have_fewest > 0 && count.after == rule.fewest) {
+    ++rule.have_fewest;
+  } else if (rule.have_fewest > 0) {
+    rule.fewest = count.after;
+    rule.have_fewest = 1;
+  } else {
+    rule.fewest = std::numeric_limits<uint32_t>::max();
+    for (const auto& [domain, members] : rule.members) {
+      if (members < rule.fewest) rule.have_fewest = 0;
+      rule.fewest = std::min(rule.fewest, members);
+      rule.have_fewest += members == rule.fewest ? 1 : 0;
+    }
+  }
+}
+
+size_t GroupTable::UseTopology(const Fleet& fleet, absl::string_view key) {
+  auto found = std::find_if(topologies_.begin(), topologies_.end(), [&](const Topology& topology) {
+    return topology.rules > 0 && topology.key == key;
+  });
+  if (found == topologies_.end()) {
+    found = std::find_if(topologies_.begin(), topologies_.end(),
+                         [](const Topology& topology) { return topology.rules == 0; });
+    if (found == topologies_.end()) found = topologies_.emplace(topologies_.end());
+    found->key = std::string(key);
+    for (NodeId node = fleet.FirstNodeAtOrAfter(kNoNode); node != kNoNode;
+         node = fleet.FirstNodeAtOrAfter(NodeId{static_cast<uint32_t>(node) + 1})) {
+      EnterNode(fleet, Fleet::RowOf(node), *found);
+    }
+  }
+  ++found->rules;
+  return static_cast<size_t>(found - topologies_.begin());
+}
+
+void GroupTable::EnterNode(const Fleet& fleet, size_t row, Topology& topology) {
+  if (row >= topology.domain_of_row.size()) topology.domain_of_row.resize(row + 1, kNoDomain);
+  const Profile& profile = fleet.profiles().at(fleet.room(row).profile);
+  const std::string* value = FindLabel(profile.labels, topology.key);
+  if (value == nullptr) {
+    topology.domain_of_row[row] = kNoDomain;
+    return;
+  }
+  const auto known = topology.values.find(*value);
+  const uint32_t domain =
+      known != topology.values.end() ? known->second : topology.domains.TakeLowest();
+  if (known == topology.values.end()) {
+    topology.values.emplace(*value, domain);
+    if (domain >= topology.nodes_in.size()) {
+      topology.nodes_in.resize(domain + 1);
+      topology.value_of.resize(domain + 1);
+    }
+    topology.value_of[domain] = *value;
+  }
+  ++topology.nodes_in[domain];
+  topology.domain_of_row[row] = domain;
+}
+
+void GroupTable::LeaveNode(size_t row, Topology& topology) {
+  const uint32_t domain = std::exchange(topology.domain_of_row[row], kNoDomain);
+  if (domain == kNoDomain || --topology.nodes_in[domain] > 0) return;
+  topology.values.erase(topology.value_of[domain]);
+  topology.value_of[domain].clear();
+  topology.domains.Release(domain);
+}
+
+uint32_t GroupTable::DomainOf(const Rule& rule, size_t row) const {
+  if (rule.rule.key.empty()) return static_cast<uint32_t>(row);
+  return topologies_[rule.topology].domain_of_row[row];
+}
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,133 @@
+// Groups of VMs, with rules on where their members may be beside each other. Counted for each group
+// and domain: nobody ever looks for the other members.
+#ifndef BLIXARD_SCHEDULER_STATE_GROUPS_H_
+#define BLIXARD_SCHEDULER_STATE_GROUPS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "memory_optimization/flat_map.h"
+#include "scheduler/state/fleet.h"
+#include "scheduler/state/slot_set.h"
+
+namespace blixard::scheduler {
+
+enum class GroupRuleKind : uint8_t {
+  kTogether = 1,  // all members in one domain; the first decides which
+  kApart = 2,     // one member in a domain
+  kSpread = 3,    // no domain has more than max_skew members more than the one that has fewest
+};
+
+struct GroupRule {
+  GroupRuleKind kind = GroupRuleKind::kApart;
+  std::string key{};      // domains are the values of this label of nodes; empty: the nodes
+  uint32_t max_skew = 1;  // kSpread
+  bool required = true;   // else a node that breaks the rule is taken when nothing else fits
+
+  friend bool operator==(const GroupRule&, const GroupRule&) = default;
+};
+
+inline constexpr size_t kMaxGroupRules = 8;
+inline constexpr size_t kMaxGroups = size_t{1} << 16;
+
+absl::Status ValidateRules(absl::string_view field, const std::vector<GroupRule>& rules);
+
+// Copyable. Not thread-safe.
+class GroupTable {
+ public:
+  enum class GroupId : uint32_t {};
+
+  // kInvalidArgument; kAlreadyExists; kResourceExhausted past kMaxGroups.
+  absl::StatusOr<GroupId> Define(const Fleet& fleet, absl::string_view name,
+                                 std::vector<GroupRule> rules);
+  // For groups of the program's own, whose names users cannot give: `rules()` makes them when there
+  // is none, and DropIfEmpty undoes it.
+  template <class Rules>
+  GroupId FindOrDefine(const Fleet& fleet, const std::string& name, const Rules& rules) {
+    const auto found = by_name_.find(name);
+    if (found != by_name_.end()) return GroupId{found->second};
+    const GroupId group = Insert(fleet, name, rules());
+    groups_[Index(group)].is_own = true;
+    return group;
+  }
+  void DropIfEmpty(GroupId group);
+  // kFailedPrecondition while it has members; kNotFound.
+  absl::Status Remove(absl::string_view name);
+  absl::StatusOr<GroupId> Find(absl::string_view name) const;  // kNotFound
+  absl::string_view name(GroupId group) const { return groups_[Index(group)].name; }
+  uint32_t members(GroupId group) const { return groups_[Index(group)].members; }
+
+  void AddMember(GroupId group, NodeId node);
+  void RemoveMember(GroupId group, NodeId node);
+
+  // Behind each node that joins, and before one goes. Around a change of labels both: the members
+  // there move to the node's new domains.
+  void AddNode(const Fleet& fleet, NodeId node);
+  void RemoveNode(NodeId node);
+
+  // What the rules of a group say of a further member on the node of `row`: 0 = nothing against it;
+  // kForbidden = a required rule; else a penalty for those that are not, 1 and more.
+  static constexpr float kForbidden = std::numeric_limits<float>::infinity();
+  float Judge(GroupId group, size_t row) const;
+
+ private:
+  static constexpr uint32_t kNoDomain = std::numeric_limits<uint32_t>::max();
+
+  // The values of one label key, numbered.
+  struct Topology {
+    std::string key{};
+    uint32_t rules = 0;  // that use it; 0: this place is free
+    memory::FlatMap<std::string, uint32_t> values{};
+    std::vector<std::string> value_of{};  // by domain
+    std::vector<uint32_t> nodes_in{};     // by domain
+    SlotSet domains{};                    // that have nodes
+    std::vector<uint32_t> domain_of_row{};
+  };
+  struct Rule {
+    GroupRule rule{};
+    size_t topology = 0;
+    memory::FlatMap<uint32_t, uint32_t> members{};  // of each domain that has any
+    uint32_t fewest = 0;                            // of those
+    uint32_t have_fewest = 0;                       // domains
+  };
+  struct Group {
+    std::string name{};
+    std::vector<Rule> rules{};
+    memory::FlatMap<uint32_t, uint32_t> nodes{};  // members on each row that has any
+    uint32_t members = 0;
+    bool is_own = false;  // the program's
+  };
+
+  static size_t Index(GroupId group) { return static_cast<uint32_t>(group); }
+  GroupId Insert(const Fleet& fleet, absl::string_view name, std::vector<GroupRule> rules);
+  void Erase(GroupId group);
+  size_t UseTopology(const Fleet& fleet, absl::string_view key);
+  static void EnterNode(const Fleet& fleet, size_t row, Topology& topology);
+  static void LeaveNode(size_t row, Topology& topology);
+  uint32_t DomainOf(const Rule& rule, size_t row) const;
+  uint32_t Fewest(const Rule& rule) const;
+  float JudgeRule(const Rule& rule, size_t row) const;
+  void CountNode(size_t row, int32_t sign);
+  void CountInDomains(Group& group, size_t row, int32_t by);
+  struct Count {
+    uint32_t before;
+    uint32_t after;
+  };
+  static void NoteFewest(Rule& rule, const Count& count);  // of a domain that changed
+
+  std::vector<Topology> topologies_;
+  std::vector<Group> groups_;
+  SlotSet numbers_;
+  memory::FlatMap<std::string, uint32_t> by_name_;
+  uint32_t nodes_ = 0;
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_STATE_GROUPS_H_

@@ -1,0 +1,164 @@
+#include "scheduler/state/ledger.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/model/policy_names.h"
+
+namespace blixard::scheduler {
+namespace {
+
+// The tenant's VMs of one policy as a group, none of whose rules is required.
+std::vector<GroupRule> RulesFor(Policy::Tenant tenant) {
+  const GroupRuleKind kind =
+      tenant == Policy::Tenant::kTogether ? GroupRuleKind::kTogether : GroupRuleKind::kSpread;
+  std::vector<GroupRule> rules;
+  for (const absl::string_view key : {kZoneLabel, kRackLabel}) {
+    rules.push_back({.kind = kind, .key = std::string(key), .required = false});
+  }
+  if (kind == GroupRuleKind::kSpread) rules.push_back({.kind = kind, .required = false});
+  return rules;
+}
+
+}  // namespace
+
+absl::StatusOr<NodeId> Ledger::AddNode(const NodeSpec& node) {
+  absl::StatusOr<NodeId> id = fleet_.AddNode(node);
+  if (id.ok()) groups_.AddNode(fleet_, *id);
+  return id;
+}
+
+absl::Status Ledger::UpdateNode(const NodeSpec& node) {
+  const NodeId id = fleet_.Find(node.name);
+  if (id == kNoNode) return fleet_.UpdateNode(node);
+  groups_.RemoveNode(id);
+  absl::Status status = fleet_.UpdateNode(node);
+  groups_.AddNode(fleet_, id);
+  return status;
+}
+
+absl::Status Ledger::RemoveNode(NodeId node) {
+  absl::Status status = fleet_.RemoveNode(node);
+  if (status.ok()) groups_.RemoveNode(node);
+  return status;
+}
+
+absl::Status Ledger::RestoreNode(const NodeSpec& node, const Fleet::Place& place) {
+  absl::Status status = fleet_.RestoreNode(node, place);
+  if (status.ok()) groups_.AddNode(fleet_, place.id);
+  return status;
+}
+
+absl::Status Ledger::SetQuota(absl::string_view tenant, TenantQuota quota) {
+  if (absl::Status valid = ValidateQuota("quota", quota); !valid.ok()) return valid;
+  const absl::StatusOr<TenantTable::TenantId> id = tenants_.FindOrAdd(tenant);
+  if (!id.ok()) return id.status();
+  tenants_.SetQuota(*id, std::move(quota));
+  tenants_.DropIfIdle(*id);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Claim> Ledger::Resolve(const VmRequest& request) {
+  absl::StatusOr<Claim> claim = ResolveNames(request);
+  if (claim.ok()) claim->demand = fleet_.Count(request.vm);
+  return claim;
+}
+
+absl::StatusOr<Claim> Ledger::ResolveNames(const VmRequest& request) {
+  if (request.groups.size() > kMaxGroupsOfAVm) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("groups: want at most ", kMaxGroupsOfAVm, ", got ", request.groups.size()));
+  }
+  const Policy* policy = FindPolicy(request.vm.policy);
+  if (policy == nullptr) {
+    return UnknownPolicyError(request.vm.policy);
+  }
+  Claim claim = {.vm = &request.vm, .until = request.until};
+  for (const std::string& name : request.groups) {
+    const absl::StatusOr<GroupTable::GroupId> group = groups_.Find(name);
+    if (!group.ok()) return group.status();
+    if (std::count(claim.groups.begin(), claim.groups.begin() + claim.group_count, *group) > 0) {
+      return absl::InvalidArgumentError(absl::StrCat("groups: duplicate group \"", name, "\""));
+    }
+    claim.groups[claim.group_count++] = *group;
+  }
+  const absl::StatusOr<TenantTable::TenantId> tenant = tenants_.FindOrAdd(request.tenant);
+  if (!tenant.ok()) return tenant.status();
+  claim.tenant = *tenant;
+  if (policy->tenant != Policy::Tenant::kIgnored) AddPolicyGroup(*policy, claim);
+  return claim;
+}
+
+// Its name is none that users could give.
+void Ledger::AddPolicyGroup(const Policy& policy, Claim& claim) {
+  group_name_.clear();
+  absl::StrAppend(&group_name_, tenants_.at(claim.tenant).name, "/", policy.name);
+  claim.groups[claim.group_count++] =
+      groups_.FindOrDefine(fleet_, group_name_, [&] { return RulesFor(policy.tenant); });
+}
+
+void Ledger::Drop(const Claim& claim) {
+  for (size_t i = 0; i < claim.group_count; ++i) groups_.DropIfEmpty(claim.groups[i]);
+  tenants_.DropIfIdle(claim.tenant);
+}
+
+Misfit Ledger::Check(const Claim& claim, NodeId node) const {
+  const Misfit misfit = fleet_.Check(node, claim.demand);
+  if (misfit != Misfit::kNone || claim.group_count == 0) return misfit;
+  return GroupPenalty(claim, Fleet::RowOf(node)) == GroupTable::kForbidden ? Misfit::kGroup
+                                                                           : Misfit::kNone;
+}
+
+Holding Ledger::Enter(const Claim& claim, NodeId node) {
+  const Holding holding = fleet_.Reserve(node, claim.demand);
+  Count(claim, holding);
+  return holding;
+}
+
+Holding Ledger::Adopt(const Claim& claim, NodeId node) {
+  const Holding holding = fleet_.Adopt(node, claim.demand);
+  Count(claim, holding);
+  return holding;
+}
+
+void Ledger::Restore(const Claim& claim, const Holding& holding) {
+  fleet_.Restore(claim.demand, holding);
+  Count(claim, holding);
+}
+
+void Ledger::Count(const Claim& claim, const Holding& holding) {
+  tenants_.Add(claim.tenant, *claim.vm);
+  NoteOnNode(claim, holding.node);
+}
+
+void Ledger::Uncount(const Claim& claim, const Holding& holding) {
+  for (size_t i = 0; i < claim.group_count; ++i) {
+    groups_.RemoveMember(claim.groups[i], holding.node);
+  }
+  tenants_.Remove(claim.tenant, *claim.vm);
+  fleet_.Release(claim.demand, holding);
+}
+
+void Ledger::Leave(const Claim& claim, const Holding& holding) {
+  Uncount(claim, holding);
+  Drop(claim);
+}
+
+Ledger::Changed Ledger::Change(const Claim& from, const Holding& holding, const Claim& to) {
+  Uncount(from, holding);
+  Changed changed = {.misfit = Check(to, holding.node),
+                     .excess = tenants_.FindExcess(to.tenant, *to.vm),
+                     .holding = holding};
+  if (changed.ok()) {
+    changed.holding = Enter(to, holding.node);
+  } else {
+    Restore(from, holding);
+  }
+  Drop(from);
+  Drop(to);
+  return changed;
+}
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,133 @@
+// Who has what: the nodes, the groups and the tenants, and what the VMs that are placed have of
+// them. Deterministic: the same calls in the same order allow the same, on every replica.
+#ifndef BLIXARD_SCHEDULER_STATE_LEDGER_H_
+#define BLIXARD_SCHEDULER_STATE_LEDGER_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "scheduler/model/demand.h"
+#include "scheduler/model/node_spec.h"
+#include "scheduler/model/policies.h"
+#include "scheduler/model/vm_spec.h"
+#include "scheduler/state/fleet.h"
+#include "scheduler/state/groups.h"
+#include "scheduler/state/tenants.h"
+
+namespace blixard::scheduler {
+
+inline constexpr size_t kMaxGroupsOfAVm = 4;
+
+// A VM as it is asked for. Nothing is owned.
+struct VmRequest {
+  const VmSpec& vm;
+  absl::string_view tenant{};              // empty: "default"
+  absl::Span<const std::string> groups{};  // of which it becomes a member
+  absl::string_view node{};                // empty: any; else this one, if it will do
+  uint32_t until = 0;  // when it is expected to end, in seconds of the caller's clock; 0: not known
+};
+
+// What a VM counts for, by number. `vm` points to the spec of the request.
+struct Claim {
+  const VmSpec* vm = nullptr;
+  Demand demand{};
+  TenantTable::TenantId tenant{};
+  uint32_t until = 0;
+  uint32_t group_count = 0;
+  std::array<GroupTable::GroupId, kMaxGroupsOfAVm + 1> groups{};  // the last for its policy
+};
+
+// Copyable. Not thread-safe.
+class Ledger {
+ public:
+  // As Fleet's.
+  absl::StatusOr<NodeId> AddNode(const NodeSpec& node);
+  absl::Status UpdateNode(const NodeSpec& node);
+  void SetCordoned(NodeId node, bool cordoned) { fleet_.SetCordoned(node, cordoned); }
+  absl::Status RemoveNode(NodeId node);
+  absl::Status RestoreNode(const NodeSpec& node, const Fleet::Place& place);
+  void RestoreLastRegistration(RegistrationId last) { fleet_.RestoreLastRegistration(last); }
+
+  absl::Status DefineGroup(absl::string_view name, std::vector<GroupRule> rules) {
+    return groups_.Define(fleet_, name, std::move(rules)).status();
+  }
+  absl::Status RemoveGroup(absl::string_view name) { return groups_.Remove(name); }
+  absl::Status SetQuota(absl::string_view tenant, TenantQuota quota);
+
+  // Looks names up. kInvalidArgument; kNotFound: a group; kResourceExhausted: there are as many
+  // tenants as may be. Whoever does not Enter it calls Drop.
+  absl::StatusOr<Claim> Resolve(const VmRequest& request);
+  // The same without `demand`, for those who know it.
+  absl::StatusOr<Claim> ResolveNames(const VmRequest& request);
+  void Drop(const Claim& claim);
+
+  // What keeps the VM from the node: kNone, kVcpu to kDevices, or kGroup for a rule that is
+  // required.
+  Misfit Check(const Claim& claim, NodeId node) const;
+  // What rules that are not required say against it.
+  float GroupPenalty(const Claim& claim, size_t row) const {
+    float penalty = 0;
+    for (size_t i = 0; i < claim.group_count; ++i) penalty += groups_.Judge(claim.groups[i], row);
+    return penalty;
+  }
+
+  // The VM is on the node from now on. CHECKs that its demand has room there.
+  Holding Enter(const Claim& claim, NodeId node);
+  // As many VMs like it, each in the row that is named; calls `placed(holding)` for each.
+  template <class Placed>
+  void EnterAlike(const Claim& claim, absl::Span<const uint32_t> rows, const Placed& placed) {
+    tenants_.Add(claim.tenant, *claim.vm, rows.size());
+    for (const uint32_t row : rows) {
+      const Holding holding = fleet_.Reserve(Fleet::IdOfRow(row), claim.demand);
+      NoteOnNode(claim, holding.node);
+      placed(holding);
+    }
+  }
+  // The same for one that runs there already; CHECK Fleet::CanAdopt.
+  Holding Adopt(const Claim& claim, NodeId node);
+  // Just what it had before.
+  void Restore(const Claim& claim, const Holding& holding);
+  // Undoes one of them.
+  void Leave(const Claim& claim, const Holding& holding);
+
+  // The VM becomes another on its node, unless something keeps it from that: then all is as before.
+  struct Changed {
+    Misfit misfit = Misfit::kNone;
+    std::optional<QuotaExcess> excess{};
+    Holding holding{};  // from now on
+
+    bool ok() const { return misfit == Misfit::kNone && !excess; }
+  };
+  Changed Change(const Claim& from, const Holding& holding, const Claim& to);
+
+  const Fleet& fleet() const { return fleet_; }
+  const GroupTable& groups() const { return groups_; }
+  const TenantTable& tenants() const { return tenants_; }
+
+ private:
+  void AddPolicyGroup(const Policy& policy, Claim& claim);
+  void Count(const Claim& claim, const Holding& holding);
+  void NoteOnNode(const Claim& claim, NodeId node) {
+    if (claim.until > 0) fleet_.KeepBusy(node, claim.until);
+    for (size_t i = 0; i < claim.group_count; ++i) groups_.AddMember(claim.groups[i], node);
+  }
+  void Uncount(const Claim& claim, const Holding& holding);
+
+  Fleet fleet_;
+  GroupTable groups_;
+  TenantTable tenants_;
+  std::string group_name_;  // keeps its room
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_STATE_LEDGER_H_

@@ -1,0 +1,33 @@
+#include "scheduler/state/name_numbers.h"
+
+#include "absl/strings/str_cat.h"
+
+namespace blixard::scheduler {
+
+uint32_t NameNumbers::Find(absl::string_view name) const {
+  uint32_t number = 0;
+  while (number < kMax && names_[number] != name) ++number;
+  return number;
+}
+
+absl::Status NameNumbers::Learn(absl::string_view kind, absl::string_view name) {
+  if (Find(name) != kNone) return absl::OkStatus();
+  const uint32_t free = Find("");
+  if (free == kNone) {
+    return absl::ResourceExhaustedError(absl::StrCat("cannot add \"", name, "\": the limit of ",
+                                                     kMax, " distinct ", kind, " is reached"));
+  }
+  names_[free] = std::string(name);
+  ++version_;
+  return absl::OkStatus();
+}
+
+void NameNumbers::DropUnused() {
+  for (uint32_t number = 0; number < kMax; ++number) {
+    if (uses_[number] > 0 || names_[number].empty()) continue;
+    names_[number].clear();
+    ++version_;
+  }
+}
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,62 @@
+#include "scheduler/state/profiles.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "scheduler/model/names.h"
+
+namespace blixard::scheduler {
+namespace {
+
+// Of all texts with their lengths, so that no two sets look alike.
+uint32_t HashOf(const Profile& profile) {
+  std::string bytes;
+  const auto add = [&](const std::string& text) {
+    bytes.append(std::to_string(text.size())).append(":").append(text);
+  };
+  for (const Label& label : profile.labels) {
+    add(label.key);
+    add(label.value);
+  }
+  for (const Taint& taint : profile.taints) {
+    bytes.push_back(static_cast<char>(taint.effect));
+    add(taint.key);
+    add(taint.value);
+  }
+  return HashName(bytes);
+}
+
+}  // namespace
+
+uint32_t ProfileTable::Hold(Profile profile) {
+  std::sort(profile.labels.begin(), profile.labels.end());
+  std::sort(profile.taints.begin(), profile.taints.end());
+  const uint32_t hash = HashOf(profile);
+  uint32_t number =
+      by_content_.Find(hash, [&](uint32_t other) { return *rows_[other].profile == profile; });
+  if (number == PositionIndex::kNotFound) {
+    number = numbers_.TakeLowest();
+    if (number >= rows_.size()) rows_.resize(number + 1);
+    rows_[number] = {.profile = std::make_shared<const Profile>(std::move(profile)),
+                     .version = ++changes_,
+                     .nodes = 0,
+                     .hash = hash};
+    by_content_.Insert({.hash = hash, .position = number});
+  }
+  ++rows_[number].nodes;
+  return number;
+}
+
+void ProfileTable::Release(uint32_t number) {
+  CHECK_GT(rows_[number].nodes, 0u) << "profile " << number;
+  if (--rows_[number].nodes > 0) return;
+  by_content_.Erase({.hash = rows_[number].hash, .position = number});
+  numbers_.Release(number);
+  ++changes_;
+  rows_[number].profile = nullptr;
+}
+
+}  // namespace blixard::scheduler
