@@ -39,8 +39,10 @@ absl::Status CheckCount(absl::string_view field, size_t count) {
       absl::StrCat(field, ": want at most ", kMaxLabels, ", got ", count));
 }
 
-std::string At(absl::string_view field, size_t place) {
-  return absl::StrCat(field, "[", place, "]");
+// Prefixes an error with "<field>[index]". Field paths are built only on failure, so that
+// validating a valid request does not allocate.
+absl::Status InElement(absl::string_view field, size_t index, const absl::Status& error) {
+  return {error.code(), absl::StrCat(field, "[", index, "]", error.message())};
 }
 
 bool Compares(const std::string& have, const LabelExpression& expression) {
@@ -122,13 +124,14 @@ bool Tolerates(absl::Span<const Toleration> tolerations, const Taint& taint) {
 absl::Status ValidateLabels(absl::string_view field, absl::Span<const Label> labels) {
   absl::Status status = CheckCount(field, labels.size());
   for (size_t i = 0; i < labels.size() && status.ok(); ++i) {
-    status = CheckKey(At(field, i), labels[i].key);
-    status.Update(CheckValue(absl::StrCat(At(field, i), ".value"), labels[i].value));
+    status = CheckKey("", labels[i].key);
+    status.Update(CheckValue(".value", labels[i].value));
     for (size_t before = 0; before < i && status.ok(); ++before) {
       if (labels[before].key != labels[i].key) continue;
-      status = absl::InvalidArgumentError(
-          absl::StrCat(At(field, i), ".key: duplicate key \"", labels[i].key, "\""));
+      status =
+          absl::InvalidArgumentError(absl::StrCat(".key: duplicate key \"", labels[i].key, "\""));
     }
+    if (!status.ok()) return InElement(field, i, status);
   }
   return status;
 }
@@ -136,13 +139,14 @@ absl::Status ValidateLabels(absl::string_view field, absl::Span<const Label> lab
 absl::Status ValidateTaints(absl::string_view field, absl::Span<const Taint> taints) {
   absl::Status status = CheckCount(field, taints.size());
   for (size_t i = 0; i < taints.size() && status.ok(); ++i) {
-    status = CheckKey(At(field, i), taints[i].key);
-    status.Update(CheckValue(absl::StrCat(At(field, i), ".value"), taints[i].value));
+    status = CheckKey("", taints[i].key);
+    status.Update(CheckValue(".value", taints[i].value));
     if (taints[i].effect != TaintEffect::kNoSchedule &&
         taints[i].effect != TaintEffect::kPreferNoSchedule) {
-      status.Update(absl::InvalidArgumentError(absl::StrCat(At(field, i), ".effect: unknown value ",
-                                                            static_cast<int>(taints[i].effect))));
+      status.Update(absl::InvalidArgumentError(
+          absl::StrCat(".effect: unknown value ", static_cast<int>(taints[i].effect))));
     }
+    if (!status.ok()) return InElement(field, i, status);
   }
   return status;
 }
@@ -151,7 +155,8 @@ absl::Status ValidateExpression(absl::string_view field, const LabelExpression& 
   absl::Status status = CheckKey(field, expression.key);
   status.Update(CheckNumberOfValues(field, expression));
   for (size_t i = 0; i < expression.values.size() && status.ok(); ++i) {
-    status = CheckValue(absl::StrCat(field, ".values[", i, "]"), expression.values[i]);
+    status = CheckValue("", expression.values[i]);
+    if (!status.ok()) return InElement(absl::StrCat(field, ".values"), i, status);
   }
   return status;
 }
@@ -161,13 +166,14 @@ absl::Status ValidateTolerations(absl::string_view field,
   absl::Status status = CheckCount(field, tolerations.size());
   for (size_t i = 0; i < tolerations.size() && status.ok(); ++i) {
     const Toleration& toleration = tolerations[i];
-    if (!toleration.key.empty()) status = CheckKey(At(field, i), toleration.key);
-    status.Update(CheckValue(absl::StrCat(At(field, i), ".value"), toleration.value));
+    if (!toleration.key.empty()) status = CheckKey("", toleration.key);
+    status.Update(CheckValue(".value", toleration.value));
     if (toleration.any_value && !toleration.value.empty()) {
-      status.Update(absl::InvalidArgumentError(
-          absl::StrCat(At(field, i), ".value: must be empty with any_value, got \"",
-                       absl::CHexEscape(toleration.value), "\"")));
+      status.Update(
+          absl::InvalidArgumentError(absl::StrCat(".value: must be empty with any_value, got \"",
+                                                  absl::CHexEscape(toleration.value), "\"")));
     }
+    if (!status.ok()) return InElement(field, i, status);
   }
   return status;
 }

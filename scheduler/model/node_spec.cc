@@ -43,12 +43,13 @@ absl::Status CheckCells(const NodeSpec& node) {
 absl::Status CheckDevices(const NodeSpec& node) {
   uint64_t count = 0;
   for (size_t i = 0; i < node.devices.size(); ++i) {
-    const std::string field = absl::StrCat("devices[", i, "]");
-    absl::Status model =
-        ValidateName({.field = absl::StrCat(field, ".model"), .value = node.devices[i].model});
-    if (!model.ok()) return model;
+    if (!IsValidName(node.devices[i].model)) {
+      return ValidateName(
+          {.field = absl::StrCat("devices[", i, "].model"), .value = node.devices[i].model});
+    }
     if (node.devices[i].count == 0) {
-      return absl::InvalidArgumentError(absl::StrCat(field, ".count: want 1 or more, got 0"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("devices[", i, "].count: want 1 or more, got 0"));
     }
     count += node.devices[i].count;
   }
@@ -65,18 +66,18 @@ absl::Status ValidateOthers(absl::string_view field, const std::vector<NamedAmou
         absl::StrCat(field, ": want at most ", kMaxOthers, ", got ", others.size()));
   }
   for (size_t i = 0; i < others.size(); ++i) {
-    const std::string place = absl::StrCat(field, "[", i, "]");
-    absl::Status name =
-        ValidateName({.field = absl::StrCat(place, ".name"), .value = others[i].name});
-    if (!name.ok()) return name;
+    if (!IsValidName(others[i].name)) {
+      return ValidateName(
+          {.field = absl::StrCat(field, "[", i, "].name"), .value = others[i].name});
+    }
     if (others[i].amount == 0 || others[i].amount > kMaxAmount) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(place, ".amount: want 1 to ", kMaxAmount, ", got ", others[i].amount));
+      return absl::InvalidArgumentError(absl::StrCat(field, "[", i, "].amount: want 1 to ",
+                                                     kMaxAmount, ", got ", others[i].amount));
     }
     for (size_t before = 0; before < i; ++before) {
       if (others[before].name != others[i].name) continue;
       return absl::InvalidArgumentError(
-          absl::StrCat(place, ".name: duplicate resource \"", others[i].name, "\""));
+          absl::StrCat(field, "[", i, "].name: duplicate resource \"", others[i].name, "\""));
     }
   }
   return absl::OkStatus();

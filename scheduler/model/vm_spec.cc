@@ -22,9 +22,9 @@ absl::Status CheckDevices(const DeviceWish& wish) {
         absl::StrCat("devices.models: want at most ", kMaxDevices, ", got ", wish.models.size()));
   }
   for (size_t i = 0; i < wish.models.size(); ++i) {
-    absl::Status model =
-        ValidateName({.field = absl::StrCat("devices.models[", i, "]"), .value = wish.models[i]});
-    if (!model.ok()) return model;
+    if (IsValidName(wish.models[i])) continue;
+    return ValidateName(
+        {.field = absl::StrCat("devices.models[", i, "]"), .value = wish.models[i]});
   }
   return absl::OkStatus();
 }
@@ -35,19 +35,21 @@ absl::Status CheckExpressions(const VmSpec& vm) {
                                                    " each, got ", vm.required.size(), " and ",
                                                    vm.preferred.size()));
   }
-  absl::Status status;
   for (size_t i = 0; i < vm.required.size(); ++i) {
-    status.Update(ValidateExpression(absl::StrCat("required[", i, "]"), vm.required[i]));
+    if (absl::Status valid = ValidateExpression("", vm.required[i]); !valid.ok()) {
+      return absl::InvalidArgumentError(absl::StrCat("required[", i, "]", valid.message()));
+    }
   }
   for (size_t i = 0; i < vm.preferred.size(); ++i) {
-    const std::string field = absl::StrCat("preferred[", i, "]");
-    status.Update(ValidateExpression(field, vm.preferred[i].expression));
+    if (absl::Status valid = ValidateExpression("", vm.preferred[i].expression); !valid.ok()) {
+      return absl::InvalidArgumentError(absl::StrCat("preferred[", i, "]", valid.message()));
+    }
     const uint32_t weight = vm.preferred[i].weight;
     if (weight >= 1 && weight <= 100) continue;
-    status.Update(
-        absl::InvalidArgumentError(absl::StrCat(field, ".weight: want 1 to 100, got ", weight)));
+    return absl::InvalidArgumentError(
+        absl::StrCat("preferred[", i, "].weight: want 1 to 100, got ", weight));
   }
-  return status;
+  return absl::OkStatus();
 }
 
 }  // namespace

@@ -180,8 +180,22 @@ void Fields(Archive& archive, typename Archive::template Of<NodeSpec> node) {
   archive(node.cordoned);
 }
 
+// The fields of VmNeeds, borrowed from a VmConfig.
+struct NeedsView {
+  const VmSpec& vm;
+  const std::vector<std::string>& groups;
+  uint32_t lifetime_s;
+};
+
+NeedsView NeedsOf(const VmConfig& config) {
+  return {config.spec, config.groups, config.lifetime_s};
+}
+
+template <class T>
+concept Needs = std::same_as<const T, const VmNeeds> || std::same_as<const T, const NeedsView>;
+
 template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<VmNeeds> needs) {
+void Fields(Archive& archive, Needs auto& needs) {
   Fields(archive, needs.vm.resources);
   archive(needs.vm.others);
   archive(needs.vm.cells);
@@ -223,8 +237,32 @@ bool HasTraits(const NodeSpec& node) {
   return node != NodeSpec{.name = node.name, .capacity = node.capacity};
 }
 
-bool NeedsMore(const VmNeeds& needs) {
-  return needs != VmNeeds{.vm = {.resources = needs.vm.resources}};
+bool NeedsMore(const Needs auto& needs) {
+  return !needs.groups.empty() || needs.lifetime_s != 0 ||
+         needs.vm != VmSpec{.resources = needs.vm.resources};
+}
+
+void WriteNeeds(const Needs auto& needs, std::string& out) {
+  if (!NeedsMore(needs)) return;
+  Writer writer(out);
+  Fields(writer, needs);
+}
+
+absl::Status CheckNeeds(const Needs auto& needs) {
+  absl::Status status = ValidateVm(needs.vm);
+  if (needs.groups.size() > kMaxGroupsOfAVm) {
+    status.Update(absl::InvalidArgumentError(
+        absl::StrCat("groups: want at most ", kMaxGroupsOfAVm, ", got ", needs.groups.size())));
+  }
+  for (size_t i = 0; i < needs.groups.size(); ++i) {
+    if (IsValidName(needs.groups[i])) continue;
+    status.Update(
+        ValidateName({.field = absl::StrCat("groups[", i, "]"), .value = needs.groups[i]}));
+  }
+  if (FindPolicy(needs.vm.policy) == nullptr) {
+    status.Update(UnknownPolicyError(needs.vm.policy));
+  }
+  return status;
 }
 
 }  // namespace
@@ -242,11 +280,9 @@ absl::Status DecodeTraits(absl::string_view bytes, NodeSpec& node) {
   return status.ok() ? ValidateNode(node) : status;
 }
 
-void EncodeNeeds(const VmNeeds& needs, std::string& out) {
-  if (!NeedsMore(needs)) return;
-  Writer writer(out);
-  Fields(writer, needs);
-}
+void EncodeNeeds(const VmNeeds& needs, std::string& out) { WriteNeeds(needs, out); }
+
+void EncodeNeedsOf(const VmConfig& config, std::string& out) { WriteNeeds(NeedsOf(config), out); }
 
 absl::StatusOr<VmNeeds> DecodeNeeds(absl::string_view bytes) {
   VmNeeds needs;
@@ -256,21 +292,9 @@ absl::StatusOr<VmNeeds> DecodeNeeds(absl::string_view bytes) {
   return needs;
 }
 
-absl::Status ValidateNeeds(const VmNeeds& needs) {
-  absl::Status status = ValidateVm(needs.vm);
-  if (needs.groups.size() > kMaxGroupsOfAVm) {
-    status.Update(absl::InvalidArgumentError(
-        absl::StrCat("groups: want at most ", kMaxGroupsOfAVm, ", got ", needs.groups.size())));
-  }
-  for (size_t i = 0; i < needs.groups.size(); ++i) {
-    status.Update(
-        ValidateName({.field = absl::StrCat("groups[", i, "]"), .value = needs.groups[i]}));
-  }
-  if (FindPolicy(needs.vm.policy) == nullptr) {
-    status.Update(UnknownPolicyError(needs.vm.policy));
-  }
-  return status;
-}
+absl::Status ValidateNeeds(const VmNeeds& needs) { return CheckNeeds(needs); }
+
+absl::Status ValidateNeedsOf(const VmConfig& config) { return CheckNeeds(NeedsOf(config)); }
 
 void EncodeLabels(const std::vector<Label>& labels, std::string& out) {
   Writer writer(out);

@@ -14,6 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "scheduler/model/labels.h"
 #include "scheduler/model/node_spec.h"
+#include "scheduler/model/vm_config.h"
 #include "scheduler/model/vm_spec.h"
 #include "scheduler/state/groups.h"
 #include "scheduler/state/tenants.h"
@@ -31,6 +32,7 @@ struct VmNeeds {
 
 // kInvalidArgument naming field, expectation and value.
 absl::Status ValidateNeeds(const VmNeeds& needs);
+absl::Status ValidateNeedsOf(const VmConfig& config);  // its spec, groups and lifetime
 
 // Of one node or VM; the edge refuses more.
 inline constexpr size_t kMaxSpecBytes = size_t{16} << 10;
@@ -44,6 +46,7 @@ absl::Status DecodeTraits(absl::string_view bytes, NodeSpec& node);
 
 // Nothing for a VM that needs its resources alone.
 void EncodeNeeds(const VmNeeds& needs, std::string& out);
+void EncodeNeedsOf(const VmConfig& config, std::string& out);
 absl::StatusOr<VmNeeds> DecodeNeeds(absl::string_view bytes);
 
 // Sorted by key.
