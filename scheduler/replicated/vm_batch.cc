@@ -2,8 +2,8 @@
 
 #include <glog/logging.h>
 
-#include <algorithm>
 #include <array>
+#include <bit>
 
 #include "absl/types/span.h"
 #include "memory_optimization/byte_reader.h"
@@ -25,6 +25,7 @@ void PutShortText(absl::string_view text, std::string& out) {
 
 VmBatchWriter::VmBatchWriter(size_t vms, size_t at_least, std::string& out) : out_(out) {
   CHECK(vms <= kMaxBatchVms && at_least <= vms) << vms << " VMs, at least " << at_least;
+  slots_.resize(std::bit_ceil(4 * vms));  // a VM has at most two texts
   memory::AppendLittleEndian(static_cast<uint16_t>(vms), out_);
   memory::AppendLittleEndian(static_cast<uint16_t>(at_least), out_);
 }
@@ -41,15 +42,22 @@ void VmBatchWriter::Add(const NewVm& vm) {
   }
 }
 
-// VMs of a batch are mostly alike, so the text that came last is looked for first.
+uint16_t& VmBatchWriter::FindSlot(absl::string_view text) {
+  CHECK_LT(texts_.size(), slots_.size()) << "more VMs were added than announced";
+  for (size_t probe = HashName(text);; ++probe) {
+    uint16_t& number = slots_[probe & (slots_.size() - 1)];
+    if (number == 0) return number;
+    const Place& place = texts_[number - 1];
+    if (absl::string_view(out_).substr(place.begin, place.size) == text) return number;
+  }
+}
+
 void VmBatchWriter::PutText(absl::string_view text) {
   if (text.empty()) return memory::AppendLittleEndian(uint16_t{0}, out_);
-  const auto known = std::find_if(texts_.rbegin(), texts_.rend(), [&](const Place& place) {
-    return absl::string_view(out_).substr(place.begin, place.size) == text;
-  });
-  const size_t number = static_cast<size_t>(texts_.rend() - known);
-  if (number > 0) return memory::AppendLittleEndian(static_cast<uint16_t>(number), out_);
-  memory::AppendLittleEndian(static_cast<uint16_t>(texts_.size() + 1), out_);
+  uint16_t& number = FindSlot(text);
+  if (number > 0) return memory::AppendLittleEndian(number, out_);
+  number = static_cast<uint16_t>(texts_.size() + 1);
+  memory::AppendLittleEndian(number, out_);
   memory::AppendLittleEndian(static_cast<uint32_t>(text.size()), out_);
   texts_.push_back({.begin = out_.size(), .size = text.size()});
   out_.append(text.data(), text.size());

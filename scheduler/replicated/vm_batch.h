@@ -50,6 +50,7 @@ class VmBatchWriter {
 
  private:
   void PutText(absl::string_view text);
+  uint16_t& FindSlot(absl::string_view text);
 
   // Where a text stands in out_.
   struct Place {
@@ -59,6 +60,8 @@ class VmBatchWriter {
 
   std::string& out_;
   absl::InlinedVector<Place, 8> texts_;
+  // Hash index of texts_ with linear probing, at most half full. Holds text numbers; 0 is free.
+  absl::InlinedVector<uint16_t, 16> slots_;
 };
 
 // Not thread-safe. Allocates no more once it has read as many texts.
