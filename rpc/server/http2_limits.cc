@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "rpc/net/http2_allocator.h"
 #include "rpc/server/request_head.h"
 
 namespace blixard::rpc {
@@ -47,7 +48,8 @@ nghttp2_session* NewServerSession(const nghttp2_session_callbacks* callbacks, vo
   CHECK_EQ(nghttp2_option_new(&options), 0);
   SetOptions(options);
   nghttp2_session* session = nullptr;
-  CHECK_EQ(nghttp2_session_server_new2(&session, callbacks, user_data, options), 0);
+  CHECK_EQ(nghttp2_session_server_new3(&session, callbacks, user_data, options, Http2Allocator()),
+           0);
   nghttp2_option_del(options);
   const auto settings = std::to_array<nghttp2_settings_entry>(
       {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, kMaxStreams},

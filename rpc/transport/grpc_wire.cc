@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "rpc/net/host_port.h"
+#include "rpc/net/http2_allocator.h"
 #include "rpc/net/http2_header.h"
 #include "rpc/proto/peer.pb.h"
 #include "rpc/transport/introduction.h"
@@ -37,7 +38,8 @@ nghttp2_session* NewSession(const nghttp2_session_callbacks* callbacks, void* us
   nghttp2_option_set_max_settings(limits, 32);       // per frame; gRPC sends fewer than ten
   nghttp2_option_set_max_outbound_ack(limits, 100);  // more PINGs in one read are a flood
   nghttp2_session* session = nullptr;
-  CHECK_EQ(nghttp2_session_client_new2(&session, callbacks, user_data, limits), 0);
+  CHECK_EQ(nghttp2_session_client_new3(&session, callbacks, user_data, limits, Http2Allocator()),
+           0);
   nghttp2_option_del(limits);
   nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, kSettings.data(), kSettings.size());
   return session;
