@@ -194,7 +194,7 @@ struct ReplicaServer::Parts {
   MayRead WhoMayReadMetrics() const {
     if (access == nullptr) return {};
     return [this](const std::vector<std::string>& certificate_uris, absl::string_view token) {
-      const absl::StatusOr<Caller> caller = access->Identify(certificate_uris, token);
+      const absl::StatusOr<CallerView> caller = access->Identify(certificate_uris, token);
       return caller.ok() && (caller->role == Role::kViewer || caller->role == Role::kOperator);
     };
   }

@@ -4,8 +4,10 @@
 
 #include <atomic>
 #include <chrono>
+#include <memory>
 #include <string>
 
+#include "absl/strings/string_view.h"
 #include "rpc/net/certificates.h"
 #include "rpc/server/client_limits.h"
 #include "rpc/server/request_head.h"
@@ -43,7 +45,9 @@ class CallContext {
 
   // Set when the call is admitted.
   ClientLimits::Place place;  // counts toward the client's limit until the call ends
-  std::string tenant;         // the only tenant that the caller may access; empty: all
+  absl::string_view tenant;   // the only tenant that the caller may access; empty: all
+  // Keeps `tenant` alive across a reload of the tokens. Null if it points into origin().
+  std::shared_ptr<const void> tenant_owner;
 
   // The latest request was forwarded, and the leader has audited its outcome.
   std::atomic<bool> is_audited_by_leader{false};

@@ -66,14 +66,14 @@ const Method* Find(absl::string_view path) {
 }
 
 // The highest role counts that a certificate names.
-void Consider(absl::string_view uri, Caller& caller) {
+void Consider(absl::string_view uri, CallerView& caller) {
   if (!absl::ConsumePrefix(&uri, "blixard:")) return;
-  std::optional<Caller> named = CallerWithRole(uri);
+  std::optional<CallerView> named = CallerWithRole(uri);
   if (named.has_value() && named->role > caller.role) caller = *std::move(named);
 }
 
-Caller CertifiedCaller(const ShownCertificate& certificate) {
-  Caller caller;
+CallerView CertifiedCaller(const ShownCertificate& certificate) {
+  CallerView caller;
   for (const std::string& uri : certificate.uris) Consider(uri, caller);
   caller.name = certificate.name;
   return caller;
@@ -93,7 +93,7 @@ absl::string_view BearerToken(absl::string_view authorization) {
   return absl::StripAsciiWhitespace(authorization.substr(kScheme.size()));
 }
 
-grpc::Status DeniedStatus(absl::string_view path, const Caller& caller, bool is_known) {
+grpc::Status DeniedStatus(absl::string_view path, const CallerView& caller, bool is_known) {
   const Method* const method = Find(path);
   const std::string message =
       absl::StrCat(Excerpt(path),
@@ -140,23 +140,26 @@ Access::Access(const std::string& peer_authority, std::unique_ptr<AccessTokens> 
 
 Access::~Access() = default;
 
-absl::StatusOr<Caller> Access::CallerWithToken(absl::string_view token) const {
-  if (const std::shared_ptr<const Caller> known = tokens_->Find(token)) return *known;
+absl::StatusOr<CallerView> Access::CallerWithToken(absl::string_view token) const {
+  if (const std::shared_ptr<const Caller> known = tokens_->Find(token)) {
+    return CallerView{
+        .role = known->role, .tenant = known->tenant, .name = known->name, .owner = known};
+  }
   return absl::UnauthenticatedError(
       "invalid bearer token: the authorization header must be \"Bearer TOKEN\" with a token of "
       "this cluster");
 }
 
-absl::StatusOr<Caller> Access::Identify(const std::vector<std::string>& certificate_uris,
-                                        absl::string_view token) const {
+absl::StatusOr<CallerView> Access::Identify(const std::vector<std::string>& certificate_uris,
+                                            absl::string_view token) const {
   if (tokens_ != nullptr && !token.empty()) return CallerWithToken(token);
-  Caller caller;
+  CallerView caller;
   for (const std::string& uri : certificate_uris) Consider(uri, caller);
   return caller;
 }
 
-absl::StatusOr<Caller> Access::Identify(const ShownCertificate& certificate,
-                                        absl::string_view authorization) const {
+absl::StatusOr<CallerView> Access::Identify(const ShownCertificate& certificate,
+                                            absl::string_view authorization) const {
   if (absl::Now() >= certificate.expires_at) {
     return absl::UnauthenticatedError(
         absl::StrCat("the certificate chain of this connection expired at ",
@@ -166,7 +169,7 @@ absl::StatusOr<Caller> Access::Identify(const ShownCertificate& certificate,
   if (tokens_ != nullptr && !authorization.empty()) {
     return CallerWithToken(BearerToken(authorization));
   }
-  Caller caller = CertifiedCaller(certificate);
+  CallerView caller = CertifiedCaller(certificate);
   if (caller.role != Role::kNone) return caller;
   if (!certificate.chain.empty() && replicas_->Verify(certificate).ok()) {
     caller.role = Role::kReplica;
@@ -176,7 +179,7 @@ absl::StatusOr<Caller> Access::Identify(const ShownCertificate& certificate,
 
 grpc::Status Access::Check(absl::string_view path, const ShownCertificate& certificate,
                            absl::string_view authorization) const {
-  const absl::StatusOr<Caller> caller = Identify(certificate, authorization);
+  const absl::StatusOr<CallerView> caller = Identify(certificate, authorization);
   if (!caller.ok()) return ToGrpcStatus(caller.status());
   if (MayCall(caller->role, path)) return grpc::Status::OK;
   const bool has_certificate = !certificate.chain.empty();

@@ -45,20 +45,22 @@ class Access {
   ~Access();
 
   // `authorization` is the header of that name, empty without one. kUnauthenticated: the token
-  // is unknown, or the certificate has expired since the handshake.
-  absl::StatusOr<Caller> Identify(const ShownCertificate& certificate,
-                                  absl::string_view authorization) const;
+  // is unknown, or the certificate has expired since the handshake. The result may point into
+  // `certificate`.
+  absl::StatusOr<CallerView> Identify(const ShownCertificate& certificate,
+                                      absl::string_view authorization) const;
 
   // The same of who comes by another way than gRPC. `token` may be empty.
-  absl::StatusOr<Caller> Identify(const std::vector<std::string>& certificate_uris,
-                                  absl::string_view token) const;
+  absl::StatusOr<CallerView> Identify(const std::vector<std::string>& certificate_uris,
+                                      absl::string_view token) const;
 
   // PERMISSION_DENIED, or UNAUTHENTICATED for who shows neither certificate nor a known token.
   grpc::Status Check(absl::string_view path, const ShownCertificate& certificate,
                      absl::string_view authorization) const;
 
  private:
-  absl::StatusOr<Caller> CallerWithToken(absl::string_view token) const;  // where there are tokens
+  absl::StatusOr<CallerView> CallerWithToken(
+      absl::string_view token) const;  // where there are tokens
 
   const std::unique_ptr<ReplicaVerifier> replicas_;
   const std::unique_ptr<AccessTokens> tokens_;

@@ -2,7 +2,6 @@
 
 #include <openssl/sha.h>
 
-#include <array>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -12,15 +11,10 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "memory_optimization/scratch.h"
 
 namespace blixard::rpc {
 namespace {
-
-std::string HashOf(absl::string_view token) {
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> hash;
-  SHA256(reinterpret_cast<const unsigned char*>(token.data()), token.size(), hash.data());
-  return {hash.begin(), hash.end()};
-}
 
 // None: the text is no hash.
 std::optional<std::string> ParseHash(absl::string_view text) {
@@ -47,7 +41,8 @@ absl::StatusOr<AccessTokens::Callers> AccessTokens::Parse(absl::string_view text
         absl::StrSplit(said, absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
     if (words.empty()) continue;
     const std::optional<std::string> hash = ParseHash(words[0]);
-    std::optional<Caller> caller = words.size() == 3 ? CallerWithRole(words[1]) : std::nullopt;
+    const std::optional<CallerView> caller =
+        words.size() == 3 ? CallerWithRole(words[1]) : std::nullopt;
     if (!hash.has_value() || !caller.has_value()) {
       // What stands there may be a token that somebody forgot to hash: it is not repeated.
       return absl::InvalidArgumentError(
@@ -57,8 +52,9 @@ absl::StatusOr<AccessTokens::Callers> AccessTokens::Parse(absl::string_view text
                        hash.has_value() ? absl::StrCat(words.size(), " fields or an unknown role")
                                         : "an invalid hash"));
     }
-    caller->name = std::string(words[2]);
-    if (callers.emplace(*hash, *std::move(caller)).second) continue;
+    Caller owned = {
+        .role = caller->role, .tenant = std::string(caller->tenant), .name = std::string(words[2])};
+    if (callers.emplace(*hash, std::move(owned)).second) continue;
     return absl::InvalidArgumentError(absl::StrCat("line ", number, ": duplicate token"));
   }
   return callers;
@@ -75,7 +71,11 @@ absl::StatusOr<std::unique_ptr<AccessTokens>> AccessTokens::Open(const std::stri
 
 std::shared_ptr<const Caller> AccessTokens::Find(absl::string_view token) const {
   const std::shared_ptr<const Callers> callers = file_->Get();
-  const auto found = callers->find(HashOf(token));
+  const memory::Scratch<std::string> hash;
+  hash->resize(SHA256_DIGEST_LENGTH);
+  SHA256(reinterpret_cast<const unsigned char*>(token.data()), token.size(),
+         reinterpret_cast<unsigned char*>(hash->data()));
+  const auto found = callers->find(*hash);
   if (found == callers->end()) return nullptr;
   return {callers, &found->second};
 }

@@ -10,7 +10,7 @@
 namespace blixard::rpc {
 namespace {
 
-grpc::Status RefusedStatus(const std::string& client, const ClientLimits::Decision& decision) {
+grpc::Status RefusedStatus(absl::string_view client, const ClientLimits::Decision& decision) {
   const bool is_fast = decision.answer == ClientLimits::Answer::kTooFast;
   return BusyStatus(
       is_fast
@@ -25,9 +25,9 @@ grpc::Status RefusedStatus(const std::string& client, const ClientLimits::Decisi
 }  // namespace
 
 // The server has checked the role when the headers arrived, but the request may come much later.
-absl::StatusOr<Caller> Admission::Authorize(const CallContext& call) const {
-  if (access_ == nullptr) return Caller();
-  absl::StatusOr<Caller> caller =
+absl::StatusOr<CallerView> Admission::Authorize(const CallContext& call) const {
+  if (access_ == nullptr) return CallerView();
+  absl::StatusOr<CallerView> caller =
       access_->Identify(call.origin().certificate, call.head().Find("authorization"));
   if (!caller.ok() || !call.origin().is_secured || MayCall(caller->role, call.head().path()))
     return caller;
@@ -36,10 +36,12 @@ absl::StatusOr<Caller> Admission::Authorize(const CallContext& call) const {
 }
 
 grpc::Status Admission::Admit(CallContext& call) {
-  absl::StatusOr<Caller> caller = Authorize(call);
+  absl::StatusOr<CallerView> caller = Authorize(call);
   if (!caller.ok()) return ToGrpcStatus(caller.status());
-  call.tenant = std::move(caller->tenant);
-  const std::string& client = caller->name.empty() ? call.origin().host : caller->name;
+  call.tenant = caller->tenant;
+  call.tenant_owner = std::move(caller->owner);
+  const absl::string_view client =
+      caller->name.empty() ? absl::string_view(call.origin().host) : caller->name;
   const auto cost = call.origin().continues_stream ? ClientLimits::Cost::kContinuation
                                                    : ClientLimits::Cost::kNewCall;
   const ClientLimits::Decision decision = limits_.Admit(client, call.place, cost);
@@ -48,7 +50,7 @@ grpc::Status Admission::Admit(CallContext& call) {
 }
 
 grpc::Status Admission::Recheck(const CallContext& call) const {
-  const absl::StatusOr<Caller> caller = Authorize(call);
+  const absl::StatusOr<CallerView> caller = Authorize(call);
   if (!caller.ok()) return ToGrpcStatus(caller.status());
   if (!call.place.is_taken() || caller->tenant.empty() || caller->tenant == call.tenant)
     return grpc::Status::OK;

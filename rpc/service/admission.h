@@ -28,7 +28,7 @@ class Admission {
   grpc::Status Recheck(const CallContext& call) const;
 
  private:
-  absl::StatusOr<Caller> Authorize(const CallContext& call) const;
+  absl::StatusOr<CallerView> Authorize(const CallContext& call) const;
 
   const Access* const access_;
   ClientLimits limits_;

@@ -32,9 +32,9 @@ std::string ToJson(const google::protobuf::Message& message) {
 std::string CallerName(const Access* access, const CallContext& call) {
   if (access == nullptr) return "";
   const ShownCertificate& certificate = call.origin().certificate;
-  const absl::StatusOr<Caller> caller =
+  const absl::StatusOr<CallerView> caller =
       access->Identify(certificate, call.head().Find("authorization"));
-  return ValidText(caller.ok() ? caller->name : certificate.name);
+  return ValidText(caller.ok() ? caller->name : absl::string_view(certificate.name));
 }
 
 bool MayHaveExecuted(const grpc::Status& status) {

@@ -50,7 +50,7 @@ void BatchStream::Dispatch(Batch& batch, StreamPosition position) {
 }
 
 grpc::Status BatchStream::CheckCaller(const v1::PlaceVmsRequest& batch) const {
-  const std::string& tenant = stream_.context().tenant;
+  const absl::string_view tenant = stream_.context().tenant;
   if (tenant.empty()) return grpc::Status::OK;
   const bool takes_over =
       batch.like().runs() || std::any_of(batch.vms().begin(), batch.vms().end(),

@@ -26,7 +26,7 @@ std::optional<absl::string_view> TenantIn(const v1::TryVmsRequest& request) {
 
 // Which tenant's VMs a caller may ask for, and that only operators put them where there is no room.
 template <class Request>
-grpc::Status CheckRequest(const std::string& tenant, const Request& request) {
+grpc::Status CheckRequest(absl::string_view tenant, const Request& request) {
   if (tenant.empty()) return grpc::Status::OK;
   if constexpr (requires { request.runs(); }) {
     if (request.runs()) return TakesOverStatus();

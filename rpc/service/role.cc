@@ -20,11 +20,11 @@ absl::string_view NameOf(Role role) {
   return "none";
 }
 
-std::optional<Caller> CallerWithRole(absl::string_view role) {
-  if (role == "viewer") return Caller{.role = Role::kViewer};
-  if (role == "operator") return Caller{.role = Role::kOperator};
+std::optional<CallerView> CallerWithRole(absl::string_view role) {
+  if (role == "viewer") return CallerView{.role = Role::kViewer};
+  if (role == "operator") return CallerView{.role = Role::kOperator};
   if (!absl::ConsumePrefix(&role, "tenant:") || role.empty()) return std::nullopt;
-  return Caller{.role = Role::kTenant, .tenant = std::string(role)};
+  return CallerView{.role = Role::kTenant, .tenant = role};
 }
 
 }  // namespace blixard::rpc

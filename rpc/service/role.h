@@ -2,6 +2,7 @@
 #ifndef BLIXARD_RPC_SERVICE_ROLE_H_
 #define BLIXARD_RPC_SERVICE_ROLE_H_
 
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -24,8 +25,17 @@ struct Caller {
   std::string name = {};    // for logs; may be empty
 };
 
+// A Caller that borrows its strings, so that authorizing a call does not allocate. They point into
+// `owner`, or without one into the certificate or role name that the view was made from.
+struct CallerView {
+  Role role = Role::kNone;
+  absl::string_view tenant = {};
+  absl::string_view name = {};
+  std::shared_ptr<const Caller> owner = nullptr;
+};
+
 // What clients may be: "viewer", "operator" or "tenant:NAME". None: another word.
-std::optional<Caller> CallerWithRole(absl::string_view role);
+std::optional<CallerView> CallerWithRole(absl::string_view role);
 
 }  // namespace blixard::rpc
 

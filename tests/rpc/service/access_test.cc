@@ -76,7 +76,7 @@ TEST(AccessTest, EveryMethodIsForSomebodyAndForNobodyElse) {
 }
 
 std::string TenantOf(std::vector<std::string> uris) {
-  return Access("").Identify({.uris = std::move(uris)}, "")->tenant;
+  return std::string(Access("").Identify({.uris = std::move(uris)}, "")->tenant);
 }
 
 TEST(AccessTest, ATenantsNameStandsBehindThePrefix) {
@@ -111,7 +111,7 @@ TEST(AccessTest, ATokenStandsForItsRole) {
   ASSERT_TRUE(tokens.ok()) << tokens.status();
   const Access access("", *std::move(tokens));
   const ShownCertificate nobody;
-  const absl::StatusOr<Caller> known = access.Identify(nobody, "Bearer test-token");
+  const absl::StatusOr<CallerView> known = access.Identify(nobody, "Bearer test-token");
   ASSERT_TRUE(known.ok()) << known.status();
   EXPECT_EQ(known->role, Role::kTenant);
   EXPECT_EQ(known->tenant, "blue");
