@@ -14,15 +14,16 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "rpc/client/placement_methods.h"
 #include "rpc/net/tls.h"
 #include "rpc/proto/cluster.pb.h"
 #include "rpc/proto/placement.pb.h"
 
 // Each has a Request and a Response of its name.
-#define BLIXARD_UNARY_PLACEMENT_CALLS(of)                                                          \
-  of(RegisterNode) of(RemoveNode) of(UpdateNode) of(CreateVm) of(DeleteVm) of(UpdateVm)            \
-      of(SetGroup) of(SetQuota) of(GetVm) of(ListVms) of(ListNodes) of(ListGroups) of(ListTenants) \
-          of(ExplainVm) of(TryVms) of(CountVms)
+#define BLIXARD_UNARY_PLACEMENT_CALLS(of)                                                     \
+  BLIXARD_UNARY_WRITES(of)                                                                    \
+  of(GetVm) of(ListVms) of(ListNodes) of(ListGroups) of(ListTenants) of(ExplainVm) of(TryVms) \
+      of(CountVms)
 
 namespace blixard::rpc {
 

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
+#include "rpc/client/placement_methods.h"
 #include "rpc/net/replica_verifier.h"
 #include "rpc/status/error_status.h"
 
@@ -21,6 +22,9 @@ struct Method {
   Role least;
   bool is_for_tenants = false;  // whose requests name the tenant: see CheckTenant
 };
+
+#define BLIXARD_FOR_OPERATORS(name) Method{"/blixard.v1.Placement/" #name, Role::kOperator},
+#define BLIXARD_FOR_TENANTS(name) Method{"/blixard.v1.Placement/" #name, Role::kOperator, true},
 
 constexpr std::array kMethods = {
     Method{"/grpc.health.v1.Health/Check", Role::kNone},
@@ -45,19 +49,15 @@ constexpr std::array kMethods = {
     Method{"/blixard.v1.Membership/PromoteMember", Role::kOperator},
     Method{"/blixard.v1.Membership/RemoveMember", Role::kOperator},
     Method{"/blixard.v1.Membership/TransferLeadership", Role::kOperator},
-    Method{"/blixard.v1.Placement/RegisterNode", Role::kOperator},
-    Method{"/blixard.v1.Placement/RemoveNode", Role::kOperator},
-    Method{"/blixard.v1.Placement/UpdateNode", Role::kOperator},
-    Method{"/blixard.v1.Placement/CreateVm", Role::kOperator, true},
-    Method{"/blixard.v1.Placement/DeleteVm", Role::kOperator, true},
     Method{"/blixard.v1.Placement/PlaceVms", Role::kOperator, true},
-    Method{"/blixard.v1.Placement/UpdateVm", Role::kOperator, true},
-    Method{"/blixard.v1.Placement/SetGroup", Role::kOperator},
-    Method{"/blixard.v1.Placement/SetQuota", Role::kOperator},
 
     Method{"/blixard.v1.PeerForwarding/Forward", Role::kReplica},
     Method{"/blixard.v1.PeerTransport/Exchange", Role::kReplica},
-};
+
+    BLIXARD_OPERATOR_WRITES(BLIXARD_FOR_OPERATORS) BLIXARD_TENANT_WRITES(BLIXARD_FOR_TENANTS)};
+
+#undef BLIXARD_FOR_OPERATORS
+#undef BLIXARD_FOR_TENANTS
 
 const Method* Find(absl::string_view path) {
   const auto* const found = std::find_if(kMethods.begin(), kMethods.end(),

@@ -12,6 +12,7 @@
 #include "scheduler/replicated/command.h"
 #include "scheduler/replicated/request_record.h"
 #include "scheduler/replicated/spec_codec.h"
+#include "scheduler/replicated/vm_batch.h"
 
 namespace blixard::rpc {
 namespace {
@@ -20,47 +21,12 @@ using scheduler::Outcome;
 using scheduler::OutcomeCode;
 using scheduler::Request;
 
-// As a person says it.
-absl::string_view KindOf(scheduler::CommandOp op) {
-  switch (op) {
-    case scheduler::CommandOp::kRegisterNode:
-    case scheduler::CommandOp::kAddNode:
-      return "register node";
-    case scheduler::CommandOp::kRemoveNode:
-      return "remove node";
-    case scheduler::CommandOp::kUpdateNode:
-      return "update node";
-    case scheduler::CommandOp::kCreateVm:
-      return "create VM";
-    case scheduler::CommandOp::kPlaceVms:
-      return "place VMs";
-    case scheduler::CommandOp::kDeleteVm:
-    case scheduler::CommandOp::kRemoveVm:
-      return "delete VM";
-    case scheduler::CommandOp::kChangeVm:
-      return "update VM";
-    case scheduler::CommandOp::kSetGroup:
-      return "set group";
-    case scheduler::CommandOp::kSetQuota:
-      return "set quota";
-    default:
-      return "an earlier request";
-  }
-}
+absl::string_view KindOf(scheduler::CommandOp op) { return WordingOf(op).action; }
 
 // Names the object of `request`, e.g. `node "n1"`.
 std::string Subject(const Request& request) {
-  switch (request.op) {
-    case scheduler::RequestOp::kRegisterNode:
-    case scheduler::RequestOp::kAddNode:
-    case scheduler::RequestOp::kRemoveNode:
-    case scheduler::RequestOp::kUpdateNode:
-      return absl::StrCat("node \"", request.name, "\"");
-    case scheduler::RequestOp::kSetGroup:
-      return absl::StrCat("group \"", request.name, "\"");
-    default:
-      return absl::StrCat("VM \"", request.name, "\"");
-  }
+  return absl::StrCat(WordingOf(static_cast<scheduler::CommandOp>(request.op)).object, " \"",
+                      request.name, "\"");
 }
 
 // `bytes` hold the outcome.
@@ -206,8 +172,10 @@ grpc::Status ToStatus(OutcomeCode code, const Request& request) {
   return Reasoned(code, Describe(code, request));
 }
 
-// The head of what the state machine said. OK: it is kOk or kNoFit.
-grpc::Status Read(absl::string_view bytes, const Request& request, Outcome& outcome) {
+}  // namespace
+
+grpc::Status internal::ReadOutcome(absl::string_view bytes, const Request& request,
+                                   Outcome& outcome) {
   const bool is_batch =
       request.op == scheduler::RequestOp::kPlaceVms && bytes.size() > scheduler::kOutcomeBytes;
   const bool is_reuse =
@@ -225,22 +193,11 @@ grpc::Status Read(absl::string_view bytes, const Request& request, Outcome& outc
   return ToStatus(outcome.code, request);
 }
 
-void FillIn(const scheduler::NoFit& no_fit, v1::NoFit* message) {
-  message->set_nodes(no_fit.nodes);
-  message->set_lack_vcpu(no_fit.lack_vcpu);
-  message->set_lack_memory(no_fit.lack_memory);
-  message->set_lack_disk(no_fit.lack_disk);
-}
-
-void FillIn(const Outcome& outcome, v1::VmPlacement* placement) {
-  placement->set_vm_id(static_cast<uint64_t>(outcome.vm_id));
-  placement->set_node_id(static_cast<uint32_t>(outcome.node_id));
-}
-
-// Why a VM that was asked for alone is not there, in terms of the request.
-grpc::Status ExplainLone(OutcomeCode code, Request request) {
+grpc::Status internal::ExplainLone(OutcomeCode code, Request request) {
   scheduler::VmBatchReader batch;
-  if (!batch.Open(request.body)) return ToStatus(code, request);
+  if (request.op != scheduler::RequestOp::kPlaceVms || !batch.Open(request.body)) {
+    return ToStatus(code, request);
+  }
   const scheduler::NewVm vm = batch.Next().value_or(scheduler::NewVm());
   request.name = vm.name;
   if (code == OutcomeCode::kNotFound) {
@@ -257,153 +214,16 @@ grpc::Status ExplainLone(OutcomeCode code, Request request) {
   return ToStatus(code, request);
 }
 
-}  // namespace
-
-grpc::Status Answer(absl::string_view bytes, const Request& request,
-                    v1::RegisterNodeResponse* response) {
-  Outcome outcome;
-  grpc::Status status = Read(bytes, request, outcome);
-  if (status.ok()) response->set_node_id(static_cast<uint32_t>(outcome.node_id));
-  return status;
-}
-
-grpc::Status Answer(absl::string_view bytes, const Request& request,
-                    v1::RemoveNodeResponse* /*response*/) {
-  Outcome outcome;
-  return Read(bytes, request, outcome);
-}
-
-grpc::Status Answer(absl::string_view bytes, const Request& request,
-                    v1::UpdateNodeResponse* /*response*/) {
-  Outcome outcome;
-  return Read(bytes, request, outcome);
-}
-
-grpc::Status Answer(absl::string_view bytes, const Request& request,
-                    v1::CreateVmResponse* response) {
-  Outcome outcome;
-  grpc::Status status = Read(bytes, request, outcome);
-  if (!status.ok()) return status;
-  if (request.op != scheduler::RequestOp::kPlaceVms) {
-    if (outcome.code == OutcomeCode::kNoFit) {
-      FillIn(outcome.no_fit, response->mutable_no_fit());
-    } else {
-      FillIn(outcome, response->mutable_placement());
-    }
-    return status;
-  }
-  const scheduler::BatchResults results(bytes.substr(scheduler::kOutcomeBytes));
-  if (results.size() != 1) return ToStatus(OutcomeCode::kInvalid, request);
-  const scheduler::VmResult vm = results.at(0);
-  if (vm.code == OutcomeCode::kNoFit) {
-    FillIn(results.reasons(), response->mutable_no_fit());
-  } else if (vm.code == OutcomeCode::kOk) {
-    FillIn({.node_id = vm.node, .vm_id = vm.vm}, response->mutable_placement());
-  } else {
-    return ExplainLone(vm.code, request);
-  }
-  return status;
-}
-
-grpc::Status Answer(absl::string_view bytes, const Request& request,
-                    v1::DeleteVmResponse* /*response*/) {
-  Outcome outcome;
-  return Read(bytes, request, outcome);
-}
-
-grpc::Status Answer(absl::string_view bytes, const Request& request,
-                    v1::UpdateVmResponse* response) {
-  Outcome outcome;
-  grpc::Status status = Read(bytes, request, outcome);
-  if (!status.ok()) return status;
-  if (outcome.code == OutcomeCode::kNoFit) {
-    FillIn(outcome.no_fit, response->mutable_no_fit());
-  } else {
-    FillIn(outcome, response->mutable_placement());
-  }
-  return status;
-}
-
-grpc::Status Answer(absl::string_view bytes, const Request& request,
-                    v1::SetGroupResponse* /*response*/) {
-  Outcome outcome;
-  return Read(bytes, request, outcome);
-}
-
-grpc::Status Answer(absl::string_view bytes, const Request& request,
-                    v1::SetQuotaResponse* /*response*/) {
-  Outcome outcome;
-  return Read(bytes, request, outcome);
-}
-
-grpc::Status Answer(absl::string_view bytes, const Request& request,
-                    v1::PlaceVmsResponse* response) {
-  Outcome outcome;
-  grpc::Status status = Read(bytes, request, outcome);
-  if (!status.ok()) return status;
-  const scheduler::BatchResults results(bytes.substr(scheduler::kOutcomeBytes));
-  response->set_sequence(request.id.sequence);
-  response->mutable_results()->Reserve(static_cast<int>(results.size()));
-  for (size_t i = 0; i < results.size(); ++i) {
-    const scheduler::VmResult vm = results.at(i);
-    v1::VmResult& result = *response->add_results();
-    result.set_outcome(ToVmOutcome(vm.code));
-    result.set_vm_id(static_cast<uint64_t>(vm.vm));
-    result.set_node_id(static_cast<uint32_t>(vm.node));
-    result.set_reason(static_cast<v1::Reason>(vm.misfit));
-  }
-  const scheduler::NodeReasons reasons = results.reasons();
-  if (reasons != scheduler::NodeReasons{}) FillIn(reasons, response->mutable_no_fit());
-  return status;
-}
-
 grpc::Status WithDetails(grpc::Status status, absl::string_view bytes, const Request& request,
                          const scheduler::PlacementStateMachine& state) {
   if (status.error_code() != grpc::StatusCode::FAILED_PRECONDITION) return status;
   Outcome outcome;
-  if (Read(bytes, request, outcome).ok()) {  // a batch of one VM, which has its own outcome
+  if (internal::ReadOutcome(bytes, request, outcome)
+          .ok()) {  // a batch of one VM, which has its own outcome
     outcome.code = scheduler::BatchResults(bytes.substr(scheduler::kOutcomeBytes)).at(0).code;
   }
   const std::string message = DescribeRejection(outcome.code, request, state);
   return message.empty() ? status : Reasoned(outcome.code, {status.error_code(), message});
-}
-
-void FillIn(const scheduler::NodeReasons& reasons, v1::NoFit* message) {
-  message->set_nodes(reasons.nodes);
-  for (size_t i = 1; i < reasons.reasons.size(); ++i) {
-    const uint32_t nodes = reasons.reasons[i];
-    if (nodes == 0) continue;
-    v1::NodesByReason& added = *message->add_reasons();
-    added.set_reason(static_cast<v1::Reason>(i));
-    added.set_nodes(nodes);
-    if (added.reason() == v1::REASON_VCPU) message->set_lack_vcpu(nodes);
-    if (added.reason() == v1::REASON_MEMORY) message->set_lack_memory(nodes);
-    if (added.reason() == v1::REASON_DISK) message->set_lack_disk(nodes);
-  }
-  message->set_nearest_node_id(static_cast<uint32_t>(reasons.nearest));
-}
-
-v1::VmOutcome ToVmOutcome(OutcomeCode code) {
-  switch (code) {
-    case OutcomeCode::kOk:
-      return v1::VM_OUTCOME_PLACED;
-    case OutcomeCode::kAlreadyExists:
-      return v1::VM_OUTCOME_ALREADY_EXISTS;
-    case OutcomeCode::kNotFound:
-      return v1::VM_OUTCOME_NO_SUCH_NODE;
-    case OutcomeCode::kNoGroup:
-      return v1::VM_OUTCOME_NO_SUCH_GROUP;
-    case OutcomeCode::kQuota:
-      return v1::VM_OUTCOME_OVER_QUOTA;
-    case OutcomeCode::kUnsuitable:
-      return v1::VM_OUTCOME_NODE_UNSUITABLE;
-    case OutcomeCode::kLimitReached:
-      return v1::VM_OUTCOME_LIMIT_REACHED;
-    case OutcomeCode::kConflict:
-      return v1::VM_OUTCOME_ASK_AGAIN;
-    default:
-      return v1::VM_OUTCOME_NOT_PLACED;
-  }
 }
 
 }  // namespace blixard::rpc

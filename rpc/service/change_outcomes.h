@@ -5,44 +5,42 @@
 #include <grpcpp/support/status.h>
 
 #include "absl/strings/string_view.h"
-#include "rpc/proto/placement.pb.h"
+#include "rpc/service/change_requests.h"
 #include "scheduler/replicated/outcome.h"
 #include "scheduler/replicated/placement_state_machine.h"
 #include "scheduler/replicated/request.h"
-#include "scheduler/replicated/vm_batch.h"
 
 namespace blixard::rpc {
 
+namespace internal {
+
+// Decodes the start of `bytes`. Returns OK if the outcome is kOk or kNoFit.
+grpc::Status ReadOutcome(absl::string_view bytes, const scheduler::Request& request,
+                         scheduler::Outcome& outcome);
+
+// The error for `code`. If `request` is a batch of one VM, the message names that VM.
+grpc::Status ExplainLone(scheduler::OutcomeCode code, scheduler::Request request);
+
+}  // namespace internal
+
 // `bytes` are what the state machine said of `request` (outcome.h, and batch_results.h behind it).
 // OK: `response` is filled in.
+template <class Response>
 grpc::Status Answer(absl::string_view bytes, const scheduler::Request& request,
-                    v1::RegisterNodeResponse* response);
-grpc::Status Answer(absl::string_view bytes, const scheduler::Request& request,
-                    v1::RemoveNodeResponse* response);
-grpc::Status Answer(absl::string_view bytes, const scheduler::Request& request,
-                    v1::UpdateNodeResponse* response);
-grpc::Status Answer(absl::string_view bytes, const scheduler::Request& request,
-                    v1::CreateVmResponse* response);
-grpc::Status Answer(absl::string_view bytes, const scheduler::Request& request,
-                    v1::DeleteVmResponse* response);
-grpc::Status Answer(absl::string_view bytes, const scheduler::Request& request,
-                    v1::UpdateVmResponse* response);
-grpc::Status Answer(absl::string_view bytes, const scheduler::Request& request,
-                    v1::SetGroupResponse* response);
-grpc::Status Answer(absl::string_view bytes, const scheduler::Request& request,
-                    v1::SetQuotaResponse* response);
-grpc::Status Answer(absl::string_view bytes, const scheduler::Request& request,
-                    v1::PlaceVmsResponse* response);
+                    Response* response) {
+  scheduler::Outcome outcome;
+  grpc::Status status = internal::ReadOutcome(bytes, request, outcome);
+  if (!status.ok()) return status;
+  const scheduler::OutcomeCode code =
+      FillResponse({request, outcome, bytes.substr(scheduler::kOutcomeBytes)}, *response);
+  return code == scheduler::OutcomeCode::kOk ? status : internal::ExplainLone(code, request);
+}
 
 // Adds numbers from `state` (rejection_details.h) to the message of `status`, which Answer returned
 // for `bytes` and `request`. Code and reason stay. Does not allocate or lock if `status` is OK.
 grpc::Status WithDetails(grpc::Status status, absl::string_view bytes,
                          const scheduler::Request& request,
                          const scheduler::PlacementStateMachine& state);
-
-// With every reason.
-void FillIn(const scheduler::NodeReasons& reasons, v1::NoFit* message);
-v1::VmOutcome ToVmOutcome(scheduler::OutcomeCode code);
 
 }  // namespace blixard::rpc
 

@@ -13,6 +13,7 @@
 #include "scheduler/core/policies.h"
 #include "scheduler/core/resources.h"
 #include "scheduler/core/tenants.h"
+#include "scheduler/replicated/batch_results.h"
 #include "scheduler/replicated/spec_codec.h"
 #include "scheduler/replicated/updates.h"
 #include "scheduler/replicated/vm_batch.h"
@@ -20,6 +21,8 @@
 namespace blixard::rpc {
 namespace {
 
+using scheduler::Outcome;
+using scheduler::OutcomeCode;
 using scheduler::RequestOp;
 
 // What every change has.
@@ -107,7 +110,57 @@ bool IsPlain(const v1::CreateVmRequest& vm) {
          vm.node().empty() && !vm.runs();
 }
 
+void FillIn(const scheduler::NoFit& no_fit, v1::NoFit* message) {
+  message->set_nodes(no_fit.nodes);
+  message->set_lack_vcpu(no_fit.lack_vcpu);
+  message->set_lack_memory(no_fit.lack_memory);
+  message->set_lack_disk(no_fit.lack_disk);
+}
+
+void FillIn(const Outcome& outcome, v1::VmPlacement* placement) {
+  placement->set_vm_id(static_cast<uint64_t>(outcome.vm_id));
+  placement->set_node_id(static_cast<uint32_t>(outcome.node_id));
+}
+
+template <class Response>
+OutcomeCode FillPlacementOrNoFit(const Outcome& outcome, Response& response) {
+  if (outcome.code == OutcomeCode::kNoFit) {
+    FillIn(outcome.no_fit, response.mutable_no_fit());
+  } else {
+    FillIn(outcome, response.mutable_placement());
+  }
+  return OutcomeCode::kOk;
+}
+
 }  // namespace
+
+OpWording WordingOf(scheduler::CommandOp op) {
+  using Op = scheduler::CommandOp;
+  switch (op) {
+    case Op::kRegisterNode:
+    case Op::kAddNode:
+      return {"register node", "node"};
+    case Op::kRemoveNode:
+      return {"remove node", "node"};
+    case Op::kUpdateNode:
+      return {"update node", "node"};
+    case Op::kCreateVm:
+      return {"create VM", "VM"};
+    case Op::kPlaceVms:
+      return {"place VMs", "VM"};
+    case Op::kDeleteVm:
+    case Op::kRemoveVm:
+      return {"delete VM", "VM"};
+    case Op::kChangeVm:
+      return {"update VM", "VM"};
+    case Op::kSetGroup:
+      return {"set group", "group"};
+    case Op::kSetQuota:
+      return {"set quota", "tenant"};
+    default:
+      return {"an earlier request", "object"};
+  }
+}
 
 absl::Status Convert(const v1::RegisterNodeRequest& message, std::string& body,
                      scheduler::Request& request) {
@@ -122,12 +175,19 @@ absl::Status Convert(const v1::RegisterNodeRequest& message, std::string& body,
   return status;
 }
 
+OutcomeCode FillResponse(const AppliedWrite& write, v1::RegisterNodeResponse& response) {
+  response.set_node_id(static_cast<uint32_t>(write.outcome.node_id));
+  return OutcomeCode::kOk;
+}
+
 absl::Status Convert(const v1::RemoveNodeRequest& message, std::string& /*body*/,
                      scheduler::Request& request) {
   request = HeadOf(RequestOp::kRemoveNode, message);
   request.name = message.name();
   return absl::OkStatus();
 }
+
+OutcomeCode FillResponse(const AppliedWrite&, v1::RemoveNodeResponse&) { return OutcomeCode::kOk; }
 
 absl::Status Convert(const v1::UpdateNodeRequest& message, std::string& body,
                      scheduler::Request& request) {
@@ -162,6 +222,8 @@ absl::Status Convert(const v1::UpdateNodeRequest& message, std::string& body,
   return absl::OkStatus();
 }
 
+OutcomeCode FillResponse(const AppliedWrite&, v1::UpdateNodeResponse&) { return OutcomeCode::kOk; }
+
 absl::Status Convert(const v1::CreateVmRequest& message, std::string& body,
                      scheduler::Request& request) {
   if (IsPlain(message)) {
@@ -181,6 +243,22 @@ absl::Status Convert(const v1::CreateVmRequest& message, std::string& body,
   return absl::OkStatus();
 }
 
+OutcomeCode FillResponse(const AppliedWrite& write, v1::CreateVmResponse& response) {
+  if (write.request.op != RequestOp::kPlaceVms)
+    return FillPlacementOrNoFit(write.outcome, response);
+  const scheduler::BatchResults results(write.results);
+  if (results.size() != 1) return OutcomeCode::kInvalid;
+  const scheduler::VmResult vm = results.at(0);
+  if (vm.code == OutcomeCode::kNoFit) {
+    FillIn(results.reasons(), response.mutable_no_fit());
+  } else if (vm.code == OutcomeCode::kOk) {
+    FillIn({.node_id = vm.node, .vm_id = vm.vm}, response.mutable_placement());
+  } else {
+    return vm.code;
+  }
+  return OutcomeCode::kOk;
+}
+
 absl::Status Convert(const v1::DeleteVmRequest& message, std::string& /*body*/,
                      scheduler::Request& request) {
   const absl::string_view tenant = scheduler::TenantKey(message.tenant());
@@ -189,6 +267,8 @@ absl::Status Convert(const v1::DeleteVmRequest& message, std::string& /*body*/,
   request.tenant = tenant;
   return absl::OkStatus();
 }
+
+OutcomeCode FillResponse(const AppliedWrite&, v1::DeleteVmResponse&) { return OutcomeCode::kOk; }
 
 absl::Status Convert(const v1::UpdateVmRequest& message, std::string& body,
                      scheduler::Request& request) {
@@ -210,6 +290,10 @@ absl::Status Convert(const v1::UpdateVmRequest& message, std::string& body,
   scheduler::EncodeVmUpdate(update, body);
   request.body = body;
   return absl::OkStatus();
+}
+
+OutcomeCode FillResponse(const AppliedWrite& write, v1::UpdateVmResponse& response) {
+  return FillPlacementOrNoFit(write.outcome, response);
 }
 
 absl::Status Convert(const v1::PlaceVmsRequest& message, std::string& body,
@@ -246,6 +330,23 @@ absl::Status Convert(const v1::PlaceVmsRequest& message, std::string& body,
   return absl::OkStatus();
 }
 
+OutcomeCode FillResponse(const AppliedWrite& write, v1::PlaceVmsResponse& response) {
+  const scheduler::BatchResults results(write.results);
+  response.set_sequence(write.request.id.sequence);
+  response.mutable_results()->Reserve(static_cast<int>(results.size()));
+  for (size_t i = 0; i < results.size(); ++i) {
+    const scheduler::VmResult vm = results.at(i);
+    v1::VmResult& result = *response.add_results();
+    result.set_outcome(ToVmOutcome(vm.code));
+    result.set_vm_id(static_cast<uint64_t>(vm.vm));
+    result.set_node_id(static_cast<uint32_t>(vm.node));
+    result.set_reason(static_cast<v1::Reason>(vm.misfit));
+  }
+  const scheduler::NodeReasons reasons = results.reasons();
+  if (reasons != scheduler::NodeReasons{}) FillIn(reasons, response.mutable_no_fit());
+  return OutcomeCode::kOk;
+}
+
 absl::Status Convert(const v1::SetGroupRequest& message, std::string& body,
                      scheduler::Request& request) {
   request = HeadOf(RequestOp::kSetGroup, message);
@@ -259,6 +360,8 @@ absl::Status Convert(const v1::SetGroupRequest& message, std::string& body,
   return absl::OkStatus();
 }
 
+OutcomeCode FillResponse(const AppliedWrite&, v1::SetGroupResponse&) { return OutcomeCode::kOk; }
+
 absl::Status Convert(const v1::SetQuotaRequest& message, std::string& body,
                      scheduler::Request& request) {
   request = HeadOf(RequestOp::kSetQuota, message);
@@ -270,6 +373,46 @@ absl::Status Convert(const v1::SetQuotaRequest& message, std::string& body,
   scheduler::EncodeQuota(quota, body);
   request.body = body;
   return absl::OkStatus();
+}
+
+OutcomeCode FillResponse(const AppliedWrite&, v1::SetQuotaResponse&) { return OutcomeCode::kOk; }
+
+void FillIn(const scheduler::NodeReasons& reasons, v1::NoFit* message) {
+  message->set_nodes(reasons.nodes);
+  for (size_t i = 1; i < reasons.reasons.size(); ++i) {
+    const uint32_t nodes = reasons.reasons[i];
+    if (nodes == 0) continue;
+    v1::NodesByReason& added = *message->add_reasons();
+    added.set_reason(static_cast<v1::Reason>(i));
+    added.set_nodes(nodes);
+    if (added.reason() == v1::REASON_VCPU) message->set_lack_vcpu(nodes);
+    if (added.reason() == v1::REASON_MEMORY) message->set_lack_memory(nodes);
+    if (added.reason() == v1::REASON_DISK) message->set_lack_disk(nodes);
+  }
+  message->set_nearest_node_id(static_cast<uint32_t>(reasons.nearest));
+}
+
+v1::VmOutcome ToVmOutcome(OutcomeCode code) {
+  switch (code) {
+    case OutcomeCode::kOk:
+      return v1::VM_OUTCOME_PLACED;
+    case OutcomeCode::kAlreadyExists:
+      return v1::VM_OUTCOME_ALREADY_EXISTS;
+    case OutcomeCode::kNotFound:
+      return v1::VM_OUTCOME_NO_SUCH_NODE;
+    case OutcomeCode::kNoGroup:
+      return v1::VM_OUTCOME_NO_SUCH_GROUP;
+    case OutcomeCode::kQuota:
+      return v1::VM_OUTCOME_OVER_QUOTA;
+    case OutcomeCode::kUnsuitable:
+      return v1::VM_OUTCOME_NODE_UNSUITABLE;
+    case OutcomeCode::kLimitReached:
+      return v1::VM_OUTCOME_LIMIT_REACHED;
+    case OutcomeCode::kConflict:
+      return v1::VM_OUTCOME_ASK_AGAIN;
+    default:
+      return v1::VM_OUTCOME_NOT_PLACED;
+  }
 }
 
 }  // namespace blixard::rpc

@@ -9,7 +9,6 @@
 #include "memory_optimization/object_pool.h"
 #include "raft/runtime/repeat_terms.h"
 #include "rpc/service/change_outcomes.h"
-#include "rpc/service/change_requests.h"
 #include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
@@ -41,7 +40,6 @@ ChangeRefusal RefusalOf(const absl::Status& refused) {
 }  // namespace
 
 // Waits for the proposal of one call. Pooled: gRPC's objects stay valid until Finish.
-template <class Response>
 class PlacementCalls::Pending : public raft::ProposalListener {
  public:
   static memory::ObjectPool<Pending>& Pool() {
@@ -53,16 +51,15 @@ class PlacementCalls::Pending : public raft::ProposalListener {
   }
 
   // Takes `body_bytes` of those that may be under way, until it ends.
-  void Expect(PlacementCalls& calls, size_t body_bytes, ServerCall* call, Response* response) {
+  void Expect(PlacementCalls& calls, size_t body_bytes, const Reply& reply) {
     calls_ = &calls;
     body_bytes_ = body_bytes;
-    call_ = call;
-    response_ = response;
+    reply_ = reply;
   }
 
   void OnProposalEnd(const raft::RaftProposal& proposal, raft::ProposalEnd end) override {
     const grpc::Status status = AnswerTo(proposal, end);
-    ServerCall* const call = call_;
+    ServerCall* const call = reply_.call;
     Pool().Attach(this).Reset();
     call->Finish(status);
   }
@@ -71,8 +68,7 @@ class PlacementCalls::Pending : public raft::ProposalListener {
     if (body_bytes_ > 0) calls_->body_bytes_.fetch_sub(body_bytes_, std::memory_order_relaxed);
     calls_ = nullptr;
     body_bytes_ = 0;
-    call_ = nullptr;
-    response_ = nullptr;
+    reply_ = {};
   }
 
  private:
@@ -82,7 +78,7 @@ class PlacementCalls::Pending : public raft::ProposalListener {
         break;
       case raft::ProposalEnd::kRefused:
         calls_->counts_.CountRefusal(ChangeRefusal::kNotLeader);
-        return calls_->forwarder_.RefusalStatus(call_->context());
+        return calls_->forwarder_.RefusalStatus(reply_.call->context());
       case raft::ProposalEnd::kUnknown:
         calls_->counts_.CountRefusal(ChangeRefusal::kUnknown);
         return {grpc::StatusCode::UNAVAILABLE,
@@ -92,14 +88,13 @@ class PlacementCalls::Pending : public raft::ProposalListener {
     if (!request.ok()) return ToGrpcStatus(absl::InternalError(request.status().message()));
     calls_->counts_.CountOutcome(*request, proposal.outcome);
     if (request->id.client_id == calls_->own_client_id_) request->id = {};  // as the client sent it
-    return WithDetails(Answer(proposal.outcome, *request, response_), proposal.outcome, *request,
-                       calls_->state_);
+    return WithDetails(reply_.answer(proposal.outcome, *request, reply_.response), proposal.outcome,
+                       *request, calls_->state_);
   }
 
   PlacementCalls* calls_ = nullptr;
   size_t body_bytes_ = 0;
-  ServerCall* call_ = nullptr;
-  Response* response_ = nullptr;
+  Reply reply_;
 };
 
 PlacementCalls::PlacementCalls(raft::Replica& replica,
@@ -116,53 +111,38 @@ void PlacementCalls::AssignIdIfMissing(scheduler::Request& request) {
   request.terms.repeat_seconds = 1;
 }
 
-template <class Request, class Response>
-void PlacementCalls::Start(ServerCall& call, const Request& message, Response& response) {
-  std::string encoded_body;
-  scheduler::Request request;
-  absl::Status valid = Convert(message, encoded_body, request);
+void PlacementCalls::RejectInvalid(ServerCall& call, const absl::Status& error) {
+  counts_.CountRefusal(ChangeRefusal::kBadInput);
+  call.Finish(ToGrpcStatus(error));
+}
+
+void PlacementCalls::Propose(scheduler::Request& request, const Reply& reply) {
+  ServerCall& call = *reply.call;
   AssignIdIfMissing(request);
-  if (valid.ok()) valid = scheduler::ValidateRequest(request);
-  if (!valid.ok()) {
-    counts_.CountRefusal(ChangeRefusal::kBadInput);
-    return call.Finish(ToGrpcStatus(valid));
-  }
+  const absl::Status valid = scheduler::ValidateRequest(request);
+  if (!valid.ok()) return RejectInvalid(call, valid);
   memory::Pooled<raft::RaftProposal> proposal = raft::AcquireRaftProposal();
   if (!proposal) {
     counts_.CountRefusal(ChangeRefusal::kOverloaded);
     return call.Finish(OverloadedStatus("requests"));
   }
   scheduler::EncodeRequest(request, &proposal->request);
-  using Waiter = Pending<Response>;
-  memory::Pooled<Waiter> pending = Waiter::Pool().Acquire();
+  memory::Pooled<Pending> pending = Pending::Pool().Acquire();
   const size_t body = request.body.size();
-  pending->Expect(*this, body, &call, &response);
+  pending->Expect(*this, body, reply);
   const bool has_room =
       body == 0 ||
       body_bytes_.fetch_add(body, std::memory_order_relaxed) + body <= kMaxBodyBytesUnderWay;
   proposal->listener = pending.get();
-  Waiter* const waiting = pending.Detach();  // comes back in OnProposalEnd
+  Pending* const waiting = pending.Detach();  // comes back in OnProposalEnd
   const absl::Status queued =
       has_room ? replica_.Propose(proposal) : absl::ResourceExhaustedError("");
   if (queued.ok()) return;
-  Waiter::Pool().Attach(waiting).Reset();
+  Pending::Pool().Attach(waiting).Reset();
   counts_.CountRefusal(RefusalOf(queued));
   if (absl::IsFailedPrecondition(queued))
     return call.Finish(forwarder_.RefusalStatus(call.context()));
   call.Finish(has_room ? ToGrpcStatus(queued) : OverloadedStatus("large requests"));
 }
-
-template void PlacementCalls::Start(ServerCall&, const v1::RegisterNodeRequest&,
-                                    v1::RegisterNodeResponse&);
-template void PlacementCalls::Start(ServerCall&, const v1::RemoveNodeRequest&,
-                                    v1::RemoveNodeResponse&);
-template void PlacementCalls::Start(ServerCall&, const v1::UpdateNodeRequest&,
-                                    v1::UpdateNodeResponse&);
-template void PlacementCalls::Start(ServerCall&, const v1::CreateVmRequest&, v1::CreateVmResponse&);
-template void PlacementCalls::Start(ServerCall&, const v1::DeleteVmRequest&, v1::DeleteVmResponse&);
-template void PlacementCalls::Start(ServerCall&, const v1::UpdateVmRequest&, v1::UpdateVmResponse&);
-template void PlacementCalls::Start(ServerCall&, const v1::SetGroupRequest&, v1::SetGroupResponse&);
-template void PlacementCalls::Start(ServerCall&, const v1::SetQuotaRequest&, v1::SetQuotaResponse&);
-template void PlacementCalls::Start(ServerCall&, const v1::PlaceVmsRequest&, v1::PlaceVmsResponse&);
 
 }  // namespace blixard::rpc

@@ -3,15 +3,23 @@
 #ifndef BLIXARD_RPC_SERVICE_PLACEMENT_CALLS_H_
 #define BLIXARD_RPC_SERVICE_PLACEMENT_CALLS_H_
 
+#include <google/protobuf/message.h>
+
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "memory_optimization/scratch.h"
 #include "raft/runtime/raft_proposal.h"
 #include "raft/runtime/replica.h"
 #include "rpc/monitoring/change_counts.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/server/handler.h"
+#include "rpc/service/change_outcomes.h"
+#include "rpc/service/change_requests.h"
 #include "rpc/service/forwarder.h"
 #include "scheduler/replicated/outcome.h"
 #include "scheduler/replicated/placement_state_machine.h"
@@ -29,16 +37,37 @@ class PlacementCalls {
                  const Forwarder& forwarder);
 
   // Validates `message` and proposes it. Finishes `call` exactly once, now or when the outcome is
-  // known. `message` is not used after Start returns. Instantiated for every write method.
+  // known. `message` is not used after Start returns.
   template <class Request, class Response>
-  void Start(ServerCall& call, const Request& message, Response& response);
+  void Start(ServerCall& call, const Request& message, Response& response) {
+    const memory::Scratch<std::string> body;
+    scheduler::Request request;
+    const absl::Status converted = Convert(message, *body, request);
+    if (!converted.ok()) return RejectInvalid(call, converted);
+    Propose(request, {.call = &call, .response = &response, .answer = AnswerAs<Response>});
+  }
 
   ChangeCounts& counts() { return counts_; }
 
  private:
-  template <class Response>
   class Pending;
 
+  // The destination of an outcome, with the type of the response erased.
+  struct Reply {
+    ServerCall* call = nullptr;
+    google::protobuf::Message* response = nullptr;
+    grpc::Status (*answer)(absl::string_view, const scheduler::Request&,
+                           google::protobuf::Message*) = nullptr;
+  };
+
+  template <class Response>
+  static grpc::Status AnswerAs(absl::string_view outcome, const scheduler::Request& request,
+                               google::protobuf::Message* response) {
+    return Answer(outcome, request, static_cast<Response*>(response));
+  }
+
+  void Propose(scheduler::Request& request, const Reply& reply);
+  void RejectInvalid(ServerCall& call, const absl::Status& error);
   void AssignIdIfMissing(scheduler::Request& request);
 
   raft::Replica& replica_;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "rpc/client/placement_methods.h"
 #include "rpc/monitoring/change_counts.h"
 #include "rpc/service/access.h"
 #include "rpc/service/batch_stream.h"
@@ -34,6 +35,12 @@ grpc::Status CheckRequest(absl::string_view tenant, const Request& request) {
   return CheckTenant(tenant, TenantIn(request));
 }
 
+// Only frequent writes pool their calls and messages.
+absl::string_view PoolOf(absl::string_view method) {
+  if (method == "CreateVm") return "create_vm_messages";
+  return method == "DeleteVm" ? "delete_vm_messages" : "";
+}
+
 }  // namespace
 
 PlacementService::PlacementService(raft::Replica& replica,
@@ -50,17 +57,10 @@ PlacementService::PlacementService(raft::Replica& replica,
 ServiceMethods PlacementService::Methods() {
   using Self = PlacementService;
   ServiceMethods methods("blixard.v1.Placement");
-  methods.Add("RegisterNode", *this,
-              &Self::Write<v1::RegisterNodeRequest, v1::RegisterNodeResponse>);
-  methods.Add("RemoveNode", *this, &Self::Write<v1::RemoveNodeRequest, v1::RemoveNodeResponse>);
-  methods.Add("UpdateNode", *this, &Self::Write<v1::UpdateNodeRequest, v1::UpdateNodeResponse>);
-  methods.Add("CreateVm", *this, &Self::Write<v1::CreateVmRequest, v1::CreateVmResponse>,
-              "create_vm_messages");
-  methods.Add("DeleteVm", *this, &Self::Write<v1::DeleteVmRequest, v1::DeleteVmResponse>,
-              "delete_vm_messages");
-  methods.Add("UpdateVm", *this, &Self::Write<v1::UpdateVmRequest, v1::UpdateVmResponse>);
-  methods.Add("SetGroup", *this, &Self::Write<v1::SetGroupRequest, v1::SetGroupResponse>);
-  methods.Add("SetQuota", *this, &Self::Write<v1::SetQuotaRequest, v1::SetQuotaResponse>);
+#define BLIXARD_ADD_WRITE(name) \
+  methods.Add(#name, *this, &Self::Write<v1::name##Request, v1::name##Response>, PoolOf(#name));
+  BLIXARD_UNARY_WRITES(BLIXARD_ADD_WRITE)
+#undef BLIXARD_ADD_WRITE
   methods.Add("GetVm", *this, &Self::Read<v1::GetVmRequest, v1::GetVmResponse>, "get_vm_messages");
   methods.Add("ListVms", *this, &Self::Read<v1::ListVmsRequest, v1::ListVmsResponse>);
   methods.Add("ListNodes", *this, &Self::Read<v1::ListNodesRequest, v1::ListNodesResponse>);
