@@ -13,6 +13,8 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "rpc/proto/output.pb.h"
+#include "rpc/proto/placement.pb.h"
+#include "rpc/proto/server_messages.pb.h"
 #include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
@@ -27,6 +29,13 @@ std::string ToJson(const google::protobuf::Message& message) {
   std::string json;
   const auto printed = google::protobuf::util::MessageToJsonString(message, &json, options);
   return printed.ok() ? json : "null";
+}
+
+// Records show the public message, in which labels are a JSON object.
+std::string RequestToJson(const google::protobuf::Message& request) {
+  if (request.GetDescriptor() != server::CreateVmRequest::descriptor()) return ToJson(request);
+  v1::CreateVmRequest sent;
+  return sent.ParseFromString(request.SerializeAsString()) ? ToJson(sent) : "null";
 }
 
 std::string CallerName(const Access* access, const CallContext& call) {
@@ -58,7 +67,7 @@ class Auditor::Observer final : public CallObserver {
   }
 
   void OnRequest(const google::protobuf::Message& request) override {
-    requests_.push_back(ToJson(request));
+    requests_.push_back(RequestToJson(request));
   }
 
   void OnResponse(const google::protobuf::Message& response) override {

@@ -7,12 +7,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "memory_optimization/object_pool.h"
+#include "memory_optimization/scratch.h"
 #include "rpc/service/specs.h"
 #include "scheduler/core/names.h"
 #include "scheduler/core/node_spec.h"
 #include "scheduler/core/policies.h"
 #include "scheduler/core/resources.h"
 #include "scheduler/core/tenants.h"
+#include "scheduler/core/vm_config.h"
 #include "scheduler/replicated/batch_results.h"
 #include "scheduler/replicated/spec_codec.h"
 #include "scheduler/replicated/updates.h"
@@ -55,31 +58,55 @@ absl::Status AppendTraits(const scheduler::NodeSpec& node, std::string& out) {
   return CheckSize("traits", out.size() - before);
 }
 
-absl::Status AppendLabels(const LabelMap& labels, std::string& out) {
+absl::Status AppendLabels(const std::vector<scheduler::Label>& sorted, std::string& out) {
   const size_t before = out.size();
-  const std::vector<scheduler::Label> sorted = ToLabels(labels);
   absl::Status status = scheduler::ValidateLabels("labels", sorted);
   if (!status.ok()) return status;
   scheduler::EncodeLabels(sorted, out);
   return CheckSize("labels", out.size() - before);
 }
 
-// Needs and labels of a VM, encoded.
-struct VmTexts {
-  std::string needs{};
-  std::string labels{};
-};
+// Validates and encodes the needs and labels of one VM at a time, in reused memory. A Message is a
+// NewVm or a CreateVmRequest.
+class VmEncoder {
+ public:
+  template <class Message>
+  absl::Status Encode(const Message& vm) {
+    AssignNeeds(vm.resources(), vm.needs(), *config_);
+    AssignLabels(vm.labels(), *config_);
+    absl::Status status = EncodeConfig();
+    // Only validation bounds the size, so the pool must not keep the memory of an invalid VM.
+    if (!status.ok()) (void)std::exchange(*config_, scheduler::VmConfig());
+    return status;
+  }
 
-absl::Status Encode(const v1::Resources& resources, const v1::VmNeeds& needs,
-                    const LabelMap& labels, VmTexts& texts) {
-  const scheduler::VmNeeds converted = ToNeeds(resources, needs);
-  absl::Status status = scheduler::ValidateNeeds(converted);
-  if (!status.ok()) return status;
-  scheduler::EncodeNeeds(converted, texts.needs);
-  status.Update(CheckSize("needs", texts.needs.size()));
-  status.Update(AppendLabels(labels, texts.labels));
-  return status;
-}
+  // Combines the name and node of `vm` with the spec that was encoded last.
+  template <class Message>
+  scheduler::NewVm ToNewVm(const Message& vm) const {
+    return {.name = vm.name(),
+            .resources = config_->resources,
+            .needs = *needs_,
+            .labels = *labels_,
+            .node = vm.node(),
+            .runs = vm.runs()};
+  }
+
+ private:
+  absl::Status EncodeConfig() {
+    absl::Status status = scheduler::ValidateNeedsOf(*config_);
+    if (!status.ok()) return status;
+    needs_->clear();
+    labels_->clear();
+    scheduler::EncodeNeedsOf(*config_, *needs_);
+    status.Update(CheckSize("needs", needs_->size()));
+    status.Update(AppendLabels(config_->labels, *labels_));
+    return status;
+  }
+
+  memory::Pooled<scheduler::VmConfig> config_ = scheduler::internal::AcquireScratchVmConfig();
+  memory::Scratch<std::string> needs_;
+  memory::Scratch<std::string> labels_;
+};
 
 // For v1::NewVm and v1::CreateVmRequest alike.
 template <class Message>
@@ -96,18 +123,29 @@ absl::Status CheckPlace(const Message& vm, const v1::VmNeeds& needs) {
 }
 
 template <class Message>
-scheduler::NewVm ToNewVm(const Message& vm, const v1::Resources& resources, const VmTexts& texts) {
-  return {.name = vm.name(),
-          .resources = ToResources(resources),
-          .needs = texts.needs,
-          .labels = texts.labels,
-          .node = vm.node(),
-          .runs = vm.runs()};
-}
-
-bool IsPlain(const v1::CreateVmRequest& vm) {
+bool IsPlain(const Message& vm) {
   return scheduler::TenantKey(vm.tenant()).empty() && !vm.has_needs() && vm.labels().empty() &&
          vm.node().empty() && !vm.runs();
+}
+
+template <class Message>
+absl::Status ConvertCreateVm(const Message& message, std::string& body,
+                             scheduler::Request& request) {
+  if (IsPlain(message)) {
+    request = HeadOf(RequestOp::kCreateVm, message);
+    request.name = message.name();
+    request.resources = ToResources(message.resources());
+    return absl::OkStatus();
+  }
+  request = HeadOf(RequestOp::kPlaceVms, message);
+  request.tenant = scheduler::TenantKey(message.tenant());
+  absl::Status status = CheckPlace(message, message.needs());
+  VmEncoder encoder;
+  status.Update(encoder.Encode(message));
+  if (!status.ok()) return status;
+  scheduler::VmBatchWriter(1, 0, body).Add(encoder.ToNewVm(message));
+  request.body = body;
+  return absl::OkStatus();
 }
 
 void FillIn(const scheduler::NoFit& no_fit, v1::NoFit* message) {
@@ -226,21 +264,12 @@ OutcomeCode FillResponse(const AppliedWrite&, v1::UpdateNodeResponse&) { return 
 
 absl::Status Convert(const v1::CreateVmRequest& message, std::string& body,
                      scheduler::Request& request) {
-  if (IsPlain(message)) {
-    request = HeadOf(RequestOp::kCreateVm, message);
-    request.name = message.name();
-    request.resources = ToResources(message.resources());
-    return absl::OkStatus();
-  }
-  request = HeadOf(RequestOp::kPlaceVms, message);
-  request.tenant = scheduler::TenantKey(message.tenant());
-  absl::Status status = CheckPlace(message, message.needs());
-  VmTexts texts;
-  status.Update(Encode(message.resources(), message.needs(), message.labels(), texts));
-  if (!status.ok()) return status;
-  scheduler::VmBatchWriter(1, 0, body).Add(ToNewVm(message, message.resources(), texts));
-  request.body = body;
-  return absl::OkStatus();
+  return ConvertCreateVm(message, body, request);
+}
+
+absl::Status Convert(const server::CreateVmRequest& message, std::string& body,
+                     scheduler::Request& request) {
+  return ConvertCreateVm(message, body, request);
 }
 
 OutcomeCode FillResponse(const AppliedWrite& write, v1::CreateVmResponse& response) {
@@ -283,7 +312,7 @@ absl::Status Convert(const v1::UpdateVmRequest& message, std::string& body,
     if (!valid.ok()) return valid;
   }
   if (message.has_labels()) {
-    absl::Status valid = AppendLabels(message.labels().labels(), labels);
+    absl::Status valid = AppendLabels(ToLabels(message.labels().labels()), labels);
     if (!valid.ok()) return valid;
     update.labels = labels;
   }
@@ -309,10 +338,10 @@ absl::Status Convert(const v1::PlaceVmsRequest& message, std::string& body,
     return absl::InvalidArgumentError(absl::StrCat(
         "at_least: want at most ", vms, " (the number of VMs), got ", message.at_least()));
   }
-  VmTexts like;
+  VmEncoder like;
+  VmEncoder own;
   if (message.has_like()) {
-    absl::Status valid =
-        Encode(message.like().resources(), message.like().needs(), message.like().labels(), like);
+    absl::Status valid = like.Encode(message.like());
     if (!valid.ok()) return Within("like.", valid);
   }
   scheduler::VmBatchWriter writer(vms, message.at_least(), body);
@@ -321,10 +350,9 @@ absl::Status Convert(const v1::PlaceVmsRequest& message, std::string& body,
     const bool is_like = !vm.has_resources() && message.has_like();
     const v1::NewVm& said = is_like ? message.like() : vm;
     absl::Status valid = CheckPlace(vm, said.needs());
-    VmTexts own;
-    if (!is_like) valid.Update(Encode(vm.resources(), vm.needs(), vm.labels(), own));
+    if (!is_like) valid.Update(own.Encode(vm));
     if (!valid.ok()) return Within(absl::StrCat("vms[", i, "]."), valid);
-    writer.Add(ToNewVm(vm, said.resources(), is_like ? like : own));
+    writer.Add((is_like ? like : own).ToNewVm(vm));
   }
   request.body = body;
   return absl::OkStatus();

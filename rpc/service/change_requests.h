@@ -9,6 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "rpc/client/placement_methods.h"
 #include "rpc/proto/placement.pb.h"
+#include "rpc/proto/server_messages.pb.h"
 #include "scheduler/replicated/command.h"
 #include "scheduler/replicated/outcome.h"
 #include "scheduler/replicated/request.h"
@@ -34,6 +35,8 @@ struct AppliedWrite {
 BLIXARD_UNARY_WRITES(BLIXARD_DECLARE_WRITE)
 BLIXARD_DECLARE_WRITE(PlaceVms)
 #undef BLIXARD_DECLARE_WRITE
+absl::Status Convert(const server::CreateVmRequest& message, std::string& body,
+                     scheduler::Request& request);
 
 // How error messages refer to an operation.
 struct OpWording {

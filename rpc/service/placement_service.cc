@@ -3,9 +3,11 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <type_traits>
 
 #include "rpc/client/placement_methods.h"
 #include "rpc/monitoring/change_counts.h"
+#include "rpc/proto/server_messages.pb.h"
 #include "rpc/service/access.h"
 #include "rpc/service/batch_stream.h"
 
@@ -35,6 +37,11 @@ grpc::Status CheckRequest(absl::string_view tenant, const Request& request) {
   return CheckTenant(tenant, TenantIn(request));
 }
 
+// The message type into which the server parses a request.
+template <class Request>
+using ParsedAs = std::conditional_t<std::is_same_v<Request, v1::CreateVmRequest>,
+                                    server::CreateVmRequest, Request>;
+
 // Only frequent writes pool their calls and messages.
 absl::string_view PoolOf(absl::string_view method) {
   if (method == "CreateVm") return "create_vm_messages";
@@ -57,8 +64,9 @@ PlacementService::PlacementService(raft::Replica& replica,
 ServiceMethods PlacementService::Methods() {
   using Self = PlacementService;
   ServiceMethods methods("blixard.v1.Placement");
-#define BLIXARD_ADD_WRITE(name) \
-  methods.Add(#name, *this, &Self::Write<v1::name##Request, v1::name##Response>, PoolOf(#name));
+#define BLIXARD_ADD_WRITE(name)                                                            \
+  methods.Add(#name, *this, &Self::Write<ParsedAs<v1::name##Request>, v1::name##Response>, \
+              PoolOf(#name));
   BLIXARD_UNARY_WRITES(BLIXARD_ADD_WRITE)
 #undef BLIXARD_ADD_WRITE
   methods.Add("GetVm", *this, &Self::Read<v1::GetVmRequest, v1::GetVmResponse>, "get_vm_messages");

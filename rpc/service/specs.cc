@@ -1,10 +1,16 @@
 #include "rpc/service/specs.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <utility>
+
+#include "memory_optimization/scratch.h"
 
 namespace blixard::rpc {
 namespace {
+
+using scheduler::VmConfig;
 
 // The scheduler counts its kinds from 1; what a message has beyond the last is none of them.
 template <class Kind>
@@ -24,10 +30,55 @@ Number Or(Number given, Number usual) {
   return given == 0 ? usual : given;
 }
 
-scheduler::LabelExpression ToExpression(const v1::LabelExpression& expression) {
-  return {.key = expression.key(),
-          .op = ToKind(expression.op(), scheduler::LabelOperator::kLess),
-          .values = {expression.values().begin(), expression.values().end()}};
+// Each Assign sets every field of `to`, which is a reused element of `config`.
+void Assign(const v1::LabelExpression& from, scheduler::LabelExpression& to, VmConfig& config) {
+  to.key = from.key();
+  to.op = ToKind(from.op(), scheduler::LabelOperator::kLess);
+  config.Assign(to.values, from.values());
+}
+
+void Assign(const v1::Preference& from, scheduler::Preference& to, VmConfig& config) {
+  Assign(from.expression(), to.expression, config);
+  to.weight = Or(from.weight(), 1U);
+}
+
+void Assign(const v1::NamedAmount& from, scheduler::NamedAmount& to, VmConfig& /*config*/) {
+  to.name = from.name();
+  to.amount = from.amount();
+}
+
+void Assign(const v1::Toleration& from, scheduler::Toleration& to, VmConfig& /*config*/) {
+  to.key = from.key();
+  to.any_value = from.any_value();
+  to.value = from.value();
+}
+
+struct LabelView {
+  const std::string* key;
+  const std::string* value;
+  size_t position;  // in the message
+};
+
+void Assign(const LabelView& from, scheduler::Label& to, VmConfig& /*config*/) {
+  to.key = *from.key;
+  to.value = *from.value;
+}
+
+template <class Range, class Element>
+void AssignEach(const Range& from, std::vector<Element>& to, VmConfig& config) {
+  config.Resize(to, static_cast<size_t>(from.size()));
+  auto next = to.begin();
+  for (const auto& element : from) Assign(element, *next++, config);
+}
+
+// Ties are broken by position because std::stable_sort allocates.
+void AssignSorted(std::vector<LabelView>& labels, VmConfig& config) {
+  std::sort(labels.begin(), labels.end(), [](const LabelView& a, const LabelView& b) {
+    return *a.key != *b.key ? *a.key < *b.key : a.position > b.position;
+  });
+  const auto same_key = [](const LabelView& a, const LabelView& b) { return *a.key == *b.key; };
+  labels.erase(std::unique(labels.begin(), labels.end(), same_key), labels.end());
+  AssignEach(labels, config.labels, config);
 }
 
 void ToMessage(const scheduler::LabelExpression& expression, v1::LabelExpression* message) {
@@ -71,11 +122,9 @@ std::vector<scheduler::Label> ToLabels(const LabelMap& labels) {
 
 std::vector<scheduler::LabelExpression> ToExpressions(
     const google::protobuf::RepeatedPtrField<v1::LabelExpression>& expressions) {
-  std::vector<scheduler::LabelExpression> converted;
-  for (const v1::LabelExpression& expression : expressions) {
-    converted.push_back(ToExpression(expression));
-  }
-  return converted;
+  VmConfig config;
+  AssignEach(expressions, config.spec.required, config);
+  return std::move(config.spec.required);
 }
 
 std::vector<scheduler::GroupRule> ToRules(
@@ -131,27 +180,39 @@ void TakeTraits(const v1::NodeTraits& traits, scheduler::NodeSpec& node) {
 }
 
 scheduler::VmNeeds ToNeeds(const v1::Resources& resources, const v1::VmNeeds& needs) {
-  scheduler::VmNeeds converted = {
-      .vm = {.resources = ToResources(resources),
-             .others = ToOthers(needs.others()),
-             .cells = needs.cells(),
-             .devices = {.count = needs.gpus().count(),
-                         .share = Or(needs.gpus().share_milli(), scheduler::kWholeDevice),
-                         .models = {needs.gpus().models().begin(), needs.gpus().models().end()}},
-             .required = ToExpressions(needs.required()),
-             .policy = needs.policy()},
-      .groups = {needs.groups().begin(), needs.groups().end()},
-      .lifetime_s = needs.lifetime_s()};
-  for (const v1::Preference& preference : needs.preferred()) {
-    converted.vm.preferred.push_back({.expression = ToExpression(preference.expression()),
-                                      .weight = Or(preference.weight(), 1U)});
-  }
-  for (const v1::Toleration& toleration : needs.tolerations()) {
-    converted.vm.tolerations.push_back({.key = toleration.key(),
-                                        .any_value = toleration.any_value(),
-                                        .value = toleration.value()});
-  }
-  return converted;
+  VmConfig config;
+  AssignNeeds(resources, needs, config);
+  return {.vm = std::move(config.spec),
+          .groups = std::move(config.groups),
+          .lifetime_s = config.lifetime_s};
+}
+
+void AssignNeeds(const v1::Resources& resources, const v1::VmNeeds& needs, VmConfig& config) {
+  scheduler::VmSpec& spec = config.spec;
+  spec.resources = config.resources = ToResources(resources);
+  AssignEach(needs.others(), spec.others, config);
+  spec.cells = needs.cells();
+  spec.devices.count = needs.gpus().count();
+  spec.devices.share = Or(needs.gpus().share_milli(), scheduler::kWholeDevice);
+  config.Assign(spec.devices.models, needs.gpus().models());
+  AssignEach(needs.required(), spec.required, config);
+  AssignEach(needs.preferred(), spec.preferred, config);
+  AssignEach(needs.tolerations(), spec.tolerations, config);
+  spec.policy = needs.policy();
+  config.Assign(config.groups, needs.groups());
+  config.lifetime_s = needs.lifetime_s();
+}
+
+void AssignLabels(const LabelMap& labels, VmConfig& config) {
+  const memory::Scratch<std::vector<LabelView>> views;
+  for (const auto& [key, value] : labels) views->push_back({&key, &value, views->size()});
+  AssignSorted(*views, config);
+}
+
+void AssignLabels(const LabelEntries& labels, VmConfig& config) {
+  const memory::Scratch<std::vector<LabelView>> views;
+  for (const auto& label : labels) views->push_back({&label.key(), &label.value(), views->size()});
+  AssignSorted(*views, config);
 }
 
 void ToMessage(const scheduler::Resources& resources, v1::Resources* message) {

@@ -10,16 +10,19 @@
 #include <vector>
 
 #include "rpc/proto/placement.pb.h"
+#include "rpc/proto/server_messages.pb.h"
 #include "scheduler/core/groups.h"
 #include "scheduler/core/labels.h"
 #include "scheduler/core/node_spec.h"
 #include "scheduler/core/resources.h"
 #include "scheduler/core/tenants.h"
+#include "scheduler/core/vm_config.h"
 #include "scheduler/replicated/spec_codec.h"
 
 namespace blixard::rpc {
 
 using LabelMap = google::protobuf::Map<std::string, std::string>;
+using LabelEntries = google::protobuf::RepeatedPtrField<server::CreateVmRequest::LabelEntry>;
 
 scheduler::Resources ToResources(const v1::Resources& resources);
 std::vector<scheduler::Label> ToLabels(const LabelMap& labels);  // sorted by key
@@ -32,6 +35,13 @@ scheduler::TenantQuota ToQuota(const v1::TenantAmounts& quota);
 // Replaces all but name and capacity.
 void TakeTraits(const v1::NodeTraits& traits, scheduler::NodeSpec& node);
 scheduler::VmNeeds ToNeeds(const v1::Resources& resources, const v1::VmNeeds& needs);
+
+// These overwrite their part of `config` and reuse its memory. Labels are sorted by key, and the
+// last entry for a key wins.
+void AssignNeeds(const v1::Resources& resources, const v1::VmNeeds& needs,
+                 scheduler::VmConfig& config);
+void AssignLabels(const LabelMap& labels, scheduler::VmConfig& config);
+void AssignLabels(const LabelEntries& labels, scheduler::VmConfig& config);
 
 // Into messages that are empty.
 void ToMessage(const scheduler::Resources& resources, v1::Resources* message);
