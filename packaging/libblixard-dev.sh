@@ -29,7 +29,7 @@ install -D -m 0644 -t "$libraries/cmake/blixard" "$built"/packaging/*.cmake "$ro
 sed -i "s/@VERSION@/$version/" "$libraries"/{pkgconfig,cmake/blixard}/*
 
 install -D -m 0644 -t "$documents" "$root"/docs/*.md
-for example in embedding place_vm scheduler_embed; do
+for example in embedding place_vm scheduler_embed service_embed; do
   install -D -m 0644 -t "$documents/examples/$example" "$root/examples/$example"/*.cc
 done
 install -m 0644 -t "$documents/examples/embedding" "$root/examples/embedding/CMakeLists.txt"

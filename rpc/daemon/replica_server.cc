@@ -79,6 +79,7 @@ std::chrono::nanoseconds WatchTimeout(const raft::ReplicaConfig& config) {
 // default limit, 2 s, also ends before the client's attempt timeout.
 scheduler::PlannerOptions PlannerOptionsOf(const ReplicaServerOptions& options) {
   return {.clock = std::chrono::steady_clock::now,
+          .scores = options.scores,
           .time_limit = absl::ToChronoNanoseconds(options.replica.stall_timeout / 5)};
 }
 
@@ -125,6 +126,9 @@ absl::Status ReplicaServerOptions::Validate() const {
   }
   if (data_directory.empty()) {
     return absl::InvalidArgumentError("--data-dir is required");
+  }
+  for (size_t i = 0; i < scores.size(); ++i) {
+    if (!scores[i]) return absl::InvalidArgumentError(absl::StrCat("scores[", i, "] is null"));
   }
   return RaftConfig(*this).Validate();
 }
@@ -367,6 +371,10 @@ bool ReplicaServer::IsLive() { return parts_->on_disk->replica().Status().stall.
 
 bool ReplicaServer::HasLeader() const {
   return parts_->on_disk->replica().leader() != raft::kNoReplica;
+}
+
+raft::LogIndex ReplicaServer::applied_index() const {
+  return parts_->state_machine.applied_index();
 }
 
 }  // namespace blixard::rpc

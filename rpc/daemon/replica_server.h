@@ -2,10 +2,12 @@
 #ifndef BLIXARD_RPC_DAEMON_REPLICA_SERVER_H_
 #define BLIXARD_RPC_DAEMON_REPLICA_SERVER_H_
 
+#include <cstddef>
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -14,6 +16,7 @@
 #include "raft/runtime/replica_config.h"
 #include "rpc/net/tls.h"
 #include "rpc/server/client_limits.h"
+#include "scheduler/core/node_scores.h"
 
 namespace blixard::rpc {
 
@@ -44,6 +47,9 @@ struct ReplicaServerOptions {
   // How long Stop waits for another replica to lead, when this one does. 0 = not at all.
   absl::Duration hand_over_limit = absl::ZeroDuration();
 
+  std::vector<scheduler::CustomScore> scores = {};  // see EmbeddedServiceOptions
+  size_t scheduler_cache_bytes = size_t{64} << 20;  // budget of the scheduler's indexes and caches
+
   // kInvalidArgument naming the setting, what is wanted and what was given.
   absl::Status Validate() const;
 };
@@ -69,6 +75,8 @@ class ReplicaServer {
 
   // Whether some replica leads, as far as this one knows.
   bool HasLeader() const;
+
+  raft::LogIndex applied_index() const;
 
  private:
   struct Parts;

@@ -123,6 +123,8 @@ void AddDisk(CLI::App& command, ServeFlags& flags) {
             "latency");
   AddNumber(command, "--disk-reserve-mib", flags.disk_reserve_mib, 0, kMaxMib,
             "Minimum free disk space, in MiB. Below it, writes are rejected and reads continue");
+  AddNumber(command, "--scheduler-cache-mib", flags.scheduler_cache_mib, 1, kMaxMib,
+            "Memory budget of the scheduler's indexes and caches, in MiB");
   AddNumber(command, "--slow-disk-s", flags.slow_disk_s, 0, 86'400,
             "Transfer leadership after the leader's disk has been much slower than another voter's "
             "for this many seconds; 0 disables the transfer");
@@ -224,7 +226,8 @@ absl::StatusOr<ReplicaServerOptions> ServeFlags::Parse() const {
       .http = WithHost(http),
       .disk_reserve_bytes = disk_reserve_mib * kMib,
       .slow_disk_patience = absl::Seconds(slow_disk_s),
-      .hand_over_limit = absl::Milliseconds(hand_over_ms)};
+      .hand_over_limit = absl::Milliseconds(hand_over_ms),
+      .scheduler_cache_bytes = scheduler_cache_mib * kMib};
   if (id == 0) return absl::InvalidArgumentError("--id is required");
   for (const std::string& peer : peers) {
     if (absl::Status added = AddPeer(peer, options); !added.ok()) return added;

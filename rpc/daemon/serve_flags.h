@@ -49,6 +49,7 @@ struct ServeFlags {
   uint64_t retained_log_mib = 16;
   uint64_t snapshot_mib_per_s = 80;
   uint64_t disk_reserve_mib = 64;
+  uint64_t scheduler_cache_mib = 64;
   uint32_t slow_disk_s = 30;
   uint32_t stall_timeout_s = 10;
   uint32_t hand_over_ms = 5000;
