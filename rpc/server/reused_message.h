@@ -45,7 +45,7 @@ class ReusedMessage {
   }
 
  private:
-  alignas(std::max_align_t) std::array<char, 1024> block_;  // fits a NoFit with every reason
+  alignas(std::max_align_t) std::array<char, 512> block_;
   google::protobuf::Arena arena_;
   std::unique_ptr<google::protobuf::Message> on_heap_;
   google::protobuf::Message* on_arena_ = nullptr;

@@ -170,6 +170,23 @@ OutcomeCode FillPlacementOrNoFit(const Outcome& outcome, Response& response) {
   return OutcomeCode::kOk;
 }
 
+template <class Response>
+OutcomeCode FillCreateVm(const AppliedWrite& write, Response& response) {
+  if (write.request.op != RequestOp::kPlaceVms)
+    return FillPlacementOrNoFit(write.outcome, response);
+  const scheduler::BatchResults results(write.results);
+  if (results.size() != 1) return OutcomeCode::kInvalid;
+  const scheduler::VmResult vm = results.at(0);
+  if (vm.code == OutcomeCode::kNoFit) {
+    rpc::FillIn(results.reasons(), response.mutable_no_fit());
+  } else if (vm.code == OutcomeCode::kOk) {
+    FillIn(Outcome{.node_id = vm.node, .vm_id = vm.vm}, response.mutable_placement());
+  } else {
+    return vm.code;
+  }
+  return OutcomeCode::kOk;
+}
+
 }  // namespace
 
 OpWording WordingOf(scheduler::CommandOp op) {
@@ -273,19 +290,11 @@ absl::Status Convert(const server::CreateVmRequest& message, std::string& body,
 }
 
 OutcomeCode FillResponse(const AppliedWrite& write, v1::CreateVmResponse& response) {
-  if (write.request.op != RequestOp::kPlaceVms)
-    return FillPlacementOrNoFit(write.outcome, response);
-  const scheduler::BatchResults results(write.results);
-  if (results.size() != 1) return OutcomeCode::kInvalid;
-  const scheduler::VmResult vm = results.at(0);
-  if (vm.code == OutcomeCode::kNoFit) {
-    FillIn(results.reasons(), response.mutable_no_fit());
-  } else if (vm.code == OutcomeCode::kOk) {
-    FillIn({.node_id = vm.node, .vm_id = vm.vm}, response.mutable_placement());
-  } else {
-    return vm.code;
-  }
-  return OutcomeCode::kOk;
+  return FillCreateVm(write, response);
+}
+
+OutcomeCode FillResponse(const AppliedWrite& write, server::CreateVmResponse& response) {
+  return FillCreateVm(write, response);
 }
 
 absl::Status Convert(const v1::DeleteVmRequest& message, std::string& /*body*/,

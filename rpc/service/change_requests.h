@@ -37,6 +37,7 @@ BLIXARD_DECLARE_WRITE(PlaceVms)
 #undef BLIXARD_DECLARE_WRITE
 absl::Status Convert(const server::CreateVmRequest& message, std::string& body,
                      scheduler::Request& request);
+scheduler::OutcomeCode FillResponse(const AppliedWrite& write, server::CreateVmResponse& response);
 
 // How error messages refer to an operation.
 struct OpWording {

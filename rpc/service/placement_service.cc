@@ -3,7 +3,6 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <type_traits>
 
 #include "rpc/client/placement_methods.h"
 #include "rpc/monitoring/change_counts.h"
@@ -37,10 +36,19 @@ grpc::Status CheckRequest(absl::string_view tenant, const Request& request) {
   return CheckTenant(tenant, TenantIn(request));
 }
 
-// The message type into which the server parses a request.
-template <class Request>
-using ParsedAs = std::conditional_t<std::is_same_v<Request, v1::CreateVmRequest>,
-                                    server::CreateVmRequest, Request>;
+// The type that the server uses for a public message (server_messages.proto).
+template <class Message>
+struct ServerMessage {
+  using Type = Message;
+};
+template <>
+struct ServerMessage<v1::CreateVmRequest> {
+  using Type = server::CreateVmRequest;
+};
+template <>
+struct ServerMessage<v1::CreateVmResponse> {
+  using Type = server::CreateVmResponse;
+};
 
 // Only frequent writes pool their calls and messages.
 absl::string_view PoolOf(absl::string_view method) {
@@ -64,8 +72,10 @@ PlacementService::PlacementService(raft::Replica& replica,
 ServiceMethods PlacementService::Methods() {
   using Self = PlacementService;
   ServiceMethods methods("blixard.v1.Placement");
-#define BLIXARD_ADD_WRITE(name)                                                            \
-  methods.Add(#name, *this, &Self::Write<ParsedAs<v1::name##Request>, v1::name##Response>, \
+#define BLIXARD_ADD_WRITE(name)                                      \
+  methods.Add(#name, *this,                                          \
+              &Self::Write<ServerMessage<v1::name##Request>::Type,   \
+                           ServerMessage<v1::name##Response>::Type>, \
               PoolOf(#name));
   BLIXARD_UNARY_WRITES(BLIXARD_ADD_WRITE)
 #undef BLIXARD_ADD_WRITE
