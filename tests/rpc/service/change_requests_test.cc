@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "scheduler/replicated/spec_codec.h"
 #include "scheduler/replicated/vm_batch.h"
 
 namespace blixard::rpc {
@@ -104,6 +105,32 @@ TEST(ChangeRequestsTest, VmsWithoutResourcesAreAsTheOneThatTheyAreLike) {
   const scheduler::NewVm second = *batch.Next();
   EXPECT_EQ(second.resources.vcpu_milli, 2u);
   EXPECT_TRUE(second.labels.empty());
+}
+
+TEST(ChangeRequestsTest, FullBatchStoresEachDistinctSpecOnce) {
+  constexpr size_t kDistinct = 700;
+  v1::PlaceVmsRequest message;
+  for (size_t i = 0; i < scheduler::kMaxBatchVms; ++i) {
+    v1::NewVm& vm = *message.add_vms();
+    vm.set_name(std::to_string(i));
+    vm.mutable_resources()->set_vcpu_milli(1);
+    vm.mutable_resources()->set_memory_mib(1);
+    vm.mutable_needs()->set_lifetime_s(1 + i % kDistinct);
+    (*vm.mutable_labels())["k"] = vm.name();
+  }
+  std::string body;
+  scheduler::Request request;
+  ASSERT_TRUE(Convert(message, body, request).ok());
+  scheduler::VmBatchReader batch;
+  ASSERT_TRUE(batch.Open(request.body));
+  std::vector<const void*> needs;
+  for (size_t i = 0; i < batch.size(); ++i) {
+    const scheduler::NewVm vm = batch.Next().value();
+    EXPECT_EQ(scheduler::DecodeNeeds(vm.needs)->lifetime_s, 1 + i % kDistinct);
+    EXPECT_EQ(scheduler::DecodeLabels(vm.labels)->front().value, vm.name);
+    needs.push_back(vm.needs.data());
+    EXPECT_EQ(needs[i], needs[i % kDistinct]);
+  }
 }
 
 // What the first release could ask for is asked for as it was then, so that a mixed cluster takes
