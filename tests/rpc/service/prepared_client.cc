@@ -48,7 +48,8 @@ PreparedClient::PreparedClient(const std::string& address, const TlsFiles& tls)
   BIO_set_conn_mode(connection_, BIO_SOCK_NODELAY);
   if (tls.IsSet()) connection_ = BIO_push(NewTlsFilter(tls), connection_);
   if (!tls.token.empty()) std::ifstream(tls.token) >> token_;
-  Write(NGHTTP2_CLIENT_MAGIC + Frame(NGHTTP2_SETTINGS, 0, 0, "") +
+  Write(NGHTTP2_CLIENT_MAGIC);
+  Write(Frame(NGHTTP2_SETTINGS, 0, 0, "") +
         Frame(NGHTTP2_WINDOW_UPDATE, 0, 0, BigEndian(size_t{1} << 30)));
 }
 
@@ -62,7 +63,7 @@ void PreparedClient::Prepare(absl::string_view method, const google::protobuf::M
                         Header("grpc-timeout", "60S");
   if (!token_.empty()) headers += Header("authorization", "Bearer " + token_);
   const std::string message =
-      '\0' + BigEndian(request.ByteSizeLong()) + request.SerializeAsString();
+      std::string(1, '\0') + BigEndian(request.ByteSizeLong()) + request.SerializeAsString();
   calls_.push_back(Frame(NGHTTP2_HEADERS, NGHTTP2_FLAG_END_HEADERS, next_stream_, headers) +
                    Frame(NGHTTP2_DATA, NGHTTP2_FLAG_END_STREAM, next_stream_, message));
   next_stream_ += 2;
