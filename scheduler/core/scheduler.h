@@ -12,6 +12,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,14 +21,18 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "scheduler/legacy/chooser.h"
-#include "scheduler/legacy/inventory.h"
+#include "scheduler/legacy/chooser.h"    // as in release 0.1.0
+#include "scheduler/legacy/inventory.h"  // as in release 0.1.0
+#include "scheduler/model/custom_score.h"
 #include "scheduler/model/demand.h"
 #include "scheduler/model/node_spec.h"
+#include "scheduler/model/refusal.h"
+#include "scheduler/model/scheduler_options.h"
 #include "scheduler/model/vm_spec.h"
 #include "scheduler/state/fleet.h"
 #include "scheduler/state/groups.h"
 #include "scheduler/state/ledger.h"
+#include "scheduler/state/spec_table.h"
 #include "scheduler/state/tenants.h"
 
 namespace blixard::scheduler {
@@ -48,7 +53,7 @@ struct PlaceRequest {
   friend bool operator==(const PlaceRequest&, const PlaceRequest&) = default;
 };
 
-// A VM that has its place. Whoever placed it keeps this, 44 bytes, to remove it later.
+// A VM that has its place. Whoever placed it keeps this, 48 bytes, to remove it later.
 struct PlacedVm {
   Holding holding{};
   ShapeId shape{};
@@ -56,37 +61,23 @@ struct PlacedVm {
   uint32_t until = 0;
   uint32_t group_count = 0;
   std::array<GroupTable::GroupId, kMaxGroupsOfAVm + 1> groups{};
+  uint32_t slot = 0;  // unique among the placed VMs; reused
 
   NodeId node() const { return holding.node; }
 };
 
-// Why no node took a VM: each node counts once, under the first reason that applies.
-struct Refusal {
-  uint32_t nodes = 0;
-  std::array<uint32_t, kMisfits> reasons{};  // by Misfit
-  NodeId nearest = kNoNode;  // the node that lacks least of an amount, where that is all it lacks
-  double lacks = 0;          // as a share of what is wanted
-};
 // "0 of 2 nodes fit: insufficient vCPU (2); closest to fitting: rack1-a"
 std::string Describe(const Refusal& refusal, const Fleet& fleet);
 absl::string_view MisfitName(Misfit misfit);
 
-// What one node lacks for a VM. Wanted and available are those of an amount: thousandths of vCPUs,
-// MiB, GiB, of a named resource, or NUMA cells or devices with room; 0 for other reasons.
-struct NodeVerdict {
-  NodeId node = kNoNode;
-  Misfit misfit = Misfit::kNone;
-  int64_t wanted = 0;
-  int64_t available = 0;
-};
-
 // Not thread-safe.
 class Scheduler {
  public:
-  explicit Scheduler(uint64_t seed = 1) : chooser_(ledger_.fleet(), seed) {}
-  // Goes on from what others have placed.
-  explicit Scheduler(Ledger ledger, uint64_t seed = 1)
-      : ledger_(std::move(ledger)), chooser_(ledger_.fleet(), seed) {}
+  // These two set no work budget. The second continues from existing allocations.
+  explicit Scheduler(uint64_t seed = 1) : Scheduler(Ledger(), seed) {}
+  explicit Scheduler(Ledger ledger, uint64_t seed = 1);
+  explicit Scheduler(const SchedulerOptions& options, Ledger ledger = {});
+  ~Scheduler();
   Scheduler(const Scheduler&) = delete;
   Scheduler& operator=(const Scheduler&) = delete;
 
@@ -110,6 +101,7 @@ class Scheduler {
 
   // At most kMaxBatch at once, in their order, each with its own result. None of them when fewer
   // than `at_least` can be placed; the error is then that of the first that could not.
+  // VMs beyond the work budget get kAborted.
   absl::StatusOr<std::vector<absl::StatusOr<PlacedVm>>> PlaceMany(
       absl::Span<const PlaceRequest> requests, size_t at_least = 0);
 
@@ -122,16 +114,22 @@ class Scheduler {
   // is no room or quota for it.
   absl::Status Change(PlacedVm& vm, const VmSpec& to);
 
-  // Queries. They allocate no resources, but may influence later choices: CountThatFit with `until`
-  // set, for one, leaves the nodes' expected end times raised, which `lifetime_aware` reads.
+  // The VMs that this object placed on the node. Does not scan the others.
+  std::vector<PlacedVm> VmsOn(NodeId node) const;
+
+  // Queries. They change neither the state nor any later decision.
   //
+  // DryRun returns what PlaceMany would decide.
+  absl::StatusOr<std::vector<absl::StatusOr<Holding>>> DryRun(
+      absl::Span<const PlaceRequest> requests, size_t at_least = 0);
   // Find returns the node that Place would choose, ignoring quota, or why no node fits.
   struct Choice {
     NodeId node = kNoNode;
     Refusal refusal{};
   };
   absl::StatusOr<Choice> Find(const VmRequest& request);
-  // For a claim of ledger(), which stays the caller's.
+  // For a claim of ledger(), which the caller books itself. Unlike a query, this counts as a
+  // request: it advances round_robin, random and the workload model.
   absl::StatusOr<Choice> Find(const Claim& claim, absl::string_view node);
   absl::StatusOr<Refusal> Explain(const PlaceRequest& request);
   absl::StatusOr<NodeVerdict> ExplainNode(const PlaceRequest& request, NodeId node);
@@ -139,60 +137,28 @@ class Scheduler {
     NodeId node = kNoNode;
     float score = 0;  // lower is better
   };
+  // The node that Place would choose comes first, and the others follow by score.
   absl::StatusOr<std::vector<NodeScore>> BestNodes(const PlaceRequest& request, size_t count);
   absl::StatusOr<std::vector<ScorePiece>> ScorePieces(const PlaceRequest& request, NodeId node);
   // How many more such VMs would find a place, up to `at_most`.
   absl::StatusOr<size_t> CountThatFit(const PlaceRequest& request, size_t at_most);
 
-  void AddScore(CustomScore score) {
-    chooser_.AddScore(std::move(score));
-    refused_ = {};
-  }
+  void AddScore(CustomScore score);
+  // The memory of the index and the caches; see SchedulerOptions.
+  size_t ComputeCacheBytes() const;
 
   const Fleet& fleet() const { return ledger_.fleet(); }
   const TenantTable& tenants() const { return ledger_.tenants(); }
-  const VmSpec& spec(const PlacedVm& vm) const { return chooser_.spec(vm.shape); }
+  const VmSpec& spec(const PlacedVm& vm) const;
   // For those who keep the claims of their VMs themselves.
   Ledger& ledger() { return ledger_; }
   const Ledger& ledger() const { return ledger_; }
 
  private:
-  // A request whose names were looked up. Holds its shape until it is placed or dropped.
-  absl::StatusOr<PlacedVm> Resolve(const VmRequest& request);
-  absl::StatusOr<PlacedVm> HoldShape(const Claim& claim);
-  absl::StatusOr<PlacedVm> PlaceResolved(const PlacedVm& vm, const Claim& claim,
-                                         absl::string_view node);
-  void Drop(const PlacedVm& vm);
-  Claim ClaimOf(const PlacedVm& vm);
-  template <class Answer>
-  auto Ask(const VmRequest& request, const Answer& answer)
-      -> absl::StatusOr<decltype(answer(std::declval<const PlacedVm&>()))>;
-
-  size_t PlaceAlike(const PlaceRequest& request, size_t count,
-                    std::vector<absl::StatusOr<PlacedVm>>& vms);
-  absl::Status Undo(absl::Span<const absl::StatusOr<PlacedVm>> vms);
-
-  // Neither groups nor lifetimes speak for or against a node.
-  bool AsksForShapeAlone(const PlacedVm& vm) const {
-    return vm.group_count == 0 && !chooser_.policy(vm.shape).by_lifetime;
-  }
-  float Penalty(const Claim& claim, size_t row) const;
-  NodeId Choose(const PlacedVm& vm, absl::string_view node);
-  Misfit Examine(const PlacedVm& vm, const Claim& claim, NodeId node);
-  absl::Status Refuse(const PlacedVm& vm, absl::string_view node);
-  Refusal CountReasons(const PlacedVm& vm);
+  struct Parts;
 
   Ledger ledger_;
-  Chooser chooser_;
-  // The latest refusal of a VM without groups holds until a node changes: who asks for the
-  // impossible asks again.
-  struct Refused {
-    ShapeId shape{};
-    uint64_t numbers_version = 0;  // of shapes; 0: none yet
-    uint64_t changes = 0;          // of nodes
-    Refusal refusal{};
-  };
-  Refused refused_;
+  const std::unique_ptr<Parts> parts_;
 };
 
 // How many nodes like this one `count` such VMs need, if they have them to themselves.

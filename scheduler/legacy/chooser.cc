@@ -67,7 +67,6 @@ void Chooser::Release(ShapeId id) {
 void Chooser::DropIdleShapes() {
   for (uint32_t number = 0; number < shapes_.size(); ++number) {
     if (shapes_[number] == nullptr || shapes_[number]->holders > 0) continue;
-    Rankings::Leave(*shapes_[number]);
     by_content_.Erase({.hash = shapes_[number]->hash, .position = number});
     numbers_.Release(number);
     shapes_[number] = nullptr;
@@ -83,14 +82,8 @@ Shape& Chooser::UpToDate(ShapeId id) {
 }
 
 NodeId Chooser::ChooseByScan(ShapeId id) {
-  Shape& shape = *shapes_[Index(id)];
-  scores_.CountAgain(shape);
-  RankTrees::Best best;
-  for (size_t row = 0; row < fleet_.rows(); ++row) {
-    const float score = scores_.Of(shape, row);
-    if (score < best.score) best = {.row = row, .score = score};
-  }
-  return best.row == RankTrees::kNoRow ? kNoNode : Fleet::IdOfRow(best.row);
+  const size_t row = FindBest(UpToDate(id), [](size_t) { return 0.0F; });
+  return row == RankTrees::kNoRow ? kNoNode : Fleet::IdOfRow(row);
 }
 
 Misfit Chooser::Examine(ShapeId id, NodeId node) {

@@ -1,9 +1,5 @@
-// Chooses nodes. Requests of one shape share what was found out for them: which labels and taints
-// will do, and a ranking that follows the few nodes that change. A choice then costs no scan, and
-// nothing is allocated.
-//
-// Scores are floating-point numbers: they decide who is asked, on one machine. What stands in a log
-// is the node.
+// Chooses nodes by scanning a Fleet. Kept for programs written against release 0.1.0; Scheduler is
+// faster and does not use it.
 #ifndef BLIXARD_SCHEDULER_LEGACY_CHOOSER_H_
 #define BLIXARD_SCHEDULER_LEGACY_CHOOSER_H_
 
@@ -18,18 +14,15 @@
 #include "memory_optimization/split_mix.h"
 #include "scheduler/legacy/node_scores.h"
 #include "scheduler/legacy/rank_trees.h"
-#include "scheduler/legacy/rankings.h"
 #include "scheduler/model/demand.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/model/vm_spec.h"
 #include "scheduler/state/fleet.h"
 #include "scheduler/state/position_index.h"
 #include "scheduler/state/slot_set.h"
+#include "scheduler/state/spec_table.h"
 
 namespace blixard::scheduler {
-
-// A VmSpec that was asked for, by number.
-enum class ShapeId : uint32_t {};
 
 // Not thread-safe.
 class Chooser {
@@ -39,7 +32,7 @@ class Chooser {
 
   // `fleet` must outlive it. `seed` is for the policy "random".
   explicit Chooser(const Fleet& fleet, uint64_t seed = 1)
-      : fleet_(fleet), scores_(fleet), rankings_(scores_), random_(seed) {}
+      : fleet_(fleet), scores_(fleet), random_(seed) {}
 
   // kInvalidArgument as ValidateVm, or for a policy that is unknown. Each call is undone by one of
   // Release; a VM that runs needs its shape.
@@ -58,10 +51,7 @@ class Chooser {
 
   // The node is about to change. Nodes are all over the memory: it is fetched while there is other
   // work.
-  void PrepareChange(NodeId node) {
-    __builtin_prefetch(&fleet_.room(Fleet::RowOf(node)));
-    rankings_.PrepareChange(Fleet::RowOf(node));
-  }
+  void PrepareChange(NodeId node) { __builtin_prefetch(&fleet_.room(Fleet::RowOf(node))); }
 
   // The best node, or kNoNode. `extra(row)` is what speaks against a node beside the shape, 0 or
   // more, kNever to leave it out.
@@ -69,8 +59,8 @@ class Chooser {
   NodeId Choose(ShapeId shape, const Extra& extra) {
     Shape& asked = UpToDate(shape);
     scores_.NoteAsked(asked, shapes_);
-    const size_t row = asked.policy->order == Order::kBest ? rankings_.FindBest(asked, extra)
-                                                           : FindInTurn(asked, extra);
+    const size_t row =
+        asked.policy->order == Order::kBest ? FindBest(asked, extra) : FindInTurn(asked, extra);
     if (row == RankTrees::kNoRow) return kNoNode;
     last_row_ = row;
     return Fleet::IdOfRow(row);
@@ -79,22 +69,12 @@ class Chooser {
     return Choose(shape, [](size_t) { return 0.0F; });
   }
 
-  // As Rankings': between the two there are calls for one shape alone, and VMs placed where they
-  // say.
-  void BeginBatch() { rankings_.BeginBatch(); }
-  void EndBatch() { rankings_.EndBatch(); }
-  // In a batch, after a VM was placed: the rows that the next calls would give, up to `most`, as
-  // far as that is known. Each must get a VM before the next call.
-  const std::vector<uint32_t>& ChooseAlike(ShapeId shape, size_t most) {
-    Shape& asked = *shapes_[Index(shape)];
-    const std::vector<uint32_t>& rows =
-        rankings_.TakeAlike(std::min<uint64_t>(most, scores_.RequestsUntilLesson(asked)));
-    scores_.NoteMoreAsked(asked, rows.size());
-    if (!rows.empty()) last_row_ = rows.back();
-    return rows;
-  }
+  // Hints for batches, which a scan does not need: ChooseAlike predicts no rows.
+  void BeginBatch() {}
+  void EndBatch() {}
+  const std::vector<uint32_t>& ChooseAlike(ShapeId /*shape*/, size_t /*most*/) { return no_rows_; }
 
-  // As good a node, found by looking at every one: slower, and the measure of Choose in tests.
+  // The node with the best score. Does not count as a request.
   NodeId ChooseByScan(ShapeId shape);
 
   // What keeps the shape from a node; the score of one that will do.
@@ -109,6 +89,17 @@ class Chooser {
   static size_t Index(ShapeId shape) { return static_cast<uint32_t>(shape); }
   Shape& UpToDate(ShapeId shape);
   void DropIdleShapes();
+
+  template <class Extra>
+  size_t FindBest(Shape& shape, const Extra& extra) {
+    RankTrees::Best best;
+    for (size_t row = 0; row < fleet_.rows(); ++row) {
+      float score = scores_.Of(shape, row);
+      if (score < best.score) score += extra(row);
+      if (score < best.score) best = {.row = row, .score = score};
+    }
+    return best.row;
+  }
 
   template <class Extra>
   size_t FindInTurn(Shape& shape, const Extra& extra) {
@@ -128,7 +119,7 @@ class Chooser {
   size_t idle_shapes_ = 0;
   uint64_t numbers_version_ = 1;
   NodeScores scores_;
-  Rankings rankings_;
+  std::vector<uint32_t> no_rows_;
   size_t last_row_ = static_cast<size_t>(-1);
   memory::SplitMix random_;
 };

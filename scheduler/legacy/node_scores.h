@@ -12,6 +12,7 @@
 
 #include "absl/strings/string_view.h"
 #include "scheduler/legacy/rank_trees.h"
+#include "scheduler/model/custom_score.h"
 #include "scheduler/model/demand.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/model/vm_spec.h"
@@ -19,16 +20,6 @@
 #include "scheduler/state/fleet.h"
 
 namespace blixard::scheduler {
-
-// A score of the embedding program: 0 for the best nodes, more for worse ones, RankTrees::kNever
-// for those that will not do. It must depend on nothing but the node's row and the shape.
-using CustomScore = std::function<float(const Fleet& fleet, NodeId node, const VmSpec& vm)>;
-
-// What a score is made of.
-struct ScorePiece {
-  absl::string_view name;
-  float value = 0;
-};
 
 struct Ranking;
 

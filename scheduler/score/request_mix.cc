@@ -1,16 +1,9 @@
 #include "scheduler/score/request_mix.h"
 
 #include <algorithm>
-#include <functional>
-#include <numeric>
-#include <tuple>
 
 namespace blixard::scheduler {
 namespace {
-
-// So that a quotient that is a whole number does not become the one below.
-constexpr float kRounding = 1e-3F;
-constexpr float kMostTimes = 1e6F;  // as whole numbers, exact
 
 Scarcity CountDevices(const Fleet& fleet) {
   Scarcity devices{};
@@ -44,107 +37,54 @@ void RequestMix::Learn(std::vector<Asked>& asked) {
   std::sort(asked.begin(), asked.end(),
             [](const Asked& left, const Asked& right) { return left.times > right.times; });
   if (asked.size() > kMaxParts) asked.resize(kMaxParts);
-  const auto kind_of = [](const Asked& request) {
-    return std::tuple(request.demand.device_models, request.demand.device_share);
-  };
-  std::sort(asked.begin(), asked.end(),
-            [&](const Asked& left, const Asked& right) { return kind_of(left) < kind_of(right); });
-  count_ = 0;
-  parts_.clear();
-  devices_.clear();
-  kinds_.clear();
+  *this = {};
   float all = 0;
   for (const Asked& request : asked) all += static_cast<float>(request.times);
-  for (const Asked& request : asked) Add(request, static_cast<float>(request.times) / all);
+  for (const Asked& request : asked) Add(request.demand, static_cast<float>(request.times) / all);
 }
 
-void RequestMix::Add(const Asked& request, float share) {
-  const Demand& demand = request.demand;
+void RequestMix::Add(const Demand& demand, float weight) {
+  internal::MixLanes& lanes = lanes_[count_ / kLanes];
   const size_t lane = count_++ % kLanes;
-  if (lane == 0) parts_.emplace_back();
-  Parts& parts = parts_.back();
-  const float vcpu = static_cast<float>(demand.resources.vcpu_milli);
-  parts.share[lane] = share;
-  parts.per_vcpu[lane] = 1 / vcpu;
-  parts.per_memory[lane] = 1 / static_cast<float>(demand.resources.memory_mib);
-  if (demand.resources.disk_gib > 0) {
-    parts.per_disk[lane] = 1 / static_cast<float>(demand.resources.disk_gib);
-  } else {
-    parts.without_disk[lane] = kMostTimes;
-  }
-  parts.size[lane] = vcpu;
-  if (demand.devices == 0) return;
-  parts.size[lane] = static_cast<float>(demand.devices * demand.device_share);
-  devices_.push_back(demand.devices);
-  if (kinds_.empty() || kinds_.back().models != demand.device_models ||
-      kinds_.back().share != demand.device_share) {
-    kinds_.push_back({.models = demand.device_models, .share = demand.device_share});
-  }
-  kinds_.back().end = count_;
+  const auto [vcpu, memory, disk] = demand.resources;
+  wants_gpus_ |= demand.devices > 0;
+  lanes.weight[lane] = weight;
+  lanes.per_vcpu[lane] = 1 / static_cast<float>(vcpu);
+  lanes.per_memory[lane] = 1 / static_cast<float>(memory);
+  lanes.per_disk[lane] = disk > 0 ? 1 / static_cast<float>(disk) : 0;
+  lanes.diskless[lane] = disk > 0 ? 0 : internal::kUnlimitedCopies;
+  lanes.size[lane] = static_cast<float>(
+      demand.devices > 0 ? uint32_t{demand.devices} * demand.device_share : vcpu);
+  lanes.gpus[lane] = demand.devices;
+  lanes.gpu_share[lane] = demand.device_share;
+  lanes.gpu_models[0][lane] = static_cast<uint32_t>(demand.device_models);
+  lanes.gpu_models[1][lane] = static_cast<uint32_t>(demand.device_models >> 32);
 }
 
-RequestMix::Most RequestMix::FindMost(const NodeParts& parts) const {
-  Most most{};
-  size_t part = 0;
-  for (const Kind& kind : kinds_) {
-    int32_t usable = 0;
-    uint8_t suitable = 0;
-    for (size_t i = 0; i < parts.device_count; ++i) {
-      const NodeParts::Device& device = parts.devices[i];
-      const bool suits = device.free >= kind.share && (kind.models >> device.model & 1) != 0;
-      usable += suits ? device.free : 0;
-      suitable += suits;
-    }
-    for (; part < kind.end; ++part) {
-      if (suitable < devices_[part]) continue;
-      most[part / kLanes][part % kLanes] = static_cast<float>(usable);
-    }
-  }
-  return most;
+float RequestMix::Unusable(const std::array<int32_t, 3>& free, const NodeParts& parts) const {
+  if (count_ == 0) return 0;
+  const float usable = internal::ComputeUsable({lanes_.data(), (count_ + kLanes - 1) / kLanes},
+                                               free, wants_gpus_ ? &parts : nullptr);
+  if (!wants_gpus_) return static_cast<float>(std::max(free[0], 0)) - usable;
+  int32_t free_gpus = 0;
+  for (size_t i = 0; i < parts.device_count; ++i) free_gpus += std::max(parts.devices[i].free, 0);
+  return (static_cast<float>(free_gpus) - usable) / kWholeDevice;
 }
 
 float RequestMix::UnusableOf(const NodeRoom& room, const NodeParts& parts) const {
-  if (parts_.empty()) return 0;
-  const float vcpu = static_cast<float>(std::max(room.free[0], 0));
-  const float memory = static_cast<float>(std::max(room.free[1], 0));
-  const float disk = static_cast<float>(std::max(room.free[2], 0));
-  Most most;
-  float free = vcpu;
-  if (kinds_.empty()) {
-    for (Lanes& lanes : most) lanes.fill(vcpu);
-  } else {
-    most = FindMost(parts);
-    free = 0;
-    for (size_t i = 0; i < parts.device_count; ++i) {
-      free += static_cast<float>(std::max(parts.devices[i].free, 0));
-    }
-  }
-  Lanes used{};
-  for (size_t block = 0; block < parts_.size(); ++block) {
-    const Parts& wanted = parts_[block];
-    for (size_t i = 0; i < kLanes; ++i) {
-      const float fits =
-          std::min(std::min(vcpu * wanted.per_vcpu[i], memory * wanted.per_memory[i]),
-                   disk * wanted.per_disk[i] + wanted.without_disk[i]);
-      const float times =
-          static_cast<float>(static_cast<int32_t>(std::min(fits + kRounding, kMostTimes)));
-      used[i] += wanted.share[i] * std::min(times * wanted.size[i], most[block][i]);
-    }
-  }
-  const float unusable = std::accumulate(used.begin(), used.end(), free, std::minus<>());
-  return kinds_.empty() ? unusable : unusable / kWholeDevice;
+  return Unusable(room.free, parts);
 }
 
 float RequestMix::UnusableAfter(const Demand& demand, const NodeRoom& room,
                                 const NodeParts& parts) const {
-  NodeRoom room_after = room;
-  room_after.free[0] -= static_cast<int32_t>(demand.resources.vcpu_milli);
-  room_after.free[1] -= static_cast<int32_t>(demand.resources.memory_mib);
-  room_after.free[2] -= static_cast<int32_t>(demand.resources.disk_gib);
-  if (demand.devices == 0) return UnusableOf(room_after, parts);
+  std::array<int32_t, 3> free = room.free;
+  free[0] -= static_cast<int32_t>(demand.resources.vcpu_milli);
+  free[1] -= static_cast<int32_t>(demand.resources.memory_mib);
+  free[2] -= static_cast<int32_t>(demand.resources.disk_gib);
+  if (demand.devices == 0) return Unusable(free, parts);
   NodeParts parts_after = parts;
   TakeParts(parts_after, demand, PickParts(parts, demand));
-  return UnusableOf(room_after, parts_after);
+  return Unusable(free, parts_after);
 }
 
 Scarcity FindScarcity(const Fleet& fleet, const std::vector<RequestMix::Asked>& asked) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "scheduler/model/demand.h"
+#include "scheduler/score/mix_kernel.h"
 #include "scheduler/state/fleet.h"
 #include "scheduler/state/node_parts.h"
 
@@ -36,34 +37,14 @@ class RequestMix {
   float UnusableAfter(const Demand& demand, const NodeRoom& room, const NodeParts& parts) const;
 
  private:
-  static constexpr size_t kLanes = 16;
-  using Lanes = std::array<float, kLanes>;
+  static constexpr size_t kLanes = internal::MixLanes::kLanes;
 
-  // Of sixteen requests, a lane for each. A lane without one has a share of 0.
-  struct Parts {
-    Lanes share{};         // of all requests
-    Lanes per_vcpu{};      // 1 / what it wants
-    Lanes per_memory{};    // the same
-    Lanes per_disk{};      // the same, or 0 where it wants none
-    Lanes without_disk{};  // so often it fits then
-    Lanes size{};          // what it takes of the devices or vCPUs
-  };
-  // Requests that want devices of the same models and the same share of each.
-  struct Kind {
-    uint64_t models = 0;
-    int32_t share = 0;
-    size_t end = 0;  // of its parts; those of the kind before end where they begin
-  };
-  // What each of them can use at most, of the devices or vCPUs that are free.
-  using Most = std::array<Lanes, kMaxParts / kLanes>;
+  void Add(const Demand& demand, float weight);
+  float Unusable(const std::array<int32_t, 3>& free, const NodeParts& parts) const;
 
-  void Add(const Asked& request, float share);
-  Most FindMost(const NodeParts& parts) const;
-
+  std::array<internal::MixLanes, kMaxParts / kLanes> lanes_{};
   size_t count_ = 0;
-  std::vector<Parts> parts_;
-  std::vector<uint8_t> devices_;  // that each part wants
-  std::vector<Kind> kinds_;       // none: they want no devices
+  bool wants_gpus_ = false;
 };
 
 // How much requests insist on each model of devices, beside how many there are: 1 for the scarcest,

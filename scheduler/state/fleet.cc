@@ -140,6 +140,7 @@ absl::Status Fleet::RemoveNode(NodeId node) {
   SetParts(row, NodeParts{});
   room = NodeRoom{.version = room.version};
   rows_.Release(static_cast<uint32_t>(row));
+  spec_log_.Add(row);
   NoteChange(row);
   return absl::OkStatus();
 }
@@ -148,6 +149,11 @@ NodeId Fleet::Find(absl::string_view name) const {
   const uint32_t row = by_name_.Find(
       HashName(name), [&](uint32_t candidate) { return origins_[candidate].name.view() == name; });
   return row == PositionIndex::kNotFound ? kNoNode : IdOfRow(row);
+}
+
+const Profile& Fleet::profile(size_t row) const {
+  static const Profile& none = *new Profile;
+  return rooms_[row].is_node() ? profiles_.at(rooms_[row].profile) : none;
 }
 
 NodeView Fleet::view(NodeId node) const {
@@ -184,14 +190,14 @@ NodeSpec Fleet::spec(NodeId node) const {
                    .cordoned = rooms_[row].cordoned};
   const NodeParts& has = parts(row);
   for (size_t i = 0; i < has.other_count; ++i) {
-    spec.others.push_back({.name = others_.name(has.others[i].kind),
+    spec.others.push_back({.name = std::string(others_.name(has.others[i].kind)),
                            .amount = static_cast<uint32_t>(has.others[i].promised)});
   }
   for (size_t i = 0; i < has.cell_count; ++i) {
     spec.cells.push_back(has.cells[i].capacity);
   }
   for (size_t i = 0; i < has.device_count; ++i) {
-    const std::string& model = models_.name(has.devices[i].model);
+    const std::string model(models_.name(has.devices[i].model));
     if (!spec.devices.empty() && spec.devices.back().model == model) {
       ++spec.devices.back().count;
     } else {
@@ -339,6 +345,7 @@ void Fleet::Describe(size_t row, const NodeSpec& node) {
   room.cordoned = node.cordoned;
   origins_[row] = {
       .name = InlineName(node.name), .capacity = node.capacity, .overcommit = node.overcommit};
+  spec_log_.Add(row);
   NoteChange(row);
 }
 

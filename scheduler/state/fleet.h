@@ -150,12 +150,18 @@ class Fleet {
   const NodeParts& parts(size_t row) const { return parts_[rooms_[row].parts]; }
   bool has_parts() const { return part_slots_.size() > 0; }  // some node
   const ProfileTable& profiles() const { return profiles_; }
-  const ChangeLog& log() const { return log_; }  // of rows
+  // The labels and taints of a row; none if it has no node.
+  const Profile& profile(size_t row) const;
+  const ChangeLog& log() const { return log_; }            // of rows
+  const ChangeLog& spec_log() const { return spec_log_; }  // rows added, updated or removed
 
   static size_t RowOf(NodeId node) { return static_cast<uint32_t>(node) - 1; }
   static NodeId IdOfRow(size_t row) { return NodeId{static_cast<uint32_t>(row) + 1}; }
 
  private:
+  friend class Ledger;
+  friend class Transaction;
+
   // What is shown, not looked at.
   struct Origin {
     InlineName name{};
@@ -187,6 +193,7 @@ class Fleet {
   std::vector<uint32_t> busy_until_;
   RegistrationId last_registration_ = kNoRegistration;
   ChangeLog log_;
+  ChangeLog spec_log_;
 };
 
 }  // namespace blixard::scheduler

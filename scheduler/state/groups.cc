@@ -55,7 +55,11 @@ GroupTable::GroupId GroupTable::Insert(const Fleet& fleet, absl::string_view nam
   group = {.name = std::string(name)};
   for (GroupRule& rule : rules) {
     const size_t topology = rule.key.empty() ? 0 : UseTopology(fleet, rule.key);
-    group.rules.push_back({.rule = std::move(rule), .topology = topology});
+    group.rules.push_back(
+        {.rule = std::move(rule),
+         .topology = topology,
+         .number = static_cast<uint32_t>(index * kMaxGroupRules + group.rules.size()),
+         .serial = ++last_serial_});
   }
   by_name_.emplace(group.name, index);
   return GroupId{index};
@@ -67,7 +71,8 @@ void GroupTable::Erase(GroupId id) {
   for (const Rule& rule : group.rules) {
     if (rule.rule.key.empty()) continue;
     Topology& topology = topologies_[rule.topology];
-    if (--topology.rules == 0) topology = Topology{};
+    // Implicit groups come and go with single VMs, and rebuilding their topologies is O(nodes).
+    if (--topology.rules == 0 && !group.is_own) topology = Topology{};
   }
   group = Group{};
   numbers_.Release(static_cast<uint32_t>(id));
@@ -107,11 +112,10 @@ float GroupTable::JudgeRule(const Rule& rule, size_t row) const {
   const uint32_t domain = DomainOf(rule, row);
   const float broken = rule.rule.required ? kForbidden : 1.0F;
   if (domain == kNoDomain) return broken;  // nobody knows where that is
-  const auto found = rule.members.find(domain);
-  const uint32_t here = found == rule.members.end() ? 0 : found->second;
+  const uint32_t here = rule.members.at(domain);
   switch (rule.rule.kind) {
     case GroupRuleKind::kTogether:
-      return here > 0 || rule.members.empty() ? 0 : broken;
+      return here > 0 || rule.members.occupied().empty() ? 0 : broken;
     case GroupRuleKind::kApart:
       return here == 0 ? 0 : broken * static_cast<float>(here);
     case GroupRuleKind::kSpread: {
@@ -123,13 +127,24 @@ float GroupTable::JudgeRule(const Rule& rule, size_t row) const {
 }
 
 uint32_t GroupTable::Fewest(const Rule& rule) const {
-  const size_t domains = rule.rule.key.empty() ? nodes_ : topologies_[rule.topology].domains.size();
-  return rule.members.size() < domains ? 0 : rule.fewest;
+  return rule.members.Minimum(
+      rule.rule.key.empty() ? nodes_ : topologies_[rule.topology].domains.domain_count());
+}
+
+GroupTable::RuleView GroupTable::rule(GroupId group, size_t position) const {
+  const Rule& rule = groups_[Index(group)].rules[position];
+  return {.rule = rule.rule,
+          .counts = rule.members,
+          .topology = rule.rule.key.empty() ? nullptr : &topologies_[rule.topology].domains,
+          .number = rule.number,
+          .serial = rule.serial};
 }
 
 void GroupTable::AddMember(GroupId id, NodeId node) {
   Group& group = groups_[Index(id)];
   ++group.members;
+  members_on_row_.resize(std::max(members_on_row_.size(), Fleet::RowOf(node) + 1));
+  ++members_on_row_[Fleet::RowOf(node)];
   ++group.nodes[static_cast<uint32_t>(Fleet::RowOf(node))];
   CountInDomains(group, Fleet::RowOf(node), 1);
 }
@@ -139,14 +154,16 @@ void GroupTable::RemoveMember(GroupId id, NodeId node) {
   const auto here = group.nodes.find(static_cast<uint32_t>(Fleet::RowOf(node)));
   CHECK(here != group.nodes.end()) << "group " << group.name << " has no member on node " << node;
   --group.members;
+  --members_on_row_[Fleet::RowOf(node)];
   if (--here->second == 0) group.nodes.erase(here);
   CountInDomains(group, Fleet::RowOf(node), -1);
 }
 
 void GroupTable::AddNode(const Fleet& fleet, NodeId node) {
   ++nodes_;
+  members_on_row_.resize(std::max(members_on_row_.size(), fleet.rows()));
   for (Topology& topology : topologies_) {
-    if (topology.rules > 0) EnterNode(fleet, Fleet::RowOf(node), topology);
+    if (!topology.key.view().empty()) EnterNode(fleet, Fleet::RowOf(node), topology);
   }
   CountNode(Fleet::RowOf(node), 1);
 }
@@ -155,11 +172,12 @@ void GroupTable::RemoveNode(NodeId node) {
   --nodes_;
   CountNode(Fleet::RowOf(node), -1);
   for (Topology& topology : topologies_) {
-    if (topology.rules > 0) LeaveNode(Fleet::RowOf(node), topology);
+    topology.domains.Assign(Fleet::RowOf(node), nullptr);
   }
 }
 
 void GroupTable::CountNode(size_t row, int32_t sign) {
+  if (row >= members_on_row_.size() || members_on_row_[row] == 0) return;
   for (Group& group : groups_) {
     const auto here = group.nodes.find(static_cast<uint32_t>(row));
     if (here == group.nodes.end()) continue;
@@ -171,44 +189,20 @@ void GroupTable::CountInDomains(Group& group, size_t row, int32_t by) {
   for (Rule& rule : group.rules) {
     const uint32_t domain = DomainOf(rule, row);
     if (domain == kNoDomain) continue;
-    const auto members = rule.members.try_emplace(domain, 0).first;
-    const uint32_t before = members->second;
-    const uint32_t after = before + static_cast<uint32_t>(by);
-    members->second = after;
-    if (after == 0) rule.members.erase(members);
-    NoteFewest(rule, {.before = before, .after = after});
-  }
-}
-
-// When the last domain of the lowest count changes, only a look at all of them tells the next one:
-// in a group that is spread evenly that is once for as many members as there are domains.
-void GroupTable::NoteFewest(Rule& rule, const Count& count) {
-  if (count.before > 0 && count.before == rule.fewest) --rule.have_fewest;
-  if (rule.have_fewest > 0 && (count.after == 0 || count.after > rule.fewest)) return;
-  if (rule.have_fewest > 0 && count.after == rule.fewest) {
-    ++rule.have_fewest;
-  } else if (rule.have_fewest > 0) {
-    rule.fewest = count.after;
-    rule.have_fewest = 1;
-  } else {
-    rule.fewest = std::numeric_limits<uint32_t>::max();
-    for (const auto& [domain, members] : rule.members) {
-      if (members < rule.fewest) rule.have_fewest = 0;
-      rule.fewest = std::min(rule.fewest, members);
-      rule.have_fewest += members == rule.fewest ? 1 : 0;
-    }
+    rule.members.Add(domain, by);
+    member_log_.rules.Add(rule.number);
+    member_log_.domains.Add(domain);
   }
 }
 
 size_t GroupTable::UseTopology(const Fleet& fleet, absl::string_view key) {
-  auto found = std::find_if(topologies_.begin(), topologies_.end(), [&](const Topology& topology) {
-    return topology.rules > 0 && topology.key == key;
-  });
+  auto found = std::find_if(topologies_.begin(), topologies_.end(),
+                            [&](const Topology& topology) { return topology.key.view() == key; });
   if (found == topologies_.end()) {
     found = std::find_if(topologies_.begin(), topologies_.end(),
-                         [](const Topology& topology) { return topology.rules == 0; });
+                         [](const Topology& topology) { return topology.key.view().empty(); });
     if (found == topologies_.end()) found = topologies_.emplace(topologies_.end());
-    found->key = std::string(key);
+    found->key = PooledName(key);
     for (NodeId node = fleet.FirstNodeAtOrAfter(kNoNode); node != kNoNode;
          node = fleet.FirstNodeAtOrAfter(NodeId{static_cast<uint32_t>(node) + 1})) {
       EnterNode(fleet, Fleet::RowOf(node), *found);
@@ -219,39 +213,12 @@ size_t GroupTable::UseTopology(const Fleet& fleet, absl::string_view key) {
 }
 
 void GroupTable::EnterNode(const Fleet& fleet, size_t row, Topology& topology) {
-  if (row >= topology.domain_of_row.size()) topology.domain_of_row.resize(row + 1, kNoDomain);
-  const Profile& profile = fleet.profiles().at(fleet.room(row).profile);
-  const std::string* value = FindLabel(profile.labels, topology.key);
-  if (value == nullptr) {
-    topology.domain_of_row[row] = kNoDomain;
-    return;
-  }
-  const auto known = topology.values.find(*value);
-  const uint32_t domain =
-      known != topology.values.end() ? known->second : topology.domains.TakeLowest();
-  if (known == topology.values.end()) {
-    topology.values.emplace(*value, domain);
-    if (domain >= topology.nodes_in.size()) {
-      topology.nodes_in.resize(domain + 1);
-      topology.value_of.resize(domain + 1);
-    }
-    topology.value_of[domain] = *value;
-  }
-  ++topology.nodes_in[domain];
-  topology.domain_of_row[row] = domain;
-}
-
-void GroupTable::LeaveNode(size_t row, Topology& topology) {
-  const uint32_t domain = std::exchange(topology.domain_of_row[row], kNoDomain);
-  if (domain == kNoDomain || --topology.nodes_in[domain] > 0) return;
-  topology.values.erase(topology.value_of[domain]);
-  topology.value_of[domain].clear();
-  topology.domains.Release(domain);
+  topology.domains.Assign(row, FindLabel(fleet.profile(row).labels, topology.key.view()));
 }
 
 uint32_t GroupTable::DomainOf(const Rule& rule, size_t row) const {
   if (rule.rule.key.empty()) return static_cast<uint32_t>(row);
-  return topologies_[rule.topology].domain_of_row[row];
+  return topologies_[rule.topology].domains.DomainOf(row);
 }
 
 }  // namespace blixard::scheduler

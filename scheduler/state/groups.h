@@ -13,7 +13,11 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "memory_optimization/flat_map.h"
+#include "scheduler/state/change_log.h"
+#include "scheduler/state/domain_counts.h"
 #include "scheduler/state/fleet.h"
+#include "scheduler/state/node_partition.h"
+#include "scheduler/state/pooled_name.h"
 #include "scheduler/state/slot_set.h"
 
 namespace blixard::scheduler {
@@ -73,29 +77,51 @@ class GroupTable {
 
   // What the rules of a group say of a further member on the node of `row`: 0 = nothing against it;
   // kForbidden = a required rule; else a penalty for those that are not, 1 and more.
+  // Replicas replay entries of feature level 1 with it, so it must not change.
   static constexpr float kForbidden = std::numeric_limits<float>::infinity();
   float Judge(GroupId group, size_t row) const;
 
- private:
-  static constexpr uint32_t kNoDomain = std::numeric_limits<uint32_t>::max();
+  // The rest is for the scheduler's internals and may change.
 
-  // The values of one label key, numbered.
-  struct Topology {
-    std::string key{};
-    uint32_t rules = 0;  // that use it; 0: this place is free
-    memory::FlatMap<std::string, uint32_t> values{};
-    std::vector<std::string> value_of{};  // by domain
-    std::vector<uint32_t> nodes_in{};     // by domain
-    SlotSet domains{};                    // that have nodes
-    std::vector<uint32_t> domain_of_row{};
+  // A rule with its counts. Valid until groups are defined or removed.
+  struct RuleView {
+    const GroupRule& rule;
+    const DomainCounts& counts;
+    const NodePartition* topology;  // null: each node is a domain, numbered by its row
+    uint32_t number;                // as in MemberLog; reused
+    uint64_t serial;                // never reused
+
+    uint32_t DomainOf(size_t row) const {
+      return topology == nullptr ? static_cast<uint32_t>(row) : topology->DomainOf(row);
+    }
   };
+  size_t rule_count(GroupId group) const { return groups_[Index(group)].rules.size(); }
+  RuleView rule(GroupId group, size_t position) const;
+
+  // Two parallel logs of the counts that changed.
+  struct MemberLog {
+    ChangeLog rules;
+    ChangeLog domains;
+  };
+  const MemberLog& member_log() const { return member_log_; }
+
+ private:
+  static constexpr uint32_t kNoDomain = NodePartition::kNoDomain;
+
+  struct Topology {
+    PooledName key{};    // empty: this slot is free
+    uint32_t rules = 0;  // that use it
+    NodePartition domains{};
+  };
+
   struct Rule {
     GroupRule rule{};
     size_t topology = 0;
-    memory::FlatMap<uint32_t, uint32_t> members{};  // of each domain that has any
-    uint32_t fewest = 0;                            // of those
-    uint32_t have_fewest = 0;                       // domains
+    uint32_t number = 0;
+    uint64_t serial = 0;
+    DomainCounts members{};
   };
+
   struct Group {
     std::string name{};
     std::vector<Rule> rules{};
@@ -109,23 +135,20 @@ class GroupTable {
   void Erase(GroupId group);
   size_t UseTopology(const Fleet& fleet, absl::string_view key);
   static void EnterNode(const Fleet& fleet, size_t row, Topology& topology);
-  static void LeaveNode(size_t row, Topology& topology);
   uint32_t DomainOf(const Rule& rule, size_t row) const;
   uint32_t Fewest(const Rule& rule) const;
   float JudgeRule(const Rule& rule, size_t row) const;
   void CountNode(size_t row, int32_t sign);
   void CountInDomains(Group& group, size_t row, int32_t by);
-  struct Count {
-    uint32_t before;
-    uint32_t after;
-  };
-  static void NoteFewest(Rule& rule, const Count& count);  // of a domain that changed
 
   std::vector<Topology> topologies_;
   std::vector<Group> groups_;
   SlotSet numbers_;
   memory::FlatMap<std::string, uint32_t> by_name_;
   uint32_t nodes_ = 0;
+  std::vector<uint32_t> members_on_row_;  // of all groups
+  uint64_t last_serial_ = 0;
+  MemberLog member_log_;
 };
 
 }  // namespace blixard::scheduler

@@ -128,8 +128,26 @@ void Ledger::Restore(const Claim& claim, const Holding& holding) {
   Count(claim, holding);
 }
 
+// Reads only the demand, so that a transaction can undo a claim whose spec is gone.
+void Ledger::CountForTenant(const Claim& claim, int64_t times) {
+  const Demand& demand = claim.demand;
+  tenants_.Count(
+      claim.tenant,
+      TenantAmounts{.vms = 1,
+                    .vcpu_milli = demand.resources.vcpu_milli,
+                    .memory_mib = demand.resources.memory_mib,
+                    .disk_gib = demand.resources.disk_gib,
+                    .device_thousandths = uint64_t{demand.devices} * demand.device_share},
+      times);
+  for (size_t i = 0; i < demand.other_count; ++i) {
+    const Demand::Other& other = demand.others[i];
+    if (other.kind == Demand::kUnknownKind) continue;
+    tenants_.CountOther(claim.tenant, fleet_.others_.name(other.kind), other.amount * times);
+  }
+}
+
 void Ledger::Count(const Claim& claim, const Holding& holding) {
-  tenants_.Add(claim.tenant, *claim.vm);
+  CountForTenant(claim, 1);
   NoteOnNode(claim, holding.node);
 }
 
@@ -137,7 +155,7 @@ void Ledger::Uncount(const Claim& claim, const Holding& holding) {
   for (size_t i = 0; i < claim.group_count; ++i) {
     groups_.RemoveMember(claim.groups[i], holding.node);
   }
-  tenants_.Remove(claim.tenant, *claim.vm);
+  CountForTenant(claim, -1);
   fleet_.Release(claim.demand, holding);
 }
 

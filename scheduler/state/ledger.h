@@ -114,6 +114,9 @@ class Ledger {
   const TenantTable& tenants() const { return tenants_; }
 
  private:
+  friend class Transaction;
+
+  void CountForTenant(const Claim& claim, int64_t times);
   void AddPolicyGroup(const Policy& policy, Claim& claim);
   void Count(const Claim& claim, const Holding& holding);
   void NoteOnNode(const Claim& claim, NodeId node) {

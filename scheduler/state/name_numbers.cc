@@ -6,7 +6,7 @@ namespace blixard::scheduler {
 
 uint32_t NameNumbers::Find(absl::string_view name) const {
   uint32_t number = 0;
-  while (number < kMax && names_[number] != name) ++number;
+  while (number < kMax && names_[number].view() != name) ++number;
   return number;
 }
 
@@ -17,15 +17,15 @@ absl::Status NameNumbers::Learn(absl::string_view kind, absl::string_view name) 
     return absl::ResourceExhaustedError(absl::StrCat("cannot add \"", name, "\": the limit of ",
                                                      kMax, " distinct ", kind, " is reached"));
   }
-  names_[free] = std::string(name);
+  names_[free] = PooledName(name);
   ++version_;
   return absl::OkStatus();
 }
 
 void NameNumbers::DropUnused() {
   for (uint32_t number = 0; number < kMax; ++number) {
-    if (uses_[number] > 0 || names_[number].empty()) continue;
-    names_[number].clear();
+    if (uses_[number] > 0 || name(number).empty()) continue;
+    names_[number] = {};
     ++version_;
   }
 }

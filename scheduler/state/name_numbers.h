@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "scheduler/state/pooled_name.h"
 
 namespace blixard::scheduler {
 
@@ -19,7 +20,7 @@ class NameNumbers {
   static constexpr uint32_t kNone = kMax;
 
   uint32_t Find(absl::string_view name) const;  // kNone: nobody uses it
-  const std::string& name(uint32_t number) const { return names_[number]; }
+  absl::string_view name(uint32_t number) const { return names_[number].view(); }
 
   // Gives the name a number unless it has one. kResourceExhausted, naming `kind`, when none is
   // left.
@@ -33,7 +34,7 @@ class NameNumbers {
   uint64_t version() const { return version_; }
 
  private:
-  std::array<std::string, kMax> names_;
+  std::array<PooledName, kMax> names_;
   std::array<uint32_t, kMax> uses_{};
   uint64_t version_ = 1;
 };

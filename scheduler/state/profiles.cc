@@ -31,6 +31,13 @@ uint32_t HashOf(const Profile& profile) {
 
 }  // namespace
 
+uint32_t internal::CountUntolerated(const Profile& node, absl::Span<const Toleration> tolerations,
+                                    TaintEffect effect) {
+  return static_cast<uint32_t>(std::ranges::count_if(node.taints, [&](const Taint& taint) {
+    return taint.effect == effect && !Tolerates(tolerations, taint);
+  }));
+}
+
 uint32_t ProfileTable::Hold(Profile profile) {
   std::sort(profile.labels.begin(), profile.labels.end());
   std::sort(profile.taints.begin(), profile.taints.end());
@@ -39,6 +46,7 @@ uint32_t ProfileTable::Hold(Profile profile) {
       by_content_.Find(hash, [&](uint32_t other) { return *rows_[other].profile == profile; });
   if (number == PositionIndex::kNotFound) {
     number = numbers_.TakeLowest();
+    tainted_ += !profile.taints.empty();
     if (number >= rows_.size()) rows_.resize(number + 1);
     rows_[number] = {.profile = std::make_shared<const Profile>(std::move(profile)),
                      .version = ++changes_,
@@ -55,6 +63,7 @@ void ProfileTable::Release(uint32_t number) {
   if (--rows_[number].nodes > 0) return;
   by_content_.Erase({.hash = rows_[number].hash, .position = number});
   numbers_.Release(number);
+  tainted_ -= !at(number).taints.empty();
   ++changes_;
   rows_[number].profile = nullptr;
 }

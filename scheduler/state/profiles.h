@@ -21,6 +21,13 @@ struct Profile {
   friend bool operator==(const Profile&, const Profile&) = default;
 };
 
+namespace internal {
+
+uint32_t CountUntolerated(const Profile& node, absl::Span<const Toleration> tolerations,
+                          TaintEffect effect);
+
+}  // namespace internal
+
 // Numbers are this object's own; one is given again once no node has it. Copies share the sets. Not
 // thread-safe.
 class ProfileTable {
@@ -38,6 +45,8 @@ class ProfileTable {
   uint64_t version(uint32_t number) const { return rows_[number].version; }
   uint64_t changes() const { return changes_; }  // sets that came or went
 
+  bool has_taints() const { return tainted_ > 0; }  // any set
+
  private:
   struct Row {
     std::shared_ptr<const Profile> profile{};
@@ -50,6 +59,7 @@ class ProfileTable {
   SlotSet numbers_;
   PositionIndex by_content_;
   uint64_t changes_ = 0;
+  size_t tainted_ = 0;
 };
 
 }  // namespace blixard::scheduler

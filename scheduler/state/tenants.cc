@@ -93,17 +93,23 @@ absl::StatusOr<TenantTable::TenantId> TenantTable::FindOrAdd(absl::string_view n
         "cannot add tenant \"", name, "\": the limit of ", kMaxTenants, " tenants is reached"));
   }
   const uint32_t index = numbers_.TakeLowest();
-  if (index >= tenants_.size()) tenants_.resize(index + 1);
-  tenants_[index] = {.name = std::string(name)};
-  by_name_.emplace(std::string(name), index);
+  if (index >= tenants_.size()) {
+    tenants_.resize(index + 1);
+    names_.resize(index + 1);
+  }
+  tenants_[index].name.assign(name.data(), name.size());
+  names_[index] = PooledName(name);
+  by_name_.emplace(names_[index].view(), index);
   return TenantId{index};
 }
 
 void TenantTable::DropIfIdle(TenantId id) {
   Tenant& tenant = tenants_[Index(id)];
   if (id == TenantId{0} || tenant.used.vms > 0 || tenant.quota != TenantQuota{}) return;
+  if (tenant.name.empty()) return;  // already dropped
   by_name_.erase(tenant.name);
-  tenant = {};
+  names_[Index(id)] = {};
+  tenant.name.clear();
   numbers_.Release(static_cast<uint32_t>(id));
 }
 
@@ -146,40 +152,36 @@ absl::Status TenantTable::Check(TenantId id, const VmSpec& vm) const {
 }
 
 void TenantTable::Add(TenantId id, const VmSpec& vm, uint64_t count) {
+  Count(id, vm, static_cast<int64_t>(count));
+}
+
+void TenantTable::Remove(TenantId id, const VmSpec& vm) { Count(id, vm, -1); }
+
+void TenantTable::Count(TenantId id, const VmSpec& vm, int64_t times) {
+  Count(id, AmountsOf(vm), times);
+  for (const NamedAmount& other : vm.others) CountOther(id, other.name, other.amount * times);
+}
+
+void TenantTable::Count(TenantId id, const TenantAmounts& amounts, int64_t times) {
   Tenant& tenant = tenants_[Index(id)];
-  const TenantAmounts more = AmountsOf(vm);
-  tenant.used.vms += more.vms * count;
-  tenant.used.vcpu_milli += more.vcpu_milli * count;
-  tenant.used.memory_mib += more.memory_mib * count;
-  tenant.used.disk_gib += more.disk_gib * count;
-  tenant.used.device_thousandths += more.device_thousandths * count;
-  for (const NamedAmount& other : vm.others) {
-    const NamedTotal* used = FindTotal(tenant.others_used, other.name);
-    if (used == nullptr) used = &tenant.others_used.emplace_back(NamedTotal{.name = other.name});
-    tenant.others_used[static_cast<size_t>(used - tenant.others_used.data())].amount +=
-        other.amount * count;
+  for (const TenantAmount& amount : kTenantAmounts) {
+    uint64_t& used = tenant.used.*amount.value;
+    CHECK(times >= 0 || used >= amounts.*amount.value) << tenant.name << ": " << amount.name;
+    used += amounts.*amount.value * static_cast<uint64_t>(times);
   }
 }
 
-void TenantTable::Remove(TenantId id, const VmSpec& vm) {
-  Tenant& tenant = tenants_[Index(id)];
-  const TenantAmounts less = AmountsOf(vm);
-  const auto take = [&](uint64_t& used, uint64_t amount) {
-    CHECK(used >= amount) << tenant.name << " has " << used << ", and gives back " << amount;
-    used -= amount;
-  };
-  take(tenant.used.vms, less.vms);
-  take(tenant.used.vcpu_milli, less.vcpu_milli);
-  take(tenant.used.memory_mib, less.memory_mib);
-  take(tenant.used.disk_gib, less.disk_gib);
-  take(tenant.used.device_thousandths, less.device_thousandths);
-  for (const NamedAmount& other : vm.others) {
-    const NamedTotal* used = FindTotal(tenant.others_used, other.name);
-    CHECK(used != nullptr && used->amount >= other.amount) << tenant.name << ": " << other.name;
-    const auto at = tenant.others_used.begin() + (used - tenant.others_used.data());
-    at->amount -= other.amount;
-    if (at->amount == 0) tenant.others_used.erase(at);
+// The totals are sorted by name, so that a rollback also restores their order.
+void TenantTable::CountOther(TenantId id, absl::string_view name, int64_t amount) {
+  std::vector<NamedTotal>& totals = tenants_[Index(id)].others_used;
+  auto total = std::ranges::find_if(totals, [&](const NamedTotal& at) { return at.name >= name; });
+  if (total == totals.end() || total->name != name) {
+    total = totals.insert(total, {.name = std::string(name)});
   }
+  CHECK(amount >= 0 || total->amount >= static_cast<uint64_t>(-amount))
+      << at(id).name << ": " << name;
+  total->amount += static_cast<uint64_t>(amount);
+  if (total->amount == 0) totals.erase(total);
 }
 
 }  // namespace blixard::scheduler

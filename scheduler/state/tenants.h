@@ -15,6 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "memory_optimization/flat_map.h"
 #include "scheduler/model/vm_spec.h"
+#include "scheduler/state/pooled_name.h"
 #include "scheduler/state/slot_set.h"
 
 namespace blixard::scheduler {
@@ -136,11 +137,19 @@ class TenantTable {
   }
 
  private:
+  friend class Ledger;
+
+  // `times` is negative to give amounts back.
+  void Count(TenantId tenant, const TenantAmounts& amounts, int64_t times);
+  void CountOther(TenantId tenant, absl::string_view name, int64_t amount);
+  void Count(TenantId tenant, const VmSpec& vm, int64_t times);
+
   static size_t Index(TenantId tenant) { return static_cast<uint32_t>(tenant); }
 
   std::vector<Tenant> tenants_;
   SlotSet numbers_;
-  memory::FlatMap<std::string, uint32_t> by_name_;
+  std::vector<PooledName> names_;                         // by ID
+  memory::FlatMap<absl::string_view, uint32_t> by_name_;  // keys point to names_
 };
 
 }  // namespace blixard::scheduler

@@ -1,0 +1,122 @@
+// Affinity, anti-affinity and topology spread among the members of a placement group.
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/types/span.h"
+#include "scheduler/filter/filters.h"
+#include "scheduler/index/set_kernels.h"
+#include "scheduler/state/groups.h"
+
+namespace blixard::scheduler {
+namespace {
+
+using RuleView = GroupTable::RuleView;
+
+class RuleConstraint : public Constraint {
+ public:
+  RuleConstraint(const FilterContext& context, const RuleView& rule)
+      : Constraint(context), rule_(rule) {}
+
+  Stage stage() const override { return Stage::kPrefilter; }
+
+ protected:
+  ~RuleConstraint() = default;
+
+  uint32_t MembersAt(size_t row) const { return rule_.counts.at(rule_.DomainOf(row)); }
+  Bitmap Crowded(uint32_t limit) const {
+    return context_.sets.Crowded(rule_, limit, context_.arena);
+  }
+
+  const RuleView rule_;
+};
+
+// A node without the topology label satisfies no rule.
+class HasDomain final : public RuleConstraint {
+ public:
+  using RuleConstraint::RuleConstraint;
+
+  uint32_t Violations(size_t row) const override {
+    return rule_.DomainOf(row) == NodePartition::kNoDomain;
+  }
+  NodeSet Keep(const NodeSet& set, uint32_t limit) const override {
+    if (limit > 0) return set;
+    return Intersect(set, context_.sets.WithLabel(rule_.rule.key), context_.arena);
+  }
+};
+
+// The domain must already have a member.
+class Affinity final : public RuleConstraint {
+ public:
+  using RuleConstraint::RuleConstraint;
+
+  uint32_t Violations(size_t row) const override { return MembersAt(row) == 0; }
+  NodeSet Keep(const NodeSet& set, uint32_t limit) const override {
+    return limit > 0 ? set : Intersect(set, Crowded(0), context_.arena);
+  }
+};
+
+// The domain may have only so many members already: none for anti-affinity, and fewer than the
+// emptiest domain plus the skew for a spread rule. Each further member is one violation.
+class MemberLimit final : public RuleConstraint {
+ public:
+  MemberLimit(const FilterContext& context, const RuleView& rule) : RuleConstraint(context, rule) {
+    if (rule.rule.kind != GroupRuleKind::kSpread) return;
+    const size_t domains = rule.topology ? rule.topology->domain_count() : context.fleet().size();
+    skew_ = std::min(rule.rule.max_skew, kMaxAmount);
+    allowed_ = rule.counts.Minimum(domains) + skew_ - 1;
+  }
+
+  uint32_t Violations(size_t row) const override {
+    return std::max(MembersAt(row), allowed_) - allowed_;
+  }
+  float Penalty(uint32_t violations) const override {
+    return violations == 0 ? 0 : static_cast<float>(violations + skew_);
+  }
+  NodeSet Keep(const NodeSet& set, uint32_t limit) const override {
+    if (rule_.counts.NextCountAbove(allowed_ + limit) == 0) return set;
+    return Subtract(set, Crowded(allowed_ + limit), context_.arena);
+  }
+  uint32_t NextLevel(uint32_t violations) const override {
+    const uint32_t members = allowed_ + violations;
+    return std::max(rule_.counts.NextCountAbove(members), members + 1) - allowed_;
+  }
+
+ private:
+  uint32_t skew_ = 0;
+  uint32_t allowed_ = 0;
+};
+
+template <class T>
+void AddAs(const RuleView& rule, Constraints& constraints) {
+  if (rule.rule.required) return constraints.AddHard<T>(Misfit::kGroup, rule);
+  constraints.AddSoft<T>(rule);
+}
+
+void AddRule(const RuleView& rule, Constraints& constraints) {
+  const bool has_members = !rule.counts.occupied().empty();
+  if (has_members && rule.rule.kind == GroupRuleKind::kTogether) {
+    return AddAs<Affinity>(rule, constraints);
+  }
+  if (rule.topology && rule.topology->row_count() < constraints.context().fleet().size()) {
+    AddAs<HasDomain>(rule, constraints);
+  }
+  if (has_members) AddAs<MemberLimit>(rule, constraints);
+}
+
+void Add(Constraints& constraints) {
+  const Claim& claim = constraints.claim();
+  const GroupTable& groups = constraints.context().ledger.groups();
+  for (const GroupTable::GroupId group : absl::MakeSpan(claim.groups).first(claim.group_count)) {
+    for (size_t i = 0; i < groups.rule_count(group); ++i)
+      AddRule(groups.rule(group, i), constraints);
+  }
+}
+
+}  // namespace
+
+constinit const Filter kGroupFilter = {
+    .reason = Misfit::kGroup, .message = "group rule violation", .add = Add};
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,46 @@
+// A VM that spans k NUMA cells needs k cells with room for an equal share of its vCPU and memory.
+
+#include <cstddef>
+#include <cstdint>
+
+#include "scheduler/filter/filters.h"
+#include "scheduler/state/node_parts.h"
+
+namespace blixard::scheduler {
+namespace {
+
+class NumaCells final : public Constraint {
+ public:
+  using Constraint::Constraint;
+
+  uint32_t Violations(size_t row) const override {
+    const Shortfall cells = Measure(row);
+    return cells.available < cells.wanted;
+  }
+  Shortfall Measure(size_t row) const override {
+    const Demand& demand = context_.claim.demand;
+    const size_t with_room = CountCellsWithRoom(context_.fleet().parts(row), demand);
+    return {.wanted = demand.cells, .available = static_cast<int64_t>(with_room)};
+  }
+  void Require(Thresholds& thresholds) const override {
+    const Demand& demand = context_.claim.demand;
+    const auto share = [&](uint32_t amount) { return (amount + demand.cells - 1) / demand.cells; };
+    const bool is_single = demand.cells == 1;
+    thresholds
+        .AtLeast(is_single ? Most::kCellVcpu : Most::kSecondCellVcpu,
+                 share(demand.resources.vcpu_milli))
+        .AtLeast(is_single ? Most::kCellMemory : Most::kSecondCellMemory,
+                 share(demand.resources.memory_mib));
+  }
+};
+
+void Add(Constraints& constraints) {
+  if (constraints.claim().demand.cells > 0) constraints.AddHard<NumaCells>(Misfit::kCells);
+}
+
+}  // namespace
+
+constinit const Filter kNumaFilter = {
+    .reason = Misfit::kCells, .message = "insufficient NUMA cell capacity", .add = Add};
+
+}  // namespace blixard::scheduler

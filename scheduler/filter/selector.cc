@@ -1,0 +1,52 @@
+// Node affinity: required and preferred label expressions.
+
+#include <cstddef>
+#include <cstdint>
+
+#include "scheduler/filter/filters.h"
+#include "scheduler/index/set_kernels.h"
+#include "scheduler/model/labels.h"
+
+namespace blixard::scheduler {
+namespace {
+
+class Selector final : public Constraint {
+ public:
+  Selector(const FilterContext& context, const LabelExpression& expression, float penalty = 0)
+      : Constraint(context), expression_(expression), penalty_(penalty) {}
+
+  uint32_t Violations(size_t row) const override {
+    return !Matches(context_.fleet().profile(row).labels, expression_);
+  }
+  float Penalty(uint32_t violations) const override { return violations > 0 ? penalty_ : 0; }
+  Stage stage() const override { return Stage::kPrefilter; }
+  NodeSet Keep(const NodeSet& set, uint32_t limit) const override {
+    return limit > 0 ? set : Intersect(set, context_.sets.Matching(expression_), context_.arena);
+  }
+
+ private:
+  const LabelExpression& expression_;
+  const float penalty_;
+};
+
+void Add(Constraints& constraints) {
+  const VmSpec& vm = *constraints.claim().vm;
+  for (const LabelExpression& expression : vm.required) {
+    constraints.AddHard<Selector>(Misfit::kLabels, expression);
+  }
+  float total = 0;
+  for (const Preference& preference : vm.preferred) total += static_cast<float>(preference.weight);
+  for (const Preference& preference : vm.preferred) {
+    const float share = static_cast<float>(preference.weight) / total;
+    constraints.AddSoft<Selector>(preference.expression, kPreferencePenalty * share);
+  }
+}
+
+}  // namespace
+
+constinit const Filter kSelectorFilter = {.reason = Misfit::kLabels,
+                                          .message = "label selector mismatch",
+                                          .add = Add,
+                                          .limits_resize = false};
+
+}  // namespace blixard::scheduler

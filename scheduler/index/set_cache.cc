@@ -1,0 +1,197 @@
+#include "scheduler/index/set_cache.h"
+
+#include <algorithm>
+#include <bit>
+
+#include "absl/strings/str_cat.h"
+#include "memory_optimization/byte_writer.h"
+
+namespace blixard::scheduler {
+namespace {
+
+// Building the bitmap of this few domains is cheaper than keeping it.
+constexpr size_t kMaxUncachedDomains = 8;
+// The limit of a spread rule rises as its group grows, so a rule's entries are reused in rotation.
+constexpr uint32_t kLimitsPerRule = 4;
+constexpr uint64_t kWorkPerLabelLookup = 4;
+
+// Keys and values are at most 255 bytes long.
+void AppendText(absl::string_view text, std::string& key) {
+  key.push_back(static_cast<char>(text.size()));
+  key.append(text.data(), text.size());
+}
+
+void SetRows(absl::Span<const NodePartition::Word> rows, bool value, absl::Span<uint64_t> words) {
+  for (const auto& [index, bits] : rows) {
+    words[index] = value ? words[index] | bits : words[index] & ~bits;
+  }
+}
+
+// Returns the work done.
+size_t SetDomain(const GroupTable::RuleView& rule, uint32_t domain, bool value,
+                 absl::Span<uint64_t> words) {
+  if (rule.topology == nullptr) {
+    SetBit(words, domain, value);
+    return 1;
+  }
+  SetRows(rule.topology->words(domain), value, words);
+  return 1 + rule.topology->words(domain).size() / 16;
+}
+
+}  // namespace
+
+Bitmap SetCache::Matching(const LabelExpression& expression) {
+  key_ = {'m', static_cast<char>(expression.op)};
+  AppendText(expression.key, key_);
+  for (const std::string& value : expression.values) AppendText(value, key_);
+  absl::Span<const std::string> listed;
+  if (expression.op == LabelOperator::kIn || expression.op == LabelOperator::kNotIn) {
+    listed = expression.values;
+  }
+  return Select(expression.key, listed,
+                [&](const Profile& node) { return Matches(node.labels, expression); });
+}
+
+Bitmap SetCache::WithLabel(absl::string_view key) {
+  key_ = "l";
+  AppendText(key, key_);
+  return Select(key, {},
+                [&](const Profile& node) { return FindLabel(node.labels, key) != nullptr; });
+}
+
+Bitmap SetCache::Tolerated(absl::Span<const Toleration> tolerations, TaintEffect effect,
+                           uint32_t limit) {
+  key_ = {'t', static_cast<char>(effect), static_cast<char>(limit)};
+  for (const Toleration& toleration : tolerations) {
+    AppendText(toleration.key, key_);
+    AppendText(toleration.value, key_);
+    key_.push_back(static_cast<char>(toleration.any_value));
+  }
+  return Select("", {}, [&](const Profile& node) {
+    return internal::CountUntolerated(node, tolerations, effect) <= limit;
+  });
+}
+
+Bitmap SetCache::Crowded(const GroupTable::RuleView& rule, uint32_t limit, memory::Arena& arena) {
+  if (rule.counts.occupied().size() <= kMaxUncachedDomains) {
+    const absl::Span<uint64_t> words = AllocateArray<uint64_t>(arena, index_.words());
+    FillCrowded(rule, limit, words);
+    return words;
+  }
+  key_ = {'c', static_cast<char>(limit % kLimitsPerRule)};
+  memory::AppendLittleEndian(rule.serial, key_);
+  current_ = Get(key_, [&](Entry& entry) { RefreshCrowded(rule, limit, entry); });
+  return current_->words;
+}
+
+std::shared_ptr<SetCache::Entry> SetCache::Get(absl::string_view key,
+                                               absl::FunctionRef<void(Entry&)> refresh) {
+  if (!cache_ || words_ != index_.words()) {
+    words_ = index_.words();
+    const size_t left = budget_bytes_ - std::min(budget_bytes_, index_.bytes());
+    cache_.emplace(memory::ArcCacheOptions<std::string, std::shared_ptr<Entry>>{
+        .name = "node_sets",
+        .max_weight = std::max({left, budget_bytes_ / 4, size_t{1}}),
+        .weigher = [](absl::string_view name, const std::shared_ptr<Entry>& entry) {
+          return 2 * sizeof(Entry) + name.size() + entry->words.size() * sizeof(uint64_t) +
+                 entry->partition.ComputeBytes();
+        }});
+  }
+  if (const auto hit = cache_->Find(key)) {
+    refresh(**hit);
+    return *hit;
+  }
+  auto entry = std::make_shared<Entry>();
+  refresh(*entry);
+  cache_->Put(key, entry);
+  return entry;
+}
+
+std::shared_ptr<SetCache::Entry> SetCache::GetPartition(absl::string_view label) {
+  const Fleet& fleet = ledger_.fleet();
+  std::string taints;
+  const auto value_of = [&](const Profile& node) -> const std::string* {
+    if (!label.empty()) return FindLabel(node.labels, label);
+    taints.clear();
+    for (const Taint& taint : node.taints) {
+      AppendText(taint.key, taints);
+      AppendText(taint.value, taints);
+      taints.push_back(static_cast<char>(taint.effect));
+    }
+    return taints.empty() ? nullptr : &taints;
+  };
+  return Get(absl::StrCat("p", label), [&](Entry& entry) {
+    fleet.spec_log().Replay(entry.spec_changes_seen, fleet.rows(), [&](size_t row) {
+      entry.partition.Assign(row, value_of(fleet.profile(row)));
+      work_ += kWorkPerLabelLookup;
+    });
+  });
+}
+
+Bitmap SetCache::Select(absl::string_view label, absl::Span<const std::string> values,
+                        Predicate holds) {
+  const Fleet& fleet = ledger_.fleet();
+  const auto test = [&](size_t row) {
+    work_ += kWorkPerLabelLookup;
+    return holds(fleet.profile(row));
+  };
+  // Tests one node of each domain.
+  const auto build = [&](const NodePartition& partition, std::vector<uint64_t>& words) {
+    words.assign(words_, holds(Profile{}) ? ~uint64_t{0} : 0);
+    const auto visit = [&](uint32_t domain) {
+      if (domain == NodePartition::kNoDomain || partition.words(domain).empty()) return;
+      const auto rows = partition.words(domain);
+      const size_t row = rows[0].index * kBlockRows + std::countr_zero(rows[0].bits);
+      SetRows(rows, test(row), absl::MakeSpan(words));
+    };
+    for (const std::string& value : values) visit(partition.Find(value));
+    for (uint32_t i = 0; values.empty() && i < partition.domain_end(); ++i) visit(i);
+    work_ += words_ / 8;
+  };
+  current_ = Get(key_, [&](Entry& entry) {
+    if (entry.words.empty() || fleet.spec_log().IsOverrun(entry.spec_changes_seen, words_ + 16)) {
+      build(GetPartition(label)->partition, entry.words);
+      entry.spec_changes_seen = fleet.spec_log().end();
+    }
+    fleet.spec_log().Replay(entry.spec_changes_seen, fleet.rows(), [&](size_t row) {
+      SetBit(absl::MakeSpan(entry.words), row, test(row));
+    });
+  });
+  return current_->words;
+}
+
+void SetCache::RefreshCrowded(const GroupTable::RuleView& rule, uint32_t limit, Entry& entry) {
+  const ChangeLog& specs = ledger_.fleet().spec_log();
+  const GroupTable::MemberLog& members = ledger_.groups().member_log();
+  const size_t domains = rule.counts.occupied().size();
+  const bool is_stale = entry.words.empty() || entry.limit != limit ||
+                        members.domains.IsOverrun(entry.member_changes_seen, 16 * domains) ||
+                        specs.IsOverrun(entry.spec_changes_seen, domains);
+  entry.words.resize(words_);
+  const absl::Span<uint64_t> words = absl::MakeSpan(entry.words);
+  if (is_stale) {
+    FillCrowded(rule, limit, words);
+  } else {
+    specs.Replay(entry.spec_changes_seen, ledger_.fleet().rows(), [&](size_t row) {
+      SetBit(words, row, rule.counts.at(rule.DomainOf(row)) > limit);
+    });
+    for (uint64_t change = entry.member_changes_seen; change < members.domains.end(); ++change) {
+      if (members.rules.at(change) != rule.number) continue;
+      const uint32_t domain = members.domains.at(change);
+      work_ += SetDomain(rule, domain, rule.counts.at(domain) > limit, words);
+    }
+  }
+  entry.limit = limit;
+  entry.spec_changes_seen = specs.end();
+  entry.member_changes_seen = members.domains.end();
+}
+
+void SetCache::FillCrowded(const GroupTable::RuleView& rule, uint32_t limit,
+                           absl::Span<uint64_t> words) {
+  std::fill(words.begin(), words.end(), 0);
+  for (const auto& [domain, members] : rule.counts.occupied()) {
+    work_ += members > limit ? SetDomain(rule, domain, true, words) : 1;
+  }
+}
+
+}  // namespace blixard::scheduler

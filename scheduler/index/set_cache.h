@@ -1,0 +1,82 @@
+// Compiles selectors, tolerations and group rules to bitmaps of nodes, and caches them.
+//
+// An entry catches up with the ledger's change logs when it is used. A miss yields the same bitmap
+// as a hit, so eviction never changes a decision.
+#ifndef BLIXARD_SCHEDULER_INDEX_SET_CACHE_H_
+#define BLIXARD_SCHEDULER_INDEX_SET_CACHE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "memory_optimization/arc_cache.h"
+#include "memory_optimization/arena.h"
+#include "scheduler/index/node_index.h"
+#include "scheduler/index/node_set.h"
+#include "scheduler/model/labels.h"
+#include "scheduler/state/ledger.h"
+#include "scheduler/state/node_partition.h"
+
+namespace blixard::scheduler {
+
+// The index must be in sync. A returned bitmap is valid until the next call, and its bits are
+// unspecified for rows without a node. Not thread-safe.
+class SetCache {
+ public:
+  // The cache gets what `index` leaves of `budget_bytes`, and at least a quarter.
+  SetCache(const Ledger& ledger, const NodeIndex& index, size_t budget_bytes)
+      : ledger_(ledger), index_(index), budget_bytes_(budget_bytes) {}
+
+  Bitmap Matching(const LabelExpression& expression);
+  Bitmap WithLabel(absl::string_view key);
+
+  // The nodes with at most `limit` untolerated taints of `effect`.
+  Bitmap Tolerated(absl::Span<const Toleration> tolerations, TaintEffect effect, uint32_t limit);
+
+  // The nodes in the domains with more than `limit` members. The bitmap may live in `arena`.
+  Bitmap Crowded(const GroupTable::RuleView& rule, uint32_t limit, memory::Arena& arena);
+
+  size_t ComputeBytes() const { return cache_ ? cache_->Stats().weight : 0; }
+  // The total cost of misses and catching up, in the units of WorkBudget.
+  uint64_t work() const { return work_; }
+
+ private:
+  // Either a bitmap or a partition that bitmaps are built from.
+  struct Entry {
+    std::vector<uint64_t> words;
+    NodePartition partition;
+    uint64_t spec_changes_seen = 0;
+    uint64_t member_changes_seen = 0;  // of Crowded
+    uint32_t limit = 0;                // of Crowded
+  };
+  using Predicate = absl::FunctionRef<bool(const Profile&)>;
+
+  // Returns the entry of `key`, after `refresh` has brought it up to date.
+  std::shared_ptr<Entry> Get(absl::string_view key, absl::FunctionRef<void(Entry&)> refresh);
+  // Partitions the nodes by a label, or by their taints if `label` is empty.
+  std::shared_ptr<Entry> GetPartition(absl::string_view label);
+  // Returns the bitmap of key_. `holds` must be constant within each domain of `label`. If `values`
+  // is not empty, only their domains may differ from the nodes without the label.
+  Bitmap Select(absl::string_view label, absl::Span<const std::string> values, Predicate holds);
+  void RefreshCrowded(const GroupTable::RuleView& rule, uint32_t limit, Entry& entry);
+  void FillCrowded(const GroupTable::RuleView& rule, uint32_t limit, absl::Span<uint64_t> words);
+
+  const Ledger& ledger_;
+  const NodeIndex& index_;
+  const size_t budget_bytes_;
+  std::optional<memory::ArcCache<std::string, std::shared_ptr<Entry>>> cache_;
+  size_t words_ = 0;                // of the cached bitmaps
+  std::shared_ptr<Entry> current_;  // keeps the returned bitmap alive
+  std::string key_;                 // reused buffer
+  uint64_t work_ = 0;
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_INDEX_SET_CACHE_H_

@@ -1,0 +1,172 @@
+#include "scheduler/index/set_kernels.h"
+
+#include <algorithm>
+#include <bit>
+#include <cstdint>
+#include <cstring>
+
+#include "absl/types/span.h"
+
+// Highway compiles this file once per instruction set and selects one at run time.
+#undef HWY_TARGET_INCLUDE
+#define HWY_TARGET_INCLUDE "scheduler/index/set_kernels.cc"
+#include <hwy/foreach_target.h>
+#include <hwy/highway.h>
+
+HWY_BEFORE_NAMESPACE();
+namespace blixard::scheduler::HWY_NAMESPACE {
+
+namespace hn = hwy::HWY_NAMESPACE;
+
+size_t AndWords(Bitmap set, const uint64_t* other, uint64_t invert, uint64_t* HWY_RESTRICT out) {
+  const hn::ScalableTag<uint64_t> lanes;
+  auto counts = hn::Zero(lanes);
+  size_t word = 0;
+  for (; word + hn::Lanes(lanes) <= set.size(); word += hn::Lanes(lanes)) {
+    const auto bits = hn::And(hn::LoadU(lanes, set.data() + word),
+                              hn::Xor(hn::LoadU(lanes, other + word), hn::Set(lanes, invert)));
+    hn::StoreU(bits, lanes, out + word);
+    counts = hn::Add(counts, hn::PopulationCount(bits));
+  }
+  size_t count = hn::GetLane(hn::SumOfLanes(lanes, counts));
+  for (; word < set.size(); ++word) {
+    out[word] = set[word] & (other[word] ^ invert);
+    count += hwy::PopCount(out[word]);
+  }
+  return count;
+}
+
+// Bit i: values[i] < threshold, for one block.
+HWY_INLINE uint64_t BitsBelow(const int32_t* values, int32_t threshold) {
+  const hn::CappedTag<int32_t, 16> lanes;
+  uint64_t bits = 0;
+  for (size_t row = 0; row < kBlockRows; row += hn::Lanes(lanes)) {
+    uint8_t mask[8] = {};
+    const auto below = hn::Lt(hn::LoadU(lanes, values + row), hn::Set(lanes, threshold));
+    hn::StoreMaskBits(lanes, below, mask);
+    bits |= (mask[0] | uint64_t{mask[1]} << 8) << row;
+  }
+  return bits;
+}
+
+void ClearBelow(const FeatureColumns& columns, size_t feature, int32_t threshold,
+                absl::Span<uint64_t> words) {
+  if (feature < columns.block_maxima.size()) {
+    if (threshold == 0 && columns.negative_rows[feature] == 0) return;
+    const int32_t* highest = columns.block_maxima[feature].data();
+    for (size_t i = 0; i < words.size(); ++i) words[i] &= -uint64_t{highest[i] >= threshold};
+  }
+  const int32_t* values = columns.maxima[feature].data();
+  for (size_t i = 0; i < words.size(); ++i) {
+    const int32_t* block = values + i * kBlockRows;
+    if (words[i] == 0) continue;
+    if (std::has_single_bit(words[i])) {  // reads one cache line instead of four
+      words[i] &= -uint64_t{block[std::countr_zero(words[i])] >= threshold};
+    } else {
+      words[i] &= ~BitsBelow(block, threshold);
+    }
+  }
+}
+
+// Clears the rows that have no bit of `wanted`.
+void ClearWithout(const uint32_t* values, uint32_t wanted, absl::Span<uint64_t> words) {
+  for (size_t i = 0; i < words.size(); ++i, values += kBlockRows) {
+    if (words[i] == 0) continue;
+    int32_t has[kBlockRows];
+    for (size_t row = 0; row < kBlockRows; ++row) has[row] = (values[row] & wanted) != 0;
+    words[i] &= ~BitsBelow(has, 1);
+  }
+}
+
+size_t ClearUnmet(const FeatureColumns& columns, const Thresholds& thresholds,
+                  absl::Span<uint64_t> words) {
+  for (size_t i = 0; i < kFeatures; ++i) {
+    const int32_t amount = thresholds.amounts[i];
+    if (amount != Thresholds::kAny) ClearBelow(columns, i, amount, words);
+  }
+  if (thresholds.any_gpu_model != 0) {
+    ClearWithout(columns.model_bits.data(), thresholds.any_gpu_model, words);
+  }
+  for (uint32_t left = thresholds.all_extended; left != 0; left &= left - 1) {
+    ClearWithout(columns.extended_bits.data(), left & -left, words);
+  }
+  size_t count = 0;
+  for (const uint64_t word : words) count += hwy::PopCount(word);
+  return count;
+}
+
+// Writes the shortfalls of `count` rows as the bits of floats, which order like integers because
+// none is negative.
+template <class Columns>
+HWY_INLINE void ComputeShortfalls(const Columns& free, size_t first, size_t count,
+                                  const Resources& want, int32_t* HWY_RESTRICT out) {
+  float sums[kBlockRows] = {};
+  for (size_t i = 0; i < kDimensions.size(); ++i) {
+    const auto wanted = static_cast<float>(want.*kDimensions[i].amount);
+    if (wanted == 0) continue;
+    const float scale = 1 / wanted;
+    const int32_t* values = free[i].data() + first;
+    for (size_t row = 0; row < count; ++row) {
+      const float lack = wanted - static_cast<float>(values[row]);
+      sums[row] += (lack > 0 ? lack : 0) * scale;
+    }
+  }
+  std::memcpy(out, sums, sizeof(sums));
+}
+
+size_t SmallestShortfall(Bitmap set, const FeatureColumns& columns, const Resources& want) {
+  size_t best_row = kNoRow;
+  int32_t best = INT32_MAX;
+  int32_t bounds[kBlockRows];  // of the next blocks
+  int32_t rows[kBlockRows];
+  for (size_t block = 0; block < set.size(); ++block) {
+    if (block % kBlockRows == 0) {
+      const size_t count = std::min(kBlockRows, set.size() - block);
+      ComputeShortfalls(columns.block_maxima, block, count, want, bounds);
+    }
+    if (bounds[block % kBlockRows] >= best || set[block] == 0) continue;
+    ComputeShortfalls(columns.maxima, block * kBlockRows, kBlockRows, want, rows);
+    for (uint64_t bits = set[block] & BitsBelow(rows, best); bits != 0; bits &= bits - 1) {
+      const auto row = static_cast<size_t>(std::countr_zero(bits));
+      if (rows[row] >= best) continue;
+      best = rows[row];
+      best_row = block * kBlockRows + row;
+    }
+  }
+  return best_row;
+}
+
+}  // namespace blixard::scheduler::HWY_NAMESPACE
+HWY_AFTER_NAMESPACE();
+
+#if HWY_ONCE
+namespace blixard::scheduler {
+
+HWY_EXPORT(AndWords);
+HWY_EXPORT(ClearUnmet);
+HWY_EXPORT(SmallestShortfall);
+
+NodeSet Intersect(const NodeSet& set, Bitmap other, memory::Arena& arena) {
+  const absl::Span<uint64_t> out = AllocateArray<uint64_t>(arena, set.words.size());
+  return {out, HWY_DYNAMIC_DISPATCH(AndWords)(set.words, other.data(), 0, out.data())};
+}
+
+NodeSet Subtract(const NodeSet& set, Bitmap other, memory::Arena& arena) {
+  const absl::Span<uint64_t> out = AllocateArray<uint64_t>(arena, set.words.size());
+  return {out, HWY_DYNAMIC_DISPATCH(AndWords)(set.words, other.data(), UINT64_MAX, out.data())};
+}
+
+NodeSet KeepMeeting(const NodeSet& set, const FeatureColumns& columns, const Thresholds& thresholds,
+                    memory::Arena& arena) {
+  const absl::Span<uint64_t> out = AllocateArray<uint64_t>(arena, set.words.size());
+  std::copy(set.words.begin(), set.words.end(), out.begin());
+  return {out, HWY_DYNAMIC_DISPATCH(ClearUnmet)(columns, thresholds, out)};
+}
+
+size_t FindSmallestShortfall(const NodeSet& set, const FeatureColumns& columns,
+                             const Resources& want) {
+  return HWY_DYNAMIC_DISPATCH(SmallestShortfall)(set.words, columns, want);
+}
+
+}  // namespace blixard::scheduler
+#endif

@@ -1,0 +1,32 @@
+// Why nodes reject a VM.
+#ifndef BLIXARD_SCHEDULER_MODEL_REFUSAL_H_
+#define BLIXARD_SCHEDULER_MODEL_REFUSAL_H_
+
+#include <array>
+#include <cstdint>
+
+#include "scheduler/model/demand.h"
+#include "scheduler/model/types.h"
+
+namespace blixard::scheduler {
+
+// Why no node took a VM: each node counts once, under the first reason that applies.
+struct Refusal {
+  uint32_t nodes = 0;
+  std::array<uint32_t, kMisfits> reasons{};  // by Misfit
+  NodeId nearest = kNoNode;  // the node that lacks least of an amount, where that is all it lacks
+  double lacks = 0;          // as a share of what is wanted
+};
+
+// What one node lacks for a VM. Wanted and available are those of an amount: thousandths of vCPUs,
+// MiB, GiB, of a named resource, or NUMA cells or devices with room; 0 for other reasons.
+struct NodeVerdict {
+  NodeId node = kNoNode;
+  Misfit misfit = Misfit::kNone;
+  int64_t wanted = 0;
+  int64_t available = 0;
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_MODEL_REFUSAL_H_

@@ -1,0 +1,76 @@
+#include "scheduler/planners/explain.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <tuple>
+
+#include "scheduler/index/set_kernels.h"
+#include "scheduler/search/select_node.h"
+
+namespace blixard::scheduler {
+namespace {
+
+bool IsCapacity(Misfit reason) { return reason >= Misfit::kVcpu && reason <= Misfit::kDisk; }
+
+void FindNearest(const Engine& engine, const NodeSet& too_full, const Resources& want,
+                 Refusal& refusal) {
+  const size_t row = FindSmallestShortfall(too_full, engine.index.columns(), want);
+  refusal.nearest = Fleet::IdOfRow(row);
+  for (size_t i = 0; i < kDimensions.size(); ++i) {
+    const double wanted = want.*kDimensions[i].amount;
+    const double free = engine.ledger.fleet().room(row).free[i];
+    if (wanted > free) refusal.lacks += (wanted - free) / std::max(wanted, 1.0);
+  }
+}
+
+}  // namespace
+
+Refusal CountReasons(Engine& engine, const Claim& claim) {
+  const Query query(engine, claim);
+  Refusal refusal = {.nodes = static_cast<uint32_t>(engine.ledger.fleet().size())};
+  const auto count = [&](Misfit reason, size_t nodes) {
+    refusal.reasons[static_cast<size_t>(reason)] += static_cast<uint32_t>(nodes);
+  };
+  NodeSet left = engine.index.schedulable();
+  count(Misfit::kCordoned, refusal.nodes - left.count);
+  NodeSet before_capacity;
+  NodeSet after_capacity;
+  for (const auto& [constraint, reason] : query.constraints().hard()) {
+    if (left.count == 0) break;
+    const NodeSet kept = constraint->Keep(left, 0);
+    count(reason, left.count - kept.count);
+    if (reason == Misfit::kVcpu) before_capacity = left;
+    if (IsCapacity(reason)) after_capacity = kept;
+    left = kept;
+    engine.work += left.words.size() / 32;
+  }
+  count(Misfit::kNone, left.count);
+  if (after_capacity.count < before_capacity.count) {
+    FindNearest(engine, Subtract(before_capacity, after_capacity.words, engine.scratch),
+                claim.demand.resources, refusal);
+    engine.work += left.words.size() / 2;
+  }
+  return refusal;
+}
+
+Explanation::Explanation(Engine& engine, const Claim& claim)
+    : transaction_(engine.journal),
+      chosen_(SelectNode(engine, transaction_, claim)),
+      query_(engine, claim) {}
+
+std::vector<RankedNode> Explanation::BestNodes(size_t count) const {
+  std::vector<RankedNode> nodes;
+  if (count == 0 || chosen_ == kNoNode) return nodes;
+  query_.engine().index.schedulable().ForEach([&](size_t row) {
+    if (query_.constraints().FindViolated(row) != nullptr) return;
+    nodes.push_back({.node = Fleet::IdOfRow(row), .score = query_.Score(row)});
+  });
+  const auto end = nodes.begin() + static_cast<std::ptrdiff_t>(std::min(count, nodes.size()));
+  std::ranges::partial_sort(nodes, end, {}, [&](const RankedNode& each) {
+    return std::tuple(each.node != chosen_, each.score, each.node);
+  });
+  nodes.erase(end, nodes.end());
+  return nodes;
+}
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,45 @@
+// Explains what the placement planner would do.
+#ifndef BLIXARD_SCHEDULER_PLANNERS_EXPLAIN_H_
+#define BLIXARD_SCHEDULER_PLANNERS_EXPLAIN_H_
+
+#include <cstddef>
+#include <vector>
+
+#include "scheduler/model/custom_score.h"
+#include "scheduler/model/refusal.h"
+#include "scheduler/search/engine.h"
+#include "scheduler/search/query.h"
+#include "scheduler/state/transaction.h"
+
+namespace blixard::scheduler {
+
+// Counts every node under the first reason that rejects it. Exact.
+Refusal CountReasons(Engine& engine, const Claim& claim);
+
+struct RankedNode {
+  NodeId node = kNoNode;
+  float score = 0;
+};
+
+// Runs the real search and rolls it back on destruction, so the scores are those that a placement
+// would see. Nothing else may use the engine meanwhile.
+class Explanation {
+ public:
+  // `claim` must outlive this object.
+  Explanation(Engine& engine, const Claim& claim);
+
+  // Up to `count` nodes that fit: the one that a placement would get, then the others by score.
+  // O(nodes).
+  std::vector<RankedNode> BestNodes(size_t count) const;
+
+  const Query& query() const { return query_; }
+
+ private:
+  Transaction transaction_;
+  const NodeId chosen_;
+  const Query query_;
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_PLANNERS_EXPLAIN_H_

@@ -1,0 +1,45 @@
+// The planners that book resources. The library and the service both decide through them.
+#ifndef BLIXARD_SCHEDULER_PLANNERS_PLACE_H_
+#define BLIXARD_SCHEDULER_PLANNERS_PLACE_H_
+
+#include <cstdint>
+
+#include "scheduler/model/demand.h"
+#include "scheduler/search/engine.h"
+#include "scheduler/state/ledger.h"
+#include "scheduler/state/transaction.h"
+
+namespace blixard::scheduler {
+
+struct VmToPlace {
+  Claim claim;
+  NodeId node = kNoNode;    // if set, the only node to consider
+  bool is_running = false;  // adopt it on `node`, regardless of constraints and quota
+};
+
+struct Decision {
+  enum class Verdict : uint8_t {
+    kPlaced,
+    kNoFit,
+    kOverQuota,
+    kUnsuitable,  // the node of a running VM lacks its NUMA cells, GPUs or extended resources
+    kDeferred,    // the work budget ran out; the VM may well fit
+  };
+
+  Verdict verdict = Verdict::kNoFit;
+  Holding holding{};              // kPlaced
+  Misfit misfit = Misfit::kNone;  // kNoFit on a given node
+  QuotaExcess excess{};           // kOverQuota
+
+  bool is_placed() const { return verdict == Verdict::kPlaced; }
+};
+
+// Chooses a node, NUMA cells and GPUs, and books them within `transaction`.
+Decision PlanPlacement(Engine& engine, Transaction& transaction, const VmToPlace& vm);
+
+// Changes a VM's claim on its node. Changes nothing unless the verdict is kPlaced.
+Decision PlanResize(Engine& engine, const Claim& from, const Holding& holding, const Claim& to);
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_PLANNERS_PLACE_H_

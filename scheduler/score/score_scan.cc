@@ -1,0 +1,70 @@
+#include "scheduler/score/score_scan.h"
+
+#include <bit>
+#include <cstdint>
+
+#include "scheduler/model/custom_score.h"
+#include "scheduler/score/terms.h"
+
+// Highway compiles this file once per instruction set and selects one at run time.
+#undef HWY_TARGET_INCLUDE
+#define HWY_TARGET_INCLUDE "scheduler/score/score_scan.cc"
+#include <hwy/foreach_target.h>
+#include <hwy/highway.h>
+
+HWY_BEFORE_NAMESPACE();
+namespace blixard::scheduler::HWY_NAMESPACE {
+
+template <class Term>
+HWY_INLINE void AddTerm(const FeatureColumns& columns, const ScoreInput input, size_t first,
+                        float* HWY_RESTRICT scores) {
+  if (!Term::Applies(input)) return;
+  for (size_t i = 0; i < kBlockRows; ++i)
+    scores[i] += Term::Of(input, ColumnRow{columns, first + i});
+}
+
+template <class... Terms>
+HWY_INLINE void ScoreBlock(TermList<Terms...> /*terms*/, const FeatureColumns& columns,
+                           const ScoreInput& input, size_t first, float* HWY_RESTRICT scores) {
+  (AddTerm<Terms>(columns, input, first, scores), ...);
+}
+
+void ScanBlocks(Bitmap set, const FeatureColumns& columns, const ScoreInput& input,
+                absl::FunctionRef<float(size_t, float)> visit) {
+  namespace hn = hwy::HWY_NAMESPACE;
+  const hn::CappedTag<float, 16> lanes;
+  float cutoff = kInfeasible;
+  for (size_t block = 0; block < set.size(); ++block) {
+    if (set[block] == 0) continue;
+    HWY_ALIGN float scores[kBlockRows];
+    for (size_t i = 0; i < kBlockRows; i += hn::Lanes(lanes))
+      hn::Store(hn::Zero(lanes), lanes, scores + i);
+    ScoreBlock(BaseScore{}, columns, input, block * kBlockRows, scores);
+    uint64_t hits = 0;
+    for (size_t i = 0; i < kBlockRows; i += hn::Lanes(lanes)) {
+      uint8_t mask[8] = {};
+      hn::StoreMaskBits(lanes, hn::Lt(hn::Load(lanes, scores + i), hn::Set(lanes, cutoff)), mask);
+      hits |= (mask[0] | uint64_t{mask[1]} << 8) << i;
+    }
+    for (hits &= set[block]; hits != 0; hits &= hits - 1) {
+      const auto i = static_cast<size_t>(std::countr_zero(hits));
+      if (scores[i] < cutoff) cutoff = visit(block * kBlockRows + i, scores[i]);
+    }
+  }
+}
+
+}  // namespace blixard::scheduler::HWY_NAMESPACE
+HWY_AFTER_NAMESPACE();
+
+#if HWY_ONCE
+namespace blixard::scheduler {
+
+HWY_EXPORT(ScanBlocks);
+
+void ScanBaseScores(const NodeSet& set, const FeatureColumns& columns, const ScoreInput& input,
+                    absl::FunctionRef<float(size_t, float)> visit) {
+  HWY_DYNAMIC_DISPATCH(ScanBlocks)(set.words, columns, input, visit);
+}
+
+}  // namespace blixard::scheduler
+#endif

@@ -1,0 +1,125 @@
+#include "scheduler/search/query.h"
+
+#include "absl/strings/string_view.h"
+#include "scheduler/filter/filters.h"
+
+namespace blixard::scheduler {
+namespace {
+
+FilterContext ContextOf(Engine& engine, const Claim& claim) {
+  return {.ledger = engine.ledger,
+          .index = engine.index,
+          .sets = engine.sets,
+          .arena = engine.scratch,
+          .custom_scores = engine.custom_scores,
+          .claim = claim,
+          .work = engine.work};
+}
+
+ScoreInput InputOf(const Engine& engine, const Claim& claim, const Policy& policy) {
+  const Demand& demand = claim.demand;
+  ScoreInput input = {
+      .weights = policy.weights,
+      .gpus = static_cast<float>(demand.devices * demand.device_share) / kWholeDevice,
+      .until = policy.by_lifetime ? claim.until : 0,
+      .scarcity = engine.policy_state.workload.scarcity()};
+  for (size_t i = 0; i < kDimensions.size(); ++i) {
+    input.wanted[i] = static_cast<float>(demand.resources.*kDimensions[i].amount);
+  }
+  const NodeTree& tree = engine.index.tree();
+  if (tree.root() == NodeTree::kNone) return input;
+  const NodeBounds& all = tree.bounds(tree.root());
+  input.fleet_has_disks = all.least(Least::kNegatedPerUnit, 2) < 0;
+  input.fleet_has_gpus = all.gpu_models() != 0;
+  return input;
+}
+
+}  // namespace
+
+Query::Query(Engine& engine, const Claim& claim)
+    : engine_(engine),
+      scope_(engine.scratch),
+      policy_(*FindPolicy(claim.vm->policy)),
+      constraints_(ContextOf(engine, claim)) {
+  engine.index.Sync();
+  input_ = InputOf(engine, claim, policy_);
+  for (const Filter* filter : kFilters) filter->add(constraints_);
+  for (const auto& [constraint, reason] : constraints_.hard()) {
+    constraint->Require(thresholds_);
+    if (constraint->stage() == Constraint::Stage::kPerNode) per_node_.push_back(constraint);
+  }
+  engine.work += constraints_.hard().size() + constraints_.soft().size();
+}
+
+NodeVerdict Query::Check(NodeId node) const {
+  const Constraints::Hard* violated = constraints_.FindViolated(Fleet::RowOf(node));
+  if (violated == nullptr) return {.node = node};
+  const auto [wanted, available] = violated->constraint->Measure(Fleet::RowOf(node));
+  return {.node = node, .misfit = violated->reason, .wanted = wanted, .available = available};
+}
+
+float Query::Custom(size_t row) const {
+  float sum = 0;
+  for (const CustomScore& score : engine_.custom_scores) {
+    sum += score(engine_.ledger.fleet(), Fleet::IdOfRow(row), *constraints_.claim().vm);
+  }
+  return sum;
+}
+
+float Query::Fragmentation(size_t row) const {
+  if (input_.weights.unusable == 0) return 0;
+  const Fleet& fleet = engine_.ledger.fleet();
+  engine_.work += 2 + fleet.parts(row).device_count;
+  return input_.weights.unusable *
+         engine_.policy_state.workload.Fragmentation(constraints_.claim().demand, fleet.room(row),
+                                                     fleet.parts(row));
+}
+
+float Query::Fragmentation(size_t row, const NodeBounds& node) const {
+  if (input_.weights.unusable == 0 || node.gpu_models() != 0) return Fragmentation(row);
+  static constexpr NodeParts kNoGpus;
+  const NodeRoom room = {
+      .free = {node.most(Most::kVcpu), node.most(Most::kMemory), node.most(Most::kDisk)},
+      .per_unit = {node.least(Least::kPerUnit)}};
+  engine_.work += 2;
+  return input_.weights.unusable *
+         engine_.policy_state.workload.Fragmentation(constraints_.claim().demand, room, kNoGpus);
+}
+
+float Query::LeastFragmentation() const {
+  const NodeTree& tree = engine_.index.tree();
+  return input_.weights.unusable *
+         WorkloadModel::LeastFragmentation(input_, tree.bounds(tree.root()));
+}
+
+float Query::Score(size_t row) const {
+  return Base(engine_.index.tree().node(row)) + Custom(row) + Fragmentation(row) +
+         constraints_.Penalty(row);
+}
+
+std::vector<ScorePiece> Query::ScorePieces(size_t row) const {
+  std::vector<ScorePiece> pieces;
+  const auto add = [&](absl::string_view name, float value) {
+    if (value != 0) pieces.push_back({.name = name, .value = value});
+  };
+  BaseScore::ForEach(input_, [&]<class Term>(Term) {
+    add(Term::kName, Term::Of(input_, engine_.index.tree().node(row)));
+  });
+  add("custom score", Custom(row));
+  add("fragmentation", Fragmentation(row));
+  add("soft constraints", constraints_.Penalty(row));
+  return pieces;
+}
+
+Misfit CheckNode(Engine& engine, const Claim& claim, NodeId node, CheckFor purpose) {
+  const memory::ArenaScope scope(engine.scratch);
+  Constraints constraints(ContextOf(engine, claim));
+  for (const Filter* filter : kFilters) {
+    if (purpose == CheckFor::kPlacement || filter->limits_resize) filter->add(constraints);
+  }
+  engine.work += constraints.hard().size();
+  const Constraints::Hard* violated = constraints.FindViolated(Fleet::RowOf(node));
+  return violated == nullptr ? Misfit::kNone : violated->reason;
+}
+
+}  // namespace blixard::scheduler

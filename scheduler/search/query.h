@@ -1,0 +1,67 @@
+// One request, compiled to its constraints and scores.
+#ifndef BLIXARD_SCHEDULER_SEARCH_QUERY_H_
+#define BLIXARD_SCHEDULER_SEARCH_QUERY_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "absl/container/inlined_vector.h"
+#include "absl/types/span.h"
+#include "memory_optimization/arena.h"
+#include "scheduler/filter/constraint.h"
+#include "scheduler/model/custom_score.h"
+#include "scheduler/model/policies.h"
+#include "scheduler/model/refusal.h"
+#include "scheduler/score/score_input.h"
+#include "scheduler/score/terms.h"
+#include "scheduler/search/engine.h"
+
+namespace blixard::scheduler {
+
+// Valid until the ledger changes. Holds the engine's scratch arena, so queries must nest.
+class Query {
+ public:
+  // `claim` must outlive the query.
+  Query(Engine& engine, const Claim& claim);
+
+  // Why the node cannot take the VM, with Misfit::kNone if it can.
+  NodeVerdict Check(NodeId node) const;
+
+  // A node's score is ((base + custom) + fragmentation) + penalty, added in this order everywhere.
+  float Base(const NodeBounds& bounds) const { return BaseScore::Sum(input_, bounds); }
+  float Custom(size_t row) const;
+  float Fragmentation(size_t row) const;
+  // The same, but faster if the bounds of the node or its identical peers are at hand.
+  float Fragmentation(size_t row, const NodeBounds& node) const;
+  float Score(size_t row) const;
+  // A lower bound of Fragmentation. The tree must not be empty.
+  float LeastFragmentation() const;
+  // The terms of Score that are not 0.
+  std::vector<ScorePiece> ScorePieces(size_t row) const;
+
+  Engine& engine() const { return engine_; }
+  const Policy& policy() const { return policy_; }
+  const Constraints& constraints() const { return constraints_; }
+  absl::Span<const Constraint* const> per_node_constraints() const { return per_node_; }
+  const Thresholds& thresholds() const { return thresholds_; }
+  const ScoreInput& input() const { return input_; }
+
+ private:
+  Engine& engine_;
+  const memory::ArenaScope scope_;
+  const Policy& policy_;
+  Constraints constraints_;
+  absl::InlinedVector<const Constraint*, 8> per_node_;
+  Thresholds thresholds_;
+  ScoreInput input_;
+};
+
+enum class CheckFor : uint8_t { kPlacement, kResize };
+
+// Checks one node without touching the index.
+Misfit CheckNode(Engine& engine, const Claim& claim, NodeId node, CheckFor purpose);
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_SEARCH_QUERY_H_

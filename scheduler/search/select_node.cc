@@ -1,0 +1,143 @@
+#include "scheduler/search/select_node.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "absl/types/span.h"
+#include "scheduler/index/set_kernels.h"
+#include "scheduler/search/candidate.h"
+#include "scheduler/search/column_scan.h"
+#include "scheduler/search/query.h"
+#include "scheduler/search/tree_search.h"
+
+namespace blixard::scheduler {
+namespace {
+
+// Soft constraints split the nodes into tiers of equal penalty. The search descends through the
+// constraints, takes the tiers of each from the lowest penalty up, and skips a tier if its penalty
+// rules out beating the best node so far. Usually the first tier decides.
+class TierSearch {
+ public:
+  explicit TierSearch(const Query& query)
+      : query_(query), engine_(query.engine()), soft_(query.constraints().soft()) {
+    const NodeTree& tree = engine_.index.tree();
+    least_score_ = query.Base(tree.bounds(tree.root())) + query.LeastFragmentation();
+  }
+
+  size_t Run(const NodeSet& eligible) {
+    Descend(eligible, 0, 0);
+    return best_.row;
+  }
+
+ private:
+  // Scoring this few nodes one by one is cheaper than any search.
+  static constexpr size_t kFewNodes = 16;
+  // Bounds the time and memory of a request with very many tiers.
+  static constexpr size_t kMaxSplits = 512;
+  // The tree would reject this many nodes for each one that it accepts.
+  static constexpr size_t kSparse = 48;
+
+  // All of `set` has `penalty` from the soft constraints before `depth`.
+  void Descend(NodeSet set, size_t depth, float penalty) {
+    const memory::ArenaScope scope(engine_.scratch);
+    if (set.count <= kFewNodes) return ScoreEach(set);
+    if (depth == soft_.size()) return SearchTier(set, penalty);
+    const Constraint& constraint = *soft_[depth];
+    for (uint32_t level = 0;;) {
+      if (++splits_ > kMaxSplits) return ScoreEach(set);
+      engine_.work += set.words.size() / 16;
+      const NodeSet tier = constraint.Keep(set, level);
+      Descend(tier, depth + 1, penalty + constraint.Penalty(level));
+      if (tier.count == set.count) return;
+      level = constraint.NextLevel(level);
+      if (least_score_ + (penalty + constraint.Penalty(level)) > best_.score) return;
+      if (tier.count > 0) set = Subtract(set, tier.words, engine_.scratch);
+    }
+  }
+
+  void SearchTier(const NodeSet& set, float penalty) {
+    std::optional<Candidate> found;
+    if (set.count * kSparse >= engine_.index.schedulable().count) found = SearchTree(query_, set);
+    if (!found) found = ScanColumns(query_, set);
+    best_.KeepBetter({found->score + penalty, found->row});
+  }
+
+  void ScoreEach(const NodeSet& set) {
+    engine_.work += set.count * (1 + soft_.size());
+    set.ForEach([&](size_t row) {
+      if (!engine_.index.tree().node(row).MayMeet(query_.thresholds())) return;
+      if (PassesPerNodeChecks(query_, row)) best_.KeepBetter({query_.Score(row), row});
+    });
+  }
+
+  const Query& query_;
+  Engine& engine_;
+  const absl::Span<const Constraint* const> soft_;
+  float least_score_ = 0;  // of any node, without its penalty
+  size_t splits_ = 0;
+  Candidate best_;
+};
+
+NodeSet FindEligible(const Query& query) {
+  const NodeIndex& index = query.engine().index;
+  NodeSet set = index.schedulable();
+  if (index.tree().root() == NodeTree::kNone ||
+      !index.tree().bounds(index.tree().root()).MayMeet(query.thresholds())) {
+    return {};
+  }
+  for (const auto& [constraint, reason] : query.constraints().hard()) {
+    if (set.count == 0 || constraint->stage() != Constraint::Stage::kPrefilter) continue;
+    set = constraint->Keep(set, 0);
+    query.engine().work += set.words.size() / 32;
+  }
+  return set;
+}
+
+// The first node that fits from `start` on, wrapping around.
+size_t FindNextFit(const Query& query, const NodeSet& eligible, size_t start) {
+  Engine& engine = query.engine();
+  const auto probe = [&](const NodeSet& set, size_t limit) {
+    size_t row = start;
+    for (size_t left = std::min(limit, set.count); left > 0; --left, ++row, ++engine.work) {
+      row = set.FindFirst(row);
+      if (row == kNoRow) row = set.FindFirst(0);
+      if (engine.index.tree().node(row).MayMeet(query.thresholds()) &&
+          PassesPerNodeChecks(query, row) && query.Custom(row) < kInfeasible) {
+        return row;
+      }
+    }
+    return kNoRow;
+  };
+  if (const size_t nearby = probe(eligible, kBlockRows); nearby != kNoRow) return nearby;
+  engine.work += eligible.words.size();
+  return probe(KeepMeeting(eligible, engine.index.columns(), query.thresholds(), engine.scratch),
+               SIZE_MAX);
+}
+
+size_t FindRow(const Query& query, Transaction& transaction) {
+  const NodeSet eligible = FindEligible(query);
+  if (eligible.count == 0) return kNoRow;
+  if (query.policy().order == Order::kBest) return TierSearch(query).Run(eligible);
+  PolicyState& state = query.engine().policy_state;
+  if (query.policy().order == Order::kRandom) {
+    const size_t rows = query.engine().ledger.fleet().rows();
+    return FindNextFit(query, eligible, transaction.Save(state.random).Below(rows));
+  }
+  const size_t row = FindNextFit(query, eligible, state.next_row);
+  if (row != kNoRow) transaction.Save(state.next_row) = row + 1;
+  return row;
+}
+
+}  // namespace
+
+NodeId SelectNode(Engine& engine, Transaction& transaction, const Claim& claim) {
+  engine.policy_state.workload.Observe(claim.demand, engine.ledger.fleet(), transaction);
+  const size_t row = FindRow(Query(engine, claim), transaction);
+  if (row == kNoRow) return kNoNode;
+  engine.index.Prefetch(row);
+  return Fleet::IdOfRow(row);
+}
+
+}  // namespace blixard::scheduler

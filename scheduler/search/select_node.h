@@ -1,0 +1,18 @@
+// Chooses the node for one VM.
+#ifndef BLIXARD_SCHEDULER_SEARCH_SELECT_NODE_H_
+#define BLIXARD_SCHEDULER_SEARCH_SELECT_NODE_H_
+
+#include "scheduler/model/types.h"
+#include "scheduler/search/engine.h"
+#include "scheduler/state/ledger.h"
+#include "scheduler/state/transaction.h"
+
+namespace blixard::scheduler {
+
+// Returns the node that the VM's policy prefers, or kNoNode if and only if no node fits. Books
+// nothing, but advances the engine's PolicyState within `transaction`.
+NodeId SelectNode(Engine& engine, Transaction& transaction, const Claim& claim);
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_SEARCH_SELECT_NODE_H_

@@ -1,0 +1,152 @@
+#include "scheduler/search/tree_search.h"
+
+#include <algorithm>
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "scheduler/index/node_tree.h"
+#include "scheduler/score/terms.h"
+
+namespace blixard::scheduler {
+namespace {
+
+// Expands subtrees in the order of a lower bound on their base score, so candidates appear from the
+// best to the worst. Identical nodes yield one candidate, the lowest eligible row.
+class TreeSearch {
+ public:
+  TreeSearch(const Query& query, const NodeSet& set)
+      : query_(query),
+        tree_(query.engine().index.tree()),
+        set_(set),
+        first_row_(set.FindFirst(0)),
+        merges_identical_(!VariesAmongIdenticalNodes(query.input())),
+        shortlist_size_(ShortlistSize(query.input())) {
+    size_t words = set.words.size();
+    while (set.words[words - 1] == 0) --words;
+    end_row_ = words * kBlockRows;
+  }
+
+  std::optional<Candidate> Run() {
+    const size_t enough_visits = shortlist_size_ > 1 ? kV * shortlist_size_ : SIZE_MAX;
+    const float least_fragmentation = query_.LeastFragmentation();
+    for (Entry next = Bound(tree_.root()); next.vertex != NodeTree::kNone;) {
+      const uint32_t vertex = next.vertex;
+      const Candidate at_best = {next.bound + least_fragmentation,
+                                 static_cast<uint32_t>(next.order)};
+      if (!at_best.IsBetterThan(best_)) break;
+      if (ranked_ >= shortlist_size_ || (ranked_ > 0 && visits_ >= enough_visits)) break;
+      if (++visits_ >= max_visits_) break;
+      if (NodeTree::IsLeaf(vertex) || (merges_identical_ && tree_.IsUniform(vertex))) {
+        RankIdentical(vertex, next.bound);
+        next = Exchange({});
+      } else {
+        next = Expand(vertex);
+      }
+    }
+    query_.engine().work += 2 * visits_;
+    if (visits_ >= max_visits_ && ranked_ == 0) return std::nullopt;
+    return best_;
+  }
+
+ private:
+  static constexpr size_t kMaxVisits = 4096;
+
+  // A subtree in the queue. The default is the worst entry and stands for none.
+  struct Entry {
+    uint64_t order = UINT64_MAX;  // the bound as an ordered integer, then the first row
+    uint32_t vertex = NodeTree::kNone;
+    float bound = kInfeasible;
+
+    bool operator<(const Entry& other) const { return order > other.order; }
+  };
+
+  [[gnu::always_inline]] Entry Bound(uint32_t vertex) const {
+    const NodeBounds& bounds = tree_.bounds(vertex);
+    if (!bounds.MayMeet(query_.thresholds()) || bounds.last_row < first_row_ ||
+        bounds.first_row >= end_row_ ||
+        (bounds.first_row == bounds.last_row && !set_.Contains(bounds.first_row))) {
+      return {};
+    }
+    if (!NodeTree::IsLeaf(vertex) && !tree_.IsUniform(vertex)) {
+      for (const uint32_t child : tree_.children(vertex)) tree_.Prefetch(child);
+    }
+    const float bound = query_.Base(bounds);
+    const auto bits = std::bit_cast<uint32_t>(bound);
+    const uint64_t ordered = bound < 0 ? ~bits : bits | 0x8000'0000;
+    return {.order = ordered << 32 | bounds.first_row, .vertex = vertex, .bound = bound};
+  }
+
+  Entry Expand(uint32_t branch) {
+    Entry better = Bound(tree_.children(branch)[0]);
+    Entry worse = Bound(tree_.children(branch)[1]);
+    if (worse.order < better.order) std::swap(better, worse);
+    Push(worse);
+    return Exchange(better);
+  }
+
+  void Push(const Entry& entry) {
+    if (entry.vertex == NodeTree::kNone) return;
+    queue_[queued_++] = entry;
+    std::push_heap(queue_, queue_ + queued_);
+  }
+
+  // Adds `entry` to the queue and takes the best one out.
+  Entry Exchange(const Entry& entry) {
+    if (queued_ == 0 || entry.order < queue_[0].order) return entry;
+    if (entry.vertex != NodeTree::kNone) queue_[queued_++] = entry;
+    const Entry best = queue_[0];
+    const Entry moved = queue_[--queued_];
+    size_t hole = 0;
+    for (size_t child = 1; child < queued_; child = 2 * hole + 1) {
+      child += child + 1 < queued_ && queue_[child + 1].order < queue_[child].order;
+      if (moved.order <= queue_[child].order) break;
+      queue_[std::exchange(hole, child)] = queue_[child];
+    }
+    queue_[hole] = moved;
+    return best;
+  }
+
+  // Intersects a uniform subtree with the set in row order, skipping ahead in both, until no later
+  // row can be better. A node with a custom penalty does not use up the shortlist.
+  void RankIdentical(uint32_t vertex, float base) {
+    const NodeBounds& bounds = tree_.bounds(vertex);
+    for (size_t row = bounds.first_row; visits_ < max_visits_; visits_ += 2) {
+      size_t from = set_.FindFirst(std::max(row, first_row_), bounds.last_row);
+      if (from == row && PassesPerNodeChecks(query_, row)) {
+        const float custom = query_.Custom(row);
+        best_.KeepBetter({base + custom + query_.Fragmentation(row, bounds), row});
+        ranked_ += custom == 0;
+        if (custom == 0) return;
+      }
+      from += from == row;
+      if (from > bounds.last_row) return;
+      row = tree_.FindRow(vertex, from);
+    }
+  }
+
+  const Query& query_;
+  const NodeTree& tree_;
+  const NodeSet& set_;
+  const size_t first_row_;
+  size_t end_row_ = 0;
+  const bool merges_identical_;
+  const size_t shortlist_size_;
+  const size_t max_visits_ =
+      std::min(kMaxVisits, 128 + kV * shortlist_size_ + set_.words.size() / 4);
+  // A binary heap. Each visit adds at most one entry.
+  Entry* const queue_ = AllocateArray<Entry>(query_.engine().scratch, max_visits_ + 2).data();
+  size_t queued_ = 0;
+  size_t visits_ = 0;
+  size_t ranked_ = 0;
+  Candidate best_;
+};
+
+}  // namespace
+
+std::optional<Candidate> SearchTree(const Query& query, const NodeSet& set) {
+  return set.count == 0 ? Candidate{} : TreeSearch(query, set).Run();
+}
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,52 @@
+// Stores each distinct VmSpec once, so that a placed VM needs only its number.
+#ifndef BLIXARD_SCHEDULER_STATE_SPEC_TABLE_H_
+#define BLIXARD_SCHEDULER_STATE_SPEC_TABLE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "scheduler/model/vm_spec.h"
+#include "scheduler/state/position_index.h"
+
+namespace blixard::scheduler {
+
+enum class ShapeId : uint32_t {};
+
+// Not thread-safe.
+class SpecTable {
+ public:
+  // Up to this many unreferenced specs are kept, so that a recurring one does not allocate.
+  static constexpr size_t kMaxIdle = 1024;
+
+  // Returns a reference that Release gives back. kInvalidArgument: as ValidateVm, or an unknown
+  // policy.
+  absl::StatusOr<ShapeId> Acquire(const VmSpec& vm);
+  void AddReferences(ShapeId id, uint32_t count) { entries_[Index(id)]->references += count; }
+  void Release(ShapeId id);
+
+  // Valid while the spec is referenced.
+  const VmSpec& at(ShapeId id) const { return entries_[Index(id)]->spec; }
+
+ private:
+  struct Entry {
+    VmSpec spec;
+    uint32_t hash = 0;
+    uint32_t references = 0;
+    bool is_queued = false;
+  };
+
+  static uint32_t Index(ShapeId id) { return static_cast<uint32_t>(id); }
+  uint32_t TakeEntry();
+
+  std::vector<std::unique_ptr<Entry>> entries_;
+  PositionIndex by_content_;
+  std::deque<uint32_t> idle_;  // oldest first; an entry may have been referenced again
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_STATE_SPEC_TABLE_H_
