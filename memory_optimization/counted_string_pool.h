@@ -112,7 +112,7 @@ class CountedStringPool {
 
   internal::StringTable table_;
   EpochDomain domain_;
-  internal::StringPoolSource source_{&table_, internal::TextsAre::kLive};
+  internal::StringPoolSource source_{&table_, internal::TextsAre::kLive, &domain_};
   PoolRegistration registration_{&source_};
 };
 

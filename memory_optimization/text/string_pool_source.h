@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <string_view>
 
+#include "memory_optimization/epoch_domain.h"
 #include "memory_optimization/pool_config.h"
 #include "memory_optimization/pool_registry.h"
 #include "memory_optimization/text/string_table.h"
@@ -17,7 +18,9 @@ enum class TextsAre { kLive, kIdle };
 // Thread-safe. The table must outlive it.
 class StringPoolSource final : public PoolStatsSource {
  public:
-  StringPoolSource(const StringTable* table, TextsAre texts) : table_(table), texts_(texts) {}
+  // Texts that wait in `released` to be freed count as idle.
+  StringPoolSource(const StringTable* table, TextsAre texts, const EpochDomain* released = nullptr)
+      : table_(table), texts_(texts), released_(released) {}
 
   std::string_view name() const override { return table_->options().name; }
   PoolStats Stats() const override;
@@ -30,6 +33,7 @@ class StringPoolSource final : public PoolStatsSource {
  private:
   const StringTable* table_;
   const TextsAre texts_;
+  const EpochDomain* released_;
 };
 
 }  // namespace blixard::memory::internal
