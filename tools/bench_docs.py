@@ -26,7 +26,7 @@ HEADLINES = (
     ("PlaceVms, batches of 1000", None),
     ("Raft commits, TCP, 1 in flight", "C-raft 0.15"),
     ("Raft commits, TCP, 512 in flight", "C-raft 0.15"),
-    ("place + remove, 100,000 nodes", "linear scan"),
+    ("remove + place, hosts_azure_zones", "scan"),
     ("pool acquire + release, 1 thread", "glibc new/delete"),
 )
 

@@ -14,10 +14,10 @@
 #include "raft/core/message.h"
 #include "raft/core/message_codec.h"
 #include "raft/runtime/raft_proposal.h"
-#include "scheduler/replicated/outcome.h"
-#include "scheduler/replicated/placement_planner.h"
-#include "scheduler/replicated/placement_state_machine.h"
-#include "scheduler/replicated/request.h"
+#include "scheduler/replicated/format/outcome.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::bench {
 namespace {

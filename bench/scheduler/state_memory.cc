@@ -16,9 +16,9 @@
 #include "memory_optimization/buffer_pool.h"
 #include "raft/runtime/state_machine.h"
 #include "scheduler/core/names.h"
-#include "scheduler/replicated/placement_planner.h"
-#include "scheduler/replicated/placement_state_machine.h"
-#include "scheduler/replicated/request.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::bench {
 namespace {

@@ -19,9 +19,10 @@
 #include "raft/runtime/repeat_terms.h"
 #include "raft/runtime/snapshot_stream.h"
 #include "raft/runtime/state_machine.h"
-#include "scheduler/replicated/command.h"
-#include "scheduler/replicated/placement_state_machine.h"
-#include "scheduler/replicated/request_table.h"
+#include "scheduler/replicated/format/command.h"
+#include "scheduler/replicated/legacy/command_codec.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
+#include "scheduler/replicated/store/request_table.h"
 
 namespace blixard::bench {
 namespace {
@@ -86,7 +87,8 @@ enum class Clients {
 class Cluster {
  public:
   explicit Cluster(size_t vms, Clients clients = Clients::kSilent) : vms_(vms), clients_(clients) {
-    if (clients != Clients::kOfOldGroup) machine_.SetLevel({.raft = 1, .state_machine = 1});
+    if (clients != Clients::kOfOldGroup)
+      machine_.SetLevel({.raft = 1, .state_machine = scheduler::kNewestLevel});
     for (size_t node = 0; node * kVmsPerNode < vms; ++node) {
       Apply({.op = CommandOp::kRegisterNode,
              .name = Name("node-", node),

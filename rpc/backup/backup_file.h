@@ -1,5 +1,5 @@
-// A backup as a file: "BXBACK1\n", the state (scheduler/replicated/state_snapshot.h), its size (8)
-// and CRC-32C (4), little-endian.
+// A backup as a file: "BXBACK1\n", the state (scheduler/replicated/machine/state_snapshot.h), its
+// size (8) and CRC-32C (4), little-endian.
 #ifndef BLIXARD_RPC_BACKUP_BACKUP_FILE_H_
 #define BLIXARD_RPC_BACKUP_BACKUP_FILE_H_
 

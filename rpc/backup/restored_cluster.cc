@@ -14,8 +14,8 @@
 #include "raft/storage/snapshot_store.h"
 #include "rpc/backup/backup_file.h"
 #include "rpc/net/host_port.h"
-#include "scheduler/replicated/placement_state_machine.h"
-#include "scheduler/replicated/state_snapshot.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
+#include "scheduler/replicated/machine/state_snapshot.h"
 
 namespace blixard::rpc {
 namespace {
@@ -49,14 +49,14 @@ class WriterSink : public raft::SnapshotSink {
   raft::SnapshotWriter& writer_;
 };
 
-raft::Configuration ConfigurationOf(const RestoreOptions& options, bool is_raised) {
+raft::Configuration ConfigurationOf(const RestoreOptions& options, uint32_t level) {
   raft::Configuration configuration;
   for (const auto& [id, address] : options.voters) {
     configuration.voters.push_back(id);
     configuration.addresses.push_back({.id = id, .address = UsualForm(address)});
   }
-  if (!is_raised) return configuration;  // it rises as that of any new group
-  configuration.feature_level = {.raft = raft::kNewestRaftLevel, .state_machine = 1};
+  if (level == 0) return configuration;  // it rises as that of any new group
+  configuration.feature_level = {.raft = raft::kNewestRaftLevel, .state_machine = level};
   configuration.identity = raft::GroupIdentity{options.random == 0 ? 1 : options.random};
   return configuration;
 }
@@ -134,7 +134,7 @@ absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
   const raft::Term term{static_cast<uint64_t>(absl::ToUnixSeconds(options.time))};
   const raft::SnapshotMeta meta = {
       .last = {.term = term, .index = state->applied},
-      .configuration = ConfigurationOf(options, state->cluster->raised())};
+      .configuration = ConfigurationOf(options, state->cluster->level())};
   const auto writer = (*store)->Create(meta);
   if (!writer.ok()) return writer.status();
   WriterSink sink(**writer);

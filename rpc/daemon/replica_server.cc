@@ -46,9 +46,9 @@
 #include "rpc/transport/peer_addresses.h"
 #include "rpc/transport/peer_service.h"
 #include "rpc/transport/peer_transport.h"
-#include "scheduler/replicated/placement_planner.h"
-#include "scheduler/replicated/placement_state_machine.h"
-#include "scheduler/replicated/request.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 namespace {
@@ -80,7 +80,8 @@ std::chrono::nanoseconds WatchTimeout(const raft::ReplicaConfig& config) {
 scheduler::PlannerOptions PlannerOptionsOf(const ReplicaServerOptions& options) {
   return {.clock = std::chrono::steady_clock::now,
           .scores = options.scores,
-          .time_limit = absl::ToChronoNanoseconds(options.replica.stall_timeout / 5)};
+          .time_limit = absl::ToChronoNanoseconds(options.replica.stall_timeout / 5),
+          .scheduler = {.cache_bytes = options.scheduler_cache_bytes}};
 }
 
 absl::Status MakeDataDirectory(const std::string& path) {
@@ -235,7 +236,7 @@ struct ReplicaServer::Parts {
   const ReplicaServerOptions options;
   const std::function<void(const absl::Status&)> on_failure;
   std::atomic<bool> failed{false};
-  scheduler::PlacementStateMachine state_machine{scheduler::PlacementOptions{}};
+  scheduler::PlacementStateMachine state_machine{{.cache_bytes = options.scheduler_cache_bytes}};
   scheduler::PlacementPlanner planner{state_machine, PlannerOptionsOf(options)};
   std::unique_ptr<PeerTransport> transport;
   std::atomic<raft::Replica*> running_replica{nullptr};
@@ -301,7 +302,7 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
                                           .leader = [&replica] { return replica.leader(); },
                                           .find_address = find_address});
   const auto find_leader = [all] { return all->forwarder->FindLeader(); };
-  all->placement_service.emplace(replica, all->state_machine, *all->admission, *all->forwarder,
+  all->placement_service.emplace(replica, all->planner, *all->admission, *all->forwarder,
                                  WatchTimeout(options.replica));
   all->cluster_service.emplace(replica, all->state_machine, find_leader,
                                raft::WalOptions().segment_bytes, is_open, *all->admission,

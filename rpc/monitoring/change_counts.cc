@@ -1,6 +1,6 @@
 #include "rpc/monitoring/change_counts.h"
 
-#include "scheduler/replicated/batch_results.h"
+#include "scheduler/replicated/format/batch_results.h"
 
 namespace blixard::rpc {
 

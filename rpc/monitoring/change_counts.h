@@ -8,8 +8,8 @@
 #include <cstdint>
 
 #include "absl/strings/string_view.h"
-#include "scheduler/replicated/outcome.h"
-#include "scheduler/replicated/request.h"
+#include "scheduler/replicated/format/outcome.h"
+#include "scheduler/replicated/format/request.h"
 
 namespace blixard::rpc {
 

@@ -9,7 +9,7 @@
 #include "raft/runtime/replica_status.h"
 #include "raft/runtime/stage_latencies.h"
 #include "rpc/monitoring/change_counts.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 

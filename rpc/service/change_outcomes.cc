@@ -8,11 +8,11 @@
 #include "rpc/service/rejection_details.h"
 #include "rpc/status/error_status.h"
 #include "scheduler/core/tenants.h"
-#include "scheduler/replicated/batch_results.h"
-#include "scheduler/replicated/command.h"
-#include "scheduler/replicated/request_record.h"
-#include "scheduler/replicated/spec_codec.h"
-#include "scheduler/replicated/vm_batch.h"
+#include "scheduler/replicated/format/batch_results.h"
+#include "scheduler/replicated/format/command.h"
+#include "scheduler/replicated/format/request_record.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/format/vm_batch.h"
 
 namespace blixard::rpc {
 namespace {
@@ -25,15 +25,14 @@ absl::string_view KindOf(scheduler::CommandOp op) { return WordingOf(op).action;
 
 // Names the object of `request`, e.g. `node "n1"`.
 std::string Subject(const Request& request) {
-  return absl::StrCat(WordingOf(static_cast<scheduler::CommandOp>(request.op)).object, " \"",
-                      request.name, "\"");
+  return absl::StrCat(WordingOf(request.op).object, " \"", request.name, "\"");
 }
 
 // `bytes` hold the outcome.
 grpc::Status ReusedStatus(absl::string_view bytes, const Request& request) {
   const scheduler::EarlierRequest earlier =
       scheduler::FindEarlierRequest(bytes).value_or(scheduler::EarlierRequest());
-  const absl::string_view kind = KindOf(static_cast<scheduler::CommandOp>(request.op));
+  const absl::string_view kind = KindOf(request.op);
   // What stands for the name of a batch is no text.
   const absl::string_view earlier_name =
       earlier.op == scheduler::CommandOp::kPlaceVms ? absl::string_view() : earlier.name;
@@ -60,7 +59,7 @@ grpc::Status NotRaisedStatus(const Request& request) {
   }
   return {grpc::StatusCode::RESOURCE_EXHAUSTED,
           absl::StrCat(
-              "cannot ", KindOf(static_cast<scheduler::CommandOp>(request.op)),
+              "cannot ", KindOf(request.op),
               ": the request needs feature level 1 and the cluster is at level 0 until every "
               "replica is upgraded and none sets --hold-level; nothing was done, retry later")};
 }

@@ -6,9 +6,9 @@
 
 #include "absl/strings/string_view.h"
 #include "rpc/service/change_requests.h"
-#include "scheduler/replicated/outcome.h"
-#include "scheduler/replicated/placement_state_machine.h"
-#include "scheduler/replicated/request.h"
+#include "scheduler/replicated/format/outcome.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 

@@ -16,10 +16,10 @@
 #include "scheduler/core/resources.h"
 #include "scheduler/core/tenants.h"
 #include "scheduler/core/vm_config.h"
-#include "scheduler/replicated/batch_results.h"
-#include "scheduler/replicated/spec_codec.h"
-#include "scheduler/replicated/updates.h"
-#include "scheduler/replicated/vm_batch.h"
+#include "scheduler/replicated/format/batch_results.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/format/updates.h"
+#include "scheduler/replicated/format/vm_batch.h"
 
 namespace blixard::rpc {
 namespace {

@@ -10,10 +10,10 @@
 #include "rpc/client/placement_methods.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/proto/server_messages.pb.h"
-#include "scheduler/replicated/command.h"
-#include "scheduler/replicated/outcome.h"
-#include "scheduler/replicated/request.h"
-#include "scheduler/replicated/vm_batch.h"
+#include "scheduler/replicated/format/command.h"
+#include "scheduler/replicated/format/outcome.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/format/vm_batch.h"
 
 namespace blixard::rpc {
 

@@ -11,7 +11,7 @@
 #include "rpc/service/specs.h"
 #include "rpc/status/error_status.h"
 #include "scheduler/core/tenants.h"
-#include "scheduler/replicated/change_feed.h"
+#include "scheduler/replicated/store/change_feed.h"
 
 namespace blixard::rpc {
 namespace {

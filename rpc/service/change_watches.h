@@ -13,7 +13,7 @@
 #include "rpc/proto/placement.pb.h"
 #include "rpc/server/handler.h"
 #include "rpc/service/freshness_probe.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 

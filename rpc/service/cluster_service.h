@@ -12,7 +12,7 @@
 #include "rpc/proto/cluster.pb.h"
 #include "rpc/server/service_methods.h"
 #include "rpc/service/admission.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 

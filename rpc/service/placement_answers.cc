@@ -15,9 +15,9 @@
 #include "scheduler/core/names.h"
 #include "scheduler/core/node_spec.h"
 #include "scheduler/core/tenants.h"
-#include "scheduler/replicated/cluster_state.h"
-#include "scheduler/replicated/spec_codec.h"
-#include "scheduler/replicated/vm_key.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/store/cluster_state.h"
+#include "scheduler/replicated/store/vm_key.h"
 
 namespace blixard::rpc {
 namespace {

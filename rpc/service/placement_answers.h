@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "rpc/proto/placement.pb.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 

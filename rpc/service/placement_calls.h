@@ -21,9 +21,9 @@
 #include "rpc/service/change_outcomes.h"
 #include "rpc/service/change_requests.h"
 #include "rpc/service/forwarder.h"
-#include "scheduler/replicated/outcome.h"
-#include "scheduler/replicated/placement_state_machine.h"
-#include "scheduler/replicated/request.h"
+#include "scheduler/replicated/format/outcome.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 

@@ -17,14 +17,16 @@
 #include "scheduler/core/demand.h"
 #include "scheduler/core/fleet.h"
 #include "scheduler/core/names.h"
+#include "scheduler/core/policies.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/core/tenants.h"
-#include "scheduler/replicated/bodies.h"
-#include "scheduler/replicated/command.h"
-#include "scheduler/replicated/planned_state.h"
-#include "scheduler/replicated/shown_node.h"
-#include "scheduler/replicated/spec_codec.h"
-#include "scheduler/replicated/vm_batch.h"
+#include "scheduler/planners/batch.h"
+#include "scheduler/planners/explain.h"
+#include "scheduler/replicated/commands/planned_state.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/format/vm_batch.h"
+#include "scheduler/replicated/leader/what_if.h"
+#include "scheduler/replicated/store/shown_node.h"
 
 namespace blixard::rpc {
 namespace {
@@ -56,73 +58,27 @@ scheduler::NodeSpec ToNode(const v1::NewNode& node) {
   return spec;
 }
 
-// The state as a scheduler that nobody else uses.
-class TriedScheduler {
- public:
-  TriedScheduler(const scheduler::PlacementStateMachine& state, absl::string_view tenant,
-                 const std::string& vm)
-      : tenant_(scheduler::TenantKey(tenant)),
-        reading_(state.CopyLedger(vm.empty() ? std::nullopt
-                                             : std::optional(scheduler::VmKey(tenant_, vm)))),
-        scheduler_(std::move(reading_.copy)) {}
-
-  scheduler::Scheduler& get() { return scheduler_; }
-  const std::optional<scheduler::VmDetails>& vm() const { return reading_.vm; }
-  uint64_t applied_index() const { return reading_.applied_index.value; }
-
-  scheduler::PlaceRequest ToRequest(const scheduler::VmNeeds& needs, std::string node) const {
-    const uint32_t now = static_cast<uint32_t>(reading_.time.value);
-    return {.vm = needs.vm,
-            .tenant = std::string(tenant_),
-            .groups = needs.groups,
-            .node = std::move(node),
-            .until = needs.lifetime_s == 0 ? 0 : now + needs.lifetime_s};
+// The claim points to `needs`.
+absl::StatusOr<scheduler::VmToPlace> Resolve(scheduler::PlannedState& state,
+                                             absl::string_view tenant,
+                                             const scheduler::VmNeeds& needs,
+                                             const std::string& node) {
+  if (node.empty() && needs.vm.policy == scheduler::kManualPolicy) {
+    return absl::InvalidArgumentError("node: required by the policy \"manual\"");
   }
+  const absl::StatusOr<scheduler::Claim> claim =
+      state.ledger().Resolve({.vm = needs.vm,
+                              .tenant = tenant,
+                              .groups = needs.groups,
+                              .until = scheduler::ExpectedEnd(state.time(), needs.lifetime_s)});
+  if (!claim.ok()) return claim.status();
+  return scheduler::VmToPlace{.claim = *claim, .node = state.ledger().fleet().Find(node)};
+}
 
-  // For ShownNode.
-  const scheduler::Ledger& ledger() const { return scheduler_.ledger(); }
-  scheduler::RegistrationId last_known_by_row() const { return reading_.known_by_row; }
-
-  template <class Message>
-  void NameNode(NodeId node, Message* message) const {
-    message->set_node_id(static_cast<uint32_t>(ShownNode(*this, node)));
-    message->set_node_name(std::string(ledger().fleet().name(node)));
-  }
-
- private:
-  const absl::string_view tenant_;
-  scheduler::PlacementStateMachine::LedgerReading reading_;
-  scheduler::Scheduler scheduler_;
-};
-
-// A dry run that searches no more nodes once its call is cancelled.
-class CancellablePlan : public scheduler::PlannedState {
- public:
-  CancellablePlan(const scheduler::PlacementStateMachine& state, const CallContext& call)
-      : PlannedState(state), call_(call) {}
-
-  // Hides the base method for the PlaceVms template.
-  scheduler::VmDecision DecisionOn(const scheduler::Command& command, size_t position,
-                                   const scheduler::NewVm& vm, const scheduler::Claim& claim) {
-    if (call_.is_cancelled()) return {};
-    return PlannedState::DecisionOn(command, position, vm, claim);
-  }
-
- private:
-  const CallContext& call_;
-};
-
-// Places copies of `vm` on a disposable scheduler until one does not fit.
-absl::StatusOr<size_t> CountPlacements(scheduler::Scheduler& scheduler,
-                                       const scheduler::PlaceRequest& vm, size_t at_most,
-                                       const CallContext& call) {
-  for (size_t count = 0; count < at_most; ++count) {
-    if (call.is_cancelled()) return absl::CancelledError();
-    const absl::Status placed = scheduler.Place(vm).status();
-    if (absl::IsResourceExhausted(placed)) return count;
-    if (!placed.ok()) return placed;
-  }
-  return at_most;
+template <class Message>
+void NameNode(const scheduler::PlannedState& state, NodeId node, Message& message) {
+  message.set_node_id(static_cast<uint32_t>(ShownNode(state, node)));
+  message.set_node_name(std::string(state.ledger().fleet().name(node)));
 }
 
 // The VM as it was asked for, or as it is there.
@@ -132,7 +88,7 @@ scheduler::VmNeeds NeedsOf(const v1::NewVm& vm, const std::optional<scheduler::V
   return scheduler::DecodeNeeds(there->needs).value();
 }
 
-void ExplainRefusals(const scheduler::Refusal& refusal, const TriedScheduler& tried,
+void ExplainRefusals(const scheduler::Refusal& refusal, const scheduler::PlannedState& tried,
                      v1::ExplainVmResponse* response) {
   response->set_suitable(refusal.reasons[0]);
   FillIn(scheduler::NodeReasons{.nodes = refusal.nodes - refusal.reasons[0],
@@ -143,48 +99,42 @@ void ExplainRefusals(const scheduler::Refusal& refusal, const TriedScheduler& tr
   response->set_nearest_node(std::string(tried.ledger().fleet().name(refusal.nearest)));
 }
 
-absl::Status ExplainBest(const scheduler::PlaceRequest& vm, uint32_t count, TriedScheduler& tried,
-                         v1::ExplainVmResponse* response) {
-  const auto best = tried.get().BestNodes(vm, count);
-  if (!best.ok()) return best.status();
-  for (const scheduler::Scheduler::NodeScore& node : *best) {
+void ExplainBest(const scheduler::Explanation& explanation, uint32_t count,
+                 const scheduler::PlannedState& tried, v1::ExplainVmResponse* response) {
+  for (const auto& [node, score] : explanation.BestNodes(count)) {
     v1::ScoredNode& scored = *response->add_best();
-    tried.NameNode(node.node, &scored);
-    scored.set_score(node.score);
-    const auto pieces = tried.get().ScorePieces(vm, node.node);
-    if (!pieces.ok()) return pieces.status();
-    for (const scheduler::ScorePiece& piece : *pieces) {
+    NameNode(tried, node, scored);
+    scored.set_score(score);
+    for (const scheduler::ScorePiece& piece :
+         explanation.query().ScorePieces(scheduler::Fleet::RowOf(node))) {
       v1::ScorePiece& added = *scored.add_pieces();
       added.set_name(std::string(piece.name));
       added.set_value(piece.value);
     }
   }
-  return absl::OkStatus();
 }
 
-absl::Status ExplainNodes(const scheduler::PlaceRequest& vm, const v1::ExplainVmRequest& request,
-                          TriedScheduler& tried, v1::ExplainVmResponse* response) {
+void ExplainNodes(const scheduler::Query& query, const v1::ExplainVmRequest& request,
+                  const scheduler::PlannedState& tried, v1::ExplainVmResponse* response) {
   const scheduler::Fleet& fleet = tried.ledger().fleet();
   NodeId node = fleet.FirstNodeAtOrAfter(
       NodeId{static_cast<uint32_t>(std::min<uint64_t>(request.page_token(), fleet.rows() + 1))});
   for (uint32_t i = 0; i < request.page_size() && node != scheduler::kNoNode; ++i) {
-    const auto verdict = tried.get().ExplainNode(vm, node);
-    if (!verdict.ok()) return verdict.status();
+    const scheduler::NodeVerdict verdict = query.Check(node);
     v1::NodeVerdict& added = *response->add_nodes();
-    tried.NameNode(node, &added);
-    added.set_reason(static_cast<v1::Reason>(verdict->misfit));
-    added.set_wanted(verdict->wanted);
-    added.set_available(verdict->available);
+    NameNode(tried, node, added);
+    added.set_reason(static_cast<v1::Reason>(verdict.misfit));
+    added.set_wanted(verdict.wanted);
+    added.set_available(verdict.available);
     node = fleet.FirstNodeAtOrAfter(NodeId{static_cast<uint32_t>(node) + 1});
   }
   if (request.page_size() > 0) response->set_next_page_token(static_cast<uint32_t>(node));
-  return absl::OkStatus();
 }
 
 // Nodes that are there or gone for this question alone.
 absl::Status ChangeNodes(const v1::TryVmsRequest& request, scheduler::PlannedState& tried) {
   for (const v1::NewNode& node : request.with_nodes()) {
-    absl::Status added = tried.AddNode(ToNode(node)).status();
+    absl::Status added = tried.ledger().AddNode(ToNode(node)).status();
     if (!added.ok()) return added;
   }
   const scheduler::Fleet& fleet = tried.ledger().fleet();
@@ -193,10 +143,7 @@ absl::Status ChangeNodes(const v1::TryVmsRequest& request, scheduler::PlannedSta
     if (id == scheduler::kNoNode) {
       return absl::NotFoundError(absl::StrCat("without_nodes: node \"", name, "\" not found"));
     }
-    scheduler::NodeSpec node = fleet.spec(id);
-    node.cordoned = true;
-    absl::Status cordoned = tried.UpdateNode(node);
-    if (!cordoned.ok()) return cordoned;
+    tried.ledger().SetCordoned(id, true);
   }
   return absl::OkStatus();
 }
@@ -243,47 +190,43 @@ absl::Status CheckRead(const v1::CountVmsRequest& request) {
   return status;
 }
 
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state, const CallContext& call,
+grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallContext& call,
                         const v1::ExplainVmRequest& request, v1::ExplainVmResponse* response) {
-  TriedScheduler tried(state, request.tenant(), request.vm().name());
-  if (!tried.vm() && !request.vm().has_resources()) {
+  scheduler::WhatIf tried(
+      planner, scheduler::VmKey(scheduler::TenantKey(request.tenant()), request.vm().name()));
+  scheduler::PlannedState& state = tried.state();
+  if (!tried.left_out() && !request.vm().has_resources()) {
     return ToGrpcStatus(absl::NotFoundError(
         absl::StrCat("VM \"", request.vm().name(),
                      "\" not found; specify resources to explain a hypothetical VM")));
   }
-  if (tried.vm()) FillIn(*tried.vm(), response->mutable_placed());
-  const scheduler::VmNeeds needs = NeedsOf(request.vm(), tried.vm());
-  const scheduler::PlaceRequest vm = tried.ToRequest(
-      needs, tried.vm() ? std::string(tried.vm()->node_name.view()) : request.vm().node());
-  const absl::StatusOr<scheduler::Refusal> refusal = tried.get().Explain(vm);
-  if (!refusal.ok()) return ToGrpcStatus(refusal.status());
-  ExplainRefusals(*refusal, tried, response);
-  const auto* const tenant = tried.get().tenants().Find(vm.tenant);
-  if (tenant != nullptr) {
-    const auto excess = scheduler::TenantTable::FindExcess(*tenant, vm.vm);
-    if (excess) {
-      response->set_over_quota(
-          std::string(scheduler::ExcessStatus(tenant->name, *excess).message()));
-    }
-  }
+  if (tried.left_out()) FillIn(*tried.left_out(), response->mutable_placed());
+  const scheduler::VmNeeds needs = NeedsOf(request.vm(), tried.left_out());
+  const auto vm = Resolve(
+      state, request.tenant(), needs,
+      tried.left_out() ? std::string(tried.left_out()->node_name.view()) : request.vm().node());
+  if (!vm.ok()) return ToGrpcStatus(vm.status());
+  ExplainRefusals(CountReasons(state.engine(), vm->claim), state, response);
+  const absl::Status quota = state.ledger().tenants().Check(vm->claim.tenant, needs.vm);
+  response->set_over_quota(std::string(quota.message()));
   if (call.is_cancelled()) return grpc::Status::CANCELLED;
-  absl::Status explained = ExplainBest(vm, request.best(), tried, response);
+  const scheduler::Explanation explanation(state.engine(), vm->claim,
+                                           tried.left_out() ? scheduler::kNoNode : vm->node);
+  ExplainBest(explanation, request.best(), state, response);
   if (call.is_cancelled()) return grpc::Status::CANCELLED;
-  explained.Update(ExplainNodes(vm, request, tried, response));
-  response->set_applied_index(tried.applied_index());
+  ExplainNodes(explanation.query(), request, state, response);
+  response->set_applied_index(tried.applied_index().value);
   response->set_consistency(request.consistency());
-  return ToGrpcStatus(explained);
+  return grpc::Status();
 }
 
 // By the planner's own rules, in a plan that never becomes an entry.
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state, const CallContext& call,
+grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallContext& call,
                         const v1::TryVmsRequest& request, v1::TryVmsResponse* response) {
-  response->set_applied_index(state.applied_index().value);
+  scheduler::WhatIf tried(planner);
+  response->set_applied_index(tried.applied_index().value);
   response->set_consistency(request.consistency());
-  CancellablePlan tried(state, call);
-  tried.CopyApplied();
-  tried.BeginEntry({UINT64_MAX});
-  if (absl::Status changed = ChangeNodes(request, tried); !changed.ok()) {
+  if (absl::Status changed = ChangeNodes(request, tried.state()); !changed.ok()) {
     return ToGrpcStatus(changed);
   }
   std::string body;
@@ -291,40 +234,39 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state, const Cal
   if (absl::Status valid = Convert(request.batch(), body, batch); !valid.ok()) {
     return ToGrpcStatus(valid);
   }
-  const scheduler::Command command = {
-      .op = scheduler::CommandOp::kPlaceVms, .tenant = batch.tenant, .body = batch.body};
-  scheduler::BodyScratch scratch;
-  tried.BeginBatch(static_cast<size_t>(request.batch().vms().size()));
-  PlaceVms(command, tried, scratch);
+  const auto [results, reasons] = tried.PlaceVms(batch, [&] { return call.is_cancelled(); });
   if (call.is_cancelled()) return grpc::Status::CANCELLED;
-  for (size_t i = 0; i < scratch.results.size(); ++i) {
-    const scheduler::VmResult& result = scratch.results[i];
+  for (const scheduler::VmResult& result : results) {
     v1::TriedVm& vm = *response->add_vms();
     vm.set_outcome(ToVmOutcome(result.code));
     vm.set_reason(static_cast<v1::Reason>(result.misfit));
     if (result.code != scheduler::OutcomeCode::kOk) continue;
-    const NodeId node = scheduler::VmDecisions::Get(i, tried.decisions()).node;
-    vm.set_node_name(std::string(tried.ledger().fleet().name(node)));
+    vm.set_node_name(std::string(tried.state().ledger().fleet().name(result.node)));
   }
-  const scheduler::NodeReasons reasons = tried.ReasonsOf(command);
   if (reasons != scheduler::NodeReasons{}) FillIn(reasons, response->mutable_no_fit());
   return grpc::Status();
 }
 
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state, const CallContext& call,
+grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallContext& call,
                         const v1::CountVmsRequest& request, v1::CountVmsResponse* response) {
   constexpr uint32_t kUsual = 1000;
-  TriedScheduler tried(state, request.tenant(), "");
+  scheduler::WhatIf tried(planner);
   const uint32_t at_most = request.at_most() == 0 ? kUsual : request.at_most();
-  const scheduler::PlaceRequest vm =
-      tried.ToRequest(ToNeeds(request.vm().resources(), request.vm().needs()), request.vm().node());
-  const absl::StatusOr<size_t> fit = CountPlacements(tried.get(), vm, at_most, call);
+  const scheduler::VmNeeds needs = ToNeeds(request.vm().resources(), request.vm().needs());
+  const auto vm = Resolve(tried.state(), request.tenant(), needs, request.vm().node());
+  if (!vm.ok()) return ToGrpcStatus(vm.status());
+  if (vm->node == scheduler::kNoNode && !request.vm().node().empty()) {
+    return ToGrpcStatus(
+        absl::NotFoundError(absl::StrCat("node \"", request.vm().node(), "\" not found")));
+  }
+  const absl::StatusOr<size_t> fit =
+      CountPlacements(tried.state().engine(), *vm, at_most, [&] { return call.is_cancelled(); });
   if (!fit.ok()) return ToGrpcStatus(fit.status());
   response->set_vms(static_cast<uint32_t>(*fit));
   if (request.has_on_nodes_like()) {
     scheduler::NodeSpec node = ToNode(request.on_nodes_like());
     if (node.name.empty()) node.name = "new";
-    const absl::StatusOr<size_t> nodes = scheduler::CountNodesFor(node, vm.vm, at_most);
+    const absl::StatusOr<size_t> nodes = scheduler::CountNodesFor(node, needs.vm, at_most);
     if (absl::IsResourceExhausted(nodes.status())) {
       return WithReason({grpc::StatusCode::FAILED_PRECONDITION,
                          absl::StrCat("on_nodes_like: ", nodes.status().message())},
@@ -333,7 +275,7 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state, const Cal
     if (!nodes.ok()) return ToGrpcStatus(nodes.status());
     response->set_nodes(static_cast<uint32_t>(*nodes));
   }
-  response->set_applied_index(tried.applied_index());
+  response->set_applied_index(tried.applied_index().value);
   response->set_consistency(request.consistency());
   return grpc::Status();
 }

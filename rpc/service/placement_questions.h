@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/server/call_context.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/leader/placement_planner.h"
 
 namespace blixard::rpc {
 
@@ -18,11 +18,11 @@ absl::Status CheckRead(const v1::ExplainVmRequest& request);
 absl::Status CheckRead(const v1::TryVmsRequest& request);
 absl::Status CheckRead(const v1::CountVmsRequest& request);
 
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state, const CallContext& call,
+grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallContext& call,
                         const v1::ExplainVmRequest& request, v1::ExplainVmResponse* response);
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state, const CallContext& call,
+grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallContext& call,
                         const v1::TryVmsRequest& request, v1::TryVmsResponse* response);
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state, const CallContext& call,
+grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallContext& call,
                         const v1::CountVmsRequest& request, v1::CountVmsResponse* response);
 
 }  // namespace blixard::rpc

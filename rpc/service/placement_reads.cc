@@ -78,7 +78,7 @@ class PlacementReads::Call final : public PlacementReads::Waiting {
     if (call_->context().is_cancelled()) return grpc::Status::CANCELLED;
     if (end_ != raft::ReadEnd::kReady) return UnconfirmedStatus();
     if constexpr (kIsQuestion<Request>) {
-      return AnswerRead(reads_->state_, call_->context(), *request_, response_);
+      return AnswerRead(reads_->planner_, call_->context(), *request_, response_);
     } else {
       return AnswerRead(reads_->state_, *request_, response_);
     }
@@ -92,9 +92,10 @@ class PlacementReads::Call final : public PlacementReads::Waiting {
 };
 
 PlacementReads::PlacementReads(std::function<absl::Status(const raft::ReadRequest&)> ask,
-                               const scheduler::PlacementStateMachine& state)
+                               const scheduler::PlacementPlanner& planner)
     : ask_(std::move(ask)),
-      state_(state),
+      planner_(planner),
+      state_(planner.applied()),
       lane_(
           [](std::vector<Waiting*>& calls) {
             for (Waiting* call : calls) call->Finish();

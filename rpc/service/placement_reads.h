@@ -13,7 +13,8 @@
 #include "raft/runtime/replica/task_lane.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/server/handler.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 
@@ -27,7 +28,7 @@ class PlacementReads {
  public:
   // `ask` is Replica::Read: asks for a linearizable read that is answered once.
   PlacementReads(std::function<absl::Status(const raft::ReadRequest&)> ask,
-                 const scheduler::PlacementStateMachine& state);
+                 const scheduler::PlacementPlanner& planner);
 
   // Finishes `call` exactly once, `response` filled in before: a stale GetVm now, a linearizable
   // one when the replica has confirmed it, or says that it does not. Bad input is refused first.
@@ -50,6 +51,7 @@ class PlacementReads {
   void OnEnd(Waiting* call, bool is_short);
 
   const std::function<absl::Status(const raft::ReadRequest&)> ask_;
+  const scheduler::PlacementPlanner& planner_;
   const scheduler::PlacementStateMachine& state_;
   std::atomic<size_t> waiting_{0};
   std::mutex mutex_;

@@ -59,15 +59,14 @@ absl::string_view PoolOf(absl::string_view method) {
 }  // namespace
 
 PlacementService::PlacementService(raft::Replica& replica,
-                                   const scheduler::PlacementStateMachine& state,
-                                   Admission& admission, Forwarder& forwarder,
-                                   std::chrono::nanoseconds watch_timeout)
+                                   const scheduler::PlacementPlanner& planner, Admission& admission,
+                                   Forwarder& forwarder, std::chrono::nanoseconds watch_timeout)
     : admission_(admission),
       forwarder_(forwarder),
-      calls_(replica, state, forwarder),
-      reads_(std::bind_front(&raft::Replica::Read, &replica), state),
-      questions_(std::bind_front(&raft::Replica::Read, &replica), state),
-      watches_(state, std::bind_front(&raft::Replica::Read, &replica), watch_timeout) {}
+      calls_(replica, planner.applied(), forwarder),
+      reads_(std::bind_front(&raft::Replica::Read, &replica), planner),
+      questions_(std::bind_front(&raft::Replica::Read, &replica), planner),
+      watches_(planner.applied(), std::bind_front(&raft::Replica::Read, &replica), watch_timeout) {}
 
 ServiceMethods PlacementService::Methods() {
   using Self = PlacementService;

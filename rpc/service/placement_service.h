@@ -13,7 +13,8 @@
 #include "rpc/service/forwarder.h"
 #include "rpc/service/placement_calls.h"
 #include "rpc/service/placement_reads.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 
@@ -23,7 +24,7 @@ namespace blixard::rpc {
 class PlacementService {
  public:
   // `watch_timeout`: how long this replica may be cut off before its watches end.
-  PlacementService(raft::Replica& replica, const scheduler::PlacementStateMachine& state,
+  PlacementService(raft::Replica& replica, const scheduler::PlacementPlanner& planner,
                    Admission& admission, Forwarder& forwarder,
                    std::chrono::nanoseconds watch_timeout);
 

@@ -4,9 +4,9 @@
 
 #include <string>
 
-#include "scheduler/replicated/outcome.h"
-#include "scheduler/replicated/placement_state_machine.h"
-#include "scheduler/replicated/request.h"
+#include "scheduler/replicated/format/outcome.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 

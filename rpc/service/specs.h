@@ -17,7 +17,7 @@
 #include "scheduler/core/resources.h"
 #include "scheduler/core/tenants.h"
 #include "scheduler/core/vm_config.h"
-#include "scheduler/replicated/spec_codec.h"
+#include "scheduler/replicated/format/spec_codec.h"
 
 namespace blixard::rpc {
 

@@ -316,7 +316,8 @@ absl::StatusOr<std::vector<Scheduler::NodeScore>> Scheduler::BestNodes(const Pla
                                                                        size_t count) {
   return parts_->Ask<std::vector<NodeScore>>(request.view(), [&](const Claim& claim) {
     std::vector<NodeScore> nodes;
-    for (const auto [node, score] : Explanation(parts_->engine, claim).BestNodes(count)) {
+    for (const auto [node, score] :
+         Explanation(parts_->engine, claim, fleet().Find(request.node)).BestNodes(count)) {
       nodes.push_back({.node = node, .score = score});
     }
     return nodes;
@@ -327,7 +328,9 @@ absl::StatusOr<std::vector<ScorePiece>> Scheduler::ScorePieces(const PlaceReques
                                                                NodeId node) {
   if (absl::Status found = parts_->CheckExists(node); !found.ok()) return found;
   return parts_->Ask<std::vector<ScorePiece>>(request.view(), [&](const Claim& claim) {
-    return Explanation(parts_->engine, claim).query().ScorePieces(Fleet::RowOf(node));
+    return Explanation(parts_->engine, claim, fleet().Find(request.node))
+        .query()
+        .ScorePieces(Fleet::RowOf(node));
   });
 }
 

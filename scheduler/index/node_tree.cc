@@ -53,10 +53,13 @@ Key KeyOf(const Fleet& fleet, size_t row, const NodeBounds& node) {
   append(std::bit_width(node.model_bits), 6);
   append(room.promised[2] > 0, 1);
   append(static_cast<uint64_t>(node.most(Most::kWholeGpus)), 5);
-  append(Logarithm(room.promised[0], 6), 6);
+  append(room.crowd(), 3);
   uint64_t curve = 0;
-  for (const int32_t free : room.free) curve = curve << 1 | Dilate(Logarithm(free, 15));
-  append(curve, 45);
+  for (const int32_t free : room.free) curve = curve << 1 | Dilate(Logarithm(free, 14));
+  // The node's size matters less than its rough free amounts, and more than the exact ones.
+  append(curve >> 21, 21);
+  append(Logarithm(room.promised[0], 6), 6);
+  append(curve % (1 << 21), 21);
   return {high, HashState(room, fleet.parts(row)) << NodeTree::kRowBits | row};
 }
 
@@ -138,7 +141,7 @@ size_t NodeTree::FindRow(uint32_t vertex, size_t from) const {
     vertex = branch.children[goes_right];
   }
   if (vertex / 2 >= from) return vertex / 2;
-  while (!IsLeaf(higher)) higher = children(higher)[0];
+  while (!IsLeaf(higher)) higher = links(higher)[0];
   return higher / 2;
 }
 
@@ -178,8 +181,7 @@ uint32_t NodeTree::Link(size_t row) {
   // Descend to the most similar key, then climb to where the new key branches off.
   const Key& key = leaves_[row].key;
   uint32_t sibling = root_;
-  while (!IsLeaf(sibling))
-    sibling = children(sibling)[BitOf(key, branches_[sibling / 2].shared_bits)];
+  while (!IsLeaf(sibling)) sibling = links(sibling)[BitOf(key, branches_[sibling / 2].shared_bits)];
   Prefetch(sibling);
   const uint32_t shared_bits = SharedBits(key, leaves_[sibling / 2].key);
   while (sibling != root_ && branches_[ParentOf(sibling) / 2].shared_bits > shared_bits) {
@@ -198,29 +200,30 @@ uint32_t NodeTree::Link(size_t row) {
 uint32_t NodeTree::Unlink(size_t row) {
   const uint32_t branch = std::exchange(leaves_[row].parent, kNone);
   if (branch == kNone) return root_ = kNone;
-  const uint32_t sibling = children(branch)[children(branch)[0] == LeafOf(row)];
+  const uint32_t sibling = links(branch)[links(branch)[0] == LeafOf(row)];
   LinkTo(branch) = sibling;
   return ParentOf(sibling) = std::exchange(ParentOf(branch), std::exchange(unused_, branch));
 }
 
 uint32_t& NodeTree::LinkTo(uint32_t vertex) {
   if (vertex == root_) return root_;
-  std::array<uint32_t, 2>& links = branches_[ParentOf(vertex) / 2].children;
-  return links[links[1] == vertex];
+  std::array<uint32_t, 2>& pair = branches_[ParentOf(vertex) / 2].children;
+  return pair[pair[1] == vertex];
 }
 
 // A refit rarely climbs further than this.
 void NodeTree::PrefetchPath(uint32_t branch) {
   for (int level = 0; level < 4 && branch != kNone; ++level, branch = ParentOf(branch)) {
-    for (const uint32_t child : children(branch)) Prefetch(child);
+    for (const uint32_t child : links(branch)) Prefetch(child);
   }
 }
 
 // Returns whether the bounds have changed.
 bool NodeTree::Refit(uint32_t branch) {
   using Words = std::array<uint64_t, sizeof(NodeBounds) / 8>;
-  const NodeBounds both =
-      NodeBounds::Union(bounds(children(branch)[0]), bounds(children(branch)[1]));
+  bounds_[branch].children = links(branch);
+  bounds_[branch].is_uniform = branches_[branch / 2].shared_bits >= kKeyBits - kRowBits;
+  const NodeBounds both = NodeBounds::Union(bounds(links(branch)[0]), bounds(links(branch)[1]));
   return std::bit_cast<Words>(std::exchange(bounds_[branch].bounds, both)) !=
          std::bit_cast<Words>(both);
 }

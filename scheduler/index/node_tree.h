@@ -1,9 +1,10 @@
 // A bounding volume hierarchy over the nodes that may take a VM, for branch-and-bound searches.
 //
-// The tree is a crit-bit trie with one leaf per node. A key consists of the hardware class, the
-// free amounts on a logarithmic Z-order curve, a hash of the exact state, and the row. So similar
-// nodes share a subtree, and identical nodes form one that is ordered by row. The shape of a trie
-// depends only on its keys, so a search visits the same vertices after a rollback or a rebuild.
+// The tree is a crit-bit trie with one leaf per node. A key consists of the hardware class, the VM
+// count, the free amounts on a logarithmic Z-order curve, a hash of the exact state, and the row.
+// So similar nodes share a subtree, and identical nodes form one that is ordered by row. The shape
+// of a trie depends only on its keys, so a search visits the same vertices after a rollback or a
+// rebuild.
 #ifndef BLIXARD_SCHEDULER_INDEX_NODE_TREE_H_
 #define BLIXARD_SCHEDULER_INDEX_NODE_TREE_H_
 
@@ -43,12 +44,10 @@ class NodeTree {
 
   static bool IsLeaf(uint32_t vertex) { return vertex % 2 == 0; }
   const std::array<uint32_t, 2>& children(uint32_t branch) const {
-    return branches_[branch / 2].children;
+    return bounds_[branch].children;
   }
   // Whether the nodes below are identical, apart from their labels and end times.
-  bool IsUniform(uint32_t branch) const {
-    return branches_[branch / 2].shared_bits >= kKeyBits - kRowBits;
-  }
+  bool IsUniform(uint32_t branch) const { return bounds_[branch].is_uniform; }
 
   // The lowest row of a uniform subtree that is at least `from`. There must be one.
   size_t FindRow(uint32_t vertex, size_t from) const;
@@ -77,10 +76,16 @@ class NodeTree {
   };
   struct alignas(128) AlignedBounds {
     NodeBounds bounds;
+    // Copied from the Branch by Refit, which saves searches a cache miss.
+    std::array<uint32_t, 2> children{};
+    bool is_uniform = false;
   };
   static_assert(kBytesPerRow == 2 * sizeof(AlignedBounds) + sizeof(Branch) + sizeof(Leaf));
 
   static uint32_t LeafOf(size_t row) { return static_cast<uint32_t>(2 * row); }
+  const std::array<uint32_t, 2>& links(uint32_t branch) const {
+    return branches_[branch / 2].children;
+  }
   uint32_t& ParentOf(uint32_t vertex) {
     return IsLeaf(vertex) ? leaves_[vertex / 2].parent : branches_[vertex / 2].parent;
   }

@@ -84,6 +84,13 @@ Bitmap SetCache::Crowded(const GroupTable::RuleView& rule, uint32_t limit, memor
   return current_->words;
 }
 
+std::optional<size_t> SetCache::FindRoomiest(absl::string_view label) {
+  key_ = "r";
+  AppendText(label, key_);
+  const auto sync = [&](Entry& entry) { work_ += entry.capacity.Sync(ledger_.fleet(), label); };
+  return Get(key_, sync)->capacity.FindRoomiest();
+}
+
 std::shared_ptr<SetCache::Entry> SetCache::Get(absl::string_view key,
                                                absl::FunctionRef<void(Entry&)> refresh) {
   if (!cache_ || words_ != index_.words()) {
@@ -94,7 +101,7 @@ std::shared_ptr<SetCache::Entry> SetCache::Get(absl::string_view key,
         .max_weight = std::max({left, budget_bytes_ / 4, size_t{1}}),
         .weigher = [](absl::string_view name, const std::shared_ptr<Entry>& entry) {
           return 2 * sizeof(Entry) + name.size() + entry->words.size() * sizeof(uint64_t) +
-                 entry->partition.ComputeBytes();
+                 entry->partition.ComputeBytes() + entry->capacity.ComputeBytes();
         }});
   }
   if (const auto hit = cache_->Find(key)) {
@@ -140,9 +147,7 @@ Bitmap SetCache::Select(absl::string_view label, absl::Span<const std::string> v
     words.assign(words_, holds(Profile{}) ? ~uint64_t{0} : 0);
     const auto visit = [&](uint32_t domain) {
       if (domain == NodePartition::kNoDomain || partition.words(domain).empty()) return;
-      const auto rows = partition.words(domain);
-      const size_t row = rows[0].index * kBlockRows + std::countr_zero(rows[0].bits);
-      SetRows(rows, test(row), absl::MakeSpan(words));
+      SetRows(partition.words(domain), test(partition.FirstRow(domain)), absl::MakeSpan(words));
     };
     for (const std::string& value : values) visit(partition.Find(value));
     for (uint32_t i = 0; values.empty() && i < partition.domain_end(); ++i) visit(i);

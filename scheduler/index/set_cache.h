@@ -17,6 +17,7 @@
 #include "absl/types/span.h"
 #include "memory_optimization/arc_cache.h"
 #include "memory_optimization/arena.h"
+#include "scheduler/index/domain_capacity.h"
 #include "scheduler/index/node_index.h"
 #include "scheduler/index/node_set.h"
 #include "scheduler/model/labels.h"
@@ -42,15 +43,19 @@ class SetCache {
   // The nodes in the domains with more than `limit` members. The bitmap may live in `arena`.
   Bitmap Crowded(const GroupTable::RuleView& rule, uint32_t limit, memory::Arena& arena);
 
+  // See DomainCapacity::FindRoomiest.
+  std::optional<size_t> FindRoomiest(absl::string_view label);
+
   size_t ComputeBytes() const { return cache_ ? cache_->Stats().weight : 0; }
   // The total cost of misses and catching up, in the units of WorkBudget.
   uint64_t work() const { return work_; }
 
  private:
-  // Either a bitmap or a partition that bitmaps are built from.
+  // A bitmap, a partition that bitmaps are built from, or the capacities of its domains.
   struct Entry {
     std::vector<uint64_t> words;
     NodePartition partition;
+    DomainCapacity capacity;
     uint64_t spec_changes_seen = 0;
     uint64_t member_changes_seen = 0;  // of Crowded
     uint32_t limit = 0;                // of Crowded

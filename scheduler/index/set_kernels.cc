@@ -103,8 +103,7 @@ HWY_INLINE void ComputeShortfalls(const Columns& free, size_t first, size_t coun
   float sums[kBlockRows] = {};
   for (size_t i = 0; i < kDimensions.size(); ++i) {
     const auto wanted = static_cast<float>(want.*kDimensions[i].amount);
-    if (wanted == 0) continue;
-    const float scale = 1 / wanted;
+    const float scale = 1 / std::max(wanted, 1.0F);
     const int32_t* values = free[i].data() + first;
     for (size_t row = 0; row < count; ++row) {
       const float lack = wanted - static_cast<float>(values[row]);

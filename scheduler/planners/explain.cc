@@ -53,9 +53,13 @@ Refusal CountReasons(Engine& engine, const Claim& claim) {
   return refusal;
 }
 
-Explanation::Explanation(Engine& engine, const Claim& claim)
+Misfit MostCommonReason(const Refusal& refusal) {
+  return static_cast<Misfit>(std::ranges::max_element(refusal.reasons) - refusal.reasons.begin());
+}
+
+Explanation::Explanation(Engine& engine, const Claim& claim, NodeId node)
     : transaction_(engine.journal),
-      chosen_(SelectNode(engine, transaction_, claim)),
+      chosen_(node != kNoNode ? node : SelectNode(engine, transaction_, claim)),
       query_(engine, claim) {}
 
 std::vector<RankedNode> Explanation::BestNodes(size_t count) const {

@@ -16,6 +16,8 @@ namespace blixard::scheduler {
 // Counts every node under the first reason that rejects it. Exact.
 Refusal CountReasons(Engine& engine, const Claim& claim);
 
+Misfit MostCommonReason(const Refusal& refusal);
+
 struct RankedNode {
   NodeId node = kNoNode;
   float score = 0;
@@ -25,8 +27,8 @@ struct RankedNode {
 // would see. Nothing else may use the engine meanwhile.
 class Explanation {
  public:
-  // `claim` must outlive this object.
-  Explanation(Engine& engine, const Claim& claim);
+  // `claim` must outlive this object. `node` is the one that the request names, if any.
+  Explanation(Engine& engine, const Claim& claim, NodeId node = kNoNode);
 
   // Up to `count` nodes that fit: the one that a placement would get, then the others by score.
   // O(nodes).

@@ -23,18 +23,11 @@ struct Candidate {
   }
 };
 
-inline constexpr size_t kMaxShortlist = 1024;
-inline size_t Knob(const char* n, size_t d) {
-  const char* v = getenv(n);
-  return v ? atoi(v) : d;
-}
-inline const size_t kK = Knob("K", 16), kG = Knob("G", 32), kV = Knob("V", 6);
-
-// The fragmentation score has no useful bound, so only this many of the nodes with the best base
+// The fragmentation score has no useful bound, so at most this many of the nodes with the best base
 // scores get one. Without it, the best base score wins and the search is exact.
 inline size_t ShortlistSize(const ScoreInput& input) {
   if (input.weights.unusable == 0) return 1;
-  return input.fleet_has_gpus ? kG : kK;
+  return input.fleet_has_gpus ? 32 : 8;
 }
 
 // Checks the hard constraints that the prefilters and the index leave open.

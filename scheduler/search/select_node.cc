@@ -37,7 +37,7 @@ class TierSearch {
   // Bounds the time and memory of a request with very many tiers.
   static constexpr size_t kMaxSplits = 512;
   // The tree would reject this many nodes for each one that it accepts.
-  static constexpr size_t kSparse = 48;
+  static constexpr size_t kSparse = 128;
 
   // All of `set` has `penalty` from the soft constraints before `depth`.
   void Descend(NodeSet set, size_t depth, float penalty) {

@@ -29,14 +29,16 @@ class TreeSearch {
   }
 
   std::optional<Candidate> Run() {
-    const size_t enough_visits = shortlist_size_ > 1 ? kV * shortlist_size_ : SIZE_MAX;
+    const bool is_exact = shortlist_size_ == 1;
+    const size_t enough_visits = kVisitsPerCandidate * shortlist_size_;
     const float least_fragmentation = query_.LeastFragmentation();
     for (Entry next = Bound(tree_.root()); next.vertex != NodeTree::kNone;) {
       const uint32_t vertex = next.vertex;
-      const Candidate at_best = {next.bound + least_fragmentation,
+      const Candidate at_best = {next.bound - tolerance_ + least_fragmentation,
                                  static_cast<uint32_t>(next.order)};
       if (!at_best.IsBetterThan(best_)) break;
-      if (ranked_ >= shortlist_size_ || (ranked_ > 0 && visits_ >= enough_visits)) break;
+      const bool has_enough = ranked_ >= (visits_ < enough_visits ? shortlist_size_ : 1);
+      if (has_enough && !is_exact) break;
       if (++visits_ >= max_visits_) break;
       if (NodeTree::IsLeaf(vertex) || (merges_identical_ && tree_.IsUniform(vertex))) {
         RankIdentical(vertex, next.bound);
@@ -46,12 +48,13 @@ class TreeSearch {
       }
     }
     query_.engine().work += 2 * visits_;
-    if (visits_ >= max_visits_ && ranked_ == 0) return std::nullopt;
+    if (visits_ >= max_visits_ && (is_exact || ranked_ == 0)) return std::nullopt;
     return best_;
   }
 
  private:
-  static constexpr size_t kMaxVisits = 4096;
+  static constexpr size_t kVisitsPerCandidate = 6;
+  static constexpr float kFitTolerance = 0.05F;  // as a fraction of a node
 
   // A subtree in the queue. The default is the worst entry and stands for none.
   struct Entry {
@@ -59,6 +62,7 @@ class TreeSearch {
     uint32_t vertex = NodeTree::kNone;
     float bound = kInfeasible;
 
+    // Reversed, because std::push_heap puts the greatest element on top.
     bool operator<(const Entry& other) const { return order > other.order; }
   };
 
@@ -69,9 +73,7 @@ class TreeSearch {
         (bounds.first_row == bounds.last_row && !set_.Contains(bounds.first_row))) {
       return {};
     }
-    if (!NodeTree::IsLeaf(vertex) && !tree_.IsUniform(vertex)) {
-      for (const uint32_t child : tree_.children(vertex)) tree_.Prefetch(child);
-    }
+
     const float bound = query_.Base(bounds);
     const auto bits = std::bit_cast<uint32_t>(bound);
     const uint64_t ordered = bound < 0 ? ~bits : bits | 0x8000'0000;
@@ -79,10 +81,12 @@ class TreeSearch {
   }
 
   Entry Expand(uint32_t branch) {
+    for (const uint32_t child : tree_.children(branch)) tree_.Prefetch(child);
     Entry better = Bound(tree_.children(branch)[0]);
     Entry worse = Bound(tree_.children(branch)[1]);
     if (worse.order < better.order) std::swap(better, worse);
     Push(worse);
+    if (queued_ > 0 && better.bound < queue_[0].bound + tolerance_) return better;
     return Exchange(better);
   }
 
@@ -133,8 +137,10 @@ class TreeSearch {
   size_t end_row_ = 0;
   const bool merges_identical_;
   const size_t shortlist_size_;
-  const size_t max_visits_ =
-      std::min(kMaxVisits, 128 + kV * shortlist_size_ + set_.words.size() / 4);
+  // With a shortlist, the search keeps descending unless another subtree is better by this much.
+  // Proving that no node is a slightly tighter fit would take most of the time.
+  const float tolerance_ = shortlist_size_ > 1 ? kFitTolerance* query_.input().weights.left : 0;
+  const size_t max_visits_ = 128 + kVisitsPerCandidate * shortlist_size_ + set_.words.size() / 4;
   // A binary heap. Each visit adds at most one entry.
   Entry* const queue_ = AllocateArray<Entry>(query_.engine().scratch, max_visits_ + 2).data();
   size_t queued_ = 0;

@@ -29,12 +29,13 @@ uint32_t NodePartition::Find(absl::string_view value) const {
 }
 
 size_t NodePartition::ComputeBytes() const {
-  constexpr size_t kPoolOverhead = 64;
+  constexpr size_t kPoolOverhead = 56;
   size_t bytes = domain_of_row_.capacity() * sizeof(uint32_t) +
                  domains_.capacity() * sizeof(Domain) +
                  by_value_.capacity() * sizeof(*by_value_.begin());
   for (const Domain& domain : domains_) {
-    bytes += domain.words.capacity() * sizeof(Word) + domain.value.view().size() + kPoolOverhead;
+    bytes +=
+        (domain.words.capacity() - 1) * sizeof(Word) + domain.value.view().size() + kPoolOverhead;
   }
   return bytes;
 }

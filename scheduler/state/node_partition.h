@@ -2,6 +2,7 @@
 #ifndef BLIXARD_SCHEDULER_STATE_NODE_PARTITION_H_
 #define BLIXARD_SCHEDULER_STATE_NODE_PARTITION_H_
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -37,6 +38,10 @@ class NodePartition {
 
   // The rows of a domain, in ascending order. Empty for an unused number below domain_end().
   absl::Span<const Word> words(uint32_t domain) const { return domains_[domain].words; }
+  size_t FirstRow(uint32_t domain) const {
+    const Word& word = domains_[domain].words.front();
+    return size_t{word.index} * 64 + static_cast<size_t>(std::countr_zero(word.bits));
+  }
   size_t domain_end() const { return domains_.size(); }
   size_t domain_count() const { return numbers_.size(); }
   size_t row_count() const { return row_count_; }  // in any domain

@@ -10,6 +10,7 @@ namespace blixard::scheduler {
 void VmsByNode::Insert(NodeId node, uint32_t slot) {
   const auto id = static_cast<uint32_t>(node);
   if (id >= heads_.size()) heads_.resize(id + 1, kEnd);
+  if (links_.empty()) links_.reserve(1024);  // skips the small doublings
   if (slot >= links_.size()) links_.resize(slot + 1);
   const uint32_t next = std::exchange(heads_[id], slot);
   links_[slot] = {.next = next};

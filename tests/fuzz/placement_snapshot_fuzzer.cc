@@ -1,4 +1,4 @@
-// The placement service's state in a snapshot (scheduler/replicated/state_snapshot.h).
+// The placement service's state in a snapshot (scheduler/replicated/machine/state_snapshot.h).
 #include <glog/logging.h>
 
 #include <memory>
@@ -8,9 +8,11 @@
 #include "memory_optimization/buffer_pool.h"
 #include "raft/runtime/log_clock.h"
 #include "raft/runtime/state_machine.h"
-#include "scheduler/replicated/command.h"
-#include "scheduler/replicated/placement_planner.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/format/command.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/legacy/command_codec.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
+#include "scheduler/replicated/store/state_image.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/raft/runtime/memory_stream.h"
 #include "tests/scheduler/replicated/random_requests.h"
@@ -42,7 +44,14 @@ void FuzzOne(absl::string_view bytes) {
   PlacementStateMachine machine(kOptions);
   raft::MemorySource source{std::string(bytes)};
   if (!machine.Restore(source).ok()) return;
-  CHECK(Written(machine) == bytes) << "a state has two snapshots";
+  const std::string written = Written(machine);
+  if (bytes[7] == scheduler::kRecordStateFormat) {
+    // Protocol Buffers have several encodings, so it is the rewritten snapshot that must be stable.
+    raft::MemorySource again{written};
+    CHECK(machine.Restore(again).ok() && Written(machine) == written);
+  } else {
+    CHECK(written == bytes) << "a state has two snapshots";
+  }
   machine.Read([](const scheduler::ClusterState& state, raft::LogIndex) {
     CHECK(state.digest() == state.ComputeDigestFromScratch());
   });
@@ -73,7 +82,11 @@ std::vector<std::string> Seeds() {
   scheduler::PlacementPlanner planner(machine);
   planner.BeginTerm({2});
   scheduler::RandomRequests requests(1, scheduler::RandomRequests::Clients::kModern);
-  for (uint64_t index = 13; index < 93; ++index) {
+  for (uint64_t index = 13; index < 103; ++index) {
+    if (index == 93) {
+      seeds.push_back(Written(machine));
+      machine.SetLevel({.raft = 1, .state_machine = 2});
+    }
     const std::string request = requests.Next();
     const absl::string_view view = request;
     memory::Buffer payload = memory::BufferPool::Default().Acquire(16'384).value();

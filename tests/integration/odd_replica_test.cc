@@ -27,10 +27,11 @@
 #include "rpc/client/membership_client.h"
 #include "rpc/client/replica_client.h"
 #include "rpc/proto/placement.pb.h"
-#include "scheduler/replicated/command.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/format/command.h"
+#include "scheduler/replicated/format/entry_codec.h"
+#include "scheduler/replicated/format/records.pb.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 #include "tests/integration/cluster_processes.h"
-#include "tests/scheduler/replicated/sample_commands.h"
 
 namespace blixard::rpc {
 namespace {
@@ -55,15 +56,25 @@ class FaultyStateMachine final : public scheduler::PlacementStateMachine {
   FaultyStateMachine() : PlacementStateMachine(scheduler::PlacementOptions{}) {}
 
   void Apply(raft::EntryId id, absl::string_view payload, raft::OutcomeSink& outcomes) override {
-    if (Summary().nodes == 0 || HasExtraVm()) {
+    if (Summary().nodes == 0 || HasExtraVm() || !scheduler::HoldsDecisions(payload)) {
       return PlacementStateMachine::Apply(id, payload, outcomes);
     }
-    memory::Buffer more =
-        memory::BufferPool::Default().Acquire(payload.size() + scheduler::kMaxCommandBytes).value();
-    scheduler::CommandWriter writer(more);
-    scheduler::CommandReader reader = scheduler::CommandReader::Open(payload).value();
-    while (reader.HasNext()) writer.Append(reader.Next().value());
-    writer.Append(scheduler::CreateVm(1, kExtraVm));
+    scheduler::stored::Decision extra;
+    extra.set_op(static_cast<uint32_t>(scheduler::RequestOp::kCreateVm));
+    extra.set_code(static_cast<uint32_t>(scheduler::OutcomeCode::kOk));
+    extra.set_client_id(1);
+    extra.set_sequence(1);
+    extra.set_name(kExtraVm);
+    scheduler::stored::Vm& vm = *extra.add_added_vms();
+    vm.set_name(kExtraVm);
+    vm.set_node(1);
+    vm.set_node_registration(1);
+    vm.set_vcpu_milli(1);
+    vm.set_memory_mib(1);
+    memory::Buffer more = memory::BufferPool::Default().Acquire(payload.size() + 256).value();
+    more.Resize(payload.size());
+    payload.copy(more.mutable_data(), payload.size());
+    scheduler::AppendDecision(extra, more);
     PlacementStateMachine::Apply(id, more.view(), outcomes);
   }
 

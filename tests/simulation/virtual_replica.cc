@@ -79,7 +79,7 @@ RawNodeConfig CoreConfig(const ReplicaConfig& config, const VirtualReplicaOption
           .check_quorum = options.elections.check_quorum,
           .lease = config.lease,
           .async_storage_writes = true,
-          .newest_level = life > options.old_lives ? newest : FeatureLevel{}};
+          .newest_level = life > options.old_lives ? newest : options.state.old_level};
 }
 
 WalOptions LogOptions(const ReplicaConfig& config, size_t times) {

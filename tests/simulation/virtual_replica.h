@@ -80,7 +80,8 @@ struct ElectionSettings {
 struct ReplicatedState {
   std::function<std::unique_ptr<KvStateMachine>(ReplicaId, uint32_t life)> make =
       [](ReplicaId, uint32_t) { return std::make_unique<KvStateMachine>(); };
-  size_t times_larger = 1;  // than KvStateMachine's: so are all limits in bytes
+  size_t times_larger = 1;      // than KvStateMachine's: so are all limits in bytes
+  FeatureLevel old_level = {};  // the newest that a replica knows before its upgrade
 };
 
 struct VirtualReplicaOptions {
@@ -89,7 +90,7 @@ struct VirtualReplicaOptions {
   uint64_t seed = 0;
   uint32_t priority = kHighestPriority;
   ElectionSettings elections = {};
-  // So many of its first lives are of a version that knows no feature levels.
+  // So many of its first lives are of a version that knows only ReplicatedState::old_level.
   uint32_t old_lives = 0;
   ReplicatedState state = {};
   bool asynchronous = false;  // sets async_planning, async_tasks and a stall timeout
@@ -110,7 +111,7 @@ class VirtualReplica {
   // The process is gone; its disk stays as it is. Answers nobody.
   void End();
   bool running() const { return loop_ != nullptr; }
-  // It is of a version that knows no feature levels, until it starts again after an Upgrade.
+  // It is of that old version, until it starts again after an Upgrade.
   bool is_old() const { return life_ <= options_.old_lives; }
   void Upgrade() { options_.old_lives = 0; }
   // Counts starts, so that events of an earlier life can be told.

@@ -13,7 +13,7 @@
 #include "raft/runtime/snapshot_stream.h"
 #include "raft/storage/snapshot_store.h"
 #include "rpc/backup/backup_file.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 #include "tests/raft/storage/memory_file_system.h"
 #include "tests/raft/storage/status_matchers.h"
 #include "tests/scheduler/replicated/recording_sink.h"

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "scheduler/replicated/spec_codec.h"
-#include "scheduler/replicated/vm_batch.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/format/vm_batch.h"
 
 namespace blixard::rpc {
 namespace {

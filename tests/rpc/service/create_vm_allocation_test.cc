@@ -23,7 +23,7 @@
 #include "memory_optimization/allocation_switch.h"
 #include "memory_optimization/allocation_tracker.h"
 #include "memory_optimization/tracker/allocation_symbols.h"
-#include "scheduler/replicated/change_feed.h"
+#include "scheduler/replicated/store/change_feed.h"
 #include "tests/rpc/service/prepared_client.h"
 #include "tests/rpc/service/service_cluster.h"
 

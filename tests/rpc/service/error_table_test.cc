@@ -15,7 +15,7 @@
 #include "absl/strings/strip.h"
 #include "rpc/service/change_outcomes.h"
 #include "rpc/status/error_status.h"
-#include "scheduler/replicated/outcome.h"
+#include "scheduler/replicated/format/outcome.h"
 
 namespace blixard::rpc {
 namespace {

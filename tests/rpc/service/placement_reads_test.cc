@@ -172,7 +172,7 @@ TEST_F(PlacementReadsTest, WhatIfQueriesStopWhenCancelled) {
   *explain.mutable_vm() = count.vm();
   PlayedCall call;
   const auto run = [&](const auto& request, auto response) {
-    return AnswerRead(state_, call.context(), request, &response).error_code();
+    return AnswerRead(planner_, call.context(), request, &response).error_code();
   };
   for (const grpc::StatusCode want : {grpc::StatusCode::OK, grpc::StatusCode::CANCELLED}) {
     EXPECT_EQ(run(count, v1::CountVmsResponse()), want);

@@ -20,8 +20,8 @@
 #include "rpc/proto/placement.pb.h"
 #include "rpc/server/handler.h"
 #include "rpc/service/placement_reads.h"
-#include "scheduler/replicated/command.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/format/command.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 #include "tests/scheduler/replicated/sample_commands.h"
 
 namespace blixard::rpc {
@@ -84,13 +84,14 @@ class PlayedReads : public ::testing::Test {
   }
 
   scheduler::PlacementStateMachine state_{scheduler::PlacementOptions{}};
+  scheduler::PlacementPlanner planner_{state_};
   absl::Status ask_answer_ = absl::OkStatus();
   std::vector<raft::ReadRequest> asked_;
   PlacementReads reads_{[this](const raft::ReadRequest& read) {
                           if (ask_answer_.ok()) asked_.push_back(read);
                           return ask_answer_;
                         },
-                        state_};
+                        planner_};
 };
 
 }  // namespace blixard::rpc

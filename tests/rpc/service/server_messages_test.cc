@@ -13,8 +13,8 @@
 #include "rpc/proto/server_messages.pb.h"
 #include "rpc/service/change_requests.h"
 #include "rpc/service/specs.h"
-#include "scheduler/replicated/spec_codec.h"
-#include "scheduler/replicated/vm_batch.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/format/vm_batch.h"
 #include "tests/rpc/service/service_cluster.h"
 
 namespace blixard::rpc {

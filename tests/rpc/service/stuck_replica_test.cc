@@ -25,8 +25,8 @@
 #include "rpc/service/cluster_service.h"
 #include "rpc/service/membership_service.h"
 #include "rpc/service/placement_service.h"
-#include "scheduler/replicated/placement_planner.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 #include "tests/raft/storage/volatile_directory.h"
 
 namespace blixard::rpc {
@@ -50,7 +50,7 @@ class StuckReplicaTest : public ::testing::Test {
         std::make_unique<ClusterService>(replica(), state_, find_leader, 1, false, admission_);
     membership_ = std::make_unique<MembershipService>(
         replica(), forwarder_, [](raft::ReplicaId) { return "here:1"; }, admission_);
-    placement_ = std::make_unique<PlacementService>(replica(), state_, admission_, forwarder_,
+    placement_ = std::make_unique<PlacementService>(replica(), planner_, admission_, forwarder_,
                                                     std::chrono::seconds(5));
     server_ =
         GrpcServer::Start({.listen = port_.address(),

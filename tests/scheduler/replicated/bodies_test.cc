@@ -1,5 +1,5 @@
 // Requests with a body, from the planner to what is applied and back.
-#include "scheduler/replicated/bodies.h"
+#include "scheduler/replicated/legacy/bodies.h"
 
 #include <gtest/gtest.h>
 
@@ -7,8 +7,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "scheduler/replicated/placement_planner.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/legacy/command_codec.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 #include "tests/raft/runtime/memory_stream.h"
 
 namespace blixard::scheduler {
@@ -17,10 +18,10 @@ namespace {
 constexpr Resources kNode = {.vcpu_milli = 4000, .memory_mib = 4096};
 constexpr Resources kVm = {.vcpu_milli = 1000, .memory_mib = 1024};
 
-class BodiesTest : public testing::Test, public raft::OutcomeSink {
+class BodiesTest : public testing::TestWithParam<uint32_t>, public raft::OutcomeSink {
  protected:
   BodiesTest() {
-    machine_.SetLevel({.raft = 1, .state_machine = 1});
+    machine_.SetLevel({.raft = 1, .state_machine = GetParam()});
     planner_.BeginTerm({1});
     Do({.op = RequestOp::kSetQuota, .name = "default"});  // raises the state
     for (const char* const zone : {"a", "b", "c"}) {
@@ -100,7 +101,7 @@ class BodiesTest : public testing::Test, public raft::OutcomeSink {
 constexpr OutcomeCode kOk = OutcomeCode::kOk;
 constexpr OutcomeCode kNoFit = OutcomeCode::kNoFit;
 
-TEST_F(BodiesTest, AGangHasAllItsPlacesOrNone) {
+TEST_P(BodiesTest, AGangHasAllItsPlacesOrNone) {
   ASSERT_EQ(AddGroup("db", {{.kind = GroupRuleKind::kApart, .key = "zone"}}).code, kOk);
   const VmNeeds needs = {.vm = {.resources = kVm}, .groups = {"db"}};
   Do(Place({.names = {"1", "2", "3", "4"}, .at_least = 4, .needs = needs}));
@@ -112,7 +113,7 @@ TEST_F(BodiesTest, AGangHasAllItsPlacesOrNone) {
   EXPECT_EQ(vms(), 3u);
 }
 
-TEST_F(BodiesTest, ARepeatedBatchGetsTheSameAnswer) {
+TEST_P(BodiesTest, ARepeatedBatchGetsTheSameAnswer) {
   Request request = Place({.names = {"1", "2", "1"}});
   request.id = {.client_id = 9, .sequence = 1};
   Repeat(request);
@@ -135,7 +136,7 @@ TEST_F(BodiesTest, ARepeatedBatchGetsTheSameAnswer) {
 }
 
 // What is remembered of it is larger than of any other request.
-TEST_F(BodiesTest, ASnapshotHoldsTheLargestBatch) {
+TEST_P(BodiesTest, ASnapshotHoldsTheLargestBatch) {
   Batch batch = {.names = {}, .needs = {.vm = {.resources = {.vcpu_milli = 1, .memory_mib = 1}}}};
   for (size_t i = 0; i < kMaxBatchVms; ++i) batch.names.push_back(absl::StrCat("vm-", i));
   EXPECT_EQ(Do(Place(batch)).code, kOk);
@@ -147,7 +148,7 @@ TEST_F(BodiesTest, ASnapshotHoldsTheLargestBatch) {
   EXPECT_EQ(other.Summary().digest, machine_.Summary().digest);
 }
 
-TEST_F(BodiesTest, AVmThatRunsIsTakenOverBeyondWhatThereIs) {
+TEST_P(BodiesTest, AVmThatRunsIsTakenOverBeyondWhatThereIs) {
   const VmNeeds large = {.vm = {.resources = {.vcpu_milli = 9000, .memory_mib = 1024}},
                          .lifetime_s = 9};
   Do(Place({.names = {"old"}, .needs = large, .node = "b", .runs = true}));
@@ -164,7 +165,7 @@ TEST_F(BodiesTest, AVmThatRunsIsTakenOverBeyondWhatThereIs) {
   EXPECT_EQ(codes(), std::vector<OutcomeCode>{kOk});
 }
 
-TEST_F(BodiesTest, QuotasHoldForEachTenant) {
+TEST_P(BodiesTest, QuotasHoldForEachTenant) {
   std::string quota;
   EncodeQuota({.amounts = {.vms = 2,
                            .vcpu_milli = kNoLimit,
@@ -186,7 +187,7 @@ TEST_F(BodiesTest, QuotasHoldForEachTenant) {
             OutcomeCode::kQuota);
 }
 
-TEST_F(BodiesTest, AVmChangesWhereItFits) {
+TEST_P(BodiesTest, AVmChangesWhereItFits) {
   Do(Place({.names = {"1", "2"}, .node = "a"}));
   const auto resize = [&](uint32_t vcpu_milli) {
     body_.clear();
@@ -200,7 +201,7 @@ TEST_F(BodiesTest, AVmChangesWhereItFits) {
   EXPECT_EQ(machine_.FindVm("1").vm->resources.vcpu_milli, 3000u);
 }
 
-TEST_F(BodiesTest, PartsOfANodeStayWhileVmsAreThere) {
+TEST_P(BodiesTest, PartsOfANodeStayWhileVmsAreThere) {
   Do(Place({.names = {"1"}, .node = "a"}));
   const auto set_gpus = [&](uint32_t count) {
     std::string traits;
@@ -231,6 +232,8 @@ TEST(BodiesBelowLevel1Test, AreTakenForNone) {
   EXPECT_FALSE(commands->time().has_value());
   EXPECT_EQ(commands->Next()->op, CommandOp::kInvalid);
 }
+
+INSTANTIATE_TEST_SUITE_P(FeatureLevel, BodiesTest, testing::Values(1U, 2U));
 
 }  // namespace
 }  // namespace blixard::scheduler

@@ -1,4 +1,4 @@
-#include "scheduler/replicated/change_feed.h"
+#include "scheduler/replicated/store/change_feed.h"
 
 #include <gtest/gtest.h>
 

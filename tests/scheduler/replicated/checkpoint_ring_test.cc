@@ -1,4 +1,4 @@
-#include "scheduler/replicated/checkpoint_ring.h"
+#include "scheduler/replicated/store/checkpoint_ring.h"
 
 #include <gtest/gtest.h>
 

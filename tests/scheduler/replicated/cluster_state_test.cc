@@ -1,4 +1,4 @@
-#include "scheduler/replicated/cluster_state.h"
+#include "scheduler/replicated/store/cluster_state.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "scheduler/replicated/judge.h"
+#include "scheduler/replicated/legacy/judge.h"
 #include "tests/scheduler/replicated/sample_commands.h"
 
 namespace blixard::scheduler {
@@ -33,7 +33,7 @@ TEST(ClusterStateTest, EqualHistoriesGiveEqualDigests) {
 
 // Each change on top of the same small state; all digests must differ from it and from one another.
 TEST(ClusterStateTest, AnySingleChangeGivesAnotherDigest) {
-  const auto delete_a = [](ClusterState& state) { RemoveVm("a", *state.FindVm("a"), state); };
+  const auto delete_a = [](ClusterState& state) { state.RemoveVm("a", *state.FindVm("a")); };
   const std::vector<std::function<void(ClusterState&)>> changes = {
       [](ClusterState&) {},
       [](ClusterState& state) { state.AddNode("n3", kNodeCapacity); },
@@ -114,7 +114,7 @@ TEST(ClusterStateTest, PartsTellWhatChanged) {
   EXPECT_EQ(recorded.vms, before.vms);
   EXPECT_FALSE(recorded.requests == before.requests);
   // Moved by hand to another node of the same size: what is used on both changes too.
-  RemoveVm("a", *state.FindVm("a"), state);
+  state.RemoveVm("a", *state.FindVm("a"));
   state.CreateVm("a", {.id = VmId{3}, .node = NodeId{2}, .resources = kVmSize});
   EXPECT_FALSE(state.digest_parts().nodes == recorded.nodes);
   EXPECT_FALSE(state.digest_parts().vms == recorded.vms);

@@ -1,4 +1,4 @@
-#include "scheduler/replicated/command.h"
+#include "scheduler/replicated/format/command.h"
 
 #include <gtest/gtest.h>
 
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "scheduler/replicated/legacy/command_codec.h"
 #include "tests/scheduler/replicated/sample_commands.h"
 
 namespace blixard::scheduler {

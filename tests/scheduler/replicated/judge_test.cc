@@ -1,10 +1,10 @@
-#include "scheduler/replicated/judge.h"
+#include "scheduler/replicated/legacy/judge.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "scheduler/replicated/cluster_state.h"
+#include "scheduler/replicated/store/cluster_state.h"
 #include "tests/scheduler/replicated/sample_commands.h"
 
 namespace blixard::scheduler {

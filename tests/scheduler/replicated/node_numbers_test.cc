@@ -9,9 +9,9 @@
 
 #include "absl/strings/string_view.h"
 #include "memory_optimization/buffer_pool.h"
-#include "scheduler/replicated/placement_planner.h"
-#include "scheduler/replicated/placement_state_machine.h"
-#include "scheduler/replicated/request.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 #include "tests/raft/runtime/memory_stream.h"
 #include "tests/scheduler/replicated/recording_sink.h"
 #include "tests/scheduler/replicated/sample_commands.h"
@@ -19,7 +19,7 @@
 namespace blixard::scheduler {
 namespace {
 
-class NodeNumbersTest : public testing::Test {
+class NodeNumbersTest : public testing::TestWithParam<uint32_t> {
  protected:
   NodeNumbersTest() { planner_.BeginTerm({1}); }
 
@@ -41,7 +41,7 @@ class NodeNumbersTest : public testing::Test {
 
   void Raise() {
     ++index_;
-    machine_->SetLevel({.raft = 1, .state_machine = 1});
+    machine_->SetLevel({.raft = 1, .state_machine = GetParam()});
   }
 
   // A new replica, which has all from a snapshot.
@@ -69,7 +69,7 @@ class NodeNumbersTest : public testing::Test {
   uint64_t sequence_ = 0;
 };
 
-TEST_F(NodeNumbersTest, TheNumberOfARemovedNodeIsNotGivenToAnother) {
+TEST_P(NodeNumbersTest, TheNumberOfARemovedNodeIsNotGivenToAnother) {
   Raise();
   const NodeId first = Ask(RequestOp::kRegisterNode, "n1").node_id;
   EXPECT_EQ(Ask(RequestOp::kRemoveNode, "n1").node_id, first);
@@ -83,14 +83,14 @@ TEST_F(NodeNumbersTest, TheNumberOfARemovedNodeIsNotGivenToAnother) {
 }
 
 // A replica of an earlier version beside this one answers so, too.
-TEST_F(NodeNumbersTest, BeforeTheRaiseItIs) {
+TEST_P(NodeNumbersTest, BeforeTheRaiseItIs) {
   const NodeId first = Ask(RequestOp::kRegisterNode, "n1").node_id;
   Ask(RequestOp::kRemoveNode, "n1");
   EXPECT_EQ(Ask(RequestOp::kRegisterNode, "n2").node_id, first);
   EXPECT_EQ(Listed("n2"), first);
 }
 
-TEST_F(NodeNumbersTest, TheRaiseChangesNone) {
+TEST_P(NodeNumbersTest, TheRaiseChangesNone) {
   Ask(RequestOp::kRegisterNode, "n1");
   Ask(RequestOp::kRemoveNode, "n1");
   const NodeId before = Ask(RequestOp::kRegisterNode, "n2").node_id;
@@ -105,7 +105,7 @@ TEST_F(NodeNumbersTest, TheRaiseChangesNone) {
       << "not the row that is free now";
 }
 
-TEST_F(NodeNumbersTest, ASnapshotKeepsThem) {
+TEST_P(NodeNumbersTest, ASnapshotKeepsThem) {
   Ask(RequestOp::kRegisterNode, "n1");
   Ask(RequestOp::kRemoveNode, "n1");
   const NodeId before = Ask(RequestOp::kRegisterNode, "n2").node_id;
@@ -115,6 +115,8 @@ TEST_F(NodeNumbersTest, ASnapshotKeepsThem) {
   EXPECT_EQ(Listed("n2"), before);
   EXPECT_EQ(Listed("n3"), after);
 }
+
+INSTANTIATE_TEST_SUITE_P(FeatureLevel, NodeNumbersTest, testing::Values(1U, 2U));
 
 }  // namespace
 }  // namespace blixard::scheduler

@@ -1,4 +1,4 @@
-#include "scheduler/replicated/outcome.h"
+#include "scheduler/replicated/format/outcome.h"
 
 #include <gtest/gtest.h>
 

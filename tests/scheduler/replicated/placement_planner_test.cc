@@ -1,4 +1,4 @@
-#include "scheduler/replicated/placement_planner.h"
+#include "scheduler/replicated/leader/placement_planner.h"
 
 #include <gtest/gtest.h>
 
@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/replicated/legacy/command_codec.h"
 #include "tests/scheduler/replicated/recording_sink.h"
 #include "tests/scheduler/replicated/sample_commands.h"
 

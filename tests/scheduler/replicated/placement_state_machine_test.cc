@@ -1,4 +1,4 @@
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 
 #include <glog/logging.h>
 #include <gmock/gmock.h>

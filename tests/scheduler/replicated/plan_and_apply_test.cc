@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "scheduler/replicated/placement_planner.h"
+#include "scheduler/replicated/leader/placement_planner.h"
 #include "tests/raft/runtime/memory_stream.h"
 #include "tests/scheduler/replicated/random_requests.h"
 #include "tests/scheduler/replicated/recording_sink.h"
@@ -29,7 +29,7 @@ constexpr size_t kReplicas = 3;
 // As the log of a group holds it, with what the leader expected of it.
 struct LogEntry {
   raft::Term term;
-  bool raises = false;  // the group's feature level, and holds nothing else
+  uint32_t raises = 0;  // if not 0, the group's new feature level, and it holds nothing else
   memory::Buffer payload;
   std::vector<std::optional<Outcome>> predicted;
 };
@@ -95,10 +95,10 @@ class Group {
   }
 
   // Raises the group's feature level, somewhere in the middle of what is in flight.
-  void Raise() {
+  void Raise(uint32_t level = 1) {
     LogEntry entry;
     entry.term = term_;
-    entry.raises = true;
+    entry.raises = level;
     log_.push_back(std::move(entry));
   }
 
@@ -223,7 +223,7 @@ class Group {
     for (; replica.applied < entries; ++replica.applied) {
       const LogEntry& entry = log_[replica.applied];
       if (entry.raises) {
-        replica.machine.SetLevel({.raft = 1, .state_machine = 1});
+        replica.machine.SetLevel({.raft = 1, .state_machine = entry.raises});
         raised_ = true;
         continue;
       }
@@ -311,6 +311,7 @@ TEST(PlanAndApplyTest, AlsoWhenTheGroupIsRaisedInTheMiddle) {
                  .max_remembered = seed % 2 == 0 ? size_t{150} : kMaxRememberedRequests});
     for (int step = 0; step < 900; ++step) {
       if (step == 150) group.Raise();
+      if (step == 500) group.Raise(2);
       group.Step();
       if (step % 100 == 99) group.Settle();
       ASSERT_FALSE(testing::Test::HasFailure());
@@ -335,6 +336,7 @@ TEST(PlanAndApplyTest, AlsoWithEverythingThatRequestsCanSay) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     Group group(seed, {.placement = placement, .clients = RandomRequests::Clients::kModern});
     for (int step = 0; step < 900; ++step) {
+      if (step == 450) group.Raise(2);
       group.Step();
       if (step % 100 != 99) continue;
       group.Settle();

@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/buffer_pool.h"
-#include "scheduler/replicated/batch_results.h"
-#include "scheduler/replicated/placement_planner.h"
-#include "scheduler/replicated/request.h"
-#include "scheduler/replicated/vm_batch.h"
+#include "scheduler/replicated/format/batch_results.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/format/vm_batch.h"
+#include "scheduler/replicated/leader/placement_planner.h"
 
 namespace blixard::scheduler {
 namespace {

@@ -1,8 +1,9 @@
-#include "scheduler/replicated/planned_state.h"
+#include "scheduler/replicated/commands/planned_state.h"
 
 #include <gtest/gtest.h>
 
-#include "scheduler/replicated/judge.h"
+#include "scheduler/replicated/leader/legacy_planner.h"
+#include "scheduler/replicated/legacy/judge.h"
 #include "tests/scheduler/replicated/recording_sink.h"
 #include "tests/scheduler/replicated/sample_commands.h"
 
@@ -28,7 +29,7 @@ class PlannedStateTest : public testing::Test {
   }
 
   PlacementStateMachine machine_{{.limits = {.remembered_requests = 4}}};
-  PlannedState planned_{machine_};
+  LegacyPlanner planned_{machine_};
 };
 
 TEST_F(PlannedStateTest, StartsAsWhatIsApplied) {

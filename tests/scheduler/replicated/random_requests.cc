@@ -1,9 +1,9 @@
 #include "tests/scheduler/replicated/random_requests.h"
 
 #include "absl/strings/str_cat.h"
-#include "scheduler/replicated/spec_codec.h"
-#include "scheduler/replicated/updates.h"
-#include "scheduler/replicated/vm_batch.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/format/updates.h"
+#include "scheduler/replicated/format/vm_batch.h"
 
 namespace blixard::scheduler {
 namespace {

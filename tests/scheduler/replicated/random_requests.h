@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "raft/runtime/repeat_terms.h"
-#include "scheduler/replicated/request.h"
+#include "scheduler/replicated/format/request.h"
 
 namespace blixard::scheduler {
 

@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "raft/runtime/state_machine.h"
-#include "scheduler/replicated/outcome.h"
-#include "scheduler/replicated/request_record.h"
+#include "scheduler/replicated/format/outcome.h"
+#include "scheduler/replicated/format/request_record.h"
 
 namespace blixard::scheduler {
 

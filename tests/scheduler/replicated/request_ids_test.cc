@@ -11,9 +11,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/buffer_pool.h"
-#include "scheduler/replicated/placement_planner.h"
-#include "scheduler/replicated/placement_state_machine.h"
-#include "scheduler/replicated/request_record.h"
+#include "scheduler/replicated/format/request_record.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 #include "tests/raft/runtime/memory_stream.h"
 #include "tests/scheduler/replicated/recording_sink.h"
 #include "tests/scheduler/replicated/sample_commands.h"
@@ -70,7 +70,7 @@ class Replica {
   PlacementPlanner planner_;
 };
 
-class RequestIdsTest : public testing::Test {
+class RequestIdsTest : public testing::TestWithParam<uint32_t> {
  protected:
   explicit RequestIdsTest(size_t max_remembered = kMaxRememberedRequests)
       : max_remembered_(max_remembered) {
@@ -82,7 +82,7 @@ class RequestIdsTest : public testing::Test {
   void Raise() {
     ++index_;
     for (const auto& replica : replicas_) {
-      replica->machine().SetLevel({.raft = 1, .state_machine = 1});
+      replica->machine().SetLevel({.raft = 1, .state_machine = GetParam()});
     }
     AskForOthers(1);  // the level holds from here on, and the leader learns of it
     AskForOthers(1);  // the time runs
@@ -144,7 +144,7 @@ class RequestIdsTest : public testing::Test {
   std::string earlier_;  // what the latest id that was used again stands for
 };
 
-TEST_F(RequestIdsTest, AVmThatWasDeletedMeanwhileIsNotPlacedAgain) {
+TEST_P(RequestIdsTest, AVmThatWasDeletedMeanwhileIsNotPlacedAgain) {
   Raise();
   const Asked create = {.sequence = 1};
   const Outcome first = Ask(create);
@@ -156,7 +156,7 @@ TEST_F(RequestIdsTest, AVmThatWasDeletedMeanwhileIsNotPlacedAgain) {
   EXPECT_FALSE(Exists("vm"));
 }
 
-TEST_F(RequestIdsTest, AnIdThatStandsForAnotherRequestIsRefused) {
+TEST_P(RequestIdsTest, AnIdThatStandsForAnotherRequestIsRefused) {
   Raise();
   ASSERT_EQ(Ask({.sequence = 1, .name = "first"}).code, OutcomeCode::kOk);
   EXPECT_EQ(Ask({.sequence = 1, .name = "second"}).code, OutcomeCode::kIdReused);
@@ -168,7 +168,7 @@ TEST_F(RequestIdsTest, AnIdThatStandsForAnotherRequestIsRefused) {
   EXPECT_EQ(Ask({.sequence = 1, .name = "first"}).code, OutcomeCode::kOk) << "the first one's own";
 }
 
-TEST_F(RequestIdsTest, TwoRequestsUnderOneIdInOneEntryAreToldApart) {
+TEST_P(RequestIdsTest, TwoRequestsUnderOneIdInOneEntryAreToldApart) {
   Raise();
   const std::vector<Outcome> outcomes =
       Ask({BytesOf({.sequence = 1, .name = "a"}), BytesOf({.sequence = 1, .name = "b"}),
@@ -178,7 +178,7 @@ TEST_F(RequestIdsTest, TwoRequestsUnderOneIdInOneEntryAreToldApart) {
   EXPECT_EQ(outcomes[2], outcomes[0]);
 }
 
-TEST_F(RequestIdsTest, ARepeatedRequestIsKnownToTheNextLeader) {
+TEST_P(RequestIdsTest, ARepeatedRequestIsKnownToTheNextLeader) {
   Raise();
   const Asked create = {.sequence = 5, .terms = Terms(4)};
   const Outcome first = Ask(create);
@@ -190,7 +190,7 @@ TEST_F(RequestIdsTest, ARepeatedRequestIsKnownToTheNextLeader) {
   EXPECT_FALSE(Exists("late"));
 }
 
-TEST_F(RequestIdsTest, WhatNobodyMayRepeatAnyMoreIsForgotten) {
+TEST_P(RequestIdsTest, WhatNobodyMayRepeatAnyMoreIsForgotten) {
   Raise();
   const Asked create = {.sequence = 1};
   ASSERT_EQ(Ask(create).code, OutcomeCode::kOk);
@@ -199,7 +199,7 @@ TEST_F(RequestIdsTest, WhatNobodyMayRepeatAnyMoreIsForgotten) {
   EXPECT_EQ(Ask(create).vm_id, VmId{2}) << "a new request, which happens to have the old id";
 }
 
-TEST_F(RequestIdsTest, WhatWasRememberedBelowTheLevelIsKeptForTwoMinutes) {
+TEST_P(RequestIdsTest, WhatWasRememberedBelowTheLevelIsKeptForTwoMinutes) {
   const Asked create = {.sequence = 1};
   const Outcome first = Ask(create);
   ASSERT_EQ(Ask({.op = RequestOp::kDeleteVm, .sequence = 2}).code, OutcomeCode::kOk);
@@ -212,13 +212,13 @@ TEST_F(RequestIdsTest, WhatWasRememberedBelowTheLevelIsKeptForTwoMinutes) {
   EXPECT_EQ(Ask(create).vm_id, VmId{2});
 }
 
-TEST_F(RequestIdsTest, BelowTheLevelNothingChanges) {
+TEST_P(RequestIdsTest, BelowTheLevelNothingChanges) {
   const Outcome first = Ask({.sequence = 1, .name = "first", .terms = Terms(0)});
   EXPECT_EQ(Ask({.sequence = 1, .name = "second", .terms = Terms(0)}), first);
   EXPECT_EQ(replicas_[0]->Snapshot()[7], 1) << "format of the snapshot";
 }
 
-TEST_F(RequestIdsTest, SnapshotsFromBeforeAndBehindTheLevelGoOnAlike) {
+TEST_P(RequestIdsTest, SnapshotsFromBeforeAndBehindTheLevelGoOnAlike) {
   const Asked create = {.sequence = 1, .terms = Terms(0)};
   const Outcome first = Ask(create);
   replicas_[1]->Restore(replicas_[0]->Snapshot());  // and is raised with the other
@@ -227,9 +227,9 @@ TEST_F(RequestIdsTest, SnapshotsFromBeforeAndBehindTheLevelGoOnAlike) {
   Ask({.sequence = 2, .name = "b", .terms = Terms(1)});
   Ask({.sequence = 1, .name = std::string(kMaxNameBytes, 'c'), .client = 8});
   const std::string behind = replicas_[0]->Snapshot();
-  EXPECT_EQ(behind[7], 2) << "format of the snapshot";
+  EXPECT_EQ(behind[7], static_cast<char>(GetParam() + 1)) << "format of the snapshot";
   replicas_[1]->Restore(behind);
-  replicas_[1]->machine().SetLevel({.raft = 1, .state_machine = 1});
+  replicas_[1]->machine().SetLevel({.raft = 1, .state_machine = GetParam()});
   EXPECT_EQ(replicas_[1]->Snapshot(), behind);
   ChangeLeader();
   EXPECT_EQ(Ask(create).code, OutcomeCode::kIdAnswered);
@@ -242,7 +242,7 @@ class RequestIdsAtTheBoundTest : public RequestIdsTest {
   RequestIdsAtTheBoundTest() : RequestIdsTest(1000) {}
 };
 
-TEST_F(RequestIdsAtTheBoundTest, NewRequestsAreRefusedAndOldOnesKnown) {
+TEST_P(RequestIdsAtTheBoundTest, NewRequestsAreRefusedAndOldOnesKnown) {
   Raise();
   const Asked create = {.sequence = 1};
   const Outcome first = Ask(create);
@@ -254,7 +254,7 @@ TEST_F(RequestIdsAtTheBoundTest, NewRequestsAreRefusedAndOldOnesKnown) {
   EXPECT_EQ(Ask({.sequence = 2, .name = "new"}).code, OutcomeCode::kOk) << "the same id";
 }
 
-TEST_F(RequestIdsAtTheBoundTest, AClientThatSaysWhatItHasNeverReachesIt) {
+TEST_P(RequestIdsAtTheBoundTest, AClientThatSaysWhatItHasNeverReachesIt) {
   Raise();
   for (uint64_t sequence = 1; sequence <= 5000; ++sequence) {
     ASSERT_EQ(Ask({.op = RequestOp::kDeleteVm,
@@ -265,6 +265,9 @@ TEST_F(RequestIdsAtTheBoundTest, AClientThatSaysWhatItHasNeverReachesIt) {
               OutcomeCode::kNotFound);
   }
 }
+
+INSTANTIATE_TEST_SUITE_P(FeatureLevel, RequestIdsTest, testing::Values(1U, 2U));
+INSTANTIATE_TEST_SUITE_P(FeatureLevel, RequestIdsAtTheBoundTest, testing::Values(1U, 2U));
 
 }  // namespace
 }  // namespace blixard::scheduler

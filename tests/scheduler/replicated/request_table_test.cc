@@ -1,4 +1,4 @@
-#include "scheduler/replicated/request_table.h"
+#include "scheduler/replicated/store/request_table.h"
 
 #include <gtest/gtest.h>
 

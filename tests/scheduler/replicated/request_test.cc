@@ -1,4 +1,4 @@
-#include "scheduler/replicated/request.h"
+#include "scheduler/replicated/format/request.h"
 
 #include <gtest/gtest.h>
 

@@ -2,6 +2,8 @@
 
 #include <glog/logging.h>
 
+#include "scheduler/replicated/legacy/command_codec.h"
+
 namespace blixard::scheduler {
 
 Command RegisterNode(uint64_t sequence, absl::string_view name) {

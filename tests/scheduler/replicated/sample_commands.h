@@ -11,8 +11,8 @@
 #include "memory_optimization/buffer_pool.h"
 #include "scheduler/core/inventory.h"
 #include "scheduler/core/resources.h"
-#include "scheduler/replicated/command.h"
-#include "scheduler/replicated/request.h"
+#include "scheduler/replicated/format/command.h"
+#include "scheduler/replicated/format/request.h"
 
 namespace blixard::scheduler {
 

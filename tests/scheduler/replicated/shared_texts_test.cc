@@ -1,4 +1,4 @@
-#include "scheduler/replicated/shared_texts.h"
+#include "scheduler/replicated/store/shared_texts.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "scheduler/replicated/spec_codec.h"
+#include "scheduler/replicated/format/spec_codec.h"
 
 #include <gtest/gtest.h>
 

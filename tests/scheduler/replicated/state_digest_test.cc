@@ -1,4 +1,4 @@
-#include "scheduler/replicated/state_digest.h"
+#include "scheduler/replicated/format/state_digest.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // A state that left through a snapshot and came back is the same one: its digest, its reads and
 // whatever it answers from then on.
-#include "scheduler/replicated/state_snapshot.h"
+#include "scheduler/replicated/machine/state_snapshot.h"
 
 #include <gtest/gtest.h>
 
@@ -13,8 +13,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/buffer_pool.h"
-#include "scheduler/replicated/placement_planner.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 #include "tests/raft/runtime/memory_stream.h"
 #include "tests/scheduler/replicated/random_requests.h"
 #include "tests/scheduler/replicated/recording_sink.h"

@@ -9,11 +9,11 @@
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/allocation_tracker.h"
 #include "memory_optimization/expect_allocations.h"
-#include "scheduler/replicated/outcome.h"
-#include "scheduler/replicated/placement_planner.h"
-#include "scheduler/replicated/placement_state_machine.h"
-#include "scheduler/replicated/spec_codec.h"
-#include "scheduler/replicated/vm_batch.h"
+#include "scheduler/replicated/format/outcome.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/format/vm_batch.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 #include "tests/scheduler/replicated/sample_commands.h"
 
 namespace blixard::scheduler {
@@ -47,7 +47,8 @@ class SteadyLeader {
   enum class Clients { kOfOldGroup, kSilent, kWithTerms, kWithNeeds };
 
   explicit SteadyLeader(Clients clients = Clients::kOfOldGroup) : clients_(clients) {
-    if (clients != Clients::kOfOldGroup) machine_.SetLevel({.raft = 1, .state_machine = 1});
+    if (clients != Clients::kOfOldGroup)
+      machine_.SetLevel({.raft = 1, .state_machine = kNewestLevel});
     planner_.BeginTerm({1});
     for (uint64_t i = 0; i < kNodes; ++i) {
       requests_[i % kBatch] = RequestBytes(RegisterNode(++sequence_, absl::StrCat("node-", i)));

@@ -1,4 +1,4 @@
-#include "scheduler/replicated/vm_batch.h"
+#include "scheduler/replicated/format/vm_batch.h"
 
 #include <gtest/gtest.h>
 
@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "scheduler/replicated/spec_codec.h"
-#include "scheduler/replicated/updates.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/format/updates.h"
 
 namespace blixard::scheduler {
 namespace {

@@ -1,4 +1,4 @@
-#include "scheduler/replicated/vm_table.h"
+#include "scheduler/replicated/store/vm_table.h"
 
 #include <gtest/gtest.h>
 

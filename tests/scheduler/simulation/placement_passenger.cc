@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "memory_optimization/byte_reader.h"
 #include "memory_optimization/byte_writer.h"
+#include "scheduler/replicated/format/entry_codec.h"
 #include "tests/raft/runtime/memory_stream.h"
 
 namespace blixard::scheduler {
@@ -93,9 +94,15 @@ void PlacementPassenger::Apply(raft::EntryId id, absl::string_view payload,
   memory::ByteReader reader(payload);
   const absl::string_view registers = reader.GetView(reader.Get<uint32_t>(), "registers");
   CHECK(reader.ok());
+  if (HoldsDecisions(reader.rest())) {
+    CHECK_GE(placement_.level(), 2U) << "a member of the old version could not apply this";
+    if (!rules_) placement_.Read([&](const ClusterState& state, auto) { rules_.emplace(state); });
+    tally_.checked_decisions += rules_->Follow(reader.rest());
+  }
   TallySink tally(tally_);
   placement_.Apply(id, reader.rest(), tally);
   placement_.Read([&](const ClusterState& state, raft::LogIndex) {
+    ++tally_.entries[state.level()];
     if (id.index.value % 16 == 0) CHECK(state.digest() == state.ComputeDigestFromScratch());
   });
   KvStateMachine::Apply(id, registers, outcomes);
@@ -111,6 +118,7 @@ absl::Status PlacementPassenger::Restore(raft::SnapshotSource& source) {
   absl::StatusOr<std::string> bytes = ReadBytes(source, memory::ByteReader(*size).Get<uint32_t>());
   if (!bytes.ok()) return bytes.status();
   raft::MemorySource placement(*std::move(bytes));
+  rules_.reset();
   absl::Status restored = placement_.Restore(placement);
   return restored.ok() ? KvStateMachine::Restore(source) : restored;
 }

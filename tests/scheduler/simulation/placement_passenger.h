@@ -4,10 +4,12 @@
 #ifndef BLIXARD_TESTS_SCHEDULER_SIMULATION_PLACEMENT_PASSENGER_H_
 #define BLIXARD_TESTS_SCHEDULER_SIMULATION_PLACEMENT_PASSENGER_H_
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -21,16 +23,20 @@
 #include "raft/runtime/planner.h"
 #include "raft/runtime/snapshot_stream.h"
 #include "raft/runtime/state_machine.h"
-#include "scheduler/replicated/outcome.h"
-#include "scheduler/replicated/placement_planner.h"
-#include "scheduler/replicated/placement_state_machine.h"
+#include "scheduler/replicated/format/outcome.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 #include "tests/scheduler/replicated/random_requests.h"
+#include "tests/scheduler/simulation/rule_checker.h"
 #include "tests/simulation/kv_state_machine.h"
 
 namespace blixard::scheduler {
 
 // What came of the requests, over all replicas and worlds.
-using Tally = std::map<OutcomeCode, uint64_t>;
+struct Tally : std::map<OutcomeCode, uint64_t> {
+  std::array<uint64_t, kNewestLevel + 1> entries{};  // by the feature level of the state
+  uint64_t checked_decisions = 0;
+};
 
 class PlacementPassenger final : public raft::KvStateMachine, private raft::Planner {
  public:
@@ -58,6 +64,7 @@ class PlacementPassenger final : public raft::KvStateMachine, private raft::Plan
   PlacementPlanner placement_planner_;
   raft::PassThroughPlanner registers_planner_;
   RandomRequests requests_;
+  std::optional<RuleChecker> rules_;  // from the first entry of level 2 after a start or restore
 };
 
 }  // namespace blixard::scheduler

@@ -24,10 +24,16 @@ TEST_P(PlacementWorldTest, StatesAgreeWhateverHappens) {
       return std::make_unique<PlacementPassenger>(
           seed << 32 | static_cast<uint64_t>(id) << 16 | life, tally);
     };
+    const uint32_t old = seed / kSlices % (kNewestLevel + 1);
     const raft::WorldResult result =
-        raft::RunWorld({.seed = seed, .state = {.make = make, .times_larger = 64}});
+        raft::RunWorld({.seed = seed,
+                        .state = {.make = make,
+                                  .times_larger = 64,
+                                  .old_level = {std::min(old, raft::kNewestRaftLevel), old}}});
     ASSERT_EQ(result.violation, "") << "seed " << seed;
   }
+  for (const uint64_t entries : tally.entries) EXPECT_GT(entries, 1000u);
+  EXPECT_GT(tally.checked_decisions, 1000u);
   EXPECT_EQ(tally[OutcomeCode::kConflict], 0u) << "a planner that plans right never conflicts";
   for (const OutcomeCode code : {OutcomeCode::kOk, OutcomeCode::kNoFit, OutcomeCode::kInvalid,
                                  OutcomeCode::kQuota, OutcomeCode::kNotFound}) {

@@ -1,0 +1,233 @@
+// The cost of one placement under each workload, relative to a plain scan of all nodes.
+#include <fmt/format.h>
+#include <glog/logging.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <numeric>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
+#include "bench/result.h"
+#include "bench/scheduler/workload.h"
+#include "scheduler/core/scheduler.h"
+
+namespace blixard::bench {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr size_t kColdSteps = 1000;
+constexpr size_t kRounds = 5;
+
+struct Options {
+  size_t nodes = 100'000;
+  uint64_t seed = 1;
+  size_t steps = 20'000;  // of the warm-up and of each round
+  std::vector<std::string> only;
+  std::string output = "text";
+};
+
+double Mean(absl::Span<const double> values) {
+  return std::accumulate(values.begin(), values.end(), 0.0) / static_cast<double>(values.size());
+}
+
+double Quantile(std::vector<double> values, double fraction) {
+  std::ranges::sort(values);
+  return values[static_cast<size_t>(fraction * static_cast<double>(values.size()))];
+}
+
+// Returns the microseconds of each step.
+std::vector<double> Time(size_t steps, auto& subject) {
+  std::vector<double> times(steps);
+  Clock::time_point start = Clock::now();
+  for (double& time : times) {
+    subject.Step();
+    const Clock::time_point end = Clock::now();
+    time = std::chrono::duration<double, std::micro>(end - std::exchange(start, end)).count();
+  }
+  return times;
+}
+
+// The baseline: best fit by vCPU without branches, over one cache line per node.
+class Scan {
+ public:
+  explicit Scan(size_t nodes) : nodes_(nodes) {
+    for (Free& node : nodes_) node = {Draw(48'000), Draw(384 << 10)};
+  }
+
+  void Step() {
+    const Free want = {Draw(16'000), Draw(128 << 10)};
+    uint64_t tightest = UINT64_MAX;
+    uint32_t row = 0;
+    for (const Free& node : nodes_) {
+      const int32_t lacks_memory = (node.memory_mib - want.memory_mib) >> 31;
+      const auto slack = static_cast<uint32_t>(lacks_memory | (node.vcpu_milli - want.vcpu_milli));
+      tightest = std::min(tightest, (uint64_t{slack} << 32) + row++);
+    }
+    result_ = tightest;
+  }
+
+ private:
+  struct alignas(64) Free {
+    int32_t vcpu_milli, memory_mib;
+  };
+
+  int32_t Draw(uint64_t bound) { return static_cast<int32_t>(random_.Below(bound)); }
+
+  memory::SplitMix random_{1};
+  std::vector<Free> nodes_;
+  volatile uint64_t result_ = 0;
+};
+
+// A step removes one VM and places another. The first step also builds the index.
+class BusyFleet {
+ public:
+  BusyFleet(const Workload& workload, const Options& options)
+      : workload_(workload), generator_(workload, options.nodes, memory::SplitMix(options.seed)) {
+    while (nodes_ < options.nodes) AddNode();
+    for (size_t group = 0; workload.rule && 3 * group < (kRounds + 1) * options.steps; ++group) {
+      CHECK(scheduler_.DefineGroup(absl::StrCat(group), {*workload.rule}).ok());
+    }
+    vms_ = FillFleet(workload, generator_, scheduler_);
+    for (size_t i = 0; workload.Has(kOldestLeaves) && i < vms_.size(); ++i) {
+      std::swap(vms_[i], vms_[generator_.Below(i + 1)]);
+    }
+    if (!workload.Has(kCustomScore)) return;
+    scheduler_.AddScore(
+        [](const scheduler::Fleet&, scheduler::NodeId node, const scheduler::VmSpec&) {
+          return static_cast<float>(static_cast<uint32_t>(node) % 10);
+        });
+  }
+
+  void Step() {
+    if (workload_.Has(kNodeChurn) && step_ % 100 == 0) {
+      scheduler_.RemoveNode(spare_).IgnoreError();  // it may have received VMs
+      spare_ = AddNode();
+    }
+    scheduler::PlacedVm& vm =
+        vms_[workload_.Has(kOldestLeaves) ? step_ % vms_.size() : generator_.Below(vms_.size())];
+    if (vm.node() != scheduler::kNoNode) scheduler_.Remove(vm);
+    vm = scheduler_.Place(generator_.Request(step_++)).value_or(scheduler::PlacedVm{});
+    if (workload_.Has(kFullFleet))
+      scheduler_.Place({.vm = {.resources = {32'000, 256 << 10}}}).IgnoreError();
+  }
+
+  double ComputeCacheMib() const {
+    return static_cast<double>(scheduler_.ComputeCacheBytes()) / (1 << 20);
+  }
+
+ private:
+  scheduler::NodeId AddNode() { return scheduler_.AddNode(generator_.Node(nodes_++)).value(); }
+
+  const Workload& workload_;
+  WorkloadGenerator generator_;
+  scheduler::Scheduler scheduler_;
+  std::vector<scheduler::PlacedVm> vms_;
+  scheduler::NodeId spare_ = scheduler::kNoNode;
+  size_t nodes_ = 0;
+  size_t step_ = 0;
+};
+
+struct Measurement {
+  std::string name;
+  Result mean;
+  double cold_scans = 0;
+  double tail_scans = 0;
+  double cache_mib = 0;
+  double time_growth = 0;  // from a tenth of the nodes
+  double memory_growth = 0;
+};
+
+Measurement Measure(const Workload& workload, const Options& options) {
+  BusyFleet fleet(workload, options);
+  Scan scan(options.nodes);
+  const double cold = Mean(absl::MakeConstSpan(Time(options.steps, fleet)).first(kColdSteps));
+  std::vector<double> steps, means, scans;
+  for (size_t round = 0; round < kRounds; ++round) {
+    const std::vector<double> times = Time(options.steps, fleet);
+    steps.insert(steps.end(), times.begin(), times.end());
+    means.push_back(Mean(times));
+    scans.push_back(Quantile(Time(100, scan), 0.5));
+  }
+  const double mean = Mean(means);
+  const double baseline = Mean(scans);
+  return {.name = workload.name,
+          .mean = {.group = "scheduler",
+                   .subject = "remove + place, " + workload.name,
+                   .value = mean,
+                   .range = RangeOf(means),
+                   .unit = "us",
+                   .peer = "scan",
+                   .peer_value = baseline,
+                   .ratio = baseline / mean,
+                   .target = fmt::format(">= {} times", workload.target),
+                   .reached = baseline / mean >= workload.target},
+          .cold_scans = cold / baseline,
+          .tail_scans = Quantile(steps, 0.999) / baseline,
+          .cache_mib = fleet.ComputeCacheMib()};
+}
+
+std::vector<Result> MeasureAll(const Options& options) {
+  Options tenth = options;
+  tenth.nodes /= 10;
+  tenth.steps = std::max(options.steps / 10, kColdSteps);
+  std::vector<Measurement> all;
+  std::vector<Result> results;
+  for (const Workload& workload : AllWorkloads()) {
+    if (!options.only.empty() && std::ranges::count(options.only, workload.name) == 0) continue;
+    const Measurement small = Measure(workload, tenth);
+    Measurement& large = all.emplace_back(Measure(workload, options));
+    large.time_growth = large.mean.value / small.mean.value;
+    large.memory_growth = large.cache_mib / small.cache_mib;
+    results.push_back(large.mean);
+  }
+  const auto add_worst = [&](const char* subject, double Measurement::* field, double limit,
+                             const char* unit) {
+    const Measurement& worst = *std::ranges::max_element(all, {}, field);
+    results.push_back({.group = "scheduler",
+                       .subject = fmt::format("{}, worst: {}", subject, worst.name),
+                       .value = worst.*field,
+                       .range = RangeOf(all, field),
+                       .unit = unit,
+                       .target = fmt::format("<= {} {}", limit, unit),
+                       .reached = worst.*field <= limit});
+  };
+  add_worst("mean of the first 1,000 steps", &Measurement::cold_scans, 1, "scans");
+  add_worst("p99.9 of a step", &Measurement::tail_scans, 10, "scans");
+  add_worst("index and caches", &Measurement::cache_mib, 64, "MiB");
+  add_worst("time for ten times the nodes", &Measurement::time_growth, 20, "x");
+  add_worst("memory for ten times the nodes", &Measurement::memory_growth, 10, "x");
+  return results;
+}
+
+}  // namespace
+}  // namespace blixard::bench
+
+int main(int argc, char** argv) {
+  blixard::bench::Options options;
+  std::vector<std::string> names;
+  for (const auto& workload : blixard::bench::AllWorkloads()) names.push_back(workload.name);
+  CLI::App app("Measures placement under several workloads, beside a scan of all nodes.");
+  app.footer("Example: placement_workloads --seed=2 --nodes=1000000 azure_zones");
+  app.add_option("workloads", options.only, "default: all")->check(CLI::IsMember(names));
+  app.add_option("--nodes", options.nodes, "fleet size")->check(CLI::Range(1000, 1'000'000));
+  app.add_option("--seed", options.seed, "of the fleet and the requests");
+  app.add_option("--output", options.output, "text or json")
+      ->check(CLI::IsMember({"text", "json"}));
+  app.add_flag_callback("--quick", [&] { options.steps /= 10; }, "a tenth of the steps");
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    return app.exit(error) == 0 ? 0 : 2;
+  }
+  const auto results = blixard::bench::MeasureAll(options);
+  options.output == "json" ? PrintJson(results, stdout) : PrintText(results, stdout);
+  return 0;
+}

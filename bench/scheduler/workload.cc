@@ -1,0 +1,168 @@
+#include "bench/scheduler/workload.h"
+
+#include <cmath>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "scheduler/core/policies.h"
+
+namespace blixard::bench {
+namespace {
+
+// vCPU (thousandths), memory (GiB) and number of VMs in sample bernoulli_0 of Microsoft's Azure
+// packing trace 2020 (CC BY 4.0), without the VMs that exceed one server.
+constexpr uint32_t kAzureHistogram[][3] = {
+    {20, 7, 10},        {40, 8, 543},      {80, 16, 161},     {160, 32, 133},    {200, 2, 81},
+    {220, 3, 221},      {320, 64, 2},      {320, 112, 10},    {400, 4, 712},     {600, 7, 51},
+    {800, 8, 710},      {840, 7, 991},     {1200, 14, 23},    {1600, 16, 913},   {1680, 14, 403},
+    {1680, 56, 13},     {2000, 8, 280},    {2000, 14, 7885},  {2000, 16, 681},   {2000, 32, 4392},
+    {2000, 44, 13},     {2000, 56, 2},     {2000, 64, 298},   {2000, 112, 1},    {2000, 128, 1},
+    {2000, 256, 1},     {2400, 28, 5},     {2400, 32, 492},   {3360, 28, 272},   {3360, 112, 6},
+    {3600, 64, 320},    {4000, 16, 385},   {4000, 28, 9086},  {4000, 32, 152},   {4000, 56, 223},
+    {4000, 64, 2672},   {4000, 88, 5},     {4000, 112, 2},    {4000, 128, 364},  {4000, 256, 5},
+    {5280, 128, 56},    {6720, 56, 85},    {6720, 224, 2},    {8000, 32, 313},   {8000, 56, 5729},
+    {8000, 64, 114},    {8000, 112, 689},  {8000, 128, 810},  {8000, 176, 11},   {8000, 224, 10},
+    {8000, 256, 341},   {8000, 448, 1},    {8640, 192, 41},   {12800, 256, 4},   {16000, 64, 1500},
+    {16000, 112, 4466}, {16000, 128, 169}, {16000, 224, 920}, {16000, 256, 912}, {16000, 320, 2},
+    {16000, 352, 1},    {16000, 448, 1},   {16000, 512, 245}, {20000, 640, 14},  {32000, 128, 1222},
+    {32000, 224, 700},  {32000, 256, 47},  {32000, 448, 759}, {32000, 512, 207}, {32000, 704, 1},
+    {40000, 560, 47},   {48000, 384, 3},   {48000, 672, 158}, {48000, 768, 3}};
+
+}  // namespace
+
+std::vector<Workload> AllWorkloads() {
+  using enum scheduler::GroupRuleKind;
+  constexpr uint32_t kHosts = kMixedNodes | kHostnames;
+  std::vector<Workload> all = {
+      {"sizes15"},
+      {"azure", kAzureSizes},
+      {"azure_zones", kAzureSizes | kZoneSelector},
+      {"hosts_azure", kHosts | kAzureSizes},
+      {"hosts_azure_zones", kHosts | kAzureSizes | kZoneSelector},
+  };
+  for (Workload& workload : all) workload.target = 10;
+  all.insert(all.end(),
+             {
+                 {"easy", kOldestLeaves},
+                 {.name = "disks_1000_shapes", .disk_sizes = 67},
+                 {.name = "disks_10000_shapes", .disk_sizes = 667},
+                 {.name = "hosts_disks_1000_shapes", .features = kHosts, .disk_sizes = 67},
+                 {.name = "pools_1000_shapes", .pools = 67},
+                 {.name = "pools_10000_shapes", .pools = 667},
+                 {"lifetimes", kLifetimes},
+                 {.name = "apart_node", .rule = {{kApart}}},
+                 {.name = "apart_zone", .rule = {{kApart, "zone"}}},
+                 {.name = "together_rack", .features = kRacks, .rule = {{kTogether, "rack"}}},
+                 {"full", kFullFleet},
+                 {"churn", kNodeChurn | kAzureSizes},
+                 {"churn_hosts", kNodeChurn | kAzureSizes | kHostnames},
+                 {.name = "churn_groups", .features = kNodeChurn, .rule = {{kApart}}},
+                 {"taints", kTaints},
+                 {"gpu_shares", kGpuShares},
+                 {"numa_cells", kNumaCells},
+                 {"any_memory", kHosts | kAnyMemory},
+                 {"one_zone", kAzureSizes | kOneZone},
+                 {"custom_score", kCustomScore},
+             });
+  for (const scheduler::Policy& policy : scheduler::kPolicies) {
+    if (policy.name == scheduler::kManualPolicy) continue;
+    Workload& workload = all.emplace_back();
+    workload.name = workload.policy = std::string(policy.name);
+    workload.features = kRacks | (policy.by_lifetime ? uint32_t{kLifetimes} : 0);
+  }
+  return all;
+}
+
+WorkloadGenerator::WorkloadGenerator(Workload workload, size_t nodes, memory::SplitMix random)
+    : workload_(std::move(workload)), nodes_(nodes), random_(random) {
+  if (workload_.Has(kAzureSizes)) {
+    for (const auto& [vcpu, gib, vms] : kAzureHistogram)
+      sizes_.resize(sizes_.size() + vms, {vcpu, gib << 10});
+  } else {
+    sizes_.resize(1024);
+    for (scheduler::Resources& size : sizes_) {
+      const uint32_t doublings = Below(1 + Below(5));  // small VMs are more common
+      size = {.vcpu_milli = 1000U << doublings, .memory_mib = 2048U << (doublings + Below(3))};
+    }
+  }
+  request_.vm.policy = workload_.policy;
+  if (workload_.Has(kZoneSelector) || workload_.Has(kOneZone))
+    request_.vm.required.push_back({.key = "zone", .values = {"0"}});
+  if (workload_.pools > 0) request_.vm.required.push_back({.key = "pool", .values = {"0"}});
+  if (workload_.rule) request_.groups.resize(1);
+  if (workload_.Has(kTaints)) {
+    request_.vm.tolerations = {{.key = "owner"}};
+    filler_.vm.tolerations = {{.any_value = true}};
+  }
+}
+
+scheduler::NodeSpec WorkloadGenerator::Node(size_t number) {
+  scheduler::NodeSpec node = {.name = absl::StrCat("node-", number)};
+  const bool is_mixed = workload_.Has(kMixedNodes);
+  const uint32_t cores = 16 * (3 + Below(is_mixed ? 4 : 1));
+  node.capacity = {
+      .vcpu_milli = cores * 1000,
+      .memory_mib = (cores << (workload_.Has(kAzureSizes) ? 14 : 13)) - Below(is_mixed ? 64 : 1),
+      .disk_gib = workload_.disk_sizes > 0 ? 16'000U : 0};
+  const auto label = [&](const char* key, const auto& value) {
+    node.labels.push_back({key, absl::StrCat(value)});
+  };
+  label("zone", (workload_.Has(kOneZone) ? number : number * 3 / nodes_) % 3);
+  if (workload_.Has(kHostnames)) label("hostname", node.name);
+  if (workload_.Has(kRacks)) label("rack", number / 40);
+  if (workload_.pools > 0) label("pool", number % workload_.pools);
+  if (!workload_.policy.empty()) label("cost", number / 40 % 4);
+  if (workload_.Has(kTaints)) node.taints = {{"owner", absl::StrCat(number % 5)}};
+  if (workload_.Has(kGpuShares)) node.devices = {{"A100", 4}};
+  if (workload_.Has(kNumaCells))
+    node.cells.assign(2, {node.capacity.vcpu_milli / 2, node.capacity.memory_mib / 2});
+  return node;
+}
+
+void WorkloadGenerator::DrawSize(size_t step, scheduler::PlaceRequest& request) {
+  scheduler::VmSpec& vm = request.vm;
+  vm.resources = sizes_[Below(sizes_.size())];
+  if (workload_.disk_sizes > 0) vm.resources.disk_gib = 10 + Below(workload_.disk_sizes);
+  if (workload_.Has(kAnyMemory)) vm.resources.memory_mib += Below(2048);
+  if (workload_.Has(kGpuShares)) vm.devices = {.count = 1, .share = 125U << Below(3)};
+  if (workload_.Has(kNumaCells)) vm.cells = vm.resources.vcpu_milli > 8000 ? 2 : 1;
+  if (workload_.Has(kLifetimes)) {  // log-uniform from a minute to 45 days; 100 steps per second
+    request.until = static_cast<uint32_t>(step / 100) +
+                    static_cast<uint32_t>(60 * std::exp2(16 * random_.NextUnit()));
+  }
+}
+
+const scheduler::PlaceRequest& WorkloadGenerator::Filler(size_t node) {
+  filler_.node = absl::StrCat("node-", node);
+  DrawSize(0, filler_);
+  return filler_;
+}
+
+const scheduler::PlaceRequest& WorkloadGenerator::Request(size_t step) {
+  DrawSize(step, request_);
+  if (workload_.Has(kZoneSelector)) request_.vm.required.front().values[0] = absl::StrCat(Below(3));
+  if (workload_.Has(kTaints)) request_.vm.tolerations[0].value = absl::StrCat(Below(5));
+  if (workload_.rule) request_.groups[0] = absl::StrCat(step / 3);
+  if (!workload_.policy.empty()) request_.tenant = absl::StrCat(Below(100));
+  if (workload_.pools > 0) {
+    request_.tenant = absl::StrCat(Below(workload_.pools));
+    request_.vm.required.back().values[0] = request_.tenant;
+  }
+  return request_;
+}
+
+std::vector<scheduler::PlacedVm> FillFleet(const Workload& workload, WorkloadGenerator& generator,
+                                           scheduler::Scheduler& scheduler) {
+  std::vector<scheduler::PlacedVm> vms;
+  for (size_t node = 0; node < scheduler.fleet().size(); ++node) {
+    int refusals_left = workload.Has(kFullFleet) || generator.Below(5) > 0 ? 2 : 0;
+    while (refusals_left > 0) {
+      const absl::StatusOr<scheduler::PlacedVm> vm = scheduler.Place(generator.Filler(node));
+      vm.ok() ? vms.push_back(*vm) : void(--refusals_left);
+    }
+  }
+  return vms;
+}
+
+}  // namespace blixard::bench

@@ -1,0 +1,204 @@
+#include "scheduler/replicated/commands/planned_state.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/store/shown_node.h"
+
+namespace blixard::scheduler {
+
+PlannedState::PlannedState(const PlacementStateMachine& applied, EngineOptions options)
+    : applied_(applied),
+      limits_(
+          applied.Read([](const ClusterState& state, raft::LogIndex) { return state.limits(); })),
+      options_(std::move(options)),
+      specs_(SpecCacheBytes(options_.scheduler.cache_bytes)) {
+  StartEngine(1);
+}
+
+void PlannedState::StartEngine(uint64_t seed) {
+  SchedulerOptions options = options_.scheduler;
+  options.seed = seed;
+  options.cache_bytes -= 2 * SpecCacheBytes(options.cache_bytes);
+  engine_ = std::make_unique<Engine>(ledger_, options);
+  engine_->custom_scores = options_.scores;
+}
+
+void PlannedState::CopyApplied() {
+  Clear();
+  applied_.Read(
+      [this](const ClusterState& state, raft::LogIndex applied) { CopyFrom(state, applied); });
+}
+
+void PlannedState::CopyFrom(const ClusterState& state, raft::LogIndex applied) {
+  index_ = copied_at_ = applied;
+  generation_ = state.generation();
+  ledger_ = state.ledger();
+  StartEngine(applied.value + 1);
+  vm_count_ = state.vm_count();
+  next_vm_id_ = state.next_vm_id();
+  if (!state.raised()) next_position_ = state.requests()->next_position();
+  Follow(state);
+}
+
+// A level above 1 takes effect with the first entry that is written for it.
+void PlannedState::Follow(const ClusterState& state) {
+  level_ = state.raised() ? std::max(state.level(), applied_.level()) : 0;
+  last_known_by_row_ = state.last_known_by_row();
+  if (!raised()) return;
+  AdvanceTo(state.remembered()->now());
+  remembered_ = state.remembered()->size();
+}
+
+void PlannedState::BeginEntry(raft::LogIndex index) {
+  CHECK_LT(index_, index);
+  const auto [applied, conflict] =
+      applied_.Read([this](const ClusterState& state, raft::LogIndex at) {
+        Follow(state);
+        return std::pair(at, state.last_conflict());
+      });
+  if (conflict > copied_at_) {
+    // Every entry in flight builds on the one that failed and will fail too. So the applied state
+    // is exactly what this entry will meet.
+    const raft::LogIndex last_in_flight = index_;
+    CopyApplied();
+    copied_at_ = last_in_flight;
+  }
+  index_ = index;
+  vms_.ForgetThrough(applied);
+  requests_.ForgetThrough(applied);
+}
+
+bool PlannedState::HasRoom(size_t max_remembered) const {
+  if (remembered_ + requests_.size() < max_remembered) return true;
+  return applied_.Read([this](const ClusterState& state, raft::LogIndex) {
+    return state.remembered()->HasOver(time_);
+  });
+}
+
+void PlannedState::Clear() {
+  vms_.Clear();
+  requests_.Clear();
+  ledger_ = {};
+  StartEngine(1);
+  time_ = {};
+}
+
+const PlannedState::PlannedRequest* PlannedState::FindInflight(const RequestId& id) const {
+  return requests_.Find(HashRequestId(id), [&](const RequestId& other) { return other == id; });
+}
+
+std::optional<Outcome> PlannedState::Recall(const Command& command) const {
+  if (!raised()) return FindInTable(command.request_id);
+  return RecallOutcome(command, FindClient(command.request_id.client_id),
+                       FindKnown(command.request_id));
+}
+
+std::optional<Outcome> PlannedState::FindOutcome(const RequestId& id) const {
+  if (!raised()) return FindInTable(id);
+  const std::optional<KnownRequest> known = FindKnown(id);
+  return known ? std::optional(known->outcome) : std::nullopt;
+}
+
+std::optional<KnownRequest> PlannedState::FindKnown(const RequestId& id) const {
+  if (const PlannedRequest* inflight = FindInflight(id)) {
+    return inflight->keep.IsOver(time_) ? std::nullopt : std::optional(inflight->known);
+  }
+  return applied_.Read([&](const ClusterState& state, raft::LogIndex) {
+    const raft::RememberedRequests& remembered = *state.remembered();
+    const raft::RememberedRequests::Row row = remembered.Find(ToRaft(id), time_);
+    return row == raft::RememberedRequests::kNoRow ? std::nullopt
+                                                   : std::optional(ReadKnown(remembered, row));
+  });
+}
+
+std::optional<raft::ClientNote> PlannedState::FindClient(uint64_t client_id) const {
+  if (const PlannedRequest* inflight = FindInflight({.client_id = client_id, .sequence = 0})) {
+    return inflight->client.keep.IsOver(time_) ? std::nullopt : std::optional(inflight->client);
+  }
+  return applied_.Read([&](const ClusterState& state, raft::LogIndex) {
+    return state.remembered()->FindClient(raft::ClientId{client_id}, time_);
+  });
+}
+
+std::optional<Outcome> PlannedState::FindInTable(const RequestId& id) const {
+  if (const PlannedRequest* inflight = FindInflight(id)) {
+    return IsForgotten(inflight->position) ? std::nullopt : std::optional(inflight->known.outcome);
+  }
+  return applied_.Read([&](const ClusterState& state, raft::LogIndex) -> std::optional<Outcome> {
+    if (state.raised()) return state.FindOutcome(id);  // since this entry was begun
+    const RecordedRequest* found = state.requests()->Find(id);
+    if (found == nullptr || IsForgotten(found->position)) return std::nullopt;
+    return found->outcome;
+  });
+}
+
+uint32_t PlannedState::HashOf(const VmKey& key) {
+  return HashName(key.name) ^ (key.tenant.empty() ? 0 : HashName(key.tenant) * 31);
+}
+
+std::optional<KnownVm> PlannedState::FindVm(const VmKey& key) const {
+  const std::optional<KnownVm>* inflight = vms_.Find(HashOf(key), [&](const VmName& other) {
+    return other.name.view() == key.name && other.tenant.view() == key.tenant;
+  });
+  if (inflight != nullptr) return *inflight;
+  std::optional<KnownVm> vm = applied_.Read([&](const ClusterState& state, raft::LogIndex) {
+    std::optional<KnownVm> applied = state.FindVm(key);
+    text_.clear();
+    if (applied && applied->needs_text != 0) state.texts().Read(applied->needs_text, text_);
+    return applied;
+  });
+  if (vm && !text_.empty()) vm->needs = specs_.Find(text_);
+  return vm;
+}
+
+void PlannedState::SetVm(const VmKey& key, const std::optional<KnownVm>& vm) {
+  vms_.Set(index_, HashOf(key), {.tenant = InlineName(key.tenant), .name = InlineName(key.name)},
+           vm);
+}
+
+void PlannedState::AddVm(const VmKey& key, const KnownVm& vm) {
+  CHECK_EQ(vm.id, next_vm_id_);
+  SetVm(key, vm);
+  next_vm_id_ = VmId{static_cast<uint64_t>(next_vm_id_) + 1};
+  ++vm_count_;
+}
+
+void PlannedState::UndoAddVm(const VmKey& key) {
+  SetVm(key, std::nullopt);
+  next_vm_id_ = VmId{static_cast<uint64_t>(next_vm_id_) - 1};
+  --vm_count_;
+}
+
+void PlannedState::RemoveVm(const VmKey& key, const KnownVm& vm) {
+  CHECK_GT(vm_count_, 0u);
+  const DecodedVm decoded(vm.resources, vm.needs);
+  ledger_.Leave(ledger_.Resolve(decoded.For(key.tenant)).value(), vm.holding());
+  SetVm(key, std::nullopt);
+  --vm_count_;
+}
+
+void PlannedState::Record(const Command& command, const Outcome& outcome,
+                          absl::string_view /*details*/) {
+  const RequestId& id = command.request_id;
+  if (command.terms.repeat_seconds > 0) {
+    const RequestId client = {.client_id = id.client_id, .sequence = 0};
+    const raft::ClientNote note =
+        raft::ClientNote::After(FindClient(id.client_id), command.terms, time_);
+    requests_.Set(index_, HashRequestId(client), client, {.client = note});
+  }
+  const PlannedRequest request = {
+      .position = next_position_++,
+      .known = {.fingerprint = FingerprintOf(command), .outcome = outcome},
+      .keep = raft::KeepingTime::From(time_, command.terms)};
+  requests_.Set(index_, HashRequestId(id), id, request);
+}
+
+bool PlannedState::IsForgotten(uint64_t position) const {
+  return position + limits_.remembered_requests < next_position_;
+}
+
+}  // namespace blixard::scheduler

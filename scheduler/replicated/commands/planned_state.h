@@ -1,0 +1,169 @@
+// The applied state plus everything this leader has planned and not yet seen applied: its own copy
+// of the ledger, and what is in flight laid over the applied VMs and requests.
+//
+// Used by the planning thread only; what it asks of the applied state it asks under that one's
+// lock, one question at a time. That is enough although entries are applied meanwhile: what is in
+// flight for a key always includes the last planned change of it, and a key with nothing in flight
+// does not change.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_COMMANDS_PLANNED_STATE_H_
+#define BLIXARD_SCHEDULER_REPLICATED_COMMANDS_PLANNED_STATE_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "raft/core/types.h"
+#include "raft/runtime/log_clock.h"
+#include "raft/runtime/repeat_terms.h"
+#include "scheduler/model/names.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/types.h"
+#include "scheduler/replicated/commands/inflight_map.h"
+#include "scheduler/replicated/format/command.h"
+#include "scheduler/replicated/format/outcome.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/format/request_record.h"
+#include "scheduler/replicated/format/vm_batch.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
+#include "scheduler/replicated/store/cluster_state.h"
+#include "scheduler/replicated/store/spec_cache.h"
+#include "scheduler/replicated/store/vm_key.h"
+#include "scheduler/replicated/store/vm_table.h"
+#include "scheduler/search/engine.h"
+#include "scheduler/state/ledger.h"
+
+namespace blixard::scheduler {
+
+// In log time; 0 if the lifetime is unknown.
+inline uint32_t ExpectedEnd(raft::LogTime now, uint32_t lifetime_s) {
+  return lifetime_s == 0
+             ? 0
+             : static_cast<uint32_t>(std::min<uint64_t>(now.value + lifetime_s, UINT32_MAX));
+}
+
+struct EngineOptions {
+  SchedulerOptions scheduler{};  // its seed is replaced in each term
+  std::vector<CustomScore> scores{};
+};
+
+class PlannedState {
+ public:
+  // `applied` must outlive it.
+  explicit PlannedState(const PlacementStateMachine& applied, EngineOptions options = {});
+
+  // These two never change, and any thread may read them.
+  const PlacementStateMachine& applied() const { return applied_; }
+  const EngineOptions& options() const { return options_; }
+
+  // Becomes what is applied, with nothing in flight.
+  void CopyApplied();
+  // The same from within PlacementStateMachine::Read, on a new or cleared object.
+  void CopyFrom(const ClusterState& state, raft::LogIndex applied);
+
+  // What follows goes into the entry at `index`; forgets what has been applied. Indexes rise
+  // (CHECKed).
+  void BeginEntry(raft::LogIndex index);
+
+  // Whether the group was raised to feature level 1, as BeginEntry found it. What was in flight
+  // then was planned by the older rules and is applied by the newer ones, under which more is
+  // remembered: a request that only the older had forgotten holds room in this plan until the term
+  // ends.
+  bool raised() const { return level_ > 0; }
+  // The feature level that the current entry is written for.
+  uint32_t level() const { return level_; }
+  // Returns the generation before the current entry, and moves on to the one after it.
+  uint64_t AdvanceGeneration() { return std::exchange(generation_, GenerationAfter(index_)); }
+
+  // Of what is applied; then that of the entry, which replicas will have when they apply it.
+  raft::LogTime time() const { return time_; }
+  void AdvanceTo(raft::LogTime time) { time_ = std::max(time_, time); }
+
+  // Whether one more request may be remembered: there are fewer, with what is in flight, or some
+  // are over and make room. Only when raised.
+  bool HasRoom(size_t max_remembered) const;
+
+  // Forgets everything planned. CopyApplied() comes next.
+  void Clear();
+
+  std::optional<Outcome> Recall(const Command& command) const;
+  std::optional<Outcome> FindOutcome(const RequestId& id) const;
+  std::optional<KnownVm> FindVm(const VmKey& key) const;
+  const Ledger& ledger() const { return ledger_; }
+  Ledger& ledger() { return ledger_; }
+  const Engine& engine() const { return *engine_; }
+  Engine& engine() { return *engine_; }
+  size_t vm_count() const { return vm_count_; }
+  VmId next_vm_id() const { return next_vm_id_; }
+  RegistrationId last_known_by_row() const { return last_known_by_row_; }
+  const ClusterLimits& limits() const { return limits_; }
+  SpecCache& specs() { return specs_; }
+
+  // Adds a VM that the ledger has booked. It must have the next ID.
+  void AddVm(const VmKey& key, const KnownVm& vm);
+  void UndoAddVm(const VmKey& key);  // of the latest
+  // Replaces the record of a VM without touching the ledger.
+  void SetVm(const VmKey& key, const std::optional<KnownVm>& vm);
+  // Also frees its resources.
+  void RemoveVm(const VmKey& key, const KnownVm& vm);
+  void Record(const Command& command, const Outcome& outcome, absl::string_view details = {});
+
+  // Names and requests in flight.
+  size_t inflight() const { return vms_.size() + requests_.size(); }
+
+ private:
+  struct VmName {
+    InlineName tenant{};
+    InlineName name{};
+
+    friend bool operator==(const VmName&, const VmName&) = default;
+  };
+  static uint32_t HashOf(const VmKey& key);
+
+  // A request in flight, or what is known of a client, which stands under the number 0.
+  struct PlannedRequest {
+    uint64_t position = 0;  // in the table below level 1
+    KnownRequest known{};
+    raft::ClientNote client{};
+    raft::KeepingTime keep{};
+  };
+
+  void Follow(const ClusterState& state);
+  void StartEngine(uint64_t seed);
+  const PlannedRequest* FindInflight(const RequestId& id) const;
+  std::optional<KnownRequest> FindKnown(const RequestId& id) const;
+  std::optional<raft::ClientNote> FindClient(uint64_t client_id) const;
+  std::optional<Outcome> FindInTable(const RequestId& id) const;
+  bool IsForgotten(uint64_t position) const;  // by the time this entry is applied
+
+  const PlacementStateMachine& applied_;
+  ClusterLimits limits_;
+  const EngineOptions options_;
+  raft::LogIndex copied_at_;  // later entries were planned on the current copy
+  uint64_t generation_ = 0;
+  raft::LogIndex index_;  // of the entry being planned
+  Ledger ledger_;
+  std::unique_ptr<Engine> engine_;  // never null
+  mutable SpecCache specs_;
+  mutable std::string text_;  // reused buffer
+  size_t vm_count_ = 0;
+  VmId next_vm_id_{1};
+  uint64_t next_position_ = 0;  // of the request table, below level 1
+  uint32_t level_ = 0;
+  RegistrationId last_known_by_row_ = kNoRegistration;
+  raft::LogTime time_;
+  size_t remembered_ = 0;                            // in what is applied, as BeginEntry found it
+  InflightMap<VmName, std::optional<KnownVm>> vms_;  // no value: deleted
+  InflightMap<RequestId, PlannedRequest> requests_;
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_COMMANDS_PLANNED_STATE_H_

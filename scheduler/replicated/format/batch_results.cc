@@ -1,0 +1,43 @@
+#include "scheduler/replicated/format/batch_results.h"
+
+#include "memory_optimization/byte_reader.h"
+#include "memory_optimization/byte_writer.h"
+
+namespace blixard::scheduler {
+namespace {
+
+constexpr size_t kResultBytes = 1 + 1 + 4 + 8;
+
+}  // namespace
+
+void AppendResult(const VmResult& result, std::string& details) {
+  memory::AppendLittleEndian(static_cast<uint8_t>(result.code), details);
+  memory::AppendLittleEndian(static_cast<uint8_t>(result.misfit), details);
+  memory::AppendLittleEndian(static_cast<uint32_t>(result.node), details);
+  memory::AppendLittleEndian(static_cast<uint64_t>(result.vm), details);
+}
+
+void AppendReasons(const NodeReasons& reasons, std::string& details) {
+  const size_t before = details.size();
+  details.resize(before + kNodeReasonsBytes);
+  VmDecisions::SetReasons(reasons, details);
+}
+
+size_t BatchResults::size() const {
+  return details.size() < kNodeReasonsBytes ? 0
+                                            : (details.size() - kNodeReasonsBytes) / kResultBytes;
+}
+
+VmResult BatchResults::at(size_t vm) const {
+  memory::ByteReader in(details.substr(vm * kResultBytes, kResultBytes));
+  VmResult result;
+  result.code = static_cast<OutcomeCode>(in.Get<uint8_t>());
+  result.misfit = static_cast<Misfit>(in.Get<uint8_t>());
+  result.node = NodeId{in.Get<uint32_t>()};
+  result.vm = VmId{in.Get<uint64_t>()};
+  return result;
+}
+
+NodeReasons BatchResults::reasons() const { return VmDecisions::GetReasons(details); }
+
+}  // namespace blixard::scheduler

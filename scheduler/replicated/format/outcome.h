@@ -1,0 +1,69 @@
+// What applying a command gave; travels from the state machine to the client that asked.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_FORMAT_OUTCOME_H_
+#define BLIXARD_SCHEDULER_REPLICATED_FORMAT_OUTCOME_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <ostream>
+#include <type_traits>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "scheduler/model/no_fit.h"
+#include "scheduler/model/types.h"
+
+namespace blixard::scheduler {
+
+enum class OutcomeCode : uint8_t {
+  kOk = 1,
+  kNoFit = 2,          // a create found no node; no_fit says why
+  kAlreadyExists = 3,  // another node or VM has the name
+  kNotFound = 4,       // no node or VM has the name
+  kNodeNotEmpty = 5,   // VMs are placed on the node, or belong to the group
+  kConflict = 6,       // the decision did not hold when it was applied; nothing changed, ask again
+                       // with a new request id
+  kInvalid = 7,        // the request could not be decoded; nothing was recorded
+  kLimitReached = 8,   // the cluster holds as many nodes or VMs as it may (ClusterLimits)
+  // Refused because of its id, from feature level 1 on; nothing was done and nothing recorded.
+  kBusy = 9,         // as many requests are remembered as may be: later there is room again
+  kIdReused = 10,    // the id stands for another request; an EarlierRequest follows the outcome
+  kIdAnswered = 11,  // its client said that it had the answer and would not ask again
+  // Of requests with a body.
+  kQuota = 12,       // the tenant may not have that much
+  kNoGroup = 13,     // no group has the name
+  kUnsuitable = 14,  // the change does not go with what is on the node; nothing changed
+};
+inline constexpr OutcomeCode kLastOutcomeCode = OutcomeCode::kUnsuitable;
+absl::string_view OutcomeCodeName(OutcomeCode code);
+OutcomeCode CodeOf(const absl::Status& status);
+
+// From level 2 on, the `node_id` of a batch that exhausted its work budget. Per-VM refusals are not
+// remembered, so this keeps a retry from reporting deferred VMs as not fitting.
+inline constexpr NodeId kDeferredBatch{UINT32_MAX};
+
+struct Outcome {
+  OutcomeCode code = OutcomeCode::kInvalid;
+  // kOk: the node registered, removed, or that the VM is or was on, as users know it (ShownNode).
+  NodeId node_id = kNoNode;
+  VmId vm_id = kNoVm;  // kOk of a create or delete
+  NoFit no_fit{};      // kNoFit
+
+  friend bool operator==(const Outcome&, const Outcome&) = default;
+};
+static_assert(std::is_trivially_copyable_v<Outcome>);
+std::ostream& operator<<(std::ostream& out, const Outcome& outcome);
+
+// Little-endian: code, node_id, vm_id, the four counts.
+inline constexpr size_t kOutcomeBytes = 1 + 4 + 8 + 4 * 4;
+
+std::array<char, kOutcomeBytes> EncodeOutcome(const Outcome& outcome);
+
+// kInvalidArgument for a length or code that EncodeOutcome would not have written. What follows
+// kIdReused (request_record.h) is left alone.
+absl::StatusOr<Outcome> DecodeOutcome(absl::string_view bytes);
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_FORMAT_OUTCOME_H_

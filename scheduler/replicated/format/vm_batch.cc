@@ -1,0 +1,162 @@
+#include "scheduler/replicated/format/vm_batch.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <array>
+#include <bit>
+
+#include "absl/types/span.h"
+#include "memory_optimization/byte_reader.h"
+#include "memory_optimization/byte_writer.h"
+#include "scheduler/model/names.h"
+#include "scheduler/replicated/format/resources_codec.h"
+#include "scheduler/replicated/format/spec_codec.h"
+
+namespace blixard::scheduler {
+namespace {
+
+void PutShortText(absl::string_view text, std::string& out) {
+  CHECK_LE(text.size(), kMaxNameBytes);
+  memory::AppendLittleEndian(static_cast<uint8_t>(text.size()), out);
+  out.append(text.data(), text.size());
+}
+
+}  // namespace
+
+VmBatchWriter::VmBatchWriter(size_t vms, size_t at_least, std::string& out) : out_(out) {
+  CHECK(vms <= kMaxBatchVms && at_least <= vms) << vms << " VMs, at least " << at_least;
+  slots_.resize(std::bit_ceil(4 * vms));  // a VM has at most two texts
+  memory::AppendLittleEndian(static_cast<uint16_t>(vms), out_);
+  memory::AppendLittleEndian(static_cast<uint16_t>(at_least), out_);
+}
+
+void VmBatchWriter::Add(const NewVm& vm) {
+  PutShortText(vm.name, out_);
+  PutText(vm.needs);
+  PutText(vm.labels);
+  PutShortText(vm.node, out_);
+  memory::AppendLittleEndian(static_cast<uint8_t>(vm.runs), out_);
+  if (!vm.needs.empty()) return;
+  for (const Dimension& dimension : kDimensions) {
+    memory::AppendLittleEndian(vm.resources.*dimension.amount, out_);
+  }
+}
+
+uint16_t& VmBatchWriter::FindSlot(absl::string_view text) {
+  CHECK_LT(texts_.size(), slots_.size()) << "more VMs were added than announced";
+  for (size_t probe = HashName(text);; ++probe) {
+    uint16_t& number = slots_[probe & (slots_.size() - 1)];
+    if (number == 0) return number;
+    const Place& place = texts_[number - 1];
+    if (absl::string_view(out_).substr(place.begin, place.size) == text) return number;
+  }
+}
+
+void VmBatchWriter::PutText(absl::string_view text) {
+  if (text.empty()) return memory::AppendLittleEndian(uint16_t{0}, out_);
+  uint16_t& number = FindSlot(text);
+  if (number > 0) return memory::AppendLittleEndian(number, out_);
+  number = static_cast<uint16_t>(texts_.size() + 1);
+  memory::AppendLittleEndian(number, out_);
+  memory::AppendLittleEndian(static_cast<uint32_t>(text.size()), out_);
+  texts_.push_back({.begin = out_.size(), .size = text.size()});
+  out_.append(text.data(), text.size());
+}
+
+bool VmBatchReader::Open(absl::string_view batch) {
+  memory::ByteReader in(batch);
+  size_ = in.Get<uint16_t>();
+  at_least_ = in.Get<uint16_t>();
+  rest_ = in.rest();
+  read_ = 0;
+  texts_.clear();
+  return in.ok() && size_ > 0 && size_ <= kMaxBatchVms && at_least_ <= size_;
+}
+
+std::optional<absl::string_view> VmBatchReader::TakeText(uint16_t number) {
+  if (number == 0) return absl::string_view();
+  if (number <= texts_.size()) return texts_[number - 1];
+  memory::ByteReader in(rest_);
+  const absl::string_view text = in.GetView(in.Get<uint32_t>(), "text");
+  if (number != texts_.size() + 1 || !in.ok() || text.empty() || text.size() > kMaxSpecBytes) {
+    return std::nullopt;
+  }
+  rest_ = in.rest();
+  texts_.push_back(text);
+  return text;
+}
+
+uint32_t VmBatchReader::NumberOf(absl::string_view text) const {
+  if (text.empty()) return 0;
+  const auto start = [](absl::string_view each) { return each.data(); };
+  return static_cast<uint32_t>(std::ranges::upper_bound(texts_, text.data(), {}, start) -
+                               texts_.begin());
+}
+
+std::optional<NewVm> VmBatchReader::Next() {
+  CHECK_LT(read_, size_);
+  memory::ByteReader head(rest_);
+  NewVm vm = {.name = head.GetText()};
+  const uint16_t needs_number = head.Get<uint16_t>();
+  rest_ = head.rest();
+  const std::optional<absl::string_view> needs = TakeText(needs_number);
+  memory::ByteReader middle(rest_);
+  const uint16_t labels_number = middle.Get<uint16_t>();
+  rest_ = middle.rest();
+  const std::optional<absl::string_view> labels = TakeText(labels_number);
+  memory::ByteReader tail(rest_);
+  vm.node = tail.GetText();
+  const uint8_t runs = tail.Get<uint8_t>();
+  if (needs && needs->empty()) vm.resources = GetResources(tail);
+  rest_ = tail.rest();
+  ++read_;
+  if (!needs || !labels || !head.ok() || !middle.ok() || !tail.ok() || runs > 1 ||
+      !IsValidName(vm.name) || (!vm.node.empty() && !IsValidName(vm.node)) ||
+      (runs == 1 && vm.node.empty()) || (needs->empty() && !IsValidResources(vm.resources)) ||
+      (read_ == size_ && !rest_.empty())) {
+    return std::nullopt;
+  }
+  vm.needs = *needs;
+  vm.labels = *labels;
+  vm.runs = runs == 1;
+  return vm;
+}
+
+void VmDecisions::Set(size_t vm, const VmDecision& decision, std::string& bytes) {
+  memory::ByteWriter out(absl::MakeSpan(bytes).subspan(vm * kDecisionBytes, kDecisionBytes));
+  out.Put(static_cast<uint32_t>(decision.node));
+  out.Put(decision.node == kNoNode ? static_cast<uint64_t>(decision.misfit)
+                                   : static_cast<uint64_t>(decision.registration));
+}
+
+void VmDecisions::SetReasons(const NodeReasons& reasons, std::string& bytes) {
+  memory::ByteWriter out(absl::MakeSpan(bytes).subspan(bytes.size() - kNodeReasonsBytes));
+  out.Put(reasons.nodes);
+  for (const uint32_t nodes : reasons.reasons) out.Put(nodes);
+  out.Put(static_cast<uint32_t>(reasons.nearest));
+}
+
+VmDecision VmDecisions::Get(size_t vm, absl::string_view bytes) {
+  CHECK_GE(bytes.size(), DecisionsBytes(vm + 1));
+  memory::ByteReader in(bytes.substr(vm * kDecisionBytes, kDecisionBytes));
+  VmDecision decision = {.node = NodeId{in.Get<uint32_t>()}};
+  const uint64_t rest = in.Get<uint64_t>();
+  if (decision.node != kNoNode) {
+    decision.registration = RegistrationId{rest};
+  } else {
+    decision.misfit = rest < kMisfits ? static_cast<Misfit>(rest) : Misfit::kNone;
+  }
+  return decision;
+}
+
+NodeReasons VmDecisions::GetReasons(absl::string_view bytes) {
+  CHECK_GE(bytes.size(), kNodeReasonsBytes);
+  memory::ByteReader in(bytes.substr(bytes.size() - kNodeReasonsBytes));
+  NodeReasons reasons = {.nodes = in.Get<uint32_t>()};
+  for (uint32_t& nodes : reasons.reasons) nodes = in.Get<uint32_t>();
+  reasons.nearest = NodeId{in.Get<uint32_t>()};
+  return reasons;
+}
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,41 @@
+// Plans the entries of feature level 2: runs each request's command and logs its decision.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LEADER_DECISION_WRITER_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LEADER_DECISION_WRITER_H_
+
+#include <cstddef>
+#include <memory>
+
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "memory_optimization/buffer_pool.h"
+#include "raft/core/types.h"
+#include "scheduler/replicated/commands/planned_state.h"
+#include "scheduler/replicated/leader/plan_budget.h"
+
+namespace blixard::scheduler {
+
+// Keeps its buffers between entries. Not thread-safe.
+class DecisionWriter {
+ public:
+  // `state` and `budget` must outlive the writer.
+  DecisionWriter(PlannedState& state, const PlanBudget& budget, size_t max_remembered);
+  ~DecisionWriter();
+
+  // As raft::Planner::Plan, after PlannedState::BeginEntry.
+  size_t Plan(absl::Span<const absl::string_view> requests, memory::Buffer& payload);
+
+ private:
+  struct Buffers;
+
+  size_t MaxDecisionBytes(const Request& request);
+  void Decide(const Request& request, absl::string_view bytes);
+
+  PlannedState& state_;
+  const PlanBudget& budget_;
+  const size_t max_remembered_;
+  const std::unique_ptr<Buffers> buffers_;
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LEADER_DECISION_WRITER_H_

@@ -1,0 +1,56 @@
+#include "scheduler/replicated/leader/placement_planner.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+
+namespace blixard::scheduler {
+
+PlacementPlanner::PlacementPlanner(const PlacementStateMachine& applied, PlannerOptions options)
+    : max_remembered_(options.max_remembered),
+      budget_(options.clock, options.time_limit),
+      clock_(std::move(options.clock)),
+      planned_(applied, {.scheduler = options.scheduler, .scores = std::move(options.scores)}),
+      decisions_(planned_, budget_, max_remembered_) {}
+
+void PlacementPlanner::BeginTerm(raft::Term term) {
+  CHECK_GT(term, raft::Term{});
+  const std::lock_guard lock(mutex_);
+  planned_.CopyApplied();
+  planned_.engine().index.Sync();
+  term_ = term;
+}
+
+void PlacementPlanner::EndTerm() {
+  const std::lock_guard lock(mutex_);
+  planned_.Clear();
+  budget_.Resume();
+  clock_.Stop();
+  term_ = raft::Term{};
+}
+
+size_t PlacementPlanner::Plan(raft::LogIndex index, absl::Span<const absl::string_view> requests,
+                              memory::Buffer& payload) {
+  const std::lock_guard lock(mutex_);
+  CHECK_GT(term_, raft::Term{}) << "entry " << index << " planned outside of a term";
+  CHECK(!requests.empty());
+  budget_.BeginEntry();
+  planned_.BeginEntry(index);
+  if (planned_.raised()) {
+    if (!clock_.runs()) clock_.Start(planned_.time());
+    planned_.AdvanceTo(clock_.Now());
+  }
+  const size_t taken = planned_.level() >= 2
+                           ? decisions_.Plan(requests, payload)
+                           : planned_.Plan(requests, budget_, max_remembered_, payload);
+  planned_.engine().index.Sync();  // so that no placement pays for a backlog of other changes
+  return taken;
+}
+
+void PlacementPlanner::CopyPolicyStateTo(PlannedState& copy) const {
+  const std::lock_guard lock(mutex_);
+  copy.engine().policy_state = planned_.engine().policy_state;
+  if (clock_.runs()) copy.AdvanceTo(clock_.Now());
+}
+
+}  // namespace blixard::scheduler

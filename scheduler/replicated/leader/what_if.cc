@@ -1,0 +1,40 @@
+#include "scheduler/replicated/leader/what_if.h"
+
+#include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/format/records.pb.h"
+#include "scheduler/replicated/store/record_fields.h"
+
+namespace blixard::scheduler {
+
+WhatIf::WhatIf(const PlacementPlanner& planner, const std::optional<VmKey>& without)
+    : state_(planner.planned().applied(), planner.planned().options()) {
+  std::optional<KnownVm> vm;
+  state_.applied().Read([&](const ClusterState& state, raft::LogIndex applied) {
+    state_.CopyFrom(state, applied);
+    applied_index_ = applied;
+    if (!without) return;
+    vm = state.FindVm(*without);
+    left_out_ = DescribeVm(state, *without);
+  });
+  planner.CopyPolicyStateTo(state_);
+  if (!vm) return;
+  vm->needs = state_.specs().Find(left_out_->needs);
+  state_.RemoveVm(*without, *vm);
+}
+
+WhatIf::BatchResult WhatIf::PlaceVms(const Request& request,
+                                     absl::FunctionRef<bool()> is_cancelled) {
+  stored::Decision decision;
+  VmBatchReader reader;
+  commands::PlaceVms({request, state_, decision, reader, is_cancelled});
+  BatchResult result = {.vms = {}, .reasons = ReasonsOf(decision)};
+  ForEachBatchVm(decision, [&](const stored::Vm* vm, const stored::Refusal* refusal) {
+    result.vms.push_back(vm != nullptr
+                             ? VmResult{.code = OutcomeCode::kOk, .node = NodeId{vm->node()}}
+                             : VmResult{.code = static_cast<OutcomeCode>(refusal->code()),
+                                        .misfit = static_cast<Misfit>(refusal->reason())});
+  });
+  return result;
+}
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,44 @@
+// What-if queries. They run the real commands and planners on a private copy of the state.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LEADER_WHAT_IF_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LEADER_WHAT_IF_H_
+
+#include <optional>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "scheduler/replicated/commands/planned_state.h"
+#include "scheduler/replicated/format/batch_results.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+
+namespace blixard::scheduler {
+
+// The applied state with the planner's custom scores, policy state and clock. On an idle leader it
+// therefore decides what the next real request gets. Construction is O(nodes), and blocks applying
+// while it copies the ledger. Not thread-safe.
+class WhatIf {
+ public:
+  // Leaves out the VM `without`, if it exists.
+  explicit WhatIf(const PlacementPlanner& planner,
+                  const std::optional<VmKey>& without = std::nullopt);
+
+  PlannedState& state() { return state_; }
+  const std::optional<VmDetails>& left_out() const { return left_out_; }
+  raft::LogIndex applied_index() const { return applied_index_; }
+
+  struct BatchResult {
+    std::vector<VmResult> vms;  // their nodes are IDs of the fleet
+    NodeReasons reasons;
+  };
+  // `request` is a valid kPlaceVms.
+  BatchResult PlaceVms(const Request& request, absl::FunctionRef<bool()> is_cancelled);
+
+ private:
+  PlannedState state_;
+  std::optional<VmDetails> left_out_;
+  raft::LogIndex applied_index_;
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LEADER_WHAT_IF_H_

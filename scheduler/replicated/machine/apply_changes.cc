@@ -1,0 +1,151 @@
+#include "scheduler/replicated/machine/apply_changes.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+
+#include "absl/strings/string_view.h"
+#include "scheduler/model/names.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/store/record_fields.h"
+#include "scheduler/state/tenants.h"
+
+namespace blixard::scheduler {
+namespace {
+
+class ChangeApplier {
+ public:
+  ChangeApplier(const stored::Decision& decision, ClusterState& state)
+      : decision_(decision), state_(state), fleet_(state.ledger().fleet()) {}
+
+  bool Apply() {
+    const int changes = !decision_.added_vms().empty() + decision_.changed_vms_size() +
+                        decision_.removed_vms_size() + decision_.added_nodes_size() +
+                        decision_.changed_nodes_size() + decision_.removed_nodes_size() +
+                        decision_.definitions_size();
+    if (changes > 1) return false;
+    if (!decision_.changed_vms().empty()) return ChangeVm(decision_.changed_vms(0));
+    if (!decision_.removed_vms().empty()) return RemoveVm(decision_.removed_vms(0));
+    if (!decision_.added_nodes().empty()) return AddNode(decision_.added_nodes(0));
+    if (!decision_.changed_nodes().empty()) return ChangeNode(decision_.changed_nodes(0));
+    if (!decision_.removed_nodes().empty()) return RemoveNode(decision_.removed_nodes(0));
+    if (!decision_.definitions().empty()) return Define(decision_.definitions(0));
+    return AddVms();
+  }
+
+ private:
+  bool HasText(uint32_t number) const {
+    return number <= static_cast<uint32_t>(decision_.texts_size());
+  }
+  absl::string_view Text(uint32_t number) const {
+    return number == 0 ? absl::string_view() : decision_.texts(static_cast<int>(number - 1));
+  }
+  VmKey KeyOf(const stored::Vm& vm) const { return {Text(vm.tenant()), vm.name()}; }
+
+  bool IsRegistered(NodeId node, uint64_t registration) const {
+    return fleet_.Contains(node) && fleet_.registration(node) == RegistrationId{registration};
+  }
+
+  bool IsWellFormed(const stored::Vm& vm) const {
+    return HasText(vm.tenant()) && HasText(vm.needs()) && HasText(vm.labels()) &&
+           IsTenantKey(Text(vm.tenant())) && IsValidName(vm.name()) &&
+           IsValidResources(ResourcesOf(vm)) &&
+           IsRegistered(NodeId{vm.node()}, vm.node_registration());
+  }
+
+  std::optional<KnownVm> FindSame(const stored::Vm& record) const {
+    if (!IsWellFormed(record)) return std::nullopt;
+    std::optional<KnownVm> vm = state_.FindVm(KeyOf(record));
+    return vm && vm->node == NodeId{record.node()} ? vm : std::nullopt;
+  }
+
+  bool AddVms() {
+    const uint64_t mark = state_.MarkChanges();
+    int added = 0;
+    while (added < decision_.added_vms_size() && AddVm(decision_.added_vms(added))) ++added;
+    if (added == decision_.added_vms_size()) return true;
+    while (added > 0) CHECK(RemoveVm(decision_.added_vms(--added)));
+    state_.UndoChanges(mark);
+    return false;
+  }
+
+  bool AddVm(const stored::Vm& vm) {
+    // The IDs differ only on a replica that has diverged. A conflict would make it reject every
+    // later
+    // entry, and the others reject its entries if it led before the digest check stopped it.
+    VmPlacement placement = PlacementOf(vm);
+    placement.id = std::max(placement.id, state_.next_vm_id());
+    return IsWellFormed(vm) && state_.vm_count() < state_.limits().max_vms &&
+           !state_.FindVm(KeyOf(vm)) &&
+           state_.BookVm(KeyOf(vm), {.needs = Text(vm.needs()), .labels = Text(vm.labels())},
+                         placement);
+  }
+
+  bool ChangeVm(const stored::Vm& record) {
+    const std::optional<KnownVm> vm = FindSame(record);
+    if (!vm) return false;
+    VmPlacement placement = PlacementOf(record);
+    placement.id = vm->id;
+    if (!state_.RebookVm(KeyOf(record), *vm, placement)) return false;
+    if (record.has_labels()) state_.RelabelVm(KeyOf(record), Text(record.labels()));
+    return true;
+  }
+
+  bool RemoveVm(const stored::Vm& record) {
+    const std::optional<KnownVm> vm = FindSame(record);
+    if (vm) state_.RemoveVm(KeyOf(record), *vm);
+    return vm.has_value();
+  }
+
+  std::optional<NodeSpec> SpecOf(const stored::Node& record) const {
+    NodeSpec node = {.name = record.name(), .capacity = ResourcesOf(record)};
+    if (!HasText(record.traits()) || !DecodeTraits(Text(record.traits()), node).ok())
+      return std::nullopt;
+    return node;
+  }
+
+  bool IsSame(const stored::Node& node) const {
+    return IsRegistered(NodeId{node.id()}, node.registration()) &&
+           fleet_.name(NodeId{node.id()}) == node.name();
+  }
+
+  bool AddNode(const stored::Node& record) {
+    const std::optional<NodeSpec> node = SpecOf(record);
+    return node && HasRoomForANode(state_) && NodeId{record.id()} == fleet_.next_node_id() &&
+           RegistrationId{record.registration() - 1} == fleet_.last_registration() &&
+           state_.AddNode(*node).ok();
+  }
+
+  bool ChangeNode(const stored::Node& record) {
+    const std::optional<NodeSpec> node = SpecOf(record);
+    return node && IsSame(record) && state_.UpdateNode(*node).ok();
+  }
+
+  bool RemoveNode(const stored::Node& record) {
+    if (!IsSame(record) || fleet_.view(NodeId{record.id()}).vm_count > 0) return false;
+    state_.RemoveNode(NodeId{record.id()});
+    return true;
+  }
+
+  bool Define(const stored::Definition& record) {
+    if (!IsValidName(record.name())) return false;
+    if (record.kind() == stored::Definition::GROUP)
+      return state_.SetGroup(record.name(), record.value()).ok();
+    return record.kind() == stored::Definition::QUOTA &&
+           state_.SetQuota(record.name(), record.value()).ok();
+  }
+
+  const stored::Decision& decision_;
+  ClusterState& state_;
+  const Fleet& fleet_;
+};
+
+}  // namespace
+
+bool ApplyChanges(const stored::Decision& decision, ClusterState& state) {
+  return ChangeApplier(decision, state).Apply();
+}
+
+}  // namespace blixard::scheduler

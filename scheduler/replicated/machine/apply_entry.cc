@@ -1,0 +1,122 @@
+#include "scheduler/replicated/machine/apply_entry.h"
+
+#include <cstddef>
+#include <optional>
+
+#include "scheduler/replicated/format/batch_results.h"
+#include "scheduler/replicated/format/entry_codec.h"
+#include "scheduler/replicated/format/records.pb.h"
+#include "scheduler/replicated/format/request_record.h"
+#include "scheduler/replicated/machine/apply_changes.h"
+#include "scheduler/replicated/store/record_fields.h"
+#include "scheduler/replicated/store/retried_batch.h"
+#include "scheduler/replicated/store/shown_node.h"
+
+namespace blixard::scheduler {
+namespace {
+
+Command RequestOf(const stored::Decision& decision) {
+  return {.op = static_cast<CommandOp>(decision.op()),
+          .request_id = {.client_id = decision.client_id(), .sequence = decision.sequence()},
+          .terms = {.answered_through = {decision.answered_through()},
+                    .repeat_seconds = decision.repeat_seconds()},
+          .name = decision.name(),
+          .fingerprint = decision.fingerprint()};
+}
+
+bool IsWellFormed(const stored::Decision& decision) {
+  const auto code = static_cast<OutcomeCode>(decision.code());
+  if (!decision.retry().empty()) return DecodeRequest(decision.retry()).ok();
+  if (code == OutcomeCode::kInvalid || code == OutcomeCode::kBusy) return true;
+  const Command request = RequestOf(decision);
+  return request.request_id.client_id != 0 && request.request_id.sequence != 0 &&
+         request.terms.AreValidFor({request.request_id.sequence}) &&
+         decision.added_vms_size() + decision.refusals_size() <= int{kMaxBatchVms} &&
+         IsValidRecord(
+             {.request = {.op = request.op, .name = request.name}, .outcome = {.code = code}});
+}
+
+void DescribeBatch(const stored::Decision& decision, const ClusterState& state,
+                   BodyScratch& scratch) {
+  size_t position = 0;
+  ForEachBatchVm(decision, [&](const stored::Vm* vm, const stored::Refusal* refusal) {
+    if (position % 8 == 0) scratch.placed.push_back('\0');
+    if (vm != nullptr) {
+      scratch.placed.back() |= static_cast<char>(1 << position % 8);
+      AppendResult({.code = OutcomeCode::kOk,
+                    .node = ShownNode(state, NodeId{vm->node()}),
+                    .vm = VmId{vm->id()}},
+                   scratch.details);
+    } else {
+      AppendResult({.code = static_cast<OutcomeCode>(refusal->code()),
+                    .misfit = static_cast<Misfit>(refusal->reason())},
+                   scratch.details);
+    }
+    ++position;
+  });
+  AppendReasons(ReasonsOf(decision), scratch.details);
+}
+
+std::optional<Outcome> AnswerRetry(const Command& request, const ClusterState& state,
+                                   BodyScratch& scratch) {
+  const std::optional<Outcome> known = state.Recall(request);
+  if (!known) return std::nullopt;
+  if (known->code == OutcomeCode::kIdReused) {
+    SetText(state.DescribeReuse(request.request_id).view().substr(kOutcomeBytes), &scratch.details);
+  } else if (request.op == CommandOp::kPlaceVms) {
+    DescribeAgain(request, *known, state, scratch);
+  }
+  return known;
+}
+
+// Returns nullopt on a conflict.
+std::optional<Outcome> ApplyDecision(const stored::Decision& decision, ClusterState& state,
+                                     BodyScratch& scratch) {
+  if (!decision.retry().empty())
+    return AnswerRetry(ToCommand(*DecodeRequest(decision.retry())), state, scratch);
+  const Outcome outcome = OutcomeOf(decision);
+  if (outcome.code == OutcomeCode::kInvalid || outcome.code == OutcomeCode::kBusy) return outcome;
+  const Command request = RequestOf(decision);
+  if (state.Recall(request) || !ApplyChanges(decision, state)) return std::nullopt;
+  scratch.placed.clear();
+  if (request.op == CommandOp::kPlaceVms) DescribeBatch(decision, state, scratch);
+  state.Record(request, outcome, scratch.placed);
+  return outcome;
+}
+
+}  // namespace
+
+struct EntryApplier::Buffers {
+  stored::Decision decision;
+  BodyScratch scratch;
+};
+
+EntryApplier::EntryApplier() : buffers_(std::make_unique<Buffers>()) {}
+EntryApplier::~EntryApplier() = default;
+
+absl::Status EntryApplier::Apply(raft::LogIndex index, absl::string_view payload,
+                                 ClusterState& state, Respond respond) {
+  auto& [decision, scratch] = *buffers_;
+  EntryReader reader(payload);
+  stored::EntryHeader header;
+  if (!reader.Next(header)) return absl::DataLossError("the entry's header is malformed");
+  state.RaiseToLevel2();
+  state.AdvanceTo(raft::LogTime{header.time()});
+  const bool is_for_this_state = header.generation() == state.generation();
+  bool holds = is_for_this_state;
+  while (reader.HasNext()) {
+    if (!reader.Next(decision) || !IsWellFormed(decision)) {
+      return absl::DataLossError("the entry has a malformed decision");
+    }
+    scratch.details.clear();
+    const std::optional<Outcome> outcome =
+        holds ? ApplyDecision(decision, state, scratch) : std::nullopt;
+    holds = outcome.has_value();
+    respond(outcome.value_or(Outcome{.code = OutcomeCode::kConflict}), scratch.details);
+  }
+  if (is_for_this_state) state.set_generation(GenerationAfter(index) + !holds);
+  if (!holds) state.set_last_conflict(index);
+  return absl::OkStatus();
+}
+
+}  // namespace blixard::scheduler

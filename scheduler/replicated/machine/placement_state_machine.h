@@ -1,0 +1,209 @@
+// The placement service's state machine: ClusterState behind raft's interface, and the reads of the
+// service.
+//
+// Thread-safe: Apply by one thread at a time, reads from any thread at any time; each read sees the
+// state between two entries, and says after which.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_MACHINE_PLACEMENT_STATE_MACHINE_H_
+#define BLIXARD_SCHEDULER_REPLICATED_MACHINE_PLACEMENT_STATE_MACHINE_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <shared_mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "raft/core/feature_level.h"
+#include "raft/core/types.h"
+#include "raft/runtime/log_clock.h"
+#include "raft/runtime/snapshot_stream.h"
+#include "raft/runtime/state_machine.h"
+#include "scheduler/model/labels.h"
+#include "scheduler/model/names.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/types.h"
+#include "scheduler/replicated/format/command.h"
+#include "scheduler/replicated/format/outcome.h"
+#include "scheduler/replicated/format/state_digest.h"
+#include "scheduler/replicated/machine/apply_entry.h"
+#include "scheduler/replicated/store/change_feed.h"
+#include "scheduler/replicated/store/checkpoint_ring.h"
+#include "scheduler/replicated/store/cluster_state.h"
+#include "scheduler/replicated/store/retried_batch.h"
+#include "scheduler/replicated/store/vm_key.h"
+#include "scheduler/state/ledger.h"
+
+namespace blixard::scheduler {
+
+struct PlacementOptions {
+  ClusterLimits limits{};
+  uint64_t checkpoint_interval = 256;                   // log entries
+  size_t kept_changes = kKeptChanges;                   // for those who watch
+  size_t cache_bytes = SchedulerOptions().cache_bytes;  // of which the machine uses SpecCacheBytes
+};
+
+// A VM as a read shows it.
+struct VmDetails {
+  VmId id = kNoVm;
+  InlineName name{};
+  Resources resources{};
+  NodeId node = kNoNode;
+  InlineName node_name{};
+  InlineName tenant{};   // empty: the default one
+  std::string needs{};   // spec_codec.h; empty: its resources alone
+  std::string labels{};  // the same
+};
+
+std::optional<VmDetails> DescribeVm(const ClusterState& state, const VmKey& key);
+
+struct NodeDetails {
+  NodeId id = kNoNode;
+  InlineName name{};
+  Resources capacity{};
+  Resources used{};
+  uint32_t vms = 0;
+  std::string traits{};  // spec_codec.h
+};
+
+// What a listing leaves out: all that does not match every part that is given.
+struct VmFilter {
+  std::optional<absl::string_view> tenant{};  // empty: the default one
+  absl::string_view node{};
+  absl::Span<const LabelExpression> labels{};
+};
+
+struct VmReading {
+  std::optional<VmDetails> vm{};
+  raft::LogIndex applied_index{};
+};
+
+struct PageRequest {
+  uint64_t page_token = 0;    // 0, then next_page_token of the page before; any value is safe
+  uint32_t page_size = 1000;  // above 0 (CHECKed)
+  // A page ends, one at least is on it, once needs, labels and traits have so many bytes.
+  uint64_t enough_bytes = UINT64_MAX;
+};
+
+struct PageEnd {
+  uint64_t next_page_token = 0;  // 0 = this was the last page
+  raft::LogIndex applied_index{};
+};
+
+struct StateSummary {
+  raft::LogIndex applied_index{};  // of the last command entry; entries of new leaders do not count
+  StateDigest digest{};            // replicas at equal applied_index must agree
+  uint32_t nodes = 0;
+  uint64_t vms = 0;
+};
+
+// Told after each entry, by the thread that applies it: must not block.
+class AppliedListener {
+ public:
+  virtual ~AppliedListener() = default;
+  virtual void OnApplied() = 0;
+};
+
+class PlacementStateMachine : public raft::StateMachine {
+ public:
+  explicit PlacementStateMachine(const PlacementOptions& options);
+
+  // Stops the process when the entry is not one that this version can read: to skip it would part
+  // this replica from the others. Entries of earlier versions tell the digest that their leader had
+  // at a checkpoint; when this replica's is another the log says so once, and nothing else happens,
+  // since the leader may be the one that is wrong.
+  // Outcomes are set when the entry is applied as a whole and reads see it.
+  void Apply(raft::EntryId id, absl::string_view payload, raft::OutcomeSink& outcomes) override;
+
+  // Takes microseconds whatever the number of VMs; what changes while the view lives is copied page
+  // by page (shared_pages.h). From any thread.
+  std::unique_ptr<raft::StateView> Freeze() override;
+
+  // Errors as ReadState (state_snapshot.h).
+  absl::Status Restore(raft::SnapshotSource& source) override;
+
+  // 1: what is remembered of requests, see ClusterState::Raise; commands and snapshots of format 2.
+  // 2: entries hold complete decisions (apply_entry.h), and snapshots tagged records.
+  // Takes effect with the next command entry, so that replicas of one applied_index agree.
+  uint32_t newest_level() const override { return kNewestLevel; }
+  void SetLevel(const raft::FeatureLevel& level) override;
+  uint32_t level() const { return level_.load(std::memory_order_relaxed); }
+
+  VmReading FindVm(const VmKey& key) const;
+
+  // Call `visit` for each VM or node of the page while readers share the state: keep it short, and
+  // do not call back into this object. What exists during a whole listing is in exactly one of its
+  // pages. With a filter a page may be short, or empty, and not the last: each looks at no more
+  // than kMaxLookedAt VMs or nodes.
+  static constexpr size_t kMaxLookedAt = 100'000;
+  PageEnd ListVms(const PageRequest& page, absl::FunctionRef<void(const VmDetails&)> visit,
+                  const VmFilter& filter = {}) const;
+  PageEnd ListNodes(const PageRequest& page, absl::FunctionRef<void(const NodeDetails&)> visit,
+                    absl::Span<const LabelExpression> labels = {}) const;
+
+  // Groups and quotas: `visit(key, definition)` in the order of their names.
+  void ForEachDefinition(
+      absl::FunctionRef<void(const DefinitionKey&, absl::string_view)> visit) const;
+
+  // Calls `visit` for the changes of entries behind `after`, until it returns false, and returns
+  // how far the state is. Nothing: some are forgotten.
+  std::optional<raft::LogIndex> ReadChanges(
+      raft::LogIndex after, absl::FunctionRef<bool(const StateChange&)> visit) const;
+  // One at a time, which is no part of the state; null: none. Whoever takes his back makes sure
+  // that nothing is being applied.
+  void SetAppliedListener(AppliedListener* listener) const {
+    on_applied_.store(listener, std::memory_order_release);
+  }
+
+  StateSummary Summary() const;
+  raft::LogIndex applied_index() const;
+  std::optional<Checkpoint> latest_checkpoint() const;
+
+  // Where replicas can be compared: the checkpoints that are not forgotten, and the state as of
+  // now, which comes last. Indexes rise.
+  std::vector<DetailedCheckpoint> Checkpoints() const;
+
+  // Runs `read(const ClusterState&, raft::LogIndex applied)` while nothing is applied, and returns
+  // what it returns. Nothing that points into the state may leave.
+  template <class Reader>
+  auto Read(Reader&& read) const {
+    const std::shared_lock lock(mutex_);
+    return std::forward<Reader>(read)(*state_, applied_);
+  }
+
+ private:
+  void ApplyDecisions(raft::EntryId id, absl::string_view payload);
+  void ApplyBatch(raft::EntryId id, absl::string_view payload);  // of levels 0 and 1
+  void Compare(const Checkpoint& theirs);
+
+  const PlacementOptions options_;
+  mutable std::shared_mutex mutex_;
+  ChangeFeed feed_;
+  std::unique_ptr<ClusterState> state_;  // never null
+  CheckpointRing checkpoints_;
+  raft::LogIndex applied_;
+  std::atomic<uint32_t> level_{0};
+  // By the applying thread only.
+  bool told_of_difference_ = false;
+  // Of the entry being applied: each outcome, and where in details_ more of it ends.
+  struct Answer {
+    Outcome outcome{};
+    size_t details_end = 0;
+  };
+  std::vector<Answer> answers_;
+  std::string details_;
+  EntryApplier applier_;
+  BodyScratch scratch_;
+  std::string reply_;  // keeps its room
+  mutable std::atomic<AppliedListener*> on_applied_{nullptr};
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_MACHINE_PLACEMENT_STATE_MACHINE_H_

@@ -1,0 +1,47 @@
+#include "scheduler/replicated/machine/state_snapshot.h"
+
+#include <algorithm>
+
+#include "absl/strings/string_view.h"
+#include "scheduler/replicated/format/snapshot_buffering.h"
+#include "scheduler/replicated/legacy/positional_snapshot.h"
+#include "scheduler/replicated/machine/record_snapshot.h"
+#include "scheduler/replicated/store/state_builder.h"
+
+namespace blixard::scheduler {
+namespace {
+
+constexpr absl::string_view kMagic = "BXSTATE";
+
+}  // namespace
+
+absl::Status WriteState(const StateImage& image, raft::SnapshotSink& sink) {
+  const auto format =
+      static_cast<char>(std::min<uint32_t>(image.cluster.level + 1, kRecordStateFormat));
+  BufferedSink out(sink);
+  absl::Status status = out.Append(kMagic);
+  status.Update(out.Append({&format, 1}));
+  status.Update(format == kRecordStateFormat ? WriteRecords(image, out)
+                                             : WritePositional(image, out));
+  return status.ok() ? out.Finish() : status;
+}
+
+absl::StatusOr<RestoredState> ReadState(raft::SnapshotSource& source, const StateOptions& options) {
+  BufferedSource in(source);
+  const absl::StatusOr<absl::string_view> start = in.Take(kMagic.size() + 1);
+  if (!start.ok()) return start.status();
+  if (start->substr(0, kMagic.size()) != kMagic) {
+    return absl::DataLossError("state snapshot: the data does not start with \"BXSTATE\"");
+  }
+  const auto format = static_cast<uint8_t>(start->back());
+  if (format < kPlainStateFormat || format > kRecordStateFormat)
+    return BadSnapshotField("format version", "1 to 3", format);
+  StateBuilder builder(options);
+  absl::Status status =
+      format == kRecordStateFormat ? ReadRecords(in, builder) : ReadPositional(format, in, builder);
+  if (status.ok()) status = in.ExpectEnd();
+  if (!status.ok()) return status;
+  return builder.Finish();
+}
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,29 @@
+// The state of the placement service as a stream of bytes: "BXSTATE", the format version (1 byte),
+// and the format of the state's feature level (record_snapshot.h or legacy/positional_snapshot.h).
+#ifndef BLIXARD_SCHEDULER_REPLICATED_MACHINE_STATE_SNAPSHOT_H_
+#define BLIXARD_SCHEDULER_REPLICATED_MACHINE_STATE_SNAPSHOT_H_
+
+#include <cstdint>
+#include <memory>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "raft/core/types.h"
+#include "raft/runtime/snapshot_stream.h"
+#include "scheduler/replicated/store/checkpoint_ring.h"
+#include "scheduler/replicated/store/cluster_state.h"
+#include "scheduler/replicated/store/state_image.h"
+
+namespace blixard::scheduler {
+
+// Holds one buffer of 64 KiB, whatever the size of the state. Errors: the sink's.
+absl::Status WriteState(const StateImage& image, raft::SnapshotSink& sink);
+
+// Safe on any bytes; memory in proportion to what the limits allow. Errors: kFailedPrecondition
+// naming the option in which the snapshot differs; kDataLoss naming the field that WriteState would
+// not have written; the source's.
+absl::StatusOr<RestoredState> ReadState(raft::SnapshotSource& source, const StateOptions& options);
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_MACHINE_STATE_SNAPSHOT_H_

@@ -1,0 +1,81 @@
+// The latest changes of nodes and VMs, for those who watch them: the same on every replica, so that
+// a watch goes on at another one.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_STORE_CHANGE_FEED_H_
+#define BLIXARD_SCHEDULER_REPLICATED_STORE_CHANGE_FEED_H_
+
+#include <cstddef>
+#include <cstdint>
+
+#include "raft/core/types.h"
+#include "raft/runtime/sessions/shared_pages.h"
+#include "scheduler/model/names.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/types.h"
+
+namespace blixard::scheduler {
+
+struct StateChange {
+  enum class Kind : uint8_t {
+    kNode = 1,  // it joined, or is another than before
+    kNodeGone = 2,
+    kVm = 3,  // it was placed, or is another than before
+    kVmGone = 4,
+  };
+
+  Kind kind = Kind::kNode;
+  NodeId node = kNoNode;  // as users know it; of a VM where it is, or was
+  VmId vm = kNoVm;
+  raft::LogIndex index{};  // of the entry
+  Resources resources{};   // of a node its capacity
+  InlineName name{};       // of the node or VM
+  InlineName node_name{};  // of a VM
+  InlineName tenant{};     // of a VM; empty: the default one
+};
+
+inline constexpr size_t kKeptChanges = size_t{1} << 17;
+
+// Not thread-safe. Takes memory as it fills for the first time, 232 bytes a change.
+class ChangeFeed {
+ public:
+  // CHECKs that `kept` is above 0. An entry has fewer changes than that.
+  explicit ChangeFeed(size_t kept = kKeptChanges);
+
+  // A change of the entry that is being applied; of a VM or node that just changed the latest one
+  // counts.
+  void Add(const StateChange& change);
+
+  // What was added behind a mark did not happen after all.
+  uint64_t mark() const { return pending_; }
+  void Undo(uint64_t mark) { pending_ = mark; }
+
+  // The entry was applied; its changes can be read.
+  void EndEntry(raft::LogIndex index);
+
+  // The state came from a snapshot: what led there is not known.
+  void Restart(raft::LogIndex index);
+
+  // Every change of a later entry than this is known.
+  raft::LogIndex begin() const { return begin_; }
+
+  // Calls `visit(change)` for the changes behind entry `after`, until it returns false. Only from
+  // begin() on (CHECKed).
+  template <class Visit>
+  void ForEachAfter(raft::LogIndex after, const Visit& visit) const {
+    for (uint64_t at = FindAfter(after); at < end_ && visit(ring_[at % kept_]); ++at) {
+    }
+  }
+
+ private:
+  uint64_t FindAfter(raft::LogIndex after) const;
+
+  const size_t kept_;
+  raft::SharedPages<StateChange> ring_;
+  uint64_t first_ = 0;    // changes are counted; those below are forgotten
+  uint64_t end_ = 0;      // those from here on belong to the entry being applied
+  uint64_t pending_ = 0;  // the next one
+  raft::LogIndex begin_{};
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_STORE_CHANGE_FEED_H_

@@ -1,0 +1,364 @@
+#include "scheduler/replicated/store/cluster_state.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
+#include "scheduler/model/names.h"
+#include "scheduler/replicated/store/shown_node.h"
+#include "scheduler/replicated/store/state_elements.h"
+#include "scheduler/replicated/store/state_rows.h"
+
+namespace blixard::scheduler {
+namespace {
+
+CountersElement CountersOf(const ClusterState& state) {
+  return {state.next_vm_id(), state.ledger().fleet().last_registration(),
+          state.raised() ? std::optional(state.last_known_by_row()) : std::nullopt};
+}
+
+}  // namespace
+
+ClusterState::ClusterState(const ClusterLimits& limits, size_t cache_bytes)
+    : limits_(limits),
+      requests_(std::make_unique<RequestTable>(limits.remembered_requests)),
+      specs_(SpecCacheBytes(cache_bytes)) {
+  CHECK_LE(limits.max_nodes, kMaxNodesAtLevel0);
+  CHECK_LE(limits.max_vms, VmTable::kMaxVms);
+}
+
+void ClusterState::Raise() {
+  if (raised()) return;
+  level_ = 1;
+  const std::unique_ptr<RequestTable> before = std::move(requests_);
+  digests_.requests = {};
+  last_known_by_row_ = ledger_.fleet().last_registration();
+  remembered_.emplace(&remembered_digest_);
+  before->ForEach([this](const RecordedRequest& request) {
+    remembered_->Remember({.id = ToRaft(request.id)},
+                          EncodeRecord({.outcome = request.outcome}).view());
+  });
+}
+
+void ClusterState::RaiseToLevel2() {
+  Raise();
+  level_ = 2;
+}
+
+void ClusterState::AdvanceTo(raft::LogTime time) {
+  CHECK(raised()) << "an entry has a time below feature level 1";
+  remembered_->AdvanceTo(time);
+}
+
+std::optional<KnownRequest> ClusterState::FindKnown(const RequestId& id) const {
+  const raft::RememberedRequests::Row row = remembered_->Find(ToRaft(id), remembered_->now());
+  if (row == raft::RememberedRequests::kNoRow) return std::nullopt;
+  return ReadKnown(*remembered_, row);
+}
+
+std::optional<Outcome> ClusterState::Recall(const Command& command) const {
+  if (!raised()) return FindOutcome(command.request_id);
+  return RecallOutcome(
+      command,
+      remembered_->FindClient(raft::ClientId{command.request_id.client_id}, remembered_->now()),
+      FindKnown(command.request_id));
+}
+
+std::optional<Outcome> ClusterState::FindOutcome(const RequestId& id) const {
+  if (raised()) {
+    const std::optional<KnownRequest> known = FindKnown(id);
+    return known ? std::optional(known->outcome) : std::nullopt;
+  }
+  const RecordedRequest* request = requests_->Find(id);
+  if (request == nullptr) return std::nullopt;
+  return request->outcome;
+}
+
+RecordBytes ClusterState::FindRecord(const RequestId& id) const {
+  const raft::RememberedRequests::Row row = remembered_->Find(ToRaft(id), remembered_->now());
+  CHECK_NE(row, raft::RememberedRequests::kNoRow) << "request " << id;
+  RecordBytes bytes;
+  bytes.size = remembered_->CopyOutcome(row, absl::MakeSpan(bytes.bytes)).size();
+  return bytes;
+}
+
+RecordBytes ClusterState::DescribeReuse(const RequestId& id) const {
+  return EncodeReuse(DecodeRecord(FindRecord(id).view())->request);
+}
+
+std::string ClusterState::PlacedBefore(const RequestId& id) const {
+  const RecordBytes bytes = FindRecord(id);
+  return std::string(DecodeRecord(bytes.view())->request.name);
+}
+
+uint32_t ClusterState::SlotOf(const VmKey& key) const {
+  const TextNumber tenant = texts_.Find(key.tenant);
+  return tenant == SharedTexts::kNone ? VmTable::kNoSlot : vms_.Find(key.name, tenant);
+}
+
+std::optional<KnownVm> ClusterState::FindVm(const VmKey& key) const {
+  const uint32_t slot = SlotOf(key);
+  if (slot == VmTable::kNoSlot) return std::nullopt;
+  const Vm& vm = vms_.at(slot);
+  return KnownVm{vm.placement, vm.texts.needs, nullptr};
+}
+
+SharedNeeds ClusterState::NeedsOf(const KnownVm& vm) {
+  if (vm.needs_text == 0) return nullptr;
+  texts_.Read(vm.needs_text, text_);
+  return specs_.Find(text_);
+}
+
+NodeId ClusterState::AddNode(absl::string_view name, const Resources& capacity) {
+  const absl::StatusOr<NodeId> node =
+      AddNode(NodeSpec{.name = std::string(name), .capacity = capacity});
+  CHECK(node.ok()) << node.status();
+  return *node;
+}
+
+absl::StatusOr<NodeId> ClusterState::AddNode(const NodeSpec& node) {
+  const absl::StatusOr<NodeId> id = ledger_.AddNode(node);
+  if (!id.ok()) return id;
+  ShowNode(*id);
+  TellOfNode(StateChange::Kind::kNode, *id);
+  return id;
+}
+
+absl::Status ClusterState::UpdateNode(const NodeSpec& node) {
+  const NodeId id = ledger_.fleet().Find(node.name);
+  CHECK(id != kNoNode) << "node " << node.name;
+  HideNode(id);
+  absl::Status status = ledger_.UpdateNode(node);
+  ShowNode(id);
+  if (status.ok()) TellOfNode(StateChange::Kind::kNode, id);
+  return status;
+}
+
+void ClusterState::RemoveNode(NodeId node) {
+  TellOfNode(StateChange::Kind::kNodeGone, node);
+  HideNode(node);
+  const absl::Status status = ledger_.RemoveNode(node);
+  CHECK(status.ok()) << status;
+}
+
+// What a node is, to digest and image.
+void ClusterState::ShowNode(NodeId id) {
+  const Fleet& fleet = ledger_.fleet();
+  digests_.nodes.Add(NodeElement(fleet, id).bytes());
+  const NodeView node = fleet.view(id);
+  text_.clear();
+  EncodeTraits(fleet.spec(id), text_);
+  const TextNumber traits = texts_.Hold(text_);
+  nodes_.Mutable(Fleet::RowOf(id)) = {.id = id,
+                                      .traits = traits,
+                                      .registration = node.registration,
+                                      .capacity = node.capacity,
+                                      .name = InlineName(node.name)};
+  if (traits != 0) {
+    digests_.nodes.Add(TraitsElement(node.registration, texts_.hash(traits)).bytes());
+  }
+}
+
+void ClusterState::HideNode(NodeId id) {
+  const ClusterImage::Node& node = nodes_[Fleet::RowOf(id)];
+  digests_.nodes.Remove(NodeElement(ledger_.fleet(), id).bytes());
+  if (node.traits != 0) {
+    digests_.nodes.Remove(TraitsElement(node.registration, texts_.hash(node.traits)).bytes());
+  }
+  texts_.Release(node.traits);
+}
+
+void ClusterState::TellOfNode(StateChange::Kind kind, NodeId id) {
+  if (feed_ == nullptr) return;
+  const NodeView node = ledger_.fleet().view(id);
+  feed_->Add({.kind = kind,
+              .node = ShownNode(*this, id),
+              .resources = node.capacity,
+              .name = InlineName(node.name)});
+}
+
+void ClusterState::TellOfVm(StateChange::Kind kind, const VmKey& key,
+                            const VmPlacement& placement) {
+  if (feed_ == nullptr) return;
+  feed_->Add({.kind = kind,
+              .node = ShownNode(*this, placement.node),
+              .vm = placement.id,
+              .resources = placement.resources,
+              .name = InlineName(key.name),
+              .node_name = InlineName(ledger_.fleet().name(placement.node)),
+              .tenant = InlineName(key.tenant)});
+}
+
+void ClusterState::Define(const DefinitionKey& key, absl::string_view definition) {
+  if (std::exchange(definitions_are_shared_, false)) {
+    definitions_ = std::make_shared<Definitions>(*definitions_);
+  }
+  const auto known = definitions_->find(key);
+  if (known != definitions_->end()) {
+    digests_.nodes.Remove(DefinitionElement(key, known->second));
+    definitions_->erase(known);
+  }
+  if (definition.empty()) return;
+  digests_.nodes.Add(DefinitionElement(key, definition));
+  definitions_->emplace(key, definition);
+}
+
+absl::Status ClusterState::SetGroup(absl::string_view name, absl::string_view rules) {
+  absl::Status status = SetEncodedGroup(ledger_, name, rules);
+  if (status.ok()) Define({.kind = DefinitionKind::kGroup, .name = std::string(name)}, rules);
+  return status;
+}
+
+absl::Status ClusterState::SetQuota(absl::string_view tenant, absl::string_view quota) {
+  absl::Status status = SetEncodedQuota(ledger_, tenant, quota);
+  if (status.ok()) Define({.kind = DefinitionKind::kQuota, .name = std::string(tenant)}, quota);
+  return status;
+}
+
+void ClusterState::Record(const Command& command, const Outcome& outcome,
+                          absl::string_view details) {
+  if (!raised()) return RecordOutcome(command.request_id, outcome);
+  const absl::string_view name = details.empty() ? command.name : details;
+  remembered_->Remember(
+      {.id = ToRaft(command.request_id),
+       .terms = command.terms,
+       .fingerprint = FingerprintOf(command)},
+      EncodeRecord({.request = {.op = command.op, .name = name}, .outcome = outcome}).view());
+}
+
+void ClusterState::RecordOutcome(const RequestId& id, const Outcome& outcome) {
+  const RecordedRequest* oldest = requests_->oldest_if_full();
+  if (oldest != nullptr) digests_.requests.Remove(RequestElement(*oldest).bytes());
+  digests_.requests.Add(RequestElement(requests_->Record(id, outcome)).bytes());
+}
+
+ClusterImage ClusterState::Freeze() {
+  definitions_are_shared_ = true;
+  ClusterImage image{.limits = limits_,
+                     .counters = {.next_vm_id = next_vm_id_,
+                                  .last_registration = ledger_.fleet().last_registration()},
+                     .definitions = definitions_,
+                     .texts = texts_.Freeze(),
+                     .node_rows = ledger_.fleet().taken_rows(),
+                     .nodes = nodes_,
+                     .vms = vms_.Freeze(),
+                     .digest = digest(),
+                     .level = level_};
+  image.counters.generation = generation_;
+  if (raised()) {
+    image.remembered = remembered_->Freeze();
+    image.counters.time = remembered_->now();
+    image.counters.last_known_by_row = last_known_by_row_;
+  } else {
+    image.requests = requests_->Freeze();
+    image.counters.first_request = image.requests.first_position();
+  }
+  return image;
+}
+
+void ClusterState::RestoreCounters(const ClusterCounters& counters) {
+  CHECK(ledger_.fleet().size() == 0 && vms_.size() == 0) << "restore into a state in use";
+  next_vm_id_ = counters.next_vm_id;
+  generation_ = counters.generation;
+  ledger_.RestoreLastRegistration(counters.last_registration);
+  if (raised()) {
+    last_known_by_row_ = counters.last_known_by_row;
+    remembered_->AdvanceTo(counters.time);
+  } else {
+    requests_->StartAt(counters.first_request);
+  }
+}
+
+void ClusterState::SkipNumbers() {
+  constexpr uint64_t kVms = uint64_t{1} << 32;
+  constexpr uint64_t kNodes = uint64_t{1} << 24;  // their numbers have 32 bits
+  next_vm_id_ = VmId{static_cast<uint64_t>(next_vm_id_) + kVms};
+  const uint64_t last = static_cast<uint64_t>(ledger_.fleet().last_registration());
+  ledger_.RestoreLastRegistration(
+      RegistrationId{std::min(last + kNodes, std::max<uint64_t>(last, UINT32_MAX - kNodes))});
+}
+
+absl::Status ClusterState::RestoreDefinition(const DefinitionKey& key,
+                                             absl::string_view definition) {
+  return key.kind == DefinitionKind::kGroup ? SetGroup(key.name, definition)
+                                            : SetQuota(key.name, definition);
+}
+
+absl::Status ClusterState::RestoreNode(const NodeSpec& node, const Fleet::Place& place) {
+  CHECK(place.registration <= ledger_.fleet().last_registration());
+  absl::Status status = ledger_.RestoreNode(node, place);
+  if (status.ok()) ShowNode(place.id);
+  return status;
+}
+
+absl::Status ClusterState::RestoreVm(uint32_t slot, const VmKey& key, const NewVm& vm,
+                                     const VmPlacement& placement) {
+  CHECK(placement.id < next_vm_id_) << "VM " << placement.id;
+  if (!Book(key, vm, placement)) {
+    return absl::DataLossError("the VM does not match its node, groups or constraints");
+  }
+  vms_.Restore(slot, key.name, placement,
+               {.tenant = texts_.Hold(key.tenant),
+                .needs = texts_.Hold(vm.needs),
+                .labels = texts_.Hold(vm.labels)});
+  AddVmRow(slot, digests_.vms);
+  return absl::OkStatus();
+}
+
+absl::Status ClusterState::RestoreRequest(absl::string_view row) {
+  const absl::StatusOr<raft::RememberedRequests::Row> restored = remembered_->Restore(row);
+  if (!restored.ok()) return restored.status();
+  if (remembered_->is_client(*restored)) return absl::OkStatus();
+  return DecodeRecord(row.substr(row.size() - remembered_->outcome_bytes(*restored))).status();
+}
+
+DigestParts ClusterState::digest_parts() const {
+  DigestParts parts = digests_;
+  parts.vms.Add(CountersOf(*this).bytes());
+  if (raised()) parts.requests.Add(TimeElement(remembered_->now()).bytes());
+  if (level_ >= 2) parts.requests.Add(GenerationElement(generation_).bytes());
+  return parts;
+}
+
+StateDigest ClusterState::placement_digest() const {
+  const DigestParts parts = digest_parts();
+  StateDigest digest = parts.nodes;
+  return digest += parts.vms;
+}
+
+StateDigest ClusterState::ComputeDigestFromScratch() const {
+  StateDigest digest;
+  const Fleet& fleet = ledger_.fleet();
+  for (NodeId id = fleet.FirstNodeAtOrAfter(kNoNode); id != kNoNode;
+       id = fleet.FirstNodeAtOrAfter(NodeId{static_cast<uint32_t>(id) + 1})) {
+    digest.Add(NodeElement(fleet, id).bytes());
+    const ClusterImage::Node& node = nodes_[Fleet::RowOf(id)];
+    if (node.traits == 0) continue;
+    digest.Add(TraitsElement(node.registration, texts_.hash(node.traits)).bytes());
+  }
+  for (const auto& [key, definition] : *definitions_) {
+    digest.Add(DefinitionElement(key, definition));
+  }
+  for (uint32_t slot = vms_.NextTaken(0); slot != VmTable::kNoSlot;
+       slot = vms_.NextTaken(slot + 1)) {
+    AddVmRow(slot, digest);
+  }
+  if (raised()) {
+    digest.Add(TimeElement(remembered_->now()).bytes());
+    remembered_->Freeze().ForEach([&](absl::string_view row) {
+      digest.Add(row);
+      return true;
+    });
+  } else {
+    requests_->ForEach(
+        [&](const RecordedRequest& request) { digest.Add(RequestElement(request).bytes()); });
+  }
+  digest.Add(CountersOf(*this).bytes());
+  if (level_ >= 2) digest.Add(GenerationElement(generation_).bytes());
+  return digest;
+}
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,265 @@
+// Everything that commands change: nodes, VMs, groups, quotas, the requests remembered, and a
+// digest over all of it that is kept up to date at O(1) for each command. What is remembered of
+// requests, and for how long, depends on the group's feature level (raft/core/feature_level.h).
+#ifndef BLIXARD_SCHEDULER_REPLICATED_STORE_CLUSTER_STATE_H_
+#define BLIXARD_SCHEDULER_REPLICATED_STORE_CLUSTER_STATE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "raft/runtime/log_clock.h"
+#include "raft/runtime/remembered_requests.h"
+#include "raft/runtime/sessions/shared_pages.h"
+#include "scheduler/model/names.h"
+#include "scheduler/model/resources.h"
+#include "scheduler/model/scheduler_options.h"
+#include "scheduler/model/types.h"
+#include "scheduler/replicated/format/command.h"
+#include "scheduler/replicated/format/outcome.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/format/request_record.h"
+#include "scheduler/replicated/format/state_digest.h"
+#include "scheduler/replicated/store/change_feed.h"
+#include "scheduler/replicated/store/definitions.h"
+#include "scheduler/replicated/store/request_table.h"
+#include "scheduler/replicated/store/shared_texts.h"
+#include "scheduler/replicated/store/shown_node.h"
+#include "scheduler/replicated/store/spec_cache.h"
+#include "scheduler/replicated/store/vm_key.h"
+#include "scheduler/replicated/store/vm_table.h"
+#include "scheduler/state/ledger.h"
+#include "scheduler/state/slot_set.h"
+#include "scheduler/state/transaction.h"
+
+namespace blixard::scheduler {
+
+// ARCHITECTURE.md lists the feature levels.
+inline constexpr uint32_t kNewestLevel = 2;
+
+// Bounds of the state. They decide outcomes, so they must be the same on every replica.
+struct ClusterLimits {
+  // Of this very number there may be Fleet::kMaxNodes from feature level 1 on.
+  size_t max_nodes = kMaxNodesAtLevel0;
+  size_t max_vms = VmTable::kMaxVms;
+  size_t remembered_requests = kRequestTableBound;  // below level 1; a leader bounds them above it
+};
+
+struct ClusterCounters {
+  VmId next_vm_id{1};
+  RegistrationId last_registration = kNoRegistration;
+  RegistrationId last_known_by_row = kNoRegistration;  // from level 1 on; see ClusterState
+  uint64_t first_request = 0;  // position of the oldest request remembered; below level 1
+  raft::LogTime time{};        // above it
+  uint64_t generation = 0;     // from level 2 on
+};
+
+// The whole state as of one moment, independent of the state it was made from, on any thread. Made
+// in O((VMs + nodes + remembered requests) / 585); what is used on a node follows from its VMs.
+struct ClusterImage {
+  struct Node {
+    NodeId id = kNoNode;
+    TextNumber traits = 0;  // spec_codec.h
+    RegistrationId registration = kNoRegistration;
+    Resources capacity{};
+    InlineName name{};
+  };
+
+  ClusterLimits limits{};
+  ClusterCounters counters{};
+  std::shared_ptr<const Definitions> definitions{};
+  SharedTextsImage texts{};
+  SlotSet node_rows;  // row i is that of NodeId i + 1
+  raft::SharedPages<Node> nodes;
+  VmTableImage vms{};
+  RequestTableImage requests{};                       // below level 1
+  std::optional<raft::RememberedImage> remembered{};  // above it
+  StateDigest digest{};
+  uint32_t level = 0;
+};
+
+// Changed only by applying entries, or built from a snapshot. Not thread-safe.
+class ClusterState {
+ public:
+  explicit ClusterState(const ClusterLimits& limits,
+                        size_t cache_bytes = SchedulerOptions().cache_bytes);
+
+  ClusterState(const ClusterState&) = delete;
+  ClusterState& operator=(const ClusterState&) = delete;
+
+  // Raises the state to feature level 1, for good: what is remembered stays so for as long as
+  // clients that say nothing may repeat it.
+  void Raise();
+  bool raised() const { return remembered_.has_value(); }
+  void RaiseToLevel2();
+  uint32_t level() const { return level_; }
+
+  // See machine/apply_entry.h. The index of the latest entry with a conflict is not replicated.
+  uint64_t generation() const { return generation_; }
+  void set_generation(uint64_t generation) { generation_ = generation; }
+  raft::LogIndex last_conflict() const { return last_conflict_; }
+  void set_last_conflict(raft::LogIndex index) { last_conflict_ = index; }
+
+  // Add a VM with the needs and labels of `texts`, or resize one, exactly as `placement` says. They
+  // return false, with nothing changed, if a group is missing or the node cannot hold that.
+  bool BookVm(const VmKey& key, const NewVm& texts, const VmPlacement& placement);
+  bool RebookVm(const VmKey& key, const KnownVm& vm, const VmPlacement& placement);
+
+  // The time that an entry carries. CHECKs that the state was raised.
+  void AdvanceTo(raft::LogTime time);
+
+  // Is told of every change from now on; may be null. It must outlive this.
+  void SetFeed(ChangeFeed* feed) { feed_ = feed; }
+
+  // What Judge asks.
+  std::optional<Outcome> Recall(const Command& command) const;
+  std::optional<Outcome> FindOutcome(const RequestId& id) const;  // of a request executed
+  std::optional<KnownVm> FindVm(const VmKey& key) const;
+  const Ledger& ledger() const { return ledger_; }
+  size_t vm_count() const { return vms_.size(); }
+  VmId next_vm_id() const { return next_vm_id_; }
+  // Users know a node by the row it stands in if it was registered below level 1, up to here.
+  RegistrationId last_known_by_row() const { return last_known_by_row_; }
+  const ClusterLimits& limits() const { return limits_; }
+  raft::LogTime time() const { return raised() ? remembered_->now() : raft::LogTime{}; }
+  SpecCache& specs() { return specs_; }
+  SharedNeeds NeedsOf(const KnownVm& vm);
+  // The leader's, which stand in the command.
+  static VmDecision DecisionOn(const Command& command, size_t position, const NewVm& /*vm*/,
+                               const Claim& /*claim*/) {
+    return VmDecisions::Get(position, command.decisions);
+  }
+  static NodeReasons ReasonsOf(const Command& command) {
+    return VmDecisions::GetReasons(command.decisions);
+  }
+  // Of a batch that Recall knows: a bit for each VM that got its place.
+  std::string PlacedBefore(const RequestId& id) const;
+
+  // What Execute does. Each CHECKs that Judge would have allowed it, and returns errors where only
+  // trying tells: then nothing has changed.
+  absl::StatusOr<NodeId> AddNode(const NodeSpec& node);
+  NodeId AddNode(absl::string_view name, const Resources& capacity);
+  absl::Status UpdateNode(const NodeSpec& node);
+  void RemoveNode(NodeId node);
+  absl::Status SetGroup(absl::string_view name, absl::string_view rules);  // none: it goes
+  absl::Status SetQuota(absl::string_view tenant, absl::string_view quota);
+  absl::StatusOr<Claim> Resolve(const VmRequest& request) { return ledger_.Resolve(request); }
+  void Drop(const Claim& claim) { ledger_.Drop(claim); }
+  // `placement` but for what the VM gets there.
+  void PutVm(const VmKey& key, const Claim& claim, const NewVm& vm, VmPlacement placement);
+  void RemoveVm(const VmKey& key, const KnownVm& vm);
+  Ledger::Changed ResizeVm(const VmKey& key, const Claim& from, const Claim& to);
+  void RelabelVm(const VmKey& key, absl::string_view labels);
+  // PutVm of one that needs its resources alone.
+  void CreateVm(const VmKey& key, const VmPlacement& placement);
+  void Record(const Command& command, const Outcome& outcome, absl::string_view details = {});
+  void RecordOutcome(const RequestId& id, const Outcome& outcome);  // below level 1
+  // Of a batch that is taken back, as if it had never been.
+  uint64_t MarkChanges() const { return feed_ == nullptr ? 0 : feed_->mark(); }
+  void UndoChanges(uint64_t mark) {
+    if (feed_ != nullptr) feed_->Undo(mark);
+  }
+
+  // The outcome for a request that Recall found to be reused, which names the request that the id
+  // stands for.
+  RecordBytes DescribeReuse(const RequestId& id) const;
+
+  uint32_t SlotOf(const VmKey& key) const;  // or VmTable::kNoSlot
+  const VmTable& vms() const { return vms_; }
+  const SharedTexts& texts() const { return texts_; }
+  const Definitions& definitions() const { return *definitions_; }
+  const RequestTable* requests() const { return requests_.get(); }  // null from level 1 on
+  const std::optional<raft::RememberedRequests>& remembered() const { return remembered_; }
+
+  // Equal states, equal digests; the sum of the parts.
+  StateDigest digest() const { return digest_parts().Sum(); }
+  DigestParts digest_parts() const;
+
+  // Nodes and VMs together, and the third part.
+  StateDigest placement_digest() const;
+  StateDigest requests_digest() const { return digest_parts().requests; }
+
+  // digest(), from the contents instead of the running sums. O(everything); for tests.
+  StateDigest ComputeDigestFromScratch() const;
+
+  // Everything, as of now; see ClusterImage.
+  ClusterImage Freeze();
+
+  // A state that was frozen, piece by piece, on one just constructed: counters first, then
+  // definitions, nodes, VMs and requests, each in the image's order. Each CHECKs what the functions
+  // of Execute check.
+  void RestoreCounters(const ClusterCounters& counters);
+  absl::Status RestoreDefinition(const DefinitionKey& key, absl::string_view definition);
+  absl::Status RestoreNode(const NodeSpec& node, const Fleet::Place& place);
+  // kDataLoss when the VM cannot have been there.
+  absl::Status RestoreVm(uint32_t slot, const VmKey& key, const NewVm& vm,
+                         const VmPlacement& placement);
+  void RestoreOutcome(const RequestId& id, const Outcome& outcome) { RecordOutcome(id, outcome); }
+  absl::Status RestoreRequest(absl::string_view row);  // from level 1 on; kDataLoss
+
+  // What is numbered from now on is far above all so far: for a state that may have gone on after
+  // it was written.
+  void SkipNumbers();
+
+  // Room for `vms` VMs without another allocation.
+  void ReserveVms(size_t vms) { vms_.Reserve(vms); }
+
+ private:
+  // Adds up what is remembered from level 1 on.
+  class RememberedDigest : public raft::RememberedRowWatcher {
+   public:
+    explicit RememberedDigest(StateDigest& digest) : digest_(digest) {}
+    void OnAdded(absl::string_view row) override { digest_.Add(row); }
+    void OnRemoved(absl::string_view row) override { digest_.Remove(row); }
+
+   private:
+    StateDigest& digest_;
+  };
+
+  // Keeps digest and image right while `change` changes what is on the node.
+  template <class Change>
+  auto ChangeOn(NodeId node, const Change& change);
+  void ShowNode(NodeId id);
+  void HideNode(NodeId id);
+  void AddVmRow(uint32_t slot, StateDigest& digest) const;
+  void RemoveVmRow(uint32_t slot);
+  void TellOfNode(StateChange::Kind kind, NodeId id);
+  void TellOfVm(StateChange::Kind kind, const VmKey& key, const VmPlacement& placement);
+  bool Book(const VmKey& key, const NewVm& texts, const VmPlacement& placement);
+  void InsertVm(const VmKey& key, const NewVm& vm, const VmPlacement& placement);
+  void SetPlacement(const VmKey& key, const VmPlacement& placement);
+  void Define(const DefinitionKey& key, absl::string_view definition);
+  std::optional<KnownRequest> FindKnown(const RequestId& id) const;
+  RecordBytes FindRecord(const RequestId& id) const;
+
+  ClusterLimits limits_;
+  Ledger ledger_;
+  Journal journal_{ledger_};
+  uint32_t level_ = 0;
+  uint64_t generation_ = 0;
+  raft::LogIndex last_conflict_;
+  raft::SharedPages<ClusterImage::Node> nodes_;  // what of the ledger a snapshot shows
+  VmTable vms_;
+  SharedTexts texts_;
+  std::shared_ptr<Definitions> definitions_ = std::make_shared<Definitions>();
+  bool definitions_are_shared_ = false;     // with an image
+  std::unique_ptr<RequestTable> requests_;  // below level 1
+  VmId next_vm_id_{1};
+  RegistrationId last_known_by_row_{UINT64_MAX};
+  ChangeFeed* feed_ = nullptr;
+  SpecCache specs_;
+  std::string text_;     // keeps its room
+  DigestParts digests_;  // running sums, without the counters
+  RememberedDigest remembered_digest_{digests_.requests};
+  std::optional<raft::RememberedRequests> remembered_;  // from level 1 on
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_STORE_CLUSTER_STATE_H_

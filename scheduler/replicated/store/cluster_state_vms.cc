@@ -1,0 +1,153 @@
+// The methods of ClusterState that add, change and remove VMs.
+#include <glog/logging.h>
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "scheduler/replicated/store/cluster_state.h"
+#include "scheduler/replicated/store/state_elements.h"
+#include "scheduler/replicated/store/state_rows.h"
+
+namespace blixard::scheduler {
+
+template <class Change>
+auto ClusterState::ChangeOn(NodeId node, const Change& change) {
+  digests_.nodes.Remove(NodeElement(ledger_.fleet(), node).bytes());
+  auto changed = change();
+  digests_.nodes.Add(NodeElement(ledger_.fleet(), node).bytes());
+  return changed;
+}
+
+void ClusterState::AddVmRow(uint32_t slot, StateDigest& digest) const {
+  const Vm& vm = vms_.at(slot);
+  digest.Add(VmElement(slot, vm).bytes());
+  if (HasMore(vm)) digest.Add(MoreOfVmElement(vm, texts_).bytes());
+}
+
+void ClusterState::RemoveVmRow(uint32_t slot) {
+  const Vm& vm = vms_.at(slot);
+  digests_.vms.Remove(VmElement(slot, vm).bytes());
+  if (HasMore(vm)) digests_.vms.Remove(MoreOfVmElement(vm, texts_).bytes());
+}
+
+void ClusterState::PutVm(const VmKey& key, const Claim& claim, const NewVm& vm,
+                         VmPlacement placement) {
+  CHECK_EQ(placement.id, next_vm_id_);
+  const Holding holding = ChangeOn(placement.node, [&] {
+    return vm.runs ? ledger_.Adopt(claim, placement.node) : ledger_.Enter(claim, placement.node);
+  });
+  placement.devices = holding.devices;
+  placement.cells = holding.cells;
+  InsertVm(key, vm, placement);
+}
+
+bool ClusterState::Book(const VmKey& key, const NewVm& texts, const VmPlacement& placement) {
+  const std::optional<DecodedVm> vm = specs_.Decode(placement.resources, texts.needs);
+  if (!vm || vm->config().resources != placement.resources) return false;
+  const absl::StatusOr<Claim> claim = Resolve(vm->For(key.tenant, placement.until));
+  if (!claim.ok()) return false;
+  if (!ledger_.fleet().CanRestore(claim->demand, placement.holding())) {
+    Drop(*claim);
+    return false;
+  }
+  return ChangeOn(placement.node, [&] {
+    ledger_.Restore(*claim, placement.holding());
+    return true;
+  });
+}
+
+bool ClusterState::BookVm(const VmKey& key, const NewVm& texts, const VmPlacement& placement) {
+  if (!Book(key, texts, placement)) return false;
+  InsertVm(key, texts, placement);
+  return true;
+}
+
+bool ClusterState::RebookVm(const VmKey& key, const KnownVm& vm, const VmPlacement& placement) {
+  if (placement == vm) return true;
+  const DecodedVm before(vm.resources, NeedsOf(vm));
+  const DecodedVm after(placement.resources, before.needs());
+  const bool is_booked = ChangeOn(vm.node, [&] {
+    Transaction transaction(journal_);
+    transaction.Release(Resolve(before.For(key.tenant, vm.until)).value(), vm.holding());
+    const Claim claim = Resolve(after.For(key.tenant, placement.until)).value();
+    if (!ledger_.fleet().CanRestore(claim.demand, placement.holding())) return false;
+    transaction.Allocate(claim, placement.holding());
+    transaction.Commit();
+    return true;
+  });
+  if (is_booked) SetPlacement(key, placement);
+  return is_booked;
+}
+
+void ClusterState::InsertVm(const VmKey& key, const NewVm& vm, const VmPlacement& placement) {
+  const VmTexts texts = {.tenant = texts_.Hold(key.tenant),
+                         .needs = texts_.Hold(vm.needs),
+                         .labels = texts_.Hold(vm.labels)};
+  AddVmRow(vms_.Insert(key.name, placement, texts), digests_.vms);
+  next_vm_id_ = VmId{static_cast<uint64_t>(placement.id) + 1};
+  TellOfVm(StateChange::Kind::kVm, key, placement);
+}
+
+void ClusterState::RemoveVm(const VmKey& key, const KnownVm& vm) {
+  const VmPlacement& placement = vm;
+  const DecodedVm decoded(vm.resources, NeedsOf(vm));
+  const Claim claim = Resolve(decoded.For(key.tenant)).value();
+  const uint32_t slot = SlotOf(key);
+  CHECK(slot != VmTable::kNoSlot && vms_.at(slot).placement == placement) << "VM " << key.name;
+  TellOfVm(StateChange::Kind::kVmGone, key, placement);
+  RemoveVmRow(slot);
+  const VmTexts texts = vms_.at(slot).texts;
+  vms_.Erase(slot);
+  ChangeOn(placement.node, [&] {
+    ledger_.Leave(claim, placement.holding());
+    return 0;
+  });
+  for (const TextNumber text : {texts.tenant, texts.needs, texts.labels}) texts_.Release(text);
+}
+
+Ledger::Changed ClusterState::ResizeVm(const VmKey& key, const Claim& from, const Claim& to) {
+  const uint32_t slot = SlotOf(key);
+  CHECK(slot != VmTable::kNoSlot) << "VM " << key.name;
+  VmPlacement placement = vms_.at(slot).placement;
+  const Ledger::Changed changed =
+      ChangeOn(placement.node, [&] { return ledger_.Change(from, placement.holding(), to); });
+  if (!changed.ok()) return changed;
+  placement.resources = to.demand.resources;
+  placement.devices = changed.holding.devices;
+  placement.cells = changed.holding.cells;
+  SetPlacement(key, placement);
+  return changed;
+}
+
+void ClusterState::SetPlacement(const VmKey& key, const VmPlacement& placement) {
+  const uint32_t slot = SlotOf(key);
+  RemoveVmRow(slot);
+  VmTexts texts = vms_.at(slot).texts;
+  texts_.Read(texts.needs, text_);
+  if (!text_.empty()) SetEncodedResources(placement.resources, text_);
+  texts_.Release(std::exchange(texts.needs, texts_.Hold(text_)));
+  vms_.Change(slot, placement, texts);
+  AddVmRow(slot, digests_.vms);
+  TellOfVm(StateChange::Kind::kVm, key, placement);
+}
+
+void ClusterState::RelabelVm(const VmKey& key, absl::string_view labels) {
+  const uint32_t slot = SlotOf(key);
+  CHECK(slot != VmTable::kNoSlot) << "VM " << key.name;
+  RemoveVmRow(slot);
+  VmTexts texts = vms_.at(slot).texts;
+  texts_.Release(std::exchange(texts.labels, texts_.Hold(labels)));
+  vms_.Change(slot, vms_.at(slot).placement, texts);
+  AddVmRow(slot, digests_.vms);
+  TellOfVm(StateChange::Kind::kVm, key, vms_.at(slot).placement);
+}
+
+void ClusterState::CreateVm(const VmKey& key, const VmPlacement& placement) {
+  const VmSpec vm = {.resources = placement.resources};
+  PutVm(key, Resolve({.vm = vm, .tenant = key.tenant}).value(), {}, placement);
+}
+
+}  // namespace blixard::scheduler

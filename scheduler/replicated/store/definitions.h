@@ -1,0 +1,32 @@
+// Groups and quotas as the replicated state keeps them.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_STORE_DEFINITIONS_H_
+#define BLIXARD_SCHEDULER_REPLICATED_STORE_DEFINITIONS_H_
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "scheduler/state/ledger.h"
+
+namespace blixard::scheduler {
+
+// Groups and quotas as they were given (spec_codec.h), by kind and name.
+enum class DefinitionKind : uint8_t { kGroup = 1, kQuota = 2 };
+struct DefinitionKey {
+  DefinitionKind kind = DefinitionKind::kGroup;
+  std::string name{};
+
+  friend auto operator<=>(const DefinitionKey&, const DefinitionKey&) = default;
+};
+using Definitions = std::map<DefinitionKey, std::string>;
+
+// Each decodes a definition and applies it to the ledger. An empty one removes the group or quota.
+absl::Status SetEncodedGroup(Ledger& ledger, absl::string_view name, absl::string_view rules);
+absl::Status SetEncodedQuota(Ledger& ledger, absl::string_view tenant, absl::string_view quota);
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_STORE_DEFINITIONS_H_

@@ -1,0 +1,45 @@
+// Checks the leader's decisions, which replicas book without checking any rule.
+#ifndef BLIXARD_TESTS_SCHEDULER_SIMULATION_RULE_CHECKER_H_
+#define BLIXARD_TESTS_SCHEDULER_SIMULATION_RULE_CHECKER_H_
+
+#include <cstddef>
+#include <map>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "scheduler/replicated/format/records.pb.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/store/cluster_state.h"
+
+namespace blixard::scheduler {
+
+// A naive model that recounts all VMs for every check. It shares no rule with the scheduler.
+class RuleChecker {
+ public:
+  explicit RuleChecker(const ClusterState& state);
+
+  // Follows an entry of feature level 2. CHECKs that no placement or resize breaks capacity, NUMA
+  // cells, GPUs, a quota or a group rule. Returns how many it checked.
+  size_t Follow(absl::string_view entry);
+
+ private:
+  struct ModelVm {
+    std::string tenant;
+    VmNeeds needs;
+    VmPlacement placement;
+  };
+
+  size_t Follow(const stored::Decision& decision);
+  void CheckNode(const ModelVm& vm) const;
+  void CheckQuota(const ModelVm& vm) const;
+  void CheckRule(const ModelVm& vm, const std::string& group, const GroupRule& rule) const;
+  void Check(const ModelVm& vm) const;  // it is already in vms_
+
+  std::map<NodeId, NodeSpec> nodes_;
+  std::map<VmId, ModelVm> vms_;
+  Definitions definitions_;
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_TESTS_SCHEDULER_SIMULATION_RULE_CHECKER_H_
