@@ -53,14 +53,17 @@ Key KeyOf(const Fleet& fleet, size_t row, const NodeBounds& node) {
   append(std::bit_width(node.model_bits), 6);
   append(room.promised[2] > 0, 1);
   append(static_cast<uint64_t>(node.most(Most::kWholeGpus)), 5);
+  append(static_cast<uint64_t>(node.most(Most::kGpuShare)) * 7 / kWholeDevice, 3);
+  append(static_cast<uint64_t>(std::max(node.least(Least::kFreeGpuFraction), 0.0F) * 7), 3);
   append(room.crowd(), 3);
   uint64_t curve = 0;
-  for (const int32_t free : room.free) curve = curve << 1 | Dilate(Logarithm(free, 14));
+  for (const int32_t free : room.free) curve = curve << 1 | Dilate(Logarithm(free, 16));
   // The node's size matters less than its rough free amounts, and more than the exact ones.
-  append(curve >> 21, 21);
+  append(curve >> 27, 21);
   append(Logarithm(room.promised[0], 6), 6);
-  append(curve % (1 << 21), 21);
-  return {high, HashState(room, fleet.parts(row)) << NodeTree::kRowBits | row};
+  append(curve >> 12 & 0x7fff, 15);
+  const uint64_t hash = HashState(room, fleet.parts(row)) >> 32;
+  return {high, curve << 52 | hash << NodeTree::kRowBits | row};
 }
 
 uint32_t RowOf(const Key& key) {
@@ -221,11 +224,23 @@ void NodeTree::PrefetchPath(uint32_t branch) {
 // Returns whether the bounds have changed.
 bool NodeTree::Refit(uint32_t branch) {
   using Words = std::array<uint64_t, sizeof(NodeBounds) / 8>;
-  bounds_[branch].children = links(branch);
-  bounds_[branch].is_uniform = branches_[branch / 2].shared_bits >= kKeyBits - kRowBits;
-  const NodeBounds both = NodeBounds::Union(bounds(links(branch)[0]), bounds(links(branch)[1]));
-  return std::bit_cast<Words>(std::exchange(bounds_[branch].bounds, both)) !=
-         std::bit_cast<Words>(both);
+  const auto [left, right] = links(branch);
+  AlignedBounds& vertex = bounds_[branch];
+  vertex.children = {left, right};
+  // Comparing the free amounts keeps feasibility exact even if two states have the same hash.
+  const auto& free = bounds(left).maxima;
+  const bool is_uniform =
+      branches_[branch / 2].shared_bits >= kKeyBits - kRowBits && IsUniform(left) &&
+      IsUniform(right) &&
+      std::equal(free.begin(), free.begin() + kDimensions.size(), bounds(right).maxima.begin());
+  const NodeBounds both = NodeBounds::Union(bounds(left), bounds(right));
+  uint64_t changes = vertex.is_uniform != is_uniform;
+  const auto before = std::bit_cast<Words>(vertex.bounds);
+  const auto after = std::bit_cast<Words>(both);
+  for (size_t i = 0; i < before.size(); ++i) changes |= before[i] ^ after[i];
+  vertex.bounds = both;
+  vertex.is_uniform = is_uniform;
+  return changes != 0;
 }
 
 void NodeTree::RefitPath(uint32_t branch) {

@@ -47,7 +47,7 @@ class NodeTree {
     return bounds_[branch].children;
   }
   // Whether the nodes below are identical, apart from their labels and end times.
-  bool IsUniform(uint32_t branch) const { return bounds_[branch].is_uniform; }
+  bool IsUniform(uint32_t vertex) const { return bounds_[vertex].is_uniform; }
 
   // The lowest row of a uniform subtree that is at least `from`. There must be one.
   size_t FindRow(uint32_t vertex, size_t from) const;
@@ -78,7 +78,7 @@ class NodeTree {
     NodeBounds bounds;
     // Copied from the Branch by Refit, which saves searches a cache miss.
     std::array<uint32_t, 2> children{};
-    bool is_uniform = false;
+    bool is_uniform = true;
   };
   static_assert(kBytesPerRow == 2 * sizeof(AlignedBounds) + sizeof(Branch) + sizeof(Leaf));
 

@@ -11,14 +11,20 @@
 
 namespace blixard::scheduler {
 
-// Best fit, or worst fit with a negative weight.
+// Best fit, or worst fit with a negative weight. The variants are separate terms, because g++ does
+// not vectorize a loop with these branches.
+enum class Fit : uint8_t { kBest, kWorst };
+template <Fit kFit, size_t kResources>
 struct FreeCapacity {
   static constexpr absl::string_view kName = "free capacity";
   static constexpr float kMemoryAndDiskWeight = 0.25;  // vCPUs usually run out first
 
-  static bool Applies(const ScoreInput& in) { return in.weights.left != 0; }
+  static bool Applies(const ScoreInput& in) {
+    return (kFit == Fit::kBest ? in.weights.left > 0 : in.weights.left < 0) &&
+           in.fleet_has_disks == (kResources == 3);
+  }
   [[gnu::always_inline]] static float Of(const ScoreInput& in, const auto& node) {
-    const float disk = in.fleet_has_disks ? Left(in, node, 2) : 0;
+    const float disk = kResources == 3 ? Left(in, node, 2) : 0;
     return in.weights.left *
            (Left(in, node, 0) + kMemoryAndDiskWeight * (Left(in, node, 1) + disk));
   }
@@ -26,7 +32,7 @@ struct FreeCapacity {
  private:
   [[gnu::always_inline]] static float Left(const ScoreInput& in, const auto& node,
                                            size_t dimension) {
-    return in.weights.left > 0 ? LeastLeft(in, node, dimension) : MostLeft(in, node, dimension);
+    return kFit == Fit::kBest ? LeastLeft(in, node, dimension) : MostLeft(in, node, dimension);
   }
 };
 

@@ -28,8 +28,10 @@ struct TermList {
   }
 };
 
-using BaseScore = TermList<FreeCapacity, LowVmCount, Imbalance, UnneededDisk, UnneededGpus,
-                           StrandedGpus, ScarceGpuModel, Cost, Lifetime>;
+using BaseScore =
+    TermList<FreeCapacity<Fit::kBest, 2>, FreeCapacity<Fit::kBest, 3>, FreeCapacity<Fit::kWorst, 2>,
+             FreeCapacity<Fit::kWorst, 3>, LowVmCount, Imbalance, UnneededDisk, UnneededGpus,
+             StrandedGpus, ScarceGpuModel, Cost, Lifetime>;
 
 // Whether the base score can differ within a uniform subtree of the NodeTree.
 inline bool VariesAmongIdenticalNodes(const ScoreInput& in) {

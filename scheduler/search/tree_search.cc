@@ -12,6 +12,11 @@
 namespace blixard::scheduler {
 namespace {
 
+// What leaving a whole node more free adds to the base score, roughly.
+float FitWeight(const ScoreInput& in) {
+  return in.weights.left + in.weights.uneven / 16 + (in.gpus > 0 ? in.weights.starved : 0);
+}
+
 // Expands subtrees in the order of a lower bound on their base score, so candidates appear from the
 // best to the worst. Identical nodes yield one candidate, the lowest eligible row.
 class TreeSearch {
@@ -20,12 +25,23 @@ class TreeSearch {
       : query_(query),
         tree_(query.engine().index.tree()),
         set_(set),
-        first_row_(set.FindFirst(0)),
+
         merges_identical_(!VariesAmongIdenticalNodes(query.input())),
         shortlist_size_(ShortlistSize(query.input())) {
-    size_t words = set.words.size();
-    while (set.words[words - 1] == 0) --words;
-    end_row_ = words * kBlockRows;
+    // Zones and racks tend to be contiguous, so the range of the set rules out many subtrees.
+    constexpr size_t kStride = 16;
+    const auto is_empty = [&](size_t word) {
+      uint64_t any = 0;
+      for (size_t i = 0; i < kStride; ++i) any |= set.words.data()[word + i];
+      return any == 0;
+    };
+    size_t begin = 0;
+    size_t end = set.words.size();
+    while (begin + kStride <= end && is_empty(begin)) begin += kStride;
+    while (begin + kStride <= end && is_empty(end - kStride)) end -= kStride;
+    while (set.words[end - 1] == 0) --end;
+    first_row_ = set.FindFirst(begin * kBlockRows);
+    end_row_ = end * kBlockRows;
   }
 
   std::optional<Candidate> Run() {
@@ -74,7 +90,7 @@ class TreeSearch {
       return {};
     }
 
-    const float bound = query_.Base(bounds);
+    const float bound = BaseScore::Sum(input_, bounds);
     const auto bits = std::bit_cast<uint32_t>(bound);
     const uint64_t ordered = bound < 0 ? ~bits : bits | 0x8000'0000;
     return {.order = ordered << 32 | bounds.first_row, .vertex = vertex, .bound = bound};
@@ -117,7 +133,8 @@ class TreeSearch {
   void RankIdentical(uint32_t vertex, float base) {
     const NodeBounds& bounds = tree_.bounds(vertex);
     for (size_t row = bounds.first_row; visits_ < max_visits_; visits_ += 2) {
-      size_t from = set_.FindFirst(std::max(row, first_row_), bounds.last_row);
+      size_t from =
+          set_.FindFirst(std::max(row, first_row_), std::min<size_t>(bounds.last_row, end_row_));
       if (from == row && PassesPerNodeChecks(query_, row)) {
         const float custom = query_.Custom(row);
         best_.KeepBetter({base + custom + query_.Fragmentation(row, bounds), row});
@@ -131,16 +148,21 @@ class TreeSearch {
   }
 
   const Query& query_;
+  const ScoreInput input_ = query_.input();
   const NodeTree& tree_;
   const NodeSet& set_;
-  const size_t first_row_;
+  size_t first_row_ = 0;
   size_t end_row_ = 0;
   const bool merges_identical_;
   const size_t shortlist_size_;
   // With a shortlist, the search keeps descending unless another subtree is better by this much.
   // Proving that no node is a slightly tighter fit would take most of the time.
-  const float tolerance_ = shortlist_size_ > 1 ? kFitTolerance* query_.input().weights.left : 0;
-  const size_t max_visits_ = 128 + kVisitsPerCandidate * shortlist_size_ + set_.words.size() / 4;
+  const float tolerance_ = shortlist_size_ > 1 ? kFitTolerance* FitWeight(query_.input()) : 0;
+  // About the cost of a scan. An exact search gets more, because it must also rule out all other
+  // nodes.
+  const size_t max_visits_ = kVisitsPerCandidate * shortlist_size_ +
+                             (shortlist_size_ > 1 ? 128 : 512) +
+                             query_.engine().ledger.fleet().rows() / 256;
   // A binary heap. Each visit adds at most one entry.
   Entry* const queue_ = AllocateArray<Entry>(query_.engine().scratch, max_visits_ + 2).data();
   size_t queued_ = 0;
