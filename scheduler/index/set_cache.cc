@@ -155,7 +155,12 @@ Bitmap SetCache::Select(absl::string_view label, absl::Span<const std::string> v
   };
   current_ = Get(key_, [&](Entry& entry) {
     if (entry.words.empty() || fleet.spec_log().IsOverrun(entry.spec_changes_seen, words_ + 16)) {
-      build(GetPartition(label)->partition, entry.words);
+      // Requests can name any number of unknown keys, so those must not cost a pass over the nodes.
+      if (label.empty() || fleet.profiles().HasLabel(label)) {
+        build(GetPartition(label)->partition, entry.words);
+      } else {
+        build({}, entry.words);
+      }
       entry.spec_changes_seen = fleet.spec_log().end();
     }
     fleet.spec_log().Replay(entry.spec_changes_seen, fleet.rows(), [&](size_t row) {

@@ -17,6 +17,50 @@ float FitWeight(const ScoreInput& in) {
   return in.weights.left + in.weights.uneven / 16 + (in.gpus > 0 ? in.weights.starved : 0);
 }
 
+// A subtree in the queue. The default is the worst entry and stands for none.
+struct Entry {
+  uint64_t order = UINT64_MAX;  // the bound as an ordered integer, then the first row
+  uint32_t vertex = NodeTree::kNone;
+  float bound = kInfeasible;
+
+  // Reversed, because std::push_heap puts the greatest element on top.
+  bool operator<(const Entry& other) const { return order > other.order; }
+};
+
+// A binary heap in an array that is large enough.
+class Queue {
+ public:
+  explicit Queue(absl::Span<Entry> storage) : heap_(storage.data()) {}
+
+  float best_bound() const { return size_ > 0 ? heap_[0].bound : kInfeasible; }
+
+  void Push(const Entry& entry) {
+    if (entry.vertex == NodeTree::kNone) return;
+    heap_[size_++] = entry;
+    std::push_heap(heap_, heap_ + size_);
+  }
+
+  // Adds `entry` to the queue and takes the best one out.
+  Entry Exchange(const Entry& entry) {
+    if (size_ == 0 || entry.order < heap_[0].order) return entry;
+    if (entry.vertex != NodeTree::kNone) heap_[size_++] = entry;
+    const Entry best = heap_[0];
+    const Entry moved = heap_[--size_];
+    size_t hole = 0;
+    for (size_t child = 1; child < size_; child = 2 * hole + 1) {
+      child += child + 1 < size_ && heap_[child + 1].order < heap_[child].order;
+      if (moved.order <= heap_[child].order) break;
+      heap_[std::exchange(hole, child)] = heap_[child];
+    }
+    heap_[hole] = moved;
+    return best;
+  }
+
+ private:
+  Entry* const heap_;
+  size_t size_ = 0;
+};
+
 // Expands subtrees in the order of a lower bound on their base score, so candidates appear from the
 // best to the worst. Identical nodes yield one candidate, the lowest eligible row.
 class TreeSearch {
@@ -25,7 +69,6 @@ class TreeSearch {
       : query_(query),
         tree_(query.engine().index.tree()),
         set_(set),
-
         merges_identical_(!VariesAmongIdenticalNodes(query.input())),
         shortlist_size_(ShortlistSize(query.input())) {
     // Zones and racks tend to be contiguous, so the range of the set rules out many subtrees.
@@ -58,7 +101,7 @@ class TreeSearch {
       if (++visits_ >= max_visits_) break;
       if (NodeTree::IsLeaf(vertex) || (merges_identical_ && tree_.IsUniform(vertex))) {
         RankIdentical(vertex, next.bound);
-        next = Exchange({});
+        next = queue_.Exchange({});
       } else {
         next = Expand(vertex);
       }
@@ -71,16 +114,6 @@ class TreeSearch {
  private:
   static constexpr size_t kVisitsPerCandidate = 6;
   static constexpr float kFitTolerance = 0.05F;  // as a fraction of a node
-
-  // A subtree in the queue. The default is the worst entry and stands for none.
-  struct Entry {
-    uint64_t order = UINT64_MAX;  // the bound as an ordered integer, then the first row
-    uint32_t vertex = NodeTree::kNone;
-    float bound = kInfeasible;
-
-    // Reversed, because std::push_heap puts the greatest element on top.
-    bool operator<(const Entry& other) const { return order > other.order; }
-  };
 
   [[gnu::always_inline]] Entry Bound(uint32_t vertex) const {
     const NodeBounds& bounds = tree_.bounds(vertex);
@@ -101,31 +134,8 @@ class TreeSearch {
     Entry better = Bound(tree_.children(branch)[0]);
     Entry worse = Bound(tree_.children(branch)[1]);
     if (worse.order < better.order) std::swap(better, worse);
-    Push(worse);
-    if (queued_ > 0 && better.bound < queue_[0].bound + tolerance_) return better;
-    return Exchange(better);
-  }
-
-  void Push(const Entry& entry) {
-    if (entry.vertex == NodeTree::kNone) return;
-    queue_[queued_++] = entry;
-    std::push_heap(queue_, queue_ + queued_);
-  }
-
-  // Adds `entry` to the queue and takes the best one out.
-  Entry Exchange(const Entry& entry) {
-    if (queued_ == 0 || entry.order < queue_[0].order) return entry;
-    if (entry.vertex != NodeTree::kNone) queue_[queued_++] = entry;
-    const Entry best = queue_[0];
-    const Entry moved = queue_[--queued_];
-    size_t hole = 0;
-    for (size_t child = 1; child < queued_; child = 2 * hole + 1) {
-      child += child + 1 < queued_ && queue_[child + 1].order < queue_[child].order;
-      if (moved.order <= queue_[child].order) break;
-      queue_[std::exchange(hole, child)] = queue_[child];
-    }
-    queue_[hole] = moved;
-    return best;
+    queue_.Push(worse);
+    return better.bound < queue_.best_bound() + tolerance_ ? better : queue_.Exchange(better);
   }
 
   // Intersects a uniform subtree with the set in row order, skipping ahead in both, until no later
@@ -157,15 +167,14 @@ class TreeSearch {
   const size_t shortlist_size_;
   // With a shortlist, the search keeps descending unless another subtree is better by this much.
   // Proving that no node is a slightly tighter fit would take most of the time.
-  const float tolerance_ = shortlist_size_ > 1 ? kFitTolerance* FitWeight(query_.input()) : 0;
+  const float tolerance_ = shortlist_size_ > 1 ? FitWeight(input_) * kFitTolerance : 0;
   // About the cost of a scan. An exact search gets more, because it must also rule out all other
   // nodes.
   const size_t max_visits_ = kVisitsPerCandidate * shortlist_size_ +
                              (shortlist_size_ > 1 ? 128 : 512) +
                              query_.engine().ledger.fleet().rows() / 256;
-  // A binary heap. Each visit adds at most one entry.
-  Entry* const queue_ = AllocateArray<Entry>(query_.engine().scratch, max_visits_ + 2).data();
-  size_t queued_ = 0;
+  // Each visit adds at most one entry.
+  Queue queue_{AllocateArray<Entry>(query_.engine().scratch, max_visits_ + 2)};
   size_t visits_ = 0;
   size_t ranked_ = 0;
   Candidate best_;

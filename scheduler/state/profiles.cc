@@ -47,6 +47,10 @@ uint32_t ProfileTable::Hold(Profile profile) {
   if (number == PositionIndex::kNotFound) {
     number = numbers_.TakeLowest();
     tainted_ += !profile.taints.empty();
+    for (const Label& label : profile.labels) {
+      const PooledName key(label.key);
+      ++keys_.try_emplace(key.view(), KeyUse{.key = key}).first->second.sets;
+    }
     if (number >= rows_.size()) rows_.resize(number + 1);
     rows_[number] = {.profile = std::make_shared<const Profile>(std::move(profile)),
                      .version = ++changes_,
@@ -64,6 +68,10 @@ void ProfileTable::Release(uint32_t number) {
   by_content_.Erase({.hash = rows_[number].hash, .position = number});
   numbers_.Release(number);
   tainted_ -= !at(number).taints.empty();
+  for (const Label& label : at(number).labels) {
+    const auto use = keys_.find(label.key);
+    if (--use->second.sets == 0) keys_.erase(use);
+  }
   ++changes_;
   rows_[number].profile = nullptr;
 }

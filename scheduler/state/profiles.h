@@ -8,7 +8,11 @@
 #include <memory>
 #include <vector>
 
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "memory_optimization/flat_map.h"
 #include "scheduler/model/labels.h"
+#include "scheduler/state/pooled_name.h"
 #include "scheduler/state/position_index.h"
 #include "scheduler/state/slot_set.h"
 
@@ -45,7 +49,8 @@ class ProfileTable {
   uint64_t version(uint32_t number) const { return rows_[number].version; }
   uint64_t changes() const { return changes_; }  // sets that came or went
 
-  bool has_taints() const { return tainted_ > 0; }  // any set
+  bool has_taints() const { return tainted_ > 0; }                            // any set
+  bool HasLabel(absl::string_view key) const { return keys_.contains(key); }  // any set
 
  private:
   struct Row {
@@ -60,6 +65,11 @@ class ProfileTable {
   PositionIndex by_content_;
   uint64_t changes_ = 0;
   size_t tainted_ = 0;
+  struct KeyUse {
+    PooledName key;
+    size_t sets = 0;
+  };
+  memory::FlatMap<absl::string_view, KeyUse> keys_;  // keys point to KeyUse::key
 };
 
 }  // namespace blixard::scheduler

@@ -64,9 +64,9 @@ class FaultyStateMachine final : public scheduler::PlacementStateMachine {
     extra.set_code(static_cast<uint32_t>(scheduler::OutcomeCode::kOk));
     extra.set_client_id(1);
     extra.set_sequence(1);
-    extra.set_name(kExtraVm);
+    extra.set_name(std::string(kExtraVm));
     scheduler::stored::Vm& vm = *extra.add_added_vms();
-    vm.set_name(kExtraVm);
+    vm.set_name(std::string(kExtraVm));
     vm.set_node(1);
     vm.set_node_registration(1);
     vm.set_vcpu_milli(1);

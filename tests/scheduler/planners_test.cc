@@ -100,6 +100,15 @@ TEST(PlannersTest, AnExhaustedBudgetIsNotReportedAsNoFit) {
   EXPECT_TRUE(scheduler.Place(batch[0]).ok());
 }
 
+TEST(PlannersTest, UnknownLabelKeysCostNoPassOverTheNodes) {
+  Scheduler scheduler(SchedulerOptions{.work_per_request = 3000});
+  RandomCluster(1).Populate(scheduler, 1000);
+  std::vector<PlaceRequest> batch(10, {.vm = {.resources = {1, 1}}});
+  for (size_t i = 0; i < batch.size(); ++i)
+    batch[i].vm.required = {{absl::StrCat("key", i), LabelOperator::kExists}};
+  EXPECT_TRUE(absl::IsResourceExhausted(scheduler.PlaceMany(batch)->back().status()));
+}
+
 TEST(PlannersTest, AnAffinityGroupStartsInTheDomainWithTheMostRoom) {
   Scheduler scheduler;
   for (const char* name : {"a", "b"}) {

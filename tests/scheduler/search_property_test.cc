@@ -167,6 +167,35 @@ TEST(SearchPropertyTest, CustomScoresAndFiltersAreExact) {
   });
 }
 
+// Dense and sparse ranges of rows, in a fleet that is large enough for the scan to be chosen.
+TEST(SearchPropertyTest, FindsTheBestOfAnyRangeOfALargeFleet) {
+  constexpr uint32_t kNodes = 6000;
+  RandomCluster random(1);
+  Scheduler scheduler;
+  for (uint32_t i = 0; i < kNodes; ++i) {
+    const std::string name = absl::StrCat(i);
+    ASSERT_TRUE(
+        scheduler
+            .AddNode(
+                {.name = name, .capacity = {8U << random.Below(3), 64}, .labels = {{"row", name}}})
+            .ok());
+  }
+  for (int step = 0; step < 200; ++step) {
+    const uint32_t first = random.Below(kNodes - 10);
+    const PlaceRequest request = {
+        .vm = {.resources = {1 + random.Below(8), 1},
+               .required = {{"row", LabelOperator::kGreater, {absl::StrCat(first)}},
+                            {"row",
+                             LabelOperator::kLess,
+                             {absl::StrCat(first + (10U << random.Below(9)))}}},
+               .policy = step % 2 == 0 ? "least_available" : "most_available"}};
+    const auto best = scheduler.BestNodes(request, 2).value();
+    ASSERT_LT(std::pair(best.at(0).score, best[0].node), std::pair(best.at(1).score, best[1].node))
+        << step;
+    ASSERT_EQ(scheduler.Place(request)->node(), best[0].node) << step;
+  }
+}
+
 TEST(SearchPropertyTest, TheIndexRecoversFromAnOverrunChangeLog) {
   Scheduler scheduler;
   for (int i = 0; i < 40; ++i) {

@@ -1,5 +1,4 @@
 // A request as the deduplication table and the entries of feature levels 0 and 1 see it.
-
 #ifndef BLIXARD_SCHEDULER_REPLICATED_FORMAT_COMMAND_H_
 #define BLIXARD_SCHEDULER_REPLICATED_FORMAT_COMMAND_H_
 

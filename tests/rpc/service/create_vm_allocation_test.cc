@@ -143,12 +143,15 @@ class CreateVmAllocationTest : public ServiceCluster {
     WarmUp(client);
     Round best = RunRound(client, kInFlight);
     int rounds = 1;
+    uint64_t total = best.elsewhere;
     for (; rounds < kMaxRounds && best.elsewhere > 0; ++rounds) {
       Round round = RunRound(client, kInFlight);
+      total += round.elsewhere;
       if (round.elsewhere < best.elsewhere) best = std::move(round);
     }
     std::cout << "best of " << rounds << " rounds of " << kCalls << " calls: " << best.in_openssl
-              << " allocations in OpenSSL, " << best.elsewhere << " elsewhere\n";
+              << " allocations in OpenSSL, " << best.elsewhere << " elsewhere; " << total
+              << " elsewhere in all rounds\n";
     return best;
   }
 
