@@ -52,6 +52,15 @@ class SecondThread {
   std::thread thread_;
 };
 
+// Null if the run succeeded. Google Benchmark 1.8 renamed the fields.
+const std::string* ErrorOf(const auto& run) {
+  if constexpr (requires { run.skipped; }) {
+    return run.skipped ? &run.skip_message : nullptr;
+  } else {
+    return run.error_occurred ? &run.error_message : nullptr;
+  }
+}
+
 // Figures of all repetitions, by "benchmark" (time) and "benchmark#counter".
 class Figures : public benchmark::BenchmarkReporter {
  public:
@@ -76,8 +85,8 @@ class Figures : public benchmark::BenchmarkReporter {
   void Add(const Run& run) {
     if (run.run_type != Run::RT_Iteration) return;
     const std::string name = run.benchmark_name();
-    if (run.error_occurred) {
-      errors_.push_back(name + ": " + run.error_message);
+    if (const std::string* error = ErrorOf(run)) {
+      errors_.push_back(name + ": " + *error);
       return;
     }
     const double nanoseconds =

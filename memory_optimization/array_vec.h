@@ -2,6 +2,12 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_ARRAY_VEC_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_ARRAY_VEC_H_
 
+// Newer versions of Boost throw their own bad_alloc without this. A program that includes
+// Boost.Container elsewhere must define it there too.
+#ifndef BOOST_CONTAINER_USE_STD_EXCEPTIONS
+#define BOOST_CONTAINER_USE_STD_EXCEPTIONS
+#endif
+
 #include <boost/container/static_vector.hpp>
 #include <cstddef>
 #include <utility>

@@ -3,10 +3,13 @@
 #include <signal.h>
 #include <uv.h>
 
+// Newer versions of raft.h define types inside their static assertions, which only C allows.
+#define static_assert(...) static_assert(true)
 extern "C" {
 #include <raft.h>
 #include <raft/uv.h>
 }
+#undef static_assert
 
 #include <algorithm>
 #include <cstdio>

@@ -14,6 +14,8 @@ expect() {
   shift 2
   said=$(timeout 20 "$daemon" "$@" 2>&1)
   status=$?
+  # Newer versions of CLI11 write a range as [1 - 2].
+  said=$(sed -E 's/range \[([0-9]+) - ([0-9]+)\]/range \1 to \2/' <<<"$said")
   if [ "$status" -ne "$code" ] || ! grep -qF -- "$text" <<<"$said"; then
     echo "FAILED: blixardd $*: want exit code $code and \"$text\", got $status and: $said"
     failures=$((failures + 1))
