@@ -3,6 +3,8 @@
 #include <glog/logging.h>
 // Names are short: a call would take longer than the hash.
 #define XXH_INLINE_ALL
+// The inputs are short, so a call into the library costs as much as the hash.
+#define XXH_INLINE_ALL
 #include <xxhash.h>
 
 #include <algorithm>

@@ -26,7 +26,9 @@ void VmConfig::Reset() noexcept {
   lifetime_s = 0;
   Resize(labels, 0);
   Resize(groups, 0);
-  SetSpec({});
+  resources = spec.resources = {};
+  const VmSpec unconstrained;
+  if (spec != unconstrained) SetSpec(unconstrained);
 }
 
 memory::Pooled<VmConfig> internal::AcquireScratchVmConfig() {

@@ -25,7 +25,7 @@ void FindNearest(const Engine& engine, const NodeSet& too_full, const Resources&
 
 }  // namespace
 
-Refusal CountReasons(Engine& engine, const Claim& claim) {
+Refusal CountReasons(Engine& engine, const Claim& claim, Nearest nearest) {
   const Query query(engine, claim);
   Refusal refusal = {.nodes = static_cast<uint32_t>(engine.ledger.fleet().size())};
   const auto count = [&](Misfit reason, size_t nodes) {
@@ -45,7 +45,7 @@ Refusal CountReasons(Engine& engine, const Claim& claim) {
     engine.work += left.words.size() / 32;
   }
   count(Misfit::kNone, left.count);
-  if (after_capacity.count < before_capacity.count) {
+  if (nearest == Nearest::kFind && after_capacity.count < before_capacity.count) {
     FindNearest(engine, Subtract(before_capacity, after_capacity.words, engine.scratch),
                 claim.demand.resources, refusal);
     engine.work += left.words.size() / 2;

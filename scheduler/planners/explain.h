@@ -13,8 +13,10 @@
 
 namespace blixard::scheduler {
 
-// Counts every node under the first reason that rejects it. Exact.
-Refusal CountReasons(Engine& engine, const Claim& claim);
+// Counts every node under the first reason that rejects it. Exact. Finding the node that is closest
+// to fitting costs more than the counts.
+enum class Nearest : uint8_t { kFind, kSkip };
+Refusal CountReasons(Engine& engine, const Claim& claim, Nearest nearest = Nearest::kFind);
 
 Misfit MostCommonReason(const Refusal& refusal);
 

@@ -49,8 +49,11 @@ class LoggedBatch final : public Batch {
     if (decision.is_placed()) return Add(transaction, vm.claim, decision.holding);
     has_deferred_ |= decision.verdict == Decision::Verdict::kDeferred;
     Misfit reason = decision.misfit;
-    if (decision.verdict == Decision::Verdict::kNoFit) {
-      const Refusal refusal = CountReasons(state_.engine(), vm.claim);
+    // Only the first refusal is reported in full. The others need just one reason.
+    const bool is_first = context_.decision.nodes_by_reason().empty();
+    if (decision.verdict == Decision::Verdict::kNoFit && (is_first || reason == Misfit::kNone)) {
+      const Refusal refusal =
+          CountReasons(state_.engine(), vm.claim, is_first ? Nearest::kFind : Nearest::kSkip);
       context_.LogReasons(refusal);
       if (reason == Misfit::kNone) reason = MostCommonReason(refusal);
     }

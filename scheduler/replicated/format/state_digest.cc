@@ -1,5 +1,7 @@
 #include "scheduler/replicated/format/state_digest.h"
 
+// The inputs are short, so a call into the library costs as much as the hash.
+#define XXH_INLINE_ALL
 #include <xxhash.h>
 
 #include "absl/strings/str_cat.h"
