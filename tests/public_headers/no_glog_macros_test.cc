@@ -1,5 +1,6 @@
 // With BLIXARD_NO_GLOG_MACROS, no public header defines or uses LOG and CHECK.
-#ifndef __clang_analyzer__  // tools/lint does not have the generated list of headers
+// Bazel generates the list of headers; tools/lint does not have it.
+#if __has_include("tests/public_headers/all_headers.inc")
 
 #include <gmock/gmock.h>
 
