@@ -27,7 +27,7 @@ struct Candidate {
 // scores get one. Without it, the best base score wins and the search is exact.
 inline size_t ShortlistSize(const ScoreInput& input) {
   if (input.weights.unusable == 0) return 1;
-  return input.gpus > 0 ? 32 : 8;
+  return input.fleet_has_gpus ? 32 : 8;
 }
 
 // Checks the hard constraints that the prefilters and the index leave open.

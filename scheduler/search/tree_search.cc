@@ -170,9 +170,9 @@ class TreeSearch {
   const float tolerance_ = shortlist_size_ > 1 ? FitWeight(input_) * kFitTolerance : 0;
   // About the cost of a scan. An exact search gets more, because it must also rule out all other
   // nodes.
-  const size_t max_visits_ =
-      kVisitsPerCandidate * shortlist_size_ +
-      (128 + query_.engine().ledger.fleet().rows() / 256) * (shortlist_size_ > 1 ? 1 : 4);
+  const size_t max_visits_ = kVisitsPerCandidate * shortlist_size_ +
+                             (shortlist_size_ > 1 ? 128 : 512) +
+                             query_.engine().ledger.fleet().rows() / 256;
   // Each visit adds at most one entry.
   Queue queue_{AllocateArray<Entry>(query_.engine().scratch, max_visits_ + 2)};
   size_t visits_ = 0;
