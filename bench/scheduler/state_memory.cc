@@ -48,6 +48,10 @@ class Leader {
     planner_.Plan({index_}, {&view, 1}, payload_);
     machine_.Apply({.term = {1}, .index = {index_}}, payload_.view(), outcomes_);
   }
+  absl::string_view last_entry() const { return payload_.view(); }
+  void ApplyAsFollower(absl::string_view entry) {
+    machine_.Apply({.term = {1}, .index = {++index_}}, entry, outcomes_);
+  }
   // A second copy of what belongs to nodes, as another leader would make it.
   void PlanAnew() {
     planner_.EndTerm();
@@ -78,17 +82,22 @@ Result RowOf(const std::string& subject, double mib, size_t count, double promis
 
 std::vector<Result> Measure() {
   Leader leader;
-  leader.Do(scheduler::RequestOp::kRegisterNode, "first", {.vcpu_milli = 1, .memory_mib = 1});
-  leader.Rest();
+  std::vector<std::string> log;
+  log.reserve(kNodes);
+  for (size_t i = 0; i < kNodes; ++i) {
+    leader.Do(scheduler::RequestOp::kRegisterNode, absl::StrCat("node-", i),
+              {.vcpu_milli = 1'000'000, .memory_mib = 1 << 22});
+    log.emplace_back(leader.last_entry());
+  }
+  // A former leader's resident memory still includes its plan, so a follower is measured.
   const double empty = ResidentMiB("self");
   Leader full;
-  for (size_t i = 0; i < kNodes; ++i) {
-    full.Do(scheduler::RequestOp::kRegisterNode, absl::StrCat("node-", i),
-            {.vcpu_milli = 1'000'000, .memory_mib = 1 << 22});
-  }
-  full.Rest();  // only the applied state is left
+  full.Rest();
+  for (const std::string& entry : log) full.ApplyAsFollower(entry);
   const double with_nodes = ResidentMiB("self");
   full.PlanAnew();
+  // The first placement builds the index.
+  full.Do(scheduler::RequestOp::kCreateVm, "first", {.vcpu_milli = 1000, .memory_mib = 1024});
   const double with_plan = ResidentMiB("self");
   for (size_t i = 0; i < kVms; ++i) {
     full.Do(scheduler::RequestOp::kCreateVm, absl::StrCat("vm-", i),
