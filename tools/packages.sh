@@ -34,12 +34,16 @@ libcli11-dev             header:CLI/CLI.hpp          command lines
 prometheus-cpp-dev       module:prometheus-cpp-core  metrics
 libfmt-dev               module:fmt                  formatting
 libhwy-dev               module:libhwy               SIMD column kernels
+libzip-dev               module:libzip               .xlsx workbooks
+libxml2-dev              module:libxml-2.0           XML
+nlohmann-json3-dev       header:nlohmann/json.hpp    JSON inventories
 LIST
   [ "${1:-all}" = programs ] || cat <<'LIST'
 clang-19                 program:clang-19            compiler for tests and sanitizers
 libclang-rt-19-dev       -                           sanitizer runtimes and libFuzzer
 lld-19                   -                           linker for clang
 llvm-19                  -                           symbols in sanitizer reports
+libvirt-dev              module:libvirt              the node agent
 libzstd-dev              module:libzstd              compression of cold cache values
 liblz4-dev               module:liblz4               compression of hot cache values
 libjemalloc-dev          module:jemalloc             --config=jemalloc
