@@ -1,0 +1,55 @@
+// Resource vectors for the planners' quick capacity bounds. The filters make the final decision.
+#ifndef BLIXARD_SCHEDULER_OPERATIONS_AMOUNTS_H_
+#define BLIXARD_SCHEDULER_OPERATIONS_AMOUNTS_H_
+
+#include <algorithm>
+#include <array>
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+
+#include "scheduler/model/demand.h"
+#include "scheduler/state/fleet.h"
+
+namespace blixard::scheduler {
+
+// vCPU, memory and disk in the units of Resources, and thousandths of GPUs.
+struct Amounts {
+  static constexpr size_t kSize = 4;
+  std::array<int32_t, kSize> of{};
+
+  bool Covers(const Amounts& wanted) const {
+    bool covers = true;
+    for (size_t i = 0; i < kSize; ++i) covers &= of[i] >= wanted.of[i];
+    return covers;
+  }
+
+  // The VMs of one node use at most kMaxAmount, so sums within a node do not overflow.
+  friend Amounts operator+(Amounts left, const Amounts& right) {
+    for (size_t i = 0; i < kSize; ++i) left.of[i] += right.of[i];
+    return left;
+  }
+  friend Amounts operator-(Amounts left, const Amounts& right) {
+    for (size_t i = 0; i < kSize; ++i) left.of[i] -= right.of[i];
+    return left;
+  }
+  friend auto operator<=>(const Amounts&, const Amounts&) = default;
+};
+
+inline Amounts AmountsOf(const Demand& demand) {
+  return {{static_cast<int32_t>(demand.resources.vcpu_milli),
+           static_cast<int32_t>(demand.resources.memory_mib),
+           static_cast<int32_t>(demand.resources.disk_gib), demand.devices * demand.device_share}};
+}
+
+inline Amounts FreeAmounts(const Fleet& fleet, size_t row) {
+  const NodeRoom& room = fleet.room(row);
+  const NodeParts& parts = fleet.parts(row);
+  int32_t gpus = 0;
+  for (size_t i = 0; i < parts.device_count; ++i) gpus += std::max(parts.devices[i].free, 0);
+  return {{room.free[0], room.free[1], room.free[2], gpus}};
+}
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_OPERATIONS_AMOUNTS_H_

@@ -1,0 +1,43 @@
+// The options and the result of rebalancing. See docs/rebalancing.md.
+#ifndef BLIXARD_SCHEDULER_OPERATIONS_REBALANCE_PLAN_H_
+#define BLIXARD_SCHEDULER_OPERATIONS_REBALANCE_PLAN_H_
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "scheduler/model/vm_spec.h"
+#include "scheduler/operations/resident_vm.h"
+
+namespace blixard::scheduler {
+
+// Each goal has a measure, taken over the nodes that accept VMs.
+enum class RebalanceGoal : uint8_t {
+  kConsolidate,  // more empty nodes
+  kDefragment,   // room for more large VMs
+  kBalance,      // a lower standard deviation of node load, in percentage points
+};
+
+struct RebalanceOptions {
+  RebalanceGoal goal = RebalanceGoal::kConsolidate;
+  uint32_t max_moves = 10;
+  // For kDefragment. Default: the resources, cells and GPUs of the largest listed VM.
+  std::optional<VmSpec> large_vm{};
+  // Bounds the search. The default is a few seconds of CPU time.
+  uint64_t max_work = 1'000'000'000;
+};
+
+struct RebalancePlan {
+  std::vector<Move> moves{};  // no VM moves twice
+  uint32_t repair_moves = 0;  // this many of the first moves repair group rules
+  double before = 0;          // the goal's measure; only repairs can make it worse
+  double after = 0;
+  uint32_t violations_before = 0;  // members in excess of required group rules
+  uint32_t violations_after = 0;
+  VmSpec large_vm{};          // the one that kDefragment measured
+  bool is_truncated = false;  // the search ran out of work, so another run may gain more
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_OPERATIONS_REBALANCE_PLAN_H_

@@ -1,0 +1,45 @@
+// The input and output that all operation planners share.
+#ifndef BLIXARD_SCHEDULER_OPERATIONS_RESIDENT_VM_H_
+#define BLIXARD_SCHEDULER_OPERATIONS_RESIDENT_VM_H_
+
+#include <cstdint>
+
+#include "scheduler/model/demand.h"
+#include "scheduler/model/types.h"
+#include "scheduler/state/ledger.h"
+
+namespace blixard::scheduler {
+
+// A VM that is booked in the ledger. The ledger may also hold bookings of no listed VM, such as
+// migration targets and reservations. Planners leave those in place.
+struct ResidentVm {
+  uint64_t id = 0;  // unique; chosen by the caller
+  Claim claim{};
+  Holding holding{};
+  int32_t priority = 0;
+  bool is_movable = true;
+  NodeId previous_node = kNoNode;  // the source of its last move; no rebalancing goal sends it back
+};
+
+// A plan is a sequence of steps, and each step may rely on all earlier ones having finished.
+struct Move {
+  uint64_t vm = 0;
+  Holding from{};
+  Holding to{};
+  bool with_previous = false;  // in the same step as the previous move
+
+  friend bool operator==(const Move&, const Move&) = default;
+};
+
+// A VM that has nowhere to go.
+struct BlockedVm {
+  uint64_t vm = 0;
+  // Why its target rejects it, or the most common reason among the nodes. kNone: the VM is pinned.
+  Misfit misfit = Misfit::kNone;
+
+  friend bool operator==(const BlockedVm&, const BlockedVm&) = default;
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_OPERATIONS_RESIDENT_VM_H_

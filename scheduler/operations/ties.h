@@ -1,0 +1,41 @@
+// Which VMs are tied together by required affinity. A tied VM can still move alone within its rack
+// or zone, so try that before moving its closure.
+#ifndef BLIXARD_SCHEDULER_OPERATIONS_TIES_H_
+#define BLIXARD_SCHEDULER_OPERATIONS_TIES_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "absl/container/inlined_vector.h"
+#include "absl/types/span.h"
+#include "scheduler/operations/resident_vm.h"
+#include "scheduler/state/groups.h"
+#include "scheduler/state/ledger.h"
+
+namespace blixard::scheduler {
+
+inline absl::Span<const GroupTable::GroupId> GroupsOf(const Claim& claim) {
+  return {claim.groups.data(), claim.group_count};
+}
+
+// The claim's groups that have a required affinity rule.
+using GroupIds = absl::InlinedVector<GroupTable::GroupId, kMaxGroupsOfAVm + 1>;
+GroupIds FindTyingGroups(const GroupTable& groups, const Claim& claim);
+
+// The transitive closures of a list of VMs. VMs are identified by their position in the list.
+class Ties {
+ public:
+  Ties(const GroupTable& groups, absl::Span<const ResidentVm> vms);
+
+  // All VMs tied to `vm`, including itself, in ascending order.
+  absl::Span<const uint32_t> closure(size_t vm) const { return closures_[root_[vm]]; }
+
+ private:
+  std::vector<uint32_t> root_;
+  std::vector<absl::InlinedVector<uint32_t, 4>> closures_;  // by root
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_OPERATIONS_TIES_H_
