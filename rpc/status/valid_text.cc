@@ -39,6 +39,28 @@ size_t SizeOfFirst(absl::string_view text) {
   return 0;
 }
 
+// `character` is one valid UTF-8 sequence.
+uint32_t CodePoint(absl::string_view character) {
+  uint32_t code = static_cast<uint8_t>(character[0]);
+  if (character.size() > 1) code &= 0x7Fu >> character.size();
+  for (const char byte : character.substr(1)) code = code << 6 | (byte & 0x3F);
+  return code;
+}
+
+// Unicode's categories Cc, Zl and Zp, and its Bidi_Control property.
+bool IsControl(uint32_t code) {
+  return code < 0x20 || (code >= 0x7F && code <= 0x9F) || code == 0x061C || code == 0x200E ||
+         code == 0x200F || (code >= 0x2028 && code <= 0x202E) || (code >= 0x2066 && code <= 0x2069);
+}
+
+std::string EscapeSequence(uint32_t code) {
+  if (code == '\n') return "\\n";
+  if (code == '\r') return "\\r";
+  if (code == '\t') return "\\t";
+  return code < 0x80 ? absl::StrCat("\\x", absl::Hex(code, absl::kZeroPad2))
+                     : absl::StrCat("\\u", absl::Hex(code, absl::kZeroPad4));
+}
+
 }  // namespace
 
 std::string ValidText(absl::string_view bytes) {
@@ -51,6 +73,21 @@ std::string ValidText(absl::string_view bytes) {
       absl::StrAppend(&text, "\\x", absl::Hex(static_cast<uint8_t>(bytes[0]), absl::kZeroPad2));
     }
     bytes.remove_prefix(std::max<size_t>(size, 1));
+  }
+  return text;
+}
+
+std::string EscapeText(absl::string_view bytes) {
+  if (std::all_of(bytes.begin(), bytes.end(), [](char c) { return IsBetween(c, ' ', '~'); })) {
+    return std::string(bytes);
+  }
+  const std::string valid = ValidText(bytes);
+  std::string text;
+  for (absl::string_view rest = valid; !rest.empty();) {
+    const absl::string_view character = rest.substr(0, SizeOfFirst(rest));
+    const uint32_t code = CodePoint(character);
+    text += IsControl(code) ? EscapeSequence(code) : std::string(character);
+    rest.remove_prefix(character.size());
   }
   return text;
 }

@@ -38,6 +38,20 @@ TEST(ValidTextTest, OtherBytesAreShown) {
   }
 }
 
+TEST(EscapeTextTest, EscapesControlCharactersAndInvalidBytes) {
+  EXPECT_EQ(EscapeText("\x1B[31mx\r\n\ty\x7F"), R"(\x1b[31mx\r\n\ty\x7f)");
+  EXPECT_EQ(EscapeText(std::string(1, '\0')), R"(\x00)");
+  EXPECT_EQ(EscapeText("\xC2\x9B \x9B"), R"(\u009b \x9b)");
+  EXPECT_EQ(EscapeText("\xE2\x80\xAE\xE2\x80\xAC\xE2\x80\xA8"), R"(\u202e\u202c\u2028)");
+  EXPECT_EQ(EscapeText("\xE2\x81\xA6\xE2\x81\xA9\xD8\x9C"), R"(\u2066\u2069\u061c)");
+}
+
+TEST(EscapeTextTest, KeepsPrintableText) {
+  for (const char* text : {"", "Büro Süd", "東京", "\xF0\x9F\x98\x80", "\xC2\xA0", R"(a\n "b")"}) {
+    EXPECT_EQ(EscapeText(text), text);
+  }
+}
+
 TEST(TruncateMessageTest, KeepsBothEndsAndValidUtf8) {
   std::string message = "name ";
   for (int i = 0; i < 5000; ++i) message += "ö";
