@@ -30,6 +30,8 @@ namespace blixard::rpc {
 
 namespace internal {
 
+struct UntypedCall;
+
 // Which response a request has.
 template <class Request>
 struct Call;
@@ -140,6 +142,9 @@ class PlacementClient {
   ClientCounters counters() const;
 
  private:
+  friend class OperationsClient;
+  absl::Status Invoke(const internal::UntypedCall& call);
+
   class Impl;
   explicit PlacementClient(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;

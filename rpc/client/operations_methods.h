@@ -1,0 +1,40 @@
+// The tables of the methods in operations.proto. Not public API.
+//
+// A row gives a method its handler, role and OperationsClient::Ask. Its second column says whether
+// a tenant may call it with its own name in the request's `tenant` field.
+#ifndef BLIXARD_RPC_CLIENT_OPERATIONS_METHODS_H_
+#define BLIXARD_RPC_CLIENT_OPERATIONS_METHODS_H_
+
+// clang-format off
+// These return an OperationResponse, and are forwarded and audited.
+#define BLIXARD_OPERATION_WRITES(row) \
+  row(SubmitVms, true)                \
+  row(SetVmState, true)               \
+  row(SetVmOptions, true)             \
+  row(CancelOperation, true)          \
+  row(MigrateVm, false)               \
+  row(ConfirmStep, false)             \
+  row(DrainNode, false)               \
+  row(FenceNode, false)               \
+  row(UnfenceNode, false)             \
+  row(ReserveCapacity, false)         \
+  row(ApplyPlan, false)               \
+  row(UpdateSettings, false)          \
+  row(SetDisruptionBudget, false)     \
+  row(SetTenantLimits, false)
+
+#define BLIXARD_OPERATION_READS(row) \
+  row(GetOperation, true)            \
+  row(ListOperations, true)          \
+  row(ListPendingVms, true)          \
+  row(ListSteps, false)              \
+  row(GetSettings, false)            \
+  row(ListPolicies, false)
+
+// Reads that plan on a copy of the state.
+#define BLIXARD_OPERATION_PLANS(row) \
+  row(PlanRebalance, false)          \
+  row(CheckCapacity, false)
+// clang-format on
+
+#endif  // BLIXARD_RPC_CLIENT_OPERATIONS_METHODS_H_
