@@ -40,7 +40,7 @@ class ClangTidy:
         """`deadline` is on the monotonic clock."""
         self.scratch = scratch
         self.deadline = deadline
-        self.flags = ["-std=c++20", "-I.", "-isystem", str(scratch)]
+        self.flags = ["-std=c++20", "-I.", "-isystem", str(scratch), "-isystem", "/usr/include/libxml2"]
         self.toolchain = toolchain_digest()
         self.passes = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "blixard-lint"
         self.passes.mkdir(parents=True, exist_ok=True)
