@@ -133,10 +133,32 @@ struct Scheduler::Parts {
     absl::StatusOr<Resolved> resolved = ResolveWithNode(transaction, request.view());
     if (!resolved.ok()) return resolved.status();
     resolved->vm.is_running = mode == Mode::kAdopt;
+    resolved->vm.devices = request.devices;
+    resolved->vm.cells = request.cells;
     const Decision decision = PlanPlacement(engine, transaction, resolved->vm);
     absl::StatusOr<PlacedVm> vm = Record(transaction, resolved->vm, resolved->shape, decision);
     transaction.Commit();  // a refused request also counts towards the workload model
     return vm;
+  }
+
+  // Takes over one reference to `shape`, the spec of `after`.
+  absl::Status Change(PlacedVm& vm, ShapeId shape, const Claim& after, NewConstraints constraints) {
+    const Decision decision =
+        PlanResize(engine, ClaimOf(vm, vm.shape), vm.holding, after, constraints);
+    specs.Release(decision.is_placed() ? vm.shape : shape);
+    if (decision.verdict == Verdict::kNoFit) {
+      const absl::string_view verb = constraints == NewConstraints::kIgnore ? "resize" : "update";
+      return absl::ResourceExhaustedError(absl::StrCat("cannot ", verb, " the VM on node \"",
+                                                       fleet().name(vm.node()),
+                                                       "\": ", MisfitName(decision.misfit)));
+    }
+    if (!decision.is_placed()) return ToStatus({.claim = after}, decision);
+    vm.shape = shape;
+    vm.holding = decision.holding;
+    vm.group_count = after.group_count;
+    vm.groups = after.groups;
+    vms[vm.slot] = vm;
+    return absl::OkStatus();
   }
 
   Engine engine;
@@ -154,7 +176,7 @@ class Scheduler::Parts::Placer final : public Batch {
   }
 
   std::optional<VmToPlace> Next(Transaction& transaction) override {
-    const auto resolved = parts_.ResolveWithNode(transaction, requests_[results.size()].view());
+    const auto resolved = parts_.ResolveWithNode(transaction, requests_[next_++].view());
     if (!resolved.ok()) {
       results.emplace_back(resolved.status());
       return std::nullopt;
@@ -168,11 +190,18 @@ class Scheduler::Parts::Placer final : public Batch {
     results.push_back(parts_.Record(transaction, vm, shape_, decision));
   }
 
+  bool Restart() override {
+    results.clear();
+    next_ = 0;
+    return true;
+  }
+
   std::vector<absl::StatusOr<PlacedVm>> results;
 
  private:
   Parts& parts_;
   const absl::Span<const PlaceRequest> requests_;
+  size_t next_ = 0;
   ShapeId shape_{};
 };
 
@@ -225,7 +254,12 @@ absl::StatusOr<std::vector<absl::StatusOr<PlacedVm>>> Scheduler::PlaceMany(
       PlanBatch(parts_->engine, {.vms = requests.size(), .at_least = at_least}, batch);
   if (end == BatchEnd::kCommitted) return std::move(batch.results);
   if (end == BatchEnd::kDeferred) return BudgetExhaustedError();
-  return std::ranges::find_if(batch.results, [](const auto& vm) { return !vm.ok(); })->status();
+  const absl::Status& first =
+      std::ranges::find_if(batch.results, [](const auto& vm) { return !vm.ok(); })->status();
+  if (end == BatchEnd::kTooFewFit) return first;
+  return absl::Status(
+      first.code(), absl::StrCat(first.message(),
+                                 "; the search for another arrangement gave up, so one may exist"));
 }
 
 absl::StatusOr<std::vector<absl::StatusOr<Holding>>> Scheduler::DryRun(
@@ -250,20 +284,23 @@ void Scheduler::Remove(const PlacedVm& vm) {
 absl::Status Scheduler::Change(PlacedVm& vm, const VmSpec& to) {
   const absl::StatusOr<ShapeId> shape = parts_->specs.Acquire(to);
   if (!shape.ok()) return shape.status();
-  const Claim after = parts_->ClaimOf(vm, *shape);
-  const Decision decision =
-      PlanResize(parts_->engine, parts_->ClaimOf(vm, vm.shape), vm.holding, after);
-  parts_->specs.Release(decision.is_placed() ? vm.shape : *shape);
-  if (decision.verdict == Verdict::kNoFit) {
-    return absl::ResourceExhaustedError(absl::StrCat("cannot resize the VM on node \"",
-                                                     fleet().name(vm.node()),
-                                                     "\": ", MisfitName(decision.misfit)));
-  }
-  if (!decision.is_placed()) return parts_->ToStatus({.claim = after}, decision);
-  vm.shape = *shape;
-  vm.holding = decision.holding;
-  parts_->vms[vm.slot] = vm;
-  return absl::OkStatus();
+  return parts_->Change(vm, *shape, parts_->ClaimOf(vm, *shape), NewConstraints::kIgnore);
+}
+
+absl::Status Scheduler::Update(PlacedVm& vm, const VmSpec& to,
+                               absl::Span<const std::string> groups) {
+  Transaction transaction(parts_->engine.journal);
+  const auto resolved = parts_->Resolve(transaction, {.vm = to,
+                                                      .tenant = tenants().at(vm.tenant).name,
+                                                      .groups = groups,
+                                                      .node = fleet().name(vm.node()),
+                                                      .until = vm.until});
+  if (!resolved.ok()) return resolved.status();
+  parts_->specs.AddReferences(resolved->shape, 1);
+  absl::Status status =
+      parts_->Change(vm, resolved->shape, resolved->vm.claim, NewConstraints::kEnforce);
+  transaction.Commit();
+  return status;
 }
 
 std::vector<PlacedVm> Scheduler::VmsOn(NodeId node) const {

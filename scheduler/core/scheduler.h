@@ -25,6 +25,7 @@
 #include "scheduler/legacy/inventory.h"  // as in release 0.1.0
 #include "scheduler/model/custom_score.h"
 #include "scheduler/model/demand.h"
+#include "scheduler/model/group_name.h"
 #include "scheduler/model/node_spec.h"
 #include "scheduler/model/refusal.h"
 #include "scheduler/model/scheduler_options.h"
@@ -32,6 +33,7 @@
 #include "scheduler/state/fleet.h"
 #include "scheduler/state/groups.h"
 #include "scheduler/state/ledger.h"
+#include "scheduler/state/rule_violations.h"
 #include "scheduler/state/spec_table.h"
 #include "scheduler/state/tenants.h"
 
@@ -45,6 +47,9 @@ struct PlaceRequest {
   std::vector<std::string> groups{};  // of which the VM becomes a member; DefineGroup first
   std::string node{};                 // empty: any; else this one, if it will do
   uint32_t until = 0;  // when it is expected to end, in seconds of the caller's clock; 0: not known
+  // For Adopt: the GPUs and NUMA cells that the VM has, as in Holding. 0: the scheduler chooses.
+  uint16_t devices = 0;
+  uint8_t cells = 0;
 
   VmRequest view() const {
     return {.vm = vm, .tenant = tenant, .groups = groups, .node = node, .until = until};
@@ -84,12 +89,19 @@ class Scheduler {
   // As Fleet's.
   absl::StatusOr<NodeId> AddNode(const NodeSpec& node) { return ledger_.AddNode(node); }
   absl::Status UpdateNode(const NodeSpec& node) { return ledger_.UpdateNode(node); }
+  absl::Status ReconfigureNode(const NodeSpec& node) { return ledger_.ReconfigureNode(node); }
   void SetCordoned(NodeId node, bool cordoned) { ledger_.SetCordoned(node, cordoned); }
   absl::Status RemoveNode(NodeId node) { return ledger_.RemoveNode(node); }
 
+  // A group named "tenant:name" admits only the VMs of that tenant. Other groups are shared.
   absl::Status DefineGroup(absl::string_view name, std::vector<GroupRule> rules) {
     return ledger_.DefineGroup(name, std::move(rules));
   }
+  // The members stay, even if they violate the new rules.
+  absl::Status SetGroupRules(absl::string_view name, std::vector<GroupRule> rules) {
+    return ledger_.SetGroupRules(name, std::move(rules));
+  }
+  std::vector<RuleViolation> FindViolations() const { return scheduler::FindViolations(ledger_); }
   absl::Status RemoveGroup(absl::string_view name) { return ledger_.RemoveGroup(name); }
   absl::Status SetQuota(absl::string_view tenant, TenantQuota quota) {
     return ledger_.SetQuota(tenant, std::move(quota));
@@ -101,6 +113,7 @@ class Scheduler {
 
   // At most kMaxBatch at once, in their order, each with its own result. None of them when fewer
   // than `at_least` can be placed; the error is then that of the first that could not.
+  // Other orders and domains are tried first, and the error says so if that search gave up.
   // VMs beyond the work budget get kAborted.
   absl::StatusOr<std::vector<absl::StatusOr<PlacedVm>>> PlaceMany(
       absl::Span<const PlaceRequest> requests, size_t at_least = 0);
@@ -111,8 +124,11 @@ class Scheduler {
   void Remove(const PlacedVm& vm);
 
   // The VM becomes another, on its node. kResourceExhausted, with everything as before, when there
-  // is no room or quota for it.
+  // is no room or quota for the amounts that grow. It keeps its NUMA cells and GPUs where it can.
   absl::Status Change(PlacedVm& vm, const VmSpec& to);
+  // Like Change, but also replaces the VM's groups. The node must satisfy the groups that it joins
+  // and the constraints that it gains.
+  absl::Status Update(PlacedVm& vm, const VmSpec& to, absl::Span<const std::string> groups);
 
   // The VMs that this object placed on the node. Does not scan the others.
   std::vector<PlacedVm> VmsOn(NodeId node) const;

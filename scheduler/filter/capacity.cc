@@ -1,10 +1,11 @@
-// A node must have enough free vCPU, memory and disk.
+// A node must have enough free vCPU, memory and disk, and be physically as large as the VM.
 
 #include <cstddef>
 #include <cstdint>
 
 #include "absl/strings/string_view.h"
 #include "scheduler/filter/filters.h"
+#include "scheduler/index/set_kernels.h"
 #include "scheduler/model/resources.h"
 
 namespace blixard::scheduler {
@@ -32,11 +33,42 @@ class Capacity final : public Constraint {
   const uint32_t wanted_;
 };
 
+// Overcommit shares a resource among VMs, but one VM cannot use more than the host has.
+class PhysicalSize final : public Constraint {
+ public:
+  PhysicalSize(const FilterContext& context, size_t dimension)
+      : Constraint(context),
+        dimension_(dimension),
+        wanted_(context.claim.demand.resources.*kDimensions[dimension].amount) {}
+
+  uint32_t Violations(size_t row) const override { return Measure(row).available < wanted_; }
+  Shortfall Measure(size_t row) const override {
+    return {.wanted = wanted_, .available = context_.fleet().physical_limit(row, dimension_)};
+  }
+  Stage stage() const override { return Stage::kPrefilter; }
+  NodeSet Keep(const NodeSet& set, uint32_t /*limit*/) const override {
+    return Intersect(set, context_.sets.LargeEnough(dimension_, wanted_), context_.arena);
+  }
+
+ private:
+  const size_t dimension_;
+  const uint32_t wanted_;
+};
+
+template <Misfit kReason, Most kFeature>
+void Add(Constraints& constraints) {
+  constexpr auto kDimension = static_cast<size_t>(kFeature);
+  const uint32_t wanted = constraints.claim().demand.resources.*kDimensions[kDimension].amount;
+  if (wanted == 0 && !constraints.claim().legacy_rules) return;
+  constraints.AddHard<Capacity>(kReason, kFeature);
+  if (wanted > constraints.context().fleet().least_physical_limit(kDimension)) {
+    constraints.AddHard<PhysicalSize>(kReason, kDimension);
+  }
+}
+
 template <Misfit kReason, Most kFeature>
 constexpr Filter MakeFilter(absl::string_view message) {
-  return {.reason = kReason, .message = message, .add = [](Constraints& constraints) {
-            constraints.AddHard<Capacity>(kReason, kFeature);
-          }};
+  return {.reason = kReason, .message = message, .add = Add<kReason, kFeature>};
 }
 
 }  // namespace

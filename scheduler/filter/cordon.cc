@@ -1,8 +1,11 @@
-// A cordoned node takes no new VMs.
+// A cordoned node takes no new VMs. Neither does one that is unavailable, or that the claim
+// excludes.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
+#include "absl/types/span.h"
 #include "scheduler/filter/filters.h"
 #include "scheduler/index/set_kernels.h"
 
@@ -20,7 +23,29 @@ class NotCordoned final : public Constraint {
   }
 };
 
-void Add(Constraints& constraints) { constraints.AddHard<NotCordoned>(Misfit::kCordoned); }
+class NotExcluded final : public Constraint {
+ public:
+  using Constraint::Constraint;
+
+  uint32_t Violations(size_t row) const override {
+    return row / 64 < excluded_.size() && (excluded_[row / 64] >> row % 64 & 1) != 0;
+  }
+  Stage stage() const override { return Stage::kPrefilter; }
+  NodeSet Keep(const NodeSet& set, uint32_t /*limit*/) const override {
+    const absl::Span<uint64_t> padded = AllocateArray<uint64_t>(context_.arena, set.words.size());
+    const Bitmap given = excluded_.subspan(0, padded.size());
+    std::fill(std::copy(given.begin(), given.end(), padded.begin()), padded.end(), 0);
+    return Subtract(set, padded, context_.arena);
+  }
+
+ private:
+  const Bitmap excluded_ = *context_.claim.excluded_rows;
+};
+
+void Add(Constraints& constraints) {
+  constraints.AddHard<NotCordoned>(Misfit::kCordoned);
+  if (constraints.claim().excluded_rows) constraints.AddHard<NotExcluded>(Misfit::kCordoned);
+}
 
 }  // namespace
 

@@ -9,14 +9,15 @@
 
 namespace blixard::scheduler {
 
-extern const Filter kCordonFilter, kSelectorFilter, kTaintFilter, kVcpuFilter, kMemoryFilter,
-    kDiskFilter, kExtendedResourceFilter, kNumaFilter, kGpuFilter, kCustomFilter, kGroupFilter;
+extern const Filter kCordonFilter, kSelectorFilter, kTaintFilter, kReservationFilter, kVcpuFilter,
+    kMemoryFilter, kDiskFilter, kExtendedResourceFilter, kNumaFilter, kGpuFilter, kCustomFilter,
+    kGroupFilter;
 
 // A rejected node is reported under the first reason that applies.
 inline constexpr std::array kFilters = {
-    &kCordonFilter, &kSelectorFilter,         &kTaintFilter, &kVcpuFilter, &kMemoryFilter,
-    &kDiskFilter,   &kExtendedResourceFilter, &kNumaFilter,  &kGpuFilter,  &kCustomFilter,
-    &kGroupFilter,
+    &kCordonFilter, &kSelectorFilter, &kTaintFilter,  &kReservationFilter,
+    &kVcpuFilter,   &kMemoryFilter,   &kDiskFilter,   &kExtendedResourceFilter,
+    &kNumaFilter,   &kGpuFilter,      &kCustomFilter, &kGroupFilter,
 };
 static_assert(kFilters.size() + 1 == kMisfits);
 

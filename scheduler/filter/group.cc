@@ -89,14 +89,14 @@ class RoomForGroup final : public RuleConstraint {
 };
 
 // The domain may have only so many members already: none for anti-affinity, and fewer than the
-// emptiest domain plus the skew for a spread rule. Each further member is one violation.
+// emptiest usable domain plus the skew for a spread rule. Each further member is one violation.
 class MemberLimit final : public RuleConstraint {
  public:
-  MemberLimit(const FilterContext& context, const RuleView& rule) : RuleConstraint(context, rule) {
+  MemberLimit(const FilterContext& context, const RuleView& rule, uint32_t fewest)
+      : RuleConstraint(context, rule) {
     if (rule.rule.kind != GroupRuleKind::kSpread) return;
-    const size_t domains = rule.topology ? rule.topology->domain_count() : context.fleet().size();
     skew_ = std::min(rule.rule.max_skew, kMaxAmount);
-    allowed_ = rule.counts.Minimum(domains) + skew_ - 1;
+    allowed_ = fewest + skew_ - 1;
   }
 
   uint32_t Violations(size_t row) const override {
@@ -119,13 +119,59 @@ class MemberLimit final : public RuleConstraint {
   uint32_t allowed_ = 0;
 };
 
-template <class T>
-void AddAs(const RuleView& rule, Constraints& constraints) {
-  if (rule.rule.required) return constraints.AddHard<T>(Misfit::kGroup, rule);
-  constraints.AddSoft<T>(rule);
+// The domains that a VM may use: those with a node that passes its cordon, selector, taint,
+// reservation and affinity constraints. As in Kubernetes, a domain that is merely full still
+// counts.
+class UsableDomains {
+ public:
+  // Takes the constraints added so far.
+  explicit UsableDomains(const Constraints& constraints)
+      : constraints_(constraints),
+        context_(constraints.context()),
+        end_(constraints.hard().size()) {}
+
+  // The member count of the emptiest one, or a lower number that rejects the same nodes.
+  uint32_t FewestMembers(const RuleView& rule) {
+    const size_t all_nodes = context_.fleet().size();
+    const uint32_t floor =
+        rule.counts.Minimum(rule.topology ? rule.topology->domain_count() : all_nodes);
+    const bool rejects_none = rule.counts.NextCountBelow(UINT32_MAX) - floor < rule.rule.max_skew;
+    if (rejects_none || (context_.claim.legacy_rules && rule.rule.required)) return floor;
+    if (!nodes_) nodes_ = FindNodes();
+    NodeSet nodes = *nodes_;
+    if (nodes.count == all_nodes) return floor;
+    if (rule.topology && rule.topology->row_count() < all_nodes) {
+      nodes = Intersect(nodes, context_.sets.WithLabel(rule.rule.key), context_.arena);
+    }
+    return nodes.count == 0 ? floor : context_.sets.FewestMembers(rule, nodes, context_.arena);
+  }
+
+ private:
+  NodeSet FindNodes() const {
+    NodeSet nodes = context_.index.schedulable();
+    for (const auto& [constraint, reason] : constraints_.hard().first(end_)) {
+      if (reason == Misfit::kLabels || reason == Misfit::kTaint || reason == Misfit::kReserved ||
+          reason == Misfit::kGroup) {
+        nodes = constraint->Keep(nodes, 0);
+        context_.work += nodes.words.size() / 32;
+      }
+    }
+    return nodes;
+  }
+
+  const Constraints& constraints_;
+  const FilterContext& context_;
+  const size_t end_;
+  std::optional<NodeSet> nodes_;
+};
+
+template <class T, class... Args>
+void AddAs(const RuleView& rule, Constraints& constraints, const Args&... args) {
+  if (rule.rule.required) return constraints.AddHard<T>(Misfit::kGroup, rule, args...);
+  constraints.AddSoft<T>(rule, args...);
 }
 
-void AddRule(const RuleView& rule, Constraints& constraints) {
+void AddDomainConstraints(const RuleView& rule, Constraints& constraints) {
   const bool has_members = !rule.counts.occupied().empty();
   if (has_members && rule.rule.kind == GroupRuleKind::kTogether) {
     return AddAs<Affinity>(rule, constraints);
@@ -133,7 +179,6 @@ void AddRule(const RuleView& rule, Constraints& constraints) {
   if (rule.topology && rule.topology->row_count() < constraints.context().fleet().size()) {
     AddAs<HasDomain>(rule, constraints);
   }
-  if (has_members) AddAs<MemberLimit>(rule, constraints);
   if (rule.rule.kind == GroupRuleKind::kTogether && rule.rule.required && rule.topology &&
       FindPolicy(constraints.claim().vm->policy)->name == kDefaultPolicy) {
     constraints.AddSoft<RoomForGroup>(rule);
@@ -141,12 +186,15 @@ void AddRule(const RuleView& rule, Constraints& constraints) {
 }
 
 void Add(Constraints& constraints) {
-  const Claim& claim = constraints.claim();
-  const GroupTable& groups = constraints.context().ledger.groups();
-  for (const GroupTable::GroupId group : absl::MakeSpan(claim.groups).first(claim.group_count)) {
-    for (size_t i = 0; i < groups.rule_count(group); ++i)
-      AddRule(groups.rule(group, i), constraints);
-  }
+  const Ledger& ledger = constraints.context().ledger;
+  ledger.ForEachRule(constraints.claim(),
+                     [&](const RuleView& rule) { AddDomainConstraints(rule, constraints); });
+  UsableDomains usable(constraints);
+  ledger.ForEachRule(constraints.claim(), [&](const RuleView& rule) {
+    if (rule.rule.kind == GroupRuleKind::kTogether || rule.counts.occupied().empty()) return;
+    const bool is_spread = rule.rule.kind == GroupRuleKind::kSpread;
+    AddAs<MemberLimit>(rule, constraints, is_spread ? usable.FewestMembers(rule) : 0);
+  });
 }
 
 }  // namespace

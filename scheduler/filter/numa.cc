@@ -1,5 +1,7 @@
 // A VM that spans k NUMA cells needs k cells with room for an equal share of its vCPU and memory.
+// Each must also be physically as large as that share.
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 
@@ -19,8 +21,9 @@ class NumaCells final : public Constraint {
   }
   Shortfall Measure(size_t row) const override {
     const Demand& demand = context_.claim.demand;
-    const size_t with_room = CountCellsWithRoom(context_.fleet().parts(row), demand);
-    return {.wanted = demand.cells, .available = static_cast<int64_t>(with_room)};
+    const NodeParts& parts = context_.fleet().parts(row);
+    return {.wanted = demand.cells,
+            .available = parts.cell_count == 0 ? 1 : std::popcount(CellsThatFit(parts, demand))};
   }
   void Require(Thresholds& thresholds) const override {
     const Demand& demand = context_.claim.demand;

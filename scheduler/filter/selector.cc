@@ -6,6 +6,7 @@
 #include "scheduler/filter/filters.h"
 #include "scheduler/index/set_kernels.h"
 #include "scheduler/model/labels.h"
+#include "scheduler/model/vm_spec.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -29,11 +30,34 @@ class Selector final : public Constraint {
   const float penalty_;
 };
 
+class Alternatives final : public Constraint {
+ public:
+  using Constraint::Constraint;
+
+  uint32_t Violations(size_t row) const override {
+    return !MatchesAlternatives(context_.fleet().profile(row).labels, *context_.claim.vm);
+  }
+  Stage stage() const override { return Stage::kPrefilter; }
+  NodeSet Keep(const NodeSet& set, uint32_t /*limit*/) const override {
+    NodeSet unmatched = set;
+    for (const auto& alternative : context_.claim.vm->alternatives) {
+      NodeSet matched = unmatched;
+      for (const LabelExpression& expression : alternative) {
+        matched = Intersect(matched, context_.sets.Matching(expression), context_.arena);
+        context_.work += set.words.size() / 32;
+      }
+      unmatched = Subtract(unmatched, matched.words, context_.arena);
+    }
+    return Subtract(set, unmatched.words, context_.arena);
+  }
+};
+
 void Add(Constraints& constraints) {
   const VmSpec& vm = *constraints.claim().vm;
   for (const LabelExpression& expression : vm.required) {
     constraints.AddHard<Selector>(Misfit::kLabels, expression);
   }
+  if (!vm.alternatives.empty()) constraints.AddHard<Alternatives>(Misfit::kLabels);
   float total = 0;
   for (const Preference& preference : vm.preferred) total += static_cast<float>(preference.weight);
   for (const Preference& preference : vm.preferred) {

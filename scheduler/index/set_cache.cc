@@ -1,10 +1,12 @@
 #include "scheduler/index/set_cache.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/byte_writer.h"
+#include "scheduler/index/set_kernels.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -14,11 +16,55 @@ constexpr size_t kMaxUncachedDomains = 8;
 // The limit of a spread rule rises as its group grows, so a rule's entries are reused in rotation.
 constexpr uint32_t kLimitsPerRule = 4;
 constexpr uint64_t kWorkPerLabelLookup = 4;
+// Visiting this few domains is cheaper than comparing bitmaps.
+constexpr size_t kFewDomains = 64;
+
+// Pseudo-labels, which partition the nodes by other attributes. No label key starts with '#'.
+constexpr absl::string_view kTaints = "#taints";
+constexpr absl::string_view kTenants = "#tenants";
+constexpr std::array<absl::string_view, 3> kPhysicalLimits = {"#vcpu", "#memory", "#disk"};
+
+bool IsPseudoLabel(absl::string_view label) { return label.front() == '#'; }
 
 // Keys and values are at most 255 bytes long.
 void AppendText(absl::string_view text, std::string& key) {
   key.push_back(static_cast<char>(text.size()));
   key.append(text.data(), text.size());
+}
+
+// The value of a label or pseudo-label, or null. It may live in `buffer`.
+const std::string* FindValue(const Fleet& fleet, size_t row, absl::string_view label,
+                             std::string& buffer) {
+  const Profile& node = fleet.profile(row);
+  if (!IsPseudoLabel(label)) return FindLabel(node.labels, label);
+  buffer.clear();
+  if (label == kTaints) {
+    for (const Taint& taint : node.taints) {
+      AppendText(taint.key, buffer);
+      AppendText(taint.value, buffer);
+      buffer.push_back(static_cast<char>(taint.effect));
+    }
+  } else if (label == kTenants) {
+    for (const std::string& tenant : node.tenants) AppendText(tenant, buffer);
+  } else {
+    const auto dimension = std::ranges::find(kPhysicalLimits, label) - kPhysicalLimits.begin();
+    absl::StrAppend(&buffer, fleet.physical_limit(row, static_cast<size_t>(dimension)));
+  }
+  return buffer.empty() ? nullptr : &buffer;
+}
+
+uint32_t FewestByDomain(const GroupTable::RuleView& rule, const NodeSet& nodes) {
+  const auto overlaps = [&](const NodePartition::Word& word) {
+    return (nodes.words[word.index] & word.bits) != 0;
+  };
+  uint32_t fewest = UINT32_MAX;
+  for (uint32_t domain = 0; domain < rule.topology->domain_end(); ++domain) {
+    const uint32_t members = rule.counts.at(domain);
+    if (members < fewest && std::ranges::any_of(rule.topology->words(domain), overlaps)) {
+      fewest = members;
+    }
+  }
+  return fewest;
 }
 
 void SetRows(absl::Span<const NodePartition::Word> rows, bool value, absl::Span<uint64_t> words) {
@@ -49,36 +95,82 @@ Bitmap SetCache::Matching(const LabelExpression& expression) {
     listed = expression.values;
   }
   return Select(expression.key, listed,
-                [&](const Profile& node) { return Matches(node.labels, expression); });
+                [&](const Profile& node, size_t) { return Matches(node.labels, expression); });
 }
 
 Bitmap SetCache::WithLabel(absl::string_view key) {
   key_ = "l";
   AppendText(key, key_);
-  return Select(key, {},
-                [&](const Profile& node) { return FindLabel(node.labels, key) != nullptr; });
+  return Select(
+      key, {}, [&](const Profile& node, size_t) { return FindLabel(node.labels, key) != nullptr; });
 }
 
 Bitmap SetCache::Tolerated(absl::Span<const Toleration> tolerations, TaintEffect effect,
                            uint32_t limit) {
   key_ = {'t', static_cast<char>(effect), static_cast<char>(limit)};
   for (const Toleration& toleration : tolerations) {
+    if (toleration.effect.value_or(effect) != effect) continue;
     AppendText(toleration.key, key_);
     AppendText(toleration.value, key_);
     key_.push_back(static_cast<char>(toleration.any_value));
   }
-  return Select("", {}, [&](const Profile& node) {
+  return Select(kTaints, {}, [&](const Profile& node, size_t) {
     return internal::CountUntolerated(node, tolerations, effect) <= limit;
   });
 }
 
+Bitmap SetCache::Admitting(absl::string_view tenant) {
+  key_ = "a";
+  AppendText(tenant, key_);
+  return Select(kTenants, {},
+                [&](const Profile& node, size_t) { return internal::AdmitsTenant(node, tenant); });
+}
+
+Bitmap SetCache::LargeEnough(size_t dimension, uint32_t amount) {
+  key_ = {'s', static_cast<char>(dimension)};
+  memory::AppendLittleEndian(amount, key_);
+  return Select(kPhysicalLimits[dimension], {}, [&](const Profile&, size_t row) {
+    return row == kNoRow || ledger_.fleet().physical_limit(row, dimension) >= amount;
+  });
+}
+
+// Walks the counts from the previous result, which usually still holds. Confirming it takes two
+// cached bitmaps, however many members the group has.
+uint32_t SetCache::FewestMembers(const GroupTable::RuleView& rule, const NodeSet& nodes,
+                                 memory::Arena& arena) {
+  if (rule.topology && rule.topology->domain_end() <= kFewDomains) {
+    return FewestByDomain(rule, nodes);
+  }
+  const auto any_has_at_most = [&](uint32_t members) {
+    const memory::ArenaScope scope(arena);
+    work_ += nodes.words.size() / 32;
+    return Subtract(nodes, CrowdedFor('f', rule, members, arena), arena).count > 0;
+  };
+  std::shared_ptr<Entry> previous;
+  if (rule.counts.occupied().size() > kMaxUncachedDomains) {
+    key_ = "h";
+    memory::AppendLittleEndian(rule.serial, key_);
+    previous = Get(key_, [](Entry&) {});
+  }
+  uint32_t fewest = previous ? previous->limit : 0;
+  while (fewest > 0 && any_has_at_most(fewest - 1)) fewest = rule.counts.NextCountBelow(fewest);
+  while (!any_has_at_most(fewest)) fewest = rule.counts.NextCountAbove(fewest);
+  if (previous) previous->limit = fewest;
+  return fewest;
+}
+
 Bitmap SetCache::Crowded(const GroupTable::RuleView& rule, uint32_t limit, memory::Arena& arena) {
+  return CrowdedFor('c', rule, limit, arena);
+}
+
+Bitmap SetCache::CrowdedFor(char user, const GroupTable::RuleView& rule, uint32_t limit,
+                            memory::Arena& arena) {
   if (rule.counts.occupied().size() <= kMaxUncachedDomains) {
     const absl::Span<uint64_t> words = AllocateArray<uint64_t>(arena, index_.words());
     FillCrowded(rule, limit, words);
     return words;
   }
-  key_ = {'c', static_cast<char>(limit % kLimitsPerRule)};
+  key_ = {user, static_cast<char>(limit % kLimitsPerRule)};
   memory::AppendLittleEndian(rule.serial, key_);
   current_ = Get(key_, [&](Entry& entry) { RefreshCrowded(rule, limit, entry); });
   return current_->words;
@@ -116,20 +208,10 @@ std::shared_ptr<SetCache::Entry> SetCache::Get(absl::string_view key,
 
 std::shared_ptr<SetCache::Entry> SetCache::GetPartition(absl::string_view label) {
   const Fleet& fleet = ledger_.fleet();
-  std::string taints;
-  const auto value_of = [&](const Profile& node) -> const std::string* {
-    if (!label.empty()) return FindLabel(node.labels, label);
-    taints.clear();
-    for (const Taint& taint : node.taints) {
-      AppendText(taint.key, taints);
-      AppendText(taint.value, taints);
-      taints.push_back(static_cast<char>(taint.effect));
-    }
-    return taints.empty() ? nullptr : &taints;
-  };
+  std::string buffer;
   return Get(absl::StrCat("p", label), [&](Entry& entry) {
     fleet.spec_log().Replay(entry.spec_changes_seen, fleet.rows(), [&](size_t row) {
-      entry.partition.Assign(row, value_of(fleet.profile(row)));
+      entry.partition.Assign(row, FindValue(fleet, row, label, buffer));
       work_ += kWorkPerLabelLookup;
     });
   });
@@ -140,11 +222,11 @@ Bitmap SetCache::Select(absl::string_view label, absl::Span<const std::string> v
   const Fleet& fleet = ledger_.fleet();
   const auto test = [&](size_t row) {
     work_ += kWorkPerLabelLookup;
-    return holds(fleet.profile(row));
+    return holds(fleet.profile(row), row);
   };
   // Tests one node of each domain.
   const auto build = [&](const NodePartition& partition, std::vector<uint64_t>& words) {
-    words.assign(words_, holds(Profile{}) ? ~uint64_t{0} : 0);
+    words.assign(words_, holds(Profile{}, kNoRow) ? ~uint64_t{0} : 0);
     const auto visit = [&](uint32_t domain) {
       if (domain == NodePartition::kNoDomain || partition.words(domain).empty()) return;
       SetRows(partition.words(domain), test(partition.FirstRow(domain)), absl::MakeSpan(words));
@@ -156,7 +238,7 @@ Bitmap SetCache::Select(absl::string_view label, absl::Span<const std::string> v
   current_ = Get(key_, [&](Entry& entry) {
     if (entry.words.empty() || fleet.spec_log().IsOverrun(entry.spec_changes_seen, words_ + 16)) {
       // Requests can name any number of unknown keys, so those must not cost a pass over the nodes.
-      if (label.empty() || fleet.profiles().HasLabel(label)) {
+      if (IsPseudoLabel(label) || fleet.profiles().HasLabel(label)) {
         build(GetPartition(label)->partition, entry.words);
       } else {
         build({}, entry.words);

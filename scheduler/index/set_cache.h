@@ -40,6 +40,16 @@ class SetCache {
   // The nodes with at most `limit` untolerated taints of `effect`.
   Bitmap Tolerated(absl::Span<const Toleration> tolerations, TaintEffect effect, uint32_t limit);
 
+  // The nodes that are not reserved for other tenants.
+  Bitmap Admitting(absl::string_view tenant);
+  // The nodes whose Fleet::physical_limit is at least `amount`.
+  Bitmap LargeEnough(size_t dimension, uint32_t amount);
+
+  // The lowest member count among the domains with a node in `nodes`. The set must not be empty,
+  // and each of its nodes must have a domain.
+  uint32_t FewestMembers(const GroupTable::RuleView& rule, const NodeSet& nodes,
+                         memory::Arena& arena);
+
   // The nodes in the domains with more than `limit` members. The bitmap may live in `arena`.
   Bitmap Crowded(const GroupTable::RuleView& rule, uint32_t limit, memory::Arena& arena);
 
@@ -58,17 +68,21 @@ class SetCache {
     DomainCapacity capacity;
     uint64_t spec_changes_seen = 0;
     uint64_t member_changes_seen = 0;  // of Crowded
-    uint32_t limit = 0;                // of Crowded
+    uint32_t limit = 0;                // of Crowded; the latest result of FewestMembers
   };
-  using Predicate = absl::FunctionRef<bool(const Profile&)>;
+  using Predicate = absl::FunctionRef<bool(const Profile&, size_t row)>;
 
   // Returns the entry of `key`, after `refresh` has brought it up to date.
   std::shared_ptr<Entry> Get(absl::string_view key, absl::FunctionRef<void(Entry&)> refresh);
-  // Partitions the nodes by a label, or by their taints if `label` is empty.
+  // Partitions the nodes by a label, or by one of the pseudo-labels in set_cache.cc.
   std::shared_ptr<Entry> GetPartition(absl::string_view label);
   // Returns the bitmap of key_. `holds` must be constant within each domain of `label`. If `values`
-  // is not empty, only their domains may differ from the nodes without the label.
+  // is not empty, only their domains may differ from the nodes without the label, for which `holds`
+  // gets an empty profile and kNoRow.
   Bitmap Select(absl::string_view label, absl::Span<const std::string> values, Predicate holds);
+  // Each `user` has its own cache entries.
+  Bitmap CrowdedFor(char user, const GroupTable::RuleView& rule, uint32_t limit,
+                    memory::Arena& arena);
   void RefreshCrowded(const GroupTable::RuleView& rule, uint32_t limit, Entry& entry);
   void FillCrowded(const GroupTable::RuleView& rule, uint32_t limit, absl::Span<uint64_t> words);
 

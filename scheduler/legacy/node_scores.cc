@@ -51,15 +51,14 @@ float PreferencePenalty(const VmSpec& vm, const Profile& profile) {
 }
 
 Misfit FindMisfit(const VmSpec& vm, const Profile& profile) {
-  for (const LabelExpression& expression : vm.required) {
-    if (!Matches(profile.labels, expression)) return Misfit::kLabels;
-  }
+  if (!MatchesSelector(profile.labels, vm)) return Misfit::kLabels;
   for (const Taint& taint : profile.taints) {
     if (taint.effect == TaintEffect::kNoSchedule && !Tolerates(vm.tolerations, taint)) {
       return Misfit::kTaint;
     }
   }
-  return Misfit::kNone;
+  // A shape has no tenant, so it cannot use reserved nodes.
+  return profile.tenants.empty() ? Misfit::kNone : Misfit::kReserved;
 }
 
 }  // namespace
@@ -200,7 +199,7 @@ void NodeScores::ScoreRoom(const Shape& shape, size_t row, float unusable, const
     const float worth = parts.device_count > 0 ? 1 : kVcpusBesideADevice * room.per_unit[0];
     add("fragmentation", weights.unusable * worth * more);
   }
-  const bool wastes_disk = want.disk_gib == 0 && room.promised[2] > 0;
+  const bool wastes_disk = want.disk_gib == 0 && room.per_unit[2] > 0;
   const bool wastes_devices = shape.demand.devices == 0 && parts.device_count > 0;
   add("unneeded disk", wastes_disk ? weights.scarce * kScarceKind : 0);
   add("unneeded GPUs", wastes_devices ? weights.scarce * kScarceKind : 0);

@@ -30,6 +30,7 @@ struct Demand {
   uint8_t devices = 0;
   uint16_t device_share = kWholeDevice;
   uint64_t device_models = 0;  // bit i: model i will do
+  bool has_selector = false;   // the VM has required expressions or alternatives
 
   bool needs_parts() const { return other_count > 0 || cells > 0 || devices > 0; }
 };
@@ -52,13 +53,14 @@ enum class Misfit : uint8_t {
   kVcpu = 4,
   kMemory = 5,
   kDisk = 6,
-  kOther = 7,    // a named resource
-  kCells = 8,    // no NUMA cell has that much left, or too few have
-  kDevices = 9,  // no GPU of a model that will do has that much left, or too few have
-  kGroup = 10,   // a rule of one of the VM's groups
-  kFilter = 11,  // a filter of the embedding program
+  kOther = 7,      // a named resource
+  kCells = 8,      // no NUMA cell has that much left, or too few have
+  kDevices = 9,    // no GPU of a model that will do has that much left, or too few have
+  kGroup = 10,     // a rule of one of the VM's groups
+  kFilter = 11,    // a filter of the embedding program
+  kReserved = 12,  // the node is reserved for other tenants; checked after kTaint
 };
-inline constexpr size_t kMisfits = 12;
+inline constexpr size_t kMisfits = 13;
 
 }  // namespace blixard::scheduler
 

@@ -20,11 +20,14 @@ bool IsKey(absl::string_view key) {
          std::all_of(key.begin(), key.end(), IsKeyByte);
 }
 
-absl::Status CheckKey(absl::string_view field, absl::string_view key) {
-  if (IsKey(key)) return absl::OkStatus();
+absl::Status InvalidKeyError(absl::string_view field, absl::string_view key) {
   return absl::InvalidArgumentError(absl::StrCat(
-      field, ".key: want 1 to ", kMaxLabelKeyBytes, " characters of A-Z a-z 0-9 . _ - /, got \"",
+      field, ": want 1 to ", kMaxLabelKeyBytes, " characters of A-Z a-z 0-9 . _ - /, got \"",
       absl::CHexEscape(key.substr(0, kMaxLabelKeyBytes + 1)), "\""));
+}
+
+absl::Status CheckKey(absl::string_view field, absl::string_view key) {
+  return IsKey(key) ? absl::OkStatus() : InvalidKeyError(absl::StrCat(field, ".key"), key);
 }
 
 absl::Status CheckValue(absl::string_view field, absl::string_view value) {
@@ -33,10 +36,17 @@ absl::Status CheckValue(absl::string_view field, absl::string_view value) {
       absl::StrCat(field, ": want at most ", kMaxLabelValueBytes, " bytes, got ", value.size()));
 }
 
-absl::Status CheckCount(absl::string_view field, size_t count) {
-  if (count <= kMaxLabels) return absl::OkStatus();
+absl::Status CheckEffect(TaintEffect effect) {
+  if (effect == TaintEffect::kNoSchedule || effect == TaintEffect::kPreferNoSchedule) {
+    return absl::OkStatus();
+  }
   return absl::InvalidArgumentError(
-      absl::StrCat(field, ": want at most ", kMaxLabels, ", got ", count));
+      absl::StrCat(".effect: unknown value ", static_cast<int>(effect)));
+}
+
+absl::Status CheckCount(absl::string_view field, size_t count, size_t limit = kMaxLabels) {
+  if (count <= limit) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(field, ": want at most ", limit, ", got ", count));
 }
 
 // Prefixes an error with "<field>[index]". Field paths are built only on failure, so that
@@ -83,6 +93,21 @@ absl::Status CheckNumberOfValues(absl::string_view field, const LabelExpression&
                  : absl::StrCat(count, " values")));
 }
 
+absl::Status CheckLabels(absl::string_view field, absl::Span<const Label> labels, size_t limit) {
+  absl::Status status = CheckCount(field, labels.size(), limit);
+  for (size_t i = 0; i < labels.size() && status.ok(); ++i) {
+    status = CheckKey("", labels[i].key);
+    status.Update(CheckValue(".value", labels[i].value));
+    for (size_t before = 0; before < i && status.ok(); ++before) {
+      if (labels[before].key != labels[i].key) continue;
+      status =
+          absl::InvalidArgumentError(absl::StrCat(".key: duplicate key \"", labels[i].key, "\""));
+    }
+    if (!status.ok()) return InElement(field, i, status);
+  }
+  return status;
+}
+
 }  // namespace
 
 const std::string* FindLabel(absl::Span<const Label> labels, absl::string_view key) {
@@ -117,23 +142,23 @@ bool Matches(absl::Span<const Label> labels, const LabelExpression& expression) 
 bool Tolerates(absl::Span<const Toleration> tolerations, const Taint& taint) {
   return std::any_of(tolerations.begin(), tolerations.end(), [&](const Toleration& toleration) {
     return (toleration.key.empty() || toleration.key == taint.key) &&
-           (toleration.any_value || toleration.value == taint.value);
+           (toleration.any_value || toleration.value == taint.value) &&
+           toleration.effect.value_or(taint.effect) == taint.effect;
   });
 }
 
+bool IsValidResourceName(absl::string_view name) { return IsKey(name); }
+
+absl::Status ValidateResourceName(absl::string_view field, absl::string_view name) {
+  return IsKey(name) ? absl::OkStatus() : InvalidKeyError(field, name);
+}
+
 absl::Status ValidateLabels(absl::string_view field, absl::Span<const Label> labels) {
-  absl::Status status = CheckCount(field, labels.size());
-  for (size_t i = 0; i < labels.size() && status.ok(); ++i) {
-    status = CheckKey("", labels[i].key);
-    status.Update(CheckValue(".value", labels[i].value));
-    for (size_t before = 0; before < i && status.ok(); ++before) {
-      if (labels[before].key != labels[i].key) continue;
-      status =
-          absl::InvalidArgumentError(absl::StrCat(".key: duplicate key \"", labels[i].key, "\""));
-    }
-    if (!status.ok()) return InElement(field, i, status);
-  }
-  return status;
+  return CheckLabels(field, labels, kMaxLabels);
+}
+
+absl::Status ValidateNodeLabels(absl::string_view field, absl::Span<const Label> labels) {
+  return CheckLabels(field, labels, kMaxNodeLabels);
 }
 
 absl::Status ValidateTaints(absl::string_view field, absl::Span<const Taint> taints) {
@@ -141,11 +166,7 @@ absl::Status ValidateTaints(absl::string_view field, absl::Span<const Taint> tai
   for (size_t i = 0; i < taints.size() && status.ok(); ++i) {
     status = CheckKey("", taints[i].key);
     status.Update(CheckValue(".value", taints[i].value));
-    if (taints[i].effect != TaintEffect::kNoSchedule &&
-        taints[i].effect != TaintEffect::kPreferNoSchedule) {
-      status.Update(absl::InvalidArgumentError(
-          absl::StrCat(".effect: unknown value ", static_cast<int>(taints[i].effect))));
-    }
+    status.Update(CheckEffect(taints[i].effect));
     if (!status.ok()) return InElement(field, i, status);
   }
   return status;
@@ -168,6 +189,7 @@ absl::Status ValidateTolerations(absl::string_view field,
     const Toleration& toleration = tolerations[i];
     if (!toleration.key.empty()) status = CheckKey("", toleration.key);
     status.Update(CheckValue(".value", toleration.value));
+    if (toleration.effect) status.Update(CheckEffect(*toleration.effect));
     if (toleration.any_value && !toleration.value.empty()) {
       status.Update(
           absl::InvalidArgumentError(absl::StrCat(".value: must be empty with any_value, got \"",

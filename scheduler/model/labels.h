@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,8 @@ namespace blixard::scheduler {
 
 inline constexpr size_t kMaxLabelKeyBytes = 127;
 inline constexpr size_t kMaxLabelValueBytes = 255;
-inline constexpr size_t kMaxLabels = 64;  // of one node; as many taints
+inline constexpr size_t kMaxLabels = 64;  // of one VM; as many taints and tolerations
+inline constexpr size_t kMaxNodeLabels = 255;
 
 // Keys that people know. Any other works as well.
 inline constexpr absl::string_view kDatacenterLabel = "datacenter";
@@ -64,6 +66,7 @@ struct Toleration {
   std::string key{};       // empty: every key
   bool any_value = false;  // else the taint's value must be this one
   std::string value{};
+  std::optional<TaintEffect> effect{};  // nullopt: every effect
 
   friend auto operator<=>(const Toleration&, const Toleration&) = default;
 };
@@ -74,8 +77,13 @@ const std::string* FindLabel(absl::Span<const Label> labels, absl::string_view k
 bool Matches(absl::Span<const Label> labels, const LabelExpression& expression);
 bool Tolerates(absl::Span<const Toleration> tolerations, const Taint& taint);
 
+// Extended resources are named like label keys, e.g. "nvidia.com/gpu". Never allocates.
+bool IsValidResourceName(absl::string_view name);
+absl::Status ValidateResourceName(absl::string_view field, absl::string_view name);
+
 // kInvalidArgument naming "<field>[i].key", expectation and value.
 absl::Status ValidateLabels(absl::string_view field, absl::Span<const Label> labels);
+absl::Status ValidateNodeLabels(absl::string_view field, absl::Span<const Label> labels);
 absl::Status ValidateTaints(absl::string_view field, absl::Span<const Taint> taints);
 absl::Status ValidateExpression(absl::string_view field, const LabelExpression& expression);
 absl::Status ValidateTolerations(absl::string_view field, absl::Span<const Toleration> tolerations);

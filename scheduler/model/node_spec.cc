@@ -1,5 +1,8 @@
 #include "scheduler/model/node_spec.h"
 
+#include <algorithm>
+#include <bit>
+
 #include "absl/strings/str_cat.h"
 #include "scheduler/model/names.h"
 
@@ -53,9 +56,60 @@ absl::Status CheckDevices(const NodeSpec& node) {
     }
     count += node.devices[i].count;
   }
-  if (count <= kMaxDevices) return absl::OkStatus();
+  if (count > kMaxDevices) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("devices: want at most ", kMaxDevices, ", got ", count));
+  }
+  if (node.failed_devices >> count == 0) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      absl::StrCat("devices: want at most ", kMaxDevices, ", got ", count));
+      absl::StrCat("cannot mark GPU ", std::bit_width(uint32_t{node.failed_devices}) - 1,
+                   " as failed: the node has ", count, " GPUs, numbered from 0"));
+}
+
+absl::Status CheckAllocatable(const NodeSpec& node) {
+  if (node.disk_unknown && node.capacity.disk_gib > 0) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "capacity.disk_gib: want 0 if the disk size is unknown, got ", node.capacity.disk_gib));
+  }
+  for (const Dimension& dimension : kDimensions) {
+    const uint32_t capacity = node.capacity.*dimension.amount;
+    const uint32_t reserved = node.reserved.*dimension.amount;
+    if (reserved == 0 || reserved < capacity) continue;
+    return absl::InvalidArgumentError(absl::StrCat("reserved.", dimension.name,
+                                                   ": want less than the capacity of ", capacity,
+                                                   ", got ", reserved));
+  }
+  const Resources usable = node.capacity - node.reserved;
+  absl::Status status = CheckOvercommit("vcpu", usable.vcpu_milli, node.overcommit.vcpu);
+  status.Update(CheckOvercommit("memory", usable.memory_mib, node.overcommit.memory));
+  status.Update(CheckOvercommit("disk", usable.disk_gib, node.overcommit.disk));
+  return status;
+}
+
+absl::Status CheckTenants(const std::vector<std::string>& tenants) {
+  if (tenants.size() > kMaxNodeTenants) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("tenants: want at most ", kMaxNodeTenants, ", got ", tenants.size()));
+  }
+  for (const std::string& tenant : tenants) {
+    if (!IsValidName(tenant)) return ValidateName({.field = "tenants", .value = tenant});
+    if (std::ranges::count(tenants, tenant) == 1) continue;
+    return absl::InvalidArgumentError(absl::StrCat("tenants: duplicate tenant \"", tenant, "\""));
+  }
+  return absl::OkStatus();
+}
+
+// Each cell takes its share of what the earlier ones left, so rounding loses nothing.
+void Scale(std::vector<CellSpec>& cells, uint32_t CellSpec::* amount, uint64_t total) {
+  uint64_t weights = 0;
+  for (const CellSpec& cell : cells) weights += cell.*amount;
+  for (CellSpec& cell : cells) {
+    if (weights == 0) return;
+    const uint64_t share = total * cell.*amount / weights;
+    weights -= cell.*amount;
+    total -= share;
+    cell.*amount = static_cast<uint32_t>(share);
+  }
 }
 
 }  // namespace
@@ -66,9 +120,8 @@ absl::Status ValidateOthers(absl::string_view field, const std::vector<NamedAmou
         absl::StrCat(field, ": want at most ", kMaxOthers, ", got ", others.size()));
   }
   for (size_t i = 0; i < others.size(); ++i) {
-    if (!IsValidName(others[i].name)) {
-      return ValidateName(
-          {.field = absl::StrCat(field, "[", i, "].name"), .value = others[i].name});
+    if (!IsValidResourceName(others[i].name)) {
+      return ValidateResourceName(absl::StrCat(field, "[", i, "].name"), others[i].name);
     }
     if (others[i].amount == 0 || others[i].amount > kMaxAmount) {
       return absl::InvalidArgumentError(absl::StrCat(field, "[", i, "].amount: want 1 to ",
@@ -86,15 +139,20 @@ absl::Status ValidateOthers(absl::string_view field, const std::vector<NamedAmou
 absl::Status ValidateNode(const NodeSpec& node) {
   absl::Status status = ValidateName({.field = "name", .value = node.name});
   status.Update(ValidateResources("capacity", node.capacity));
-  status.Update(CheckOvercommit("vcpu", node.capacity.vcpu_milli, node.overcommit.vcpu));
-  status.Update(CheckOvercommit("memory", node.capacity.memory_mib, node.overcommit.memory));
-  status.Update(CheckOvercommit("disk", node.capacity.disk_gib, node.overcommit.disk));
+  status.Update(CheckAllocatable(node));
   status.Update(ValidateOthers("others", node.others));
   status.Update(CheckCells(node));
   status.Update(CheckDevices(node));
-  status.Update(ValidateLabels("labels", node.labels));
+  status.Update(ValidateNodeLabels("labels", node.labels));
   status.Update(ValidateTaints("taints", node.taints));
+  status.Update(CheckTenants(node.tenants));
   return status;
+}
+
+std::vector<CellSpec> ScaleCells(std::vector<CellSpec> cells, const Resources& total) {
+  Scale(cells, &CellSpec::vcpu_milli, total.vcpu_milli);
+  Scale(cells, &CellSpec::memory_mib, total.memory_mib);
+  return cells;
 }
 
 }  // namespace blixard::scheduler

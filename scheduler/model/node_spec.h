@@ -56,6 +56,15 @@ struct NodeSpec {
   std::vector<Label> labels{};
   std::vector<Taint> taints{};
   bool cordoned = false;  // takes no further VM
+  // Kept for the host. Subtracted before overcommit, and from the cells in proportion to their
+  // size.
+  Resources reserved{};
+  // Bit i: GPU i has failed. Its VMs stay, and it gets no new ones.
+  uint16_t failed_devices = 0;
+  // Disk use is counted but not limited. `capacity.disk_gib` must be 0.
+  bool disk_unknown = false;
+  // If not empty, only VMs of these tenants are placed here.
+  std::vector<std::string> tenants{};
 
   friend bool operator==(const NodeSpec&, const NodeSpec&) = default;
 };
@@ -63,12 +72,16 @@ struct NodeSpec {
 inline constexpr size_t kMaxCells = 8;
 inline constexpr size_t kMaxDevices = 16;
 inline constexpr size_t kMaxOthers = 8;  // of a node, and of a VM
+inline constexpr size_t kMaxNodeTenants = 64;
 inline constexpr uint32_t kMinOvercommit = 1;
 inline constexpr uint32_t kMaxOvercommit = 100'000;
 
 // kInvalidArgument naming field, expectation and value.
 absl::Status ValidateNode(const NodeSpec& node);
 absl::Status ValidateOthers(absl::string_view field, const std::vector<NamedAmount>& others);
+
+// Divides the vCPU and memory of `total` in proportion to `cells`. The parts add up exactly.
+std::vector<CellSpec> ScaleCells(std::vector<CellSpec> cells, const Resources& total);
 
 // What of `amount` is promised. Valid specs stay within kMaxAmount.
 inline uint32_t Promised(uint32_t amount, uint32_t overcommit) {

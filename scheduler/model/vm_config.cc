@@ -6,9 +6,14 @@ void VmConfig::SetSpec(const VmSpec& from) {
   // Once all vectors have the right sizes, copy assignment reuses every element.
   Resize(spec.others, from.others.size());
   Resize(spec.devices.models, from.devices.models.size());
-  Resize(spec.required, from.required.size());
-  for (size_t i = 0; i < from.required.size(); ++i) {
-    Resize(spec.required[i].values, from.required[i].values.size());
+  const auto resize_expressions = [&](auto& expressions, const auto& like) {
+    Resize(expressions, like.size());
+    for (size_t i = 0; i < like.size(); ++i) Resize(expressions[i].values, like[i].values.size());
+  };
+  resize_expressions(spec.required, from.required);
+  Resize(spec.alternatives, from.alternatives.size());
+  for (size_t i = 0; i < from.alternatives.size(); ++i) {
+    resize_expressions(spec.alternatives[i], from.alternatives[i]);
   }
   Resize(spec.preferred, from.preferred.size());
   for (size_t i = 0; i < from.preferred.size(); ++i) {

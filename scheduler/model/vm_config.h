@@ -23,7 +23,8 @@ namespace internal {
 // Elements removed from a VmConfig's vectors, kept for the heap memory that they own.
 using SpareElements =
     std::tuple<std::vector<std::string>, std::vector<Label>, std::vector<NamedAmount>,
-               std::vector<LabelExpression>, std::vector<Preference>, std::vector<Toleration>>;
+               std::vector<LabelExpression>, std::vector<Preference>, std::vector<Toleration>,
+               std::vector<std::vector<LabelExpression>>>;
 
 }  // namespace internal
 

@@ -1,5 +1,7 @@
 #include "scheduler/model/vm_spec.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "scheduler/model/names.h"
 
@@ -52,6 +54,31 @@ absl::Status CheckExpressions(const VmSpec& vm) {
   return absl::OkStatus();
 }
 
+absl::Status CheckAlternatives(const VmSpec& vm) {
+  size_t total = 0;
+  for (size_t i = 0; i < vm.alternatives.size(); ++i) {
+    const std::vector<LabelExpression>& expressions = vm.alternatives[i];
+    if (expressions.empty()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("alternatives[", i, "]: want at least 1 expression, got 0"));
+    }
+    total += expressions.size();
+    for (size_t j = 0; j < expressions.size(); ++j) {
+      if (absl::Status valid = ValidateExpression("", expressions[j]); !valid.ok()) {
+        return absl::InvalidArgumentError(
+            absl::StrCat("alternatives[", i, "][", j, "]", valid.message()));
+      }
+    }
+  }
+  if (total <= kMaxLabels) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("alternatives: want at most ", kMaxLabels,
+                                                 " expressions in total, got ", total));
+}
+
+bool MatchesAll(absl::Span<const Label> labels, absl::Span<const LabelExpression> expressions) {
+  return std::ranges::all_of(expressions, [&](const auto& each) { return Matches(labels, each); });
+}
+
 }  // namespace
 
 absl::Status ValidateVm(const VmSpec& vm) {
@@ -63,8 +90,18 @@ absl::Status ValidateVm(const VmSpec& vm) {
   }
   status.Update(CheckDevices(vm.devices));
   status.Update(CheckExpressions(vm));
+  status.Update(CheckAlternatives(vm));
   status.Update(ValidateTolerations("tolerations", vm.tolerations));
   return status;
+}
+
+bool MatchesAlternatives(absl::Span<const Label> labels, const VmSpec& vm) {
+  const auto matches = [&](const auto& alternative) { return MatchesAll(labels, alternative); };
+  return vm.alternatives.empty() || std::ranges::any_of(vm.alternatives, matches);
+}
+
+bool MatchesSelector(absl::Span<const Label> labels, const VmSpec& vm) {
+  return MatchesAll(labels, vm.required) && MatchesAlternatives(labels, vm);
 }
 
 }  // namespace blixard::scheduler

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/types/span.h"
 #include "scheduler/model/labels.h"
 #include "scheduler/model/node_spec.h"
 #include "scheduler/model/resources.h"
@@ -44,12 +45,20 @@ struct VmSpec {
   std::vector<Preference> preferred{};
   std::vector<Toleration> tolerations{};
   std::string policy{};  // empty: "balanced"; see policies.h
+  // If not empty, a node must match `required` and all expressions of at least one alternative.
+  // No alternative may be empty, and together they have at most kMaxLabels expressions.
+  std::vector<std::vector<LabelExpression>> alternatives{};
 
   friend bool operator==(const VmSpec&, const VmSpec&) = default;
 };
 
 // kInvalidArgument naming field, expectation and value.
 absl::Status ValidateVm(const VmSpec& vm);
+
+// Whether a node with these labels, sorted by key, meets `alternatives`.
+bool MatchesAlternatives(absl::Span<const Label> labels, const VmSpec& vm);
+// The same for `required` and `alternatives` together.
+bool MatchesSelector(absl::Span<const Label> labels, const VmSpec& vm);
 
 }  // namespace blixard::scheduler
 

@@ -25,6 +25,10 @@ class Batch {
   // Takes the decision for that VM. Side effects belong in `transaction`.
   virtual void OnDecision(Transaction& transaction, const VmToPlace& vm,
                           const Decision& decision) = 0;
+  // Forgets all results and starts again at the first VM, after a rollback. A gang that does not
+  // fit in order is read again without OnDecision, and then decided again. False: not supported, so
+  // only the request order is tried.
+  virtual bool Restart() { return false; }
   // True defers the remaining VMs, like an exhausted budget.
   virtual bool IsCancelled() const { return false; }
 };
@@ -38,14 +42,18 @@ enum class BatchEnd : uint8_t {
   kCommitted,
   kTooFewFit,  // rolled back
   kDeferred,   // rolled back, because the budget ran out before `at_least` VMs were placed
+  kGaveUp,     // as kTooFewFit, but the gang search could not rule out that a placement exists
 };
 
-// Stops as soon as `at_least` is out of reach. The first search is never deferred, so resubmitting
-// the deferred VMs makes progress.
+// Places the VMs in order. If fewer than `at_least` fit that way, it searches for another
+// arrangement (see gang.h). If that fails too, the batch ends with the decisions in request order,
+// up to the one that put `at_least` out of reach. The first search is never deferred, so
+// resubmitting the deferred VMs makes progress.
 BatchEnd PlanBatch(Engine& engine, const BatchSize& size, Batch& batch);
 
-// How many copies of `vm` can be placed, up to `at_most`. Changes nothing. Every thousand copies
-// have one work budget. Errors: kAborted if that runs out; kCancelled.
+// How many copies of `vm` can be placed, up to `at_most`, in the best domain if the VM starts an
+// affinity group. Changes nothing. Every thousand copies have one work budget. Errors: kAborted if
+// that runs out; kCancelled.
 absl::StatusOr<size_t> CountPlacements(Engine& engine, const VmToPlace& vm, size_t at_most,
                                        absl::FunctionRef<bool()> is_cancelled);
 

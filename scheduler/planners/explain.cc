@@ -12,14 +12,22 @@ namespace {
 
 bool IsCapacity(Misfit reason) { return reason >= Misfit::kVcpu && reason <= Misfit::kDisk; }
 
-void FindNearest(const Engine& engine, const NodeSet& too_full, const Resources& want,
-                 Refusal& refusal) {
+void FindNearest(const Query& query, NodeSet too_full, Refusal& refusal) {
+  // An overcommitted node that is physically too small may lack no free amount at all.
+  for (const auto& [constraint, reason] : query.constraints().hard()) {
+    if (IsCapacity(reason) && constraint->stage() == Constraint::Stage::kPrefilter) {
+      too_full = constraint->Keep(too_full, 0);
+    }
+  }
+  if (too_full.count == 0) return;
+  const Engine& engine = query.engine();
+  const Resources& want = query.constraints().claim().demand.resources;
   const size_t row = FindSmallestShortfall(too_full, engine.index.columns(), want);
   refusal.nearest = Fleet::IdOfRow(row);
   for (size_t i = 0; i < kDimensions.size(); ++i) {
     const double wanted = want.*kDimensions[i].amount;
     const double free = engine.ledger.fleet().room(row).free[i];
-    if (wanted > free) refusal.lacks += (wanted - free) / std::max(wanted, 1.0);
+    if (wanted > 0 && wanted > free) refusal.lacks += (wanted - free) / wanted;
   }
 }
 
@@ -39,15 +47,14 @@ Refusal CountReasons(Engine& engine, const Claim& claim, Nearest nearest) {
     if (left.count == 0) break;
     const NodeSet kept = constraint->Keep(left, 0);
     count(reason, left.count - kept.count);
-    if (reason == Misfit::kVcpu) before_capacity = left;
+    if (IsCapacity(reason) && before_capacity.count == 0) before_capacity = left;
     if (IsCapacity(reason)) after_capacity = kept;
     left = kept;
     engine.work += left.words.size() / 32;
   }
   count(Misfit::kNone, left.count);
   if (nearest == Nearest::kFind && after_capacity.count < before_capacity.count) {
-    FindNearest(engine, Subtract(before_capacity, after_capacity.words, engine.scratch),
-                claim.demand.resources, refusal);
+    FindNearest(query, Subtract(before_capacity, after_capacity.words, engine.scratch), refusal);
     engine.work += left.words.size() / 2;
   }
   return refusal;

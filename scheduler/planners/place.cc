@@ -11,50 +11,50 @@ namespace {
 
 using Verdict = Decision::Verdict;
 
-Decision Book(Engine& engine, Transaction& transaction, const Claim& claim, NodeId node) {
+Holding ChooseParts(const Engine& engine, const Claim& claim, NodeId node) {
   Holding holding;
   if (claim.demand.needs_parts()) {
-    holding = PickParts(engine.ledger.fleet().parts(Fleet::RowOf(node)), claim.demand);
+    holding = PickFittingParts(engine.ledger.fleet().parts(Fleet::RowOf(node)), claim.demand);
   }
   holding.node = node;
+  return holding;
+}
+
+Decision Book(Transaction& transaction, const Claim& claim, const Holding& holding) {
   transaction.Allocate(claim, holding);
   return {.verdict = Verdict::kPlaced, .holding = holding};
 }
 
-Decision CheckAndBook(Engine& engine, Transaction& transaction, const Claim& claim, NodeId node,
-                      CheckFor purpose) {
-  if (const auto excess = engine.ledger.tenants().FindExcess(claim.tenant, *claim.vm)) {
-    return {.verdict = Verdict::kOverQuota, .excess = *excess};
-  }
-  if (node == kNoNode) {
-    node = SelectNode(engine, transaction, claim);
-    if (node == kNoNode) return {.verdict = Verdict::kNoFit};
-    // Replicas book decisions unchecked, so a fault in the index must not get further.
-    CHECK(engine.ledger.fleet().Check(node, claim.demand) == Misfit::kNone) << "node " << node;
-  } else if (const Misfit misfit = CheckNode(engine, claim, node, purpose);
-             misfit != Misfit::kNone) {
-    return {.verdict = Verdict::kNoFit, .misfit = misfit};
-  }
-  return Book(engine, transaction, claim, node);
+Decision Adopt(const Engine& engine, Transaction& transaction, const VmToPlace& vm) {
+  const Fleet& fleet = engine.ledger.fleet();
+  if (!fleet.CanAdopt(vm.node, vm.claim.demand)) return {.verdict = Verdict::kUnsuitable};
+  Holding holding = ChooseParts(engine, vm.claim, vm.node);
+  if (vm.devices != 0) holding.devices = vm.devices;
+  if (vm.cells != 0) holding.cells = vm.cells;
+  if (!fleet.CanRestore(vm.claim.demand, holding)) return {.verdict = Verdict::kUnsuitable};
+  return Book(transaction, vm.claim, holding);
 }
 
 }  // namespace
 
 Decision PlanPlacement(Engine& engine, Transaction& transaction, const VmToPlace& vm) {
-  if (!vm.is_running)
-    return CheckAndBook(engine, transaction, vm.claim, vm.node, CheckFor::kPlacement);
-  if (!engine.ledger.fleet().CanAdopt(vm.node, vm.claim.demand)) {
-    return {.verdict = Verdict::kUnsuitable};
+  if (vm.is_running) return Adopt(engine, transaction, vm);
+  const Claim& claim = vm.claim;
+  if (const auto excess = engine.ledger.tenants().FindExcess(claim.tenant, *claim.vm);
+      excess && claim.counts_for_tenant) {
+    return {.verdict = Verdict::kOverQuota, .excess = *excess};
   }
-  return Book(engine, transaction, vm.claim, vm.node);
-}
-
-Decision PlanResize(Engine& engine, const Claim& from, const Holding& holding, const Claim& to) {
-  Transaction transaction(engine.journal);
-  transaction.Release(from, holding);
-  const Decision decision = CheckAndBook(engine, transaction, to, holding.node, CheckFor::kResize);
-  if (decision.is_placed()) transaction.Commit();
-  return decision;
+  NodeId node = vm.node;
+  if (node == kNoNode) {
+    node = SelectNode(engine, transaction, claim);
+    if (node == kNoNode) return {.verdict = Verdict::kNoFit};
+    // Replicas book decisions unchecked, so a fault in the index must not get further.
+    CHECK(engine.ledger.fleet().HasRoom(node, claim.demand)) << "node " << node;
+  } else if (const Misfit misfit = CheckNode(engine, claim, node, CheckFor::kPlacement);
+             misfit != Misfit::kNone) {
+    return {.verdict = Verdict::kNoFit, .misfit = misfit};
+  }
+  return Book(transaction, claim, ChooseParts(engine, claim, node));
 }
 
 }  // namespace blixard::scheduler

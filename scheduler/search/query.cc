@@ -112,6 +112,7 @@ std::vector<ScorePiece> Query::ScorePieces(size_t row) const {
 }
 
 Misfit CheckNode(Engine& engine, const Claim& claim, NodeId node, CheckFor purpose) {
+  if (claim.group_count > 0) engine.index.Sync();
   const memory::ArenaScope scope(engine.scratch);
   Constraints constraints(ContextOf(engine, claim));
   for (const Filter* filter : kFilters) {

@@ -59,7 +59,7 @@ class Query {
 
 enum class CheckFor : uint8_t { kPlacement, kResize };
 
-// Checks one node without touching the index.
+// Checks one node. Uses the index only to find the domains of spread rules.
 Misfit CheckNode(Engine& engine, const Claim& claim, NodeId node, CheckFor purpose);
 
 }  // namespace blixard::scheduler

@@ -17,6 +17,11 @@ uint32_t DomainCounts::NextCountAbove(uint32_t count) const {
   return next == histogram_.end() ? 0 : next->count;
 }
 
+uint32_t DomainCounts::NextCountBelow(uint32_t count) const {
+  const auto next = std::ranges::lower_bound(histogram_, count, {}, &Bucket::count);
+  return next == histogram_.begin() ? 0 : (next - 1)->count;
+}
+
 void DomainCounts::AddToHistogram(const Bucket& change) {
   if (change.count == 0) return;
   const auto bucket = std::ranges::lower_bound(histogram_, change.count, {}, &Bucket::count);

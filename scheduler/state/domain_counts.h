@@ -24,6 +24,8 @@ class DomainCounts {
 
   // The lowest count of any domain above `count`, or 0 if there is none.
   uint32_t NextCountAbove(uint32_t count) const;
+  // The highest count of any domain below `count`, or 0 if there is none.
+  uint32_t NextCountBelow(uint32_t count) const;
   // The lowest count in a topology of `domains` domains.
   uint32_t Minimum(size_t domains) const {
     return occupied_.size() < domains ? 0 : NextCountAbove(0);

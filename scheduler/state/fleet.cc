@@ -8,53 +8,6 @@
 #include "absl/strings/str_cat.h"
 
 namespace blixard::scheduler {
-namespace {
-
-std::array<int32_t, 3> PromisedBy(const NodeSpec& node) {
-  const Resources& capacity = node.capacity;
-  return {static_cast<int32_t>(Promised(capacity.vcpu_milli, node.overcommit.vcpu)),
-          static_cast<int32_t>(Promised(capacity.memory_mib, node.overcommit.memory)),
-          static_cast<int32_t>(Promised(capacity.disk_gib, node.overcommit.disk))};
-}
-
-bool HasParts(const NodeParts& parts) {
-  return parts.cell_count + parts.device_count + parts.other_count > 0;
-}
-
-CellSpec PromisedBy(const CellSpec& cell, const Overcommit& overcommit) {
-  return {.vcpu_milli = Promised(cell.vcpu_milli, overcommit.vcpu),
-          .memory_mib = Promised(cell.memory_mib, overcommit.memory)};
-}
-
-// Makes `after`, of which nothing is used, be used as `before` is. False: VMs could lose what they
-// have.
-bool CarryOver(const NodeParts& before, const Overcommit& was, NodeParts& after) {
-  if (before.cell_count != after.cell_count || before.device_count != after.device_count) {
-    return false;
-  }
-  for (size_t i = 0; i < before.cell_count; ++i) {
-    const CellSpec promised = PromisedBy(before.cells[i].capacity, was);
-    after.cells[i].free_vcpu_milli +=
-        before.cells[i].free_vcpu_milli - static_cast<int32_t>(promised.vcpu_milli);
-    after.cells[i].free_memory_mib +=
-        before.cells[i].free_memory_mib - static_cast<int32_t>(promised.memory_mib);
-  }
-  for (size_t i = 0; i < before.device_count; ++i) {
-    if (before.devices[i].model != after.devices[i].model) return false;
-    after.devices[i].free = before.devices[i].free;
-  }
-  for (size_t i = 0; i < before.other_count; ++i) {
-    const NodeParts::Other& old = before.others[i];
-    const auto end = after.others.begin() + after.other_count;
-    const auto same = std::find_if(after.others.begin(), end,
-                                   [&](const auto& other) { return other.kind == old.kind; });
-    if (same == end) return false;
-    same->free += old.free - old.promised;
-  }
-  return true;
-}
-
-}  // namespace
 
 absl::StatusOr<NodeId> Fleet::AddNode(const NodeSpec& node) {
   if (absl::Status status = ValidateNode(node); !status.ok()) return status;
@@ -86,43 +39,17 @@ void Fleet::RestoreLastRegistration(RegistrationId last) {
   last_registration_ = last;
 }
 
-void Fleet::PutNode(size_t row, const NodeSpec& node, RegistrationId registration) {
-  if (row >= rooms_.size()) {
-    rooms_.resize(row + 1);
-    origins_.resize(row + 1);
-    busy_until_.resize(row + 1);
-  }
-  by_name_.Insert({.hash = HashName(node.name), .position = static_cast<uint32_t>(row)});
-  rooms_[row] = {.registration = registration, .free = {}, .version = rooms_[row].version};
-  rooms_[row].profile = profiles_.Hold({.labels = node.labels, .taints = node.taints});
-  SetParts(row, MakeParts(node));
-  Describe(row, node);
-}
-
-absl::Status Fleet::UpdateNode(const NodeSpec& node) {
-  if (absl::Status status = ValidateNode(node); !status.ok()) return status;
-  const NodeId id = Find(node.name);
-  if (id == kNoNode) return absl::NotFoundError(absl::StrCat("node \"", node.name, "\" not found"));
-  const size_t row = RowOf(id);
-  if (absl::Status status = LearnNames(node); !status.ok()) return status;
-  NodeParts after = MakeParts(node);
-  if (rooms_[row].vms > 0 && !CarryOver(parts(row), origins_[row].overcommit, after)) {
-    DropUnusedNames();
-    return absl::FailedPreconditionError(absl::StrCat(
-        "cannot change the NUMA cell count or GPUs of node \"", node.name,
-        "\", or remove its extended resources, while it hosts ", rooms_[row].vms, " VMs"));
-  }
-  const uint32_t profile = profiles_.Hold({.labels = node.labels, .taints = node.taints});
-  profiles_.Release(std::exchange(rooms_[row].profile, profile));
-  SetParts(row, after);
-  Describe(row, node);
-  return absl::OkStatus();
-}
-
 void Fleet::SetCordoned(NodeId node, bool cordoned) {
   CHECK(Contains(node)) << "node " << node;
-  rooms_[RowOf(node)].cordoned = cordoned;
+  origins_[RowOf(node)].cordoned = cordoned;
+  rooms_[RowOf(node)].cordoned = cordoned || is_unavailable(node);
   NoteChange(RowOf(node));
+}
+
+void Fleet::SetUnavailable(NodeId node, bool unavailable) {
+  CHECK(Contains(node)) << "node " << node;
+  origins_[RowOf(node)].unavailable = unavailable;
+  SetCordoned(node, is_cordoned(node));
 }
 
 absl::Status Fleet::RemoveNode(NodeId node) {
@@ -139,6 +66,7 @@ absl::Status Fleet::RemoveNode(NodeId node) {
   profiles_.Release(room.profile);
   SetParts(row, NodeParts{});
   room = NodeRoom{.version = room.version};
+  origins_[row].unavailable = false;
   rows_.Release(static_cast<uint32_t>(row));
   spec_log_.Add(row);
   NoteChange(row);
@@ -177,42 +105,13 @@ NodeId Fleet::FirstNodeAtOrAfter(NodeId node) const {
   return row == SlotSet::kMaxSlots ? kNoNode : IdOfRow(row);
 }
 
-NodeSpec Fleet::spec(NodeId node) const {
-  CHECK(Contains(node)) << "node " << node;
-  const size_t row = RowOf(node);
-  const Origin& origin = origins_[row];
-  const Profile& profile = profiles_.at(rooms_[row].profile);
-  NodeSpec spec = {.name = std::string(origin.name.view()),
-                   .capacity = origin.capacity,
-                   .overcommit = origin.overcommit,
-                   .labels = profile.labels,
-                   .taints = profile.taints,
-                   .cordoned = rooms_[row].cordoned};
-  const NodeParts& has = parts(row);
-  for (size_t i = 0; i < has.other_count; ++i) {
-    spec.others.push_back({.name = std::string(others_.name(has.others[i].kind)),
-                           .amount = static_cast<uint32_t>(has.others[i].promised)});
-  }
-  for (size_t i = 0; i < has.cell_count; ++i) {
-    spec.cells.push_back(has.cells[i].capacity);
-  }
-  for (size_t i = 0; i < has.device_count; ++i) {
-    const std::string model(models_.name(has.devices[i].model));
-    if (!spec.devices.empty() && spec.devices.back().model == model) {
-      ++spec.devices.back().count;
-    } else {
-      spec.devices.push_back({.model = model, .count = 1});
-    }
-  }
-  return spec;
-}
-
 Demand Fleet::Count(const VmSpec& vm) const {
   Demand demand = {.resources = vm.resources,
                    .other_count = static_cast<uint8_t>(vm.others.size()),
                    .cells = static_cast<uint8_t>(vm.cells),
                    .devices = static_cast<uint8_t>(vm.devices.count),
-                   .device_share = static_cast<uint16_t>(vm.devices.share)};
+                   .device_share = static_cast<uint16_t>(vm.devices.share),
+                   .has_selector = !vm.required.empty() || !vm.alternatives.empty()};
   for (size_t i = 0; i < vm.others.size(); ++i) {
     const uint32_t kind = others_.Find(vm.others[i].name);
     demand.others[i] = {
@@ -227,8 +126,21 @@ Demand Fleet::Count(const VmSpec& vm) const {
   return demand;
 }
 
+bool Fleet::HasRoom(NodeId node, const Demand& demand) const {
+  const Misfit misfit = Check(node, demand);
+  if (misfit != Misfit::kDisk || demand.resources.disk_gib > 0) return misfit == Misfit::kNone;
+  return CheckParts(parts(RowOf(node)), demand) == Misfit::kNone;
+}
+
+uint32_t Fleet::physical_limit(size_t row, size_t dimension) const {
+  const auto amount = kDimensions[dimension].amount;
+  const uint32_t physical = origins_[row].capacity.*amount - origins_[row].reserved.*amount;
+  const bool is_overcommitted = physical > 0 && int64_t{physical} < rooms_[row].promised[dimension];
+  return is_overcommitted ? physical : kMaxAmount;
+}
+
 Holding Fleet::Reserve(NodeId node, const Demand& demand) {
-  CHECK(Contains(node) && Check(node, demand) == Misfit::kNone)
+  CHECK(Contains(node) && HasRoom(node, demand))
       << "node " << node << " has no room for " << demand.resources;
   return Take(node, demand);
 }
@@ -265,6 +177,7 @@ inline void Fleet::TakeJust(const Demand& demand, const Holding& holding) {
   NodeRoom& room = rooms_[row];
   Add(room, demand.resources, -1);
   ++room.vms;
+  if (demand.cells > 0) ++numa_vms_[row];
   if (room.parts != 0 && demand.needs_parts()) TakeParts(parts_[room.parts], demand, holding);
   NoteChange(row);
 }
@@ -280,6 +193,7 @@ void Fleet::Release(const Demand& demand, const Holding& holding) {
   NodeRoom& room = rooms_[row];
   CHECK_GT(room.vms, 0u) << "node " << holding.node << " has no VM";
   Add(room, demand.resources, 1);
+  if (demand.cells > 0) --numa_vms_[row];
   if (--room.vms == 0) busy_until_[row] = 0;
   if (room.parts != 0 && demand.needs_parts()) ReturnParts(parts_[room.parts], demand, holding);
   NoteChange(row);
@@ -308,60 +222,6 @@ void Fleet::CountNames(const NodeParts& parts, bool in_use) {
   };
   for (size_t i = 0; i < parts.device_count; ++i) count(models_, parts.devices[i].model);
   for (size_t i = 0; i < parts.other_count; ++i) count(others_, parts.others[i].kind);
-}
-
-NodeParts Fleet::MakeParts(const NodeSpec& node) const {
-  NodeParts parts;
-  for (const NamedAmount& other : node.others) {
-    const int32_t amount = static_cast<int32_t>(other.amount);
-    parts.others[parts.other_count++] = {
-        .kind = others_.Find(other.name), .promised = amount, .free = amount};
-  }
-  for (const CellSpec& cell : node.cells) {
-    const CellSpec promised = PromisedBy(cell, node.overcommit);
-    parts.cells[parts.cell_count++] = {
-        .capacity = cell,
-        .free_vcpu_milli = static_cast<int32_t>(promised.vcpu_milli),
-        .free_memory_mib = static_cast<int32_t>(promised.memory_mib)};
-  }
-  for (const DeviceSpec& device : node.devices) {
-    const uint32_t model = models_.Find(device.model);
-    for (uint32_t i = 0; i < device.count; ++i) {
-      parts.devices[parts.device_count++] = {.model = model, .free = kWholeDevice};
-    }
-  }
-  return parts;
-}
-
-// Amounts and texts; what VMs have of the node stays theirs.
-void Fleet::Describe(size_t row, const NodeSpec& node) {
-  NodeRoom& room = rooms_[row];
-  const std::array<int32_t, 3> promised = PromisedBy(node);
-  for (size_t i = 0; i < promised.size(); ++i) {
-    room.free[i] += promised[i] - room.promised[i];
-    room.per_unit[i] = promised[i] == 0 ? 0.0F : 1.0F / static_cast<float>(promised[i]);
-  }
-  room.promised = promised;
-  room.cordoned = node.cordoned;
-  origins_[row] = {
-      .name = InlineName(node.name), .capacity = node.capacity, .overcommit = node.overcommit};
-  spec_log_.Add(row);
-  NoteChange(row);
-}
-
-void Fleet::SetParts(size_t row, const NodeParts& parts) {
-  uint32_t& slot = rooms_[row].parts;
-  if (!HasParts(parts) && slot == 0) return;
-  CountNames(parts, true);
-  CountNames(parts_[slot], false);
-  DropUnusedNames();
-  if (!HasParts(parts)) {
-    part_slots_.Release(std::exchange(slot, 0) - 1);
-    return;
-  }
-  if (slot == 0) slot = part_slots_.TakeLowest() + 1;
-  if (slot >= parts_.size()) parts_.resize(slot + 1);
-  parts_[slot] = parts;
 }
 
 void Fleet::Add(NodeRoom& room, const Resources& resources, int32_t sign) {

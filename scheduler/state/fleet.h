@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -43,12 +44,12 @@ struct alignas(64) NodeRoom {
   // VM was adopted, or capacity taken away, beyond it: no VM fits then.
   std::array<int32_t, 3> free = {kNobody, 0, 0};
   std::array<int32_t, 3> promised{};
-  std::array<float, 3> per_unit{};  // 1 / promised; 0 where nothing is
+  std::array<float, 3> per_unit{};  // 1 / promised; 0 where nothing is, or the size is unknown
   uint32_t profile = 0;
   uint32_t parts = 0;  // 0: it has none
   uint32_t vms = 0;
-  uint32_t version = 0;  // changes with everything above
-  bool cordoned = false;
+  uint32_t version = 0;   // changes with everything above
+  bool cordoned = false;  // or unavailable
 
   bool is_node() const { return free[0] != kNobody; }
   // About how many VMs it has: 0, 1, 2 to 3, 4 to 7, or more.
@@ -59,6 +60,30 @@ struct alignas(64) NodeRoom {
   uint32_t crowd() const { return CrowdOf(vms); }
 };
 static_assert(sizeof(NodeRoom) == 64);
+
+// The allocatable and used amounts of a node and its parts. Use can exceed what is allocatable.
+struct NodeUsage {
+  struct Cell {
+    CellSpec allocatable{};
+    CellSpec used{};  // by the VMs that ask for cells
+  };
+  struct Device {
+    std::string model{};
+    uint32_t used = 0;  // thousandths
+    bool failed = false;
+  };
+  struct Other {
+    std::string name{};
+    uint32_t allocatable = 0;
+    uint32_t used = 0;
+  };
+
+  Resources allocatable{};  // an unknown disk size is 0
+  Resources used{};
+  std::vector<Cell> cells{};      // indexed like the bits of a Holding
+  std::vector<Device> devices{};  // likewise
+  std::vector<Other> others{};
+};
 
 class Fleet {
  public:
@@ -75,7 +100,16 @@ class Fleet {
   // for. kNotFound; kFailedPrecondition when cells or devices change, or a named resource goes,
   // while VMs are on the node.
   absl::Status UpdateNode(const NodeSpec& node);
+  // Like UpdateNode, but refuses only what takes something away from a VM: a GPU in use must keep
+  // its index and model, an extended resource in use must stay, and the number of cells is fixed
+  // while a VM asks for cells. Unchanged cells are scaled to a changed capacity.
+  absl::Status ReconfigureNode(NodeSpec node);
   void SetCordoned(NodeId node, bool cordoned);  // CHECKs that it is there
+  // Searches treat an unavailable node as cordoned. The mark is not part of the spec and survives
+  // updates. O(1). CHECKs that the node exists.
+  void SetUnavailable(NodeId node, bool unavailable);
+  bool is_unavailable(NodeId node) const { return origins_[RowOf(node)].unavailable; }
+  bool is_cordoned(NodeId node) const { return origins_[RowOf(node)].cordoned; }
 
   // kFailedPrecondition while VMs are on it.
   absl::Status RemoveNode(NodeId node);
@@ -84,7 +118,8 @@ class Fleet {
   bool Contains(NodeId node) const {
     return RowOf(node) < rooms_.size() && rooms_[RowOf(node)].is_node();
   }
-  NodeSpec spec(NodeId node) const;  // as it was given, labels and taints sorted
+  NodeSpec spec(NodeId node) const;           // as it was given, labels, taints and tenants sorted
+  NodeUsage ComputeUsage(NodeId node) const;  // CHECKs that the node exists
   absl::string_view name(NodeId node) const { return origins_[RowOf(node)].name.view(); }
   size_t size() const { return rows_.size(); }
   NodeView view(NodeId node) const;  // CHECKs that it is there; `capacity` as it was given
@@ -109,6 +144,8 @@ class Fleet {
   uint64_t names_version() const { return models_.version() + others_.version(); }
 
   // What a node lacks for a VM of that size: kNone, or kVcpu to kDevices. O(1).
+  // These are the rules of feature level 1, which replicas replay: an overfull disk rejects even a
+  // VM without one, and physical sizes do not count.
   Misfit Check(NodeId node, const Demand& demand) const { return CheckRow(RowOf(node), demand); }
   bool HasAmounts(size_t row, const Resources& want) const {
     const std::array<int32_t, 3>& free = rooms_[row].free;
@@ -124,7 +161,16 @@ class Fleet {
     return demand.needs_parts() ? CheckParts(parts(row), demand) : Misfit::kNone;
   }
 
-  // Takes room for one VM. CHECKs Check.
+  // Whether the node has enough free of everything that the VM asks for.
+  bool HasRoom(NodeId node, const Demand& demand) const;
+
+  // The most that one VM can get of a dimension of kDimensions, if overcommit makes that less than
+  // the allocatable amount. Otherwise kMaxAmount.
+  uint32_t physical_limit(size_t row, size_t dimension) const;
+  // No node's physical_limit is lower.
+  uint32_t least_physical_limit(size_t dimension) const { return least_limits_[dimension]; }
+
+  // Takes room for one VM. CHECKs HasRoom.
   Holding Reserve(NodeId node, const Demand& demand);
   // The same for a VM that runs there already, whether there is room or not: the node needs the
   // parts that the VM has, and its VMs together have at most kMaxAmount of everything.
@@ -167,8 +213,17 @@ class Fleet {
     InlineName name{};
     Resources capacity{};
     Overcommit overcommit{};
+    Resources reserved{};
+    uint16_t failed_devices = 0;
+    bool disk_unknown = false;
+    bool cordoned = false;
+    bool unavailable = false;
   };
 
+  enum class UpdateRules : uint8_t { kKeepAllParts, kKeepUsedParts };
+  absl::Status Update(const NodeSpec& node, UpdateRules rules);
+  absl::Status CheckKeepsAllParts(size_t row, const NodeParts& after) const;
+  absl::Status CheckKeepsUsedParts(size_t row, const NodeParts& after) const;
   absl::Status LearnNames(const NodeSpec& node);
   void CountNames(const NodeParts& parts, bool in_use);
   void DropUnusedNames();
@@ -191,6 +246,8 @@ class Fleet {
   NameNumbers models_;
   NameNumbers others_;
   std::vector<uint32_t> busy_until_;
+  std::vector<uint32_t> numa_vms_;  // by row: the VMs that ask for cells
+  std::array<uint32_t, 3> least_limits_ = {kMaxAmount, kMaxAmount, kMaxAmount};
   RegistrationId last_registration_ = kNoRegistration;
   ChangeLog log_;
   ChangeLog spec_log_;

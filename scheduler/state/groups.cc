@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "scheduler/model/names.h"
+#include "scheduler/model/group_name.h"
 
 namespace blixard::scheduler {
 
@@ -34,7 +34,7 @@ absl::Status ValidateRules(absl::string_view field, const std::vector<GroupRule>
 
 absl::StatusOr<GroupTable::GroupId> GroupTable::Define(const Fleet& fleet, absl::string_view name,
                                                        std::vector<GroupRule> rules) {
-  absl::Status status = ValidateName({.field = "group", .value = name});
+  absl::Status status = ValidateGroupName(name);
   status.Update(ValidateRules("rules", rules));
   if (!status.ok()) return status;
   if (by_name_.contains(name)) {
@@ -53,27 +53,53 @@ GroupTable::GroupId GroupTable::Insert(const Fleet& fleet, absl::string_view nam
   if (index >= groups_.size()) groups_.resize(index + 1);
   Group& group = groups_[index];
   group = {.name = std::string(name)};
+  AddRules(fleet, GroupId{index}, std::move(rules));
+  by_name_.emplace(group.name, index);
+  return GroupId{index};
+}
+
+absl::Status GroupTable::SetRules(const Fleet& fleet, absl::string_view name,
+                                  std::vector<GroupRule> rules) {
+  absl::Status status = ValidateGroupName(name);
+  status.Update(ValidateRules("rules", rules));
+  if (!status.ok()) return status;
+  const absl::StatusOr<GroupId> id = Find(name);
+  if (!id.ok()) return id.status();
+  Group& group = groups_[Index(*id)];
+  const std::vector<Rule> before = std::exchange(group.rules, {});
+  AddRules(fleet, *id, std::move(rules));
+  ReleaseTopologies(group, before);
+  for (const auto& [row, members] : group.nodes) {
+    CountInDomains(group, row, static_cast<int32_t>(members));
+  }
+  return absl::OkStatus();
+}
+
+void GroupTable::AddRules(const Fleet& fleet, GroupId id, std::vector<GroupRule> rules) {
+  Group& group = groups_[Index(id)];
   for (GroupRule& rule : rules) {
     const size_t topology = rule.key.empty() ? 0 : UseTopology(fleet, rule.key);
     group.rules.push_back(
         {.rule = std::move(rule),
          .topology = topology,
-         .number = static_cast<uint32_t>(index * kMaxGroupRules + group.rules.size()),
+         .number = static_cast<uint32_t>(Index(id) * kMaxGroupRules + group.rules.size()),
          .serial = ++last_serial_});
   }
-  by_name_.emplace(group.name, index);
-  return GroupId{index};
 }
 
-void GroupTable::Erase(GroupId id) {
-  Group& group = groups_[Index(id)];
-  by_name_.erase(group.name);
-  for (const Rule& rule : group.rules) {
+void GroupTable::ReleaseTopologies(const Group& group, const std::vector<Rule>& rules) {
+  for (const Rule& rule : rules) {
     if (rule.rule.key.empty()) continue;
     Topology& topology = topologies_[rule.topology];
     // Implicit groups come and go with single VMs, and rebuilding their topologies is O(nodes).
     if (--topology.rules == 0 && !group.is_own) topology = Topology{};
   }
+}
+
+void GroupTable::Erase(GroupId id) {
+  Group& group = groups_[Index(id)];
+  by_name_.erase(group.name);
+  ReleaseTopologies(group, group.rules);
   group = Group{};
   numbers_.Release(static_cast<uint32_t>(id));
 }
@@ -99,6 +125,26 @@ absl::StatusOr<GroupTable::GroupId> GroupTable::Find(absl::string_view name) con
   if (found == by_name_.end())
     return absl::NotFoundError(absl::StrCat("group \"", name, "\" not found"));
   return GroupId{found->second};
+}
+
+std::vector<GroupTable::GroupId> GroupTable::List(NodeId node) const {
+  std::vector<GroupId> ids;
+  const auto row = static_cast<uint32_t>(Fleet::RowOf(node));
+  if (node != kNoNode && (row >= members_on_row_.size() || members_on_row_[row] == 0)) return ids;
+  for (uint32_t index = 0; index < groups_.size(); ++index) {
+    const Group& group = groups_[index];
+    if (group.name.empty() || group.is_own) continue;
+    if (node == kNoNode || group.nodes.contains(row)) ids.push_back(GroupId{index});
+  }
+  std::ranges::sort(ids, {}, [&](GroupId id) { return name(id); });
+  return ids;
+}
+
+std::vector<NodeId> GroupTable::MemberNodes(GroupId group) const {
+  std::vector<NodeId> nodes;
+  for (const auto& [row, members] : members_by_row(group)) nodes.push_back(Fleet::IdOfRow(row));
+  std::ranges::sort(nodes);
+  return nodes;
 }
 
 float GroupTable::Judge(GroupId id, size_t row) const {

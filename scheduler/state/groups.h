@@ -47,9 +47,12 @@ class GroupTable {
  public:
   enum class GroupId : uint32_t {};
 
+  // `name` may have a tenant; see group_name.h.
   // kInvalidArgument; kAlreadyExists; kResourceExhausted past kMaxGroups.
   absl::StatusOr<GroupId> Define(const Fleet& fleet, absl::string_view name,
                                  std::vector<GroupRule> rules);
+  // Replaces the rules. The members stay, even if they violate them. kInvalidArgument; kNotFound.
+  absl::Status SetRules(const Fleet& fleet, absl::string_view name, std::vector<GroupRule> rules);
   // For groups of the program's own, whose names users cannot give: `rules()` makes them when there
   // is none, and DropIfEmpty undoes it.
   template <class Rules>
@@ -83,7 +86,7 @@ class GroupTable {
 
   // The rest is for the scheduler's internals and may change.
 
-  // A rule with its counts. Valid until groups are defined or removed.
+  // A rule with its counts. Valid until groups are defined, changed or removed.
   struct RuleView {
     const GroupRule& rule;
     const DomainCounts& counts;
@@ -97,6 +100,19 @@ class GroupTable {
   };
   size_t rule_count(GroupId group) const { return groups_[Index(group)].rules.size(); }
   RuleView rule(GroupId group, size_t position) const;
+
+  // The groups that users defined, sorted by name: all, or those with a member on `node`.
+  std::vector<GroupId> List(NodeId node = kNoNode) const;
+  // The number of members on each row that has any, in no order.
+  const memory::FlatMap<uint32_t, uint32_t>& members_by_row(GroupId group) const {
+    return groups_[Index(group)].nodes;
+  }
+  std::vector<NodeId> MemberNodes(GroupId group) const;  // sorted
+  // Whether any member has Demand::has_selector.
+  bool has_selectors(GroupId group) const { return groups_[Index(group)].selectors > 0; }
+  void CountSelectors(GroupId group, int32_t members) {
+    groups_[Index(group)].selectors += members;
+  }
 
   // Two parallel logs of the counts that changed.
   struct MemberLog {
@@ -127,11 +143,14 @@ class GroupTable {
     std::vector<Rule> rules{};
     memory::FlatMap<uint32_t, uint32_t> nodes{};  // members on each row that has any
     uint32_t members = 0;
+    int32_t selectors = 0;
     bool is_own = false;  // the program's
   };
 
   static size_t Index(GroupId group) { return static_cast<uint32_t>(group); }
   GroupId Insert(const Fleet& fleet, absl::string_view name, std::vector<GroupRule> rules);
+  void AddRules(const Fleet& fleet, GroupId group, std::vector<GroupRule> rules);
+  void ReleaseTopologies(const Group& group, const std::vector<Rule>& rules);
   void Erase(GroupId group);
   size_t UseTopology(const Fleet& fleet, absl::string_view key);
   static void EnterNode(const Fleet& fleet, size_t row, Topology& topology);

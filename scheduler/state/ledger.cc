@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/model/group_name.h"
 #include "scheduler/model/policy_names.h"
 
 namespace blixard::scheduler {
@@ -30,13 +31,23 @@ absl::StatusOr<NodeId> Ledger::AddNode(const NodeSpec& node) {
   return id;
 }
 
-absl::Status Ledger::UpdateNode(const NodeSpec& node) {
-  const NodeId id = fleet_.Find(node.name);
-  if (id == kNoNode) return fleet_.UpdateNode(node);
+// Runs `update`, and moves the node's group members to its new domains.
+template <class Update>
+absl::Status Ledger::Regroup(absl::string_view node, const Update& update) {
+  const NodeId id = fleet_.Find(node);
+  if (id == kNoNode) return update();
   groups_.RemoveNode(id);
-  absl::Status status = fleet_.UpdateNode(node);
+  absl::Status status = update();
   groups_.AddNode(fleet_, id);
   return status;
+}
+
+absl::Status Ledger::UpdateNode(const NodeSpec& node) {
+  return Regroup(node.name, [&] { return fleet_.UpdateNode(node); });
+}
+
+absl::Status Ledger::ReconfigureNode(const NodeSpec& node) {
+  return Regroup(node.name, [&] { return fleet_.ReconfigureNode(node); });
 }
 
 absl::Status Ledger::RemoveNode(NodeId node) {
@@ -77,6 +88,10 @@ absl::StatusOr<Claim> Ledger::ResolveNames(const VmRequest& request) {
   }
   Claim claim = {.vm = &request.vm, .until = request.until};
   for (const std::string& name : request.groups) {
+    const absl::string_view owner = SplitGroupName(name).tenant;
+    if (!owner.empty() && TenantKey(owner) != TenantKey(request.tenant)) {
+      return absl::NotFoundError(absl::StrCat("group \"", name, "\" not found"));
+    }
     const absl::StatusOr<GroupTable::GroupId> group = groups_.Find(name);
     if (!group.ok()) return group.status();
     if (std::count(claim.groups.begin(), claim.groups.begin() + claim.group_count, *group) > 0) {
@@ -130,6 +145,7 @@ void Ledger::Restore(const Claim& claim, const Holding& holding) {
 
 // Reads only the demand, so that a transaction can undo a claim whose spec is gone.
 void Ledger::CountForTenant(const Claim& claim, int64_t times) {
+  if (!claim.counts_for_tenant) return;
   const Demand& demand = claim.demand;
   tenants_.Count(
       claim.tenant,
@@ -154,6 +170,7 @@ void Ledger::Count(const Claim& claim, const Holding& holding) {
 void Ledger::Uncount(const Claim& claim, const Holding& holding) {
   for (size_t i = 0; i < claim.group_count; ++i) {
     groups_.RemoveMember(claim.groups[i], holding.node);
+    if (claim.demand.has_selector) groups_.CountSelectors(claim.groups[i], -1);
   }
   CountForTenant(claim, -1);
   fleet_.Release(claim.demand, holding);

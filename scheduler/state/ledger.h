@@ -44,6 +44,14 @@ struct Claim {
   uint32_t until = 0;
   uint32_t group_count = 0;
   std::array<GroupTable::GroupId, kMaxGroupsOfAVm + 1> groups{};  // the last for its policy
+  // False books the node and the groups, but neither uses nor checks the tenant's quota. For the
+  // second end of a migration.
+  bool counts_for_tenant = true;
+  // True also rejects the nodes that Ledger::Check rejects, as a log at feature level 0 or 1 needs.
+  bool legacy_rules = false;
+  // A bitmap of the rows that a search must skip; null for none. Unlike cordoned nodes, they still
+  // count as domains of spread rules. Not owned.
+  const std::vector<uint64_t>* excluded_rows = nullptr;
 };
 
 // Copyable. Not thread-safe.
@@ -52,7 +60,10 @@ class Ledger {
   // As Fleet's.
   absl::StatusOr<NodeId> AddNode(const NodeSpec& node);
   absl::Status UpdateNode(const NodeSpec& node);
+  absl::Status ReconfigureNode(const NodeSpec& node);
   void SetCordoned(NodeId node, bool cordoned) { fleet_.SetCordoned(node, cordoned); }
+  // Also allowed within a Transaction, but only Transaction::SetUnavailable is rolled back.
+  void SetUnavailable(NodeId node, bool unavailable) { fleet_.SetUnavailable(node, unavailable); }
   absl::Status RemoveNode(NodeId node);
   absl::Status RestoreNode(const NodeSpec& node, const Fleet::Place& place);
   void RestoreLastRegistration(RegistrationId last) { fleet_.RestoreLastRegistration(last); }
@@ -60,11 +71,15 @@ class Ledger {
   absl::Status DefineGroup(absl::string_view name, std::vector<GroupRule> rules) {
     return groups_.Define(fleet_, name, std::move(rules)).status();
   }
+  absl::Status SetGroupRules(absl::string_view name, std::vector<GroupRule> rules) {
+    return groups_.SetRules(fleet_, name, std::move(rules));
+  }
   absl::Status RemoveGroup(absl::string_view name) { return groups_.Remove(name); }
   absl::Status SetQuota(absl::string_view tenant, TenantQuota quota);
 
   // Looks names up. kInvalidArgument; kNotFound: a group; kResourceExhausted: there are as many
-  // tenants as may be. Whoever does not Enter it calls Drop.
+  // tenants as may be. Whoever does not Enter it calls Drop. Group names are matched exactly, and
+  // the groups of other tenants are not found.
   absl::StatusOr<Claim> Resolve(const VmRequest& request);
   // The same without `demand`, for those who know it.
   absl::StatusOr<Claim> ResolveNames(const VmRequest& request);
@@ -80,12 +95,20 @@ class Ledger {
     return penalty;
   }
 
+  // Calls `visit` with the GroupTable::RuleView of each rule of the claim's groups.
+  template <class Visit>
+  void ForEachRule(const Claim& claim, const Visit& visit) const {
+    for (const auto group : absl::MakeSpan(claim.groups).first(claim.group_count)) {
+      for (size_t i = 0; i < groups_.rule_count(group); ++i) visit(groups_.rule(group, i));
+    }
+  }
+
   // The VM is on the node from now on. CHECKs that its demand has room there.
   Holding Enter(const Claim& claim, NodeId node);
   // As many VMs like it, each in the row that is named; calls `placed(holding)` for each.
   template <class Placed>
   void EnterAlike(const Claim& claim, absl::Span<const uint32_t> rows, const Placed& placed) {
-    tenants_.Add(claim.tenant, *claim.vm, rows.size());
+    if (claim.counts_for_tenant) tenants_.Add(claim.tenant, *claim.vm, rows.size());
     for (const uint32_t row : rows) {
       const Holding holding = fleet_.Reserve(Fleet::IdOfRow(row), claim.demand);
       NoteOnNode(claim, holding.node);
@@ -116,12 +139,17 @@ class Ledger {
  private:
   friend class Transaction;
 
+  template <class Update>
+  absl::Status Regroup(absl::string_view node, const Update& update);
   void CountForTenant(const Claim& claim, int64_t times);
   void AddPolicyGroup(const Policy& policy, Claim& claim);
   void Count(const Claim& claim, const Holding& holding);
   void NoteOnNode(const Claim& claim, NodeId node) {
     if (claim.until > 0) fleet_.KeepBusy(node, claim.until);
-    for (size_t i = 0; i < claim.group_count; ++i) groups_.AddMember(claim.groups[i], node);
+    for (size_t i = 0; i < claim.group_count; ++i) {
+      groups_.AddMember(claim.groups[i], node);
+      if (claim.demand.has_selector) groups_.CountSelectors(claim.groups[i], 1);
+    }
   }
   void Uncount(const Claim& claim, const Holding& holding);
 

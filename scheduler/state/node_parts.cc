@@ -4,6 +4,7 @@
 #include <bit>
 #include <cstddef>
 #include <limits>
+#include <optional>
 
 namespace blixard::scheduler {
 namespace {
@@ -50,6 +51,51 @@ uint32_t PickTightest(size_t size, size_t count, const Room& room, const Left& l
     picked |= uint32_t{1} << best;
   }
   return picked;
+}
+
+// The largest share that one more VM can get.
+CellShare LimitOf(const NodeParts::Cell& cell) {
+  const CellSpec physical = cell.physical();
+  return {.vcpu_milli = std::min(cell.free_vcpu_milli, static_cast<int32_t>(physical.vcpu_milli)),
+          .memory_mib = std::min(cell.free_memory_mib, static_cast<int32_t>(physical.memory_mib))};
+}
+
+// Like PickTightest, but takes the places of `held` first, and fails if too few have room.
+template <class Room, class Left>
+std::optional<uint32_t> Repick(size_t size, size_t count, uint32_t held, const Room& room,
+                               const Left& left) {
+  size_t with_room = 0;
+  for (size_t i = 0; i < size; ++i) with_room += room(i);
+  if (with_room < count) return std::nullopt;
+  constexpr int64_t kHeldBonus = int64_t{1} << 33;
+  // Of the held places it keeps the emptiest, so a failed GPU is the first to go.
+  return PickTightest(size, count, room, [&](size_t i) -> int64_t {
+    return (held >> i & 1) != 0 ? -kHeldBonus - left(i) : left(i);
+  });
+}
+
+std::optional<uint32_t> ResizeCells(const NodeParts& parts, const Demand& from, uint32_t held,
+                                    const Demand& to) {
+  if (to.cells == 0 || (to.cells == 1 && parts.cell_count == 0)) return 0;
+  const CellShare share = ShareOf(to);
+  const auto fits = [&](size_t i) {
+    const CellShare had = (held >> i & 1) != 0 && from.cells > 0 ? ShareOf(from) : CellShare{};
+    const CellShare limit = LimitOf(parts.cells[i]);
+    return share.vcpu_milli <= std::max(had.vcpu_milli, limit.vcpu_milli) &&
+           share.memory_mib <= std::max(had.memory_mib, limit.memory_mib);
+  };
+  return Repick(parts.cell_count, to.cells, held, fits,
+                [&](size_t i) { return parts.cells[i].free_vcpu_milli; });
+}
+
+std::optional<uint32_t> ResizeDevices(const NodeParts& parts, const Demand& from, uint32_t held,
+                                      const Demand& to) {
+  const auto fits = [&](size_t i) {
+    const int32_t had = (held >> i & 1) != 0 ? from.device_share : 0;
+    return Suits(parts.devices[i], to) && to.device_share <= std::max(had, parts.devices[i].free);
+  };
+  return Repick(parts.device_count, to.devices, held, fits,
+                [&](size_t i) { return parts.devices[i].free; });
 }
 
 NodeParts::Other* FindOther(NodeParts& parts, uint32_t kind) {
@@ -164,6 +210,37 @@ Holding PickParts(const NodeParts& parts, const Demand& demand) {
         return Suits(device, demand) ? device.free : std::numeric_limits<int32_t>::min();
       }));
   return holding;
+}
+
+uint8_t CellsThatFit(const NodeParts& parts, const Demand& demand) {
+  if (demand.cells == 0) return 0;
+  const CellShare share = ShareOf(demand);
+  uint32_t cells = 0;
+  for (size_t i = 0; i < parts.cell_count; ++i) {
+    const CellShare limit = LimitOf(parts.cells[i]);
+    cells |= uint32_t{share.vcpu_milli <= limit.vcpu_milli && share.memory_mib <= limit.memory_mib}
+             << i;
+  }
+  return static_cast<uint8_t>(cells);
+}
+
+Holding PickFittingParts(const NodeParts& parts, const Demand& demand) {
+  Holding holding = PickParts(parts, demand);
+  if ((holding.cells & ~CellsThatFit(parts, demand)) != 0) {
+    holding.cells = static_cast<uint8_t>(ResizeCells(parts, {}, 0, demand).value_or(holding.cells));
+  }
+  return holding;
+}
+
+ResizedParts ResizeParts(const NodeParts& parts, const Demand& from, const Holding& held,
+                         const Demand& to) {
+  const std::optional<uint32_t> cells = ResizeCells(parts, from, held.cells, to);
+  if (!cells) return {.misfit = Misfit::kCells};
+  const std::optional<uint32_t> devices = ResizeDevices(parts, from, held.devices, to);
+  if (!devices) return {.misfit = Misfit::kDevices};
+  return {.holding = {.node = held.node,
+                      .devices = static_cast<uint16_t>(*devices),
+                      .cells = static_cast<uint8_t>(*cells)}};
 }
 
 void TakeParts(NodeParts& parts, const Demand& demand, const Holding& holding) {

@@ -20,12 +20,18 @@ struct NodeParts {
     // Left by the VMs that want cells; the others float between them.
     int32_t free_vcpu_milli = 0;
     int32_t free_memory_mib = 0;
+    CellSpec reserved{};  // its share of NodeSpec::reserved
+
+    // The most that one VM can get, whatever the overcommit.
+    CellSpec physical() const {
+      return {capacity.vcpu_milli - reserved.vcpu_milli, capacity.memory_mib - reserved.memory_mib};
+    }
 
     friend bool operator==(const Cell&, const Cell&) = default;
   };
   struct Device {
     uint32_t model = 0;
-    int32_t free = 0;  // thousandths
+    int32_t free = 0;  // thousandths; a failed GPU starts from 0
 
     friend bool operator==(const Device&, const Device&) = default;
   };
@@ -72,6 +78,22 @@ bool CanHave(const NodeParts& parts, const Demand& demand, const Holding& holdin
 // Which cells and devices the demand gets: the fullest that have room, so that whole ones stay
 // free. Where none has room, as for a VM that runs there already, the emptiest.
 Holding PickParts(const NodeParts& parts, const Demand& demand);
+
+// Bit i: cell i has room for the VM's share and is physically at least that large. Unlike
+// CheckParts and PickParts, this is not bound to the log format of feature level 1.
+uint8_t CellsThatFit(const NodeParts& parts, const Demand& demand);
+
+// Like PickParts, but prefers CellsThatFit.
+Holding PickFittingParts(const NodeParts& parts, const Demand& demand);
+
+// The cells and GPUs of a VM that changes from `from` to `to`. It keeps those of `held` on which it
+// does not grow or still fits. `parts` must not count the VM.
+struct ResizedParts {
+  Misfit misfit = Misfit::kNone;  // or kCells or kDevices
+  Holding holding{};
+};
+ResizedParts ResizeParts(const NodeParts& parts, const Demand& from, const Holding& held,
+                         const Demand& to);
 
 // Take what the holding says, and give it back.
 void TakeParts(NodeParts& parts, const Demand& demand, const Holding& holding);

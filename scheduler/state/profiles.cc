@@ -26,6 +26,7 @@ uint32_t HashOf(const Profile& profile) {
     add(taint.key);
     add(taint.value);
   }
+  for (const std::string& tenant : profile.tenants) add(tenant);
   return HashName(bytes);
 }
 
@@ -38,14 +39,21 @@ uint32_t internal::CountUntolerated(const Profile& node, absl::Span<const Tolera
   }));
 }
 
+bool internal::AdmitsTenant(const Profile& node, absl::string_view tenant) {
+  return node.tenants.empty() ||
+         std::binary_search(node.tenants.begin(), node.tenants.end(), tenant);
+}
+
 uint32_t ProfileTable::Hold(Profile profile) {
   std::sort(profile.labels.begin(), profile.labels.end());
   std::sort(profile.taints.begin(), profile.taints.end());
+  std::sort(profile.tenants.begin(), profile.tenants.end());
   const uint32_t hash = HashOf(profile);
   uint32_t number =
       by_content_.Find(hash, [&](uint32_t other) { return *rows_[other].profile == profile; });
   if (number == PositionIndex::kNotFound) {
     number = numbers_.TakeLowest();
+    reserved_ += !profile.tenants.empty();
     tainted_ += !profile.taints.empty();
     for (const Label& label : profile.labels) {
       const PooledName key(label.key);
@@ -67,6 +75,7 @@ void ProfileTable::Release(uint32_t number) {
   if (--rows_[number].nodes > 0) return;
   by_content_.Erase({.hash = rows_[number].hash, .position = number});
   numbers_.Release(number);
+  reserved_ -= !at(number).tenants.empty();
   tainted_ -= !at(number).taints.empty();
   for (const Label& label : at(number).labels) {
     const auto use = keys_.find(label.key);

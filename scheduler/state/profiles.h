@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -19,8 +20,9 @@
 namespace blixard::scheduler {
 
 struct Profile {
-  std::vector<Label> labels{};  // sorted by key
-  std::vector<Taint> taints{};  // sorted
+  std::vector<Label> labels{};         // sorted by key
+  std::vector<Taint> taints{};         // sorted
+  std::vector<std::string> tenants{};  // sorted; see NodeSpec
 
   friend bool operator==(const Profile&, const Profile&) = default;
 };
@@ -29,6 +31,7 @@ namespace internal {
 
 uint32_t CountUntolerated(const Profile& node, absl::Span<const Toleration> tolerations,
                           TaintEffect effect);
+bool AdmitsTenant(const Profile& node, absl::string_view tenant);
 
 }  // namespace internal
 
@@ -50,6 +53,7 @@ class ProfileTable {
   uint64_t changes() const { return changes_; }  // sets that came or went
 
   bool has_taints() const { return tainted_ > 0; }                            // any set
+  bool has_reservations() const { return reserved_ > 0; }                     // any set
   bool HasLabel(absl::string_view key) const { return keys_.contains(key); }  // any set
 
  private:
@@ -65,6 +69,7 @@ class ProfileTable {
   PositionIndex by_content_;
   uint64_t changes_ = 0;
   size_t tainted_ = 0;
+  size_t reserved_ = 0;
   struct KeyUse {
     PooledName key;
     size_t sets = 0;

@@ -29,6 +29,10 @@ uint32_t HashOf(const VmSpec& vm) {
   for (const std::string& model : vm.devices.models) add(HashName(model), 0);
   for (const NamedAmount& other : vm.others) add(HashName(other.name), other.amount);
   for (const LabelExpression& expression : vm.required) add_expression(expression, 0);
+  for (const auto& alternative : vm.alternatives) {
+    for (const LabelExpression& expression : alternative) add_expression(expression, 0);
+    add(alternative.size(), 0);
+  }
   for (const Preference& each : vm.preferred) add_expression(each.expression, each.weight);
   for (const Toleration& each : vm.tolerations) add(HashName(each.key), HashName(each.value));
   return static_cast<uint32_t>(hash);

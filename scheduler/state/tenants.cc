@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "scheduler/model/labels.h"
 #include "scheduler/model/names.h"
 
 namespace blixard::scheduler {
@@ -25,6 +26,11 @@ const NamedTotal* FindTotal(const std::vector<NamedTotal>& totals, absl::string_
   const auto found = std::find_if(totals.begin(), totals.end(),
                                   [&](const NamedTotal& total) { return total.name == name; });
   return found == totals.end() ? nullptr : &*found;
+}
+
+bool Covers(const VmSpec& vm, const NamedAmount& wanted) {
+  const auto found = std::ranges::find(vm.others, wanted.name, &NamedAmount::name);
+  return found != vm.others.end() && found->amount >= wanted.amount;
 }
 
 bool Exceeds(const QuotaExcess& asked) {
@@ -60,7 +66,7 @@ absl::Status ValidateQuota(absl::string_view field, const TenantQuota& quota) {
   }
   for (size_t i = 0; i < quota.others.size(); ++i) {
     const std::string place = absl::StrCat(field, ".others[", i, "].name");
-    absl::Status name = ValidateName({.field = place, .value = quota.others[i].name});
+    absl::Status name = ValidateResourceName(place, quota.others[i].name);
     if (!name.ok()) return name;
     if (FindTotal(quota.others, quota.others[i].name) == &quota.others[i]) continue;
     return absl::InvalidArgumentError(
@@ -123,9 +129,16 @@ void TenantTable::SetQuota(TenantId tenant, TenantQuota quota) {
 }
 
 std::optional<QuotaExcess> TenantTable::FindExcess(const Tenant& tenant, const VmSpec& vm) {
+  return FindExcess(tenant, vm, nullptr);
+}
+
+std::optional<QuotaExcess> TenantTable::FindExcess(const Tenant& tenant, const VmSpec& vm,
+                                                   const VmSpec* before) {
   if (tenant.quota == TenantQuota{}) return std::nullopt;  // most have none
   const TenantAmounts wanted = AmountsOf(vm);
+  const TenantAmounts had = before == nullptr ? TenantAmounts{} : AmountsOf(*before);
   for (const TenantAmount& amount : kTenantAmounts) {
+    if (wanted.*amount.value <= had.*amount.value) continue;
     const QuotaExcess asked = {.amount = amount.name,
                                .quota = tenant.quota.amounts.*amount.value,
                                .used = tenant.used.*amount.value,
@@ -134,7 +147,7 @@ std::optional<QuotaExcess> TenantTable::FindExcess(const Tenant& tenant, const V
   }
   for (const NamedAmount& other : vm.others) {
     const NamedTotal* quota = FindTotal(tenant.quota.others, other.name);
-    if (quota == nullptr) continue;
+    if (quota == nullptr || (before != nullptr && Covers(*before, other))) continue;
     const NamedTotal* used = FindTotal(tenant.others_used, other.name);
     const QuotaExcess asked = {.amount = quota->name,
                                .quota = quota->amount,

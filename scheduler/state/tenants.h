@@ -122,6 +122,9 @@ class TenantTable {
     return FindExcess(at(tenant), vm);
   }
   static std::optional<QuotaExcess> FindExcess(const Tenant& tenant, const VmSpec& vm);
+  // Checks only the amounts that are larger than in `before`, which must not be counted as used.
+  static std::optional<QuotaExcess> FindExcess(const Tenant& tenant, const VmSpec& vm,
+                                               const VmSpec* before);
   // The same as kResourceExhausted.
   absl::Status Check(TenantId tenant, const VmSpec& vm) const;
   void Add(TenantId tenant, const VmSpec& vm, uint64_t count = 1);

@@ -34,6 +34,13 @@ void Transaction::Release(const Claim& claim, const Holding& holding) {
   DropAtEnd(claim);
 }
 
+void Transaction::SetUnavailable(NodeId node, bool unavailable) {
+  Ledger& ledger = journal_.ledger_;
+  const bool before = ledger.fleet().is_unavailable(node);
+  ledger.SetUnavailable(node, unavailable);
+  OnRollback([&ledger, node, before] { ledger.SetUnavailable(node, before); });
+}
+
 // Unused tenants and implicit groups are removed last, because undo actions refer to their IDs.
 void Transaction::DropAtEnd(const Claim& claim) {
   if (claim.tenant == TenantTable::TenantId{} && claim.group_count == 0) return;

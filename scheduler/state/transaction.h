@@ -69,6 +69,9 @@ class Transaction {
   void Allocate(const Claim& claim, const Holding& holding);
   void Release(const Claim& claim, const Holding& holding);
 
+  // As Ledger::SetUnavailable.
+  void SetUnavailable(NodeId node, bool unavailable);
+
   // Extend the transaction to state outside the ledger. `undo` must be trivially destructible.
   template <class Undo>
   void OnRollback(const Undo& undo) {

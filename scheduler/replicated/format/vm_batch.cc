@@ -133,7 +133,7 @@ void VmDecisions::Set(size_t vm, const VmDecision& decision, std::string& bytes)
 void VmDecisions::SetReasons(const NodeReasons& reasons, std::string& bytes) {
   memory::ByteWriter out(absl::MakeSpan(bytes).subspan(bytes.size() - kNodeReasonsBytes));
   out.Put(reasons.nodes);
-  for (const uint32_t nodes : reasons.reasons) out.Put(nodes);
+  for (size_t i = 0; i < kLevel1Misfits; ++i) out.Put(reasons.reasons[i]);
   out.Put(static_cast<uint32_t>(reasons.nearest));
 }
 
@@ -145,7 +145,7 @@ VmDecision VmDecisions::Get(size_t vm, absl::string_view bytes) {
   if (decision.node != kNoNode) {
     decision.registration = RegistrationId{rest};
   } else {
-    decision.misfit = rest < kMisfits ? static_cast<Misfit>(rest) : Misfit::kNone;
+    decision.misfit = rest < kLevel1Misfits ? static_cast<Misfit>(rest) : Misfit::kNone;
   }
   return decision;
 }
@@ -154,7 +154,7 @@ NodeReasons VmDecisions::GetReasons(absl::string_view bytes) {
   CHECK_GE(bytes.size(), kNodeReasonsBytes);
   memory::ByteReader in(bytes.substr(bytes.size() - kNodeReasonsBytes));
   NodeReasons reasons = {.nodes = in.Get<uint32_t>()};
-  for (uint32_t& nodes : reasons.reasons) nodes = in.Get<uint32_t>();
+  for (size_t i = 0; i < kLevel1Misfits; ++i) reasons.reasons[i] = in.Get<uint32_t>();
   reasons.nearest = NodeId{in.Get<uint32_t>()};
   return reasons;
 }

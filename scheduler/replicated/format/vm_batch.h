@@ -116,7 +116,8 @@ inline NoFit ToNoFit(const NodeReasons& reasons) {
 }
 
 inline constexpr size_t kDecisionBytes = 4 + 8;
-inline constexpr size_t kNodeReasonsBytes = 4 + 4 * kMisfits + 4;
+inline constexpr size_t kLevel1Misfits = 12;
+inline constexpr size_t kNodeReasonsBytes = 4 + 4 * kLevel1Misfits + 4;
 static_assert(kNodeReasonsBytes == 56, "part of the log format of feature level 1");
 constexpr size_t DecisionsBytes(size_t vms) { return vms * kDecisionBytes + kNodeReasonsBytes; }
 

@@ -16,6 +16,12 @@ constexpr VmDecision kDeferred = {.node = NodeId{1}, .registration = kNoRegistra
 // The entry size that members at feature level 0 were made for.
 constexpr size_t kLevel0EntryBytes = size_t{64} << 10;
 
+// Replicas check each decision again, by the rules of feature level 1.
+Claim WithLegacyRules(Claim claim) {
+  claim.legacy_rules = true;
+  return claim;
+}
+
 }  // namespace
 
 size_t LegacyPlanner::Plan(absl::Span<const absl::string_view> requests, const PlanBudget& budget,
@@ -65,16 +71,18 @@ Command LegacyPlanner::Decide(absl::string_view bytes, size_t max_remembered) {
 NodeId LegacyPlanner::Choose(const Claim& claim, absl::string_view node) {
   if (!node.empty()) {
     const NodeId id = ledger().fleet().Find(node);
-    return CheckNode(engine(), claim, id, CheckFor::kPlacement) == Misfit::kNone ? id : kNoNode;
+    return CheckNode(engine(), WithLegacyRules(claim), id, CheckFor::kPlacement) == Misfit::kNone
+               ? id
+               : kNoNode;
   }
   Transaction transaction(engine().journal);
-  const NodeId id = SelectNode(engine(), transaction, claim);
+  const NodeId id = SelectNode(engine(), transaction, WithLegacyRules(claim));
   transaction.Commit();
   return id;
 }
 
 NodeReasons LegacyPlanner::Explain(const Claim& claim) {
-  const Refusal refusal = CountReasons(engine(), claim);
+  const Refusal refusal = CountReasons(engine(), WithLegacyRules(claim));
   return {.nodes = refusal.nodes,
           .reasons = refusal.reasons,
           .nearest = ShownNode(*this, refusal.nearest)};
