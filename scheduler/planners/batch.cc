@@ -1,8 +1,16 @@
 #include "scheduler/planners/batch.h"
 
-namespace blixard::scheduler {
+#include <deque>
+#include <vector>
 
-BatchEnd PlanBatch(Engine& engine, const BatchSize& size, Batch& batch) {
+#include "scheduler/planners/gang.h"
+
+namespace blixard::scheduler {
+namespace {
+
+enum class Deferral : uint8_t { kAllowed, kNever };
+
+BatchEnd PlanInOrder(Engine& engine, const BatchSize& size, Batch& batch, Deferral deferral) {
   const WorkBudget budget(engine);
   Transaction transaction(engine.journal);
   size_t failed = 0;
@@ -10,8 +18,8 @@ BatchEnd PlanBatch(Engine& engine, const BatchSize& size, Batch& batch) {
   for (size_t i = 0; i < size.vms; ++i) {
     Decision decision = {.verdict = Decision::Verdict::kDeferred};
     if (const std::optional<VmToPlace> vm = batch.Next(transaction)) {
-      const bool defers =
-          !vm->is_running && budget.used() > 0 && (budget.IsExhausted() || batch.IsCancelled());
+      const bool defers = deferral == Deferral::kAllowed && !vm->is_running && budget.used() > 0 &&
+                          (budget.IsExhausted() || batch.IsCancelled());
       is_deferring |= defers;
       if (!defers) decision = PlanPlacement(engine, transaction, *vm);
       batch.OnDecision(transaction, *vm, decision);
@@ -24,19 +32,78 @@ BatchEnd PlanBatch(Engine& engine, const BatchSize& size, Batch& batch) {
   return BatchEnd::kCommitted;
 }
 
-absl::StatusOr<size_t> CountPlacements(Engine& engine, const VmToPlace& vm, size_t at_most,
-                                       absl::FunctionRef<bool()> is_cancelled) {
-  constexpr size_t kCopiesPerBudget = 1000;
-  Transaction transaction(engine.journal);
-  for (size_t count = 0; count < at_most;) {
-    const WorkBudget budget(engine);
-    for (size_t i = 0; i < kCopiesPerBudget && count < at_most; ++i, ++count) {
-      if (is_cancelled()) return absl::CancelledError();
-      if (budget.IsExhausted()) return BudgetExhaustedError();
-      if (!PlanPlacement(engine, transaction, vm).is_placed()) return count;
+// The VMs of a batch that the caller accepts.
+struct Gang {
+  std::deque<VmSpec> specs;  // copies, because the caller's last only until it reads the next VM
+  std::vector<VmToPlace> vms;
+  std::vector<size_t> positions;  // in the batch
+};
+
+Gang ReadGang(Transaction& transaction, size_t size, Batch& batch) {
+  Gang gang;
+  for (size_t i = 0; i < size; ++i) {
+    std::optional<VmToPlace> vm = batch.Next(transaction);
+    if (!vm) continue;
+    if (gang.specs.empty() || gang.specs.back() != *vm->claim.vm) {
+      gang.specs.push_back(*vm->claim.vm);
     }
+    vm->claim.vm = &gang.specs.back();
+    gang.vms.push_back(*vm);
+    gang.positions.push_back(i);
   }
-  return at_most;
+  return gang;
+}
+
+// Passes the decisions to the caller in request order. Only now can it reject a VM because of an
+// earlier one, such as a duplicate name. Then this returns false and removes the VM from `gang`.
+bool Deliver(Transaction& transaction, const GangPlan& plan, size_t size, Batch& batch,
+             Gang& gang) {
+  size_t member = 0;
+  size_t kept = 0;
+  for (size_t i = 0; i < size; ++i) {
+    const bool is_member = member < gang.vms.size() && gang.positions[member] == i;
+    const Decision decision = is_member ? plan.decisions[member++] : Decision{};
+    const std::optional<VmToPlace> vm = batch.Next(transaction);
+    if (vm) batch.OnDecision(transaction, *vm, decision);
+    if (!is_member || (!vm && decision.is_placed())) continue;
+    gang.vms[kept] = gang.vms[member - 1];
+    gang.positions[kept++] = i;
+  }
+  gang.vms.resize(kept);
+  gang.positions.resize(kept);
+  return kept == member;
+}
+
+GangPlan::End Rearrange(Engine& engine, const BatchSize& size, Batch& batch) {
+  const WorkBudget budget(engine);
+  const auto must_stop = [&] { return budget.IsExhausted() || batch.IsCancelled(); };
+  Transaction transaction(engine.journal);
+  Gang gang = ReadGang(transaction, size.vms, batch);
+  while (gang.vms.size() >= size.at_least) {
+    Transaction attempt(engine.journal);
+    const GangPlan plan = PlanGang(engine, attempt, gang.vms, size.at_least, must_stop);
+    if (plan.end != GangPlan::End::kPlaced) return plan.end;
+    batch.Restart();
+    if (!Deliver(attempt, plan, size.vms, batch, gang)) continue;
+    attempt.Commit();
+    transaction.Commit();
+    return plan.end;
+  }
+  return GangPlan::End::kNoFit;
+}
+
+}  // namespace
+
+BatchEnd PlanBatch(Engine& engine, const BatchSize& size, Batch& batch) {
+  const BatchEnd in_order = PlanInOrder(engine, size, batch, Deferral::kAllowed);
+  if (in_order != BatchEnd::kTooFewFit || size.at_least < 2 || !batch.Restart()) return in_order;
+  const GangPlan::End searched = Rearrange(engine, size, batch);
+  if (searched == GangPlan::End::kPlaced) return BatchEnd::kCommitted;
+  // Repeats the first attempt, which stayed within the budget, to give the caller its reasons.
+  batch.Restart();
+  const BatchEnd end = PlanInOrder(engine, size, batch, Deferral::kNever);
+  return end == BatchEnd::kTooFewFit && searched == GangPlan::End::kGaveUp ? BatchEnd::kGaveUp
+                                                                           : end;
 }
 
 absl::Status BudgetExhaustedError() {

@@ -65,6 +65,8 @@ struct FilterCase {
 };
 
 std::vector<FilterCase> FilterCases() {
+  const LabelExpression in_a = {.key = "zone", .values = {"a"}};
+  const LabelExpression in_b = {.key = "zone", .values = {"b"}};
   const NodeSpec tainted = {.name = "", .taints = {{"owner", "db"}}};
   const NodeSpec disk = {.name = "", .capacity = {.disk_gib = 10}};
   const NodeSpec ports = {.name = "", .others = {{"port", 2}}};
@@ -78,6 +80,12 @@ std::vector<FilterCase> FilterCases() {
        Misfit::kLabels},
       {"taint tolerated", {tainted, {.tolerations = {{.key = "owner", .value = "db"}}}}},
       {"taint of another value", {tainted, {.tolerations = {{.key = "owner"}}}}, Misfit::kTaint},
+      {"reserved for this tenant", {.node = {.name = "", .tenants = {"red", "default"}}}},
+      {"reserved for another tenant",
+       {{.name = "", .tenants = {"red"}}, {.tolerations = {{.any_value = true}}}},
+       Misfit::kReserved},
+      {"second alternative", {.vm = {.alternatives = {{in_b}, {in_a}}}}},
+      {"half an alternative", {.vm = {.alternatives = {{in_b}, {in_a, in_b}}}}, Misfit::kLabels},
       {"exact fit", {disk, {.resources = {7000, 7000, 10}}}},
       {"vCPU first", {disk, {.resources = {7001, 7001, 11}}}, Misfit::kVcpu, 7001, 7000},
       {"memory", {disk, {.resources = {7000, 7001, 11}}}, Misfit::kMemory, 7001, 7000},
@@ -110,9 +118,10 @@ TEST(FiltersTest, EachGivesItsReasonInChecksCountsAndSearches) {
     SCOPED_TRACE(c.name);
     Cluster cluster(c.input.node, c.input.rule.value_or(GroupRule{}), c.input.member_on);
     Scheduler& scheduler = cluster.scheduler;
-    scheduler.SetCordoned(NodeId{2}, true);
-    scheduler.AddScore([](const Fleet&, NodeId, const VmSpec& vm) {
-      return vm.resources.vcpu_milli == 13 ? kInfeasible : 0;
+    // A cordon would take the other node out of the spread, so a custom filter rejects it there.
+    scheduler.SetCordoned(NodeId{2}, !c.input.rule);
+    scheduler.AddScore([](const Fleet&, NodeId node, const VmSpec& vm) {
+      return node != kNode || vm.resources.vcpu_milli == 13 ? kInfeasible : 0;
     });
     const PlaceRequest request = c.input.Request();
     const NodeVerdict verdict = scheduler.ExplainNode(request, kNode).value();

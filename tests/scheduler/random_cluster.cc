@@ -49,6 +49,11 @@ NodeSpec RandomCluster::Node() {
   for (const char* name : {"port", "licence"}) {
     if (OneIn(6)) node.others.push_back({.name = name, .amount = 1 + Below(3)});
   }
+  if (OneIn(6)) node.overcommit = {.vcpu = 4000, .memory = 1500};
+  if (OneIn(8)) node.reserved = {1000, 2048};
+  if (OneIn(8)) node.tenants = {absl::StrCat("t", Below(3))};
+  node.failed_devices = !node.devices.empty() && OneIn(4);
+  node.disk_unknown = node.capacity.disk_gib == 0 && OneIn(4);
   return node;
 }
 
@@ -73,6 +78,10 @@ PlaceRequest RandomCluster::Request() {
   }
   if (OneIn(8)) vm.others = {{std::array{"port", "licence", "absent"}[Below(3)], 1 + Below(2)}};
   while (OneIn(4)) vm.required.push_back(Expression());
+  if (OneIn(8)) vm.alternatives = {{Expression()}, {Expression(), Expression()}};
+  if (OneIn(8)) {
+    vm.tolerations.push_back({.any_value = true, .effect = static_cast<TaintEffect>(1 + Below(2))});
+  }
   while (OneIn(3)) vm.preferred.push_back({Expression(), 1 + Below(100)});
   if (OneIn(3)) vm.tolerations.push_back({.key = "owner", .value = "1"});
   if (OneIn(3)) vm.tolerations.push_back({.key = "old", .any_value = true});
@@ -99,16 +108,23 @@ void RandomCluster::Change(Scheduler& scheduler) {
     scheduler.RemoveNode(node).IgnoreError();  // fails if it has VMs
   } else if (kind == 2) {
     scheduler.SetCordoned(node, OneIn(2));
+    scheduler.ledger().SetUnavailable(node, OneIn(4));
   } else if (kind == 3) {
     NodeSpec spec = scheduler.fleet().spec(node);
     const NodeSpec other = Node();
     spec.labels = other.labels;
     spec.taints = other.taints;
+    spec.tenants = other.tenants;
+    spec.overcommit = other.overcommit;
+    spec.reserved = other.reserved;
     CHECK(scheduler.UpdateNode(spec).ok());
   } else if (kind == 4) {
     PlaceRequest request = Request();
     request.node = std::string(scheduler.fleet().name(node));
     if (const auto vm = scheduler.Adopt(request); vm.ok()) vms_.push_back(*vm);
+  } else if (kind == 23 && !vms_.empty()) {
+    const PlaceRequest to = Request();
+    scheduler.Update(vms_[Below(vms_.size())], to.vm, to.groups).IgnoreError();
   } else if (kind < 14 && !vms_.empty()) {
     std::swap(vms_[Below(vms_.size())], vms_.back());
     scheduler.Remove(vms_.back());

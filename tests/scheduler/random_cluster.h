@@ -21,7 +21,7 @@ class RandomCluster {
   // Adds nodes, the groups that requests refer to, and a quota.
   void Populate(Scheduler& scheduler, size_t nodes);
   PlaceRequest Request();
-  // Places, adopts or removes a VM, or adds, relabels, cordons or removes a node.
+  // Places, adopts, updates or removes a VM, or adds, relabels, cordons or removes a node.
   void Change(Scheduler& scheduler);
   // As Scheduler::Place. Change may remove the VM later.
   absl::StatusOr<PlacedVm> Place(Scheduler& scheduler, const PlaceRequest& request);

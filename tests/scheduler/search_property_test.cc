@@ -19,24 +19,10 @@
 #include "scheduler/search/select_node.h"
 #include "scheduler/search/tree_search.h"
 #include "tests/scheduler/random_cluster.h"
+#include "tests/scheduler/reference_filter.h"
 
 namespace blixard::scheduler {
 namespace {
-
-// Shares no code with scheduler/filter.
-Misfit CheckByScan(const Ledger& ledger, const Claim& claim, NodeId node) {
-  const Fleet& fleet = ledger.fleet();
-  const Profile& profile = fleet.profile(Fleet::RowOf(node));
-  if (fleet.room(Fleet::RowOf(node)).cordoned) return Misfit::kCordoned;
-  for (const LabelExpression& expression : claim.vm->required) {
-    if (!Matches(profile.labels, expression)) return Misfit::kLabels;
-  }
-  for (const Taint& taint : profile.taints) {
-    if (taint.effect == TaintEffect::kNoSchedule && !Tolerates(claim.vm->tolerations, taint))
-      return Misfit::kTaint;
-  }
-  return ledger.Check(claim, node);
-}
 
 struct Scan {
   std::vector<size_t> fitting;
@@ -46,17 +32,19 @@ struct Scan {
 
 Scan ScanNodes(const Ledger& ledger, const Claim& claim) {
   Scan scan;
+  const std::vector<Misfit> misfits = CheckAllRows(ledger, claim);
   for (size_t row = 0; row < ledger.fleet().rows(); ++row) {
     const NodeRoom& room = ledger.fleet().room(row);
     if (!room.is_node()) continue;
-    const Misfit misfit = CheckByScan(ledger, claim, Fleet::IdOfRow(row));
+    const Misfit misfit = misfits[row];
     ++scan.reasons[static_cast<size_t>(misfit)];
     if (misfit == Misfit::kNone) scan.fitting.push_back(row);
     if (misfit < Misfit::kVcpu || misfit > Misfit::kDisk) continue;
+    if (!IsPhysicallyLargeEnough(ledger.fleet(), row, claim.demand.resources)) continue;
     double lack = 0;
     for (size_t i = 0; i < kDimensions.size(); ++i) {
       const double wanted = claim.demand.resources.*kDimensions[i].amount;
-      lack += std::max(wanted - room.free[i], 0.0) / std::max(wanted, 1.0);
+      if (wanted > 0) lack += std::max(wanted - room.free[i], 0.0) / wanted;
     }
     scan.least_lack = std::min(scan.least_lack, lack);
   }
@@ -91,7 +79,7 @@ TEST(SearchPropertyTest, FindsANodeWheneverOneFitsAndExactPoliciesFindTheBest) {
     refused += node == kNoNode;
     ASSERT_EQ(node == kNoNode, scan.fitting.empty());
     if (node == kNoNode) return;
-    ASSERT_EQ(CheckByScan(engine.ledger, claim, node), Misfit::kNone);
+    ASSERT_TRUE(std::ranges::binary_search(scan.fitting, Fleet::RowOf(node)));
     const Query query(engine, claim);
     if (query.policy().order != Order::kBest || query.policy().weights.unusable > 0) return;
     ++exact;
@@ -100,6 +88,20 @@ TEST(SearchPropertyTest, FindsANodeWheneverOneFitsAndExactPoliciesFindTheBest) {
   });
   EXPECT_GT(exact, 1000U);
   EXPECT_GT(refused, 1000U);
+}
+
+TEST(SearchPropertyTest, LegacyRulesChooseOnlyWhatOldReplicasAccept) {
+  size_t differences = 0;
+  ForRandomRequests([&](Engine& engine, Transaction& transaction, Claim claim) {
+    const auto is_rejected = [&] {
+      const NodeId node = SelectNode(engine, transaction, claim);
+      return node != kNoNode && engine.ledger.Check(claim, node) != Misfit::kNone;
+    };
+    differences += is_rejected();
+    claim.legacy_rules = true;
+    ASSERT_FALSE(is_rejected());
+  });
+  EXPECT_GT(differences, 20U);
 }
 
 TEST(SearchPropertyTest, RefusalCountsAreExact) {
