@@ -60,7 +60,7 @@ void MakeProposals(const std::vector<std::string>& names, Answers& answers) {
 class OutcomeCounter : public raft::OutcomeSink {
  public:
   void Set(size_t, absl::string_view outcome) override {
-    const auto decoded = scheduler::DecodeOutcome(outcome);
+    const auto decoded = scheduler::DecodeOutcome(outcome.substr(0, scheduler::kOutcomeBytes));
     CHECK(decoded.ok() && decoded->code == scheduler::OutcomeCode::kOk) << "a request failed";
     ++done_;
   }

@@ -40,7 +40,14 @@ class RememberedRowWatcher {
   virtual void OnRemoved(absl::string_view row) = 0;
 };
 
+// A retained request is kept for kSilentRepeatSeconds, or until this many newer requests are
+// retained, whichever is longer.
+inline constexpr size_t kRetainedRequests = size_t{1} << 18;
+
 namespace internal {
+
+// Retained requests have a queue of their own, after those of the periods.
+inline constexpr uint8_t kRetainedQueue = KeepingTime::kPeriods;
 
 // A request, or what is known of a client, which stands under the number 0. 88 bytes.
 struct RememberedRow {
@@ -78,7 +85,7 @@ class RememberedImage {
 
   SharedPages<internal::RememberedRow> rows_;
   SharedPages<internal::OutcomeRest> rests_;
-  std::array<uint32_t, KeepingTime::kPeriods> oldest_{};
+  std::array<uint32_t, internal::kRetainedQueue + 1> oldest_{};
   size_t size_ = 0;
   LogTime now_;
 };
@@ -115,6 +122,7 @@ class RememberedRequests {
     RequestId id = {};  // neither part is 0
     RepeatTerms terms = {};
     uint64_t fingerprint = 0;  // tells it from another request under the same id; 0: unknown
+    bool is_retained = false;  // see kRetainedRequests; only for a request without terms
   };
   // CHECKs that the request is not remembered. Forgets what is over, a few at a time, and what its
   // client has been answered for.
@@ -132,6 +140,9 @@ class RememberedRequests {
   // Whether some of them are over at `now`: then the next call of Remember makes as much room as it
   // takes.
   bool HasOver(LogTime now) const;
+  // The retained requests that are older than kSilentRepeatSeconds. Waiting does not remove them,
+  // so a bound on size() must not count them.
+  size_t CountLingering(LogTime now) const;
 
   RememberedImage Freeze() const;
 
@@ -145,6 +156,13 @@ class RememberedRequests {
     Row newest = kNoRow;
   };
 
+  struct RetainedInSecond {
+    uint32_t since = 0;
+    uint32_t requests = 0;
+  };
+
+  bool CanForget(Row row, LogTime now) const;
+  void CountRetained(const KeepingTime& keep, int change);
   Row FindRow(const RequestId& id) const;
   std::optional<ClientNote> NoteIn(Row row, LogTime now) const;
   void Renew(ClientId client, const RepeatTerms& terms);
@@ -163,7 +181,9 @@ class RememberedRequests {
   ReusedRows<internal::OutcomeRest> rests_;
   RowIndex index_;
   size_t clients_ = 0;  // rows of them: where all are silent, none is looked for
-  std::array<Queue, KeepingTime::kPeriods> queues_;
+  std::array<Queue, internal::kRetainedQueue + 1> queues_;
+  size_t retained_ = 0;
+  std::array<RetainedInSecond, kSilentRepeatSeconds + 1> recent_{};  // a ring, by log time
   LogTime now_;
   RememberedRowWatcher* watcher_;
   std::string encoded_;  // for the watcher; kept for its capacity

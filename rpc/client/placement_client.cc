@@ -16,6 +16,7 @@
 #include "absl/time/clock.h"
 #include "rpc/client/endpoints.h"
 #include "rpc/client/last_answer.h"
+#include "rpc/client/level3_fields.h"
 #include "rpc/client/limited_context.h"
 #include "rpc/client/open_numbers.h"
 #include "rpc/client/steady_timer.h"
@@ -85,6 +86,16 @@ struct Listing {
   LimitedContext context;
   v1::ListMembersRequest request;
   v1::ListMembersResponse response;
+};
+
+struct LevelProbe {
+  explicit LevelProbe(absl::Duration limit) : context(limit) {
+    request.set_consistency(v1::CONSISTENCY_STALE);
+  }
+
+  LimitedContext context;
+  v1::GetFeatureLevelRequest request;
+  v1::GetFeatureLevelResponse response;
 };
 
 std::vector<std::string> AddressesOf(const v1::ListMembersResponse& members) {
@@ -181,6 +192,7 @@ class PlacementClient::Impl {
       client_.attempts_.fetch_add(1, std::memory_order_relaxed);
       if (attempts_++ > 0) client_.retries_.fetch_add(1, std::memory_order_relaxed);
       endpoint_ = client_.endpoints_.Leader();
+      if (!client_.has_level3_.load() && HasLevel3Fields(request_)) return CheckServer();
       if (!kIsChange<Request>) return SendRequest();
       EnsureConnected(endpoint_->channel, AttemptTimeout(), [this](const grpc::Status& connected) {
         if (connected.ok()) return SendRequest();
@@ -191,6 +203,27 @@ class PlacementClient::Impl {
    private:
     absl::Duration AttemptTimeout() const {
       return std::min(TimeUntil(give_up_at_), client_.options_.attempt_timeout);
+    }
+
+    // Sends the request only if this replica knows its fields.
+    void CheckServer() {
+      const auto probe = std::make_shared<LevelProbe>(AttemptTimeout());
+      Send(*endpoint_->stub->async(), probe->context.get(), probe->request, &probe->response,
+           [this, probe](const grpc::Status& status) {
+             if (probe->response.feature_level() >= 3) client_.has_level3_.store(true);
+             status.ok() ? SendRequest() : OnFailedCheck(probe->context.Explain(status));
+           });
+    }
+
+    void OnFailedCheck(const grpc::Status& status) {
+      if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
+        return End(outcome_.Qualify(absl::FailedPreconditionError(
+            absl::StrCat("the request needs feature level 3, which the replica at ",
+                         endpoint_->address, " does not support; upgrade every replica"))));
+      }
+      const Endpoints::Meaning meaning = client_.endpoints_.Learn(endpoint_, status);
+      if (meaning != Endpoints::Meaning::kFinal) return Retry(status, meaning);
+      End(outcome_.Qualify(FromGrpcStatus(status)));
     }
 
     void SendRequest() {
@@ -301,6 +334,7 @@ class PlacementClient::Impl {
   const ClientOptions options_;
   Endpoints endpoints_;
   uint64_t client_id_;
+  std::atomic<bool> has_level3_{false};
   std::atomic<uint64_t> attempts_{0};
   std::atomic<uint64_t> retries_{0};
   std::atomic<uint64_t> redirects_{0};

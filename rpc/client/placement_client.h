@@ -20,11 +20,9 @@
 #include "rpc/proto/placement.pb.h"
 
 // Each has a Request and a Response of its name.
-#define BLIXARD_UNARY_PLACEMENT_CALLS(of)                                                         \
-  BLIXARD_UNARY_WRITES(of)                                                                        \
-  of(GetVm) of(ListVms) of(ListNodes) of(ListGroups) of(ListTenants) of(ExplainVm) of(TryVms)     \
-      of(CountVms) of(GetNode) of(GetTenant) of(ListViolations) of(GetFeatureLevel) of(PatchNode) \
-          of(PatchVm) of(PatchTenant) of(PatchGroup) of(CreateGroup) of(DeleteGroup)
+#define BLIXARD_UNARY_PLACEMENT_CALLS(of) \
+  BLIXARD_UNARY_WRITES(of)                \
+  BLIXARD_STATE_READS(of) BLIXARD_WHAT_IF_QUERIES(of)
 
 namespace blixard::rpc {
 

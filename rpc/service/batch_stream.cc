@@ -45,6 +45,7 @@ void BatchStream::OnReadDone(bool ok) {
 
 void BatchStream::Dispatch(Batch& batch, StreamPosition position) {
   if (grpc::Status allowed = CheckCaller(*request_); !allowed.ok()) return batch.Finish(allowed);
+  if (grpc::Status level = calls_.CheckLevel(*request_); !level.ok()) return batch.Finish(level);
   if (is_forwarding_) return forwarder_.Forward(batch, *request_, batch.response, position);
   calls_.Start(batch, *request_, batch.response);
 }

@@ -7,7 +7,9 @@
 #include "absl/strings/str_join.h"
 #include "rpc/service/rejection_details.h"
 #include "rpc/status/error_status.h"
+#include "rpc/status/valid_text.h"
 #include "scheduler/core/tenants.h"
+#include "scheduler/replicated/commands/required_level.h"
 #include "scheduler/replicated/format/batch_results.h"
 #include "scheduler/replicated/format/command.h"
 #include "scheduler/replicated/format/request_record.h"
@@ -26,6 +28,11 @@ absl::string_view KindOf(scheduler::CommandOp op) { return WordingOf(op).action;
 // Names the object of `request`, e.g. `node "n1"`.
 std::string Subject(const Request& request) {
   return absl::StrCat(WordingOf(request.op).object, " \"", request.name, "\"");
+}
+
+std::string Cannot(const Request& request, absl::string_view cause) {
+  const std::string name = request.name.empty() ? "" : absl::StrCat(" \"", request.name, "\"");
+  return absl::StrCat("cannot ", KindOf(request.op), name, ": ", cause);
 }
 
 // `bytes` hold the outcome.
@@ -65,21 +72,23 @@ grpc::Status NotRaisedStatus(const Request& request) {
 }
 
 grpc::Status NotEmptyStatus(const Request& request) {
-  const bool is_group = request.op == scheduler::RequestOp::kSetGroup;
   return {grpc::StatusCode::FAILED_PRECONDITION,
-          absl::StrCat("cannot remove ", is_group ? "group" : "node", " \"", request.name,
-                       "\" while it has VMs; delete them first")};
+          absl::StrCat("cannot remove ", Subject(request), " while it has VMs; delete them first")};
 }
 
 grpc::Status UnsuitableStatus(const Request& request) {
   const bool is_update = request.op == scheduler::RequestOp::kUpdateNode;
+  if (!is_update && request.op != scheduler::RequestOp::kPlaceVms) {
+    return {grpc::StatusCode::FAILED_PRECONDITION,
+            Cannot(request, "the change conflicts with existing VMs; nothing was changed")};
+  }
   return {
       grpc::StatusCode::FAILED_PRECONDITION,
       absl::StrCat(
           is_update ? "cannot update " : "cannot adopt ", Subject(request),
-          is_update ? ": its NUMA cells, GPUs and extended resources cannot change while it hosts "
-                      "VMs, and must match its capacity"
-                    : ": the node lacks the NUMA cells, GPUs or extended resources that it needs",
+          is_update
+              ? ": its NUMA cells, GPUs and extended resources must match its capacity and its VMs"
+              : ": the node lacks the NUMA cells, GPUs or extended resources that it needs",
           "; nothing was changed")};
 }
 
@@ -113,6 +122,10 @@ absl::string_view ReasonOf(OutcomeCode code) {
       return "NO_GROUP";
     case OutcomeCode::kUnsuitable:
       return "UNSUITABLE";
+    case OutcomeCode::kStaleVersion:
+      return "VERSION_MISMATCH";
+    case OutcomeCode::kBadArgument:
+      return "INVALID";
   }
   return "UNKNOWN";
 }
@@ -158,6 +171,13 @@ grpc::Status Describe(OutcomeCode code, const Request& request) {
                            "\"; see blixardctl tenant list")};
     case OutcomeCode::kUnsuitable:
       return UnsuitableStatus(request);
+    case OutcomeCode::kStaleVersion:
+      return {
+          grpc::StatusCode::ABORTED,
+          Cannot(request, "it has changed since that version was read; read it again and retry")};
+    case OutcomeCode::kBadArgument:
+      return {grpc::StatusCode::INVALID_ARGUMENT,
+              Cannot(request, "the result would be invalid; nothing was changed")};
     case OutcomeCode::kNoGroup:
       return {grpc::StatusCode::NOT_FOUND, "placement group not found; see blixardctl group list"};
     case OutcomeCode::kIdReused:
@@ -175,12 +195,8 @@ grpc::Status ToStatus(OutcomeCode code, const Request& request) {
 
 grpc::Status internal::ReadOutcome(absl::string_view bytes, const Request& request,
                                    Outcome& outcome) {
-  const bool is_batch =
-      request.op == scheduler::RequestOp::kPlaceVms && bytes.size() > scheduler::kOutcomeBytes;
-  const bool is_reuse =
-      !bytes.empty() && bytes.front() == static_cast<char>(OutcomeCode::kIdReused);
-  const absl::StatusOr<Outcome> decoded = scheduler::DecodeOutcome(
-      is_batch && !is_reuse ? bytes.substr(0, scheduler::kOutcomeBytes) : bytes);
+  const absl::StatusOr<Outcome> decoded =
+      scheduler::DecodeOutcome(bytes.substr(0, scheduler::kOutcomeBytes));
   if (!decoded.ok()) return ToGrpcStatus(absl::InternalError(decoded.status().message()));
   outcome = *decoded;
   if (outcome.code == OutcomeCode::kIdReused) {
@@ -189,7 +205,11 @@ grpc::Status internal::ReadOutcome(absl::string_view bytes, const Request& reque
   if (outcome.code == OutcomeCode::kIdAnswered) {
     return Reasoned(outcome.code, AnsweredStatus(request.id));
   }
-  return ToStatus(outcome.code, request);
+  grpc::Status status = ToStatus(outcome.code, request);
+  if (status.ok() || bytes.size() == scheduler::kOutcomeBytes) return status;
+  return Reasoned(
+      outcome.code,
+      {status.error_code(), Cannot(request, ValidText(bytes.substr(scheduler::kOutcomeBytes)))});
 }
 
 grpc::Status internal::ExplainLone(OutcomeCode code, Request request) {
@@ -213,13 +233,29 @@ grpc::Status internal::ExplainLone(OutcomeCode code, Request request) {
   return ToStatus(code, request);
 }
 
+// A new cluster is at level 0 for a moment, so clients retry there.
+grpc::Status LevelTooLowStatus(uint32_t needed, uint32_t active) {
+  return Reasoned(
+      OutcomeCode::kInvalid,
+      {active == 0 ? grpc::StatusCode::RESOURCE_EXHAUSTED : grpc::StatusCode::FAILED_PRECONDITION,
+       absl::StrCat(
+           "the request needs feature level ", needed, " and the cluster is at level ", active,
+           " until every replica is upgraded and none sets --hold-level; nothing was done")});
+}
+
 grpc::Status WithDetails(grpc::Status status, absl::string_view bytes, const Request& request,
                          const scheduler::PlacementStateMachine& state) {
+  if (!bytes.empty() && bytes.front() == static_cast<char>(OutcomeCode::kInvalid)) {
+    const uint32_t needed = scheduler::RequiredLevel(request);
+    return needed > 1 && needed > state.level() ? LevelTooLowStatus(needed, state.level()) : status;
+  }
   if (status.error_code() != grpc::StatusCode::FAILED_PRECONDITION) return status;
   Outcome outcome;
   if (internal::ReadOutcome(bytes, request, outcome)
           .ok()) {  // a batch of one VM, which has its own outcome
     outcome.code = scheduler::BatchResults(bytes.substr(scheduler::kOutcomeBytes)).at(0).code;
+  } else if (bytes.size() > scheduler::kOutcomeBytes) {
+    return status;  // it has the leader's message
   }
   const std::string message = DescribeRejection(outcome.code, request, state);
   return message.empty() ? status : Reasoned(outcome.code, {status.error_code(), message});

@@ -36,8 +36,11 @@ grpc::Status Answer(absl::string_view bytes, const scheduler::Request& request,
   return code == scheduler::OutcomeCode::kOk ? status : internal::ExplainLone(code, request);
 }
 
+// The error for a request that needs a higher feature level than the `active` one.
+grpc::Status LevelTooLowStatus(uint32_t needed, uint32_t active);
+
 // Adds numbers from `state` (rejection_details.h) to the message of `status`, which Answer returned
-// for `bytes` and `request`. Code and reason stay. Does not allocate or lock if `status` is OK.
+// for `bytes` and `request`. The reason stays. Does not allocate or lock if `status` is OK.
 grpc::Status WithDetails(grpc::Status status, absl::string_view bytes,
                          const scheduler::Request& request,
                          const scheduler::PlacementStateMachine& state);

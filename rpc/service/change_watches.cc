@@ -40,7 +40,12 @@ void FillIn(const StateChange& change, v1::Change* message) {
   const auto text = [](const scheduler::InlineName& name) { return std::string(name.view()); };
   message->set_node_name(text(IsOfVm(change) ? change.node_name : change.name));
   ToMessage(change.resources, message->mutable_resources());
+  for (int detail = 1; detail <= v1::Change::Detail_MAX; ++detail) {
+    if ((change.details >> detail & 1) == 0) continue;
+    message->add_details(static_cast<v1::Change::Detail>(detail));
+  }
   if (!IsOfVm(change)) return;
+  SetCellsAndGpus(change, *message);
   message->set_vm_id(static_cast<uint64_t>(change.vm));
   message->set_vm_name(text(change.name));
   message->set_tenant(text(change.tenant));
@@ -73,6 +78,8 @@ class ChangeWatches::Watch : public StreamHandler {
       request_.set_tenant(std::string(scheduler::TenantKey(request_.tenant())));
     }
   }
+
+  absl::string_view caller_tenant() const { return caller_tenant_; }
 
   void OnWriteDone(bool ok) override {
     const std::lock_guard lock(owner_->mutex_);
@@ -165,6 +172,7 @@ class ChangeWatches::Watch : public StreamHandler {
 
   ChangeWatches* const owner_;
   ServerStream& stream_;
+  const std::string caller_tenant_{stream_.context().tenant};
   const std::chrono::steady_clock::time_point started_at_ = std::chrono::steady_clock::now();
   v1::WatchRequest request_;
   // All below guarded by the owner's mutex.
@@ -192,11 +200,25 @@ StreamHandler* ChangeWatches::Start(ServerStream& stream, const v1::WatchRequest
     return Reject(stream, BusyStatus(absl::StrCat("this replica already serves its limit of ",
                                                   kMaxWatches, " watches; watch another replica")));
   }
+  if (grpc::Status share = CheckShare(stream.context().tenant); !share.ok()) {
+    return Reject(stream, share);
+  }
   auto* const watch = new Watch(this, stream, request);
   watches_.insert(watch);
   is_watched_.store(true);
   Wake();
   return watch;
+}
+
+grpc::Status ChangeWatches::CheckShare(absl::string_view tenant) const {
+  if (tenant.empty()) return grpc::Status::OK;
+  const size_t own = std::ranges::count(watches_, tenant, &Watch::caller_tenant);
+  const size_t of_tenants =
+      watches_.size() - std::ranges::count(watches_, absl::string_view(), &Watch::caller_tenant);
+  if (own < kMaxWatchesPerTenant && of_tenants < kMaxWatchesOfTenants) return grpc::Status::OK;
+  return BusyStatus(absl::StrCat("this replica serves at most ", kMaxWatchesPerTenant,
+                                 " watches per tenant and ", kMaxWatchesOfTenants,
+                                 " for all tenants; close a watch or use another replica"));
 }
 
 void ChangeWatches::OnApplied() {

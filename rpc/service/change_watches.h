@@ -10,6 +10,7 @@
 #include <set>
 #include <thread>
 
+#include "absl/strings/string_view.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/server/handler.h"
 #include "rpc/service/freshness_probe.h"
@@ -18,6 +19,9 @@
 namespace blixard::rpc {
 
 inline constexpr size_t kMaxWatches = 1024;  // beyond, they are refused with RESOURCE_EXHAUSTED
+// The shares of callers with the role tenant. The rest is kept for viewers and operators.
+inline constexpr size_t kMaxWatchesPerTenant = 128;
+inline constexpr size_t kMaxWatchesOfTenants = 896;
 
 // Thread-safe. One thread looks for all; a client that reads slowly is told later, and keeps
 // nobody.
@@ -39,6 +43,7 @@ class ChangeWatches : public scheduler::AppliedListener {
  private:
   class Watch;
 
+  grpc::Status CheckShare(absl::string_view tenant) const;
   void Run();
   void Wake();
 

@@ -15,6 +15,7 @@
 #include "scheduler/core/names.h"
 #include "scheduler/core/node_spec.h"
 #include "scheduler/core/tenants.h"
+#include "scheduler/replicated/format/object_version.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/vm_key.h"
@@ -22,7 +23,6 @@
 namespace blixard::rpc {
 namespace {
 
-constexpr uint32_t kDefaultPageSize = 1000;
 constexpr uint32_t kMaxPageSize = 10'000;
 // Clients take messages of 4 MiB.
 constexpr uint64_t kEnoughBytes = uint64_t{1} << 20;
@@ -30,12 +30,40 @@ constexpr uint64_t kEnoughBytes = uint64_t{1} << 20;
 // Into the string that is there: set_name would make one more.
 void CopyName(absl::string_view name, std::string* into) { into->assign(name.data(), name.size()); }
 
+void FillIn(const scheduler::CellSpec& amounts, v1::NumaCell* message) {
+  message->set_vcpu_milli(amounts.vcpu_milli);
+  message->set_memory_mib(amounts.memory_mib);
+}
+
+void FillIn(const scheduler::NodeUsage& usage, v1::Node* message) {
+  ToMessage(usage.allocatable, message->mutable_allocatable());
+  for (const auto& cell : usage.cells) {
+    v1::CellUsage& added = *message->add_cells();
+    FillIn(cell.allocatable, added.mutable_allocatable());
+    FillIn(cell.used, added.mutable_used());
+  }
+  for (const auto& device : usage.devices) {
+    v1::GpuUsage& added = *message->add_gpus();
+    added.set_model(device.model);
+    added.set_used_milli(device.used);
+    added.set_failed(device.failed);
+  }
+  for (const auto& other : usage.others) {
+    v1::ResourceUsage& added = *message->add_others();
+    added.set_name(other.name);
+    added.set_allocatable(other.allocatable);
+    added.set_used(other.used);
+  }
+}
+
 void FillIn(const scheduler::NodeDetails& node, v1::Node* message) {
   message->set_node_id(static_cast<uint32_t>(node.id));
   CopyName(node.name.view(), message->mutable_name());
   ToMessage(node.capacity, message->mutable_capacity());
   ToMessage(node.used, message->mutable_used());
   message->set_vms(node.vms);
+  message->set_version(scheduler::NodeVersion(node.id, node.capacity, node.traits));
+  FillIn(node.usage, message);
   if (node.traits.empty()) return;
   scheduler::NodeSpec spec = {.name = std::string(node.name.view()), .capacity = node.capacity};
   if (scheduler::DecodeTraits(node.traits, spec).ok()) ToMessage(spec, message->mutable_traits());
@@ -64,11 +92,6 @@ absl::Status CheckPage(const Request& request) {
 }
 
 template <class Request>
-uint32_t ToPageSize(const Request& request) {
-  return request.page_size() == 0 ? kDefaultPageSize : request.page_size();
-}
-
-template <class Request>
 scheduler::PageRequest ToPage(const Request& request) {
   return {.page_token = request.page_token(),
           .page_size = ToPageSize(request),
@@ -80,24 +103,6 @@ void FillIn(const scheduler::PageEnd& end, const Request& request, Response* res
   response->set_next_page_token(end.next_page_token);
   response->set_applied_index(end.applied_index.value);
   response->set_consistency(request.consistency());
-}
-
-// A page of what has names, in their order: `visit(add)` calls `add(name, item)` for all.
-template <class Item, class Request, class Visit, class Show>
-bool FillInByName(const Request& request, const Visit& visit, const Show& show) {
-  struct Named {
-    absl::string_view name;
-    const Item* item;
-  };
-  std::vector<Named> later;
-  visit([&](absl::string_view name, const Item& item) {
-    if (name > absl::string_view(request.after())) later.push_back({.name = name, .item = &item});
-  });
-  const size_t size = std::min<size_t>(ToPageSize(request), later.size());
-  std::partial_sort(later.begin(), later.begin() + static_cast<std::ptrdiff_t>(size), later.end(),
-                    [](const Named& left, const Named& right) { return left.name < right.name; });
-  for (size_t i = 0; i < size; ++i) show(later[i].name, *later[i].item);
-  return size < later.size();
 }
 
 }  // namespace
@@ -115,6 +120,8 @@ void FillIn(const scheduler::VmDetails& vm, v1::Vm* message) {
   ToMessage(vm.resources, message->mutable_resources());
   message->set_node_id(static_cast<uint32_t>(vm.node));
   CopyName(vm.node_name.view(), message->mutable_node_name());
+  SetCellsAndGpus(vm, *message);
+  message->set_version(scheduler::VmVersion(vm.id, vm.resources, vm.needs, vm.labels));
   if (!vm.tenant.view().empty()) CopyName(vm.tenant.view(), message->mutable_tenant());
   if (!vm.needs.empty()) {
     const absl::StatusOr<scheduler::VmNeeds> needs = scheduler::DecodeNeeds(vm.needs);
@@ -146,7 +153,34 @@ absl::Status CheckRead(const v1::ListNodesRequest& request) {
   return valid;
 }
 
-absl::Status CheckRead(const v1::ListGroupsRequest& request) { return CheckPage(request); }
+absl::Status CheckRead(const v1::ListGroupsRequest& request) {
+  absl::Status valid = CheckPage(request);
+  valid.Update(CheckIfNamed("tenant", request.tenant()));
+  return valid;
+}
+
+absl::Status CheckRead(const v1::ListViolationsRequest& request) {
+  absl::Status valid = CheckPage(request);
+  valid.Update(CheckIfNamed("tenant", request.tenant()));
+  valid.Update(CheckIfNamed("group", request.group()));
+  return valid;
+}
+
+absl::Status CheckRead(const v1::GetTenantRequest& request) {
+  absl::Status valid = CheckIfNamed("tenant", request.tenant());
+  valid.Update(CheckConsistency(request.consistency()));
+  return valid;
+}
+
+absl::Status CheckRead(const v1::GetNodeRequest& request) {
+  absl::Status valid = scheduler::ValidateName({.field = "name", .value = request.name()});
+  valid.Update(CheckConsistency(request.consistency()));
+  return valid;
+}
+
+absl::Status CheckRead(const v1::GetFeatureLevelRequest& request) {
+  return CheckConsistency(request.consistency());
+}
 
 absl::Status CheckRead(const v1::ListTenantsRequest& request) { return CheckPage(request); }
 
@@ -183,48 +217,24 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
 }
 
 grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
-                        const v1::ListGroupsRequest& request, v1::ListGroupsResponse* response) {
-  state.Read([&](const scheduler::ClusterState& now, raft::LogIndex applied) {
-    const auto visit = [&](const auto& add) {
-      for (const auto& [key, rules] : now.definitions()) {
-        if (key.kind == scheduler::DefinitionKind::kGroup) add(key.name, rules);
-      }
-    };
-    const scheduler::GroupTable& groups = now.ledger().groups();
-    const auto show = [&](absl::string_view name, const std::string& rules) {
-      v1::Group& group = *response->add_groups();
-      CopyName(name, group.mutable_name());
-      const auto decoded = scheduler::DecodeRules(rules);
-      for (const scheduler::GroupRule& rule : decoded.value()) {
-        ToMessage(rule, group.add_rules());
-      }
-      group.set_members(groups.members(groups.Find(name).value()));
-    };
-    response->set_more(FillInByName<std::string>(request, visit, show));
-    response->set_applied_index(applied.value);
-  });
-  response->set_consistency(request.consistency());
+                        const v1::GetNodeRequest& request, v1::GetNodeResponse* response) {
+  std::optional<scheduler::NodeDetails> node;
+  ReadState(state, request, *response,
+            [&](const scheduler::ClusterState& now) { node = DescribeNode(now, request.name()); });
+  if (!node) {
+    return ToGrpcStatus(
+        absl::NotFoundError(absl::StrCat("node \"", request.name(), "\" not found")));
+  }
+  FillIn(*node, response->mutable_node());
   return grpc::Status();
 }
 
 grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
-                        const v1::ListTenantsRequest& request, v1::ListTenantsResponse* response) {
-  using Tenant = scheduler::TenantTable::Tenant;
-  state.Read([&](const scheduler::ClusterState& now, raft::LogIndex applied) {
-    const auto visit = [&](const auto& add) {
-      now.ledger().tenants().ForEach([&](const Tenant& tenant) { add(tenant.name, tenant); });
-    };
-    const auto show = [&](absl::string_view name, const Tenant& tenant) {
-      v1::Tenant& shown = *response->add_tenants();
-      CopyName(name, shown.mutable_name());
-      ToMessage(tenant.quota.amounts, tenant.quota.others, shown.mutable_quota());
-      ToMessage(tenant.used, tenant.others_used, shown.mutable_used());
-    };
-    response->set_more(FillInByName<Tenant>(request, visit, show));
-    response->set_applied_index(applied.value);
+                        const v1::GetFeatureLevelRequest& request,
+                        v1::GetFeatureLevelResponse* response) {
+  return ReadState(state, request, *response, [&](const scheduler::ClusterState&) {
+    response->set_feature_level(state.level());
   });
-  response->set_consistency(request.consistency());
-  return grpc::Status();
 }
 
 }  // namespace blixard::rpc

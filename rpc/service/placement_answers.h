@@ -5,31 +5,39 @@
 #include <grpcpp/support/status.h>
 
 #include "absl/status/status.h"
+#include "rpc/client/placement_methods.h"
 #include "rpc/proto/placement.pb.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 
-// kInvalidArgument naming field, expectation and value.
-absl::Status CheckRead(const v1::GetVmRequest& request);
-absl::Status CheckRead(const v1::ListVmsRequest& request);
-absl::Status CheckRead(const v1::ListNodesRequest& request);
-absl::Status CheckRead(const v1::ListGroupsRequest& request);
-absl::Status CheckRead(const v1::ListTenantsRequest& request);
+// CheckRead returns kInvalidArgument for an invalid field. AnswerRead answers a request that
+// passed; its caller has ensured the requested consistency.
+#define BLIXARD_DECLARE_READ(name)                                       \
+  absl::Status CheckRead(const v1::name##Request& request);              \
+  grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state, \
+                          const v1::name##Request& request, v1::name##Response* response);
+BLIXARD_STATE_READS(BLIXARD_DECLARE_READ)
+#undef BLIXARD_DECLARE_READ
+
 absl::Status CheckConsistency(v1::Consistency consistency);
 
-// Fills in `response` for a request that CheckRead passed. How new the state is, is the caller's
-// concern: the response says what the request asked for.
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
-                        const v1::GetVmRequest& request, v1::GetVmResponse* response);
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
-                        const v1::ListVmsRequest& request, v1::ListVmsResponse* response);
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
-                        const v1::ListNodesRequest& request, v1::ListNodesResponse* response);
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
-                        const v1::ListGroupsRequest& request, v1::ListGroupsResponse* response);
-grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
-                        const v1::ListTenantsRequest& request, v1::ListTenantsResponse* response);
+template <class Request>
+uint32_t ToPageSize(const Request& request) {
+  constexpr uint32_t kDefaultPageSize = 1000;
+  return request.page_size() == 0 ? kDefaultPageSize : request.page_size();
+}
+
+// Calls `read(const ClusterState&)`, sets the fields that all responses have, and returns OK.
+grpc::Status ReadState(const scheduler::PlacementStateMachine& state, const auto& request,
+                       auto& response, const auto& read) {
+  state.Read([&](const auto& now, auto applied) {
+    read(now);
+    response.set_applied_index(applied.value);
+  });
+  response.set_consistency(request.consistency());
+  return grpc::Status();
+}
 
 // Into a message that is empty.
 void FillIn(const scheduler::VmDetails& vm, v1::Vm* message);

@@ -1,11 +1,17 @@
 #include "rpc/service/placement_calls.h"
 
+#include <openssl/sha.h>
+
+#include <algorithm>
+#include <array>
 #include <random>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "memory_optimization/byte_reader.h"
+#include "memory_optimization/byte_writer.h"
 #include "memory_optimization/object_pool.h"
 #include "raft/runtime/repeat_terms.h"
 #include "rpc/service/change_outcomes.h"
@@ -22,6 +28,18 @@ grpc::Status OverloadedStatus(const char* what) {
 uint64_t RandomClientId() {
   std::random_device random;
   return std::uniform_int_distribution<uint64_t>(1)(random);
+}
+
+// The hash is cryptographic so that no tenant can choose an ID that maps to another caller's.
+uint64_t ScopedClientId(absl::string_view tenant, uint64_t client_id) {
+  const memory::Scratch<std::string> input;
+  memory::AppendLittleEndian(client_id, *input);
+  input->append(tenant.data(), tenant.size());
+  std::array<char, SHA256_DIGEST_LENGTH> hash;
+  SHA256(reinterpret_cast<const unsigned char*>(input->data()), input->size(),
+         reinterpret_cast<unsigned char*>(hash.data()));
+  return std::max<uint64_t>(
+      memory::ByteReader(absl::string_view(hash.data(), hash.size())).Get<uint64_t>(), 1);
 }
 
 ChangeRefusal RefusalOf(const absl::Status& refused) {
@@ -88,8 +106,7 @@ class PlacementCalls::Pending : public raft::ProposalListener {
     if (!request.ok()) return ToGrpcStatus(absl::InternalError(request.status().message()));
     calls_->counts_.CountOutcome(*request, proposal.outcome);
     if (request->id.client_id == calls_->own_client_id_) request->id = {};  // as the client sent it
-    return WithDetails(reply_.answer(proposal.outcome, *request, reply_.response), proposal.outcome,
-                       *request, calls_->state_);
+    return reply_.answer(proposal.outcome, *request, calls_->state_, reply_.response);
   }
 
   PlacementCalls* calls_ = nullptr;
@@ -118,6 +135,9 @@ void PlacementCalls::RejectInvalid(ServerCall& call, const absl::Status& error) 
 
 void PlacementCalls::Propose(scheduler::Request& request, const Reply& reply) {
   ServerCall& call = *reply.call;
+  if (!call.context().tenant.empty() && request.id.client_id != 0) {
+    request.scoped_client_id = ScopedClientId(call.context().tenant, request.id.client_id);
+  }
   AssignIdIfMissing(request);
   const absl::Status valid = scheduler::ValidateRequest(request);
   if (!valid.ok()) return RejectInvalid(call, valid);

@@ -15,12 +15,14 @@
 #include "memory_optimization/scratch.h"
 #include "raft/runtime/raft_proposal.h"
 #include "raft/runtime/replica.h"
+#include "rpc/client/level3_fields.h"
 #include "rpc/monitoring/change_counts.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/server/handler.h"
 #include "rpc/service/change_outcomes.h"
 #include "rpc/service/change_requests.h"
 #include "rpc/service/forwarder.h"
+#include "rpc/service/placement_details.h"
 #include "scheduler/replicated/format/outcome.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
@@ -47,6 +49,13 @@ class PlacementCalls {
     Propose(request, {.call = &call, .response = &response, .answer = AnswerAs<Response>});
   }
 
+  // Rejects fields that an older leader would ignore. Call it before forwarding.
+  template <class Request>
+  grpc::Status CheckLevel(const Request& message) const {
+    const uint32_t level = state_.level();
+    return level < 3 && HasLevel3Fields(message) ? LevelTooLowStatus(3, level) : grpc::Status();
+  }
+
   ChangeCounts& counts() { return counts_; }
 
  private:
@@ -57,13 +66,19 @@ class PlacementCalls {
     ServerCall* call = nullptr;
     google::protobuf::Message* response = nullptr;
     grpc::Status (*answer)(absl::string_view, const scheduler::Request&,
+                           const scheduler::PlacementStateMachine&,
                            google::protobuf::Message*) = nullptr;
   };
 
   template <class Response>
   static grpc::Status AnswerAs(absl::string_view outcome, const scheduler::Request& request,
-                               google::protobuf::Message* response) {
-    return Answer(outcome, request, static_cast<Response*>(response));
+                               const scheduler::PlacementStateMachine& state,
+                               google::protobuf::Message* message) {
+    auto* const response = static_cast<Response*>(message);
+    grpc::Status status = Answer(outcome, request, response);
+    if (!status.ok()) return WithDetails(status, outcome, request, state);
+    AddPlacementDetails(state, request, *response);
+    return status;
   }
 
   void Propose(scheduler::Request& request, const Reply& reply);

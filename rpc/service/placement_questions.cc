@@ -22,6 +22,7 @@
 #include "scheduler/core/tenants.h"
 #include "scheduler/planners/batch.h"
 #include "scheduler/planners/explain.h"
+#include "scheduler/replicated/commands/group_binding.h"
 #include "scheduler/replicated/commands/planned_state.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/vm_batch.h"
@@ -66,12 +67,13 @@ absl::StatusOr<scheduler::VmToPlace> Resolve(scheduler::PlannedState& state,
   if (node.empty() && needs.vm.policy == scheduler::kManualPolicy) {
     return absl::InvalidArgumentError("node: required by the policy \"manual\"");
   }
-  const absl::StatusOr<scheduler::Claim> claim =
+  absl::StatusOr<scheduler::Claim> claim =
       state.ledger().Resolve({.vm = needs.vm,
                               .tenant = tenant,
                               .groups = needs.groups,
                               .until = scheduler::ExpectedEnd(state.time(), needs.lifetime_s)});
   if (!claim.ok()) return claim.status();
+  claim->legacy_rules = state.level() < 2;
   return scheduler::VmToPlace{.claim = *claim, .node = state.ledger().fleet().Find(node)};
 }
 
@@ -82,10 +84,12 @@ void NameNode(const scheduler::PlannedState& state, NodeId node, Message& messag
 }
 
 // The VM as it was asked for, or as it is there.
-scheduler::VmNeeds NeedsOf(const v1::NewVm& vm, const std::optional<scheduler::VmDetails>& there) {
-  if (vm.has_resources() || !there) return ToNeeds(vm.resources(), vm.needs());
-  if (there->needs.empty()) return {.vm = {.resources = there->resources}};
-  return scheduler::DecodeNeeds(there->needs).value();
+scheduler::VmNeeds NeedsOf(const scheduler::PlannedState& state, absl::string_view tenant,
+                           const v1::NewVm& vm, const std::optional<scheduler::VmDetails>& there) {
+  if (there && !vm.has_resources()) return scheduler::StoredNeeds(there->resources, there->needs);
+  scheduler::VmNeeds needs = ToNeeds(vm.resources(), vm.needs());
+  BindGroups(state, tenant, needs.groups);
+  return needs;
 }
 
 void ExplainRefusals(const scheduler::Refusal& refusal, const scheduler::PlannedState& tried,
@@ -131,6 +135,15 @@ void ExplainNodes(const scheduler::Query& query, const v1::ExplainVmRequest& req
   if (request.page_size() > 0) response->set_next_page_token(static_cast<uint32_t>(node));
 }
 
+// A tenant gets counts but no nodes, and only for a VM that its quota would let it create.
+void RedactForTenant(v1::ExplainVmResponse& response) {
+  response.clear_nearest_node();
+  response.mutable_others()->clear_nearest_node_id();
+  if (response.over_quota().empty()) return;
+  response.clear_suitable();
+  response.clear_others();
+}
+
 // Nodes that are there or gone for this question alone.
 absl::Status ChangeNodes(const v1::TryVmsRequest& request, scheduler::PlannedState& tried) {
   for (const v1::NewNode& node : request.with_nodes()) {
@@ -171,6 +184,7 @@ absl::Status CheckRead(const v1::TryVmsRequest& request) {
   status.Update(
       WantAtMost("with_nodes", kMaxNewNodes, static_cast<uint64_t>(request.with_nodes().size())));
   for (const v1::NewNode& node : request.with_nodes()) {
+    status.Update(CheckTraits(node.traits()));
     status.Update(scheduler::ValidateNode(ToNode(node)));
   }
   status.Update(CheckConsistency(request.consistency()));
@@ -184,6 +198,7 @@ absl::Status CheckRead(const v1::CountVmsRequest& request) {
   if (request.has_on_nodes_like()) {
     scheduler::NodeSpec node = ToNode(request.on_nodes_like());
     if (node.name.empty()) node.name = "new";
+    status.Update(CheckTraits(request.on_nodes_like().traits()));
     status.Update(scheduler::ValidateNode(node));
   }
   status.Update(CheckConsistency(request.consistency()));
@@ -201,7 +216,7 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
                      "\" not found; specify resources to explain a hypothetical VM")));
   }
   if (tried.left_out()) FillIn(*tried.left_out(), response->mutable_placed());
-  const scheduler::VmNeeds needs = NeedsOf(request.vm(), tried.left_out());
+  const scheduler::VmNeeds needs = NeedsOf(state, request.tenant(), request.vm(), tried.left_out());
   const auto vm = Resolve(
       state, request.tenant(), needs,
       tried.left_out() ? std::string(tried.left_out()->node_name.view()) : request.vm().node());
@@ -209,14 +224,18 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
   ExplainRefusals(CountReasons(state.engine(), vm->claim), state, response);
   const absl::Status quota = state.ledger().tenants().Check(vm->claim.tenant, needs.vm);
   response->set_over_quota(std::string(quota.message()));
+  response->set_applied_index(tried.applied_index().value);
+  response->set_consistency(request.consistency());
+  if (!call.tenant.empty()) {
+    RedactForTenant(*response);
+    return grpc::Status();
+  }
   if (call.is_cancelled()) return grpc::Status::CANCELLED;
   const scheduler::Explanation explanation(state.engine(), vm->claim,
                                            tried.left_out() ? scheduler::kNoNode : vm->node);
   ExplainBest(explanation, request.best(), state, response);
   if (call.is_cancelled()) return grpc::Status::CANCELLED;
   ExplainNodes(explanation.query(), request, state, response);
-  response->set_applied_index(tried.applied_index().value);
-  response->set_consistency(request.consistency());
   return grpc::Status();
 }
 
@@ -234,13 +253,18 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
   if (absl::Status valid = Convert(request.batch(), body, batch); !valid.ok()) {
     return ToGrpcStatus(valid);
   }
-  const auto [results, reasons] = tried.PlaceVms(batch, [&] { return call.is_cancelled(); });
+  const auto [results, reasons, holdings, search_gave_up, error] =
+      tried.PlaceVms(batch, [&] { return call.is_cancelled(); });
   if (call.is_cancelled()) return grpc::Status::CANCELLED;
-  for (const scheduler::VmResult& result : results) {
+  if (!error.empty()) return ToGrpcStatus(absl::InvalidArgumentError(error));
+  response->set_search_gave_up(search_gave_up);
+  for (size_t i = 0; i < results.size(); ++i) {
+    const scheduler::VmResult& result = results[i];
     v1::TriedVm& vm = *response->add_vms();
     vm.set_outcome(ToVmOutcome(result.code));
     vm.set_reason(static_cast<v1::Reason>(result.misfit));
     if (result.code != scheduler::OutcomeCode::kOk) continue;
+    SetCellsAndGpus(holdings[i], vm);
     vm.set_node_name(std::string(tried.state().ledger().fleet().name(result.node)));
   }
   if (reasons != scheduler::NodeReasons{}) FillIn(reasons, response->mutable_no_fit());
@@ -252,7 +276,8 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
   constexpr uint32_t kUsual = 1000;
   scheduler::WhatIf tried(planner);
   const uint32_t at_most = request.at_most() == 0 ? kUsual : request.at_most();
-  const scheduler::VmNeeds needs = ToNeeds(request.vm().resources(), request.vm().needs());
+  const scheduler::VmNeeds needs =
+      NeedsOf(tried.state(), request.tenant(), request.vm(), std::nullopt);
   const auto vm = Resolve(tried.state(), request.tenant(), needs, request.vm().node());
   if (!vm.ok()) return ToGrpcStatus(vm.status());
   if (vm->node == scheduler::kNoNode && !request.vm().node().empty()) {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/object_pool.h"
+#include "rpc/client/placement_methods.h"
 #include "rpc/service/placement_answers.h"
 #include "rpc/service/placement_questions.h"
 #include "rpc/status/error_status.h"
@@ -136,17 +137,10 @@ void PlacementReads::OnEnd(Waiting* call, bool is_short) {
   lane_.Submit(ended_);
 }
 
-template void PlacementReads::Start(const v1::GetVmRequest&, ServerCall*, v1::GetVmResponse*);
-template void PlacementReads::Start(const v1::ListVmsRequest&, ServerCall*, v1::ListVmsResponse*);
-template void PlacementReads::Start(const v1::ListNodesRequest&, ServerCall*,
-                                    v1::ListNodesResponse*);
-template void PlacementReads::Start(const v1::ListGroupsRequest&, ServerCall*,
-                                    v1::ListGroupsResponse*);
-template void PlacementReads::Start(const v1::ListTenantsRequest&, ServerCall*,
-                                    v1::ListTenantsResponse*);
-template void PlacementReads::Start(const v1::ExplainVmRequest&, ServerCall*,
-                                    v1::ExplainVmResponse*);
-template void PlacementReads::Start(const v1::TryVmsRequest&, ServerCall*, v1::TryVmsResponse*);
-template void PlacementReads::Start(const v1::CountVmsRequest&, ServerCall*, v1::CountVmsResponse*);
+#define BLIXARD_INSTANTIATE(name) \
+  template void PlacementReads::Start(const v1::name##Request&, ServerCall*, v1::name##Response*);
+BLIXARD_STATE_READS(BLIXARD_INSTANTIATE)
+BLIXARD_WHAT_IF_QUERIES(BLIXARD_INSTANTIATE)
+#undef BLIXARD_INSTANTIATE
 
 }  // namespace blixard::rpc

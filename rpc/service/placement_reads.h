@@ -61,23 +61,6 @@ class PlacementReads {
   raft::TaskLane<Waiting*> lane_;
 };
 
-extern template void PlacementReads::Start(const v1::GetVmRequest&, ServerCall*,
-                                           v1::GetVmResponse*);
-extern template void PlacementReads::Start(const v1::ListVmsRequest&, ServerCall*,
-                                           v1::ListVmsResponse*);
-extern template void PlacementReads::Start(const v1::ListNodesRequest&, ServerCall*,
-                                           v1::ListNodesResponse*);
-extern template void PlacementReads::Start(const v1::ListGroupsRequest&, ServerCall*,
-                                           v1::ListGroupsResponse*);
-extern template void PlacementReads::Start(const v1::ListTenantsRequest&, ServerCall*,
-                                           v1::ListTenantsResponse*);
-extern template void PlacementReads::Start(const v1::ExplainVmRequest&, ServerCall*,
-                                           v1::ExplainVmResponse*);
-extern template void PlacementReads::Start(const v1::TryVmsRequest&, ServerCall*,
-                                           v1::TryVmsResponse*);
-extern template void PlacementReads::Start(const v1::CountVmsRequest&, ServerCall*,
-                                           v1::CountVmsResponse*);
-
 }  // namespace blixard::rpc
 
 #endif  // BLIXARD_RPC_SERVICE_PLACEMENT_READS_H_

@@ -26,6 +26,14 @@ std::optional<absl::string_view> TenantIn(const v1::TryVmsRequest& request) {
   return request.batch().tenant();
 }
 
+// A group without an owner is shared; it is not the default tenant's.
+std::optional<absl::string_view> OwnerOfGroup(absl::string_view tenant) {
+  return tenant.empty() ? std::nullopt : std::optional(tenant);
+}
+auto TenantIn(const v1::CreateGroupRequest& request) { return OwnerOfGroup(request.tenant()); }
+auto TenantIn(const v1::DeleteGroupRequest& request) { return OwnerOfGroup(request.tenant()); }
+auto TenantIn(const v1::PatchGroupRequest& request) { return OwnerOfGroup(request.tenant()); }
+
 // Which tenant's VMs a caller may ask for, and that only operators put them where there is no room.
 template <class Request>
 grpc::Status CheckRequest(absl::string_view tenant, const Request& request) {
@@ -34,6 +42,10 @@ grpc::Status CheckRequest(absl::string_view tenant, const Request& request) {
     if (request.runs()) return TakesOverStatus();
   }
   return CheckTenant(tenant, TenantIn(request));
+}
+
+grpc::Status CheckRequest(absl::string_view /*tenant*/, const v1::GetFeatureLevelRequest&) {
+  return grpc::Status::OK;
 }
 
 // The type that the server uses for a public message (server_messages.proto).
@@ -50,9 +62,10 @@ struct ServerMessage<v1::CreateVmResponse> {
   using Type = server::CreateVmResponse;
 };
 
-// Only frequent writes pool their calls and messages.
+// Only frequent methods pool their calls and messages.
 absl::string_view PoolOf(absl::string_view method) {
   if (method == "CreateVm") return "create_vm_messages";
+  if (method == "GetVm") return "get_vm_messages";
   return method == "DeleteVm" ? "delete_vm_messages" : "";
 }
 
@@ -78,11 +91,11 @@ ServiceMethods PlacementService::Methods() {
               PoolOf(#name));
   BLIXARD_UNARY_WRITES(BLIXARD_ADD_WRITE)
 #undef BLIXARD_ADD_WRITE
-  methods.Add("GetVm", *this, &Self::Read<v1::GetVmRequest, v1::GetVmResponse>, "get_vm_messages");
-  methods.Add("ListVms", *this, &Self::Read<v1::ListVmsRequest, v1::ListVmsResponse>);
-  methods.Add("ListNodes", *this, &Self::Read<v1::ListNodesRequest, v1::ListNodesResponse>);
-  methods.Add("ListGroups", *this, &Self::Read<v1::ListGroupsRequest, v1::ListGroupsResponse>);
-  methods.Add("ListTenants", *this, &Self::Read<v1::ListTenantsRequest, v1::ListTenantsResponse>);
+
+#define BLIXARD_ADD_READ(name) \
+  methods.Add(#name, *this, &Self::Read<v1::name##Request, v1::name##Response>, PoolOf(#name));
+  BLIXARD_STATE_READS(BLIXARD_ADD_READ)
+#undef BLIXARD_ADD_READ
   methods.Add("ExplainVm", *this, &Self::Query<v1::ExplainVmRequest, v1::ExplainVmResponse>);
   methods.Add("TryVms", *this, &Self::Query<v1::TryVmsRequest, v1::TryVmsResponse>);
   methods.Add("CountVms", *this, &Self::Query<v1::CountVmsRequest, v1::CountVmsResponse>);
@@ -108,6 +121,7 @@ void PlacementService::Write(ServerCall& call, const Request& request, Response&
     CountRefused(admitted);
     return call.Finish(admitted);
   }
+  if (grpc::Status level = calls_.CheckLevel(request); !level.ok()) return call.Finish(level);
   if (forwarder_.ShouldForward(call.context())) return forwarder_.Forward(call, request, response);
   calls_.Start(call, request, response);
 }

@@ -13,6 +13,8 @@
 #include "scheduler/core/resources.h"
 #include "scheduler/core/tenants.h"
 #include "scheduler/core/vm_spec.h"
+#include "scheduler/replicated/commands/apply_patch.h"
+#include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
 #include "scheduler/replicated/format/vm_batch.h"
@@ -49,26 +51,45 @@ std::string Cannot(const char* action, absl::string_view name, const std::string
   return cause.empty() ? "" : absl::StrCat("cannot ", action, " \"", name, "\": ", cause);
 }
 
-std::string QuotaCause(const Tenant& tenant, const VmSpec& vm) {
-  const auto excess = scheduler::TenantTable::FindExcess(tenant, vm);
+std::string QuotaCause(const Tenant& tenant, const VmSpec& vm, const VmSpec* before = nullptr) {
+  const auto excess = scheduler::TenantTable::FindExcess(tenant, vm, before);
   if (!excess) return "";
   return absl::StrCat(scheduler::ExcessStatus(tenant.name, *excess).message(),
                       "; delete VMs or raise the limit with blixardctl tenant quota");
 }
 
+VmSpec SpecAfter(const Request& request, scheduler::VmNeeds needs) {
+  if (request.op == scheduler::RequestOp::kChangeVm) {
+    const auto update = scheduler::DecodeVmUpdate(request.body);
+    if (update && update->resources) needs.vm.resources = *update->resources;
+  } else if (const auto patch = scheduler::DecodePatch<scheduler::VmPatch>(request.body)) {
+    std::vector<scheduler::Label> labels;
+    scheduler::ApplyPatch(*patch, needs, labels);
+  }
+  return needs.vm;
+}
+
 // Reports the increase as the requested amount, because the usage includes the VM's current size.
 std::string ResizeCause(const Request& request, const PlacementStateMachine& state) {
-  const auto update = scheduler::DecodeVmUpdate(request.body);
   const auto vm = state.FindVm({request.tenant, request.name}).vm;
-  if (!update || !update->resources || !vm) return "";
-  VmSpec increase = {.resources = *update->resources};
+  if (!vm) return "";
+  const scheduler::VmNeeds before = scheduler::StoredNeeds(vm->resources, vm->needs);
+  VmSpec increase = SpecAfter(request, before);
   for (const auto& dimension : scheduler::kDimensions) {
     auto& amount = increase.resources.*dimension.amount;
     amount -= std::min(amount, vm->resources.*dimension.amount);
   }
-  Tenant tenant = CopyTenant(state, request.tenant);
-  tenant.quota.amounts.vms = scheduler::kNoLimit;
-  return QuotaCause(tenant, increase);
+  for (scheduler::NamedAmount& other : increase.others) {
+    const auto held =
+        std::ranges::find(before.vm.others, other.name, &scheduler::NamedAmount::name);
+    if (held != before.vm.others.end()) other.amount -= std::min(other.amount, held->amount);
+  }
+  const uint32_t gpu_milli = increase.devices.count * increase.devices.share;
+  increase.devices = {
+      .count = 1,
+      .share = gpu_milli - std::min(gpu_milli, before.vm.devices.count * before.vm.devices.share)};
+  const VmSpec nothing;
+  return QuotaCause(CopyTenant(state, request.tenant), increase, &nothing);
 }
 
 bool HasResource(const NodeSpec& node, const std::string& name) {
@@ -107,6 +128,7 @@ std::string NodeUpdateCause(const Request& request, const PlacementStateMachine&
   if (update->traits) valid = scheduler::DecodeTraits(*update->traits, after);
   valid.Update(scheduler::ValidateNode(after));
   if (!valid.ok()) return std::string(valid.message());
+  if (state.level() >= 3) return "";  // a retry; the rules below no longer apply
   constexpr char kAdvice[] =
       " while it hosts VMs; an update replaces all attributes, so repeat the current value";
   if (after.cells.size() != before->cells.size()) {
@@ -133,7 +155,13 @@ std::string DescribeBatchOfOne(OutcomeCode code, const Request& request,
     return Cannot("create VM", vm.name, QuotaCause(CopyTenant(state, request.tenant), needs->vm));
   }
   const std::optional<NodeSpec> node = CopyNode(state, vm.node);
-  return node ? Cannot("adopt VM", vm.name, AdoptionCause(needs->vm, *node)) : "";
+  if (!node) return "";
+  std::string cause = AdoptionCause(needs->vm, *node);
+  if (cause.empty() && (vm.cells != 0 || vm.devices != 0)) {
+    cause = absl::StrCat("a stated NUMA cell or GPU does not exist on node \"", vm.node,
+                         "\", or is of another model");
+  }
+  return Cannot("adopt VM", vm.name, cause);
 }
 
 }  // namespace
@@ -149,6 +177,7 @@ std::string DescribeRejection(OutcomeCode code, const Request& request,
     case scheduler::RequestOp::kPlaceVms:
       return DescribeBatchOfOne(code, request, state);
     case scheduler::RequestOp::kChangeVm:
+    case scheduler::RequestOp::kPatchVm:
       return Cannot("grow VM", request.name, ResizeCause(request, state));
     case scheduler::RequestOp::kUpdateNode:
       return Cannot("update node", request.name, NodeUpdateCause(request, state));

@@ -1,11 +1,14 @@
 #include "rpc/service/specs.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "memory_optimization/scratch.h"
+#include "scheduler/model/group_name.h"
 
 namespace blixard::rpc {
 namespace {
@@ -51,6 +54,11 @@ void Assign(const v1::Toleration& from, scheduler::Toleration& to, VmConfig& /*c
   to.key = from.key();
   to.any_value = from.any_value();
   to.value = from.value();
+  to.effect.reset();
+  if (from.effect() == v1::Toleration::ANY_EFFECT) return;
+  const bool is_known = v1::Toleration::Effect_IsValid(from.effect());
+  to.effect = static_cast<scheduler::TaintEffect>(is_known ? static_cast<int>(from.effect())
+                                                           : v1::Toleration::Effect_ARRAYSIZE);
 }
 
 struct LabelView {
@@ -106,6 +114,31 @@ void ToMessage(const std::vector<scheduler::NamedAmount>& others,
 }
 
 }  // namespace
+
+absl::Status CheckIndexes(absl::string_view field, const Indexes& indexes, size_t limit) {
+  for (const uint32_t index : indexes) {
+    if (index < limit) continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat(field, ": want indexes from 0 to ", limit - 1, ", got ", index));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckTraits(const v1::NodeTraits& traits) {
+  return CheckIndexes("failed_gpus", traits.failed_gpus(), scheduler::kMaxDevices);
+}
+
+uint16_t ToMask(const Indexes& indexes) {
+  uint16_t mask = 0;
+  for (const uint32_t index : indexes) {
+    if (index < scheduler::kMaxDevices) mask |= 1U << index;
+  }
+  return mask;
+}
+
+void AppendIndexes(uint32_t mask, Indexes* indexes) {
+  for (; mask != 0; mask &= mask - 1) indexes->Add(std::countr_zero(mask));
+}
 
 scheduler::Resources ToResources(const v1::Resources& resources) {
   return {.vcpu_milli = resources.vcpu_milli(),
@@ -177,6 +210,11 @@ void TakeTraits(const v1::NodeTraits& traits, scheduler::NodeSpec& node) {
                                          : scheduler::TaintEffect::kNoSchedule});
   }
   std::sort(node.taints.begin(), node.taints.end());
+  node.reserved = ToResources(traits.reserved());
+  node.failed_devices = ToMask(traits.failed_gpus());
+  node.disk_unknown = traits.disk_unknown();
+  node.tenants.assign(traits.tenants().begin(), traits.tenants().end());
+  std::sort(node.tenants.begin(), node.tenants.end());
 }
 
 scheduler::VmNeeds ToNeeds(const v1::Resources& resources, const v1::VmNeeds& needs) {
@@ -198,6 +236,10 @@ void AssignNeeds(const v1::Resources& resources, const v1::VmNeeds& needs, VmCon
   AssignEach(needs.required(), spec.required, config);
   AssignEach(needs.preferred(), spec.preferred, config);
   AssignEach(needs.tolerations(), spec.tolerations, config);
+  config.Resize(spec.alternatives, static_cast<size_t>(needs.alternatives_size()));
+  for (int i = 0; i < needs.alternatives_size(); ++i) {
+    AssignEach(needs.alternatives(i).expressions(), spec.alternatives[i], config);
+  }
   spec.policy = needs.policy();
   config.Assign(config.groups, needs.groups());
   config.lifetime_s = needs.lifetime_s();
@@ -250,6 +292,11 @@ void ToMessage(const scheduler::NodeSpec& node, v1::NodeTraits* message) {
     added.set_only_if_need_be(taint.effect == scheduler::TaintEffect::kPreferNoSchedule);
   }
   message->set_cordoned(node.cordoned);
+  if (node.reserved != scheduler::Resources{})
+    ToMessage(node.reserved, message->mutable_reserved());
+  AppendIndexes(node.failed_devices, message->mutable_failed_gpus());
+  message->set_disk_unknown(node.disk_unknown);
+  for (const std::string& tenant : node.tenants) message->add_tenants(tenant);
 }
 
 void ToMessage(const scheduler::VmNeeds& needs, v1::VmNeeds* message) {
@@ -275,9 +322,17 @@ void ToMessage(const scheduler::VmNeeds& needs, v1::VmNeeds* message) {
     added.set_key(toleration.key);
     added.set_any_value(toleration.any_value);
     added.set_value(toleration.value);
+    if (toleration.effect)
+      added.set_effect(static_cast<v1::Toleration::Effect>(*toleration.effect));
+  }
+  for (const auto& alternative : vm.alternatives) {
+    v1::LabelSelector& added = *message->add_alternatives();
+    for (const auto& expression : alternative) ToMessage(expression, added.add_expressions());
   }
   message->set_policy(vm.policy);
-  for (const std::string& group : needs.groups) message->add_groups(group);
+  for (const std::string& group : needs.groups) {
+    message->add_groups(std::string(scheduler::SplitGroupName(group).name));
+  }
   message->set_lifetime_s(needs.lifetime_s);
 }
 

@@ -1,14 +1,18 @@
-// What nodes, VMs, groups and quotas are, from messages to the scheduler and back. Nothing is
-// checked here: the scheduler says what is wrong with a spec.
+// What nodes, VMs, groups and quotas are, from messages to the scheduler and back. Only indexes are
+// checked here; the scheduler validates the rest.
 #ifndef BLIXARD_RPC_SERVICE_SPECS_H_
 #define BLIXARD_RPC_SERVICE_SPECS_H_
 
 #include <google/protobuf/map.h>
 #include <google/protobuf/repeated_ptr_field.h>
 
+#include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/proto/server_messages.pb.h"
 #include "scheduler/core/groups.h"
@@ -23,6 +27,19 @@ namespace blixard::rpc {
 
 using LabelMap = google::protobuf::Map<std::string, std::string>;
 using LabelEntries = google::protobuf::RepeatedPtrField<server::CreateVmRequest::LabelEntry>;
+
+// Messages list NUMA cells and GPUs by index, and the scheduler keeps bit masks. ToMask drops the
+// indexes that no mask can hold, so check them first.
+using Indexes = google::protobuf::RepeatedField<uint32_t>;
+absl::Status CheckIndexes(absl::string_view field, const Indexes& indexes, size_t limit);
+absl::Status CheckTraits(const v1::NodeTraits& traits);
+uint16_t ToMask(const Indexes& indexes);
+void AppendIndexes(uint32_t mask, Indexes* indexes);
+
+void SetCellsAndGpus(const auto& holding, auto& message) {
+  AppendIndexes(holding.cells, message.mutable_cells());
+  AppendIndexes(holding.devices, message.mutable_gpus());
+}
 
 scheduler::Resources ToResources(const v1::Resources& resources);
 std::vector<scheduler::Label> ToLabels(const LabelMap& labels);  // sorted by key

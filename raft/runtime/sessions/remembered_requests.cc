@@ -11,6 +11,7 @@
 namespace blixard::raft {
 namespace {
 
+using internal::kRetainedQueue;
 using internal::OutcomeRest;
 using internal::RememberedRow;
 
@@ -58,6 +59,8 @@ absl::string_view Encode(const RememberedRow& row, const SharedPages<OutcomeRest
   return into;
 }
 
+bool IsRecent(uint64_t since, LogTime now) { return now.value <= since + kSilentRepeatSeconds; }
+
 absl::Status Bad(absl::string_view field, absl::string_view want, uint64_t got) {
   return absl::DataLossError(
       absl::StrCat("remembered request: ", field, ": want ", want, ", got ", got));
@@ -90,7 +93,34 @@ RememberedRequests::Row RememberedRequests::FindRow(const RequestId& id) const {
 
 RememberedRequests::Row RememberedRequests::Find(const RequestId& id, LogTime now) const {
   const Row row = FindRow(id);
-  return row == kNoRow || rows_.rows[row].keep.IsOver(now) ? kNoRow : row;
+  if (row == kNoRow) return kNoRow;
+  // A retained request counts until it is removed, so that none can expire and then reappear.
+  const KeepingTime& keep = rows_.rows[row].keep;
+  return keep.period != kRetainedQueue && keep.IsOver(now) ? kNoRow : row;
+}
+
+// `row` is the oldest of its queue, or kNoRow.
+bool RememberedRequests::CanForget(Row row, LogTime now) const {
+  if (row == kNoRow) return false;
+  const KeepingTime& keep = rows_.rows[row].keep;
+  if (keep.period != kRetainedQueue) return keep.IsOver(now);
+  return retained_ > kRetainedRequests && !IsRecent(keep.since, now);
+}
+
+void RememberedRequests::CountRetained(const KeepingTime& keep, int change) {
+  if (keep.period != kRetainedQueue) return;
+  retained_ += change;
+  RetainedInSecond& second = recent_[keep.since % recent_.size()];
+  if (second.since < keep.since) second = {.since = keep.since};
+  if (second.since == keep.since) second.requests += change;
+}
+
+size_t RememberedRequests::CountLingering(LogTime now) const {
+  size_t lingering = retained_;
+  for (const RetainedInSecond& second : recent_) {
+    if (IsRecent(second.since, now)) lingering -= second.requests;
+  }
+  return lingering;
 }
 
 std::optional<ClientNote> RememberedRequests::FindClient(ClientId client, LogTime now) const {
@@ -117,16 +147,17 @@ void RememberedRequests::Remember(const Request& request, absl::string_view outc
   CHECK(request.id.client != ClientId{} && request.id.sequence.value != 0);
   ForgetSomeOver();
   if (const Row before = FindRow(request.id); before != kNoRow) {
-    CHECK(rows_.rows[before].keep.IsOver(now_))
-        << "request " << request.id.sequence << " of client " << request.id.client
-        << " is remembered";
+    CHECK(Find(request.id, now_) == kNoRow) << "request " << request.id.sequence << " of client "
+                                            << request.id.client << " is remembered";
     Forget(before);
   }
   if (request.terms.repeat_seconds > 0) Renew(request.id.client, request.terms);
+  KeepingTime keep = KeepingTime::From(now_, request.terms);
+  if (request.is_retained) keep.period = kRetainedQueue;
   Add({.client = static_cast<uint64_t>(request.id.client),
        .sequence = request.id.sequence.value,
        .fingerprint = request.fingerprint,
-       .keep = KeepingTime::From(now_, request.terms),
+       .keep = keep,
        .front = {}},
       outcome);
 }
@@ -173,6 +204,7 @@ RememberedRequests::Row RememberedRequests::Add(const RememberedRow& row,
   Link(at);
   index_.Insert(HashOf(at), at);
   clients_ += is_client(at) ? 1 : 0;
+  CountRetained(row.keep, 1);
   TellAdded(at);
   return at;
 }
@@ -215,6 +247,7 @@ void RememberedRequests::Forget(Row row) {
   TellRemoved(row);
   index_.Erase(HashOf(row), row);
   clients_ -= is_client(row) ? 1 : 0;
+  CountRetained(rows_.rows[row].keep, -1);
   DropOutcome(row);
   Unlink(row);
   rows_.Give(row);
@@ -223,7 +256,7 @@ void RememberedRequests::Forget(Row row) {
 void RememberedRequests::ForgetSomeOver() {
   int left = kForgottenPerRequest;
   for (const Queue& queue : queues_) {
-    while (left > 0 && queue.oldest != kNoRow && rows_.rows[queue.oldest].keep.IsOver(now_)) {
+    while (left > 0 && CanForget(queue.oldest, now_)) {
       Forget(queue.oldest);
       --left;
       // Under a steady load the next request forgets the next one.
@@ -233,9 +266,8 @@ void RememberedRequests::ForgetSomeOver() {
 }
 
 bool RememberedRequests::HasOver(LogTime now) const {
-  return std::any_of(queues_.begin(), queues_.end(), [&](const Queue& queue) {
-    return queue.oldest != kNoRow && rows_.rows[queue.oldest].keep.IsOver(now);
-  });
+  return std::any_of(queues_.begin(), queues_.end(),
+                     [&](const Queue& queue) { return CanForget(queue.oldest, now); });
 }
 
 void RememberedRequests::Link(Row row) {
@@ -277,8 +309,9 @@ absl::StatusOr<RememberedRequests::Row> RememberedRequests::Restore(absl::string
   row.fingerprint = in.Get<uint64_t>("fingerprint");
   const absl::string_view outcome = in.GetView(in.remaining(), "outcome");
   if (!in.ok()) return in.status();
-  if (mark < kRowMark || mark - kRowMark >= KeepingTime::kPeriods) {
-    return Bad("period", "128 to 136", mark);
+  const bool is_retained = mark == kRowMark + kRetainedQueue && row.sequence != 0;
+  if (!is_retained && (mark < kRowMark || mark - kRowMark >= KeepingTime::kPeriods)) {
+    return Bad("period", "128 to 136, or 137 for a request", mark);
   }
   row.keep.period = static_cast<uint8_t>(mark - kRowMark);
   if (row.keep.since > now_.value) return Bad("since", "no later time", row.keep.since);

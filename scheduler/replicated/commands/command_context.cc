@@ -35,6 +35,19 @@ void CommandContext::LogReasons(const Refusal& refusal) const {
   decision.set_nearest_node(static_cast<uint32_t>(ShownNode(state, refusal.nearest)));
 }
 
+void CommandContext::LogDefinition(stored::Definition::Kind kind, absl::string_view name,
+                                   absl::string_view value) const {
+  stored::Definition& record = *decision.add_definitions();
+  record.set_kind(kind);
+  SetText(name, record.mutable_name());
+  SetText(value, record.mutable_value());
+}
+
+OutcomeCode CommandContext::Fail(OutcomeCode code, absl::string_view cause) const {
+  SetText(cause.substr(0, kMaxMessageBytes), decision.mutable_message());
+  return code;
+}
+
 OutcomeCode CodeOf(Decision::Verdict verdict) {
   switch (verdict) {
     case Decision::Verdict::kPlaced:

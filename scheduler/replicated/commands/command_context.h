@@ -32,6 +32,11 @@ struct CommandContext {
   void Log(absl::string_view name, const VmPlacement& vm, stored::Vm& record) const;
   // Records why no node fits, unless the decision has such counts already.
   void LogReasons(const Refusal& refusal) const;
+  void LogDefinition(stored::Definition::Kind kind, absl::string_view name,
+                     absl::string_view value) const;
+  // Returns the error `code`. The client sees "cannot ACTION NAME: `cause`", cut to
+  // kMaxMessageBytes; a retry gets the code's generic message.
+  OutcomeCode Fail(OutcomeCode code, absl::string_view cause) const;
 };
 
 OutcomeCode CodeOf(Decision::Verdict verdict);

@@ -1,4 +1,5 @@
-// The table of commands. Each is defined in the file of its name.
+// The table of commands. Each is defined in the file of its name, or with the other commands that
+// update the same kind of object.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_COMMANDS_COMMANDS_H_
 #define BLIXARD_SCHEDULER_REPLICATED_COMMANDS_COMMANDS_H_
 
@@ -20,6 +21,7 @@ namespace commands {
 using Run = OutcomeCode(const CommandContext& context);
 
 Run AddNode, UpdateNode, RemoveNode, CreateVm, PlaceVms, UpdateVm, DeleteVm, SetGroup, SetQuota;
+Run PatchNode, PatchVm, PatchTenant, CreateGroup, DeleteGroup, PatchGroup;
 
 struct Row {
   RequestOp op;
@@ -40,6 +42,15 @@ inline constexpr std::array kTable = {
     Row{.op = RequestOp::kRemoveVm, .run = DeleteVm},
     Row{.op = RequestOp::kSetGroup, .run = SetGroup},
     Row{.op = RequestOp::kSetQuota, .run = SetQuota},
+    Row{.op = RequestOp::kPatchNode, .run = PatchNode, .level = 3, .extra_bytes = kMaxSpecBytes},
+    Row{.op = RequestOp::kPatchVm, .run = PatchVm, .level = 3, .extra_bytes = 2 * kMaxSpecBytes},
+    Row{.op = RequestOp::kPatchTenant,
+        .run = PatchTenant,
+        .level = 3,
+        .extra_bytes = kMaxSpecBytes},
+    Row{.op = RequestOp::kCreateGroup, .run = CreateGroup, .level = 3},
+    Row{.op = RequestOp::kDeleteGroup, .run = DeleteGroup, .level = 3},
+    Row{.op = RequestOp::kPatchGroup, .run = PatchGroup, .level = 3, .extra_bytes = kMaxSpecBytes},
 };
 
 // Returns null if the op is unknown at this feature level.

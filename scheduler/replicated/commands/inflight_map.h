@@ -35,10 +35,15 @@ class InflightMap {
     changes_.push_back({.index = index, .row = row});
   }
 
-  // Every entry up to `applied` has been applied.
+  // Every entry up to `applied` has been applied. Calls `release(value)` for each key that goes.
   void ForgetThrough(raft::LogIndex applied) {
+    ForgetThrough(applied, [](const Value&) {});
+  }
+  void ForgetThrough(raft::LogIndex applied, const auto& release) {
     while (first_ < changes_.size() && changes_[first_].index <= applied) {
-      Forget(changes_[first_++].row);
+      const uint32_t row = changes_[first_++].row;
+      if (rows_[row].changes == 1) release(rows_[row].value);
+      Forget(row);
     }
     DropForgottenChanges();
   }

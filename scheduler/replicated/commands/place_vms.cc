@@ -1,16 +1,21 @@
 // Places a batch of VMs, or the single VM of a CreateVm that has only a size.
 
+#include <glog/logging.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "memory_optimization/scratch.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/planners/batch.h"
 #include "scheduler/planners/explain.h"
 #include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/commands/group_binding.h"
 #include "scheduler/replicated/store/spec_cache.h"
 
 namespace blixard::scheduler {
@@ -19,11 +24,13 @@ namespace {
 // Validates each VM for the batch planner, and logs what that decides.
 class LoggedBatch final : public Batch {
  public:
-  // `read` returns the next VM.
-  LoggedBatch(const CommandContext& context, absl::FunctionRef<NewVm()> read)
+  // `read` returns the next VM, from context.batch if there is a `body`.
+  LoggedBatch(const CommandContext& context, absl::FunctionRef<NewVm()> read,
+              absl::string_view body = {})
       : context_(context),
         state_(context.state),
         read_(read),
+        body_(body),
         tenant_(context.AddText(context.request.tenant)) {}
 
   std::optional<VmToPlace> Next(Transaction& transaction) override {
@@ -37,11 +44,16 @@ class LoggedBatch final : public Batch {
       return Refuse(OutcomeCode::kInvalid);
     }
     const uint32_t until = ExpectedEnd(state_.time(), decoded_->config().lifetime_s);
-    const absl::StatusOr<Claim> claim =
+    absl::StatusOr<Claim> claim =
         transaction.Resolve(decoded_->For(context_.request.tenant, until));
     if (absl::IsNotFound(claim.status())) return Refuse(OutcomeCode::kNoGroup);
     if (!claim.ok()) return Refuse(CodeOf(claim.status()));
-    return VmToPlace{.claim = *claim, .node = node, .is_running = vm_.runs};
+    claim->legacy_rules = state_.level() < 2;  // a dry run predicts the legacy planner
+    return VmToPlace{.claim = *claim,
+                     .node = node,
+                     .is_running = vm_.runs,
+                     .devices = vm_.devices,
+                     .cells = vm_.cells};
   }
 
   void OnDecision(Transaction& transaction, const VmToPlace& vm,
@@ -60,6 +72,16 @@ class LoggedBatch final : public Batch {
     Refuse(CodeOf(decision.verdict), reason);
   }
 
+  bool Restart() override {
+    if (body_.empty() || state_.level() < 2) return false;
+    context_.decision.clear_added_vms();
+    context_.decision.clear_refusals();
+    context_.decision.clear_nodes_by_reason();
+    context_.decision.clear_nearest_node();
+    has_deferred_ = false;
+    return context_.batch.Open(body_);
+  }
+
   bool has_deferred() const { return has_deferred_; }
   bool IsCancelled() const override { return context_.is_cancelled(); }
 
@@ -73,7 +95,7 @@ class LoggedBatch final : public Batch {
                                    .until = claim.until,
                                    .devices = holding.devices,
                                    .cells = holding.cells};
-    state_.AddVm(key(), {placement, 0, decoded_->needs()});
+    state_.AddVm(key(), {placement, 0, decoded_->needs(), decoded_->config().lifetime_s});
     transaction.OnRollback([&state = state_, key = key()] { state.UndoAddVm(key); });
     stored::Vm& record = *context_.decision.add_added_vms();
     context_.Log(vm_.name, placement, record);
@@ -96,11 +118,21 @@ class LoggedBatch final : public Batch {
   const CommandContext& context_;
   PlannedState& state_;
   const absl::FunctionRef<NewVm()> read_;
+  const absl::string_view body_;
   const uint32_t tenant_;
   bool has_deferred_ = false;
   NewVm vm_;
   std::optional<DecodedVm> decoded_;
 };
+
+// Validates the encoding and finds the texts, which keep their numbers in the log.
+bool ReadThrough(absl::string_view body, VmBatchReader& reader) {
+  if (!reader.Open(body)) return false;
+  for (size_t i = 0; i < reader.size(); ++i) {
+    if (!reader.Next()) return false;
+  }
+  return true;
+}
 
 // After a rollback, gives `code` to every VM that has no refusal of its own.
 void RefuseRest(size_t vms, OutcomeCode code, stored::Decision& decision) {
@@ -128,18 +160,23 @@ OutcomeCode commands::CreateVm(const CommandContext& context) {
 }
 
 OutcomeCode commands::PlaceVms(const CommandContext& context) {
-  // A first pass validates the encoding and finds the texts, which keep their numbers in the log.
   VmBatchReader& reader = context.batch;
-  if (!reader.Open(context.request.body)) return OutcomeCode::kInvalid;
-  for (size_t i = 0; i < reader.size(); ++i) {
-    if (!reader.Next()) return OutcomeCode::kInvalid;
+  absl::string_view body = context.request.body;
+  if (!ReadThrough(body, reader)) return OutcomeCode::kInvalid;
+  const memory::Scratch<std::string> bound;
+  if (context.state.owned_groups().Count(context.request.tenant) > 0) {
+    reader.Open(body);
+    const absl::Status status = BindBatch(context.state, context.request.tenant, reader, *bound);
+    if (!status.ok()) return context.Fail(OutcomeCode::kBadArgument, status.message());
+    body = *bound;
+    CHECK(ReadThrough(body, reader));
   }
   for (const absl::string_view text : reader.texts()) context.AddText(text);
-  reader.Open(context.request.body);
+  reader.Open(body);
 
   const VmId first = context.state.next_vm_id();
   const auto read = [&] { return *reader.Next(); };
-  LoggedBatch batch(context, read);
+  LoggedBatch batch(context, read, body);
   const BatchEnd end = PlanBatch(context.state.engine(),
                                  {.vms = reader.size(), .at_least = reader.at_least()}, batch);
   context.decision.clear_node_id();
@@ -151,6 +188,7 @@ OutcomeCode commands::PlaceVms(const CommandContext& context) {
   }
   if (end == BatchEnd::kTooFewFit) return OutcomeCode::kNoFit;
   if (batch.has_deferred()) context.decision.set_node_id(static_cast<uint32_t>(kDeferredBatch));
+  if (end == BatchEnd::kGaveUp) context.decision.set_node_id(static_cast<uint32_t>(kSearchGaveUp));
   return OutcomeCode::kOk;
 }
 

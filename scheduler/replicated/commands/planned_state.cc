@@ -38,6 +38,10 @@ void PlannedState::CopyFrom(const ClusterState& state, raft::LogIndex applied) {
   generation_ = state.generation();
   ledger_ = state.ledger();
   StartEngine(applied.value + 1);
+  for (const auto& [key, value] : state.definitions()) {
+    if (key.kind != DefinitionKind::kGroup) break;
+    owned_groups_.Add(key.name);
+  }
   vm_count_ = state.vm_count();
   next_vm_id_ = state.next_vm_id();
   if (!state.raised()) next_position_ = state.requests()->next_position();
@@ -70,18 +74,24 @@ void PlannedState::BeginEntry(raft::LogIndex index) {
   index_ = index;
   vms_.ForgetThrough(applied);
   requests_.ForgetThrough(applied);
+  labels_.ForgetThrough(applied, [this](TextNumber text) { label_texts_.Release(text); });
 }
 
 bool PlannedState::HasRoom(size_t max_remembered) const {
   if (remembered_ + requests_.size() < max_remembered) return true;
-  return applied_.Read([this](const ClusterState& state, raft::LogIndex) {
-    return state.remembered()->HasOver(time_);
+  return applied_.Read([&](const ClusterState& state, raft::LogIndex) {
+    const raft::RememberedRequests& table = *state.remembered();
+    return table.HasOver(time_) ||
+           remembered_ + requests_.size() < max_remembered + table.CountLingering(time_);
   });
 }
 
 void PlannedState::Clear() {
   vms_.Clear();
   requests_.Clear();
+  owned_groups_ = {};
+  labels_.Clear();
+  label_texts_ = {};
   ledger_ = {};
   StartEngine(1);
   time_ = {};
@@ -105,7 +115,8 @@ std::optional<Outcome> PlannedState::FindOutcome(const RequestId& id) const {
 
 std::optional<KnownRequest> PlannedState::FindKnown(const RequestId& id) const {
   if (const PlannedRequest* inflight = FindInflight(id)) {
-    return inflight->keep.IsOver(time_) ? std::nullopt : std::optional(inflight->known);
+    const bool has_expired = !inflight->is_retained && inflight->keep.IsOver(time_);
+    return has_expired ? std::nullopt : std::optional(inflight->known);
   }
   return applied_.Read([&](const ClusterState& state, raft::LogIndex) {
     const raft::RememberedRequests& remembered = *state.remembered();
@@ -151,8 +162,29 @@ std::optional<KnownVm> PlannedState::FindVm(const VmKey& key) const {
     if (applied && applied->needs_text != 0) state.texts().Read(applied->needs_text, text_);
     return applied;
   });
-  if (vm && !text_.empty()) vm->needs = specs_.Find(text_);
+  if (!vm || text_.empty()) return vm;
+  vm->needs = specs_.Find(text_);
+  vm->lifetime_s = LifetimeOf(text_);
   return vm;
+}
+
+const TextNumber* PlannedState::FindInflightLabels(VmId vm) const {
+  return labels_.Find(HashOf(vm), [&](VmId other) { return other == vm; });
+}
+
+std::string PlannedState::LabelsOf(const VmKey& key, VmId vm) const {
+  if (const TextNumber* inflight = FindInflightLabels(vm)) {
+    label_texts_.Read(*inflight, text_);
+    return text_;
+  }
+  // A VM that is still in flight and is not in labels_ has none.
+  const std::optional<VmDetails> applied = applied_.FindVm(key).vm;
+  return applied && applied->id == vm ? applied->labels : "";
+}
+
+void PlannedState::SetLabels(VmId vm, absl::string_view labels) {
+  if (const TextNumber* before = FindInflightLabels(vm)) label_texts_.Release(*before);
+  labels_.Set(index_, HashOf(vm), vm, label_texts_.Hold(labels));
 }
 
 void PlannedState::SetVm(const VmKey& key, const std::optional<KnownVm>& vm) {
@@ -193,7 +225,8 @@ void PlannedState::Record(const Command& command, const Outcome& outcome,
   const PlannedRequest request = {
       .position = next_position_++,
       .known = {.fingerprint = FingerprintOf(command), .outcome = outcome},
-      .keep = raft::KeepingTime::From(time_, command.terms)};
+      .keep = raft::KeepingTime::From(time_, command.terms),
+      .is_retained = IsRetained(command.terms, level_)};
   requests_.Set(index_, HashRequestId(id), id, request);
 }
 

@@ -27,6 +27,7 @@
 #include "scheduler/model/resources.h"
 #include "scheduler/model/types.h"
 #include "scheduler/replicated/commands/inflight_map.h"
+#include "scheduler/replicated/commands/owned_groups.h"
 #include "scheduler/replicated/format/command.h"
 #include "scheduler/replicated/format/outcome.h"
 #include "scheduler/replicated/format/request.h"
@@ -34,6 +35,7 @@
 #include "scheduler/replicated/format/vm_batch.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 #include "scheduler/replicated/store/cluster_state.h"
+#include "scheduler/replicated/store/shared_texts.h"
 #include "scheduler/replicated/store/spec_cache.h"
 #include "scheduler/replicated/store/vm_key.h"
 #include "scheduler/replicated/store/vm_table.h"
@@ -95,6 +97,7 @@ class PlannedState {
 
   std::optional<Outcome> Recall(const Command& command) const;
   std::optional<Outcome> FindOutcome(const RequestId& id) const;
+  std::optional<KnownRequest> FindKnown(const RequestId& id) const;  // only when raised
   std::optional<KnownVm> FindVm(const VmKey& key) const;
   const Ledger& ledger() const { return ledger_; }
   Ledger& ledger() { return ledger_; }
@@ -105,12 +108,17 @@ class PlannedState {
   RegistrationId last_known_by_row() const { return last_known_by_row_; }
   const ClusterLimits& limits() const { return limits_; }
   SpecCache& specs() { return specs_; }
+  const OwnedGroups& owned_groups() const { return owned_groups_; }
+  OwnedGroups& owned_groups() { return owned_groups_; }
 
   // Adds a VM that the ledger has booked. It must have the next ID.
   void AddVm(const VmKey& key, const KnownVm& vm);
   void UndoAddVm(const VmKey& key);  // of the latest
   // Replaces the record of a VM without touching the ledger.
   void SetVm(const VmKey& key, const std::optional<KnownVm>& vm);
+  // Labels as in EncodeLabels. A rollback does not undo SetLabels.
+  std::string LabelsOf(const VmKey& key, VmId vm) const;
+  void SetLabels(VmId vm, absl::string_view labels);
   // Also frees its resources.
   void RemoveVm(const VmKey& key, const KnownVm& vm);
   void Record(const Command& command, const Outcome& outcome, absl::string_view details = {});
@@ -126,6 +134,7 @@ class PlannedState {
     friend bool operator==(const VmName&, const VmName&) = default;
   };
   static uint32_t HashOf(const VmKey& key);
+  static uint32_t HashOf(VmId vm) { return static_cast<uint32_t>(vm) * 0x9e3779b9U; }
 
   // A request in flight, or what is known of a client, which stands under the number 0.
   struct PlannedRequest {
@@ -133,12 +142,13 @@ class PlannedState {
     KnownRequest known{};
     raft::ClientNote client{};
     raft::KeepingTime keep{};
+    bool is_retained = false;
   };
 
   void Follow(const ClusterState& state);
   void StartEngine(uint64_t seed);
   const PlannedRequest* FindInflight(const RequestId& id) const;
-  std::optional<KnownRequest> FindKnown(const RequestId& id) const;
+  const TextNumber* FindInflightLabels(VmId vm) const;
   std::optional<raft::ClientNote> FindClient(uint64_t client_id) const;
   std::optional<Outcome> FindInTable(const RequestId& id) const;
   bool IsForgotten(uint64_t position) const;  // by the time this entry is applied
@@ -162,6 +172,9 @@ class PlannedState {
   size_t remembered_ = 0;                            // in what is applied, as BeginEntry found it
   InflightMap<VmName, std::optional<KnownVm>> vms_;  // no value: deleted
   InflightMap<RequestId, PlannedRequest> requests_;
+  InflightMap<VmId, TextNumber> labels_;
+  SharedTexts label_texts_;
+  OwnedGroups owned_groups_;
 };
 
 }  // namespace blixard::scheduler

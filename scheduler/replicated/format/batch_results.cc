@@ -7,6 +7,7 @@ namespace blixard::scheduler {
 namespace {
 
 constexpr size_t kResultBytes = 1 + 1 + 4 + 8;
+constexpr size_t kReasonsBytes = 4 + 4 * kMisfits + 4;
 
 }  // namespace
 
@@ -18,14 +19,13 @@ void AppendResult(const VmResult& result, std::string& details) {
 }
 
 void AppendReasons(const NodeReasons& reasons, std::string& details) {
-  const size_t before = details.size();
-  details.resize(before + kNodeReasonsBytes);
-  VmDecisions::SetReasons(reasons, details);
+  memory::AppendLittleEndian(reasons.nodes, details);
+  for (const uint32_t nodes : reasons.reasons) memory::AppendLittleEndian(nodes, details);
+  memory::AppendLittleEndian(static_cast<uint32_t>(reasons.nearest), details);
 }
 
 size_t BatchResults::size() const {
-  return details.size() < kNodeReasonsBytes ? 0
-                                            : (details.size() - kNodeReasonsBytes) / kResultBytes;
+  return details.size() < kReasonsBytes ? 0 : (details.size() - kReasonsBytes) / kResultBytes;
 }
 
 VmResult BatchResults::at(size_t vm) const {
@@ -38,6 +38,12 @@ VmResult BatchResults::at(size_t vm) const {
   return result;
 }
 
-NodeReasons BatchResults::reasons() const { return VmDecisions::GetReasons(details); }
+NodeReasons BatchResults::reasons() const {
+  memory::ByteReader in(details.substr(size() * kResultBytes));
+  NodeReasons reasons = {.nodes = in.Get<uint32_t>()};
+  for (uint32_t& nodes : reasons.reasons) nodes = in.Get<uint32_t>();
+  reasons.nearest = NodeId{in.Get<uint32_t>()};
+  return reasons;
+}
 
 }  // namespace blixard::scheduler

@@ -34,14 +34,19 @@ enum class OutcomeCode : uint8_t {
   kQuota = 12,       // the tenant may not have that much
   kNoGroup = 13,     // no group has the name
   kUnsuitable = 14,  // the change does not go with what is on the node; nothing changed
+  // From feature level 3 on.
+  kStaleVersion = 15,  // the precondition of a patch failed
+  kBadArgument = 16,   // the request is invalid for the current state, e.g. a patch's result
 };
-inline constexpr OutcomeCode kLastOutcomeCode = OutcomeCode::kUnsuitable;
+inline constexpr OutcomeCode kLastOutcomeCode = OutcomeCode::kBadArgument;
 absl::string_view OutcomeCodeName(OutcomeCode code);
 OutcomeCode CodeOf(const absl::Status& status);
 
 // From level 2 on, the `node_id` of a batch that exhausted its work budget. Per-VM refusals are not
 // remembered, so this keeps a retry from reporting deferred VMs as not fitting.
 inline constexpr NodeId kDeferredBatch{UINT32_MAX};
+// Likewise of a gang that was not placed although the search could not rule out a placement.
+inline constexpr NodeId kSearchGaveUp{UINT32_MAX - 1};
 
 struct Outcome {
   OutcomeCode code = OutcomeCode::kInvalid;
@@ -54,6 +59,10 @@ struct Outcome {
 };
 static_assert(std::is_trivially_copyable_v<Outcome>);
 std::ostream& operator<<(std::ostream& out, const Outcome& outcome);
+
+// In a response, details may follow the encoded outcome: BatchResults after kOk and kNoFit (without
+// VMs unless it is a batch), the earlier request after kIdReused, and otherwise an error message.
+inline constexpr size_t kMaxMessageBytes = 400;
 
 // Little-endian: code, node_id, vm_id, the four counts.
 inline constexpr size_t kOutcomeBytes = 1 + 4 + 8 + 4 * 4;

@@ -12,6 +12,8 @@
 namespace blixard::scheduler {
 namespace {
 
+constexpr uint8_t kScoped = 0x80;
+
 bool HasResources(RequestOp op) {
   return op == RequestOp::kRegisterNode || op == RequestOp::kCreateVm || op == RequestOp::kAddNode;
 }
@@ -38,7 +40,7 @@ std::ostream& operator<<(std::ostream& out, const RequestId& id) {
 absl::Status ValidateRequest(const Request& request) {
   if (!IsKnown(request.op)) {
     return absl::InvalidArgumentError(
-        absl::StrCat("op: want 1 to 4 or 8 to 14, got ", static_cast<int>(request.op)));
+        absl::StrCat("op: want 1 to 4 or 8 to 20, got ", static_cast<int>(request.op)));
   }
   if (request.id.client_id == 0) {
     return absl::InvalidArgumentError("request_id.client_id: want a random number, got 0");
@@ -76,19 +78,21 @@ absl::Status ValidateRequest(const Request& request) {
 }
 
 size_t EncodedRequestBytes(const Request& request) {
+  const size_t head = 1 + (request.scoped_client_id != 0 ? 8 : 0) + 8 + 8;
   if (HasBody(request.op)) {
-    return 1 + 8 + 8 + TermsBytes(request.terms) + 1 + request.tenant.size() + 1 +
-           request.name.size() + (HasResources(request.op) ? kResourcesBytes : 0) + 4 +
-           request.body.size();
+    return head + TermsBytes(request.terms) + 1 + request.tenant.size() + 1 + request.name.size() +
+           (HasResources(request.op) ? kResourcesBytes : 0) + 4 + request.body.size();
   }
-  return 1 + 8 + 8 + 1 + request.name.size() + (HasResources(request.op) ? kResourcesBytes : 0) +
+  return head + 1 + request.name.size() + (HasResources(request.op) ? kResourcesBytes : 0) +
          (request.terms.repeat_seconds > 0 ? TermsBytes(request.terms) : 0);
 }
 
 size_t EncodeRequest(const Request& request, absl::Span<char> out) {
   CHECK(IsValid(request)) << ValidateRequest(request);
   memory::ByteWriter writer(out);
-  writer.Put(static_cast<uint8_t>(request.op));
+  const bool is_scoped = request.scoped_client_id != 0;
+  writer.Put(static_cast<uint8_t>(static_cast<uint8_t>(request.op) | (is_scoped ? kScoped : 0)));
+  if (is_scoped) writer.Put(request.scoped_client_id);
   writer.Put(request.id.client_id);
   writer.Put(request.id.sequence);
   if (HasBody(request.op)) {
@@ -115,7 +119,9 @@ void EncodeRequest(const Request& request, std::string* out) {
 absl::StatusOr<Request> DecodeRequest(absl::string_view bytes) {
   memory::ByteReader reader(bytes);
   Request request;
-  request.op = static_cast<RequestOp>(reader.Get<uint8_t>());
+  const auto op = reader.Get<uint8_t>();
+  request.op = static_cast<RequestOp>(op & ~kScoped);
+  if ((op & kScoped) != 0) request.scoped_client_id = reader.Get<uint64_t>();
   request.id.client_id = reader.Get<uint64_t>();
   request.id.sequence = reader.Get<uint64_t>();
   if (HasBody(request.op)) {

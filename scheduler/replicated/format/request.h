@@ -45,9 +45,16 @@ enum class RequestOp : uint8_t {
   kRemoveVm = 12,   // of a tenant; no body
   kSetGroup = 13,   // EncodeRules; none: the group goes
   kSetQuota = 14,   // EncodeQuota, of the tenant that `name` names; none: no bound
+  // From feature level 3 on. The bodies are in patches.h.
+  kPatchNode = 15,
+  kPatchVm = 16,
+  kPatchTenant = 17,  // of the tenant that `name` names
+  kCreateGroup = 18,  // this and the next two take a GroupPatch
+  kDeleteGroup = 19,
+  kPatchGroup = 20,
 };
 constexpr bool HasBody(RequestOp op) {
-  return op >= RequestOp::kAddNode && op <= RequestOp::kSetQuota;
+  return op >= RequestOp::kAddNode && op <= RequestOp::kPatchGroup;
 }
 
 struct Request {
@@ -59,6 +66,8 @@ struct Request {
   Resources resources{};
   absl::string_view tenant{};  // of VMs; empty: the default one; not owned
   absl::string_view body{};    // not owned
+  // If not 0, replaces id.client_id from level 3 on, so that each tenant has its own IDs.
+  uint64_t scoped_client_id = 0;
 };
 
 // What a replica takes in one request: a batch of 1,000 VMs with long names has a third of it.
@@ -69,7 +78,8 @@ absl::Status ValidateRequest(const Request& request);
 
 // op, client_id, sequence, length of the name, name, for those that have them resources, and if the
 // client gives terms these. With a body: op, client_id, sequence, terms, tenant (1 + n), name
-// (1 + n), resources, body (4 + n). The first is the bound of those without.
+// (1 + n), resources, body (4 + n). A scoped client ID follows the op and sets its top bit. The
+// first is the bound of a request with neither.
 inline constexpr size_t kMaxRequestBytes = 1 + 8 + 8 + 1 + kMaxNameBytes + 3 * 4 + 2 + 8;
 
 size_t EncodedRequestBytes(const Request& request);

@@ -5,180 +5,18 @@
 #include <type_traits>
 
 #include "absl/strings/str_cat.h"
-#include "memory_optimization/byte_reader.h"
-#include "memory_optimization/byte_writer.h"
+#include "scheduler/model/group_name.h"
 #include "scheduler/model/names.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/model/policy_names.h"
+#include "scheduler/replicated/format/spec_archive.h"
 #include "scheduler/state/ledger.h"
 
 namespace blixard::scheduler {
 namespace {
 
-// Writer and Reader walk the same fields, so that nothing is described twice: Fields(archive, spec)
-// names them in order. Numbers are little-endian, texts and lists have a length of one byte.
-class Writer {
- public:
-  template <class T>
-  using Of = const T&;
-
-  explicit Writer(std::string& out) : out_(out) {}
-
-  template <class Number>
-    requires std::is_arithmetic_v<Number> || std::is_enum_v<Number>
-  void operator()(const Number& number) {
-    if constexpr (std::is_enum_v<Number> || std::same_as<Number, bool>) {
-      memory::AppendLittleEndian(static_cast<uint8_t>(number), out_);
-    } else {
-      memory::AppendLittleEndian(number, out_);
-    }
-  }
-  void operator()(const std::string& text) {
-    (*this)(static_cast<uint8_t>(text.size()));
-    out_.append(text);
-  }
-  template <class Item>
-  void operator()(const std::vector<Item>& items) {
-    (*this)(static_cast<uint8_t>(items.size()));
-    for (const Item& item : items) Put(*this, item);
-  }
-
- private:
-  template <class Item>
-  static void Put(Writer& archive, const Item& item) {
-    if constexpr (std::same_as<Item, std::string>) {
-      archive(item);
-    } else {
-      Fields(archive, item);
-    }
-  }
-
-  std::string& out_;
-};
-
-class Reader {
- public:
-  template <class T>
-  using Of = T&;
-
-  explicit Reader(absl::string_view bytes) : in_(bytes) {}
-
-  template <class Number>
-    requires std::is_arithmetic_v<Number> || std::is_enum_v<Number>
-  void operator()(Number& number) {
-    if constexpr (std::same_as<Number, bool>) {
-      const uint8_t byte = in_.Get<uint8_t>();
-      number = byte != 0;
-      is_bad_ = is_bad_ || byte > 1;
-    } else if constexpr (std::is_enum_v<Number>) {
-      number = static_cast<Number>(in_.Get<uint8_t>());
-    } else {
-      number = in_.Get<Number>();
-    }
-  }
-  void operator()(std::string& text) { text = std::string(in_.GetText()); }
-  template <class Item>
-  void operator()(std::vector<Item>& items) {
-    for (size_t left = in_.Get<uint8_t>(); left > 0 && in_.ok(); --left) {
-      if constexpr (std::same_as<Item, std::string>) {
-        (*this)(items.emplace_back());
-      } else {
-        Fields(*this, items.emplace_back());
-      }
-    }
-  }
-
-  bool IsDone() const { return in_.ok() && in_.remaining() == 0 && !is_bad_; }
-
- private:
-  memory::ByteReader in_;
-  bool is_bad_ = false;
-};
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<Resources> resources) {
-  archive(resources.vcpu_milli);
-  archive(resources.memory_mib);
-  archive(resources.disk_gib);
-}
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<Label> label) {
-  archive(label.key);
-  archive(label.value);
-}
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<Taint> taint) {
-  archive(taint.key);
-  archive(taint.value);
-  archive(taint.effect);
-}
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<NamedAmount> other) {
-  archive(other.name);
-  archive(other.amount);
-}
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<NamedTotal> total) {
-  archive(total.name);
-  archive(total.amount);
-}
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<CellSpec> cell) {
-  archive(cell.vcpu_milli);
-  archive(cell.memory_mib);
-}
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<DeviceSpec> device) {
-  archive(device.model);
-  archive(device.count);
-}
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<LabelExpression> expression) {
-  archive(expression.key);
-  archive(expression.op);
-  archive(expression.values);
-}
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<Preference> preference) {
-  Fields(archive, preference.expression);
-  archive(preference.weight);
-}
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<Toleration> toleration) {
-  archive(toleration.key);
-  archive(toleration.any_value);
-  archive(toleration.value);
-}
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<GroupRule> rule) {
-  archive(rule.kind);
-  archive(rule.key);
-  archive(rule.max_skew);
-  archive(rule.required);
-}
-
-template <class Archive>
-void Fields(Archive& archive, typename Archive::template Of<NodeSpec> node) {
-  archive(node.overcommit.vcpu);
-  archive(node.overcommit.memory);
-  archive(node.overcommit.disk);
-  archive(node.others);
-  archive(node.cells);
-  archive(node.devices);
-  archive(node.labels);
-  archive(node.taints);
-  archive(node.cordoned);
-}
+using spec_archive::Reader;
+using spec_archive::Writer;
 
 // The fields of VmNeeds, borrowed from a VmConfig.
 struct NeedsView {
@@ -199,15 +37,15 @@ void Fields(Archive& archive, Needs auto& needs) {
   Fields(archive, needs.vm.resources);
   archive(needs.vm.others);
   archive(needs.vm.cells);
-  archive(needs.vm.devices.count);
-  archive(needs.vm.devices.share);
-  archive(needs.vm.devices.models);
+  archive(needs.vm.devices);
   archive(needs.vm.required);
   archive(needs.vm.preferred);
   archive(needs.vm.tolerations);
   archive(needs.vm.policy);
   archive(needs.groups);
-  archive(needs.lifetime_s);
+  archive.Extension([&] { return !needs.vm.alternatives.empty(); }, sizeof(needs.lifetime_s),
+                    needs.vm.alternatives);
+  archive(needs.lifetime_s);  // last, for SpecCache
 }
 
 template <class Archive>
@@ -255,7 +93,7 @@ absl::Status CheckNeeds(const Needs auto& needs) {
         absl::StrCat("groups: want at most ", kMaxGroupsOfAVm, ", got ", needs.groups.size())));
   }
   for (size_t i = 0; i < needs.groups.size(); ++i) {
-    if (IsValidName(needs.groups[i])) continue;
+    if (ValidateGroupName(needs.groups[i]).ok()) continue;
     status.Update(
         ValidateName({.field = absl::StrCat("groups[", i, "]"), .value = needs.groups[i]}));
   }
@@ -290,6 +128,16 @@ absl::StatusOr<VmNeeds> DecodeNeeds(absl::string_view bytes) {
   if (!NeedsMore(needs)) return Superfluous();
   if (absl::Status valid = ValidateNeeds(needs); !valid.ok()) return valid;
   return needs;
+}
+
+VmNeeds StoredNeeds(const Resources& resources, absl::string_view bytes) {
+  return bytes.empty() ? VmNeeds{.vm = {.resources = resources}} : DecodeNeeds(bytes).value();
+}
+
+absl::Status CheckSpecSize(absl::string_view field, size_t bytes) {
+  if (bytes <= kMaxSpecBytes) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat(field, ": want at most ", kMaxSpecBytes, " bytes once encoded, got ", bytes));
 }
 
 absl::Status ValidateNeeds(const VmNeeds& needs) { return CheckNeeds(needs); }

@@ -24,8 +24,8 @@ namespace blixard::scheduler {
 // Everything that decides where a VM may go.
 struct VmNeeds {
   VmSpec vm{};
-  std::vector<std::string> groups{};
-  uint32_t lifetime_s = 0;  // for how long it is expected to run; 0: not known
+  std::vector<std::string> groups{};  // in the state, a tenant's own group is "tenant:name"
+  uint32_t lifetime_s = 0;            // for how long it is expected to run; 0: not known
 
   friend bool operator==(const VmNeeds&, const VmNeeds&) = default;
 };
@@ -36,6 +36,7 @@ absl::Status ValidateNeedsOf(const VmConfig& config);  // its spec, groups and l
 
 // Of one node or VM; the edge refuses more.
 inline constexpr size_t kMaxSpecBytes = size_t{16} << 10;
+absl::Status CheckSpecSize(absl::string_view field, size_t bytes);
 
 // Each appends to `out`; the second of a pair gives kInvalidArgument for bytes that the first would
 // not have written, and for a spec that is not valid.
@@ -48,6 +49,8 @@ absl::Status DecodeTraits(absl::string_view bytes, NodeSpec& node);
 void EncodeNeeds(const VmNeeds& needs, std::string& out);
 void EncodeNeedsOf(const VmConfig& config, std::string& out);
 absl::StatusOr<VmNeeds> DecodeNeeds(absl::string_view bytes);
+// The needs of a VM in the state, whose bytes are valid or empty.
+VmNeeds StoredNeeds(const Resources& resources, absl::string_view bytes);
 
 // Sorted by key.
 void EncodeLabels(const std::vector<Label>& labels, std::string& out);

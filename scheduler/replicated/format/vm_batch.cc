@@ -16,6 +16,10 @@
 namespace blixard::scheduler {
 namespace {
 
+constexpr uint8_t kRunsOnStatedParts = 2;
+
+bool StatesParts(const NewVm& vm) { return vm.cells != 0 || vm.devices != 0; }
+
 void PutShortText(absl::string_view text, std::string& out) {
   CHECK_LE(text.size(), kMaxNameBytes);
   memory::AppendLittleEndian(static_cast<uint8_t>(text.size()), out);
@@ -36,7 +40,13 @@ void VmBatchWriter::Add(const NewVm& vm) {
   PutText(vm.needs);
   PutText(vm.labels);
   PutShortText(vm.node, out_);
-  memory::AppendLittleEndian(static_cast<uint8_t>(vm.runs), out_);
+  if (vm.runs && StatesParts(vm)) {
+    memory::AppendLittleEndian(kRunsOnStatedParts, out_);
+    memory::AppendLittleEndian(vm.cells, out_);
+    memory::AppendLittleEndian(vm.devices, out_);
+  } else {
+    memory::AppendLittleEndian(static_cast<uint8_t>(vm.runs), out_);
+  }
   if (!vm.needs.empty()) return;
   for (const Dimension& dimension : kDimensions) {
     memory::AppendLittleEndian(vm.resources.*dimension.amount, out_);
@@ -108,18 +118,22 @@ std::optional<NewVm> VmBatchReader::Next() {
   memory::ByteReader tail(rest_);
   vm.node = tail.GetText();
   const uint8_t runs = tail.Get<uint8_t>();
+  if (runs == kRunsOnStatedParts) {
+    vm.cells = tail.Get<uint8_t>();
+    vm.devices = tail.Get<uint16_t>();
+  }
   if (needs && needs->empty()) vm.resources = GetResources(tail);
   rest_ = tail.rest();
   ++read_;
-  if (!needs || !labels || !head.ok() || !middle.ok() || !tail.ok() || runs > 1 ||
-      !IsValidName(vm.name) || (!vm.node.empty() && !IsValidName(vm.node)) ||
-      (runs == 1 && vm.node.empty()) || (needs->empty() && !IsValidResources(vm.resources)) ||
-      (read_ == size_ && !rest_.empty())) {
+  if (!needs || !labels || !head.ok() || !middle.ok() || !tail.ok() ||
+      (runs > 1 && !StatesParts(vm)) || !IsValidName(vm.name) ||
+      (!vm.node.empty() && !IsValidName(vm.node)) || (runs != 0 && vm.node.empty()) ||
+      (needs->empty() && !IsValidResources(vm.resources)) || (read_ == size_ && !rest_.empty())) {
     return std::nullopt;
   }
   vm.needs = *needs;
   vm.labels = *labels;
-  vm.runs = runs == 1;
+  vm.runs = runs != 0;
   return vm;
 }
 

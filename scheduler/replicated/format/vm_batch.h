@@ -4,7 +4,8 @@
 // n), needs (2), labels (2), node (1 + n), 1 if it runs there already (1) and, where it needs
 // nothing else, its resources (12). Needs and labels are texts of spec_codec.h, numbered from 1 in
 // the order in which they come: the first time a number stands somewhere its text follows (4 + n).
-// 0 is the empty text.
+// 0 is the empty text. From level 3 on, a running VM may have 2 in place of the 1, followed by its
+// cells (1) and GPUs (2).
 //
 // Decisions: for each VM node id (4) and its registration (8), or 0 and a Misfit; then why the
 // first VM without a node has none (Refusal: nodes, reasons, the nearest node).
@@ -40,6 +41,9 @@ struct NewVm {
   absl::string_view labels{};  // EncodeLabels
   absl::string_view node{};    // empty: any; else this one
   bool runs = false;           // there already, whether there is room or not
+  // Bit masks of the NUMA cells and GPUs that a running VM occupies; 0: the scheduler chooses.
+  uint8_t cells = 0;
+  uint16_t devices = 0;
 
   friend bool operator==(const NewVm&, const NewVm&) = default;
 };

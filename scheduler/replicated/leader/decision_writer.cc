@@ -1,9 +1,12 @@
 #include "scheduler/replicated/leader/decision_writer.h"
 
 #include <cstdint>
+#include <optional>
 
 #include "absl/status/statusor.h"
 #include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/commands/group_binding.h"
+#include "scheduler/replicated/commands/required_level.h"
 #include "scheduler/replicated/format/entry_codec.h"
 #include "scheduler/replicated/format/records.pb.h"
 #include "scheduler/replicated/store/record_fields.h"
@@ -12,7 +15,7 @@ namespace blixard::scheduler {
 namespace {
 
 // Upper bounds on what the records of a decision add to the size of its request.
-constexpr size_t kMaxDecisionOverhead = 384;
+constexpr size_t kMaxDecisionOverhead = 384 + kMaxMessageBytes;
 constexpr size_t kMaxVmOverhead = 96;
 
 void LogRequest(const Command& request, stored::Decision& decision) {
@@ -44,6 +47,7 @@ size_t DecisionWriter::Plan(absl::Span<const absl::string_view> requests, memory
   stored::EntryHeader header;
   header.set_time(static_cast<uint32_t>(state_.time().value));
   header.set_generation(state_.AdvanceGeneration());
+  if (state_.level() > 2) header.set_level(state_.level());
   BeginEntry(header, payload);
   stored::Decision& decision = buffers_->decision;
   size_t taken = 0;
@@ -54,7 +58,7 @@ size_t DecisionWriter::Plan(absl::Span<const absl::string_view> requests, memory
       break;
     decision.Clear();
     decision.set_code(static_cast<uint32_t>(OutcomeCode::kInvalid));
-    if (request.ok()) Decide(*request, bytes);
+    if (request.ok() && IsAvailable(*request)) Decide(*request);
     AppendDecision(decision, payload);
     ++taken;
   }
@@ -64,18 +68,49 @@ size_t DecisionWriter::Plan(absl::Span<const absl::string_view> requests, memory
 size_t DecisionWriter::MaxDecisionBytes(const Request& request) {
   const commands::Row* command = commands::Find(request.op, state_.level());
   const bool is_batch = request.op == RequestOp::kPlaceVms && buffers_->batch.Open(request.body);
+  const size_t per_vm =
+      kMaxVmOverhead + (state_.owned_groups().Count(request.tenant) > 0 ? kMaxBindingBytes : 0);
   return EncodedRequestBytes(request) + kMaxDecisionOverhead +
-         (command ? command->extra_bytes : 0) +
-         (is_batch ? buffers_->batch.size() * kMaxVmOverhead : 0);
+         (command ? command->extra_bytes : 0) + (is_batch ? buffers_->batch.size() * per_vm : 0);
 }
 
-void DecisionWriter::Decide(const Request& request, absl::string_view bytes) {
+bool DecisionWriter::IsAvailable(const Request& request) {
+  return state_.level() >= kNewestLevel ||
+         RequiredLevel(request, state_.specs(), buffers_->batch) <= state_.level();
+}
+
+// A tenant's requests from before level 3 are remembered under their plain IDs. Such an entry
+// counts only for the identical request, whose fingerprint covers the tenant. Entries from level 0
+// have no fingerprint and belong to the default tenant.
+RequestId DecisionWriter::EffectiveId(const Request& request, uint64_t fingerprint) const {
+  if (request.scoped_client_id == 0 || state_.level() < 3) return request.id;
+  const RequestId scoped = {.client_id = request.scoped_client_id, .sequence = request.id.sequence};
+  const std::optional<KnownRequest> plain = state_.FindKnown(request.id);
+  if (!plain || state_.FindKnown(scoped)) return scoped;
+  const bool is_same =
+      plain->fingerprint == 0 ? !HasBody(request.op) : plain->fingerprint == fingerprint;
+  return is_same ? request.id : scoped;
+}
+
+// Runs after the command, so that a rolled-back VM leaves no labels under an ID that is reused.
+void DecisionWriter::TrackLabels() {
+  const stored::Decision& decision = buffers_->decision;
+  for (const auto* vms : {&decision.added_vms(), &decision.changed_vms()}) {
+    for (const stored::Vm& vm : *vms) {
+      if (vm.has_labels()) state_.SetLabels(VmId{vm.id()}, TextOf(decision, vm.labels()));
+    }
+  }
+}
+
+void DecisionWriter::Decide(Request request) {
   stored::Decision& decision = buffers_->decision;
   const commands::Row* command = commands::Find(request.op, state_.level());
   if (command == nullptr) return;
   Command identity = ToCommand(request);
   identity.fingerprint = FingerprintOf(identity);
-  if (state_.Recall(identity)) return SetText(bytes, decision.mutable_retry());
+  identity.request_id = request.id = EffectiveId(request, identity.fingerprint);
+  request.scoped_client_id = 0;
+  if (state_.Recall(identity)) return EncodeRequest(request, decision.mutable_retry());
   if (!state_.HasRoom(max_remembered_))
     return decision.set_code(static_cast<uint32_t>(OutcomeCode::kBusy));
 
@@ -83,6 +118,7 @@ void DecisionWriter::Decide(const Request& request, absl::string_view bytes) {
   const OutcomeCode code = command->run({request, state_, decision, buffers_->batch, is_cancelled});
   decision.set_code(static_cast<uint32_t>(code));
   if (code == OutcomeCode::kInvalid) return;
+  TrackLabels();
   LogRequest(identity, decision);
   state_.Record(identity, OutcomeOf(decision));
 }

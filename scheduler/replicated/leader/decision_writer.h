@@ -1,8 +1,9 @@
-// Plans the entries of feature level 2: runs each request's command and logs its decision.
+// Plans the entries from feature level 2 on: runs each request's command and logs its decision.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LEADER_DECISION_WRITER_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LEADER_DECISION_WRITER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 
 #include "absl/strings/string_view.h"
@@ -28,7 +29,10 @@ class DecisionWriter {
   struct Buffers;
 
   size_t MaxDecisionBytes(const Request& request);
-  void Decide(const Request& request, absl::string_view bytes);
+  bool IsAvailable(const Request& request);
+  RequestId EffectiveId(const Request& request, uint64_t fingerprint) const;
+  void Decide(Request request);
+  void TrackLabels();
 
   PlannedState& state_;
   const PlanBudget& budget_;

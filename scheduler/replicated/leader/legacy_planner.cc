@@ -1,6 +1,7 @@
 #include "scheduler/replicated/leader/legacy_planner.h"
 
 #include "scheduler/planners/explain.h"
+#include "scheduler/replicated/commands/required_level.h"
 #include "scheduler/replicated/legacy/command_codec.h"
 #include "scheduler/replicated/legacy/judge.h"
 #include "scheduler/replicated/store/shown_node.h"
@@ -45,8 +46,9 @@ size_t LegacyPlanner::Plan(absl::Span<const absl::string_view> requests, const P
 
 Command LegacyPlanner::Decide(absl::string_view bytes, size_t max_remembered) {
   const absl::StatusOr<Request> request = DecodeRequest(bytes);
-  const CommandOp last_op = raised() ? CommandOp::kSetQuota : CommandOp::kDeleteVm;
-  if (!request.ok() || request->op > last_op) return {.op = CommandOp::kInvalid};
+  if (!request.ok() || RequiredLevel(*request, specs(), scratch_.batch) > level()) {
+    return {.op = CommandOp::kInvalid};
+  }
   Command command = ToCommand(*request);
   if (!raised()) command.terms = {};
   if (raised() && !HasRoom(max_remembered) && !Recall(command)) return {.op = CommandOp::kRefused};
@@ -111,7 +113,8 @@ void LegacyPlanner::PutVm(const VmKey& key, const Claim& claim, const NewVm& vm,
       vm.runs ? ledger().Adopt(claim, placement.node) : ledger().Enter(claim, placement.node);
   placement.devices = holding.devices;
   placement.cells = holding.cells;
-  AddVm(key, {placement, 0, specs().Find(vm.needs)});
+  AddVm(key, {placement, 0, specs().Find(vm.needs), LifetimeOf(vm.needs)});
+  if (!vm.labels.empty()) SetLabels(placement.id, vm.labels);
 }
 
 void LegacyPlanner::CreateVm(const VmKey& key, const VmPlacement& placement) {

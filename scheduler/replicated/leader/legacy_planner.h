@@ -59,7 +59,7 @@ class LegacyPlanner : public PlannedState {
   void PutVm(const VmKey& key, const Claim& claim, const NewVm& vm, VmPlacement placement);
   void CreateVm(const VmKey& key, const VmPlacement& placement);
   Ledger::Changed ResizeVm(const VmKey& key, const Claim& from, const Claim& to);
-  static void RelabelVm(const VmKey& /*key*/, absl::string_view /*labels*/) {}
+  void RelabelVm(const VmKey& key, absl::string_view labels) { SetLabels(FindVm(key)->id, labels); }
   static uint64_t MarkChanges() { return 0; }
   static void UndoChanges(uint64_t /*mark*/) {}
 

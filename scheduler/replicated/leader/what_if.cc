@@ -27,8 +27,12 @@ WhatIf::BatchResult WhatIf::PlaceVms(const Request& request,
   stored::Decision decision;
   VmBatchReader reader;
   commands::PlaceVms({request, state_, decision, reader, is_cancelled});
-  BatchResult result = {.vms = {}, .reasons = ReasonsOf(decision)};
+  BatchResult result = {.vms = {},
+                        .reasons = ReasonsOf(decision),
+                        .search_gave_up = NodeId{decision.node_id()} == kSearchGaveUp,
+                        .error = decision.message()};
   ForEachBatchVm(decision, [&](const stored::Vm* vm, const stored::Refusal* refusal) {
+    result.holdings.push_back(vm != nullptr ? PlacementOf(*vm).holding() : Holding{});
     result.vms.push_back(vm != nullptr
                              ? VmResult{.code = OutcomeCode::kOk, .node = NodeId{vm->node()}}
                              : VmResult{.code = static_cast<OutcomeCode>(refusal->code()),

@@ -3,6 +3,7 @@
 #define BLIXARD_SCHEDULER_REPLICATED_LEADER_WHAT_IF_H_
 
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -29,6 +30,9 @@ class WhatIf {
   struct BatchResult {
     std::vector<VmResult> vms;  // their nodes are IDs of the fleet
     NodeReasons reasons;
+    std::vector<Holding> holdings{};  // parallel to `vms`
+    bool search_gave_up = false;
+    std::string error{};  // why the whole batch is invalid
   };
   // `request` is a valid kPlaceVms.
   BatchResult PlaceVms(const Request& request, absl::FunctionRef<bool()> is_cancelled);

@@ -35,6 +35,7 @@ bool HasDecisions(const Command& command) {
 }
 
 bool IsValid(const Command& command, CommandFormat format) {
+  if (command.op > CommandOp::kSetQuota) return false;
   if (!IsRequest(command.op)) {
     return command.op == CommandOp::kInvalid || command.op == CommandOp::kCompareDigest ||
            (command.op == CommandOp::kRefused && format == CommandFormat::kTimed);

@@ -39,9 +39,7 @@ class ChangeApplier {
   bool HasText(uint32_t number) const {
     return number <= static_cast<uint32_t>(decision_.texts_size());
   }
-  absl::string_view Text(uint32_t number) const {
-    return number == 0 ? absl::string_view() : decision_.texts(static_cast<int>(number - 1));
-  }
+  absl::string_view Text(uint32_t number) const { return TextOf(decision_, number); }
   VmKey KeyOf(const stored::Vm& vm) const { return {Text(vm.tenant()), vm.name()}; }
 
   bool IsRegistered(NodeId node, uint64_t registration) const {
@@ -88,7 +86,8 @@ class ChangeApplier {
     if (!vm) return false;
     VmPlacement placement = PlacementOf(record);
     placement.id = vm->id;
-    if (!state_.RebookVm(KeyOf(record), *vm, placement)) return false;
+    const auto needs = record.replaces_needs() ? std::optional(Text(record.needs())) : std::nullopt;
+    if (!state_.RebookVm(KeyOf(record), *vm, placement, needs)) return false;
     if (record.has_labels()) state_.RelabelVm(KeyOf(record), Text(record.labels()));
     return true;
   }
@@ -130,7 +129,8 @@ class ChangeApplier {
   }
 
   bool Define(const stored::Definition& record) {
-    if (!IsValidName(record.name())) return false;
+    if (!IsValidKey({static_cast<DefinitionKind>(record.kind()), record.name()})) return false;
+    if (record.replaces_rules()) return state_.SetGroupRules(record.name(), record.value()).ok();
     if (record.kind() == stored::Definition::GROUP)
       return state_.SetGroup(record.name(), record.value()).ok();
     return record.kind() == stored::Definition::QUOTA &&

@@ -1,8 +1,10 @@
 #include "scheduler/replicated/machine/apply_entry.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 
+#include "absl/strings/str_cat.h"
 #include "scheduler/replicated/format/batch_results.h"
 #include "scheduler/replicated/format/entry_codec.h"
 #include "scheduler/replicated/format/records.pb.h"
@@ -60,13 +62,21 @@ void DescribeBatch(const stored::Decision& decision, const ClusterState& state,
 std::optional<Outcome> AnswerRetry(const Command& request, const ClusterState& state,
                                    BodyScratch& scratch) {
   const std::optional<Outcome> known = state.Recall(request);
-  if (!known) return std::nullopt;
+  if (!known && state.level() < 3) return std::nullopt;
+  if (!known) {  // it was retained, and an entry that was in flight has displaced it
+    scratch.details = "the request_id has just expired; a retry is executed as a new request";
+    return Outcome{.code = OutcomeCode::kBusy};
+  }
   if (known->code == OutcomeCode::kIdReused) {
     SetText(state.DescribeReuse(request.request_id).view().substr(kOutcomeBytes), &scratch.details);
   } else if (request.op == CommandOp::kPlaceVms) {
     DescribeAgain(request, *known, state, scratch);
   }
   return known;
+}
+
+bool HasOtherReasons(const NoFit& no_fit) {
+  return no_fit.nodes > no_fit.lack_vcpu + no_fit.lack_memory + no_fit.lack_disk;
 }
 
 // Returns nullopt on a conflict.
@@ -79,7 +89,13 @@ std::optional<Outcome> ApplyDecision(const stored::Decision& decision, ClusterSt
   const Command request = RequestOf(decision);
   if (state.Recall(request) || !ApplyChanges(decision, state)) return std::nullopt;
   scratch.placed.clear();
-  if (request.op == CommandOp::kPlaceVms) DescribeBatch(decision, state, scratch);
+  if (outcome.code != OutcomeCode::kOk && outcome.code != OutcomeCode::kNoFit) {
+    scratch.details = decision.message();
+  } else if (request.op == CommandOp::kPlaceVms) {
+    DescribeBatch(decision, state, scratch);
+  } else if (HasOtherReasons(outcome.no_fit)) {
+    AppendReasons(ReasonsOf(decision), scratch.details);
+  }
   state.Record(request, outcome, scratch.placed);
   return outcome;
 }
@@ -100,7 +116,11 @@ absl::Status EntryApplier::Apply(raft::LogIndex index, absl::string_view payload
   EntryReader reader(payload);
   stored::EntryHeader header;
   if (!reader.Next(header)) return absl::DataLossError("the entry's header is malformed");
-  state.RaiseToLevel2();
+  if (header.level() > kNewestLevel) {
+    return absl::DataLossError(
+        absl::StrCat("this version cannot apply feature level ", header.level()));
+  }
+  state.RaiseTo(std::max(header.level(), 2U));
   state.AdvanceTo(raft::LogTime{header.time()});
   const bool is_for_this_state = header.generation() == state.generation();
   bool holds = is_for_this_state;

@@ -24,7 +24,9 @@ VmDetails DetailsOf(const Vm& vm, const ClusterState& state) {
                        .name = vm.name,
                        .resources = vm.placement.resources,
                        .node = ShownNode(state, vm.placement.node),
-                       .node_name = InlineName(state.ledger().fleet().name(vm.placement.node))};
+                       .node_name = InlineName(state.ledger().fleet().name(vm.placement.node)),
+                       .devices = vm.placement.devices,
+                       .cells = vm.placement.cells};
   if (vm.texts == VmTexts{}) return details;
   state.texts().Read(vm.texts.tenant, details.needs);
   details.tenant = InlineName(details.needs);
@@ -38,7 +40,8 @@ NodeDetails DetailsOf(const NodeView& node, const ClusterState& state) {
                          .name = InlineName(node.name),
                          .capacity = node.capacity,
                          .used = node.used,
-                         .vms = node.vm_count};
+                         .vms = node.vm_count,
+                         .usage = state.ledger().fleet().ComputeUsage(node.id)};
   EncodeTraits(state.ledger().fleet().spec(node.id), details.traits);
   return details;
 }
@@ -182,7 +185,7 @@ void PlacementStateMachine::ApplyBatch(raft::EntryId id, absl::string_view paylo
   absl::StatusOr<CommandReader> commands = CommandReader::Open(payload);
   CHECK(commands.ok()) << "entry " << id.index << " of term " << id.term << ": "
                        << commands.status();
-  if (level() > 0) state_->Raise();
+  if (level() > 0) state_->Raise(level());
   if (commands->time().has_value()) state_->AdvanceTo(*commands->time());
   while (commands->HasNext()) {
     const absl::StatusOr<Command> command = commands->Next();
@@ -245,6 +248,13 @@ std::optional<VmDetails> DescribeVm(const ClusterState& state, const VmKey& key)
   return DetailsOf(state.vms().at(slot), state);
 }
 
+std::optional<NodeDetails> DescribeNode(const ClusterState& state, absl::string_view name) {
+  const Fleet& fleet = state.ledger().fleet();
+  const NodeId id = fleet.Find(name);
+  if (id == kNoNode) return std::nullopt;
+  return DetailsOf(fleet.view(id), state);
+}
+
 PageEnd PlacementStateMachine::ListVms(const PageRequest& page,
                                        absl::FunctionRef<void(const VmDetails&)> visit,
                                        const VmFilter& filter) const {
@@ -283,7 +293,7 @@ PageEnd PlacementStateMachine::ListNodes(const PageRequest& page,
     if (labels.empty() || MatchesAll(fleet.profiles().at(profile).labels, labels)) {
       const NodeDetails node = DetailsOf(fleet.view(id), *state_);
       visit(node);
-      bound.Show(node.traits.size());
+      bound.Show(node.traits.size() + node.usage.devices.size() * kMaxNameBytes);
     }
     id = fleet.FirstNodeAtOrAfter(NodeId{static_cast<uint32_t>(id) + 1});
   }

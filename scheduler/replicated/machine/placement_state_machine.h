@@ -38,6 +38,7 @@
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/retried_batch.h"
 #include "scheduler/replicated/store/vm_key.h"
+#include "scheduler/state/fleet.h"
 #include "scheduler/state/ledger.h"
 
 namespace blixard::scheduler {
@@ -59,6 +60,8 @@ struct VmDetails {
   InlineName tenant{};   // empty: the default one
   std::string needs{};   // spec_codec.h; empty: its resources alone
   std::string labels{};  // the same
+  uint16_t devices = 0;  // as in Holding
+  uint8_t cells = 0;
 };
 
 std::optional<VmDetails> DescribeVm(const ClusterState& state, const VmKey& key);
@@ -70,7 +73,10 @@ struct NodeDetails {
   Resources used{};
   uint32_t vms = 0;
   std::string traits{};  // spec_codec.h
+  NodeUsage usage{};
 };
+
+std::optional<NodeDetails> DescribeNode(const ClusterState& state, absl::string_view name);
 
 // What a listing leaves out: all that does not match every part that is given.
 struct VmFilter {
@@ -130,6 +136,7 @@ class PlacementStateMachine : public raft::StateMachine {
 
   // 1: what is remembered of requests, see ClusterState::Raise; commands and snapshots of format 2.
   // 2: entries hold complete decisions (apply_entry.h), and snapshots tagged records.
+  // 3: patches, tenant-owned groups and request IDs, and more attributes (required_level.h).
   // Takes effect with the next command entry, so that replicas of one applied_index agree.
   uint32_t newest_level() const override { return kNewestLevel; }
   void SetLevel(const raft::FeatureLevel& level) override;

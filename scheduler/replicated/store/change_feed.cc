@@ -8,10 +8,14 @@ namespace blixard::scheduler {
 
 ChangeFeed::ChangeFeed(size_t kept) : kept_(kept) { CHECK_GT(kept, 0u); }
 
-void ChangeFeed::Add(const StateChange& change) {
+void ChangeFeed::Add(StateChange change) {
   if (pending_ > end_) {
     const StateChange& last = ring_[(pending_ - 1) % kept_];
-    if (last.kind == change.kind && last.vm == change.vm && last.node == change.node) --pending_;
+    if (last.kind == change.kind && last.vm == change.vm && last.node == change.node) {
+      constexpr StateChange::Details kCordon = StateChange::kCordoned | StateChange::kUncordoned;
+      change.details |= (change.details & kCordon) != 0 ? last.details & ~kCordon : last.details;
+      --pending_;
+    }
   }
   ring_.Mutable(pending_++ % kept_) = change;
 }

@@ -22,7 +22,20 @@ struct StateChange {
     kVmGone = 4,
   };
 
+  // What changed. Bit i is Change.Detail i of placement.proto.
+  using Details = uint16_t;
+  static constexpr Details kAdded = 1 << 1;
+  static constexpr Details kCordoned = 1 << 2;
+  static constexpr Details kUncordoned = 1 << 3;
+  static constexpr Details kLabels = 1 << 4;
+  static constexpr Details kTaints = 1 << 5;
+  static constexpr Details kResources = 1 << 6;
+  static constexpr Details kTenants = 1 << 7;
+  static constexpr Details kGroups = 1 << 8;
+  static constexpr Details kNeeds = 1 << 9;
+
   Kind kind = Kind::kNode;
+  Details details = 0;
   NodeId node = kNoNode;  // as users know it; of a VM where it is, or was
   VmId vm = kNoVm;
   raft::LogIndex index{};  // of the entry
@@ -30,6 +43,8 @@ struct StateChange {
   InlineName name{};       // of the node or VM
   InlineName node_name{};  // of a VM
   InlineName tenant{};     // of a VM; empty: the default one
+  uint16_t devices = 0;    // of a VM, as in Holding
+  uint8_t cells = 0;
 };
 
 inline constexpr size_t kKeptChanges = size_t{1} << 17;
@@ -41,8 +56,8 @@ class ChangeFeed {
   explicit ChangeFeed(size_t kept = kKeptChanges);
 
   // A change of the entry that is being applied; of a VM or node that just changed the latest one
-  // counts.
-  void Add(const StateChange& change);
+  // counts, with the details of both.
+  void Add(StateChange change);
 
   // What was added behind a mark did not happen after all.
   uint64_t mark() const { return pending_; }

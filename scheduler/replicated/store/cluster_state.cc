@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "scheduler/model/names.h"
+#include "scheduler/replicated/store/change_details.h"
 #include "scheduler/replicated/store/shown_node.h"
 #include "scheduler/replicated/store/state_elements.h"
 #include "scheduler/replicated/store/state_rows.h"
@@ -30,22 +31,22 @@ ClusterState::ClusterState(const ClusterLimits& limits, size_t cache_bytes)
   CHECK_LE(limits.max_vms, VmTable::kMaxVms);
 }
 
-void ClusterState::Raise() {
+void ClusterState::Raise(uint32_t group_level) {
   if (raised()) return;
   level_ = 1;
   const std::unique_ptr<RequestTable> before = std::move(requests_);
   digests_.requests = {};
   last_known_by_row_ = ledger_.fleet().last_registration();
   remembered_.emplace(&remembered_digest_);
-  before->ForEach([this](const RecordedRequest& request) {
-    remembered_->Remember({.id = ToRaft(request.id)},
+  before->ForEach([&](const RecordedRequest& request) {
+    remembered_->Remember({.id = ToRaft(request.id), .is_retained = IsRetained({}, group_level)},
                           EncodeRecord({.outcome = request.outcome}).view());
   });
 }
 
-void ClusterState::RaiseToLevel2() {
-  Raise();
-  level_ = 2;
+void ClusterState::RaiseTo(uint32_t level) {
+  Raise(level);
+  level_ = std::max(level_, level);
 }
 
 void ClusterState::AdvanceTo(raft::LogTime time) {
@@ -123,17 +124,20 @@ absl::StatusOr<NodeId> ClusterState::AddNode(const NodeSpec& node) {
   const absl::StatusOr<NodeId> id = ledger_.AddNode(node);
   if (!id.ok()) return id;
   ShowNode(*id);
-  TellOfNode(StateChange::Kind::kNode, *id);
+  TellOfNode(StateChange::Kind::kNode, *id, StateChange::kAdded);
   return id;
 }
 
 absl::Status ClusterState::UpdateNode(const NodeSpec& node) {
   const NodeId id = ledger_.fleet().Find(node.name);
   CHECK(id != kNoNode) << "node " << node.name;
+  const NodeSpec before = ledger_.fleet().spec(id);
   HideNode(id);
-  absl::Status status = ledger_.UpdateNode(node);
+  absl::Status status = level_ >= 3 ? ledger_.ReconfigureNode(node) : ledger_.UpdateNode(node);
   ShowNode(id);
-  if (status.ok()) TellOfNode(StateChange::Kind::kNode, id);
+  if (status.ok()) {
+    TellOfNode(StateChange::Kind::kNode, id, DiffNodes(before, ledger_.fleet().spec(id)));
+  }
   return status;
 }
 
@@ -171,25 +175,29 @@ void ClusterState::HideNode(NodeId id) {
   texts_.Release(node.traits);
 }
 
-void ClusterState::TellOfNode(StateChange::Kind kind, NodeId id) {
+void ClusterState::TellOfNode(StateChange::Kind kind, NodeId id, StateChange::Details details) {
   if (feed_ == nullptr) return;
   const NodeView node = ledger_.fleet().view(id);
   feed_->Add({.kind = kind,
+              .details = details,
               .node = ShownNode(*this, id),
               .resources = node.capacity,
               .name = InlineName(node.name)});
 }
 
-void ClusterState::TellOfVm(StateChange::Kind kind, const VmKey& key,
-                            const VmPlacement& placement) {
+void ClusterState::TellOfVm(StateChange::Kind kind, const VmKey& key, const VmPlacement& placement,
+                            StateChange::Details details) {
   if (feed_ == nullptr) return;
   feed_->Add({.kind = kind,
+              .details = details,
               .node = ShownNode(*this, placement.node),
               .vm = placement.id,
               .resources = placement.resources,
               .name = InlineName(key.name),
               .node_name = InlineName(ledger_.fleet().name(placement.node)),
-              .tenant = InlineName(key.tenant)});
+              .tenant = InlineName(key.tenant),
+              .devices = placement.devices,
+              .cells = placement.cells});
 }
 
 void ClusterState::Define(const DefinitionKey& key, absl::string_view definition) {
@@ -212,6 +220,13 @@ absl::Status ClusterState::SetGroup(absl::string_view name, absl::string_view ru
   return status;
 }
 
+absl::Status ClusterState::SetGroupRules(absl::string_view name, absl::string_view rules) {
+  const absl::StatusOr<std::vector<GroupRule>> decoded = DecodeRules(rules);
+  absl::Status status = decoded.ok() ? ledger_.SetGroupRules(name, *decoded) : decoded.status();
+  if (status.ok()) Define({.kind = DefinitionKind::kGroup, .name = std::string(name)}, rules);
+  return status;
+}
+
 absl::Status ClusterState::SetQuota(absl::string_view tenant, absl::string_view quota) {
   absl::Status status = SetEncodedQuota(ledger_, tenant, quota);
   if (status.ok()) Define({.kind = DefinitionKind::kQuota, .name = std::string(tenant)}, quota);
@@ -225,7 +240,8 @@ void ClusterState::Record(const Command& command, const Outcome& outcome,
   remembered_->Remember(
       {.id = ToRaft(command.request_id),
        .terms = command.terms,
-       .fingerprint = FingerprintOf(command)},
+       .fingerprint = FingerprintOf(command),
+       .is_retained = IsRetained(command.terms, level_)},
       EncodeRecord({.request = {.op = command.op, .name = name}, .outcome = outcome}).view());
 }
 
@@ -319,7 +335,7 @@ DigestParts ClusterState::digest_parts() const {
   DigestParts parts = digests_;
   parts.vms.Add(CountersOf(*this).bytes());
   if (raised()) parts.requests.Add(TimeElement(remembered_->now()).bytes());
-  if (level_ >= 2) parts.requests.Add(GenerationElement(generation_).bytes());
+  if (level_ >= 2) parts.requests.Add(GenerationElement(generation_, level_).bytes());
   return parts;
 }
 
@@ -357,7 +373,7 @@ StateDigest ClusterState::ComputeDigestFromScratch() const {
         [&](const RecordedRequest& request) { digest.Add(RequestElement(request).bytes()); });
   }
   digest.Add(CountersOf(*this).bytes());
-  if (level_ >= 2) digest.Add(GenerationElement(generation_).bytes());
+  if (level_ >= 2) digest.Add(GenerationElement(generation_, level_).bytes());
   return digest;
 }
 

@@ -41,7 +41,13 @@
 namespace blixard::scheduler {
 
 // ARCHITECTURE.md lists the feature levels.
-inline constexpr uint32_t kNewestLevel = 2;
+inline constexpr uint32_t kNewestLevel = 3;
+
+// Whether the deduplication table retains a request (raft::kRetainedRequests). Clients without
+// terms were written for the table of level 0, which has no time limit.
+constexpr bool IsRetained(const raft::RepeatTerms& terms, uint32_t level) {
+  return level >= 3 && terms.repeat_seconds == 0;
+}
 
 // Bounds of the state. They decide outcomes, so they must be the same on every replica.
 struct ClusterLimits {
@@ -94,10 +100,10 @@ class ClusterState {
   ClusterState& operator=(const ClusterState&) = delete;
 
   // Raises the state to feature level 1, for good: what is remembered stays so for as long as
-  // clients that say nothing may repeat it.
-  void Raise();
+  // clients that say nothing may repeat it, by the rules of `group_level`.
+  void Raise(uint32_t group_level = 1);
   bool raised() const { return remembered_.has_value(); }
-  void RaiseToLevel2();
+  void RaiseTo(uint32_t level);  // 1 to kNewestLevel; never lowers it
   uint32_t level() const { return level_; }
 
   // See machine/apply_entry.h. The index of the latest entry with a conflict is not replicated.
@@ -109,7 +115,9 @@ class ClusterState {
   // Add a VM with the needs and labels of `texts`, or resize one, exactly as `placement` says. They
   // return false, with nothing changed, if a group is missing or the node cannot hold that.
   bool BookVm(const VmKey& key, const NewVm& texts, const VmPlacement& placement);
-  bool RebookVm(const VmKey& key, const KnownVm& vm, const VmPlacement& placement);
+  // `needs`, from EncodeNeeds, replaces those of the VM.
+  bool RebookVm(const VmKey& key, const KnownVm& vm, const VmPlacement& placement,
+                std::optional<absl::string_view> needs = std::nullopt);
 
   // The time that an entry carries. CHECKs that the state was raised.
   void AdvanceTo(raft::LogTime time);
@@ -148,6 +156,7 @@ class ClusterState {
   absl::Status UpdateNode(const NodeSpec& node);
   void RemoveNode(NodeId node);
   absl::Status SetGroup(absl::string_view name, absl::string_view rules);  // none: it goes
+  absl::Status SetGroupRules(absl::string_view name, absl::string_view rules);
   absl::Status SetQuota(absl::string_view tenant, absl::string_view quota);
   absl::StatusOr<Claim> Resolve(const VmRequest& request) { return ledger_.Resolve(request); }
   void Drop(const Claim& claim) { ledger_.Drop(claim); }
@@ -229,11 +238,13 @@ class ClusterState {
   void HideNode(NodeId id);
   void AddVmRow(uint32_t slot, StateDigest& digest) const;
   void RemoveVmRow(uint32_t slot);
-  void TellOfNode(StateChange::Kind kind, NodeId id);
-  void TellOfVm(StateChange::Kind kind, const VmKey& key, const VmPlacement& placement);
+  void TellOfNode(StateChange::Kind kind, NodeId id, StateChange::Details details = 0);
+  void TellOfVm(StateChange::Kind kind, const VmKey& key, const VmPlacement& placement,
+                StateChange::Details details = 0);
   bool Book(const VmKey& key, const NewVm& texts, const VmPlacement& placement);
   void InsertVm(const VmKey& key, const NewVm& vm, const VmPlacement& placement);
-  void SetPlacement(const VmKey& key, const VmPlacement& placement);
+  void SetPlacement(const VmKey& key, const VmPlacement& placement,
+                    std::optional<absl::string_view> needs = std::nullopt);
   void Define(const DefinitionKey& key, absl::string_view definition);
   std::optional<KnownRequest> FindKnown(const RequestId& id) const;
   RecordBytes FindRecord(const RequestId& id) const;

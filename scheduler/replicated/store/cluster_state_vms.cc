@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "scheduler/replicated/store/change_details.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/state_elements.h"
 #include "scheduler/replicated/store/state_rows.h"
@@ -65,20 +66,25 @@ bool ClusterState::BookVm(const VmKey& key, const NewVm& texts, const VmPlacemen
   return true;
 }
 
-bool ClusterState::RebookVm(const VmKey& key, const KnownVm& vm, const VmPlacement& placement) {
-  if (placement == vm) return true;
+bool ClusterState::RebookVm(const VmKey& key, const KnownVm& vm, const VmPlacement& placement,
+                            std::optional<absl::string_view> needs) {
+  if (placement == vm && !needs) return true;
   const DecodedVm before(vm.resources, NeedsOf(vm));
-  const DecodedVm after(placement.resources, before.needs());
+  const std::optional<DecodedVm> after = needs ? specs_.Decode(placement.resources, *needs)
+                                               : DecodedVm(placement.resources, before.needs());
+  if (!after || after->config().resources != placement.resources) return false;
   const bool is_booked = ChangeOn(vm.node, [&] {
     Transaction transaction(journal_);
     transaction.Release(Resolve(before.For(key.tenant, vm.until)).value(), vm.holding());
-    const Claim claim = Resolve(after.For(key.tenant, placement.until)).value();
-    if (!ledger_.fleet().CanRestore(claim.demand, placement.holding())) return false;
-    transaction.Allocate(claim, placement.holding());
+    const absl::StatusOr<Claim> claim =
+        transaction.Resolve(after->For(key.tenant, placement.until));
+    if (!claim.ok() || !ledger_.fleet().CanRestore(claim->demand, placement.holding()))
+      return false;
+    transaction.Allocate(*claim, placement.holding());
     transaction.Commit();
     return true;
   });
-  if (is_booked) SetPlacement(key, placement);
+  if (is_booked) SetPlacement(key, placement, needs);
   return is_booked;
 }
 
@@ -88,7 +94,7 @@ void ClusterState::InsertVm(const VmKey& key, const NewVm& vm, const VmPlacement
                          .labels = texts_.Hold(vm.labels)};
   AddVmRow(vms_.Insert(key.name, placement, texts), digests_.vms);
   next_vm_id_ = VmId{static_cast<uint64_t>(placement.id) + 1};
-  TellOfVm(StateChange::Kind::kVm, key, placement);
+  TellOfVm(StateChange::Kind::kVm, key, placement, StateChange::kAdded);
 }
 
 void ClusterState::RemoveVm(const VmKey& key, const KnownVm& vm) {
@@ -122,16 +128,21 @@ Ledger::Changed ClusterState::ResizeVm(const VmKey& key, const Claim& from, cons
   return changed;
 }
 
-void ClusterState::SetPlacement(const VmKey& key, const VmPlacement& placement) {
+void ClusterState::SetPlacement(const VmKey& key, const VmPlacement& placement,
+                                std::optional<absl::string_view> needs) {
   const uint32_t slot = SlotOf(key);
   RemoveVmRow(slot);
   VmTexts texts = vms_.at(slot).texts;
   texts_.Read(texts.needs, text_);
+  const Resources before = vms_.at(slot).placement.resources;
+  const StateChange::Details details =
+      needs ? DiffNeeds(StoredNeeds(before, text_), StoredNeeds(placement.resources, *needs))
+            : StateChange::kResources;
   if (!text_.empty()) SetEncodedResources(placement.resources, text_);
-  texts_.Release(std::exchange(texts.needs, texts_.Hold(text_)));
+  texts_.Release(std::exchange(texts.needs, texts_.Hold(needs.value_or(text_))));
   vms_.Change(slot, placement, texts);
   AddVmRow(slot, digests_.vms);
-  TellOfVm(StateChange::Kind::kVm, key, placement);
+  TellOfVm(StateChange::Kind::kVm, key, placement, details);
 }
 
 void ClusterState::RelabelVm(const VmKey& key, absl::string_view labels) {
@@ -139,10 +150,12 @@ void ClusterState::RelabelVm(const VmKey& key, absl::string_view labels) {
   CHECK(slot != VmTable::kNoSlot) << "VM " << key.name;
   RemoveVmRow(slot);
   VmTexts texts = vms_.at(slot).texts;
-  texts_.Release(std::exchange(texts.labels, texts_.Hold(labels)));
+  const TextNumber before = std::exchange(texts.labels, texts_.Hold(labels));
+  texts_.Release(before);
   vms_.Change(slot, vms_.at(slot).placement, texts);
   AddVmRow(slot, digests_.vms);
-  TellOfVm(StateChange::Kind::kVm, key, vms_.at(slot).placement);
+  TellOfVm(StateChange::Kind::kVm, key, vms_.at(slot).placement,
+           before == texts.labels ? 0 : StateChange::kLabels);
 }
 
 void ClusterState::CreateVm(const VmKey& key, const VmPlacement& placement) {

@@ -4,9 +4,22 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "scheduler/model/group_name.h"
+#include "scheduler/model/names.h"
 #include "scheduler/replicated/format/spec_codec.h"
 
 namespace blixard::scheduler {
+
+bool IsValidKey(const DefinitionKey& key) {
+  if (key.kind == DefinitionKind::kGroup) return ValidateGroupName(key.name).ok();
+  return key.kind == DefinitionKind::kQuota && IsValidName(key.name);
+}
+
+std::vector<GroupRule> RulesOf(const GroupTable& groups, GroupTable::GroupId group) {
+  std::vector<GroupRule> rules(groups.rule_count(group));
+  for (size_t i = 0; i < rules.size(); ++i) rules[i] = groups.rule(group, i).rule;
+  return rules;
+}
 
 absl::Status SetEncodedGroup(Ledger& ledger, absl::string_view name, absl::string_view rules) {
   if (rules.empty()) return ledger.RemoveGroup(name);

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -22,6 +23,10 @@ struct DefinitionKey {
   friend auto operator<=>(const DefinitionKey&, const DefinitionKey&) = default;
 };
 using Definitions = std::map<DefinitionKey, std::string>;
+
+bool IsValidKey(const DefinitionKey& key);
+
+std::vector<GroupRule> RulesOf(const GroupTable& groups, GroupTable::GroupId group);
 
 // Each decodes a definition and applies it to the ledger. An empty one removes the group or quota.
 absl::Status SetEncodedGroup(Ledger& ledger, absl::string_view name, absl::string_view rules);

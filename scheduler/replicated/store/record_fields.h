@@ -36,6 +36,10 @@ inline void SetText(absl::string_view text, std::string* field) {
   field->assign(text.data(), text.size());
 }
 
+inline absl::string_view TextOf(const stored::Decision& decision, uint32_t number) {
+  return number == 0 ? absl::string_view() : decision.texts(static_cast<int>(number - 1));
+}
+
 inline VmPlacement PlacementOf(const stored::Vm& vm) {
   return {.id = VmId{vm.id()},
           .node = NodeId{vm.node()},

@@ -20,16 +20,15 @@ Resources ResourcesOf(absl::string_view encoded) {
   return GetResources(in);
 }
 
-uint32_t LifetimeOf(absl::string_view encoded) {
-  return memory::ByteReader(encoded.substr(encoded.size() - kLifetimeBytes)).Get<uint32_t>();
-}
-
 uint64_t EstimateBytes(absl::string_view key, const VmNeeds& needs) {
   const VmSpec& vm = needs.vm;
   size_t strings = needs.groups.size() + vm.devices.models.size() + 2 * vm.others.size() +
                    3 * vm.tolerations.size();
   for (const LabelExpression& each : vm.required) strings += 2 + each.values.size();
   for (const Preference& each : vm.preferred) strings += 3 + each.expression.values.size();
+  for (const auto& alternative : vm.alternatives) {
+    for (const LabelExpression& each : alternative) strings += 3 + each.values.size();
+  }
   return 2 * (sizeof(VmNeeds) + key.size() + strings * sizeof(std::string));
 }
 
@@ -71,6 +70,11 @@ std::optional<DecodedVm> SpecCache::Decode(const Resources& resources, absl::str
   SharedNeeds needs = Find(encoded);
   if (needs == nullptr) return std::nullopt;
   return DecodedVm(ResourcesOf(encoded), std::move(needs), LifetimeOf(encoded));
+}
+
+uint32_t LifetimeOf(absl::string_view encoded) {
+  if (encoded.empty()) return 0;
+  return memory::ByteReader(encoded.substr(encoded.size() - kLifetimeBytes)).Get<uint32_t>();
 }
 
 void SetEncodedResources(const Resources& resources, std::string& encoded) {

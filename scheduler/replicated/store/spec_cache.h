@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "memory_optimization/arc_cache.h"
@@ -26,6 +27,7 @@ class DecodedVm {
   DecodedVm(const Resources& resources, SharedNeeds needs, uint32_t lifetime_s = 0);
 
   const VmConfig& config() const { return *config_; }
+  std::vector<std::string>& mutable_groups() { return config_->groups; }  // not those of needs()
   const SharedNeeds& needs() const { return needs_; }
 
   // Points into this object.
@@ -56,6 +58,9 @@ class SpecCache {
  private:
   memory::ArcCache<std::string, VmNeeds> cache_;
 };
+
+// The lifetime in a result of EncodeNeeds.
+uint32_t LifetimeOf(absl::string_view encoded);
 
 // Replaces the resources in the non-empty result of EncodeNeeds.
 void SetEncodedResources(const Resources& resources, std::string& encoded);

@@ -51,15 +51,14 @@ absl::Status StateBuilder::Begin(const Header& header) {
   }
   if (!status.ok()) return status;
   cluster_ = std::make_unique<ClusterState>(options_.limits, options_.cache_bytes);
-  if (header.level >= 1) cluster_->Raise();
-  if (header.level >= 2) cluster_->RaiseToLevel2();
+  if (header.level >= 1) cluster_->RaiseTo(header.level);
   cluster_->RestoreCounters(header.counters);
   return absl::OkStatus();
 }
 
 absl::Status StateBuilder::AddDefinition(DefinitionKey key, absl::string_view value) {
   const uint64_t kind = static_cast<uint8_t>(key.kind);
-  if (kind < 1 || kind > 2 || key <= last_definition_ || !IsValidName(key.name)) {
+  if (!IsValidKey(key) || key <= last_definition_) {
     return BadSnapshotField("definition", "known kinds in the order of their names", kind);
   }
   last_definition_ = std::move(key);

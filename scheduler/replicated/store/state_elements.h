@@ -124,8 +124,9 @@ class TimeElement : public Element {
 
 class GenerationElement : public Element {
  public:
-  explicit GenerationElement(uint64_t generation) : Element(ElementKind::kGeneration) {
+  GenerationElement(uint64_t generation, uint32_t level) : Element(ElementKind::kGeneration) {
     writer().Put(generation);
+    if (level >= 3) writer().Put(level);
   }
 };
 

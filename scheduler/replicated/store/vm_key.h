@@ -2,6 +2,8 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_STORE_VM_KEY_H_
 #define BLIXARD_SCHEDULER_REPLICATED_STORE_VM_KEY_H_
 
+#include <cstdint>
+
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/store/spec_cache.h"
 #include "scheduler/replicated/store/vm_table.h"
@@ -21,6 +23,7 @@ struct VmKey {
 struct KnownVm : VmPlacement {
   TextNumber needs_text = 0;  // of ClusterState
   SharedNeeds needs{};        // of PlannedState
+  uint32_t lifetime_s = 0;    // of PlannedState
 };
 
 }  // namespace blixard::scheduler

@@ -1,0 +1,81 @@
+#include "scheduler/replicated/commands/required_level.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "absl/strings/string_view.h"
+#include "scheduler/model/names.h"
+#include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/format/spec_archive.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/format/updates.h"
+
+namespace blixard::scheduler {
+namespace {
+
+// Before level 3, extended resources were named like nodes.
+bool HasPlainNames(const auto& resources) {
+  return std::ranges::all_of(resources, [](const auto& each) { return IsValidName(each.name); });
+}
+
+uint32_t LevelOfTraits(absl::string_view traits) {
+  NodeSpec node;
+  spec_archive::Reader reader(traits);
+  reader(node);
+  const bool is_new = spec_archive::HasLevel3Traits(node) || node.labels.size() > kMaxLabels ||
+                      !HasPlainNames(node.others);
+  return is_new ? 3 : 1;
+}
+
+uint32_t LevelOfVm(const NewVm& vm, SpecCache& specs) {
+  if (vm.cells != 0 || vm.devices != 0) return 3;
+  const SharedNeeds needs = specs.Find(vm.needs);
+  if (needs == nullptr) return 1;
+  const auto has_effect = [](const Toleration& each) { return each.effect.has_value(); };
+  const bool is_new = std::ranges::any_of(needs->vm.tolerations, has_effect) ||
+                      !needs->vm.alternatives.empty() || !HasPlainNames(needs->vm.others) ||
+                      !std::ranges::all_of(needs->groups, IsValidName);
+  return is_new ? 3 : 1;
+}
+
+uint32_t LevelOfBatch(absl::string_view body, SpecCache& specs, VmBatchReader& batch) {
+  uint32_t level = 1;
+  if (!batch.Open(body)) return level;
+  for (size_t i = 0; i < batch.size(); ++i) {
+    const std::optional<NewVm> vm = batch.Next();
+    if (!vm) break;
+    level = std::max(level, LevelOfVm(*vm, specs));
+  }
+  return level;
+}
+
+}  // namespace
+
+uint32_t RequiredLevel(const Request& request, SpecCache& specs, VmBatchReader& batch) {
+  switch (request.op) {
+    case RequestOp::kAddNode:
+      return LevelOfTraits(request.body);
+    case RequestOp::kUpdateNode:
+      return LevelOfTraits(
+          DecodeNodeUpdate(request.body).value_or(NodeUpdate{}).traits.value_or(""));
+    case RequestOp::kPlaceVms:
+      return LevelOfBatch(request.body, specs, batch);
+    case RequestOp::kSetQuota:
+      return HasPlainNames(DecodeQuota(request.body).value_or(TenantQuota{}).others) ? 1 : 3;
+    default:
+      break;
+  }
+  if (request.op < RequestOp::kSetQuota) return HasBody(request.op) ? 1 : 0;
+  const commands::Row* command = commands::Find(request.op, kNewestLevel);
+  return command == nullptr ? kNewestLevel + 1 : command->level;
+}
+
+uint32_t RequiredLevel(const Request& request) {
+  SpecCache specs(0);
+  VmBatchReader batch;
+  return RequiredLevel(request, specs, batch);
+}
+
+}  // namespace blixard::scheduler

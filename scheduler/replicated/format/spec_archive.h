@@ -1,0 +1,241 @@
+// The binary encoding of specs and patches. Writer and Reader both walk Fields(archive, value), so
+// each layout is stated once. Numbers are little-endian; strings and lists have a one-byte length.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_FORMAT_SPEC_ARCHIVE_H_
+#define BLIXARD_SCHEDULER_REPLICATED_FORMAT_SPEC_ARCHIVE_H_
+
+#include <array>
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <type_traits>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "memory_optimization/byte_reader.h"
+#include "memory_optimization/byte_writer.h"
+#include "scheduler/model/labels.h"
+#include "scheduler/model/node_spec.h"
+#include "scheduler/model/vm_spec.h"
+#include "scheduler/state/groups.h"
+#include "scheduler/state/tenants.h"
+
+namespace blixard::scheduler::spec_archive {
+
+void Each(auto& archive, auto&... fields) { (archive(fields), ...); }
+
+class Writer {
+ public:
+  template <class T>
+  using Of = const T&;
+
+  explicit Writer(std::string& out) : out_(out) {}
+
+  template <class T>
+  void operator()(const T& value) {
+    if constexpr (std::is_enum_v<T> || std::same_as<T, bool>) {
+      memory::AppendLittleEndian(static_cast<uint8_t>(value), out_);
+    } else if constexpr (std::is_arithmetic_v<T>) {
+      memory::AppendLittleEndian(value, out_);
+    } else {
+      Fields(*this, value);
+    }
+  }
+  void operator()(const std::string& text) {
+    PutLength(text.size());
+    out_.append(text);
+  }
+  template <class Item>
+  void operator()(const std::vector<Item>& items) {
+    PutLength(items.size());
+    for (const Item& item : items) (*this)(item);
+  }
+  template <class Item, size_t kSize>
+  void operator()(const std::array<Item, kSize>& items) {
+    for (const Item& item : items) (*this)(item);
+  }
+  template <class Item>
+  void operator()(const std::optional<Item>& item) {
+    (*this)(item.has_value());
+    if (item) (*this)(*item);
+  }
+
+  // Fields of a later feature level, followed by a fixed number of bytes. They are omitted unless
+  // `is_used()`, so older values keep their encoding.
+  void Extension(const auto& is_used, size_t /*trailing_bytes*/, const auto&... fields) {
+    if (is_used()) Each(*this, fields...);
+  }
+
+  bool ok() const { return ok_; }  // false if a length did not fit
+
+ private:
+  void PutLength(size_t length) {
+    ok_ = ok_ && length <= UINT8_MAX;
+    (*this)(static_cast<uint8_t>(length));
+  }
+
+  std::string& out_;
+  bool ok_ = true;
+};
+
+class Reader {
+ public:
+  template <class T>
+  using Of = T&;
+
+  explicit Reader(absl::string_view bytes) : in_(bytes) {}
+
+  template <class T>
+  void operator()(T& value) {
+    if constexpr (std::is_enum_v<T>) {
+      value = static_cast<T>(in_.Get<uint8_t>());
+    } else if constexpr (std::is_arithmetic_v<T>) {
+      value = in_.Get<T>();
+    } else {
+      Fields(*this, value);
+    }
+  }
+  void operator()(bool& flag) { flag = GetFlag(); }
+  void operator()(std::string& text) { text = std::string(in_.GetText()); }
+  template <class Item>
+  void operator()(std::vector<Item>& items) {
+    for (size_t left = in_.Get<uint8_t>(); left > 0 && in_.ok(); --left) {
+      (*this)(items.emplace_back());
+    }
+  }
+  template <class Item, size_t kSize>
+  void operator()(std::array<Item, kSize>& items) {
+    for (Item& item : items) (*this)(item);
+  }
+  template <class Item>
+  void operator()(std::optional<Item>& item) {
+    if (GetFlag()) (*this)(item.emplace());
+  }
+
+  void Extension(const auto& is_used, size_t trailing_bytes, auto&... fields) {
+    if (in_.remaining() <= trailing_bytes) return;
+    Each(*this, fields...);
+    is_bad_ = is_bad_ || !is_used();
+  }
+
+  bool IsDone() const { return in_.ok() && in_.remaining() == 0 && !is_bad_; }
+
+ private:
+  bool GetFlag() {
+    const uint8_t byte = in_.Get<uint8_t>();
+    is_bad_ = is_bad_ || byte > 1;
+    return byte != 0;
+  }
+
+  memory::ByteReader in_;
+  bool is_bad_ = false;
+};
+
+inline bool HasLevel3Traits(const NodeSpec& node) {
+  return node.reserved != Resources{} || node.failed_devices != 0 || node.disk_unknown ||
+         !node.tenants.empty();
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<DeviceWish> wish) {
+  Each(archive, wish.count, wish.share, wish.models);
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<Resources> resources) {
+  archive(resources.vcpu_milli);
+  archive(resources.memory_mib);
+  archive(resources.disk_gib);
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<Label> label) {
+  archive(label.key);
+  archive(label.value);
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<Taint> taint) {
+  archive(taint.key);
+  archive(taint.value);
+  archive(taint.effect);
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<NamedAmount> other) {
+  archive(other.name);
+  archive(other.amount);
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<NamedTotal> total) {
+  archive(total.name);
+  archive(total.amount);
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<CellSpec> cell) {
+  archive(cell.vcpu_milli);
+  archive(cell.memory_mib);
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<DeviceSpec> device) {
+  archive(device.model);
+  archive(device.count);
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<LabelExpression> expression) {
+  archive(expression.key);
+  archive(expression.op);
+  archive(expression.values);
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<Preference> preference) {
+  Fields(archive, preference.expression);
+  archive(preference.weight);
+}
+
+// From level 3 on, the effect shares the byte of any_value.
+inline void Fields(Writer& archive, const Toleration& toleration) {
+  const int effect = toleration.effect ? static_cast<int>(*toleration.effect) : 0;
+  const auto flags = static_cast<uint8_t>(effect << 1 | toleration.any_value);
+  Each(archive, toleration.key, flags, toleration.value);
+}
+
+inline void Fields(Reader& archive, Toleration& toleration) {
+  uint8_t flags = 0;
+  Each(archive, toleration.key, flags, toleration.value);
+  toleration.any_value = (flags & 1) != 0;
+  if (flags > 1) toleration.effect = static_cast<TaintEffect>(flags >> 1);
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<GroupRule> rule) {
+  archive(rule.kind);
+  archive(rule.key);
+  archive(rule.max_skew);
+  archive(rule.required);
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<NodeSpec> node) {
+  archive(node.overcommit.vcpu);
+  archive(node.overcommit.memory);
+  archive(node.overcommit.disk);
+  archive(node.others);
+  archive(node.cells);
+  archive(node.devices);
+  archive(node.labels);
+  archive(node.taints);
+  archive(node.cordoned);
+  archive.Extension([&] { return HasLevel3Traits(node); }, 0, node.reserved, node.failed_devices,
+                    node.disk_unknown, node.tenants);
+}
+
+}  // namespace blixard::scheduler::spec_archive
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_FORMAT_SPEC_ARCHIVE_H_
