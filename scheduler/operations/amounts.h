@@ -7,6 +7,7 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <tuple>
 
 #include "scheduler/model/demand.h"
 #include "scheduler/state/fleet.h"
@@ -18,9 +19,11 @@ struct Amounts {
   static constexpr size_t kSize = 4;
   std::array<int32_t, kSize> of{};
 
+  // An overfull disk does not reject a VM that needs none.
   bool Covers(const Amounts& wanted) const {
     bool covers = true;
-    for (size_t i = 0; i < kSize; ++i) covers &= of[i] >= wanted.of[i];
+    for (size_t i = 0; i < kSize; ++i)
+      covers &= of[i] >= (wanted.of[i] == 0 ? INT32_MIN : wanted.of[i]);
     return covers;
   }
 
@@ -33,6 +36,10 @@ struct Amounts {
     for (size_t i = 0; i < kSize; ++i) left.of[i] -= right.of[i];
     return left;
   }
+  friend Amounts Max(Amounts left, const Amounts& right) {
+    for (size_t i = 0; i < kSize; ++i) left.of[i] = std::max(left.of[i], right.of[i]);
+    return left;
+  }
   friend auto operator<=>(const Amounts&, const Amounts&) = default;
 };
 
@@ -40,6 +47,11 @@ inline Amounts AmountsOf(const Demand& demand) {
   return {{static_cast<int32_t>(demand.resources.vcpu_milli),
            static_cast<int32_t>(demand.resources.memory_mib),
            static_cast<int32_t>(demand.resources.disk_gib), demand.devices * demand.device_share}};
+}
+
+// Orders VMs by how hard they are to place.
+inline auto SizeRank(const Amounts& size) {
+  return std::tuple(size.of[3], int64_t{size.of[0]} * size.of[1], size);
 }
 
 inline Amounts FreeAmounts(const Fleet& fleet, size_t row) {

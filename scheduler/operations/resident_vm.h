@@ -2,8 +2,10 @@
 #ifndef BLIXARD_SCHEDULER_OPERATIONS_RESIDENT_VM_H_
 #define BLIXARD_SCHEDULER_OPERATIONS_RESIDENT_VM_H_
 
+#include <cstddef>
 #include <cstdint>
 
+#include "absl/types/span.h"
 #include "scheduler/model/demand.h"
 #include "scheduler/model/types.h"
 #include "scheduler/state/ledger.h"
@@ -30,6 +32,13 @@ struct Move {
 
   friend bool operator==(const Move&, const Move&) = default;
 };
+
+// The moves of the first step of `plan`.
+inline absl::Span<const Move> FirstStep(absl::Span<const Move> plan) {
+  size_t size = 1;
+  while (size < plan.size() && plan[size].with_previous) ++size;
+  return plan.subspan(0, size);
+}
 
 // A VM that has nowhere to go.
 struct BlockedVm {

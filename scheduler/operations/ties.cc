@@ -13,13 +13,22 @@ GroupIds FindTyingGroups(const GroupTable& groups, const Claim& claim) {
   GroupIds tying;
   for (const GroupTable::GroupId group : GroupsOf(claim)) {
     for (size_t i = 0; i < groups.rule_count(group); ++i) {
-      const GroupRule& rule = groups.rule(group, i).rule;
-      if (!rule.required || rule.kind != GroupRuleKind::kTogether) continue;
+      if (!IsTying(groups.rule(group, i).rule)) continue;
       tying.push_back(group);
       break;
     }
   }
   return tying;
+}
+
+bool ShareAffinityDomains(const GroupTable& groups, const Claim& claim, size_t row, size_t other) {
+  for (const GroupTable::GroupId group : GroupsOf(claim)) {
+    for (size_t i = 0; i < groups.rule_count(group); ++i) {
+      const GroupTable::RuleView view = groups.rule(group, i);
+      if (IsTying(view.rule) && view.DomainOf(row) != view.DomainOf(other)) return false;
+    }
+  }
+  return true;
 }
 
 // Union-find with path halving.

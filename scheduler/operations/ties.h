@@ -3,6 +3,7 @@
 #ifndef BLIXARD_SCHEDULER_OPERATIONS_TIES_H_
 #define BLIXARD_SCHEDULER_OPERATIONS_TIES_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -19,9 +20,20 @@ inline absl::Span<const GroupTable::GroupId> GroupsOf(const Claim& claim) {
   return {claim.groups.data(), claim.group_count};
 }
 
+inline bool IsInAny(const Claim& claim, absl::Span<const GroupTable::GroupId> groups) {
+  return std::ranges::find_first_of(groups, GroupsOf(claim)) != groups.end();
+}
+
+inline bool IsTying(const GroupRule& rule) {
+  return rule.required && rule.kind == GroupRuleKind::kTogether;
+}
+
 // The claim's groups that have a required affinity rule.
 using GroupIds = absl::InlinedVector<GroupTable::GroupId, kMaxGroupsOfAVm + 1>;
 GroupIds FindTyingGroups(const GroupTable& groups, const Claim& claim);
+
+// Whether no required affinity rule of the claim tells the two rows apart.
+bool ShareAffinityDomains(const GroupTable& groups, const Claim& claim, size_t row, size_t other);
 
 // The transitive closures of a list of VMs. VMs are identified by their position in the list.
 class Ties {

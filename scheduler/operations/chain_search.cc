@@ -1,0 +1,168 @@
+#include "scheduler/operations/chain_search.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <tuple>
+
+#include "absl/container/inlined_vector.h"
+#include "absl/types/span.h"
+
+namespace blixard::scheduler {
+namespace {
+
+constexpr size_t kMaxChainMoves = 8;
+constexpr size_t kMaxChainsTried = 3;
+constexpr uint32_t kImpossible = UINT32_MAX;
+
+}  // namespace
+
+ChainSearch::ChainSearch(Draft& draft, const TargetWeights& weights)
+    : draft_(draft),
+      targets_(draft, weights),
+      cost_(draft.shape_count(), 1),
+      last_target_(draft.shape_count(), kNoRow) {}
+
+size_t ChainSearch::Estimate(const Draft::Guest& guest) const {
+  const size_t cost = cost_[guest.shape];
+  return cost == 1 || draft_.ties().closure(guest.vm).size() > 1 ? 1 : cost;
+}
+
+bool ChainSearch::MoveAll(const VmList& vms, size_t max_moves) {
+  const size_t start = draft_.moves().size();
+  const size_t source = draft_.source(vms.front());
+  const auto can_move = [&](uint32_t vm) { return draft_.CanMove(vm); };
+  draft_.Close(source);
+  for (const uint32_t vm : vms) {
+    if (!can_move(vm)) continue;  // it has left with a tied VM
+    const size_t left = max_moves - (draft_.moves().size() - start);
+    size_t for_others = 0;
+    for (const uint32_t other : vms) {
+      if (other != vm && can_move(other)) for_others += Estimate(draft_.guest(other));
+    }
+    draft_.Charge(vms.size());
+    if (for_others >= left) break;
+    if (MoveOne(vm, left - for_others) || targets_.MoveWithTies(vm, left)) continue;
+    if (draft_.moves().size() > start) {
+      // Learns whether the VM also fails without the earlier moves, which spares later attempts.
+      Undo(start);
+      if (MoveOne(vm, left - for_others)) Undo(start);
+    }
+    break;
+  }
+  draft_.Reopen(source);
+  if (std::ranges::none_of(vms, can_move)) return true;
+  Undo(start);
+  return false;
+}
+
+bool ChainSearch::MoveOne(uint32_t vm, size_t max_moves) {
+  const uint32_t shape = draft_.guest(vm).shape;
+  if (cost_[shape] > std::min(max_moves, kMaxChainMoves)) return false;
+  if (const size_t row = targets_.FindTarget(vm); row != kNoRow) {
+    draft_.Append({.vm = vm, .to = draft_.PickHolding(vm, row)});
+    return true;
+  }
+  Learn(shape, 2);
+  if (max_moves > 1 && MoveByChain(vm, std::min(max_moves, kMaxChainMoves))) return true;
+  Learn(shape, max_moves >= kMaxChainMoves ? kImpossible : max_moves + 1);
+  return false;
+}
+
+bool ChainSearch::MoveByChain(uint32_t vm, size_t max_moves) {
+  const size_t start = draft_.moves().size();
+  absl::InlinedVector<size_t, kMaxChainsTried> tried_rows;
+  while (tried_rows.size() < kMaxChainsTried) {
+    const Chain chain = FindChain(vm, max_moves - 1, tried_rows);
+    if (chain.row == kNoRow) break;
+    if (MoveAll(chain.ejection.vms, max_moves - 1) && draft_.CanMove(vm) &&
+        draft_.Accepts(vm, chain.row)) {
+      draft_.Append({.vm = vm, .to = draft_.PickHolding(vm, chain.row)});
+      return true;
+    }
+    Undo(start);
+    tried_rows.push_back(chain.row);
+  }
+  return false;
+}
+
+// The target with the cheapest ejection, and among those the best score.
+ChainSearch::Chain ChainSearch::FindChain(uint32_t vm, size_t max_cost,
+                                          absl::Span<const size_t> tried_rows) {
+  const Draft::Guest& arriving = draft_.guest(vm);
+  const Claim& claim = draft_.vms()[vm].claim;
+  // A VM that is at least as large is no easier to place, unless constraints are the obstacle.
+  const bool is_constrained = claim.group_count > 0 || claim.demand.has_selector;
+  const auto cost_of = [&](const Draft::Guest& guest) {
+    const bool is_futile =
+        is_constrained ? guest.shape == arriving.shape : guest.size.Covers(arriving.size);
+    return is_futile ? kImpossible : cost_[guest.shape];
+  };
+  Chain best = {.ejection = {.cost = max_cost}, .score = std::numeric_limits<float>::infinity()};
+  size_t rejected_row = kNoRow;
+  const auto visit = [&](size_t row, const Ejection& ejection) {
+    const Draft::Node& node = draft_.nodes()[row];
+    const float score =
+        targets_.Score(node, ejection.usable - arriving.size) +
+        targets_.weights().displaced * 2 * node.LoadOf(ejection.usable - node.usable);
+    if (row == rejected_row ||
+        std::tie(ejection.cost, score) >= std::tie(best.ejection.cost, best.score))
+      return true;
+    if (claim.demand.needs_parts() &&
+        !draft_.PartsHold(row, draft_.PartsWithout(row, ejection.vms), claim.demand))
+      return false;
+    if (std::ranges::count(tried_rows, row) > 0 || !draft_.RulesAccept(vm, row)) {
+      rejected_row = row;
+    } else if (ConfirmEstimates(ejection, row)) {
+      best = {.row = row, .ejection = ejection, .score = score};
+    }
+    return true;
+  };
+  EjectionSearch search(draft_, arriving.size, cost_of, visit);
+  targets_.Scan([&](size_t row) { search.Run(row, best.ejection.cost); },
+                [&] { return best.row != kNoRow; });
+  return best;
+}
+
+// Checks that each VM estimated at one move has a target, and corrects the estimate if not.
+bool ChainSearch::ConfirmEstimates(const Ejection& ejection, size_t row) {
+  size_t cost = 0;
+  for (const uint32_t vm : ejection.vms) {
+    const Draft::Guest& guest = draft_.guest(vm);
+    size_t& target = last_target_[guest.shape];
+    const bool is_known = target != kNoRow && draft_.nodes()[target].closures == 0 &&
+                          draft_.nodes()[target].usable.Covers(guest.size);
+    if (cost_[guest.shape] == 1 && (!is_known || target == row)) {
+      const size_t other = targets_.FindTarget(vm);
+      if (other == kNoRow && is_known) return false;  // only VMs on other nodes have a target
+      if (other == kNoRow) Learn(guest.shape, 2);
+      target = other;
+    }
+    cost += cost_[guest.shape];
+  }
+  return cost == ejection.cost;
+}
+
+void ChainSearch::Learn(uint32_t shape, size_t cost) {
+  if (cost <= cost_[shape]) return;
+  revisions_.push_back(
+      {.moves = draft_.moves().size(), .shape = shape, .previous_cost = cost_[shape]});
+  cost_[shape] = static_cast<uint32_t>(cost);
+}
+
+void ChainSearch::Undo(size_t moves) {
+  draft_.Truncate(moves);
+  while (!revisions_.empty() && revisions_.back().moves > moves) DropRevision();
+}
+
+void ChainSearch::ForgetEstimates() {
+  while (!revisions_.empty()) DropRevision();
+}
+
+void ChainSearch::DropRevision() {
+  cost_[revisions_.back().shape] = revisions_.back().previous_cost;
+  revisions_.pop_back();
+}
+
+}  // namespace blixard::scheduler

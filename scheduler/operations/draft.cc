@@ -1,0 +1,252 @@
+#include "scheduler/operations/draft.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "glog/logging.h"
+#include "scheduler/model/labels.h"
+#include "scheduler/operations/trial.h"
+#include "scheduler/search/query.h"
+#include "scheduler/state/profiles.h"
+#include "scheduler/state/spec_table.h"
+
+namespace blixard::scheduler {
+namespace {
+
+constexpr uint64_t kCheckWork = 40;
+constexpr uint64_t kBookingWork = 80;
+constexpr uint64_t kPartsWork = 20;
+constexpr uint64_t kWorkPerPoll = 100'000;
+constexpr uint64_t kIndexSyncWork = 300;
+
+// How much a further member on the row would go against a preferred rule.
+uint32_t CountConflicts(const Fleet& fleet, const GroupTable::RuleView& view, size_t row) {
+  if (view.DomainOf(row) == NodePartition::kNoDomain) return 1;
+  const uint32_t here = view.counts.at(view.DomainOf(row));
+  if (view.rule.kind == GroupRuleKind::kTogether)
+    return view.counts.NextCountBelow(UINT32_MAX) - here;
+  if (view.rule.kind == GroupRuleKind::kApart) return here;
+  const uint32_t skew =
+      here + 1 - view.counts.Minimum(view.topology ? view.topology->domain_count() : fleet.size());
+  return skew - std::min(skew, view.rule.max_skew);
+}
+
+}  // namespace
+
+Draft::Draft(const Engine& engine, absl::Span<const ResidentVm> vms,
+             absl::FunctionRef<bool()> is_cancelled)
+    : ledger_(engine.ledger),
+      engine_(ledger_, {}),
+      vms_(vms),
+      is_cancelled_(is_cancelled),
+      ties_(ledger_.groups(), vms),
+      nodes_(fleet().rows()),
+      has_moved_(vms.size()) {
+  engine_.custom_scores = engine.custom_scores;
+  for (uint32_t row = 0; row < nodes_.size(); ++row) {
+    std::ranges::copy(fleet().room(row).per_unit, nodes_[row].per_unit.begin());
+    const uint32_t gpus = fleet().parts(row).device_count * kWholeDevice;
+    if (gpus > 0) nodes_[row].per_unit.back() = 1 / static_cast<float>(gpus);
+    Refresh(row);
+    if (fleet().room(row).is_node() && !fleet().room(row).cordoned) {
+      schedulable_rows_.push_back(row);
+    } else {
+      Close(row);
+    }
+  }
+  ClassifyVms();
+}
+
+void Draft::ClassifyVms() {
+  SpecTable specs;
+  std::map<std::tuple<ShapeId, TenantTable::TenantId, uint32_t, uint32_t>, uint32_t> shapes;
+  for (uint32_t vm = 0; vm < vms_.size(); ++vm) {
+    const Claim& claim = vms_[vm].claim;
+    const absl::StatusOr<ShapeId> spec = specs.Acquire(*claim.vm);
+    // Where a group member may go depends on where it is.
+    const bool is_unique = !spec.ok() || claim.group_count > 0;
+    const std::tuple key(spec.value_or(ShapeId{}), claim.tenant, Penalty(claim, source(vm)),
+                         is_unique ? vm : kNoIndex);
+    const uint32_t shape = shapes.try_emplace(key, shapes.size()).first->second;
+    guests_.push_back({.size = AmountsOf(claim.demand), .vm = vm, .shape = shape});
+    if (CanMove(vm)) AddGuest(vm);
+  }
+  shape_count_ = shapes.size();
+}
+
+void Draft::AddGuest(uint32_t vm) {
+  const auto rank = [](const Guest& guest) {
+    return std::tuple(SizeRank(guest.size), guest.shape, guest.vm);
+  };
+  std::vector<Guest>& guests = nodes_[source(vm)].guests;
+  guests.insert(std::ranges::lower_bound(guests, rank(guests_[vm]), std::greater(), rank),
+                guests_[vm]);
+}
+
+// The soft constraints that the user asked for, without the scheduler's own packing preferences.
+uint32_t Draft::Penalty(const Claim& claim, size_t row) const {
+  const Profile& profile = fleet().profile(row);
+  uint32_t missed = 100 * internal::CountUntolerated(profile, claim.vm->tolerations,
+                                                     TaintEffect::kPreferNoSchedule);
+  for (const Preference& preference : claim.vm->preferred) {
+    if (!Matches(profile.labels, preference.expression)) missed += preference.weight;
+  }
+  ledger_.ForEachRule(claim, [&](const GroupTable::RuleView& view) {
+    if (!view.rule.required) missed += 100 * CountConflicts(fleet(), view, row);
+  });
+  return missed;
+}
+
+bool Draft::RulesAccept(uint32_t vm, size_t row) {
+  Claim weightless = vms_[vm].claim;
+  weightless.demand = {};
+  return AcceptsClaim(vm, weightless, row);
+}
+
+bool Draft::AcceptsClaim(uint32_t vm, const Claim& claim, size_t row) {
+  if (claim.group_count == 0) return AcceptsReleased(vm, claim, row);
+  // Affinity rejects nearly every node, which is worth knowing before the costly trial.
+  bool leaves_group = false;
+  ledger_.ForEachRule(claim, [&](const GroupTable::RuleView& view) {
+    leaves_group |= IsTying(view.rule) && view.counts.at(view.DomainOf(row)) == 0 &&
+                    view.counts.at(view.DomainOf(source(vm))) > 1;
+  });
+  Charge(leaves_group ? kPartsWork : kIndexSyncWork);
+  if (leaves_group) return false;
+  {
+    Transaction trial(engine_.journal);
+    trial.Release(vms_[vm].claim, vms_[vm].holding);
+    if (!AcceptsReleased(vm, claim, row)) return false;
+  }
+  const RuleExcess before = Excess(vm);
+  Transaction trial(engine_.journal);
+  trial.Release(vms_[vm].claim, vms_[vm].holding);
+  trial.Allocate(claim, claim.demand.needs_parts() ? PickHolding(vm, row)
+                                                   : Holding{.node = Fleet::IdOfRow(row)});
+  return AcceptsExcess(vm, before);
+}
+
+bool Draft::AcceptsReleased(uint32_t vm, const Claim& claim, size_t row) {
+  Charge(kCheckWork);
+  const NodeId node = Fleet::IdOfRow(row);
+  if (row == source(vm) || (vm != repairing_ && node == vms_[vm].previous_node)) return false;
+  if (claim.demand.needs_parts() && !PartsHold(row, fleet().parts(row), claim.demand)) return false;
+  if (CheckNode(engine_, claim, node, CheckFor::kPlacement) != Misfit::kNone) return false;
+  return repairing_ != kNoIndex || Penalty(claim, row) <= Penalty(claim, source(vm));
+}
+
+RuleExcess Draft::Excess(uint32_t vm) {
+  ledger_.ForEachRule(vms_[vm].claim, [&](const GroupTable::RuleView& view) {
+    if (view.rule.required) Charge(kBookingWork + 8 * view.counts.occupied().size());
+  });
+  RuleExcess excess = MeasureExcess(ledger_, vms_[vm]);
+  for (const uint32_t members : excess) Charge(kBookingWork * members);
+  return excess;
+}
+
+bool Draft::AcceptsExcess(uint32_t vm, const RuleExcess& before) {
+  const RuleExcess after = Excess(vm);
+  return std::ranges::equal(after, before, std::less_equal()) &&
+         (vm != repairing_ || after != before);
+}
+
+void Draft::Refresh(size_t row) {
+  Node& node = nodes_[row];
+  node.usable = FreeAmounts(fleet(), row);
+  const Amounts slot = AmountsOf(large_);
+  for (size_t i = 0; i < Amounts::kSize; ++i)
+    node.usable.of[i] -= slot.of[i] * static_cast<int32_t>(node.protected_slots);
+}
+
+uint32_t Draft::ProtectSlots(size_t row) {
+  const Amounts free = FreeAmounts(fleet(), row);
+  const Amounts slot = AmountsOf(large_);
+  int32_t slots = free.Covers(slot) ? kMaxSlots : 0;
+  for (size_t i = 0; i < Amounts::kSize && slots > 0; ++i) {
+    if (slot.of[i] > 0) slots = std::min(slots, free.of[i] / slot.of[i]);
+  }
+  nodes_[row].protected_slots = CountSlots(fleet().parts(row), static_cast<uint32_t>(slots));
+  Charge(kPartsWork * (1 + nodes_[row].protected_slots));
+  Refresh(row);
+  return nodes_[row].protected_slots;
+}
+
+uint32_t Draft::CountSlots(NodeParts parts, uint32_t at_most) const {
+  if (!large_.needs_parts()) return at_most;
+  uint32_t slots = 0;
+  for (; slots < at_most && PartsFit(parts, large_); ++slots) {
+    TakeParts(parts, large_, PickFittingParts(parts, large_));
+  }
+  return slots;
+}
+
+NodeParts Draft::PartsWithout(size_t row, absl::Span<const uint32_t> leaving) {
+  Charge(kPartsWork * leaving.size());
+  NodeParts parts = fleet().parts(row);
+  for (const uint32_t vm : leaving) ReturnParts(parts, vms_[vm].claim.demand, vms_[vm].holding);
+  return parts;
+}
+
+bool Draft::PartsHold(size_t row, NodeParts parts, const Demand& demand) const {
+  if (!PartsFit(parts, demand)) return false;
+  const uint32_t slots = nodes_[row].protected_slots;
+  if (slots == 0) return true;
+  TakeParts(parts, demand, PickFittingParts(parts, demand));
+  return CountSlots(parts, slots) == slots;
+}
+
+Holding Draft::PickHolding(uint32_t vm, size_t row) const {
+  Holding holding = PickFittingParts(fleet().parts(row), vms_[vm].claim.demand);
+  holding.node = Fleet::IdOfRow(row);
+  return holding;
+}
+
+void Draft::Append(const Entry& move) {
+  CHECK(CanMove(move.vm));
+  Rebook(move.vm, vms_[move.vm].holding, move.to);
+  std::erase_if(nodes_[source(move.vm)].guests,
+                [&](const Guest& guest) { return guest.vm == move.vm; });
+  ++nodes_[Fleet::RowOf(move.to.node)].arrivals;
+  has_moved_[move.vm] = true;
+  moves_.push_back(move);
+}
+
+// Moves are reversed instead of rolled back, because an open transaction would keep the undo log of
+// every trial.
+void Draft::Truncate(size_t moves) {
+  for (; moves_.size() > moves; moves_.pop_back()) {
+    const Entry& move = moves_.back();
+    Rebook(move.vm, move.to, vms_[move.vm].holding);
+    AddGuest(move.vm);
+    --nodes_[Fleet::RowOf(move.to.node)].arrivals;
+    has_moved_[move.vm] = false;
+  }
+}
+
+void Draft::Rebook(uint32_t vm, const Holding& from, const Holding& to) {
+  Charge(kBookingWork);
+  ledger_.Restore(vms_[vm].claim, to);
+  ledger_.Leave(vms_[vm].claim, from);
+  Refresh(Fleet::RowOf(from.node));
+  Refresh(Fleet::RowOf(to.node));
+}
+
+bool Draft::MustStop() {
+  work_ += std::exchange(engine_.work, 0);
+  if (!was_cancelled_ && work_ >= next_poll_) {
+    next_poll_ = work_ + kWorkPerPoll;
+    was_cancelled_ = is_cancelled_();
+  }
+  return was_cancelled_ || work_ >= work_limit_;
+}
+
+}  // namespace blixard::scheduler

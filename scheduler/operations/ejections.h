@@ -1,0 +1,83 @@
+// Enumerates the sets of VMs whose departure frees some capacity on a node of a draft.
+#ifndef BLIXARD_SCHEDULER_OPERATIONS_EJECTIONS_H_
+#define BLIXARD_SCHEDULER_OPERATIONS_EJECTIONS_H_
+
+#include <algorithm>
+#include <cstddef>
+
+#include "absl/types/span.h"
+#include "scheduler/operations/amounts.h"
+#include "scheduler/operations/draft.h"
+#include "scheduler/operations/target_search.h"
+
+namespace blixard::scheduler {
+
+struct Ejection {
+  VmList vms{};      // largest first
+  size_t cost = 0;   // estimated moves
+  Amounts usable{};  // on the node afterwards
+};
+
+// A depth-first search with a step limit, in which the first descent is the greedy solution.
+// `cost_of(guest)` estimates the moves for one VM. `visit(row, ejection)` is called for sets that
+// cover `wanted`, and returns whether the set is enough; if not, the search extends it.
+template <class CostOf, class Visit>
+class EjectionSearch {
+ public:
+  EjectionSearch(Draft& draft, const Amounts& wanted, const CostOf& cost_of, const Visit& visit)
+      : draft_(draft), wanted_(wanted), cost_of_(cost_of), visit_(visit) {}
+
+  void Run(size_t row, size_t max_cost) {
+    const Draft::Node& node = draft_.nodes()[row];
+    row_ = row;
+    max_cost_ = std::min(max_cost, kMaxCost);
+    Amounts rest;
+    for (const Draft::Guest& guest : node.guests) {
+      if (cost_of_(guest) <= max_cost_) rest = rest + guest.size;
+    }
+    const size_t steps = kSpareSteps + 2 * node.guests.size();
+    steps_left_ = steps;
+    current_.usable = node.usable;
+    Extend(node.guests, rest);
+    draft_.Charge(2 + node.guests.size() + 4 * (steps - steps_left_));
+  }
+
+ private:
+  static constexpr size_t kSpareSteps = 64;
+  static constexpr size_t kMaxCost = 1024;  // bounds the recursion
+
+  // `rest` is at least the sum of the affordable `guests`.
+  void Extend(absl::Span<const Draft::Guest> guests, Amounts rest) {
+    const Amounts usable = current_.usable;
+    for (size_t i = 0; i < guests.size() && steps_left_ > 0; ++i) {
+      if (!(usable + rest).Covers(wanted_)) break;
+      const size_t cost = cost_of_(guests[i]);
+      if (cost > max_cost_) continue;
+      rest = rest - guests[i].size;
+      const bool is_repeat =
+          i > 0 && guests[i].shape == guests[i - 1].shape && draft_.fleet().room(row_).parts == 0;
+      if (is_repeat || current_.cost + cost > max_cost_) continue;
+      --steps_left_;
+      current_.vms.push_back(guests[i].vm);
+      current_.cost += cost;
+      current_.usable = usable + guests[i].size;
+      const bool is_enough = current_.usable.Covers(wanted_) && visit_(row_, current_);
+      if (!is_enough && current_.cost < max_cost_) Extend(guests.subspan(i + 1), rest);
+      current_.cost -= cost;
+      current_.vms.pop_back();
+    }
+  }
+
+  Draft& draft_;
+  const Amounts wanted_;
+  const CostOf& cost_of_;
+  const Visit& visit_;
+  size_t row_ = 0;
+  size_t max_cost_ = 0;
+  size_t steps_left_ = 0;
+  Ejection current_;
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_OPERATIONS_EJECTIONS_H_

@@ -1,0 +1,166 @@
+#include "scheduler/operations/packing_search.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "memory_optimization/flat_map.h"
+#include "memory_optimization/split_mix.h"
+#include "scheduler/operations/chain_search.h"
+
+namespace blixard::scheduler {
+namespace {
+
+// Below this size, one node's failure says little about the next, and retrying is cheap.
+constexpr size_t kSmallCluster = 64;
+constexpr uint32_t kMaxFailuresAlike = 2;
+constexpr size_t kMaxPassesWithoutGain = 32;
+
+struct Strategy {
+  TargetWeights targets{};
+  float memory_weight = 1;  // against vCPU, in the order of equally cheap gains
+};
+
+// One greedy pass. Takes the gains that cost one move, then those that cost two, and so on. Within
+// a round the lightest VMs go first, because they use up the least room elsewhere.
+class GreedyPass {
+ public:
+  GreedyPass(Draft& draft, PackingGoal& goal, const Strategy& strategy, size_t max_moves)
+      : draft_(draft),
+        goal_(goal),
+        strategy_(strategy),
+        max_moves_(max_moves),
+        chains_(draft, strategy.targets) {
+    for (const uint32_t row : draft.schedulable_rows()) {
+      for (size_t i = 0; i < 2; ++i)
+        total_[i] += static_cast<float>(draft.fleet().room(row).promised[i]);
+    }
+  }
+
+  void Run() {
+    for (size_t cost = 1; MovesLeft() > 0 && !draft_.MustStop();) {
+      if (RunRound(cost)) continue;
+      if (cost >= MovesLeft()) break;
+      cost += cost < 8 ? 1 : cost < 64 ? cost / 2 : 4 * cost;
+    }
+  }
+
+ private:
+  struct Gain {
+    VmList vms{};
+    std::pair<size_t, float> rank{};
+  };
+
+  size_t MovesLeft() const { return max_moves_ - draft_.moves().size(); }
+
+  uint64_t HashShapes(const VmList& vms) const {
+    uint64_t hash = 0;
+    for (const uint32_t vm : vms) hash = (hash + draft_.guest(vm).shape + 1) * 0x9e3779b97f4a7c15;
+    return hash;
+  }
+
+  std::optional<Gain> FindGain(size_t row, size_t max_cost) {
+    std::optional<Gain> best;
+    draft_.Charge(8);
+    goal_.ForEachGain(row, chains_, max_cost, [&](const Ejection& ejection) {
+      const Amounts size = ejection.usable - draft_.nodes()[row].usable;
+      const std::pair rank(
+          ejection.cost, static_cast<float>(size.of[0]) / total_[0] +
+                             strategy_.memory_weight * static_cast<float>(size.of[1]) / total_[1]);
+      if (best && rank >= best->rank) return;
+      const auto failed = failures_.find(HashShapes(ejection.vms));
+      if (failed == failures_.end() || failed->second < kMaxFailuresAlike)
+        best = Gain{.vms = ejection.vms, .rank = rank};
+    });
+    return best;
+  }
+
+  void Forget() {
+    chains_.ForgetEstimates();
+    failures_.clear();
+  }
+
+  bool RunRound(size_t max_cost) {
+    Forget();
+    std::vector<std::tuple<float, uint32_t>> order;
+    for (const uint32_t row : draft_.schedulable_rows()) {
+      if (const auto gain = FindGain(row, max_cost)) order.emplace_back(gain->rank.second, row);
+    }
+    std::ranges::sort(order);
+    draft_.Charge(20 * order.size());
+    const size_t start = draft_.moves().size();
+    for (const auto& [weight, row] : order) {
+      if (MovesLeft() == 0 || draft_.MustStop()) break;
+      if (draft_.schedulable_rows().size() <= kSmallCluster) Forget();
+      TakeGain(row, std::min(max_cost, MovesLeft()));
+    }
+    return draft_.moves().size() > start;
+  }
+
+  void TakeGain(size_t row, size_t max_cost) {
+    const size_t start = draft_.moves().size();
+    for (size_t attempt = 0; attempt <= kMaxFailuresAlike; ++attempt) {
+      const std::optional<Gain> gain = FindGain(row, max_cost);
+      if (!gain || chains_.MoveAll(gain->vms, max_cost)) break;
+      ++failures_[HashShapes(gain->vms)];
+    }
+    for (size_t i = start; i < draft_.moves().size(); ++i)
+      goal_.Protect(draft_.source(draft_.moves()[i].vm));
+  }
+
+  Draft& draft_;
+  PackingGoal& goal_;
+  const Strategy strategy_;
+  const size_t max_moves_;
+  ChainSearch chains_;
+  std::array<float, 2> total_ = {1, 1};           // vCPU and memory of the cluster
+  memory::FlatMap<uint64_t, uint32_t> failures_;  // in this round, by HashShapes
+};
+
+Strategy Vary(Strategy strategy, memory::SplitMix& random) {
+  TargetWeights& targets = strategy.targets;
+  for (float* weight : {&targets.left[0], &targets.left[1], &targets.uneven, &targets.sparse,
+                        &targets.displaced, &strategy.memory_weight}) {
+    constexpr std::array kFactors = {0.2F, 0.5F, 1.0F, 1.0F, 2.0F, 5.0F};
+    *weight = std::clamp(*weight * kFactors[random.Below(kFactors.size())], 0.01F, 20.0F);
+  }
+  return strategy;
+}
+
+}  // namespace
+
+// Which weights pack best depends on the scarce resource and on the VM sizes. So the greedy pass is
+// repeated, hill climbing over its weights from a fixed seed, and the best plan wins.
+bool ImprovePacking(Draft& draft, PackingGoal& goal, size_t max_moves) {
+  const size_t start = draft.moves().size();
+  const size_t patience = std::min(kMaxPassesWithoutGain, 1 + draft.schedulable_rows().size() / 4);
+  memory::SplitMix random(1);
+  Strategy best_strategy;
+  std::vector<Draft::Entry> best = draft.moves();
+  uint64_t best_measure = ProtectAll(draft, goal);
+  bool is_complete = false;
+  for (size_t pass = 0, last_gain = 0; pass - last_gain < patience && !draft.MustStop(); ++pass) {
+    const Strategy strategy = pass == 0 ? best_strategy : Vary(best_strategy, random);
+    GreedyPass(draft, goal, strategy, max_moves).Run();
+    is_complete |= !draft.MustStop();
+    const uint64_t measure = ProtectAll(draft, goal);
+    if (measure > best_measure) last_gain = pass;
+    if (measure > best_measure ||
+        (measure == best_measure && draft.moves().size() <= best.size())) {
+      best_strategy = strategy;
+      best = draft.moves();
+      best_measure = measure;
+    }
+    draft.Truncate(start);
+    ProtectAll(draft, goal);
+  }
+  for (size_t i = start; i < best.size(); ++i) draft.Append(best[i]);
+  return is_complete;
+}
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,243 @@
+#include "scheduler/operations/preemption.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <numeric>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "absl/types/span.h"
+#include "scheduler/index/node_set.h"
+#include "scheduler/operations/amounts.h"
+#include "scheduler/operations/ties.h"
+#include "scheduler/operations/trial.h"
+#include "scheduler/operations/victim_search.h"
+#include "scheduler/search/query.h"
+
+namespace blixard::scheduler {
+namespace {
+
+using Verdict = Decision::Verdict;
+
+// After the first solution, this many nodes are searched for lower priorities at the same number of
+// victims, and this much work is spent on finding fewer victims.
+constexpr size_t kTieBreakNodes = 64;
+constexpr uint64_t kImprovementWork = 20'000;
+constexpr size_t kMaxDomainsTried = 32;
+
+// One attempt to place a gang, member by member.
+class Attempt {
+ public:
+  Attempt(Engine& engine, PreemptibleIndex& index, DisruptionAllowance allowance,
+          const WorkBudget& budget)
+      : engine_(engine),
+        index_(index),
+        allowance_(allowance),
+        budget_(budget),
+        transaction_(engine.journal) {}
+
+  // `spared`: groups whose members are never victims.
+  Decision Place(const Preemptor& vm, const GroupIds& spared) {
+    const Decision decision =
+        PlanPlacement(engine_, transaction_, {.claim = vm.claim, .node = vm.node});
+    if (decision.verdict != Verdict::kNoFit) return decision;
+    const auto may_evict = [&](const ResidentVm& victim, const Victims& chosen) {
+      return victim.priority < vm.priority && !victims_.contains(victim.id) &&
+             !IsInAny(victim.claim, spared) && IsAllowed(victim, chosen);
+    };
+    VictimSearch search(engine_, vm.claim, may_evict);
+    SearchNodes(vm, search);
+    if (search.node() == kNoNode)
+      return {.verdict = budget_.IsExhausted() ? Verdict::kDeferred : Verdict::kNoFit};
+    for (const ResidentVm* victim : search.victims()) {
+      transaction_.Release(WithoutQuota(victim->claim), victim->holding);
+      victims_[victim->id] = victim;
+      for (const auto group : GroupsOf(victim->claim)) ++disrupted_[group];
+    }
+    return PlanPlacement(engine_, transaction_, {.claim = vm.claim, .node = search.node()});
+  }
+
+  // Evictions for a later member can make an earlier one unnecessary. Returns the others.
+  std::vector<uint64_t> Commit(absl::Span<const Preemptor> gang) {
+    Victims victims;
+    for (const auto& [id, vm] : victims_) victims.push_back(vm);
+    std::ranges::stable_sort(victims, std::greater(), &ResidentVm::priority);
+    std::vector<uint64_t> ids;
+    const Fleet& fleet = engine_.ledger.fleet();
+    for (const ResidentVm* vm : victims) {
+      const auto shares_group = [&](const Preemptor& member) {
+        return IsInAny(vm->claim, GroupsOf(member.claim));
+      };
+      // A custom filter may have been the reason for the eviction.
+      const bool is_spared = engine_.custom_scores.empty() &&
+                             FitsAsGiven(fleet, vm->claim.demand, vm->holding) &&
+                             std::ranges::none_of(gang, shares_group);
+      // Victims have kept their quota so far, so that the gang could not use it.
+      transaction_.Allocate(WithoutQuota(vm->claim), vm->holding);
+      if (is_spared) continue;
+      transaction_.Release(vm->claim, vm->holding);
+      ids.push_back(vm->id);
+    }
+    transaction_.Commit();
+    return ids;
+  }
+
+ private:
+  bool IsAllowed(const ResidentVm& victim, const Victims& chosen) const {
+    return std::ranges::all_of(GroupsOf(victim.claim), [&](GroupTable::GroupId group) {
+      const auto earlier = disrupted_.find(group);
+      uint32_t used = earlier == disrupted_.end() ? 0 : earlier->second;
+      for (const ResidentVm* other : chosen) used += IsInAny(other->claim, {group});
+      return used < allowance_(group);
+    });
+  }
+
+  // The rows that pass every constraint that evictions cannot change.
+  std::vector<uint32_t> FindEligible(const Preemptor& vm, const PreemptibleIndex::Bounds& bounds) {
+    const Query query(engine_, vm.claim);
+    const auto keep = [&](NodeSet set, bool of_groups) {
+      for (const auto& [constraint, reason] : query.constraints().hard()) {
+        if (set.count == 0 || constraint->stage() != Constraint::Stage::kPrefilter) continue;
+        if ((reason == Misfit::kGroup) == of_groups) set = constraint->Keep(set, 0);
+      }
+      return set;
+    };
+    const NodeSet eligible = keep(engine_.index.schedulable(), false);
+    const NodeSet compliant = keep(eligible, true);
+    std::vector<uint32_t> rows;
+    rows.reserve(eligible.count);
+    eligible.ForEach([&, end = index_.rows()](size_t row) {
+      if (row >= end || (vm.node != kNoNode && row != Fleet::RowOf(vm.node))) return;
+      if (compliant.Contains(row) || bounds.MayShareGroup(row, vm.claim))
+        rows.push_back(static_cast<uint32_t>(row));
+    });
+    engine_.work += eligible.count / 16;
+    return rows;
+  }
+
+  // One pass over the nodes. It skips each node whose largest VMs cannot beat the best solution.
+  void SearchNodes(const Preemptor& vm, VictimSearch& search) {
+    const PreemptibleIndex::Bounds* bounds = index_.ComputeBounds(vm.priority);
+    if (bounds == nullptr) return;
+    const Fleet& fleet = engine_.ledger.fleet();
+    const Amounts wanted = AmountsOf(vm.claim.demand);
+    const bool wants_gpus = vm.claim.demand.devices > 0;
+    size_t max_victims = UINT32_MAX;
+    size_t ties_left = kTieBreakNodes;
+    uint64_t work_limit = UINT64_MAX;
+    for (const uint32_t row : FindEligible(vm, *bounds)) {
+      const auto& [vcpu, memory, disk] = fleet.room(row).free;
+      const Amounts free = wants_gpus ? FreeAmounts(fleet, row) : Amounts{{vcpu, memory, disk, 0}};
+      if (!(free + bounds->MostFreed(row, max_victims)).Covers(wanted)) continue;
+      if (budget_.IsExhausted() || engine_.work > work_limit) return;
+      const size_t fewest = search.victims().size();
+      search.Consider(row, index_.vms(row));
+      if (search.node() == kNoNode) continue;
+      if (search.victims().size() != fewest) {
+        ties_left = kTieBreakNodes;
+        work_limit = engine_.work + kImprovementWork;
+      } else if (ties_left > 0) {
+        --ties_left;
+      }
+      max_victims = search.victims().size() - (ties_left == 0);
+      if (max_victims == 0) return;
+    }
+  }
+
+  Engine& engine_;
+  PreemptibleIndex& index_;
+  const DisruptionAllowance allowance_;
+  const WorkBudget& budget_;
+  Transaction transaction_;
+  std::map<uint64_t, const ResidentVm*> victims_;
+  std::map<GroupTable::GroupId, uint32_t> disrupted_;
+};
+
+// The first member of an affinity group fixes its domain. If a later member does not fit there, the
+// first one must choose another.
+class GangPreemption {
+ public:
+  GangPreemption(Engine& engine, absl::Span<const Preemptor> gang)
+      : engine_(engine),
+        gang_(gang.begin(), gang.end()),
+        order_(gang.size()),
+        excluded_(gang.size()) {
+    std::iota(order_.begin(), order_.end(), 0);
+    std::ranges::stable_sort(order_, std::greater(), [&](size_t i) {
+      return std::tuple(gang[i].node != kNoNode, SizeRank(AmountsOf(gang[i].claim.demand)));
+    });
+    for (const Preemptor& vm : gang) {
+      for (const auto group : FindTyingGroups(engine.ledger.groups(), vm.claim)) {
+        if (std::ranges::count(tying_, group) == 0) tying_.push_back(group);
+      }
+    }
+  }
+
+  Preemption Run(PreemptibleIndex& index, DisruptionAllowance allowance) {
+    const WorkBudget budget(engine_);
+    for (size_t tried = 1;; ++tried) {
+      Attempt attempt(engine_, index, allowance, budget);
+      std::vector<Holding> holdings(gang_.size());
+      Decision last;
+      const auto failed = std::ranges::find_if(order_, [&](size_t i) {
+        last = attempt.Place(gang_[i], tying_);
+        holdings[i] = last.holding;
+        return !last.is_placed();
+      });
+      if (failed == order_.end())
+        return {.verdict = Verdict::kPlaced,
+                .victims = attempt.Commit(gang_),
+                .holdings = std::move(holdings)};
+      if (last.verdict != Verdict::kNoFit || tried == kMaxDomainsTried ||
+          !ExcludeDomain(*failed, holdings))
+        return {.verdict = last.verdict};
+    }
+  }
+
+ private:
+  bool ExcludeDomain(size_t failed, absl::Span<const Holding> holdings) {
+    const GroupTable& groups = engine_.ledger.groups();
+    const GroupIds ties = FindTyingGroups(groups, gang_[failed].claim);
+    const size_t first = *std::ranges::find_if(
+        order_, [&](size_t i) { return i == failed || IsInAny(gang_[i].claim, ties); });
+    if (first == failed) return false;
+    Claim& claim = gang_[first].claim;
+    if (claim.excluded_rows != nullptr) excluded_[first] = *claim.excluded_rows;
+    claim.excluded_rows = &excluded_[first];
+    for (size_t row = 0; row < engine_.ledger.fleet().rows(); ++row) {
+      if (ShareAffinityDomains(groups, claim, row, Fleet::RowOf(holdings[first].node)))
+        Exclude(excluded_[first], row);
+    }
+    return true;
+  }
+
+  Engine& engine_;
+  std::vector<Preemptor> gang_;
+  std::vector<size_t> order_;
+  std::vector<std::vector<uint64_t>> excluded_;
+  GroupIds tying_;
+};
+
+}  // namespace
+
+// The attempts are nested transactions, which commit into the caller's.
+Preemption PlanPreemption(Engine& engine, Transaction& /*transaction*/, PreemptibleIndex& index,
+                          absl::Span<const Preemptor> gang, DisruptionAllowance allowance) {
+  if (gang.size() > 1) {
+    std::vector<VmToPlace> vms;
+    for (const Preemptor& vm : gang) vms.push_back({.claim = vm.claim, .node = vm.node});
+    Preemption result;
+    for (const Decision& decision : PlaceAll(engine, vms)) {
+      result.verdict = decision.verdict;
+      result.holdings.push_back(decision.holding);
+    }
+    if (result.ok()) return result;
+  }
+  return GangPreemption(engine, gang).Run(index, allowance);
+}
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,75 @@
+#include "scheduler/operations/trial.h"
+
+#include <algorithm>
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/types/span.h"
+#include "scheduler/index/node_set.h"
+#include "scheduler/planners/batch.h"
+#include "scheduler/planners/explain.h"
+
+namespace blixard::scheduler {
+namespace {
+
+struct ListBatch final : Batch {
+  explicit ListBatch(absl::Span<const VmToPlace> list) : vms(list) {}
+
+  std::optional<VmToPlace> Next(Transaction& /*transaction*/) override { return vms[next++]; }
+  void OnDecision(Transaction& /*transaction*/, const VmToPlace& /*vm*/,
+                  const Decision& decision) override {
+    decisions.push_back(decision);
+  }
+  bool Restart() override {
+    next = 0;
+    decisions.clear();
+    return true;
+  }
+
+  const absl::Span<const VmToPlace> vms;
+  size_t next = 0;
+  std::vector<Decision> decisions;
+};
+
+}  // namespace
+
+std::vector<Decision> PlaceAll(Engine& engine, absl::Span<const VmToPlace> vms) {
+  ListBatch batch(vms);
+  PlanBatch(engine, {.vms = vms.size(), .at_least = vms.size()}, batch);
+  return std::move(batch.decisions);
+}
+
+Misfit FindMainReason(Engine& engine, const Claim& claim) {
+  Refusal refusal = CountReasons(engine, claim, Nearest::kSkip);
+  refusal.reasons[static_cast<size_t>(Misfit::kNone)] = 0;
+  refusal.reasons[static_cast<size_t>(Misfit::kCordoned)] = 0;
+  const Misfit reason = MostCommonReason(refusal);
+  return reason == Misfit::kNone ? Misfit::kCordoned : reason;
+}
+
+void Exclude(std::vector<uint64_t>& rows, size_t row) {
+  rows.resize(std::max(rows.size(), row / 64 + 1));
+  SetBit(absl::MakeSpan(rows), row, true);
+}
+
+bool FitsAsGiven(const Fleet& fleet, const Demand& demand, const Holding& holding) {
+  const NodeParts& parts = fleet.parts(Fleet::RowOf(holding.node));
+  if (!fleet.HasRoom(holding.node, demand) || !CanHave(parts, demand, holding)) return false;
+  for (size_t i = 0; i < parts.device_count; ++i) {
+    if ((holding.devices >> i & 1) != 0 && parts.devices[i].free < demand.device_share)
+      return false;
+  }
+  return holding.cells == 0 || (holding.cells & ~CellsThatFit(parts, demand)) == 0;
+}
+
+bool PartsFit(const NodeParts& parts, const Demand& demand) {
+  if (CheckParts(parts, demand) != Misfit::kNone) return false;
+  return demand.cells == 0 || parts.cell_count == 0 ||
+         std::popcount(CellsThatFit(parts, demand)) >= demand.cells;
+}
+
+}  // namespace blixard::scheduler

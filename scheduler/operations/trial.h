@@ -1,0 +1,39 @@
+// Placement steps that the operation planners share.
+#ifndef BLIXARD_SCHEDULER_OPERATIONS_TRIAL_H_
+#define BLIXARD_SCHEDULER_OPERATIONS_TRIAL_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "absl/types/span.h"
+#include "scheduler/planners/place.h"
+#include "scheduler/search/engine.h"
+#include "scheduler/state/node_parts.h"
+
+namespace blixard::scheduler {
+
+// Books all of `vms` or none, with the gang search. On failure the decisions are those in the given
+// order, and the last one is not kPlaced.
+std::vector<Decision> PlaceAll(Engine& engine, absl::Span<const VmToPlace> vms);
+
+// The most common reason among the nodes that take VMs, or kCordoned if there are none.
+Misfit FindMainReason(Engine& engine, const Claim& claim);
+
+// Adds a row to a bitmap for Claim::excluded_rows.
+void Exclude(std::vector<uint64_t>& rows, size_t row);
+
+inline Claim WithoutQuota(Claim claim) {
+  claim.counts_for_tenant = false;
+  return claim;
+}
+
+// Whether the node has room for the demand on exactly these cells and GPUs.
+bool FitsAsGiven(const Fleet& fleet, const Demand& demand, const Holding& holding);
+
+// Whether the cells, GPUs and extended resources have room for the demand.
+bool PartsFit(const NodeParts& parts, const Demand& demand);
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_OPERATIONS_TRIAL_H_
