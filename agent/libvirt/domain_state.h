@@ -1,0 +1,20 @@
+// Classifies a domain by its libvirt job and state.
+#ifndef BLIXARD_AGENT_LIBVIRT_DOMAIN_STATE_H_
+#define BLIXARD_AGENT_LIBVIRT_DOMAIN_STATE_H_
+
+#include <libvirt/libvirt.h>
+
+#include "absl/status/statusor.h"
+#include "agent/reconcile/hypervisor.h"
+
+namespace blixard::agent {
+
+// Waits up to libvirt's job timeout (30 s) for a start in progress. Does not set start_generation.
+absl::StatusOr<Guest> ReadGuestState(virDomain* domain);
+
+// For a domain without a job. `reason` is as virDomainGetState returns it.
+Guest ClassifyIdleDomain(virDomainState state, int reason);
+
+}  // namespace blixard::agent
+
+#endif  // BLIXARD_AGENT_LIBVIRT_DOMAIN_STATE_H_

@@ -1,0 +1,131 @@
+#include "agent/libvirt/domain_xml.h"
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+
+namespace blixard::agent {
+namespace {
+
+constexpr char kMetadata[] = "metadata/blixard:vm";
+
+uint64_t Vcpus(const Assignment& assignment) {
+  return (uint64_t{assignment.vcpu_milli} + 999) / 1000;
+}
+
+// A custom (version 8) UUID, which is the same on every host and at every start.
+std::string DomainUuid(VmId vm) {
+  return absl::StrFormat("b11a4d00-%04x-8000-8000-%012x", Number(vm) >> 48,
+                         Number(vm) & 0xffffffffffff);
+}
+
+std::string Hex(uint32_t value) { return absl::StrFormat("0x%x", value); }
+
+absl::Status AddGpus(const XmlNode& domain, const Assignment& assignment, const Host& host) {
+  if (assignment.shares_gpu) {
+    return absl::UnimplementedError("the agent cannot share a GPU; request whole GPUs");
+  }
+  for (const uint32_t gpu : assignment.gpus) {
+    if (gpu >= host.gpus.size()) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("GPU ", gpu, " has no PCI address; add it to the agent's gpu setting"));
+    }
+    for (const PciAddress& address : host.gpus[gpu].functions) {
+      domain.FindOrAppend("devices")
+          .Append("hostdev", {{"mode", "subsystem"}, {"type", "pci"}, {"managed", "yes"}})
+          .Append("source")
+          .Append("address", {{"domain", Hex(address.domain)},
+                              {"bus", Hex(address.bus)},
+                              {"slot", Hex(address.slot)},
+                              {"function", Hex(address.function)}});
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AddCells(const XmlNode& domain, const Assignment& assignment, const Host& host) {
+  if (assignment.cells.empty()) return absl::OkStatus();
+  const absl::StatusOr<std::vector<std::string>> pins = ComputeVcpuPins(assignment, host);
+  if (!pins.ok()) return pins.status();
+  BindToCells(domain, assignment.cells);
+  for (size_t vcpu = 0; vcpu < pins->size(); ++vcpu) {
+    domain.FindOrAppend("cputune").Append(
+        "vcpupin", {{"vcpu", absl::StrCat(vcpu)}, {"cpuset", (*pins)[vcpu]}});
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string DomainName(VmId vm) { return absl::StrCat("blixard-", Number(vm)); }
+
+std::optional<Ownership> FindOwnership(const XmlNode& metadata, const std::string& domain_name) {
+  const std::optional<uint64_t> id = metadata.Integer("@id");
+  if (!id || DomainName(VmId{*id}) != domain_name) return std::nullopt;
+  return Ownership{.vm = VmId{*id}, .generation = metadata.Integer("@generation").value_or(0)};
+}
+
+absl::Status ApplyAssignment(const XmlNode& domain, const Assignment& assignment,
+                             const Host& host) {
+  // Without on_poweroff and on_crash the guest ends, and only the control plane restarts it.
+  domain.Remove("name | uuid | title | memory | currentMemory | vcpu | on_poweroff | on_crash");
+  domain.Append("name").SetText(DomainName(assignment.vm));
+  domain.Append("uuid").SetText(DomainUuid(assignment.vm));
+  domain.Append("title").SetText(absl::StrCat(assignment.tenant, "/", assignment.name));
+  domain.Append("memory", {{"unit", "MiB"}}).SetText(absl::StrCat(assignment.memory_mib));
+  domain.Append("vcpu").SetText(absl::StrCat(Vcpus(assignment)));
+  domain.FindOrAppend("metadata")
+      .Append("vm", {{"id", absl::StrCat(Number(assignment.vm))},
+                     {"generation", absl::StrCat(assignment.generation)},
+                     {"memory_mib", absl::StrCat(assignment.memory_mib)},
+                     {"gpus", absl::StrJoin(assignment.gpus, ",")}})
+      .SetBlixardNamespace();
+  if (absl::Status status = AddCells(domain, assignment, host); !status.ok()) return status;
+  return AddGpus(domain, assignment, host);
+}
+
+void BindToCells(const XmlNode& domain, const std::vector<uint32_t>& cells) {
+  const std::string nodeset = absl::StrJoin(cells, ",");
+  domain.Remove("numatune | cputune/vcpupin");
+  for (const XmlNode& metadata : domain.Select(kMetadata)) metadata.SetAttribute("cells", nodeset);
+  if (cells.empty()) return;
+  // The scheduler books equal shares of several cells, which interleaving achieves.
+  domain.Append("numatune")
+      .Append("memory",
+              {{"mode", cells.size() == 1 ? "strict" : "interleave"}, {"nodeset", nodeset}});
+}
+
+absl::StatusOr<std::vector<std::string>> ComputeVcpuPins(const Assignment& assignment,
+                                                         const Host& host) {
+  const std::vector<uint32_t>& cells = assignment.cells;
+  for (const uint32_t cell : cells) {
+    if (cell >= host.cells.size()) {
+      return absl::FailedPreconditionError(absl::StrCat("the host has no NUMA cell ", cell));
+    }
+  }
+  std::vector<std::string> pins(cells.empty() ? 0 : Vcpus(assignment));
+  for (size_t vcpu = 0; vcpu < pins.size(); ++vcpu) {
+    pins[vcpu] = host.cells[cells[vcpu * cells.size() / pins.size()]].cpus;
+  }
+  return pins;
+}
+
+absl::Status CheckUnchanged(const XmlNode& domain, const Assignment& assignment) {
+  std::vector<absl::string_view> changed;
+  if (domain.Integer("vcpu") != Vcpus(assignment)) changed.push_back("vCPUs");
+  for (const XmlNode& metadata : domain.Select(kMetadata)) {
+    if (metadata.Integer("@memory_mib") != assignment.memory_mib) changed.push_back("memory");
+    if (metadata.Text("@cells") != absl::StrJoin(assignment.cells, ",")) {
+      changed.push_back("NUMA cells");
+    }
+    if (metadata.Text("@gpus") != absl::StrJoin(assignment.gpus, ",") || assignment.shares_gpu) {
+      changed.push_back("GPUs");
+    }
+  }
+  if (changed.empty()) return absl::OkStatus();
+  return absl::UnimplementedError(absl::StrCat("cannot change the ",
+                                               absl::StrJoin(changed, " and "),
+                                               " of a running guest; stop and start the VM"));
+}
+
+}  // namespace blixard::agent

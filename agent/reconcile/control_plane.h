@@ -1,0 +1,40 @@
+// The node API, as the agent uses it. All calls block, and may be made from different threads.
+#ifndef BLIXARD_AGENT_RECONCILE_CONTROL_PLANE_H_
+#define BLIXARD_AGENT_RECONCILE_CONTROL_PLANE_H_
+
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "agent/reconcile/assignment.h"
+#include "agent/reconcile/host.h"
+
+namespace blixard::agent {
+
+// One incarnation of the node. kFailedPrecondition or kNotFound from Heartbeat or AwaitAssignments
+// means that it has ended. Each method has one caller at a time.
+class Session {
+ public:
+  virtual ~Session() = default;
+
+  // Returns the lease, which counts from before the call.
+  virtual absl::StatusOr<Clock::duration> Heartbeat() = 0;
+  // Returns a linearizable listing. After the first one, waits until it changes.
+  virtual absl::StatusOr<std::vector<Assignment>> AwaitAssignments() = 0;
+  virtual absl::Status Report(const NodeReport& report) = 0;
+  // Ends current and future calls with kCancelled.
+  virtual void Cancel() = 0;
+};
+
+class ControlPlane {
+ public:
+  virtual ~ControlPlane() = default;
+
+  virtual absl::Status Register(const Host& host) = 0;
+  virtual absl::StatusOr<std::unique_ptr<Session>> Join() = 0;
+};
+
+}  // namespace blixard::agent
+
+#endif  // BLIXARD_AGENT_RECONCILE_CONTROL_PLANE_H_

@@ -1,0 +1,41 @@
+// The hardware that a node offers to the scheduler.
+#ifndef BLIXARD_AGENT_RECONCILE_HOST_H_
+#define BLIXARD_AGENT_RECONCILE_HOST_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace blixard::agent {
+
+struct HostCell {
+  uint32_t vcpu_milli = 0;
+  uint32_t memory_mib = 0;
+  std::string cpus{};  // comma-separated IDs
+};
+
+struct PciAddress {
+  uint32_t domain = 0;
+  uint32_t bus = 0;
+  uint32_t slot = 0;
+  uint32_t function = 0;
+
+  auto operator<=>(const PciAddress&) const = default;
+};
+
+struct HostGpu {
+  std::string model{};
+  std::vector<PciAddress> functions{};  // passed through together
+};
+
+// Assignments refer to cells and GPUs by their index here.
+struct Host {
+  uint32_t vcpu_milli = 0;
+  uint32_t memory_mib = 0;
+  std::vector<HostCell> cells{};  // cell i is NUMA node i; empty, or they sum to the capacity
+  std::vector<HostGpu> gpus{};    // those of one model are adjacent
+};
+
+}  // namespace blixard::agent
+
+#endif  // BLIXARD_AGENT_RECONCILE_HOST_H_

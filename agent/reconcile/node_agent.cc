@@ -1,0 +1,127 @@
+#include "agent/reconcile/node_agent.h"
+
+#include <glog/logging.h>
+
+#include <condition_variable>
+#include <mutex>
+#include <utility>
+
+namespace blixard::agent {
+namespace {
+
+constexpr int kHeartbeatsPerLease = 4;
+// A refused registration needs an operator, and each attempt may cost a log entry.
+constexpr int kRefusalBackoffFactor = 60;
+
+// Returns false as soon as a stop is requested.
+bool Sleep(const std::stop_token& stop, Clock::duration duration) {
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any().wait_for(lock, stop, duration, [] { return false; });
+  return !stop.stop_requested();
+}
+
+bool EndsSession(const absl::Status& status) {
+  return absl::IsFailedPrecondition(status) || absl::IsNotFound(status);
+}
+
+// Logs the results of a repeated call when their code changes.
+class RetryLog {
+ public:
+  explicit RetryLog(const char* call) : call_(call) {}
+
+  // Returns status.ok().
+  bool Record(const absl::Status& status) {
+    if (!absl::IsCancelled(status) && std::exchange(last_, status.code()) != status.code()) {
+      LOG_IF(INFO, status.ok()) << call_ << " succeeded";
+      LOG_IF(WARNING, !status.ok()) << call_ << " failed: " << status.message();
+    }
+    return status.ok();
+  }
+
+ private:
+  const char* call_;
+  absl::StatusCode last_ = absl::StatusCode::kOk;
+};
+
+}  // namespace
+
+NodeAgent::NodeAgent(ControlPlane& control_plane, Hypervisor& hypervisor,
+                     const NodeAgentOptions& options)
+    : control_plane_(control_plane),
+      hypervisor_(hypervisor),
+      retry_interval_(options.retry_interval),
+      reconciler_(hypervisor, options.reconciler),
+      registration_([this](const std::stop_token& stop) { Register(stop); }),
+      sessions_([this](const std::stop_token& stop) { KeepJoined(stop); }) {}
+
+void NodeAgent::Register(const std::stop_token& stop) {
+  RetryLog log("registering the host");
+  bool refused = false;
+  do {
+    const absl::StatusOr<Host> host = hypervisor_.ReadHost();
+    const absl::Status status = host.ok() ? control_plane_.Register(*host) : host.status();
+    if (log.Record(status)) return;
+    refused = absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status);
+  } while (Sleep(stop, retry_interval_ * (refused ? kRefusalBackoffFactor : 1)));
+}
+
+void NodeAgent::KeepJoined(const std::stop_token& stop) {
+  RetryLog log("joining the cluster");
+  do {
+    const absl::StatusOr<std::unique_ptr<Session>> session = control_plane_.Join();
+    if (log.Record(session.status())) Serve(**session, stop);
+    reconciler_.Reset();
+  } while (Sleep(stop, retry_interval_));
+}
+
+void NodeAgent::Serve(Session& session, const std::stop_token& stop) {
+  std::stop_source end;
+  const std::stop_callback cancel(end.get_token(), [&session] { session.Cancel(); });
+  const std::stop_callback propagate(stop, [&end] { end.request_stop(); });
+  const std::jthread listings([&] { FollowAssignments(session, end); });
+  const std::jthread reports([&] { SendReports(session, end.get_token()); });
+  SendHeartbeats(session, end);
+  reconciler_.RenewLease({});  // at once, since the other threads take a moment to end
+}
+
+void NodeAgent::SendHeartbeats(Session& session, std::stop_source end) {
+  RetryLog log("the heartbeat");
+  Clock::time_point next;
+  do {
+    const Clock::time_point sent = Clock::now();
+    const absl::StatusOr<Clock::duration> lease = session.Heartbeat();
+    if (log.Record(lease.status())) reconciler_.RenewLease(sent + *lease);
+    if (EndsSession(lease.status())) end.request_stop();
+    next = sent + (lease.ok() ? *lease / kHeartbeatsPerLease : retry_interval_);
+  } while (Sleep(end.get_token(), next - Clock::now()));
+}
+
+void NodeAgent::FollowAssignments(Session& session, std::stop_source end) {
+  RetryLog log("listing the assignments");
+  while (!end.stop_requested()) {
+    const absl::StatusOr<std::vector<Assignment>> assignments = session.AwaitAssignments();
+    if (log.Record(assignments.status())) {
+      reconciler_.Assign(*assignments);
+    } else if (EndsSession(assignments.status())) {
+      end.request_stop();
+    } else {
+      Sleep(end.get_token(), retry_interval_);
+    }
+  }
+}
+
+void NodeAgent::SendReports(Session& session, const std::stop_token& stop) {
+  RetryLog log("reporting");
+  while (!stop.stop_requested()) {
+    const NodeReport report = reconciler_.AwaitReport(retry_interval_);
+    if (report.empty()) continue;
+    if (log.Record(session.Report(report))) {
+      reconciler_.Acknowledge(report);
+    } else {
+      Sleep(stop, retry_interval_);
+    }
+  }
+}
+
+}  // namespace blixard::agent

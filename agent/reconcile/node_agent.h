@@ -1,0 +1,45 @@
+// Connects a Reconciler to the control plane.
+#ifndef BLIXARD_AGENT_RECONCILE_NODE_AGENT_H_
+#define BLIXARD_AGENT_RECONCILE_NODE_AGENT_H_
+
+#include <stop_token>
+#include <thread>
+
+#include "agent/reconcile/control_plane.h"
+#include "agent/reconcile/hypervisor.h"
+#include "agent/reconcile/reconciler.h"
+
+namespace blixard::agent {
+
+struct NodeAgentOptions {
+  ReconcilerOptions reconciler{};
+  Clock::duration retry_interval = std::chrono::seconds(1);
+};
+
+// Registers the host once, and joins at the start and whenever its incarnation is refused.
+// Heartbeats, listings and reports each have a thread, none of which calls the hypervisor.
+// The destructor waits for calls in progress and leaves the guests running.
+class NodeAgent {
+ public:
+  NodeAgent(ControlPlane& control_plane, Hypervisor& hypervisor, const NodeAgentOptions& options);
+
+ private:
+  void Register(const std::stop_token& stop);
+  void KeepJoined(const std::stop_token& stop);
+  void Serve(Session& session, const std::stop_token& stop);
+  void SendHeartbeats(Session& session, std::stop_source end);
+  void FollowAssignments(Session& session, std::stop_source end);
+  void SendReports(Session& session, const std::stop_token& stop);
+
+  ControlPlane& control_plane_;
+  Hypervisor& hypervisor_;
+  const Clock::duration retry_interval_;
+  Reconciler reconciler_;
+  // Separate from the session, so that a known node sends heartbeats while its hypervisor is down.
+  std::jthread registration_;
+  std::jthread sessions_;
+};
+
+}  // namespace blixard::agent
+
+#endif  // BLIXARD_AGENT_RECONCILE_NODE_AGENT_H_

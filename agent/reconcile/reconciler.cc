@@ -1,0 +1,206 @@
+#include "agent/reconcile/reconciler.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace blixard::agent {
+namespace {
+
+std::optional<int64_t> Find(const ActiveGuests& active, VmId vm) {
+  const auto found = active.find(vm);
+  return found == active.end() ? std::nullopt : std::optional(found->second);
+}
+
+}  // namespace
+
+Reconciler::Reconciler(Hypervisor& hypervisor, const ReconcilerOptions& options)
+    : hypervisor_(hypervisor), options_(options) {
+  threads_.emplace_back([this] { Scan(); });
+  for (size_t i = 0; i < options.workers; ++i) threads_.emplace_back([this] { Work(); });
+}
+
+Reconciler::~Reconciler() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  work_ready_.notify_all();
+  stopped_.notify_all();
+  for (std::thread& thread : threads_) thread.join();
+}
+
+void Reconciler::Slot::Unassign() {
+  assigned = false;
+  examined = false;
+  ++revision;
+  report.reset();
+  acknowledged.reset();
+}
+
+void Reconciler::Assign(const std::vector<Assignment>& assignments) {
+  const std::lock_guard lock(mutex_);
+  std::set<VmId> listed;
+  for (const Assignment& assignment : assignments) {
+    listed.insert(assignment.vm);
+    Slot fresh{.guest = GuestReconciler(hypervisor_, options_.stop_timeout)};
+    Slot& slot = slots_.try_emplace(assignment.vm, std::move(fresh)).first->second;
+    if (assignment.generation < slot.assignment.generation) continue;
+    if (slot.assigned && assignment == slot.assignment) continue;
+    if (assignment.action != slot.assignment.action) slot.acknowledged.reset();
+    slot.assignment = assignment;
+    slot.assigned = true;
+    ++slot.revision;
+    slot.report.reset();
+    slot.due = Clock::now();
+    work_ready_.notify_all();
+  }
+  for (auto& [vm, slot] : slots_) {
+    if (!listed.contains(vm)) slot.Unassign();
+  }
+  has_listing_ = true;
+}
+
+void Reconciler::RenewLease(Clock::time_point deadline) {
+  const std::lock_guard lock(mutex_);
+  if (std::exchange(lease_, deadline) <= Clock::now()) work_ready_.notify_all();
+}
+
+void Reconciler::Reset() {
+  const std::lock_guard lock(mutex_);
+  for (auto& [vm, slot] : slots_) slot.Unassign();
+  has_listing_ = false;
+  lease_ = {};
+  unknown_.reset();
+  acknowledged_unknown_.reset();
+}
+
+void Reconciler::Work() {
+  std::unique_lock lock(mutex_);
+  while (!stopping_) {
+    Slot* const slot = Clock::now() < lease_ ? FindNextDue() : nullptr;
+    if (slot == nullptr) {
+      work_ready_.wait(lock);
+    } else if (const Clock::time_point due = slot->due; due > Clock::now()) {
+      work_ready_.wait_until(lock, due);
+    } else {
+      Step(*slot, lock);
+    }
+  }
+}
+
+Reconciler::Slot* Reconciler::FindNextDue() {
+  Slot* next = nullptr;
+  for (auto& [vm, slot] : slots_) {
+    if (slot.assigned && !slot.in_step && (next == nullptr || slot.due < next->due)) next = &slot;
+  }
+  return next;
+}
+
+void Reconciler::Step(Slot& slot, std::unique_lock<std::mutex>& lock) {
+  const Assignment assignment = slot.assignment;
+  const uint64_t revision = slot.revision;
+  slot.in_step = true;
+  slot.due = Clock::now() + options_.resync_interval;  // a change during the step lowers it
+  work_ready_.notify_one();                            // to wait for the next slot in our place
+  lock.unlock();
+  GuestReconciler::Result result = slot.guest.Step(assignment, Clock::now(), [&] {
+    const std::lock_guard relock(mutex_);
+    return slot.revision == revision && Clock::now() < lease_;
+  });
+  lock.lock();
+  slot.in_step = false;
+  if (slot.revision != revision) return;
+
+  if (result.next == GuestReconciler::Next::kNow) slot.due = Clock::now();
+  if (result.next == GuestReconciler::Next::kPoll) {
+    slot.due = std::min(slot.due, Clock::now() + options_.poll_interval);
+  }
+  slot.examined |= result.inspected && result.report.has_value();
+  slot.report = std::move(result.report);
+  report_ready_.notify_all();
+}
+
+void Reconciler::Scan() {
+  std::unique_lock lock(mutex_);
+  do {
+    // Slots go before the scan, or a guest that is deleted during it would look unknown.
+    std::erase_if(slots_, [this](const auto& entry) {
+      const Slot& slot = entry.second;
+      return has_listing_ && !slot.assigned && !slot.in_step && !slot.guest.HasBackgroundCall();
+    });
+    lock.unlock();
+    const absl::StatusOr<ActiveGuests> active = hypervisor_.ListActive();
+    lock.lock();
+    RecordScan(active);
+  } while (!stopped_.wait_for(lock, options_.scan_interval, [this] { return stopping_; }));
+}
+
+void Reconciler::RecordScan(const absl::StatusOr<ActiveGuests>& active) {
+  for (auto& [vm, slot] : slots_) {
+    bool changed = active.ok() != active_.has_value();
+    if (active.ok() && active_) {
+      // The second condition catches a guest that started and ended between two scans.
+      const bool reported_running = slot.report && slot.report->state == ReportedState::kRunning;
+      changed =
+          Find(*active, vm) != Find(*active_, vm) || (reported_running && !active->contains(vm));
+    }
+    if (!changed) continue;
+    slot.due = std::min(slot.due, Clock::now());
+    work_ready_.notify_all();
+  }
+  unknown_.reset();
+  if (!active.ok()) {
+    LOG_IF(WARNING, active_.has_value()) << active.status().message();
+    active_.reset();
+    return;
+  }
+  active_ = *active;
+  // A slot without an assignment may turn into an unknown guest at the next scan.
+  const auto is_assigned = [](const auto& entry) { return entry.second.assigned; };
+  if (!has_listing_ || !std::all_of(slots_.begin(), slots_.end(), is_assigned)) return;
+  unknown_.emplace();
+  for (const auto& [vm, instance] : *active) {
+    if (!slots_.contains(vm)) unknown_->push_back(vm);
+  }
+  if (unknown_ != acknowledged_unknown_) report_ready_.notify_all();
+}
+
+NodeReport Reconciler::ComputeReport() const {
+  NodeReport report;
+  bool complete = true;
+  for (const auto& [vm, slot] : slots_) {
+    complete &= slot.examined && (slot.report || slot.acknowledged);
+    if (!slot.report || slot.report == slot.acknowledged) continue;
+    if (report.guests.size() == kMaxGuestsPerReport) return report;
+    report.guests.push_back(*slot.report);
+  }
+  if (complete && unknown_ != acknowledged_unknown_) report.unknown = unknown_;
+  return report;
+}
+
+NodeReport Reconciler::AwaitReport(Clock::duration timeout) {
+  std::unique_lock lock(mutex_);
+  NodeReport report;
+  report_ready_.wait_for(lock, timeout, [&] {
+    report = ComputeReport();
+    return !report.empty();
+  });
+  // If its outcome stays unknown, the control plane may have either this report or the last one.
+  for (const GuestReport& guest : report.guests) slots_.at(guest.vm).acknowledged.reset();
+  if (report.unknown) acknowledged_unknown_.reset();
+  return report;
+}
+
+void Reconciler::Acknowledge(const NodeReport& report) {
+  const std::lock_guard lock(mutex_);
+  for (const GuestReport& guest : report.guests) {
+    const auto slot = slots_.find(guest.vm);
+    if (slot != slots_.end() && slot->second.assigned) slot->second.acknowledged = guest;
+  }
+  if (report.unknown) acknowledged_unknown_ = report.unknown;
+}
+
+}  // namespace blixard::agent

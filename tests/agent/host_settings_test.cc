@@ -1,0 +1,81 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_cat.h"
+#include "agent/libvirt/host_topology.h"
+#include "agent/libvirt/migration_uri.h"
+
+namespace blixard::agent {
+namespace {
+
+std::string Cell(int id, int memory_mib, const std::vector<int>& cpus) {
+  std::string xml =
+      absl::StrCat("<cell id='", id, "'><memory>", memory_mib * 1024, "</memory><cpus>");
+  for (const int cpu : cpus) absl::StrAppend(&xml, "<cpu id='", cpu, "'/>");
+  return xml + "</cpus></cell>";
+}
+
+std::string TwoCells() { return Cell(0, 100, {0, 2}) + Cell(1, 200, {1, 3}); }
+
+// VCPU_MILLI:MEMORY_MIB of the host, then of each cell with its CPUs.
+std::string Compute(const std::string& cells, const HostOverrides& overrides = {}) {
+  const absl::StatusOr<Host> host = ComputeHost(
+      {.vcpu_milli = 9000, .memory_mib = 900},
+      "<capabilities><host><topology><cells>" + cells + "</cells></topology></host></capabilities>",
+      overrides);
+  if (!host.ok()) return std::string(host.status().message());
+  std::string text = absl::StrCat(host->vcpu_milli, ":", host->memory_mib);
+  for (const HostCell& cell : host->cells) {
+    absl::StrAppend(&text, " ", cell.vcpu_milli, ":", cell.memory_mib, "@", cell.cpus);
+  }
+  return text;
+}
+
+TEST(HostTopologyTest, CellsWithCpusDefineTheCapacity) {
+  EXPECT_EQ(Compute(TwoCells() + Cell(2, 500, {})), "4000:300 2000:100@0,2 2000:200@1,3");
+}
+
+TEST(HostTopologyTest, UnusableCellsFallBackToTheTotals) {
+  std::string nine;
+  for (int id = 0; id < 9; ++id) nine += Cell(id, 100, {id});
+  for (const std::string& cells :
+       {std::string(), nine, TwoCells() + Cell(8, 100, {4}), TwoCells() + Cell(2, 0, {4})}) {
+    EXPECT_EQ(Compute(cells), "9000:900");
+  }
+}
+
+TEST(HostTopologyTest, OverridesKeepTheCellsSummingToTheCapacity) {
+  EXPECT_EQ(Compute(TwoCells(), {.memory_mib = 100}), "4000:100 2000:34@0,2 2000:66@1,3");
+  EXPECT_EQ(Compute(TwoCells(), {.vcpu_milli = 1000, .numa = false}), "1000:900");
+  EXPECT_EQ(Compute(TwoCells(), {.cells = ParseCells({"1:50"}).value()}), "1000:50 1000:50@0,2");
+  EXPECT_EQ(Compute(TwoCells(), {.cells = ParseCells({"1:1", "1:1", "1:1"}).value()}),
+            "3 NUMA cells are configured, but the host has 2");
+}
+
+TEST(HostTopologyTest, RejectsInvalidCellsAndGpus) {
+  for (const char* cell : {"", "4", "0:1", "1:0", "-1:1", "1:1:1", "4294968:1"}) {
+    EXPECT_FALSE(ParseCells({cell}).ok()) << cell;
+  }
+  for (const char* gpu : {"", "T4", "=0:1:0.0", "T4=3b:00.0", "T4=0:100:0.0", "T4=0:1:20.0",
+                          "T4=0:1:0.8", "T4=0:1:0.0+", "T4=0:1:0.0+0:01:0.0"}) {
+    EXPECT_FALSE(ParseGpus({gpu}).ok()) << gpu;
+  }
+  EXPECT_TRUE(ParseGpus({"A=0:1:0.0", "A=0:2:0.0", "B=0:3:0.0"}).ok());
+  EXPECT_FALSE(ParseGpus({"A=0:1:0.0", "B=0:2:0.0", "A=0:3:0.0"}).ok());
+}
+
+TEST(MigrationUriTest, AcceptsOnlyPlainAddresses) {
+  for (const char* uri : {"qemu+tls://a-1.invalid/system", "qemu+ssh://virt@a.invalid:22/system",
+                          "qemu+tcp://[::1]:1/session", "qemu+unix:///session?socket=/a/b"}) {
+    EXPECT_TRUE(ParseMigrationScheme(uri).ok()) << uri;
+  }
+  for (const char* uri : {"", "a.invalid", "qemu+tls:///system", "qemu+ext:///system?command=x",
+                          "qemu+tls://a/system?no_verify=1", "qemu+ssh://a/system?command=/system",
+                          "qemu+ssh://-x/system", "qemu+ssh://u@-x/system",
+                          "qemu+unix:///session?socket=/a&mode=x"}) {
+    EXPECT_FALSE(ParseMigrationScheme(uri).ok()) << uri;
+  }
+}
+
+}  // namespace
+}  // namespace blixard::agent

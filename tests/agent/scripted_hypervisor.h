@@ -1,0 +1,54 @@
+// An in-memory hypervisor whose calls a test can count, block and fail.
+#ifndef BLIXARD_TESTS_AGENT_SCRIPTED_HYPERVISOR_H_
+#define BLIXARD_TESTS_AGENT_SCRIPTED_HYPERVISOR_H_
+
+#include <condition_variable>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <set>
+#include <string>
+
+#include "agent/reconcile/hypervisor.h"
+
+namespace blixard::agent {
+
+// Calls are named by method and VM ID, e.g. "Start 1", or "ListActive". Guests ignore Shutdown.
+class ScriptedHypervisor final : public Hypervisor {
+ public:
+  void Set(VmId vm, GuestState state);
+  GuestState state(VmId vm) const;
+  int count(const std::string& call) const;
+
+  // A held call blocks before it takes effect. "Transfer N" is the part of Send that copies memory.
+  void Hold(const std::string& call);
+  void Release(const std::string& call);
+  void ReleaseAll();
+  void Fail(const std::string& call, absl::Status status);
+
+  absl::StatusOr<Host> ReadHost() const override;
+  absl::StatusOr<ActiveGuests> ListActive() override;
+  absl::StatusOr<Guest> Inspect(VmId vm) override;
+  absl::Status Start(const Assignment& assignment) override;
+  absl::Status Adjust(const Assignment& assignment) override;
+  absl::Status Shutdown(VmId vm) override;
+  absl::Status Kill(VmId vm) override;
+  absl::Status Remove(VmId vm) override;
+  absl::Status CheckReceive(const Assignment& assignment) override;
+  absl::Status Send(const Assignment& assignment) override;
+  absl::Status CancelSend(VmId vm) override;
+
+ private:
+  absl::Status Call(const std::string& call, const std::function<void()>& effect = [] {}) const;
+
+  mutable std::mutex mutex_;
+  mutable std::condition_variable released_;
+  mutable std::map<std::string, int> counts_;
+  mutable std::map<std::string, absl::Status> failures_;
+  mutable std::map<VmId, Guest> guests_;
+  std::set<std::string> held_;
+};
+
+}  // namespace blixard::agent
+
+#endif  // BLIXARD_TESTS_AGENT_SCRIPTED_HYPERVISOR_H_
