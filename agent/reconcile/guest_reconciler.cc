@@ -22,6 +22,10 @@ GuestReconciler::Result GuestReconciler::Step(const Assignment& assignment, Cloc
   }
   assignment_ = assignment;
   CollectCall();  // first, so that the inspection sees the call's effects
+  // An inspection would queue behind a blocked shutdown request, and delay the kill that ends it.
+  if (call_.valid() && progress_.owns_call && progress_.kill_at && !progress_.killed) {
+    return Stop({.state = GuestState::kBusy}, now);
+  }
   const absl::StatusOr<Guest> guest = hypervisor_.Inspect(assignment.vm);
   if (!guest.ok()) {
     Result result = Ongoing(ReportedState::kUnknown, MessageOf(guest.status()));

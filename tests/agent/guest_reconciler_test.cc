@@ -53,6 +53,9 @@ TEST_F(GuestTest, BlockedShutdownDelaysTheReportButNotTheKill) {
   host_.Set(kVm, GuestState::kRunning);
   host_.Hold("Shutdown 1");
   guest_.Step(Order(kStop, 2));
+  const int inspections = host_.count("Inspect 1");
+  EXPECT_EQ(guest_.Step(Order(kStop, 2)), "stopping");
+  EXPECT_EQ(host_.count("Inspect 1"), inspections);  // in libvirt, it would block as well
   guest_.Advance(kStopTimeout);
   EXPECT_EQ(guest_.Step(Order(kStop, 2)), "");
   EXPECT_EQ(host_.state(kVm), GuestState::kStopped);
