@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <condition_variable>
 #include <mutex>
 #include <utility>
@@ -10,8 +11,9 @@ namespace blixard::agent {
 namespace {
 
 constexpr int kHeartbeatsPerLease = 4;
-// A refused registration needs an operator, and each attempt may cost a log entry.
-constexpr int kRefusalBackoffFactor = 60;
+// Of the retry interval. Each attempt to register or join may cost a log entry.
+constexpr int kMaxRegisterBackoff = 64;
+constexpr int kMaxJoinBackoff = 8;
 
 // Returns false as soon as a stop is requested.
 bool Sleep(const std::stop_token& stop, Clock::duration duration) {
@@ -57,22 +59,24 @@ NodeAgent::NodeAgent(ControlPlane& control_plane, Hypervisor& hypervisor,
 
 void NodeAgent::Register(const std::stop_token& stop) {
   RetryLog log("registering the host");
-  bool refused = false;
+  int backoff = 1;
   do {
     const absl::StatusOr<Host> host = hypervisor_.ReadHost();
     const absl::Status status = host.ok() ? control_plane_.Register(*host) : host.status();
     if (log.Record(status)) return;
-    refused = absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status);
-  } while (Sleep(stop, retry_interval_ * (refused ? kRefusalBackoffFactor : 1)));
+    if (host.ok()) backoff = std::min(backoff * 2, kMaxRegisterBackoff);
+  } while (Sleep(stop, retry_interval_ * backoff));
 }
 
 void NodeAgent::KeepJoined(const std::stop_token& stop) {
   RetryLog log("joining the cluster");
+  int backoff = 1;
   do {
     const absl::StatusOr<std::unique_ptr<Session>> session = control_plane_.Join();
     if (log.Record(session.status())) Serve(**session, stop);
     reconciler_.Reset();
-  } while (Sleep(stop, retry_interval_));
+    backoff = EndsSession(session.status()) ? std::min(backoff * 2, kMaxJoinBackoff) : 1;
+  } while (Sleep(stop, retry_interval_ * backoff));
 }
 
 void NodeAgent::Serve(Session& session, const std::stop_token& stop) {
