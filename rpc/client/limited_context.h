@@ -22,6 +22,7 @@ class LimitedContext {
   LimitedContext& operator=(const LimitedContext&) = delete;
 
   grpc::ClientContext* get() const { return context_.get(); }
+  std::shared_ptr<grpc::ClientContext> shared() const { return context_; }
 
   // `ended` as gRPC gave it: DEADLINE_EXCEEDED if the limit ended the call, whoever saw to it.
   grpc::Status Explain(const grpc::Status& ended) const;

@@ -9,6 +9,7 @@
 #include <future>
 #include <mutex>
 #include <optional>
+#include <type_traits>
 #include <utility>
 
 #include "absl/random/random.h"
@@ -20,6 +21,7 @@
 #include "rpc/client/limited_context.h"
 #include "rpc/client/open_numbers.h"
 #include "rpc/client/steady_timer.h"
+#include "rpc/client/untyped_call.h"
 #include "rpc/client/write_outcome.h"
 #include "rpc/net/host_port.h"
 #include "rpc/proto/membership.grpc.pb.h"
@@ -72,11 +74,22 @@ void Send(AsyncStub& stub, grpc::ClientContext* context, const v1::PlaceVmsReque
 template <class Request>
 constexpr bool kIsChange = requires(Request request) { request.mutable_request_id(); };
 
+template <class Request>
+constexpr bool kIsUntyped = std::is_base_of_v<internal::UntypedCall, Request>;
+
+template <class Request>
+absl::Duration ExtraTime([[maybe_unused]] const Request& request) {
+  if constexpr (kIsUntyped<Request>) return request.extra_time;
+  return absl::ZeroDuration();
+}
+
 uint32_t RoundedUpSeconds(absl::Duration duration) {
   return static_cast<uint32_t>(1 + absl::ToInt64Seconds(duration));
 }
 
 constexpr absl::Duration kLearnMembersEvery = absl::Seconds(5);
+// Node agents are many, and would otherwise list the members with every heartbeat.
+constexpr absl::Duration kAgentsLearnMembersEvery = absl::Minutes(1);
 
 struct Listing {
   explicit Listing(absl::Duration limit) : context(limit) {
@@ -185,10 +198,11 @@ class PlacementClient::Impl {
         : client_(client),
           request_(std::move(request)),
           done_(std::move(done)),
-          limit_(client.LimitOf<Request>()),
+          limit_(client.LimitOf<Request>() + ExtraTime(request_)),
           give_up_at_(After(limit_)) {}
 
     void Attempt() {
+      if (IsCancelled()) return End(absl::CancelledError("the call was cancelled"));
       client_.attempts_.fetch_add(1, std::memory_order_relaxed);
       if (attempts_++ > 0) client_.retries_.fetch_add(1, std::memory_order_relaxed);
       endpoint_ = client_.endpoints_.Leader();
@@ -201,8 +215,14 @@ class PlacementClient::Impl {
     }
 
    private:
+    bool IsCancelled() const {
+      if constexpr (kIsUntyped<Request>) return request_.canceller->is_cancelled();
+      return false;
+    }
+
     absl::Duration AttemptTimeout() const {
-      return std::min(TimeUntil(give_up_at_), client_.options_.attempt_timeout);
+      return std::min(TimeUntil(give_up_at_),
+                      client_.options_.attempt_timeout + ExtraTime(request_));
     }
 
     // Sends the request only if this replica knows its fields.
@@ -229,16 +249,22 @@ class PlacementClient::Impl {
     void SendRequest() {
       context_.emplace(AttemptTimeout());
       context_->get()->AddMetadata(kNoForwardHeader, "1");
-      response_.Clear();
-      Send(*endpoint_->stub->async(), context_->get(), request_, &response_,
-           [this](const grpc::Status& status) { Answer(context_->Explain(status)); });
+      const auto ended = [this](const grpc::Status& status) { Answer(context_->Explain(status)); };
+      if constexpr (kIsUntyped<Request>) {
+        request_.Send(endpoint_->channel, context_->shared(), ended);
+      } else {
+        response_.Clear();
+        Send(*endpoint_->stub->async(), context_->get(), request_, &response_, ended);
+      }
     }
 
     void Answer(const grpc::Status& status) {
       if (status.ok()) {
-        client_.LearnMembers(*endpoint_);
+        client_.LearnMembers(*endpoint_,
+                             kIsUntyped<Request> ? kAgentsLearnMembersEvery : kLearnMembersEvery);
         return End(response_);
       }
+      if (IsCancelled()) return End(absl::CancelledError("the call was cancelled"));
       // Anything else may be asked again: the request id makes that safe.
       const Endpoints::Meaning meaning = client_.endpoints_.Learn(endpoint_, status);
       if (meaning == Endpoints::Meaning::kFinal) {
@@ -295,11 +321,11 @@ class PlacementClient::Impl {
 
   // So that the cluster is found even after all whom the caller named were replaced. Whoever
   // executed a change leads, or did.
-  void LearnMembers(const Endpoints::Endpoint& endpoint) {
+  void LearnMembers(const Endpoints::Endpoint& endpoint, absl::Duration interval) {
     {
       std::lock_guard lock(mutex_);
       if (TimeUntil(learn_at_) > absl::ZeroDuration()) return;
-      learn_at_ = After(kLearnMembersEvery);
+      learn_at_ = After(interval);
       ++calls_;
     }
     auto* const listing = new Listing(options_.attempt_timeout);
@@ -373,6 +399,20 @@ absl::StatusOr<PlacementClient::ResponseTo<Request>> PlacementClient::Ask(Reques
     promise.set_value(result);
   });
   return promise.get_future().get();
+}
+
+absl::Status PlacementClient::Invoke(const internal::UntypedCall& call) {
+  const auto promise = std::make_shared<std::promise<absl::Status>>();
+  std::future<absl::Status> result = promise->get_future();
+  const Callback<internal::NoResponse> done = [promise](const auto& ended) {
+    promise->set_value(ended.status());
+  };
+  if (call.id != nullptr) {
+    impl_->Start(internal::UntypedWrite{call}, done);
+  } else {
+    impl_->Start(call, done);
+  }
+  return result.get();
 }
 
 absl::Status PlacementClient::Watch(v1::WatchRequest request,
