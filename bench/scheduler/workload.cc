@@ -42,29 +42,35 @@ std::vector<Workload> AllWorkloads() {
       {"hosts_azure_zones", kHosts | kAzureSizes | kZoneSelector},
   };
   for (Workload& workload : all) workload.target = 10;
-  all.insert(all.end(),
-             {
-                 {"easy", kOldestLeaves},
-                 {.name = "disks_1000_shapes", .disk_sizes = 67},
-                 {.name = "disks_10000_shapes", .disk_sizes = 667},
-                 {.name = "hosts_disks_1000_shapes", .features = kHosts, .disk_sizes = 67},
-                 {.name = "pools_1000_shapes", .pools = 67},
-                 {.name = "pools_10000_shapes", .pools = 667},
-                 {"lifetimes", kLifetimes},
-                 {.name = "apart_node", .rule = {{kApart}}},
-                 {.name = "apart_zone", .rule = {{kApart, "zone"}}},
-                 {.name = "together_rack", .features = kRacks, .rule = {{kTogether, "rack"}}},
-                 {"full", kFullFleet},
-                 {"churn", kNodeChurn | kAzureSizes},
-                 {"churn_hosts", kNodeChurn | kAzureSizes | kHostnames},
-                 {.name = "churn_groups", .features = kNodeChurn, .rule = {{kApart}}},
-                 {"taints", kTaints},
-                 {"gpu_shares", kGpuShares},
-                 {"numa_cells", kNumaCells},
-                 {"any_memory", kHosts | kAnyMemory},
-                 {"one_zone", kAzureSizes | kOneZone},
-                 {"custom_score", kCustomScore},
-             });
+  all.insert(
+      all.end(),
+      {
+          {"easy", kOldestLeaves},
+          {.name = "disks_1000_shapes", .disk_sizes = 67},
+          {.name = "disks_10000_shapes", .disk_sizes = 667},
+          {.name = "hosts_disks_1000_shapes", .features = kHosts, .disk_sizes = 67},
+          {.name = "pools_1000_shapes", .pools = 67},
+          {.name = "pools_10000_shapes", .pools = 667},
+          {"lifetimes", kLifetimes},
+          {.name = "apart_node", .rule = {{kApart}}},
+          {.name = "apart_zone", .rule = {{kApart, "zone"}}},
+          {.name = "together_rack", .features = kRacks, .rule = {{kTogether, "rack"}}},
+          {"full", kFullFleet},
+          {"churn", kNodeChurn | kAzureSizes},
+          {"churn_hosts", kNodeChurn | kAzureSizes | kHostnames},
+          {.name = "churn_groups", .features = kNodeChurn, .rule = {{kApart}}},
+          {"taints", kTaints},
+          {"gpu_shares", kGpuShares},
+          {"numa_cells", kNumaCells},
+          {"any_memory", kHosts | kAnyMemory},
+          {"one_zone", kAzureSizes | kOneZone},
+          {"custom_score", kCustomScore},
+          {.name = "spread_node_cordons", .features = kCordons | kOneGroup, .rule = {{kSpread}}},
+          {.name = "spread_rack_cordons",
+           .features = kCordons | kOneGroup | kRacks,
+           .rule = {{kSpread, "rack"}}},
+          {"overcommit", kOvercommit},
+      });
   for (const scheduler::Policy& policy : scheduler::kPolicies) {
     if (policy.name == scheduler::kManualPolicy) continue;
     Workload& workload = all.emplace_back();
@@ -117,6 +123,11 @@ scheduler::NodeSpec WorkloadGenerator::Node(size_t number) {
   if (workload_.Has(kGpuShares)) node.devices = {{"A100", 4}};
   if (workload_.Has(kNumaCells))
     node.cells.assign(2, {node.capacity.vcpu_milli / 2, node.capacity.memory_mib / 2});
+  node.cordoned = workload_.Has(kCordons) && number / 40 % 50 == 0;
+  if (workload_.Has(kOvercommit) && number % 2 == 0) {
+    node.capacity.vcpu_milli /= 4;
+    node.overcommit.vcpu = 4000;
+  }
   return node;
 }
 
@@ -143,7 +154,7 @@ const scheduler::PlaceRequest& WorkloadGenerator::Request(size_t step) {
   DrawSize(step, request_);
   if (workload_.Has(kZoneSelector)) request_.vm.required.front().values[0] = absl::StrCat(Below(3));
   if (workload_.Has(kTaints)) request_.vm.tolerations[0].value = absl::StrCat(Below(5));
-  if (workload_.rule) request_.groups[0] = absl::StrCat(step / 3);
+  if (workload_.rule) request_.groups[0] = absl::StrCat(workload_.Has(kOneGroup) ? 0 : step / 3);
   if (!workload_.policy.empty()) request_.tenant = absl::StrCat(Below(100));
   if (workload_.pools > 0) {
     request_.tenant = absl::StrCat(Below(workload_.pools));

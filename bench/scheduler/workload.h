@@ -30,6 +30,9 @@ enum Feature : uint32_t {
   kAnyMemory = 1 << 12,    // sizes in MiB steps
   kOneZone = 1 << 13,      // all VMs select the same zone, which is interleaved with the others
   kCustomScore = 1 << 14,  // penalizes nine nodes in ten
+  kCordons = 1 << 15,      // one rack in fifty is cordoned
+  kOneGroup = 1 << 16,     // all new VMs join the same group
+  kOvercommit = 1 << 17,   // every other node has a quarter of the cores, overcommitted four times
 };
 
 struct Workload {

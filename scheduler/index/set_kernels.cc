@@ -103,7 +103,7 @@ HWY_INLINE void ComputeShortfalls(const Columns& free, size_t first, size_t coun
   float sums[kBlockRows] = {};
   for (size_t i = 0; i < kDimensions.size(); ++i) {
     const auto wanted = static_cast<float>(want.*kDimensions[i].amount);
-    const float scale = 1 / std::max(wanted, 1.0F);
+    const float scale = wanted > 0 ? 1 / wanted : 0;
     const int32_t* values = free[i].data() + first;
     for (size_t row = 0; row < count; ++row) {
       const float lack = wanted - static_cast<float>(values[row]);

@@ -12,16 +12,20 @@ namespace {
 
 bool IsCapacity(Misfit reason) { return reason >= Misfit::kVcpu && reason <= Misfit::kDisk; }
 
-void FindNearest(const Query& query, NodeSet too_full, Refusal& refusal) {
-  // An overcommitted node that is physically too small may lack no free amount at all.
-  for (const auto& [constraint, reason] : query.constraints().hard()) {
-    if (IsCapacity(reason) && constraint->stage() == Constraint::Stage::kPrefilter) {
-      too_full = constraint->Keep(too_full, 0);
-    }
+void FindNearest(Engine& engine, NodeSet too_full, const Resources& want, Refusal& refusal) {
+  // Leaves out the overcommitted nodes that have enough free but are physically too small.
+  Thresholds enough;
+  bool exceeds_a_host = false;
+  for (size_t i = 0; i < kDimensions.size(); ++i) {
+    const uint32_t wanted = want.*kDimensions[i].amount;
+    if (wanted > 0) enough.AtLeast(static_cast<Most>(i), wanted);
+    exceeds_a_host |= wanted > engine.ledger.fleet().least_physical_limit(i);
+  }
+  if (exceeds_a_host) {
+    const NodeSet roomy = KeepMeeting(too_full, engine.index.columns(), enough, engine.scratch);
+    too_full = Subtract(too_full, roomy.words, engine.scratch);
   }
   if (too_full.count == 0) return;
-  const Engine& engine = query.engine();
-  const Resources& want = query.constraints().claim().demand.resources;
   const size_t row = FindSmallestShortfall(too_full, engine.index.columns(), want);
   refusal.nearest = Fleet::IdOfRow(row);
   for (size_t i = 0; i < kDimensions.size(); ++i) {
@@ -54,7 +58,8 @@ Refusal CountReasons(Engine& engine, const Claim& claim, Nearest nearest) {
   }
   count(Misfit::kNone, left.count);
   if (nearest == Nearest::kFind && after_capacity.count < before_capacity.count) {
-    FindNearest(query, Subtract(before_capacity, after_capacity.words, engine.scratch), refusal);
+    FindNearest(engine, Subtract(before_capacity, after_capacity.words, engine.scratch),
+                claim.demand.resources, refusal);
     engine.work += left.words.size() / 2;
   }
   return refusal;

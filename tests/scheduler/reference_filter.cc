@@ -85,10 +85,4 @@ std::vector<Misfit> CheckAllRows(const Ledger& ledger, const Claim& claim) {
   return reasons;
 }
 
-bool IsPhysicallyLargeEnough(const Fleet& fleet, size_t row, const Resources& vm) {
-  return vm.vcpu_milli <= fleet.physical_limit(row, 0) &&
-         vm.memory_mib <= fleet.physical_limit(row, 1) &&
-         vm.disk_gib <= fleet.physical_limit(row, 2);
-}
-
 }  // namespace blixard::scheduler

@@ -11,8 +11,6 @@ namespace blixard::scheduler {
 // By row, the first reason why the node rejects the claim. kCordoned for a row without a node.
 std::vector<Misfit> CheckAllRows(const Ledger& ledger, const Claim& claim);
 
-bool IsPhysicallyLargeEnough(const Fleet& fleet, size_t row, const Resources& vm);
-
 }  // namespace blixard::scheduler
 
 #endif  // BLIXARD_TESTS_SCHEDULER_REFERENCE_FILTER_H_

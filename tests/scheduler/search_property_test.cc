@@ -40,13 +40,12 @@ Scan ScanNodes(const Ledger& ledger, const Claim& claim) {
     ++scan.reasons[static_cast<size_t>(misfit)];
     if (misfit == Misfit::kNone) scan.fitting.push_back(row);
     if (misfit < Misfit::kVcpu || misfit > Misfit::kDisk) continue;
-    if (!IsPhysicallyLargeEnough(ledger.fleet(), row, claim.demand.resources)) continue;
     double lack = 0;
     for (size_t i = 0; i < kDimensions.size(); ++i) {
       const double wanted = claim.demand.resources.*kDimensions[i].amount;
       if (wanted > 0) lack += std::max(wanted - room.free[i], 0.0) / wanted;
     }
-    scan.least_lack = std::min(scan.least_lack, lack);
+    if (lack > 0) scan.least_lack = std::min(scan.least_lack, lack);
   }
   return scan;
 }
@@ -93,6 +92,9 @@ TEST(SearchPropertyTest, FindsANodeWheneverOneFitsAndExactPoliciesFindTheBest) {
 TEST(SearchPropertyTest, LegacyRulesChooseOnlyWhatOldReplicasAccept) {
   size_t differences = 0;
   ForRandomRequests([&](Engine& engine, Transaction& transaction, Claim claim) {
+    if (claim.group_count == 0) {  // a required spread over zones, where the rules differ most
+      claim.groups[claim.group_count++] = engine.ledger.groups().Find("g5").value();
+    }
     const auto is_rejected = [&] {
       const NodeId node = SelectNode(engine, transaction, claim);
       return node != kNoNode && engine.ledger.Check(claim, node) != Misfit::kNone;

@@ -38,6 +38,23 @@ TEST(VmConfigTest, SteadyTrafficAllocatesNothing) {
   EXPECT_ALLOCATIONS(0, for (int i = 0; i < 100; ++i) wave());
 }
 
+TEST(VmConfigTest, AlternativesOfVaryingShapeAllocateNothing) {
+  const LabelExpression zone = {.key = "topology.kubernetes.io/zone",
+                                .values = {"a-value-of-more-than-fifteen-bytes"}};
+  const std::vector<VmSpec> specs = {{.alternatives = {{zone, zone}, {zone}}},
+                                     {.required = {zone}, .alternatives = {{zone}}}};
+  VmConfig config;
+  const auto wave = [&] {
+    for (const VmSpec& spec : specs) {
+      config.SetSpec(spec);
+      EXPECT_TRUE(config.spec == spec);
+      config.Reset();
+    }
+  };
+  for (int i = 0; i < 4; ++i) wave();
+  EXPECT_ALLOCATIONS(0, for (int i = 0; i < 100; ++i) wave());
+}
+
 TEST(VmConfigTest, BeyondTheBudgetTheGuardIsEmpty) {
   std::vector<memory::Pooled<VmConfig>> held(kVmConfigBudget.Total());
   for (auto& config : held) config = AcquireVmConfig();
