@@ -94,7 +94,7 @@ absl::Status Set(const CLI::ConfigItem& item, const Statement& statement, CLI::A
   if (option == nullptr || !option->get_configurable() || !item.parents.empty()) {
     return absl::InvalidArgumentError(
         absl::StrCat("unknown setting or invalid syntax: ", statement.text,
-                     "; use NAME = VALUE with a flag of blixardd serve, e.g. id = 1"));
+                     "; use NAME = VALUE where NAME is a flag without its dashes"));
   }
   if (option->count() > 0) return absl::OkStatus();
   try {  // CLI11 reports by throwing

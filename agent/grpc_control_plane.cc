@@ -1,0 +1,173 @@
+#include "agent/grpc_control_plane.h"
+
+#include <glog/logging.h>
+
+#include "rpc/client/operations_client.h"
+#include "rpc/proto/operations.pb.h"
+#include "rpc/proto/placement.pb.h"
+#include "rpc/status/valid_text.h"
+
+namespace blixard::agent {
+namespace {
+
+// Also limits how long a replica that has gone silent can hide a change.
+constexpr uint32_t kLongPollSeconds = 20;
+constexpr int kMaxUnknownVms = 2048;  // the API's limit
+
+Action FromProto(v1::Assignment::Action action) {
+  switch (action) {
+    case v1::Assignment::RUN:
+      return Action::kRun;
+    case v1::Assignment::STOP:
+      return Action::kStop;
+    case v1::Assignment::REMOVE:
+      return Action::kDelete;
+    case v1::Assignment::OBSERVE:
+      return Action::kObserve;
+    case v1::Assignment::RECEIVE:
+      return Action::kReceive;
+    case v1::Assignment::SEND:
+      return Action::kSend;
+    default:
+      return Action::kUnsupported;
+  }
+}
+
+Assignment FromProto(const v1::Assignment& assignment) {
+  const v1::Vm& vm = assignment.vm();
+  return {.vm = VmId{vm.vm_id()},
+          .generation = assignment.generation(),
+          .action = FromProto(assignment.action()),
+          .name = vm.name(),
+          .tenant = vm.tenant().empty() ? "default" : vm.tenant(),
+          .template_name = assignment.template_name(),
+          .vcpu_milli = vm.resources().vcpu_milli(),
+          .memory_mib = vm.resources().memory_mib(),
+          .cells = {vm.cells().begin(), vm.cells().end()},
+          .gpus = {vm.gpus().begin(), vm.gpus().end()},
+          .shares_gpu = vm.needs().gpus().share_milli() % 1000 != 0,
+          .was_running = vm.status().observed() == v1::VM_STATE_RUNNING,
+          .peer_address = assignment.peer_address(),
+          .peer_cells = {assignment.peer_cells().begin(), assignment.peer_cells().end()}};
+}
+
+v1::VmState ToProto(ReportedState state) {
+  switch (state) {
+    case ReportedState::kRunning:
+      return v1::VM_STATE_RUNNING;
+    case ReportedState::kStopping:
+      return v1::VM_STATE_STOPPING;
+    case ReportedState::kStopped:
+      return v1::VM_STATE_STOPPED;
+    case ReportedState::kMigrating:
+      return v1::VM_STATE_MIGRATING;
+    case ReportedState::kFailed:
+      return v1::VM_STATE_FAILED;
+    case ReportedState::kUnknown:
+      break;
+  }
+  return v1::VM_STATE_UNSPECIFIED;
+}
+
+v1::GuestReport ToProto(const GuestReport& guest) {
+  v1::GuestReport report;
+  report.set_vm_id(Number(guest.vm));
+  report.set_generation(guest.generation);
+  report.set_state(ToProto(guest.state));
+  report.set_message(rpc::TruncateMessage(rpc::EscapeText(guest.message)));
+  return report;
+}
+
+class GrpcSession final : public Session {
+ public:
+  GrpcSession(rpc::PlacementClient& client, std::string node, uint64_t incarnation)
+      : client_(client), node_(std::move(node)), incarnation_(incarnation) {}
+
+  absl::StatusOr<Clock::duration> Heartbeat() override {
+    const auto response = client_.Ask(NewRequest<v1::HeartbeatRequest>());
+    if (!response.ok()) return response.status();
+    return std::chrono::seconds(response->lease_seconds());
+  }
+
+  absl::StatusOr<std::vector<Assignment>> AwaitAssignments() override {
+    auto request = NewRequest<v1::ListAssignmentsRequest>();
+    request.set_known_version(version_);
+    request.set_wait_seconds(version_ == 0 ? 0 : kLongPollSeconds);
+    auto response = client_.Ask(request);
+    while (response.ok() && response->unchanged()) response = client_.Ask(request);
+    if (!response.ok()) return response.status();
+    version_ = response->version();
+    std::vector<Assignment> assignments;
+    for (const auto& listed : response->assignments()) assignments.push_back(FromProto(listed));
+    return assignments;
+  }
+
+  absl::Status Report(const NodeReport& report) override {
+    auto request = NewRequest<v1::ReportGuestsRequest>();
+    request.set_sequence(++sequence_);
+    for (const GuestReport& guest : report.guests) *request.add_guests() = ToProto(guest);
+    request.set_complete(report.unknown.has_value());
+    for (const VmId vm : report.unknown.value_or(std::vector<VmId>())) {
+      if (request.unknown_vms_size() < kMaxUnknownVms) request.add_unknown_vms(Number(vm));
+    }
+    if (absl::Status status = client_.Ask(request).status(); !status.ok()) return status;
+    for (const v1::GuestReport& guest : request.guests()) {
+      LOG(INFO) << "VM " << guest.vm_id() << ", generation " << guest.generation() << ": "
+                << v1::VmState_Name(guest.state()) << " " << guest.message();
+    }
+    for (const uint64_t vm : request.unknown_vms()) {
+      LOG(WARNING) << "VM " << vm << " runs without an assignment; leaving it alone";
+    }
+    return absl::OkStatus();
+  }
+
+  void Cancel() override { client_.Cancel(); }
+
+ private:
+  template <class Request>
+  Request NewRequest() const {
+    Request request;
+    request.set_node(node_);
+    request.set_incarnation(incarnation_);
+    return request;
+  }
+
+  rpc::OperationsClient client_;
+  const std::string node_;
+  const uint64_t incarnation_;
+  uint64_t version_ = 0;
+  uint64_t sequence_ = 0;
+};
+
+}  // namespace
+
+absl::Status GrpcControlPlane::Register(const Host& host) {
+  v1::RegisterHostRequest request;
+  request.set_node(node_.name);
+  request.mutable_capacity()->set_vcpu_milli(host.vcpu_milli);
+  request.mutable_capacity()->set_memory_mib(host.memory_mib);
+  for (const HostCell& cell : host.cells) {
+    v1::NumaCell& added = *request.add_cells();
+    added.set_vcpu_milli(cell.vcpu_milli);
+    added.set_memory_mib(cell.memory_mib);
+  }
+  v1::Gpus* group = nullptr;
+  for (const HostGpu& gpu : host.gpus) {
+    if (group == nullptr || group->model() != gpu.model) group = request.add_gpus();
+    group->set_model(gpu.model);
+    group->set_count(group->count() + 1);
+  }
+  return rpc::OperationsClient(client_).Ask(request).status();
+}
+
+absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join() {
+  v1::JoinNodeRequest request;
+  request.set_node(node_.name);
+  request.set_migration_address(node_.migration_address);
+  const auto response = rpc::OperationsClient(client_).Ask(request);
+  if (!response.ok()) return response.status();
+  LOG(INFO) << "joined as node " << node_.name << ", incarnation " << response->incarnation();
+  return std::make_unique<GrpcSession>(client_, node_.name, response->incarnation());
+}
+
+}  // namespace blixard::agent
