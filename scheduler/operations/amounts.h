@@ -54,7 +54,7 @@ inline auto SizeRank(const Amounts& size) {
   return std::tuple(size.of[3], int64_t{size.of[0]} * size.of[1], size);
 }
 
-inline Amounts FreeAmounts(const Fleet& fleet, size_t row) {
+inline Amounts AvailableAmounts(const Fleet& fleet, size_t row) {
   const NodeRoom& room = fleet.room(row);
   const NodeParts& parts = fleet.parts(row);
   int32_t gpus = 0;

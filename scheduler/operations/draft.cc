@@ -161,14 +161,14 @@ bool Draft::AcceptsExcess(uint32_t vm, const RuleExcess& before) {
 
 void Draft::Refresh(size_t row) {
   Node& node = nodes_[row];
-  node.usable = FreeAmounts(fleet(), row);
+  node.usable = AvailableAmounts(fleet(), row);
   const Amounts slot = AmountsOf(large_);
   for (size_t i = 0; i < Amounts::kSize; ++i)
     node.usable.of[i] -= slot.of[i] * static_cast<int32_t>(node.protected_slots);
 }
 
 uint32_t Draft::ProtectSlots(size_t row) {
-  const Amounts free = FreeAmounts(fleet(), row);
+  const Amounts free = AvailableAmounts(fleet(), row);
   const Amounts slot = AmountsOf(large_);
   int32_t slots = free.Covers(slot) ? kMaxSlots : 0;
   for (size_t i = 0; i < Amounts::kSize && slots > 0; ++i) {

@@ -131,7 +131,8 @@ class Attempt {
     uint64_t work_limit = UINT64_MAX;
     for (const uint32_t row : FindEligible(vm, *bounds)) {
       const auto& [vcpu, memory, disk] = fleet.room(row).free;
-      const Amounts free = wants_gpus ? FreeAmounts(fleet, row) : Amounts{{vcpu, memory, disk, 0}};
+      const Amounts free =
+          wants_gpus ? AvailableAmounts(fleet, row) : Amounts{{vcpu, memory, disk, 0}};
       if (!(free + bounds->MostFreed(row, max_victims)).Covers(wanted)) continue;
       if (budget_.IsExhausted() || engine_.work > work_limit) return;
       const size_t fewest = search.victims().size();

@@ -23,7 +23,7 @@ VictimSearch::VictimSearch(Engine& engine, const Claim& claim, MayEvict may_evic
     : engine_(engine), claim_(claim), may_evict_(may_evict), wanted_(AmountsOf(claim.demand)) {}
 
 void VictimSearch::Consider(size_t row, absl::Span<const ResidentVm> vms) {
-  const Amounts free = FreeAmounts(engine_.ledger.fleet(), row);
+  const Amounts free = AvailableAmounts(engine_.ledger.fleet(), row);
   engine_.work += vms.size();
   candidates_.clear();
   for (const ResidentVm& vm : vms) {
@@ -100,7 +100,7 @@ void VictimSearch::Extend(size_t first, const Amounts& free) {
 
 bool VictimSearch::FitsWithout(const Victims& victims) {
   const Fleet& fleet = engine_.ledger.fleet();
-  Amounts free = FreeAmounts(fleet, row_);
+  Amounts free = AvailableAmounts(fleet, row_);
   for (const ResidentVm* vm : victims) free = free + AmountsOf(vm->claim.demand);
   if (!free.Covers(wanted_)) return false;
   if (claim_.demand.needs_parts()) {
