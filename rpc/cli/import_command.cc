@@ -2,206 +2,217 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <iostream>
 #include <memory>
-#include <mutex>
-#include <semaphore>
 #include <string>
 #include <utility>
-#include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/progress.h"
-#include "rpc/inventory/changes.h"
-#include "rpc/inventory/inventory.h"
+#include "rpc/inventory/cluster_view.h"
+#include "rpc/inventory/executor.h"
+#include "rpc/inventory/plan/node_plan.h"
+#include "rpc/inventory/plan/vm_plan.h"
+#include "rpc/inventory/readers/record_file.h"
+#include "rpc/inventory/sources/columns.h"
+#include "rpc/inventory/sources/inventory.h"
 #include "rpc/proto/output.pb.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {
 
-constexpr uint32_t kPageSize = 5000;
-constexpr std::ptrdiff_t kOutstanding = 64;
+using inventory::ItemKind;
 
 struct ImportFlags {
-  std::string file;
-  std::string kind = "own";
-  std::vector<std::string> columns;
-  std::string tenant;
-  bool is_dry_run = false;
-
-  void AddTo(CLI::App& command) {
-    command.add_option("file", file, "Inventory file, CSV or JSON")->required();
-    command
-        .add_option("--format", kind,
-                    "File format. own: columns name, vcpu, memory, disk and (for VMs) node, with "
-                    "sizes in GiB unless they have a unit. rvtools: an RVTools export. kubectl: "
-                    "the output of kubectl get -o json")
-        ->capture_default_str()
-        ->check(CLI::IsMember({"own", "rvtools", "kubectl"}));
-    command
-        .add_option("--column", columns,
-                    "Column mapping, FIELD=COLUMN[:UNIT], e.g. memory=RAM:MiB. FIELD is name, "
-                    "vcpu, memory, disk or node. Repeatable")
-        ->allow_extra_args(false);
-    command.add_flag("--dry-run", is_dry_run, "Show the result without changing anything");
-  }
+  std::string file{};
+  std::string flavors{};
+  inventory::ReadOptions read{};
+  inventory::VmImportOptions vms{};
+  v1::Overcommit overcommit{};
+  bool dry_run = false;
+  bool verbose = false;
 };
 
-absl::StatusOr<Inventory> Read(const ImportFlags& flags, InventoryFormat format) {
-  for (const std::string& column : flags.columns) {
-    if (absl::Status set = SetColumn(column, format); !set.ok()) return set;
+absl::StatusOr<inventory::Inventory> Read(const ImportFlags& flags) {
+  inventory::ReadOptions options = flags.read;
+  if (!flags.flavors.empty()) {
+    absl::StatusOr<inventory::File> flavors = inventory::LoadFile(flags.flavors);
+    if (!flavors.ok()) return flavors.status();
+    options.flavors = *std::move(flavors);
   }
-  return ReadInventory(flags.file, format);
+  absl::StatusOr<inventory::File> file = inventory::LoadFile(flags.file);
+  if (!file.ok()) return file.status();
+  return inventory::ReadInventory(*std::move(file), options);
 }
 
-// Sends what changes, and keeps the errors.
-class Import {
- public:
-  Import(const ImportFlags& flags, PlacementClient& client, const Inventory& inventory)
-      : flags_(flags), client_(client) {
-    report_.set_left_out(static_cast<double>(inventory.left_out));
+void PrintText(const v1::ImportReport& report, const ImportFlags& flags) {
+  constexpr int kMaxSubjects = 10;
+  if (flags.dry_run || flags.verbose) {
+    for (const std::string& change : report.changes()) std::cout << EscapeText(change) << "\n";
   }
-
-  v1::ImportReport& report() { return report_; }
-
-  // Returns how many they were.
-  template <class Request>
-  double Carry(std::vector<Change<Request>>& changes) {
-    Progress progress("importing", Progress::IsTerminal());
-    size_t sent = 0;
-    for (Change<Request>& change : changes) {
-      report_.add_changes(change.text);
-      if (flags_.is_dry_run) continue;
-      room_.acquire();
-      client_.Ask(std::move(change.request),
-                  [this, text = change.text](const auto& answer) { this->Take(text, answer); });
-      if (Progress::IsTerminal()) progress.Show(++sent, changes.size());
-    }
-    for (std::ptrdiff_t i = 0; i < kOutstanding; ++i) room_.acquire();
-    room_.release(kOutstanding);
-    if (sent > 0) progress.Finish();
-    return static_cast<double>(changes.size());
+  for (const v1::ImportReport::Warning& warning : report.warnings()) {
+    const auto& subjects = warning.subjects();
+    const int hidden = flags.verbose ? 0 : std::max(subjects.size() - kMaxSubjects, 0);
+    std::cerr << EscapeText(absl::StrCat(
+                     "warning: ",
+                     flags.verbose ? warning.message() : TruncateMessage(warning.message()), ": ",
+                     absl::StrJoin(subjects.begin(), subjects.end() - hidden, ", ")))
+              << (hidden > 0 ? absl::StrCat(" and ", hidden, " more (see --verbose)\n") : "\n");
   }
+  std::cout << fmt::format("{}{} created, {} updated, {} unchanged",
+                           flags.dry_run ? "dry run: " : "", report.created(), report.updated(),
+                           report.unchanged());
+  if (report.left_out() > 0)
+    std::cout << fmt::format(", {} skipped (not running)", report.left_out());
+  if (!report.troubles().empty()) std::cout << ", " << report.troubles_size() << " failed";
+  std::cout << "\n";
+}
 
-  // Once all was carried.
-  absl::Status Print(const CommandContext& context) {
-    for (const std::string& trouble : troubles_) report_.add_troubles(trouble);
-    if (context.json()) {
-      std::cout << ToJson(report_) << "\n";
-    } else {
-      if (flags_.is_dry_run) {
-        for (const std::string& change : report_.changes()) std::cout << change << "\n";
-      }
-      std::cout << fmt::format(
-          "{}{} created, {} updated, {} unchanged{}\n", flags_.is_dry_run ? "dry run: " : "",
-          report_.created(), report_.updated(), report_.unchanged(),
-          report_.left_out() == 0 ? ""
-                                  : fmt::format(", {} skipped (not running)", report_.left_out()));
-    }
-    if (report_.troubles().empty()) return absl::OkStatus();
-    for (const std::string& trouble : report_.troubles()) std::cerr << trouble << "\n";
-    return absl::FailedPreconditionError(
-        absl::StrCat(report_.troubles_size(),
-                     " failed or have an unknown outcome; repeating the import is safe"));
+absl::Status Print(const v1::ImportReport& report, const ImportFlags& flags,
+                   const CommandContext& context) {
+  if (context.json()) {
+    std::cout << ToJson(report) << "\n";
+  } else {
+    PrintText(report, flags);
   }
+  if (report.troubles().empty()) return absl::OkStatus();
+  for (const std::string& trouble : report.troubles()) std::cerr << EscapeText(trouble) << "\n";
+  return absl::FailedPreconditionError(
+      absl::StrCat(report.troubles_size(),
+                   flags.dry_run ? " would fail" : " failed; repeating the import is safe"));
+}
 
- private:
-  template <class Response>
-  void Take(const std::string& change, const absl::StatusOr<Response>& answer) {
-    absl::Status done = answer.status();
-    if constexpr (requires { answer->no_fit(); }) {
-      if (done.ok() && answer->has_no_fit()) {
-        done = absl::ResourceExhaustedError("the new size does not fit on the VM's node");
-      }
-    }
-    if (!done.ok()) {
-      const std::lock_guard lock(mutex_);
-      troubles_.push_back(absl::StrCat(change, ": ", done.message()));
-    }
-    room_.release();
-  }
-
-  const ImportFlags& flags_;
-  PlacementClient& client_;
-  std::counting_semaphore<> room_{kOutstanding};
-  std::mutex mutex_;
-  std::vector<std::string> troubles_;  // guarded by mutex_
-  v1::ImportReport report_;
-};
-
-// Asks for what the cluster has by `request`, and lets `find` say what has to change.
-template <class Request, class Find>
-absl::Status ImportAll(const ImportFlags& flags, const CommandContext& context,
-                       const InventoryFormat& format, Request request, const Find& find) {
-  const absl::StatusOr<Inventory> inventory = Read(flags, format);
-  if (!inventory.ok()) return inventory.status();
-  const absl::StatusOr<std::unique_ptr<PlacementClient>> client = context.Connect();
+absl::Status Import(const ImportFlags& flags, const CommandContext& context) {
+  absl::StatusOr<inventory::Inventory> items = Read(flags);
+  if (!items.ok()) return items.status();
+  const auto client = context.Connect();
   if (!client.ok()) return client.status();
-  request.set_page_size(kPageSize);
-  const auto known = AskForAll(**client, request);
-  if (!known.ok()) return known.status();
-  auto changes = find(inventory->rows, *known);
-  Import import(flags, **client, *inventory);
-  for (const std::string& trouble : changes.troubles) import.report().add_troubles(trouble);
-  import.report().set_created(import.Carry(changes.create));
-  import.report().set_updated(import.Carry(changes.update));
-  import.report().set_unchanged(static_cast<double>(changes.unchanged));
-  return import.Print(context);
+  const auto cluster = inventory::FetchClusterView(**client, flags.read.kind);
+  if (!cluster.ok()) return cluster.status();
+  const absl::StatusOr<inventory::Plan> plan =
+      flags.read.kind == ItemKind::kNode
+          ? inventory::PlanNodes(*std::move(items), *cluster, flags.overcommit)
+          : inventory::PlanVms(*std::move(items), *cluster, flags.vms);
+  if (!plan.ok()) return plan.status();
+
+  Progress progress("importing", Progress::IsTerminal());
+  inventory::ExecuteOptions options = {.dry_run = flags.dry_run};
+  if (Progress::IsTerminal() && !flags.dry_run) {
+    options.on_progress = [&](size_t done, size_t total) {
+      progress.Show(done, total);
+      if (done == total) progress.Finish();
+    };
+  }
+  return Print(inventory::Execute(*plan, **client, options), flags, context);
 }
 
-absl::Status ImportNodes(const ImportFlags& flags, const CommandContext& context) {
-  return ImportAll(flags, context, NodeFormat(flags.kind), v1::ListNodesRequest(),
-                   [](const auto& rows, const v1::ListNodesResponse& known) {
-                     return FindChanges(rows, known);
-                   });
+void AddCommonFlags(CLI::App& command, ImportFlags& flags) {
+  command
+      .add_option("file", flags.file,
+                  "Inventory file: CSV, JSON or .xlsx, up to 256 MiB. \"-\" is standard input")
+      ->required();
+  command
+      .add_option("--format", flags.read.format,
+                  "Source of the file. own: columns name, vcpu, memory, disk and (for VMs) node, "
+                  "with sizes in GiB unless they have a unit")
+      ->capture_default_str()
+      ->check(CLI::IsMember(inventory::FormatNames()));
+  command
+      .add_option(
+          "--column", flags.read.columns,
+          absl::StrCat("Column mapping, FIELD=COLUMN[:UNIT], e.g. memory=RAM:MiB. FIELD is ",
+                       inventory::FieldNames(), ". Repeatable"))
+      ->allow_extra_args(false);
+  command.add_option("--sheet", flags.read.sheet,
+                     "Worksheet to read. Default: vHost or vInfo for RVTools, otherwise the first");
+  command.add_flag("--dry-run", flags.dry_run, "Show the result without changing anything");
+  command.add_flag("--verbose", flags.verbose,
+                   "List every change, and every item that a warning concerns");
 }
 
-absl::Status ImportVms(const ImportFlags& flags, const CommandContext& context) {
-  v1::ListVmsRequest request;
-  request.set_tenant(flags.tenant);
-  return ImportAll(flags, context, VmFormat(flags.kind), request,
-                   [&](const auto& rows, const v1::ListVmsResponse& known) {
-                     return FindChanges(rows, known, flags.tenant);
-                   });
+void AddRatioFlag(CLI::App& command, const std::string& resource,
+                  const std::function<void(uint32_t)>& set) {
+  const std::string flag = "--overcommit-" + absl::AsciiStrToLower(resource);
+  const auto check = [](const std::string& text) {
+    double ratio = 0;
+    return absl::SimpleAtod(text, &ratio) && ratio >= 0.001 && ratio <= 100
+               ? ""
+               : "want a ratio of 0.001 to 100, got " + text;
+  };
+  const auto store = [set](double ratio) { set(static_cast<uint32_t>(std::round(ratio * 1000))); };
+  command
+      .add_option_function<double>(flag, store,
+                                   resource +
+                                       " overcommit ratio of all nodes in the file, e.g. 2. "
+                                       "Default: unchanged, or 1 for a new node")
+      ->check(check);
 }
 
-constexpr char kNames[] =
-    "The import is idempotent and never removes anything. In names, each run of characters other "
-    "than letters, digits, \".\" and \"_\" becomes one \"-\".\n\n";
+constexpr char kRules[] =
+    "The import is idempotent, and never removes anything or lifts a cordon. Warnings name what it "
+    "dropped or guessed. If some items fail, it imports the others and exits with 1.\n\n";
 
 }  // namespace
 
 void AddNodeImport(CLI::App& node, CommandContext& context) {
   auto flags = std::make_shared<ImportFlags>();
-  CLI::App* const import = node.add_subcommand(
-      "import", "Register or update nodes from a CSV, RVTools or kubectl inventory");
-  flags->AddTo(*import);
-  import->footer(absl::StrCat(kNames,
-                              "Examples:\n"
-                              "  blixardctl node import hosts.csv --column vcpu=Cores --column "
-                              "memory=RAM:MiB --dry-run\n"
-                              "  blixardctl node import vHost.csv --format rvtools\n"
-                              "  kubectl get nodes -o json | blixardctl node import /dev/stdin "
-                              "--format kubectl"));
-  RunStep(*import, flags, context, ImportNodes);
+  CLI::App& command =
+      *node.add_subcommand("import", "Register or update nodes from an inventory file");
+  AddCommonFlags(command, *flags);
+  AddRatioFlag(command, "vCPU", [flags](uint32_t ratio) { flags->overcommit.set_vcpu(ratio); });
+  AddRatioFlag(command, "Memory", [flags](uint32_t ratio) { flags->overcommit.set_memory(ratio); });
+  AddRatioFlag(command, "Disk", [flags](uint32_t ratio) { flags->overcommit.set_disk(ratio); });
+  command.footer(absl::StrCat(
+      kRules,
+      "Examples:\n"
+      "  blixardctl node import hosts.csv --column vcpu=Cores --column memory=RAM:MiB --dry-run\n"
+      "  blixardctl node import RVTools.xlsx --format rvtools --overcommit-vcpu 4\n"
+      "  kubectl get nodes -o json | blixardctl node import - --format kubectl"));
+  RunStep(command, flags, context, Import);
 }
 
 void AddVmImport(CLI::App& vm, CommandContext& context) {
   auto flags = std::make_shared<ImportFlags>();
-  CLI::App* const import =
-      vm.add_subcommand("import", "Adopt running VMs from a CSV, RVTools or kubectl inventory");
-  flags->AddTo(*import);
-  import->add_option("--tenant", flags->tenant,
+  flags->read.kind = ItemKind::kVm;
+  CLI::App& command = *vm.add_subcommand("import", "Adopt or update VMs from an inventory file");
+  AddCommonFlags(command, *flags);
+  command.add_option("--tenant", flags->vms.tenant,
                      "Tenant that owns the VMs. Default: the context's tenant, or \"default\"");
-  import->footer(absl::StrCat(
-      kNames,
+  command.add_flag(
+      "--namespace-as-tenant", flags->vms.namespace_as_tenant,
+      "Use each VM's Kubernetes namespace, OpenStack project or Proxmox pool as its tenant");
+  command.add_option("--node", flags->read.node, "Node of the VMs for which the file names none");
+  command.add_option(
+      "--flavors", flags->flavors,
+      "File with the output of openstack flavor list, for server lists without sizes");
+  command.add_flag(
+      "--keep-stopped", flags->vms.keep_stopped,
+      "Also import stopped VMs, which keep their capacity, and record starts and stops");
+  command.add_flag(
+      "--record-migrations", flags->vms.record_migrations,
+      "Record that a VM has moved if the file has it on another node. Default: report a failure");
+  command.footer(absl::StrCat(
+      kRules,
       "Import the nodes first, with blixardctl node import.\n\n"
       "Examples:\n"
-      "  blixardctl vm import vInfo.csv --format rvtools --dry-run\n"
-      "  kubectl get vmi -A -o json | blixardctl vm import /dev/stdin --format kubectl"));
-  RunStep(*import, flags, context, ImportVms);
+      "  blixardctl vm import RVTools.xlsx --format rvtools --dry-run\n"
+      "  blixardctl vm import servers.json --format openstack --flavors flavors.json\n"
+      "  blixardctl vm import resources.json --format proxmox --keep-stopped --record-migrations\n"
+      "  kubectl get vm,vmi -A -o json | blixardctl vm import - --format kubectl"));
+  RunStep(command, flags, context, Import);
 }
 
 }  // namespace blixard::rpc

@@ -26,6 +26,7 @@ absl::Status CsvRecords::ReadRecord() {
   while (true) {
     if (absl::Status read = ReadField(fields_.emplace_back()); !read.ok()) return read;
     if (position_ == text_.size() || text_[position_] == '\n') break;
+    if (position_ - begin_ > kMaxCsvLineBytes) break;  // Bounds the number of fields.
     ++position_;
   }
   const absl::string_view record = text_.substr(begin_, position_ - begin_);

@@ -25,8 +25,8 @@ absl::Status Invalid(absl::string_view path, size_t line, absl::string_view what
   return absl::InvalidArgumentError(absl::StrCat(path, ":", line, ": ", what));
 }
 
-// What spreadsheets and people write beside the sums below a table, in whatever column: "Total:".
-// Read as a machine, that row would count everything twice.
+}  // namespace
+
 bool IsTotal(absl::string_view field) {
   constexpr absl::string_view kWords[] = {
       "total",  "totals",      "subtotal",       "grandtotal", "sum",      "average",
@@ -38,8 +38,6 @@ bool IsTotal(absl::string_view field) {
   }
   return std::find(std::begin(kWords), std::end(kWords), word) != std::end(kWords);
 }
-
-}  // namespace
 
 absl::StatusOr<double> CsvRow::Number(size_t column, absl::string_view want) const {
   const std::optional<double> number = ParseNumber(Text(column), place_.decimal_mark);

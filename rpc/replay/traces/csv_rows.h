@@ -20,6 +20,10 @@ namespace blixard::rpc::traces {
 
 inline constexpr size_t kMaxCsvColumns = 6;
 
+// Whether `field` is the caption of a totals row, e.g. "Total:". Reading that row as a machine
+// would count everything twice.
+bool IsTotal(absl::string_view field);
+
 // One row while it is visited: what it refers to belongs to the reading function. Columns are
 // numbered as the caller listed them.
 class CsvRow {

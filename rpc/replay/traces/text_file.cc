@@ -1,10 +1,12 @@
 #include "rpc/replay/traces/text_file.h"
 
 #include <iconv.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <utility>
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
@@ -27,23 +29,6 @@ constexpr OtherKind kOtherKinds[] = {
     {"\x1F\x8B", "a compressed file: unpack it with gunzip"},
 };
 
-absl::StatusOr<std::string> ReadBytes(const std::string& path) {
-  FILE* const file = std::fopen(path.c_str(), "rbe");
-  if (file == nullptr) return absl::ErrnoToStatus(errno, absl::StrCat("open ", path));
-  const absl::Cleanup close = [file] { std::fclose(file); };
-  std::vector<char> block(size_t{1} << 20);
-  std::string bytes;
-  while (const size_t got = std::fread(block.data(), 1, block.size(), file)) {
-    bytes.append(block.data(), got);
-    if (bytes.size() > kMaxTextBytes) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(path, ": the file is larger than ", kMaxTextBytes, " bytes"));
-    }
-  }
-  if (std::ferror(file) != 0) return absl::ErrnoToStatus(errno, absl::StrCat("read ", path));
-  return bytes;
-}
-
 // The name of the UTF-16 that `bytes` are in; nullptr: another encoding. Without a mark it shows in
 // the first character, a letter or digit: one of its two bytes is 0.
 const char* FindUtf16(absl::string_view bytes) {
@@ -52,26 +37,6 @@ const char* FindUtf16(absl::string_view bytes) {
   if (absl::StartsWith(bytes, "\xFE\xFF")) return "UTF-16BE";
   if ((bytes[0] == 0) == (bytes[1] == 0)) return nullptr;
   return bytes[1] == 0 ? "UTF-16LE" : "UTF-16BE";
-}
-
-absl::StatusOr<std::string> ToUtf8(const std::string& path, const char* encoding,
-                                   std::string& bytes) {
-  const iconv_t converter = iconv_open("UTF-8", encoding);
-  if (converter == reinterpret_cast<iconv_t>(-1)) {
-    return absl::ErrnoToStatus(errno, absl::StrCat("convert ", path, " from ", encoding));
-  }
-  const absl::Cleanup close = [converter] { iconv_close(converter); };
-  std::string text(bytes.size() / 2 * 3, '\0');  // two bytes become three at most
-  char* from = bytes.data();
-  size_t from_left = bytes.size();
-  char* to = text.data();
-  size_t to_left = text.size();
-  if (iconv(converter, &from, &from_left, &to, &to_left) == static_cast<size_t>(-1)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(path, ": invalid ", encoding, " at byte ", bytes.size() - from_left));
-  }
-  text.resize(text.size() - to_left);
-  return text;
 }
 
 void EndLinesWithNewlines(std::string& text) {
@@ -86,14 +51,58 @@ void EndLinesWithNewlines(std::string& text) {
 
 }  // namespace
 
+absl::StatusOr<std::string> ReadBytes(const std::string& path, size_t max_bytes) {
+  FILE* const file = std::fopen(path.c_str(), "rbe");
+  if (file == nullptr) return absl::ErrnoToStatus(errno, absl::StrCat("open ", path));
+  const absl::Cleanup close = [file] { std::fclose(file); };
+  const absl::Status too_large = absl::InvalidArgumentError(
+      absl::StrCat(path, ": the file is larger than ", max_bytes, " bytes"));
+  struct stat info = {};
+  if (fstat(fileno(file), &info) == 0 && std::cmp_greater(info.st_size, max_bytes))
+    return too_large;
+  std::vector<char> block(size_t{1} << 20);
+  std::string bytes;
+  while (const size_t got = std::fread(block.data(), 1, block.size(), file)) {
+    if (got > max_bytes - bytes.size()) return too_large;  // Pipes have no size.
+    bytes.append(block.data(), got);
+  }
+  if (std::ferror(file) != 0) return absl::ErrnoToStatus(errno, absl::StrCat("read ", path));
+  return bytes;
+}
+
+absl::StatusOr<std::string> ToUtf8(const std::string& path, const char* encoding,
+                                   std::string bytes) {
+  const iconv_t converter = iconv_open("UTF-8", encoding);
+  if (converter == reinterpret_cast<iconv_t>(-1)) {
+    return absl::ErrnoToStatus(errno, absl::StrCat("convert ", path, " from ", encoding));
+  }
+  const absl::Cleanup close = [converter] { iconv_close(converter); };
+  std::string text(bytes.size() * 3, '\0');  // One byte becomes at most three.
+  char* from = bytes.data();
+  size_t from_left = bytes.size();
+  char* to = text.data();
+  size_t to_left = text.size();
+  if (iconv(converter, &from, &from_left, &to, &to_left) == static_cast<size_t>(-1)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(path, ": invalid ", encoding, " at byte ", bytes.size() - from_left));
+  }
+  text.resize(text.size() - to_left);
+  return text;
+}
+
 absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
-  absl::StatusOr<std::string> text = ReadBytes(path);
-  if (!text.ok()) return text;
+  absl::StatusOr<std::string> bytes = ReadBytes(path, kMaxTextBytes);
+  if (!bytes.ok()) return bytes;
+  return DecodeText(path, *std::move(bytes));
+}
+
+absl::StatusOr<std::string> DecodeText(const std::string& path, std::string bytes) {
+  absl::StatusOr<std::string> text = std::move(bytes);
   for (const OtherKind& kind : kOtherKinds) {
     if (!absl::StartsWith(*text, kind.first_bytes)) continue;
     return absl::InvalidArgumentError(absl::StrCat(path, ": not a text file but ", kind.advice));
   }
-  if (const char* const utf16 = FindUtf16(*text)) text = ToUtf8(path, utf16, *text);
+  if (const char* const utf16 = FindUtf16(*text)) text = ToUtf8(path, utf16, std::move(*text));
   if (!text.ok()) return text;
   if (absl::StartsWith(*text, "\xEF\xBB\xBF")) text->erase(0, 3);
   EndLinesWithNewlines(*text);

@@ -20,6 +20,14 @@ inline constexpr size_t kMaxTextBytes = size_t{1} << 32;
 // or FILE:LINE for workbooks and archives, broken UTF-16, a byte 0 and more than kMaxTextBytes.
 absl::StatusOr<std::string> ReadTextFile(const std::string& path);
 
+// The two steps of ReadTextFile, for callers that also accept binary files.
+absl::StatusOr<std::string> ReadBytes(const std::string& path, size_t max_bytes);
+absl::StatusOr<std::string> DecodeText(const std::string& path, std::string bytes);
+
+// Converts from an iconv encoding. `path` appears in errors.
+absl::StatusOr<std::string> ToUtf8(const std::string& path, const char* encoding,
+                                   std::string bytes);
+
 }  // namespace blixard::rpc::traces
 
 #endif  // BLIXARD_RPC_REPLAY_TRACES_TEXT_FILE_H_

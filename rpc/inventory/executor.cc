@@ -1,0 +1,127 @@
+#include "rpc/inventory/executor.h"
+
+#include <algorithm>
+#include <atomic>
+#include <map>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "rpc/client/operations_client.h"
+#include "rpc/status/valid_text.h"
+
+namespace blixard::rpc::inventory {
+namespace {
+
+// Concurrent requests share log writes. Small imports use one worker, so that IDs follow the file.
+constexpr size_t kMaxWorkers = 64;
+constexpr size_t kChangesPerWorker = 100;
+
+template <class Response>
+absl::Status StatusOf(const absl::StatusOr<Response>& response) {
+  if constexpr (requires { response->has_no_fit(); }) {
+    if (response.ok() && response->has_no_fit())
+      return absl::ResourceExhaustedError("the VM does not fit");
+  }
+  return response.status();
+}
+
+class Executor {
+ public:
+  Executor(const Plan& plan, PlacementClient& client, const ExecuteOptions& options)
+      : plan_(plan), client_(client), options_(options), results_(plan.changes.size()) {}
+
+  // Returns one status per change.
+  std::vector<absl::Status> Run() && {
+    std::map<Stage, std::vector<size_t>> stages;
+    for (size_t i = 0; i < plan_.changes.size(); ++i) stages[plan_.changes[i].stage].push_back(i);
+    for (const auto& [stage, changes] : stages) {
+      const bool is_ordered = options_.dry_run || stage == Stage::kResize || stage == Stage::kPlace;
+      RunStage(changes,
+               is_ordered ? 1 : std::min(kMaxWorkers, 1 + changes.size() / kChangesPerWorker));
+    }
+    return std::move(results_);
+  }
+
+ private:
+  void RunStage(const std::vector<size_t>& changes, size_t workers) {
+    std::atomic<size_t> next = 0;
+    const auto work = [&] {
+      for (size_t i = next++; i < changes.size(); i = next++) {
+        results_[changes[i]] = Apply(plan_.changes[changes[i]]);
+        const std::lock_guard lock(progress_mutex_);
+        if (options_.on_progress) options_.on_progress(++done_, results_.size());
+      }
+    };
+    std::vector<std::jthread> threads;
+    while (threads.size() < workers) threads.emplace_back(work);
+  }
+
+  absl::Status Apply(const Change& change) {
+    // The plan has checked everything else, but only the scheduler knows whether a VM fits
+    // somewhere.
+    if (options_.dry_run && change.stage != Stage::kPlace) return absl::OkStatus();
+    if (is_unreachable_)
+      return absl::UnavailableError("not sent, because the cluster stopped responding");
+    for (const Request& request : change.requests) {
+      absl::Status status =
+          std::visit([this](const auto& message) { return Send(message); }, request);
+      if (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) is_unreachable_ = true;
+      if (!status.ok()) return status;
+    }
+    return absl::OkStatus();
+  }
+
+  template <class Message>
+  absl::Status Send(Message request) {
+    if constexpr (requires { request.dry_run(); }) {
+      request.set_dry_run(options_.dry_run);
+      return StatusOf(OperationsClient(client_).Ask(std::move(request)));
+    } else {
+      return StatusOf(client_.Ask(std::move(request)));
+    }
+  }
+
+  const Plan& plan_;
+  PlacementClient& client_;
+  const ExecuteOptions& options_;
+  std::vector<absl::Status> results_;  // each written by one worker
+  std::atomic<bool> is_unreachable_ = false;
+  std::mutex progress_mutex_;
+  size_t done_ = 0;  // guarded by progress_mutex_
+};
+
+}  // namespace
+
+v1::ImportReport Execute(const Plan& plan, PlacementClient& client, const ExecuteOptions& options) {
+  const std::vector<absl::Status> results = Executor(plan, client, options).Run();
+  v1::ImportReport report;
+  report.set_unchanged(static_cast<double>(plan.unchanged));
+  report.set_left_out(static_cast<double>(plan.skipped));
+  for (const std::string& failure : plan.failures) report.add_troubles(ValidText(failure));
+  for (size_t i = 0; i < results.size(); ++i) {
+    const Change& change = plan.changes[i];
+    report.add_changes(change.text);
+    if (!results[i].ok()) {
+      report.add_troubles(ValidText(absl::StrCat(change.text, ": ", results[i].message())));
+    } else if (change.stage == Stage::kCreate || change.stage == Stage::kPlace) {
+      report.set_created(report.created() + 1);
+    } else if (change.stage != Stage::kCreateGroup) {
+      report.set_updated(report.updated() + 1);
+    }
+  }
+  for (const auto& [message, subjects] : plan.warnings.by_message()) {
+    v1::ImportReport::Warning& warning = *report.add_warnings();
+    warning.set_message(ValidText(message));
+    for (const std::string& subject : subjects) warning.add_subjects(ValidText(subject));
+  }
+  return report;
+}
+
+}  // namespace blixard::rpc::inventory

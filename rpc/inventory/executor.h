@@ -1,0 +1,26 @@
+// Sends the requests of a plan and reports what happened.
+#ifndef BLIXARD_RPC_INVENTORY_EXECUTOR_H_
+#define BLIXARD_RPC_INVENTORY_EXECUTOR_H_
+
+#include <cstddef>
+#include <functional>
+
+#include "rpc/client/placement_client.h"
+#include "rpc/inventory/plan/plan.h"
+#include "rpc/proto/output.pb.h"
+
+namespace blixard::rpc::inventory {
+
+struct ExecuteOptions {
+  bool dry_run = false;
+  // Called after each change, by one thread at a time.
+  std::function<void(size_t done, size_t total)> on_progress{};
+};
+
+// A failed change does not stop the others, unless the cluster has stopped responding. The counts
+// in the report cover only changes that succeeded.
+v1::ImportReport Execute(const Plan& plan, PlacementClient& client, const ExecuteOptions& options);
+
+}  // namespace blixard::rpc::inventory
+
+#endif  // BLIXARD_RPC_INVENTORY_EXECUTOR_H_

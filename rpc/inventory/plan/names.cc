@@ -1,0 +1,95 @@
+#include "rpc/inventory/plan/names.h"
+
+#include <xxhash.h>
+
+#include <algorithm>
+#include <cstddef>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "scheduler/core/labels.h"
+#include "scheduler/core/names.h"
+
+namespace blixard::rpc::inventory {
+namespace {
+
+// The base letters of U+00C0 to U+017F.
+constexpr absl::string_view kBaseLetters =
+    "AAAAAAACEEEEIIIIDNOOOOOxOUUUUYTsaaaaaaaceeeeiiiidnooooo-ouuuuyty"
+    "AaAaAaCcCcCcCcDdDdEeEeEeEeEeGgGgGgGgHhHhIiIiIiIiIiIiJjKkkLlLlLlL"
+    "lLlNnNnNnnNnOoOoOoOoRrRrRrSsSsSsSsTtTtTtUuUuUuUuUuUuWwYyYZzZzZzs";
+static_assert(kBaseLetters.size() == 0x180 - 0xC0);
+
+bool IsContinuation(char byte) { return (byte & 0xC0) == 0x80; }
+
+// A fixed table, because iconv's transliteration depends on the locale and names must be stable.
+std::string RemoveAccents(absl::string_view source) {
+  const std::string text = absl::StrReplaceAll(source, {{"ß", "ss"},
+                                                        {"Æ", "AE"},
+                                                        {"æ", "ae"},
+                                                        {"Œ", "OE"},
+                                                        {"œ", "oe"},
+                                                        {"\u00a0", " "},
+                                                        {"–", "-"},
+                                                        {"—", "-"},
+                                                        {"’", "'"}});
+  std::string result;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const bool is_pair = (text[i] & 0xE0) == 0xC0 && IsContinuation(text[i + 1]);
+    const int code = is_pair ? (text[i] & 0x1F) << 6 | (text[i + 1] & 0x3F) : 0;
+    if (code >= 0xC0 && code < 0x180) {
+      result += kBaseLetters[code - 0xC0];
+      ++i;
+    } else if (code >= 0x300 && code < 0x370) {  // combining accents
+      ++i;
+    } else {
+      result += text[i];
+    }
+  }
+  return result;
+}
+
+}  // namespace
+
+std::string DeriveName(absl::string_view source) {
+  if (scheduler::IsValidName(source) && source[0] != '-') return std::string(source);
+  const std::string plain = RemoveAccents(source);
+  std::string name = LegacyName(plain);
+  if (name.empty()) return WithHash("imported", source);
+  const bool loses_letters = plain.size() > scheduler::kMaxNameBytes ||
+                             !std::all_of(plain.begin(), plain.end(), absl::ascii_isascii);
+  return loses_letters ? WithHash(name, source) : name;
+}
+
+std::string LegacyName(absl::string_view source) {
+  std::string name;
+  for (const char c : source) {
+    if (name.size() == scheduler::kMaxNameBytes) break;
+    if (absl::ascii_isalnum(c) || c == '.' || c == '_') {
+      name += c;
+    } else if (!name.empty() && name.back() != '-') {
+      name += '-';
+    }
+  }
+  if (name.ends_with('-')) name.pop_back();
+  return name;
+}
+
+std::string WithHash(absl::string_view name, absl::string_view seed) {
+  const std::string suffix =
+      absl::StrCat("-", absl::Hex(XXH32(seed.data(), seed.size(), 0), absl::kZeroPad8));
+  return absl::StrCat(name.substr(0, scheduler::kMaxNameBytes - suffix.size()), suffix);
+}
+
+std::string DeriveKey(absl::string_view source) {
+  return scheduler::IsValidResourceName(source) ? std::string(source) : DeriveName(source);
+}
+
+std::string LabelValue(absl::string_view text) {
+  size_t size = std::min(text.size(), scheduler::kMaxLabelValueBytes);
+  while (size > 0 && size < text.size() && IsContinuation(text[size])) --size;
+  return std::string(text.substr(0, size));
+}
+
+}  // namespace blixard::rpc::inventory

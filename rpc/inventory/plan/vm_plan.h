@@ -1,0 +1,27 @@
+// Plans `vm import`.
+#ifndef BLIXARD_RPC_INVENTORY_PLAN_VM_PLAN_H_
+#define BLIXARD_RPC_INVENTORY_PLAN_VM_PLAN_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "rpc/inventory/plan/plan.h"
+#include "rpc/inventory/sources/inventory.h"
+
+namespace blixard::rpc::inventory {
+
+struct VmImportOptions {
+  std::string tenant{};              // empty: "default"
+  bool namespace_as_tenant = false;  // `tenant` then gets only the VMs without a namespace
+  bool keep_stopped = false;         // import stopped VMs, and record starts and stops
+  bool record_migrations = false;    // otherwise a VM on another node is a failure
+};
+
+// kFailedPrecondition if the cluster's feature level is too low for `options`; kInvalidArgument for
+// an invalid tenant.
+absl::StatusOr<Plan> PlanVms(Inventory inventory, const ClusterView& cluster,
+                             const VmImportOptions& options);
+
+}  // namespace blixard::rpc::inventory
+
+#endif  // BLIXARD_RPC_INVENTORY_PLAN_VM_PLAN_H_

@@ -1,0 +1,31 @@
+// Hand-made lists, whose columns are named after the fields.
+#include <utility>
+
+#include "rpc/inventory/sources/preset.h"
+#include "rpc/replay/traces/amount.h"
+
+namespace blixard::rpc::inventory {
+
+Preset OwnPreset(ItemKind kind) {
+  Columns columns = {
+      .name = {.names = {"name"}},
+      .vcpu = {.names = {"vcpu", "vcpus"}},
+      .memory = {.names = {"memory"}, .unit = traces::kGib, .is_assumed = true},
+      .disk = {.names = {"disk"}, .unit = traces::kGib, .is_assumed = true},
+      .gpus = {.names = {"gpus"}},
+      .gpu_model = {.names = {"gpu-model"}},
+      .state = {.names = {"powerstate", "state", "status"}, .is_assumed = true},
+      .label_list = {.names = {"labels"}},
+  };
+  if (kind == ItemKind::kNode) {
+    columns.maintenance = {.names = {"maintenance"}, .is_assumed = true};
+    for (const char* const key : {"datacenter", "zone", "rack"}) columns.labels[key].names = {key};
+  } else {
+    columns.node.names = {"node"};
+    columns.scope.names = {"namespace"};
+    columns.is_template = {.names = {"template"}, .is_assumed = true};
+  }
+  return {.kind = kind, .columns = std::move(columns), .advice = "choose the file's --format"};
+}
+
+}  // namespace blixard::rpc::inventory
