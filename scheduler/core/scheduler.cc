@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/core/scheduler_parts.h"
 #include "scheduler/filter/filters.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/planners/batch.h"
@@ -13,160 +14,9 @@
 #include "scheduler/search/engine.h"
 #include "scheduler/search/query.h"
 #include "scheduler/search/select_node.h"
-#include "scheduler/state/slot_set.h"
 #include "scheduler/state/transaction.h"
-#include "scheduler/state/vms_by_node.h"
 
 namespace blixard::scheduler {
-
-using Verdict = Decision::Verdict;
-
-// Translates between the caller's names and handles and the planners' claims.
-struct Scheduler::Parts {
-  class Placer;
-
-  Parts(Ledger& ledger, const SchedulerOptions& options) : engine(ledger, options) {}
-
-  const Fleet& fleet() const { return engine.ledger.fleet(); }
-
-  // Validates the request and looks up its names.
-  struct Resolved {
-    VmToPlace vm;
-    ShapeId shape{};
-  };
-  absl::StatusOr<Resolved> Resolve(Transaction& transaction, const VmRequest& request) {
-    if (request.vm.policy == kManualPolicy && request.node.empty()) {
-      return absl::InvalidArgumentError("node: required by the policy \"manual\"");
-    }
-    const absl::StatusOr<ShapeId> shape = specs.Acquire(request.vm);
-    if (!shape.ok()) return shape.status();
-    specs.Release(*shape);  // stays valid until the next Acquire
-    const absl::StatusOr<Claim> claim = transaction.Resolve(request);
-    if (!claim.ok()) return claim.status();
-    const NodeId node = request.node.empty() ? kNoNode : fleet().Find(request.node);
-    return Resolved{.vm = {.claim = *claim, .node = node}, .shape = *shape};
-  }
-
-  // As Resolve, but a named node must exist.
-  absl::StatusOr<Resolved> ResolveWithNode(Transaction& transaction, const VmRequest& request) {
-    absl::StatusOr<Resolved> resolved = Resolve(transaction, request);
-    if (!resolved.ok() || request.node.empty() || resolved->vm.node != kNoNode) return resolved;
-    return absl::NotFoundError(absl::StrCat("node \"", request.node, "\" not found"));
-  }
-
-  // Runs `answer(claim)` and rolls back.
-  template <class Result>
-  absl::StatusOr<Result> Ask(const VmRequest& request, const auto& answer) {
-    Transaction transaction(engine.journal);
-    const absl::StatusOr<Resolved> resolved = Resolve(transaction, request);
-    if (!resolved.ok()) return resolved.status();
-    return answer(resolved->vm.claim);
-  }
-
-  absl::Status CheckExists(NodeId node) const {
-    if (fleet().Contains(node)) return absl::OkStatus();
-    return absl::NotFoundError(absl::StrCat("node ID ", static_cast<uint32_t>(node), " not found"));
-  }
-
-  absl::Status ToStatus(const VmToPlace& vm, const Decision& decision) {
-    switch (decision.verdict) {
-      case Verdict::kPlaced:
-        return absl::OkStatus();
-      case Verdict::kOverQuota:
-        return ExcessStatus(engine.ledger.tenants().at(vm.claim.tenant).name, decision.excess);
-      case Verdict::kDeferred:
-        return BudgetExhaustedError();
-      case Verdict::kUnsuitable:
-        return absl::FailedPreconditionError(
-            absl::StrCat("cannot adopt the VM: node \"", fleet().name(vm.node),
-                         "\" lacks its NUMA cells, GPUs or extended resources, or usage of a "
-                         "resource would exceed ",
-                         kMaxAmount));
-      case Verdict::kNoFit:
-        break;
-    }
-    if (vm.node == kNoNode) {
-      return absl::ResourceExhaustedError(Describe(CountReasons(engine, vm.claim), fleet()));
-    }
-    return absl::ResourceExhaustedError(absl::StrCat("the VM does not fit on node \"",
-                                                     fleet().name(vm.node),
-                                                     "\": ", MisfitName(decision.misfit)));
-  }
-
-  // Returns the handle of a placed VM, or why it was not placed.
-  absl::StatusOr<PlacedVm> Record(Transaction& transaction, const VmToPlace& vm, ShapeId shape,
-                                  const Decision& decision) {
-    if (!decision.is_placed()) return ToStatus(vm, decision);
-    const uint32_t slot = slots.TakeLowest();
-    if (slot >= vms.size()) vms.emplace_back();
-    vms[slot] = {.holding = decision.holding,
-                 .shape = shape,
-                 .tenant = vm.claim.tenant,
-                 .until = vm.claim.until,
-                 .group_count = vm.claim.group_count,
-                 .groups = vm.claim.groups,
-                 .slot = slot};
-    specs.AddReferences(shape, 1);
-    by_node.Insert(decision.holding.node, slot);
-    transaction.OnRollback([this, slot] { Forget(vms[slot]); });
-    return vms[slot];
-  }
-
-  void Forget(const PlacedVm& vm) {
-    slots.Release(vm.slot);
-    by_node.Erase(vm.node(), vm.slot);
-    specs.Release(vm.shape);
-  }
-
-  Claim ClaimOf(const PlacedVm& vm, ShapeId shape) const {
-    return {.vm = &specs.at(shape),
-            .demand = fleet().Count(specs.at(shape)),
-            .tenant = vm.tenant,
-            .until = vm.until,
-            .group_count = vm.group_count,
-            .groups = vm.groups};
-  }
-
-  enum class Mode : uint8_t { kPlace, kAdopt };
-  absl::StatusOr<PlacedVm> PlaceOne(const PlaceRequest& request, Mode mode) {
-    Transaction transaction(engine.journal);
-    absl::StatusOr<Resolved> resolved = ResolveWithNode(transaction, request.view());
-    if (!resolved.ok()) return resolved.status();
-    resolved->vm.is_running = mode == Mode::kAdopt;
-    resolved->vm.devices = request.devices;
-    resolved->vm.cells = request.cells;
-    const Decision decision = PlanPlacement(engine, transaction, resolved->vm);
-    absl::StatusOr<PlacedVm> vm = Record(transaction, resolved->vm, resolved->shape, decision);
-    transaction.Commit();  // a refused request also counts towards the workload model
-    return vm;
-  }
-
-  // Takes over one reference to `shape`, the spec of `after`.
-  absl::Status Change(PlacedVm& vm, ShapeId shape, const Claim& after, NewConstraints constraints) {
-    const Decision decision =
-        PlanResize(engine, ClaimOf(vm, vm.shape), vm.holding, after, constraints);
-    specs.Release(decision.is_placed() ? vm.shape : shape);
-    if (decision.verdict == Verdict::kNoFit) {
-      const absl::string_view verb = constraints == NewConstraints::kIgnore ? "resize" : "update";
-      return absl::ResourceExhaustedError(absl::StrCat("cannot ", verb, " the VM on node \"",
-                                                       fleet().name(vm.node()),
-                                                       "\": ", MisfitName(decision.misfit)));
-    }
-    if (!decision.is_placed()) return ToStatus({.claim = after}, decision);
-    vm.shape = shape;
-    vm.holding = decision.holding;
-    vm.group_count = after.group_count;
-    vm.groups = after.groups;
-    vms[vm.slot] = vm;
-    return absl::OkStatus();
-  }
-
-  Engine engine;
-  SpecTable specs;
-  SlotSet slots;
-  std::vector<PlacedVm> vms;  // by slot
-  VmsByNode by_node;
-};
 
 class Scheduler::Parts::Placer final : public Batch {
  public:
@@ -277,11 +127,13 @@ absl::StatusOr<std::vector<absl::StatusOr<Holding>>> Scheduler::DryRun(
 void Scheduler::Remove(const PlacedVm& vm) {
   parts_->engine.index.Prefetch(Fleet::RowOf(vm.node()));
   const Claim claim = parts_->ClaimOf(vm, vm.shape);
-  parts_->Forget(vm);
-  ledger_.Leave(claim, vm.holding);
+  const PlacedVm& current = parts_->Current(vm);
+  parts_->Forget(current);
+  ledger_.Leave(claim, current.holding);
 }
 
 absl::Status Scheduler::Change(PlacedVm& vm, const VmSpec& to) {
+  vm = parts_->Current(vm);
   const absl::StatusOr<ShapeId> shape = parts_->specs.Acquire(to);
   if (!shape.ok()) return shape.status();
   return parts_->Change(vm, *shape, parts_->ClaimOf(vm, *shape), NewConstraints::kIgnore);
@@ -289,6 +141,7 @@ absl::Status Scheduler::Change(PlacedVm& vm, const VmSpec& to) {
 
 absl::Status Scheduler::Update(PlacedVm& vm, const VmSpec& to,
                                absl::Span<const std::string> groups) {
+  vm = parts_->Current(vm);
   Transaction transaction(parts_->engine.journal);
   const auto resolved = parts_->Resolve(transaction, {.vm = to,
                                                       .tenant = tenants().at(vm.tenant).name,

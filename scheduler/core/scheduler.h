@@ -12,6 +12,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -30,6 +31,9 @@
 #include "scheduler/model/refusal.h"
 #include "scheduler/model/scheduler_options.h"
 #include "scheduler/model/vm_spec.h"
+#include "scheduler/operations/evacuation_plan.h"
+#include "scheduler/operations/rebalance_plan.h"
+#include "scheduler/operations/resident_vm.h"
 #include "scheduler/state/fleet.h"
 #include "scheduler/state/groups.h"
 #include "scheduler/state/ledger.h"
@@ -158,6 +162,42 @@ class Scheduler {
   absl::StatusOr<std::vector<ScorePiece>> ScorePieces(const PlaceRequest& request, NodeId node);
   // How many more such VMs would find a place, up to `at_most`.
   absl::StatusOr<size_t> CountThatFit(const PlaceRequest& request, size_t at_most);
+
+  // Operations. Plans identify a VM by its PlacedVm::slot, which is reused after Remove.
+  struct VmOptions {
+    int32_t priority = 0;
+    bool is_preemptible = false;
+    bool is_pinned = false;
+  };
+  absl::Status SetOptions(const PlacedVm& vm, const VmOptions& options);
+
+  // Planning changes nothing, costs at least O(VMs), and treats moving VMs as pinned.
+  //
+  // PlanMigration returns one step, with other VMs if affinity demands it. kResourceExhausted: no
+  // destination; kFailedPrecondition: a VM is pinned; kNotFound.
+  absl::StatusOr<std::vector<Move>> PlanMigration(const PlacedVm& vm, NodeId to = kNoNode);
+  // Cordon the node before running the plan.
+  absl::StatusOr<DrainPlan> PlanDrain(NodeId node);
+  absl::StatusOr<RebalancePlan> PlanRebalance(const RebalanceOptions& options);
+  // Plans the loss of each value of a node label, or of each node if `label` is empty.
+  std::vector<DomainLoss> PlanFailover(absl::string_view label);
+
+  // Checks one step of a plan again (see FirstStep), and books its targets too. Returns the moves
+  // with their final cells and GPUs. Errors: as PlanMigration.
+  absl::StatusOr<std::vector<Move>> BeginMoves(absl::Span<const Move> step);
+  // Release the source or the target of such a move. Until then Change and Update fail, and Remove
+  // releases both. Older handles stay usable, but show the old node.
+  absl::StatusOr<PlacedVm> ConfirmMove(const Move& move);
+  absl::Status AbortMove(const Move& move);
+
+  // Places all of `gang` or none, and removes preemptible VMs of lower priority if necessary.
+  // `allowances` limits the victims of the named groups. Errors: as PlaceMany.
+  struct Preempted {
+    std::vector<PlacedVm> placed{};
+    std::vector<PlacedVm> victims{};  // already removed
+  };
+  absl::StatusOr<Preempted> Preempt(absl::Span<const PlaceRequest> gang, int32_t priority,
+                                    const std::map<std::string, uint32_t>& allowances = {});
 
   void AddScore(CustomScore score);
   // The memory of the index and the caches; see SchedulerOptions.

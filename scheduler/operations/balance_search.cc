@@ -24,7 +24,9 @@ constexpr double kMinGain = 1e-7;
 // Nodes differ in size, so the least loaded node is not always the best target.
 constexpr size_t kTargetsCompared = 8;
 // A step this close to the best estimate is taken without evaluating the others again.
-constexpr double kGoodEnough = 0.98;
+constexpr double kGoodEnough = 0.995;
+// The search for one VM ends after this many nodes that have room but bring no gain.
+constexpr size_t kMaxUselessTargets = 128;
 
 double LoadOf(const NodeRoom& room, double vcpu_milli, double memory_mib) {
   return (vcpu_milli / std::max(room.promised[0], 1) + memory_mib / std::max(room.promised[1], 1)) /
@@ -34,7 +36,8 @@ double LoadOf(const NodeRoom& room, double vcpu_milli, double memory_mib) {
 double LoadOf(const NodeRoom& room) { return 1 - LoadOf(room, room.free[0], room.free[1]); }
 
 // Lazy greedy: repeats the step with the highest gain per move. Gains mostly shrink as the load
-// evens out, so only the head of a queue of earlier gains has to be evaluated again.
+// evens out, so only the head of a queue of earlier gains has to be evaluated again. They
+// grow when a departure makes room for a larger VM, so each short round starts a new queue.
 class Balancer {
  public:
   Balancer(Draft& draft, size_t max_moves)
@@ -48,6 +51,8 @@ class Balancer {
   // Returns whether it moved anything.
   bool RunRound() {
     const size_t start = draft_.moves().size();
+    const size_t end = std::min(max_moves_, start + 4 + by_load_.size() / 128);
+    first_with_room_.clear();
     std::priority_queue<std::pair<double, uint32_t>> queue;
     for (const uint32_t row : draft_.schedulable_rows()) {
       const double gap = load_[row] - by_load_.begin()->first;
@@ -59,7 +64,7 @@ class Balancer {
       }
     }
     draft_.Charge(10 * queue.size());
-    while (!queue.empty() && draft_.moves().size() < max_moves_ && !draft_.MustStop()) {
+    while (!queue.empty() && draft_.moves().size() < end && !draft_.MustStop()) {
       const uint32_t vm = queue.top().second;
       queue.pop();
       draft_.Charge(100);
@@ -81,6 +86,7 @@ class Balancer {
     std::vector<Draft::Entry> moves{};
     double gain = kMinGain;  // per move
   };
+  using LoadAndRow = std::pair<double, size_t>;
   using LoadChange = std::pair<size_t, double>;
 
   double ShareOf(uint32_t vm, size_t row) const {
@@ -100,17 +106,31 @@ class Balancer {
     return gain + total * total / nodes;
   }
 
+  // The least loaded node with room, continuing from the round's last search for this size.
+  std::set<LoadAndRow>::const_iterator SkipFull(const Amounts& size) {
+    LoadAndRow& first = first_with_room_[size];
+    auto next = by_load_.lower_bound(first);
+    for (; next != by_load_.end() && !draft_.nodes()[next->second].usable.Covers(size); ++next) {
+      first = *next;
+      draft_.Charge(6);
+    }
+    return next;
+  }
+
   Step FindSingleMove(uint32_t vm) {
     const size_t source = draft_.source(vm);
     const LoadChange relief(source, -ShareOf(vm, source));
     Step best;
     size_t compared = 0;
-    for (const auto& [load, row] : by_load_) {
+    size_t useless = 0;
+    for (auto next = SkipFull(draft_.guest(vm).size); next != by_load_.end(); ++next) {
+      const auto [load, row] = *next;
       if (load > load_[source] - kMinLoadGap) break;
       if (!best.moves.empty() && ++compared == kTargetsCompared) break;
       draft_.Charge(6);
       if (!draft_.nodes()[row].usable.Covers(draft_.guest(vm).size)) continue;
       const double gain = GainOf(std::array{relief, LoadChange(row, ShareOf(vm, row))});
+      if (gain <= best.gain && ++useless == kMaxUselessTargets) break;
       if (gain <= best.gain || !draft_.Accepts(vm, row)) continue;
       best = {.moves = {{.vm = vm, .to = draft_.PickHolding(vm, row)}}, .gain = gain};
     }
@@ -156,7 +176,8 @@ class Balancer {
   const size_t max_moves_;
   TargetSearch targets_;
   std::vector<double> load_;  // by row
-  std::set<std::pair<double, size_t>> by_load_;
+  std::set<LoadAndRow> by_load_;
+  std::map<Amounts, LoadAndRow> first_with_room_;
   double sum_ = 0;
 };
 

@@ -2,27 +2,17 @@
 #ifndef BLIXARD_SCHEDULER_OPERATIONS_FAILOVER_H_
 #define BLIXARD_SCHEDULER_OPERATIONS_FAILOVER_H_
 
-#include <cstdint>
-#include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "scheduler/operations/evacuation_plan.h"
 #include "scheduler/operations/resident_vm.h"
 #include "scheduler/search/engine.h"
 
 namespace blixard::scheduler {
-
-struct DomainLoss {
-  std::string domain{};  // the node's name or the label's value
-  uint32_t nodes = 0;
-  uint32_t vms = 0;
-  std::vector<BlockedVm> left_over{};  // by ID
-
-  bool is_absorbed() const { return left_over.empty(); }
-};
 
 // For each value of the node label `label`, or each node if it is empty: takes those nodes out of
 // service and places their VMs elsewhere, by priority and then largest first. Pinned VMs are always

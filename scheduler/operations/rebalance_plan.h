@@ -24,7 +24,7 @@ struct RebalanceOptions {
   // For kDefragment. Default: the resources, cells and GPUs of the largest listed VM.
   std::optional<VmSpec> large_vm{};
   // Bounds the search. The default is a few seconds of CPU time.
-  uint64_t max_work = 1'000'000'000;
+  uint64_t max_work = 400'000'000;
 };
 
 struct RebalancePlan {

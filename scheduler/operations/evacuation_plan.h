@@ -1,0 +1,29 @@
+// The results of planning to empty nodes, for maintenance or after their loss.
+#ifndef BLIXARD_SCHEDULER_OPERATIONS_EVACUATION_PLAN_H_
+#define BLIXARD_SCHEDULER_OPERATIONS_EVACUATION_PLAN_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "scheduler/operations/resident_vm.h"
+
+namespace blixard::scheduler {
+
+struct DrainPlan {
+  std::vector<Move> moves{};
+  std::vector<BlockedVm> blocked{};  // one per VM or set of tied VMs that must stay
+};
+
+struct DomainLoss {
+  std::string domain{};  // the node's name or the label's value
+  uint32_t nodes = 0;
+  uint32_t vms = 0;
+  std::vector<BlockedVm> left_over{};  // by ID
+
+  bool is_absorbed() const { return left_over.empty(); }
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_OPERATIONS_EVACUATION_PLAN_H_
