@@ -71,6 +71,10 @@ class Constraint {
   virtual NodeSet Keep(const NodeSet& set, uint32_t limit) const;
   // No node has more than `violations` and fewer than the result.
   virtual uint32_t NextLevel(uint32_t violations) const { return violations + 1; }
+  // Of a soft constraint. Adds necessary conditions for having at most `limit` violations.
+  virtual void RequireWithin(uint32_t /*limit*/, Thresholds& /*thresholds*/) const {}
+  // Of the last soft constraint. True accepts a violation rather than scanning a large fleet.
+  virtual bool is_best_effort() const { return false; }
 
  protected:
   ~Constraint() = default;

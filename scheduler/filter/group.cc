@@ -8,7 +8,6 @@
 #include "absl/types/span.h"
 #include "scheduler/filter/filters.h"
 #include "scheduler/index/set_kernels.h"
-#include "scheduler/model/policies.h"
 #include "scheduler/state/groups.h"
 
 namespace blixard::scheduler {
@@ -57,35 +56,6 @@ class Affinity final : public RuleConstraint {
   NodeSet Keep(const NodeSet& set, uint32_t limit) const override {
     return limit > 0 ? set : Intersect(set, Crowded(0), context_.arena);
   }
-};
-
-// The first member of an affinity group fixes the domain for all others. Packing would pick a
-// nearly full one, so the default policy prefers the domain with the most free vCPUs. The penalty
-// outweighs the packing scores, but not the user's own preferences.
-class RoomForGroup final : public RuleConstraint {
- public:
-  using RuleConstraint::RuleConstraint;
-
-  uint32_t Violations(size_t row) const override { return rule_.DomainOf(row) != Roomiest(); }
-  float Penalty(uint32_t violations) const override { return violations > 0 ? 0.08F : 0; }
-  NodeSet Keep(const NodeSet& set, uint32_t limit) const override {
-    if (limit > 0) return set;
-    const absl::Span<uint64_t> words = AllocateArray<uint64_t>(context_.arena, set.words.size());
-    std::fill(words.begin(), words.end(), 0);
-    if (Roomiest() != NodePartition::kNoDomain) {
-      for (const auto& [index, bits] : rule_.topology->words(Roomiest())) words[index] = bits;
-    }
-    return Intersect(set, words, context_.arena);
-  }
-
- private:
-  uint32_t Roomiest() const {
-    if (!roomiest_)
-      roomiest_ = rule_.DomainOf(context_.sets.FindRoomiest(rule_.rule.key).value_or(kNoRow));
-    return *roomiest_;
-  }
-
-  mutable std::optional<uint32_t> roomiest_;
 };
 
 // The domain may have only so many members already: none for anti-affinity, and fewer than the
@@ -178,10 +148,6 @@ void AddDomainConstraints(const RuleView& rule, Constraints& constraints) {
   }
   if (rule.topology && rule.topology->row_count() < constraints.context().fleet().size()) {
     AddAs<HasDomain>(rule, constraints);
-  }
-  if (rule.rule.kind == GroupRuleKind::kTogether && rule.rule.required && rule.topology &&
-      FindPolicy(constraints.claim().vm->policy)->name == kDefaultPolicy) {
-    constraints.AddSoft<RoomForGroup>(rule);
   }
 }
 

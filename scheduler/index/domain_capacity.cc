@@ -2,39 +2,46 @@
 
 #include <algorithm>
 
-#include "scheduler/model/labels.h"
+#include "scheduler/state/fleet.h"
 
 namespace blixard::scheduler {
+namespace {
 
-size_t DomainCapacity::Sync(const Fleet& fleet, absl::string_view label) {
-  fleet.spec_log().Replay(spec_changes_seen_, fleet.rows(), [&](size_t row) {
-    partition_.Assign(row, FindLabel(fleet.profile(row).labels, label));
-  });
+std::array<int32_t, 4> FreeOn(const Fleet& fleet, size_t row) {
+  const NodeRoom& room = fleet.room(row);
+  if (room.cordoned) return {};
+  std::array<int32_t, 4> free{};
+  for (size_t i = 0; i < room.free.size(); ++i) free[i] = std::max(room.free[i], 0);
+  const NodeParts& parts = fleet.parts(row);
+  for (size_t i = 0; i < parts.device_count; ++i) free[3] += std::max(parts.devices[i].free, 0);
+  return free;
+}
+
+}  // namespace
+
+size_t DomainCapacity::Sync(const Ledger& ledger, const GroupTable::TopologyView& topology) {
+  const Fleet& fleet = ledger.fleet();
+  if (topology.serial != topology_serial_) *this = {};
+  topology_serial_ = topology.serial;
   shares_.resize(fleet.rows());
-  free_.resize(partition_.domain_end());
+  free_.resize(topology.domains.domain_end());
   size_t rows = 0;
-  fleet.log().Replay(changes_seen_, fleet.rows(), [&](size_t row) {
-    const NodeRoom& room = fleet.room(row);
-    Share& share = shares_[row];
-    if (share.domain != NodePartition::kNoDomain) free_[share.domain] -= share.free;
-    share = {.domain = partition_.DomainOf(row),
-             .free = room.cordoned ? 0 : std::max(room.free[0], 0)};
-    if (share.domain != NodePartition::kNoDomain) free_[share.domain] += share.free;
+  const auto update = [&](size_t row) {
+    Add(shares_[row], -1);
+    shares_[row] = {.domain = topology.domains.DomainOf(row), .free = FreeOn(fleet, row)};
+    Add(shares_[row], 1);
     ++rows;
-  });
+  };
+  const ChangeLog& nodes = ledger.groups().node_log();
+  if (changes_seen_ == 0) node_changes_seen_ = nodes.end();  // the fleet's log covers every row
+  nodes.Replay(node_changes_seen_, fleet.rows(), update);
+  fleet.log().Replay(changes_seen_, fleet.rows(), update);
   return rows;
 }
 
-std::optional<size_t> DomainCapacity::FindRoomiest() const {
-  std::optional<size_t> best;
-  int64_t most = 1;
-  for (uint32_t domain = 0; domain < free_.size(); ++domain) {
-    if (free_[domain] < most) continue;
-    const size_t row = partition_.FirstRow(domain);
-    if (!best || free_[domain] > most || row < *best) best = row;
-    most = free_[domain];
-  }
-  return best;
+void DomainCapacity::Add(const Share& share, int64_t sign) {
+  if (share.domain == NodePartition::kNoDomain) return;
+  for (size_t i = 0; i < share.free.size(); ++i) free_[share.domain][i] += sign * share.free[i];
 }
 
 }  // namespace blixard::scheduler

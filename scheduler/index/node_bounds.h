@@ -85,6 +85,9 @@ struct NodeBounds {
            (thresholds.any_gpu_model == 0 || (thresholds.any_gpu_model & model_bits) != 0);
   }
 
+  // Whether every node within the bounds has NUMA cells.
+  bool has_cells() const { return most(Most::kCellVcpu) != INT32_MAX; }
+
   // What scores read. ColumnRow has the same interface.
   int32_t most(Most feature, size_t dimension = 0) const {
     return maxima[static_cast<size_t>(feature) + dimension];

@@ -176,11 +176,13 @@ Bitmap SetCache::CrowdedFor(char user, const GroupTable::RuleView& rule, uint32_
   return current_->words;
 }
 
-std::optional<size_t> SetCache::FindRoomiest(absl::string_view label) {
+absl::Span<const DomainCapacity::Amounts> SetCache::FreeByDomain(const GroupTable::RuleView& rule) {
   key_ = "r";
-  AppendText(label, key_);
-  const auto sync = [&](Entry& entry) { work_ += entry.capacity.Sync(ledger_.fleet(), label); };
-  return Get(key_, sync)->capacity.FindRoomiest();
+  AppendText(rule.rule.key, key_);
+  current_ = Get(key_, [&](Entry& entry) {
+    work_ += entry.capacity.Sync(ledger_, ledger_.groups().topology(rule));
+  });
+  return current_->capacity.free();
 }
 
 std::shared_ptr<SetCache::Entry> SetCache::Get(absl::string_view key,

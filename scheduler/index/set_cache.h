@@ -53,8 +53,8 @@ class SetCache {
   // The nodes in the domains with more than `limit` members. The bitmap may live in `arena`.
   Bitmap Crowded(const GroupTable::RuleView& rule, uint32_t limit, memory::Arena& arena);
 
-  // See DomainCapacity::FindRoomiest.
-  std::optional<size_t> FindRoomiest(absl::string_view label);
+  // The free capacity of each domain of a rule with a label. Valid until the next call.
+  absl::Span<const DomainCapacity::Amounts> FreeByDomain(const GroupTable::RuleView& rule);
 
   size_t ComputeBytes() const { return cache_ ? cache_->Stats().weight : 0; }
   // The total cost of misses and catching up, in the units of WorkBudget.

@@ -37,17 +37,20 @@ struct Policy {
   enum class Tenant : uint8_t { kIgnored, kTogether, kSpread } tenant = Tenant::kIgnored;
   // Beside VMs that end no sooner than this one is expected to: so that nodes become empty.
   bool by_lifetime = false;
+  // Leaves room for required affinity groups to grow.
+  bool leaves_headroom = false;
 };
 
 inline constexpr absl::string_view kDefaultPolicy = "balanced";
 inline constexpr absl::string_view kManualPolicy = "manual";
 inline constexpr absl::string_view kCostLabel = "cost";
 
+// Chosen on the traces of bench/quality.
+inline constexpr Weights kBalancedWeights = {
+    .left = 0.005F, .few_vms = 0.001F, .unusable = 1, .starved = 2, .scarce = 2};
+
 inline constexpr std::array kPolicies = {
-    // Chosen on the traces of bench/quality.
-    Policy{
-        .name = kDefaultPolicy,
-        .weights = {.left = 0.005F, .few_vms = 0.001F, .unusable = 1, .starved = 2, .scarce = 2}},
+    Policy{.name = kDefaultPolicy, .weights = kBalancedWeights, .leaves_headroom = true},
     Policy{.name = "least_available", .weights = {.left = 1}},
     Policy{.name = "most_available", .weights = {.left = -1}},
     Policy{.name = "fragmentation", .weights = {.left = 0.01F, .uneven = 1, .unusable = 1}},
@@ -57,7 +60,10 @@ inline constexpr std::array kPolicies = {
     Policy{.name = "spread_across_failure_domains",
            .weights = {.left = 0.1F},
            .tenant = Policy::Tenant::kSpread},
-    Policy{.name = "lifetime_aware", .weights = {.left = 0.1F}, .by_lifetime = true},
+    Policy{.name = "lifetime_aware",
+           .weights = kBalancedWeights,
+           .by_lifetime = true,
+           .leaves_headroom = true},
     Policy{.name = kManualPolicy},  // the request names the node
     Policy{.name = "round_robin", .order = Order::kNext},
     Policy{.name = "random", .order = Order::kRandom},

@@ -11,15 +11,6 @@ namespace {
 
 using Verdict = Decision::Verdict;
 
-Holding ChooseParts(const Engine& engine, const Claim& claim, NodeId node) {
-  Holding holding;
-  if (claim.demand.needs_parts()) {
-    holding = PickFittingParts(engine.ledger.fleet().parts(Fleet::RowOf(node)), claim.demand);
-  }
-  holding.node = node;
-  return holding;
-}
-
 Decision Book(Transaction& transaction, const Claim& claim, const Holding& holding) {
   transaction.Allocate(claim, holding);
   return {.verdict = Verdict::kPlaced, .holding = holding};
@@ -28,7 +19,8 @@ Decision Book(Transaction& transaction, const Claim& claim, const Holding& holdi
 Decision Adopt(const Engine& engine, Transaction& transaction, const VmToPlace& vm) {
   const Fleet& fleet = engine.ledger.fleet();
   if (!fleet.CanAdopt(vm.node, vm.claim.demand)) return {.verdict = Verdict::kUnsuitable};
-  Holding holding = ChooseParts(engine, vm.claim, vm.node);
+  Holding holding = PickFittingParts(fleet.parts(Fleet::RowOf(vm.node)), vm.claim.demand);
+  holding.node = vm.node;
   if (vm.devices != 0) holding.devices = vm.devices;
   if (vm.cells != 0) holding.cells = vm.cells;
   if (!fleet.CanRestore(vm.claim.demand, holding)) return {.verdict = Verdict::kUnsuitable};
@@ -54,7 +46,7 @@ Decision PlanPlacement(Engine& engine, Transaction& transaction, const VmToPlace
              misfit != Misfit::kNone) {
     return {.verdict = Verdict::kNoFit, .misfit = misfit};
   }
-  return Book(transaction, claim, ChooseParts(engine, claim, node));
+  return Book(transaction, claim, SelectParts(engine, claim, node));
 }
 
 }  // namespace blixard::scheduler

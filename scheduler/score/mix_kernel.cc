@@ -15,6 +15,42 @@ namespace hn = hwy::HWY_NAMESPACE;
 using internal::MixLanes;
 using Floats = hn::CappedTag<float, MixLanes::kLanes>;
 
+constexpr float kRounding = 1e-3F;  // keeps a whole quotient from being rounded down
+
+// How many copies of each request the cells hold, before rounding down. This is CountStripes of
+// copies.cc for many sizes at once.
+HWY_INLINE hn::Vec<Floats> CopiesInCells(const MixLanes& mix, size_t lane,
+                                         absl::Span<const NodeParts::Cell> cells) {
+  const Floats d;
+  auto width = hn::LoadU(d, &mix.cells[lane]);
+  const auto per_vcpu = hn::Mul(width, hn::LoadU(d, &mix.per_vcpu[lane]));
+  const auto per_memory = hn::Mul(width, hn::LoadU(d, &mix.per_memory[lane]));
+  HWY_ALIGN float sorted[kMaxCells][MixLanes::kLanes];  // the slots of the cells, descending
+  auto rest = hn::Zero(d);
+  for (size_t i = 0; i < cells.size(); ++i) {
+    const auto vcpu = hn::Set(d, static_cast<float>(std::max(cells[i].free_vcpu_milli, 0)));
+    const auto memory = hn::Set(d, static_cast<float>(std::max(cells[i].free_memory_mib, 0)));
+    auto slots = hn::Min(hn::Mul(vcpu, per_vcpu), hn::Mul(memory, per_memory));
+    slots = hn::Floor(hn::Add(slots, hn::Set(d, kRounding)));
+    rest = hn::Add(rest, slots);
+    for (size_t j = 0; j < i; ++j) {
+      const auto other = hn::Load(d, sorted[j]);
+      hn::Store(hn::Max(other, slots), d, sorted[j]);
+      slots = hn::Min(other, slots);
+    }
+    hn::Store(slots, d, sorted[i]);
+  }
+  const auto one = hn::Set(d, 1);
+  auto copies = hn::Set(d, internal::kUnlimitedCopies);
+  for (size_t j = 0; j < cells.size(); ++j) {
+    const auto bound = hn::Div(rest, hn::Max(width, one));
+    copies = hn::IfThenElse(hn::Lt(width, one), copies, hn::Min(copies, bound));
+    rest = hn::Sub(rest, hn::Load(d, sorted[j]));
+    width = hn::Sub(width, one);
+  }
+  return hn::IfThenElseZero(hn::Lt(width, one), copies);
+}
+
 // The free share of the GPUs that suit each request, or 0 if too few do.
 HWY_INLINE hn::Vec<Floats> SuitableGpus(const MixLanes& mix, size_t lane, const NodeParts& parts) {
   const hn::RebindToSigned<Floats> ints;
@@ -35,8 +71,7 @@ HWY_INLINE hn::Vec<Floats> SuitableGpus(const MixLanes& mix, size_t lane, const 
 }
 
 float Usable(absl::Span<const MixLanes> mix, const std::array<int32_t, 3>& free,
-             const NodeParts* gpus) {
-  constexpr float kRounding = 1e-3F;  // keeps a whole quotient from being rounded down
+             absl::Span<const NodeParts::Cell> cells, const NodeParts* gpus) {
   const Floats d;
   const auto vcpu = hn::Set(d, static_cast<float>(std::max(free[0], 0)));
   const auto memory = hn::Set(d, static_cast<float>(std::max(free[1], 0)));
@@ -49,6 +84,7 @@ float Usable(absl::Span<const MixLanes> mix, const std::array<int32_t, 3>& free,
                             hn::LoadU(d, &sizes.diskless[lane]));
       copies = hn::Min(copies, hn::Mul(vcpu, hn::LoadU(d, &sizes.per_vcpu[lane])));
       copies = hn::Min(copies, hn::Mul(memory, hn::LoadU(d, &sizes.per_memory[lane])));
+      if (!cells.empty()) copies = hn::Min(copies, CopiesInCells(sizes, lane, cells));
       copies = hn::Floor(hn::Add(copies, hn::Set(d, kRounding)));
       const auto available = gpus == nullptr ? vcpu : SuitableGpus(sizes, lane, *gpus);
       const auto used = hn::Min(hn::Mul(copies, hn::LoadU(d, &sizes.size[lane])), available);
@@ -71,8 +107,8 @@ namespace blixard::scheduler {
 HWY_EXPORT(Usable);
 
 float internal::ComputeUsable(absl::Span<const MixLanes> mix, const std::array<int32_t, 3>& free,
-                              const NodeParts* gpus) {
-  return HWY_DYNAMIC_DISPATCH(Usable)(mix, free, gpus);
+                              absl::Span<const NodeParts::Cell> cells, const NodeParts* gpus) {
+  return HWY_DYNAMIC_DISPATCH(Usable)(mix, free, cells, gpus);
 }
 
 }  // namespace blixard::scheduler

@@ -25,6 +25,7 @@ struct alignas(64) MixLanes {
   Lanes<float> per_disk{};
   Lanes<float> diskless{};  // kUnlimitedCopies if no disk is requested
   Lanes<float> size{};      // in thousandths of a GPU, or else of a vCPU
+  Lanes<float> cells{};     // NUMA cells that the request spans; 0 if it is not pinned
   Lanes<int32_t> gpus{};
   Lanes<int32_t> gpu_share{};
   std::array<Lanes<uint32_t>, 2> gpu_models{};  // low and high half
@@ -33,9 +34,10 @@ struct alignas(64) MixLanes {
 inline constexpr float kUnlimitedCopies = 1e6F;
 
 // How much copies of one request can use of the free vCPUs, or of the GPUs of `gpus` if that is not
-// null. In thousandths, as a weighted mean over the requests.
+// null. In thousandths, as a weighted mean over the requests. Pinned requests must also fit into
+// `cells`, unless that is empty.
 float ComputeUsable(absl::Span<const MixLanes> mix, const std::array<int32_t, 3>& free,
-                    const NodeParts* gpus);
+                    absl::Span<const NodeParts::Cell> cells, const NodeParts* gpus);
 
 }  // namespace internal
 

@@ -31,6 +31,24 @@ void AddInsistence(const RequestMix::Asked& asked, const Scarcity& devices, Scar
   }
 }
 
+std::array<int32_t, 3> FreeAfter(const Demand& demand, const NodeRoom& room) {
+  return {room.free[0] - static_cast<int32_t>(demand.resources.vcpu_milli),
+          room.free[1] - static_cast<int32_t>(demand.resources.memory_mib),
+          room.free[2] - static_cast<int32_t>(demand.resources.disk_gib)};
+}
+
+// The bit of the cell with the fewest free vCPUs among the bits of `cells`.
+uint32_t FullestCell(const NodeParts& parts, uint32_t cells) {
+  uint32_t fullest = 0;
+  int64_t least = INT64_MAX;
+  for (size_t i = 0; i < parts.cell_count; ++i) {
+    if ((cells >> i & 1) == 0 || parts.cells[i].free_vcpu_milli >= least) continue;
+    least = parts.cells[i].free_vcpu_milli;
+    fullest = uint32_t{1} << i;
+  }
+  return fullest;
+}
+
 }  // namespace
 
 void RequestMix::Learn(std::vector<Asked>& asked) {
@@ -48,6 +66,8 @@ void RequestMix::Add(const Demand& demand, float weight) {
   const size_t lane = count_++ % kLanes;
   const auto [vcpu, memory, disk] = demand.resources;
   wants_gpus_ |= demand.devices > 0;
+  wants_cells_ |= demand.cells > 0;
+  lanes.cells[lane] = demand.cells;
   lanes.weight[lane] = weight;
   lanes.per_vcpu[lane] = 1 / static_cast<float>(vcpu);
   lanes.per_memory[lane] = 1 / static_cast<float>(memory);
@@ -63,8 +83,10 @@ void RequestMix::Add(const Demand& demand, float weight) {
 
 float RequestMix::Unusable(const std::array<int32_t, 3>& free, const NodeParts& parts) const {
   if (count_ == 0) return 0;
-  const float usable = internal::ComputeUsable({lanes_.data(), (count_ + kLanes - 1) / kLanes},
-                                               free, wants_gpus_ ? &parts : nullptr);
+  const float usable =
+      internal::ComputeUsable({lanes_.data(), (count_ + kLanes - 1) / kLanes}, free,
+                              {parts.cells.data(), wants_cells_ ? parts.cell_count : size_t{0}},
+                              wants_gpus_ ? &parts : nullptr);
   if (!wants_gpus_) return static_cast<float>(std::max(free[0], 0)) - usable;
   int32_t free_gpus = 0;
   for (size_t i = 0; i < parts.device_count; ++i) free_gpus += std::max(parts.devices[i].free, 0);
@@ -77,14 +99,31 @@ float RequestMix::UnusableOf(const NodeRoom& room, const NodeParts& parts) const
 
 float RequestMix::UnusableAfter(const Demand& demand, const NodeRoom& room,
                                 const NodeParts& parts) const {
-  std::array<int32_t, 3> free = room.free;
-  free[0] -= static_cast<int32_t>(demand.resources.vcpu_milli);
-  free[1] -= static_cast<int32_t>(demand.resources.memory_mib);
-  free[2] -= static_cast<int32_t>(demand.resources.disk_gib);
-  if (demand.devices == 0) return Unusable(free, parts);
-  NodeParts parts_after = parts;
-  TakeParts(parts_after, demand, PickParts(parts, demand));
-  return Unusable(free, parts_after);
+  if (demand.devices > 0 || (demand.cells > 0 && parts.cell_count > 0)) {
+    return ChooseCells(demand, room, parts).unusable;
+  }
+  return Unusable(FreeAfter(demand, room), parts);
+}
+
+// Slides a window over the cells that fit, from the fullest to the emptiest. That tries every cell
+// for a VM in one cell, and at most five of the 70 subsets for a VM in four of eight.
+RequestMix::CellChoice RequestMix::ChooseCells(const Demand& demand, const NodeRoom& room,
+                                               const NodeParts& parts) const {
+  Holding holding = PickFittingParts(parts, demand);
+  const auto evaluate = [&] {
+    NodeParts after = parts;
+    TakeParts(after, demand, holding);
+    return CellChoice{.cells = holding.cells, .unusable = Unusable(FreeAfter(demand, room), after)};
+  };
+  CellChoice best = evaluate();
+  uint32_t untried = wants_cells_ ? CellsThatFit(parts, demand) & ~uint32_t{holding.cells} : 0;
+  while (untried != 0) {
+    const uint32_t next = FullestCell(parts, untried);
+    untried ^= next;
+    holding.cells = static_cast<uint8_t>(holding.cells ^ FullestCell(parts, holding.cells) ^ next);
+    if (const CellChoice choice = evaluate(); choice.unusable < best.unusable) best = choice;
+  }
+  return best;
 }
 
 Scarcity FindScarcity(const Fleet& fleet, const std::vector<RequestMix::Asked>& asked) {

@@ -36,6 +36,16 @@ class RequestMix {
   // The same when a VM was placed there, which must fit.
   float UnusableAfter(const Demand& demand, const NodeRoom& room, const NodeParts& parts) const;
 
+  // The NUMA cells that leave the least unusable, as in Holding::cells, and that amount. The
+  // fullest cells win a tie. The VM must fit.
+  struct CellChoice {
+    uint8_t cells = 0;
+    float unusable = 0;
+  };
+  CellChoice ChooseCells(const Demand& demand, const NodeRoom& room, const NodeParts& parts) const;
+  // Whether any request is pinned to NUMA cells.
+  bool wants_cells() const { return wants_cells_; }
+
  private:
   static constexpr size_t kLanes = internal::MixLanes::kLanes;
 
@@ -45,6 +55,7 @@ class RequestMix {
   std::array<internal::MixLanes, kMaxParts / kLanes> lanes_{};
   size_t count_ = 0;
   bool wants_gpus_ = false;
+  bool wants_cells_ = false;
 };
 
 // How much requests insist on each model of devices, beside how many there are: 1 for the scarcest,

@@ -19,6 +19,7 @@ struct ScoreInput {
   std::array<float, 3> wanted{};  // in the order of kDimensions
   float gpus = 0;
   uint32_t until = 0;                       // 0 unless the policy uses lifetimes
+  float lifetime_step = 0;                  // the score of one step of the Lifetime term
   const ModelScarcity* scarcity = nullptr;  // null: no model is scarce
   // Whether any node has them. False only saves work.
   bool fleet_has_disks = true;
@@ -37,8 +38,8 @@ struct ScoreInput {
 }
 [[gnu::always_inline]] inline float MostLeft(const ScoreInput& in, const auto& node,
                                              size_t dimension) {
-  return (in.wanted[dimension] - static_cast<float>(node.most(Most::kVcpu, dimension))) *
-         node.least(Least::kNegatedPerUnit, dimension);
+  return Larger(static_cast<float>(node.most(Most::kVcpu, dimension)) - in.wanted[dimension], 0) *
+         -node.least(Least::kNegatedPerUnit, dimension);
 }
 
 }  // namespace blixard::scheduler

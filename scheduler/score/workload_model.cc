@@ -19,6 +19,7 @@ void WorkloadModel::Observe(const Demand& demand, const Fleet& fleet, Transactio
                      .memory_mib = demand.resources.memory_mib,
                      .gpu_share = demand.device_share,
                      .gpus = demand.devices,
+                     .cells = demand.cells,
                      .has_disk = demand.resources.disk_gib > 0,
                      .gpu_models = demand.device_models};
   Counter& counter = transaction.Save(FindCounter(size));
@@ -67,6 +68,7 @@ void WorkloadModel::Update(bool has_gpus, const Fleet& fleet, Transaction& trans
     if (requests == 0 || (size.gpus > 0) != has_gpus) continue;
     const auto disk_gib = static_cast<uint32_t>(total_disk_gib / requests);
     sizes_.push_back({.demand = {.resources = {size.vcpu_milli, size.memory_mib, disk_gib},
+                                 .cells = size.cells,
                                  .devices = size.gpus,
                                  .device_share = size.gpu_share,
                                  .device_models = size.gpu_models},

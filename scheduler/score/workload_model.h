@@ -27,6 +27,13 @@ class WorkloadModel {
   // unusable anyway.
   static float LeastFragmentation(const ScoreInput& in, const NodeBounds& bounds);
 
+  // The NUMA cells that Fragmentation assumes, as in Holding::cells. The VM must fit.
+  uint8_t ChooseCells(const Demand& demand, const NodeRoom& room, const NodeParts& parts) const {
+    return mixes_[parts.device_count > 0].ChooseCells(demand, room, parts).cells;
+  }
+  // Whether Fragmentation depends on the cells of a node without GPUs.
+  bool uses_cells() const { return mixes_[0].wants_cells(); }
+
   const ModelScarcity* scarcity() const { return scarcity_ ? &*scarcity_ : nullptr; }
 
  private:
@@ -36,6 +43,7 @@ class WorkloadModel {
     uint32_t memory_mib = 0;
     uint16_t gpu_share = 0;
     uint8_t gpus = 0;
+    uint8_t cells = 0;
     bool has_disk = false;
     uint64_t gpu_models = 0;
 

@@ -37,7 +37,7 @@ class Shortlist {
     const Fleet& fleet = query_.engine().ledger.fleet();
     for (const Candidate& each : heap_.first(size_)) __builtin_prefetch(&fleet.room(each.row));
     for (const auto& [score, row] : heap_.first(size_)) {
-      best.KeepBetter({score + query_.Fragmentation(row), row});
+      best.KeepBetter({score + query_.Fragmentation(row) + query_.Slack(row), row});
     }
     return best;
   }

@@ -2,6 +2,8 @@
 
 #include "absl/strings/string_view.h"
 #include "scheduler/filter/filters.h"
+#include "scheduler/score/lifetime.h"
+#include "scheduler/search/affinity_room.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -26,6 +28,9 @@ ScoreInput InputOf(const Engine& engine, const Claim& claim, const Policy& polic
   for (size_t i = 0; i < kDimensions.size(); ++i) {
     input.wanted[i] = static_cast<float>(demand.resources.*kDimensions[i].amount);
   }
+  if (Lifetime::Applies(input)) Lifetime::SetWeights(input);
+  // Favoring crowded nodes would outweigh the fragmentation of their cells.
+  if (demand.cells > 0) input.weights.few_vms = 0;
   const NodeTree& tree = engine.index.tree();
   if (tree.root() == NodeTree::kNone) return input;
   const NodeBounds& all = tree.bounds(tree.root());
@@ -44,6 +49,7 @@ Query::Query(Engine& engine, const Claim& claim)
   engine.index.Sync();
   input_ = InputOf(engine, claim, policy_);
   for (const Filter* filter : kFilters) filter->add(constraints_);
+  if (policy_.leaves_headroom) AddAffinityRoom(constraints_);
   for (const auto& [constraint, reason] : constraints_.hard()) {
     constraint->Require(thresholds_);
     if (constraint->stage() == Constraint::Stage::kPerNode) per_node_.push_back(constraint);
@@ -76,14 +82,21 @@ float Query::Fragmentation(size_t row) const {
 }
 
 float Query::Fragmentation(size_t row, const NodeBounds& node) const {
-  if (input_.weights.unusable == 0 || node.gpu_models() != 0) return Fragmentation(row);
-  static constexpr NodeParts kNoGpus;
+  if (input_.weights.unusable == 0 || node.gpu_models() != 0 ||
+      (engine_.policy_state.workload.uses_cells() && node.has_cells())) {
+    return Fragmentation(row);
+  }
+  static constexpr NodeParts kNoParts;
   const NodeRoom room = {
       .free = {node.most(Most::kVcpu), node.most(Most::kMemory), node.most(Most::kDisk)},
       .per_unit = {node.least(Least::kPerUnit)}};
   engine_.work += 2;
   return input_.weights.unusable *
-         engine_.policy_state.workload.Fragmentation(constraints_.claim().demand, room, kNoGpus);
+         engine_.policy_state.workload.Fragmentation(constraints_.claim().demand, room, kNoParts);
+}
+
+float Query::Slack(size_t row) const {
+  return Lifetime::Applies(input_) ? LifetimeSlack(input_, engine_.index.tree().node(row)) : 0;
 }
 
 float Query::LeastFragmentation() const {
@@ -93,7 +106,7 @@ float Query::LeastFragmentation() const {
 }
 
 float Query::Score(size_t row) const {
-  return Base(engine_.index.tree().node(row)) + Custom(row) + Fragmentation(row) +
+  return Base(engine_.index.tree().node(row)) + Custom(row) + Fragmentation(row) + Slack(row) +
          constraints_.Penalty(row);
 }
 
@@ -107,6 +120,7 @@ std::vector<ScorePiece> Query::ScorePieces(size_t row) const {
   });
   add("custom score", Custom(row));
   add("fragmentation", Fragmentation(row));
+  add("lifetime slack", Slack(row));
   add("soft constraints", constraints_.Penalty(row));
   return pieces;
 }

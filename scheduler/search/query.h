@@ -28,12 +28,13 @@ class Query {
   // Why the node cannot take the VM, with Misfit::kNone if it can.
   NodeVerdict Check(NodeId node) const;
 
-  // A node's score is ((base + custom) + fragmentation) + penalty, added in this order everywhere.
+  // A node's score is base + custom + fragmentation + slack + penalty, always added in this order.
   float Base(const NodeBounds& bounds) const { return BaseScore::Sum(input_, bounds); }
   float Custom(size_t row) const;
   float Fragmentation(size_t row) const;
   // The same, but faster if the bounds of the node or its identical peers are at hand.
   float Fragmentation(size_t row, const NodeBounds& node) const;
+  float Slack(size_t row) const;  // see LifetimeSlack
   float Score(size_t row) const;
   // A lower bound of Fragmentation. The tree must not be empty.
   float LeastFragmentation() const;

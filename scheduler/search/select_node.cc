@@ -27,7 +27,7 @@ class TierSearch {
   }
 
   size_t Run(const NodeSet& eligible) {
-    Descend(eligible, 0, 0);
+    Descend(eligible, query_.thresholds(), 0, 0);
     return best_.row;
   }
 
@@ -38,18 +38,25 @@ class TierSearch {
   static constexpr size_t kMaxSplits = 512;
   // The tree would reject this many nodes for each one that it accepts.
   static constexpr size_t kSparse = 128;
+  // Scanning this many nodes costs about as much as a search of the tree.
+  static constexpr size_t kCheapScan = 4096;
 
   // All of `set` has `penalty` from the soft constraints before `depth`.
-  void Descend(NodeSet set, size_t depth, float penalty) {
+  void Descend(NodeSet set, const Thresholds& thresholds, size_t depth, float penalty) {
     const memory::ArenaScope scope(engine_.scratch);
     if (set.count <= kFewNodes) return ScoreEach(set);
-    if (depth == soft_.size()) return SearchTier(set, penalty);
+    if (depth == soft_.size()) return Offer(Search(set, thresholds), penalty);
     const Constraint& constraint = *soft_[depth];
+    if (constraint.is_best_effort() && depth + 1 == soft_.size()) {
+      return SearchBestEffort(set, thresholds, penalty);
+    }
     for (uint32_t level = 0;;) {
       if (++splits_ > kMaxSplits) return ScoreEach(set);
       engine_.work += set.words.size() / 16;
       const NodeSet tier = constraint.Keep(set, level);
-      Descend(tier, depth + 1, penalty + constraint.Penalty(level));
+      Thresholds stricter = thresholds;
+      constraint.RequireWithin(level, stricter);
+      Descend(tier, stricter, depth + 1, penalty + constraint.Penalty(level));
       if (tier.count == set.count) return;
       level = constraint.NextLevel(level);
       if (least_score_ + (penalty + constraint.Penalty(level)) > best_.score) return;
@@ -57,11 +64,31 @@ class TierSearch {
     }
   }
 
-  void SearchTier(const NodeSet& set, float penalty) {
-    std::optional<Candidate> found;
-    if (set.count * kSparse >= engine_.index.schedulable().count) found = SearchTree(query_, set);
-    if (!found) found = ScanColumns(query_, set);
-    best_.KeepBetter({found->score + penalty, found->row});
+  // Ignores the last constraint at first, and looks again only if the result violates it.
+  void SearchBestEffort(const NodeSet& set, const Thresholds& thresholds, float penalty) {
+    const Constraint& constraint = *soft_.back();
+    const Candidate first = Search(set, thresholds);
+    if (first.row == kNoRow) return;
+    const uint32_t violations = constraint.Violations(first.row);
+    Offer(first, penalty + constraint.Penalty(violations));
+    if (violations == 0) return;
+    engine_.work += set.words.size() / 16;
+    const NodeSet complying = constraint.Keep(set, 0);
+    if (set.count <= kCheapScan) return Offer(Search(complying, thresholds), penalty);
+    const auto second =
+        SearchTree(query_, complying, {.thresholds = &thresholds, .gives_up_early = true});
+    if (second) Offer(*second, penalty);
+  }
+
+  Candidate Search(const NodeSet& set, const Thresholds& thresholds) const {
+    if (set.count * kSparse >= engine_.index.schedulable().count) {
+      if (const auto found = SearchTree(query_, set, {.thresholds = &thresholds})) return *found;
+    }
+    return ScanColumns(query_, set);
+  }
+
+  void Offer(const Candidate& found, float penalty) {
+    best_.KeepBetter({found.score + penalty, found.row});
   }
 
   void ScoreEach(const NodeSet& set) {
@@ -138,6 +165,20 @@ NodeId SelectNode(Engine& engine, Transaction& transaction, const Claim& claim) 
   if (row == kNoRow) return kNoNode;
   engine.index.Prefetch(row);
   return Fleet::IdOfRow(row);
+}
+
+Holding SelectParts(const Engine& engine, const Claim& claim, NodeId node) {
+  if (!claim.demand.needs_parts()) return {.node = node};
+  const Fleet& fleet = engine.ledger.fleet();
+  const size_t row = Fleet::RowOf(node);
+  Holding holding = PickFittingParts(fleet.parts(row), claim.demand);
+  holding.node = node;
+  if (holding.cells != 0 && !claim.legacy_rules &&
+      FindPolicy(claim.vm->policy)->weights.unusable > 0) {
+    holding.cells =
+        engine.policy_state.workload.ChooseCells(claim.demand, fleet.room(row), fleet.parts(row));
+  }
+  return holding;
 }
 
 }  // namespace blixard::scheduler

@@ -13,6 +13,9 @@ namespace blixard::scheduler {
 // nothing, but advances the engine's PolicyState within `transaction`.
 NodeId SelectNode(Engine& engine, Transaction& transaction, const Claim& claim);
 
+// Returns the NUMA cells and GPUs that the VM's policy prefers on `node`, where it must fit.
+Holding SelectParts(const Engine& engine, const Claim& claim, NodeId node);
+
 }  // namespace blixard::scheduler
 
 #endif  // BLIXARD_SCHEDULER_SEARCH_SELECT_NODE_H_

@@ -65,10 +65,12 @@ class Queue {
 // best to the worst. Identical nodes yield one candidate, the lowest eligible row.
 class TreeSearch {
  public:
-  TreeSearch(const Query& query, const NodeSet& set)
+  TreeSearch(const Query& query, const NodeSet& set, const TreeSearchOptions& options)
       : query_(query),
         tree_(query.engine().index.tree()),
         set_(set),
+        thresholds_(options.thresholds != nullptr ? *options.thresholds : query.thresholds()),
+        gives_up_early_(options.gives_up_early),
         merges_identical_(!VariesAmongIdenticalNodes(query.input())),
         shortlist_size_(ShortlistSize(query.input())) {
     // Zones and racks tend to be contiguous, so the range of the set rules out many subtrees.
@@ -117,7 +119,7 @@ class TreeSearch {
 
   [[gnu::always_inline]] Entry Bound(uint32_t vertex) const {
     const NodeBounds& bounds = tree_.bounds(vertex);
-    if (!bounds.MayMeet(query_.thresholds()) || bounds.last_row < first_row_ ||
+    if (!bounds.MayMeet(thresholds_) || bounds.last_row < first_row_ ||
         bounds.first_row >= end_row_ ||
         (bounds.first_row == bounds.last_row && !set_.Contains(bounds.first_row))) {
       return {};
@@ -147,7 +149,8 @@ class TreeSearch {
           set_.FindFirst(std::max(row, first_row_), std::min<size_t>(bounds.last_row, end_row_));
       if (from == row && PassesPerNodeChecks(query_, row)) {
         const float custom = query_.Custom(row);
-        best_.KeepBetter({base + custom + query_.Fragmentation(row, bounds), row});
+        best_.KeepBetter(
+            {base + custom + query_.Fragmentation(row, bounds) + query_.Slack(row), row});
         ranked_ += custom == 0;
         if (custom == 0) return;
       }
@@ -161,6 +164,8 @@ class TreeSearch {
   const ScoreInput input_ = query_.input();
   const NodeTree& tree_;
   const NodeSet& set_;
+  const Thresholds& thresholds_;
+  const bool gives_up_early_;
   size_t first_row_ = 0;
   size_t end_row_ = 0;
   const bool merges_identical_;
@@ -171,8 +176,9 @@ class TreeSearch {
   // About the cost of a scan. An exact search gets more, because it must also rule out all other
   // nodes.
   const size_t max_visits_ = kVisitsPerCandidate * shortlist_size_ +
-                             (shortlist_size_ > 1 ? 128 : 512) +
-                             query_.engine().ledger.fleet().rows() / 256;
+                             (gives_up_early_ ? 48
+                                              : (shortlist_size_ > 1 ? 128 : 512) +
+                                                    query_.engine().ledger.fleet().rows() / 256);
   // Each visit adds at most one entry.
   Queue queue_{AllocateArray<Entry>(query_.engine().scratch, max_visits_ + 2)};
   size_t visits_ = 0;
@@ -182,8 +188,9 @@ class TreeSearch {
 
 }  // namespace
 
-std::optional<Candidate> SearchTree(const Query& query, const NodeSet& set) {
-  return set.count == 0 ? Candidate{} : TreeSearch(query, set).Run();
+std::optional<Candidate> SearchTree(const Query& query, const NodeSet& set,
+                                    const TreeSearchOptions& options) {
+  return set.count == 0 ? Candidate{} : TreeSearch(query, set, options).Run();
 }
 
 }  // namespace blixard::scheduler

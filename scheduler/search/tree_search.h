@@ -10,10 +10,17 @@
 
 namespace blixard::scheduler {
 
+struct TreeSearchOptions {
+  // Stricter than the query's, and met by every member of the set that fits. Null: the query's.
+  const Thresholds* thresholds = nullptr;
+  bool gives_up_early = false;  // after about twice the cost of a usual search
+};
+
 // Returns the best member of `set`, ignoring soft constraints; its row is kNoRow if none fits.
 // Gives up and returns nullopt once it has cost about as much as a scan. That happens when most of
 // the promising nodes are not in `set`.
-std::optional<Candidate> SearchTree(const Query& query, const NodeSet& set);
+std::optional<Candidate> SearchTree(const Query& query, const NodeSet& set,
+                                    const TreeSearchOptions& options = {});
 
 }  // namespace blixard::scheduler
 

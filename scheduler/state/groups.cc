@@ -89,6 +89,8 @@ void GroupTable::AddRules(const Fleet& fleet, GroupId id, std::vector<GroupRule>
 
 void GroupTable::ReleaseTopologies(const Group& group, const std::vector<Rule>& rules) {
   for (const Rule& rule : rules) {
+    for (const auto& [domain, members] : rule.members.occupied())
+      CountAffinityGroup(rule, domain, -1);
     if (rule.rule.key.empty()) continue;
     Topology& topology = topologies_[rule.topology];
     // Implicit groups come and go with single VMs, and rebuilding their topologies is O(nodes).
@@ -207,6 +209,7 @@ void GroupTable::RemoveMember(GroupId id, NodeId node) {
 
 void GroupTable::AddNode(const Fleet& fleet, NodeId node) {
   ++nodes_;
+  node_log_.Add(Fleet::RowOf(node));
   members_on_row_.resize(std::max(members_on_row_.size(), fleet.rows()));
   for (Topology& topology : topologies_) {
     if (!topology.key.view().empty()) EnterNode(fleet, Fleet::RowOf(node), topology);
@@ -216,9 +219,10 @@ void GroupTable::AddNode(const Fleet& fleet, NodeId node) {
 
 void GroupTable::RemoveNode(NodeId node) {
   --nodes_;
+  node_log_.Add(Fleet::RowOf(node));
   CountNode(Fleet::RowOf(node), -1);
   for (Topology& topology : topologies_) {
-    topology.domains.Assign(Fleet::RowOf(node), nullptr);
+    AssignDomain(Fleet::RowOf(node), nullptr, topology);
   }
 }
 
@@ -235,7 +239,10 @@ void GroupTable::CountInDomains(Group& group, size_t row, int32_t by) {
   for (Rule& rule : group.rules) {
     const uint32_t domain = DomainOf(rule, row);
     if (domain == kNoDomain) continue;
+    const size_t occupied = rule.members.occupied().size();
     rule.members.Add(domain, by);
+    if (rule.members.occupied().size() != occupied)
+      CountAffinityGroup(rule, domain, by > 0 ? 1 : -1);
     member_log_.rules.Add(rule.number);
     member_log_.domains.Add(domain);
   }
@@ -249,6 +256,7 @@ size_t GroupTable::UseTopology(const Fleet& fleet, absl::string_view key) {
                          [](const Topology& topology) { return topology.key.view().empty(); });
     if (found == topologies_.end()) found = topologies_.emplace(topologies_.end());
     found->key = PooledName(key);
+    found->serial = ++last_serial_;
     for (NodeId node = fleet.FirstNodeAtOrAfter(kNoNode); node != kNoNode;
          node = fleet.FirstNodeAtOrAfter(NodeId{static_cast<uint32_t>(node) + 1})) {
       EnterNode(fleet, Fleet::RowOf(node), *found);
@@ -259,7 +267,34 @@ size_t GroupTable::UseTopology(const Fleet& fleet, absl::string_view key) {
 }
 
 void GroupTable::EnterNode(const Fleet& fleet, size_t row, Topology& topology) {
-  topology.domains.Assign(row, FindLabel(fleet.profile(row).labels, topology.key.view()));
+  AssignDomain(row, FindLabel(fleet.profile(row).labels, topology.key.view()), topology);
+}
+
+// The row either enters or leaves a domain, which shifts the claims of the groups there.
+void GroupTable::AssignDomain(size_t row, const std::string* value, Topology& topology) {
+  NodePartition& domains = topology.domains;
+  const uint32_t domain = value == nullptr ? domains.DomainOf(row) : domains.Find(*value);
+  const uint32_t groups = domain == kNoDomain ? 0 : topology.affinity_groups[domain];
+  if (groups > 0) headroom_.ClaimInDomain(domains.words(domain), {.count = groups}, -1);
+  domains.Assign(row, value);
+  if (groups > 0) headroom_.ClaimInDomain(domains.words(domain), {.count = groups}, 1);
+  topology.affinity_groups.resize(domains.domain_end());
+}
+
+void GroupTable::CountAffinityGroup(const Rule& rule, uint32_t domain, int32_t sign) {
+  if (rule.rule.kind != GroupRuleKind::kTogether || !rule.rule.required) return;
+  if (rule.rule.key.empty()) return headroom_.ClaimNode(domain, sign);
+  Topology& topology = topologies_[rule.topology];
+  uint32_t& groups = topology.affinity_groups[domain];
+  const uint32_t last = sign > 0 ? groups++ : --groups;
+  headroom_.ClaimInDomain(topology.domains.words(domain), {.first = last, .count = 1}, sign);
+}
+
+GroupTable::TopologyView GroupTable::topology(const RuleView& rule) const {
+  const Group& group = groups_[rule.number / kMaxGroupRules];
+  const Topology& found = topologies_[group.rules[rule.number % kMaxGroupRules].topology];
+  return {
+      .domains = found.domains, .affinity_groups = found.affinity_groups, .serial = found.serial};
 }
 
 uint32_t GroupTable::DomainOf(const Rule& rule, size_t row) const {

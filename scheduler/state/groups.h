@@ -12,10 +12,12 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "memory_optimization/flat_map.h"
 #include "scheduler/state/change_log.h"
 #include "scheduler/state/domain_counts.h"
 #include "scheduler/state/fleet.h"
+#include "scheduler/state/headroom.h"
 #include "scheduler/state/node_partition.h"
 #include "scheduler/state/pooled_name.h"
 #include "scheduler/state/slot_set.h"
@@ -114,6 +116,16 @@ class GroupTable {
     groups_[Index(group)].selectors += members;
   }
 
+  // The domains of a label, and how many required affinity groups each one hosts.
+  struct TopologyView {
+    const NodePartition& domains;
+    absl::Span<const uint32_t> affinity_groups;  // by domain
+    uint64_t serial;                             // changes when the domains are numbered again
+  };
+  TopologyView topology(const RuleView& rule) const;       // the rule must have a label
+  const ChangeLog& node_log() const { return node_log_; }  // rows whose domains may have changed
+  const Headroom& headroom() const { return headroom_; }
+
   // Two parallel logs of the counts that changed.
   struct MemberLog {
     ChangeLog rules;
@@ -128,6 +140,8 @@ class GroupTable {
     PooledName key{};    // empty: this slot is free
     uint32_t rules = 0;  // that use it
     NodePartition domains{};
+    std::vector<uint32_t> affinity_groups{};
+    uint64_t serial = 0;
   };
 
   struct Rule {
@@ -153,7 +167,9 @@ class GroupTable {
   void ReleaseTopologies(const Group& group, const std::vector<Rule>& rules);
   void Erase(GroupId group);
   size_t UseTopology(const Fleet& fleet, absl::string_view key);
-  static void EnterNode(const Fleet& fleet, size_t row, Topology& topology);
+  void EnterNode(const Fleet& fleet, size_t row, Topology& topology);
+  void AssignDomain(size_t row, const std::string* value, Topology& topology);
+  void CountAffinityGroup(const Rule& rule, uint32_t domain, int32_t sign);
   uint32_t DomainOf(const Rule& rule, size_t row) const;
   uint32_t Fewest(const Rule& rule) const;
   float JudgeRule(const Rule& rule, size_t row) const;
@@ -168,6 +184,8 @@ class GroupTable {
   std::vector<uint32_t> members_on_row_;  // of all groups
   uint64_t last_serial_ = 0;
   MemberLog member_log_;
+  ChangeLog node_log_;
+  Headroom headroom_;
 };
 
 }  // namespace blixard::scheduler
