@@ -1,11 +1,12 @@
 // Azure's packing trace on servers of 48 vCPU and 768 GiB, days 0 to 14: how many are needed so
-// that no VM is turned away, and how many of a fleet of 1,460 stay empty on average. VMs larger
-// than a server are left out.
+// that no VM is turned away, and how many stay empty on average in a fleet of 115% of the peak
+// demand. VMs larger than a server are left out. lifetime_aware gets the exact end times.
 #include <benchmark/benchmark.h>
 #include <glog/logging.h>
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <numeric>
 #include <queue>
@@ -47,6 +48,11 @@ std::vector<VmArrival> ReadVms(const std::string& file) {
   return sorted;
 }
 
+// Seconds since day 0, and at least 1, because 0 means unknown.
+uint32_t EndOf(const VmArrival& vm) {
+  return static_cast<uint32_t>(std::clamp(vm.departs_days * 86'400, 1.0, double{UINT32_MAX}));
+}
+
 struct Result {
   size_t rejected = 0;
   double empty = 0;  // servers, on average
@@ -60,11 +66,12 @@ class Fleet {
     }
   }
 
-  Result Run(const std::vector<VmArrival>& vms) {
+  Result Run(const std::vector<VmArrival>& vms, const std::string& policy) {
     for (const VmArrival& vm : vms) {
       while (!departures_.empty() && departures_.top().first <= vm.arrives_days) RemoveNext();
       AdvanceTo(vm.arrives_days);
-      const absl::StatusOr<PlacedVm> placed = scheduler_.Place({.vm = {.resources = vm.resources}});
+      const absl::StatusOr<PlacedVm> placed = scheduler_.Place(
+          {.vm = {.resources = vm.resources, .policy = policy}, .until = EndOf(vm)});
       if (!placed.ok()) {
         ++result_.rejected;
         continue;
@@ -109,49 +116,57 @@ class Fleet {
   Result result_;
 };
 
-void BM_SmallestFleet(benchmark::State& state, const std::string& file, size_t too_few,
-                      size_t enough) {
-  const std::vector<VmArrival> vms = ReadVms(file);
+struct Sample {
+  const char* file = "";
+  size_t too_few = 0;  // servers for the peak demand
+  size_t enough = 0;
+  size_t fixed_fleet = 0;
+};
+constexpr Sample kBernoulli = {
+    .file = "bernoulli_0", .too_few = 1268, .enough = 1460, .fixed_fleet = 1460};
+constexpr Sample kBatched = {
+    .file = "batched_0", .too_few = 1505, .enough = 1760, .fixed_fleet = 1732};
+
+void BM_Azure(benchmark::State& state, Sample sample, const std::string& policy) {
+  const std::vector<VmArrival> vms = ReadVms(sample.file);
+  Result fixed;
   for (auto _ : state) {
-    while (too_few + 1 < enough) {
-      const size_t servers = (too_few + enough) / 2;
-      (Fleet(servers).Run(vms).rejected == 0 ? enough : too_few) = servers;
+    while (sample.too_few + 1 < sample.enough) {
+      const size_t servers = (sample.too_few + sample.enough) / 2;
+      (Fleet(servers).Run(vms, policy).rejected == 0 ? sample.enough : sample.too_few) = servers;
     }
+    fixed = Fleet(sample.fixed_fleet).Run(vms, policy);
   }
-  state.counters["servers"] = static_cast<double>(enough);
+  state.counters["servers"] = static_cast<double>(sample.enough);
+  // Rejecting VMs must not pass for keeping servers empty.
+  state.counters["empty"] = fixed.rejected == 0 ? fixed.empty : 0;
 }
-BENCHMARK_CAPTURE(BM_SmallestFleet, bernoulli_0, "bernoulli_0", 1268, 1460)
-    ->Iterations(1)
-    ->Unit(benchmark::kMillisecond);
-BENCHMARK_CAPTURE(BM_SmallestFleet, batched_0, "batched_0", 1505, 1760)
-    ->Iterations(1)
-    ->Unit(benchmark::kMillisecond);
+BENCHMARK_CAPTURE(BM_Azure, bernoulli, kBernoulli, "")->Iterations(1);
+BENCHMARK_CAPTURE(BM_Azure, batched, kBatched, "")->Iterations(1);
+BENCHMARK_CAPTURE(BM_Azure, bernoulli_lifetimes, kBernoulli, "lifetime_aware")->Iterations(1);
+BENCHMARK_CAPTURE(BM_Azure, batched_lifetimes, kBatched, "lifetime_aware")->Iterations(1);
 
-void BM_EmptyServers(benchmark::State& state) {
-  const std::vector<VmArrival> vms = ReadVms("bernoulli_0");
-  Result result;
-  for (auto _ : state) result = Fleet(1460).Run(vms);
-  CHECK_EQ(result.rejected, 0u);
-  state.counters["empty"] = result.empty;
+Row AzureRow(const char* subject, const char* run, const std::string& counter, double target) {
+  return {.subject = subject,
+          .benchmark = absl::StrCat("BM_Azure/", run, "/iterations:1"),
+          .counter = counter,
+          .unit = "",
+          .reach = target,
+          .higher_is_better = counter == "empty"};
 }
-BENCHMARK(BM_EmptyServers)->Iterations(1)->Unit(benchmark::kMillisecond);
 
-const bool rows = Promise({{.subject = "servers for Azure bernoulli_0",
-                            .benchmark = "BM_SmallestFleet/bernoulli_0/iterations:1",
-                            .counter = "servers",
-                            .unit = "",
-                            .reach = 1297},
-                           {.subject = "servers for Azure batched_0",
-                            .benchmark = "BM_SmallestFleet/batched_0/iterations:1",
-                            .counter = "servers",
-                            .unit = "",
-                            .reach = 1715},
-                           {.subject = "empty servers of 1,460, Azure bernoulli_0",
-                            .benchmark = "BM_EmptyServers/iterations:1",
-                            .counter = "empty",
-                            .unit = "",
-                            .reach = 255,
-                            .higher_is_better = true}});
+const bool rows = Promise({
+    AzureRow("servers for Azure bernoulli_0", "bernoulli", "servers", 1297),
+    AzureRow("servers for Azure batched_0", "batched", "servers", 1715),
+    AzureRow("empty servers of 1,460, Azure bernoulli_0", "bernoulli", "empty", 255),
+    AzureRow("servers for Azure bernoulli_0, lifetime_aware", "bernoulli_lifetimes", "servers",
+             1293),
+    AzureRow("servers for Azure batched_0, lifetime_aware", "batched_lifetimes", "servers", 1723),
+    AzureRow("empty servers of 1,460, Azure bernoulli_0, lifetime_aware", "bernoulli_lifetimes",
+             "empty", 269),
+    AzureRow("empty servers of 1,732, Azure batched_0, lifetime_aware", "batched_lifetimes",
+             "empty", 532),
+});
 
 }  // namespace
 }  // namespace blixard::bench

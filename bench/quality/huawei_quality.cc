@@ -146,6 +146,7 @@ Row HuaweiRow(const std::string& sequence) {
           .benchmark = absl::StrCat("BM_Huawei/", sequence, "/iterations:1"),
           .counter = "placed",
           .unit = "",
+          .reach = 4998 - 30,
           .higher_is_better = true,
           .peers = {{.name = "first fit",
                      .benchmark = absl::StrCat("BM_Huawei/", sequence, "_first_fit/iterations:1"),

@@ -55,6 +55,10 @@ std::vector<Workload> AllWorkloads() {
           {.name = "apart_node", .rule = {{kApart}}},
           {.name = "apart_zone", .rule = {{kApart, "zone"}}},
           {.name = "together_rack", .features = kRacks, .rule = {{kTogether, "rack"}}},
+          {.name = "few_together_rack",
+           .features = kRacks | kFewMembers,
+           .rule = {{kTogether, "rack"}}},
+          {.name = "together_node", .rule = {{kTogether}}},
           {"full", kFullFleet},
           {"churn", kNodeChurn | kAzureSizes},
           {"churn_hosts", kNodeChurn | kAzureSizes | kHostnames},
@@ -96,7 +100,6 @@ WorkloadGenerator::WorkloadGenerator(Workload workload, size_t nodes, memory::Sp
   if (workload_.Has(kZoneSelector) || workload_.Has(kOneZone))
     request_.vm.required.push_back({.key = "zone", .values = {"0"}});
   if (workload_.pools > 0) request_.vm.required.push_back({.key = "pool", .values = {"0"}});
-  if (workload_.rule) request_.groups.resize(1);
   if (workload_.Has(kTaints)) {
     request_.vm.tolerations = {{.key = "owner"}};
     filler_.vm.tolerations = {{.any_value = true}};
@@ -154,7 +157,11 @@ const scheduler::PlaceRequest& WorkloadGenerator::Request(size_t step) {
   DrawSize(step, request_);
   if (workload_.Has(kZoneSelector)) request_.vm.required.front().values[0] = absl::StrCat(Below(3));
   if (workload_.Has(kTaints)) request_.vm.tolerations[0].value = absl::StrCat(Below(5));
-  if (workload_.rule) request_.groups[0] = absl::StrCat(workload_.Has(kOneGroup) ? 0 : step / 3);
+  if (workload_.rule) {
+    const bool is_member = !workload_.Has(kFewMembers) || step / 3 % 50 == 0;
+    request_.groups.assign(is_member ? 1 : 0,
+                           absl::StrCat(workload_.Has(kOneGroup) ? 0 : step / 3));
+  }
   if (!workload_.policy.empty()) request_.tenant = absl::StrCat(Below(100));
   if (workload_.pools > 0) {
     request_.tenant = absl::StrCat(Below(workload_.pools));

@@ -33,6 +33,7 @@ enum Feature : uint32_t {
   kCordons = 1 << 15,      // one rack in fifty is cordoned
   kOneGroup = 1 << 16,     // all new VMs join the same group
   kOvercommit = 1 << 17,   // every other node has a quarter of the cores, overcommitted four times
+  kFewMembers = 1 << 18,   // only one VM in 50 is in a group
 };
 
 struct Workload {
