@@ -209,6 +209,7 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
                         const v1::ExplainVmRequest& request, v1::ExplainVmResponse* response) {
   scheduler::WhatIf tried(
       planner, scheduler::VmKey(scheduler::TenantKey(request.tenant()), request.vm().name()));
+  tried.UseReservationsOf(request.tenant());
   scheduler::PlannedState& state = tried.state();
   if (!tried.left_out() && !request.vm().has_resources()) {
     return ToGrpcStatus(absl::NotFoundError(
@@ -243,6 +244,7 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
 grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallContext& call,
                         const v1::TryVmsRequest& request, v1::TryVmsResponse* response) {
   scheduler::WhatIf tried(planner);
+  tried.UseReservationsOf(request.batch().tenant());
   response->set_applied_index(tried.applied_index().value);
   response->set_consistency(request.consistency());
   if (absl::Status changed = ChangeNodes(request, tried.state()); !changed.ok()) {
@@ -275,6 +277,7 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
                         const v1::CountVmsRequest& request, v1::CountVmsResponse* response) {
   constexpr uint32_t kUsual = 1000;
   scheduler::WhatIf tried(planner);
+  tried.UseReservationsOf(request.tenant());
   const uint32_t at_most = request.at_most() == 0 ? kUsual : request.at_most();
   const scheduler::VmNeeds needs =
       NeedsOf(tried.state(), request.tenant(), request.vm(), std::nullopt);

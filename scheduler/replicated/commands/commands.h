@@ -9,6 +9,7 @@
 #include <cstdint>
 
 #include "scheduler/replicated/commands/command_context.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/outcome.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/format/spec_codec.h"
@@ -51,6 +52,11 @@ inline constexpr std::array kTable = {
     Row{.op = RequestOp::kCreateGroup, .run = CreateGroup, .level = 3},
     Row{.op = RequestOp::kDeleteGroup, .run = DeleteGroup, .level = 3},
     Row{.op = RequestOp::kPatchGroup, .run = PatchGroup, .level = 3, .extra_bytes = kMaxSpecBytes},
+    // lifecycle::Controllers runs this one.
+    Row{.op = RequestOp::kLifecycle,
+        .run = nullptr,
+        .level = kLifecycleLevel,
+        .extra_bytes = kMaxLifecycleDecisionBytes},
 };
 
 // Returns null if the op is unknown at this feature level.

@@ -48,6 +48,13 @@ class InflightMap {
     DropForgottenChanges();
   }
 
+  // Calls `visit(key, value)` for each key in flight, in no order.
+  void ForEach(const auto& visit) const {
+    for (const Row& row : rows_) {
+      if (row.changes > 0) visit(row.key, row.value);
+    }
+  }
+
   void Clear() {
     rows_.clear();
     free_rows_.clear();

@@ -35,7 +35,7 @@ class LoggedBatch final : public Batch {
 
   std::optional<VmToPlace> Next(Transaction& transaction) override {
     vm_ = read_();
-    if (state_.FindVm(key())) return Refuse(OutcomeCode::kAlreadyExists);
+    if (state_.IsNameTaken(key())) return Refuse(OutcomeCode::kAlreadyExists);
     if (state_.vm_count() >= state_.limits().max_vms) return Refuse(OutcomeCode::kLimitReached);
     const NodeId node = vm_.node.empty() ? kNoNode : context_.fleet().Find(vm_.node);
     if (node == kNoNode && !vm_.node.empty()) return Refuse(OutcomeCode::kNotFound);

@@ -3,9 +3,11 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/shown_node.h"
 
 namespace blixard::scheduler {
@@ -15,9 +17,12 @@ PlannedState::PlannedState(const PlacementStateMachine& applied, EngineOptions o
       limits_(
           applied.Read([](const ClusterState& state, raft::LogIndex) { return state.limits(); })),
       options_(std::move(options)),
-      specs_(SpecCacheBytes(options_.scheduler.cache_bytes)) {
+      specs_(SpecCacheBytes(options_.scheduler.cache_bytes)),
+      lifecycle_(std::make_unique<LifecycleTable>()) {
   StartEngine(1);
 }
+
+PlannedState::~PlannedState() = default;
 
 void PlannedState::StartEngine(uint64_t seed) {
   SchedulerOptions options = options_.scheduler;
@@ -37,6 +42,8 @@ void PlannedState::CopyFrom(const ClusterState& state, raft::LogIndex applied) {
   index_ = copied_at_ = applied;
   generation_ = state.generation();
   ledger_ = state.ledger();
+  *lifecycle_ = state.lifecycle();
+  ++copies_;
   StartEngine(applied.value + 1);
   for (const auto& [key, value] : state.definitions()) {
     if (key.kind != DefinitionKind::kGroup) break;
@@ -93,6 +100,7 @@ void PlannedState::Clear() {
   labels_.Clear();
   label_texts_ = {};
   ledger_ = {};
+  *lifecycle_ = {};
   StartEngine(1);
   time_ = {};
 }
@@ -187,15 +195,37 @@ void PlannedState::SetLabels(VmId vm, absl::string_view labels) {
   labels_.Set(index_, HashOf(vm), vm, label_texts_.Hold(labels));
 }
 
+bool PlannedState::IsNameTaken(const VmKey& key) const {
+  return FindVm(key) || lifecycle_->FindPending(key) != 0;
+}
+
+void PlannedState::ForEachVmOn(NodeId node,
+                               absl::FunctionRef<void(const VmKey&, const KnownVm&)> visit) const {
+  std::set<std::pair<std::string, std::string>> candidates;
+  applied_.Read([&](const ClusterState& state, raft::LogIndex) {
+    for (const uint32_t slot : state.vms().SlotsOn(node)) {
+      state.texts().Read(state.vms().at(slot).texts.tenant, text_);
+      candidates.emplace(text_, state.vms().at(slot).name.view());
+    }
+  });
+  vms_.ForEach([&](const VmName& key, const std::optional<KnownVm>& vm) {
+    if (vm && vm->node == node) candidates.emplace(key.tenant.view(), key.name.view());
+  });
+  for (const auto& [tenant, name] : candidates) {
+    const std::optional<KnownVm> vm = FindVm({tenant, name});
+    if (vm && vm->node == node) visit({tenant, name}, *vm);
+  }
+}
+
 void PlannedState::SetVm(const VmKey& key, const std::optional<KnownVm>& vm) {
   vms_.Set(index_, HashOf(key), {.tenant = InlineName(key.tenant), .name = InlineName(key.name)},
            vm);
 }
 
 void PlannedState::AddVm(const VmKey& key, const KnownVm& vm) {
-  CHECK_EQ(vm.id, next_vm_id_);
+  CHECK(vm.id <= next_vm_id_);
   SetVm(key, vm);
-  next_vm_id_ = VmId{static_cast<uint64_t>(next_vm_id_) + 1};
+  if (vm.id == next_vm_id_) next_vm_id_ = VmId{static_cast<uint64_t>(next_vm_id_) + 1};
   ++vm_count_;
 }
 

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -60,6 +61,7 @@ class PlannedState {
  public:
   // `applied` must outlive it.
   explicit PlannedState(const PlacementStateMachine& applied, EngineOptions options = {});
+  ~PlannedState();
 
   // These two never change, and any thread may read them.
   const PlacementStateMachine& applied() const { return applied_; }
@@ -99,6 +101,13 @@ class PlannedState {
   std::optional<Outcome> FindOutcome(const RequestId& id) const;
   std::optional<KnownRequest> FindKnown(const RequestId& id) const;  // only when raised
   std::optional<KnownVm> FindVm(const VmKey& key) const;
+  bool IsNameTaken(const VmKey& key) const;  // by a placed or pending VM
+  // O(the node's VMs + those in flight).
+  void ForEachVmOn(NodeId node, absl::FunctionRef<void(const VmKey&, const KnownVm&)> visit) const;
+  const LifecycleTable& lifecycle() const { return *lifecycle_; }
+  LifecycleTable& lifecycle() { return *lifecycle_; }
+  // Rises whenever the applied state is copied, which invalidates anything derived from this one.
+  uint64_t copies() const { return copies_; }
   const Ledger& ledger() const { return ledger_; }
   Ledger& ledger() { return ledger_; }
   const Engine& engine() const { return *engine_; }
@@ -111,7 +120,7 @@ class PlannedState {
   const OwnedGroups& owned_groups() const { return owned_groups_; }
   OwnedGroups& owned_groups() { return owned_groups_; }
 
-  // Adds a VM that the ledger has booked. It must have the next ID.
+  // Adds a VM that the ledger has booked. It has the next ID, unless it was preempted earlier.
   void AddVm(const VmKey& key, const KnownVm& vm);
   void UndoAddVm(const VmKey& key);  // of the latest
   // Replaces the record of a VM without touching the ledger.
@@ -175,6 +184,8 @@ class PlannedState {
   InflightMap<VmId, TextNumber> labels_;
   SharedTexts label_texts_;
   OwnedGroups owned_groups_;
+  const std::unique_ptr<LifecycleTable> lifecycle_;
+  uint64_t copies_ = 0;
 };
 
 }  // namespace blixard::scheduler

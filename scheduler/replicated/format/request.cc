@@ -40,7 +40,7 @@ std::ostream& operator<<(std::ostream& out, const RequestId& id) {
 absl::Status ValidateRequest(const Request& request) {
   if (!IsKnown(request.op)) {
     return absl::InvalidArgumentError(
-        absl::StrCat("op: want 1 to 4 or 8 to 20, got ", static_cast<int>(request.op)));
+        absl::StrCat("op: want 1 to 4 or 8 to 21, got ", static_cast<int>(request.op)));
   }
   if (request.id.client_id == 0) {
     return absl::InvalidArgumentError("request_id.client_id: want a random number, got 0");

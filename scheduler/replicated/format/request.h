@@ -52,9 +52,11 @@ enum class RequestOp : uint8_t {
   kCreateGroup = 18,  // this and the next two take a GroupPatch
   kDeleteGroup = 19,
   kPatchGroup = 20,
+  // From feature level 4 on.
+  kLifecycle = 21,  // a LifecycleRequest of lifecycle.proto
 };
 constexpr bool HasBody(RequestOp op) {
-  return op >= RequestOp::kAddNode && op <= RequestOp::kPatchGroup;
+  return op >= RequestOp::kAddNode && op <= RequestOp::kLifecycle;
 }
 
 struct Request {

@@ -9,6 +9,7 @@
 #include "scheduler/replicated/commands/required_level.h"
 #include "scheduler/replicated/format/entry_codec.h"
 #include "scheduler/replicated/format/records.pb.h"
+#include "scheduler/replicated/lifecycle/controllers.h"
 #include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::scheduler {
@@ -35,8 +36,10 @@ struct DecisionWriter::Buffers {
   VmBatchReader batch;
 };
 
-DecisionWriter::DecisionWriter(PlannedState& state, const PlanBudget& budget, size_t max_remembered)
+DecisionWriter::DecisionWriter(PlannedState& state, lifecycle::Controllers& controllers,
+                               const PlanBudget& budget, size_t max_remembered)
     : state_(state),
+      controllers_(controllers),
       budget_(budget),
       max_remembered_(max_remembered),
       buffers_(std::make_unique<Buffers>()) {}
@@ -71,7 +74,9 @@ size_t DecisionWriter::MaxDecisionBytes(const Request& request) {
   const size_t per_vm =
       kMaxVmOverhead + (state_.owned_groups().Count(request.tenant) > 0 ? kMaxBindingBytes : 0);
   return EncodedRequestBytes(request) + kMaxDecisionOverhead +
-         (command ? command->extra_bytes : 0) + (is_batch ? buffers_->batch.size() * per_vm : 0);
+         (command ? command->extra_bytes : 0) +
+         (request.op == RequestOp::kLifecycle ? 0 : controllers_.side_effect_bytes()) +
+         (is_batch ? buffers_->batch.size() * per_vm : 0);
 }
 
 bool DecisionWriter::IsAvailable(const Request& request) {
@@ -115,7 +120,8 @@ void DecisionWriter::Decide(Request request) {
     return decision.set_code(static_cast<uint32_t>(OutcomeCode::kBusy));
 
   const auto is_cancelled = [this] { return budget_.IsExhausted(); };
-  const OutcomeCode code = command->run({request, state_, decision, buffers_->batch, is_cancelled});
+  const OutcomeCode code =
+      controllers_.Run(*command, {request, state_, decision, buffers_->batch, is_cancelled});
   decision.set_code(static_cast<uint32_t>(code));
   if (code == OutcomeCode::kInvalid) return;
   TrackLabels();

@@ -15,11 +15,16 @@
 
 namespace blixard::scheduler {
 
+namespace lifecycle {
+class Controllers;
+}  // namespace lifecycle
+
 // Keeps its buffers between entries. Not thread-safe.
 class DecisionWriter {
  public:
-  // `state` and `budget` must outlive the writer.
-  DecisionWriter(PlannedState& state, const PlanBudget& budget, size_t max_remembered);
+  // `state`, `controllers` and `budget` must outlive the writer.
+  DecisionWriter(PlannedState& state, lifecycle::Controllers& controllers, const PlanBudget& budget,
+                 size_t max_remembered);
   ~DecisionWriter();
 
   // As raft::Planner::Plan, after PlannedState::BeginEntry.
@@ -35,6 +40,7 @@ class DecisionWriter {
   void TrackLabels();
 
   PlannedState& state_;
+  lifecycle::Controllers& controllers_;
   const PlanBudget& budget_;
   const size_t max_remembered_;
   const std::unique_ptr<Buffers> buffers_;

@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "scheduler/replicated/lifecycle/controllers.h"
+
 namespace blixard::scheduler {
 
 PlacementPlanner::PlacementPlanner(const PlacementStateMachine& applied, PlannerOptions options)
@@ -11,7 +13,10 @@ PlacementPlanner::PlacementPlanner(const PlacementStateMachine& applied, Planner
       budget_(options.clock, options.time_limit),
       clock_(std::move(options.clock)),
       planned_(applied, {.scheduler = options.scheduler, .scores = std::move(options.scores)}),
-      decisions_(planned_, budget_, max_remembered_) {}
+      controllers_(std::make_unique<lifecycle::Controllers>(planned_)),
+      decisions_(planned_, *controllers_, budget_, max_remembered_) {}
+
+PlacementPlanner::~PlacementPlanner() = default;
 
 void PlacementPlanner::BeginTerm(raft::Term term) {
   CHECK_GT(term, raft::Term{});
@@ -19,6 +24,7 @@ void PlacementPlanner::BeginTerm(raft::Term term) {
   planned_.CopyApplied();
   planned_.engine().index.Sync();
   term_ = term;
+  controllers_->Reset(term_);
 }
 
 void PlacementPlanner::EndTerm() {
@@ -27,6 +33,7 @@ void PlacementPlanner::EndTerm() {
   budget_.Resume();
   clock_.Stop();
   term_ = raft::Term{};
+  controllers_->Reset(term_);
 }
 
 size_t PlacementPlanner::Plan(raft::LogIndex index, absl::Span<const absl::string_view> requests,
@@ -45,6 +52,12 @@ size_t PlacementPlanner::Plan(raft::LogIndex index, absl::Span<const absl::strin
                            : planned_.Plan(requests, budget_, max_remembered_, payload);
   planned_.engine().index.Sync();  // so that no placement pays for a backlog of other changes
   return taken;
+}
+
+PlacementPlanner::ControllerStatus PlacementPlanner::GetControllerStatus() const {
+  const std::lock_guard lock(mutex_);
+  return {.term = term_,
+          .has_work = controllers_->HasWork(clock_.runs() ? clock_.Now() : planned_.time())};
 }
 
 void PlacementPlanner::CopyPolicyStateTo(PlannedState& copy) const {

@@ -53,6 +53,7 @@ class PlacementPlanner : public raft::Planner {
 
   // `applied` is the state machine of the same replica and must outlive the planner.
   explicit PlacementPlanner(const PlacementStateMachine& applied, PlannerOptions options = {});
+  ~PlacementPlanner() override;
 
   void BeginTerm(raft::Term term) override;
   void EndTerm() override;
@@ -73,6 +74,13 @@ class PlacementPlanner : public raft::Planner {
   // a running Plan.
   void CopyPolicyStateTo(PlannedState& copy) const;
 
+  // For LifecycleDriver. Thread-safe; waits for a running Plan.
+  struct ControllerStatus {
+    raft::Term term{};  // 0: not leading
+    bool has_work = false;
+  };
+  ControllerStatus GetControllerStatus() const;
+
  private:
   mutable std::mutex mutex_;  // held while the members below change
 
@@ -80,6 +88,7 @@ class PlacementPlanner : public raft::Planner {
   PlanBudget budget_;
   raft::LogClock clock_;
   LegacyPlanner planned_;  // the planned state at every level
+  const std::unique_ptr<lifecycle::Controllers> controllers_;
   DecisionWriter decisions_;
   raft::Term term_;  // 0: not leading
 };

@@ -2,6 +2,7 @@
 
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/format/records.pb.h"
+#include "scheduler/replicated/lifecycle/reservation_loan.h"
 #include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::scheduler {
@@ -20,6 +21,10 @@ WhatIf::WhatIf(const PlacementPlanner& planner, const std::optional<VmKey>& with
   if (!vm) return;
   vm->needs = state_.specs().Find(left_out_->needs);
   state_.RemoveVm(*without, *vm);
+}
+
+void WhatIf::UseReservationsOf(absl::string_view tenant) {
+  lifecycle::ReleaseSlots(state_, TenantKey(tenant));
 }
 
 WhatIf::BatchResult WhatIf::PlaceVms(const Request& request,

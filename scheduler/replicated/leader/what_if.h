@@ -27,6 +27,9 @@ class WhatIf {
   const std::optional<VmDetails>& left_out() const { return left_out_; }
   raft::LogIndex applied_index() const { return applied_index_; }
 
+  // Makes the tenant's reserved capacity available, as it is to a real request. Call it once.
+  void UseReservationsOf(absl::string_view tenant);
+
   struct BatchResult {
     std::vector<VmResult> vms;  // their nodes are IDs of the fleet
     NodeReasons reasons;

@@ -21,6 +21,13 @@ class ChangeApplier {
       : decision_(decision), state_(state), fleet_(state.ledger().fleet()) {}
 
   bool Apply() {
+    return ApplyChange() &&
+           std::ranges::all_of(decision_.steps(),
+                               [this](const stored::Step& step) { return ApplyStep(step); });
+  }
+
+ private:
+  bool ApplyChange() {
     const int changes = !decision_.added_vms().empty() + decision_.changed_vms_size() +
                         decision_.removed_vms_size() + decision_.added_nodes_size() +
                         decision_.changed_nodes_size() + decision_.removed_nodes_size() +
@@ -35,7 +42,25 @@ class ChangeApplier {
     return AddVms();
   }
 
- private:
+  bool ApplyStep(const stored::Step& step) {
+    if (step.has_add_vm()) {
+      const VmId id{step.add_vm().id()};
+      return id != kNoVm && id <= state_.next_vm_id() &&
+             BookVm(step.add_vm(), PlacementOf(step.add_vm()));
+    }
+    if (step.has_move_vm()) return MoveVm(step.move_vm());
+    if (step.has_remove_vm()) return RemoveVm(step.remove_vm());
+    if (!step.put().empty()) return state_.PutRecord(step.put());
+    state_.EraseRecord(step.erase_kind(), step.erase_id());
+    return true;
+  }
+
+  bool MoveVm(const stored::Vm& record) {
+    const std::optional<KnownVm> vm =
+        IsWellFormed(record) ? state_.FindVm(KeyOf(record)) : std::nullopt;
+    return vm && state_.MoveVm(KeyOf(record), *vm, PlacementOf(record).holding());
+  }
+
   bool HasText(uint32_t number) const {
     return number <= static_cast<uint32_t>(decision_.texts_size());
   }
@@ -71,10 +96,13 @@ class ChangeApplier {
 
   bool AddVm(const stored::Vm& vm) {
     // The IDs differ only on a replica that has diverged. A conflict would make it reject every
-    // later
-    // entry, and the others reject its entries if it led before the digest check stopped it.
+    // later entry, and the others reject its entries if it led before the digest check stopped it.
     VmPlacement placement = PlacementOf(vm);
     placement.id = std::max(placement.id, state_.next_vm_id());
+    return BookVm(vm, placement);
+  }
+
+  bool BookVm(const stored::Vm& vm, const VmPlacement& placement) {
     return IsWellFormed(vm) && state_.vm_count() < state_.limits().max_vms &&
            !state_.FindVm(KeyOf(vm)) &&
            state_.BookVm(KeyOf(vm), {.needs = Text(vm.needs()), .labels = Text(vm.labels())},

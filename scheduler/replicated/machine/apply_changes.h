@@ -11,7 +11,8 @@
 
 namespace blixard::scheduler {
 
-// Returns false, with no node, VM or definition changed, if a check fails.
+// Returns false, with no node, VM or definition changed, if a check fails. The exception is a
+// failed step: what came before it stays applied, on every replica alike.
 bool ApplyChanges(const stored::Decision& decision, ClusterState& state);
 
 }  // namespace blixard::scheduler

@@ -89,7 +89,8 @@ std::optional<Outcome> ApplyDecision(const stored::Decision& decision, ClusterSt
   const Command request = RequestOf(decision);
   if (state.Recall(request) || !ApplyChanges(decision, state)) return std::nullopt;
   scratch.placed.clear();
-  if (outcome.code != OutcomeCode::kOk && outcome.code != OutcomeCode::kNoFit) {
+  if (request.op == CommandOp::kLifecycle ||
+      (outcome.code != OutcomeCode::kOk && outcome.code != OutcomeCode::kNoFit)) {
     scratch.details = decision.message();
   } else if (request.op == CommandOp::kPlaceVms) {
     DescribeBatch(decision, state, scratch);

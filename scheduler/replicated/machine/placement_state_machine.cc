@@ -13,6 +13,7 @@
 #include "scheduler/replicated/legacy/command_codec.h"
 #include "scheduler/replicated/legacy/judge.h"
 #include "scheduler/replicated/machine/state_snapshot.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/shown_node.h"
 #include "scheduler/replicated/store/spec_cache.h"
 
@@ -40,7 +41,7 @@ NodeDetails DetailsOf(const NodeView& node, const ClusterState& state) {
                          .name = InlineName(node.name),
                          .capacity = node.capacity,
                          .used = node.used,
-                         .vms = node.vm_count,
+                         .vms = node.vm_count - state.lifecycle().CountBookedHolds(node.id),
                          .usage = state.ledger().fleet().ComputeUsage(node.id)};
   EncodeTraits(state.ledger().fleet().spec(node.id), details.traits);
   return details;
@@ -216,7 +217,7 @@ void PlacementStateMachine::Compare(const Checkpoint& theirs) {
                << *ours << ", the leader's was " << theirs.digest;
 }
 
-std::unique_ptr<raft::StateView> PlacementStateMachine::Freeze() {
+std::unique_ptr<raft::StateView> PlacementStateMachine::CopyState() const {
   const std::unique_lock lock(mutex_);  // a copy for people may be made beside raft's own
   return std::make_unique<FrozenState>(
       StateImage{.cluster = state_->Freeze(), .checkpoints = checkpoints_, .applied = applied_});

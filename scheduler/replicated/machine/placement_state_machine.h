@@ -129,7 +129,9 @@ class PlacementStateMachine : public raft::StateMachine {
 
   // Takes microseconds whatever the number of VMs; what changes while the view lives is copied page
   // by page (shared_pages.h). From any thread.
-  std::unique_ptr<raft::StateView> Freeze() override;
+  std::unique_ptr<raft::StateView> Freeze() override { return CopyState(); }
+  std::unique_ptr<raft::StateView> CopyState() const;
+  const PlacementOptions& options() const { return options_; }
 
   // Errors as ReadState (state_snapshot.h).
   absl::Status Restore(raft::SnapshotSource& source) override;
@@ -137,6 +139,7 @@ class PlacementStateMachine : public raft::StateMachine {
   // 1: what is remembered of requests, see ClusterState::Raise; commands and snapshots of format 2.
   // 2: entries hold complete decisions (apply_entry.h), and snapshots tagged records.
   // 3: patches, tenant-owned groups and request IDs, and more attributes (required_level.h).
+  // 4: cluster operations (lifecycle.proto).
   // Takes effect with the next command entry, so that replicas of one applied_index agree.
   uint32_t newest_level() const override { return kNewestLevel; }
   void SetLevel(const raft::FeatureLevel& level) override;

@@ -14,8 +14,10 @@
 #include "absl/types/span.h"
 #include "memory_optimization/byte_reader.h"
 #include "memory_optimization/byte_writer.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/records.pb.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/store/lifecycle_records.h"
 #include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::scheduler {
@@ -25,6 +27,8 @@ namespace {
 constexpr size_t kBlockBytes = size_t{24} << 10;
 constexpr size_t kMaxRecordOverhead = 192;
 static_assert(kBlockBytes + 2 * kMaxSpecBytes + 8 * kMaxRecordOverhead <= kSnapshotBlockBytes);
+static_assert(kBlockBytes + kMaxLifecycleRecordBytes + 8 * kMaxRecordOverhead <=
+              kSnapshotBlockBytes);
 
 class RecordWriter {
  public:
@@ -42,6 +46,10 @@ class RecordWriter {
     }
     ForEachSlot(cluster_.node_rows, [&](uint32_t row) { WriteNode(cluster_.nodes[row]); });
     ForEachSlot(cluster_.vms.slots, [&](uint32_t slot) { WriteVm(slot, cluster_.vms.vms[slot]); });
+    cluster_.lifecycle->ForEach([&](const LifecycleRecord& record) {
+      block_.add_lifecycle(record.bytes);
+      EndRecord(record.bytes.size());
+    });
     cluster_.remembered->ForEach([&](absl::string_view row) {
       SetText(row, block_.add_requests());
       EndRecord(row.size());
@@ -166,6 +174,10 @@ class RecordReader {
       add_all(block.definitions());
       add_all(block.nodes());
       add_all(block.vms());
+      for (const std::string& record : block.lifecycle()) {
+        if (status.ok() && !builder_.cluster().PutRecord(record))
+          status = Malformed("a lifecycle record is invalid");
+      }
       add_all(block.requests());
       add_all(block.checkpoints());
     }

@@ -9,6 +9,7 @@
 #include "absl/types/span.h"
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/store/change_details.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/shown_node.h"
 #include "scheduler/replicated/store/state_elements.h"
 #include "scheduler/replicated/store/state_rows.h"
@@ -25,11 +26,14 @@ CountersElement CountersOf(const ClusterState& state) {
 
 ClusterState::ClusterState(const ClusterLimits& limits, size_t cache_bytes)
     : limits_(limits),
+      lifecycle_(std::make_unique<LifecycleTable>()),
       requests_(std::make_unique<RequestTable>(limits.remembered_requests)),
       specs_(SpecCacheBytes(cache_bytes)) {
   CHECK_LE(limits.max_nodes, kMaxNodesAtLevel0);
   CHECK_LE(limits.max_vms, VmTable::kMaxVms);
 }
+
+ClusterState::~ClusterState() = default;
 
 void ClusterState::Raise(uint32_t group_level) {
   if (raised()) return;
@@ -262,7 +266,8 @@ ClusterImage ClusterState::Freeze() {
                      .nodes = nodes_,
                      .vms = vms_.Freeze(),
                      .digest = digest(),
-                     .level = level_};
+                     .level = level_,
+                     .lifecycle = std::make_shared<LifecycleRecords>(lifecycle_->records())};
   image.counters.generation = generation_;
   if (raised()) {
     image.remembered = remembered_->Freeze();
@@ -372,6 +377,8 @@ StateDigest ClusterState::ComputeDigestFromScratch() const {
     requests_->ForEach(
         [&](const RecordedRequest& request) { digest.Add(RequestElement(request).bytes()); });
   }
+  lifecycle_->records().ForEach(
+      [&](const LifecycleRecord& record) { digest.Add(RecordElement(record.bytes)); });
   digest.Add(CountersOf(*this).bytes());
   if (level_ >= 2) digest.Add(GenerationElement(generation_, level_).bytes());
   return digest;

@@ -40,8 +40,15 @@
 
 namespace blixard::scheduler {
 
+class LifecycleRecords;
+class LifecycleTable;
+struct LifecycleRecord;
+namespace stored {
+class Record;
+}  // namespace stored
+
 // ARCHITECTURE.md lists the feature levels.
-inline constexpr uint32_t kNewestLevel = 3;
+inline constexpr uint32_t kNewestLevel = 4;
 
 // Whether the deduplication table retains a request (raft::kRetainedRequests). Clients without
 // terms were written for the table of level 0, which has no time limit.
@@ -88,6 +95,7 @@ struct ClusterImage {
   std::optional<raft::RememberedImage> remembered{};  // above it
   StateDigest digest{};
   uint32_t level = 0;
+  std::shared_ptr<const LifecycleRecords> lifecycle{};
 };
 
 // Changed only by applying entries, or built from a snapshot. Not thread-safe.
@@ -96,6 +104,7 @@ class ClusterState {
   explicit ClusterState(const ClusterLimits& limits,
                         size_t cache_bytes = SchedulerOptions().cache_bytes);
 
+  ~ClusterState();
   ClusterState(const ClusterState&) = delete;
   ClusterState& operator=(const ClusterState&) = delete;
 
@@ -118,6 +127,15 @@ class ClusterState {
   // `needs`, from EncodeNeeds, replaces those of the VM.
   bool RebookVm(const VmKey& key, const KnownVm& vm, const VmPlacement& placement,
                 std::optional<absl::string_view> needs = std::nullopt);
+
+  // Gives the VM another node, cells and GPUs. Returns false as BookVm does.
+  bool MoveVm(const VmKey& key, const KnownVm& vm, const Holding& to);
+
+  // The records of cluster operations. PutRecord takes an encoded stored::Record, and returns
+  // false, with nothing changed, if that is malformed or does not match the fleet.
+  const LifecycleTable& lifecycle() const { return *lifecycle_; }
+  bool PutRecord(absl::string_view bytes);
+  void EraseRecord(uint32_t kind, uint64_t id);
 
   // The time that an entry carries. CHECKs that the state was raised.
   void AdvanceTo(raft::LogTime time);
@@ -234,6 +252,9 @@ class ClusterState {
   // Keeps digest and image right while `change` changes what is on the node.
   template <class Change>
   auto ChangeOn(NodeId node, const Change& change);
+  bool ReplaceRecord(uint32_t kind, uint64_t id,
+                     const std::shared_ptr<const LifecycleRecord>& record);
+  void PublishRecord(const stored::Record& before, const stored::Record& after);
   void ShowNode(NodeId id);
   void HideNode(NodeId id);
   void AddVmRow(uint32_t slot, StateDigest& digest) const;
@@ -252,6 +273,7 @@ class ClusterState {
   ClusterLimits limits_;
   Ledger ledger_;
   Journal journal_{ledger_};
+  const std::unique_ptr<LifecycleTable> lifecycle_;
   uint32_t level_ = 0;
   uint64_t generation_ = 0;
   raft::LogIndex last_conflict_;

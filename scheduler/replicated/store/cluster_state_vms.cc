@@ -88,12 +88,37 @@ bool ClusterState::RebookVm(const VmKey& key, const KnownVm& vm, const VmPlaceme
   return is_booked;
 }
 
+bool ClusterState::MoveVm(const VmKey& key, const KnownVm& vm, const Holding& to) {
+  const DecodedVm decoded(vm.resources, NeedsOf(vm));
+  const Claim claim = Resolve(decoded.For(key.tenant, vm.until)).value();
+  if (!ledger_.fleet().CanRestore(claim.demand, to)) return false;
+  ChangeOn(to.node, [&] {
+    ledger_.Restore(claim, to);
+    return true;
+  });
+  ChangeOn(vm.node, [&] {
+    ledger_.Leave(claim, vm.holding());
+    return true;
+  });
+  TellOfVm(StateChange::Kind::kVmLeft, key, vm);
+  VmPlacement placement = vm;
+  placement.node = to.node;
+  placement.devices = to.devices;
+  placement.cells = to.cells;
+  const uint32_t slot = SlotOf(key);
+  RemoveVmRow(slot);
+  vms_.Change(slot, placement, VmTexts(vms_.at(slot).texts));
+  AddVmRow(slot, digests_.vms);
+  TellOfVm(StateChange::Kind::kVm, key, placement);
+  return true;
+}
+
 void ClusterState::InsertVm(const VmKey& key, const NewVm& vm, const VmPlacement& placement) {
   const VmTexts texts = {.tenant = texts_.Hold(key.tenant),
                          .needs = texts_.Hold(vm.needs),
                          .labels = texts_.Hold(vm.labels)};
   AddVmRow(vms_.Insert(key.name, placement, texts), digests_.vms);
-  next_vm_id_ = VmId{static_cast<uint64_t>(placement.id) + 1};
+  next_vm_id_ = std::max(next_vm_id_, VmId{static_cast<uint64_t>(placement.id) + 1});
   TellOfVm(StateChange::Kind::kVm, key, placement, StateChange::kAdded);
 }
 

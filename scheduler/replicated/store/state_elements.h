@@ -130,6 +130,10 @@ class GenerationElement : public Element {
   }
 };
 
+inline std::string RecordElement(absl::string_view record) {
+  return absl::StrCat("lifecycle ", record);
+}
+
 // Of any length, hence not an Element.
 inline std::string DefinitionElement(const DefinitionKey& key, absl::string_view definition) {
   return absl::StrCat("definition ", static_cast<int>(key.kind), " ", key.name, " ", definition);

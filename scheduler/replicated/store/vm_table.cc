@@ -48,7 +48,10 @@ void VmTable::Put(uint32_t slot, const Vm& vm) {
 
 void VmTable::Change(uint32_t slot, const VmPlacement& placement, const VmTexts& texts) {
   CHECK_EQ(at(slot).texts.tenant, texts.tenant) << "slot " << slot;
-  CHECK_EQ(at(slot).placement.node, placement.node) << "slot " << slot;
+  if (at(slot).placement.node != placement.node) {
+    by_node_.Erase(at(slot).placement.node, slot);
+    by_node_.Insert(placement.node, slot);
+  }
   Vm& vm = vms_.Mutable(slot);
   vm.placement = placement;
   vm.texts = texts;

@@ -77,7 +77,7 @@ class VmTable {
   void Restore(uint32_t slot, absl::string_view name, const VmPlacement& placement,
                const VmTexts& texts = {});
 
-  // CHECKs that the slot is taken; name, tenant and node stay.
+  // CHECKs that the slot is taken; the name and tenant stay.
   void Change(uint32_t slot, const VmPlacement& placement, const VmTexts& texts);
 
   // CHECKs that the slot is taken.

@@ -1,0 +1,37 @@
+// The limits of cluster operations. Together they keep every decision within one log entry.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_FORMAT_LIFECYCLE_LIMITS_H_
+#define BLIXARD_SCHEDULER_REPLICATED_FORMAT_LIFECYCLE_LIMITS_H_
+
+#include <cstddef>
+#include <cstdint>
+
+namespace blixard::scheduler {
+
+inline constexpr uint32_t kLifecycleLevel = 4;
+
+// The capacity that an entry needs for one decision of RequestOp::kLifecycle.
+inline constexpr size_t kMaxLifecycleDecisionBytes = size_t{480} << 10;
+// What the lifecycle adds to the decision of another request.
+inline constexpr size_t kMaxSideEffectBytes = size_t{160} << 10;
+inline constexpr size_t kMaxLifecycleRecordBytes = size_t{36} << 10;
+
+inline constexpr size_t kMaxSubmittedVms = 256;
+inline constexpr size_t kMaxSubmissionBytes = size_t{33} << 10;
+inline constexpr size_t kMaxPendingBytes = size_t{256} << 20;
+inline constexpr size_t kMaxPreemptors = 32;  // of one gang
+inline constexpr size_t kMaxVictims = 200;
+inline constexpr size_t kMaxUnitVms = 64;  // that affinity forces to move together
+inline constexpr size_t kMaxPlanMoves = 10'000;
+inline constexpr size_t kMaxReservedSlots = 1000;  // of one tenant
+inline constexpr size_t kMaxReservations = 16;     // of one tenant
+inline constexpr size_t kMaxReportedGuests = 64;   // in one report
+inline constexpr size_t kMaxUnknownVms = 2048;     // on one node
+inline constexpr size_t kMaxAddressBytes = 1024;
+inline constexpr size_t kMaxStatusMessageBytes = 256;  // longer messages are truncated
+inline constexpr size_t kMaxActiveOperations = 4096;   // migrations, drains and reservations
+inline constexpr size_t kKeptOperations = 1000;        // finished ones
+inline constexpr size_t kMaxPolicies = size_t{1} << 17;
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_FORMAT_LIFECYCLE_LIMITS_H_

@@ -1,0 +1,110 @@
+#include "scheduler/replicated/leader/lifecycle_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "scheduler/replicated/lifecycle/views.h"
+
+namespace blixard::scheduler {
+namespace {
+
+// A scan of all leases is O(nodes), so it runs only a few times per lease.
+constexpr int kScansPerLease = 20;
+constexpr int kMaxLeasesPerRequest = 1000;
+
+std::chrono::milliseconds LeaseOf(const LifecycleTable& table) {
+  return std::chrono::seconds(table.settings().lease_seconds());
+}
+
+}  // namespace
+
+absl::StatusOr<std::chrono::seconds> LifecycleDriver::Heartbeat(absl::string_view node,
+                                                                uint64_t incarnation, Time now) {
+  const std::lock_guard lock(mutex_);
+  return planner_.applied().Read(
+      [&](const ClusterState& state, raft::LogIndex) -> absl::StatusOr<std::chrono::seconds> {
+        const NodeId id = state.ledger().fleet().Find(node);
+        if (id == kNoNode)
+          return absl::NotFoundError(absl::StrCat("node \"", node, "\" not found"));
+        if (absl::Status valid = lifecycle::CheckIncarnation(state.lifecycle(), id, incarnation);
+            !valid.ok())
+          return valid;
+        leases_[id] = {.incarnation = incarnation, .renewed = now, .is_heard = true};
+        return std::chrono::seconds(state.lifecycle().settings().lease_seconds());
+      });
+}
+
+std::optional<std::string> LifecycleDriver::Poll(Time now) {
+  const PlacementPlanner::ControllerStatus controllers = planner_.GetControllerStatus();
+  const std::lock_guard lock(mutex_);
+  stored::LifecycleRequest request;
+  stored::LifecycleRequest::Reconcile& reconcile = *request.mutable_reconcile();
+  reconcile.set_term(controllers.term.value);
+  planner_.applied().Read([&](const ClusterState& state, raft::LogIndex) {
+    const std::chrono::milliseconds length = LeaseOf(state.lifecycle());
+    // Silence proves nothing if this replica was not listening, or if the nodes still send at the
+    // interval of a longer lease. Every node then gets a full lease.
+    if (controllers.term != term_ || now - last_poll_ > length / 2 || length != length_) {
+      granted_at_ = std::max(
+          granted_at_,
+          term_ == raft::Term{} || length >= length_ || leases_.empty() ? now : now + length_ / 2);
+    }
+    term_ = controllers.term;
+    last_poll_ = now;
+    if (state.lifecycle().has_mass_failure()) fencing_paused_at_ = now;
+    if (std::exchange(length_, length) == length && now < next_scan_) return;
+    if (term_ == raft::Term{}) return leases_.clear();
+    state.lifecycle().records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
+      if (HasAgent(record.node()) && IsSilent(record, now) != record.node().silent()) {
+        stored::LifecycleRequest::Reconcile::Lease& change = *reconcile.add_leases();
+        change.set_node(static_cast<uint32_t>(record.id()));
+        change.set_incarnation(record.node().incarnation());
+        change.set_silent(!record.node().silent());
+      }
+      return reconcile.leases_size() < kMaxLeasesPerRequest;
+    });
+    next_scan_ = reconcile.leases().empty() ? now + length / kScansPerLease : now;
+  });
+  if (!controllers.has_work && reconcile.leases().empty()) return std::nullopt;
+  return request.SerializeAsString();
+}
+
+// A granted lease keeps a node from becoming silent, but only a heartbeat ends its silence.
+bool LifecycleDriver::IsSilent(const stored::Record& node, Time now) {
+  Lease& lease = leases_[NodeId{static_cast<uint32_t>(node.id())}];
+  if (lease.incarnation != node.node().incarnation())
+    lease = {.incarnation = node.node().incarnation(), .renewed = now};
+  if (node.node().silent()) return !lease.is_heard || now - lease.renewed > length_;
+  return now - std::max(lease.renewed, granted_at_) > length_;
+}
+
+std::optional<LifecycleDriver::FenceTarget> LifecycleDriver::NextToFence(Time now) {
+  const std::lock_guard lock(mutex_);
+  if (term_ == raft::Term{} || now - last_poll_ > length_ / 2) return std::nullopt;
+  return planner_.applied().Read(
+      [&](const ClusterState& state, raft::LogIndex) -> std::optional<FenceTarget> {
+        const LifecycleTable& table = state.lifecycle();
+        if (table.has_mass_failure()) return std::nullopt;
+        // The node that was tried longest ago goes first, so a failing command cannot starve the
+        // others.
+        auto best = leases_.end();
+        for (const uint64_t id : table.index().silent) {
+          const auto found = leases_.find(NodeId{static_cast<uint32_t>(id)});
+          if (found == leases_.end()) continue;
+          const auto& [node, lease] = *found;
+          const bool is_due =
+              lease.incarnation == table.node(node).incarnation() && now >= lease.next_fence &&
+              now - std::max({lease.renewed, granted_at_, fencing_paused_at_}) > 2 * length_;
+          if (is_due && (best == leases_.end() || lease.next_fence < best->second.next_fence))
+            best = found;
+        }
+        if (best == leases_.end()) return std::nullopt;
+        best->second.next_fence = now + length_;
+        return FenceTarget{.node = std::string(state.ledger().fleet().name(best->first)),
+                           .incarnation = best->second.incarnation};
+      });
+}
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,70 @@
+// Tracks the nodes' leases in the leader's memory, and says when the controllers have work.
+//
+// It has no thread or clock. Its owner calls Poll about ten times a second on every replica, and
+// proposes the result. An idle cluster proposes nothing.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LEADER_LIFECYCLE_DRIVER_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LEADER_LIFECYCLE_DRIVER_H_
+
+#include <chrono>
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+
+namespace blixard::scheduler {
+
+// Thread-safe.
+class LifecycleDriver {
+ public:
+  using Time = raft::LogClock::TimePoint;
+
+  // `planner` must outlive the driver.
+  explicit LifecycleDriver(const PlacementPlanner& planner) : planner_(planner) {}
+
+  // Renews a lease and returns its length. Only for the leader. Never waits for the planner.
+  // Errors: kNotFound; kFailedPrecondition as lifecycle::CheckIncarnation.
+  absl::StatusOr<std::chrono::seconds> Heartbeat(absl::string_view node, uint64_t incarnation,
+                                                 Time now);
+
+  // Returns the body of a RequestOp::kLifecycle to propose, if there is work. Call it again only
+  // after that proposal has ended. May wait for the planner.
+  std::optional<std::string> Poll(Time now);
+
+  // Returns a node on which to run the fence command: one that has been silent for two leases,
+  // without a mass failure in that time. The same node is returned again after another lease.
+  struct FenceTarget {
+    std::string node{};
+    uint64_t incarnation = 0;
+  };
+  std::optional<FenceTarget> NextToFence(Time now);
+
+ private:
+  struct Lease {
+    uint64_t incarnation = 0;
+    Time renewed{};
+    bool is_heard = false;  // false: granted without a heartbeat
+    Time next_fence{};
+  };
+
+  bool IsSilent(const stored::Record& node, Time now);
+
+  const PlacementPlanner& planner_;
+  std::mutex mutex_;
+  // Guarded by mutex_.
+  raft::Term term_;
+  std::chrono::milliseconds length_{0};
+  Time granted_at_;         // every lease runs from here at the earliest
+  Time fencing_paused_at_;  // when a mass failure was last seen
+  Time last_poll_;
+  Time next_scan_;
+  absl::flat_hash_map<NodeId, Lease> leases_;
+};
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LEADER_LIFECYCLE_DRIVER_H_

@@ -1,0 +1,30 @@
+// Per-group disruption budgets: how many members may be unavailable at once.
+//
+// A member is unavailable while it should run but is not running on a responsive node, is
+// migrating, or has been preempted. A member that was stopped on purpose does not count.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_DISRUPTION_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_DISRUPTION_H_
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "scheduler/replicated/lifecycle/progress.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// Costs time in proportion to the VMs on the members' nodes.
+std::vector<Guest> ListMembers(const Editor& editor, GroupTable::GroupId group);
+
+// How many more members may be disrupted; UINT32_MAX if the group has no budget.
+uint32_t ComputeAllowance(const Editor& editor, GroupTable::GroupId group);
+
+// Says why the guest may not be disrupted now. A guest that is not running needs no budget.
+std::optional<Blocker> CheckBudgets(const Editor& editor, const Guest& guest);
+
+// The guest's claim, without the spec.
+Claim ClaimOf(const Editor& editor, const Guest& guest);
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_DISRUPTION_H_

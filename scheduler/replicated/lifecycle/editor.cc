@@ -1,0 +1,217 @@
+#include "scheduler/replicated/lifecycle/editor.h"
+
+#include <memory>
+#include <utility>
+
+#include "glog/logging.h"
+#include "scheduler/replicated/lifecycle/vm_states.h"
+#include "scheduler/replicated/store/lifecycle_booking.h"
+#include "scheduler/replicated/store/record_fields.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// One more action of the largest size still fits kMaxLifecycleDecisionBytes.
+constexpr size_t kFullBytes = size_t{64} << 10;
+constexpr size_t kStepOverhead = 16;
+
+SharedRecord Encode(stored::Record record) {
+  std::string bytes = record.SerializeAsString();
+  CHECK_LE(bytes.size(), kMaxLifecycleRecordBytes);
+  return std::make_shared<LifecycleRecord>(LifecycleRecord{std::move(bytes), std::move(record)});
+}
+
+}  // namespace
+
+Editor::Editor(const CommandContext& context, LeaderCaches& caches)
+    : context_(context), caches_(caches), last_id_(table().cluster().last_id()) {}
+
+Editor::~Editor() {
+  // One change can enable another, so the controllers run until nothing changes.
+  if (bytes_ > 0) WakeAt(0);
+  if (last_id_ == table().cluster().last_id()) return;
+  stored::ClusterRecord cluster = table().cluster();
+  cluster.set_last_id(last_id_);
+  Put(cluster);
+}
+
+std::string Editor::Describe(NodeId node) const {
+  return fleet().Contains(node) ? absl::StrCat("node \"", fleet().name(node), "\"")
+                                : "a removed node";
+}
+
+std::optional<Guest> Editor::FindGuest(const VmKey& key) const {
+  const std::optional<KnownVm> vm = state().FindVm(key);
+  if (!vm) return std::nullopt;
+  return Guest{.vm = *vm, .record = RecordOf(table(), key, *vm)};
+}
+
+Guest Editor::GuestWithRecord(uint64_t id) const {
+  const stored::VmRecord& record = table().vm(id);
+  std::optional<Guest> guest = FindGuest({record.tenant(), record.name()});
+  CHECK(guest && guest->id() == id) << "VM " << id << " has a record but is not placed";
+  return *std::move(guest);
+}
+
+std::vector<Guest> Editor::GuestsOn(NodeId node) const {
+  std::vector<Guest> guests;
+  state().ForEachVmOn(node, [&](const VmKey& key, const KnownVm& vm) {
+    guests.push_back({.vm = vm, .record = RecordOf(table(), key, vm)});
+  });
+  std::ranges::sort(guests, {}, &Guest::id);
+  return guests;
+}
+
+bool Editor::IsFull() const {
+  const bool is_full = bytes_ >= kFullBytes || context_.is_cancelled();
+  if (is_full) WakeAt(0);
+  return is_full;
+}
+
+template <class Value>
+void Editor::Store(uint64_t id, Value* (stored::Record::*field)(), const Value& value) {
+  stored::Record record;
+  record.set_id(id);
+  *(record.*field)() = value;
+  const RecordKind kind = record.value_case();
+  SharedRecord after = Encode(std::move(record));
+  const stored::Record* before = table().records().Find(kind, id);
+  if (before && before->SerializeAsString() == after->bytes) return;
+  CHECK(BookRecord(before, &after->value, state().specs(), state().ledger()));
+  Log(kind, id, std::move(after));
+}
+
+void Editor::Put(const Guest& guest) {
+  Store(guest.id(), &stored::Record::mutable_vm, guest.record);
+  IndexGuest(guest);
+  caches_.queue.OnPlacement();  // it may have become a victim, or freed a disruption budget
+}
+
+void Editor::Put(NodeId id, const stored::NodeRecord& node) {
+  if (IsUnavailable(table().node(id)) != IsUnavailable(node)) caches_.queue.OnConfigurationChange();
+  Store(static_cast<uint32_t>(id), &stored::Record::mutable_node, node);
+}
+
+void Editor::Put(uint64_t id, const stored::Hold& hold) {
+  Store(id, &stored::Record::mutable_hold, hold);
+}
+void Editor::Put(uint64_t id, const stored::Operation& operation) {
+  Store(id, &stored::Record::mutable_operation, operation);
+}
+void Editor::Put(uint64_t id, const stored::PlannedMove& move) {
+  Store(id, &stored::Record::mutable_move, move);
+}
+void Editor::Put(uint64_t id, const stored::Submission& submission) {
+  Store(id, &stored::Record::mutable_submission, submission);
+}
+void Editor::Put(uint64_t id, const stored::Policy& policy) {
+  Store(id, &stored::Record::mutable_policy, policy);
+}
+void Editor::Put(const stored::ClusterRecord& cluster) {
+  Store(0, &stored::Record::mutable_cluster, cluster);
+}
+
+void Editor::Erase(RecordKind kind, uint64_t id) {
+  const stored::Record* before = table().records().Find(kind, id);
+  if (before == nullptr) return;
+  if (before->has_vm() && caches_.preemptible) caches_.preemptible->Remove(id);
+  if (before->has_submission()) caches_.queue.Remove(id, before->submission());
+  CHECK(BookRecord(before, nullptr, state().specs(), state().ledger()));
+  Log(kind, id, nullptr);
+}
+
+void Editor::PutReleased(uint64_t id, const std::optional<stored::Hold>& hold) {
+  if (!hold) return Log(RecordKind::kHold, id, nullptr);
+  CHECK(BookHold(*hold, state().specs(), state().ledger()));
+  if (hold->SerializeAsString() == table().hold(id).SerializeAsString()) return;
+  stored::Record record;
+  record.set_id(id);
+  *record.mutable_hold() = *hold;
+  Log(RecordKind::kHold, id, Encode(std::move(record)));
+}
+
+void Editor::Log(RecordKind kind, uint64_t id, SharedRecord record) {
+  stored::Step& step = *context_.decision.add_steps();
+  if (record) {
+    step.set_put(record->bytes);
+  } else {
+    step.set_erase_kind(kind);
+    step.set_erase_id(id);
+  }
+  bytes_ += step.put().size() + kStepOverhead;
+  const SharedRecord before = state().lifecycle().Replace(kind, id, std::move(record));
+  if (before && IsBooked(before->value.hold()))
+    caches_.queue.OnRelease(NodeId{before->value.hold().node()});
+}
+
+uint32_t Editor::NumberOf(absl::string_view text) {
+  const auto [known, is_new] = texts_.try_emplace(text, 0);
+  if (!is_new) return known->second;
+  bytes_ += text.size() + kStepOverhead;
+  return known->second = context_.AddText(text);
+}
+
+void Editor::Log(const Guest& guest, stored::Vm& record) {
+  record.set_name(guest.record.name());
+  record.set_tenant(NumberOf(guest.record.tenant()));
+  SetPlacement(guest.vm, record);
+  record.set_node_registration(static_cast<uint64_t>(fleet().registration(guest.vm.node)));
+  bytes_ += record.ByteSizeLong() + kStepOverhead;
+}
+
+Guest Editor::AddVm(absl::string_view tenant, const NewVm& vm, VmPlacement placement) {
+  const VmKey key(tenant, vm.name);
+  if (placement.id == kNoVm) placement.id = state().next_vm_id();
+  Guest guest = {.vm = {placement, 0, state().specs().Find(vm.needs),
+                        vm.needs.empty() ? 0 : LifetimeOf(vm.needs)},
+                 .record = RecordOf(table(), key, placement)};
+  state().AddVm(key, guest.vm);
+  state().SetLabels(placement.id, vm.labels);
+  stored::Vm& record = *context_.decision.add_steps()->mutable_add_vm();
+  Log(guest, record);
+  record.set_needs(NumberOf(vm.needs));
+  record.set_labels(NumberOf(vm.labels));
+  record.set_adopted(vm.runs);
+  return guest;
+}
+
+void Editor::MoveVm(Guest& guest, const Holding& to) {
+  const DecodedVm decoded(guest.vm.resources, guest.vm.needs);
+  Transaction transaction(state().engine().journal);
+  const Claim claim =
+      transaction.Resolve(decoded.For(guest.record.tenant(), guest.vm.until)).value();
+  transaction.Release(claim, guest.vm.holding());
+  transaction.Allocate(claim, to);
+  transaction.Commit();
+  caches_.queue.OnRelease(guest.vm.node);
+  guest.vm.node = to.node;
+  guest.vm.devices = to.devices;
+  guest.vm.cells = to.cells;
+  guest.record.set_node(static_cast<uint32_t>(to.node));
+  state().SetVm(guest.key(), guest.vm);
+  Log(guest, *context_.decision.add_steps()->mutable_move_vm());
+}
+
+void Editor::RemoveVm(const Guest& guest) {
+  Erase(RecordKind::kVm, guest.id());
+  state().RemoveVm(guest.key(), guest.vm);
+  caches_.queue.OnRelease(guest.vm.node);
+  Log(guest, *context_.decision.add_steps()->mutable_remove_vm());
+}
+
+void Editor::IndexGuest(const Guest& guest) const {
+  if (!caches_.preemptible) return;
+  const stored::VmRecord& record = guest.record;
+  if (!record.options().preemptible() || record.options().pinned() || record.has_migration() ||
+      record.preempted_by() != 0) {
+    return caches_.preemptible->Remove(guest.id());
+  }
+  const DecodedVm decoded(guest.vm.resources, guest.vm.needs);
+  caches_.preemptible->Add(
+      {.id = guest.id(),
+       .claim = state().ledger().Resolve(decoded.For(record.tenant(), guest.vm.until)).value(),
+       .holding = guest.vm.holding(),
+       .priority = record.options().priority()});
+}
+
+}  // namespace blixard::scheduler::lifecycle

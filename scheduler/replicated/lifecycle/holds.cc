@@ -1,0 +1,81 @@
+#include "scheduler/replicated/lifecycle/holds.h"
+
+#include "absl/strings/string_view.h"
+#include "scheduler/operations/ties.h"
+#include "scheduler/replicated/lifecycle/vm_states.h"
+#include "scheduler/replicated/store/record_fields.h"
+
+namespace blixard::scheduler::lifecycle {
+
+stored::Hold MakeHold(const Editor& editor, stored::Hold::Kind kind, const Claim& claim,
+                      const Holding& holding) {
+  const VmSpec& vm = *claim.vm;
+  VmNeeds needs = {.vm = {.resources = vm.resources,
+                          .others = vm.others,
+                          .cells = vm.cells,
+                          .devices = vm.devices}};
+  if (kind == stored::Hold::MIGRATION || kind == stored::Hold::NOMINATION) {
+    for (const GroupTable::GroupId group : GroupsOf(claim)) {
+      // The implicit groups of policies have only soft rules.
+      const absl::string_view name = editor.state().ledger().groups().name(group);
+      if (name.find('/') == name.npos) needs.groups.emplace_back(name);
+    }
+  }
+  stored::Hold hold;
+  hold.set_kind(kind);
+  hold.set_node(static_cast<uint32_t>(holding.node));
+  hold.set_cells(holding.cells);
+  hold.set_gpus(holding.devices);
+  SetResources(vm.resources, hold);
+  EncodeNeeds(needs, *hold.mutable_needs());
+  return hold;
+}
+
+stored::Hold MakeHold(const Editor& editor, stored::Hold::Kind kind, const Guest& guest,
+                      const Holding& holding) {
+  const DecodedVm decoded(guest.vm.resources, guest.vm.needs);
+  Transaction transaction(editor.state().engine().journal);
+  stored::Hold hold = MakeHold(
+      editor, kind, transaction.Resolve(decoded.For(guest.record.tenant())).value(), holding);
+  hold.set_vm(guest.id());
+  hold.set_tenant(guest.record.tenant());
+  hold.set_name(guest.record.name());
+  return hold;
+}
+
+void Terminate(Editor& editor, const Guest& guest, const Holding& from, Copy copy) {
+  if (!HasAgent(editor.table().node(from.node))) return;
+  stored::Hold hold = MakeHold(editor, stored::Hold::TERMINATING, guest, from);
+  if (copy == Copy::kDown) hold.clear_vcpu_milli();
+  hold.set_generation(GenerationOf(editor.table(), guest.record) + 1);
+  editor.Put(editor.NextId(), hold);
+}
+
+uint64_t FindTermination(const Editor& editor, uint64_t vm, NodeId node) {
+  for (const uint64_t id : IdsOf(editor.index().holds_by_node, node)) {
+    const stored::Hold& hold = editor.table().hold(id);
+    if (hold.kind() == stored::Hold::TERMINATING && hold.vm() == vm) return id;
+  }
+  return 0;
+}
+
+void Rehome(Editor& editor, Guest& guest, const Holding& to, Copy old_copy) {
+  const Holding from = guest.vm.holding();
+  editor.Erase(RecordKind::kHold, FindTermination(editor, guest.id(), to.node));
+  editor.MoveVm(guest, to);
+  Terminate(editor, guest, from, old_copy);
+  stored::VmRecord& record = guest.record;
+  record.clear_message();
+  record.clear_rebalanced_from();
+  record.clear_failed_operation();
+  record.clear_failed_target();
+  record.clear_failed_migrations();
+  record.clear_migrate_after();
+}
+
+void EraseHoldsOf(Editor& editor, uint64_t operation) {
+  for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, operation))
+    editor.Erase(RecordKind::kHold, hold);
+}
+
+}  // namespace blixard::scheduler::lifecycle

@@ -1,0 +1,34 @@
+// Capacity that is held for something other than a placed VM.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_HOLDS_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_HOLDS_H_
+
+#include <cstdint>
+
+#include "scheduler/replicated/lifecycle/editor.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// Only migrations and nominations count towards the rules of the VM's groups.
+stored::Hold MakeHold(const Editor& editor, stored::Hold::Kind kind, const Claim& claim,
+                      const Holding& holding);
+stored::Hold MakeHold(const Editor& editor, stored::Hold::Kind kind, const Guest& guest,
+                      const Holding& holding);
+
+// Orders the agent of `from`, if there is one, to remove its copy of the guest. A copy that may be
+// running keeps its capacity until the node reports or is fenced.
+enum class Copy : uint8_t { kDown, kMayRun };
+void Terminate(Editor& editor, const Guest& guest, const Holding& from, Copy copy);
+
+// Returns the ID of the TERMINATING hold for the VM on the node, or 0.
+uint64_t FindTermination(const Editor& editor, uint64_t vm, NodeId node);
+
+// Gives the VM a new node without a migration, and terminates the old copy. The caller then
+// reassigns the VM and stores its record.
+void Rehome(Editor& editor, Guest& guest, const Holding& to, Copy old_copy);
+
+// Erases the reservation slots or nominations of an operation.
+void EraseHoldsOf(Editor& editor, uint64_t operation);
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_HOLDS_H_

@@ -1,0 +1,39 @@
+// The protocol of one migration. Capacity is held at both ends until the outcome is known.
+//
+//   QUEUED -> PREPARE -> TRANSFER -> SETTLE_SOURCE -> SETTLE_TARGET -> moved, aborted or lost
+//
+// Each phase has its own generation. The source settles before the target is asked, because until
+// then the guest could still arrive after the target has reported its absence. A fence counts as
+// the report that the guest is not running there. A timeout only aborts the transfer, and decides
+// nothing.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_MIGRATION_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_MIGRATION_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "scheduler/replicated/lifecycle/units.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// Holds the unit's destinations and queues its migrations under the operation.
+void QueueMigrations(Editor& editor, uint64_t operation, Unit unit);
+
+// Advances the operation's migrations, and says what the remaining ones wait for.
+std::optional<Blocker> AdvanceMigrations(Editor& editor, uint64_t operation);
+size_t CountMigrations(const Editor& editor, uint64_t operation);
+
+// Says why a migration of the guest to `target`, which may be kNoNode, cannot start now.
+std::optional<Blocker> CheckStart(const Editor& editor, const Guest& guest, NodeId target);
+
+// Applies a report for the current generation from either end of a started migration.
+void ReportMigration(Editor& editor, Guest guest, NodeId node, stored::VmState state);
+
+// The owner's word that a migration succeeded or failed. It stands for each end without an agent.
+Result ConfirmMigration(Editor& editor, Guest guest,
+                        const stored::LifecycleRequest::Confirm& confirm);
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_MIGRATION_H_

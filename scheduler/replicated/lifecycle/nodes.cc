@@ -1,0 +1,189 @@
+#include "scheduler/replicated/lifecycle/nodes.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "scheduler/replicated/lifecycle/holds.h"
+#include "scheduler/replicated/lifecycle/migration.h"
+#include "scheduler/replicated/lifecycle/recovery.h"
+#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/vm_states.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+using Reported = stored::LifecycleRequest::Report::Guest;
+
+// The VMs for which the node has an assignment, other than to delete them.
+std::map<uint64_t, Guest> FindAssigned(const Editor& editor, NodeId node) {
+  std::map<uint64_t, Guest> assigned;
+  for (const Guest& guest : editor.GuestsOn(node)) assigned[guest.id()] = guest;
+  for (const uint64_t vm : IdsOf(editor.index().transfers_by_node, node))
+    assigned[vm] = editor.GuestWithRecord(vm);
+  return assigned;
+}
+
+void ReportGuest(Editor& editor, NodeId node, Guest guest, const Reported& reported) {
+  if (reported.generation() != GenerationOf(editor.table(), guest.record)) return;
+  if (editor.table().node(node).fenced() && reported.state() != stored::VM_STOPPED) return;
+  const bool has_started =
+      reported.state() == stored::VM_RUNNING && guest.record.observed() != stored::VM_RUNNING;
+  if (has_started || !reported.message().empty()) SetMessage(reported.message(), guest.record);
+  if (IsMigrating(guest.record))
+    return ReportMigration(editor, std::move(guest), node, reported.state());
+  ApplyReport(editor.table(), editor.now(), reported.state(), guest.record);
+  editor.Put(guest);
+}
+
+void ReportTermination(Editor& editor, NodeId node, const Reported& reported) {
+  const uint64_t hold = FindTermination(editor, reported.vm(), node);
+  if (reported.state() == stored::VM_STOPPED &&
+      reported.generation() == editor.table().hold(hold).generation()) {
+    editor.Erase(RecordKind::kHold, hold);
+  }
+}
+
+// Returns whether the node has confirmed that none of its guests runs.
+bool MarkDown(Editor& editor, NodeId node) {
+  bool is_reconciled = IdsOf(editor.index().transfers_by_node, node).empty();
+  for (Guest& guest : editor.GuestsOn(node)) {
+    if (editor.IsFull()) return false;
+    if (!IsAtRest(guest.record) && !IsMigrating(guest.record)) {
+      Reassign(Presently::kDown, guest.record);
+      if (ShouldRun(guest.record)) guest.record.set_observed(stored::VM_FAILED);
+      SetMessage(editor.Describe(node) + " was fenced", guest.record);
+      editor.Put(guest);
+    }
+    is_reconciled &= IsConfirmedDown(editor.table(), guest.record);
+  }
+  for (const uint64_t id : IdsOf(editor.index().holds_by_node, node)) {
+    if (editor.IsFull()) return false;
+    stored::Hold hold = editor.table().hold(id);
+    if (hold.kind() != stored::Hold::TERMINATING) continue;
+    hold.clear_vcpu_milli();
+    editor.Put(id, hold);
+    is_reconciled = false;
+  }
+  return is_reconciled;
+}
+
+void LiftFence(Editor& editor, NodeId node) {
+  stored::NodeRecord record = editor.table().node(node);
+  record.clear_fenced();
+  record.clear_fenced_automatically();
+  editor.Put(node, record);
+}
+
+}  // namespace
+
+Result Join(Editor& editor, NodeId node, absl::string_view migration_address) {
+  if (migration_address.size() > kMaxAddressBytes) {
+    return Refuse(OutcomeCode::kBadArgument, "migration_address: want at most ", kMaxAddressBytes,
+                  " bytes, got ", migration_address.size());
+  }
+  stored::NodeRecord record = editor.table().node(node);
+  record.set_incarnation(editor.NextId());
+  record.set_migration_address(std::string(migration_address));
+  record.clear_report_sequence();
+  record.clear_silent();
+  editor.Put(node, record);
+  return {.id = record.incarnation()};
+}
+
+Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Report& report) {
+  if (report.guests_size() > int{kMaxReportedGuests} ||
+      report.unknown_vms_size() > int{kMaxUnknownVms}) {
+    return Refuse(OutcomeCode::kBadArgument, "a report may have at most ", kMaxReportedGuests,
+                  " guests and ", kMaxUnknownVms, " unknown VMs");
+  }
+  if (const absl::Status valid = CheckIncarnation(editor.table(), node, report.incarnation());
+      !valid.ok()) {
+    return Refuse(OutcomeCode::kUnsuitable, valid.message());
+  }
+  stored::NodeRecord record = editor.table().node(node);
+  if (report.sequence() <= record.report_sequence()) return {};  // a later report overtook it
+  record.set_report_sequence(report.sequence());
+  std::map<uint64_t, Guest> assigned = FindAssigned(editor, node);
+  if (report.complete()) {
+    record.clear_awaits_report();
+    record.clear_unknown_vms();
+    for (const uint64_t vm : std::set(report.unknown_vms().begin(), report.unknown_vms().end())) {
+      if (!assigned.contains(vm) && FindTermination(editor, vm, node) == 0)
+        record.add_unknown_vms(vm);
+    }
+  }
+  for (const Reported& reported : report.guests()) {
+    if (auto guest = assigned.extract(reported.vm())) {
+      ReportGuest(editor, node, std::move(guest.mapped()), reported);
+    } else {
+      ReportTermination(editor, node, reported);
+    }
+  }
+  editor.Put(node, record);
+  return {};
+}
+
+Result Fence(Editor& editor, NodeId node, const stored::LifecycleRequest::Fence& fence) {
+  stored::NodeRecord record = editor.table().node(node);
+  if (fence.incarnation() != record.incarnation()) {
+    return Refuse(OutcomeCode::kUnsuitable, editor.Describe(node), " has incarnation ",
+                  record.incarnation(), ", not ", fence.incarnation(),
+                  ": it has joined again and may be running VMs");
+  }
+  record.set_fenced_automatically(fence.automatic() &&
+                                  (!record.fenced() || record.fenced_automatically()));
+  record.set_fenced(true);
+  record.set_fenced_incarnation(fence.incarnation());
+  record.clear_awaits_report();
+  record.clear_unknown_vms();
+  editor.Put(node, record);
+  return {.id = StartRecovery(editor, node)};
+}
+
+Result Unfence(Editor& editor, NodeId node) {
+  if (!editor.table().node(node).fenced()) return {};
+  if (HasAgent(editor.table().node(node))) {
+    return Refuse(OutcomeCode::kUnsuitable, editor.Describe(node),
+                  " has an agent; the fence lifts once the agent has joined again and reconciled");
+  }
+  for (const auto& [id, guest] : FindAssigned(editor, node)) {
+    if (IsConfirmedDown(editor.table(), guest.record)) continue;
+    return Refuse(OutcomeCode::kUnsuitable, "the fence has not been applied to VM \"",
+                  guest.record.name(), "\" yet; end its migration, if any, and retry");
+  }
+  LiftFence(editor, node);
+  return {};
+}
+
+void UpdateLease(Editor& editor, const stored::LifecycleRequest::Reconcile::Lease& lease) {
+  const NodeId node{lease.node()};
+  stored::NodeRecord record = editor.table().node(node);
+  if (!HasAgent(record) || record.incarnation() != lease.incarnation()) return;
+  record.set_silent(lease.silent());
+  editor.Put(node, record);
+  const auto accepts_risk = [](const Guest& guest) {
+    return guest.record.options().restart_without_fence();
+  };
+  if (lease.silent() && !record.fenced() &&
+      std::ranges::any_of(editor.GuestsOn(node), accepts_risk))
+    StartRecovery(editor, node);
+}
+
+void AdvanceFences(Editor& editor) {
+  for (const uint64_t id : std::set(editor.index().fenced)) {
+    if (editor.IsFull()) return;
+    const NodeId node{static_cast<uint32_t>(id)};
+    const stored::NodeRecord& record = editor.table().node(node);
+    const bool is_back =
+        record.incarnation() > record.fenced_incarnation() && record.report_sequence() > 0;
+    if (!is_back && editor.fleet().view(node).vm_count == 0) continue;
+    if (MarkDown(editor, node) && is_back) LiftFence(editor, node);
+  }
+}
+
+}  // namespace blixard::scheduler::lifecycle

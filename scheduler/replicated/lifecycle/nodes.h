@@ -1,0 +1,23 @@
+// The state of nodes: incarnations, reports, leases and fences.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_NODES_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_NODES_H_
+
+#include "absl/strings/string_view.h"
+#include "scheduler/replicated/lifecycle/editor.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// Starts a new incarnation, which invalidates all earlier ones and any fence aimed at them.
+Result Join(Editor& editor, NodeId node, absl::string_view migration_address);
+Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Report& report);
+Result Fence(Editor& editor, NodeId node, const stored::LifecycleRequest::Fence& fence);
+Result Unfence(Editor& editor, NodeId node);
+void UpdateLease(Editor& editor, const stored::LifecycleRequest::Reconcile::Lease& lease);
+
+// Marks the VMs of fenced nodes as down, and lifts the fence of each node that has joined again and
+// confirmed that it runs nothing.
+void AdvanceFences(Editor& editor);
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_NODES_H_

@@ -1,0 +1,23 @@
+// What all kinds of operations share: advancing, cancelling and deadlines.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_OPERATIONS_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_OPERATIONS_H_
+
+#include <cstdint>
+
+#include "scheduler/replicated/lifecycle/editor.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// Takes the operation as far as the current state allows. Does nothing if it is finished.
+void AdvanceOperation(Editor& editor, uint64_t id);
+
+// Migrations in progress are aborted, so the operation may be CANCELLING for a while. VMs that have
+// moved stay where they are, and a drained node stays cordoned. `id` must be unfinished.
+void CancelOperation(Editor& editor, uint64_t id);
+
+// One bounded pass of every controller that may have work.
+void Reconcile(Editor& editor);
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_OPERATIONS_H_

@@ -1,0 +1,49 @@
+#include "scheduler/replicated/lifecycle/pending_requests.h"
+
+#include <utility>
+#include <vector>
+
+#include "scheduler/replicated/lifecycle/holds.h"
+#include "scheduler/replicated/lifecycle/vm_states.h"
+
+namespace blixard::scheduler::lifecycle {
+
+uint64_t Enqueue(Editor& editor, const stored::Submission& request) {
+  const std::vector<NewVm> vms = ReadBatch(request.batch());
+  stored::Operation operation = NewOperation(editor, stored::Operation::PLACE, vms[0].name);
+  operation.set_tenant(request.tenant());
+  operation.set_total(static_cast<uint32_t>(vms.size()));
+  operation.set_reason(request.vm() != 0 ? "preempted; waiting for capacity"
+                                         : "waiting behind earlier requests");
+  if (request.wait_seconds() > 0) operation.set_deadline(editor.now() + request.wait_seconds());
+  const uint64_t id = editor.NextId();
+  editor.Put(id, operation);
+  editor.Put(id, request);
+  editor.caches().queue.Add(id, request);
+  return id;
+}
+
+void EndPreemption(Editor& editor, uint64_t id) {
+  editor.caches().preemptors.erase(id);
+  EraseHoldsOf(editor, id);
+  for (const uint64_t vm : IdsOf(editor.index().victims_by_operation, id)) {
+    Guest victim = editor.GuestWithRecord(vm);
+    victim.record.clear_preempted_by();
+    victim.record.clear_message();
+    Reassign(IsDown(editor.table(), victim.record) ? Presently::kDown : Presently::kUnknown,
+             victim.record);
+    editor.Put(victim);
+  }
+}
+
+void EndRequest(Editor& editor, uint64_t id, stored::Operation::State state, std::string reason) {
+  EndPreemption(editor, id);
+  editor.Erase(RecordKind::kSubmission, id);
+  if (state == stored::Operation::SUCCEEDED &&
+      editor.table().operation(id).kind() == stored::Operation::PLACE) {
+    Update(editor, id, [](stored::Operation& operation) { operation.set_done(operation.total()); });
+  }
+  Finish(editor, id, state, std::move(reason));
+}
+
+}  // namespace blixard::scheduler::lifecycle

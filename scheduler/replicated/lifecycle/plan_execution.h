@@ -1,0 +1,20 @@
+// Runs a rebalancing plan in order. Each step is checked against the current state when its turn
+// comes. A step that does not hold waits for the earlier ones to finish, and is then skipped.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PLAN_EXECUTION_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PLAN_EXECUTION_H_
+
+#include <cstdint>
+
+#include "scheduler/replicated/lifecycle/editor.h"
+
+namespace blixard::scheduler::lifecycle {
+
+Result StartPlan(Editor& editor, const stored::LifecycleRequest::Plan& plan);
+void AdvancePlan(Editor& editor, uint64_t id);
+
+// Erases the operation's remaining moves before `end`.
+void DropMoves(Editor& editor, uint64_t id, uint64_t end);
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PLAN_EXECUTION_H_

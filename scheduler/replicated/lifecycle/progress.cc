@@ -1,0 +1,73 @@
+#include "scheduler/replicated/lifecycle/progress.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "scheduler/filter/filters.h"
+
+namespace blixard::scheduler::lifecycle {
+
+void KeepWorst(std::optional<Blocker>& worst, std::optional<Blocker> other) {
+  if (other && (!worst || (other->is_blocked && !worst->is_blocked))) worst = std::move(other);
+}
+
+absl::string_view DescribeMisfit(Misfit misfit) {
+  if (misfit == Misfit::kCordoned) return "cordoned or unavailable";
+  const auto found = std::ranges::find(kFilters, misfit, &Filter::reason);
+  return found == kFilters.end() ? "no suitable node" : (*found)->message;
+}
+
+stored::Operation NewOperation(const Editor& editor, stored::Operation::Kind kind,
+                               absl::string_view subject) {
+  stored::Operation operation;
+  operation.set_kind(kind);
+  operation.set_subject(std::string(subject));
+  operation.set_created(editor.now());
+  return operation;
+}
+
+Result CheckOperationLimit(const Editor& editor) {
+  if (editor.index().active.size() < kMaxActiveOperations) return {};
+  return Refuse(OutcomeCode::kLimitReached, "the limit of ", kMaxActiveOperations,
+                " unfinished operations is reached");
+}
+
+uint64_t FindOperation(const Editor& editor, stored::Operation::Kind kind, NodeId node) {
+  for (const uint64_t id : IdsOf(editor.index().operations_by_node, node)) {
+    const stored::Operation& operation = editor.table().operation(id);
+    if (operation.kind() == kind && operation.state() == stored::Operation::RUNNING) return id;
+  }
+  return 0;
+}
+
+void Update(Editor& editor, uint64_t id, absl::FunctionRef<void(stored::Operation&)> change) {
+  stored::Operation operation = editor.table().operation(id);
+  change(operation);
+  editor.Put(id, operation);
+}
+
+void SetBlocker(Editor& editor, uint64_t id, const std::optional<Blocker>& blocker) {
+  const Blocker shown = blocker.value_or(Blocker{.is_blocked = false});
+  Update(editor, id, [&](stored::Operation& operation) {
+    operation.set_blocked_tenant(shown.tenant);
+    operation.set_blocked_vm(shown.vm);
+    operation.set_reason(shown.reason);
+    operation.set_blocked(shown.is_blocked);
+  });
+}
+
+void Finish(Editor& editor, uint64_t id, stored::Operation::State state, std::string reason) {
+  const IdIndex<uint64_t>& history = editor.index().history;
+  Update(editor, id, [&](stored::Operation& operation) {
+    operation.set_state(state);
+    operation.set_ended(history.empty() ? 1 : history.rbegin()->first + 1);
+    operation.set_reason(std::move(reason));
+    operation.clear_blocked_tenant();
+    operation.clear_blocked_vm();
+    operation.clear_blocked();
+  });
+  if (history.size() > kKeptOperations)
+    editor.Erase(RecordKind::kOperation, history.begin()->second);
+}
+
+}  // namespace blixard::scheduler::lifecycle

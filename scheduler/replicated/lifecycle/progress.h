@@ -1,0 +1,56 @@
+// The records that show an operation's progress, and the history of finished operations.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PROGRESS_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PROGRESS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "scheduler/replicated/lifecycle/editor.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// Why an operation does not advance.
+struct Blocker {
+  std::string tenant{};
+  std::string vm{};
+  std::string reason{};
+  bool is_blocked = true;  // false: the operation only has to wait
+};
+
+template <class... Parts>
+Blocker BlockedBy(const stored::VmRecord& vm, const Parts&... reason) {
+  return {.tenant = vm.tenant(), .vm = vm.name(), .reason = absl::StrCat(reason...)};
+}
+
+template <class... Parts>
+Blocker WaitingFor(const stored::VmRecord& vm, const Parts&... what) {
+  return {.tenant = vm.tenant(),
+          .vm = vm.name(),
+          .reason = absl::StrCat("waiting for ", what...),
+          .is_blocked = false};
+}
+
+// Keeps the first blocker, or failing that the first wait.
+void KeepWorst(std::optional<Blocker>& worst, std::optional<Blocker> other);
+
+// E.g. "insufficient memory".
+absl::string_view DescribeMisfit(Misfit misfit);
+
+stored::Operation NewOperation(const Editor& editor, stored::Operation::Kind kind,
+                               absl::string_view subject);
+Result CheckOperationLimit(const Editor& editor);
+// Returns the ID of the node's unfinished operation of that kind, or 0.
+uint64_t FindOperation(const Editor& editor, stored::Operation::Kind kind, NodeId node);
+
+void Update(Editor& editor, uint64_t id, absl::FunctionRef<void(stored::Operation&)> change);
+void SetBlocker(Editor& editor, uint64_t id, const std::optional<Blocker>& blocker);
+// Also drops the oldest finished operation beyond kKeptOperations.
+void Finish(Editor& editor, uint64_t id, stored::Operation::State state, std::string reason = "");
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PROGRESS_H_

@@ -1,0 +1,54 @@
+#include "scheduler/replicated/lifecycle/restore.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "glog/logging.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// Returns false if the record is to be erased. Migrations and terminations may long be over, and
+// fences lifted. The nodes' reports say where the guests really are.
+bool Adapt(stored::Record& record) {
+  if (HasAgent(record.node())) {
+    const uint64_t incarnation = record.node().incarnation();
+    record.clear_node();
+    record.mutable_node()->set_incarnation(incarnation);
+    record.mutable_node()->set_awaits_report(true);
+  }
+  if (record.has_vm()) record.mutable_vm()->clear_migration();
+  if (record.operation().kind() <= stored::Operation::RECOVER && record.has_operation() &&
+      !IsFinished(record.operation())) {
+    stored::Operation& operation = *record.mutable_operation();
+    operation.set_state(stored::Operation::CANCELLED);
+    operation.set_reason("the cluster was restored from a backup");
+    operation.set_ended(0);
+    operation.clear_blocked();
+  }
+  return !record.has_move() && record.hold().vm() == 0;
+}
+
+}  // namespace
+
+void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index) {
+  if (state.level() < kLifecycleLevel) return;
+  const LifecycleRecords before = state.lifecycle().records();
+  before.ForEach([&](const LifecycleRecord& stored) {
+    stored::Record record = stored.value;
+    if (Adapt(record)) {
+      CHECK(state.PutRecord(record.SerializeAsString()));
+    } else {
+      state.EraseRecord(record.value_case(), record.id());
+    }
+  });
+  stored::Record record;
+  stored::ClusterRecord& cluster = *record.mutable_cluster() = state.lifecycle().cluster();
+  cluster.set_last_id(std::max(cluster.last_id(), first_index.value));
+  cluster.set_generation_base(cluster.last_id());
+  CHECK(state.PutRecord(record.SerializeAsString()));
+}
+
+}  // namespace blixard::scheduler::lifecycle

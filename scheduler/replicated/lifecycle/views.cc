@@ -1,0 +1,145 @@
+#include "scheduler/replicated/lifecycle/views.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "scheduler/replicated/store/lifecycle_booking.h"
+#include "scheduler/replicated/store/shown_node.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// Names from records are validated by the leader, but a snapshot may be corrupt.
+InlineName NameOf(absl::string_view name) { return InlineName(name.substr(0, kMaxNameBytes)); }
+
+std::string NodeName(const ClusterState& state, NodeId node) {
+  const Fleet& fleet = state.ledger().fleet();
+  return fleet.Contains(node) ? std::string(fleet.name(node)) : "";
+}
+
+void AddAssignment(const ClusterState& state, const VmKey& key, NodeId node,
+                   std::vector<Assignment>& assignments) {
+  const LifecycleTable& table = state.lifecycle();
+  const std::optional<KnownVm> vm = state.FindVm(key);
+  if (!vm) return;
+  const stored::VmRecord record = RecordOf(table, key, *vm);
+  if (node != vm->node && !IsMigrating(record)) return;
+  Assignment& assignment = assignments.emplace_back(
+      Assignment{.vm = DescribeVm(state, key).value(),
+                 .generation = GenerationOf(table, record),
+                 .action = ActionFor(table, static_cast<uint64_t>(vm->id), record, node),
+                 .template_name = record.options().template_name()});
+  if (!IsMigrating(record)) return;
+  Holding own = vm->holding();
+  assignment.peer_holding = HoldingOf(table.hold(record.migration().hold()));
+  if (node != vm->node) std::swap(own, assignment.peer_holding);
+  assignment.vm.cells = own.cells;
+  assignment.vm.devices = own.devices;
+  assignment.peer = NodeName(state, assignment.peer_holding.node);
+  assignment.peer_address = table.node(assignment.peer_holding.node).migration_address();
+}
+
+std::string ExplainState(const ClusterState& state, uint64_t id, const stored::VmRecord& vm) {
+  const LifecycleTable& table = state.lifecycle();
+  if (const NodeId stray = FindStrayCopy(table, id); stray != kNoNode) {
+    return absl::StrCat("node \"", NodeName(state, stray), "\" runs a copy without an assignment");
+  }
+  if (table.is_restoring() && ShouldRun(vm) && vm.observed() != stored::VM_RUNNING) {
+    const NodeId node{static_cast<uint32_t>(*table.index().awaiting_report.begin())};
+    return absl::StrCat("waiting for node \"", NodeName(state, node),
+                        "\" to report or be fenced after the restore");
+  }
+  if (table.index().silent.contains(vm.node()))
+    return "its node is silent, so this state may be outdated";
+  return vm.message();
+}
+
+}  // namespace
+
+std::vector<Assignment> ListAssignments(const ClusterState& state, NodeId node) {
+  std::vector<Assignment> assignments;
+  std::string tenant;
+  for (const uint32_t slot : state.vms().SlotsOn(node)) {
+    const Vm& vm = state.vms().at(slot);
+    state.texts().Read(vm.texts.tenant, tenant);
+    AddAssignment(state, {tenant, vm.name.view()}, node, assignments);
+  }
+  for (const uint64_t id : IdsOf(state.lifecycle().index().holds_by_node, node)) {
+    const stored::Hold& hold = state.lifecycle().hold(id);
+    if (hold.kind() == stored::Hold::MIGRATION)
+      AddAssignment(state, {hold.tenant(), hold.name()}, node, assignments);
+    if (hold.kind() != stored::Hold::TERMINATING) continue;
+    assignments.push_back({.vm = {.id = VmId{hold.vm()},
+                                  .name = NameOf(hold.name()),
+                                  .tenant = NameOf(hold.tenant())},
+                           .generation = hold.generation(),
+                           .action = Action::kDelete});
+  }
+  std::ranges::sort(assignments, {}, [](const Assignment& each) { return each.vm.id; });
+  return assignments;
+}
+
+absl::Status CheckIncarnation(const LifecycleTable& table, NodeId node, uint64_t incarnation) {
+  const stored::NodeRecord& record = table.node(node);
+  const auto refuse = [&](absl::string_view why) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("incarnation ", incarnation, " ", why, "; join again"));
+  };
+  if (!HasAgent(record) || incarnation != record.incarnation())
+    return refuse("is not the node's current one");
+  if (incarnation <= table.cluster().generation_base())
+    return refuse("predates a restore from backup");
+  if (incarnation <= record.fenced_incarnation()) return refuse("has been fenced");
+  return absl::OkStatus();
+}
+
+std::optional<VmStatus> FindVmStatus(const ClusterState& state, const VmKey& key) {
+  const LifecycleTable& table = state.lifecycle();
+  const auto desired = [](const auto& vm) {
+    return vm.stopped() ? stored::VM_STOPPED : stored::VM_RUNNING;
+  };
+  if (const uint64_t operation = table.FindPending(key)) {
+    const stored::Submission& request = table.submission(operation);
+    return VmStatus{.desired = desired(request),
+                    .observed = stored::VM_PENDING,
+                    .options = request.options(),
+                    .message = table.operation(operation).reason(),
+                    .operation = operation};
+  }
+  const std::optional<KnownVm> vm = state.FindVm(key);
+  if (!vm) return std::nullopt;
+  // Unlike RecordOf, this copies no strings, so that GetVm does not allocate.
+  stored::VmRecord implicit;
+  implicit.set_node(static_cast<uint32_t>(vm->node));
+  implicit.set_observed(ImplicitState(table, vm->node));
+  const stored::Record* own = table.records().Find(RecordKind::kVm, static_cast<uint64_t>(vm->id));
+  const stored::VmRecord& record = own ? own->vm() : implicit;
+  return VmStatus{
+      .desired = desired(record),
+      .observed = IsMigrating(record) ? stored::VM_MIGRATING : record.observed(),
+      .generation = GenerationOf(table, record),
+      .options = record.options(),
+      .message = ExplainState(state, static_cast<uint64_t>(vm->id), record),
+      .failures = record.failures(),
+      .operation = record.has_migration() ? record.migration().operation() : record.preempted_by(),
+      .target = NodeName(state, NodeId{record.migration().target()}),
+      .target_holding = HoldingOf(table.hold(record.migration().hold()))};
+}
+
+std::vector<VmDetails> ListPendingVms(const ClusterState& state, uint64_t operation) {
+  std::vector<VmDetails> vms;
+  if (state.lifecycle().operation(operation).kind() != stored::Operation::PLACE) return vms;
+  const stored::Submission& request = state.lifecycle().submission(operation);
+  for (const NewVm& vm : ReadBatch(request.batch())) {
+    vms.push_back({.id = VmId{request.vm()},
+                   .name = NameOf(vm.name),
+                   .resources = SizeOf(vm),
+                   .tenant = NameOf(request.tenant()),
+                   .needs = std::string(vm.needs),
+                   .labels = std::string(vm.labels)});
+  }
+  return vms;
+}
+
+}  // namespace blixard::scheduler::lifecycle

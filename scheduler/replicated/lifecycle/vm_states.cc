@@ -1,0 +1,110 @@
+#include "scheduler/replicated/lifecycle/vm_states.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "scheduler/replicated/format/lifecycle_limits.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// A VM that ran this long starts its backoff from the beginning.
+constexpr uint64_t kStableSeconds = 600;
+constexpr uint32_t kMaxDoublings = 6;
+
+Action MigrationAction(const stored::VmRecord& vm, NodeId node) {
+  const bool is_source = node == NodeId{vm.node()};
+  switch (vm.migration().phase()) {
+    case stored::Migration::PREPARE:
+      return is_source ? Action::kObserve : Action::kReceive;
+    case stored::Migration::TRANSFER:
+      return is_source ? Action::kSend : Action::kReceive;
+    default:
+      return Action::kObserve;
+  }
+}
+
+}  // namespace
+
+stored::VmRecord RecordOf(const LifecycleTable& table, const VmKey& key, const VmPlacement& vm) {
+  const auto id = static_cast<uint64_t>(vm.id);
+  if (table.Has(RecordKind::kVm, id)) return table.vm(id);
+  stored::VmRecord record;
+  record.set_tenant(std::string(key.tenant));
+  record.set_name(std::string(key.name));
+  record.set_node(static_cast<uint32_t>(vm.node));
+  record.set_observed(ImplicitState(table, vm.node));
+  return record;
+}
+
+bool IsConfirmedDown(const LifecycleTable& table, const stored::VmRecord& vm) {
+  if (!IsAtRest(vm) || IsMigrating(vm)) return false;
+  return !HasAgent(table.node(NodeId{vm.node()})) ||
+         vm.down_generation() == GenerationOf(table, vm);
+}
+
+bool IsDown(const LifecycleTable& table, const stored::VmRecord& vm) {
+  return IsConfirmedDown(table, vm) || (!IsMigrating(vm) && table.node(NodeId{vm.node()}).fenced());
+}
+
+NodeId FindStrayCopy(const LifecycleTable& table, uint64_t id) {
+  const std::vector<uint64_t> nodes = IdsOf(table.index().nodes_by_unknown_vm, id);
+  return nodes.empty() ? kNoNode : NodeId{static_cast<uint32_t>(nodes[0])};
+}
+
+Action ActionFor(const LifecycleTable& table, uint64_t id, const stored::VmRecord& vm,
+                 NodeId node) {
+  if (table.node(node).fenced()) return Action::kStop;
+  if (table.node(node).awaits_report()) return Action::kObserve;
+  if (IsMigrating(vm)) return MigrationAction(vm, node);
+  if (!ShouldRun(vm) || vm.observed() == stored::VM_FAILED) return Action::kStop;
+  return table.is_restoring() || FindStrayCopy(table, id) != kNoNode ? Action::kObserve
+                                                                     : Action::kRun;
+}
+
+void Reassign(Presently guest, stored::VmRecord& vm) {
+  vm.set_generation(vm.generation() + 1);
+  vm.clear_restart_at();
+  if (ShouldRun(vm)) {
+    vm.set_observed(guest == Presently::kRunning ? stored::VM_RUNNING : stored::VM_STARTING);
+  } else {
+    vm.set_observed(guest == Presently::kDown ? stored::VM_STOPPED : stored::VM_STOPPING);
+  }
+}
+
+uint64_t BackoffSeconds(const LifecycleTable& table, uint32_t failures) {
+  return uint64_t{table.settings().restart_backoff_seconds()} << std::min(failures, kMaxDoublings);
+}
+
+void MarkFailed(const LifecycleTable& table, uint64_t now, stored::VmRecord& vm) {
+  if (vm.observed() == stored::VM_RUNNING && now >= vm.running_since() + kStableSeconds)
+    vm.clear_failures();
+  Reassign(Presently::kDown, vm);
+  if (!ShouldRun(vm)) return;
+  vm.set_observed(stored::VM_FAILED);
+  vm.set_restart_at(now + BackoffSeconds(table, vm.failures()));
+  vm.set_failures(vm.failures() + 1);
+}
+
+void ApplyReport(const LifecycleTable& table, uint64_t now, stored::VmState reported,
+                 stored::VmRecord& vm) {
+  const bool is_ordered_to_run = ShouldRun(vm) && vm.observed() != stored::VM_FAILED;
+  if (reported == stored::VM_RUNNING) {
+    if (vm.observed() != stored::VM_RUNNING) vm.set_running_since(now);
+    // A guest that runs against its record, as after a restore, voids any earlier confirmation.
+    if (IsAtRest(vm)) return Reassign(Presently::kRunning, vm);
+    if (is_ordered_to_run) vm.set_observed(stored::VM_RUNNING);
+  } else if (is_ordered_to_run) {
+    if (reported == stored::VM_STOPPED || reported == stored::VM_FAILED) MarkFailed(table, now, vm);
+  } else if (reported == stored::VM_STOPPED) {
+    vm.set_down_generation(GenerationOf(table, vm));
+    if (!ShouldRun(vm)) vm.set_observed(stored::VM_STOPPED);
+  }
+}
+
+void SetMessage(absl::string_view message, stored::VmRecord& vm) {
+  vm.set_message(std::string(message.substr(0, kMaxStatusMessageBytes)));
+}
+
+}  // namespace blixard::scheduler::lifecycle

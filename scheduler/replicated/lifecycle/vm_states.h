@@ -1,0 +1,80 @@
+// The state machine of one VM, as pure functions of its record.
+//
+// Safety rests on one rule: a VM gets a new node only after its old node has reported, for the
+// current generation, that the guest is not running, or has been fenced. Each new order raises the
+// generation, and a node never goes back to an older one. So the report stays true.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_VM_STATES_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_VM_STATES_H_
+
+#include <cstdint>
+
+#include "absl/strings/string_view.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// What a node must do with a guest, and what it then reports with the assignment's generation.
+// Reporting starting, stopping or migrating only updates the message, except for kReceive.
+enum class Action : uint8_t {
+  // Start the guest unless it runs, at most once per generation. Report running, or failed if it
+  // does not start or later ends.
+  kRun = 1,
+  kStop,    // Report stopped once the guest does not run.
+  kDelete,  // Stop and remove the guest, then report stopped.
+  // Start and stop nothing, and cancel an outgoing transfer. Once no transfer is in progress,
+  // report
+  // running or stopped.
+  kObserve,
+  // Report migrating when ready to accept the guest, or failed to refuse it. Never start it.
+  kReceive,
+  // Migrate the guest to the peer. Report stopped once it has left, or failed.
+  kSend,
+};
+
+// A VM without a record should run, and counts as running unless an agent has yet to report it.
+inline stored::VmState ImplicitState(const LifecycleTable& table, NodeId node) {
+  return HasAgent(table.node(node)) ? stored::VM_STARTING : stored::VM_RUNNING;
+}
+
+// The VM's record, or the one that it implicitly has.
+stored::VmRecord RecordOf(const LifecycleTable& table, const VmKey& key, const VmPlacement& vm);
+
+inline uint64_t GenerationOf(const LifecycleTable& table, const stored::VmRecord& vm) {
+  return table.cluster().generation_base() + vm.generation() + 1;
+}
+
+inline bool IsAtRest(const stored::VmRecord& vm) {
+  return vm.observed() == stored::VM_STOPPED || vm.observed() == stored::VM_FAILED;
+}
+inline bool ShouldRun(const stored::VmRecord& vm) {
+  return !vm.stopped() && vm.preempted_by() == 0;
+}
+
+// Whether the VM's node has confirmed that the guest is not running and will not start it.
+bool IsConfirmedDown(const LifecycleTable& table, const stored::VmRecord& vm);
+// The same, or the node is fenced. Such a VM can change nodes without a migration.
+bool IsDown(const LifecycleTable& table, const stored::VmRecord& vm);
+
+// A node that runs the VM without an assignment, e.g. after a restore; otherwise kNoNode.
+NodeId FindStrayCopy(const LifecycleTable& table, uint64_t id);
+
+// The order for the VM's own node or for the target of its migration.
+Action ActionFor(const LifecycleTable& table, uint64_t id, const stored::VmRecord& vm, NodeId node);
+
+// Issues a new order that takes the guest from its present state to the desired one.
+enum class Presently : uint8_t { kRunning, kDown, kUnknown };
+void Reassign(Presently guest, stored::VmRecord& vm);
+
+// Marks a VM that should run as failed, and schedules its restart with exponential backoff.
+void MarkFailed(const LifecycleTable& table, uint64_t now, stored::VmRecord& vm);
+uint64_t BackoffSeconds(const LifecycleTable& table, uint32_t failures);
+
+// Applies a report of the VM's node for the current generation, outside a migration.
+void ApplyReport(const LifecycleTable& table, uint64_t now, stored::VmState reported,
+                 stored::VmRecord& vm);
+
+void SetMessage(absl::string_view message, stored::VmRecord& vm);
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_VM_STATES_H_

@@ -1,0 +1,96 @@
+// The methods of ClusterState that change the records of cluster operations.
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "glog/logging.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/store/cluster_state.h"
+#include "scheduler/replicated/store/lifecycle_booking.h"
+#include "scheduler/replicated/store/shown_node.h"
+#include "scheduler/replicated/store/state_elements.h"
+
+namespace blixard::scheduler {
+namespace {
+
+// What the change feed and the indexes rely on.
+bool IsWellFormed(const stored::Record& record) {
+  if (record.has_vm()) return IsValidName(record.vm().name()) && IsTenantKey(record.vm().tenant());
+  if (record.has_operation())
+    return IsValidName(record.operation().subject()) && IsTenantKey(record.operation().tenant());
+  if (record.has_submission())
+    return !ReadBatch(record.submission().batch()).empty() &&
+           IsTenantKey(record.submission().tenant());
+  return record.value_case() != RecordKind::VALUE_NOT_SET;
+}
+
+// Reports change the sequence all the time, which no watcher sees.
+std::string VisiblePart(stored::NodeRecord node) {
+  node.clear_report_sequence();
+  return node.SerializeAsString();
+}
+
+}  // namespace
+
+bool ClusterState::PutRecord(absl::string_view bytes) {
+  if (level_ < kLifecycleLevel || bytes.size() > kMaxLifecycleRecordBytes) return false;
+  const auto record = std::make_shared<LifecycleRecord>();
+  record->bytes = std::string(bytes);
+  return record->value.ParseFromString(record->bytes) && IsWellFormed(record->value) &&
+         ReplaceRecord(record->value.value_case(), record->value.id(), record);
+}
+
+void ClusterState::EraseRecord(uint32_t kind, uint64_t id) {
+  if (kind <= RecordKind::kPolicy) CHECK(ReplaceRecord(kind, id, nullptr));
+}
+
+bool ClusterState::ReplaceRecord(uint32_t kind, uint64_t id, const SharedRecord& record) {
+  const stored::Record* before = lifecycle_->records().Find(static_cast<RecordKind>(kind), id);
+  const stored::Record* after = record ? &record->value : nullptr;
+  if (before == nullptr && after == nullptr) return true;
+  const Fleet& fleet = ledger_.fleet();
+  const NodeId held{(after ? after : before)->hold().node()};
+  if (fleet.Contains(held)) digests_.nodes.Remove(NodeElement(fleet, held).bytes());
+  const bool is_booked = BookRecord(before, after, specs_, ledger_);
+  if (fleet.Contains(held)) digests_.nodes.Add(NodeElement(fleet, held).bytes());
+  if (!is_booked) return false;
+
+  const SharedRecord previous = lifecycle_->Replace(static_cast<RecordKind>(kind), id, record);
+  if (previous) digests_.vms.Remove(RecordElement(previous->bytes));
+  if (record) digests_.vms.Add(RecordElement(record->bytes));
+  const stored::Record& none = stored::Record::default_instance();
+  if (feed_ != nullptr) PublishRecord(before ? *before : none, after ? *after : none);
+  return true;
+}
+
+void ClusterState::PublishRecord(const stored::Record& before, const stored::Record& after) {
+  const auto publish_node = [&](uint64_t id) {
+    const NodeId node{static_cast<uint32_t>(id)};
+    if (ledger_.fleet().Contains(node)) TellOfNode(StateChange::Kind::kNodeStatus, node);
+  };
+  if (after.has_operation()) {
+    feed_->Add({.kind = StateChange::Kind::kOperation,
+                .vm = VmId{after.id()},
+                .name = InlineName(after.operation().subject()),
+                .tenant = InlineName(after.operation().tenant())});
+  } else if (after.has_vm()) {
+    const VmKey key(after.vm().tenant(), after.vm().name());
+    if (const std::optional<KnownVm> vm = FindVm(key))
+      TellOfVm(StateChange::Kind::kVmStatus, key, *vm);
+    publish_node(after.vm().migration().target());
+  } else if (before.has_hold() || after.has_hold()) {
+    publish_node(std::max(before.hold().node(), after.hold().node()));
+  } else if (VisiblePart(before.node()) != VisiblePart(after.node())) {
+    publish_node(after.id());
+    // Either can allow or forbid a start on any node.
+    const bool ends_restore = before.node().awaits_report() && !lifecycle_->is_restoring();
+    if (ends_restore ||
+        !std::ranges::equal(before.node().unknown_vms(), after.node().unknown_vms()))
+      feed_->Add({.kind = StateChange::Kind::kNodeStatus});
+  }
+}
+
+}  // namespace blixard::scheduler

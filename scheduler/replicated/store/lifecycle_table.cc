@@ -1,0 +1,186 @@
+#include "scheduler/replicated/store/lifecycle_table.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/replicated/format/resources_codec.h"
+
+namespace blixard::scheduler {
+namespace {
+
+constexpr uint32_t kDefaultPendingPerTenant = 10'000;
+
+stored::Settings WithDefaults(const stored::Settings& given) {
+  stored::Settings settings;
+  settings.set_lease_seconds(40);
+  settings.set_migrations_per_node(2);
+  settings.set_migrations_per_cluster(32);
+  settings.set_migration_timeout_seconds(1800);
+  settings.set_recoveries_per_minute(120);
+  settings.set_mass_failure_percent(40);
+  settings.set_restart_backoff_seconds(10);
+  settings.set_max_pending(200'000);
+  settings.MergeFrom(given);
+  return settings;
+}
+
+// Adds one record to the indexes, or with a sign of -1 removes it.
+struct Indexer {
+  LifecycleIndexes& index;
+  const uint64_t id;
+  const int64_t sign;
+
+  void List(std::set<uint64_t>& ids) const {
+    if (sign > 0) {
+      ids.insert(id);
+    } else {
+      ids.erase(id);
+    }
+  }
+  template <class Key>
+  void List(IdIndex<Key>& ids, const Key& key) const {
+    if (sign > 0) {
+      ids.emplace(key, id);
+    } else {
+      ids.erase({key, id});
+    }
+  }
+  void Count(LifecycleIndexes::Counts& counts, const std::string& key) const {
+    if ((counts[key] += sign) == 0) counts.erase(key);
+  }
+
+  void Visit(const stored::NodeRecord& node) const {
+    if (HasAgent(node) && !node.fenced()) index.agents += sign;
+    if (node.silent() && !node.fenced()) List(index.silent);
+    if (node.fenced()) List(index.fenced);
+    if (node.awaits_report()) List(index.awaiting_report);
+    for (const uint64_t vm : node.unknown_vms()) List(index.nodes_by_unknown_vm, vm);
+  }
+
+  void Visit(const stored::VmRecord& vm) const {
+    if (vm.has_migration()) List(index.migrations_by_operation, vm.migration().operation());
+    if (IsMigrating(vm)) {
+      List(index.transfers_by_node, NodeId{vm.node()});
+      List(index.transfers_by_node, NodeId{vm.migration().target()});
+    }
+    if (vm.observed() == stored::VM_FAILED) List(index.restarts_by_time, vm.restart_at());
+    if (vm.preempted_by() != 0) List(index.victims_by_operation, vm.preempted_by());
+  }
+
+  void Visit(const stored::Hold& hold) const {
+    List(index.holds_by_node, NodeId{hold.node()});
+    if (hold.operation() != 0) List(index.holds_by_operation, hold.operation());
+  }
+
+  void Visit(const stored::Operation& operation) const {
+    if (IsFinished(operation)) return List(index.history, operation.ended());
+    if (operation.kind() != stored::Operation::PLACE) List(index.active);
+    if (operation.node() != 0) List(index.operations_by_node, NodeId{operation.node()});
+    if (operation.deadline() != 0) List(index.deadlines, operation.deadline());
+    if (operation.kind() != stored::Operation::RESERVE) return;
+    List(index.reservations_by_tenant, operation.tenant());
+    Count(index.reservation_counts, operation.tenant());
+  }
+
+  // A reservation keeps the constraints of its slots in a submission that does not wait.
+  void Visit(const stored::Submission& submission) const {
+    if (!submission.wait() && !submission.preempt()) return;
+    index.pending_bytes += sign * static_cast<int64_t>(submission.batch().size());
+    for (const std::string& group : submission.groups()) Count(index.preempted_by_group, group);
+    for (const NewVm& vm : ReadBatch(submission.batch())) {
+      Count(index.pending_by_tenant, submission.tenant());
+      const std::string name = absl::StrCat(submission.tenant(), "/", vm.name);
+      if (sign > 0) {
+        index.pending_names[name] = id;
+      } else {
+        index.pending_names.erase(name);
+      }
+    }
+  }
+
+  void Visit(const stored::Record& record) const {
+    if (record.has_node()) Visit(record.node());
+    if (record.has_vm()) Visit(record.vm());
+    if (record.has_hold()) Visit(record.hold());
+    if (record.has_operation()) Visit(record.operation());
+    if (record.has_submission()) Visit(record.submission());
+    if (record.has_policy())
+      List(index.policies, std::pair(record.policy().kind(), record.policy().name()));
+  }
+};
+
+}  // namespace
+
+LifecycleTable::LifecycleTable() : settings_(WithDefaults({})) {}
+
+SharedRecord LifecycleTable::Replace(RecordKind kind, uint64_t id, SharedRecord record) {
+  SharedRecord previous = records_.Replace(kind, id, record);
+  if (previous) Indexer{index_, id, -1}.Visit(previous->value);
+  if (record) Indexer{index_, id, 1}.Visit(record->value);
+  if (kind == RecordKind::kCluster) settings_ = WithDefaults(cluster().settings());
+  return previous;
+}
+
+const stored::Record& LifecycleTable::At(RecordKind kind, uint64_t id) const {
+  const stored::Record* record = records_.Find(kind, id);
+  return record ? *record : stored::Record::default_instance();
+}
+
+const stored::Record& LifecycleTable::FindPolicy(stored::Policy::Kind kind,
+                                                 absl::string_view name) const {
+  const std::vector<uint64_t> ids = IdsOf(index_.policies, std::pair(kind, std::string(name)));
+  return ids.empty() ? stored::Record::default_instance() : At(RecordKind::kPolicy, ids[0]);
+}
+
+// The default tenant is the operators' own, so only named tenants start with limits.
+stored::Policy LifecycleTable::TenantPolicy(absl::string_view tenant) const {
+  stored::Policy policy;
+  policy.set_max_priority(tenant.empty() ? INT32_MAX : 0);
+  policy.set_max_pending(tenant.empty() ? settings_.max_pending() : kDefaultPendingPerTenant);
+  policy.MergeFrom(FindPolicy(stored::Policy::TENANT, tenant).policy());
+  return policy;
+}
+
+uint64_t LifecycleTable::FindPending(const VmKey& key) const {
+  if (index_.pending_names.empty() || std::max(key.tenant.size(), key.name.size()) > kMaxNameBytes)
+    return 0;
+  std::array<char, 2 * kMaxNameBytes + 1> name;
+  size_t size = key.tenant.copy(name.data(), kMaxNameBytes);
+  name[size++] = '/';
+  size += key.name.copy(name.data() + size, kMaxNameBytes);
+  const auto found = index_.pending_names.find(absl::string_view(name.data(), size));
+  return found == index_.pending_names.end() ? 0 : found->second;
+}
+
+uint32_t LifecycleTable::CountBookedHolds(NodeId node) const {
+  uint32_t count = 0;
+  for (const uint64_t id : IdsOf(index_.holds_by_node, node)) count += IsBooked(hold(id));
+  return count;
+}
+
+bool LifecycleTable::has_mass_failure() const {
+  const auto silent = static_cast<int64_t>(index_.silent.size());
+  return silent > 1 && silent * 100 > index_.agents * settings_.mass_failure_percent();
+}
+
+std::vector<NewVm> ReadBatch(absl::string_view batch) {
+  VmBatchReader reader;
+  if (!reader.Open(batch)) return {};
+  std::vector<NewVm> vms;
+  while (vms.size() < reader.size()) {
+    const std::optional<NewVm> vm = reader.Next();
+    if (!vm) return {};
+    vms.push_back(*vm);
+  }
+  return vms;
+}
+
+Resources SizeOf(const NewVm& vm) {
+  memory::ByteReader in(vm.needs);
+  return vm.needs.empty() ? vm.resources : GetResources(in);
+}
+
+}  // namespace blixard::scheduler

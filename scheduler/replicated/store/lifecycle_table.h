@@ -1,0 +1,133 @@
+// The replicated state of cluster operations: its records, and indexes derived from them.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_STORE_LIFECYCLE_TABLE_H_
+#define BLIXARD_SCHEDULER_REPLICATED_STORE_LIFECYCLE_TABLE_H_
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/strings/string_view.h"
+#include "scheduler/replicated/format/vm_batch.h"
+#include "scheduler/replicated/store/lifecycle_records.h"
+#include "scheduler/replicated/store/vm_key.h"
+
+namespace blixard::scheduler {
+
+// Record IDs in the order of a key.
+template <class Key>
+using IdIndex = std::set<std::pair<Key, uint64_t>>;
+
+// Returns a copy, so that the caller may change the table meanwhile.
+template <class Key, class Lookup>
+std::vector<uint64_t> IdsOf(const IdIndex<Key>& index, const Lookup& lookup) {
+  const std::pair<Key, uint64_t> first(Key(lookup), 0);
+  std::vector<uint64_t> ids;
+  for (auto at = index.lower_bound(first); at != index.end() && at->first == first.first; ++at)
+    ids.push_back(at->second);
+  return ids;
+}
+
+struct LifecycleIndexes {
+  using Counts = absl::flat_hash_map<std::string, int64_t>;
+
+  // Nodes.
+  int64_t agents = 0;
+  std::set<uint64_t> silent{};  // and not fenced
+  std::set<uint64_t> fenced{};
+  std::set<uint64_t> awaiting_report{};
+  IdIndex<uint64_t> nodes_by_unknown_vm{};
+  // VMs.
+  IdIndex<uint64_t> migrations_by_operation{};
+  IdIndex<NodeId> transfers_by_node{};  // started migrations, at both ends
+  IdIndex<uint64_t> restarts_by_time{};
+  IdIndex<uint64_t> victims_by_operation{};
+  // Holds.
+  IdIndex<NodeId> holds_by_node{};
+  IdIndex<uint64_t> holds_by_operation{};  // reservations and nominations
+  // Unfinished operations, except for the history.
+  std::set<uint64_t> active{};  // all but pending requests
+  IdIndex<NodeId> operations_by_node{};
+  IdIndex<std::string> reservations_by_tenant{};
+  Counts reservation_counts{};  // the same, for lookups that must not allocate
+  IdIndex<uint64_t> deadlines{};
+  IdIndex<uint64_t> history{};  // finished operations, oldest first
+  // The pending queue.
+  absl::flat_hash_map<std::string, uint64_t> pending_names{};  // "tenant/name" of each VM
+  Counts pending_by_tenant{};
+  Counts preempted_by_group{};
+  int64_t pending_bytes = 0;
+
+  IdIndex<std::pair<stored::Policy::Kind, std::string>> policies{};
+};
+
+// Pointers and references to a record are valid until it is replaced. Copyable. Not thread-safe.
+class LifecycleTable {
+ public:
+  LifecycleTable();
+
+  // Returns the previous record, if any. A null `record` erases it.
+  SharedRecord Replace(RecordKind kind, uint64_t id, SharedRecord record);
+
+  const LifecycleRecords& records() const { return records_; }
+  const LifecycleIndexes& index() const { return index_; }
+  bool Has(RecordKind kind, uint64_t id) const { return records_.Find(kind, id) != nullptr; }
+
+  // Each returns an empty message if there is no such record.
+  const stored::ClusterRecord& cluster() const { return At(RecordKind::kCluster, 0).cluster(); }
+  const stored::NodeRecord& node(NodeId id) const {
+    return At(RecordKind::kNode, static_cast<uint32_t>(id)).node();
+  }
+  const stored::VmRecord& vm(uint64_t id) const { return At(RecordKind::kVm, id).vm(); }
+  const stored::Hold& hold(uint64_t id) const { return At(RecordKind::kHold, id).hold(); }
+  const stored::Operation& operation(uint64_t id) const {
+    return At(RecordKind::kOperation, id).operation();
+  }
+  const stored::PlannedMove& move(uint64_t id) const { return At(RecordKind::kMove, id).move(); }
+  const stored::Submission& submission(uint64_t id) const {
+    return At(RecordKind::kSubmission, id).submission();
+  }
+  const stored::Record& FindPolicy(stored::Policy::Kind kind, absl::string_view name) const;
+
+  // Both fill in the defaults.
+  const stored::Settings& settings() const { return settings_; }
+  stored::Policy TenantPolicy(absl::string_view tenant) const;
+
+  // Returns the operation of a pending VM, or 0. Does not allocate.
+  uint64_t FindPending(const VmKey& key) const;
+  // The holds that the ledger counts among the node's VMs.
+  uint32_t CountBookedHolds(NodeId node) const;
+
+  // No VM starts after a restore until every node with an agent has reported or been fenced.
+  bool is_restoring() const { return !index_.awaiting_report.empty(); }
+  // So many nodes are silent that the fault is more likely in the network or the control plane.
+  bool has_mass_failure() const;
+
+ private:
+  const stored::Record& At(RecordKind kind, uint64_t id) const;
+
+  LifecycleRecords records_;
+  LifecycleIndexes index_;
+  stored::Settings settings_;
+};
+
+// The VMs point into `batch`. Returns none if it is malformed.
+std::vector<NewVm> ReadBatch(absl::string_view batch);
+// A VM with constraints carries its size inside them.
+Resources SizeOf(const NewVm& vm);
+
+inline bool IsFinished(const stored::Operation& operation) {
+  return operation.state() >= stored::Operation::SUCCEEDED;
+}
+inline bool IsBooked(const stored::Hold& hold) { return hold.vcpu_milli() > 0; }
+inline bool IsMigrating(const stored::VmRecord& vm) {
+  return vm.migration().phase() != stored::Migration::QUEUED;
+}
+inline bool HasAgent(const stored::NodeRecord& node) { return node.incarnation() != 0; }
+inline bool IsUnavailable(const stored::NodeRecord& node) { return node.silent() || node.fenced(); }
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_STORE_LIFECYCLE_TABLE_H_
