@@ -1,0 +1,157 @@
+#include "tests/scheduler/lifecycle/calls.h"
+
+#include "scheduler/replicated/format/updates.h"
+#include "scheduler/replicated/format/vm_batch.h"
+
+namespace blixard::scheduler::lifecycle {
+
+std::string Call::Encode(const RequestId& id) const {
+  std::string bytes;
+  EncodeRequest({.op = op,
+                 .id = id,
+                 .terms = {.repeat_seconds = 5},
+                 .name = name,
+                 .resources = resources,
+                 .tenant = tenant,
+                 .body = body},
+                &bytes);
+  return bytes;
+}
+
+namespace calls {
+namespace {
+
+std::string BatchOf(const std::vector<std::string>& vms, const Wish& wish) {
+  VmNeeds needs = {.vm = {.resources = Size(wish.vcpus), .devices = {.count = wish.gpus}}};
+  if (!wish.group.empty()) needs.groups = {wish.group};
+  std::string encoded, labels, batch;
+  EncodeNeeds(needs, encoded);
+  EncodeLabels({{"app", "test"}}, labels);
+  VmBatchWriter writer(vms.size(), vms.size(), batch);
+  for (const std::string& vm : vms)
+    writer.Add({.name = vm,
+                .resources = needs.vm.resources,
+                .needs = encoded,
+                .labels = labels,
+                .node = wish.node});
+  return batch;
+}
+
+}  // namespace
+
+Call Lifecycle(const std::string& name, absl::FunctionRef<void(Body&)> fill) {
+  Body body;
+  fill(body);
+  return {.name = name, .body = body.SerializeAsString()};
+}
+
+Call AddNode(const NodeSpec& node) {
+  Call call = {.op = RequestOp::kAddNode, .name = node.name, .resources = node.capacity};
+  EncodeTraits(node, call.body);
+  return call;
+}
+
+Call SetCordoned(const std::string& node, bool cordoned) {
+  Call call = {.op = RequestOp::kUpdateNode, .name = node};
+  EncodeNodeUpdate({.cordoned = cordoned}, call.body);
+  return call;
+}
+
+Call AddGroup(const std::string& name, const GroupRule& rule) {
+  Call call = {.op = RequestOp::kSetGroup, .name = name};
+  EncodeRules({rule}, call.body);
+  return call;
+}
+
+Call Place(const std::string& vm, const Wish& wish) {
+  return {
+      .op = RequestOp::kPlaceVms, .name = "", .tenant = wish.tenant, .body = BatchOf({vm}, wish)};
+}
+
+Call Delete(const std::string& vm, const std::string& tenant) {
+  return {.op = RequestOp::kRemoveVm, .name = vm, .tenant = tenant};
+}
+
+Call Submit(const std::string& vm, const Wish& wish) { return SubmitGang({vm}, wish); }
+
+Call SubmitGang(const std::vector<std::string>& vms, const Wish& wish) {
+  Body body;
+  stored::Submission& request = *body.mutable_submit();
+  request.set_batch(BatchOf(vms, wish));
+  request.set_wait(wish.wait);
+  request.set_wait_seconds(wish.wait_seconds);
+  request.set_preempt(wish.preempt);
+  stored::VmOptions& options = *request.mutable_options();
+  options.set_priority(wish.priority);
+  options.set_preemptible(wish.preemptible);
+  options.set_pinned(wish.pinned);
+  options.set_restart_without_fence(wish.accepts_risk);
+  return {.name = vms[0], .tenant = wish.tenant, .body = body.SerializeAsString()};
+}
+
+Call Reserve(uint32_t count, const Wish& wish) {
+  Body body;
+  body.mutable_reserve()->set_batch(BatchOf({"slot"}, wish));
+  body.mutable_reserve()->set_count(count);
+  body.mutable_reserve()->set_seconds(wish.wait_seconds);
+  return {.tenant = wish.tenant, .body = body.SerializeAsString()};
+}
+
+Call Start(const std::string& vm) {
+  return Lifecycle(vm, [](Body& body) { body.set_set_stopped(false); });
+}
+
+Call Stop(const std::string& vm) {
+  return Lifecycle(vm, [](Body& body) { body.set_set_stopped(true); });
+}
+
+Call Migrate(const std::string& vm, const std::string& target) {
+  return Lifecycle(vm, [&](Body& body) { body.mutable_migrate()->set_target(target); });
+}
+
+Call Confirm(const std::string& vm) {
+  return Lifecycle(vm, [](Body& body) { body.mutable_confirm(); });
+}
+
+Call Abort(const std::string& vm) {
+  return Lifecycle(vm, [](Body& body) { body.mutable_confirm()->set_failed(true); });
+}
+
+Call Drain(const std::string& node) {
+  return Lifecycle(node, [](Body& body) { body.set_drain(true); });
+}
+
+Call Fence(const std::string& node, uint64_t incarnation) {
+  return Lifecycle(node, [&](Body& body) { body.mutable_fence()->set_incarnation(incarnation); });
+}
+
+Call Cancel(uint64_t operation) {
+  return Lifecycle("cluster", [&](Body& body) { body.mutable_cancel()->set_operation(operation); });
+}
+
+Call SetBudget(const std::string& group, uint32_t max_unavailable) {
+  return Lifecycle("cluster", [&](Body& body) {
+    body.mutable_set_policy()->set_name(group);
+    body.mutable_set_policy()->set_max_unavailable(max_unavailable);
+  });
+}
+
+Call Configure(absl::FunctionRef<void(stored::Settings&)> fill) {
+  return Lifecycle("cluster", [&](Body& body) { fill(*body.mutable_set_settings()); });
+}
+
+Call ApplyPlan(const std::vector<Step>& steps) {
+  return Lifecycle("plan", [&](Body& body) {
+    for (const Step& step : steps) {
+      stored::PlannedMove& move = *body.mutable_apply_plan()->add_moves();
+      move.set_vm(step.vm);
+      move.set_source(static_cast<uint32_t>(step.source));
+      move.set_target(static_cast<uint32_t>(step.target));
+      move.set_with_previous(step.with_previous);
+    }
+  });
+}
+
+}  // namespace calls
+
+}  // namespace blixard::scheduler::lifecycle

@@ -1,0 +1,85 @@
+// Builds the requests of the lifecycle tests.
+#ifndef BLIXARD_TESTS_SCHEDULER_LIFECYCLE_CALLS_H_
+#define BLIXARD_TESTS_SCHEDULER_LIFECYCLE_CALLS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "scheduler/replicated/format/lifecycle.pb.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/format/spec_codec.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// A request without its ID.
+struct Call {
+  RequestOp op = RequestOp::kLifecycle;
+  std::string name = "cluster";
+  std::string tenant{};
+  Resources resources{};
+  std::string body{};
+
+  std::string Encode(const RequestId& id) const;
+};
+
+// Each vCPU comes with 1 GiB.
+constexpr Resources Size(uint32_t vcpus) {
+  return {.vcpu_milli = vcpus * 1000, .memory_mib = vcpus * 1024};
+}
+
+struct Wish {
+  uint32_t vcpus = 1;
+  std::string node{};
+  std::string group{};
+  std::string tenant{};
+  uint32_t gpus = 0;
+  int32_t priority = 0;
+  bool wait = false;
+  uint32_t wait_seconds = 0;
+  bool preempt = false;
+  bool preemptible = false;
+  bool pinned = false;
+  bool accepts_risk = false;
+};
+
+namespace calls {
+
+using Body = stored::LifecycleRequest;
+
+Call Lifecycle(const std::string& name, absl::FunctionRef<void(Body&)> fill);
+
+Call AddNode(const NodeSpec& node);
+Call SetCordoned(const std::string& node, bool cordoned);
+Call AddGroup(const std::string& name, const GroupRule& rule);
+Call Place(const std::string& vm, const Wish& wish = {});  // by PlaceVms
+Call Delete(const std::string& vm, const std::string& tenant = "");
+
+Call Submit(const std::string& vm, const Wish& wish = {});
+Call SubmitGang(const std::vector<std::string>& vms, const Wish& wish);
+Call Reserve(uint32_t count, const Wish& wish);  // for `wait_seconds`
+Call Start(const std::string& vm);
+Call Stop(const std::string& vm);
+Call Migrate(const std::string& vm, const std::string& target = "");
+Call Confirm(const std::string& vm);
+Call Abort(const std::string& vm);
+Call Drain(const std::string& node);
+Call Fence(const std::string& node, uint64_t incarnation);
+Call Cancel(uint64_t operation);
+Call SetBudget(const std::string& group, uint32_t max_unavailable);
+Call Configure(absl::FunctionRef<void(stored::Settings&)> fill);
+
+struct Step {
+  uint64_t vm = 0;
+  NodeId source = kNoNode;
+  NodeId target = kNoNode;
+  bool with_previous = false;
+};
+Call ApplyPlan(const std::vector<Step>& steps);
+
+}  // namespace calls
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_TESTS_SCHEDULER_LIFECYCLE_CALLS_H_

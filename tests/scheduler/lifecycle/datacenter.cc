@@ -1,0 +1,180 @@
+#include "tests/scheduler/lifecycle/datacenter.h"
+
+#include <array>
+#include <chrono>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+constexpr int kHosts = 5;
+constexpr int kVmNames = 14;
+constexpr std::array kGroups = {"", "", "", "apart", "together", "budgeted"};
+
+}  // namespace
+
+Datacenter::Datacenter(uint64_t seed) : random_(seed), hosts_(random_.Next()) {
+  for (int i = 0; i < kHosts; ++i) hosts_[absl::StrCat("h", i)] = {};
+}
+
+std::string Datacenter::AnyHost() { return absl::StrCat("h", random_.Below(kHosts)); }
+
+std::string Datacenter::AnyVm() {
+  const uint64_t number = random_.Below(kVmNames);
+  return absl::StrCat(number < 2 ? "risky" : "vm", number);
+}
+
+Wish Datacenter::AnyWish(const std::string& vm) {
+  return {.vcpus = 1U << random_.Below(3),
+          .group = kGroups[random_.Below(kGroups.size())],
+          .gpus = OneIn(6),
+          .priority = static_cast<int32_t>(random_.Below(3)),
+          .wait = OneIn(2),
+          .wait_seconds = OneIn(4) ? 10U : 0U,
+          .preempt = OneIn(2),
+          .preemptible = OneIn(2),
+          .pinned = OneIn(20),
+          .accepts_risk = vm.starts_with("risky")};
+}
+
+std::vector<Call> Datacenter::SetUp() {
+  std::vector<Call> setup = {calls::Configure([](stored::Settings& settings) {
+    settings.set_lease_seconds(4);
+    settings.set_migrations_per_cluster(3);
+    settings.set_migration_timeout_seconds(15);
+    settings.set_recoveries_per_minute(10);
+    settings.set_restart_backoff_seconds(1);
+  })};
+
+  for (const auto& [name, host] : hosts_.all())
+    setup.push_back(calls::AddNode({.name = name, .capacity = Size(6), .devices = {{"T4", 2}}}));
+  setup.push_back(calls::AddGroup("apart", {.kind = GroupRuleKind::kApart}));
+  setup.push_back(calls::AddGroup("together", {.kind = GroupRuleKind::kTogether}));
+  setup.push_back(calls::AddGroup("budgeted", {.kind = GroupRuleKind::kSpread, .required = false}));
+  setup.push_back(calls::SetBudget("budgeted", 1));
+  return setup;
+}
+
+// Many of its steps do not hold, like those of an outdated plan.
+Call Datacenter::AnyPlan(const ClusterState& state) {
+  std::vector<calls::Step> steps;
+  for (uint64_t left = 1 + random_.Below(4); left > 0; --left) {
+    if (const std::optional<KnownVm> vm = state.FindVm({"", AnyVm()})) {
+      steps.push_back({static_cast<uint64_t>(vm->id), vm->node,
+                       state.ledger().fleet().Find(AnyHost()), OneIn(4)});
+    }
+  }
+  return calls::ApplyPlan(steps);
+}
+
+Call Datacenter::Operate(const ClusterState& state) {
+  const std::string vm = AnyVm();
+  const std::string host = AnyHost();
+  if (!FindVmStatus(state, {"", vm})) {
+    const Wish wish = AnyWish(vm);
+    if (OneIn(6) && !wish.accepts_risk) return calls::SubmitGang({vm, AnyVm()}, wish);
+    return OneIn(5) ? calls::Place(vm, wish) : calls::Submit(vm, wish);
+  }
+  const std::set<uint64_t>& active = state.lifecycle().index().active;
+  switch (random_.Below(16)) {
+    case 0:
+      return calls::Stop(vm);
+    case 1:
+      return calls::Start(vm);
+    case 2:
+      return calls::Drain(host);
+    case 3:
+    case 4:
+    case 5:
+      return calls::SetCordoned(host, false);
+    case 6:
+      return calls::Abort(vm);
+    case 7:
+      return calls::Cancel(active.empty() || OneIn(2) ? FindVmStatus(state, {"", vm})->operation
+                                                      : *active.rbegin());
+    case 8:
+      return calls::Reserve(2, {.tenant = OneIn(2) ? "t" : "", .wait_seconds = 10});
+    case 9:
+      return AnyPlan(state);
+    case 10:
+    case 11:
+      return calls::Delete(vm);
+    default:
+      return calls::Migrate(vm, OneIn(3) ? host : "");
+  }
+}
+
+void Datacenter::InjectFault(const ClusterState& state) {
+  const std::string name = AnyHost();
+  Host& host = hosts_[name];
+  switch (random_.Below(40)) {
+    case 0:
+    case 1:
+      host.is_connected = false;
+      return;
+    case 2:
+      host.agent = {};
+      return;
+    case 3:
+      host.fails_transfers = true;
+      return;
+    case 4:
+      host.stalls_transfers = true;
+      return;
+    case 5:
+      host.fails_starts = true;
+      return;
+    case 6:
+      if (!host.running.empty()) host.running.erase(host.running.begin());
+      return;
+    case 7:
+      return host.PowerOff();
+    case 8:
+      host.PowerOff();
+      return Send(Encode(calls::Fence(
+          name, state.lifecycle().node(state.ledger().fleet().Find(name)).incarnation())));
+    default:
+      host.Repair();
+  }
+}
+
+void Datacenter::Send(std::string request) {
+  if (!OneIn(30))
+    in_flight_.emplace(now_ + std::chrono::seconds(OneIn(15) ? random_.Below(10) : 0),
+                       std::move(request));
+}
+
+std::vector<std::string> Datacenter::Step(const PlacementStateMachine& replica,
+                                          LifecycleDriver& driver) {
+  now_ += std::chrono::seconds(1);
+  std::vector<std::string> requests;
+  replica.Read([&](const ClusterState& state, raft::LogIndex) {
+    const LifecycleIndexes& index = state.lifecycle().index();
+    if (index.policies.empty()) {
+      for (const Call& call : SetUp()) requests.push_back(Encode(call));
+    } else if (index.agents + index.fenced.size() == kHosts) {
+      Send(Encode(Operate(state)));
+      InjectFault(state);
+    }
+  });
+  if (!requests.empty()) return requests;
+  for (std::string& request : hosts_.Step(replica, driver, now_)) Send(std::move(request));
+  while (!in_flight_.empty() && in_flight_.begin()->first <= now_)
+    requests.push_back(std::move(in_flight_.extract(in_flight_.begin()).mapped()));
+  if (const std::optional<std::string> body = driver.Poll(now_))
+    requests.push_back(Encode({.body = *body}));
+  if (const auto target = driver.NextToFence(now_)) {
+    hosts_[target->node].PowerOff();
+    Send(Encode(calls::Lifecycle(target->node, [&](calls::Body& body) {
+      body.mutable_fence()->set_incarnation(target->incarnation);
+      body.mutable_fence()->set_automatic(true);
+    })));
+  }
+  return requests;
+}
+
+}  // namespace blixard::scheduler::lifecycle

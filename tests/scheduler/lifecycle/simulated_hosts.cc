@@ -1,0 +1,158 @@
+#include "tests/scheduler/lifecycle/simulated_hosts.h"
+
+#include <algorithm>
+
+#include "glog/logging.h"
+#include "scheduler/replicated/format/entry_codec.h"
+#include "scheduler/replicated/format/records.pb.h"
+
+namespace blixard::scheduler::lifecycle {
+
+void SimulatedHosts::Run(Host& host, uint64_t vm, const std::string& name) {
+  for (const auto& [other_name, other] : hosts_) {
+    CHECK(!other.running.contains(vm) || name.starts_with("risky"))
+        << "VM " << name << " already runs on " << other_name;
+  }
+  host.running[vm] = name;
+}
+
+// The hypervisors finish a transfer without the agents.
+void SimulatedHosts::Transfer(Host& host) {
+  std::erase_if(host.sending, [&](const auto& transfer) {
+    if (host.stalls_transfers || Delays()) return false;
+    Host& target = hosts_.at(transfer.second);
+    if (!target.has_joined || target.fails_transfers || !host.running.contains(transfer.first))
+      return true;
+    Run(target, transfer.first, host.running.extract(transfer.first).mapped());
+    ++transfers_;
+    return true;
+  });
+}
+
+void SimulatedHosts::List(const std::string& name, Host::Agent& agent,
+                          const PlacementStateMachine& replica) {
+  replica.Read([&](const ClusterState& state, raft::LogIndex index) {
+    if (index < agent.listed_at || (index == agent.listed_at && agent.assignments)) return;
+    const NodeId node = state.ledger().fleet().Find(name);
+    if (!CheckIncarnation(state.lifecycle(), node, agent.incarnation).ok()) {
+      agent = {};
+      return;
+    }
+    agent.listed_at = index;
+    agent.assignments = ListAssignments(state, node);
+  });
+}
+
+stored::VmState SimulatedHosts::Execute(Host& host, const Assignment& assignment) {
+  const auto vm = static_cast<uint64_t>(assignment.vm.id);
+  const auto is_first_attempt = [&] {
+    return std::exchange(host.attempted[vm], assignment.generation) != assignment.generation;
+  };
+  if (assignment.action != Action::kSend) host.sending.erase(vm);
+  switch (assignment.action) {
+    case Action::kRun:
+      if (is_first_attempt() && !host.running.contains(vm)) {
+        const std::string name(assignment.vm.name.view());
+        ++starts_[name];
+        if (!host.fails_starts) Run(host, vm, name);
+      }
+      return host.running.contains(vm) ? stored::VM_RUNNING : stored::VM_FAILED;
+    case Action::kSend:
+      if (!host.running.contains(vm)) return stored::VM_STOPPED;
+      if (is_first_attempt()) host.sending[vm] = assignment.peer;
+      return host.sending.contains(vm) ? stored::VM_MIGRATING : stored::VM_FAILED;
+    case Action::kReceive:
+      return stored::VM_MIGRATING;
+    case Action::kStop:
+    case Action::kDelete:
+      host.running.erase(vm);
+      break;
+    case Action::kObserve:
+      break;
+  }
+  return host.running.contains(vm) ? stored::VM_RUNNING : stored::VM_STOPPED;
+}
+
+std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& host) {
+  Host::Agent& agent = host.agent;
+  const bool may_send = --agent.timeout <= 0 && host.is_connected;
+  if (agent.incarnation == 0 && may_send)
+    return calls::Lifecycle(name, [](calls::Body& body) { body.set_join(""); });
+  if (!agent.assignments) return std::nullopt;
+  Host::Agent::Reports states = {{0, {}}};
+  for (const Assignment& each : *agent.assignments)
+    states[static_cast<uint64_t>(each.vm.id)] = {each.generation, Execute(host, each)};
+  std::vector<uint64_t> unknown;
+  for (const auto& [vm, vm_name] : host.running) {
+    if (states.contains(vm)) continue;
+    unknown.push_back(vm);
+    states[0].first = states[0].first * 1'000'003 + vm;
+  }
+  if (!may_send || (agent.request == 0 && std::ranges::includes(agent.acknowledged, states)))
+    return std::nullopt;
+  agent.in_flight = states;
+  return calls::Lifecycle(name, [&](calls::Body& body) {
+    calls::Body::Report& report = *body.mutable_report();
+    report.set_incarnation(agent.incarnation);
+    report.set_sequence(sequence_ + 1);
+    report.set_complete(true);
+    report.mutable_unknown_vms()->Add(unknown.begin(), unknown.end());
+    for (const auto& [vm, state] : states) {
+      if (vm == 0 || (agent.request == 0 && agent.acknowledged[vm] == state)) continue;
+      calls::Body::Report::Guest& guest = *report.add_guests();
+      guest.set_vm(vm);
+      guest.set_generation(state.first);
+      guest.set_state(state.second);
+    }
+  });
+}
+
+std::vector<std::string> SimulatedHosts::Step(const PlacementStateMachine& replica,
+                                              LifecycleDriver& driver, LifecycleDriver::Time now) {
+  constexpr int kTimeoutSeconds = 4;
+  std::vector<std::string> requests;
+  for (auto& [name, host] : hosts_) {
+    if (!host.is_on) continue;
+    Transfer(host);
+    if (host.is_connected && host.agent.incarnation != 0) {
+      driver.Heartbeat(name, host.agent.incarnation, now).IgnoreError();
+      if (!Delays()) List(name, host.agent, replica);
+    }
+    if (const std::optional<Call> call = Delays() ? std::nullopt : Reconcile(name, host)) {
+      host.agent.request = ++sequence_;
+      host.agent.timeout = kTimeoutSeconds;
+      requests.push_back(call->Encode({kClientId, sequence_}));
+    }
+  }
+  return requests;
+}
+
+void SimulatedHosts::OnCommitted(raft::LogIndex index, absl::string_view entry) {
+  if (!HoldsDecisions(entry)) return;
+  EntryReader reader(entry);
+  stored::EntryHeader header;
+  CHECK(reader.Next(header));
+  for (stored::Decision decision; reader.HasNext() && reader.Next(decision);) {
+    if (decision.client_id() != kClientId ||
+        static_cast<OutcomeCode>(decision.code()) != OutcomeCode::kOk)
+      continue;
+    Host& host = hosts_.at(decision.name());
+    Host::Agent& agent = host.agent;
+    if (decision.sequence() != agent.request) continue;
+    if (agent.incarnation == 0) agent = {.incarnation = decision.vm_id(), .listed_at = index};
+    host.has_joined = true;
+    agent.acknowledged = agent.in_flight;
+    agent.request = agent.timeout = 0;
+  }
+}
+
+std::vector<std::string> SimulatedHosts::HostsOf(const std::string& vm) const {
+  std::vector<std::string> names;
+  for (const auto& [name, host] : hosts_) {
+    if (std::ranges::any_of(host.running, [&](const auto& guest) { return guest.second == vm; }))
+      names.push_back(name);
+  }
+  return names;
+}
+
+}  // namespace blixard::scheduler::lifecycle

@@ -1,0 +1,92 @@
+// Hosts whose agents follow the contract of lifecycle::Action. They know where guests really run,
+// and CHECK that none runs twice unless its name starts with "risky".
+#ifndef BLIXARD_TESTS_SCHEDULER_LIFECYCLE_SIMULATED_HOSTS_H_
+#define BLIXARD_TESTS_SCHEDULER_LIFECYCLE_SIMULATED_HOSTS_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "memory_optimization/split_mix.h"
+#include "scheduler/replicated/leader/lifecycle_driver.h"
+#include "scheduler/replicated/lifecycle/views.h"
+#include "tests/scheduler/lifecycle/calls.h"
+
+namespace blixard::scheduler::lifecycle {
+
+struct Host {
+  // What a crash of the agent loses.
+  struct Agent {
+    uint64_t incarnation = 0;
+    raft::LogIndex listed_at{};
+    std::optional<std::vector<Assignment>> assignments{};
+    // The generation and state by VM. The entry for 0 stands for the unknown guests.
+    using Reports = std::map<uint64_t, std::pair<uint64_t, stored::VmState>>;
+    Reports acknowledged{};
+    Reports in_flight{};
+    uint64_t request = 0;  // the sequence number in flight
+    int timeout = 0;
+  };
+
+  bool is_on = true;
+  bool is_connected = true;
+  bool has_joined = false;  // since it was powered on
+  bool fails_starts = false;
+  bool fails_transfers = false;               // incoming ones
+  bool stalls_transfers = false;              // outgoing ones
+  std::map<uint64_t, std::string> running{};  // names by VM ID
+  std::map<uint64_t, std::string> sending{};  // targets by VM ID
+  std::map<uint64_t, uint64_t> attempted{};   // the generation of the last start or transfer
+  Agent agent{};
+
+  void PowerOff() { *this = {.is_on = false}; }
+  void Repair() {
+    is_on = is_connected = true;
+    fails_starts = fails_transfers = stalls_transfers = false;
+  }
+};
+
+class SimulatedHosts {
+ public:
+  static constexpr uint64_t kClientId = 0xa9e47;
+
+  // With a seed, hosts delay their work at random.
+  explicit SimulatedHosts(std::optional<uint64_t> seed = std::nullopt)
+      : is_slow_(seed.has_value()), random_(seed.value_or(0)) {}
+
+  std::map<std::string, Host>& all() { return hosts_; }
+  Host& operator[](const std::string& name) { return hosts_[name]; }
+
+  // Lets each host work for a second, against a replica that may be behind. Returns their requests.
+  std::vector<std::string> Step(const PlacementStateMachine& replica, LifecycleDriver& driver,
+                                LifecycleDriver::Time now);
+  // Delivers the responses in a committed entry.
+  void OnCommitted(raft::LogIndex index, absl::string_view entry);
+
+  std::vector<std::string> HostsOf(const std::string& vm) const;
+  int starts(const std::string& vm) { return starts_[vm]; }
+  uint64_t transfers() const { return transfers_; }
+
+ private:
+  bool Delays() { return is_slow_ && random_.Below(4) == 0; }
+  void Run(Host& host, uint64_t vm, const std::string& name);
+  void Transfer(Host& host);
+  void List(const std::string& name, Host::Agent& agent, const PlacementStateMachine& replica);
+  stored::VmState Execute(Host& host, const Assignment& assignment);
+  std::optional<Call> Reconcile(const std::string& name, Host& host);
+
+  const bool is_slow_;
+  memory::SplitMix random_;
+  std::map<std::string, Host> hosts_;
+  std::map<std::string, int> starts_;
+  uint64_t transfers_ = 0;
+  uint64_t sequence_ = 0;
+};
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_TESTS_SCHEDULER_LIFECYCLE_SIMULATED_HOSTS_H_

@@ -1,0 +1,190 @@
+// Cluster operations in the Raft simulator: replicas suffer partitions, crashes and elections while
+// hosts fail and an operator keeps starting work. Then all faults stop, and one replica continues
+// from the latest state until nothing changes. BLIXARD_SEEDS and BLIXARD_FIRST_SEED select the
+// seeds.
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+#include <iostream>
+#include <map>
+#include <memory>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/string_view.h"
+#include "glog/logging.h"
+#include "gtest/gtest.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
+#include "tests/raft/runtime/memory_stream.h"
+#include "tests/scheduler/lifecycle/datacenter.h"
+#include "tests/scheduler/lifecycle/invariants.h"
+#include "tests/scheduler/lifecycle/test_cluster.h"
+#include "tests/scheduler/simulation/combined_machine.h"
+#include "tests/simulation/world.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+using stored::Operation;
+
+// What the replicas of one run share.
+struct Shared {
+  Datacenter datacenter;
+  raft::LogIndex committed{};
+  std::string latest_state{};
+};
+
+class Replica final : public CombinedMachine, private raft::OutcomeSink {
+ public:
+  explicit Replica(Shared& shared)
+      : CombinedMachine(kSmallMachine, {.clock = [&shared] { return shared.datacenter.now(); }}),
+        shared_(shared) {}
+
+  ~Replica() override {
+    if (placement_.applied_index() != shared_.committed) return;
+    raft::MemorySink sink;
+    CHECK(placement_.Freeze()->WriteTo(sink).ok());
+    shared_.latest_state = sink.bytes();
+  }
+
+ private:
+  memory::Buffer PlanPlacement(raft::LogIndex index) override {
+    constexpr uint64_t kEntriesPerSecond = 3;
+    if (placement_.level() < kLifecycleLevel || index.value % kEntriesPerSecond != 0) return {};
+    const std::vector<std::string> requests = shared_.datacenter.Step(placement_, driver_);
+    if (requests.empty()) return {};
+    memory::Buffer entry = memory::BufferPool::Default().Acquire(size_t{512} << 10).value();
+    placement_planner_.Plan(index, std::vector<absl::string_view>(requests.begin(), requests.end()),
+                            entry);
+    return entry;
+  }
+
+  void ApplyPlacement(raft::EntryId id, absl::string_view entry) override {
+    placement_.Apply(id, entry, *this);
+    if (id.index <= shared_.committed) return;
+    shared_.committed = id.index;
+    shared_.datacenter.hosts().OnCommitted(id.index, entry);
+    placement_.Read([](const ClusterState& state, raft::LogIndex) { CheckInvariants(state); });
+  }
+
+  void Set(size_t /*position*/, absl::string_view outcome) override {
+    CHECK(static_cast<OutcomeCode>(outcome[0]) != OutcomeCode::kConflict);
+  }
+
+  Shared& shared_;
+  LifecycleDriver driver_{placement_planner_};
+};
+
+// Counts the operations by kind and final state.
+using Coverage = std::map<std::pair<Operation::Kind, Operation::State>, uint64_t>;
+
+void ExpectOperationsFinishedOrBlocked(const LifecycleTable& table, Coverage& coverage) {
+  table.records().Scan(RecordKind::kOperation, 0, [&](const stored::Record& record) {
+    const Operation& operation = record.operation();
+    ++coverage[{operation.kind(), operation.state()}];
+    if (IsFinished(operation)) return true;
+    // A pending request may wait behind an identical one, which names the blocker.
+    EXPECT_TRUE(operation.kind() == Operation::PLACE
+                    ? !operation.reason().empty()
+                    : operation.blocked() && !operation.blocked_vm().empty())
+        << Operation::Kind_Name(operation.kind()) << " " << operation.subject() << ": "
+        << operation.blocked_vm() << ": " << operation.reason();
+    return true;
+  });
+  EXPECT_TRUE(table.index().transfers_by_node.empty() &&
+              table.index().victims_by_operation.empty());
+  EXPECT_TRUE(table.index().fenced.empty() && table.index().silent.empty());
+}
+
+void ExpectHostsMatch(const ClusterState& state, SimulatedHosts& hosts) {
+  for (const auto& [name, host] : hosts.all()) {
+    std::map<uint64_t, std::string> expected;
+    int apart = 0;
+    for (const Assignment& each : ListAssignments(state, state.ledger().fleet().Find(name))) {
+      ASSERT_TRUE(each.action == Action::kRun || each.action == Action::kStop)
+          << each.vm.name.view();
+      const VmStatus status = FindVmStatus(state, each.vm.name.view()).value();
+      EXPECT_EQ(status.observed, status.desired) << each.vm.name.view() << ": " << status.message;
+      if (status.desired == stored::VM_RUNNING)
+        expected.emplace(static_cast<uint64_t>(each.vm.id), each.vm.name.view());
+      apart += each.vm.needs.find("apart") != std::string::npos;
+    }
+    EXPECT_EQ(host.running, expected) << name;
+    EXPECT_LE(apart, 1) << name;
+  }
+}
+
+void Heal(Shared& shared, Coverage& coverage) {
+  constexpr int kQuietSeconds = 70;  // longer than any backoff
+  SimulatedHosts& hosts = shared.datacenter.hosts();
+  for (auto& [name, host] : hosts.all()) host.Repair();
+  TestCluster cluster(hosts, shared.latest_state);
+  if (cluster.table().index().policies.empty()) return;  // the faults prevented the setup
+  cluster.Wait(30);
+  StateDigest digest;
+  for (int round = 0; digest != cluster.state().placement_digest(); ++round) {
+    ASSERT_LT(round, 10) << "the cluster never comes to rest";
+    digest = cluster.state().placement_digest();
+    cluster.Wait(kQuietSeconds);
+  }
+  ExpectOperationsFinishedOrBlocked(cluster.table(), coverage);
+  ExpectHostsMatch(cluster.state(), hosts);
+  // A new leader tries everything again, so progress now would reveal a missed wake-up.
+  const auto progress = [&] {
+    return std::tuple(cluster.table().cluster().last_id(), cluster.table().index().history.size(),
+                      cluster.state().vm_count());
+  };
+  const auto before = progress();
+  cluster.Elect();
+  cluster.Wait(1);
+  EXPECT_EQ(progress(), before);
+}
+
+uint64_t FromEnvironment(const char* name, uint64_t value) {
+  const char* text = std::getenv(name);
+  CHECK(text == nullptr || absl::SimpleAtoi(text, &value)) << name << " must be a number";
+  return value;
+}
+
+TEST(OperationsSimulationTest, NoVmRunsTwiceAndEveryOperationEnds) {
+  constexpr uint64_t kDefaultSeeds = 300;
+  FLAGS_minloglevel = google::GLOG_FATAL;  // the replicas log every injected fault
+  const uint64_t first = FromEnvironment("BLIXARD_FIRST_SEED", 1);
+  const uint64_t seeds = FromEnvironment("BLIXARD_SEEDS", kDefaultSeeds);
+  Coverage coverage;
+  uint64_t transfers = 0;
+  for (uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) {
+    std::cerr << "seed " << seed << "\n";  // a failed CHECK ends the process
+    Shared shared = {Datacenter(seed)};
+    const auto make = [&](raft::ReplicaId, uint32_t) { return std::make_unique<Replica>(shared); };
+    const raft::WorldResult result =
+        raft::RunWorld({.seed = seed,
+                        .replicas = 3,
+                        .chaos = 20 * raft::kSecond,
+                        .state = {.make = make,
+                                  .times_larger = 128,
+                                  .old_level = {raft::kNewestRaftLevel, kLifecycleLevel}}});
+    ASSERT_EQ(result.violation, "");
+    Heal(shared, coverage);
+    transfers += shared.datacenter.hosts().transfers();
+  }
+  std::cerr << transfers << " live migrations\n";
+  for (const auto& [key, count] : coverage)
+    std::cerr << Operation::Kind_Name(key.first) << " " << Operation::State_Name(key.second) << ": "
+              << count << "\n";
+  if (seeds < kDefaultSeeds || HasFailure()) return;
+  EXPECT_GT(transfers, seeds);
+  for (int kind = 0; kind <= Operation::Kind_MAX; ++kind) {
+    for (const Operation::State state : {Operation::SUCCEEDED, Operation::CANCELLED}) {
+      EXPECT_TRUE(coverage.contains({static_cast<Operation::Kind>(kind), state}))
+          << kind << " " << state;
+    }
+  }
+}
+
+}  // namespace
+
+}  // namespace blixard::scheduler::lifecycle

@@ -1,0 +1,100 @@
+#include "tests/scheduler/lifecycle/test_cluster.h"
+
+#include "absl/status/status.h"
+#include "glog/logging.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/lifecycle/restore.h"
+#include "scheduler/replicated/machine/state_snapshot.h"
+#include "tests/raft/runtime/memory_stream.h"
+#include "tests/scheduler/lifecycle/invariants.h"
+
+namespace blixard::scheduler::lifecycle {
+
+TestCluster::TestCluster(SimulatedHosts& hosts, const std::string& snapshot) : hosts_(hosts) {
+  machine_.SetLevel({.raft = 1, .state_machine = kLifecycleLevel});
+  Restart(snapshot.empty() ? Snapshot() : snapshot);
+  Try({.op = RequestOp::kDeleteVm, .name = "raises-the-level"});
+}
+
+void TestCluster::Set(size_t /*position*/, absl::string_view outcome) {
+  const Outcome decoded = DecodeOutcome(outcome.substr(0, kOutcomeBytes)).value();
+  CHECK(decoded.code != OutcomeCode::kConflict);
+  reply_ = {.code = decoded.code,
+            .id = static_cast<uint64_t>(decoded.vm_id),
+            .message = std::string(outcome.substr(kOutcomeBytes))};
+}
+
+void TestCluster::Commit(absl::string_view request) {
+  const raft::LogIndex index = machine_.applied_index() + 1;
+  memory::Buffer entry = memory::BufferPool::Default().Acquire(kMaxLifecycleDecisionBytes).value();
+  planner_.Plan(index, {request}, entry);
+  CHECK_LE(entry.size(), kMaxLifecycleDecisionBytes);
+  machine_.Apply({.term = term_, .index = index}, entry.view(), *this);
+  hosts_.OnCommitted(index, entry.view());
+  CheckInvariants(state());
+}
+
+TestCluster::Reply TestCluster::Try(const Call& call) {
+  Commit(call.Encode({.client_id = 1, .sequence = ++sequence_}));
+  return reply_;
+}
+
+uint64_t TestCluster::Do(const Call& call) {
+  const Reply reply = Try(call);
+  CHECK(reply.code == OutcomeCode::kOk)
+      << call.name << ": " << OutcomeCodeName(reply.code) << ": " << reply.message;
+  return reply.id;
+}
+
+Sandbox::Prediction TestCluster::DryRun(const Call& call) const {
+  return Sandbox(planner_).DryRun(DecodeRequest(call.Encode({1, 1})).value(), [] { return false; });
+}
+
+void TestCluster::Wait(int seconds) {
+  constexpr int kPollsPerSecond = 10;
+  for (; seconds > 0; --seconds) {
+    Sleep(1);
+    for (const std::string& request : hosts_.Step(machine_, *driver_, now_)) Commit(request);
+    for (int i = 0; i < kPollsPerSecond; ++i) {
+      const std::optional<std::string> body = driver_->Poll(now_);
+      if (!body) break;
+      Do({.body = *body});
+    }
+  }
+}
+
+std::string TestCluster::Snapshot() const {
+  CHECK(state().digest() == state().ComputeDigestFromScratch());
+  raft::MemorySink sink;
+  CHECK(machine_.CopyState()->WriteTo(sink).ok());
+  return sink.bytes();
+}
+
+void TestCluster::Restart(const std::string& snapshot) {
+  planner_.EndTerm();
+  raft::MemorySource source{snapshot};
+  const absl::Status restored = machine_.Restore(source);
+  CHECK(restored.ok()) << restored;
+  planner_.BeginTerm(++term_);
+  driver_.emplace(planner_);
+}
+
+void TestCluster::RestoreBackup(const std::string& snapshot) {
+  raft::MemorySource source{snapshot};
+  RestoredState backup =
+      ReadState(source, {.limits = kSmallMachine.limits,
+                         .checkpoint_interval = kSmallMachine.checkpoint_interval})
+          .value();
+  const raft::LogIndex first_index = machine_.applied_index() + (uint64_t{1} << 47);
+  backup.cluster->SkipNumbers();
+  PrepareRestoredState(*backup.cluster, first_index);
+  raft::MemorySink sink;
+  CHECK(WriteState({.cluster = backup.cluster->Freeze(),
+                    .checkpoints = backup.checkpoints,
+                    .applied = first_index},
+                   sink)
+            .ok());
+  Restart(sink.bytes());
+}
+
+}  // namespace blixard::scheduler::lifecycle

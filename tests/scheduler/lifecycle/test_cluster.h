@@ -1,0 +1,73 @@
+// One replica on virtual time, with simulated hosts. It checks the invariants after every entry.
+#ifndef BLIXARD_TESTS_SCHEDULER_LIFECYCLE_TEST_CLUSTER_H_
+#define BLIXARD_TESTS_SCHEDULER_LIFECYCLE_TEST_CLUSTER_H_
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "scheduler/replicated/leader/sandbox.h"
+#include "tests/scheduler/lifecycle/simulated_hosts.h"
+
+namespace blixard::scheduler::lifecycle {
+
+inline constexpr PlacementOptions kSmallMachine = {.limits = {.remembered_requests = 16},
+                                                   .checkpoint_interval = 8,
+                                                   .kept_changes = 256,
+                                                   .cache_bytes = 1 << 20};
+
+class TestCluster : private raft::OutcomeSink {
+ public:
+  struct Reply {
+    OutcomeCode code = OutcomeCode::kOk;
+    uint64_t id = 0;
+    std::string message{};
+  };
+
+  // `hosts` must outlive the cluster. Without a snapshot, the cluster starts empty.
+  explicit TestCluster(SimulatedHosts& hosts, const std::string& snapshot = "");
+
+  Reply Try(const Call& call);
+  // CHECKs that the call succeeds, and returns the operation's ID.
+  uint64_t Do(const Call& call);
+  Sandbox::Prediction DryRun(const Call& call) const;
+
+  // Lets the hosts and the controllers work.
+  void Wait(int seconds);
+  void Sleep(int seconds) { now_ += std::chrono::seconds(seconds); }  // nothing runs meanwhile
+
+  // Replaces the leader by one that has only a snapshot of the state.
+  void Elect() { Restart(Snapshot()); }
+  std::string Snapshot() const;
+  void RestoreBackup(const std::string& snapshot);
+
+  // Valid until the next election.
+  const ClusterState& state() const {
+    return *machine_.Read([](const ClusterState& state, auto) { return &state; });
+  }
+  const LifecycleTable& table() const { return state().lifecycle(); }
+  const PlacementStateMachine& machine() const { return machine_; }
+  const PlacementPlanner& planner() const { return planner_; }
+  std::optional<LifecycleDriver::FenceTarget> NextToFence() { return driver_->NextToFence(now_); }
+
+ private:
+  void Set(size_t position, absl::string_view outcome) override;
+  void Restart(const std::string& snapshot);
+  void Commit(absl::string_view request);
+
+  SimulatedHosts& hosts_;
+  LifecycleDriver::Time now_;
+  PlacementStateMachine machine_{kSmallMachine};
+  PlacementPlanner planner_{machine_, {.clock = [this] { return now_; }}};
+  std::optional<LifecycleDriver> driver_;
+  raft::Term term_;
+  uint64_t sequence_ = 0;
+  Reply reply_;
+};
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_TESTS_SCHEDULER_LIFECYCLE_TEST_CLUSTER_H_
