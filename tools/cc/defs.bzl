@@ -1,6 +1,6 @@
 """cc_binary, cc_library and cc_test of this project.
 
-They are Bazel's own. Where .bazelrc asks for it, the system's headers that most files include are
+They are Bazel's own. Where .bazelrc asks for it, the headers that most files include are
 parsed once for all of them, which halves the time that the whole project takes to compile; tests are
 not optimized there, which halves theirs once more, while what they test is, but for command lines.
 Programs that embed the project get the plain rules, unless they ask for it, too.
@@ -22,14 +22,25 @@ _OPTIMIZED_TESTS = (
 # In rpc/, and yet without it: what it is made from, and what uses nothing of it.
 _WITHOUT_GRPC = ["rpc/proto", "rpc/replay/traces"]
 
+# Packages above the project headers that are precompiled for them. Their tests use the same.
+_LAYERS = {
+    "replicated": ["scheduler/replicated/" + name for name in ["legacy", "machine", "commands", "lifecycle", "leader"]] +
+                  ["scheduler/replicated", "scheduler/lifecycle", "scheduler/simulation"],
+    "scheduler": ["scheduler/" + name for name in ["planners", "operations", "core", "replicated/store"]] + ["scheduler"],
+    "service": ["rpc/service", "rpc/operations", "rpc/daemon", "rpc/backup"],
+}
+
 def _headers_of(deps, is_small_work):
     """Which of //tools/cc:BUILD.bazel's precompiled headers serve a target of this package best."""
-    if is_small_work or (type(deps) == "list" and "//third_party/system:cli11" in deps):
-        return "programs"
     package = native.package_name()
     folders = package.split("/")
-    speaks_grpc = ("rpc" in folders or package == "tests/integration") and package not in _WITHOUT_GRPC
+    if (is_small_work and folders[0] == "rpc") or (type(deps) == "list" and "//third_party/system:cli11" in deps):
+        return "programs"
+    speaks_grpc = ("rpc" in folders or "agent" in folders or package == "tests/integration") and package not in _WITHOUT_GRPC
     headers = "grpc" if speaks_grpc else "system"
+    for layer, packages in _LAYERS.items():
+        if "/".join(folders[1:] if folders[0] == "tests" else folders) in packages:
+            headers = layer
     return headers + "_tests" if folders[0] in _TEST_FOLDERS else headers
 
 def _is_optimized(headers):
@@ -51,18 +62,29 @@ def _with_precompiled_headers(arguments):
         home = "@blixard"
         repository = ""
     folder = "$(BINDIR)/%stools/cc" % ("external/%s/" % repository if repository else "")
+
+    # g++ builds the programs. Its precompiled headers are too large to be worth making for tests.
+    gcc_options, gcc_deps = [], []
+    if native.package_name().split("/")[0] not in _TEST_FOLDERS and not is_small_work:
+        gcc_options = ["-include", "%s/%s_gcc.flat.h" % (folder, headers), "-include", "%s/%s_gcc.stamp.h" % (folder, headers)]
+        gcc_options += ["-O1"] if headers == "programs" else []
+        gcc_deps = ["%s//tools/cc:%s_gcc" % (home, headers)]
     options = []
-    if not _is_optimized(headers):
+    if is_small_work or not _is_optimized(headers):
         headers += "_unoptimized"
         options = ["-O0"]
+    if not headers.startswith("system"):
+        options += ["-include", "%s/%s.stamp.h" % (folder, headers)]
     return dict(
         arguments,
         copts = select({
             "//tools/cc:headers_are_precompiled": ["-include-pch", "%s/%s.pch" % (folder, headers)] + options,
+            "//tools/cc:headers_are_precompiled_by_gcc": gcc_options,
             "//conditions:default": [],
         }),
         deps = deps + select({
             "//tools/cc:headers_are_precompiled": [home + "//tools/cc:" + headers],
+            "//tools/cc:headers_are_precompiled_by_gcc": gcc_deps,
             "//conditions:default": [],
         }),
     )

@@ -1,0 +1,2 @@
+// The scheduler headers that every planner includes.
+#include "scheduler/search/engine.h"
