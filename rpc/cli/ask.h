@@ -3,6 +3,7 @@
 #define BLIXARD_RPC_CLI_ASK_H_
 
 #include <CLI/CLI.hpp>
+#include <cstdint>
 #include <iostream>
 #include <memory>
 #include <utility>
@@ -11,29 +12,36 @@
 #include "absl/status/statusor.h"
 #include "rpc/cli/command_context.h"
 #include "rpc/cli/json.h"
+#include "rpc/cli/text_output.h"
 #include "rpc/client/placement_client.h"
 
 namespace blixard::rpc {
 
-// Prints the answer as JSON, or what `say(answer)` makes of it, with its line ends.
-template <class Request, class Say>
-absl::Status AskAndPrint(const CommandContext& context, Request request, const Say& say) {
-  const absl::StatusOr<std::unique_ptr<PlacementClient>> client = context.Connect();
-  if (!client.ok()) return client.status();
-  const auto answer = (*client)->Ask(std::move(request));
-  if (!answer.ok()) return answer.status();
+inline constexpr uint32_t kListPageSize = 5000;
+
+// Prints a successful response as JSON, or calls `print_text(response)`.
+template <class Response, class PrintText>
+absl::Status PrintResponse(const CommandContext& context, const absl::StatusOr<Response>& response,
+                           const PrintText& print_text) {
+  if (!response.ok()) return response.status();
   if (context.json()) {
-    std::cout << ToJson(*answer) << "\n";
+    std::cout << ToJson(*response) << "\n";
   } else {
-    std::cout << say(*answer);
+    print_text(*response);
   }
   return absl::OkStatus();
 }
 
-// All pages in one; `request` asks for the first.
-template <class Request>
-absl::StatusOr<PlacementClient::ResponseTo<Request>> AskForAll(PlacementClient& client,
-                                                               Request request) {
+// Prints the answer as JSON, or what `say(answer)` makes of it, with its line ends.
+template <class Request, class Say>
+absl::Status AskAndPrint(const CommandContext& context, Request request, const Say& say) {
+  return PrintResponse(context, context.Ask(std::move(request)),
+                       [&](const auto& answer) { std::cout << say(Escaped(answer)); });
+}
+
+// All pages in one; `request` asks for the first. `client` may be a CommandContext.
+template <class Client, class Request>
+absl::StatusOr<PlacementClient::ResponseTo<Request>> AskForAll(Client& client, Request request) {
   PlacementClient::ResponseTo<Request> all;
   do {
     const auto page = client.Ask(request);
@@ -42,6 +50,23 @@ absl::StatusOr<PlacementClient::ResponseTo<Request>> AskForAll(PlacementClient& 
     all.set_next_page_token(0);
     request.set_page_token(page->next_page_token());
   } while (request.page_token() != 0);
+  return all;
+}
+
+// As AskForAll, for listings that continue after the key `last_key(page)`.
+template <class Request, class LastKey>
+absl::StatusOr<PlacementClient::ResponseTo<Request>> AskForAllByKey(const CommandContext& context,
+                                                                    Request request,
+                                                                    const LastKey& last_key) {
+  PlacementClient::ResponseTo<Request> all;
+  request.set_page_size(kListPageSize);
+  do {
+    const auto page = context.Ask(request);
+    if (!page.ok()) return page.status();
+    all.MergeFrom(*page);
+    all.set_more(page->more());
+    if (all.more()) request.set_after(last_key(*page));
+  } while (all.more());
   return all;
 }
 

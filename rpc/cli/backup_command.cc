@@ -32,6 +32,7 @@
 #include "rpc/client/backup_client.h"
 #include "rpc/client/member_id.h"
 #include "rpc/proto/output.pb.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {
@@ -61,7 +62,7 @@ absl::Status Print(const BackupSummary& summary, const std::string& file, const 
     report.set_bytes(summary.bytes);
     std::cout << ToJson(report) << "\n";
   } else {
-    std::cout << fmt::format("{}: {} nodes, {} VMs, {} bytes, at log index {}\n", done,
+    std::cout << fmt::format("{}: {} nodes, {} VMs, {} bytes, at log index {}\n", EscapeText(done),
                              summary.nodes, summary.vms, summary.bytes, summary.applied_index);
   }
   return absl::OkStatus();

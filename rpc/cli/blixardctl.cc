@@ -13,6 +13,7 @@
 #include "rpc/cli/group_command.h"
 #include "rpc/cli/node_command.h"
 #include "rpc/cli/replay_command.h"
+#include "rpc/cli/tenant_command.h"
 #include "rpc/cli/vm_command.h"
 #include "rpc/cli/wal_command.h"
 #include "rpc/cli/watch_command.h"

@@ -10,6 +10,7 @@
 #include "rpc/cli/cluster_status.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/members_command.h"
+#include "rpc/cli/text_output.h"
 #include "rpc/client/replica_client.h"
 #include "rpc/net/host_port.h"
 #include "rpc/proto/output.pb.h"
@@ -47,7 +48,7 @@ absl::Status Status(CommandContext& context) {
   const absl::StatusOr<std::vector<ReplicaAnswer>> answers = AskAll(context);
   if (!answers.ok()) return answers.status();
   const v1::ClusterStatus status = Describe(*answers);
-  std::cout << (context.json() ? ToJson(status) + "\n" : Format(status));
+  std::cout << (context.json() ? ToJson(status) + "\n" : Format(Escaped(status)));
   const auto& members = status.members();
   if (std::any_of(members.begin(), members.end(),
                   [](const v1::ClusterMember& member) { return !member.error().empty(); })) {
@@ -65,7 +66,7 @@ absl::Status Health(CommandContext& context) {
     if (answer.status.ok()) replicas.push_back(*answer.status);
   }
   const v1::ClusterHealth health = HealthOf(status, replicas);
-  std::cout << (context.json() ? ToJson(health) + "\n" : Format(health));
+  std::cout << (context.json() ? ToJson(health) + "\n" : Format(Escaped(health)));
   const auto& members = status.members();
   const bool is_silent =
       std::none_of(members.begin(), members.end(),

@@ -2,6 +2,11 @@
 
 #include <iostream>
 
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "rpc/cli/text_output.h"
+#include "rpc/status/valid_text.h"
+
 namespace blixard::rpc {
 
 absl::StatusOr<std::unique_ptr<PlacementClient>> CommandContext::Connect() const {
@@ -9,8 +14,21 @@ absl::StatusOr<std::unique_ptr<PlacementClient>> CommandContext::Connect() const
       {.endpoints = endpoints, .call_timeout = absl::Seconds(timeout_s), .tls = tls});
 }
 
+absl::Status CommandContext::Prepare(google::protobuf::Message& request) const {
+  absl::Status status;
+  VisitStrings(request, [&](const std::string& text) {
+    if (ValidText(text) == text) return;
+    status = absl::InvalidArgumentError(absl::StrCat("\"", text, "\" is not valid UTF-8"));
+  });
+  if (!status.ok() || client_ != nullptr) return status;
+  absl::StatusOr<std::unique_ptr<PlacementClient>> client = Connect();
+  if (!client.ok()) return client.status();
+  client_ = *std::move(client);
+  return absl::OkStatus();
+}
+
 void CommandContext::Fail(const absl::Status& status, const char* advice) {
-  std::cerr << "blixardctl: " << status.message() << "\n";
+  std::cerr << "blixardctl: " << EscapeText(status.message()) << "\n";
   switch (status.code()) {
     case absl::StatusCode::kInvalidArgument:
       exit_code = kExitUsage;
@@ -19,6 +37,10 @@ void CommandContext::Fail(const absl::Status& status, const char* advice) {
     case absl::StatusCode::kDeadlineExceeded:
       std::cerr << advice << "\n";
       exit_code = kExitUnavailable;
+      break;
+    case absl::StatusCode::kUnimplemented:
+      std::cerr << "this command needs a newer blixardd; upgrade all replicas\n";
+      exit_code = kExitRefused;
       break;
     default:
       exit_code = kExitRefused;

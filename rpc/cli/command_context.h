@@ -2,8 +2,11 @@
 #ifndef BLIXARD_RPC_CLI_COMMAND_CONTEXT_H_
 #define BLIXARD_RPC_CLI_COMMAND_CONTEXT_H_
 
+#include <google/protobuf/message.h>
+
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -23,6 +26,7 @@ inline constexpr int kExitUnavailable = 3;  // no answer: outcome unknown, or no
 struct CommandContext {
   std::string name;  // of the cluster, among those of contexts.h; empty: it has none
   std::vector<std::string> endpoints;
+  std::string tenant;           // of the selected context, if any
   std::string output = "text";  // or json
   double timeout_s = 30;
   TlsFiles tls;
@@ -34,11 +38,23 @@ struct CommandContext {
   bool json() const { return output == "json"; }
   absl::StatusOr<std::unique_ptr<PlacementClient>> Connect() const;
 
+  // Makes one call. All calls of a command share a client, which is created on first use.
+  template <class Request>
+  absl::StatusOr<PlacementClient::ResponseTo<Request>> Ask(Request request) const {
+    if (absl::Status ready = Prepare(request); !ready.ok()) return ready;
+    return client_->Ask(std::move(request));
+  }
+
   // Prints an error and sets the exit code that goes with it. If there was no answer, `advice` says
   // what to do about it.
   void Fail(const absl::Status& status, const char* advice = kLookAtTheCluster);
 
  private:
+  // Rejects strings that protobuf cannot send, and creates the client.
+  absl::Status Prepare(google::protobuf::Message& request) const;
+
+  mutable std::shared_ptr<PlacementClient> client_;
+
   static constexpr char kLookAtTheCluster[] =
       "check that the replicas in --endpoints are running: blixardctl cluster status";
 };

@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 
@@ -14,7 +15,7 @@ bool Confirmation::IsWanted() const {
 }
 
 absl::Status Confirmation::Ask(const std::string& what) const {
-  std::cerr << what << "\nType \"yes\" to continue: " << std::flush;
+  std::cerr << EscapeText(what) << "\nType \"yes\" to continue: " << std::flush;
   std::string answer;
   if (!std::getline(std::cin, answer)) std::cerr << "\n";  // Ctrl-D ends no line
   if (absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(answer), "yes")) return absl::OkStatus();

@@ -75,7 +75,9 @@ absl::Status AddContext(CLI::App& app, CommandContext& context) {
   add(kTlsCert, context.tls.certificate, chosen->tls_cert());
   add(kTlsKey, context.tls.key, chosen->tls_key());
   add(kTokenFile, context.tls.token, chosen->token_file());
-  SetTenant(app, chosen->tenant());
+  context.tenant = chosen->tenant();
+  // A group without --tenant is shared, whatever the context.
+  if (!app.got_subcommand("group")) SetTenant(app, context.tenant);
   return absl::OkStatus();
 }
 

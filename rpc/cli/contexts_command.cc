@@ -15,7 +15,9 @@
 #include "rpc/cli/contexts.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/name_flag.h"
+#include "rpc/cli/text_output.h"
 #include "rpc/net/host_port.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {
@@ -34,8 +36,7 @@ std::string Absolute(const std::string& path) {
 absl::Status Keep(const v1::Contexts& contexts, const v1::Context& one, const std::string& said,
                   const CommandContext& context) {
   if (absl::Status kept = WriteContexts(ContextsPath(), contexts); !kept.ok()) return kept;
-  std::cout << (context.json() ? ToJson(one) : fmt::format("context {} {}", one.name(), said))
-            << "\n";
+  PrintLine(context.json() ? ToJson(one) : fmt::format("context {} {}", one.name(), said));
   return absl::OkStatus();
 }
 
@@ -74,9 +75,8 @@ absl::Status List(const ContextFlags&, const CommandContext& context) {
   }
   std::cout << fmt::format("{:<6} {:<24} {:<16} {}\n", "active", "name", "tenant", "endpoints");
   for (const v1::Context& one : contexts->contexts()) {
-    std::cout << fmt::format("{:<6} {:<24} {:<16} {}\n",
-                             one.name() == contexts->in_use() ? "*" : "", one.name(), one.tenant(),
-                             absl::StrJoin(one.endpoints(), ","));
+    PrintLine(fmt::format("{:<6} {:<24} {:<16} {}", one.name() == contexts->in_use() ? "*" : "",
+                          one.name(), one.tenant(), absl::StrJoin(one.endpoints(), ",")));
   }
   return absl::OkStatus();
 }
@@ -111,7 +111,7 @@ absl::Status Show(const ContextFlags& flags, const CommandContext& context) {
                                        {"tls-key", &shown->tls_key()},
                                        {"token-file", &shown->token_file()},
                                        {"tenant", &shown->tenant()}}) {
-    if (!value->empty()) std::cout << fmt::format("{:<10} {}\n", setting, *value);
+    if (!value->empty()) std::cout << fmt::format("{:<10} {}\n", setting, EscapeText(*value));
   }
   return absl::OkStatus();
 }

@@ -2,213 +2,236 @@
 
 #include <fmt/format.h>
 
-#include <cmath>
-#include <iostream>
+#include <cstdint>
 #include <memory>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "rpc/cli/ask.h"
-#include "rpc/cli/json.h"
+#include "rpc/cli/group_rules.h"
 #include "rpc/cli/label_words.h"
+#include "rpc/cli/list_flag.h"
 #include "rpc/cli/name_flag.h"
+#include "rpc/cli/patching.h"
 #include "rpc/cli/read_flags.h"
-#include "rpc/cli/size_flag.h"
-#include "rpc/replay/traces/amount.h"
+#include "rpc/cli/text_output.h"
+#include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
 namespace {
 
-constexpr uint32_t kPageSize = 5000;
-constexpr double kMaxQuotaGib = 1e12;
-constexpr char kNodeKey[] = "node";  // stands for the nodes themselves
-
-struct GroupFlags {
-  std::string name;
+struct RuleFlags {
   std::vector<std::string> together;
   std::vector<std::string> apart;
   std::vector<std::string> spread;
   bool preferred = false;
+};
+
+struct GroupFlags {
+  std::string name;
+  std::string tenant;  // empty: shared
+  RuleFlags rules;
+  RuleFlags removed;
+  uint64_t if_version = 0;
   ReadFlags reads;
 };
 
-absl::Status AddRules(const GroupFlags& flags, const std::vector<std::string>& words,
-                      v1::GroupRule::Kind kind, v1::SetGroupRequest& request) {
-  for (const std::string& word : words) {
-    const std::pair<std::string, std::string> parts = absl::StrSplit(word, absl::MaxSplits(':', 1));
-    v1::GroupRule& rule = *request.add_rules();
-    rule.set_kind(kind);
-    if (parts.first != kNodeKey) rule.set_key(parts.first);
-    rule.set_preferred(flags.preferred);
-    if (parts.second.empty()) continue;
-    uint32_t skew = 0;
-    if (kind != v1::GroupRule::SPREAD || !absl::SimpleAtoi(parts.second, &skew) || skew == 0) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("invalid group rule \"", word,
-                       "\": use LABEL, or LABEL:MAX_SKEW with --spread and a skew of at least 1"));
+absl::StatusOr<v1::GroupRule> ParseRule(v1::GroupRule::Kind kind, const std::string& word) {
+  const std::pair<std::string, std::string> parts = absl::StrSplit(word, absl::MaxSplits(':', 1));
+  v1::GroupRule rule;
+  rule.set_kind(kind);
+  if (parts.first != kNodeKey) rule.set_key(parts.first);
+  if (parts.second.empty()) return rule;
+  uint32_t skew = 0;
+  if (kind != v1::GroupRule::SPREAD || !absl::SimpleAtoi(parts.second, &skew) || skew == 0) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("invalid group rule \"", word,
+                     "\": use LABEL, or LABEL:MAX_SKEW with --spread and a skew of at least 1"));
+  }
+  rule.set_max_skew(skew);
+  return rule;
+}
+
+absl::Status AddRules(const RuleFlags& flags, Repeated<v1::GroupRule>* rules) {
+  for (const auto& [kind, words] : {std::pair(v1::GroupRule::TOGETHER, &flags.together),
+                                    std::pair(v1::GroupRule::APART, &flags.apart),
+                                    std::pair(v1::GroupRule::SPREAD, &flags.spread)}) {
+    for (const std::string& word : *words) {
+      absl::StatusOr<v1::GroupRule> rule = ParseRule(kind, word);
+      if (!rule.ok()) return rule.status();
+      rule->set_preferred(flags.preferred);
+      *rules->Add() = *rule;
     }
-    rule.set_max_skew(skew);
   }
   return absl::OkStatus();
 }
 
-absl::Status SetGroup(const GroupFlags& flags, const CommandContext& context) {
-  v1::SetGroupRequest request;
-  request.set_name(flags.name);
-  absl::Status valid = AddRules(flags, flags.together, v1::GroupRule::TOGETHER, request);
-  valid.Update(AddRules(flags, flags.apart, v1::GroupRule::APART, request));
-  valid.Update(AddRules(flags, flags.spread, v1::GroupRule::SPREAD, request));
-  if (request.rules().empty()) {
-    valid.Update(absl::InvalidArgumentError(
-        "a group needs at least one rule: set --together, --apart or --spread"));
-  }
-  if (!valid.ok()) return valid;
-  return AskAndPrint(context, request, [&](const v1::SetGroupResponse&) {
-    return fmt::format("group {} added\n", flags.name);
-  });
+absl::Status WithTenantHint(const GroupFlags& flags, const absl::Status& status) {
+  if (!absl::IsPermissionDenied(status) || !flags.tenant.empty()) return status;
+  return absl::PermissionDeniedError(
+      absl::StrCat(status.message(), "; for a tenant's own groups, set --tenant"));
 }
 
-absl::Status RemoveGroup(const GroupFlags& flags, const CommandContext& context) {
-  v1::SetGroupRequest request;
-  request.set_name(flags.name);
-  return AskAndPrint(context, request, [&](const v1::SetGroupResponse&) {
-    return fmt::format("group {} removed\n", flags.name);
-  });
-}
-
-std::string DescribeRule(const v1::GroupRule& rule) {
-  const char* const kind = rule.kind() == v1::GroupRule::TOGETHER ? "affinity"
-                           : rule.kind() == v1::GroupRule::APART  ? "anti-affinity"
-                                                                  : "spread";
-  std::string text = absl::StrCat(kind, " by ", rule.key().empty() ? kNodeKey : rule.key());
-  if (rule.max_skew() > 1) absl::StrAppend(&text, ":", rule.max_skew());
-  if (rule.preferred()) absl::StrAppend(&text, " (preferred)");
-  return text;
-}
-
-// All pages in one, of what is listed by name.
 template <class Request>
-auto AskForAllByName(PlacementClient& client, Request request, const auto& last_name)
-    -> absl::StatusOr<PlacementClient::ResponseTo<Request>> {
-  PlacementClient::ResponseTo<Request> all;
-  request.set_page_size(kPageSize);
-  do {
-    const auto page = client.Ask(request);
-    if (!page.ok()) return page.status();
-    all.MergeFrom(*page);
-    all.set_more(page->more());
-    if (all.more()) request.set_after(last_name(*page));
-  } while (all.more());
-  return all;
+absl::Status Send(Request request, const char* result, const GroupFlags& flags,
+                  const CommandContext& context) {
+  request.set_name(flags.name);
+  if constexpr (!std::is_same_v<Request, v1::SetGroupRequest>) request.set_tenant(flags.tenant);
+  return WithTenantHint(
+      flags, PrintResponse(context, context.Ask(request), [&](const auto&) {
+        PrintLine(fmt::format("group {} {}", GroupName(flags.tenant, flags.name), result));
+      }));
 }
 
-absl::Status ListGroups(const GroupFlags& flags, const CommandContext& context) {
-  const absl::StatusOr<std::unique_ptr<PlacementClient>> client = context.Connect();
-  if (!client.ok()) return client.status();
+// Shared groups are added and removed with SetGroup, which also works below feature level 3.
+absl::Status Add(const GroupFlags& flags, const CommandContext& context) {
+  v1::SetGroupRequest shared;
+  if (absl::Status valid = AddRules(flags.rules, shared.mutable_rules()); !valid.ok()) return valid;
+  if (shared.rules().empty()) {
+    return absl::InvalidArgumentError(
+        "a group needs at least one rule: set --together, --apart or --spread");
+  }
+  if (flags.tenant.empty()) return Send(shared, "added", flags, context);
+  v1::CreateGroupRequest owned;
+  *owned.mutable_rules() = shared.rules();
+  return Send(owned, "added", flags, context);
+}
+
+absl::Status Remove(const GroupFlags& flags, const CommandContext& context) {
+  if (flags.tenant.empty()) return Send(v1::SetGroupRequest(), "removed", flags, context);
+  return Send(v1::DeleteGroupRequest(), "removed", flags, context);
+}
+
+absl::Status Set(const GroupFlags& flags, const CommandContext& context) {
+  v1::PatchGroupRequest patch;
+  absl::Status valid = AddRules(flags.rules, patch.mutable_rules());
+  valid.Update(AddRules(flags.removed, patch.mutable_remove_rules()));
+  if (!valid.ok()) return valid;
+  if (flags.rules.preferred && patch.rules().empty()) {
+    return absl::InvalidArgumentError(
+        "--preferred applies to the rules named by --together, --apart or --spread");
+  }
+  if (patch.ByteSizeLong() == 0) return NothingToChangeError();
+  patch.set_if_version(flags.if_version);
+  return WarnOfViolations(context, flags.tenant,
+                          [&] { return Send(patch, "updated", flags, context); });
+}
+
+void PrintTable(const v1::ListGroupsResponse& all) {
+  PrintLine(fmt::format("{:<24} {:>8}  {}", "name", "members", "rules"));
+  for (const v1::Group& group : all.groups()) {
+    std::string rules = absl::StrJoin(
+        group.rules(), ", ",
+        [](std::string* text, const v1::GroupRule& rule) { *text += DescribeRule(rule); });
+    if (group.violated_rules() > 0) {
+      rules +=
+          fmt::format("; {} violated, see blixardctl group violations", group.violated_rules());
+    }
+    PrintLine(fmt::format("{:<24} {:>8}  {}", GroupName(group.tenant(), group.name()),
+                          group.members(), rules));
+  }
+}
+
+absl::Status List(const GroupFlags& flags, const CommandContext& context) {
   v1::ListGroupsRequest request;
   request.set_consistency(flags.reads.consistency());
-  const absl::StatusOr<v1::ListGroupsResponse> all =
-      AskForAllByName(**client, request, [](const v1::ListGroupsResponse& page) {
-        return page.groups(page.groups().size() - 1).name();
-      });
-  if (!all.ok()) return all.status();
-  if (context.json()) {
-    std::cout << ToJson(*all) << "\n";
-    return absl::OkStatus();
-  }
-  std::cout << fmt::format("{:<24} {:>8}  {}\n", "name", "members", "rules");
-  for (const v1::Group& group : all->groups()) {
-    std::vector<std::string> rules;
-    for (const v1::GroupRule& rule : group.rules()) rules.push_back(DescribeRule(rule));
-    std::cout << fmt::format("{:<24} {:>8}  {}\n", group.name(), group.members(),
-                             absl::StrJoin(rules, ", "));
-  }
-  return absl::OkStatus();
-}
-
-struct TenantFlags {
-  std::string name;
-  uint64_t vms = 0;
-  double vcpu = 0;
-  double memory_gib = 0;
-  uint64_t disk_gib = 0;
-  double gpus = 0;
-  std::vector<std::string> resources;
-  CLI::App* quota = nullptr;  // knows which flags were given
-  ReadFlags reads;
-};
-
-absl::Status SetQuota(const TenantFlags& flags, const CommandContext& context) {
-  v1::SetQuotaRequest request;
-  request.set_tenant(flags.name);
-  v1::TenantAmounts& quota = *request.mutable_quota();
-  const auto units = [](double amount, double each) {
-    return static_cast<uint64_t>(std::llround(amount * each));
-  };
-  const auto is_given = [&](const char* flag) { return flags.quota->count(flag) > 0; };
-  if (is_given("--vms")) quota.set_vms(flags.vms);
-  if (is_given("--vcpu")) quota.set_vcpu_milli(units(flags.vcpu, 1000));
-  if (is_given("--memory-gib")) quota.set_memory_mib(units(flags.memory_gib, 1024));
-  if (is_given("--disk-gib")) quota.set_disk_gib(flags.disk_gib);
-  if (is_given("--gpus")) quota.set_gpu_milli(units(flags.gpus, 1000));
-  for (const std::string& word : flags.resources) {
-    const absl::StatusOr<v1::NamedAmount> amount = ParseAmount(word);
-    if (!amount.ok()) return amount.status();
-    (*quota.mutable_others())[amount->name()] = amount->amount();
-  }
-  return AskAndPrint(context, request, [&](const v1::SetQuotaResponse&) {
-    return fmt::format("quota of tenant {} {}\n", flags.name,
-                       quota.ByteSizeLong() == 0 ? "removed" : "set");
+  if (!flags.tenant.empty()) request.set_tenant(flags.tenant);
+  const auto all = AskForAllByKey(context, request, [](const v1::ListGroupsResponse& page) {
+    const v1::Group& last = *page.groups().rbegin();
+    return absl::StrCat(last.tenant(), last.tenant().empty() ? "" : ":", last.name());
   });
+  return WithTenantHint(flags, PrintResponse(context, all, PrintTable));
 }
 
-// "12/100", or "12" without a bound.
-std::string UsedOf(double used, double quota, bool is_bounded) {
-  return is_bounded ? fmt::format("{:g}/{:g}", used, quota) : fmt::format("{:g}", used);
+void PrintViolations(const v1::ListViolationsResponse& all) {
+  if (all.violations().empty()) PrintLine("no rules are violated");
+  for (const v1::Violation& violation : all.violations()) PrintLine(DescribeViolation(violation));
 }
 
-absl::Status ListTenants(const TenantFlags& flags, const CommandContext& context) {
-  const absl::StatusOr<std::unique_ptr<PlacementClient>> client = context.Connect();
-  if (!client.ok()) return client.status();
-  v1::ListTenantsRequest request;
+absl::Status ListViolations(const GroupFlags& flags, const CommandContext& context) {
+  v1::ListViolationsRequest request;
   request.set_consistency(flags.reads.consistency());
-  const absl::StatusOr<v1::ListTenantsResponse> all =
-      AskForAllByName(**client, request, [](const v1::ListTenantsResponse& page) {
-        return page.tenants(page.tenants().size() - 1).name();
-      });
-  if (!all.ok()) return all.status();
-  if (context.json()) {
-    std::cout << ToJson(*all) << "\n";
-    return absl::OkStatus();
-  }
-  std::cout << fmt::format("{:<24} {:>14} {:>16} {:>18} {:>16} {:>12}\n", "name", "VMs", "vCPU",
-                           "memory GiB", "disk GiB", "GPUs");
-  for (const v1::Tenant& tenant : all->tenants()) {
-    const v1::TenantAmounts& used = tenant.used();
-    const v1::TenantAmounts& quota = tenant.quota();
-    const auto gib = [](uint64_t mib) { return static_cast<double>(mib) / 1024; };
-    const auto whole = [](uint64_t milli) { return static_cast<double>(milli) / 1000; };
-    const auto same = [](uint64_t amount) { return static_cast<double>(amount); };
-    std::cout << fmt::format(
-        "{:<24} {:>14} {:>16} {:>18} {:>16} {:>12}\n", tenant.name(),
-        UsedOf(same(used.vms()), same(quota.vms()), quota.has_vms()),
-        UsedOf(whole(used.vcpu_milli()), whole(quota.vcpu_milli()), quota.has_vcpu_milli()),
-        UsedOf(gib(used.memory_mib()), gib(quota.memory_mib()), quota.has_memory_mib()),
-        UsedOf(same(used.disk_gib()), same(quota.disk_gib()), quota.has_disk_gib()),
-        UsedOf(whole(used.gpu_milli()), whole(quota.gpu_milli()), quota.has_gpu_milli()));
-  }
-  return absl::OkStatus();
+  request.set_group(flags.name);
+  if (!flags.tenant.empty()) request.set_tenant(flags.tenant);
+  return WithTenantHint(flags,
+                        PrintResponse(context, FindViolations(context, request), PrintViolations));
+}
+
+void AddRuleFlags(CLI::App& command, RuleFlags& rules) {
+  AddList(command, "--together", rules.together,
+          "Affinity: all members share one value of this node label (e.g. zone), or one \"node\". "
+          "Repeatable");
+  AddList(command, "--apart", rules.apart,
+          "Anti-affinity: at most one member per value of this node label (e.g. rack), or per "
+          "\"node\". Repeatable");
+  AddList(command, "--spread", rules.spread,
+          "Topology spread, LABEL[:MAX_SKEW], e.g. zone:2. Default skew: 1. Repeatable");
+  command.add_flag("--preferred", rules.preferred,
+                   "Make these rules soft: violate them if no other node fits");
+}
+
+void AddWrites(CLI::App& group, CommandContext& context) {
+  auto flags = std::make_shared<GroupFlags>();
+  const auto named = [&](const char* verb, const char* what, auto step) {
+    CLI::App* const command = group.add_subcommand(verb, what);
+    AddName(*command, flags->name);
+    command->add_option("--tenant", flags->tenant,
+                        "Tenant that owns the group. Default: none, even in a context with a "
+                        "tenant; the group is shared by all");
+    RunStep(*command, flags, context, step);
+    return command;
+  };
+  CLI::App& add = *named("add", "Create a placement group; VMs join it with --group", Add);
+  AddRuleFlags(add, flags->rules);
+  add.footer(
+      "Examples:\n"
+      "  blixardctl group add db --apart zone\n"
+      "  blixardctl group add web --tenant blue --spread zone --spread node:2");
+  CLI::App& set = *named("set", "Add, change or remove rules of a group and keep the rest", Set);
+  AddRuleFlags(set, flags->rules);
+  AddKeyList(set, "--remove-together", flags->removed.together,
+             "Remove the affinity rule for this label");
+  AddKeyList(set, "--remove-apart", flags->removed.apart,
+             "Remove the anti-affinity rule for this label");
+  AddKeyList(set, "--remove-spread", flags->removed.spread,
+             "Remove the spread rule for this label");
+  AddVersionFlag(set, flags->if_version);
+  set.footer(
+      "A rule replaces the one of the same kind and label. Members stay where they are, with a "
+      "warning if they violate a rule. Versions are shown by group list --output json.\n\n"
+      "Example:\n  blixardctl group set db --apart rack --remove-apart zone");
+  named("remove", "Remove an empty placement group", Remove)
+      ->footer("Example:\n  blixardctl group remove db");
+}
+
+void AddReads(CLI::App& group, CommandContext& context) {
+  auto flags = std::make_shared<GroupFlags>();
+  CLI::App& list = *group.add_subcommand("list", "List placement groups and their rules");
+  list.add_option("--tenant", flags->tenant, "List only the groups that this tenant can join");
+  flags->reads.AddTo(list);
+  list.footer("Example:\n  blixardctl group list");
+  RunStep(list, flags, context, List);
+  CLI::App& violations =
+      *group.add_subcommand("violations", "List the rules that the current placement violates");
+  violations.add_option("name", flags->name, "Check only the groups with this name");
+  violations.add_option("--tenant", flags->tenant, "Check only the groups that this tenant owns");
+  flags->reads.AddTo(violations);
+  violations.footer(
+      "Exits with code 0 even if rules are violated.\n\nExample:\n  blixardctl group violations");
+  RunStep(violations, flags, context, ListViolations);
 }
 
 }  // namespace
 
 void AddGroupCommand(CLI::App& app, CommandContext& context) {
-  auto flags = std::make_shared<GroupFlags>();
   CLI::App* const group = app.add_subcommand(
       "group", "Manage placement groups: affinity, anti-affinity and topology spread");
   group->require_subcommand(1);
@@ -217,75 +240,8 @@ void AddGroupCommand(CLI::App& app, CommandContext& context) {
       "  blixardctl group add db --apart zone\n"
       "  blixardctl vm create db-1 --vcpu 2 --memory-gib 8 --group db\n\n"
       "Exit codes: 0 success; 1 rejected; 2 usage error; 3 cluster unavailable.");
-  CLI::App* const add =
-      group->add_subcommand("add", "Create a placement group; VMs join it with --group");
-  AddName(*add, flags->name);
-  const auto rules = [&](const char* flag, std::vector<std::string>& words, const char* help) {
-    add->add_option(flag, words, help)->allow_extra_args(false);
-  };
-  rules("--together", flags->together,
-        "Affinity: all members share one value of this node label (e.g. zone), or one \"node\". "
-        "Repeatable");
-  rules("--apart", flags->apart,
-        "Anti-affinity: at most one member per value of this node label (e.g. rack), or per "
-        "\"node\". Repeatable");
-  rules("--spread", flags->spread,
-        "Topology spread, LABEL[:MAX_SKEW], e.g. zone:2. Default skew: 1. Repeatable");
-  add->add_flag("--preferred", flags->preferred,
-                "Make the rules soft: violate them if no other node fits");
-  add->footer(
-      "Examples:\n"
-      "  blixardctl group add db --apart zone\n"
-      "  blixardctl group add web --spread zone --spread node:2");
-  RunStep(*add, flags, context, SetGroup);
-  CLI::App* const remove = group->add_subcommand("remove", "Remove an empty placement group");
-  remove->footer("Example:\n  blixardctl group remove db");
-  AddName(*remove, flags->name);
-  RunStep(*remove, flags, context, RemoveGroup);
-  CLI::App* const list = group->add_subcommand("list", "List placement groups and their rules");
-  list->footer("Example:\n  blixardctl group list");
-  flags->reads.AddTo(*list);
-  RunStep(*list, flags, context, ListGroups);
-}
-
-void AddTenantCommand(CLI::App& app, CommandContext& context) {
-  auto flags = std::make_shared<TenantFlags>();
-  CLI::App* const tenant = app.add_subcommand("tenant", "Manage tenant quotas and show usage");
-  tenant->require_subcommand(1);
-  tenant->footer(
-      "Examples:\n"
-      "  blixardctl tenant quota blue --vms 100 --vcpu 400\n"
-      "  blixardctl tenant list\n\n"
-      "Exit codes: 0 success; 1 rejected; 2 usage error; 3 cluster unavailable.");
-  CLI::App* const quota =
-      tenant->add_subcommand("quota", "Set the quota of a tenant; existing VMs are not affected");
-  flags->quota = quota;
-  AddName(*quota, flags->name);
-  quota->add_option("--vms", flags->vms, "Limit on the number of VMs");
-  quota->add_option("--vcpu", flags->vcpu, "Limit on total vCPUs")->check(CLI::Range(0.0, 1e12));
-  TakeSizes(quota->add_option("--memory-gib", flags->memory_gib,
-                              "Limit on total memory, in GiB or with a unit, e.g. 512G or 2T"),
-            {.unit_bytes = traces::kMib, .most_bytes = kMaxQuotaGib * traces::kGib})
-      ->check(CLI::Range(0.0, kMaxQuotaGib));
-  TakeSizes(quota->add_option("--disk-gib", flags->disk_gib,
-                              "Limit on total disk, in GiB or with a unit, e.g. 10T"),
-            {.unit_bytes = traces::kGib, .most_bytes = kMaxQuotaGib * traces::kGib});
-  quota->add_option("--gpus", flags->gpus, "Limit on total GPUs")->check(CLI::Range(0.0, 1e12));
-  quota
-      ->add_option("--resource", flags->resources,
-                   "Limit on an extended resource, NAME=AMOUNT, e.g. ports=100. Repeatable")
-      ->allow_extra_args(false);
-  quota->footer(
-      "Replaces the whole quota: an omitted resource is unlimited, and omitting all of them "
-      "removes the quota. VMs created without a tenant belong to the tenant \"default\".\n\n"
-      "Example:\n"
-      "  blixardctl tenant quota blue --vms 100 --vcpu 400 --memory-gib 1.5T");
-  RunStep(*quota, flags, context, SetQuota);
-  CLI::App* const list =
-      tenant->add_subcommand("list", "List tenants with their usage and quota (used/limit)");
-  list->footer("Example:\n  blixardctl tenant list");
-  flags->reads.AddTo(*list);
-  RunStep(*list, flags, context, ListTenants);
+  AddWrites(*group, context);
+  AddReads(*group, context);
 }
 
 }  // namespace blixard::rpc

@@ -1,4 +1,4 @@
-// blixardctl group and tenant: what VMs have in common.
+// blixardctl group: placement groups and their rules.
 #ifndef BLIXARD_RPC_CLI_GROUP_COMMAND_H_
 #define BLIXARD_RPC_CLI_GROUP_COMMAND_H_
 
@@ -9,7 +9,6 @@
 namespace blixard::rpc {
 
 void AddGroupCommand(CLI::App& app, CommandContext& context);
-void AddTenantCommand(CLI::App& app, CommandContext& context);
 
 }  // namespace blixard::rpc
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {
@@ -19,7 +20,7 @@ using google::protobuf::Reflection;
 // Also safe where a page shows it.
 void AppendText(absl::string_view text, std::string& json) {
   json += '"';
-  for (const char c : text) {
+  for (const char c : ValidText(text)) {
     const bool is_plain = static_cast<unsigned char>(c) >= 0x20 && c != '"' && c != '\\' &&
                           c != '<' && c != '>' && c != 0x7f;
     if (is_plain) {
@@ -142,7 +143,8 @@ void AppendMessage(const Message& message, std::string& json) {
 std::string ToJson(const Message& message) {
   std::string json;
   AppendMessage(message, json);
-  return json;
+  // Only non-ASCII controls are left, and their \uNNNN escapes are valid JSON.
+  return EscapeText(json);
 }
 
 }  // namespace blixard::rpc

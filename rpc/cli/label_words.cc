@@ -1,101 +1,62 @@
 #include "rpc/cli/label_words.h"
 
 #include <cstdint>
+#include <map>
 #include <utility>
 
-#include "absl/strings/ascii.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
+#include "scheduler/core/labels.h"
 
 namespace blixard::rpc {
 namespace {
+
+using scheduler::LabelOperator;
+using scheduler::TaintEffect;
+
+// The API numbers the same operators from 0.
+constexpr int kFirstOperator = static_cast<int>(LabelOperator::kIn);
+static_assert(static_cast<int>(LabelOperator::kLess) - kFirstOperator == v1::LabelExpression::LESS);
+static_assert(static_cast<int>(TaintEffect::kNoSchedule) == v1::Toleration::NO_SCHEDULE);
+static_assert(static_cast<int>(TaintEffect::kPreferNoSchedule) ==
+              v1::Toleration::PREFER_NO_SCHEDULE);
 
 absl::Status Want(absl::string_view what, absl::string_view got) {
   return absl::InvalidArgumentError(absl::StrCat("want ", what, ", got \"", got, "\""));
 }
 
-v1::LabelExpression Make(absl::string_view key, v1::LabelExpression::Operator op) {
-  v1::LabelExpression expression;
-  expression.set_key(std::string(absl::StripAsciiWhitespace(key)));
-  expression.set_op(op);
-  return expression;
+void AppendTerm(const SelectorTerm& term, Repeated<v1::LabelExpression>* expressions) {
+  for (const scheduler::LabelExpression& expression : term) {
+    v1::LabelExpression& added = *expressions->Add();
+    added.set_key(expression.key);
+    added.set_op(static_cast<v1::LabelExpression::Operator>(static_cast<int>(expression.op) -
+                                                            kFirstOperator));
+    added.mutable_values()->Add(expression.values.begin(), expression.values.end());
+  }
 }
 
-// "in (A,B)" or "notin (A,B)" behind the key.
-absl::StatusOr<v1::LabelExpression> ParseSet(absl::string_view key, absl::string_view rest,
-                                             absl::string_view text) {
-  const bool is_in = absl::ConsumePrefix(&rest, "in ") || absl::ConsumePrefix(&rest, "in(");
-  if (!is_in && !absl::ConsumePrefix(&rest, "notin ") && !absl::ConsumePrefix(&rest, "notin(")) {
-    return Want(kExpressionHelp, text);
-  }
-  rest = absl::StripAsciiWhitespace(rest);
-  absl::ConsumePrefix(&rest, "(");
-  if (!absl::ConsumeSuffix(&rest, ")")) return Want(kExpressionHelp, text);
-  v1::LabelExpression expression =
-      Make(key, is_in ? v1::LabelExpression::IN : v1::LabelExpression::NOT_IN);
-  for (const absl::string_view value : absl::StrSplit(rest, ',')) {
-    expression.add_values(std::string(absl::StripAsciiWhitespace(value)));
-  }
-  return expression;
+scheduler::LabelExpression FromMessage(const v1::LabelExpression& expression) {
+  return {.key = expression.key(),
+          .op = static_cast<LabelOperator>(expression.op() + kFirstOperator),
+          .values = {expression.values().begin(), expression.values().end()}};
 }
 
-}  // namespace
+TaintEffect EffectOf(const v1::Taint& taint) {
+  return taint.only_if_need_be() ? TaintEffect::kPreferNoSchedule : TaintEffect::kNoSchedule;
+}
 
-absl::StatusOr<v1::LabelExpression> ParseExpression(absl::string_view given) {
-  const absl::string_view text = absl::StripAsciiWhitespace(given);
-  const size_t end = text.find_first_of("=!<> ");
-  if (text.empty()) return Want(kExpressionHelp, given);
-  if (end == absl::string_view::npos) return Make(text, v1::LabelExpression::EXISTS);
-  const absl::string_view key = text.substr(0, end);
-  absl::string_view rest = text.substr(end);
-  if (end == 0) {
-    if (!absl::ConsumePrefix(&rest, "!") ||
-        rest.find_first_of("=!<> ") != absl::string_view::npos || rest.empty()) {
-      return Want(kExpressionHelp, given);
+// Distributes "and" over "or": (a || b) and (c || d) is a,c || a,d || b,c || b,d.
+Selector Intersect(const Selector& left, const Selector& right) {
+  Selector product;
+  for (const SelectorTerm& first : left) {
+    for (const SelectorTerm& second : right) {
+      SelectorTerm& both = product.emplace_back(first);
+      both.insert(both.end(), second.begin(), second.end());
     }
-    return Make(rest, v1::LabelExpression::DOES_NOT_EXIST);
   }
-  struct Sign {
-    absl::string_view text;
-    v1::LabelExpression::Operator op;
-  };
-  for (const Sign& sign : {Sign{.text = "!=", .op = v1::LabelExpression::NOT_IN},
-                           Sign{.text = "==", .op = v1::LabelExpression::IN},
-                           Sign{.text = "=", .op = v1::LabelExpression::IN},
-                           Sign{.text = ">", .op = v1::LabelExpression::GREATER},
-                           Sign{.text = "<", .op = v1::LabelExpression::LESS}}) {
-    if (!absl::ConsumePrefix(&rest, sign.text)) continue;
-    v1::LabelExpression expression = Make(key, sign.op);
-    expression.add_values(std::string(rest));
-    return expression;
-  }
-  return ParseSet(key, absl::StripLeadingAsciiWhitespace(rest), given);
-}
-
-absl::StatusOr<v1::Taint> ParseTaint(absl::string_view text) {
-  v1::Taint taint;
-  absl::string_view rest = text;
-  taint.set_only_if_need_be(absl::ConsumeSuffix(&rest, ":PreferNoSchedule"));
-  if (!taint.only_if_need_be()) absl::ConsumeSuffix(&rest, ":NoSchedule");
-  const std::pair<std::string, std::string> parts = absl::StrSplit(rest, absl::MaxSplits('=', 1));
-  if (parts.first.empty()) {
-    return Want("KEY[=VALUE][:NoSchedule or :PreferNoSchedule]", text);
-  }
-  taint.set_key(parts.first);
-  taint.set_value(parts.second);
-  return taint;
-}
-
-absl::StatusOr<v1::Toleration> ParseToleration(absl::string_view text) {
-  v1::Toleration toleration;
-  if (text.empty()) return Want("KEY, KEY=VALUE or *", text);
-  const std::pair<std::string, std::string> parts = absl::StrSplit(text, absl::MaxSplits('=', 1));
-  if (text != "*") toleration.set_key(parts.first);
-  toleration.set_any_value(text.find('=') == absl::string_view::npos);
-  toleration.set_value(parts.second);
-  return toleration;
+  return product;
 }
 
 absl::StatusOr<v1::Gpus> ParseGpus(absl::string_view text) {
@@ -122,8 +83,26 @@ absl::StatusOr<v1::NamedAmount> ParseAmount(absl::string_view text) {
   return amount;
 }
 
-absl::Status AddLabels(const std::vector<std::string>& words,
-                       google::protobuf::Map<std::string, std::string>* labels) {
+template <class Parse, class Add>
+absl::Status ParseEach(const std::vector<std::string>& words, const Parse& parse, const Add& add) {
+  for (const std::string& word : words) {
+    const auto parsed = parse(word);
+    if (!parsed.ok()) return parsed.status();
+    add(*parsed);
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Selector> ParseWithHint(absl::string_view text) {
+  absl::StatusOr<Selector> selector = ParseSelector(text);
+  if (selector.ok()) return selector;
+  return absl::InvalidArgumentError(
+      absl::StrCat(selector.status().message(), "; want ", kExpressionHelp));
+}
+
+}  // namespace
+
+absl::Status AddLabels(const std::vector<std::string>& words, LabelMap* labels) {
   for (const std::string& word : words) {
     const std::pair<std::string, std::string> parts = absl::StrSplit(word, absl::MaxSplits('=', 1));
     if (parts.first.empty() || word.find('=') == std::string::npos) {
@@ -133,6 +112,115 @@ absl::Status AddLabels(const std::vector<std::string>& words,
     (*labels)[parts.first] = parts.second;
   }
   return absl::OkStatus();
+}
+
+absl::Status AddExpressions(const std::vector<std::string>& words,
+                            Repeated<v1::LabelExpression>* expressions) {
+  for (const std::string& word : words) {
+    const absl::StatusOr<Selector> selector = ParseWithHint(word);
+    if (!selector.ok()) return selector.status();
+    if (selector->size() > 1)
+      return absl::InvalidArgumentError("only --require accepts alternatives (||)");
+    AppendTerm(selector->front(), expressions);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AddRequired(const std::vector<std::string>& words, v1::VmNeeds* needs) {
+  Selector alternatives;
+  for (const std::string& word : words) {
+    const absl::StatusOr<Selector> selector = ParseWithHint(word);
+    if (!selector.ok()) return selector.status();
+    if (selector->size() == 1) {
+      AppendTerm(selector->front(), needs->mutable_required());
+      continue;
+    }
+    alternatives = alternatives.empty() ? *selector : Intersect(alternatives, *selector);
+    if (alternatives.size() > kMaxSelectorTerms) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the selectors combine to ", alternatives.size(),
+                       " alternatives; the limit is ", kMaxSelectorTerms));
+    }
+  }
+  for (const SelectorTerm& term : alternatives) {
+    AppendTerm(term, needs->add_alternatives()->mutable_expressions());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AddTaints(const std::vector<std::string>& words, Repeated<v1::Taint>* taints) {
+  return ParseEach(words, ParseTaint, [&](const scheduler::Taint& taint) {
+    v1::Taint& added = *taints->Add();
+    added.set_key(taint.key);
+    added.set_value(taint.value);
+    added.set_only_if_need_be(taint.effect == TaintEffect::kPreferNoSchedule);
+  });
+}
+
+absl::Status AddTolerations(const std::vector<std::string>& words,
+                            Repeated<v1::Toleration>* tolerations) {
+  return ParseEach(words, ParseToleration, [&](const TaintPattern& pattern) {
+    v1::Toleration& added = *tolerations->Add();
+    added.set_key(pattern.key);
+    added.set_any_value(!pattern.value);
+    added.set_value(pattern.value.value_or(""));
+    if (pattern.effect) added.set_effect(static_cast<v1::Toleration::Effect>(*pattern.effect));
+  });
+}
+
+absl::Status AddGpus(const std::vector<std::string>& words, Repeated<v1::Gpus>* gpus) {
+  return ParseEach(words, ParseGpus, [&](const v1::Gpus& parsed) { *gpus->Add() = parsed; });
+}
+
+absl::Status AddAmounts(const std::vector<std::string>& words, Repeated<v1::NamedAmount>* amounts) {
+  return ParseEach(words, ParseAmount,
+                   [&](const v1::NamedAmount& parsed) { *amounts->Add() = parsed; });
+}
+
+absl::Status OfFlag(absl::string_view flag, const absl::Status& status) {
+  if (status.ok()) return status;
+  return {status.code(), absl::StrCat(flag, ": ", status.message())};
+}
+
+bool Matches(const TaintPattern& pattern, const v1::Taint& taint) {
+  return (pattern.key.empty() || pattern.key == taint.key()) &&
+         (!pattern.value || pattern.value == taint.value()) &&
+         (!pattern.effect || pattern.effect == EffectOf(taint));
+}
+
+std::vector<std::string> FormatLabels(const LabelMap& labels) {
+  const std::map<std::string, std::string> sorted(labels.begin(), labels.end());
+  std::vector<std::string> words;
+  words.reserve(sorted.size());
+  for (const auto& [key, value] : sorted) words.push_back(absl::StrCat(key, "=", value));
+  return words;
+}
+
+std::string Format(const v1::LabelExpression& expression) {
+  return FormatSelector({SelectorTerm{FromMessage(expression)}});
+}
+
+std::string Format(const Repeated<v1::LabelSelector>& alternatives) {
+  Selector selector;
+  for (const v1::LabelSelector& alternative : alternatives) {
+    SelectorTerm& term = selector.emplace_back();
+    for (const auto& expression : alternative.expressions())
+      term.push_back(FromMessage(expression));
+  }
+  return FormatSelector(selector);
+}
+
+std::string Format(const v1::Taint& taint) {
+  return FormatTaint({.key = taint.key(), .value = taint.value(), .effect = EffectOf(taint)});
+}
+
+std::string Format(const v1::Toleration& toleration) {
+  TaintPattern pattern = {.key = toleration.key()};
+  if (!toleration.any_value()) pattern.value = toleration.value();
+  if (toleration.effect() != v1::Toleration::ANY_EFFECT) {
+    pattern.effect = static_cast<TaintEffect>(toleration.effect());
+  }
+  return FormatToleration(pattern);
 }
 
 }  // namespace blixard::rpc

@@ -12,6 +12,7 @@
 #include "absl/time/time.h"
 #include "rpc/cli/confirmation.h"
 #include "rpc/cli/json.h"
+#include "rpc/cli/text_output.h"
 #include "rpc/client/member_id.h"
 #include "rpc/client/membership_client.h"
 #include "rpc/net/host_port.h"
@@ -80,7 +81,7 @@ absl::Status Print(MembershipClient& client, const CommandContext& context) {
   if (context.json()) {
     std::cout << ToJson(list) << "\n";
   } else {
-    PrintTable(list);
+    PrintTable(Escaped(list));
   }
   return absl::OkStatus();
 }
@@ -98,7 +99,7 @@ void Run(CommandContext& context, const std::function<absl::Status(MembershipCli
 }
 
 void Say(const CommandContext& context, const std::string& text) {
-  if (!context.json()) std::cout << text << "\n";
+  if (!context.json()) PrintLine(text);
 }
 
 CLI::App* AddChange(CLI::App& cluster, const char* name, const char* what, MemberFlags& flags) {

@@ -1,4 +1,4 @@
-// blixardctl node: register, update, cordon, uncordon, remove, list.
+// blixardctl node and its subcommands.
 #ifndef BLIXARD_RPC_CLI_NODE_COMMAND_H_
 #define BLIXARD_RPC_CLI_NODE_COMMAND_H_
 

@@ -11,7 +11,7 @@ std::string NodeNames::Find(uint32_t node_id, const std::string& vm) {
     v1::GetVmRequest request;
     request.set_tenant(tenant_);
     request.set_name(vm);
-    const absl::StatusOr<v1::GetVmResponse> found = client_.Ask(request);
+    const absl::StatusOr<v1::GetVmResponse> found = context_.Ask(request);
     has_failed_ = !found.ok();
     if (found.ok()) names_[found->vm().node_id()] = found->vm().node_name();
   }

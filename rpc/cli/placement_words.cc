@@ -1,10 +1,7 @@
 #include "rpc/cli/placement_words.h"
 
-#include <map>
-#include <vector>
+#include <fmt/format.h>
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "scheduler/core/demand.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/core/tenants.h"
@@ -35,7 +32,7 @@ std::string Words(v1::VmOutcome outcome) {
     case v1::VM_OUTCOME_LIMIT_REACHED:
       return "cluster VM limit reached";
     case v1::VM_OUTCOME_ASK_AGAIN:
-      return "conflict, retry";
+      return "not decided (conflict or search limit), retry";
     default:
       return "unknown outcome";
   }
@@ -49,9 +46,34 @@ std::string DescribeReasons(const v1::NoFit& no_fit) {
   return absl::StrJoin(reasons, ", ");
 }
 
-std::string DescribeLabels(const google::protobuf::Map<std::string, std::string>& labels) {
-  const std::map<std::string, std::string> sorted(labels.begin(), labels.end());
-  return absl::StrJoin(sorted, ",", absl::PairFormatter("="));
+std::string DescribeNoFit(const v1::NoFit& no_fit) {
+  if (no_fit.nodes() == 0) return "no nodes are registered";
+  std::vector<std::string> reasons;
+  const auto add = [&](const std::string& reason, int64_t nodes) {
+    if (nodes > 0) reasons.push_back(fmt::format("{} ({})", reason, nodes));
+  };
+  if (no_fit.reasons().empty()) {
+    add(Words(v1::REASON_VCPU), no_fit.lack_vcpu());
+    add(Words(v1::REASON_MEMORY), no_fit.lack_memory());
+    add(Words(v1::REASON_DISK), no_fit.lack_disk());
+    add("cordoned, tainted or otherwise unsuitable",
+        int64_t{no_fit.nodes()} - no_fit.lack_vcpu() - no_fit.lack_memory() - no_fit.lack_disk());
+  } else {
+    reasons.push_back(DescribeReasons(no_fit));
+  }
+  return fmt::format("0 of {} nodes fit: {}", no_fit.nodes(), absl::StrJoin(reasons, ", "));
+}
+
+std::string DescribeIndexes(absl::string_view noun,
+                            const google::protobuf::RepeatedField<uint32_t>& indexes) {
+  return absl::StrCat(noun, indexes.size() == 1 ? " " : "s ", absl::StrJoin(indexes, ","));
+}
+
+std::string FormatAmount(uint64_t amount, uint64_t per_unit) {
+  const uint64_t thousandths = (amount % per_unit * 1000 + per_unit / 2) / per_unit;
+  if (thousandths == 0) return absl::StrCat(amount / per_unit);
+  const std::string text = fmt::format("{}.{:03}", amount / per_unit, thousandths);
+  return text.substr(0, text.find_last_not_of('0') + 1);
 }
 
 std::string VmName(absl::string_view tenant, absl::string_view name) {

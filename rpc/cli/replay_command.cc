@@ -14,6 +14,7 @@
 #include "rpc/cli/json.h"
 #include "rpc/cli/known_nodes.h"
 #include "rpc/cli/progress.h"
+#include "rpc/cli/text_output.h"
 #include "rpc/replay/replay.h"
 #include "rpc/replay/replay_result.h"
 #include "rpc/replay/report.h"
@@ -22,6 +23,7 @@
 #include "rpc/replay/traces/sample.h"
 #include "rpc/replay/traces/uniform_nodes.h"
 #include "rpc/replay/verification.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {
@@ -127,7 +129,7 @@ absl::Status Replay(const ReplayFlags& flags, CommandContext& context) {
                   {.outstanding = flags.outstanding,
                    .progress = [&progress](size_t done, size_t all) { progress.Show(done, all); }});
   progress.Finish();
-  if (log.failed > 0) std::cerr << "first failure: " << log.first_failure << "\n";
+  if (log.failed > 0) std::cerr << "first failure: " << EscapeText(log.first_failure) << "\n";
 
   std::cerr << "verifying the replicas against the acknowledged requests\n";
   const absl::StatusOr<std::vector<ReplicaContent>> replicas =
@@ -137,7 +139,8 @@ absl::Status Replay(const ReplayFlags& flags, CommandContext& context) {
   const v1::ReplayResult result =
       Summarize(log, verdict, statuses_before, *replicas,
                 static_cast<uint32_t>((*client)->counters().retries - retries_before));
-  std::cout << (context.json() ? ToJson(result) + "\n" : RenderTable(result)) << std::flush;
+  std::cout << (context.json() ? ToJson(result) + "\n" : RenderTable(Escaped(result)))
+            << std::flush;
   if (!verdict.clean()) context.exit_code = kExitRefused;
   if (flags.report_directory.empty()) return Answered(log);
 
@@ -145,7 +148,7 @@ absl::Status Replay(const ReplayFlags& flags, CommandContext& context) {
   absl::Status written =
       WriteReport(MakeReport(result, log, *replicas, source), flags.report_directory);
   if (!written.ok()) return written;
-  std::cerr << "report: " << flags.report_directory << "/index.html\n";
+  std::cerr << "report: " << EscapeText(flags.report_directory) << "/index.html\n";
   return Answered(log);
 }
 

@@ -3,6 +3,8 @@
 #define BLIXARD_RPC_CLI_RESOURCE_FLAGS_H_
 
 #include <CLI/CLI.hpp>
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -13,20 +15,27 @@ namespace blixard::rpc {
 // As "2 vCPU, 4 GiB memory, 0 GiB disk".
 std::string Describe(const v1::Resources& resources);
 
+// Returns `resources` with the amounts that `patch` sets.
+v1::Resources Patched(v1::Resources resources, const v1::ResourcesPatch& patch);
+
+// Errors are kInvalidArgument and name the flag, its range and its value.
 struct ResourceFlags {
-  double vcpu = 0;  // 0.5 = half a vCPU
-  double memory_gib = 0;
-  uint32_t disk_gib = 0;
+  std::optional<double> vcpu{};  // 0.5 = half a vCPU
+  std::optional<double> memory_gib{};
+  std::optional<uint32_t> disk_gib{};
+  bool is_reservation = false;  // the flags are --reserved-*, and may be 0
 
   enum class Asked { kAlways, kIfWanted };
   void AddTo(CLI::App& command, Asked asked = Asked::kAlways);
 
-  bool any() const { return vcpu != 0 || memory_gib != 0 || disk_gib != 0; }
-  // What was not given is as in `resources`, which may be none.
-  void Complete(const v1::Resources& resources);
+  bool any() const { return vcpu || memory_gib || disk_gib; }
+  // For the commands in which 0 has always meant "not given".
+  ResourceFlags WithoutZeros() const;
 
-  // kInvalidArgument naming the flag, what is wanted and what was given.
+  // An omitted flag counts as 0.
   absl::Status FillIn(v1::Resources* resources) const;
+  // Sets only the amounts that were given.
+  absl::Status FillIn(v1::ResourcesPatch* patch) const;
 };
 
 }  // namespace blixard::rpc

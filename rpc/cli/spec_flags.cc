@@ -3,7 +3,6 @@
 #include <cmath>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 #include "rpc/cli/label_words.h"
 #include "scheduler/core/policies.h"
 #include "scheduler/model/policy_names.h"
@@ -11,30 +10,18 @@
 namespace blixard::rpc {
 namespace {
 
-// Repeated flags take one word each: what comes next may be a name.
-void AddWords(CLI::App& command, const char* flag, std::vector<std::string>& words,
-              const std::string& help) {
-  command.add_option(flag, words, help)->allow_extra_args(false);
-}
-
-// Says it of a flag.
-absl::Status Of(absl::string_view flag, const absl::Status& status) {
-  if (status.ok()) return status;
-  return {status.code(), absl::StrCat(flag, ": ", status.message())};
-}
-
 uint32_t Thousandths(double times) { return static_cast<uint32_t>(std::lround(times * 1000)); }
 
 }  // namespace
 
 void TraitFlags::AddTo(CLI::App& command) {
-  AddWords(command, "--label", labels, "Node label, KEY=VALUE, e.g. zone=north. Repeatable");
-  AddWords(command, "--taint", taints,
-           "Taint, KEY[=VALUE][:EFFECT]; repels VMs that do not tolerate it. EFFECT is NoSchedule "
-           "(default) or PreferNoSchedule. Repeatable");
-  AddWords(command, "--gpu", gpus, "GPUs of the node, MODEL[:COUNT], e.g. T4:2. Repeatable");
-  AddWords(command, "--resource", resources,
-           "Extended resource capacity, NAME=AMOUNT, e.g. ports=10. Repeatable");
+  AddList(command, "--label", labels, "Node label, KEY=VALUE, e.g. zone=north. Repeatable");
+  AddList(command, "--taint", taints,
+          "Taint, KEY[=VALUE][:EFFECT]; repels VMs that do not tolerate it. EFFECT is NoSchedule "
+          "(default), NoExecute (the same: no VM is evicted) or PreferNoSchedule. Repeatable");
+  AddList(command, "--gpu", gpus, "GPUs of the node, MODEL[:COUNT], e.g. T4:2. Repeatable");
+  AddList(command, "--resource", resources,
+          "Extended resource capacity, NAME=AMOUNT, e.g. ports=10. Repeatable");
   command
       .add_option("--numa-cells", numa_cells,
                   "Number of NUMA cells; vCPUs and memory are split evenly. Default: 1")
@@ -56,11 +43,10 @@ bool TraitFlags::any() const {
 }
 
 absl::Status TraitFlags::FillIn(const v1::Resources& capacity, v1::NodeTraits* traits) const {
-  absl::Status status = Of("--label", AddLabels(labels, traits->mutable_labels()));
-  status.Update(Of("--taint", AddAll(taints, ParseTaint, [&] { return traits->add_taints(); })));
-  status.Update(Of("--gpu", AddAll(gpus, ParseGpus, [&] { return traits->add_gpus(); })));
-  status.Update(
-      Of("--resource", AddAll(resources, ParseAmount, [&] { return traits->add_others(); })));
+  absl::Status status = OfFlag("--label", AddLabels(labels, traits->mutable_labels()));
+  status.Update(OfFlag("--taint", AddTaints(taints, traits->mutable_taints())));
+  status.Update(OfFlag("--gpu", AddGpus(gpus, traits->mutable_gpus())));
+  status.Update(OfFlag("--resource", AddAmounts(resources, traits->mutable_others())));
   for (uint32_t cell = 0; cell < numa_cells; ++cell) {
     // The first ones have what cannot be shared out.
     const auto share = [&](uint32_t all) { return all / numa_cells + (cell < all % numa_cells); };
@@ -77,22 +63,37 @@ absl::Status TraitFlags::FillIn(const v1::Resources& capacity, v1::NodeTraits* t
   return status;
 }
 
+void HostFlags::AddTo(CLI::App& command) {
+  reserved.AddTo(command, ResourceFlags::Asked::kIfWanted);
+  command
+      .add_flag("--disk-unknown", disk_unknown,
+                "The disk size is unknown, so disk never limits placement")
+      ->excludes("--disk-gib");
+  AddList(command, "--failed-gpu", failed_gpus,
+          "Index (from 0) of a failed GPU, which takes no new VMs. Repeatable")
+      ->delimiter(',');
+  AddList(command, "--reserved-for", tenants,
+          "Reserve the node for this tenant; tolerations do not override this. Repeatable")
+      ->delimiter(',');
+}
+
 void NeedFlags::AddTo(CLI::App& command) {
-  AddWords(command, "--require", required,
-           absl::StrCat("Required node label selector: ", kExpressionHelp, ". Repeatable"));
-  AddWords(command, "--prefer", preferred,
-           "Preferred node label selector, in the syntax of --require. Repeatable");
-  AddWords(command, "--tolerate", tolerated,
-           "Taint toleration: KEY, KEY=VALUE, or * for all taints. Repeatable");
-  AddWords(command, "--group", groups,
-           "Placement group to join (see blixardctl group). Repeatable");
-  AddWords(command, "--resource", resources,
-           "Extended resource request, NAME=AMOUNT, e.g. ports=2. Repeatable");
+  AddList(command, "--require", required,
+          absl::StrCat("Required node label selector: ", kExpressionHelp,
+                       ", and || separates alternatives. Repeatable"));
+  AddList(command, "--prefer", preferred,
+          "Preferred node label selector, in the syntax of --require but without ||; each "
+          "expression counts separately. Repeatable");
+  AddList(command, "--tolerate", tolerated,
+          "Taint toleration: KEY[=VALUE][:EFFECT], or * for all taints. Repeatable");
+  AddList(command, "--group", groups, "Placement group to join (see blixardctl group). Repeatable");
+  AddList(command, "--resource", resources,
+          "Extended resource request, NAME=AMOUNT, e.g. ports=2. Repeatable");
   command.add_option(
       "--gpus", gpus,
       "Number of whole GPUs (up to 16), or a fraction of one GPU, e.g. 0.5. Default: 0");
-  AddWords(command, "--gpu-model", gpu_models,
-           "Acceptable GPU model, e.g. T4; requires --gpus. Repeatable. Default: any model");
+  AddList(command, "--gpu-model", gpu_models,
+          "Acceptable GPU model, e.g. T4, for a VM with GPUs. Repeatable. Default: any model");
   command
       .add_option("--numa-cells", numa_cells,
                   "Number of NUMA cells to split the VM across evenly. Default: no NUMA constraint")
@@ -105,30 +106,23 @@ void NeedFlags::AddTo(CLI::App& command) {
       "Expected lifetime of the VM in seconds, for the lifetime_aware policy. Default: unknown");
 }
 
-bool NeedFlags::any() const {
-  return !required.empty() || !preferred.empty() || !tolerated.empty() || !resources.empty() ||
-         !groups.empty() || !gpu_models.empty() || gpus > 0 || numa_cells > 0 || lifetime_s > 0 ||
-         !policy.empty();
-}
-
 absl::Status NeedFlags::FillIn(v1::VmNeeds* needs) const {
-  absl::Status status =
-      Of("--require", AddAll(required, ParseExpression, [&] { return needs->add_required(); }));
-  status.Update(Of("--prefer", AddAll(preferred, ParseExpression, [&] {
-                     return needs->add_preferred()->mutable_expression();
-                   })));
-  status.Update(Of("--tolerate",
-                   AddAll(tolerated, ParseToleration, [&] { return needs->add_tolerations(); })));
-  status.Update(
-      Of("--resource", AddAll(resources, ParseAmount, [&] { return needs->add_others(); })));
+  absl::Status status = OfFlag("--require", AddRequired(required, needs));
+  Repeated<v1::LabelExpression> preferences;
+  status.Update(OfFlag("--prefer", AddExpressions(preferred, &preferences)));
+  for (const v1::LabelExpression& expression : preferences) {
+    *needs->add_preferred()->mutable_expression() = expression;
+  }
+  status.Update(OfFlag("--tolerate", AddTolerations(tolerated, needs->mutable_tolerations())));
+  status.Update(OfFlag("--resource", AddAmounts(resources, needs->mutable_others())));
   for (const std::string& group : groups) needs->add_groups(group);
   needs->set_cells(numa_cells);
   needs->set_policy(policy);
   needs->set_lifetime_s(lifetime_s);
-  const bool is_share = gpus > 0 && gpus < 1;
+  const bool is_share = gpus >= 0.001 && gpus < 1;
   if (gpus < 0 || (!is_share && gpus != std::floor(gpus)) || gpus > 16) {
-    status.Update(absl::InvalidArgumentError(
-        absl::StrCat("--gpus: want a whole number up to 16 or a fraction below 1, got ", gpus)));
+    status.Update(absl::InvalidArgumentError(absl::StrCat(
+        "--gpus: want a whole number up to 16 or a fraction from 0.001 to below 1, got ", gpus)));
   } else if (gpus > 0) {
     needs->mutable_gpus()->set_count(is_share ? 1 : static_cast<uint32_t>(gpus));
     if (is_share) needs->mutable_gpus()->set_share_milli(Thousandths(gpus));

@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "rpc/cli/list_flag.h"
+#include "rpc/cli/resource_flags.h"
 #include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
@@ -32,6 +34,29 @@ struct TraitFlags {
   absl::Status FillIn(const v1::Resources& capacity, v1::NodeTraits* traits) const;
 };
 
+// The node attributes of feature level 3. `node update` predates them and leaves them alone.
+struct HostFlags {
+  ResourceFlags reserved = {.is_reservation = true};
+  bool disk_unknown = false;
+  std::vector<uint32_t> failed_gpus;
+  std::vector<std::string> tenants;
+
+  // `command` must already have --disk-gib.
+  void AddTo(CLI::App& command);
+  bool any() const {
+    return reserved.any() || disk_unknown || !failed_gpus.empty() || !tenants.empty();
+  }
+
+  // For v1::NodeTraits and v1::PatchNodeRequest.
+  template <class Message>
+  absl::Status FillIn(Message* node) const {
+    if (disk_unknown) node->set_disk_unknown(true);
+    AppendTo(node->mutable_failed_gpus(), failed_gpus);
+    AppendTo(node->mutable_tenants(), tenants);
+    return reserved.any() ? reserved.FillIn(node->mutable_reserved()) : absl::OkStatus();
+  }
+};
+
 struct NeedFlags {
   std::vector<std::string> required;
   std::vector<std::string> preferred;
@@ -45,7 +70,6 @@ struct NeedFlags {
   std::string policy;
 
   void AddTo(CLI::App& command);
-  bool any() const;
   absl::Status FillIn(v1::VmNeeds* needs) const;
 };
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {
@@ -62,7 +63,7 @@ std::string DescribeUsageError(const CLI::App* app, const CLI::Error& error) {
   std::string text = DescribeUnknownWord(*app, chosen);
   if (text.empty()) text = DescribeNoNumber(error.what(), *chosen.command);
   if (text.empty()) text = error.what();
-  return absl::StrCat(text, "\nSee ", PathOf(chosen), " --help\n");
+  return absl::StrCat(EscapeText(text), "\nSee ", PathOf(chosen), " --help\n");
 }
 
 }  // namespace blixard::rpc

@@ -13,7 +13,6 @@
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/spec_flags.h"
-#include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
 
@@ -28,6 +27,8 @@ struct VmFlags {
   ReadFlags reads;
   Confirmation confirmation;
   // Of single commands.
+  std::vector<uint32_t> on_cells;
+  std::vector<uint32_t> on_gpus;
   uint32_t at_least = 0;
   bool all = false;
   bool dry_run = false;
@@ -56,8 +57,9 @@ struct VmFlags {
   template <class Message>
   absl::Status FillIn(Message& vm) const {
     absl::Status status = resources.FillIn(vm.mutable_resources());
-    if (status.ok() && needs.any()) status = needs.FillIn(vm.mutable_needs());
-    if (status.ok()) status = AddLabels(labels, vm.mutable_labels());
+    if (status.ok()) status = needs.FillIn(vm.mutable_needs());
+    if (vm.needs().ByteSizeLong() == 0) vm.clear_needs();
+    if (status.ok()) status = OfFlag("--label", AddLabels(labels, vm.mutable_labels()));
     vm.set_node(node);
     return status;
   }

@@ -2,21 +2,24 @@
 
 #include <fmt/format.h>
 
+#include <cstdint>
 #include <iostream>
-#include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/json.h"
+#include "rpc/cli/label_words.h"
+#include "rpc/cli/node_show.h"
 #include "rpc/cli/placement_words.h"
+#include "rpc/cli/text_output.h"
+#include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
 namespace {
-
-constexpr uint32_t kPageSize = 5000;
 
 std::string Describe(const v1::ExplainVmResponse& answer, const std::string& name) {
   std::string text;
@@ -69,21 +72,14 @@ std::string Describe(const v1::NodeVerdict& node) {
   return text + "\n";
 }
 
-absl::StatusOr<v1::NewNode> FindNode(PlacementClient& client, const std::string& name) {
-  v1::ListNodesRequest request;
-  request.set_page_size(kPageSize);
-  const absl::StatusOr<v1::ListNodesResponse> all = AskForAll(client, request);
-  if (!all.ok()) return all.status();
-  for (const v1::Node& node : all->nodes()) {
-    if (node.name() != name) continue;
-    v1::NewNode found;
-    found.set_name(name);
-    *found.mutable_capacity() = node.capacity();
-    *found.mutable_traits() = node.traits();
-    found.mutable_traits()->set_cordoned(false);
-    return found;
-  }
-  return absl::NotFoundError(absl::StrCat("--on-nodes-like: node \"", name, "\" not found"));
+v1::NewNode HealthyCopy(const v1::Node& node) {
+  v1::NewNode copy;
+  copy.set_name(node.name());
+  *copy.mutable_capacity() = node.capacity();
+  *copy.mutable_traits() = node.traits();
+  copy.mutable_traits()->clear_cordoned();
+  copy.mutable_traits()->clear_failed_gpus();
+  return copy;
 }
 
 }  // namespace
@@ -93,22 +89,20 @@ absl::Status ExplainVm(const VmFlags& flags, const CommandContext& context) {
   request.set_tenant(flags.tenant);
   request.set_best(flags.best);
   request.set_consistency(flags.reads.consistency());
-  if (flags.each_node) request.set_page_size(kPageSize);
+  if (flags.each_node) request.set_page_size(kListPageSize);
   v1::NewVm& vm = *request.mutable_vm();
-  if (flags.resources.any()) {
+  if (flags.resources.WithoutZeros().any()) {
     if (absl::Status valid = flags.FillIn(vm); !valid.ok()) return valid;
   }
   vm.set_name(flags.name);
-  const absl::StatusOr<std::unique_ptr<PlacementClient>> client = context.Connect();
-  if (!client.ok()) return client.status();
   do {
-    const absl::StatusOr<v1::ExplainVmResponse> answer = (*client)->Ask(request);
+    const absl::StatusOr<v1::ExplainVmResponse> answer = context.Ask(request);
     if (!answer.ok()) return answer.status();
     if (context.json()) {
       std::cout << ToJson(*answer) << "\n";
     } else {
-      if (request.page_token() == 0) std::cout << Describe(*answer, flags.name);
-      for (const v1::NodeVerdict& node : answer->nodes()) std::cout << Describe(node);
+      if (request.page_token() == 0) std::cout << Describe(Escaped(*answer), flags.name);
+      for (const v1::NodeVerdict& node : answer->nodes()) std::cout << Describe(Escaped(node));
     }
     request.set_page_token(answer->next_page_token());
     request.set_best(0);
@@ -123,11 +117,9 @@ absl::Status CountVms(const VmFlags& flags, const CommandContext& context) {
   request.set_consistency(flags.reads.consistency());
   if (absl::Status valid = flags.FillIn(*request.mutable_vm()); !valid.ok()) return valid;
   if (!flags.like_node.empty()) {
-    const absl::StatusOr<std::unique_ptr<PlacementClient>> client = context.Connect();
-    if (!client.ok()) return client.status();
-    const absl::StatusOr<v1::NewNode> node = FindNode(**client, flags.like_node);
-    if (!node.ok()) return node.status();
-    *request.mutable_on_nodes_like() = *node;
+    const auto found = FindNode(context, flags.like_node, flags.reads.consistency());
+    if (!found.ok()) return OfFlag("--on-nodes-like", found.status());
+    *request.mutable_on_nodes_like() = HealthyCopy(found->node());
   }
   return AskAndPrint(context, request, [&](const v1::CountVmsResponse& answer) {
     std::string text = fmt::format("{}{} more VMs of this size fit\n",
@@ -136,22 +128,6 @@ absl::Status CountVms(const VmFlags& flags, const CommandContext& context) {
       text += fmt::format("{} VMs need {} empty nodes like {}\n", flags.at_most, answer.nodes(),
                           flags.like_node);
     }
-    return text;
-  });
-}
-
-absl::Status TryVms(const v1::PlaceVmsRequest& batch, const CommandContext& context) {
-  v1::TryVmsRequest request;
-  *request.mutable_batch() = batch;
-  return AskAndPrint(context, request, [&](const v1::TryVmsResponse& answer) {
-    std::string text = "dry run, nothing was changed:\n";
-    for (int i = 0; i < answer.vms_size(); ++i) {
-      const v1::TriedVm& vm = answer.vms(i);
-      text += fmt::format("{:<24} {}{}\n", batch.vms(i).name(), Words(vm.outcome()),
-                          vm.node_name().empty() ? "" : " on " + vm.node_name());
-    }
-    const std::string reasons = DescribeReasons(answer.no_fit());
-    if (!reasons.empty()) absl::StrAppend(&text, "filtered out: ", reasons, "\n");
     return text;
   });
 }

@@ -1,17 +1,15 @@
-// blixardctl vm explain, vm count and vm place --dry-run: questions that change nothing.
+// blixardctl vm explain and vm count: questions that change nothing.
 #ifndef BLIXARD_RPC_CLI_VM_QUESTIONS_H_
 #define BLIXARD_RPC_CLI_VM_QUESTIONS_H_
 
 #include "absl/status/status.h"
 #include "rpc/cli/command_context.h"
 #include "rpc/cli/vm_flags.h"
-#include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
 
 absl::Status ExplainVm(const VmFlags& flags, const CommandContext& context);
 absl::Status CountVms(const VmFlags& flags, const CommandContext& context);
-absl::Status TryVms(const v1::PlaceVmsRequest& batch, const CommandContext& context);
 
 }  // namespace blixard::rpc
 

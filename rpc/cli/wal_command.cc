@@ -21,6 +21,7 @@
 #include "raft/storage/snapshot_directory.h"
 #include "raft/storage/wal_inspection.h"
 #include "rpc/cli/json.h"
+#include "rpc/cli/text_output.h"
 #include "rpc/cli/wal_report.h"
 #include "rpc/client/member_id.h"
 #include "rpc/status/valid_text.h"
@@ -66,13 +67,14 @@ absl::Status Report(const WalFlags& flags, Shown shown, CommandContext& context)
   if (context.json()) {
     std::cout << ToJson(report) << "\n";
   } else if (shown == Shown::kAll) {
-    std::cout << ToText(report);
+    std::cout << ToText(Escaped(report));
   } else if (!wal->sound()) {
-    std::cout << "DAMAGED: " << wal->damage.message() << "\n";
+    std::cout << "DAMAGED: " << EscapeText(wal->damage.message()) << "\n";
   } else {
     std::cout << "OK: entries " << report.base_index() + 1 << " to " << report.last_index()
               << " in " << report.segments_size() << " segments"
-              << (report.torn().empty() ? "" : "; torn write: " + report.torn()) << "\n";
+              << (report.torn().empty() ? "" : "; torn write: " + EscapeText(report.torn()))
+              << "\n";
   }
   return absl::OkStatus();
 }
@@ -150,7 +152,7 @@ absl::Status Recover(const RecoveryFlags& flags, CommandContext& context) {
       {.directory = flags.directory, .voters = Ids(flags.voters), .start = *start});
   if (!recovery.ok()) return AsUsage(recovery.status());
   const v1::MembershipRecovery described = Describe(flags.directory, *recovery);
-  std::cout << (context.json() ? ToJson(described) + "\n" : ToText(described));
+  std::cout << (context.json() ? ToJson(described) + "\n" : ToText(Escaped(described)));
   return absl::OkStatus();
 }
 

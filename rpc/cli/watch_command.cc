@@ -8,9 +8,18 @@
 #include <optional>
 #include <string>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/placement_words.h"
+#include "rpc/cli/resource_flags.h"
+#include "rpc/cli/text_output.h"
+#include "rpc/client/placement_client.h"
+#include "rpc/proto/placement.pb.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {
@@ -22,52 +31,89 @@ struct WatchFlags {
   uint64_t count = 0;
 };
 
-std::string Describe(const v1::Change& change) {
+const char* DescribeDetail(int detail) {
+  switch (detail) {
+    case v1::Change::ADDED:
+      return "added";
+    case v1::Change::CORDONED:
+      return "cordoned";
+    case v1::Change::UNCORDONED:
+      return "uncordoned";
+    case v1::Change::LABELS:
+      return "labels changed";
+    case v1::Change::TAINTS:
+      return "taints changed";
+    case v1::Change::RESOURCES:
+      return "resources changed";
+    case v1::Change::TENANTS:
+      return "tenant reservation changed";
+    case v1::Change::GROUPS:
+      return "groups changed";
+    case v1::Change::NEEDS:
+      return "constraints changed";
+    default:
+      return "changed";
+  }
+}
+
+std::string DescribeDetails(const v1::Change& change) {
+  if (change.details().empty()) return "";
+  const auto append = [](std::string* text, int detail) { *text += DescribeDetail(detail); };
+  return fmt::format(" ({})", absl::StrJoin(change.details(), ", ", append));
+}
+
+std::string DescribeChange(const v1::Change& change) {
   switch (change.kind()) {
     case v1::Change::NODE:
-      return fmt::format("node {}: {:g} vCPU, {:g} GiB memory, {} GiB disk", change.node_name(),
-                         change.resources().vcpu_milli() / 1000.0,
-                         change.resources().memory_mib() / 1024.0, change.resources().disk_gib());
+      return fmt::format("node {}: {}{}", change.node_name(), Describe(change.resources()),
+                         DescribeDetails(change));
     case v1::Change::NODE_GONE:
       return fmt::format("node {} removed", change.node_name());
     case v1::Change::VM:
-      return fmt::format("VM {} on node {}: {:g} vCPU, {:g} GiB memory",
-                         VmName(change.tenant(), change.vm_name()), change.node_name(),
-                         change.resources().vcpu_milli() / 1000.0,
-                         change.resources().memory_mib() / 1024.0);
+      return fmt::format("VM {} on node {}: {}{}", VmName(change.tenant(), change.vm_name()),
+                         DescribeLocation(change), Describe(change.resources()),
+                         DescribeDetails(change));
     case v1::Change::VM_GONE:
       return fmt::format("VM {} deleted from node {}", VmName(change.tenant(), change.vm_name()),
-                         change.node_name());
+                         DescribeLocation(change));
     default:
       return "unknown event type; upgrade blixardctl";
   }
+}
+
+// Reads the current position from a VM listing, which a tenant may also request.
+absl::StatusOr<uint64_t> FindStart(const WatchFlags& flags, const CommandContext& context) {
+  if (flags.after) return *flags.after;
+  v1::ListVmsRequest request;
+  request.set_page_size(1);
+  if (flags.tenant) request.set_tenant(*flags.tenant);
+  const auto now = context.Ask(request);
+  if (!now.ok()) return now.status();
+  return now->applied_index();
 }
 
 absl::Status Watch(const WatchFlags& flags, const CommandContext& context) {
   const absl::StatusOr<std::unique_ptr<PlacementClient>> client = context.Connect();
   if (!client.ok()) return client.status();
   v1::WatchRequest request;
-  if (flags.tenant) request.set_tenant(*flags.tenant);
-  request.set_node(flags.node);
-  if (flags.after) {
-    request.set_after_index(*flags.after);
-  } else {
-    v1::ListNodesRequest first;
-    first.set_page_size(1);
-    const absl::StatusOr<v1::ListNodesResponse> now = (*client)->Ask(first);
-    if (!now.ok()) return now.status();
-    request.set_after_index(now->applied_index());
-  }
+  if (flags.tenant) request.set_tenant(ValidText(*flags.tenant));
+  request.set_node(ValidText(flags.node));
+  const absl::StatusOr<uint64_t> start = FindStart(flags, context);
+  if (!start.ok()) return start.status();
+  request.set_after_index(*start);
   uint64_t shown = 0;
-  return (*client)->Watch(request, [&](const v1::WatchResponse& response) {
+  absl::Status status = (*client)->Watch(request, [&](const v1::WatchResponse& response) {
     for (const v1::Change& change : response.changes()) {
-      std::cout << (context.json() ? ToJson(change)
-                                   : fmt::format("{:>8}  {}", change.index(), Describe(change)))
-                << std::endl;
-      if (++shown == flags.count || !std::cout) return false;
+      PrintLine(context.json() ? ToJson(change)
+                               : fmt::format("{:>8}  {}", change.index(), DescribeChange(change)));
+      if (!std::cout.flush() || ++shown == flags.count) return false;
     }
     return true;
   });
+  if (!absl::IsOutOfRange(status)) return status;
+  return absl::OutOfRangeError(
+      absl::StrCat("cannot continue the watch: ", status.message(),
+                   " (pass the applied_index of blixardctl vm list --output json to --after)"));
 }
 
 }  // namespace
@@ -84,7 +130,9 @@ void AddWatchCommand(CLI::App& app, CommandContext& context) {
   watch->add_option("--count", flags->count, "Exit after this many changes; 0 means no limit")
       ->capture_default_str();
   watch->footer(
-      "If a replica stops, the watch fails over to another replica without gaps or duplicates.\n\n"
+      "If a replica stops, the watch fails over to another replica without gaps or duplicates. "
+      "Exits with code 1 if the position is too old or from another history, e.g. from before a "
+      "restore.\n\n"
       "Examples:\n"
       "  blixardctl watch --tenant blue\n"
       "  blixardctl watch --after 0 --output json");

@@ -1,0 +1,78 @@
+#include "rpc/cli/group_rules.h"
+
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "rpc/cli/patching.h"
+#include "rpc/cli/text_output.h"
+#include "scheduler/core/tenants.h"
+
+namespace blixard::rpc {
+
+std::string GroupName(const std::string& tenant, const std::string& name) {
+  return tenant.empty() ? name : absl::StrCat(tenant, "/", name);
+}
+
+std::string DescribeRule(const v1::GroupRule& rule) {
+  const char* const kind = rule.kind() == v1::GroupRule::TOGETHER ? "affinity"
+                           : rule.kind() == v1::GroupRule::APART  ? "anti-affinity"
+                                                                  : "spread";
+  std::string text = absl::StrCat(kind, " by ", rule.key().empty() ? kNodeKey : rule.key());
+  if (rule.max_skew() > 1) absl::StrAppend(&text, ":", rule.max_skew());
+  if (rule.preferred()) absl::StrAppend(&text, " (preferred)");
+  return text;
+}
+
+std::string DescribeViolation(const v1::Violation& violation) {
+  const auto append = [](std::string* text, const v1::DomainMembers& domain) {
+    absl::StrAppend(text, domain.members(), domain.members() == 1 ? " member " : " members ",
+                    domain.domain().empty() ? "on nodes without the label" : "in ",
+                    domain.domain());
+  };
+  return absl::StrCat("group ", GroupName(violation.tenant(), violation.group()), " violates ",
+                      DescribeRule(violation.rule()), ": ",
+                      absl::StrJoin(violation.domains(), ", ", append));
+}
+
+absl::StatusOr<v1::ListViolationsResponse> FindViolations(const CommandContext& context,
+                                                          v1::ListViolationsRequest request) {
+  v1::ListViolationsResponse all;
+  do {
+    const auto page = context.Ask(request);
+    if (!page.ok()) return page.status();
+    all.MergeFrom(*page);
+    request.set_after(page->next_after());
+  } while (!request.after().empty());
+  all.clear_next_after();
+  return all;
+}
+
+absl::Status WarnOfViolations(const CommandContext& context, const std::string& tenant,
+                              const std::function<absl::Status()>& change) {
+  v1::ListViolationsRequest request;
+  auto before = FindViolations(context, request);
+  if (absl::IsPermissionDenied(before.status())) {
+    request.set_tenant(tenant.empty() ? std::string(scheduler::kDefaultTenant) : tenant);
+    before = FindViolations(context, request);
+  }
+  if (IsUnknownMethod(before.status())) return change();
+  if (!before.ok()) return before.status();
+  if (absl::Status changed = change(); !changed.ok()) return changed;
+
+  const auto after = FindViolations(context, request);
+  if (!after.ok()) {  // the change has succeeded, so this is no error
+    PrintWarning(absl::StrCat("cannot check the group rules: ", after.status().message()));
+    return absl::OkStatus();
+  }
+  std::set<std::string> known;
+  for (const v1::Violation& violation : before->violations())
+    known.insert(DescribeViolation(violation));
+  for (const v1::Violation& violation : after->violations()) {
+    const std::string text = DescribeViolation(violation);
+    if (!known.contains(text)) PrintWarning(text);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace blixard::rpc

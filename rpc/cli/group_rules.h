@@ -1,0 +1,38 @@
+// Describes group rules, and finds and reports their violations.
+#ifndef BLIXARD_RPC_CLI_GROUP_RULES_H_
+#define BLIXARD_RPC_CLI_GROUP_RULES_H_
+
+#include <functional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "rpc/cli/command_context.h"
+#include "rpc/proto/placement.pb.h"
+
+namespace blixard::rpc {
+
+// The topology key that makes each node a domain. The API uses an empty key.
+inline constexpr char kNodeKey[] = "node";
+
+// "blue/db", or "db" for a shared group.
+std::string GroupName(const std::string& tenant, const std::string& name);
+
+// "spread by zone:2 (preferred)".
+std::string DescribeRule(const v1::GroupRule& rule);
+
+// "group db violates anti-affinity by zone: 2 members in north".
+std::string DescribeViolation(const v1::Violation& violation);
+
+// Returns all pages in one response.
+absl::StatusOr<v1::ListViolationsResponse> FindViolations(const CommandContext& context,
+                                                          v1::ListViolationsRequest request);
+
+// Runs `change`, then warns of every violation that is new or different. A caller that may not see
+// all groups is warned about those of `tenant`. Version 0.1.0 of the server gives no warnings.
+absl::Status WarnOfViolations(const CommandContext& context, const std::string& tenant,
+                              const std::function<absl::Status()>& change);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_CLI_GROUP_RULES_H_

@@ -1,0 +1,213 @@
+#include "rpc/cli/node_show.h"
+
+#include <fmt/format.h>
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "rpc/cli/ask.h"
+#include "rpc/cli/label_words.h"
+#include "rpc/cli/list_flag.h"
+#include "rpc/cli/name_flag.h"
+#include "rpc/cli/patching.h"
+#include "rpc/cli/placement_words.h"
+#include "rpc/cli/read_flags.h"
+#include "rpc/cli/resource_flags.h"
+#include "rpc/cli/text_output.h"
+
+namespace blixard::rpc {
+namespace {
+
+struct ShowFlags {
+  std::string name;
+  std::vector<std::string> selectors;
+  ReadFlags reads;
+};
+
+std::string DescribeCapacity(const v1::Resources& amounts, const v1::NodeTraits& traits) {
+  if (!traits.disk_unknown()) return Describe(amounts);
+  return fmt::format("{} vCPU, {} GiB memory, unknown disk", FormatMilli(amounts.vcpu_milli()),
+                     FormatGib(amounts.memory_mib()));
+}
+
+std::vector<std::string> DescribeCells(const v1::Node& node) {
+  std::vector<std::string> lines;
+  for (const v1::CellUsage& cell : node.cells()) {
+    lines.push_back(fmt::format(
+        "{}: {}/{} vCPU, {}/{} GiB memory used", lines.size(),
+        FormatMilli(cell.used().vcpu_milli()), FormatMilli(cell.allocatable().vcpu_milli()),
+        FormatGib(cell.used().memory_mib()), FormatGib(cell.allocatable().memory_mib())));
+  }
+  return lines;
+}
+
+std::vector<std::string> DescribeGpus(const v1::Node& node) {
+  std::vector<std::string> lines;
+  for (const v1::GpuUsage& gpu : node.gpus()) {
+    lines.push_back(fmt::format("{}: {}, {}/1 used{}", lines.size(), gpu.model(),
+                                FormatMilli(gpu.used_milli()), gpu.failed() ? ", failed" : ""));
+  }
+  return lines;
+}
+
+// GPUs, NUMA cells and extended resources, without their usage.
+std::vector<std::string> DescribeHardware(const v1::NodeTraits& traits) {
+  std::vector<std::string> parts;
+  if (!traits.cells().empty()) parts.push_back(fmt::format("{} NUMA cells", traits.cells().size()));
+  for (const v1::NamedAmount& other : traits.others()) {
+    parts.push_back(fmt::format("{} {}", other.amount(), other.name()));
+  }
+  for (const v1::Gpus& gpus : traits.gpus())
+    parts.push_back(fmt::format("{} x {}", gpus.count(), gpus.model()));
+  return parts;
+}
+
+void PrintUsage(const v1::Node& node) {
+  PrintField("used", Describe(node.used()));
+  // Version 0.1.0 reports only the totals.
+  if (!node.has_allocatable()) return PrintField("hardware", DescribeHardware(node.traits()));
+  PrintField("NUMA cells", DescribeCells(node));
+  PrintField("GPUs", DescribeGpus(node));
+  std::vector<std::string> others;
+  for (const v1::ResourceUsage& other : node.others()) {
+    others.push_back(
+        fmt::format("{}: {}/{} used", other.name(), other.used(), other.allocatable()));
+  }
+  PrintField("resources", others);
+}
+
+void PrintNode(const v1::GetNodeResponse& response) {
+  const v1::Node& node = response.node();
+  const v1::NodeTraits& traits = node.traits();
+  PrintField("name", node.name());
+  PrintField("id", absl::StrCat(node.node_id()));
+  if (node.version() != 0) PrintField("version", absl::StrCat(node.version()));
+  PrintField("cordoned", traits.cordoned() ? "yes" : "no");
+  PrintField("reserved for", absl::StrJoin(traits.tenants(), ", "));
+  PrintField("labels", FormatLabels(traits.labels()));
+  std::vector<std::string> taints;
+  for (const v1::Taint& taint : traits.taints()) taints.push_back(Format(taint));
+  PrintField("taints", taints);
+  PrintField("capacity", DescribeCapacity(node.capacity(), traits));
+  if (traits.reserved().ByteSizeLong() > 0)
+    PrintField("host reserved", Describe(traits.reserved()));
+  PrintField("overcommit", DescribeOvercommit(traits.overcommit()));
+  if (node.has_allocatable())
+    PrintField("allocatable", DescribeCapacity(node.allocatable(), traits));
+  PrintUsage(node);
+  PrintField("VMs", absl::StrCat(node.vms()));
+}
+
+absl::Status Get(const ShowFlags& flags, const CommandContext& context) {
+  return PrintResponse(context, FindNode(context, flags.name, flags.reads.consistency()),
+                       PrintNode);
+}
+
+// The last column of the listing. Labels come last because there may be hundreds.
+std::string Summarize(const v1::Node& node) {
+  const v1::NodeTraits& traits = node.traits();
+  std::vector<std::string> parts;
+  const auto add = [&](const char* prefix, const std::string& text) {
+    if (!text.empty()) parts.push_back(prefix + text);
+  };
+  if (traits.cordoned()) parts.emplace_back("cordoned");
+  if (!traits.taints().empty()) parts.emplace_back("tainted");
+  add("reserved for ", absl::StrJoin(traits.tenants(), ","));
+  if (traits.reserved().ByteSizeLong() > 0) add("host reserves ", Describe(traits.reserved()));
+  add("overcommit ", DescribeOvercommit(traits.overcommit()));
+  add("", absl::StrJoin(DescribeHardware(traits), ", "));
+  uint64_t gpu_milli = 0;
+  for (const v1::GpuUsage& gpu : node.gpus()) gpu_milli += gpu.used_milli();
+  if (!node.gpus().empty()) {
+    parts.push_back(fmt::format("{}/{} GPUs used", FormatMilli(gpu_milli), node.gpus().size()));
+  }
+  if (!traits.failed_gpus().empty()) add("failed ", DescribeIndexes("GPU", traits.failed_gpus()));
+  add("", absl::StrJoin(FormatLabels(traits.labels()), ","));
+  return parts.empty() ? "" : " " + absl::StrJoin(parts, "; ");
+}
+
+void PrintTable(const v1::ListNodesResponse& all) {
+  PrintLine(fmt::format("{:>6}  {:<24} {:>6} {:>17} {:>21} {:>15}", "id", "name", "VMs",
+                        "vCPU used", "memory GiB used", "disk GiB used"));
+  for (const v1::Node& node : all.nodes()) {
+    PrintLine(fmt::format(
+        "{:>6}  {:<24} {:>6} {:>8.1f}/{:<8.1f} {:>10.1f}/{:<10.1f} {:>7}/{:<7}{}", node.node_id(),
+        node.name(), node.vms(), node.used().vcpu_milli() / 1000.0,
+        node.capacity().vcpu_milli() / 1000.0, node.used().memory_mib() / 1024.0,
+        node.capacity().memory_mib() / 1024.0, node.used().disk_gib(),
+        node.traits().disk_unknown() ? "unknown" : absl::StrCat(node.capacity().disk_gib()),
+        Summarize(node)));
+  }
+}
+
+absl::Status List(const ShowFlags& flags, const CommandContext& context) {
+  v1::ListNodesRequest request;
+  request.set_page_size(kListPageSize);
+  request.set_consistency(flags.reads.consistency());
+  const absl::Status valid = AddExpressions(flags.selectors, request.mutable_labels());
+  if (!valid.ok()) return OfFlag("--label", valid);
+  return PrintResponse(context, AskForAll(context, request), PrintTable);
+}
+
+}  // namespace
+
+void AddNodeGet(CLI::App& node, CommandContext& context) {
+  auto flags = std::make_shared<ShowFlags>();
+  CLI::App& get = *node.add_subcommand("get", "Show a node, with its usage per NUMA cell and GPU");
+  AddName(get, flags->name);
+  flags->reads.AddTo(get);
+  get.footer(
+      "To see its VMs, use blixardctl vm list --node.\n\nExample:\n  blixardctl node get rack1-a");
+  RunStep(get, flags, context, Get);
+}
+
+void AddNodeList(CLI::App& node, CommandContext& context) {
+  auto flags = std::make_shared<ShowFlags>();
+  CLI::App& list = *node.add_subcommand("list", "List nodes with their usage and capacity");
+  AddList(list, "--label", flags->selectors,
+          absl::StrCat("Label selector: ", kExpressionHelp, ". Repeatable"));
+  flags->reads.AddTo(list);
+  list.footer("Example:\n  blixardctl node list --label zone=north");
+  RunStep(list, flags, context, List);
+}
+
+absl::StatusOr<v1::GetNodeResponse> FindNode(const CommandContext& context, const std::string& name,
+                                             v1::Consistency consistency) {
+  v1::GetNodeRequest get;
+  get.set_name(name);
+  get.set_consistency(consistency);
+  if (auto found = context.Ask(get); !IsUnknownMethod(found.status())) return found;
+
+  v1::ListNodesRequest list;
+  list.set_page_size(kListPageSize);
+  list.set_consistency(consistency);
+  const auto all = AskForAll(context, list);
+  if (!all.ok()) return all.status();
+  for (const v1::Node& node : all->nodes()) {
+    if (node.name() != name) continue;
+    v1::GetNodeResponse found;
+    *found.mutable_node() = node;
+    found.set_applied_index(all->applied_index());
+    found.set_consistency(all->consistency());
+    return found;
+  }
+  return absl::NotFoundError(absl::StrCat("node \"", name, "\" not found"));
+}
+
+std::string DescribeOvercommit(const v1::Overcommit& overcommit) {
+  std::vector<std::string> ratios;
+  const auto add = [&](const char* resource, uint32_t milli) {
+    if (milli != 0 && milli != 1000)
+      ratios.push_back(absl::StrCat(resource, " x", FormatMilli(milli)));
+  };
+  add("vCPU", overcommit.vcpu());
+  add("memory", overcommit.memory());
+  add("disk", overcommit.disk());
+  return absl::StrJoin(ratios, ", ");
+}
+
+}  // namespace blixard::rpc

@@ -1,0 +1,78 @@
+#include "rpc/cli/patching.h"
+
+#include <chrono>
+#include <random>
+#include <thread>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "rpc/cli/ask.h"
+#include "rpc/cli/text_output.h"
+
+namespace blixard::rpc {
+
+void AddVersionFlag(CLI::App& command, uint64_t& version) {
+  command
+      .add_option("--if-version", version,
+                  "Change nothing and exit with code 1 unless this is still the current version")
+      ->check([](const std::string& text) {
+        // An empty shell variable or 0 must not turn the precondition off.
+        uint64_t number = 0;
+        return absl::SimpleAtoi(text, &number) && number != 0
+                   ? ""
+                   : "want a version above 0, got \"" + text + "\"";
+      });
+}
+
+void RemoveDefaultsFromHelp(CLI::App& command) {
+  for (CLI::Option* const option : command.get_options()) {
+    const std::string help = option->get_description();
+    option->description(help.substr(0, help.find(". Default: ")));
+  }
+}
+
+absl::Status NothingToChangeError() {
+  return absl::InvalidArgumentError("nothing to change; see --help for the flags");
+}
+
+bool IsUnknownMethod(const absl::Status& status) {
+  return absl::IsUnimplemented(status) || absl::IsPermissionDenied(status);
+}
+
+absl::StatusOr<bool> SupportsPatches(const CommandContext& context) {
+  constexpr uint32_t kPatchLevel = 3;
+  const auto response = context.Ask(v1::GetFeatureLevelRequest());
+  if (IsUnknownMethod(response.status())) return false;
+  if (!response.ok()) return response.status();
+  return response->feature_level() >= kPatchLevel;
+}
+
+absl::Status RetryOnConflict(const CommandContext& context,
+                             const std::function<absl::Status()>& attempt) {
+  using Clock = std::chrono::steady_clock;
+  constexpr unsigned kMaxPauseMs = 50;
+  const auto deadline = Clock::now() + std::chrono::duration<double>(context.timeout_s);
+  while (true) {
+    absl::Status status = attempt();
+    if (!absl::IsAborted(status) || Clock::now() >= deadline) return status;
+    std::this_thread::sleep_for(std::chrono::milliseconds(std::random_device()() % kMaxPauseMs));
+  }
+}
+
+void ReportRemovedLabels(const LabelMap& before, const LabelMap& after, v1::UpdateReport* report) {
+  LabelMap removed = before;
+  for (const auto& label : after) removed.erase(label.first);
+  for (const std::string& label : FormatLabels(removed)) report->add_removed("label " + label);
+}
+
+absl::Status PrintUpdate(const CommandContext& context, const std::string& summary,
+                         const v1::UpdateReport& report, absl::string_view object) {
+  return PrintResponse<v1::UpdateReport>(context, report, [&](const v1::UpdateReport&) {
+    PrintLine(summary);
+    if (report.removed().empty()) return;
+    for (const std::string& removed : report.removed()) PrintLine("removed " + removed);
+    PrintLine(absl::StrCat("to change only what you name, use blixardctl ", object, " set"));
+  });
+}
+
+}  // namespace blixard::rpc

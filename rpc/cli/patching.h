@@ -1,0 +1,52 @@
+// Shared steps of the commands that change an existing node, VM, group or quota.
+#ifndef BLIXARD_RPC_CLI_PATCHING_H_
+#define BLIXARD_RPC_CLI_PATCHING_H_
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "rpc/cli/command_context.h"
+#include "rpc/cli/label_words.h"
+#include "rpc/proto/output.pb.h"
+#include "rpc/proto/placement.pb.h"
+
+namespace blixard::rpc {
+
+// Adds --if-version to a `set` command. `version` stays 0 without it.
+void AddVersionFlag(CLI::App& command, uint64_t& version);
+
+// Removes "Default: ..." from the help of the flags added so far. A `set` command shares its flags
+// with the command that creates the object, but has no defaults.
+void RemoveDefaultsFromHelp(CLI::App& command);
+
+// The usage error of a `set` command that names no change.
+absl::Status NothingToChangeError();
+
+// Whether `status` may come from a server that predates the method. With access control, such a
+// server denies the call.
+bool IsUnknownMethod(const absl::Status& status);
+
+// Whether feature level 3 is active. Below it there are no patches or version preconditions.
+absl::StatusOr<bool> SupportsPatches(const CommandContext& context);
+
+// Repeats a read-modify-write, with random pauses, while it loses to a concurrent write (kAborted).
+// Gives up after the command's timeout.
+absl::Status RetryOnConflict(const CommandContext& context,
+                             const std::function<absl::Status()>& attempt);
+
+// Adds the labels of `before` whose keys `after` lacks to report->removed.
+void ReportRemovedLabels(const LabelMap& before, const LabelMap& after, v1::UpdateReport* report);
+
+// Prints the result of a replacing command: `summary`, what it removed, and that
+// `blixardctl <object> set` would have kept that.
+absl::Status PrintUpdate(const CommandContext& context, const std::string& summary,
+                         const v1::UpdateReport& report, absl::string_view object);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_CLI_PATCHING_H_

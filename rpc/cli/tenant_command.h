@@ -1,0 +1,15 @@
+// blixardctl tenant: quotas and usage.
+#ifndef BLIXARD_RPC_CLI_TENANT_COMMAND_H_
+#define BLIXARD_RPC_CLI_TENANT_COMMAND_H_
+
+#include <CLI/CLI.hpp>
+
+#include "rpc/cli/command_context.h"
+
+namespace blixard::rpc {
+
+void AddTenantCommand(CLI::App& app, CommandContext& context);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_CLI_TENANT_COMMAND_H_

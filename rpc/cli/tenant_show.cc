@@ -1,0 +1,137 @@
+#include "rpc/cli/tenant_show.h"
+
+#include <fmt/format.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "rpc/cli/ask.h"
+#include "rpc/cli/patching.h"
+#include "rpc/cli/placement_words.h"
+#include "rpc/cli/read_flags.h"
+#include "rpc/cli/text_output.h"
+#include "scheduler/core/tenants.h"
+
+namespace blixard::rpc {
+namespace {
+
+struct ShowFlags {
+  std::string name;
+  ReadFlags reads;
+};
+
+absl::StatusOr<v1::ListTenantsResponse> ListAll(const CommandContext& context,
+                                                v1::Consistency consistency) {
+  v1::ListTenantsRequest request;
+  request.set_consistency(consistency);
+  return AskForAllByKey(context, request, [](const v1::ListTenantsResponse& page) {
+    return page.tenants().rbegin()->name();
+  });
+}
+
+void PrintTenant(const v1::GetTenantResponse& response) {
+  const v1::Tenant& tenant = response.tenant();
+  PrintField("name", tenant.name());
+  if (tenant.version() != 0) PrintField("version", absl::StrCat(tenant.version()));
+  for (const QuotaRow& row : QuotaRows(tenant)) {
+    PrintField(row.resource, absl::StrCat(row.used, " used, ",
+                                          row.limit.empty() ? "no limit" : "limit ", row.limit));
+  }
+}
+
+absl::Status Get(const ShowFlags& flags, const CommandContext& context) {
+  std::string name = flags.name.empty() ? context.tenant : flags.name;
+  if (name.empty()) name = std::string(scheduler::kDefaultTenant);
+  return PrintResponse(context, FindTenant(context, name, flags.reads.consistency()), PrintTenant);
+}
+
+void PrintTable(const v1::ListTenantsResponse& all) {
+  const std::vector<QuotaRow> columns = QuotaRows({});
+  std::string line = fmt::format("{:<24}", "name");
+  for (const QuotaRow& column : columns) line += fmt::format(" {:>15}", column.resource);
+  PrintLine(line);
+  for (const v1::Tenant& tenant : all.tenants()) {
+    line = fmt::format("{:<24}", tenant.name());
+    size_t column = 0;
+    for (const QuotaRow& row : QuotaRows(tenant)) {
+      const std::string cell = absl::StrCat(row.used, row.limit.empty() ? "" : "/", row.limit);
+      line += column++ < columns.size() ? fmt::format(" {:>15}", cell)
+                                        : fmt::format("  {} {}", row.resource, cell);
+    }
+    PrintLine(line);
+  }
+}
+
+absl::Status List(const ShowFlags& flags, const CommandContext& context) {
+  return PrintResponse(context, ListAll(context, flags.reads.consistency()), PrintTable);
+}
+
+}  // namespace
+
+void AddTenantGet(CLI::App& tenant, CommandContext& context) {
+  auto flags = std::make_shared<ShowFlags>();
+  CLI::App& get = *tenant.add_subcommand(
+      "get", "Show the usage and quota of a tenant; a tenant may read its own");
+  get.add_option("name", flags->name, "Tenant name. Default: the context's tenant, or \"default\"");
+  flags->reads.AddTo(get);
+  get.footer("Example:\n  blixardctl tenant get blue");
+  RunStep(get, flags, context, Get);
+}
+
+void AddTenantList(CLI::App& tenant, CommandContext& context) {
+  auto flags = std::make_shared<ShowFlags>();
+  CLI::App& list =
+      *tenant.add_subcommand("list", "List tenants with their usage and quota (used/limit)");
+  flags->reads.AddTo(list);
+  list.footer("Example:\n  blixardctl tenant list");
+  RunStep(list, flags, context, List);
+}
+
+absl::StatusOr<v1::GetTenantResponse> FindTenant(const CommandContext& context,
+                                                 const std::string& name,
+                                                 v1::Consistency consistency) {
+  v1::GetTenantRequest request;
+  request.set_tenant(name);
+  request.set_consistency(consistency);
+  auto response = context.Ask(request);
+  if (!IsUnknownMethod(response.status())) return response;
+
+  const auto all = ListAll(context, consistency);
+  if (!all.ok()) return absl::IsPermissionDenied(all.status()) ? response.status() : all.status();
+  v1::GetTenantResponse found;
+  found.mutable_tenant()->set_name(name);
+  for (const v1::Tenant& tenant : all->tenants()) {
+    if (tenant.name() == name) *found.mutable_tenant() = tenant;
+  }
+  found.set_applied_index(all->applied_index());
+  found.set_consistency(all->consistency());
+  return found;
+}
+
+std::vector<QuotaRow> QuotaRows(const v1::Tenant& tenant) {
+  const v1::TenantAmounts& used = tenant.used();
+  const v1::TenantAmounts& quota = tenant.quota();
+  std::vector<QuotaRow> rows = {
+      {"VMs", absl::StrCat(used.vms()), quota.has_vms() ? absl::StrCat(quota.vms()) : ""},
+      {"vCPU", FormatMilli(used.vcpu_milli()),
+       quota.has_vcpu_milli() ? FormatMilli(quota.vcpu_milli()) : ""},
+      {"memory GiB", FormatGib(used.memory_mib()),
+       quota.has_memory_mib() ? FormatGib(quota.memory_mib()) : ""},
+      {"disk GiB", absl::StrCat(used.disk_gib()),
+       quota.has_disk_gib() ? absl::StrCat(quota.disk_gib()) : ""},
+      {"GPUs", FormatMilli(used.gpu_milli()),
+       quota.has_gpu_milli() ? FormatMilli(quota.gpu_milli()) : ""}};
+  std::map<std::string, uint64_t> others(used.others().begin(), used.others().end());
+  for (const auto& limit : quota.others()) others.emplace(limit.first, 0);
+  for (const auto& [name, amount] : others) {
+    rows.push_back({"resource " + name, absl::StrCat(amount),
+                    quota.others().contains(name) ? absl::StrCat(quota.others().at(name)) : ""});
+  }
+  return rows;
+}
+
+}  // namespace blixard::rpc
