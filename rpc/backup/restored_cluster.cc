@@ -14,6 +14,7 @@
 #include "raft/storage/snapshot_store.h"
 #include "rpc/backup/backup_file.h"
 #include "rpc/net/host_port.h"
+#include "scheduler/replicated/lifecycle/restore.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 #include "scheduler/replicated/machine/state_snapshot.h"
 
@@ -117,6 +118,7 @@ absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
                                                    kMaxFirstIndex, "; check the system clock"));
   }
 
+  scheduler::lifecycle::PrepareRestoredState(*state->cluster, state->applied);
   absl::Status made = raft::MakeDirectories(files, options.directory);
   if (!made.ok()) return made;
   const auto store = raft::SnapshotStore::Open(

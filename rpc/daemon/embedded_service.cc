@@ -29,7 +29,8 @@ absl::StatusOr<std::unique_ptr<EmbeddedService>> EmbeddedService::Start(
                               .http = options.http,
                               .hand_over_limit = absl::Seconds(5),
                               .scores = options.scores,
-                              .scheduler_cache_bytes = options.scheduler_cache_bytes};
+                              .scheduler_cache_bytes = options.scheduler_cache_bytes,
+                              .fence = {.program = options.fence_command}};
   all.replica.cluster = options.cluster;
   all.replica.id = options.id;
   absl::StatusOr<std::unique_ptr<ReplicaServer>> server =

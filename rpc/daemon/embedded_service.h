@@ -35,6 +35,7 @@ struct EmbeddedServiceOptions {
   // threads, so they must be thread-safe and must not block. Use the same ones on all replicas.
   std::vector<scheduler::CustomScore> scores = {};
   size_t scheduler_cache_bytes = size_t{64} << 20;  // budget of the scheduler's indexes and caches
+  std::string fence_command = {};  // as blixardd serve --fence-command; empty: disabled
 };
 
 // Serves the API of blixardd on its own threads until it is destroyed. Thread-safe.

@@ -28,6 +28,7 @@
 #include "rpc/net/host_port.h"
 #include "rpc/net/listening.h"
 #include "rpc/net/tcp_socket.h"
+#include "rpc/operations/lifecycle_services.h"
 #include "rpc/server/call_context.h"
 #include "rpc/server/grpc_server.h"
 #include "rpc/server/request_head.h"
@@ -122,6 +123,7 @@ absl::Status ReplicaServerOptions::Validate() const {
   if (absl::Status valid = CheckHostPort("listen", listen); !valid.ok()) return valid;
   if (absl::Status valid = tls.Validate(); !valid.ok()) return valid;
   if (absl::Status valid = CheckHttp(*this); !valid.ok()) return valid;
+  if (absl::Status valid = fence.Validate(); !valid.ok()) return valid;
   if (!tls.tokens.empty()) {
     if (absl::Status valid = AccessTokens::Open(tls.tokens).status(); !valid.ok()) return valid;
   }
@@ -154,6 +156,7 @@ struct ReplicaServer::Parts {
     GrpcServerOptions server_options = {
         .listen = listen,
         .port = options.reuse_port ? TcpSocket::Port::kShared : TcpSocket::Port::kOwn,
+        .max_connections = options.max_connections,
         .tls = options.tls,
         .hooks = {.before_requests = [this] { on_disk->replica().Gather(); },
                   .after_requests = [this] { on_disk->replica().CarryOut(); }}};
@@ -209,6 +212,7 @@ struct ReplicaServer::Parts {
     Reading reading = {.replica = replica.Status(),
                        .state = state_machine.Summary(),
                        .changes = &placement_service->change_counts()};
+    reading.operations = lifecycle->Count();
     reading.log_bytes = reading.replica.storage.segments * raft::WalOptions().segment_bytes;
     for (size_t stage = 0; stage < raft::kStages; ++stage) {
       reading.latencies[stage] = replica.Latencies(static_cast<raft::Stage>(stage));
@@ -251,6 +255,7 @@ struct ReplicaServer::Parts {
   std::optional<PeerService> peer_service;
   std::unique_ptr<AuditLog> audit_log;
   std::optional<Auditor> auditor;
+  std::optional<LifecycleServices> lifecycle;
   std::unique_ptr<GrpcServer> server;
   std::optional<HealthReport> health;
   std::optional<StatusLog> log;
@@ -315,14 +320,18 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
         all->transport->Learn(peer, address);
       },
       MessageIntake::Thread::kLent);
+  all->lifecycle.emplace(ServiceParts{replica, all->planner, *all->admission, *all->forwarder,
+                                      all->placement_service->calls()});
   absl::StatusOr<std::unique_ptr<GrpcServer>> listening =
       GrpcServer::Start(all->ServerOptions(listen),
                         {all->placement_service->Methods(), all->cluster_service->Methods(),
                          all->membership_service->Methods(), all->backup_service->Methods(),
+                         all->lifecycle->OperationMethods(), all->lifecycle->NodeMethods(),
                          all->peer_service->Methods(),
                          ForwardingMethods(options.replica.cluster, options.replica.id)});
   if (!listening.ok()) return listening.status();
   all->server = *std::move(listening);
+  all->lifecycle->StartControllers(options.fence, all->auditor ? &*all->auditor : nullptr);
   all->health.emplace(*all->server, [&replica] { return replica.Status(); });
   all->log.emplace([&replica] { return replica.Status(); },
                    [all](raft::ReplicaId id) { return all->transport->AddressOf(id); });
@@ -358,6 +367,7 @@ void ReplicaServer::Stop() {
   parts_->monitoring.reset();
   // The replica ends the open calls, so that the server has nothing left to wait for.
   replica.Stop();
+  if (parts_->lifecycle.has_value()) parts_->lifecycle->StopControllers();
   if (parts_->placement_service.has_value()) parts_->placement_service->EndWatches();
   if (parts_->server != nullptr) {
     parts_->server->Stop(kShutdownGrace);

@@ -15,6 +15,7 @@
 #include "raft/core/types.h"
 #include "raft/runtime/replica_config.h"
 #include "rpc/net/tls.h"
+#include "rpc/operations/fence_command.h"
 #include "rpc/server/client_limits.h"
 #include "scheduler/core/node_scores.h"
 
@@ -49,6 +50,8 @@ struct ReplicaServerOptions {
 
   std::vector<scheduler::CustomScore> scores = {};  // see EmbeddedServiceOptions
   size_t scheduler_cache_bytes = size_t{64} << 20;  // budget of the scheduler's indexes and caches
+  FenceCommand fence = {};
+  size_t max_connections = 8192;  // each node agent needs one
 
   // kInvalidArgument naming the setting, what is wanted and what was given.
   absl::Status Validate() const;

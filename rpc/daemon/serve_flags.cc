@@ -64,7 +64,7 @@ void AddTls(CLI::App& command, ServeFlags& flags) {
                      "that they cannot pose as replicas");
   command.add_option("--tokens", flags.tokens,
                      "Bearer token file. Each line has the SHA-256 of a token, a role (viewer, "
-                     "operator or tenant:NAME) and a client name");
+                     "operator, tenant:NAME or node:NAME) and a client name");
   AddNumber(command, "--client-calls", flags.client_calls, 1, 1'000'000,
             "Maximum calls in flight per client; further calls are rejected with a retry delay");
   AddNumber(command, "--client-calls-per-second", flags.client_calls_per_second, 0, 100'000'000,
@@ -72,6 +72,17 @@ void AddTls(CLI::App& command, ServeFlags& flags) {
   command.add_option("--audit-log", flags.audit_log,
                      "Audit log file: one JSON line per write, with caller, request and result. "
                      "Default: disabled");
+}
+
+void AddNodeAgents(CLI::App& command, ServeFlags& flags) {
+  command.add_option("--fence-command", flags.fence_command,
+                     "Absolute path of a program that powers off a silent node. The leader runs it "
+                     "without a shell as PROGRAM NODE INCARNATION, and fences the node if it exits "
+                     "with 0. Default: only operators fence");
+  AddNumber(command, "--fence-timeout-s", flags.fence_timeout_s, 1, 3600,
+            "Seconds after which the fence command is killed and counts as failed");
+  AddNumber(command, "--max-connections", flags.max_connections, 64, 1'000'000,
+            "Maximum client connections; each node agent needs one");
 }
 
 void AddMonitoring(CLI::App& command, ServeFlags& flags) {
@@ -192,6 +203,7 @@ absl::Status CheckTicks(const ServeFlags& flags) {
 void ServeFlags::AddTo(CLI::App& command) {
   AddIdentity(command, *this);
   AddTls(command, *this);
+  AddNodeAgents(command, *this);
   AddMonitoring(command, *this);
   AddProtocol(command, *this);
   AddDisk(command, *this);
@@ -227,7 +239,9 @@ absl::StatusOr<ReplicaServerOptions> ServeFlags::Parse() const {
       .disk_reserve_bytes = disk_reserve_mib * kMib,
       .slow_disk_patience = absl::Seconds(slow_disk_s),
       .hand_over_limit = absl::Milliseconds(hand_over_ms),
-      .scheduler_cache_bytes = scheduler_cache_mib * kMib};
+      .scheduler_cache_bytes = scheduler_cache_mib * kMib,
+      .fence = {.program = fence_command, .timeout = absl::Seconds(fence_timeout_s)},
+      .max_connections = max_connections};
   if (id == 0) return absl::InvalidArgumentError("--id is required");
   for (const std::string& peer : peers) {
     if (absl::Status added = AddPeer(peer, options); !added.ok()) return added;

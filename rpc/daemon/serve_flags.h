@@ -53,6 +53,9 @@ struct ServeFlags {
   uint32_t slow_disk_s = 30;
   uint32_t stall_timeout_s = 10;
   uint32_t hand_over_ms = 5000;
+  std::string fence_command;
+  uint32_t fence_timeout_s = 60;
+  uint32_t max_connections = 8192;
 
   // Adds an option for each; `command` must not outlive this object.
   void AddTo(CLI::App& command);

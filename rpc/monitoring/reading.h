@@ -9,6 +9,7 @@
 #include "raft/runtime/replica_status.h"
 #include "raft/runtime/stage_latencies.h"
 #include "rpc/monitoring/change_counts.h"
+#include "rpc/monitoring/operation_counts.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
@@ -20,6 +21,7 @@ struct Reading {
   const ChangeCounts* changes = nullptr;  // not owned; null: nobody counted
   uint64_t log_bytes = 0;                 // of the log's files, whether filled or not
   uint64_t leader_changes = 0;            // that were seen since the start
+  OperationCounts operations = {};
 };
 
 }  // namespace blixard::rpc

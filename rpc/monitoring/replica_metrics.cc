@@ -9,10 +9,13 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "raft/core/node_status.h"
 #include "raft/core/types.h"
+#include "rpc/monitoring/operation_counts.h"
+#include "scheduler/replicated/format/lifecycle.pb.h"
 
 namespace blixard::rpc {
 namespace {
@@ -152,6 +155,38 @@ void AddProposals(const Reading& reading, MetricFamilies& all) {
                         {{{"reason", "no_address"}}, Number(counters.transport.no_address)}}));
 }
 
+void AddOperations(const OperationCounts& counts, MetricFamilies& all) {
+  using scheduler::stored::Operation;
+  Samples operations;
+  for (int kind = 0; kind <= Operation::Kind_MAX; ++kind) {
+    if (kind == Operation::PLACE) continue;
+    const std::string name = absl::AsciiStrToLower(Operation::Kind_Name(kind));
+    operations.push_back({{{"kind", name}, {"state", "running"}}, Number(counts.running[kind])});
+    operations.push_back({{{"kind", name}, {"state", "blocked"}}, Number(counts.blocked[kind])});
+  }
+  all.push_back(GaugeOf({"blixard_operations", "Unfinished operations"}, operations));
+  const auto gauge = [&](const MetricName& name, auto value) {
+    all.push_back(GaugeOf(name, Number(value)));
+  };
+  gauge({"blixard_migrations", "Migrations that are queued or in progress"}, counts.migrations);
+  gauge({"blixard_pending_vms", "VMs in the pending queue"}, counts.pending_vms);
+  gauge({"blixard_preempted_vms", "VMs that are stopping for a preemptor"}, counts.preempted_vms);
+  gauge({"blixard_restarting_vms", "Failed VMs that wait for a restart"}, counts.restarting_vms);
+  gauge({"blixard_node_agents", "Nodes that have an agent"}, counts.agents);
+  gauge({"blixard_mass_failure", "1 while a mass failure pauses automatic fencing and recovery"},
+        counts.has_mass_failure);
+  all.push_back(
+      GaugeOf({"blixard_unready_nodes", "Nodes that are not ready, by state"},
+              Samples{{{{"state", "silent"}}, Number(counts.silent_nodes)},
+                      {{{"state", "fenced"}}, Number(counts.fenced_nodes)},
+                      {{{"state", "awaiting_report"}}, Number(counts.unreported_nodes)}}));
+  all.push_back(CounterOf({"blixard_heartbeats_total", "Node leases renewed by this replica"},
+                          Number(counts.heartbeats)));
+  all.push_back(CounterOf({"blixard_fence_commands_total", "Runs of the fence command, by result"},
+                          Samples{{{{"result", "fenced"}}, Number(counts.fences_succeeded)},
+                                  {{{"result", "failed"}}, Number(counts.fences_failed)}}));
+}
+
 void AddChanges(const ChangeCounts& changes, MetricFamilies& all) {
   using scheduler::OutcomeCode;
   Samples outcomes;
@@ -187,6 +222,7 @@ MetricFamilies ReplicaMetrics(const Reading& reading) {
   if (!reading.replica.node.peers.empty()) AddPeers(reading.replica.node, all);
   AddLog(reading, all);
   AddProposals(reading, all);
+  AddOperations(reading.operations, all);
   if (reading.changes != nullptr) AddChanges(*reading.changes, all);
   all.push_back(GaugeOf({"blixard_nodes", "Nodes registered"}, reading.state.nodes));
   all.push_back(GaugeOf({"blixard_vms", "VMs placed"}, Number(reading.state.vms)));

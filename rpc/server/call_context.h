@@ -46,7 +46,8 @@ class CallContext {
   // Set when the call is admitted.
   ClientLimits::Place place;  // counts toward the client's limit until the call ends
   absl::string_view tenant;   // the only tenant that the caller may access; empty: all
-  // Keeps `tenant` alive across a reload of the tokens. Null if it points into origin().
+  absl::string_view node;     // the only node that the caller may act for; empty: all
+  // Keeps both alive across a reload of the tokens. Null if they point into origin().
   std::shared_ptr<const void> tenant_owner;
 
   // The latest request was forwarded, and the leader has audited its outcome.

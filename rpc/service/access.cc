@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
+#include "rpc/client/operations_methods.h"
 #include "rpc/client/placement_methods.h"
 #include "rpc/net/replica_verifier.h"
 #include "rpc/status/error_status.h"
@@ -21,10 +22,34 @@ struct Method {
   absl::string_view path;
   Role least;
   bool is_for_tenants = false;  // whose requests name the tenant: see CheckTenant
+  bool is_for_nodes = false;    // see CheckNode
+  bool is_audited = true;       // if it is for operators
 };
 
 #define BLIXARD_FOR_OPERATORS(name) Method{"/blixard.v1.Placement/" #name, Role::kOperator},
 #define BLIXARD_FOR_TENANTS(name) Method{"/blixard.v1.Placement/" #name, Role::kOperator, true},
+
+#define BLIXARD_WRITE(name, tenants) \
+  Method{"/blixard.v1.Operations/" #name, Role::kOperator, tenants},
+#define BLIXARD_READ(name, tenants) Method{"/blixard.v1.Operations/" #name, Role::kViewer, tenants},
+constexpr std::array kOperationMethods = {
+    Method{.path = "/blixard.v1.Nodes/Heartbeat",
+           .least = Role::kOperator,
+           .is_for_nodes = true,
+           .is_audited = false},
+    Method{.path = "/blixard.v1.Nodes/ListAssignments",
+           .least = Role::kOperator,
+           .is_for_nodes = true,
+           .is_audited = false},
+    Method{
+        .path = "/blixard.v1.Nodes/RegisterHost", .least = Role::kOperator, .is_for_nodes = true},
+    Method{.path = "/blixard.v1.Nodes/JoinNode", .least = Role::kOperator, .is_for_nodes = true},
+    Method{
+        .path = "/blixard.v1.Nodes/ReportGuests", .least = Role::kOperator, .is_for_nodes = true},
+    BLIXARD_OPERATION_WRITES(BLIXARD_WRITE) BLIXARD_OPERATION_READS(BLIXARD_READ)
+        BLIXARD_OPERATION_PLANS(BLIXARD_READ)};
+#undef BLIXARD_WRITE
+#undef BLIXARD_READ
 
 constexpr std::array kMethods = {
     Method{"/grpc.health.v1.Health/Check", Role::kNone},
@@ -33,7 +58,8 @@ constexpr std::array kMethods = {
     Method{"/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Role::kNone},
 
     Method{"/blixard.v1.Cluster/GetStatus", Role::kViewer},
-    Method{"/blixard.v1.Membership/ListMembers", Role::kViewer},
+    Method{
+        .path = "/blixard.v1.Membership/ListMembers", .least = Role::kViewer, .is_for_nodes = true},
     Method{"/blixard.v1.Placement/GetVm", Role::kViewer, true},
     Method{"/blixard.v1.Placement/ListVms", Role::kViewer, true},
     Method{"/blixard.v1.Placement/ListNodes", Role::kViewer},
@@ -64,9 +90,13 @@ constexpr std::array kMethods = {
 #undef BLIXARD_FOR_TENANTS
 
 const Method* Find(absl::string_view path) {
-  const auto* const found = std::find_if(kMethods.begin(), kMethods.end(),
-                                         [&](const Method& method) { return method.path == path; });
-  return found == kMethods.end() ? nullptr : found;
+  for (const Method& method : kMethods) {
+    if (method.path == path) return &method;
+  }
+  for (const Method& method : kOperationMethods) {
+    if (method.path == path) return &method;
+  }
+  return nullptr;
 }
 
 // The highest role counts that a certificate names.
@@ -116,6 +146,7 @@ bool MayCall(Role role, absl::string_view path) {
   const Method* const method = Find(path);
   if (method == nullptr) return false;
   if (role == Role::kTenant && method->is_for_tenants) return true;
+  if (role == Role::kNode && method->is_for_nodes) return true;
   const bool only_reads = method->least == Role::kNone || method->least == Role::kViewer;
   return method->least == role || (only_reads && role >= method->least);
 }
@@ -123,6 +154,18 @@ bool MayCall(Role role, absl::string_view path) {
 bool IsForOperators(absl::string_view path) {
   const Method* const method = Find(path);
   return method != nullptr && method->least == Role::kOperator;
+}
+
+bool IsAudited(absl::string_view path) {
+  const Method* const method = Find(path);
+  return method != nullptr && method->least == Role::kOperator && method->is_audited;
+}
+
+grpc::Status CheckNode(absl::string_view callers, absl::string_view node) {
+  if (callers.empty() || callers == node) return grpc::Status::OK;
+  return {grpc::StatusCode::PERMISSION_DENIED,
+          absl::StrCat("the caller is restricted to node \"", callers,
+                       "\" and cannot act for node \"", Excerpt(node), "\"")};
 }
 
 grpc::Status CheckTenant(absl::string_view callers, std::optional<absl::string_view> tenant) {
@@ -146,8 +189,11 @@ Access::~Access() = default;
 
 absl::StatusOr<CallerView> Access::CallerWithToken(absl::string_view token) const {
   if (const std::shared_ptr<const Caller> known = tokens_->Find(token)) {
-    return CallerView{
-        .role = known->role, .tenant = known->tenant, .name = known->name, .owner = known};
+    return CallerView{.role = known->role,
+                      .tenant = known->tenant,
+                      .name = known->name,
+                      .owner = known,
+                      .node = known->node};
   }
   return absl::UnauthenticatedError(
       "invalid bearer token: the authorization header must be \"Bearer TOKEN\" with a token of "

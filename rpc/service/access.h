@@ -25,6 +25,12 @@ bool MayCall(Role role, absl::string_view path);
 // What changes something, or gives everything away.
 bool IsForOperators(absl::string_view path);
 
+// All of those but the heartbeats and polls of node agents.
+bool IsAudited(absl::string_view path);
+
+// PERMISSION_DENIED if the caller is restricted to a node, `callers`, other than `node`.
+grpc::Status CheckNode(absl::string_view callers, absl::string_view node);
+
 // Whether a call of a tenant's caller may be about the VMs of `tenant`; none: about those of all.
 // `callers` is empty for who has to do with all. PERMISSION_DENIED saying whose it may be about.
 grpc::Status CheckTenant(absl::string_view callers, std::optional<absl::string_view> tenant);
@@ -35,8 +41,9 @@ grpc::Status TakesOverStatus();
 class ReplicaVerifier;
 
 // Who calls. The role stands in the certificate as a URI among its alternative names:
-// blixard:viewer, blixard:operator or blixard:tenant:NAME. A token goes before a certificate. A
-// replica is identified by its issuer (CheckReplicaChain in rpc/net/trust_store.h). Thread-safe.
+// blixard:viewer, blixard:operator, blixard:tenant:NAME or blixard:node:NAME. A token goes before a
+// certificate. A replica is identified by its issuer (CheckReplicaChain in rpc/net/trust_store.h).
+// Thread-safe.
 class Access {
  public:
   // `peer_authority` is a file in PEM; without `tokens` certificates alone count.

@@ -48,12 +48,14 @@ absl::StatusOr<AccessTokens::Callers> AccessTokens::Parse(absl::string_view text
       return absl::InvalidArgumentError(
           absl::StrCat("line ", number,
                        ": want the SHA-256 of a token in 64 hexadecimal digits, a role "
-                       "(viewer, operator or tenant:NAME) and a name, got ",
+                       "(viewer, operator, tenant:NAME or node:NAME) and a name, got ",
                        hash.has_value() ? absl::StrCat(words.size(), " fields or an unknown role")
                                         : "an invalid hash"));
     }
-    Caller owned = {
-        .role = caller->role, .tenant = std::string(caller->tenant), .name = std::string(words[2])};
+    Caller owned = {.role = caller->role,
+                    .tenant = std::string(caller->tenant),
+                    .name = std::string(words[2]),
+                    .node = std::string(caller->node)};
     if (callers.emplace(*hash, std::move(owned)).second) continue;
     return absl::InvalidArgumentError(absl::StrCat("line ", number, ": duplicate token"));
   }

@@ -39,6 +39,7 @@ grpc::Status Admission::Admit(CallContext& call) {
   absl::StatusOr<CallerView> caller = Authorize(call);
   if (!caller.ok()) return ToGrpcStatus(caller.status());
   call.tenant = caller->tenant;
+  call.node = caller->node;
   call.tenant_owner = std::move(caller->owner);
   const absl::string_view client =
       caller->name.empty() ? absl::string_view(call.origin().host) : caller->name;
@@ -52,6 +53,7 @@ grpc::Status Admission::Admit(CallContext& call) {
 grpc::Status Admission::Recheck(const CallContext& call) const {
   const absl::StatusOr<CallerView> caller = Authorize(call);
   if (!caller.ok()) return ToGrpcStatus(caller.status());
+  if (call.place.is_taken() && !caller->node.empty()) return CheckNode(caller->node, call.node);
   if (!call.place.is_taken() || caller->tenant.empty() || caller->tenant == call.tenant)
     return grpc::Status::OK;
   return {grpc::StatusCode::PERMISSION_DENIED,

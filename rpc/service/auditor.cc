@@ -106,7 +106,18 @@ class Auditor::Observer final : public CallObserver {
 };
 
 std::unique_ptr<CallObserver> Auditor::Observe(CallContext& call) const {
-  return IsForOperators(call.head().path()) ? std::make_unique<Observer>(*this, call) : nullptr;
+  return IsAudited(call.head().path()) ? std::make_unique<Observer>(*this, call) : nullptr;
+}
+
+void Auditor::RecordInternal(absl::string_view method, const google::protobuf::Message& request,
+                             const grpc::Status& status) const {
+  const CallOrigin origin;
+  RequestHead head;
+  head.Add(":path", method);
+  CallContext call(origin, head);
+  Observer observer(*this, call);
+  observer.OnRequest(request);
+  observer.OnEnd(status);
 }
 
 void Auditor::RecordDenied(const CallOrigin& origin, const RequestHead& head,

@@ -32,6 +32,10 @@ class Auditor {
   void RecordDenied(const CallOrigin& origin, const RequestHead& head,
                     const grpc::Status& status) const;
 
+  // Records an action that this replica took on its own.
+  void RecordInternal(absl::string_view method, const google::protobuf::Message& request,
+                      const grpc::Status& status) const;
+
  private:
   class Observer;
 

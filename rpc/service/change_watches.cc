@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "raft/core/types.h"
+#include "rpc/service/lifecycle_status.h"
 #include "rpc/service/specs.h"
 #include "rpc/status/error_status.h"
 #include "scheduler/core/tenants.h"
@@ -29,16 +30,38 @@ constexpr auto kIdleProgressInterval = std::chrono::seconds(5);
 // Shorter than the interval of the probe, so that a poll can find it with no read in flight.
 constexpr auto kPollInterval = std::chrono::milliseconds(250);
 
-bool IsOfVm(const StateChange& change) {
-  return change.kind == StateChange::Kind::kVm || change.kind == StateChange::Kind::kVmGone;
+v1::Change::Kind KindOf(const StateChange& change) {
+  switch (change.kind) {
+    case StateChange::Kind::kNode:
+      return v1::Change::NODE;
+    case StateChange::Kind::kNodeGone:
+      return v1::Change::NODE_GONE;
+    case StateChange::Kind::kVm:
+      return v1::Change::VM;
+    case StateChange::Kind::kVmGone:
+    case StateChange::Kind::kVmLeft:
+      return v1::Change::VM_GONE;
+    case StateChange::Kind::kVmStatus:
+      return v1::Change::VM_STATUS;
+    case StateChange::Kind::kNodeStatus:
+      return v1::Change::NODE_STATUS;
+    case StateChange::Kind::kOperation:
+      break;
+  }
+  return v1::Change::OPERATION;
 }
 
 void FillIn(const StateChange& change, v1::Change* message) {
-  message->set_kind(static_cast<v1::Change::Kind>(static_cast<int>(change.kind) - 1));
+  message->set_kind(KindOf(change));
   message->set_index(change.index.value);
+  if (change.kind == StateChange::Kind::kOperation) {
+    message->set_operation(static_cast<uint64_t>(change.vm));
+    message->set_tenant(std::string(change.tenant.view()));
+    return;
+  }
   message->set_node_id(static_cast<uint32_t>(change.node));
   const auto text = [](const scheduler::InlineName& name) { return std::string(name.view()); };
-  message->set_node_name(text(IsOfVm(change) ? change.node_name : change.name));
+  message->set_node_name(std::string(NodeNameOf(change)));
   ToMessage(change.resources, message->mutable_resources());
   for (int detail = 1; detail <= v1::Change::Detail_MAX; ++detail) {
     if ((change.details >> detail & 1) == 0) continue;
@@ -148,12 +171,15 @@ class ChangeWatches::Watch : public StreamHandler {
 
  private:
   bool Concerns(const StateChange& change) const {
+    if (KindOf(change) > v1::Change::VM_GONE && !request_.include_status()) return false;
+    // To other watchers a move is one update of the VM, which follows.
+    if (change.kind == StateChange::Kind::kVmLeft && request_.node().empty()) return false;
+    const bool has_tenant = IsOfVm(change) || change.kind == StateChange::Kind::kOperation;
     if (request_.has_tenant() &&
-        (!IsOfVm(change) || change.tenant.view() != absl::string_view(request_.tenant()))) {
+        (!has_tenant || change.tenant.view() != absl::string_view(request_.tenant()))) {
       return false;
     }
-    const scheduler::InlineName& node = IsOfVm(change) ? change.node_name : change.name;
-    return request_.node().empty() || node.view() == absl::string_view(request_.node());
+    return request_.node().empty() || NodeNameOf(change) == absl::string_view(request_.node());
   }
 
   grpc::Status Forgotten() const {

@@ -16,7 +16,7 @@ namespace {
 
 bool NeedsLeader(absl::string_view path) {
   return absl::StartsWith(path, "/blixard.v1.Membership/") ||
-         (absl::StartsWith(path, "/blixard.v1.Placement/") && IsForOperators(path));
+         (IsForOperators(path) && !absl::StartsWith(path, "/blixard.v1.Backup/"));
 }
 
 // The certificate has no chain, so the client can never count as a replica.

@@ -52,6 +52,7 @@ class Forwarder {
   grpc::Status RefusalStatus(const CallContext& call) const;
 
   v1::NotLeader FindLeader() const;
+  bool IsLeader() const { return options_.leader() == options_.self; }
 
  private:
   struct Hop;

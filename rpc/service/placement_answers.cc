@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "rpc/service/lifecycle_status.h"
 #include "rpc/service/specs.h"
 #include "rpc/status/error_status.h"
 #include "scheduler/core/groups.h"
@@ -105,6 +106,13 @@ void FillIn(const scheduler::PageEnd& end, const Request& request, Response* res
   response->set_consistency(request.consistency());
 }
 
+// A second read, so a status can be slightly newer than the rest of its page.
+void AddStatuses(const scheduler::PlacementStateMachine& machine, auto& page) {
+  machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex) {
+    for (auto& item : page) AddStatus(state, item);
+  });
+}
+
 }  // namespace
 
 absl::Status CheckConsistency(v1::Consistency consistency) {
@@ -186,13 +194,18 @@ absl::Status CheckRead(const v1::ListTenantsRequest& request) { return CheckPage
 
 grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
                         const v1::GetVmRequest& request, v1::GetVmResponse* response) {
-  const scheduler::VmReading reading =
-      state.FindVm({scheduler::TenantKey(request.tenant()), request.name()});
-  if (!reading.vm.has_value()) {
+  const bool exists = state.Read([&](const scheduler::ClusterState& now, raft::LogIndex applied) {
+    const auto vm =
+        scheduler::DescribeVm(now, {scheduler::TenantKey(request.tenant()), request.name()});
+    if (!vm.has_value()) return false;
+    FillIn(*vm, response->mutable_vm());
+    AddStatus(now, *response->mutable_vm());
+    response->set_applied_index(applied.value);
+    return true;
+  });
+  if (!exists) {
     return ToGrpcStatus(absl::NotFoundError(absl::StrCat("VM \"", request.name(), "\" not found")));
   }
-  FillIn(*reading.vm, response->mutable_vm());
-  response->set_applied_index(reading.applied_index.value);
   response->set_consistency(request.consistency());
   return grpc::Status();  // grpc::Status::OK would be copied, strings and all
 }
@@ -204,6 +217,7 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
   scheduler::VmFilter filter = {.node = request.node(), .labels = labels};
   if (request.has_tenant()) filter.tenant = scheduler::TenantKey(request.tenant());
   FillIn(state.ListVms(ToPage(request), add, filter), request, response);
+  AddStatuses(state, *response->mutable_vms());
   return grpc::Status();
 }
 
@@ -213,19 +227,22 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
     FillIn(node, response->add_nodes());
   };
   FillIn(state.ListNodes(ToPage(request), add, ToExpressions(request.labels())), request, response);
+  AddStatuses(state, *response->mutable_nodes());
   return grpc::Status();
 }
 
 grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
                         const v1::GetNodeRequest& request, v1::GetNodeResponse* response) {
-  std::optional<scheduler::NodeDetails> node;
-  ReadState(state, request, *response,
-            [&](const scheduler::ClusterState& now) { node = DescribeNode(now, request.name()); });
-  if (!node) {
+  ReadState(state, request, *response, [&](const scheduler::ClusterState& now) {
+    const auto node = DescribeNode(now, request.name());
+    if (!node) return;
+    FillIn(*node, response->mutable_node());
+    AddStatus(now, *response->mutable_node());
+  });
+  if (!response->has_node()) {
     return ToGrpcStatus(
         absl::NotFoundError(absl::StrCat("node \"", request.name(), "\" not found")));
   }
-  FillIn(*node, response->mutable_node());
   return grpc::Status();
 }
 

@@ -137,6 +137,9 @@ void PlacementCalls::Propose(scheduler::Request& request, const Reply& reply) {
   ServerCall& call = *reply.call;
   if (!call.context().tenant.empty() && request.id.client_id != 0) {
     request.scoped_client_id = ScopedClientId(call.context().tenant, request.id.client_id);
+  } else if (!call.context().node.empty() && request.id.client_id != 0) {
+    request.scoped_client_id =
+        ScopedClientId(absl::StrCat("node:", call.context().node), request.id.client_id);
   }
   AssignIdIfMissing(request);
   const absl::Status valid = scheduler::ValidateRequest(request);

@@ -56,11 +56,6 @@ class PlacementCalls {
     return level < 3 && HasLevel3Fields(message) ? LevelTooLowStatus(3, level) : grpc::Status();
   }
 
-  ChangeCounts& counts() { return counts_; }
-
- private:
-  class Pending;
-
   // The destination of an outcome, with the type of the response erased.
   struct Reply {
     ServerCall* call = nullptr;
@@ -69,6 +64,14 @@ class PlacementCalls {
                            const scheduler::PlacementStateMachine&,
                            google::protobuf::Message*) = nullptr;
   };
+  // The two ends of Start, for services that convert their own messages.
+  void Propose(scheduler::Request& request, const Reply& reply);
+  void RejectInvalid(ServerCall& call, const absl::Status& error);
+
+  ChangeCounts& counts() { return counts_; }
+
+ private:
+  class Pending;
 
   template <class Response>
   static grpc::Status AnswerAs(absl::string_view outcome, const scheduler::Request& request,
@@ -81,8 +84,6 @@ class PlacementCalls {
     return status;
   }
 
-  void Propose(scheduler::Request& request, const Reply& reply);
-  void RejectInvalid(ServerCall& call, const absl::Status& error);
   void AssignIdIfMissing(scheduler::Request& request);
 
   raft::Replica& replica_;

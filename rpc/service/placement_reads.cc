@@ -18,12 +18,6 @@ grpc::Status RefusedStatus(const absl::Status& refused) {
   return {grpc::StatusCode::UNAVAILABLE, absl::StrCat(refused.message(), "; try another replica")};
 }
 
-grpc::Status UnconfirmedStatus() {
-  return {grpc::StatusCode::UNAVAILABLE,
-          "no leader confirmed the read in time; an election may be in progress. Retry here or on "
-          "another replica, or allow a stale read (--stale, CONSISTENCY_STALE)"};
-}
-
 // The others take long enough to need a thread of their own: whoever reads the requests has more
 // clients.
 template <class Request>
@@ -35,6 +29,12 @@ constexpr bool kIsQuestion =
     std::is_same_v<Request, v1::CountVmsRequest>;
 
 }  // namespace
+
+grpc::Status UnconfirmedReadStatus() {
+  return {grpc::StatusCode::UNAVAILABLE,
+          "no leader confirmed the read in time; an election may be in progress. Retry here or on "
+          "another replica, or allow a stale read (--stale, CONSISTENCY_STALE)"};
+}
 
 // Pooled: gRPC's objects, the request among them, stay valid until Finish.
 template <class Request, class Response>
@@ -77,7 +77,7 @@ class PlacementReads::Call final : public PlacementReads::Waiting {
  private:
   grpc::Status Respond() {
     if (call_->context().is_cancelled()) return grpc::Status::CANCELLED;
-    if (end_ != raft::ReadEnd::kReady) return UnconfirmedStatus();
+    if (end_ != raft::ReadEnd::kReady) return UnconfirmedReadStatus();
     if constexpr (kIsQuestion<Request>) {
       return AnswerRead(reads_->planner_, call_->context(), *request_, response_);
     } else {

@@ -22,6 +22,9 @@ namespace blixard::rpc {
 inline constexpr size_t kMaxWaitingReads = 16'384;
 inline constexpr size_t kMaxWaitingQuestions = 64;  // of each kind
 
+// The error of a linearizable read that no leader confirmed.
+grpc::Status UnconfirmedReadStatus();
+
 // Thread-safe. Everything it is given outlives it and every call under way; it is destroyed when
 // none is. In steady state a GetVm with messages that are used again allocates nothing of ours.
 class PlacementReads {

@@ -36,6 +36,9 @@ class PlacementService {
   // Of the changes that came here.
   const ChangeCounts& change_counts() { return calls_.counts(); }
 
+  // Shared with the other services that write.
+  PlacementCalls& calls() { return calls_; }
+
  private:
   template <class Request, class Response>
   void Write(ServerCall& call, const Request& request, Response& response);

@@ -12,6 +12,7 @@ namespace blixard::rpc {
 
 enum class Role {
   kNone,      // neither says one: may ask for health and for the list of services
+  kNode,      // calls the Nodes service for one node
   kTenant,    // reads and changes the VMs of one tenant
   kViewer,    // reads
   kOperator,  // reads and changes everything
@@ -23,6 +24,7 @@ struct Caller {
   Role role = Role::kNone;
   std::string tenant = {};  // of kTenant: whose VMs alone it has to do with
   std::string name = {};    // for logs; may be empty
+  std::string node = {};    // of kNode
 };
 
 // A Caller that borrows its strings, so that authorizing a call does not allocate. They point into
@@ -32,9 +34,10 @@ struct CallerView {
   absl::string_view tenant = {};
   absl::string_view name = {};
   std::shared_ptr<const Caller> owner = nullptr;
+  absl::string_view node = {};
 };
 
-// What clients may be: "viewer", "operator" or "tenant:NAME". None: another word.
+// What clients may be: "viewer", "operator", "tenant:NAME" or "node:NAME". None: another word.
 std::optional<CallerView> CallerWithRole(absl::string_view role);
 
 }  // namespace blixard::rpc

@@ -81,6 +81,8 @@ OpWording WordingOf(scheduler::CommandOp op) {
       return {"set group", "group"};
     case Op::kSetQuota:
       return {"set quota", "tenant"};
+    case Op::kLifecycle:
+      return {"run the operation on", "object"};
     case Op::kPatchTenant:
       return {"update tenant", "tenant"};
     case Op::kCreateGroup:

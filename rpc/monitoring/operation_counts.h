@@ -1,0 +1,38 @@
+// The figures of cluster operations at one moment.
+#ifndef BLIXARD_RPC_MONITORING_OPERATION_COUNTS_H_
+#define BLIXARD_RPC_MONITORING_OPERATION_COUNTS_H_
+
+#include <array>
+#include <cstdint>
+
+#include "scheduler/replicated/format/lifecycle.pb.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
+
+namespace blixard::rpc {
+
+struct OperationCounts {
+  // By stored::Operation::Kind. Without pending requests.
+  using ByKind = std::array<uint64_t, scheduler::stored::Operation::Kind_ARRAYSIZE>;
+  ByKind running{};
+  ByKind blocked{};
+  uint64_t migrations = 0;
+  uint64_t pending_vms = 0;
+  uint64_t preempted_vms = 0;
+  uint64_t restarting_vms = 0;
+  uint64_t agents = 0;
+  uint64_t silent_nodes = 0;
+  uint64_t fenced_nodes = 0;
+  uint64_t unreported_nodes = 0;
+  bool has_mass_failure = false;
+  // Of this process.
+  uint64_t heartbeats = 0;
+  uint64_t fences_succeeded = 0;
+  uint64_t fences_failed = 0;
+};
+
+// Fills in the replicated figures.
+OperationCounts CountOperations(const scheduler::LifecycleTable& table);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_MONITORING_OPERATION_COUNTS_H_

@@ -1,0 +1,159 @@
+#include "rpc/operations/assignment_polls.h"
+
+#include <grpcpp/grpcpp.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "rpc/service/lifecycle_status.h"
+#include "rpc/service/placement_answers.h"
+#include "rpc/service/specs.h"
+#include "rpc/status/error_status.h"
+#include "rpc/status/valid_text.h"
+#include "scheduler/replicated/format/state_digest.h"
+#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
+#include "scheduler/replicated/store/change_feed.h"
+#include "scheduler/replicated/store/cluster_state.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
+
+namespace blixard::rpc {
+namespace {
+
+constexpr auto kTickInterval = std::chrono::milliseconds(50);
+constexpr auto kSweepInterval = std::chrono::milliseconds(500);
+constexpr size_t kMaxPollsPerNode = 4;
+
+// Labels and selectors are left out: a node has no use for them, and they can be large.
+void AddVm(const scheduler::ClusterState& state, scheduler::VmDetails details, v1::Vm& vm) {
+  details.labels.clear();
+  FillIn(details, &vm);
+  vm.clear_version();
+  const v1::VmNeeds needs = std::exchange(*vm.mutable_needs(), {});
+  vm.mutable_needs()->set_cells(needs.cells());
+  if (needs.has_gpus()) *vm.mutable_needs()->mutable_gpus() = needs.gpus();
+  *vm.mutable_needs()->mutable_others() = needs.others();
+  const auto status = scheduler::lifecycle::FindVmStatus(state, {vm.tenant(), vm.name()});
+  if (status) vm.mutable_status()->set_observed(static_cast<v1::VmState>(status->observed));
+}
+
+v1::Assignment Describe(const scheduler::ClusterState& state,
+                        const scheduler::lifecycle::Assignment& assignment) {
+  v1::Assignment message;
+  AddVm(state, assignment.vm, *message.mutable_vm());
+  message.set_generation(assignment.generation);
+  message.set_action(static_cast<v1::Assignment::Action>(assignment.action));
+  if (message.action() == v1::Assignment::REMOVE) message.mutable_vm()->clear_status();
+  message.set_template_name(assignment.template_name);
+  message.set_peer(assignment.peer);
+  message.set_peer_address(ValidText(assignment.peer_address));
+  AppendIndexes(assignment.peer_holding.cells, message.mutable_peer_cells());
+  AppendIndexes(assignment.peer_holding.devices, message.mutable_peer_gpus());
+  return message;
+}
+
+absl::Status List(const scheduler::ClusterState& state, const v1::ListAssignmentsRequest& request,
+                  v1::ListAssignmentsResponse& response) {
+  const scheduler::NodeId node = state.ledger().fleet().Find(request.node());
+  if (node == scheduler::kNoNode) {
+    return absl::NotFoundError(absl::StrCat("node \"", request.node(), "\" not found"));
+  }
+  absl::Status current =
+      scheduler::lifecycle::CheckIncarnation(state.lifecycle(), node, request.incarnation());
+  if (!current.ok()) return current;
+  google::protobuf::RepeatedPtrField<v1::Assignment> assignments;
+  scheduler::StateDigest digest;
+  for (const auto& assignment : scheduler::lifecycle::ListAssignments(state, node)) {
+    v1::Assignment message = Describe(state, assignment);
+    digest.Add(message.SerializeAsString());
+    assignments.Add(std::move(message));
+  }
+  response.set_version(std::max<uint64_t>(digest.low, 1));
+  response.set_unchanged(response.version() == request.known_version());
+  if (!response.unchanged()) *response.mutable_assignments() = std::move(assignments);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+AssignmentPolls::AssignmentPolls(const ServiceParts& parts)
+    : parts_(parts), thread_(kTickInterval, [this] { Tick(); }) {}
+
+void AssignmentPolls::Start(ServerCall& call, const v1::ListAssignmentsRequest& request,
+                            v1::ListAssignmentsResponse& response) {
+  const Clock::time_point now = Clock::now();
+  const Poll poll = {&call, &request, &response,
+                     now + std::chrono::seconds(request.wait_seconds())};
+  const std::lock_guard lock(mutex_);
+  if (TryFinish(poll, now)) return;
+  if (polls_.count(request.node()) >= kMaxPollsPerNode) {
+    return call.Finish(BusyStatus(absl::StrCat("node \"", request.node(), "\" already has ",
+                                               kMaxPollsPerNode, " open long polls")));
+  }
+  if (polls_.empty()) scanned_ = {response.applied_index()};
+  polls_.emplace(request.node(), poll);
+}
+
+bool AssignmentPolls::TryFinish(const Poll& poll, Clock::time_point now) const {
+  const auto list = [&](const scheduler::ClusterState& state, raft::LogIndex applied) {
+    poll.response->set_applied_index(applied.value);
+    return List(state, *poll.request, *poll.response);
+  };
+  const absl::Status listed = parts_.planner.applied().Read(list);
+  if (listed.ok() && poll.response->unchanged() && now < poll.deadline) return false;
+  // The credentials may have been revoked while the poll waited.
+  poll.call->Finish(listed.ok() ? parts_.admission.Recheck(poll.call->context())
+                                : ToGrpcStatus(listed));
+  return true;
+}
+
+void AssignmentPolls::Tick() {
+  const std::lock_guard lock(mutex_);
+  if (polls_.empty()) return;
+  const Clock::time_point now = Clock::now();
+  FinishChanged(now);
+  if (now < next_sweep_) return;
+  next_sweep_ = now + kSweepInterval;
+  FinishExpired(now);
+}
+
+void AssignmentPolls::FinishChanged(Clock::time_point now) {
+  using Kind = scheduler::StateChange::Kind;
+  const scheduler::PlacementStateMachine& machine = parts_.planner.applied();
+  std::set<std::string> nodes;
+  const auto applied = machine.ReadChanges(scanned_, [&](const scheduler::StateChange& change) {
+    if (change.kind != Kind::kOperation) nodes.emplace(NodeNameOf(change));
+    return true;
+  });
+  scanned_ = applied.has_value() ? *applied : machine.applied_index();
+  // The feed has dropped changes, or a change without a node concerns them all.
+  if (!applied.has_value() || nodes.contains("")) {
+    std::erase_if(polls_, [&](const auto& entry) { return TryFinish(entry.second, now); });
+    return;
+  }
+  for (const std::string& node : nodes) {
+    for (auto [at, end] = polls_.equal_range(node); at != end;) {
+      at = TryFinish(at->second, now) ? polls_.erase(at) : std::next(at);
+    }
+  }
+}
+
+void AssignmentPolls::FinishExpired(Clock::time_point now) {
+  const bool is_cut_off = parts_.replica.leader() == raft::kNoReplica;
+  std::erase_if(polls_, [&](const auto& entry) {
+    const Poll& poll = entry.second;
+    if (!is_cut_off && !poll.call->context().is_cancelled()) {
+      return now >= poll.deadline && TryFinish(poll, now);
+    }
+    poll.call->Finish({grpc::StatusCode::UNAVAILABLE,
+                       "this replica has no leader and may miss changes; poll another replica"});
+    return true;
+  });
+}
+
+}  // namespace blixard::rpc

@@ -1,0 +1,49 @@
+// The threads that drive operations and fence silent nodes while this replica leads.
+#ifndef BLIXARD_RPC_OPERATIONS_CONTROLLER_THREADS_H_
+#define BLIXARD_RPC_OPERATIONS_CONTROLLER_THREADS_H_
+
+#include <atomic>
+#include <cstdint>
+#include <optional>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "rpc/monitoring/repeating_thread.h"
+#include "rpc/operations/fence_command.h"
+#include "rpc/operations/service_parts.h"
+#include "rpc/service/auditor.h"
+#include "scheduler/replicated/leader/lifecycle_driver.h"
+
+namespace blixard::rpc {
+
+// Thread-safe. Destroy it after Replica::Stop, which ends the proposals that the threads wait for.
+class ControllerThreads {
+ public:
+  // `auditor` may be null. It and `driver` outlive this object.
+  ControllerThreads(const ServiceParts& parts, scheduler::LifecycleDriver& driver,
+                    FenceCommand fence, const Auditor* auditor);
+  ~ControllerThreads() { is_stopping_.store(true); }
+
+  uint64_t fences_succeeded() const { return fences_succeeded_.load(); }
+  uint64_t fences_failed() const { return fences_failed_.load(); }
+
+ private:
+  void Reconcile();
+  void FenceNext();
+  absl::Status Propose(absl::string_view name, absl::string_view body);
+
+  const ServiceParts parts_;
+  scheduler::LifecycleDriver& driver_;
+  const FenceCommand fence_;
+  const Auditor* const auditor_;
+  std::atomic<bool> is_stopping_{false};
+  std::atomic<uint64_t> fences_succeeded_{0};
+  std::atomic<uint64_t> fences_failed_{0};
+  // Last, because they use the other members.
+  std::optional<RepeatingThread> fencer_;
+  RepeatingThread reconciler_;
+};
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_OPERATIONS_CONTROLLER_THREADS_H_

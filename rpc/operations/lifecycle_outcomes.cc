@@ -1,0 +1,86 @@
+#include "rpc/operations/lifecycle_outcomes.h"
+
+#include <glog/logging.h>
+
+#include <cstdint>
+#include <string>
+
+#include "rpc/operations/operation_reads.h"
+#include "rpc/service/change_outcomes.h"
+#include "rpc/service/specs.h"
+#include "rpc/status/error_status.h"
+#include "rpc/status/valid_text.h"
+#include "scheduler/replicated/format/lifecycle.pb.h"
+#include "scheduler/replicated/store/cluster_state.h"
+
+namespace blixard::rpc {
+namespace {
+
+using scheduler::OutcomeCode;
+
+void AddPlacements(const scheduler::ClusterState& state, absl::string_view tenant,
+                   absl::string_view batch, v1::OperationResponse& response) {
+  for (const scheduler::NewVm& submitted : scheduler::ReadBatch(batch)) {
+    const auto vm = scheduler::DescribeVm(state, {tenant, submitted.name});
+    if (!vm.has_value()) continue;
+    v1::Step& step = *response.add_steps();
+    step.set_kind(v1::Step::PLACE);
+    step.set_tenant(std::string(tenant));
+    step.set_vm(std::string(submitted.name));
+    step.set_vm_id(static_cast<uint64_t>(vm->id));
+    step.set_target(std::string(vm->node_name.view()));
+    SetCellsAndGpus(*vm, step);
+  }
+}
+
+}  // namespace
+
+grpc::Status LifecycleStatus(OutcomeCode code, absl::string_view message,
+                             const scheduler::Request& request) {
+  grpc::Status status = internal::ExplainLone(code, request);
+  if (status.ok() || message.empty()) return status;
+  return WithReason({status.error_code(), ValidText(message)}, FindReason(status),
+                    FindRetryDelay(status));
+}
+
+grpc::Status ReadLifecycleOutcome(absl::string_view bytes, const scheduler::Request& request,
+                                  scheduler::Outcome& outcome) {
+  grpc::Status status = internal::ReadOutcome(bytes, request, outcome);
+  if (bytes.size() <= scheduler::kOutcomeBytes || outcome.code == OutcomeCode::kIdReused)
+    return status;
+  return LifecycleStatus(outcome.code, bytes.substr(scheduler::kOutcomeBytes), request);
+}
+
+grpc::Status AnswerOperation(absl::string_view bytes, const scheduler::Request& request,
+                             const scheduler::PlacementStateMachine& machine,
+                             google::protobuf::Message* message) {
+  auto& response = static_cast<v1::OperationResponse&>(*message);
+  scheduler::Outcome outcome;
+  grpc::Status status = ReadLifecycleOutcome(bytes, request, outcome);
+  if (!status.ok()) return status;
+  if (outcome.code == OutcomeCode::kNoFit) {
+    const absl::string_view reason = bytes.substr(scheduler::kOutcomeBytes);
+    response.set_no_fit(reason.empty() ? "no node fits" : ValidText(reason));
+    return status;
+  }
+  scheduler::stored::LifecycleRequest command;
+  CHECK(command.ParseFromArray(request.body.data(), static_cast<int>(request.body.size())));
+  const uint64_t id =
+      command.has_cancel() ? command.cancel().operation() : static_cast<uint64_t>(outcome.vm_id);
+  machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
+    if (command.has_submit())
+      AddPlacements(state, request.tenant, command.submit().batch(), response);
+    if (id == 0) return;
+    // By the time of a retry, the operation may have left the history.
+    response.mutable_operation()->set_id(id);
+    v1::GetOperationRequest get;
+    get.set_id(id);
+    if (command.has_submit() || command.cancel().as_tenant())
+      get.set_tenant(std::string(request.tenant));
+    v1::GetOperationResponse found;
+    if (ReadState(state, get, found).ok()) *response.mutable_operation() = found.operation();
+  });
+  return status;
+}
+
+}  // namespace blixard::rpc

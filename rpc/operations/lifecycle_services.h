@@ -1,0 +1,54 @@
+// Everything that a replica adds for cluster operations: two services and the leader's threads.
+#ifndef BLIXARD_RPC_OPERATIONS_LIFECYCLE_SERVICES_H_
+#define BLIXARD_RPC_OPERATIONS_LIFECYCLE_SERVICES_H_
+
+#include <optional>
+
+#include "rpc/monitoring/operation_counts.h"
+#include "rpc/operations/controller_threads.h"
+#include "rpc/operations/node_service.h"
+#include "rpc/operations/operations_service.h"
+#include "rpc/server/service_methods.h"
+#include "scheduler/replicated/leader/lifecycle_driver.h"
+#include "scheduler/replicated/store/cluster_state.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
+
+namespace blixard::rpc {
+
+// Outlives the server.
+class LifecycleServices {
+ public:
+  explicit LifecycleServices(const ServiceParts& parts) : parts_(parts) {}
+
+  ServiceMethods OperationMethods() { return operations_.Methods(); }
+  ServiceMethods NodeMethods() { return nodes_.Methods(); }
+
+  // `auditor` may be null. Stop the controllers after Replica::Stop.
+  void StartControllers(const FenceCommand& fence, const Auditor* auditor) {
+    controllers_.emplace(parts_, driver_, fence, auditor);
+  }
+  void StopControllers() { controllers_.reset(); }
+
+  // From any thread, while the controllers run.
+  OperationCounts Count() const {
+    OperationCounts counts = parts_.planner.applied().Read(
+        [](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
+          return CountOperations(state.lifecycle());
+        });
+    counts.heartbeats = nodes_.heartbeats();
+    counts.fences_succeeded = controllers_->fences_succeeded();
+    counts.fences_failed = controllers_->fences_failed();
+    return counts;
+  }
+
+ private:
+  const ServiceParts parts_;
+  scheduler::LifecycleDriver driver_{parts_.planner};
+  OperationsService operations_{parts_};
+  NodeService nodes_{parts_, driver_};
+  std::optional<ControllerThreads> controllers_;
+};
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_OPERATIONS_LIFECYCLE_SERVICES_H_

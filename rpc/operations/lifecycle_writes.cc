@@ -1,0 +1,191 @@
+#include "rpc/operations/lifecycle_writes.h"
+
+#include <glog/logging.h>
+
+#include <array>
+#include <cstddef>
+
+#include "absl/strings/str_cat.h"
+#include "rpc/service/change_requests.h"
+#include "rpc/service/lifecycle_status.h"
+#include "scheduler/model/group_name.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
+
+namespace blixard::rpc {
+namespace {
+
+namespace stored = scheduler::stored;
+
+template <class Message>
+stored::LifecycleRequest& CommandForVm(const Message& message, LifecycleWrite& write) {
+  write.name = message.name();
+  write.tenant = message.tenant();
+  return write.command;
+}
+
+absl::Status EncodeBatch(const v1::PlaceVmsRequest& batch, std::string& bytes) {
+  scheduler::Request unused;
+  return Convert(batch, bytes, unused);
+}
+
+std::string Truncated(const std::string& message) {
+  return message.substr(0, scheduler::kMaxStatusMessageBytes);
+}
+
+}  // namespace
+
+absl::StatusOr<absl::string_view> NameOfGoal(v1::RebalanceGoal goal) {
+  constexpr std::array<absl::string_view, v1::RebalanceGoal_ARRAYSIZE> kNames = {
+      "consolidate", "defragment", "balance"};
+  if (v1::RebalanceGoal_IsValid(goal)) return kNames[goal];
+  return absl::InvalidArgumentError(absl::StrCat("goal: unknown value ", static_cast<int>(goal)));
+}
+
+absl::Status Translate(const v1::SubmitVmsRequest& message, LifecycleWrite& write) {
+  if (message.vms().empty() ||
+      static_cast<size_t>(message.vms_size()) > scheduler::kMaxSubmittedVms) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("vms: want 1 to ", scheduler::kMaxSubmittedVms, ", got ", message.vms_size()));
+  }
+  write.name = message.vms(0).name();
+  write.tenant = message.tenant();
+  stored::Submission& submit = *write.command.mutable_submit();
+  CopyVmOptions(message.options(), *submit.mutable_options());
+  submit.set_stopped(message.stopped());
+  submit.set_wait(message.wait());
+  submit.set_wait_seconds(message.wait_seconds());
+  submit.set_preempt(message.preempt());
+  v1::PlaceVmsRequest batch;
+  *batch.mutable_vms() = message.vms();
+  if (message.has_like()) *batch.mutable_like() = message.like();
+  return EncodeBatch(batch, *submit.mutable_batch());
+}
+
+absl::Status Translate(const v1::SetVmStateRequest& message, LifecycleWrite& write) {
+  const bool stopped = message.desired() == v1::VM_STATE_STOPPED;
+  CommandForVm(message, write).set_set_stopped(stopped);
+  if (stopped || message.desired() == v1::VM_STATE_RUNNING) return absl::OkStatus();
+  return absl::InvalidArgumentError("desired must be VM_STATE_RUNNING or VM_STATE_STOPPED");
+}
+
+absl::Status Translate(const v1::SetVmOptionsRequest& message, LifecycleWrite& write) {
+  CopyVmOptions(message.options(), *CommandForVm(message, write).mutable_set_options());
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::MigrateVmRequest& message, LifecycleWrite& write) {
+  auto& migrate = *CommandForVm(message, write).mutable_migrate();
+  migrate.set_target(message.target());
+  migrate.set_already_done(message.already_done());
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::ConfirmStepRequest& message, LifecycleWrite& write) {
+  auto& confirm = *CommandForVm(message, write).mutable_confirm();
+  confirm.set_failed(message.failed());
+  confirm.set_generation(message.generation());
+  confirm.set_message(Truncated(message.message()));
+  confirm.set_force(message.force());
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::DrainNodeRequest& message, LifecycleWrite& write) {
+  write.name = message.name();
+  write.command.set_drain(true);
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::FenceNodeRequest& message, LifecycleWrite& write) {
+  write.name = message.name();
+  write.command.mutable_fence()->set_incarnation(message.incarnation());
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::UnfenceNodeRequest& message, LifecycleWrite& write) {
+  write.name = message.name();
+  write.command.set_unfence(true);
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::ReserveCapacityRequest& message, LifecycleWrite& write) {
+  write.name = message.slot().name();
+  write.tenant = message.tenant();
+  auto& reserve = *write.command.mutable_reserve();
+  reserve.set_count(message.count());
+  reserve.set_seconds(message.seconds());
+  v1::PlaceVmsRequest batch;
+  *batch.add_vms() = message.slot();
+  return EncodeBatch(batch, *reserve.mutable_batch());
+}
+
+absl::Status Translate(const v1::ApplyPlanRequest& message, LifecycleWrite& write) {
+  const absl::StatusOr<absl::string_view> goal = NameOfGoal(message.goal());
+  if (!goal.ok()) return goal.status();
+  write.name = *goal;
+  if (message.plan().size() > scheduler::kMaxBodyBytes ||
+      !write.command.mutable_apply_plan()->ParseFromString(message.plan())) {
+    return absl::InvalidArgumentError(
+        "the plan is malformed or too large; plan again with fewer moves");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::CancelOperationRequest& message, LifecycleWrite& write) {
+  write.tenant = message.tenant();
+  write.command.mutable_cancel()->set_operation(message.id());
+  write.command.mutable_cancel()->set_as_tenant(message.has_tenant());
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::UpdateSettingsRequest& message, LifecycleWrite& write) {
+  // The two messages have the same fields, which a test checks.
+  v1::ClusterSettings settings = message.settings();
+  settings.DiscardUnknownFields();
+  CHECK(write.command.mutable_set_settings()->ParseFromString(settings.SerializeAsString()));
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::SetDisruptionBudgetRequest& message, LifecycleWrite& write) {
+  const v1::DisruptionBudget& budget = message.budget();
+  stored::Policy& policy = *write.command.mutable_set_policy();
+  policy.set_kind(stored::Policy::GROUP);
+  policy.set_name(scheduler::QualifyGroupName({.tenant = budget.tenant(), .name = budget.group()}));
+  if (budget.has_max_unavailable()) policy.set_max_unavailable(budget.max_unavailable());
+  return scheduler::ValidateGroupName(policy.name());
+}
+
+absl::Status Translate(const v1::SetTenantLimitsRequest& message, LifecycleWrite& write) {
+  const v1::TenantLimits& limits = message.limits();
+  write.tenant = limits.tenant();
+  stored::Policy& policy = *write.command.mutable_set_policy();
+  policy.set_kind(stored::Policy::TENANT);
+  policy.set_name(std::string(scheduler::TenantKey(limits.tenant())));
+  if (limits.has_max_priority()) policy.set_max_priority(limits.max_priority());
+  if (limits.has_max_pending()) policy.set_max_pending(limits.max_pending());
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::JoinNodeRequest& message, LifecycleWrite& write) {
+  write.name = message.node();
+  write.command.set_join(message.migration_address());
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::ReportGuestsRequest& message, LifecycleWrite& write) {
+  write.name = message.node();
+  auto& report = *write.command.mutable_report();
+  report.set_incarnation(message.incarnation());
+  report.set_sequence(message.sequence());
+  report.set_complete(message.complete());
+  *report.mutable_unknown_vms() = message.unknown_vms();
+  for (const v1::GuestReport& reported : message.guests()) {
+    auto& guest = *report.add_guests();
+    guest.set_vm(reported.vm_id());
+    guest.set_generation(reported.generation());
+    guest.set_state(static_cast<stored::VmState>(reported.state()));
+    guest.set_message(Truncated(reported.message()));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace blixard::rpc

@@ -1,0 +1,163 @@
+#include "rpc/operations/node_service.h"
+
+#include <grpcpp/grpcpp.h>
+
+#include <chrono>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <type_traits>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "rpc/operations/host_registration.h"
+#include "rpc/operations/lifecycle_outcomes.h"
+#include "rpc/operations/lifecycle_writes.h"
+#include "rpc/service/access.h"
+#include "rpc/service/change_outcomes.h"
+#include "rpc/service/change_requests.h"
+#include "rpc/service/placement_answers.h"
+#include "rpc/status/error_status.h"
+#include "scheduler/model/names.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
+#include "scheduler/replicated/store/cluster_state.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
+
+namespace blixard::rpc {
+namespace {
+
+constexpr size_t kMaxQueuedReads = 32'768;
+constexpr uint32_t kMaxWaitSeconds = 300;
+
+template <class Response>
+grpc::Status AnswerWrite(absl::string_view bytes, const scheduler::Request& request,
+                         [[maybe_unused]] const scheduler::PlacementStateMachine& machine,
+                         [[maybe_unused]] google::protobuf::Message* message) {
+  scheduler::Outcome outcome;
+  grpc::Status status = ReadLifecycleOutcome(bytes, request, outcome);
+  if constexpr (std::is_same_v<Response, v1::JoinNodeResponse>) {
+    auto& response = static_cast<Response&>(*message);
+    response.set_incarnation(static_cast<uint64_t>(outcome.vm_id));
+    machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
+      response.set_lease_seconds(state.lifecycle().settings().lease_seconds());
+    });
+  }
+  return status;
+}
+
+grpc::Status AnswerRegistration(absl::string_view bytes, const scheduler::Request& request,
+                                const scheduler::PlacementStateMachine& /*machine*/,
+                                google::protobuf::Message* /*message*/) {
+  using Code = scheduler::OutcomeCode;
+  scheduler::Outcome outcome;
+  grpc::Status status = internal::ReadOutcome(bytes, request, outcome);
+  const bool raced = outcome.code == Code::kAlreadyExists || outcome.code == Code::kNotFound ||
+                     outcome.code == Code::kStaleVersion;
+  return raced ? BusyStatus("the node changed concurrently; nothing was done, retry") : status;
+}
+
+}  // namespace
+
+NodeService::NodeService(const ServiceParts& parts, scheduler::LifecycleDriver& driver)
+    : parts_(parts), driver_(driver), polls_(parts), reads_(parts.replica, kMaxQueuedReads) {}
+
+ServiceMethods NodeService::Methods() {
+  using Self = NodeService;
+  ServiceMethods methods("blixard.v1.Nodes");
+  methods.Add("RegisterHost", *this, &Self::RegisterHost);
+  methods.Add("JoinNode", *this, &Self::Write<v1::JoinNodeRequest, v1::JoinNodeResponse>);
+  methods.Add("Heartbeat", *this, &Self::Heartbeat);
+  methods.Add("ListAssignments", *this, &Self::ListAssignments);
+  methods.Add("ReportGuests", *this,
+              &Self::Write<v1::ReportGuestsRequest, v1::ReportGuestsResponse>);
+  return methods;
+}
+
+bool NodeService::Admit(ServerCall& call, absl::string_view node) {
+  grpc::Status status = parts_.admission.Admit(call.context());
+  if (status.ok()) status = CheckNode(call.context().node, node);
+  if (status.ok()) status = ToGrpcStatus(scheduler::ValidateName({.field = "node", .value = node}));
+  if (status.ok()) status = parts_.CheckLevel();
+  if (!status.ok()) call.Finish(status);
+  return status.ok();
+}
+
+bool NodeService::RouteToLeader(ServerCall& call, const google::protobuf::Message& request,
+                                google::protobuf::Message& response) {
+  if (parts_.forwarder.IsLeader()) return true;
+  if (parts_.forwarder.ShouldForward(call.context())) {
+    parts_.forwarder.Forward(call, request, response);
+  } else {
+    call.Finish(parts_.forwarder.RefusalStatus(call.context()));
+  }
+  return false;
+}
+
+template <class Request, class Response>
+void NodeService::Write(ServerCall& call, const Request& request, Response& response) {
+  if (!Admit(call, request.node()) || !RouteToLeader(call, request, response)) return;
+  std::string body;
+  absl::StatusOr<scheduler::Request> converted = ToLifecycleRequest(request, body);
+  if (!converted.ok()) return parts_.calls.RejectInvalid(call, converted.status());
+  parts_.calls.Propose(*converted,
+                       {.call = &call, .response = &response, .answer = AnswerWrite<Response>});
+}
+
+void NodeService::RegisterHost(ServerCall& call, const v1::RegisterHostRequest& request,
+                               v1::RegisterHostResponse& response) {
+  if (!Admit(call, request.node()) || !RouteToLeader(call, request, response)) return;
+  reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE,
+               [this, &call, &request] { ProposeHardware(call, request); });
+}
+
+void NodeService::ProposeHardware(ServerCall& call, const v1::RegisterHostRequest& request) {
+  const auto propose = [&](const auto& write) {
+    std::string body;
+    scheduler::Request converted;
+    const absl::Status valid = Convert(write, body, converted);
+    if (!valid.ok()) return parts_.calls.RejectInvalid(call, valid);
+    parts_.calls.Propose(converted, {.call = &call, .answer = AnswerRegistration});
+  };
+  v1::GetNodeRequest get;
+  get.set_name(request.node());
+  v1::GetNodeResponse found;
+  if (!AnswerRead(parts_.planner.applied(), get, &found).ok())
+    return propose(ToRegistration(request));
+  const std::optional<v1::PatchNodeRequest> patch = ToHardwarePatch(request, found.node());
+  patch.has_value() ? propose(*patch) : call.Finish(grpc::Status::OK);
+}
+
+void NodeService::Heartbeat(ServerCall& call, const v1::HeartbeatRequest& request,
+                            v1::HeartbeatResponse& response) {
+  if (!Admit(call, request.node()) || !RouteToLeader(call, request, response)) return;
+  if (RenewLease(request, response).ok()) return call.Finish(grpc::Status::OK);
+  // A new leader may not have applied the node's join yet, so only current state may reject it.
+  reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, &request, &response] {
+    if (RouteToLeader(call, request, response))
+      call.Finish(ToGrpcStatus(RenewLease(request, response)));
+  });
+}
+
+absl::Status NodeService::RenewLease(const v1::HeartbeatRequest& request,
+                                     v1::HeartbeatResponse& response) {
+  const auto lease =
+      driver_.Heartbeat(request.node(), request.incarnation(), std::chrono::steady_clock::now());
+  if (!lease.ok()) return lease.status();
+  ++heartbeats_;
+  response.set_lease_seconds(static_cast<uint32_t>(lease->count()));
+  return absl::OkStatus();
+}
+
+void NodeService::ListAssignments(ServerCall& call, const v1::ListAssignmentsRequest& request,
+                                  v1::ListAssignmentsResponse& response) {
+  if (!Admit(call, request.node())) return;
+  if (request.wait_seconds() > kMaxWaitSeconds) {
+    return call.Finish(ToGrpcStatus(absl::InvalidArgumentError(absl::StrCat(
+        "wait_seconds: want 0 to ", kMaxWaitSeconds, ", got ", request.wait_seconds()))));
+  }
+  reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE,
+               [this, &call, &request, &response] { polls_.Start(call, request, response); });
+}
+
+}  // namespace blixard::rpc

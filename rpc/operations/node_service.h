@@ -1,0 +1,56 @@
+// The Nodes service of one replica (rpc/proto/operations.proto has the contract).
+#ifndef BLIXARD_RPC_OPERATIONS_NODE_SERVICE_H_
+#define BLIXARD_RPC_OPERATIONS_NODE_SERVICE_H_
+
+#include <atomic>
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "rpc/operations/assignment_polls.h"
+#include "rpc/operations/read_queue.h"
+#include "rpc/operations/service_parts.h"
+#include "rpc/proto/operations.pb.h"
+#include "rpc/server/handler.h"
+#include "rpc/server/service_methods.h"
+#include "scheduler/replicated/leader/lifecycle_driver.h"
+
+namespace blixard::rpc {
+
+// Thread-safe. Outlives the server.
+class NodeService {
+ public:
+  NodeService(const ServiceParts& parts, scheduler::LifecycleDriver& driver);
+
+  ServiceMethods Methods();
+
+  uint64_t heartbeats() const { return heartbeats_.load(); }  // that renewed a lease here
+
+ private:
+  void RegisterHost(ServerCall& call, const v1::RegisterHostRequest& request,
+                    v1::RegisterHostResponse& response);
+  void Heartbeat(ServerCall& call, const v1::HeartbeatRequest& request,
+                 v1::HeartbeatResponse& response);
+  void ListAssignments(ServerCall& call, const v1::ListAssignmentsRequest& request,
+                       v1::ListAssignmentsResponse& response);
+  template <class Request, class Response>
+  void Write(ServerCall& call, const Request& request, Response& response);
+
+  // Both return false if they have finished or forwarded `call`.
+  bool Admit(ServerCall& call, absl::string_view node);
+  bool RouteToLeader(ServerCall& call, const google::protobuf::Message& request,
+                     google::protobuf::Message& response);
+
+  void ProposeHardware(ServerCall& call, const v1::RegisterHostRequest& request);
+  absl::Status RenewLease(const v1::HeartbeatRequest& request, v1::HeartbeatResponse& response);
+
+  const ServiceParts parts_;
+  scheduler::LifecycleDriver& driver_;
+  std::atomic<uint64_t> heartbeats_{0};
+  AssignmentPolls polls_;
+  ReadQueue reads_;
+};
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_OPERATIONS_NODE_SERVICE_H_

@@ -1,0 +1,242 @@
+#include "rpc/operations/operation_reads.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "rpc/service/lifecycle_status.h"
+#include "rpc/service/placement_answers.h"
+#include "rpc/service/specs.h"
+#include "rpc/status/valid_text.h"
+#include "scheduler/model/group_name.h"
+#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
+#include "scheduler/state/tenants.h"
+
+namespace blixard::rpc {
+namespace {
+
+namespace stored = scheduler::stored;
+using scheduler::ClusterState;
+using scheduler::RecordKind;
+
+constexpr size_t kPageItems = 1000;
+constexpr size_t kMaxScannedRecords = 20'000;  // bounds how long a page holds the state's lock
+
+// `add` returns how many items a record added to the page. Returns the next page token.
+uint64_t ScanPage(const ClusterState& state, RecordKind kind, uint64_t token,
+                  absl::FunctionRef<size_t(const stored::Record&)> add) {
+  size_t items = 0;
+  size_t scanned = 0;
+  uint64_t next = 0;
+  state.lifecycle().records().Scan(kind, token, [&](const stored::Record& record) {
+    if (items >= kPageItems || ++scanned > kMaxScannedRecords) {
+      next = record.id();
+      return false;
+    }
+    items += add(record);
+    return true;
+  });
+  return next;
+}
+
+template <class Request>
+bool MatchesTenant(const Request& request, const stored::Operation& operation) {
+  if (!request.has_tenant()) return true;
+  const bool has_tenant = operation.kind() == stored::Operation::MIGRATE ||
+                          operation.kind() == stored::Operation::PLACE ||
+                          operation.kind() == stored::Operation::RESERVE;
+  return has_tenant && operation.tenant() == scheduler::TenantKey(request.tenant());
+}
+
+// A pending request can wait for a victim of another tenant, whose name its owner must not learn.
+template <class Request>
+v1::Operation DescribeFor(const Request& request, const ClusterState& state, uint64_t id) {
+  v1::Operation operation =
+      DescribeOperation(id, state.lifecycle().operation(id), state.time().value);
+  if (request.has_tenant() && operation.blocked_tenant() != operation.tenant()) {
+    operation.clear_blocked_tenant();
+    operation.clear_blocked_vm();
+  }
+  return operation;
+}
+
+std::optional<v1::Step> FindStep(const ClusterState& state, const stored::Record& record) {
+  const stored::VmRecord& vm = record.vm();
+  const bool starts = vm.observed() == stored::VM_STARTING;
+  const bool changes_state = starts || vm.observed() == stored::VM_STOPPING;
+  if (!vm.has_migration() && !changes_state) return std::nullopt;
+  const auto status = scheduler::lifecycle::FindVmStatus(state, {vm.tenant(), vm.name()});
+  const auto placed = scheduler::DescribeVm(state, {vm.tenant(), vm.name()});
+  if (!status.has_value() || !placed.has_value()) return std::nullopt;
+  const auto has_agent = [&](uint32_t node) {
+    return scheduler::HasAgent(state.lifecycle().node(scheduler::NodeId{node}));
+  };
+  const std::string node(placed->node_name.view());
+  v1::Step step;
+  step.set_tenant(vm.tenant());
+  step.set_vm(vm.name());
+  step.set_vm_id(record.id());
+  step.set_operation(status->operation);
+  step.set_generation(status->generation);
+  step.set_awaits_owner(!has_agent(vm.node()));
+  if (scheduler::IsMigrating(vm) || !changes_state) {
+    step.set_kind(v1::Step::MIGRATE);
+    step.set_source(node);
+    step.set_target(status->target);
+    SetCellsAndGpus(status->target_holding, step);
+    step.set_queued(!scheduler::IsMigrating(vm));
+    step.set_awaits_owner(!step.queued() &&
+                          (step.awaits_owner() || !has_agent(vm.migration().target())));
+  } else if (starts) {
+    step.set_kind(v1::Step::START);
+    step.set_target(node);
+    SetCellsAndGpus(*placed, step);
+  } else {
+    step.set_kind(vm.preempted_by() != 0 ? v1::Step::PREEMPT : v1::Step::STOP);
+    step.set_source(node);
+  }
+  return step;
+}
+
+void AddPendingVm(const ClusterState& state, const scheduler::VmDetails& vm,
+                  v1::ListPendingVmsResponse& response) {
+  v1::Vm& message = *response.add_vms();
+  FillIn(vm, &message);
+  message.clear_version();
+  AddStatus(state, message);
+}
+
+void AddPolicy(const ClusterState& state, const stored::Policy& policy,
+               v1::ListPoliciesResponse& response) {
+  if (policy.kind() == stored::Policy::GROUP) {
+    const scheduler::GroupName group = scheduler::SplitGroupName(policy.name());
+    v1::DisruptionBudget& budget = *response.add_budgets();
+    budget.set_group(std::string(group.name));
+    budget.set_tenant(std::string(group.tenant));
+    budget.set_max_unavailable(policy.max_unavailable());
+    return;
+  }
+  const stored::Policy effective = state.lifecycle().TenantPolicy(policy.name());
+  v1::TenantLimits& limits = *response.add_limits();
+  limits.set_tenant(policy.name().empty() ? std::string(scheduler::kDefaultTenant) : policy.name());
+  limits.set_max_priority(effective.max_priority());
+  limits.set_max_pending(effective.max_pending());
+}
+
+}  // namespace
+
+v1::Operation DescribeOperation(uint64_t id, const stored::Operation& operation, uint64_t now) {
+  v1::Operation message;
+  message.set_id(id);
+  message.set_kind(static_cast<v1::Operation::Kind>(operation.kind()));
+  message.set_state(static_cast<v1::Operation::State>(operation.state()));
+  message.set_subject(operation.subject());
+  message.set_tenant(operation.tenant());
+  message.set_total(operation.total());
+  message.set_done(operation.done());
+  message.set_failed(operation.failed());
+  message.set_reason(ValidText(operation.reason()));
+  message.set_blocked(operation.blocked());
+  message.set_blocked_vm(operation.blocked_vm());
+  message.set_blocked_tenant(operation.blocked_tenant());
+  message.set_age_seconds(now - std::min(now, operation.created()));
+  if (operation.deadline() != 0 && !scheduler::IsFinished(operation)) {
+    message.set_remaining_seconds(std::max(now, operation.deadline()) - now);
+  }
+  return message;
+}
+
+absl::Status ReadState(const ClusterState& state, const v1::GetOperationRequest& request,
+                       v1::GetOperationResponse& response) {
+  const scheduler::LifecycleTable& table = state.lifecycle();
+  if (!table.Has(RecordKind::kOperation, request.id()) ||
+      !MatchesTenant(request, table.operation(request.id()))) {
+    return absl::NotFoundError(absl::StrCat("operation ", request.id(), " not found"));
+  }
+  *response.mutable_operation() = DescribeFor(request, state, request.id());
+  return absl::OkStatus();
+}
+
+absl::Status ReadState(const ClusterState& state, const v1::ListOperationsRequest& request,
+                       v1::ListOperationsResponse& response) {
+  const auto add = [&](const stored::Record& record) -> size_t {
+    const stored::Operation& operation = record.operation();
+    if (!MatchesTenant(request, operation)) return 0;
+    if (scheduler::IsFinished(operation) && !request.include_finished()) return 0;
+    if (request.has_kind() && request.kind() != static_cast<int>(operation.kind())) return 0;
+    *response.add_operations() = DescribeFor(request, state, record.id());
+    return 1;
+  };
+  response.set_next_page_token(ScanPage(state, RecordKind::kOperation, request.page_token(), add));
+  return absl::OkStatus();
+}
+
+absl::Status ReadState(const ClusterState& state, const v1::ListStepsRequest& request,
+                       v1::ListStepsResponse& response) {
+  const auto add = [&](const stored::Record& record) -> size_t {
+    std::optional<v1::Step> step = FindStep(state, record);
+    if (!step || (request.operation() != 0 && step->operation() != request.operation())) return 0;
+    *response.add_steps() = *std::move(step);
+    return 1;
+  };
+  response.set_next_page_token(ScanPage(state, RecordKind::kVm, request.page_token(), add));
+  return absl::OkStatus();
+}
+
+absl::Status ReadState(const ClusterState& state, const v1::ListPendingVmsRequest& request,
+                       v1::ListPendingVmsResponse& response) {
+  const absl::string_view tenant = scheduler::TenantKey(request.tenant());
+  if (!request.name().empty()) {
+    v1::GetVmRequest named;
+    named.set_tenant(request.tenant());
+    named.set_name(request.name());
+    if (absl::Status valid = CheckRead(named); !valid.ok()) return valid;
+    const uint64_t operation = state.lifecycle().FindPending({tenant, request.name()});
+    for (const scheduler::VmDetails& vm : scheduler::lifecycle::ListPendingVms(state, operation)) {
+      if (vm.name.view() == request.name()) AddPendingVm(state, vm, response);
+    }
+    return absl::OkStatus();
+  }
+  const auto add = [&](const stored::Record& record) -> size_t {
+    if (request.has_tenant() && record.submission().tenant() != tenant) return 0;
+    auto vms = scheduler::lifecycle::ListPendingVms(state, record.id());
+    for (scheduler::VmDetails& vm : vms) {
+      // Repeated for each VM of a gang, these could exceed the message size limit.
+      vm.needs.clear();
+      vm.labels.clear();
+      AddPendingVm(state, vm, response);
+    }
+    return vms.size();
+  };
+  response.set_next_page_token(ScanPage(state, RecordKind::kSubmission, request.page_token(), add));
+  return absl::OkStatus();
+}
+
+absl::Status ReadState(const ClusterState& state, const v1::ListPoliciesRequest& request,
+                       v1::ListPoliciesResponse& response) {
+  const auto add = [&](const stored::Record& record) -> size_t {
+    AddPolicy(state, record.policy(), response);
+    return 1;
+  };
+  response.set_next_page_token(ScanPage(state, RecordKind::kPolicy, request.page_token(), add));
+  return absl::OkStatus();
+}
+
+absl::Status ReadState(const ClusterState& state, const v1::GetSettingsRequest& /*request*/,
+                       v1::GetSettingsResponse& response) {
+  const scheduler::LifecycleTable& table = state.lifecycle();
+  CHECK(response.mutable_settings()->ParseFromString(table.settings().SerializeAsString()));
+  response.set_mass_failure(table.has_mass_failure());
+  response.set_nodes_awaiting_report(static_cast<uint32_t>(table.index().awaiting_report.size()));
+  return absl::OkStatus();
+}
+
+}  // namespace blixard::rpc

@@ -1,0 +1,195 @@
+#include "rpc/operations/plans.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "rpc/operations/lifecycle_outcomes.h"
+#include "rpc/operations/lifecycle_writes.h"
+#include "rpc/operations/operation_reads.h"
+#include "rpc/service/specs.h"
+#include "rpc/status/error_status.h"
+#include "rpc/status/valid_text.h"
+#include "scheduler/model/labels.h"
+#include "scheduler/operations/failover.h"
+#include "scheduler/operations/rebalance.h"
+#include "scheduler/replicated/format/lifecycle.pb.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/leader/sandbox.h"
+#include "scheduler/state/tenants.h"
+
+namespace blixard::rpc {
+namespace {
+
+using scheduler::Sandbox;
+
+// These keep a response below the 4 MiB that clients accept.
+constexpr size_t kMaxShownVms = 10'000;
+constexpr size_t kMaxShownLosses = 1000;
+
+absl::StatusOr<scheduler::RebalanceOptions> ToOptions(const v1::PlanRebalanceRequest& request) {
+  if (absl::Status valid = NameOfGoal(request.goal()).status(); !valid.ok()) return valid;
+  if (request.max_moves() == 0 || request.max_moves() > scheduler::kMaxPlanMoves) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "max_moves: want 1 to ", scheduler::kMaxPlanMoves, ", got ", request.max_moves()));
+  }
+  scheduler::RebalanceOptions options = {
+      .goal = static_cast<scheduler::RebalanceGoal>(request.goal()),
+      .max_moves = request.max_moves()};
+  if (request.has_large_vm()) {
+    options.large_vm = ToNeeds(request.large_vm().resources(), request.large_vm().needs()).vm;
+  }
+  return options;
+}
+
+v1::Step ToStep(Sandbox& sandbox, const scheduler::Move& move) {
+  const scheduler::Fleet& fleet = sandbox.engine().ledger().fleet();
+  const scheduler::VmKey key = sandbox.KeyOf(move.vm);
+  v1::Step step;
+  step.set_kind(v1::Step::MIGRATE);
+  step.set_tenant(std::string(key.tenant));
+  step.set_vm(std::string(key.name));
+  step.set_vm_id(move.vm);
+  step.set_source(std::string(fleet.name(move.from.node)));
+  step.set_target(std::string(fleet.name(move.to.node)));
+  step.set_with_previous(move.with_previous);
+  SetCellsAndGpus(move.to, step);
+  return step;
+}
+
+v1::Step ToStep(const Sandbox::Effect& effect) {
+  v1::Step step;
+  step.set_kind(static_cast<v1::Step::Kind>(effect.kind));
+  step.set_tenant(effect.tenant);
+  step.set_vm(effect.vm);
+  step.set_source(effect.source);
+  step.set_target(effect.target);
+  SetCellsAndGpus(effect.holding, step);
+  return step;
+}
+
+std::string EncodePlan(const std::vector<scheduler::Move>& moves) {
+  scheduler::stored::LifecycleRequest::Plan plan;
+  for (const scheduler::Move& move : moves) {
+    scheduler::stored::PlannedMove& planned = *plan.add_moves();
+    planned.set_vm(move.vm);
+    planned.set_source(static_cast<uint32_t>(move.from.node));
+    planned.set_target(static_cast<uint32_t>(move.to.node));
+    planned.set_cells(move.to.cells);
+    planned.set_gpus(move.to.devices);
+    planned.set_with_previous(move.with_previous);
+  }
+  return plan.SerializeAsString();
+}
+
+void AddLosses(const Sandbox& sandbox, std::vector<scheduler::DomainLoss> losses,
+               v1::CheckCapacityResponse& response) {
+  response.set_domains(static_cast<uint32_t>(losses.size()));
+  response.set_absorbed(static_cast<uint32_t>(
+      std::erase_if(losses, [](const auto& loss) { return loss.is_absorbed(); })));
+  std::ranges::stable_sort(losses, std::greater(),
+                           [](const auto& loss) { return loss.left_over.size(); });
+  losses.resize(std::min(losses.size(), kMaxShownLosses));
+  size_t shown = 0;
+  for (const scheduler::DomainLoss& loss : losses) {
+    auto& message = *response.add_losses();
+    message.set_domain(ValidText(loss.domain));
+    message.set_nodes(loss.nodes);
+    message.set_vms(loss.vms);
+    message.set_left_over(static_cast<uint32_t>(loss.left_over.size()));
+    for (const scheduler::BlockedVm& blocked : loss.left_over) {
+      if (++shown > kMaxShownVms) break;
+      const scheduler::VmKey key = sandbox.KeyOf(blocked.vm);
+      auto& vm = *message.add_left_over_vms();
+      vm.set_tenant(std::string(key.tenant));
+      vm.set_name(std::string(key.name));
+      vm.set_reason(static_cast<v1::Reason>(blocked.misfit));
+    }
+  }
+}
+
+void HideOtherTenants(absl::string_view tenant, v1::OperationResponse& response) {
+  for (v1::Step& step : *response.mutable_steps()) {
+    if (step.tenant() == tenant) continue;
+    step.clear_tenant();
+    step.clear_vm();
+  }
+  if (!response.has_operation() || response.operation().blocked_tenant() == tenant) return;
+  response.mutable_operation()->clear_blocked_tenant();
+  response.mutable_operation()->clear_blocked_vm();
+}
+
+}  // namespace
+
+grpc::Status Plan(const scheduler::PlacementPlanner& planner, const CallContext& call,
+                  const v1::PlanRebalanceRequest& request, v1::PlanRebalanceResponse& response) {
+  const absl::StatusOr<scheduler::RebalanceOptions> options = ToOptions(request);
+  if (!options.ok()) return ToGrpcStatus(options.status());
+  Sandbox sandbox(planner);
+  const auto vms = sandbox.ListResidents(Sandbox::Purpose::kRebalance);
+  const auto plan = scheduler::PlanRebalance(sandbox.engine(), vms, *options,
+                                             [&] { return call.is_cancelled(); });
+  if (!plan.ok()) return ToGrpcStatus(plan.status());
+  response.set_applied_index(sandbox.applied_index().value);
+  for (const scheduler::Move& move : plan->moves) *response.add_steps() = ToStep(sandbox, move);
+  response.set_plan(EncodePlan(plan->moves));
+  response.set_repair_moves(plan->repair_moves);
+  response.set_before(plan->before);
+  response.set_after(plan->after);
+  response.set_violations_before(plan->violations_before);
+  response.set_violations_after(plan->violations_after);
+  response.set_truncated(plan->is_truncated);
+  if (request.goal() == v1::REBALANCE_GOAL_DEFRAGMENT) {
+    ToMessage(plan->large_vm.resources, response.mutable_large_vm());
+  }
+  return grpc::Status::OK;
+}
+
+grpc::Status Plan(const scheduler::PlacementPlanner& planner, const CallContext& call,
+                  const v1::CheckCapacityRequest& request, v1::CheckCapacityResponse& response) {
+  if (!request.label().empty()) {
+    const std::vector<scheduler::Label> label = {{request.label(), ""}};
+    const absl::Status valid = scheduler::ValidateLabels("label", label);
+    if (!valid.ok()) return ToGrpcStatus(valid);
+  }
+  Sandbox sandbox(planner);
+  const auto vms = sandbox.ListResidents(Sandbox::Purpose::kFailover);
+  auto losses = scheduler::PlanFailover(sandbox.engine(), vms, request.label(),
+                                        [&] { return call.is_cancelled(); });
+  if (!losses.ok()) return ToGrpcStatus(losses.status());
+  response.set_applied_index(sandbox.applied_index().value);
+  AddLosses(sandbox, *std::move(losses), response);
+  return grpc::Status::OK;
+}
+
+grpc::Status DryRun(const scheduler::PlacementPlanner& planner, const CallContext& call,
+                    scheduler::Request request, v1::OperationResponse& response) {
+  // Validation requires an ID, but a dry run is never deduplicated.
+  request.id = {.client_id = 1, .sequence = 1};
+  request.terms = {};
+  const absl::Status valid = scheduler::ValidateRequest(request);
+  if (!valid.ok()) return ToGrpcStatus(valid);
+  const Sandbox::Prediction predicted =
+      Sandbox(planner).DryRun(request, [&] { return call.is_cancelled(); });
+  if (predicted.code == scheduler::OutcomeCode::kNoFit)
+    response.set_no_fit(ValidText(predicted.message));
+  const size_t shown = std::min(predicted.effects.size(), kMaxShownVms);
+  for (size_t i = 0; i < shown; ++i) *response.add_steps() = ToStep(predicted.effects[i]);
+  response.set_omitted_steps(static_cast<uint32_t>(predicted.effects.size() - shown));
+  if (predicted.operation.has_value()) {
+    *response.mutable_operation() =
+        DescribeOperation(0, *predicted.operation, predicted.operation->created());
+  }
+  if (!call.tenant.empty()) HideOtherTenants(scheduler::TenantKey(call.tenant), response);
+  return LifecycleStatus(predicted.code, predicted.message, request);
+}
+
+}  // namespace blixard::rpc

@@ -1,0 +1,26 @@
+// Answers dry runs and cluster-wide plans from a private copy of the state. Each can take seconds,
+// and ends early if its call is cancelled.
+#ifndef BLIXARD_RPC_OPERATIONS_PLANS_H_
+#define BLIXARD_RPC_OPERATIONS_PLANS_H_
+
+#include <grpcpp/grpcpp.h>
+
+#include "rpc/proto/operations.pb.h"
+#include "rpc/server/call_context.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/leader/placement_planner.h"
+
+namespace blixard::rpc {
+
+grpc::Status Plan(const scheduler::PlacementPlanner& planner, const CallContext& call,
+                  const v1::PlanRebalanceRequest& request, v1::PlanRebalanceResponse& response);
+grpc::Status Plan(const scheduler::PlacementPlanner& planner, const CallContext& call,
+                  const v1::CheckCapacityRequest& request, v1::CheckCapacityResponse& response);
+
+// A caller that is restricted to a tenant does not see the names of other tenants' VMs.
+grpc::Status DryRun(const scheduler::PlacementPlanner& planner, const CallContext& call,
+                    scheduler::Request request, v1::OperationResponse& response);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_OPERATIONS_PLANS_H_

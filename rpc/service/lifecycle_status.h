@@ -1,0 +1,38 @@
+// The lifecycle state in reads and watches of VMs and nodes.
+#ifndef BLIXARD_RPC_SERVICE_LIFECYCLE_STATUS_H_
+#define BLIXARD_RPC_SERVICE_LIFECYCLE_STATUS_H_
+
+#include "absl/strings/string_view.h"
+#include "rpc/proto/placement.pb.h"
+#include "scheduler/replicated/store/change_feed.h"
+#include "scheduler/replicated/store/cluster_state.h"
+
+namespace blixard::rpc {
+
+// Between v1::VmOptions and stored::VmOptions, in either direction.
+void CopyVmOptions(const auto& from, auto& to) {
+  if (from.has_priority()) to.set_priority(from.priority());
+  if (from.has_preemptible()) to.set_preemptible(from.preemptible());
+  if (from.has_pinned()) to.set_pinned(from.pinned());
+  if (from.has_restart_without_fence()) to.set_restart_without_fence(from.restart_without_fence());
+  if (!from.template_name().empty()) to.set_template_name(from.template_name());
+}
+
+inline bool IsOfVm(const scheduler::StateChange& change) {
+  using Kind = scheduler::StateChange::Kind;
+  return change.kind == Kind::kVm || change.kind == Kind::kVmGone || change.kind == Kind::kVmLeft ||
+         change.kind == Kind::kVmStatus;
+}
+// Empty if the change concerns no single node.
+inline absl::string_view NodeNameOf(const scheduler::StateChange& change) {
+  if (change.kind == scheduler::StateChange::Kind::kOperation) return "";
+  return (IsOfVm(change) ? change.node_name : change.name).view();
+}
+
+// Set `status` of the VM or node that the message names. They do nothing below feature level 4.
+void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm);
+void AddStatus(const scheduler::ClusterState& state, v1::Node& node);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_SERVICE_LIFECYCLE_STATUS_H_
