@@ -41,8 +41,8 @@ absl::Status AskAndPrint(const CommandContext& context, Request request, const S
 
 // All pages in one; `request` asks for the first. `client` may be a CommandContext.
 template <class Client, class Request>
-absl::StatusOr<PlacementClient::ResponseTo<Request>> AskForAll(Client& client, Request request) {
-  PlacementClient::ResponseTo<Request> all;
+auto AskForAll(Client& client, Request request) -> decltype(client.Ask(request)) {
+  typename decltype(client.Ask(request))::value_type all;
   do {
     const auto page = client.Ask(request);
     if (!page.ok()) return page.status();

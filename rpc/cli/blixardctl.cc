@@ -12,6 +12,10 @@
 #include "rpc/cli/contexts_command.h"
 #include "rpc/cli/group_command.h"
 #include "rpc/cli/node_command.h"
+#include "rpc/cli/node_lifecycle.h"
+#include "rpc/cli/operation_command.h"
+#include "rpc/cli/plan_commands.h"
+#include "rpc/cli/policy_commands.h"
 #include "rpc/cli/replay_command.h"
 #include "rpc/cli/tenant_command.h"
 #include "rpc/cli/vm_command.h"
@@ -48,11 +52,19 @@ int main(int argc, char** argv) {
   app.fallthrough();
   blixard::rpc::AddBackupCommand(app, context);
   blixard::rpc::AddClusterCommand(app, context);
+  blixard::rpc::AddClusterCapacity(*app.get_subcommand("cluster"), context);
+  blixard::rpc::AddClusterSettings(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddContextCommand(app, context);
   blixard::rpc::AddGroupCommand(app, context);
+  blixard::rpc::AddGroupBudget(*app.get_subcommand("group"), context);
   blixard::rpc::AddNodeCommand(app, context);
+  blixard::rpc::AddNodeLifecycle(*app.get_subcommand("node"), context);
+  blixard::rpc::AddOperationCommand(app, context);
+  blixard::rpc::AddRebalanceCommand(app, context);
   blixard::rpc::AddReplayCommand(app, context);
+  blixard::rpc::AddReservationCommand(app, context);
   blixard::rpc::AddTenantCommand(app, context);
+  blixard::rpc::AddTenantLimits(*app.get_subcommand("tenant"), context);
   blixard::rpc::AddVmCommand(app, context);
   blixard::rpc::AddWalCommand(app, context);
   blixard::rpc::AddWatchCommand(app, context);

@@ -45,6 +45,12 @@ struct CommandContext {
     return client_->Ask(std::move(request));
   }
 
+  // Checks `request` as Ask does, and returns the shared client.
+  absl::StatusOr<PlacementClient*> ClientFor(google::protobuf::Message& request) const {
+    if (absl::Status ready = Prepare(request); !ready.ok()) return ready;
+    return client_.get();
+  }
+
   // Prints an error and sets the exit code that goes with it. If there was no answer, `advice` says
   // what to do about it.
   void Fail(const absl::Status& status, const char* advice = kLookAtTheCluster);

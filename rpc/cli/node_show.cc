@@ -13,6 +13,7 @@
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/name_flag.h"
+#include "rpc/cli/operation_text.h"
 #include "rpc/cli/patching.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/read_flags.h"
@@ -86,6 +87,7 @@ void PrintNode(const v1::GetNodeResponse& response) {
   PrintField("name", node.name());
   PrintField("id", absl::StrCat(node.node_id()));
   if (node.version() != 0) PrintField("version", absl::StrCat(node.version()));
+  PrintStatus(node);
   PrintField("cordoned", traits.cordoned() ? "yes" : "no");
   PrintField("reserved for", absl::StrJoin(traits.tenants(), ", "));
   PrintField("labels", FormatLabels(traits.labels()));
@@ -114,6 +116,8 @@ std::string Summarize(const v1::Node& node) {
   const auto add = [&](const char* prefix, const std::string& text) {
     if (!text.empty()) parts.push_back(prefix + text);
   };
+  if (node.status().state() != v1::NodeStatus::READY) parts.push_back(DescribeState(node));
+  add("operation ", absl::StrJoin(node.status().operations(), ","));
   if (traits.cordoned()) parts.emplace_back("cordoned");
   if (!traits.taints().empty()) parts.emplace_back("tainted");
   add("reserved for ", absl::StrJoin(traits.tenants(), ","));

@@ -14,6 +14,7 @@
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/vm_flags.h"
+#include "rpc/cli/vm_lifecycle.h"
 #include "rpc/cli/vm_place.h"
 #include "rpc/cli/vm_questions.h"
 #include "rpc/cli/vm_show.h"
@@ -65,6 +66,8 @@ void AddVmCommand(CLI::App& app, CommandContext& context) {
   create->add_option(
       "--node", flags->node,
       "Place on this node and fail if the VM does not fit. Default: the scheduler chooses");
+  flags->submit.AddForPlacement(*create);
+  create->add_flag("--dry-run", flags->dry_run, "Show the result without changing anything");
   create->footer(
       "Examples:\n"
       "  blixardctl vm create web-1 --vcpu 2 --memory-gib 512M\n"
@@ -104,6 +107,7 @@ void AddVmCommand(CLI::App& app, CommandContext& context) {
   place->add_flag("--all", flags->all, "Place all VMs or none (gang scheduling)")
       ->excludes(at_least);
   place->add_flag("--dry-run", flags->dry_run, "Show the result without changing anything");
+  flags->submit.AddForPlacement(*place);
   place->footer(
       "Examples (three VMs in three zones or none; a gang of different sizes):\n"
       "  blixardctl group add db --apart zone\n"
@@ -124,10 +128,12 @@ void AddVmCommand(CLI::App& app, CommandContext& context) {
           "Indexes of the GPUs that the VM occupies, e.g. 2,3; implies --gpus. Default: the "
           "scheduler chooses")
       ->delimiter(',');
+  flags->submit.AddForAdoption(*adopt);
   adopt->footer("Example:\n  blixardctl vm adopt old-1 --node rack1-a --vcpu 4 --memory-gib 16");
 
   AddVmSet(*vm, context);
   AddVmUpdate(*vm, context);
+  AddVmLifecycle(*vm, context);
 
   CLI::App* const explain =
       named("explain", "Show which nodes fit a VM and how they score", ExplainVm);

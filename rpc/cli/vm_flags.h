@@ -13,6 +13,7 @@
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/spec_flags.h"
+#include "rpc/cli/submit_flags.h"
 
 namespace blixard::rpc {
 
@@ -27,6 +28,7 @@ struct VmFlags {
   ReadFlags reads;
   Confirmation confirmation;
   // Of single commands.
+  SubmitFlags submit;
   std::vector<uint32_t> on_cells;
   std::vector<uint32_t> on_gpus;
   uint32_t at_least = 0;

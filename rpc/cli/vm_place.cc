@@ -20,6 +20,7 @@
 #include "rpc/cli/node_names.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
+#include "rpc/cli/submit_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/proto/placement.pb.h"
 
@@ -43,6 +44,22 @@ absl::Status SendCreate(v1::CreateVmRequest request, const VmFlags& flags,
       fmt::format("cannot place VM \"{}\": {}; see blixardctl vm explain for details, or add a "
                   "node with blixardctl node register",
                   name, DescribeNoFit(response->no_fit())));
+}
+
+absl::Status SubmitAdoption(v1::CreateVmRequest request, const VmFlags& flags,
+                            const CommandContext& context) {
+  v1::PlaceVmsRequest batch;
+  batch.set_tenant(flags.tenant);
+  v1::NewVm& vm = *batch.add_vms();
+  vm.set_name(flags.name);
+  vm.set_node(request.node());
+  vm.set_runs(true);
+  vm.mutable_resources()->Swap(request.mutable_resources());
+  vm.mutable_needs()->Swap(request.mutable_needs());
+  vm.mutable_labels()->swap(*request.mutable_labels());
+  vm.mutable_cells()->Swap(request.mutable_cells());
+  vm.mutable_gpus()->Swap(request.mutable_gpus());
+  return SubmitVms(context, flags.submit, batch, false);
 }
 
 // Overrides `size` with VCPU:MEMORY[:DISK], whose parts have the syntax of the size flags.
@@ -148,6 +165,11 @@ absl::Status SendBatch(const v1::PlaceVmsRequest& batch, const CommandContext& c
 }  // namespace
 
 absl::Status CreateVm(const VmFlags& flags, const CommandContext& context) {
+  if (flags.submit.any() || flags.dry_run) {
+    VmFlags one = flags;
+    one.names = {flags.name};
+    return PlaceVms(one, context);
+  }
   v1::CreateVmRequest request;
   const absl::Status valid = flags.FillIn(request);
   return valid.ok() ? SendCreate(request, flags, context) : valid;
@@ -163,7 +185,9 @@ absl::Status AdoptVm(const VmFlags& flags, const CommandContext& context) {
   request.set_runs(true);
   AppendTo(request.mutable_cells(), flags.on_cells);
   AppendTo(request.mutable_gpus(), flags.on_gpus);
-  const auto send = [&] { return SendCreate(request, flags, context); };
+  const auto send = [&] {
+    return (flags.submit.any() ? SubmitAdoption : SendCreate)(request, flags, context);
+  };
   return flags.needs.groups.empty() ? send() : WarnOfViolations(context, flags.tenant, send);
 }
 
@@ -176,6 +200,7 @@ absl::Status PlaceVms(const VmFlags& flags, const CommandContext& context) {
   for (const std::string& word : flags.names) {
     if (absl::Status valid = AddMember(word, shared, &batch); !valid.ok()) return valid;
   }
+  if (flags.submit.any()) return SubmitVms(context, flags.submit, batch, flags.dry_run);
   return flags.dry_run ? DryRun(batch, context) : SendBatch(batch, context);
 }
 

@@ -10,9 +10,13 @@
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/label_words.h"
+#include "rpc/cli/operation_runner.h"
+#include "rpc/cli/operation_text.h"
+#include "rpc/cli/patching.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/text_output.h"
+#include "rpc/proto/operations.pb.h"
 #include "scheduler/core/policies.h"
 #include "scheduler/core/tenants.h"
 
@@ -60,12 +64,18 @@ void PrintVm(const v1::GetVmResponse& response) {
   const v1::Vm& vm = response.vm();
   PrintField("name", vm.name());
   PrintField("tenant", vm.tenant().empty() ? std::string(scheduler::kDefaultTenant) : vm.tenant());
-  PrintField("id", absl::StrCat(vm.vm_id()));
+  if (vm.vm_id() != 0) PrintField("id", absl::StrCat(vm.vm_id()));
   if (vm.version() != 0) PrintField("version", absl::StrCat(vm.version()));
   PrintField("node", DescribeLocation(vm));
+  PrintStatus(vm);
   PrintField("requests", DescribeRequests(vm));
   PrintField("labels", FormatLabels(vm.labels()));
   PrintConstraints(vm.needs());
+}
+
+std::string UnusualState(const v1::Vm& vm) {
+  const std::string state = DescribeState(vm);
+  return state.empty() || state == "running" ? "" : " (" + state + ")";
 }
 
 void PrintTable(const v1::ListVmsResponse& all) {
@@ -75,7 +85,7 @@ void PrintTable(const v1::ListVmsResponse& all) {
     PrintLine(fmt::format("{:>8}  {:<24} {:>8.3f} {:>12.2f} {:>10}  {}{}{}", vm.vm_id(),
                           VmName(vm.tenant(), vm.name()), vm.resources().vcpu_milli() / 1000.0,
                           vm.resources().memory_mib() / 1024.0, vm.resources().disk_gib(),
-                          DescribeLocation(vm), vm.labels().empty() ? "" : "  ",
+                          DescribeLocation(vm) + UnusualState(vm), vm.labels().empty() ? "" : "  ",
                           absl::StrJoin(FormatLabels(vm.labels()), ",")));
   }
 }
@@ -102,7 +112,21 @@ absl::StatusOr<v1::GetVmResponse> FindVm(const VmFlags& flags, const CommandCont
   request.set_name(flags.name);
   request.set_tenant(flags.tenant);
   request.set_consistency(flags.reads.consistency());
-  return context.Ask(request);
+  auto placed = context.Ask(request);
+  if (!absl::IsNotFound(placed.status())) return placed;
+  v1::ListPendingVmsRequest list;
+  list.set_name(flags.name);
+  list.set_tenant(flags.tenant);
+  list.set_consistency(request.consistency());
+  const auto pending = OperationCalls{context}.Ask(list);
+  if (!pending.ok()) return IsUnknownMethod(pending.status()) ? placed.status() : pending.status();
+  // The VM may have left the queue between the two reads.
+  if (pending->vms().empty()) return context.Ask(request);
+  v1::GetVmResponse found;
+  *found.mutable_vm() = pending->vms(0);
+  found.set_applied_index(pending->applied_index());
+  found.set_consistency(request.consistency());
+  return found;
 }
 
 }  // namespace blixard::rpc

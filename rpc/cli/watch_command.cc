@@ -14,10 +14,13 @@
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/json.h"
+#include "rpc/cli/operation_runner.h"
+#include "rpc/cli/operation_text.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/client/placement_client.h"
+#include "rpc/proto/operations.pb.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/status/valid_text.h"
 
@@ -29,6 +32,7 @@ struct WatchFlags {
   std::optional<std::string> tenant;
   std::string node;
   uint64_t count = 0;
+  bool status = false;
 };
 
 const char* DescribeDetail(int detail) {
@@ -81,6 +85,34 @@ std::string DescribeChange(const v1::Change& change) {
   }
 }
 
+// A status event only names its object, so the text shows the state at the time of printing.
+std::string DescribeEvent(const WatchFlags& flags, const CommandContext& context,
+                          const v1::Change& change) {
+  if (change.kind() == v1::Change::OPERATION) {
+    v1::GetOperationRequest request;
+    request.set_id(change.operation());
+    if (flags.tenant) request.set_tenant(*flags.tenant);
+    const auto now = OperationCalls{context}.Ask(request);
+    if (!now.ok()) return fmt::format("operation {} changed", change.operation());
+    return NameOperation(now->operation()) + " changed; now " + DescribeProgress(now->operation());
+  }
+  if (change.kind() == v1::Change::NODE_STATUS) {
+    if (change.node_name().empty()) return "cluster status changed";
+    v1::GetNodeRequest request;
+    request.set_name(change.node_name());
+    const auto now = context.Ask(request);
+    return fmt::format("node {} changed status{}", change.node_name(),
+                       now.ok() ? "; now " + DescribeState(now->node()) : "");
+  }
+  if (change.kind() != v1::Change::VM_STATUS) return DescribeChange(change);
+  v1::GetVmRequest request;
+  request.set_tenant(change.tenant());
+  request.set_name(change.vm_name());
+  const auto now = context.Ask(request);
+  return fmt::format("VM {} changed status{}", VmName(change.tenant(), change.vm_name()),
+                     now.ok() ? "; now " + DescribeState(now->vm()) : "");
+}
+
 // Reads the current position from a VM listing, which a tenant may also request.
 absl::StatusOr<uint64_t> FindStart(const WatchFlags& flags, const CommandContext& context) {
   if (flags.after) return *flags.after;
@@ -97,6 +129,7 @@ absl::Status Watch(const WatchFlags& flags, const CommandContext& context) {
   if (!client.ok()) return client.status();
   v1::WatchRequest request;
   if (flags.tenant) request.set_tenant(ValidText(*flags.tenant));
+  request.set_include_status(flags.status);
   request.set_node(ValidText(flags.node));
   const absl::StatusOr<uint64_t> start = FindStart(flags, context);
   if (!start.ok()) return start.status();
@@ -105,7 +138,8 @@ absl::Status Watch(const WatchFlags& flags, const CommandContext& context) {
   absl::Status status = (*client)->Watch(request, [&](const v1::WatchResponse& response) {
     for (const v1::Change& change : response.changes()) {
       PrintLine(context.json() ? ToJson(change)
-                               : fmt::format("{:>8}  {}", change.index(), DescribeChange(change)));
+                               : fmt::format("{:>8}  {}", change.index(),
+                                             DescribeEvent(flags, context, change)));
       if (!std::cout.flush() || ++shown == flags.count) return false;
     }
     return true;
@@ -126,7 +160,11 @@ void AddWatchCommand(CLI::App& app, CommandContext& context) {
                     "Start after this log index, taken from the first output column or from "
                     "applied_index of a listing. Default: new changes only");
   watch->add_option("--tenant", flags->tenant, "Watch only the VMs of this tenant");
-  watch->add_option("--node", flags->node, "Watch only this node and its VMs");
+  watch->add_option(
+      "--node", flags->node,
+      "Watch only this node and its VMs; a VM that moves away is reported as deleted from it");
+  watch->add_flag("--status", flags->status,
+                  "Also report changes of VM states, node states and operations");
   watch->add_option("--count", flags->count, "Exit after this many changes; 0 means no limit")
       ->capture_default_str();
   watch->footer(

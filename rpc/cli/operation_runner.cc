@@ -1,0 +1,197 @@
+#include "rpc/cli/operation_runner.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <iostream>
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "rpc/cli/operation_text.h"
+#include "rpc/cli/progress.h"
+#include "rpc/cli/text_output.h"
+#include "rpc/status/valid_text.h"
+
+namespace blixard::rpc {
+namespace {
+
+using Until = RunFlags::Until;
+
+constexpr absl::Duration kPollInterval = absl::Milliseconds(200);
+
+bool IsFinished(const v1::Operation& operation) {
+  return operation.state() >= v1::Operation::SUCCEEDED;
+}
+
+bool AwaitsOwner(const v1::OperationResponse& response) {
+  return std::any_of(response.steps().begin(), response.steps().end(),
+                     [](const v1::Step& step) { return step.awaits_owner(); });
+}
+
+// A blocker may go away when a step in progress ends.
+bool IsStuck(const v1::OperationResponse& response) {
+  return response.operation().blocked() &&
+         std::all_of(response.steps().begin(), response.steps().end(),
+                     [](const v1::Step& step) { return step.queued(); });
+}
+
+absl::Status Refresh(const CommandContext& context, const std::string& tenant,
+                     v1::OperationResponse& response) {
+  v1::GetOperationRequest get;
+  get.set_id(response.operation().id());
+  if (!tenant.empty()) get.set_tenant(tenant);
+  const auto found = OperationCalls{context}.Ask(get);
+  if (!found.ok()) return found.status();
+  *response.mutable_operation() = found->operation();
+  response.clear_steps();
+  if (IsFinished(found->operation())) return absl::OkStatus();
+  v1::ListStepsRequest list;
+  list.set_operation(get.id());
+  const auto steps = OperationCalls{context}.List(list);
+  if (steps.ok()) *response.mutable_steps() = steps->steps();
+  // Tenants may not list steps.
+  return absl::IsPermissionDenied(steps.status()) ? absl::OkStatus() : steps.status();
+}
+
+absl::Status ConfirmAll(const CommandContext& context, const v1::OperationResponse& response) {
+  for (const v1::Step& step : response.steps()) {
+    if (!step.awaits_owner()) continue;
+    if (absl::Status sent = ConfirmStep(context, step, false); !sent.ok()) return sent;
+  }
+  return absl::OkStatus();
+}
+
+// A bar or a line per tenth, and each blocker once.
+class OperationProgress {
+ public:
+  ~OperationProgress() { EndLine(); }
+
+  void Show(const v1::Operation& operation) {
+    if (!bar_.has_value()) {
+      std::cerr << "waiting for " << EscapeText(NameOperation(operation)) << "\n";
+      bar_.emplace("progress", Progress::IsTerminal());
+    }
+    const std::string blocker =
+        operation.blocked() ? operation.blocked_vm() + operation.reason() : "";
+    if (std::exchange(blocker_, blocker) != blocker && !blocker.empty()) {
+      EndLine();
+      std::cerr << EscapeText(DescribeProgress(operation)) << "\n";
+    }
+    bar_->Show(std::min(operation.done(), operation.total()), operation.total());
+    is_line_open_ = Progress::IsTerminal() && operation.total() > 0;
+  }
+
+ private:
+  void EndLine() {
+    if (std::exchange(is_line_open_, false)) std::cerr << "\n";
+  }
+
+  std::optional<Progress> bar_;
+  std::string blocker_;
+  bool is_line_open_ = false;
+};
+
+absl::Status UnfinishedError(const v1::Operation& operation, const char* why) {
+  return absl::FailedPreconditionError(
+      fmt::format("operation {0} {1} and stays active; see blixardctl operation get {0}, or end it "
+                  "with blixardctl operation cancel {0}",
+                  operation.id(), why));
+}
+
+absl::Status ResultOf(const v1::Operation& operation) {
+  if (operation.state() == v1::Operation::SUCCEEDED) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      NameOperation(operation), operation.id() == 0 ? " would not succeed" : " did not succeed"));
+}
+
+}  // namespace
+
+void RunFlags::AddDryRun(CLI::App& command) {
+  command.add_flag("--dry-run", dry_run, "Show the result without changing anything");
+}
+
+void RunFlags::AddWaiting(CLI::App& command) {
+  command.add_flag("--auto-confirm", auto_confirm,
+                   "Confirm each step on a node without an agent at once. No guest moves, so use "
+                   "this only where the cluster is a model");
+  command.add_option("--max-seconds", max_seconds,
+                     "Stop waiting after this many seconds and exit with code 1; the operation "
+                     "continues. Default: no limit");
+}
+
+void RunFlags::AddAll(CLI::App& command) {
+  AddDryRun(command);
+  AddWaiting(command);
+  command.add_flag("--no-wait", no_wait, "Return once the operation has started")
+      ->excludes("--auto-confirm")
+      ->excludes("--max-seconds");
+}
+
+absl::Status ConfirmStep(const CommandContext& context, const v1::Step& step, bool dry_run) {
+  v1::ConfirmStepRequest request;
+  request.set_dry_run(dry_run);
+  request.set_tenant(step.tenant());
+  request.set_name(step.vm());
+  request.set_generation(step.generation());
+  return OperationCalls{context}.Ask(request).status();
+}
+
+absl::Status FollowOperation(const CommandContext& context, const RunFlags& flags, Until until,
+                             v1::OperationResponse& response, const std::string& tenant) {
+  if (response.has_no_fit()) return absl::NotFoundError(response.no_fit());
+  if (!response.has_operation() || until == Until::kStarted) return absl::OkStatus();
+  if (flags.dry_run) return ResultOf(response.operation());
+  if (flags.no_wait) return Refresh(context, tenant, response);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(flags.max_seconds);
+  OperationProgress progress;
+  while (true) {
+    if (absl::Status read = Refresh(context, tenant, response); !read.ok()) return read;
+    const v1::Operation& operation = response.operation();
+    if (IsFinished(operation)) return ResultOf(operation);
+    if (until != Until::kFinished && !flags.auto_confirm && AwaitsOwner(response)) {
+      return until == Until::kHandedOver ? absl::OkStatus()
+                                         : UnfinishedError(operation, "awaits confirmation");
+    }
+    if (until != Until::kFinished && IsStuck(response))
+      return UnfinishedError(operation, "is blocked");
+    if (flags.max_seconds > 0 && std::chrono::steady_clock::now() >= deadline) {
+      return UnfinishedError(operation, "did not finish within --max-seconds");
+    }
+    progress.Show(operation);
+    if (!flags.auto_confirm || !AwaitsOwner(response)) {
+      absl::SleepFor(kPollInterval);
+    } else if (absl::Status sent = ConfirmAll(context, response); !sent.ok()) {
+      return sent;
+    }
+  }
+}
+
+void PrintResult(const RunFlags& flags, const std::string& done,
+                 const v1::OperationResponse& response) {
+  if (response.has_no_fit()) return;
+  if (flags.dry_run) PrintLine("dry run, nothing was changed:");
+  if (!done.empty()) PrintLine(done);
+  if (response.has_operation()) {
+    PrintLine(NameOperation(response.operation()) + ": " + DescribeProgress(response.operation()));
+  }
+  for (const v1::Step& step : response.steps()) PrintLine("  " + DescribeStep(step));
+  if (response.omitted_steps() > 0)
+    PrintLine(fmt::format("  and {} more", response.omitted_steps()));
+  if (AwaitsOwner(response)) {
+    PrintLine("Carry out each step that awaits confirmation, then run blixardctl vm confirm NAME.");
+  }
+}
+
+absl::Status FinishWrite(const CommandContext& context, const RunFlags& flags, Until until,
+                         const std::string& done, absl::StatusOr<v1::OperationResponse> response) {
+  if (!response.ok()) return response.status();
+  absl::Status result = FollowOperation(context, flags, until, *response);
+  result.Update(PrintResponse(context, response, std::bind_front(PrintResult, flags, done)));
+  return result;
+}
+
+}  // namespace blixard::rpc

@@ -1,0 +1,203 @@
+#include "rpc/cli/policy_commands.h"
+
+#include <fmt/format.h>
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "rpc/cli/ask.h"
+#include "rpc/cli/name_flag.h"
+#include "rpc/cli/operation_runner.h"
+#include "rpc/cli/text_output.h"
+#include "rpc/proto/operations.pb.h"
+
+namespace blixard::rpc {
+namespace {
+
+struct PolicyFlags {
+  v1::ClusterSettings settings;
+  std::string name;
+  std::string tenant;
+  std::optional<uint32_t> max_unavailable;
+  bool remove = false;
+  std::optional<int32_t> max_priority;
+  std::optional<uint32_t> max_pending;
+  RunFlags run;
+};
+
+// Each flag is named after its field of v1::ClusterSettings.
+struct Setting {
+  const char* name;
+  const char* help;
+
+  const google::protobuf::FieldDescriptor* field() const {
+    return v1::ClusterSettings::descriptor()->FindFieldByName(
+        absl::StrReplaceAll(name, {{"-", "_"}}));
+  }
+};
+constexpr Setting kSettings[] = {
+    {"lease-seconds", "Seconds without a heartbeat after which a node is silent"},
+    {"migrations-per-node", "Concurrent migrations from or to one node"},
+    {"migrations-per-cluster", "Concurrent migrations in the cluster"},
+    {"migration-timeout-seconds", "Seconds after which a migration between agents is aborted"},
+    {"recoveries-per-minute", "VMs of failed nodes that are restarted elsewhere per minute"},
+    {"mass-failure-percent",
+     "Percentage of silent agents that pauses automatic fencing and recovery; 100 never pauses"},
+    {"restart-backoff-seconds",
+     "Seconds before a failed VM first restarts; the delay doubles up to 64 times that"},
+    {"max-pending", "Maximum number of VMs in the pending queue"},
+};
+
+void PrintSettings(const v1::GetSettingsResponse& response) {
+  for (const Setting& setting : kSettings) {
+    PrintLine(fmt::format(
+        "{:<26} {}", setting.name,
+        v1::ClusterSettings::GetReflection()->GetUInt32(response.settings(), setting.field())));
+  }
+  if (response.mass_failure())
+    PrintWarning("mass failure: automatic fencing and recovery are paused");
+  if (response.nodes_awaiting_report() > 0) {
+    PrintWarning(fmt::format(
+        "no VM starts until {} more nodes have reported since the restore or are fenced",
+        response.nodes_awaiting_report()));
+  }
+}
+
+absl::Status Settings(const PolicyFlags& flags, const CommandContext& context) {
+  if (flags.settings.ByteSizeLong() == 0) {
+    return PrintResponse(context, OperationCalls{context}.Ask(v1::GetSettingsRequest()),
+                         PrintSettings);
+  }
+  v1::UpdateSettingsRequest request;
+  *request.mutable_settings() = flags.settings;
+  return RunWrite(context, flags.run, request, "settings updated");
+}
+
+absl::Status ShowBudgets(const PolicyFlags& flags, const CommandContext& context) {
+  auto all = OperationCalls{context}.List(v1::ListPoliciesRequest());
+  if (!all.ok()) return all.status();
+  all->clear_limits();
+  for (const v1::DisruptionBudget& budget : std::exchange(*all->mutable_budgets(), {})) {
+    if (!flags.name.empty() && budget.group() != flags.name) continue;
+    if (flags.tenant.empty() || budget.tenant() == flags.tenant) *all->add_budgets() = budget;
+  }
+  return PrintResponse(context, all, [](const v1::ListPoliciesResponse& shown) {
+    PrintLine(fmt::format("{:<24} {:<24} {}", "group", "tenant", "max unavailable"));
+    for (const v1::DisruptionBudget& budget : shown.budgets()) {
+      PrintLine(fmt::format("{:<24} {:<24} {}", budget.group(),
+                            budget.tenant().empty() ? "(shared)" : budget.tenant(),
+                            budget.max_unavailable()));
+    }
+  });
+}
+
+absl::Status Budget(const PolicyFlags& flags, const CommandContext& context) {
+  if (!flags.max_unavailable && !flags.remove) return ShowBudgets(flags, context);
+  v1::SetDisruptionBudgetRequest request;
+  request.mutable_budget()->set_group(flags.name);
+  request.mutable_budget()->set_tenant(flags.tenant);
+  if (flags.max_unavailable) request.mutable_budget()->set_max_unavailable(*flags.max_unavailable);
+  return RunWrite(context, flags.run, request,
+                  fmt::format("disruption budget of group {} {}", flags.name,
+                              flags.remove ? "removed" : "set"));
+}
+
+absl::Status ShowLimits(const PolicyFlags& flags, const CommandContext& context) {
+  auto all = OperationCalls{context}.List(v1::ListPoliciesRequest());
+  if (!all.ok()) return all.status();
+  all->clear_budgets();
+  for (const v1::TenantLimits& limits : std::exchange(*all->mutable_limits(), {})) {
+    if (flags.name.empty() || limits.tenant() == flags.name) *all->add_limits() = limits;
+  }
+  return PrintResponse(context, all, [](const v1::ListPoliciesResponse& shown) {
+    PrintLine(fmt::format("{:<24} {:>12} {:>12}", "tenant", "max priority", "max pending"));
+    for (const v1::TenantLimits& limits : shown.limits()) {
+      PrintLine(fmt::format("{:<24} {:>12} {:>12}", limits.tenant(), limits.max_priority(),
+                            limits.max_pending()));
+    }
+  });
+}
+
+absl::Status Limits(const PolicyFlags& flags, const CommandContext& context) {
+  if (!flags.max_priority && !flags.max_pending) return ShowLimits(flags, context);
+  v1::SetTenantLimitsRequest request;
+  request.mutable_limits()->set_tenant(flags.name);
+  if (flags.max_priority) request.mutable_limits()->set_max_priority(*flags.max_priority);
+  if (flags.max_pending) request.mutable_limits()->set_max_pending(*flags.max_pending);
+  return RunWrite(context, flags.run, request, fmt::format("limits of tenant {} set", flags.name));
+}
+
+CLI::Option* AddOptionalName(CLI::App& command, std::string& name) {
+  AddName(command, name);
+  return command.get_option("name")->required(false);
+}
+
+}  // namespace
+
+void AddClusterSettings(CLI::App& cluster, CommandContext& context) {
+  const auto flags = std::make_shared<PolicyFlags>();
+  CLI::App& command = *cluster.add_subcommand(
+      "settings", "Show or change the settings of leases, migrations and recovery");
+  for (const Setting& setting : kSettings) {
+    const auto set = [flags, &setting](uint32_t value) {
+      v1::ClusterSettings::GetReflection()->SetUInt32(&flags->settings, setting.field(), value);
+    };
+    command.add_option_function<uint32_t>(absl::StrCat("--", setting.name), set, setting.help);
+  }
+  flags->run.AddDryRun(command);
+  command.footer(
+      "Omitted settings keep their values.\n\nExamples:\n"
+      "  blixardctl cluster settings\n"
+      "  blixardctl cluster settings --migrations-per-node 4");
+  RunStep(command, flags, context, Settings);
+}
+
+void AddGroupBudget(CLI::App& group, CommandContext& context) {
+  const auto flags = std::make_shared<PolicyFlags>();
+  CLI::App& command = *group.add_subcommand("budget", "Show or set disruption budgets");
+  CLI::Option* const name = AddOptionalName(command, flags->name);
+  command.add_option("--tenant", flags->tenant,
+                     "Tenant that owns the group. Default: a shared group");
+  CLI::Option* const limit =
+      command
+          .add_option("--max-unavailable", flags->max_unavailable,
+                      "Number of members that may be down or migrating at once")
+          ->needs(name);
+  command.add_flag("--remove", flags->remove, "Remove the budget")->needs(name)->excludes(limit);
+  flags->run.AddDryRun(command);
+  command.footer(
+      "Examples:\n"
+      "  blixardctl group budget\n"
+      "  blixardctl group budget db --max-unavailable 1");
+  RunStep(command, flags, context, Budget);
+}
+
+void AddTenantLimits(CLI::App& tenant, CommandContext& context) {
+  const auto flags = std::make_shared<PolicyFlags>();
+  CLI::App& command =
+      *tenant.add_subcommand("limits", "Show or set priority caps and queue limits");
+  CLI::Option* const name = AddOptionalName(command, flags->name);
+  command
+      .add_option("--max-priority", flags->max_priority,
+                  "Highest priority that the tenant's VMs may request")
+      ->needs(name);
+  command
+      .add_option("--max-pending", flags->max_pending,
+                  "Maximum number of the tenant's VMs in the pending queue")
+      ->needs(name);
+  flags->run.AddDryRun(command);
+  command.footer(
+      "Omitted limits keep their values. Only tenants whose limits were set are "
+      "shown.\n\nExamples:\n"
+      "  blixardctl tenant limits\n"
+      "  blixardctl tenant limits blue --max-priority 100");
+  RunStep(command, flags, context, Limits);
+}
+
+}  // namespace blixard::rpc

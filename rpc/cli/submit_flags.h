@@ -1,0 +1,35 @@
+// The flags of vm create, adopt and place that need the Operations service.
+#ifndef BLIXARD_RPC_CLI_SUBMIT_FLAGS_H_
+#define BLIXARD_RPC_CLI_SUBMIT_FLAGS_H_
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "rpc/cli/command_context.h"
+#include "rpc/proto/placement.pb.h"
+
+namespace blixard::rpc {
+
+// A command must not outlive the flags that were added to it.
+struct SubmitFlags {
+  v1::VmOptions options;
+  bool stopped = false;
+  bool wait = false;
+  uint32_t wait_seconds = 0;
+  bool preempt = false;
+
+  void AddOptions(CLI::App& command);  // those that vm options can change
+  void AddForAdoption(CLI::App& command);
+  void AddForPlacement(CLI::App& command);
+
+  bool any() const { return options.ByteSizeLong() > 0 || stopped || wait || preempt; }
+};
+
+// Submits the batch as a gang. A request that joins the pending queue counts as a success.
+absl::Status SubmitVms(const CommandContext& context, const SubmitFlags& flags,
+                       const v1::PlaceVmsRequest& batch, bool dry_run);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_CLI_SUBMIT_FLAGS_H_

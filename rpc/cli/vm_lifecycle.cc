@@ -1,0 +1,195 @@
+#include "rpc/cli/vm_lifecycle.h"
+
+#include <fmt/format.h>
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "rpc/cli/ask.h"
+#include "rpc/cli/name_flag.h"
+#include "rpc/cli/operation_runner.h"
+#include "rpc/cli/operation_text.h"
+#include "rpc/cli/patching.h"
+#include "rpc/cli/placement_words.h"
+#include "rpc/cli/text_output.h"
+#include "rpc/cli/vm_flags.h"
+#include "rpc/cli/vm_show.h"
+#include "rpc/proto/operations.pb.h"
+
+namespace blixard::rpc {
+namespace {
+
+struct LifecycleFlags {
+  VmFlags vm;
+  RunFlags run;
+  bool already_done = false;
+  bool force = false;
+  uint64_t generation = 0;
+  std::string message;
+
+  template <class Request>
+  Request Named() const {
+    Request request;
+    request.set_tenant(vm.tenant);
+    request.set_name(vm.name);
+    return request;
+  }
+  std::string Say(const std::string& what) const {
+    return absl::StrCat("VM ", VmName(vm.tenant, vm.name), " ", what);
+  }
+};
+
+// Prints the state that the write has led to, or `done` if that cannot be read.
+template <class Request>
+absl::Status ChangeState(const LifecycleFlags& flags, const CommandContext& context,
+                         Request request, std::string done) {
+  request.set_dry_run(flags.run.dry_run);
+  auto response = OperationCalls{context}.Ask(request);
+  if (response.ok() && !flags.run.dry_run && !context.json()) {
+    if (const auto now = FindVm(flags.vm, context); now.ok()) {
+      const std::string& node = now->vm().node_name();
+      done = absl::StrCat(node.empty() ? "" : "on " + node + " ", "is ", DescribeState(now->vm()));
+    }
+  }
+  return FinishWrite(context, flags.run, RunFlags::Until::kStarted, flags.Say(done),
+                     std::move(response));
+}
+
+template <v1::VmState kDesired>
+absl::Status SetState(const LifecycleFlags& flags, const CommandContext& context) {
+  auto request = flags.Named<v1::SetVmStateRequest>();
+  request.set_desired(kDesired);
+  return ChangeState(flags, context, request,
+                     kDesired == v1::VM_STATE_RUNNING ? "will start" : "will stop");
+}
+
+template <bool kFailed>
+absl::Status Confirm(const LifecycleFlags& flags, const CommandContext& context) {
+  auto request = flags.Named<v1::ConfirmStepRequest>();
+  request.set_failed(kFailed);
+  request.set_generation(flags.generation);
+  request.set_message(flags.message);
+  request.set_force(flags.force);
+  return ChangeState(flags, context, request, kFailed ? "step aborted" : "step confirmed");
+}
+
+template <bool kPinned>
+absl::Status Pin(const LifecycleFlags& flags, const CommandContext& context) {
+  auto request = flags.Named<v1::SetVmOptionsRequest>();
+  request.mutable_options()->set_pinned(kPinned);
+  return RunWrite(context, flags.run, request, flags.Say(kPinned ? "pinned" : "unpinned"));
+}
+
+absl::Status SetOptions(const LifecycleFlags& flags, const CommandContext& context) {
+  if (!flags.vm.submit.any()) return NothingToChangeError();
+  auto request = flags.Named<v1::SetVmOptionsRequest>();
+  *request.mutable_options() = flags.vm.submit.options;
+  return RunWrite(context, flags.run, request, flags.Say("updated"));
+}
+
+absl::Status Migrate(const LifecycleFlags& flags, const CommandContext& context) {
+  auto request = flags.Named<v1::MigrateVmRequest>();
+  request.set_target(flags.vm.node);
+  request.set_already_done(flags.already_done);
+  return RunWrite(context, flags.run, request,
+                  flags.already_done ? flags.Say("recorded on " + flags.vm.node) : "",
+                  RunFlags::Until::kHandedOver);
+}
+
+void PrintPending(const v1::ListPendingVmsResponse& all) {
+  PrintLine(fmt::format("{:>9}  {:<24} {:>8} {:>8} {:>12}  {}", "operation", "name", "priority",
+                        "vCPU", "memory GiB", "reason"));
+  for (const v1::Vm& vm : all.vms()) {
+    PrintLine(fmt::format("{:>9}  {:<24} {:>8} {:>8} {:>12}  {}", vm.status().operation(),
+                          VmName(vm.tenant(), vm.name()), vm.status().options().priority(),
+                          FormatMilli(vm.resources().vcpu_milli()),
+                          FormatGib(vm.resources().memory_mib()), vm.status().message()));
+  }
+}
+
+absl::Status ListPending(const LifecycleFlags& flags, const CommandContext& context) {
+  v1::ListPendingVmsRequest request;
+  request.set_consistency(flags.vm.reads.consistency());
+  if (!flags.vm.tenant.empty()) request.set_tenant(flags.vm.tenant);
+  return PrintResponse(context, OperationCalls{context}.List(request), PrintPending);
+}
+
+void AddReportFlags(CLI::App& command, LifecycleFlags& flags) {
+  command.add_option("--generation", flags.generation,
+                     "Fail unless the step has this generation, from blixardctl operation steps. "
+                     "Default: the current step");
+  command.add_option("--message", flags.message, "Note to show with the VM, up to 256 bytes");
+  command.add_flag("--force", flags.force,
+                   "Report in place of a node's agent. A wrong report can make the VM run twice");
+}
+
+void AddMigrate(CLI::App& vm, const std::shared_ptr<LifecycleFlags>& flags,
+                CommandContext& context) {
+  CLI::App& migrate =
+      *vm.add_subcommand("migrate", "Move a VM and its affinity group to another node");
+  AddName(migrate, flags->vm.name);
+  flags->vm.AddTenant(migrate);
+  CLI::Option* const to =
+      migrate.add_option("--to", flags->vm.node, "Target node. Default: the scheduler chooses");
+  migrate
+      .add_flag("--already-done", flags->already_done,
+                "Record a migration made elsewhere, regardless of capacity and group rules")
+      ->needs(to);
+  flags->run.AddAll(migrate);
+  migrate.footer(
+      "Holds capacity on both nodes until the migration ends. With agents, waits for that. "
+      "Without, returns at once: move the guest, then run vm confirm or vm abort. Exits with code "
+      "1 if no node fits, or the migration fails or is blocked.\n\n"
+      "Example:\n  blixardctl vm migrate web-1 --to rack1-b");
+  RunStep(migrate, flags, context, Migrate);
+}
+
+}  // namespace
+
+void AddVmLifecycle(CLI::App& vm, CommandContext& context) {
+  const auto flags = std::make_shared<LifecycleFlags>();
+  const auto add = [&](const char* verb, const char* what, const char* note,
+                       auto step) -> CLI::App& {
+    CLI::App& command = *vm.add_subcommand(verb, what);
+    AddName(command, flags->vm.name);
+    flags->vm.AddTenant(command);
+    flags->run.AddDryRun(command);
+    command.footer(fmt::format("{}Example:\n  blixardctl vm {} web-1", note, verb));
+    RunStep(command, flags, context, step);
+    return command;
+  };
+  constexpr char kByOwner[] =
+      "Sets the desired state and returns. On a node without an agent, carry out the step and then "
+      "run vm confirm.\n\n";
+  add("start", "Start a stopped or failed VM", kByOwner, SetState<v1::VM_STATE_RUNNING>);
+  add("stop", "Stop a VM and keep its resources", kByOwner, SetState<v1::VM_STATE_STOPPED>);
+  AddMigrate(vm, flags, context);
+  AddReportFlags(add("confirm", "Report that a VM's start, stop or migration has succeeded",
+                     "For nodes without an agent.\n\n", Confirm<false>),
+                 *flags);
+  AddReportFlags(add("abort", "Abort a VM's migration, or report that its start or stop has failed",
+                     "On nodes without an agent, first make sure that the guest does not run at "
+                     "the target.\n\n",
+                     Confirm<true>),
+                 *flags);
+  add("pin", "Keep a VM on its node",
+      "A pinned VM is never migrated, preempted or restarted elsewhere.\n\n", Pin<true>);
+  add("unpin", "Allow a pinned VM to move again", "", Pin<false>);
+  CLI::App& options =
+      add("options", "Change a VM's priority, preemption and recovery options", "", SetOptions);
+  flags->vm.submit.AddOptions(options);
+  options.footer("Example:\n  blixardctl vm options web-1 --priority -10 --preemptible");
+
+  CLI::App& pending =
+      *vm.add_subcommand("pending", "List the VMs in the pending queue, and why they wait");
+  pending.add_option("--tenant", flags->vm.tenant, "List only the VMs of this tenant");
+  flags->vm.reads.AddTo(pending);
+  pending.footer("Example:\n  blixardctl vm pending --tenant blue");
+  RunStep(pending, flags, context, ListPending);
+}
+
+}  // namespace blixard::rpc
