@@ -49,6 +49,10 @@ def _is_optimized(headers):
     is_test = package.split("/")[0] in _TEST_FOLDERS and not package.startswith(_OPTIMIZED_TESTS)
     return not is_test and headers != "programs"
 
+def gcc_copts(headers):
+    """g++ silently ignores a precompiled header that was made with other macros."""
+    return ["-DGLOG_USE_GLOG_EXPORT"] + (["-O1"] if headers == "programs" else [])
+
 def _with_precompiled_headers(arguments):
     """The arguments of a rule and, where headers are precompiled, what makes it use them."""
     is_small_work = arguments.pop("is_small_work", False)
@@ -67,7 +71,7 @@ def _with_precompiled_headers(arguments):
     gcc_options, gcc_deps = [], []
     if native.package_name().split("/")[0] not in _TEST_FOLDERS and not is_small_work:
         gcc_options = ["-include", "%s/%s_gcc.flat.h" % (folder, headers), "-include", "%s/%s_gcc.stamp.h" % (folder, headers)]
-        gcc_options += ["-O1"] if headers == "programs" else []
+        gcc_options += gcc_copts(headers)
         gcc_deps = ["%s//tools/cc:%s_gcc" % (home, headers)]
     options = []
     if is_small_work or not _is_optimized(headers):
