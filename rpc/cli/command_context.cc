@@ -2,6 +2,7 @@
 
 #include <iostream>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "rpc/cli/text_output.h"
@@ -29,7 +30,10 @@ absl::Status CommandContext::Prepare(google::protobuf::Message& request) const {
 
 void CommandContext::Fail(const absl::Status& status, const char* advice) {
   std::cerr << "blixardctl: " << EscapeText(status.message()) << "\n";
-  switch (status.code()) {
+  // With TLS, version 0.1.0 denies the methods that it does not know, in these words.
+  const bool is_unknown_method = absl::IsPermissionDenied(status) &&
+                                 absl::StrContains(status.message(), "want the role of nobody");
+  switch (is_unknown_method ? absl::StatusCode::kUnimplemented : status.code()) {
     case absl::StatusCode::kInvalidArgument:
       exit_code = kExitUsage;
       break;
