@@ -39,9 +39,11 @@ expect 1 'it needs 2 GPUs and node "rich" has 1' adopt rich --gpus 2
 expect 1 'it needs 4 NUMA cells and node "rich" has 2' adopt rich --numa-cells 4
 expect 1 'it needs the resource "ports" and node "plain" has none' adopt plain --resource ports=1
 
-# Node updates.
-expect 1 'cannot update node "rich": its NUMA cell count cannot change from 2 to 4' ctl node update rich --numa-cells 4
-expect 1 'its resource "ports" cannot be removed' ctl node update rich --numa-cells 2 --gpu T4:1
-expect 1 'its GPUs cannot change' ctl node update rich --numa-cells 2 --resource ports=4
-expect 1 "must add up to the node's 16000 vcpu_milli" ctl node update rich --vcpu 16
+# Node updates cannot take away what a VM uses.
+expect 0 placed adopt rich --numa-cells 1 --gpus 1 --resource ports=1
+expect 1 'cannot change the NUMA cell count of node "rich"' \
+  ctl node update rich --numa-cells 4 --gpu T4:1 --resource ports=4
+expect 1 'cannot remove the resource "ports" of node "rich"' ctl node update rich --numa-cells 2 --gpu T4:1
+expect 1 'cannot remove or replace GPU 0 (T4)' ctl node update rich --numa-cells 2 --resource ports=4
+expect 0 updated ctl node update rich --vcpu 16
 exit "$((failures > 0))"

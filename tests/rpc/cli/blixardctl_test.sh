@@ -91,12 +91,15 @@ for command in "vm get web" "--output json vm list" "node list" "cluster status"
     failures=$((failures + 1))
   fi
 done
-expect 0 '{"placement":{"vm_id":2,"node_id":1}}' --output json vm create api --vcpu 0.5 --memory-gib 1
-expect 0 '{"vm":{"vm_id":2,"name":"api","resources":{"vcpu_milli":500,"memory_mib":1024,"disk_gib":0},"node_id":1,"node_name":"n1","tenant":"","labels":{}},"applied_index":' \
+expect 0 '{"placement":{"vm_id":2,"node_id":1,"node_name":"n1","cells":[],"gpus":[]}}' \
+  --output json vm create api --vcpu 0.5 --memory-gib 1
+expect 0 '{"vm":{"vm_id":2,"name":"api","resources":{"vcpu_milli":500,"memory_mib":1024,"disk_gib":0},"node_id":1,"node_name":"n1","tenant":"","labels":{},"cells":[],"gpus":[],"version":' \
   --output json vm get api
+expect 0 '},"applied_index":' --output json vm get api
 expect 0 '{"vms":[{"vm_id":1,"name":"web",' --output json vm list
 expect 0 '{"nodes":[{"node_id":1,"name":"n1","capacity":{"vcpu_milli":4000,' --output json node list
-expect 0 '"vms":2}],"next_page_token":0,"applied_index":' --output json node list
+expect 0 '"vms":2,"version":' --output json node list
+expect 0 '}],"next_page_token":0,"applied_index":' --output json node list
 expect 0 '{}' --output json vm delete api
 expect 0 '"consistency":"CONSISTENCY_LINEARIZABLE"' --output json vm list
 expect 0 '"consistency":"CONSISTENCY_STALE"' --output json vm list --stale
@@ -145,7 +148,7 @@ expect 0 "requested 64 vCPU" vm explain new --vcpu 64 --memory-gib 1 --each-node
 expect 0 "is on node south" vm explain db-1 --tenant blue
 expect 0 "node north uncordoned" node uncordon north
 expect 0 "updated" vm update db-1 --tenant blue --memory-gib 8
-expect 0 "8.00" vm get db-1 --tenant blue
+expect 0 "2 vCPU, 8 GiB memory" vm get db-1 --tenant blue
 expect 1 "on its node: 0 of 1 nodes fit: insufficient vCPU (1)" vm update db-1 --tenant blue --vcpu 100
 expect 0 "quota of tenant blue set" tenant quota blue --vms 1 --memory-gib 1.5T
 expect 1 "VM quota of tenant \"blue\" exceeded" vm create more --tenant blue --vcpu 1 --memory-gib 1

@@ -18,7 +18,8 @@ TEST(JsonTest, LargeNumbersAreNumbers) {
   response.set_applied_index(7);
   EXPECT_EQ(ToJson(response),
             R"({"vm":{"vm_id":9007199254740991,"name":"","node_id":0,"node_name":"","tenant":"",)"
-            R"("labels":{}},"applied_index":7,"consistency":"CONSISTENCY_LINEARIZABLE"})");
+            R"("labels":{},"cells":[],"gpus":[],"version":0},)"
+            R"("applied_index":7,"consistency":"CONSISTENCY_LINEARIZABLE"})");
 }
 
 TEST(JsonTest, TextStaysText) {
