@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "rpc/service/rejection_details.h"
@@ -31,6 +32,7 @@ std::string Subject(const Request& request) {
 }
 
 std::string Cannot(const Request& request, absl::string_view cause) {
+  if (absl::StartsWith(cause, "cannot ")) return std::string(cause);
   const std::string name = request.name.empty() ? "" : absl::StrCat(" \"", request.name, "\"");
   return absl::StrCat("cannot ", KindOf(request.op), name, ": ", cause);
 }

@@ -55,7 +55,7 @@ std::string QuotaCause(const Tenant& tenant, const VmSpec& vm, const VmSpec* bef
   const auto excess = scheduler::TenantTable::FindExcess(tenant, vm, before);
   if (!excess) return "";
   return absl::StrCat(scheduler::ExcessStatus(tenant.name, *excess).message(),
-                      "; delete VMs or raise the limit with blixardctl tenant quota");
+                      "; delete VMs or raise the limit with blixardctl tenant set");
 }
 
 VmSpec SpecAfter(const Request& request, scheduler::VmNeeds needs) {

@@ -359,5 +359,27 @@ TEST(RememberedRequestsTest, RowsThatNoImageHasAreRefused) {
   }
 }
 
+TEST(RememberedRequestsTest, ARetainedRequestGoesOnlyWhenItIsBothOldAndDisplaced) {
+  RememberedRequests table;
+  uint64_t last = 0;
+  const auto remember = [&] {
+    table.Remember({.id = Id(kClient, ++last), .is_retained = true}, "");
+  };
+  const auto has = [&](uint64_t sequence) {
+    return table.Find(Id(kClient, sequence), table.now()) != RememberedRequests::kNoRow;
+  };
+  while (last < kRetainedRequests + 2) remember();
+  table.AdvanceTo({kSilentRepeatSeconds});
+  remember();
+  EXPECT_TRUE(has(1));
+  EXPECT_EQ(table.CountLingering(table.now()), 0U);
+
+  table.AdvanceTo({100'000});
+  remember();
+  EXPECT_FALSE(has(3));
+  EXPECT_TRUE(has(last - kRetainedRequests + 1));
+  EXPECT_EQ(table.CountLingering(table.now()), table.size() - 1);
+}
+
 }  // namespace
 }  // namespace blixard::raft

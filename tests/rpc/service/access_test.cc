@@ -54,10 +54,11 @@ bool Reads(const std::string& path) {
   return false;
 }
 
-// Its requests name their tenant.
-bool IsAboutVms(const std::string& path) {
-  const bool is_for_changes = path == "/blixard.v1.Placement/Watch";
-  return is_for_changes ||
+bool IsForTenants(const std::string& path) {
+  const std::set<std::string> others = {"Watch",      "CreateGroup",    "DeleteGroup",
+                                        "PatchGroup", "ListGroups",     "ListViolations",
+                                        "GetTenant",  "GetFeatureLevel"};
+  return others.contains(path.substr(path.rfind('/') + 1)) ||
          (path.find("Vm") != std::string::npos && path.find("Placement") != std::string::npos);
 }
 
@@ -68,7 +69,7 @@ TEST(AccessTest, EveryMethodIsForSomebodyAndForNobodyElse) {
     SCOPED_TRACE(path);
     const bool is_for_replicas = path == "/blixard.v1.PeerTransport/Exchange";
     EXPECT_FALSE(MayCall(Role::kNone, path));
-    EXPECT_EQ(MayCall(Role::kTenant, path), IsAboutVms(path));
+    EXPECT_EQ(MayCall(Role::kTenant, path), IsForTenants(path));
     EXPECT_EQ(MayCall(Role::kViewer, path), Reads(path));
     EXPECT_EQ(MayCall(Role::kOperator, path), !is_for_replicas);
     EXPECT_EQ(MayCall(Role::kReplica, path), Reads(path) || is_for_replicas);

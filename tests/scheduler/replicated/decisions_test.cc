@@ -22,6 +22,7 @@
 #include "scheduler/replicated/store/spec_cache.h"
 #include "tests/raft/runtime/memory_stream.h"
 #include "tests/scheduler/replicated/random_requests.h"
+#include "tests/scheduler/simulation/rule_checker.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -160,11 +161,12 @@ TEST_F(DecisionsTest, AFailedGangUsesNoVmIds) {
 
 TEST_F(DecisionsTest, ADryRunPredictsEveryBatchAndARestoredReplicaKeepsUp) {
   constexpr uint64_t kSeed = 3;
-  RandomRequests requests(kSeed, RandomRequests::Clients::kModern);
+  RandomRequests requests(kSeed, RandomRequests::Clients::kLevel3);
   PlacementStateMachine follower({.cache_bytes = 0});
   size_t placed = 0;
   for (int step = 0; step < 3000; ++step) {
     SCOPED_TRACE(testing::Message() << "seed " << kSeed << ", step " << step);
+    if (step == 1000) machine_.SetLevel({.raft = 1, .state_machine = 3});
     if (step % 100 == 0) {
       raft::MemorySink snapshot;
       ASSERT_TRUE(machine_.Freeze()->WriteTo(snapshot).ok());
@@ -188,6 +190,20 @@ TEST_F(DecisionsTest, ADryRunPredictsEveryBatchAndARestoredReplicaKeepsUp) {
     }
   }
   EXPECT_GT(placed, 50U);
+}
+
+TEST_F(DecisionsTest, RandomRequestsBreakNoRuleAtLevel3) {
+  machine_.SetLevel({.raft = 1, .state_machine = 3});
+  RuleChecker rules =
+      machine_.Read([](const ClusterState& state, auto) { return RuleChecker(state); });
+  RandomRequests requests(/*seed=*/5, RandomRequests::Clients::kLevel3);
+  size_t checked = 0;
+  for (int step = 0; step < 20'000; ++step) {
+    const memory::Buffer entry = Plan(requests.Next());
+    checked += rules.Follow(entry.view());
+    ASSERT_NE(Apply(entry), kConflict) << "step " << step;
+  }
+  EXPECT_GT(checked, 1000U);
 }
 
 TEST_F(DecisionsTest, EveryTruncatedSnapshotIsRejected) {

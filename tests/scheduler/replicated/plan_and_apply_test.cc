@@ -81,7 +81,7 @@ class Group {
       : random_(seed),
         requests_(seed, options.clients),
         clients_say_more_(options.clients != RandomRequests::Clients::kSilent),
-        payload_bytes_(options.clients == RandomRequests::Clients::kModern
+        payload_bytes_(options.clients >= RandomRequests::Clients::kModern
                            ? std::array<size_t, 2>{4096, 16384}
                            : std::array<size_t, 2>{256, 4096}) {
     for (size_t i = 0; i < kReplicas; ++i) {
@@ -90,7 +90,7 @@ class Group {
           options.placement,
           PlannerOptions{.clock = clock, .max_remembered = options.max_remembered}));
     }
-    if (options.clients == RandomRequests::Clients::kModern) Raise();
+    if (options.clients >= RandomRequests::Clients::kModern) Raise();
     Elect();
   }
 
@@ -312,6 +312,7 @@ TEST(PlanAndApplyTest, AlsoWhenTheGroupIsRaisedInTheMiddle) {
     for (int step = 0; step < 900; ++step) {
       if (step == 150) group.Raise();
       if (step == 500) group.Raise(2);
+      if (step == 700) group.Raise(3);
       group.Step();
       if (step % 100 == 99) group.Settle();
       ASSERT_FALSE(testing::Test::HasFailure());
@@ -334,9 +335,10 @@ TEST(PlanAndApplyTest, AlsoWithEverythingThatRequestsCanSay) {
   std::map<OutcomeCode, uint64_t> seen;
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
-    Group group(seed, {.placement = placement, .clients = RandomRequests::Clients::kModern});
+    Group group(seed, {.placement = placement, .clients = RandomRequests::Clients::kLevel3});
     for (int step = 0; step < 900; ++step) {
-      if (step == 450) group.Raise(2);
+      if (step == 300 && seed % 2 == 0) group.Raise(2);
+      if (step == 450) group.Raise(3);
       group.Step();
       if (step % 100 != 99) continue;
       group.Settle();
@@ -350,7 +352,8 @@ TEST(PlanAndApplyTest, AlsoWithEverythingThatRequestsCanSay) {
   EXPECT_EQ(seen[OutcomeCode::kConflict], 0u) << "a planner that plans right never conflicts";
   for (const OutcomeCode code :
        {OutcomeCode::kOk, OutcomeCode::kNoFit, OutcomeCode::kNotFound, OutcomeCode::kAlreadyExists,
-        OutcomeCode::kNodeNotEmpty, OutcomeCode::kQuota, OutcomeCode::kUnsuitable}) {
+        OutcomeCode::kNodeNotEmpty, OutcomeCode::kQuota, OutcomeCode::kUnsuitable,
+        OutcomeCode::kStaleVersion, OutcomeCode::kBadArgument}) {
     EXPECT_GT(seen[code], 50u) << "the workload does not cover \"" << OutcomeCodeName(code) << "\"";
   }
 }

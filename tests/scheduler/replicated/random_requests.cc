@@ -1,5 +1,7 @@
 #include "tests/scheduler/replicated/random_requests.h"
 
+#include <glog/logging.h>
+
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
@@ -46,7 +48,11 @@ Request RandomRequests::NewRequest(std::string& name) {
                          .memory_mib = static_cast<uint32_t>(100 + random_() % 2000),
                          .disk_gib = static_cast<uint32_t>(random_() % 5)};
   }
-  if (clients_ == Clients::kModern && random_() % 2 == 0) AddBody(request, name);
+  if (clients_ >= Clients::kModern && random_() % 2 == 0) AddBody(request, name);
+  if (clients_ == Clients::kLevel3) {
+    if (OneIn(4)) AddPatch(request, name);
+    if (!request.tenant.empty()) request.scoped_client_id = request.id.client_id + 100;
+  }
   request.name = name;
   if (clients_ != Clients::kSilent) {
     if (random_() % 20 == 0) request.id.sequence -= random_() % std::min<uint64_t>(sequence_, 20);
@@ -104,6 +110,62 @@ void RandomRequests::AddBody(Request& request, std::string& name) {
   }
   request.tenant = tenant_;
   request.body = body_;
+}
+
+void RandomRequests::AddPatch(Request& request, std::string& name) {
+  body_.clear();
+  tenant_ = OneIn(3) ? "blue" : "";
+  const auto set = [&](RequestOp op, auto patch) {
+    patch.if_version = OneIn(20);
+    CHECK(EncodePatch(patch, body_).ok());
+    request = {.op = op, .id = request.id, .tenant = tenant_, .body = body_};
+  };
+  const uint32_t kind = Below(20);
+  if (kind < 5) {
+    name = absl::StrCat("node-", Below(kNodeNames));
+    set(RequestOp::kPatchNode, NewNodePatch());
+  } else if (kind < 15) {
+    name = absl::StrCat("vm-", Below(kVmNames));
+    set(RequestOp::kPatchVm, NewVmPatch());
+  } else if (kind < 16) {
+    name = "blue";
+    set(RequestOp::kPatchTenant, TenantPatch{.amounts = {std::nullopt, Below(20'000)}});
+  } else {
+    name = absl::StrCat("group-", Below(kGroupNames));
+    const GroupRule rule = {.kind = static_cast<GroupRuleKind>(1 + Below(3)),
+                            .key = OneIn(2) ? "zone" : ""};
+    constexpr RequestOp kOps[] = {RequestOp::kCreateGroup, RequestOp::kDeleteGroup,
+                                  RequestOp::kPatchGroup};
+    set(kOps[Below(3)], GroupPatch{.owner = tenant_, .rules = {.set = {rule}, .remove_all = true}});
+  }
+}
+
+NodePatch RandomRequests::NewNodePatch() {
+  NodePatch patch;
+  if (OneIn(4)) patch.capacity[0] = 2000 + Below(8000);
+  if (OneIn(4)) patch.reserved[1] = Below(1000);
+  if (OneIn(8)) patch.disk_unknown = OneIn(2);
+  if (OneIn(4)) patch.labels.set = {{"zone", absl::StrCat(Below(3))}};
+  if (OneIn(4)) patch.even_cells = Below(3);
+  if (OneIn(4)) patch.devices.set = {{OneIn(2) ? "T4" : "A100", Below(3)}};
+  if (OneIn(4)) (OneIn(2) ? patch.fail_devices : patch.repair_devices) = 1 << Below(2);
+  if (OneIn(3)) (OneIn(4) ? patch.tenants.set : patch.tenants.remove) = {"blue"};
+  return patch;
+}
+
+VmPatch RandomRequests::NewVmPatch() {
+  VmPatch patch;
+  if (OneIn(2)) patch.resources[0] = VmSize().vcpu_milli;
+  if (OneIn(3)) patch.labels.set = {{absl::StrCat("key-", Below(3)), ""}};
+  if (OneIn(2)) {
+    const std::string group = absl::StrCat("group-", Below(kGroupNames));
+    (OneIn(2) ? patch.groups.set : patch.groups.remove) = {group};
+  }
+  if (OneIn(4)) patch.cells = Below(3);
+  if (OneIn(4)) patch.devices = DeviceWish{.count = Below(2)};
+  if (OneIn(4)) patch.policy = OneIn(2) ? "spread_across_failure_domains" : "";
+  if (OneIn(4)) patch.lifetime_s = Below(2) * 600;
+  return patch;
 }
 
 void RandomRequests::AddTraits(Request& request) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "raft/runtime/repeat_terms.h"
+#include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/request.h"
 
 namespace blixard::scheduler {
@@ -20,6 +21,7 @@ class RandomRequests {
     kSilent,  // as they were before clients gave terms; each id stands for one request
     kMixed,   // some give terms, and ids are used again for other requests
     kModern,  // the same, and half of the requests have a body: the group must be raised
+    kLevel3,  // the same, with patches, groups of tenants and scoped IDs
   };
 
   explicit RandomRequests(uint64_t seed, Clients clients = Clients::kSilent)
@@ -30,6 +32,11 @@ class RandomRequests {
  private:
   Request NewRequest(std::string& name);
   void AddBody(Request& request, std::string& name);
+  void AddPatch(Request& request, std::string& name);
+  NodePatch NewNodePatch();
+  VmPatch NewVmPatch();
+  bool OneIn(uint64_t times) { return random_() % times == 0; }
+  uint32_t Below(size_t limit) { return static_cast<uint32_t>(random_() % limit); }
   void AddTraits(Request& request);
   void AddBatch(Request& request);
   Resources VmSize();

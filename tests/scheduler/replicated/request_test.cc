@@ -144,7 +144,7 @@ TEST(RequestTest, ValidationNamesTheFieldOfTheProto) {
            {.id = id, .name = "v", .resources = {.vcpu_milli = 1}}},
           {"capacity.vcpu_milli: want 1 to 2147483647, got 0",
            {.op = RequestOp::kRegisterNode, .id = id, .name = "n"}},
-          {"op: want 1 to 4 or 8 to 14, got 15", {.op = RequestOp{15}, .id = id, .name = "n"}},
+          {"op: want 1 to 4 or 8 to 21, got 127", {.op = RequestOp{127}, .id = id, .name = "n"}},
           {"", {.op = RequestOp::kDeleteVm, .id = id, .name = "n"}},
           {"", {.op = RequestOp::kCreateVm, .id = id, .name = "n", .resources = kSize}}}) {
     EXPECT_EQ(ValidateRequest(c.request).message(), c.error);

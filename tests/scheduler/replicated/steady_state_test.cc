@@ -163,6 +163,10 @@ TEST(SteadyStateTest, NorDoesItWhenRequestsAreRememberedByTime) {
     const std::vector<std::string> stays = {"stays"};  // and its tenant with it
     leader.Grow(stays);
     leader.Churn(100);
+    // Without terms, the deduplication table grows until it has all the retained requests.
+    if (clients != SteadyLeader::Clients::kWithTerms) {
+      leader.Churn(raft::kRetainedRequests / (2 * kBatch));
+    }
     EXPECT_ALLOCATIONS(0, { leader.Churn(500); });
     EXPECT_GT(leader.outcomes().done(), 500u * 2 * kBatch);
     EXPECT_EQ(leader.outcomes().failed(), 0u);

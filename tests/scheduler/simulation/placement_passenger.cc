@@ -68,7 +68,7 @@ PlacementPassenger::PlacementPassenger(uint64_t seed, Tally& tally)
     : tally_(tally),
       placement_({.checkpoint_interval = 8, .kept_changes = 64}),
       placement_planner_(placement_, {.clock = [this] { return now_; }, .max_remembered = 100}),
-      requests_(seed, RandomRequests::Clients::kModern) {}
+      requests_(seed, RandomRequests::Clients::kLevel3) {}
 
 size_t PlacementPassenger::Plan(raft::LogIndex index, absl::Span<const absl::string_view> requests,
                                 memory::Buffer& payload) {
@@ -102,6 +102,7 @@ void PlacementPassenger::Apply(raft::EntryId id, absl::string_view payload,
   TallySink tally(tally_);
   placement_.Apply(id, reader.rest(), tally);
   placement_.Read([&](const ClusterState& state, raft::LogIndex) {
+    CHECK_LE(state.level(), placement_.level());
     ++tally_.entries[state.level()];
     if (id.index.value % 16 == 0) CHECK(state.digest() == state.ComputeDigestFromScratch());
   });

@@ -24,6 +24,25 @@ std::optional<std::string> DomainOf(const NodeSpec& node, const GroupRule& rule)
   return label == node.labels.end() ? std::nullopt : std::optional(label->value);
 }
 
+bool MayUse(const NodeSpec& node, const std::string& tenant, const VmSpec& vm) {
+  const auto matches = [&](const LabelExpression& each) { return Matches(node.labels, each); };
+  const auto tolerates = [&](const Taint& each) { return Tolerates(vm.tolerations, each); };
+  return !node.cordoned && std::ranges::all_of(vm.required, matches) &&
+         std::ranges::all_of(node.taints, tolerates) &&
+         (node.tenants.empty() ||
+          std::ranges::count(node.tenants, tenant.empty() ? "default" : tenant) > 0);
+}
+
+// What a VM takes of one cell or GPU.
+CellSpec OfCell(const auto& vm, size_t cell) {
+  const Resources& size = vm.placement.resources;
+  if ((vm.placement.cells >> cell & 1) == 0) return {};
+  return {size.vcpu_milli / vm.needs.vm.cells, size.memory_mib / vm.needs.vm.cells};
+}
+uint32_t OfGpu(const auto& vm, size_t gpu) {
+  return (vm.placement.devices >> gpu & 1) * vm.needs.vm.devices.share;
+}
+
 }  // namespace
 
 RuleChecker::RuleChecker(const ClusterState& state) : definitions_(state.definitions()) {
@@ -74,22 +93,25 @@ size_t RuleChecker::Follow(const stored::Decision& decision) {
     const ModelVm& vm = vms_[VmId{record.id()}] = {
         text(record.tenant()), NeedsFrom(text(record.needs())), PlacementOf(record)};
     if (record.adopted()) continue;
-    CHECK(!nodes_.at(vm.placement.node).cordoned);
+    CHECK(MayUse(nodes_.at(vm.placement.node), vm.tenant, vm.needs.vm));
     Check(vm);
     ++checked;
   }
   for (const stored::Vm& record : decision.changed_vms()) {
     ModelVm& vm = vms_.at(VmId{record.id()});
-    if (std::exchange(vm.placement, PlacementOf(record)) == PlacementOf(record)) continue;
-    Check(vm);
+    const ModelVm before = vm;
+    vm.placement = PlacementOf(record);
+    if (record.replaces_needs()) vm.needs = NeedsFrom(text(record.needs()));
+    CheckNode(vm, before);
+    CheckQuota(vm, before);
     ++checked;
   }
   return checked;
 }
 
 void RuleChecker::Check(const ModelVm& vm) const {
-  CheckNode(vm);
-  CheckQuota(vm);
+  CheckNode(vm, {});
+  CheckQuota(vm, {});
   for (const std::string& group : vm.needs.groups) {
     const auto rules = DecodeRules(definitions_.at({DefinitionKind::kGroup, group})).value();
     for (const GroupRule& rule : rules) {
@@ -98,33 +120,33 @@ void RuleChecker::Check(const ModelVm& vm) const {
   }
 }
 
-void RuleChecker::CheckNode(const ModelVm& vm) const {
+void RuleChecker::CheckNode(const ModelVm& vm, const ModelVm& before) const {
   const NodeSpec& node = nodes_.at(vm.placement.node);
   CHECK(node.overcommit == Overcommit{}) << "not modelled";
-  Resources used;
-  std::array<CellSpec, kMaxCells> cells{};
-  std::array<uint32_t, kMaxDevices> gpus{};
-  for (const auto& [id, other] : vms_) {
-    const VmPlacement& at = other.placement;
-    if (at.node != vm.placement.node) continue;
-    used = used + at.resources;
-    for (size_t i = 0; i < cells.size(); ++i) {
-      if (((at.cells & vm.placement.cells) >> i & 1) == 0) continue;
-      cells[i].vcpu_milli += at.resources.vcpu_milli / other.needs.vm.cells;
-      cells[i].memory_mib += at.resources.memory_mib / other.needs.vm.cells;
-      CHECK_LE(cells[i].vcpu_milli, node.cells.at(i).vcpu_milli);
-      CHECK_LE(cells[i].memory_mib, node.cells.at(i).memory_mib);
+  const auto check = [&](uint32_t limit, const auto& amount) {
+    uint32_t used = 0;
+    for (const auto& [id, other] : vms_) {
+      if (other.placement.node == vm.placement.node) used += amount(other);
     }
-    for (size_t i = 0; i < gpus.size(); ++i) {
-      if (((at.devices & vm.placement.devices) >> i & 1) != 0)
-        gpus[i] += other.needs.vm.devices.share;
-      CHECK_LE(gpus[i], kWholeDevice);
-    }
+    CHECK(amount(vm) <= amount(before) || used <= limit) << used << " of " << limit;
+  };
+  for (const Dimension& each : kDimensions) {
+    if (node.disk_unknown && each.amount == &Resources::disk_gib) continue;
+    check(node.capacity.*each.amount - node.reserved.*each.amount,
+          [&](const ModelVm& of) { return of.placement.resources.*each.amount; });
   }
-  for (const Dimension& each : kDimensions) CHECK_LE(used.*each.amount, node.capacity.*each.amount);
+  CHECK_EQ(vm.placement.cells >> node.cells.size(), 0);
+  for (size_t i = 0; i < node.cells.size(); ++i) {
+    check(node.cells[i].vcpu_milli, [&](const ModelVm& of) { return OfCell(of, i).vcpu_milli; });
+    check(node.cells[i].memory_mib, [&](const ModelVm& of) { return OfCell(of, i).memory_mib; });
+  }
+  for (size_t i = 0; (vm.placement.devices >> i) != 0; ++i) {
+    check((node.failed_devices >> i & 1) != 0 ? 0 : kWholeDevice,
+          [&](const ModelVm& of) { return OfGpu(of, i); });
+  }
 }
 
-void RuleChecker::CheckQuota(const ModelVm& vm) const {
+void RuleChecker::CheckQuota(const ModelVm& vm, const ModelVm& before) const {
   const auto encoded =
       definitions_.find({DefinitionKind::kQuota, vm.tenant.empty() ? "default" : vm.tenant});
   if (encoded == definitions_.end()) return;
@@ -136,20 +158,25 @@ void RuleChecker::CheckQuota(const ModelVm& vm) const {
     used.memory_mib += other.placement.resources.memory_mib;
   }
   const TenantAmounts quota = DecodeQuota(encoded->second).value().amounts;
-  for (const TenantAmount& each : kTenantAmounts) CHECK_LE(used.*each.value, quota.*each.value);
+  const Resources& now = vm.placement.resources;
+  const Resources& had = before.placement.resources;
+  CHECK(before.placement.id != kNoVm || used.vms <= quota.vms);
+  CHECK(now.vcpu_milli <= had.vcpu_milli || used.vcpu_milli <= quota.vcpu_milli);
+  CHECK(now.memory_mib <= had.memory_mib || used.memory_mib <= quota.memory_mib);
 }
 
 void RuleChecker::CheckRule(const ModelVm& vm, const std::string& group,
                             const GroupRule& rule) const {
-  std::map<std::string, uint32_t> others;  // by domain
+  std::map<std::string, uint32_t> others;  // by domain that the VM may use
   for (const auto& [id, node] : nodes_) {
+    if (!MayUse(node, vm.tenant, vm.needs.vm)) continue;
     if (const auto domain = DomainOf(node, rule)) others[*domain] = 0;
   }
   uint32_t total = 0;
   for (const auto& [id, other] : vms_) {
     const auto domain = DomainOf(nodes_.at(other.placement.node), rule);
     if (&other == &vm || !domain || std::ranges::count(other.needs.groups, group) == 0) continue;
-    ++others[*domain];
+    if (others.contains(*domain)) ++others[*domain];
     ++total;
   }
   const uint32_t here = others.at(DomainOf(nodes_.at(vm.placement.node), rule).value());

@@ -18,8 +18,8 @@ class RuleChecker {
  public:
   explicit RuleChecker(const ClusterState& state);
 
-  // Follows an entry of feature level 2. CHECKs that no placement or resize breaks capacity, NUMA
-  // cells, GPUs, a quota or a group rule. Returns how many it checked.
+  // Follows an entry of feature level 2 or above. CHECKs that no placement or resize breaks
+  // capacity, NUMA cells, GPUs, a quota or a group rule. Returns how many it checked.
   size_t Follow(absl::string_view entry);
 
  private:
@@ -30,8 +30,9 @@ class RuleChecker {
   };
 
   size_t Follow(const stored::Decision& decision);
-  void CheckNode(const ModelVm& vm) const;
-  void CheckQuota(const ModelVm& vm) const;
+  // These check what `vm` has beyond `before`, which is empty for a new VM.
+  void CheckNode(const ModelVm& vm, const ModelVm& before) const;
+  void CheckQuota(const ModelVm& vm, const ModelVm& before) const;
   void CheckRule(const ModelVm& vm, const std::string& group, const GroupRule& rule) const;
   void Check(const ModelVm& vm) const;  // it is already in vms_
 
