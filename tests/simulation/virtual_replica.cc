@@ -254,6 +254,7 @@ void VirtualReplica::JumpAhead(uint32_t ticks) { Round(ticks); }
 void VirtualReplica::Tick() {
   if (exchange_->is_active()) {
     exchange_->Tick();
+    NoteSnapshots();  // a tick can complete a paced transfer
     WakeCourier();
   }
   Round();
