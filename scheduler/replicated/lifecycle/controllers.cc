@@ -5,6 +5,15 @@
 
 namespace blixard::scheduler::lifecycle {
 
+namespace {
+
+bool IsIdle(const LifecycleIndexes& index) {
+  return index.active.empty() && index.pending_names.empty() && index.fenced.empty() &&
+         index.restarts_by_time.empty();
+}
+
+}  // namespace
+
 Controllers::Controllers(const PlannedState& state) : state_(state) {}
 
 Controllers::~Controllers() = default;
@@ -45,7 +54,7 @@ size_t Controllers::side_effect_bytes() const {
 }
 
 bool Controllers::HasWork(raft::LogTime now) const {
-  if (state_.lifecycle().records().empty()) return false;
+  if (IsIdle(state_.lifecycle().index())) return false;
   return !has_caches() || caches_->wake_at <= now.value || caches_->next_operation ||
          caches_->queue.HasWork();
 }

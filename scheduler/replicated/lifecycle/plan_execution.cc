@@ -13,6 +13,9 @@
 namespace blixard::scheduler::lifecycle {
 namespace {
 
+// Clients pass the plan through as bytes, and unknown fields would end up in the records.
+constexpr size_t kMaxMoveBytes = 40;
+
 Result Validate(const Editor& editor, const stored::LifecycleRequest::Plan& plan) {
   if (plan.moves_size() > int{kMaxPlanMoves}) {
     return Refuse(OutcomeCode::kLimitReached, "moves: want at most ", kMaxPlanMoves, ", got ",
@@ -20,6 +23,8 @@ Result Validate(const Editor& editor, const stored::LifecycleRequest::Plan& plan
   }
   std::set<uint64_t> step;
   for (const stored::PlannedMove& move : plan.moves()) {
+    if (move.ByteSizeLong() > kMaxMoveBytes)
+      return Refuse(OutcomeCode::kBadArgument, "the plan is malformed");
     if (!editor.fleet().Contains(NodeId{move.source()}) ||
         !editor.fleet().Contains(NodeId{move.target()})) {
       return Refuse(OutcomeCode::kNotFound, "the plan names a node that does not exist");

@@ -180,6 +180,28 @@ TEST_F(OperationsTest, LargestPlanFitsOneEntryAndCanBeCancelled) {
   ExpectRefused(ApplyPlan(steps), kLimitReached, "at most 10000");
 }
 
+TEST_F(OperationsTest, PlanWithAnOversizedMoveIsRefused) {
+  AddNodes("ab");
+  stored::Submission other_message;
+  other_message.add_groups(std::string(kMaxLifecycleRecordBytes, 'x'));
+  const Call call = Lifecycle("plan", [&](Body& body) {
+    ASSERT_TRUE(body.ParseFromString(ApplyPlan({{1, IdOf("a"), IdOf("b")}}).body));
+    ASSERT_TRUE(body.mutable_apply_plan()->mutable_moves(0)->MergeFromString(
+        other_message.SerializeAsString()));
+  });
+  ExpectRefused(call, kBadArgument, "malformed");
+}
+
+TEST_F(OperationsTest, NewLeaderOfAnIdleClusterProposesNothing) {
+  AddNodes("a");
+  RestoreBackup(Snapshot());
+  const raft::LogIndex before = machine().applied_index();
+  Wait(2);
+  Do(Place("v"));
+  Wait(2);
+  EXPECT_EQ(machine().applied_index(), before + 1);
+}
+
 TEST_F(OperationsTest, DryRunPredictsADrainAndItsBlocker) {
   AddHosts("abc");
   for (const char* vm : {"u", "v", "w"}) Boot(vm, {.vcpus = 2, .node = "a"});

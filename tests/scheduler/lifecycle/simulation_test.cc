@@ -52,8 +52,7 @@ class Replica final : public CombinedMachine, private raft::OutcomeSink {
 
  private:
   memory::Buffer PlanPlacement(raft::LogIndex index) override {
-    constexpr uint64_t kEntriesPerSecond = 3;
-    if (placement_.level() < kLifecycleLevel || index.value % kEntriesPerSecond != 0) return {};
+    if (placement_.level() < kLifecycleLevel) return {};
     const std::vector<std::string> requests = shared_.datacenter.Step(placement_, driver_);
     if (requests.empty()) return {};
     memory::Buffer entry = memory::BufferPool::Default().Acquire(size_t{512} << 10).value();
