@@ -51,7 +51,7 @@ absl::StatusOr<scheduler::RebalanceOptions> ToOptions(const v1::PlanRebalanceReq
 }
 
 v1::Step ToStep(Sandbox& sandbox, const scheduler::Move& move) {
-  const scheduler::Fleet& fleet = sandbox.engine().ledger().fleet();
+  const scheduler::Fleet& fleet = sandbox.engine().ledger.fleet();
   const scheduler::VmKey key = sandbox.KeyOf(move.vm);
   v1::Step step;
   step.set_kind(v1::Step::MIGRATE);
