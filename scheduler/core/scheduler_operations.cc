@@ -29,8 +29,9 @@ constexpr auto kNotCancelled = [] { return false; };
 
 absl::Status BlockedError(const BlockedVm& blocked) {
   const std::string text = absl::StrCat("cannot move the VM in slot ", blocked.vm, ": ");
-  if (blocked.misfit == Misfit::kNone)
+  if (blocked.misfit == Misfit::kNone) {
     return absl::FailedPreconditionError(text + "it is pinned or already moving");
+  }
   return absl::ResourceExhaustedError(absl::StrCat(text, MisfitName(blocked.misfit)));
 }
 
@@ -74,8 +75,9 @@ absl::Status Scheduler::Parts::CheckSlot(uint64_t slot) const {
 absl::Status Scheduler::Parts::CheckMoving(const Move& move) const {
   if (absl::Status found = CheckSlot(move.vm); !found.ok()) return found;
   const auto found = mobility.find(static_cast<uint32_t>(move.vm));
-  if (found != mobility.end() && found->second.is_moving() && found->second.target == move.to)
+  if (found != mobility.end() && found->second.is_moving() && found->second.target == move.to) {
     return absl::OkStatus();
+  }
   return absl::FailedPreconditionError(
       absl::StrCat("this move of the VM in slot ", move.vm, " is not in progress"));
 }
@@ -97,9 +99,10 @@ absl::StatusOr<std::vector<Move>> Scheduler::PlanMigration(const PlacedVm& vm, N
   absl::Status valid = parts_->CheckSlot(vm.slot);
   if (to != kNoNode) valid.Update(parts_->CheckExists(to));
   if (!valid.ok()) return valid;
-  if (parts_->vms[vm.slot].node() == to)
+  if (parts_->vms[vm.slot].node() == to) {
     return absl::FailedPreconditionError(
         absl::StrCat("the VM is already on node \"", fleet().name(to), "\""));
+  }
   const std::vector<ResidentVm> vms = parts_->Residents();
   const auto position =
       static_cast<size_t>(std::ranges::find(vms, vm.slot, &ResidentVm::id) - vms.begin());
@@ -128,8 +131,9 @@ absl::StatusOr<std::vector<Move>> Scheduler::BeginMoves(absl::Span<const Move> s
     absl::Status valid = parts_->CheckSlot(move.vm);
     valid.Update(parts_->CheckExists(move.to.node));
     if (!valid.ok()) return valid;
-    if (!seen.insert(move.vm).second)
+    if (!seen.insert(move.vm).second) {
       return absl::InvalidArgumentError(absl::StrCat("step: duplicate slot ", move.vm));
+    }
     unit.push_back({.vm = parts_->Resident(static_cast<uint32_t>(move.vm)), .target = move.to});
     if (unit.back().vm.holding.node != move.from.node) {
       return absl::FailedPreconditionError(absl::StrCat(
@@ -171,9 +175,10 @@ absl::Status Scheduler::AbortMove(const Move& move) {
 absl::StatusOr<Scheduler::Preempted> Scheduler::Preempt(
     absl::Span<const PlaceRequest> gang, int32_t priority,
     const std::map<std::string, uint32_t>& allowances) {
-  if (gang.size() > kMaxBatch)
+  if (gang.size() > kMaxBatch) {
     return absl::InvalidArgumentError(
         absl::StrCat("gang: want at most ", kMaxBatch, " VMs, got ", gang.size()));
+  }
   for (const auto& [name, allowed] : allowances) {
     if (const auto group = ledger_.groups().Find(name); !group.ok()) return group.status();
   }
@@ -192,11 +197,13 @@ absl::StatusOr<Scheduler::Preempted> Scheduler::Preempt(
   const Preemption plan =
       PlanPreemption(parts_->engine, transaction, parts_->preemptible, preemptors, allowance);
   if (plan.verdict == Decision::Verdict::kDeferred) return BudgetExhaustedError();
-  if (plan.verdict == Decision::Verdict::kOverQuota)
+  if (plan.verdict == Decision::Verdict::kOverQuota) {
     return absl::ResourceExhaustedError("the VMs exceed their tenant's quota");
-  if (!plan.ok())
+  }
+  if (!plan.ok()) {
     return absl::ResourceExhaustedError(absl::StrCat(
         "the VMs do not fit, even by evicting preemptible VMs below priority ", priority));
+  }
 
   Preempted result;
   for (size_t i = 0; i < gang.size(); ++i) {
@@ -207,8 +214,9 @@ absl::StatusOr<Scheduler::Preempted> Scheduler::Preempt(
     parts_->specs.Release(shape);
     parts_->mobility[result.placed.back().slot].options.priority = priority;
   }
-  for (const uint64_t slot : plan.victims)
+  for (const uint64_t slot : plan.victims) {
     parts_->Forget(result.victims.emplace_back(parts_->vms[slot]));
+  }
   transaction.Commit();
   return result;
 }

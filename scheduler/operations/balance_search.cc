@@ -189,8 +189,9 @@ double ComputeLoadDeviation(const Draft& draft) {
   double mean = 0;
   for (const uint32_t row : rows) mean += LoadOf(draft.fleet().room(row)) / nodes;
   double variance = 0;
-  for (const uint32_t row : rows)
+  for (const uint32_t row : rows) {
     variance += std::pow(LoadOf(draft.fleet().room(row)) - mean, 2) / nodes;
+  }
   return 100 * std::sqrt(variance);
 }
 

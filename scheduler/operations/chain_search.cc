@@ -107,11 +107,13 @@ ChainSearch::Chain ChainSearch::FindChain(uint32_t vm, size_t max_cost,
         targets_.Score(node, ejection.usable - arriving.size) +
         targets_.weights().displaced * 2 * node.LoadOf(ejection.usable - node.usable);
     if (row == rejected_row ||
-        std::tie(ejection.cost, score) >= std::tie(best.ejection.cost, best.score))
+        std::tie(ejection.cost, score) >= std::tie(best.ejection.cost, best.score)) {
       return true;
+    }
     if (claim.demand.needs_parts() &&
-        !draft_.PartsHold(row, draft_.PartsWithout(row, ejection.vms), claim.demand))
+        !draft_.PartsHold(row, draft_.PartsWithout(row, ejection.vms), claim.demand)) {
       return false;
+    }
     if (std::ranges::count(tried_rows, row) > 0 || !draft_.RulesAccept(vm, row)) {
       rejected_row = row;
     } else if (ConfirmEstimates(ejection, row)) {

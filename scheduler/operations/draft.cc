@@ -32,8 +32,9 @@ constexpr uint64_t kIndexSyncWork = 300;
 uint32_t CountConflicts(const Fleet& fleet, const GroupTable::RuleView& view, size_t row) {
   if (view.DomainOf(row) == NodePartition::kNoDomain) return 1;
   const uint32_t here = view.counts.at(view.DomainOf(row));
-  if (view.rule.kind == GroupRuleKind::kTogether)
+  if (view.rule.kind == GroupRuleKind::kTogether) {
     return view.counts.NextCountBelow(UINT32_MAX) - here;
+  }
   if (view.rule.kind == GroupRuleKind::kApart) return here;
   const uint32_t skew =
       here + 1 - view.counts.Minimum(view.topology ? view.topology->domain_count() : fleet.size());
@@ -163,8 +164,9 @@ void Draft::Refresh(size_t row) {
   Node& node = nodes_[row];
   node.usable = AvailableAmounts(fleet(), row);
   const Amounts slot = AmountsOf(large_);
-  for (size_t i = 0; i < Amounts::kSize; ++i)
+  for (size_t i = 0; i < Amounts::kSize; ++i) {
     node.usable.of[i] -= slot.of[i] * static_cast<int32_t>(node.protected_slots);
+  }
 }
 
 uint32_t Draft::ProtectSlots(size_t row) {

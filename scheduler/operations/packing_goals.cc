@@ -70,8 +70,9 @@ class Defragmentation final : public PackingGoal {
     const auto cost_of = [&](const Draft::Guest& guest) { return chains.Estimate(guest); };
     const auto is_enough = [&](size_t /*row*/, const Ejection& ejection) {
       if (large.needs_parts() &&
-          !draft_.PartsHold(row, draft_.PartsWithout(row, ejection.vms), large))
+          !draft_.PartsHold(row, draft_.PartsWithout(row, ejection.vms), large)) {
         return false;
+      }
       visit(ejection);
       return true;
     };

@@ -37,8 +37,9 @@ class GreedyPass {
         max_moves_(max_moves),
         chains_(draft, strategy.targets) {
     for (const uint32_t row : draft.schedulable_rows()) {
-      for (size_t i = 0; i < 2; ++i)
+      for (size_t i = 0; i < 2; ++i) {
         total_[i] += static_cast<float>(draft.fleet().room(row).promised[i]);
+      }
     }
   }
 
@@ -74,8 +75,9 @@ class GreedyPass {
                              strategy_.memory_weight * static_cast<float>(size.of[1]) / total_[1]);
       if (best && rank >= best->rank) return;
       const auto failed = failures_.find(HashShapes(ejection.vms));
-      if (failed == failures_.end() || failed->second < kMaxFailuresAlike)
+      if (failed == failures_.end() || failed->second < kMaxFailuresAlike) {
         best = Gain{.vms = ejection.vms, .rank = rank};
+      }
     });
     return best;
   }
@@ -109,8 +111,9 @@ class GreedyPass {
       if (!gain || chains_.MoveAll(gain->vms, max_cost)) break;
       ++failures_[HashShapes(gain->vms)];
     }
-    for (size_t i = start; i < draft_.moves().size(); ++i)
+    for (size_t i = start; i < draft_.moves().size(); ++i) {
       goal_.Protect(draft_.source(draft_.moves()[i].vm));
+    }
   }
 
   Draft& draft_;

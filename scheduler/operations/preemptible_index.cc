@@ -19,6 +19,15 @@ uint64_t GroupBits(const Claim& claim) {
   return bits;
 }
 
+// Each node's VMs are a separate allocation, which the hardware prefetcher does not follow.
+void Prefetch(absl::Span<const ResidentVm> vms) {
+  for (const ResidentVm& vm : vms) {
+    __builtin_prefetch(&vm.claim.demand);
+    __builtin_prefetch(&vm.claim.group_count);
+    __builtin_prefetch(&vm.priority);
+  }
+}
+
 }  // namespace
 
 void PreemptibleIndex::Add(const ResidentVm& vm) {
@@ -62,7 +71,11 @@ const PreemptibleIndex::Bounds* PreemptibleIndex::ComputeBounds(int32_t priority
   if (is_new) {
     bounds.max_priority_ = max_priority;
     bounds.changes_seen_ = log_.end();
-    for (size_t row = 0; row < rows(); ++row) update(row);
+    constexpr size_t kLookahead = 4;
+    for (size_t row = 0; row < rows(); ++row) {
+      if (row + kLookahead < rows()) Prefetch(by_row_[row + kLookahead]);
+      update(row);
+    }
   }
   log_.Replay(bounds.changes_seen_, rows(), update);
   return &bounds;

@@ -51,8 +51,9 @@ class Attempt {
     };
     VictimSearch search(engine_, vm.claim, may_evict);
     SearchNodes(vm, search);
-    if (search.node() == kNoNode)
+    if (search.node() == kNoNode) {
       return {.verdict = budget_.IsExhausted() ? Verdict::kDeferred : Verdict::kNoFit};
+    }
     for (const ResidentVm* victim : search.victims()) {
       transaction_.Release(WithoutQuota(victim->claim), victim->holding);
       victims_[victim->id] = victim;
@@ -112,8 +113,9 @@ class Attempt {
     rows.reserve(eligible.count);
     eligible.ForEach([&, end = index_.rows()](size_t row) {
       if (row >= end || (vm.node != kNoNode && row != Fleet::RowOf(vm.node))) return;
-      if (compliant.Contains(row) || bounds.MayShareGroup(row, vm.claim))
+      if (compliant.Contains(row) || bounds.MayShareGroup(row, vm.claim)) {
         rows.push_back(static_cast<uint32_t>(row));
+      }
     });
     engine_.work += eligible.count / 16;
     return rows;
@@ -189,13 +191,15 @@ class GangPreemption {
         holdings[i] = last.holding;
         return !last.is_placed();
       });
-      if (failed == order_.end())
+      if (failed == order_.end()) {
         return {.verdict = Verdict::kPlaced,
                 .victims = attempt.Commit(gang_),
                 .holdings = std::move(holdings)};
+      }
       if (last.verdict != Verdict::kNoFit || tried == kMaxDomainsTried ||
-          !ExcludeDomain(*failed, holdings))
+          !ExcludeDomain(*failed, holdings)) {
         return {.verdict = last.verdict};
+      }
     }
   }
 
@@ -210,8 +214,9 @@ class GangPreemption {
     if (claim.excluded_rows != nullptr) excluded_[first] = *claim.excluded_rows;
     claim.excluded_rows = &excluded_[first];
     for (size_t row = 0; row < engine_.ledger.fleet().rows(); ++row) {
-      if (ShareAffinityDomains(groups, claim, row, Fleet::RowOf(holdings[first].node)))
+      if (ShareAffinityDomains(groups, claim, row, Fleet::RowOf(holdings[first].node))) {
         Exclude(excluded_[first], row);
+      }
     }
     return true;
   }

@@ -131,8 +131,9 @@ absl::StatusOr<RebalancePlan> PlanRebalance(const Engine& engine, absl::Span<con
     if (absl::Status valid = ValidateVm(*vm); !valid.ok()) return valid;
     if (FindPolicy(vm->policy) == nullptr) return UnknownPolicyError(vm->policy);
   }
-  if (options.goal == RebalanceGoal::kDefragment)
+  if (options.goal == RebalanceGoal::kDefragment) {
     plan.large_vm = options.large_vm ? *options.large_vm : FindLargestVm(vms);
+  }
   Draft draft(engine, vms, is_cancelled);
   plan.violations_before = CountViolations(draft);
   Search(draft, options, plan);

@@ -16,8 +16,9 @@ namespace {
 uint32_t SkewOverVacated(const Fleet& fleet, const GroupTable::RuleView& view, size_t row) {
   const uint32_t domain = view.DomainOf(row);
   if (view.rule.kind != GroupRuleKind::kSpread || fleet.room(row).cordoned ||
-      domain == NodePartition::kNoDomain || view.counts.at(domain) > 0)
+      domain == NodePartition::kNoDomain || view.counts.at(domain) > 0) {
     return 0;
+  }
   return std::max(view.counts.NextCountBelow(UINT32_MAX), view.rule.max_skew) - view.rule.max_skew;
 }
 

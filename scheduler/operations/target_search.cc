@@ -132,8 +132,9 @@ std::vector<Draft::Entry> TargetSearch::TryUnit(const VmList& unit,
       draft_.Refresh(target);
     }
     fits = step.size() == unit.size();
-    for (size_t i = 0; fits && i < unit.size(); ++i)
+    for (size_t i = 0; fits && i < unit.size(); ++i) {
       fits = draft_.AcceptsExcess(unit[i], before[i]);
+    }
   }
   for (const Draft::Entry& move : step) draft_.Refresh(Fleet::RowOf(move.to.node));
   if (!fits) step.clear();

@@ -60,8 +60,9 @@ bool FitsAsGiven(const Fleet& fleet, const Demand& demand, const Holding& holdin
   const NodeParts& parts = fleet.parts(Fleet::RowOf(holding.node));
   if (!fleet.HasRoom(holding.node, demand) || !CanHave(parts, demand, holding)) return false;
   for (size_t i = 0; i < parts.device_count; ++i) {
-    if ((holding.devices >> i & 1) != 0 && parts.devices[i].free < demand.device_share)
+    if ((holding.devices >> i & 1) != 0 && parts.devices[i].free < demand.device_share) {
       return false;
+    }
   }
   return holding.cells == 0 || (holding.cells & ~CellsThatFit(parts, demand)) == 0;
 }

@@ -71,8 +71,9 @@ bool VictimSearch::MayReach(const Candidate& next, const Amounts& free) const {
   const int64_t further =
       static_cast<int64_t>(std::min(std::get<0>(best_cost_), kMaxVictims)) - std::ssize(chosen_);
   for (size_t i = 0; i < Amounts::kSize; ++i) {
-    if (wanted_.of[i] > 0 && free.of[i] + further * next.largest_from_here.of[i] < wanted_.of[i])
+    if (wanted_.of[i] > 0 && free.of[i] + further * next.largest_from_here.of[i] < wanted_.of[i]) {
       return false;
+    }
   }
   return further > 0 && (free + next.sum_from_here).Covers(wanted_);
 }
