@@ -110,7 +110,6 @@ absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
   absl::StatusOr<scheduler::RestoredState> state = scheduler::ReadState(**reader, DaemonsOptions());
   if (!state.ok()) return state.status();
   BackupSummary summary = Summarize(*state, (*reader)->bytes());
-  state->cluster->SkipNumbers();
   state->applied = FirstIndex(state->applied, options.time);
   if (state->applied.value > kMaxFirstIndex) {
     return absl::InvalidArgumentError(absl::StrCat("cannot restore at log index ",
@@ -119,6 +118,7 @@ absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
   }
 
   scheduler::lifecycle::PrepareRestoredState(*state->cluster, state->applied);
+  state->cluster->SkipNumbers();
   absl::Status made = raft::MakeDirectories(files, options.directory);
   if (!made.ok()) return made;
   const auto store = raft::SnapshotStore::Open(

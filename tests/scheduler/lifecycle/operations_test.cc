@@ -192,6 +192,17 @@ TEST_F(OperationsTest, PlanWithAnOversizedMoveIsRefused) {
   ExpectRefused(call, kBadArgument, "malformed");
 }
 
+TEST_F(OperationsTest, SecondRestoreOfABackupReusesNoVmId) {
+  AddNodes("a");
+  const std::string backup = Snapshot();
+  RestoreBackup(backup);
+  Do(Place("first"));
+  const uint64_t first = VmIdOf("first");
+  RestoreBackup(backup);
+  Do(Place("second"));
+  EXPECT_GT(VmIdOf("second"), first);
+}
+
 TEST_F(OperationsTest, NewLeaderOfAnIdleClusterProposesNothing) {
   AddNodes("a");
   RestoreBackup(Snapshot());

@@ -86,8 +86,8 @@ void TestCluster::RestoreBackup(const std::string& snapshot) {
                          .checkpoint_interval = kSmallMachine.checkpoint_interval})
           .value();
   const raft::LogIndex first_index = machine_.applied_index() + (uint64_t{1} << 47);
-  backup.cluster->SkipNumbers();
   PrepareRestoredState(*backup.cluster, first_index);
+  backup.cluster->SkipNumbers();
   raft::MemorySink sink;
   CHECK(WriteState({.cluster = backup.cluster->Freeze(),
                     .checkpoints = backup.checkpoints,
