@@ -42,7 +42,7 @@ class NodeServiceTest : public OperationsCluster {
     const auto request = FromText<Request>(text);
     OperationsClient::ResponseTo<Request> response;
     grpc::TemplatedGenericStub<Message, Message> stub(
-        Channel(follower(), WithCertificate("plain", role)));
+        Channel(follower(), WithCertificate("plain-" + role, role)));
     grpc::ClientContext context;
     const auto done = std::make_shared<std::promise<grpc::StatusCode>>();
     auto code = done->get_future();
