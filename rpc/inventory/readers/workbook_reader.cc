@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <utility>
@@ -74,12 +75,25 @@ const Sheet* ChooseSheet(const std::vector<Sheet>& sheets, const TableOptions& o
 // A string is the concatenation of its runs. Phonetic guides (rPh) are not part of it.
 bool IsTextRun(const XmlElement& element) { return element.name == "t" && element.parent != "rPh"; }
 
+// Strings write control characters, and an underscore that would start such an escape, as _x00HH_.
+void AppendUnescaped(absl::string_view text, std::string& out) {
+  constexpr size_t kEscapeBytes = 7;
+  while (!text.empty()) {
+    uint32_t code = 0;
+    const bool is_escape = text.size() >= kEscapeBytes && absl::StartsWith(text, "_x00") &&
+                           text[kEscapeBytes - 1] == '_' &&
+                           absl::SimpleHexAtoi(text.substr(2, 4), &code) && code < 0x80;
+    out += is_escape ? static_cast<char>(code) : text[0];
+    text.remove_prefix(is_escape ? kEscapeBytes : 1);
+  }
+}
+
 // The string table that cells refer to by index.
 class SharedStrings {
  public:
   absl::Status Read(const XmlArchive& archive, const std::string& entry) {
     return archive.Parse(entry, [&](const XmlElement& element) {
-      if (IsTextRun(element)) text_ += element.text;
+      if (IsTextRun(element)) AppendUnescaped(element.text, text_);
       if (element.name == "si") offsets_.push_back(text_.size());
       if (offsets_.size() <= kMaxCells) return absl::OkStatus();
       return archive.Error(absl::StrCat("more than ", kMaxCells, " strings"));
@@ -116,7 +130,7 @@ class SheetParser {
   absl::Status Visit(const XmlElement& element) {
     if (element.name == "c") return EndCell(element);
     if (element.name == "row") return EndRow(element);
-    if (element.name == "v" || IsTextRun(element)) text_ += element.text;
+    if (element.name == "v" || IsTextRun(element)) AppendUnescaped(element.text, text_);
     return absl::OkStatus();
   }
 

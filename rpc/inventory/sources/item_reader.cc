@@ -116,7 +116,8 @@ class ColumnReader {
     const std::optional<double> header_unit =
         column.has_explicit_unit ? std::nullopt : SplitUnit(value.key).unit;
     const double unit = header_unit.value_or(column.unit);
-    const std::optional<double> bytes = traces::ParseBytes(value.text, unit, MarkFor(value, unit));
+    const std::optional<double> bytes =
+        traces::ParseBytes(value.text, unit, MarkFor(column, value, unit));
     if (!column.is_assumed || header_unit) return bytes;
     if (&column == &columns_.memory && bytes > kMaxPlausibleMemory) {
       item_.Fail(absl::StrCat(
@@ -128,15 +129,22 @@ class ColumnReader {
     return bytes;
   }
 
-  // No source counts thousandths of a MiB, so both "16.384" and "16,384" are 16384 of them.
-  DecimalMark MarkFor(const Value& value, double unit) {
-    if (unit > kMib || !record_.is_row ||
+  // Memory comes in whole MiB, so both "16.384" and "16,384" are 16384 of them. Disk sizes can have
+  // fractions, so the file's decimal mark decides if it is known.
+  DecimalMark MarkFor(const Column& column, const Value& value, double unit) {
+    const size_t at = value.text.find_first_of(".,");
+    if (unit > kMib || !record_.is_row || at == std::string::npos ||
         traces::FindDecimalMark(value.text) != DecimalMark::kUnclear)
       return record_.mark;
-    if (!absl::StrContains(value.text, '.')) return DecimalMark::kPoint;
-    item_.Warn(
-        absl::StrCat("read \".\" in column ", Quoted(value.key), " as a thousands separator"));
-    return DecimalMark::kComma;
+    const auto found = static_cast<DecimalMark>(value.text[at]);
+    const DecimalMark other =
+        found == DecimalMark::kPoint ? DecimalMark::kComma : DecimalMark::kPoint;
+    if (record_.mark == other) return other;
+    const bool is_fraction = &column == &columns_.disk && record_.mark == found;
+    item_.Warn(absl::StrCat("read ", Quoted(value.text.substr(at, 1)), " in column ",
+                            Quoted(value.key),
+                            is_fraction ? " as a decimal mark" : " as a thousands separator"));
+    return is_fraction ? found : other;
   }
 
   void ReadState() {

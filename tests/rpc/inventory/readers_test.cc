@@ -87,6 +87,15 @@ TEST(WorkbookTest, ReadsEveryKindOfCell) {
               ElementsAre("esx 16000 262144 - stopped", "b 8000 1024 - cluster=R&D"));
 }
 
+TEST(WorkbookTest, DecodesEscapesAndKeepsFractions) {
+  const std::string sheet = R"(<a>
+    <row><c><v>name</v></c><c><v>vcpu</v></c><c><v>memory</v></c><c><v>disk MB</v></c></row>
+    <row><c><is><t>a_x005F_x0041__x000D_</t></is></c><c><v>1</v></c><c><v>1</v></c>
+      <c><v>512.125</v></c></row></a>)";
+  EXPECT_THAT(Items(Workbook({.sheet = sheet}), {.sheet = "vHost"}),
+              ElementsAre("a_x0041_ 1000 1024 0"));
+}
+
 TEST(WorkbookTest, RefusalsNameTheCause) {
   const std::string good = Workbook(SampleHosts());
   EXPECT_THAT(Refusal(good, {.sheet = "vCPU"}),
