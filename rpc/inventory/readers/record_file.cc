@@ -20,6 +20,18 @@
 namespace blixard::rpc::inventory {
 namespace {
 
+// Skips ASCII, which is nearly all of an inventory, because ValidText copies its input.
+bool IsUtf8(absl::string_view text) {
+  const auto is_ascii = [](char c) { return absl::ascii_isascii(c); };
+  while (!text.empty()) {
+    text.remove_prefix(std::find_if_not(text.begin(), text.end(), is_ascii) - text.begin());
+    const size_t run = std::find_if(text.begin(), text.end(), is_ascii) - text.begin();
+    if (ValidText(text.substr(0, run)).size() != run) return false;
+    text.remove_prefix(run);
+  }
+  return true;
+}
+
 // Blanks the Markdown fences around pasted text, keeping its line numbers.
 void RemoveFences(std::string& text) {
   if (!absl::StartsWith(absl::StripLeadingAsciiWhitespace(text), "```")) return;
@@ -82,7 +94,7 @@ absl::StatusOr<ReadSummary> ReadRecords(File file, const TableOptions& options,
   }
   absl::StatusOr<std::string> text = traces::DecodeText(file.path, std::move(file.bytes));
   if (!text.ok()) return text.status();
-  const bool is_utf8 = ValidText(*text).size() == text->size();
+  const bool is_utf8 = IsUtf8(*text);
   if (!is_utf8) text = traces::ToUtf8(file.path, "WINDOWS-1252", std::move(*text));
   if (!text.ok()) {
     return absl::InvalidArgumentError(

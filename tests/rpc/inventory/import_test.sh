@@ -62,7 +62,8 @@ resize 1 "1 updated, 0 unchanged, 1 failed" 6,2 2,2
 reported "exceeds the tenant's quota"
 
 # Control characters are escaped, and the most labels that a plan allows are accepted.
-printf 'name,vcpu,memory,labels\n"\e[31mred",1,1,"%s"\n' "$(seq -s, -f 'l%g=%%' 300 | sed "s/%/$(printf %0200d 0)/g")" >odd.csv
+printf 'name,vcpu,memory,labels\n"\e[31mred",1,1,"%s"\n' \
+  "$(seq -s, -f 'l%g=%%' 300 | sed "s/%/$(printf %0200d 0)/g")" >odd.csv
 import 0 "labels beyond the limit" node odd.csv
 expect 1 "" grep $'\e' <<<"$report"
 
