@@ -22,6 +22,8 @@ namespace {
 using Until = RunFlags::Until;
 
 constexpr absl::Duration kPollInterval = absl::Milliseconds(200);
+// The leader needs a moment to notice that a blocker is gone.
+constexpr int kPollsUntilBlocked = 4;
 
 bool IsFinished(const v1::Operation& operation) {
   return operation.state() >= v1::Operation::SUCCEEDED;
@@ -148,6 +150,7 @@ absl::Status FollowOperation(const CommandContext& context, const RunFlags& flag
   if (flags.no_wait) return Refresh(context, tenant, response);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(flags.max_seconds);
   OperationProgress progress;
+  int stuck_polls = 0;
   while (true) {
     if (absl::Status read = Refresh(context, tenant, response); !read.ok()) return read;
     const v1::Operation& operation = response.operation();
@@ -156,12 +159,13 @@ absl::Status FollowOperation(const CommandContext& context, const RunFlags& flag
       return until == Until::kHandedOver ? absl::OkStatus()
                                          : UnfinishedError(operation, "awaits confirmation");
     }
-    if (until != Until::kFinished && IsStuck(response))
+    stuck_polls = IsStuck(response) ? stuck_polls + 1 : 0;
+    if (until != Until::kFinished && stuck_polls >= kPollsUntilBlocked)
       return UnfinishedError(operation, "is blocked");
     if (flags.max_seconds > 0 && std::chrono::steady_clock::now() >= deadline) {
       return UnfinishedError(operation, "did not finish within --max-seconds");
     }
-    progress.Show(operation);
+    if (until == Until::kFinished || stuck_polls == 0) progress.Show(operation);
     if (!flags.auto_confirm || !AwaitsOwner(response)) {
       absl::SleepFor(kPollInterval);
     } else if (absl::Status sent = ConfirmAll(context, response); !sent.ok()) {
@@ -181,7 +185,11 @@ void PrintResult(const RunFlags& flags, const std::string& done,
   for (const v1::Step& step : response.steps()) PrintLine("  " + DescribeStep(step));
   if (response.omitted_steps() > 0)
     PrintLine(fmt::format("  and {} more", response.omitted_steps()));
-  if (AwaitsOwner(response)) {
+  if (!AwaitsOwner(response)) return;
+  if (response.operation().state() == v1::Operation::CANCELLING) {
+    PrintLine(
+        "Run blixardctl vm abort NAME for each VM that stayed, and vm confirm NAME if it moved.");
+  } else {
     PrintLine("Carry out each step that awaits confirmation, then run blixardctl vm confirm NAME.");
   }
 }

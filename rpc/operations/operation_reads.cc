@@ -93,8 +93,11 @@ std::optional<v1::Step> FindStep(const ClusterState& state, const stored::Record
     step.set_target(status->target);
     SetCellsAndGpus(status->target_holding, step);
     step.set_queued(!scheduler::IsMigrating(vm));
-    step.set_awaits_owner(!step.queued() &&
-                          (step.awaits_owner() || !has_agent(vm.migration().target())));
+    // If one end has an agent, the owner speaks only when the other end's report is due.
+    const stored::Migration& migration = vm.migration();
+    const uint32_t awaited =
+        migration.phase() == stored::Migration::SETTLE_TARGET ? migration.target() : vm.node();
+    step.set_awaits_owner(migration.phase() >= stored::Migration::TRANSFER && !has_agent(awaited));
   } else if (starts) {
     step.set_kind(v1::Step::START);
     step.set_target(node);

@@ -38,6 +38,11 @@ expect 0 'awaits confirmation' ctl vm migrate web --to b
 expect 0 'migrating to b' ctl vm get web
 expect 0 'holds:' ctl node get b
 expect 0 'on a is running' ctl vm abort web
+id=$(start vm migrate web --to b)
+expect 0 cancelling ctl operation cancel "$id"
+expect 0 'vm abort NAME' ctl operation get "$id"
+expect 0 'on a is running' ctl vm abort web
+expect 1 cancelled ctl operation wait "$id"
 id=$(start vm migrate web --to c)
 expect 1 'did not finish' ctl operation wait "$id" --max-seconds 1
 expect 0 'migrate web from a to c' ctl operation confirm "$id"

@@ -163,6 +163,20 @@ TEST_F(NodeServiceTest, LongPollEndsOnTimeoutCancellationOrANewIncarnation) {
   EXPECT_EQ(superseded.get(), Code::kFailedPrecondition);
 }
 
+TEST_F(NodeServiceTest, OwnerIsAskedToMigrateOnlyOnceTheTargetsAgentIsReady) {
+  StartEmpty();
+  AddOwnedNode("a");
+  StartAgent("b");
+  agents_.erase("b");
+  operator_->Do<v1::CreateVmRequest>(
+      "name: 'v' node: 'a' resources { vcpu_milli: 1 memory_mib: 1 }");
+  operator_->Do<v1::MigrateVmRequest>("name: 'v' target: 'b'");
+  const auto step = [&] { return operator_->Do<v1::ListStepsRequest>("").steps().at(0); };
+  EXPECT_FALSE(step().awaits_owner());
+  StartAgent("b");
+  EXPECT_TRUE(Eventually([&] { return step().awaits_owner(); }));
+}
+
 TEST_F(NodeServiceTest, DrainFinishesUnderANewLeader) {
   StartEmpty();
   StartAgent("a");

@@ -169,6 +169,25 @@ TEST_F(OperationsServiceTest, BadInputIsRejectedWithAndWithoutDryRun) {
   EXPECT_EQ(operator_->Code<v1::GetSettingsRequest>("consistency: 9"), Code::kInvalidArgument);
 }
 
+TEST_F(OperationsCluster, WritesNeedFeatureLevel4) {
+  options_.replica.id = raft::ReplicaId{1};
+  options_.replica.holds_level = true;
+  options_.reuse_port = true;
+  options_.listen = ports_[0].address();
+  options_.peers = {{options_.replica.id, options_.listen}};
+  options_.data_directory = directory_.path();
+  servers_[0] = ReplicaServer::Start(options_, nullptr).value();
+  operator_.emplace(ClientOptions{.endpoints = {options_.listen}});
+  AddOwnedNode("a");
+  TextClient client({.endpoints = {options_.listen}, .call_timeout = absl::Seconds(3)});
+  for (const absl::Status& status : {client.Try<v1::DrainNodeRequest>("name: 'a'").status(),
+                                     client.Try<v1::JoinNodeRequest>("node: 'a'").status()}) {
+    EXPECT_THAT(status.ToString(), testing::HasSubstr("needs feature level 4"));
+  }
+  EXPECT_FALSE(NodeOf("a").has_status());
+  EXPECT_FALSE(NodeOf("a").traits().cordoned());
+}
+
 TEST(WireFormatTest, PublicAndStoredDefinitionsAgree) {
   namespace stored = scheduler::stored;
   stored::Settings settings;
