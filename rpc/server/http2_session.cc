@@ -200,6 +200,13 @@ void Http2Session::EndCall(Call& call) {
   std::swap(calls_[call.index], calls_.back());
   calls_.pop_back();
   nghttp2_session_set_stream_user_data(session_, call.stream(), nullptr);
+  // An outdated deadline makes the thread scan all its connections. Thousands of quiet connections,
+  // such as those of node agents, would keep it scanning.
+  constexpr size_t kFewCalls = 4;
+  if (calls_.size() <= kFewCalls) {
+    next_expiry_ = CallContext::kNoDeadline;
+    for (const Call* open : calls_) next_expiry_ = std::min(next_expiry_, open->expires_at);
+  }
   call.Close();
 }
 
