@@ -1,7 +1,6 @@
 #include "agent/libvirt/libvirt_hypervisor.h"
 
 #include <glog/logging.h>
-#include <libvirt/virterror.h>
 
 #include <set>
 #include <vector>
@@ -200,12 +199,11 @@ absl::Status LibvirtHypervisor::Remove(VmId vm) {
         VIR_DOMAIN_UNDEFINE_MANAGED_SAVE | VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA;
     // Like disks, these may be on shared storage and in use on another host.
     constexpr unsigned kKeep = VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM;
-    int result =
-        virDomainUndefineFlags(domain, kDiscard | VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA | kKeep);
-    if (result < 0 && virGetLastErrorCode() == VIR_ERR_INVALID_ARG) {  // a driver without them
-      result = virDomainUndefineFlags(domain, kDiscard);
-    }
-    return ToStatus(result, "remove the domain");
+    constexpr unsigned kQemuOnly = kKeep | VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA;
+    const char* const driver = virConnectGetType(virDomainGetConnect(domain));
+    if (driver == nullptr) return LastError("query the driver");
+    const unsigned flags = absl::string_view(driver) == "QEMU" ? kDiscard | kQemuOnly : kDiscard;
+    return ToStatus(virDomainUndefineFlags(domain, flags), "remove the domain");
   });
 }
 
