@@ -1,0 +1,103 @@
+#!/bin/bash
+# blixard-agent as a process, between real replicas and libvirt's test driver.
+set -u
+# shellcheck source=tests/integration/dev_cluster.sh
+. "$TEST_SRCDIR/$TEST_WORKSPACE/tests/integration/dev_cluster.sh"
+trap 'kill $(jobs -p); wait; remove_scratch' EXIT
+ctl=$root/rpc/cli/blixardctl
+agent=("$root/agent/blixard-agent" --libvirt-uri test:///default --template-dir .)
+cd "$scratch" || exit 1
+name_endpoints
+
+# await PATTERN COMMAND...: until its output matches.
+await() {
+  local end=$((SECONDS + 60))
+  until "${@:2}" 2>&1 | grep -qE -- "$1"; do
+    [ "$SECONDS" -lt "$end" ] || { echo "FAILED: ${*:2}: want $1, got $("${@:2}" 2>&1)"; exit 1; }
+    sleep 0.2
+  done
+}
+json() { "$ctl" --output json "$@"; }
+create() { expect 0 "$1" "$ctl" vm create "$@" --vcpu 1 --memory-gib 1 --template small; }
+
+cat >small.xml <<'XML'
+<domain type='test'>
+  <metadata><template xmlns='urn:blixard:agent:1'><tenant>default</tenant></template></metadata>
+  <os><type>hvm</type></os>
+</domain>
+XML
+cat >agent.conf <<TOML
+node = "n1"
+endpoints = ["${BLIXARD_ENDPOINTS//,/\", \"}"]
+gpu = ["T4=0000:3b:00.0", "T4=0000:af:00.0"]
+TOML
+
+check=("${agent[@]}" --check-config --config agent.conf)
+expect 0 "" "${check[@]}"
+expect 2 "--node and --endpoints are required" "${agent[@]}"
+expect 2 "invalid GPU" "${check[@]}" --gpu T4
+expect 2 "invalid migration URI" "${check[@]}" --migration-uri n1
+expect 2 "cannot be combined" "${check[@]}" --numa-cell 1:1024 --numa false
+expect 2 "missing.pem" "${check[@]}" --tls-ca missing.pem --tls-cert missing.pem --tls-key missing.pem
+echo 'nodes = "n1"' >typo.conf
+expect 2 "typo.conf:1" "${agent[@]}" --config typo.conf
+
+expect 0 "" "$ctl" cluster settings --restart-backoff-seconds 1
+"${agent[@]}" --config agent.conf &
+await '"incarnation":[1-9]' json node get n1
+expect 0 '"capacity":{"vcpu_milli":16000,"memory_mib":6144' json node get n1
+expect 0 '{"model":"T4","count":2}' json node get n1
+
+create web --numa-cells 1 --gpus 1
+create shared --gpus 0.5
+create foreign --tenant red
+await '"observed":"VM_STATE_RUNNING"' json vm get web
+await 'cannot share a GPU' "$ctl" vm get shared
+await 'tenant "red" may not use it' "$ctl" vm get foreign --tenant red
+expect 0 "" "$ctl" vm update web --vcpu 2
+await 'cannot change the vCPUs' "$ctl" vm get web
+expect 0 "" "$ctl" vm stop web
+await '"observed":"VM_STATE_STOPPED"' json vm get web
+expect 0 "" "$ctl" vm start web
+await '"observed":"VM_STATE_RUNNING"' json vm get web
+for vm in web shared; do expect 0 "" "$ctl" vm delete "$vm"; done
+expect 0 "" "$ctl" vm delete foreign --tenant red
+await '"used":\{"vcpu_milli":0,"memory_mib":0,"disk' json node get n1
+
+# Registering again changes only the hardware.
+expect 0 "" "$ctl" node update n1 --label rack=r7 --taint owner=db
+expect 0 "" "$ctl" node cordon n1
+kill $!
+wait $! || { echo "FAILED: SIGTERM gave exit code $?"; exit 1; }
+"${agent[@]}" --config agent.conf --vcpu 12 &
+await '"capacity":\{"vcpu_milli":12000' json node get n1
+for kept in '"rack":"r7"' '"key":"owner"' '"cordoned":true'; do expect 0 "$kept" json node get n1; done
+
+# Mutual TLS, with a replica that uses one of the first cluster's ports on another loopback address.
+certificate() {
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" -keyout "$1.key" \
+    -out "$1.pem" "${@:2}" 2>/dev/null
+}
+issue() {
+  certificate "$2" -CA "$1.pem" -CAkey "$1.key" -addext "subjectAltName=$3" -addext basicConstraints=CA:FALSE
+}
+certificate replicas
+certificate clients
+cat replicas.pem clients.pem >authorities.pem
+issue replicas replica IP:127.0.0.2
+issue clients anna URI:blixard:operator
+issue clients n1 URI:blixard:node:n1
+export BLIXARD_ENDPOINTS=127.0.0.2:${BLIXARD_ENDPOINTS##*:}
+export BLIXARD_TLS_CA=replicas.pem BLIXARD_TLS_CERT=anna.pem BLIXARD_TLS_KEY=anna.key
+"$root/rpc/daemon/blixardd" serve --id 1 --peer "1=$BLIXARD_ENDPOINTS" --data-dir secure --tls only \
+  --tls-ca authorities.pem --tls-peer-ca replicas.pem --tls-cert replica.pem --tls-key replica.key &
+agent+=(--endpoints "$BLIXARD_ENDPOINTS" --tls-ca replicas.pem --tls-cert n1.pem --tls-key n1.key)
+"${agent[@]}" --node n1 &
+await '"incarnation":[1-9]' json node get n1
+create web
+await '"observed":"VM_STATE_RUNNING"' json vm get web
+"${agent[@]}" --node n2 2>n2.log &
+await 'registering the host failed.*n1' cat n2.log
+expect 1 "not found" "$ctl" node get n2
+
+[ "$failures" -eq 0 ]
