@@ -1,12 +1,14 @@
 # shellcheck shell=bash
 # The project's dependencies. Sourced by the commands in tools/.
-#   ensure_packages install|refuse [programs|all|lint]
+#   ensure_packages install|refuse [programs|agent|vms|all|lint]
 # Installs missing packages on Debian 12 and 13, unless told to refuse. On other systems it only checks. "programs" is
-# the subset that blixardd and blixardctl need. Writes to standard error; exits with 2 if something is still missing.
+# the subset that blixardd and blixardctl need, "agent" adds what blixard-agent needs, and "vms" also libvirtd and QEMU.
+# Writes to standard error; exits with 2 if something is still missing.
 # shellcheck source=tools/search_paths.sh
 . "$(dirname "${BASH_SOURCE[0]}")/search_paths.sh"
 
-# blixard_packages [programs|all|lint]   prints: Debian package, how to detect it elsewhere (see is_available), purpose.
+# blixard_packages [programs|agent|vms|all|lint]
+# Prints: Debian package, how to detect it elsewhere (see is_available), purpose.
 blixard_packages() {
   cat <<'LIST'
 g++                      program:g++                 compiler for the programs
@@ -39,11 +41,13 @@ libxml2-dev              module:libxml-2.0           XML
 nlohmann-json3-dev       header:nlohmann/json.hpp    JSON inventories
 LIST
   [ "${1:-all}" = programs ] || cat <<'LIST'
+libvirt-dev              module:libvirt              the node agent
+LIST
+  [[ ${1:-all} != @(all|lint) ]] || cat <<'LIST'
 clang-19                 program:clang-19            compiler for tests and sanitizers
 libclang-rt-19-dev       -                           sanitizer runtimes and libFuzzer
 lld-19                   -                           linker for clang
 llvm-19                  -                           symbols in sanitizer reports
-libvirt-dev              module:libvirt              the node agent
 libzstd-dev              module:libzstd              compression of cold cache values
 liblz4-dev               module:liblz4               compression of hot cache values
 libjemalloc-dev          module:jemalloc             --config=jemalloc
@@ -64,6 +68,13 @@ git                      program:git                 tools/lint
 python3                  program:python3             tools/lint
 flake8                   program:flake8              tools/lint
 mypy                     program:mypy                tools/lint
+LIST
+  [ "${1:-all}" != vms ] || cat <<'LIST'
+libvirt-daemon           program:libvirtd            emulated hosts
+libvirt-daemon-driver-qemu -                         libvirt's QEMU driver
+libvirt-clients          program:virsh               inspecting emulated hosts
+qemu-system-x86          program:qemu-system-x86_64  guests
+python3                  program:python3             tools/vm_lab
 LIST
 }
 
@@ -86,7 +97,7 @@ is_available() {
 # The pkg-config modules in the list.
 blixard_modules() { blixard_packages all | sed -n 's/.* module:\([^ ]*\).*/\1/p'; }
 
-# missing_packages programs|all|lint   prints the rows of blixard_packages that this system lacks.
+# missing_packages programs|agent|vms|all|lint   prints the rows of blixard_packages that this system lacks.
 missing_packages() {
   local package probe purpose debian=yes headers=
   is_supported_debian || { debian=no; headers=$(blixard_modules | header_search_path); }
