@@ -1,0 +1,21 @@
+#!/usr/bin/env bash
+# Fills TREE with the blixard-agent package and prints its dependencies. For tools/package.
+# Usage: packaging/blixard-agent.sh BUILT TREE VERSION
+set -euo pipefail
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+# shellcheck source=packaging/programs.sh
+. "$root/packaging/programs.sh"
+built=$1
+tree=$2
+version=$3
+files=$root/packaging/agent
+
+install_programs "$tree" "$version" "$built/agent/blixard-agent"
+install -D -m 0644 -t "$tree/lib/systemd/system" "$files/blixard-agent.service"
+install -D -m 0644 -t "$tree/etc/blixard" "$files/agent.conf"
+install -d "$tree/etc/blixard/templates"
+install -D -m 0644 -t "$tree/usr/share/doc/blixard-agent" "$root/docs/agent.md"
+install -D -m 0644 -t "$tree/usr/share/doc/blixard-agent/examples" "$files/cloud-image.xml"
+install -D -m 0755 -t "$tree/DEBIAN" "$files"/{postinst,prerm,postrm}
+echo /etc/blixard/agent.conf >"$tree/DEBIAN/conffiles"
+print_depends "$tree"

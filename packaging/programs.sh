@@ -1,0 +1,31 @@
+# shellcheck shell=bash
+# Shared by the packages that contain programs.
+
+# install_programs TREE VERSION PROGRAM...   installs them stripped, each with its help as a manual page.
+install_programs() {
+  local tree=$1 version=$2 program name
+  shift 2
+  mkdir -p "$tree/usr/share/man/man1"
+  for program in "$@"; do
+    name=${program##*/}
+    install -D -s -m 0755 -t "$tree/usr/bin" "$program"
+    {
+      printf '.TH %s 1 "" "blixard %s"\n.SH NAME\n%s \\- ' "${name^^}" "$version" "$name"
+      "$program" --help | sed -n 1p
+      printf '.SH DESCRIPTION\n.nf\n'
+      "$program" --help-all | sed 's/\\/\\e/g; s/-/\\-/g; s/^\([.'"'"']\)/\\\&\1/'
+      printf '.fi\n'
+    } | gzip -9n >"$tree/usr/share/man/man1/$name.1.gz"
+  done
+}
+
+# print_depends TREE   prints the Debian packages that the programs and the postinst script need.
+print_depends() (
+  work=$(mktemp -d)
+  trap 'rm -rf "$work"' EXIT
+  mkdir "$work/debian"
+  printf 'Source: blixard\n\nPackage: blixard\nArchitecture: any\n' >"$work/debian/control"
+  libraries=$(cd "$work" && dpkg-shlibdeps -O "$1"/usr/bin/* 2>/dev/null | sed -n 's/^shlibs:Depends=//p')
+  [ -n "$libraries" ] || { echo "tools/package: dpkg-shlibdeps finds no package of the libraries" >&2; exit 1; }
+  echo "adduser, $libraries"
+)
