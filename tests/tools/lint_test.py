@@ -124,6 +124,12 @@ class LintTest(unittest.TestCase):
         self.write("new.py", 'count: int = "one"\n')
         self.expect(1, "Incompatible types")
 
+    def test_generated_python_is_skipped_but_its_callers_are_not(self):
+        self.write("messages_pb2.py", "import os\n")
+        self.expect(0)
+        self.write("new.py", "from google.protobuf.message import Message\n\nkinds: int = [Message]\n")
+        self.expect(1, "Incompatible types")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -1,6 +1,7 @@
 """Lints C++ with clang-tidy, Python with flake8 and mypy (not tests), and shell scripts with shellcheck.
 
 By default it checks all shell scripts, and all C++ and Python files added after release bb4beaa.
+Generated *_pb2.py files are skipped.
 clang-tidy passes are cached in ~/.cache/blixard-lint (or under $XDG_CACHE_HOME).
 
 Exit codes: 0 no findings; 1 a finding, or a file was not analyzed; 2 wrong usage or a failed setup.
@@ -48,11 +49,12 @@ def check(command: list[str], files: list[str]) -> bool:
 
 def lint(files: list[str], protos: list[str], seconds: int, scratch: Path) -> bool:
     shell = [name for name in files if is_script(name, ".sh", rb"(ba)?sh")]
-    python = [name for name in files if is_script(name, ".py", rb"python3?")]
+    python = [name for name in files if is_script(name, ".py", rb"python3?") and not name.endswith("_pb2.py")]
     typed = [name for name in python if not name.startswith("tests/")]
     cpp = [name for name in files if name.endswith((".cc", ".h"))]
     mypy = [sys.executable, "-m", "mypy", "--strict", "--ignore-missing-imports", "--follow-imports=silent",
-            "--scripts-are-modules", "--no-error-summary", f"--cache-dir={os.devnull}"]
+            "--scripts-are-modules", "--no-error-summary", f"--cache-dir={os.devnull}",
+            "--config-file=tools/linter/mypy.ini"]
     return all([
         check(["shellcheck", "--external-sources", "--severity=warning"], shell),
         check([sys.executable, "-m", "flake8", "--max-line-length=120"], python),
