@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # The project's dependencies. Sourced by the commands in tools/.
-#   ensure_packages install|refuse [programs|agent|vms|all|lint]
+#   ensure_packages install|refuse [programs|agent|vms|all|test|lint]
 # Installs missing packages on Debian 12 and 13, unless told to refuse. On other systems it only checks. "programs" is
 # the subset that blixardd and blixardctl need, "agent" adds what blixard-agent needs, and "vms" also libvirtd and QEMU.
 # Writes to standard error; exits with 2 if something is still missing.
 # shellcheck source=tools/search_paths.sh
 . "$(dirname "${BASH_SOURCE[0]}")/search_paths.sh"
 
-# blixard_packages [programs|agent|vms|all|lint]
+# blixard_packages [programs|agent|vms|all|test|lint]
 # Prints: Debian package, how to detect it elsewhere (see is_available), purpose.
 blixard_packages() {
   cat <<'LIST'
@@ -43,7 +43,7 @@ LIST
   [ "${1:-all}" = programs ] || cat <<'LIST'
 libvirt-dev              module:libvirt              the node agent
 LIST
-  [[ ${1:-all} != @(all|lint) ]] || cat <<'LIST'
+  [[ ${1:-all} != @(all|test|lint) ]] || cat <<'LIST'
 clang-19                 program:clang-19            compiler for tests and sanitizers
 libclang-rt-19-dev       -                           sanitizer runtimes and libFuzzer
 lld-19                   -                           linker for clang
@@ -63,6 +63,11 @@ clang-tidy-19            program:clang-tidy-19       tools/lint
 shellcheck               program:shellcheck          tools/lint
 LIST
   # Not in "all", whose versions are part of the build cache key.
+  [ "${1:-all}" != test ] || cat <<'LIST'
+python3-grpcio           python:grpc                 tests of the Python client
+python3-protobuf         python:google.protobuf      tests of the Python client
+openssl                  program:openssl             test certificates
+LIST
   [ "${1:-all}" != lint ] || cat <<'LIST'
 git                      program:git                 tools/lint
 python3                  program:python3             tools/lint
@@ -84,12 +89,13 @@ is_supported_debian() {
 
 is_installed() { [[ $(dpkg-query -W -f='${Status}' "$1" 2>/dev/null) == *' installed' ]]; }
 
-# is_available program:NAME|module:NAME|header:PATH|-   "-" marks what only Debian packages separately.
+# is_available program:NAME|module:NAME|header:PATH|python:MODULE|-   "-" marks what only Debian packages separately.
 is_available() {
   local name=${1#*:}
   case $1 in
     program:*) command -v "$name" ;;
     module:*) query_module --exists "$name" ;;
+    python:*) /usr/bin/python3 -c "import $name" ;;
     header:*) printf '#if !__has_include(<%s>)\n#error\n#endif\n' "$name" | g++ -E -x c++ - ;;
   esac >/dev/null 2>&1
 }
@@ -97,7 +103,7 @@ is_available() {
 # The pkg-config modules in the list.
 blixard_modules() { blixard_packages all | sed -n 's/.* module:\([^ ]*\).*/\1/p'; }
 
-# missing_packages programs|agent|vms|all|lint   prints the rows of blixard_packages that this system lacks.
+# missing_packages programs|agent|vms|all|test|lint   prints the rows of blixard_packages that this system lacks.
 missing_packages() {
   local package probe purpose debian=yes headers=
   is_supported_debian || { debian=no; headers=$(blixard_modules | header_search_path); }

@@ -1,0 +1,49 @@
+"""A scripted gRPC server, for failures that real replicas do not produce on demand."""
+import contextlib
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+from blixard import v1
+
+
+@contextlib.contextmanager
+def fake_replica(**handlers):
+    """Serves the named unary methods of Placement on loopback, and provides the address."""
+    methods = {name: grpc.unary_unary_rpc_method_handler(handler, getattr(v1, f"{name}Request").FromString,
+                                                         lambda response: response.SerializeToString())
+               for name, handler in handlers.items()}
+    server = grpc.server(ThreadPoolExecutor(4), [grpc.method_handlers_generic_handler("blixard.v1.Placement", methods)],
+                         options=[("grpc.so_reuseport", 0)])
+    port = server.add_insecure_port("127.0.0.1:0")
+    server.start()
+    try:
+        yield f"127.0.0.1:{port}"
+    finally:
+        server.stop(None).wait()
+
+
+def fail(code, *details):
+    """Returns a handler that fails with the named status code and the given detail messages."""
+    status = v1.ErrorStatus()
+    for detail in details:
+        package = "blixard.v1" if isinstance(detail, v1.NotLeader) else "google.rpc"
+        status.details.add(type_url=f"type.googleapis.com/{package}.{detail.DESCRIPTOR.name}",
+                           value=detail.SerializeToString())
+
+    def handler(request, context):
+        context.set_trailing_metadata([("grpc-status-details-bin", status.SerializeToString())])
+        context.abort(grpc.StatusCode[code], "scripted failure")
+    return handler
+
+
+class Script:
+    """A handler that records its requests and plays responses or handlers in order, repeating the last one."""
+
+    def __init__(self, *steps):
+        self.steps = steps
+        self.requests = []
+
+    def __call__(self, request, context):
+        step = self.steps[min(len(self.requests), len(self.steps) - 1)]
+        self.requests.append(request)
+        return step(request, context) if callable(step) else step

@@ -1,0 +1,94 @@
+"""Request IDs, retries and error mapping, against a scripted server."""
+import pickle
+import re
+import unittest
+from pathlib import Path
+
+import blixard
+from blixard import errors, v1
+from fake_replica import Script, fail, fake_replica
+
+DELETED = v1.DeleteVmResponse()
+BUSY = fail("RESOURCE_EXHAUSTED", v1.ErrorInfo(reason="BUSY"))
+BUSY_FOR_AN_HOUR = fail("RESOURCE_EXHAUSTED", v1.ErrorInfo(reason="BUSY"), v1.RetryInfo(retry_delay={"seconds": 3600}))
+
+
+class RetryTest(unittest.TestCase):
+    def serve(self, **handlers):
+        return self.enterContext(blixard.Client(self.enterContext(fake_replica(**handlers))))
+
+    def error_after(self, *steps):
+        with self.assertRaises(errors.RpcError) as raised:
+            self.serve(DeleteVm=Script(*steps, DELETED)).delete_vm(name="a")
+        return raised.exception
+
+    def test_retries_keep_the_request_id_and_the_next_write_releases_it(self):
+        script = Script(fail("UNAVAILABLE"), BUSY, fail("FAILED_PRECONDITION", v1.NotLeader()), DELETED)
+        client = self.serve(DeleteVm=script)
+        client.delete_vm(name="a")
+        client.with_options(timeout=99.5).delete_vm(name="b")
+        ids = [request.request_id for request in script.requests]
+        self.assertEqual([(one.sequence, one.answered_through, one.repeat_seconds) for one in ids],
+                         [(1, 0, 31)] * 4 + [(2, 1, 100)])
+        self.assertEqual(len({one.client_id for one in ids}), 1)
+
+    def test_write_in_flight_is_not_released_by_later_writes(self):
+        def overtake(request, context):
+            client.delete_vm(name="b")
+            return client.delete_vm(name="c")
+        script = Script(overtake, DELETED)
+        client = self.serve(DeleteVm=script)
+        client.delete_vm(name="a")
+        client.delete_vm(name="d")
+        self.assertEqual([request.request_id.answered_through for request in script.requests], [0, 0, 0, 3])
+
+    def test_every_documented_reason_has_its_own_exception(self):
+        reasons = re.findall(r"^\| `([A-Z_]+)` \| `([A-Z_]+)` \|", Path("docs/calling.md").read_text(), re.MULTILINE)
+        self.assertGreaterEqual(len(reasons), 14)
+        for reason, code in reasons:
+            with self.subTest(reason):
+                error = self.error_after(
+                    fail(code, v1.ErrorInfo(reason=reason), v1.RetryInfo(retry_delay={"seconds": 3600})))
+                self.assertEqual((type(error).reason, error.code.name, error.outcome_unknown), (reason, code, False))
+                self.assertIn(f"| `{type(error).__name__}` | `{reason}`", Path("docs/python.md").read_text())
+
+    def test_unknown_reason_is_kept_even_through_pickling(self):
+        error = pickle.loads(pickle.dumps(self.error_after(fail("ABORTED", v1.ErrorInfo(reason="NEW")))))
+        self.assertEqual((type(error), error.reason, error.code.name), (errors.RpcError, "NEW", "ABORTED"))
+
+    def test_only_a_deduplicated_result_settles_a_lost_attempt(self):
+        for last, expected, unknown in [
+            (BUSY_FOR_AN_HOUR, errors.DeadlineExceededError, True),
+            (fail("UNAUTHENTICATED"), errors.UnauthenticatedError, True),
+            (fail("NOT_FOUND", v1.ErrorInfo(reason="NOT_FOUND")), errors.NotFoundError, False),
+        ]:
+            error = self.error_after(fail("UNAVAILABLE"), last)
+            self.assertEqual((type(error), error.outcome_unknown), (expected, unknown))
+
+    def test_stale_redirect_does_not_hide_other_endpoints(self):
+        dead = self.enterContext(fake_replica(DeleteVm=fail("UNAVAILABLE")))
+        stale = self.enterContext(fake_replica(DeleteVm=fail("FAILED_PRECONDITION", v1.NotLeader(leader_address=dead))))
+        with fake_replica(DeleteVm=Script(DELETED)) as leader, blixard.Client([dead, stale, leader]) as client:
+            self.assertEqual(client.delete_vm(name="a"), DELETED)
+
+    def test_fields_that_an_old_replica_would_ignore_are_not_sent(self):
+        for probe in (fail("UNIMPLEMENTED"), v1.GetFeatureLevelResponse(feature_level=2)):
+            script = Script(v1.PlaceVmsResponse())
+            client = self.serve(PlaceVms=script, GetFeatureLevel=Script(probe))
+            client.place_vms(vms=[{"labels": {"a": "b"}, "needs": {"tolerations": [{"key": "k"}]}}])
+            with self.assertRaisesRegex(errors.LevelTooLowError, "feature level 3"):
+                client.place_vms(vms=[{"needs": {"tolerations": [{"effect": "NO_SCHEDULE"}]}}])
+            self.assertEqual(len(script.requests), 1)
+
+    def test_listing_skips_empty_pages_and_continues_after_an_error(self):
+        script = Script(v1.ListVmsResponse(next_page_token=5, applied_index=7), fail("UNAUTHENTICATED"),
+                        v1.ListVmsResponse(vms=[{"name": "a"}], applied_index=9))
+        vms = self.serve(ListVms=script).list_vms()
+        self.assertRaises(errors.UnauthenticatedError, next, vms)
+        self.assertEqual(([vm.name for vm in vms], vms.applied_index), (["a"], 7))
+        self.assertEqual([request.page_token for request in script.requests], [0, 5, 5])
+
+    def test_closed_client_rejects_calls(self):
+        client = self.serve()
+        client.close()
+        self.assertRaisesRegex(errors.BlixardError, "closed", client.get_status)
