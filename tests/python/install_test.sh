@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # install_test.sh debian|current
-# Installs the package of the HEAD commit from a git URL and from a wheel, then tests and type-checks the installed copy.
+# Installs the package of the HEAD commit from a git URL and from a wheel, then tests and type-checks it.
 # "debian" uses Debian's Python and libraries, and "current" the newest ones from conda-forge.
 set -euo pipefail
 # shellcheck source=tests/outside/platforms/platform.sh

@@ -80,6 +80,17 @@ class RetryTest(unittest.TestCase):
                 client.place_vms(vms=[{"needs": {"tolerations": [{"effect": "NO_SCHEDULE"}]}}])
             self.assertEqual(len(script.requests), 1)
 
+    def test_unknown_method_means_an_old_replica(self):
+        self.assertRaisesRegex(errors.LevelTooLowError, "too old", self.serve().drain_node, name="n1")
+
+    def test_retry_after_an_outage_uses_a_new_connection(self):
+        def fail_first_connection(request, context):
+            peers.append(context.peer())
+            return fail("UNAVAILABLE")(request, context) if len(peers) == 1 else DELETED
+        peers = []
+        self.serve(DeleteVm=fail_first_connection).delete_vm(name="a")
+        self.assertNotEqual(*peers)
+
     def test_listing_skips_empty_pages_and_continues_after_an_error(self):
         script = Script(v1.ListVmsResponse(next_page_token=5, applied_index=7), fail("UNAUTHENTICATED"),
                         v1.ListVmsResponse(vms=[{"name": "a"}], applied_index=9))
