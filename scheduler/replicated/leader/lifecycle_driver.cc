@@ -39,8 +39,8 @@ absl::StatusOr<std::chrono::seconds> LifecycleDriver::Heartbeat(absl::string_vie
 std::optional<std::string> LifecycleDriver::Poll(Time now) {
   const PlacementPlanner::ControllerStatus controllers = planner_.GetControllerStatus();
   const std::lock_guard lock(mutex_);
-  stored::LifecycleRequest request;
-  stored::LifecycleRequest::Reconcile& reconcile = *request.mutable_reconcile();
+  stored::LifecycleRequest::Reconcile
+      reconcile;  // on the stack, so that an idle poll does not allocate
   reconcile.set_term(controllers.term.value);
   planner_.applied().Read([&](const ClusterState& state, raft::LogIndex) {
     const std::chrono::milliseconds length = LeaseOf(state.lifecycle());
@@ -68,6 +68,8 @@ std::optional<std::string> LifecycleDriver::Poll(Time now) {
     next_scan_ = reconcile.leases().empty() ? now + length / kScansPerLease : now;
   });
   if (!controllers.has_work && reconcile.leases().empty()) return std::nullopt;
+  stored::LifecycleRequest request;
+  *request.mutable_reconcile() = std::move(reconcile);
   return request.SerializeAsString();
 }
 
