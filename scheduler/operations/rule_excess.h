@@ -12,7 +12,9 @@
 namespace blixard::scheduler {
 
 // For each required rule, the number of members beyond what it allows.
-using RuleExcess = absl::InlinedVector<uint32_t, 4>;
+// The inline size is that of VmList, because g++ 12 folds the code of two sizes and then reports
+// false -Warray-bounds errors.
+using RuleExcess = absl::InlinedVector<uint32_t, 8>;
 
 // The rules of the VM's groups, before or after the VM has left `vm.holding`.
 RuleExcess MeasureExcess(const Ledger& ledger, const ResidentVm& vm);

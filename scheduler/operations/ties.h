@@ -45,7 +45,7 @@ class Ties {
 
  private:
   std::vector<uint32_t> root_;
-  std::vector<absl::InlinedVector<uint32_t, 4>> closures_;  // by root
+  std::vector<absl::InlinedVector<uint32_t, 8>> closures_;  // by root
 };
 
 }  // namespace blixard::scheduler
