@@ -102,7 +102,7 @@ double Simulate(const std::vector<VmSpec>& sizes, int64_t nodes, uint64_t seed) 
 void BM_TwoCells(benchmark::State& state, const std::string& policy) {
   const std::vector<VmSpec> sizes = ReadSizes(policy);
   double refused = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     for (uint64_t seed = 1; seed <= kSeeds; ++seed)
       refused += Simulate(sizes, state.range(0), seed);
   }

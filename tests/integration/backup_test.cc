@@ -114,7 +114,12 @@ TEST_F(BackupTest, ALostClusterBeginsAnewFromTheBackup) {
   for (const ReplicaContent& replica : *after) {
     ASSERT_EQ(replica.vms.size(), 100u);
     for (size_t i = 0; i < replica.vms.size(); ++i) {
-      EXPECT_EQ(replica.vms[i].SerializeAsString(), before->front().vms[i].SerializeAsString());
+      // Generations jump ahead, so that nodes reject assignments from before the restore.
+      v1::Vm expected = before->front().vms[i];
+      const uint64_t generation = replica.vms[i].status().generation();
+      EXPECT_GT(generation, expected.status().generation() + 1'000'000);
+      expected.mutable_status()->set_generation(generation);
+      EXPECT_EQ(replica.vms[i].SerializeAsString(), expected.SerializeAsString());
     }
   }
   const auto fresh = Create("fresh");

@@ -99,9 +99,18 @@ TEST(SearchPropertyTest, LegacyRulesChooseOnlyWhatOldReplicasAccept) {
       const NodeId node = SelectNode(engine, transaction, claim);
       return node != kNoNode && engine.ledger.Check(claim, node) != Misfit::kNone;
     };
-    differences += is_rejected();
-    claim.legacy_rules = true;
-    ASSERT_FALSE(is_rejected());
+    const VmSpec original = *claim.vm;
+    VmSpec vm;
+    claim.vm = &vm;
+    // Only the legacy rules count a zone that the VM excludes towards the skew.
+    for (const char* zone : {"none", "0", "1"}) {
+      vm = original;
+      vm.required.push_back({.key = "zone", .op = LabelOperator::kNotIn, .values = {zone}});
+      claim.legacy_rules = false;
+      differences += is_rejected();
+      claim.legacy_rules = true;
+      ASSERT_FALSE(is_rejected());
+    }
   });
   EXPECT_GT(differences, 20U);
 }

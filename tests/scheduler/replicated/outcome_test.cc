@@ -39,7 +39,8 @@ TEST(OutcomeTest, EveryOtherLengthIsRefused) {
 
 TEST(OutcomeTest, AnUnknownCodeIsRefused) {
   std::string bad = Encode(kFull);
-  for (const char code : {'\0', '\x0f', '\xff'}) {
+  const auto next = static_cast<char>(static_cast<int>(kLastOutcomeCode) + 1);
+  for (const char code : {'\0', next, '\xff'}) {
     bad[0] = code;
     EXPECT_FALSE(DecodeOutcome(bad).ok());
     EXPECT_EQ(OutcomeCodeName(static_cast<OutcomeCode>(code)), "unknown");
