@@ -17,6 +17,14 @@ dependency_versions() {
   fi
 }
 
+# Prints the bazelrc lines that run the compilers on mimalloc with huge pages, which saves about a sixth of their CPU
+# time. Tests keep their own allocator.
+compiler_allocator_settings() {
+  is_supported_debian && is_installed libmimalloc-dev || return 0
+  echo "build --action_env=LD_PRELOAD=libmimalloc.so --action_env=MIMALLOC_LARGE_OS_PAGES=1"
+  echo "build --test_env=LD_PRELOAD= --test_env=MIMALLOC_LARGE_OS_PAGES=0"
+}
+
 # write_build_cache_settings [LINE]   prints the path of a bazelrc with the cache, the search paths and LINE.
 write_build_cache_settings() {
   local draft=$build_cache/bazelrc.$$ settings
@@ -25,6 +33,7 @@ write_build_cache_settings() {
 build --disk_cache=$build_cache/parts
 build --action_env=BLIXARD_DEBIAN_PACKAGES=$(dependency_versions | md5sum | cut -d' ' -f1)
 $(blixard_modules | search_path_settings)
+$(compiler_allocator_settings)
 ${1:-}
 RC
   # Named after its content and renamed atomically: concurrent commands may have different search paths.

@@ -11,8 +11,10 @@ from pathlib import Path
 
 TIDY = "clang-tidy-19"
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)[">]', re.MULTILINE)
-# Precompiling costs about as much as parsing the same headers for three files.
-MIN_FILES_TO_PRECOMPILE = 4
+# Precompiling costs about as much as parsing the same headers for two files.
+MIN_FILES_TO_PRECOMPILE = 3
+# Files in tools/cc that list project headers. Each is precompiled for the files that include one of its headers.
+PROJECT_PARTS = ("api", "scheduler", "replicated")
 CACHE_SECONDS = 30 * 24 * 3600
 
 
@@ -20,6 +22,14 @@ CACHE_SECONDS = 30 * 24 * 3600
 def includes_of(path: Path) -> list[str]:
     """Ignores #if, so it can only list too much."""
     return INCLUDE.findall(path.read_text(errors="replace"))
+
+
+@cache
+def headers_of(path: Path, generated: Path) -> list[Path]:
+    """The project and generated headers that the file includes directly."""
+    directories = (path.parent, Path(), generated)
+    candidates = (directory / include for include in includes_of(path) for directory in directories)
+    return [header.resolve() for header in candidates if header.is_file()]
 
 
 @cache
@@ -62,12 +72,11 @@ class ClangTidy:
     def inputs(self, name: str) -> list[Path]:
         """The file, and all project and generated headers that it includes directly or indirectly."""
         found = [Path(name).resolve()]
+        seen = set(found)
         for path in found:
-            for include in includes_of(path):
-                for directory in (path.parent, Path(), self.scratch):
-                    header = directory / include
-                    if header.is_file() and header.resolve() not in found:
-                        found.append(header.resolve())
+            new = [header for header in headers_of(path, self.scratch) if header not in seen]
+            found += new
+            seen.update(new)
         return found
 
     def cache_entry(self, name: str) -> Path:
@@ -81,9 +90,19 @@ class ClangTidy:
 
     def precompiled_header(self, name: str) -> Path:
         """Named after the headers in tools/cc that it combines."""
-        libraries = {include.split("/")[0] for path in self.inputs(name) for include in includes_of(path)}
+        inputs = self.inputs(name)
+        includes = {include for path in inputs for include in includes_of(path)}
+        libraries = {include.split("/")[0] for include in includes}
         optional = {"grpc": {"grpcpp", "google"}, "gmock": {"gtest", "gmock"}, "cli11": {"CLI"}}
         parts = ["system", *(part for part in optional if libraries & optional[part])]
+        for part in PROJECT_PARTS:
+            header = Path(f"tools/cc/{part}.h")
+            if not header.exists():
+                continue
+            listed = {include.replace(".grpc.pb", ".pb") for include in includes_of(header)}
+            # The include guard would skip a header that is itself precompiled.
+            if includes & listed and inputs[0] not in self.inputs(str(header)):
+                parts.append(part)
         return self.scratch / ("-".join(parts) + ".pch")
 
     def precompile(self, pch: Path) -> None:
