@@ -30,6 +30,7 @@
 #include "memory_optimization/cache/arc_cache_options.h"
 #include "memory_optimization/cache/arc_cache_single_flight.h"
 #include "memory_optimization/cache/arc_cache_stats.h"
+#include "memory_optimization/cache/cache_registry.h"
 #include "memory_optimization/logging/check.h"
 
 namespace blixard::memory {
@@ -134,6 +135,9 @@ class ArcCache {
   const Keys keys_;
   mutable internal::CacheCore core_;
   Flights flights_;
+  internal::CacheRegistration registration_{options_.name, this, [](const void* cache) {
+                                              return static_cast<const ArcCache*>(cache)->Stats();
+                                            }};
 };
 
 template <class K, class V, class Keys>

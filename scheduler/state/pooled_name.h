@@ -2,6 +2,7 @@
 #ifndef BLIXARD_SCHEDULER_STATE_POOLED_NAME_H_
 #define BLIXARD_SCHEDULER_STATE_POOLED_NAME_H_
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -21,6 +22,13 @@ class PooledName {
   absl::string_view view() const { return overflow_ ? *overflow_ : pooled_.view(); }
 
   static memory::CountedStringPool& Pool();
+
+  // For monitoring only: how many constructions in this process found their text in the pool.
+  struct Lookups {
+    uint64_t hits = 0;
+    uint64_t misses = 0;
+  };
+  static Lookups lookups();
 
  private:
   memory::CountedString pooled_;

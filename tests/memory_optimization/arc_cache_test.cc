@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "memory_optimization/cache/cache_registry.h"
 
 namespace blixard::memory {
 namespace {
@@ -25,6 +26,27 @@ using TextCache = ArcCache<std::string, std::string>;
 int Load(NumberCache& cache, int key) {
   const absl::StatusOr<Pinned<int>> pinned = cache.GetOrCreate(key, [key] { return 10 * key; });
   return pinned.ok() ? **pinned : -1;
+}
+
+TEST(ArcCacheTest, RegistryListsLiveCachesWithTheirHits) {
+  const auto list = [] {
+    std::string text;
+    internal::ForEachCache([&](std::string_view name, const ArcCacheStats& stats) {
+      text.append(name).append(std::to_string(stats.hits));
+    });
+    return text;
+  };
+  std::optional<NumberCache> caches[3];
+  for (int i = 0; i < 3; ++i) {
+    caches[i].emplace(ArcCacheOptions<int, int>{.name = {"abc"[i]}, .max_entries = 4});
+    for (int load = 0; load <= i; ++load) Load(*caches[i], 7);
+  }
+  EXPECT_EQ(list(), "c2b1a0");
+  caches[1].reset();
+  EXPECT_EQ(list(), "c2a0");
+  caches[2].reset();
+  caches[0].reset();
+  EXPECT_EQ(list(), "");
 }
 
 TEST(ArcCacheTest, AValueIsKeptWithoutAnybodyHoldingIt) {  // the original held weak references only
