@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # The project's dependencies. Sourced by the commands in tools/.
-#   ensure_packages install|refuse [programs|agent|vms|all|test|lint]
+#   ensure_packages install|refuse [programs|agent|vms|browser|all|test|lint]
 # Installs missing packages on Debian 12 and 13, unless told to refuse. On other systems it only checks. "programs" is
 # the subset that blixardd and blixardctl need, "agent" adds what blixard-agent needs, and "vms" also libvirtd and QEMU.
 # Writes to standard error; exits with 2 if something is still missing.
 # shellcheck source=tools/search_paths.sh
 . "$(dirname "${BASH_SOURCE[0]}")/search_paths.sh"
 
-# blixard_packages [programs|agent|vms|all|test|lint]
+# blixard_packages [programs|agent|vms|browser|all|test|lint]
 # Prints: Debian package, how to detect it elsewhere (see is_available), purpose.
 blixard_packages() {
   cat <<'LIST'
@@ -74,6 +74,11 @@ python3                  program:python3             tools/lint
 flake8                   program:flake8              tools/lint
 mypy                     program:mypy                tools/lint
 LIST
+  [ "${1:-all}" != browser ] || cat <<'LIST'
+chromium                 program:chromium            tests of the dashboard
+chromium-driver          program:chromedriver        tests of the dashboard
+python3-selenium         python:selenium             tests of the dashboard
+LIST
   [ "${1:-all}" != vms ] || cat <<'LIST'
 libvirt-daemon           program:libvirtd            emulated hosts
 libvirt-daemon-driver-qemu -                         libvirt's QEMU driver
@@ -103,7 +108,7 @@ is_available() {
 # The pkg-config modules in the list.
 blixard_modules() { blixard_packages all | sed -n 's/.* module:\([^ ]*\).*/\1/p'; }
 
-# missing_packages programs|agent|vms|all|test|lint   prints the rows of blixard_packages that this system lacks.
+# missing_packages programs|agent|vms|browser|all|test|lint   prints the rows of blixard_packages that this system lacks.
 missing_packages() {
   local package probe purpose debian=yes headers=
   is_supported_debian || { debian=no; headers=$(blixard_modules | header_search_path); }

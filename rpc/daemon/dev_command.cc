@@ -24,7 +24,7 @@ struct DevFlags {
   size_t replicas = 3;
   std::string data_directory;
   bool processes = false;
-  bool has_http = false;
+  bool prints_metrics = false;
   std::string output = "text";
 };
 
@@ -35,7 +35,7 @@ std::string MakeTemporaryDirectory() {
   return missing || ::mkdtemp(path.data()) == nullptr ? "" : path;
 }
 
-void Print(const DevCluster& cluster, const std::string& output) {
+void Print(const DevCluster& cluster, const DevFlags& flags) {
   v1::DevCluster shown;
   for (const DevCluster::Member& member : cluster.members()) {
     v1::DevCluster::Replica& replica = *shown.add_replicas();
@@ -45,7 +45,8 @@ void Print(const DevCluster& cluster, const std::string& output) {
     replica.set_data_directory(ValidText(member.data_directory));
     replica.set_pid(static_cast<uint32_t>(member.pid));
   }
-  if (output == "json") {
+  shown.set_dashboard_url("http://" + shown.replicas(0).http_address() + "/");
+  if (flags.output == "json") {
     google::protobuf::util::JsonPrintOptions options;
     options.preserve_proto_field_names = true;
     std::string json;
@@ -60,13 +61,14 @@ void Print(const DevCluster& cluster, const std::string& output) {
     std::cout << "replica " << replica.replica_id() << "  " << replica.address() << "  pid "
               << replica.pid() << "  " << replica.data_directory() << "\n";
     endpoints += (endpoints.empty() ? "" : ",") + replica.address();
-    if (!replica.http_address().empty()) {
+    if (flags.prints_metrics) {
       metrics += "metrics: http://" + replica.http_address() + "/metrics\n";
     }
   }
   std::cout << "to connect with blixardctl, run:\n"
                "  export BLIXARD_ENDPOINTS="
             << endpoints << "\n"
+            << "dashboard: " << shown.dashboard_url() << "\n"
             << metrics << "stop with Ctrl-C\n"
             << std::flush;
 }
@@ -85,9 +87,8 @@ int Dev(DevFlags flags) {
   };
   HoldTermination();
   std::atomic<bool> failed{false};
-  DevClusterOptions options{.replicas = flags.replicas,
-                            .data_directory = flags.data_directory,
-                            .has_http = flags.has_http};
+  DevClusterOptions options{
+      .replicas = flags.replicas, .data_directory = flags.data_directory, .has_http = true};
   if (flags.processes) options.program = std::filesystem::read_symlink("/proc/self/exe");
   absl::StatusOr<std::unique_ptr<DevCluster>> cluster =
       DevCluster::Start(options, [&failed](const absl::Status& failure) {
@@ -99,7 +100,7 @@ int Dev(DevFlags flags) {
     std::cerr << "blixardd dev: " << cluster.status().message() << "\n";
     return absl::IsInvalidArgument(cluster.status()) ? 2 : 1;
   }
-  Print(**cluster, flags.output);
+  Print(**cluster, flags);
   if (!FlushOutput().ok()) RequestTermination();  // nobody would know where it is
   while (!AwaitTermination(absl::Hours(1))) {
   }
@@ -121,8 +122,7 @@ void AddDevCommand(CLI::App& app, int* exit_code) {
       "Data directory of the cluster. Default: a temporary directory that is removed on exit");
   dev->add_flag("--processes", flags->processes,
                 "Run each replica as a separate blixardd serve process");
-  dev->add_flag("--http", flags->has_http,
-                "Serve health probes and metrics over HTTP on each replica");
+  dev->add_flag("--http", flags->prints_metrics, "Also print the URL of each replica's metrics");
   dev->add_option("--output", flags->output, "Output format of the replica addresses")
       ->capture_default_str()
       ->check(CLI::IsMember({"text", "json"}));

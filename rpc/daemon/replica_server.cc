@@ -23,6 +23,7 @@
 #include "rpc/daemon/health_report.h"
 #include "rpc/daemon/state_watch.h"
 #include "rpc/daemon/status_log.h"
+#include "rpc/dashboard/dashboard.h"
 #include "rpc/monitoring/monitoring_port.h"
 #include "rpc/monitoring/reading.h"
 #include "rpc/net/host_port.h"
@@ -220,6 +221,15 @@ struct ReplicaServer::Parts {
     return reading;
   }
 
+  void CreateDashboard() {
+    if (options.http.empty()) return;
+    const bool relies_on_loopback =
+        options.tls.mode == TlsMode::kOff && IsOnLoopbackOnly(options.http);
+    site.emplace(state_machine,
+                 dashboard::DashboardOptions{.replica = options.replica.id,
+                                             .rejects_host_names = relies_on_loopback});
+  }
+
   absl::Status OpenMonitoring() {
     if (options.http.empty()) return absl::OkStatus();
     const bool has_tls = options.tls.mode != TlsMode::kOff;
@@ -230,10 +240,11 @@ struct ReplicaServer::Parts {
         {.port = ParseHostPort(options.listen)->port,
          .snapshots = options.data_directory + "/snapshots",
          .certificate = options.tls.files.certificate},
-        WhoMayReadMetrics(), [this] { return Read(); });
+        WhoMayReadMetrics(), [this] { return Read(); }, *site);
     if (!opened.ok()) return opened.status();
     monitoring = *std::move(opened);
-    LOG(INFO) << "health and metrics at " << (has_tls ? "https://" : "http://") << options.http;
+    LOG(INFO) << "dashboard, health and metrics at " << (has_tls ? "https://" : "http://")
+              << options.http;
     return absl::OkStatus();
   }
 
@@ -259,6 +270,7 @@ struct ReplicaServer::Parts {
   std::unique_ptr<GrpcServer> server;
   std::optional<HealthReport> health;
   std::optional<StatusLog> log;
+  std::optional<dashboard::Dashboard> site;  // only with an HTTP port
   std::optional<StateWatch> watch;
   std::unique_ptr<MonitoringPort> monitoring;
 };
@@ -335,6 +347,7 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
   all->health.emplace(*all->server, [&replica] { return replica.Status(); });
   all->log.emplace([&replica] { return replica.Status(); },
                    [all](raft::ReplicaId id) { return all->transport->AddressOf(id); });
+  all->CreateDashboard();
   all->watch.emplace([all] { return all->Describe(); },
                      [all](raft::ReplicaId id) { return all->transport->AddressOf(id); },
                      [all](const StateDifference& difference) {
@@ -343,7 +356,10 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
                      [&replica](raft::ReplicaId to) {
                        replica.Request({.kind = raft::ReplicaRequest::Kind::kTransfer, .to = to});
                      },
-                     options.slow_disk_patience, options.tls.ToPeers());
+                     options.slow_disk_patience, options.tls.ToPeers(),
+                     [all](const v1::ReplicaStatus& self, const auto& peers) {
+                       if (all->site.has_value()) all->site->Observe(self, peers);
+                     });
   if (absl::Status opened = all->OpenMonitoring(); !opened.ok()) return opened;
   return server;
 }

@@ -37,7 +37,7 @@ struct ReplicaServerOptions {
   ClientLimit client_limit = {};
   bool forward_writes = true;  // to the leader, when this replica follows
   std::string audit_log = {};  // a file (rpc/service/audit_log.h); empty: none
-  std::string http = {};       // host:port of health and metrics (rpc/monitoring); empty: none
+  std::string http = {};       // host:port of the dashboard, probes and metrics; empty: none
 
   uint64_t disk_reserve_bytes = uint64_t{64} << 20;  // with less room changes are refused
 

@@ -86,9 +86,10 @@ void AddNodeAgents(CLI::App& command, ServeFlags& flags) {
 }
 
 void AddMonitoring(CLI::App& command, ServeFlags& flags) {
-  command.add_option("--http", flags.http,
-                     "Address for /healthz, /readyz and Prometheus /metrics: HOST:PORT, or PORT "
-                     "for loopback only. Uses HTTPS if TLS is enabled. Default: disabled");
+  command.add_option(
+      "--http", flags.http,
+      "Address for the dashboard, /healthz, /readyz and Prometheus /metrics: "
+      "HOST:PORT, or PORT for loopback only. Uses HTTPS if TLS is enabled. Default: disabled");
   command.add_option("--log-level", flags.log_level, "Minimum severity to log")
       ->capture_default_str()
       ->check(CLI::IsMember(kLogLevels));

@@ -24,18 +24,20 @@ StateWatch::StateWatch(std::function<v1::ReplicaStatus()> get_status,
                        std::function<std::string(raft::ReplicaId)> address_of,
                        std::function<void(const StateDifference&)> on_odd,
                        std::function<void(raft::ReplicaId)> hand_over,
-                       absl::Duration slow_disk_patience, const TlsFiles& tls)
+                       absl::Duration slow_disk_patience, const TlsFiles& tls, OnPolled on_polled)
     : get_status_(std::move(get_status)),
       address_of_(std::move(address_of)),
       on_odd_(std::move(on_odd)),
       hand_over_(std::move(hand_over)),
       tls_(tls),
+      on_polled_(std::move(on_polled)),
       slow_disk_(slow_disk_patience),
       thread_(kInterval, [this] { Look(); }) {}
 
 void StateWatch::Look() {
   const v1::ReplicaStatus self = get_status_();
   std::vector<v1::ReplicaStatus> replicas = AskPeers(self);
+  if (!thread_.stopping()) on_polled_(self, replicas);
   LookForLeader(self, replicas);
   replicas.push_back(self);
   for (const StateDifference& difference :
@@ -56,8 +58,7 @@ void StateWatch::LookForLeader(const v1::ReplicaStatus& self,
   const std::optional<SlowDisk::Finding> slow = slow_disk_.Look(self, replicas, now);
   if (const uint64_t better = FindBetterLeader(self, replicas); better != 0) {
     LOG(WARNING) << "replica " << self.replica_id()
-                 << ": low disk space, transferring leadership to replica " << better
-                 << " takes over";
+                 << ": low disk space, transferring leadership to replica " << better;
     hand_over_(raft::ReplicaId{better});
   } else if (slow.has_value()) {
     LOG(WARNING) << "replica " << self.replica_id() << ": slow disk ("

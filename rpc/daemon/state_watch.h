@@ -27,15 +27,19 @@ namespace blixard::rpc {
 // process.
 class StateWatch {
  public:
+  using OnPolled = std::function<void(const v1::ReplicaStatus& self,
+                                      const std::vector<v1::ReplicaStatus>& peers)>;
+
   // All are called from that thread until the destructor returns. `get_status` gives what this
   // replica tells of itself, `address_of` says where a member is reached (empty = not known).
   // `on_odd` is told how this replica differs from a majority, `hand_over` who should lead in its
-  // place (better_leader.h, slow_disk.h); neither may wait for this object.
+  // place (better_leader.h, slow_disk.h); neither may wait for this object. `on_polled` gets the
+  // statuses of each round.
   StateWatch(std::function<v1::ReplicaStatus()> get_status,
              std::function<std::string(raft::ReplicaId)> address_of,
              std::function<void(const StateDifference&)> on_odd,
              std::function<void(raft::ReplicaId)> hand_over, absl::Duration slow_disk_patience,
-             const TlsFiles& tls = {});
+             const TlsFiles& tls, OnPolled on_polled);
 
  private:
   void Look();
@@ -47,6 +51,7 @@ class StateWatch {
   const std::function<void(const StateDifference&)> on_odd_;
   const std::function<void(raft::ReplicaId)> hand_over_;
   const TlsFiles tls_;
+  const OnPolled on_polled_;
   std::map<std::string, std::unique_ptr<ReplicaClient>> clients_;  // of members, by address
   ConfirmedDifferences differences_;
   SlowDisk slow_disk_;

@@ -5,8 +5,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core.hpp>
@@ -23,6 +25,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "raft/runtime/replica/shortage.h"
@@ -38,10 +41,18 @@ namespace http = boost::beast::http;
 using asio::ip::tcp;
 using Error = boost::system::error_code;
 using Answer = std::function<HttpAnswer(const HttpRequest&)>;
+// Calls `Reply` on the network thread, at once or later.
+using Reply = std::function<void(HttpAnswer)>;
+using Dispatch = std::function<void(HttpRequest, Reply)>;
 
 constexpr uint32_t kMaxHeaderBytes = 8192;
 constexpr auto kPauseWithoutDescriptors = std::chrono::milliseconds(100);
 constexpr int kNiceness = 10;
+// A page may load only this port's files, and its scripts cannot turn a string into markup.
+constexpr char kContentSecurityPolicy[] =
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+    "require-trusted-types-for 'script'; trusted-types 'none'";
 
 using PlainStream = beast::tcp_stream;
 using TlsStream = beast::ssl_stream<beast::tcp_stream>;
@@ -66,8 +77,8 @@ template <class Stream>
 class Exchange final : public Connection, public std::enable_shared_from_this<Exchange<Stream>> {
  public:
   template <class... Arguments>
-  explicit Exchange(const Answer& answer, Arguments&&... stream)
-      : answer_(answer), stream_(std::forward<Arguments>(stream)...) {
+  explicit Exchange(const Dispatch& dispatch, Arguments&&... stream)
+      : dispatch_(dispatch), stream_(std::forward<Arguments>(stream)...) {
     request_.header_limit(kMaxHeaderBytes);
     request_.body_limit(std::numeric_limits<uint64_t>::max());  // which is not read
   }
@@ -103,7 +114,7 @@ class Exchange final : public Connection, public std::enable_shared_from_this<Ex
   }
 
   void OnRequest(const Error& error) {
-    if (!error) return Send(AnswerTo(request_.get()));
+    if (!error) return Handle(request_.get());
     if (const unsigned status = StatusOf(error); status != 0) {
       Send({.status = status,
             .text = absl::StrCat("malformed HTTP request, or headers larger than ", kMaxHeaderBytes,
@@ -111,12 +122,15 @@ class Exchange final : public Connection, public std::enable_shared_from_this<Ex
     }
   }
 
-  HttpAnswer AnswerTo(const http::request<http::empty_body>& request) {
+  void Handle(const http::request<http::empty_body>& request) {
     if (request.method() != http::verb::get && request.method() != http::verb::head) {
-      return {.status = 405, .text = "method not allowed; use GET or HEAD\n"};
+      return Send({.status = 405, .text = "method not allowed; use GET or HEAD\n"});
     }
-    const absl::string_view target = ViewOf(request.target());
-    HttpRequest asked = {.path = std::string(target.substr(0, target.find('?')))};
+    std::pair<std::string, std::string> target =
+        absl::StrSplit(ViewOf(request.target()), absl::MaxSplits('?', 1));
+    HttpRequest asked = {.path = std::move(target.first),
+                         .query = std::move(target.second),
+                         .host = std::string(ViewOf(request[http::field::host]))};
     absl::string_view credentials = ViewOf(request[http::field::authorization]);
     if (absl::StartsWithIgnoreCase(credentials, "bearer ")) {
       asked.bearer_token = std::string(absl::StripAsciiWhitespace(credentials.substr(7)));
@@ -124,13 +138,18 @@ class Exchange final : public Connection, public std::enable_shared_from_this<Ex
     if constexpr (kIsSecured) {
       asked.certificate_uris = CertificateOf(stream_.native_handle()).uris;
     }
-    return answer_(asked);
+    dispatch_(std::move(asked), [self = this->shared_from_this()](HttpAnswer answer) {
+      self->Send(std::move(answer));
+    });
   }
 
   void Send(HttpAnswer answer) {
     response_.emplace(static_cast<http::status>(answer.status), 11);
     response_->set(http::field::content_type, answer.type);
     response_->set(http::field::cache_control, "no-store");
+    response_->set("Content-Security-Policy", kContentSecurityPolicy);
+    response_->set("X-Content-Type-Options", "nosniff");
+    response_->set("Referrer-Policy", "no-referrer");
     if (answer.status == 405) response_->set(http::field::allow, "GET, HEAD");
     if (answer.status == 401) response_->set(http::field::www_authenticate, "Bearer");
     response_->keep_alive(false);
@@ -166,7 +185,7 @@ class Exchange final : public Connection, public std::enable_shared_from_this<Ex
                                                      Then([](Exchange& self) { self.ReadOn(); }));
   }
 
-  const Answer& answer_;
+  const Dispatch& dispatch_;
   Stream stream_;
   beast::flat_buffer buffer_{kMaxHeaderBytes};
   http::request_parser<http::empty_body> request_;
@@ -180,6 +199,13 @@ class Exchange final : public Connection, public std::enable_shared_from_this<Ex
 struct HttpServer::Parts {
   Parts(const HttpServerOptions& options, Answer answer)
       : options(options), answer(std::move(answer)) {}
+
+  ~Parts() {
+    io.stop();
+    worker_io.stop();
+    if (thread.joinable()) thread.join();
+    if (worker.joinable()) worker.join();
+  }
 
   void Listen(TcpSocket socket) {
     sockaddr_storage address = {};
@@ -223,25 +249,45 @@ struct HttpServer::Parts {
   template <class Stream, class... Arguments>
   void Begin(Arguments&&... stream) {
     const auto exchange =
-        std::make_shared<Exchange<Stream>>(answer, std::forward<Arguments>(stream)...);
+        std::make_shared<Exchange<Stream>>(dispatch, std::forward<Arguments>(stream)...);
     connections.push_back(exchange);
     exchange->Begin(options.time_limit);
   }
 
-  void Run() {
+  // `reply` owns the connection, so it is moved back to the network thread.
+  void Handle(HttpRequest request, Reply reply) {
+    if (!options.may_block || !options.may_block(request)) return reply(answer(request));
+    if (blocking >= options.max_blocking) {
+      return reply({.status = 503, .text = "too many requests in flight; retry later\n"});
+    }
+    ++blocking;
+    asio::post(worker_io, [this, request = std::move(request), reply = std::move(reply)]() mutable {
+      asio::post(io, [this, result = answer(request), reply = std::exchange(reply, {})]() mutable {
+        --blocking;
+        reply(std::move(result));
+      });
+    });
+  }
+
+  static void Run(asio::io_context& work) {
     // Whatever comes here has to wait for requests to the replica.
     setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), kNiceness);
-    io.run();
+    const auto guard = asio::make_work_guard(work);
+    work.run();
   }
 
   const HttpServerOptions options;
   const Answer answer;
+  const Dispatch dispatch = std::bind_front(&Parts::Handle, this);
   std::unique_ptr<TlsContext> tls;            // null: plain HTTP
   std::optional<asio::ssl::context> context;  // of `tls`, as of the latest connection
   asio::io_context io{1};                     // before what uses it
   std::deque<tcp::acceptor> acceptors;
   std::list<std::weak_ptr<Connection>> connections;  // the oldest first
+  size_t blocking = 0;                               // requests in flight on `worker`
+  asio::io_context worker_io{1};                     // its queue holds sockets of `io`
   std::thread thread;
+  std::thread worker;
 };
 
 absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(
@@ -261,7 +307,8 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(
                                                  sockets.status().message()));
     }
     for (TcpSocket& socket : *sockets) parts->Listen(std::move(socket));
-    parts->thread = std::thread([all = parts.get()] { all->Run(); });
+    parts->thread = std::thread(Parts::Run, std::ref(parts->io));
+    if (options.may_block) parts->worker = std::thread(Parts::Run, std::ref(parts->worker_io));
     return std::unique_ptr<HttpServer>(new HttpServer(std::move(parts)));
   };
   return raft::ShortageAsStatus(absl::StrCat("http at ", options.listen), start);
@@ -269,9 +316,6 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(
 
 HttpServer::HttpServer(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
 
-HttpServer::~HttpServer() {
-  parts_->io.stop();
-  parts_->thread.join();
-}
+HttpServer::~HttpServer() = default;
 
 }  // namespace blixard::rpc

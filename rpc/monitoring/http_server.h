@@ -1,4 +1,4 @@
-// HTTP for probes and scrapers: short answers to GET and HEAD.
+// HTTP for probes, scrapers and the dashboard: short responses to GET and HEAD.
 #ifndef BLIXARD_RPC_MONITORING_HTTP_SERVER_H_
 #define BLIXARD_RPC_MONITORING_HTTP_SERVER_H_
 
@@ -20,6 +20,8 @@ struct HttpRequest {
   // Of the caller: the URIs in its certificate, and what follows "Authorization: Bearer".
   std::vector<std::string> certificate_uris = {};
   std::string bearer_token = {};
+  std::string query = {};  // after the question mark, not decoded
+  std::string host = {};   // the Host header
 };
 
 struct HttpAnswer {
@@ -36,15 +38,19 @@ struct HttpServerOptions {
   size_t max_connections = 64;
   // Of one connection, from its acceptance until its answer has been read.
   std::chrono::milliseconds time_limit = std::chrono::seconds(10);
+  // Selects requests that may block. A second low-priority thread answers them one at a time, so
+  // that they never delay a probe. With `max_blocking` in flight, further ones get 503.
+  std::function<bool(const HttpRequest&)> may_block = nullptr;
+  size_t max_blocking = 32;
 };
 
 // One thread, of low priority, does everything, and each connection is for one request: neither a
 // flood nor a client that hangs costs others more than a part of one processor.
 class HttpServer {
  public:
-  // `answer` is called by that thread until the destructor returns. kInvalidArgument for an address
-  // or certificates that are none, kUnavailable where it cannot listen, kResourceExhausted without
-  // the descriptors, memory or threads that it needs.
+  // `answer` is called by these threads until the destructor returns. kInvalidArgument for an
+  // address or certificates that are none, kUnavailable where it cannot listen, kResourceExhausted
+  // without the descriptors, memory or threads that it needs.
   static absl::StatusOr<std::unique_ptr<HttpServer>> Start(
       const HttpServerOptions& options, std::function<HttpAnswer(const HttpRequest&)> answer);
   ~HttpServer();  // closes all connections

@@ -5,12 +5,15 @@
 
 namespace blixard::rpc {
 
-absl::StatusOr<std::unique_ptr<MonitoringPort>> MonitoringPort::Open(
-    const HttpServerOptions& http, const ProcessSources& process, MayRead may_read,
-    std::function<Reading()> read) {
+absl::StatusOr<std::unique_ptr<MonitoringPort>> MonitoringPort::Open(HttpServerOptions http,
+                                                                     const ProcessSources& process,
+                                                                     MayRead may_read,
+                                                                     std::function<Reading()> read,
+                                                                     Site& site) {
   std::unique_ptr<MonitoringPort> port(
-      new MonitoringPort(process, std::move(may_read), std::move(read)));
+      new MonitoringPort(process, std::move(may_read), std::move(read), site));
   Pages* const pages = &port->pages_;
+  http.may_block = [pages](const HttpRequest& request) { return pages->IsQuery(request); };
   absl::StatusOr<std::unique_ptr<HttpServer>> server = HttpServer::Start(
       http, [pages](const HttpRequest& request) { return pages->Answer(request); });
   if (!server.ok()) return server.status();
@@ -21,8 +24,8 @@ absl::StatusOr<std::unique_ptr<MonitoringPort>> MonitoringPort::Open(
 }
 
 MonitoringPort::MonitoringPort(const ProcessSources& process, MayRead may_read,
-                               std::function<Reading()> read)
-    : read_(std::move(read)), pages_(process, std::move(may_read)) {}
+                               std::function<Reading()> read, Site& site)
+    : read_(std::move(read)), pages_(process, std::move(may_read), &site) {}
 
 void MonitoringPort::Look() {
   Reading reading = read_();

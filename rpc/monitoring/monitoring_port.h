@@ -13,24 +13,27 @@
 #include "rpc/monitoring/pages.h"
 #include "rpc/monitoring/reading.h"
 #include "rpc/monitoring/repeating_thread.h"
+#include "rpc/monitoring/site.h"
 
 namespace blixard::rpc {
 
 // Reads the replica once a second in a thread of its own, whoever asks and however often.
 class MonitoringPort {
  public:
-  // `read` is called until the destructor returns, and may wait for the replica. Errors as of
-  // HttpServer::Start.
-  static absl::StatusOr<std::unique_ptr<MonitoringPort>> Open(const HttpServerOptions& http,
+  // `read` and `site` are used until the destructor returns, and may wait for the replica. Errors
+  // as of HttpServer::Start.
+  static absl::StatusOr<std::unique_ptr<MonitoringPort>> Open(HttpServerOptions http,
                                                               const ProcessSources& process,
                                                               MayRead may_read,
-                                                              std::function<Reading()> read);
+                                                              std::function<Reading()> read,
+                                                              Site& site);
 
   // /readyz says no from now on.
   void BeginStop() { pages_.BeginStop(); }
 
  private:
-  MonitoringPort(const ProcessSources& process, MayRead may_read, std::function<Reading()> read);
+  MonitoringPort(const ProcessSources& process, MayRead may_read, std::function<Reading()> read,
+                 Site& site);
   void Look();
 
   const std::function<Reading()> read_;

@@ -3,11 +3,11 @@
 #include <prometheus/text_serializer.h>
 
 #include <iterator>
+#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "rpc/monitoring/health.h"
 #include "rpc/monitoring/replica_metrics.h"
 
 namespace blixard::rpc {
@@ -64,14 +64,16 @@ HttpAnswer Pages::Answer(const HttpRequest& request, Clock::time_point now) {
   if (request.path == "/healthz") return ShowHealth(now);
   if (request.path == "/readyz") return ShowReadiness(For::kReads, now);
   if (request.path == "/readyz/writes") return ShowReadiness(For::kWrites, now);
-  if (request.path != "/metrics") {
+  std::optional<HttpAnswer> file = site_ == nullptr ? std::nullopt : site_->FindFile(request.path);
+  if (file.has_value()) return *std::move(file);
+  if (request.path != "/metrics" && !IsQuery(request)) {
     return {.status = 404,
-            .text = "not found; valid paths: /healthz, /readyz, /readyz/writes, /metrics\n"};
+            .text = "not found; valid paths: /, /healthz, /readyz, /readyz/writes, /metrics\n"};
   }
   if (may_read_ && !may_read_(request.certificate_uris, request.bearer_token)) {
     return Refusal(request);
   }
-  return ShowMetrics(now);
+  return IsQuery(request) ? site_->Query(request, CurrentHealth(now).reads) : ShowMetrics(now);
 }
 
 HttpAnswer Pages::ShowHealth(Clock::time_point now) const {
@@ -82,7 +84,7 @@ HttpAnswer Pages::ShowHealth(Clock::time_point now) const {
   return {.status = runs.ok() ? 200u : 503u, .text = Line("runs", runs)};
 }
 
-HttpAnswer Pages::ShowReadiness(For what, Clock::time_point now) const {
+Health Pages::CurrentHealth(Clock::time_point now) const {
   const std::shared_ptr<const Shown> shown = Latest();
   absl::Status ready = absl::OkStatus();
   {
@@ -94,7 +96,11 @@ HttpAnswer Pages::ShowReadiness(For what, Clock::time_point now) const {
   } else {
     ready.Update(CheckAge(now - shown->taken_at, kReadyWithin));
   }
-  const Health health = ready.ok() ? HealthOf(shown->reading.replica) : Health{ready, ready, ready};
+  return ready.ok() ? HealthOf(shown->reading.replica) : Health{ready, ready, ready};
+}
+
+HttpAnswer Pages::ShowReadiness(For what, Clock::time_point now) const {
+  const Health health = CurrentHealth(now);
   const absl::Status& asked = what == For::kReads ? health.reads : health.writes;
   return {.status = asked.ok() ? 200u : 503u,
           .text = absl::StrCat(Line("reads", health.reads), Line("writes", health.writes))};

@@ -1,4 +1,4 @@
-// What the HTTP port shows: /healthz, /readyz and /metrics.
+// What the HTTP port shows: /healthz, /readyz, /metrics and the pages of a Site.
 #ifndef BLIXARD_RPC_MONITORING_PAGES_H_
 #define BLIXARD_RPC_MONITORING_PAGES_H_
 
@@ -10,9 +10,11 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "rpc/monitoring/health.h"
 #include "rpc/monitoring/http_server.h"
 #include "rpc/monitoring/process_metrics.h"
 #include "rpc/monitoring/reading.h"
+#include "rpc/monitoring/site.h"
 
 namespace blixard::rpc {
 
@@ -21,20 +23,23 @@ namespace blixard::rpc {
 using MayRead = std::function<bool(const std::vector<std::string>& certificate_uris,
                                    absl::string_view bearer_token)>;
 
-// Answers from the latest reading, so that no request reaches the replica. Thread-safe, save that
-// Answer is called by one thread at a time.
+// Answers probes and scrapes from the latest reading, so that they never reach the replica.
+// Thread-safe, except that Answer takes one query of the site and one other request at a time.
 class Pages {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // `may_read` empty: everybody may.
-  Pages(ProcessSources process, MayRead may_read)
-      : process_(std::move(process)), may_read_(std::move(may_read)) {}
+  // `may_read` empty: everybody may. `site` is optional and must outlive this object.
+  Pages(ProcessSources process, MayRead may_read, Site* site = nullptr)
+      : process_(std::move(process)), may_read_(std::move(may_read)), site_(site) {}
 
   void Show(Reading reading, Clock::time_point now = Clock::now());
   // From now on it is not ready.
   void BeginStop();
 
+  bool IsQuery(const HttpRequest& request) const {
+    return site_ != nullptr && site_->IsQuery(request.path);
+  }
   HttpAnswer Answer(const HttpRequest& request, Clock::time_point now = Clock::now());
 
  private:
@@ -45,12 +50,14 @@ class Pages {
   enum class For { kReads, kWrites };
 
   std::shared_ptr<const Shown> Latest() const;
+  Health CurrentHealth(Clock::time_point now) const;
   HttpAnswer ShowHealth(Clock::time_point now) const;
   HttpAnswer ShowReadiness(For what, Clock::time_point now) const;
   HttpAnswer ShowMetrics(Clock::time_point now);
 
   const ProcessSources process_;
   const MayRead may_read_;
+  Site* const site_;
 
   mutable std::mutex mutex_;
   std::shared_ptr<const Shown> shown_;  // guarded by mutex_; null before the first

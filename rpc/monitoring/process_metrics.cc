@@ -151,22 +151,6 @@ void AddCertificate(const std::string& path, MetricFamilies& all) {
                         Number(absl::ToUnixSeconds(*expiry))));
 }
 
-// Several pools may have one name; a metric has each only once.
-std::map<std::string, memory::PoolStats, std::less<>> SumPools() {
-  std::map<std::string, memory::PoolStats, std::less<>> pools;
-  memory::PoolRegistry::Global().ForEach(
-      [&pools](std::string_view name, const memory::PoolStats& stats) {
-        memory::PoolStats& sum = pools[std::string(name)];
-        sum.live += stats.live;
-        sum.idle += stats.idle;
-        sum.peak += stats.peak;
-        sum.acquired += stats.acquired;
-        sum.misses += stats.misses;
-        sum.exhausted += stats.exhausted;
-      });
-  return pools;
-}
-
 void AddPools(MetricFamilies& all) {
   Samples objects;
   Samples peaks;
@@ -203,6 +187,24 @@ void AddAllocations(MetricFamilies& all) {
 }
 
 }  // namespace
+
+std::map<std::string, memory::PoolStats, std::less<>> SumPools() {
+  std::map<std::string, memory::PoolStats, std::less<>> pools;
+  memory::PoolRegistry::Global().ForEach(
+      [&pools](std::string_view name, const memory::PoolStats& stats) {
+        memory::PoolStats& sum = pools[std::string(name)];
+        sum.live += stats.live;
+        sum.idle += stats.idle;
+        sum.peak += stats.peak;
+        sum.acquired += stats.acquired;
+        sum.hits += stats.hits;
+        sum.misses += stats.misses;
+        sum.exhausted += stats.exhausted;
+        sum.live_bytes += stats.live_bytes;
+        sum.idle_bytes += stats.idle_bytes;
+      });
+  return pools;
+}
 
 MetricFamilies ProcessMetrics(const ProcessSources& sources) {
   MetricFamilies all;

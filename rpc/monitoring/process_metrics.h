@@ -3,8 +3,11 @@
 #define BLIXARD_RPC_MONITORING_PROCESS_METRICS_H_
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <string>
 
+#include "memory_optimization/pool_config.h"
 #include "rpc/monitoring/metric_families.h"
 
 namespace blixard::rpc {
@@ -14,6 +17,9 @@ struct ProcessSources {
   std::string snapshots = {};    // the directory
   std::string certificate = {};  // the file; empty: there is no TLS
 };
+
+// The pools of the process by name. Pools that share a name are added up.
+std::map<std::string, memory::PoolStats, std::less<>> SumPools();
 
 // Reads /proc, which takes a moment for each descriptor.
 MetricFamilies ProcessMetrics(const ProcessSources& sources);

@@ -68,47 +68,6 @@ v1::Operation DescribeFor(const Request& request, const ClusterState& state, uin
   return operation;
 }
 
-std::optional<v1::Step> FindStep(const ClusterState& state, const stored::Record& record) {
-  const stored::VmRecord& vm = record.vm();
-  const bool starts = vm.observed() == stored::VM_STARTING;
-  const bool changes_state = starts || vm.observed() == stored::VM_STOPPING;
-  if (!vm.has_migration() && !changes_state) return std::nullopt;
-  const auto status = scheduler::lifecycle::FindVmStatus(state, {vm.tenant(), vm.name()});
-  const auto placed = scheduler::DescribeVm(state, {vm.tenant(), vm.name()});
-  if (!status.has_value() || !placed.has_value()) return std::nullopt;
-  const auto has_agent = [&](uint32_t node) {
-    return scheduler::HasAgent(state.lifecycle().node(scheduler::NodeId{node}));
-  };
-  const std::string node(placed->node_name.view());
-  v1::Step step;
-  step.set_tenant(vm.tenant());
-  step.set_vm(vm.name());
-  step.set_vm_id(record.id());
-  step.set_operation(status->operation);
-  step.set_generation(status->generation);
-  step.set_awaits_owner(!has_agent(vm.node()));
-  if (scheduler::IsMigrating(vm) || !changes_state) {
-    step.set_kind(v1::Step::MIGRATE);
-    step.set_source(node);
-    step.set_target(status->target);
-    SetCellsAndGpus(status->target_holding, step);
-    step.set_queued(!scheduler::IsMigrating(vm));
-    // If one end has an agent, the owner speaks only when the other end's report is due.
-    const stored::Migration& migration = vm.migration();
-    const uint32_t awaited =
-        migration.phase() == stored::Migration::SETTLE_TARGET ? migration.target() : vm.node();
-    step.set_awaits_owner(migration.phase() >= stored::Migration::TRANSFER && !has_agent(awaited));
-  } else if (starts) {
-    step.set_kind(v1::Step::START);
-    step.set_target(node);
-    SetCellsAndGpus(*placed, step);
-  } else {
-    step.set_kind(vm.preempted_by() != 0 ? v1::Step::PREEMPT : v1::Step::STOP);
-    step.set_source(node);
-  }
-  return step;
-}
-
 void AddPendingVm(const ClusterState& state, const scheduler::VmDetails& vm,
                   v1::ListPendingVmsResponse& response) {
   v1::Vm& message = *response.add_vms();
@@ -155,6 +114,47 @@ v1::Operation DescribeOperation(uint64_t id, const stored::Operation& operation,
     message.set_remaining_seconds(std::max(now, operation.deadline()) - now);
   }
   return message;
+}
+
+std::optional<v1::Step> FindStep(const ClusterState& state, const stored::Record& record) {
+  const stored::VmRecord& vm = record.vm();
+  const bool starts = vm.observed() == stored::VM_STARTING;
+  const bool changes_state = starts || vm.observed() == stored::VM_STOPPING;
+  if (!vm.has_migration() && !changes_state) return std::nullopt;
+  const auto status = scheduler::lifecycle::FindVmStatus(state, {vm.tenant(), vm.name()});
+  const auto placed = scheduler::DescribeVm(state, {vm.tenant(), vm.name()});
+  if (!status.has_value() || !placed.has_value()) return std::nullopt;
+  const auto has_agent = [&](uint32_t node) {
+    return scheduler::HasAgent(state.lifecycle().node(scheduler::NodeId{node}));
+  };
+  const std::string node(placed->node_name.view());
+  v1::Step step;
+  step.set_tenant(vm.tenant());
+  step.set_vm(vm.name());
+  step.set_vm_id(record.id());
+  step.set_operation(status->operation);
+  step.set_generation(status->generation);
+  step.set_awaits_owner(!has_agent(vm.node()));
+  if (scheduler::IsMigrating(vm) || !changes_state) {
+    step.set_kind(v1::Step::MIGRATE);
+    step.set_source(node);
+    step.set_target(status->target);
+    SetCellsAndGpus(status->target_holding, step);
+    step.set_queued(!scheduler::IsMigrating(vm));
+    // If one end has an agent, the owner speaks only when the other end's report is due.
+    const stored::Migration& migration = vm.migration();
+    const uint32_t awaited =
+        migration.phase() == stored::Migration::SETTLE_TARGET ? migration.target() : vm.node();
+    step.set_awaits_owner(migration.phase() >= stored::Migration::TRANSFER && !has_agent(awaited));
+  } else if (starts) {
+    step.set_kind(v1::Step::START);
+    step.set_target(node);
+    SetCellsAndGpus(*placed, step);
+  } else {
+    step.set_kind(vm.preempted_by() != 0 ? v1::Step::PREEMPT : v1::Step::STOP);
+    step.set_source(node);
+  }
+  return step;
 }
 
 absl::Status ReadState(const ClusterState& state, const v1::GetOperationRequest& request,

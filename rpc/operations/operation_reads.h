@@ -3,6 +3,7 @@
 #define BLIXARD_RPC_OPERATIONS_OPERATION_READS_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "absl/status/status.h"
 #include "rpc/client/operations_methods.h"
@@ -22,6 +23,10 @@ BLIXARD_OPERATION_READS(BLIXARD_DECLARE_READ)
 // `now` is log time.
 v1::Operation DescribeOperation(uint64_t id, const scheduler::stored::Operation& operation,
                                 uint64_t now);
+
+// The start, stop or migration that is in progress for a VM's record, if any.
+std::optional<v1::Step> FindStep(const scheduler::ClusterState& state,
+                                 const scheduler::stored::Record& record);
 
 }  // namespace blixard::rpc
 

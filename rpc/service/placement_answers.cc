@@ -57,19 +57,6 @@ void FillIn(const scheduler::NodeUsage& usage, v1::Node* message) {
   }
 }
 
-void FillIn(const scheduler::NodeDetails& node, v1::Node* message) {
-  message->set_node_id(static_cast<uint32_t>(node.id));
-  CopyName(node.name.view(), message->mutable_name());
-  ToMessage(node.capacity, message->mutable_capacity());
-  ToMessage(node.used, message->mutable_used());
-  message->set_vms(node.vms);
-  message->set_version(scheduler::NodeVersion(node.id, node.capacity, node.traits));
-  FillIn(node.usage, message);
-  if (node.traits.empty()) return;
-  scheduler::NodeSpec spec = {.name = std::string(node.name.view()), .capacity = node.capacity};
-  if (scheduler::DecodeTraits(node.traits, spec).ok()) ToMessage(spec, message->mutable_traits());
-}
-
 absl::Status CheckExpressions(const std::vector<scheduler::LabelExpression>& expressions) {
   absl::Status status;
   for (size_t i = 0; i < expressions.size(); ++i) {
@@ -139,6 +126,19 @@ void FillIn(const scheduler::VmDetails& vm, v1::Vm* message) {
     const auto labels = scheduler::DecodeLabels(vm.labels);
     if (labels.ok()) ToMessage(*labels, message->mutable_labels());
   }
+}
+
+void FillIn(const scheduler::NodeDetails& node, v1::Node* message) {
+  message->set_node_id(static_cast<uint32_t>(node.id));
+  CopyName(node.name.view(), message->mutable_name());
+  ToMessage(node.capacity, message->mutable_capacity());
+  ToMessage(node.used, message->mutable_used());
+  message->set_vms(node.vms);
+  message->set_version(scheduler::NodeVersion(node.id, node.capacity, node.traits));
+  FillIn(node.usage, message);
+  if (node.traits.empty()) return;
+  scheduler::NodeSpec spec = {.name = std::string(node.name.view()), .capacity = node.capacity};
+  if (scheduler::DecodeTraits(node.traits, spec).ok()) ToMessage(spec, message->mutable_traits());
 }
 
 absl::Status CheckRead(const v1::GetVmRequest& request) {

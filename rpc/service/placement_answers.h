@@ -41,6 +41,7 @@ grpc::Status ReadState(const scheduler::PlacementStateMachine& state, const auto
 
 // Into a message that is empty.
 void FillIn(const scheduler::VmDetails& vm, v1::Vm* message);
+void FillIn(const scheduler::NodeDetails& node, v1::Node* message);
 
 }  // namespace blixard::rpc
 

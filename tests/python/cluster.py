@@ -1,4 +1,5 @@
 """Real replicas on loopback. Tests run from the workspace root; BLIXARDD and BLIXARDCTL name the programs."""
+import hashlib
 import os
 import socket
 import subprocess
@@ -12,6 +13,18 @@ import blixard
 SMALL = {"vcpu_milli": 1000, "memory_mib": 1024}
 LARGE = {"vcpu_milli": 64_000, "memory_mib": 65_536}
 TINY = {"vcpu_milli": 1, "memory_mib": 1}
+TOKENS = {"tenant:shop": "a" * 64, "tenant:default": "b" * 64, "viewer": "c" * 64}
+
+
+def issue(directory, name, alternative_name):
+    """Creates NAME-ca.pem, and NAME.pem with NAME.key. Returns the CA's PEM."""
+    leaf = (f"-CA {name}-ca.pem -CAkey {name}-ca.key -addext basicConstraints=CA:FALSE "
+            f"-addext subjectAltName={alternative_name}")
+    for stem, flags in ((f"{name}-ca", ""), (name, leaf)):
+        command = (f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN={stem} "
+                   f"-keyout {stem}.key -out {stem}.pem {flags}")
+        subprocess.run(command.split(), cwd=directory, check=True, capture_output=True)
+    return (directory / f"{name}-ca.pem").read_text()
 
 
 def eventually(probe):
@@ -29,14 +42,27 @@ class ClusterTest(unittest.TestCase):
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.addresses = [self._reserve_address() for _ in range(count)]
         peers = [f"--peer={i}={address}" for i, address in enumerate(self.addresses, 1)]
+        self.http = {address: self._reserve_address() for address in self.addresses}
         self.replicas = {}
         for i, address in enumerate(self.addresses, 1):
             self.replicas[address] = self.enterContext(subprocess.Popen([
                 os.environ["BLIXARDD"], "serve", f"--id={i}", f"--data-dir={directory / str(i)}", "--reuse-port",
-                "--log-level=error", *peers, *flags]))
+                f"--http={self.http[address]}", "--log-level=error", *peers, *flags]))
             self.addCleanup(self.replicas[address].kill)
         self.client = self.connect(**credentials)
         eventually(lambda: self.client.get_feature_level() >= 4)
+
+    def start_with_tls(self):
+        """Starts one replica that accepts TOKENS. `self.client` has an operator's certificate."""
+        self.files = files = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.ca = files / "replica-ca.pem"
+        (files / "all.pem").write_text(issue(files, "replica", "IP:127.0.0.1")
+                                       + issue(files, "client", "URI:blixard:operator"))
+        (files / "tokens").write_text("".join(f"{hashlib.sha256(token.encode()).hexdigest()} {role} {token[0]}\n"
+                                              for role, token in TOKENS.items()))
+        self.start(1, "--tls=only", f"--tls-ca={files}/all.pem", f"--tls-peer-ca={self.ca}", f"--tokens={files}/tokens",
+                   f"--tls-cert={files}/replica.pem", f"--tls-key={files}/replica.key",
+                   tls_ca=self.ca, tls_cert=files / "client.pem", tls_key=files / "client.key")
 
     def connect(self, first=None, **options):
         """Returns a client that tries the address `first` before the replicas."""

@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
 # Runs the named test modules on the package's sources, with the system's Python.
-PYTHONPATH=python/src:tests/python exec /usr/bin/python3 -B -m unittest --verbose "$@"
+PYTHONPATH=python/src:tests/python${PYTHONPATH:+:$PYTHONPATH} exec /usr/bin/python3 -B -m unittest --verbose "$@"

@@ -1,39 +1,16 @@
 """TLS, client certificates and tokens against a real replica."""
-import hashlib
 import os
 import subprocess
-import tempfile
-from pathlib import Path
 from unittest import mock
 
 from blixard import Client, errors
-from cluster import LARGE, SMALL, ClusterTest
-
-TOKENS = {"tenant:shop": "a" * 64, "tenant:default": "b" * 64, "viewer": "c" * 64}
-
-
-def issue(directory, name, alternative_name):
-    """Creates NAME-ca.pem, and NAME.pem with NAME.key. Returns the CA's PEM."""
-    leaf = (f"-CA {name}-ca.pem -CAkey {name}-ca.key -addext basicConstraints=CA:FALSE "
-            f"-addext subjectAltName={alternative_name}")
-    for stem, flags in ((f"{name}-ca", ""), (name, leaf)):
-        command = (f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN={stem} "
-                   f"-keyout {stem}.key -out {stem}.pem {flags}")
-        subprocess.run(command.split(), cwd=directory, check=True, capture_output=True)
-    return (directory / f"{name}-ca.pem").read_text()
+from cluster import LARGE, SMALL, TOKENS, ClusterTest
 
 
 class SecurityTest(ClusterTest):
     def setUp(self):
-        self.files = files = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.ca, self.token = files / "replica-ca.pem", files / "token"
-        (files / "all.pem").write_text(issue(files, "replica", "IP:127.0.0.1")
-                                       + issue(files, "client", "URI:blixard:operator"))
-        (files / "tokens").write_text("".join(f"{hashlib.sha256(token.encode()).hexdigest()} {role} {token[0]}\n"
-                                              for role, token in TOKENS.items()))
-        self.start(1, "--tls=only", f"--tls-ca={files}/all.pem", f"--tls-peer-ca={self.ca}", f"--tokens={files}/tokens",
-                   f"--tls-cert={files}/replica.pem", f"--tls-key={files}/replica.key",
-                   tls_ca=self.ca, tls_cert=files / "client.pem", tls_key=files / "client.key")
+        self.start_with_tls()
+        self.token = self.files / "token"
         self.client.register_node(name="n1", capacity=LARGE)
 
     def connect_with(self, token, **options):

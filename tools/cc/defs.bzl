@@ -27,7 +27,7 @@ _LAYERS = {
     "replicated": ["scheduler/replicated/" + name for name in ["legacy", "machine", "commands", "lifecycle", "leader"]] +
                   ["scheduler/replicated", "scheduler/lifecycle", "scheduler/simulation"],
     "scheduler": ["scheduler/" + name for name in ["planners", "operations", "core", "replicated/store"]] + ["scheduler"],
-    "service": ["rpc/service", "rpc/operations", "rpc/daemon", "rpc/backup"],
+    "service": ["rpc/service", "rpc/operations", "rpc/dashboard", "rpc/daemon", "rpc/backup"],
 }
 
 def _headers_of(deps, is_small_work):

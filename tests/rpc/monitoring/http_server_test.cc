@@ -7,6 +7,7 @@
 #include <deque>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <memory>
 #include <string>
 #include <thread>
@@ -65,6 +66,32 @@ TEST_F(HttpServerTest, AnswersGetAndHead) {
   EXPECT_THAT(head, HasSubstr("Content-Length: 20\r\n"));
   EXPECT_THAT(head, EndsWith("\r\n\r\n"));
   EXPECT_THAT(Ask("GET / HTTP/1.0\r\n\r\n"), StartsWith("HTTP/1.1 200 OK"));
+}
+
+TEST_F(HttpServerTest, BlockedRequestDelaysNoProbeAndItsQueueIsBounded) {
+  std::promise<void> started;
+  std::promise<void> released;
+  const auto is_slow = [](const HttpRequest& request) { return request.path == "/slow"; };
+  const auto answer = [&](const HttpRequest& request) {
+    if (request.query == "wait") {
+      started.set_value();
+      released.get_future().wait();
+    }
+    return HttpAnswer{.text = request.host};
+  };
+  const HttpServerOptions options = {.listen = address(),
+                                     .port = TcpSocket::Port::kShared,
+                                     .may_block = is_slow,
+                                     .max_blocking = 1};
+  const auto server = HttpServer::Start(options, answer).value();
+  HttpClient blocked(address());
+  blocked.Send("GET /slow?wait HTTP/1.1\r\nHost: first\r\n\r\n");
+  started.get_future().wait();
+  EXPECT_THAT(Ask("GET /healthz HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 200"));
+  EXPECT_THAT(Ask("GET /slow HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 503"));
+  released.set_value();
+  EXPECT_THAT(blocked.ReadAll(), EndsWith("\r\n\r\nfirst"));
+  EXPECT_THAT(Ask("GET /slow HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 200"));
 }
 
 TEST_F(HttpServerTest, SaysWhatIsWrongWithARequest) {

@@ -1,0 +1,153 @@
+// Routes by the URL's fragment, polls the current view, and reports stale data.
+import { activityView, memoryView, nodesView, overviewView, tenantsView } from './cluster.js';
+import { h, patch } from './dom.js';
+import { nodeView, searchView, vmView } from './objects.js';
+import { encode, href } from './widgets.js';
+
+const POLL_MS = 2000;
+const SEARCH_POLL_MS = 10000;  // a search scans all names
+const TIMEOUT_MS = 5000;
+const TOKEN_KEY = 'blixard-token';
+
+// A view takes a query function and the route, and resolves to its elements.
+const VIEWS = new Map([
+  ['', overviewView], ['nodes', nodesView], ['node', nodeView], ['vm', vmView], ['search', searchView],
+  ['activity', activityView], ['tenants', tenantsView], ['memory', memoryView],
+]);
+
+const main = document.querySelector('main');
+const [banner, source, search, login] = ['stale', 'source', 'search', 'login'].map((id) => document.getElementById(id));
+
+let timer;
+let round = 0;  // responses of an earlier round are dropped
+let shown = {};  // the fragment and time of the data on display
+
+class HttpError extends Error {
+  constructor(status, message) {
+    super(message);
+    this.status = status;
+  }
+}
+
+function currentRoute() {
+  const [, view, parameters] = location.hash.match(/^#?\/?([^?]*)(.*)$/s);
+  return { view, parameters: Object.fromEntries(new URLSearchParams(parameters)) };
+}
+
+async function request(name, parameters) {
+  const token = sessionStorage.getItem(TOKEN_KEY);
+  const response = await fetch(`dashboard/api/${name}${encode(parameters)}`, {
+    headers: token ? { Authorization: `Bearer ${token}` } : {},
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  });
+  if (!response.ok) throw new HttpError(response.status, (await response.text()).trim());
+  return response.json();
+}
+
+function setStale(text) {
+  banner.hidden = !text;
+  patch(banner, h('p', {}, text));  // an unchanged text is not announced again
+  if (text) source.textContent = 'Stale';
+}
+
+function show(content) {
+  patch(main, h('main', {}, content));
+  document.title = `${main.querySelector('h1')?.textContent ?? 'Sign in'} – Blixard`;
+  shown = { hash: location.hash, time: new Date() };
+}
+
+function showLogin(reason) {
+  sessionStorage.removeItem(TOKEN_KEY);
+  show([]);
+  setStale('');
+  source.textContent = '';
+  document.getElementById('login-reason').textContent = reason;
+  login.hidden = false;
+  login.token.focus();
+}
+
+function showError(error) {
+  if (error.status === 401 || error.status === 403) return showLogin(error.message);
+  if (error.status < 500) {
+    setStale('');
+    return show([h('h1', {}, error.status === 404 ? 'Not found' : 'Invalid request'), h('p', {}, error.message)]);
+  }
+  const reason = error.status ? error.message : 'the replica does not respond';
+  if (shown.hash === location.hash) {
+    return setStale(`Stale data from ${shown.time.toLocaleTimeString()}: ${reason}. Retrying.`);
+  }
+  main.replaceChildren();
+  shown = {};
+  return setStale(`No data: ${reason}. Retrying.`);
+}
+
+async function refresh() {
+  clearTimeout(timer);
+  const thisRound = ++round;
+  const route = currentRoute();
+  const responses = [];
+  const query = async (name, parameters = {}) => {
+    const response = await request(name, parameters);
+    responses.push(response);
+    return response;
+  };
+  try {
+    if (!VIEWS.has(route.view)) throw new HttpError(404, 'The dashboard has no such page.');
+    const content = await VIEWS.get(route.view)(query, route);
+    if (thisRound !== round) return;
+    login.hidden = true;
+    show(content);
+    source.textContent = `Live from replica ${responses[0].replicaId}`;
+    const stale = responses.find((response) => response.stale);
+    setStale(stale ? `The data of replica ${stale.replicaId} may be stale: ${stale.stale}.` : '');
+  } catch (error) {
+    if (thisRound !== round) return;
+    showError(error);
+  }
+  if (login.hidden && !document.hidden) timer = setTimeout(refresh, route.view === 'search' ? SEARCH_POLL_MS : POLL_MS);
+}
+
+function markSection() {
+  for (const link of document.querySelectorAll('header nav a')) {
+    link.ariaCurrent = link.hash === href(currentRoute().view) ? 'page' : null;
+  }
+}
+
+window.addEventListener('hashchange', async (event) => {
+  const [before, after] = [event.oldURL, event.newURL].map((url) => url.split('#')[1]?.split('?')[0] ?? '/');
+  markSection();
+  await refresh();
+  if (before === after || !login.hidden) return;
+  main.focus({ preventScroll: true });
+  window.scrollTo(0, 0);
+});
+
+// A hidden tab does not poll.
+document.addEventListener('visibilitychange', () => {
+  if (document.hidden || !login.hidden) return;
+  source.textContent = 'Updating';
+  refresh();
+});
+
+document.addEventListener('keydown', (event) => {
+  if (event.key !== '/' || event.target.matches('input')) return;
+  event.preventDefault();
+  search.q.select();
+});
+
+search.addEventListener('submit', (event) => {
+  event.preventDefault();
+  location.hash = href('search', { q: search.q.value.trim() });
+});
+
+login.addEventListener('submit', (event) => {
+  event.preventDefault();
+  const token = login.token.value.trim();
+  login.reset();
+  if (!/^[\x20-\x7e]+$/.test(token)) return showLogin('A token has only printable ASCII characters.');
+  sessionStorage.setItem(TOKEN_KEY, token);
+  return refresh();
+});
+
+markSection();
+refresh();

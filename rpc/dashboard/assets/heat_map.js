@@ -1,0 +1,101 @@
+// The heat map of nodes or racks. It is one tab stop, and the arrow keys move between its tiles.
+import { h } from './dom.js';
+import { href, link, note, number, pager } from './widgets.js';
+
+const RESOURCES = { cpu: 'CPU', memory: 'Memory', gpu: 'GPU' };
+const LEGEND = { 0: '0–20%', 1: '20–40%', 2: '40–60%', 3: '60–80%', 4: '80–100%', over: 'over', none: 'none' };
+
+const zoneText = (zone) => (zone ? `Zone ${zone}` : 'No zone');
+const rackText = (rack) => (rack ? `Rack ${rack}` : 'No rack');
+
+const shareOf = (amount) => (amount?.allocatable ? (amount.used ?? 0) / amount.allocatable : undefined);
+
+function heatOf(share) {
+  if (share === undefined) return 'none';
+  return share > 1 ? 'over' : Math.min(4, Math.floor(share * 5));
+}
+
+function tile({ name = '', usage }, { zone = '', rack }, resource) {
+  const share = shareOf(usage[resource]);
+  const percent = share === undefined ? '–' : Math.round(100 * share);
+  const isNode = rack !== undefined;
+  const states = ['cordoned', 'unavailable'].filter((state) => usage[state]);
+  const label = [
+    isNode ? name : `${rackText(name)}, ${number(usage.nodes)} nodes`,
+    share === undefined ? `no ${RESOURCES[resource]}` : `${RESOURCES[resource]} ${percent}%`,
+    ...states.map((state) => (isNode ? state : `${number(usage[state])} ${state}`)),
+  ].join(', ');
+  return h('a', {
+    class: ['tile', `heat-${heatOf(share)}`, ...states].join(' '),
+    href: isNode ? href('node', { name }) : href('nodes', { resource, zone, rack: name }),
+    title: label,
+    'aria-label': label,
+    tabindex: -1,
+  }, percent);
+}
+
+function tileSection(section, resource) {
+  const { zone = '', rack, tiles = [] } = section;
+  const title = h('h3', {}, h('a', { href: href('nodes', { resource, zone }), tabindex: rack !== undefined && -1 },
+    zoneText(zone)), rack !== undefined && ` / ${rackText(rack)}`);
+  return h('div', {}, title, h('div', { class: 'tiles' }, tiles.map((each) => tile(each, section, resource))));
+}
+
+function zoneLink({ name = '', usage }, resource) {
+  const share = shareOf(usage[resource]);
+  return h('a', { class: `heat-${heatOf(share)}`, href: href('nodes', { resource, zone: name }) },
+    `${zoneText(name)}: ${number(usage.nodes)} nodes`, share !== undefined && `, ${Math.round(100 * share)}%`);
+}
+
+export async function heatMap(query, route) {
+  const { zone, rack, page } = route.parameters;
+  const resource = Object.hasOwn(RESOURCES, route.parameters.resource) ? route.parameters.resource : 'cpu';
+  const response = await query('map', { zone, rack, page });
+  const { sections = [], zones } = response.heatMap;
+  const choices = Object.entries(RESOURCES).map(([key, text]) => h('a', {
+    href: href(route.view, { ...route.parameters, resource: key }),
+    'aria-current': key === resource && 'true',
+  }, text));
+  const legend = Object.entries(LEGEND).map(([heat, text]) => [h('span', { class: `heat-${heat}` }, text), ' ']);
+  const map = h('div', { class: 'sections' }, sections.map((each) => tileSection(each, resource)));
+  map.querySelector('.tile')?.setAttribute('tabindex', 0);
+  const unit = sections[0]?.rack === undefined ? 'rack' : 'node';
+  return h('section', {},
+    h('h2', {}, zone === undefined ? 'Heat map' : [link('All zones', 'nodes', { resource }), ` / ${zoneText(zone)}`]),
+    h('div', { class: 'toolbar' }, h('nav', { 'aria-label': 'Resource' }, choices),
+      h('div', { class: 'legend' }, legend, h('span', { class: 'heat-none cordoned' }, 'cordoned'), ' ',
+        h('span', { class: 'heat-none unavailable' }, 'unavailable'))),
+    zones && h('p', { class: 'zones' }, zones.map((each) => zoneLink(each, resource))),
+    map,
+    note(sections.length ? `Each tile is a ${unit}, with its percentage allocated.` :
+      'No nodes. Add some with blixardctl node register or blixardctl node import.'),
+    pager(route, 'page', response));
+}
+
+// The tile that is closest to `from` on a line above (-1) or below (1).
+function verticalNeighbour(tiles, from, direction) {
+  const origin = from.getBoundingClientRect();
+  const distance = (other) => {
+    const { x, y } = other.getBoundingClientRect();
+    const ahead = (y - origin.y) * direction;
+    return ahead > 1 ? ahead * 1000 + Math.abs(x - origin.x) : Infinity;
+  };
+  return tiles.reduce((best, other) => (distance(other) < distance(best) ? other : best), from);
+}
+
+document.addEventListener('keydown', (event) => {
+  if (!event.target.matches('.tile') || event.altKey || event.ctrlKey || event.metaKey) return;
+  const tiles = [...document.querySelectorAll('.tile')];
+  const index = tiles.indexOf(event.target);
+  const find = {
+    ArrowLeft: () => tiles[index - 1],
+    ArrowRight: () => tiles[index + 1],
+    ArrowUp: () => verticalNeighbour(tiles, event.target, -1),
+    ArrowDown: () => verticalNeighbour(tiles, event.target, 1),
+    Home: () => tiles[0],
+    End: () => tiles.at(-1),
+  }[event.key];
+  if (!find) return;
+  event.preventDefault();
+  find()?.focus();
+});

@@ -1,0 +1,132 @@
+// The views of one node, one VM, and search results.
+import { h } from './dom.js';
+import {
+  bar, columns, enumText, facts, gib, lines, link, mib, milli, nodeLink, number, pager, section, table, vmLink,
+} from './widgets.js';
+
+const vmState = (vm) => enumText(vm.status?.observed ?? 'VM_STATE_RUNNING');
+const nodeState = (node) => enumText(node.status?.state ?? 'READY') + (node.traits?.cordoned ? ', cordoned' : '');
+const labels = (map = {}) => lines(Object.entries(map).map(([key, value]) => `${key}=${value}`).sort());
+const cpuBar = ({ used, allocatable }) => bar(used?.vcpuMilli, allocatable?.vcpuMilli, milli);
+const memoryBar = ({ used, allocatable }) => bar(used?.memoryMib, allocatable?.memoryMib, mib);
+
+function selector({ key, op = 'IN', values = [] }) {
+  return `${key} ${enumText(op)}${values.length ? ` (${values.join(', ')})` : ''}`;
+}
+
+export const VM_CELLS = {
+  VM: (vm) => vmLink(vm.name, vm.tenant),
+  Tenant: (vm) => vm.tenant ?? 'default',
+  vCPUs: (vm) => milli(vm.resources.vcpuMilli),
+  Memory: (vm) => mib(vm.resources.memoryMib),
+};
+
+function nodeFacts(node) {
+  const { traits = {}, status = {} } = node;
+  const taints = (traits.taints ?? []).map(({ key, value, onlyIfNeedBe }) =>
+    `${key}${value ? `=${value}` : ''}:${onlyIfNeedBe ? 'PreferNoSchedule' : 'NoSchedule'}`);
+  return facts({
+    ID: node.nodeId,
+    State: nodeState(node),
+    'Managed by': status.incarnation ? `an agent (incarnation ${status.incarnation})` : 'its owner',
+    Hardware: `${milli(node.capacity.vcpuMilli)} vCPUs, ${mib(node.capacity.memoryMib)}`,
+    Labels: labels(traits.labels),
+    Taints: lines(taints),
+    'Reserved for': traits.tenants?.join(', '),
+    Holds: status.holds,
+    'Unknown VM IDs': status.unknownVms?.join(', '),
+    Operations: status.operations && link(status.operations.join(', '), 'activity'),
+  });
+}
+
+function nodeAllocation(node) {
+  const others = (node.others ?? []).map((each) => [each.name, bar(each.used, each.allocatable)]);
+  return facts({
+    vCPUs: cpuBar(node),
+    Memory: memoryBar(node),
+    Disk: node.traits?.diskUnknown ? `${gib(node.used?.diskGib)} of an unknown size` :
+      bar(node.used?.diskGib, node.allocatable.diskGib, gib),
+    ...Object.fromEntries(others.map(([name, value]) => [`Resource ${name}`, value])),
+  });
+}
+
+export async function nodeView(query, route) {
+  const response = await query('node', { name: route.parameters.name, page: route.parameters.page });
+  const [node] = response.nodes;
+  return [
+    h('h1', {}, `Node ${node.name}`),
+    columns(section('Details', nodeFacts(node)), section('Allocated', nodeAllocation(node))),
+    columns(
+      section('NUMA cells', table(node.cells, 'The node has a single cell.',
+        { Cell: (cell, index) => index, 'Pinned vCPUs': cpuBar, 'Pinned memory': memoryBar })),
+      section('GPUs', table(node.gpus, 'The node has no GPUs.', {
+        GPU: (gpu, index) => index,
+        Model: (gpu) => [gpu.model, gpu.failed && h('span', { class: 'bad' }, ' failed')],
+        Allocated: (gpu) => bar(gpu.usedMilli, 1000, milli),
+      }))),
+    section(`VMs (${number(node.vms)})`, table(response.vms, 'The node is empty.', {
+      ...VM_CELLS, State: vmState, Cells: (vm) => vm.cells?.join(', '), GPUs: (vm) => vm.gpus?.join(', '),
+    }), pager(route, 'page', response)),
+  ];
+}
+
+function vmStatus(vm) {
+  const { status = {} } = vm;
+  const { options = {} } = status;
+  return facts({
+    ID: vm.vmId,
+    Tenant: link(vm.tenant ?? 'default', 'search', { tenant: vm.tenant ?? 'default' }),
+    State: vmState(vm),
+    Desired: status.desired && enumText(status.desired),
+    Message: status.message,
+    Node: nodeLink(vm.nodeName),
+    'Migrating to': nodeLink(status.target),
+    'NUMA cells': vm.cells?.join(', '),
+    GPUs: vm.gpus?.join(', '),
+    Failures: status.failures,
+    Priority: options.priority,
+    Options: ['preemptible', 'pinned', 'restartWithoutFence'].filter((option) => options[option]).join(', '),
+    Template: options.templateName,
+  });
+}
+
+function vmSpec({ resources, needs = {}, labels: vmLabels }) {
+  const { gpus } = needs;
+  return facts({
+    vCPUs: milli(resources.vcpuMilli),
+    Memory: mib(resources.memoryMib),
+    Disk: resources.diskGib && gib(resources.diskGib),
+    'NUMA cells': needs.cells,
+    GPUs: gpus?.count && `${gpus.shareMilli ? milli(gpus.shareMilli) : gpus.count} ${gpus.models?.join(' or ') ?? ''}`,
+    Resources: lines(needs.others?.map(({ name, amount }) => `${name}=${amount}`)),
+    Policy: needs.policy,
+    Groups: needs.groups?.join(', '),
+    Requires: lines(needs.required?.map(selector)),
+    'Requires one of': lines(needs.alternatives?.map(({ expressions = [] }) => expressions.map(selector).join(', '))),
+    Prefers: lines(needs.preferred?.map(({ expression }) => selector(expression))),
+    Tolerates: lines(needs.tolerations?.map(({ key = 'every taint', value }) => key + (value ? `=${value}` : ''))),
+    Labels: labels(vmLabels),
+  });
+}
+
+export async function vmView(query, { parameters: { tenant, name } }) {
+  const { vms: [vm] } = await query('vm', { tenant, name });
+  return [h('h1', {}, `VM ${vm.name}`), columns(section('Status', vmStatus(vm)), section('Spec', vmSpec(vm)))];
+}
+
+export async function searchView(query, route) {
+  const { q = '', tenant } = route.parameters;
+  const [nodes, vms] = await Promise.all([
+    tenant === undefined && query('nodes', { q, page: route.parameters.nodes }),
+    query('vms', { q, tenant, page: route.parameters.vms }),
+  ]);
+  return [
+    h('h1', {}, tenant === undefined ? `Search: ${q}` : `Tenant ${tenant}`),
+    nodes && section('Nodes', table(nodes.nodes, 'No node matches.', {
+      Node: (node) => nodeLink(node.name), State: nodeState, VMs: (node) => number(node.vms), vCPUs: cpuBar,
+      Memory: memoryBar,
+    }), pager(route, 'nodes', nodes)),
+    section('VMs', table(vms.vms, 'No placed VM matches.',
+      { ...VM_CELLS, State: vmState, Node: (vm) => nodeLink(vm.nodeName) }), pager(route, 'vms', vms)),
+  ];
+}

@@ -1,0 +1,86 @@
+// Formatting, and the elements that the views share. Responses are protobuf JSON: 64-bit integers are strings, and
+// fields with a default value are missing.
+import { h, svg } from './dom.js';
+
+const FORMAT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 1 });
+const FINE_FORMAT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 3 });
+
+export const number = (value = 0) => (Math.abs(value) < 1 ? FINE_FORMAT : FORMAT).format(value);
+export const milli = (value = 0) => number(value / 1000);
+export const gib = (value = 0) => `${number(value)} GiB`;
+export const mib = (value = 0) => bytes(value * 2 ** 20);
+export const millis = (microseconds) => `${number(microseconds / 1000)} ms`;
+
+export function bytes(value = 0) {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+  const power = Math.min(Math.floor(Math.log2(Math.max(1, Math.abs(value))) / 10), units.length - 1);
+  return `${number(value / 1024 ** power)} ${units[power]}`;
+}
+
+export function duration(seconds = 0) {
+  if (seconds < 120) return `${Math.round(seconds)} s`;
+  return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
+}
+
+// "VM_STATE_RUNNING" becomes "running".
+export const enumText = (name) => name.replace('VM_STATE_', '').replaceAll('_', ' ').toLowerCase();
+
+// Parameters that are undefined are left out.
+export function encode(parameters) {
+  const text = String(new URLSearchParams(Object.entries(parameters).filter(([, value]) => value !== undefined)));
+  return text && `?${text}`;
+}
+
+export const href = (view, parameters = {}) => `#/${view}${encode(parameters)}`;
+export const link = (text, view, parameters) => h('a', { href: href(view, parameters) }, text);
+export const nodeLink = (name) => name && link(name, 'node', { name });
+export const vmLink = (name, tenant) => name && link(name, 'vm', { tenant, name });
+
+export const section = (title, ...content) => h('section', {}, h('h2', {}, title), content);
+export const columns = (...sections) => h('div', { class: 'columns' }, sections);
+export const note = (...text) => h('p', { class: 'muted' }, text);
+export const prose = (...text) => h('div', { class: 'prose' }, text);
+export const lines = (texts = []) => texts.map((text) => h('div', {}, text));
+
+// Entries with an empty value are left out.
+export function facts(entries, style = 'facts') {
+  const shown = Object.entries(entries).filter(([, value]) => value && value.length !== 0);
+  const pairs = shown.map(([name, value]) => [h('dt', {}, name), h('dd', {}, value)]);
+  return h('dl', { class: style }, style === 'facts' ? pairs : pairs.map((pair) => h('div', {}, pair)));
+}
+
+// `cells` maps each heading to a function of the row and its index.
+export function table(rows = [], empty, cells) {
+  if (rows.length === 0) return note(empty);
+  const headings = Object.keys(cells).map((heading) => h('th', { scope: 'col' }, heading));
+  const body = rows.map((row, index) => h('tr', {}, Object.values(cells).map((cell) => h('td', {}, cell(row, index)))));
+  return h('div', { class: 'scroll' }, h('table', {}, h('thead', {}, h('tr', {}, headings)), h('tbody', {}, body)));
+}
+
+// Links to other pages of one listing, whose position is the route's parameter `name`.
+export function pager(route, name, response) {
+  const to = (text, page) => link(text, route.view, { ...route.parameters, [name]: page });
+  return h('p', { class: 'pager' }, route.parameters[name] && to('First page'),
+    response.nextPage && to('Next page', response.nextPage));
+}
+
+export function bar(used = 0, limit = 0, format = number) {
+  const text = `${format(used)} of ${format(limit)}`;
+  const style = Number(used) > Number(limit) && 'bad';
+  return [h('span', { class: style }, text),
+    h('progress', { value: used, max: Number(limit) || 1, class: style, 'aria-label': text })];
+}
+
+// A line chart of `field` over the samples' age. A sample without the field leaves a gap.
+export function chart(samples, field, format) {
+  const top = Math.max(0, ...samples.map((sample) => sample[field] ?? 0));
+  const span = Math.max(30, samples[0]?.ageSeconds ?? 0);
+  const path = samples.map((sample, index) => {
+    if (sample[field] === undefined) return '';
+    const point = `${100 - (100 * (sample.ageSeconds ?? 0)) / span} ${98 - (96 * sample[field]) / (top || 1)}`;
+    return samples[index - 1]?.[field] === undefined ? `M${point}h0` : `L${point}`;
+  });
+  const caption = `Last ${duration(span)}, peak ${format(top)}`;
+  const attributes = { viewBox: '0 0 100 100', preserveAspectRatio: 'none', role: 'img', 'aria-label': caption };
+  return [svg('svg', attributes, svg('path', { d: path.join('') })), note(caption)];
+}

@@ -1,0 +1,165 @@
+#include "rpc/dashboard/dashboard.h"
+
+#include <arpa/inet.h>
+#include <google/protobuf/util/json_util.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <numeric>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "rpc/dashboard/assets.h"
+#include "rpc/dashboard/heat_map.h"
+#include "rpc/dashboard/listings.h"
+#include "rpc/monitoring/operation_counts.h"
+#include "rpc/net/host_port.h"
+#include "rpc/status/valid_text.h"
+
+namespace blixard::dashboard {
+namespace {
+
+constexpr absl::string_view kFilePrefix = "/dashboard/";
+constexpr absl::string_view kQueryPrefix = "/dashboard/api/";
+
+// A summary is reused for a time that grows with the cost of the scan: 2 s at 100,000 nodes.
+constexpr auto kSummaryAgePerNode = std::chrono::microseconds(20);
+constexpr auto kMaxSummaryAge = std::chrono::seconds(10);
+
+constexpr std::array<std::pair<absl::string_view, Listing*>, 9> kListings = {{
+    {"nodes", ListNodes},
+    {"vms", ListVms},
+    {"node", ShowNode},
+    {"vm", ShowVm},
+    {"pending", ListPendingVms},
+    {"operations", ListOperations},
+    {"history", ListHistory},
+    {"migrations", ListMigrations},
+    {"tenants", ListTenants},
+}};
+
+const char* ContentTypeOf(absl::string_view name) {
+  if (absl::EndsWith(name, ".html")) return "text/html; charset=utf-8";
+  if (absl::EndsWith(name, ".css")) return "text/css; charset=utf-8";
+  if (absl::EndsWith(name, ".svg")) return "image/svg+xml";
+  return "text/javascript; charset=utf-8";
+}
+
+// Whether no DNS server decides where the host leads.
+bool IsLiteralHost(const std::string& header) {
+  absl::StatusOr<rpc::HostPort> address = rpc::ParseHostPort(header);
+  if (!address.ok()) address = rpc::ParseHostPort(header + ":80");
+  if (!address.ok()) return false;
+  in6_addr parsed;
+  return rpc::IsLocalhost(address->host) ||
+         inet_pton(AF_INET, address->host.c_str(), &parsed) == 1 ||
+         inet_pton(AF_INET6, address->host.c_str(), &parsed) == 1;
+}
+
+rpc::HttpAnswer ErrorAnswer(const absl::Status& error) {
+  return {.status = absl::IsNotFound(error) ? 404U : 400U,
+          .text = rpc::EscapeText(rpc::TruncateMessage(error.message())) + "\n"};
+}
+
+void AddProblems(const rpc::OperationCounts& counts, Overview& overview) {
+  const auto add = [&](absl::string_view what, uint64_t count) {
+    if (count > 0) overview.add_problems(absl::StrCat(what, ": ", count, "."));
+  };
+  if (counts.has_mass_failure) {
+    overview.add_problems("A mass failure has paused automatic fencing and recovery.");
+  }
+  add("Silent nodes", counts.silent_nodes);
+  add("Fenced nodes", counts.fenced_nodes);
+  add("Nodes that have not reported since the restore", counts.unreported_nodes);
+  add("Blocked operations", std::reduce(counts.blocked.begin(), counts.blocked.end()));
+}
+
+}  // namespace
+
+void Dashboard::Observe(const v1::ReplicaStatus& self,
+                        const std::vector<v1::ReplicaStatus>& peers) {
+  // Each placement takes the next VM ID, so followers can count them too.
+  const scheduler::VmId next = machine_.Read(
+      [](const scheduler::ClusterState& state, raft::LogIndex) { return state.next_vm_id(); });
+  history_.Add({.self = self,
+                .peers = peers,
+                .placements = static_cast<uint64_t>(next),
+                .time = Clock::now()});
+}
+
+std::optional<rpc::HttpAnswer> Dashboard::FindFile(absl::string_view path) const {
+  for (const Asset& asset : Assets()) {
+    const std::string name(asset.name);
+    if (path != (name == "index.html" ? "/" : absl::StrCat(kFilePrefix, name))) continue;
+    return rpc::HttpAnswer{.text = std::string(asset.content), .type = ContentTypeOf(name)};
+  }
+  return std::nullopt;
+}
+
+bool Dashboard::IsQuery(absl::string_view path) const {
+  return absl::StartsWith(path, kQueryPrefix);
+}
+
+rpc::HttpAnswer Dashboard::Query(const rpc::HttpRequest& request, const absl::Status& readiness) {
+  if (options_.rejects_host_names && !IsLiteralHost(request.host)) {
+    return {.status = 421,
+            .text = "without TLS, open the dashboard at localhost or at an IP address\n"};
+  }
+  const absl::StatusOr<Parameters> parameters = Parameters::Parse(request.query);
+  if (!parameters.ok()) return ErrorAnswer(parameters.status());
+  Response response;
+  response.set_replica_id(static_cast<uint64_t>(options_.replica));
+  response.set_stale(rpc::ValidText(readiness.message()));
+  const absl::Status status =
+      Run(absl::StripPrefix(request.path, kQueryPrefix), *parameters, response);
+  if (!status.ok()) return ErrorAnswer(status);
+  rpc::HttpAnswer answer = {.text = {}, .type = "application/json"};
+  const auto printed = google::protobuf::util::MessageToJsonString(response, &answer.text);
+  if (!printed.ok()) return {.status = 500, .text = printed.ToString() + "\n"};
+  return answer;
+}
+
+absl::Status Dashboard::Run(absl::string_view query, const Parameters& parameters,
+                            Response& response) {
+  for (const auto& [name, listing] : kListings) {
+    if (name == query) return listing(machine_, parameters, response);
+  }
+  if (query == "map") return ShowHeatMap(machine_, RecentSummary(), parameters, response);
+  if (query == "overview") {
+    ShowOverview(*response.mutable_overview());
+  } else if (query == "memory") {
+    memory_.Show(*response.mutable_memory());
+  } else {
+    return absl::NotFoundError(absl::StrCat("unknown query \"", query, "\""));
+  }
+  return absl::OkStatus();
+}
+
+void Dashboard::ShowOverview(Overview& overview) {
+  history_.Show(Clock::now(), overview);
+  RecentSummary().totals.CopyTo(*overview.mutable_usage());
+  machine_.Read([&](const scheduler::ClusterState& state, raft::LogIndex) {
+    const rpc::OperationCounts counts = rpc::CountOperations(state.lifecycle());
+    overview.set_vms(state.vm_count());
+    overview.set_pending_vms(counts.pending_vms);
+    overview.set_operations(state.lifecycle().index().active.size());
+    overview.set_migrations(counts.migrations);
+    AddProblems(counts, overview);
+  });
+}
+
+const FleetSummary& Dashboard::RecentSummary() {
+  if (Clock::now() >= summary_expiry_) {
+    summary_ = SummarizeFleet(machine_);
+    const Clock::duration age = kSummaryAgePerNode * summary_.totals.nodes;
+    summary_expiry_ = Clock::now() + std::min<Clock::duration>(age, kMaxSummaryAge);
+  }
+  return summary_;
+}
+
+}  // namespace blixard::dashboard

@@ -1,0 +1,61 @@
+// The read-only dashboard of a replica: a static page, and the queries that its script polls.
+#ifndef BLIXARD_RPC_DASHBOARD_DASHBOARD_H_
+#define BLIXARD_RPC_DASHBOARD_DASHBOARD_H_
+
+#include <chrono>
+#include <optional>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "rpc/dashboard/fleet_summary.h"
+#include "rpc/dashboard/memory_view.h"
+#include "rpc/dashboard/parameters.h"
+#include "rpc/dashboard/replica_history.h"
+#include "rpc/monitoring/http_server.h"
+#include "rpc/monitoring/site.h"
+#include "rpc/proto/cluster.pb.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
+
+namespace blixard::dashboard {
+
+struct DashboardOptions {
+  raft::ReplicaId replica = raft::kNoReplica;
+  // Answers queries only if their Host header is localhost or an IP address. A port that relies on
+  // loopback for its protection needs this, or any web page could read it by DNS rebinding.
+  bool rejects_host_names = false;
+};
+
+// Queries read the replica's applied state, so they work without a leader and never reach the log.
+// Thread-safety is that of rpc::Site, and any thread may call Observe.
+class Dashboard final : public rpc::Site {
+ public:
+  // `machine` must outlive the dashboard.
+  Dashboard(const scheduler::PlacementStateMachine& machine, const DashboardOptions& options)
+      : machine_(machine), options_(options) {}
+
+  // Takes the result of polling the replicas.
+  void Observe(const v1::ReplicaStatus& self, const std::vector<v1::ReplicaStatus>& peers);
+
+  std::optional<rpc::HttpAnswer> FindFile(absl::string_view path) const override;
+  bool IsQuery(absl::string_view path) const override;
+  rpc::HttpAnswer Query(const rpc::HttpRequest& request, const absl::Status& readiness) override;
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  absl::Status Run(absl::string_view query, const Parameters& parameters, Response& response);
+  void ShowOverview(Overview& overview);
+  const FleetSummary& RecentSummary();
+
+  const scheduler::PlacementStateMachine& machine_;
+  const DashboardOptions options_;
+  ReplicaHistory history_;
+  MemoryView memory_;
+  FleetSummary summary_;  // shared by all open pages
+  Clock::time_point summary_expiry_{};
+};
+
+}  // namespace blixard::dashboard
+
+#endif  // BLIXARD_RPC_DASHBOARD_DASHBOARD_H_

@@ -1,0 +1,239 @@
+#include "rpc/dashboard/listings.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "rpc/operations/operation_reads.h"
+#include "rpc/service/lifecycle_status.h"
+#include "rpc/service/placement_answers.h"
+#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
+
+namespace blixard::dashboard {
+namespace {
+
+using scheduler::ClusterState;
+using scheduler::Fleet;
+using scheduler::PlacementStateMachine;
+using scheduler::RecordKind;
+using scheduler::VmTable;
+
+constexpr uint64_t kEnd = UINT64_MAX;
+constexpr int kStepsPerLock = 256;
+
+// Examines the first item at or after `position`, and returns the position after it, or kEnd if
+// there is no such item.
+using ScanStep = absl::FunctionRef<uint64_t(const ClusterState& state, uint64_t position)>;
+
+// Fills one page. The state's lock is released every few steps, so that a search through millions
+// of VMs does not delay writes.
+absl::Status ScanPage(const PlacementStateMachine& machine, const Parameters& parameters,
+                      Response& response, ScanStep step) {
+  const absl::StatusOr<uint64_t> page = parameters.Page();
+  if (!page.ok()) return page.status();
+  uint64_t position = *page;
+  while (position != kEnd && response.next_page().empty()) {
+    machine.Read([&](const ClusterState& state, raft::LogIndex) {
+      for (int i = 0; i < kStepsPerLock && position != kEnd && response.next_page().empty(); ++i) {
+        position = step(state, position);
+      }
+    });
+  }
+  return absl::OkStatus();
+}
+
+// Returns whether `rows` can take the item at `position`. If not, the next page starts there.
+bool HasRoom(const auto& rows, uint64_t position, Response& response) {
+  if (rows.size() < kPageRows) return true;
+  response.set_next_page(absl::StrCat(position));
+  return false;
+}
+
+bool ContainsIgnoringCase(absl::string_view text, absl::string_view lowercase) {
+  const auto equal = [](char a, char b) { return absl::ascii_tolower(a) == b; };
+  return std::search(text.begin(), text.end(), lowercase.begin(), lowercase.end(), equal) !=
+         text.end();
+}
+
+void AddNode(const ClusterState& state, const scheduler::NodeDetails& node, Response& response) {
+  v1::Node& added = *response.add_nodes();
+  rpc::FillIn(node, &added);
+  rpc::AddStatus(state, added);
+}
+
+void AddVm(const ClusterState& state, const scheduler::VmDetails& vm, Response& response) {
+  v1::Vm& added = *response.add_vms();
+  rpc::FillIn(vm, &added);
+  rpc::AddStatus(state, added);
+}
+
+// Tables show neither constraints nor labels, which can be large.
+void AddVmRow(const ClusterState& state, scheduler::VmDetails vm, Response& response) {
+  vm.needs.clear();
+  vm.labels.clear();
+  AddVm(state, vm, response);
+}
+
+void AddOperation(const ClusterState& state, uint64_t id, Response& response) {
+  *response.add_operations() =
+      rpc::DescribeOperation(id, state.lifecycle().operation(id), state.time().value);
+}
+
+void AddVmInSlot(const ClusterState& state, uint32_t slot, Response& response) {
+  const scheduler::Vm& vm = state.vms().at(slot);
+  std::string tenant;
+  state.texts().Read(vm.texts.tenant, tenant);
+  AddVmRow(state, scheduler::DescribeVm(state, {tenant, vm.name.view()}).value(), response);
+}
+
+}  // namespace
+
+absl::Status ListNodes(const PlacementStateMachine& machine, const Parameters& parameters,
+                       Response& response) {
+  const std::string part = absl::AsciiStrToLower(parameters.Get("q"));
+  return ScanPage(machine, parameters, response, [&](const ClusterState& state, uint64_t row) {
+    const Fleet& fleet = state.ledger().fleet();
+    if (row >= fleet.rows()) return kEnd;
+    const scheduler::NodeId node = Fleet::IdOfRow(row);
+    if (fleet.Contains(node) && ContainsIgnoringCase(fleet.name(node), part) &&
+        HasRoom(response.nodes(), row, response)) {
+      AddNode(state, scheduler::DescribeNode(state, fleet.name(node)).value(), response);
+    }
+    return row + 1;
+  });
+}
+
+absl::Status ListVms(const PlacementStateMachine& machine, const Parameters& parameters,
+                     Response& response) {
+  const std::string part = absl::AsciiStrToLower(parameters.Get("q"));
+  const std::optional<std::string> tenant = parameters.Find("tenant");
+  return ScanPage(machine, parameters, response, [&](const ClusterState& state, uint64_t from) {
+    if (from >= VmTable::kNoSlot) return kEnd;
+    const uint32_t slot = state.vms().NextTaken(static_cast<uint32_t>(from));
+    if (slot == VmTable::kNoSlot) return kEnd;
+    const scheduler::Vm& vm = state.vms().at(slot);
+    if ((!tenant || vm.texts.tenant == state.texts().Find(scheduler::TenantKey(*tenant))) &&
+        ContainsIgnoringCase(vm.name.view(), part) && HasRoom(response.vms(), slot, response)) {
+      AddVmInSlot(state, slot, response);
+    }
+    return uint64_t{slot} + 1;
+  });
+}
+
+absl::Status ShowNode(const PlacementStateMachine& machine, const Parameters& parameters,
+                      Response& response) {
+  const std::string name = parameters.Get("name");
+  const absl::StatusOr<uint64_t> page = parameters.Page();
+  if (!page.ok()) return page.status();
+  return machine.Read([&](const ClusterState& state, raft::LogIndex) {
+    const std::optional<scheduler::NodeDetails> node = scheduler::DescribeNode(state, name);
+    if (!node) return absl::NotFoundError(absl::StrCat("node \"", name, "\" not found"));
+    AddNode(state, *node, response);
+    for (const uint32_t slot : state.vms().SlotsOn(state.ledger().fleet().Find(name))) {
+      if (slot < *page) continue;
+      if (!HasRoom(response.vms(), slot, response)) break;
+      AddVmInSlot(state, slot, response);
+    }
+    return absl::OkStatus();
+  });
+}
+
+absl::Status ShowVm(const PlacementStateMachine& machine, const Parameters& parameters,
+                    Response& response) {
+  const std::string tenant = parameters.Get("tenant");
+  const std::string name = parameters.Get("name");
+  v1::GetVmRequest request;
+  request.set_tenant(tenant);
+  request.set_name(name);
+  if (absl::Status valid = rpc::CheckRead(request); !valid.ok()) return valid;
+  const scheduler::VmKey key = {scheduler::TenantKey(tenant), name};
+  machine.Read([&](const ClusterState& state, raft::LogIndex) {
+    if (const auto vm = scheduler::DescribeVm(state, key)) return AddVm(state, *vm, response);
+    const uint64_t operation = state.lifecycle().FindPending(key);
+    for (const scheduler::VmDetails& vm : scheduler::lifecycle::ListPendingVms(state, operation)) {
+      if (vm.name.view() == name) AddVm(state, vm, response);
+    }
+  });
+  if (!response.vms().empty()) return absl::OkStatus();
+  return absl::NotFoundError(absl::StrCat("VM \"", name, "\" not found"));
+}
+
+absl::Status ListPendingVms(const PlacementStateMachine& machine, const Parameters& parameters,
+                            Response& response) {
+  return ScanPage(machine, parameters, response, [&](const ClusterState& state, uint64_t from) {
+    uint64_t id = kEnd;
+    state.lifecycle().records().Scan(RecordKind::kSubmission, from, [&](const auto& record) {
+      id = record.id();
+      return false;
+    });
+    if (id == kEnd || !HasRoom(response.vms(), id, response)) return kEnd;
+    for (scheduler::VmDetails& vm : scheduler::lifecycle::ListPendingVms(state, id)) {
+      AddVmRow(state, std::move(vm), response);
+    }
+    return id + 1;
+  });
+}
+
+absl::Status ListOperations(const PlacementStateMachine& machine, const Parameters& parameters,
+                            Response& response) {
+  return ScanPage(machine, parameters, response, [&](const ClusterState& state, uint64_t from) {
+    const auto& active = state.lifecycle().index().active;
+    const auto next = active.lower_bound(from);
+    if (next == active.end() || !HasRoom(response.operations(), *next, response)) return kEnd;
+    AddOperation(state, *next, response);
+    return *next + 1;
+  });
+}
+
+absl::Status ListHistory(const PlacementStateMachine& machine, const Parameters& /*parameters*/,
+                         Response& response) {
+  constexpr int kRows = 20;
+  machine.Read([&](const ClusterState& state, raft::LogIndex) {
+    const auto& history = state.lifecycle().index().history;
+    for (auto at = history.rbegin(); at != history.rend() && response.operations_size() < kRows;
+         ++at) {
+      AddOperation(state, at->second, response);
+    }
+  });
+  return absl::OkStatus();
+}
+
+// The index is not ordered by one number, so here a page is an offset.
+absl::Status ListMigrations(const PlacementStateMachine& machine, const Parameters& parameters,
+                            Response& response) {
+  const absl::StatusOr<uint64_t> page = parameters.Page();
+  if (!page.ok()) return page.status();
+  machine.Read([&](const ClusterState& state, raft::LogIndex) {
+    uint64_t offset = 0;
+    for (const auto& [operation, vm] : state.lifecycle().index().migrations_by_operation) {
+      if (offset++ < *page) continue;
+      if (!HasRoom(response.migrations(), offset - 1, response)) break;
+      const auto* const record = state.lifecycle().records().Find(RecordKind::kVm, vm);
+      if (auto step = rpc::FindStep(state, *record)) *response.add_migrations() = *std::move(step);
+    }
+  });
+  return absl::OkStatus();
+}
+
+absl::Status ListTenants(const PlacementStateMachine& machine, const Parameters& parameters,
+                         Response& response) {
+  v1::ListTenantsRequest request;
+  request.set_page_size(kPageRows);
+  request.set_after(parameters.Get("page"));
+  v1::ListTenantsResponse page;
+  const grpc::Status status = rpc::AnswerRead(machine, request, &page);
+  if (!status.ok()) return absl::InvalidArgumentError(status.error_message());
+  if (page.more()) response.set_next_page(page.tenants().rbegin()->name());
+  response.mutable_tenants()->Swap(page.mutable_tenants());
+  return absl::OkStatus();
+}
+
+}  // namespace blixard::dashboard

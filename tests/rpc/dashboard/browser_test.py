@@ -1,0 +1,132 @@
+"""The dashboard in headless Chromium. Screenshots go to the test's undeclared outputs."""
+import os
+import shutil
+import signal
+
+from selenium import webdriver
+from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.by import By
+from selenium.webdriver.common.keys import Keys
+
+from cluster import SMALL, TOKENS, eventually
+from dashboard_cluster import MARKUP, DashboardTest
+
+SHOWN_MARKUP = MARKUP.replace("\u202e", r"\u202e").replace("\n", r"\u000a")
+VIEWS = {
+    "": "Healthy",
+    "nodes?resource=gpu": "Zone east",
+    "node?name=gpu-1": "T4 failed",
+    "vm?tenant=shop&name=Trainer": "gpu-1",
+    "search?q=1": "web-1",
+    "activity": "awaits confirmation",
+    "tenants": "34 of 100",
+    "memory": "scheduler_names",
+}
+
+
+class BrowserTest(DashboardTest):
+    def setUp(self):
+        options = webdriver.ChromeOptions()
+        options.binary_location = shutil.which("chromium")
+        options.accept_insecure_certs = True
+        options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
+        for flag in ("headless", "disable-gpu", "disable-quic", "no-first-run", "disable-background-networking",
+                     "disable-component-update", "disable-sync", "no-proxy-server", "window-size=1280,900",
+                     *(["no-sandbox"] if os.geteuid() == 0 else [])):
+            options.add_argument(f"--{flag}")
+        self.browser = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        self.addCleanup(self.browser.quit)
+
+    def evaluate(self, expression):
+        return self.browser.execute_script(f"return {expression}")
+
+    def await_text(self, text, selector="main"):
+        visible = f"document.querySelector('{selector}:not([hidden])')?.innerText ?? ''"
+        eventually(lambda: text in self.evaluate(visible))
+
+    def open(self, route, text):
+        self.browser.get(self.url(f"/#/{route}"))
+        self.await_text(text)
+
+    def press(self, *keys):
+        webdriver.ActionChains(self.browser).send_keys(*keys).perform()
+
+    def focused(self):
+        return self.evaluate("document.activeElement.ariaLabel") or ""
+
+    def screenshot(self, name):
+        if directory := os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR"):
+            self.browser.save_screenshot(f"{directory}/{name}.png")
+
+    def test_every_view_fits_a_desktop_and_a_phone_without_errors(self):
+        self.start(1)
+        self.fill()
+        for width in (1280, 360):
+            self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
+                "width": width, "height": 900, "deviceScaleFactor": 1, "mobile": width < 500})
+            for route, text in VIEWS.items():
+                self.open(route, text)
+                self.screenshot(f"{route.split('?')[0] or 'overview'}-{width}")
+                self.assertLessEqual(self.evaluate("document.documentElement.scrollWidth"), width, route)
+                self.assertNotRegex(self.evaluate("document.body.innerText"), r"undefined|NaN|\[object", route)
+        self.assertEqual(self.browser.get_log("browser"), [])
+        for resource in self.evaluate("performance.getEntriesByType('resource').map((entry) => entry.name)"):
+            self.assertTrue(resource.startswith(self.url("/")), resource)
+
+    def test_labels_and_parameters_stay_text(self):
+        self.start(1)
+        self.fill()
+        self.open("vm?tenant=shop&name=Trainer", f"note={SHOWN_MARKUP}")
+        self.open("search?q=<img src=x>", "Search: <img src=x>")
+        self.open("node?name=<img src=x>", 'node "<img src=x>" not found')
+        self.open("nodes", f"Rack {SHOWN_MARKUP}")
+        self.browser.find_element(By.CSS_SELECTOR, "h3 a").click()
+        self.await_text(f"All zones / Zone {SHOWN_MARKUP}")
+        self.assertEqual(self.evaluate("document.querySelectorAll('.tile').length"), 1)
+        self.assertEqual(self.evaluate("document.images.length"), 0)
+        self.assertEqual(self.browser.execute_script(
+            "try { document.body.innerHTML = '<b>'; } catch (error) { return error.name; }"), "TypeError")
+
+    def test_keyboard_reaches_nodes_and_keeps_its_place_during_updates(self):
+        self.start(1)
+        for name in ("a", "b", "c"):
+            self.add_node(name, "z", "r")
+        self.open("nodes", "Rack r")
+        eventually(lambda: self.press(Keys.TAB) or self.focused().startswith("a,"))
+        self.press(Keys.END, Keys.ARROW_LEFT)
+        self.assertEqual(self.focused(), "b, CPU 0%")
+        self.client.create_vm(name="web", resources={**SMALL, "vcpu_milli": 32_000}, node="b")
+        eventually(lambda: self.focused() == "b, CPU 50%")
+        self.press(Keys.ENTER)
+        self.await_text("Node b")
+        self.press("/", "WEB", Keys.ENTER)
+        self.await_text("Search: WEB")
+        self.press(Keys.TAB, Keys.ENTER)
+        self.await_text("VM web")
+
+    def test_stale_data_is_marked_until_the_replica_returns(self):
+        self.start(3)
+        self.open("", "Healthy")
+        first, *others = self.addresses
+        self.replicas[first].send_signal(signal.SIGSTOP)
+        self.await_text("Stale data from", "#stale")
+        self.await_text("Capacity")
+        self.screenshot("stale")
+        self.replicas[first].send_signal(signal.SIGCONT)
+        self.await_text("Live", "#source")
+        for address in others:
+            self.kill(address)
+        self.await_text("may be stale", "#stale")
+        self.await_text("There is no leader")
+
+    def test_token_signs_in(self):
+        self.start_with_tls()
+        self.browser.get(self.url("/"))
+        self.await_text("authentication required", "#login")
+        self.press(TOKENS["tenant:shop"], Keys.ENTER)
+        self.await_text("permission denied", "#login")
+        self.screenshot("login")
+        self.press(TOKENS["viewer"], Keys.ENTER)
+        self.await_text("Capacity")
+        self.browser.refresh()
+        self.await_text("Capacity")
