@@ -101,16 +101,6 @@ struct Listing {
   v1::ListMembersResponse response;
 };
 
-struct LevelProbe {
-  explicit LevelProbe(absl::Duration limit) : context(limit) {
-    request.set_consistency(v1::CONSISTENCY_STALE);
-  }
-
-  LimitedContext context;
-  v1::GetFeatureLevelRequest request;
-  v1::GetFeatureLevelResponse response;
-};
-
 std::vector<std::string> AddressesOf(const v1::ListMembersResponse& members) {
   std::vector<std::string> addresses;
   for (const v1::Member& member : members.members()) {
@@ -190,6 +180,16 @@ class PlacementClient::Impl {
   }
 
  private:
+  struct LevelProbe {
+    explicit LevelProbe(absl::Duration limit) : context(limit) {
+      request.set_consistency(v1::CONSISTENCY_STALE);
+    }
+
+    LimitedContext context;
+    v1::GetFeatureLevelRequest request;
+    v1::GetFeatureLevelResponse response;
+  };
+
   // One call over all its attempts; deletes itself after the last.
   template <class Request, class Response>
   class Call {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc::inventory {
@@ -61,7 +62,7 @@ struct Item {
   void Fail(std::string message) {
     if (error.empty()) error = std::move(message);
   }
-  void Warn(std::string message) { warnings.push_back(std::move(message)); }
+  void Warn(absl::string_view message) { warnings.emplace_back(message); }
 };
 
 }  // namespace blixard::rpc::inventory

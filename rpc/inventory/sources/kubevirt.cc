@@ -181,7 +181,7 @@ Column MemoryColumn() {
       column.names.push_back(absl::StrCat(spec, ".domain.", path));
     }
   }
-  column.names.push_back("status.memory.guestCurrent");
+  column.names.emplace_back("status.memory.guestCurrent");
   return column;
 }
 
