@@ -23,10 +23,12 @@ BLOCK = re.compile(r"(<!-- bench:(\w+) -->\n).*?(<!-- /bench -->)", re.DOTALL)
 HEADLINES = (
     ("CreateVm, 64 in flight", "etcd put"),
     ("CreateVm, 64 in flight, p99", "etcd put"),
-    ("PlaceVms, batches of 1000", None),
+    ("create + delete, five dashboards open, 100,000 nodes", "none open"),
+    ("remove + place, hosts_azure_zones", "scan"),
+    ("VMs placed, Huawei C1", "first fit"),
+    ("empty nodes, W, 600 moves", None),
     ("Raft commits, TCP, 1 in flight", "C-raft 0.15"),
     ("Raft commits, TCP, 512 in flight", "C-raft 0.15"),
-    ("remove + place, hosts_azure_zones", "scan"),
     ("pool acquire + release, 1 thread", "glibc new/delete"),
 )
 

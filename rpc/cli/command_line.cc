@@ -12,7 +12,7 @@
 namespace blixard::rpc {
 namespace {
 
-constexpr char kVersion[] = "0.1.0";
+constexpr char kVersion[] = "0.2.0";
 constexpr int kOutputLost = 1;
 constexpr int kWrongUsage = 2;
 
