@@ -24,7 +24,7 @@ struct DevFlags {
   size_t replicas = 3;
   std::string data_directory;
   bool processes = false;
-  bool prints_metrics = false;
+  bool has_http = false;
   std::string output = "text";
 };
 
@@ -45,7 +45,9 @@ void Print(const DevCluster& cluster, const DevFlags& flags) {
     replica.set_data_directory(ValidText(member.data_directory));
     replica.set_pid(static_cast<uint32_t>(member.pid));
   }
-  shown.set_dashboard_url("http://" + shown.replicas(0).http_address() + "/");
+  if (const std::string& http = shown.replicas(0).http_address(); !http.empty()) {
+    shown.set_dashboard_url("http://" + http + "/");
+  }
   if (flags.output == "json") {
     google::protobuf::util::JsonPrintOptions options;
     options.preserve_proto_field_names = true;
@@ -61,7 +63,7 @@ void Print(const DevCluster& cluster, const DevFlags& flags) {
     std::cout << "replica " << replica.replica_id() << "  " << replica.address() << "  pid "
               << replica.pid() << "  " << replica.data_directory() << "\n";
     endpoints += (endpoints.empty() ? "" : ",") + replica.address();
-    if (flags.prints_metrics) {
+    if (flags.has_http) {
       metrics += "metrics: http://" + replica.http_address() + "/metrics\n";
     }
   }
@@ -87,8 +89,10 @@ int Dev(DevFlags flags) {
   };
   HoldTermination();
   std::atomic<bool> failed{false};
-  DevClusterOptions options{
-      .replicas = flags.replicas, .data_directory = flags.data_directory, .has_http = true};
+  // Scripts take every address in the JSON for a gRPC endpoint, so there HTTP stays opt-in.
+  DevClusterOptions options{.replicas = flags.replicas,
+                            .data_directory = flags.data_directory,
+                            .has_http = flags.has_http || flags.output == "text"};
   if (flags.processes) options.program = std::filesystem::read_symlink("/proc/self/exe");
   absl::StatusOr<std::unique_ptr<DevCluster>> cluster =
       DevCluster::Start(options, [&failed](const absl::Status& failure) {
@@ -122,7 +126,9 @@ void AddDevCommand(CLI::App& app, int* exit_code) {
       "Data directory of the cluster. Default: a temporary directory that is removed on exit");
   dev->add_flag("--processes", flags->processes,
                 "Run each replica as a separate blixardd serve process");
-  dev->add_flag("--http", flags->prints_metrics, "Also print the URL of each replica's metrics");
+  dev->add_flag("--http", flags->has_http,
+                "Also print each replica's metrics address. With --output json, the dashboard, "
+                "probes and metrics are served only with this flag");
   dev->add_option("--output", flags->output, "Output format of the replica addresses")
       ->capture_default_str()
       ->check(CLI::IsMember({"text", "json"}));

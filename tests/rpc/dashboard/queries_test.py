@@ -1,5 +1,8 @@
 """The dashboard's files and queries, against real replicas."""
 import itertools
+import os
+import re
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import TINY, TOKENS, eventually
@@ -26,6 +29,18 @@ class QueriesTest(DashboardTest):
             self.assertIn("default-src 'none'", headers["Content-Security-Policy"])
             self.assertNotIn("unsafe", headers["Content-Security-Policy"])
             self.assertEqual(headers["X-Content-Type-Options"], "nosniff")
+
+    def test_dev_prints_the_url_but_adds_no_address_to_plain_json(self):
+        def start(*flags):
+            dev = self.enterContext(subprocess.Popen([os.environ["BLIXARDD"], "dev", "--replicas=1", *flags],
+                                                     stdout=subprocess.PIPE, text=True))
+            self.addCleanup(dev.terminate)
+            return dev.stdout
+        for flags in ((), ("--output=json", "--http")):
+            address = next(found[1] for line in start(*flags) if (found := re.search(r"dashboard.*://(.*)/", line)))
+            self.addresses, self.http = [address], {address: address}
+            self.assertIn("<title>Blixard</title>", self.fetch("/")[2])
+        self.assertEqual(start("--output=json").readline().count("127.0.0.1:"), 1)
 
     def test_queries_show_the_cluster(self):
         self.start(1)
