@@ -67,6 +67,8 @@ void ControllerThreads::Reconcile() {
   for (int i = 0; i < kMaxProposalsPerPoll; ++i) {
     const std::optional<std::string> body = driver_.Poll(std::chrono::steady_clock::now());
     if (!body.has_value() || !Propose("cluster", *body).ok()) return;
+    // Under load there are always new releases, and each round for them scans the pending queue.
+    if (!parts_.planner.GetControllerStatus().has_backlog) return;
   }
 }
 

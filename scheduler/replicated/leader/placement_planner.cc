@@ -56,8 +56,10 @@ size_t PlacementPlanner::Plan(raft::LogIndex index, absl::Span<const absl::strin
 
 PlacementPlanner::ControllerStatus PlacementPlanner::GetControllerStatus() const {
   const std::lock_guard lock(mutex_);
+  const raft::LogTime now = clock_.runs() ? clock_.Now() : planned_.time();
   return {.term = term_,
-          .has_work = controllers_->HasWork(clock_.runs() ? clock_.Now() : planned_.time())};
+          .has_work = controllers_->HasWork(now),
+          .has_backlog = controllers_->HasBacklog(now)};
 }
 
 void PlacementPlanner::CopyPolicyStateTo(PlannedState& copy) const {

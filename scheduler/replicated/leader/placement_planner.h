@@ -78,6 +78,7 @@ class PlacementPlanner : public raft::Planner {
   struct ControllerStatus {
     raft::Term term{};  // 0: not leading
     bool has_work = false;
+    bool has_backlog = false;  // see Controllers::HasBacklog
   };
   ControllerStatus GetControllerStatus() const;
 

@@ -55,8 +55,13 @@ size_t Controllers::side_effect_bytes() const {
 
 bool Controllers::HasWork(raft::LogTime now) const {
   if (IsIdle(state_.lifecycle().index())) return false;
+  return HasBacklog(now) || caches_->queue.HasWork();
+}
+
+bool Controllers::HasBacklog(raft::LogTime now) const {
+  if (IsIdle(state_.lifecycle().index())) return false;
   return !has_caches() || caches_->wake_at <= now.value || caches_->next_operation ||
-         caches_->queue.HasWork();
+         caches_->queue.IsInRound();
 }
 
 }  // namespace blixard::scheduler::lifecycle

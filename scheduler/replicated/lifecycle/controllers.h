@@ -34,6 +34,8 @@ class Controllers {
 
   // Whether a reconcile request at that log time could change anything.
   bool HasWork(raft::LogTime now) const;
+  // The same, except for events that would only start another round of the pending queue.
+  bool HasBacklog(raft::LogTime now) const;
 
  private:
   bool has_caches() const { return caches_ != nullptr && copies_ == state_.copies(); }

@@ -49,7 +49,8 @@ class PendingQueue {
   // For capacity that only this tenant can use. O(classes).
   void WakeTenant(absl::string_view tenant);
 
-  bool HasWork() const { return has_events_ || !awake_.empty(); }
+  bool IsInRound() const { return !awake_.empty(); }
+  bool HasWork() const { return has_events_ || IsInRound(); }
 
   // Wakes classes for the events so far, in O(classes). It waits until the previous round is
   // through, so that frequent events cannot starve the low priorities.
