@@ -1,9 +1,6 @@
 // What speaks gRPC includes besides.
 #include <google/protobuf/extension_set.h>
 #include <google/protobuf/map_entry.h>
-#if __has_include(<google/protobuf/map_field_inl.h>)
-#include <google/protobuf/map_field_inl.h>
-#endif
 #include <google/protobuf/message.h>
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
