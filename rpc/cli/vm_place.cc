@@ -57,8 +57,8 @@ absl::Status SubmitAdoption(v1::CreateVmRequest request, const VmFlags& flags,
   vm.mutable_resources()->Swap(request.mutable_resources());
   vm.mutable_needs()->Swap(request.mutable_needs());
   vm.mutable_labels()->swap(*request.mutable_labels());
-  vm.mutable_cells()->Swap(request.mutable_cells());
-  vm.mutable_gpus()->Swap(request.mutable_gpus());
+  *vm.mutable_cells() = request.cells();
+  *vm.mutable_gpus() = request.gpus();
   return SubmitVms(context, flags.submit, batch, false);
 }
 
