@@ -211,21 +211,23 @@ void ServeFlags::AddTo(CLI::App& command) {
 }
 
 absl::StatusOr<ReplicaServerOptions> ServeFlags::Parse() const {
+  const raft::ReplicaConfig replica = {
+      .cluster = raft::ClusterId{cluster},
+      .id = raft::ReplicaId{id},
+      .tick = absl::Milliseconds(tick_ms),
+      .election_ticks = election_ticks,
+      .heartbeat_ticks = heartbeat_ticks,
+      .lease = {.enabled = lease_clock_error_ticks > 0,
+                .clock_error_ticks = lease_clock_error_ticks},
+      .holds_level = hold_level,
+      .max_inflight_bytes = max_inflight_mib * kMib,
+      .snapshot_entries = snapshot_entries,
+      .snapshot_bytes = snapshot_log_mib * kMib,
+      .max_retained_bytes = retained_log_mib * kMib,
+      .snapshot_bytes_per_tick = snapshot_mib_per_s * kMib * tick_ms / 1000,
+      .stall_timeout = absl::Seconds(stall_timeout_s)};
   ReplicaServerOptions options{
-      .replica = {.cluster = raft::ClusterId{cluster},
-                  .id = raft::ReplicaId{id},
-                  .tick = absl::Milliseconds(tick_ms),
-                  .election_ticks = election_ticks,
-                  .heartbeat_ticks = heartbeat_ticks,
-                  .lease = {.enabled = lease_clock_error_ticks > 0,
-                            .clock_error_ticks = lease_clock_error_ticks},
-                  .holds_level = hold_level,
-                  .max_inflight_bytes = max_inflight_mib * kMib,
-                  .snapshot_entries = snapshot_entries,
-                  .snapshot_bytes = snapshot_log_mib * kMib,
-                  .max_retained_bytes = retained_log_mib * kMib,
-                  .snapshot_bytes_per_tick = snapshot_mib_per_s * kMib * tick_ms / 1000,
-                  .stall_timeout = absl::Seconds(stall_timeout_s)},
+      .replica = replica,
       .join = join,
       .data_directory = data_directory,
       .reuse_port = reuse_port,
