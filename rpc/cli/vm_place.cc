@@ -57,6 +57,7 @@ absl::Status SubmitAdoption(v1::CreateVmRequest request, const VmFlags& flags,
   vm.mutable_resources()->Swap(request.mutable_resources());
   vm.mutable_needs()->Swap(request.mutable_needs());
   vm.mutable_labels()->swap(*request.mutable_labels());
+  // Copied, because RepeatedField::Swap of protobuf 33 causes a false warning in g++ 12.
   *vm.mutable_cells() = request.cells();
   *vm.mutable_gpus() = request.gpus();
   return SubmitVms(context, flags.submit, batch, false);

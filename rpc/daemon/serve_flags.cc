@@ -211,6 +211,7 @@ void ServeFlags::AddTo(CLI::App& command) {
 }
 
 absl::StatusOr<ReplicaServerOptions> ServeFlags::Parse() const {
+  // Initializing this inside `options` causes a false maybe-uninitialized warning in g++ 14.
   const raft::ReplicaConfig replica = {
       .cluster = raft::ClusterId{cluster},
       .id = raft::ReplicaId{id},
