@@ -19,8 +19,8 @@ _OPTIMIZED_TESTS = (
     "tests/simulation",
 )
 
-# In rpc/, and yet without it: what it is made from, and what uses nothing of it.
-_WITHOUT_GRPC = ["rpc/proto", "rpc/replay/traces"]
+# Packages in which most targets include gRPC through the headers of other targets.
+_INDIRECT_GRPC = ["rpc/server", "tests/integration", "tests/rpc/server", "tests/rpc/service"]
 
 # Packages above the project headers that are precompiled for them. Their tests use the same.
 _LAYERS = {
@@ -30,16 +30,25 @@ _LAYERS = {
     "service": ["rpc/service", "rpc/operations", "rpc/dashboard", "rpc/daemon", "rpc/backup"],
 }
 
+def _uses_grpc(package, deps):
+    """Whether a target probably includes gRPC or protobuf. Their precompiled header costs g++ 2 s per file."""
+    folders = package.split("/")
+    if package in _INDIRECT_GRPC:
+        return True
+    if package == "rpc/proto" or ("rpc" not in folders and "agent" not in folders):
+        return False  # the precompiled header is built from rpc/proto
+    return type(deps) != "list" or any(["grpc" in dep or "proto" in dep for dep in deps])
+
 def _headers_of(deps, is_small_work):
     """Which of //tools/cc:BUILD.bazel's precompiled headers serve a target of this package best."""
     package = native.package_name()
     folders = package.split("/")
     if (is_small_work and folders[0] == "rpc") or (type(deps) == "list" and "//third_party/system:cli11" in deps):
         return "programs"
-    speaks_grpc = ("rpc" in folders or "agent" in folders or package == "tests/integration") and package not in _WITHOUT_GRPC
-    headers = "grpc" if speaks_grpc else "system"
+    uses_grpc = _uses_grpc(package, deps)
+    headers = "grpc" if uses_grpc else "system"
     for layer, packages in _LAYERS.items():
-        if "/".join(folders[1:] if folders[0] == "tests" else folders) in packages:
+        if "/".join(folders[1:] if folders[0] == "tests" else folders) in packages and (uses_grpc or layer != "service"):
             headers = layer
     return headers + "_tests" if folders[0] in _TEST_FOLDERS else headers
 
