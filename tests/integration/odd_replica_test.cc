@@ -92,7 +92,9 @@ class OddReplicaTest : public ClusterProcesses {
     node.mutable_capacity()->set_memory_mib(1'000'000);
     node.mutable_capacity()->set_disk_gib(1'000);
     ASSERT_TRUE(client_->RegisterNode(node).ok());
-    for (int i = 0; i < 5; ++i) CreateVm();
+    // MakeOdd applies only up to a replica's stored commit index, which can trail its log by one
+    // append. Waiting for every replica after each VM puts the VMs into separate appends.
+    for (int i = 0; i < 5; ++i) ExpectServe({1, 2, 3});
   }
 
   void CreateVm() {
