@@ -2,6 +2,7 @@
 import os
 import shutil
 import signal
+from concurrent.futures import ThreadPoolExecutor
 
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
@@ -54,6 +55,9 @@ class BrowserTest(DashboardTest):
     def focused(self):
         return self.evaluate("document.activeElement.ariaLabel") or ""
 
+    def count_tiles(self):
+        return self.evaluate("document.querySelectorAll('.tile').length")
+
     def screenshot(self, name):
         if directory := os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR"):
             self.browser.save_screenshot(f"{directory}/{name}.png")
@@ -82,7 +86,7 @@ class BrowserTest(DashboardTest):
         self.open("nodes", f"Rack {SHOWN_MARKUP}")
         self.browser.find_element(By.CSS_SELECTOR, "h3 a").click()
         self.await_text(f"All zones / Zone {SHOWN_MARKUP}")
-        self.assertEqual(self.evaluate("document.querySelectorAll('.tile').length"), 1)
+        self.assertEqual(self.count_tiles(), 1)
         self.assertEqual(self.evaluate("document.images.length"), 0)
         self.assertEqual(self.browser.execute_script(
             "try { document.body.innerHTML = '<b>'; } catch (error) { return error.name; }"), "TypeError")
@@ -103,6 +107,20 @@ class BrowserTest(DashboardTest):
         self.await_text("Search: WEB")
         self.press(Keys.TAB, Keys.ENTER)
         self.await_text("VM web")
+
+    def test_large_fleet_is_paged_and_zooms_from_zones_to_nodes(self):
+        self.start(1)
+        with ThreadPoolExecutor(16) as pool:
+            list(pool.map(lambda i: self.add_node(f"n{i}", f"z{i % 2}", f"r{i}"), range(700)))
+        self.open("nodes", "Zone z1: 350 nodes")
+        self.screenshot("zones")
+        self.assertEqual(self.count_tiles(), 600)
+        self.browser.find_element(By.LINK_TEXT, "Next page").click()
+        eventually(lambda: self.count_tiles() == 100)
+        self.browser.find_element(By.PARTIAL_LINK_TEXT, "Zone z1: 350 nodes").click()
+        self.await_text("Each tile is a node")
+        self.assertEqual(self.count_tiles(), 350)
+        self.assertEqual(self.browser.get_log("browser"), [])
 
     def test_stale_data_is_marked_until_the_replica_returns(self):
         self.start(3)
