@@ -1,8 +1,9 @@
 """The dashboard's memory query, against a replica that tracks its allocations."""
+import itertools
 import os
 from unittest import mock
 
-from cluster import TINY
+from cluster import TINY, eventually
 from dashboard_cluster import DashboardTest
 
 
@@ -17,8 +18,14 @@ class AllocationSitesTest(DashboardTest):
         self.enterContext(mock.patch.dict(os.environ, BLIXARD_TRACK_ALLOCATION_SITES="sampled"))
         self.start(1)
         self.add_node("n", "z", "r")
-        self.client.place_vms(vms=[{"name": f"v{i}", "resources": TINY} for i in range(1000)])
-        memory = self.query("memory")["memory"]
+        numbers = itertools.count()
+
+        def allocate():
+            self.client.place_vms(vms=[{"name": f"v{next(numbers)}", "resources": TINY} for _ in range(1000)])
+            return self.query("memory")["memory"]
+        # Sampling is random, so no fixed workload guarantees ten sites.
+        eventually(lambda: len(allocate().get("sites", [])) >= 10)
+        memory = allocate()
         self.assertEqual(memory["tracking"], "SAMPLED_SITES")
         sizes = [int(site["bytes"]) for site in memory["sites"]]
         self.assertEqual(len(sizes), 10)
