@@ -20,7 +20,7 @@ def issue(directory, name, alternative_name):
     """Creates NAME-ca.pem, and NAME.pem with NAME.key. Returns the CA's PEM."""
     leaf = (f"-CA {name}-ca.pem -CAkey {name}-ca.key -addext basicConstraints=CA:FALSE "
             f"-addext subjectAltName={alternative_name}")
-    for stem, flags in ((f"{name}-ca", ""), (name, leaf)):
+    for stem, flags in ((f"{name}-ca", "-addext keyUsage=critical,keyCertSign"), (name, leaf)):
         command = (f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN={stem} "
                    f"-keyout {stem}.key -out {stem}.pem {flags}")
         subprocess.run(command.split(), cwd=directory, check=True, capture_output=True)

@@ -184,6 +184,10 @@ TEST_F(TlsTest, TheHandbooksCommandsMakeCertificatesThatAreLetIn) {
       absl::StrCat("cd ", folder, " && sed -n '/^openssl req/,/^```/p' ", handbook,
                    " | sed '/^```/d; s/10.0.0.1/127.0.0.1/' | bash -e 2>log");
   ASSERT_EQ(std::system(typed.c_str()), 0) << std::ifstream(folder + "/log").rdbuf();
+  // Python 3.13 and later verify this strictly by default.
+  const std::string verify = absl::StrCat(
+      "cd ", folder, " && openssl verify -x509_strict -CAfile replicas.pem replica-1.pem");
+  EXPECT_EQ(std::system(verify.c_str()), 0);
   const auto files = [&](const char* authority, const char* name) {
     return TlsFiles{.authority = absl::StrCat(folder, "/", authority, ".pem"),
                     .certificate = absl::StrCat(folder, "/", name, ".pem"),
