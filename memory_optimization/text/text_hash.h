@@ -23,19 +23,26 @@ class TextHash {
   // XXH3 under the secret, but for the usual lengths.
   uint64_t operator()(absl::string_view text) const;
 
-  // Names of 17 to 32 bytes are hashed in line, with half the instructions of XXH3: NH (Black,
-  // Halevi, Krawczyk, Krovetz, Rogaway: UMAC, CRYPTO 1999) over the first and the last 16 bytes,
-  // then its two halves folded. Over the secrets, two texts of one length have the same NH with a
-  // probability of 2^-64, whatever the texts; the fold keeps what a table needs of it.
+  // Names of 17 to 32 bytes are hashed inline, with fewer instructions than XXH3: NH (Black,
+  // Halevi, Krawczyk, Krovetz, Rogaway: UMAC, CRYPTO 1999) over the first and the last 16 bytes.
+  // Over the secrets, two texts of one length have the same NH with a probability of 2^-64,
+  // whatever the texts. But NH is linear in each word, so under some secrets sequential keys would
+  // cluster in the few bits that a table uses. A final multiplication mixes all bits into those.
   static constexpr bool IsUsualLength(size_t bytes) { return bytes - 17 < 16; }
   uint64_t OfUsualLength(absl::string_view text) const {
     const char* const last = text.data() + text.size() - 16;
     const Wide sum = Product(text.data(), 0) + Product(last, 2);
-    return (static_cast<uint64_t>(sum >> 64) ^ static_cast<uint64_t>(sum)) + text.size();
+    return Fold(Wide{Fold(sum) + text.size()} * kGoldenRatio);
   }
 
  private:
   __extension__ typedef unsigned __int128 Wide;
+
+  static constexpr uint64_t kGoldenRatio = 0x9e3779b97f4a7c15u;
+
+  static uint64_t Fold(Wide value) {
+    return static_cast<uint64_t>(value >> 64) ^ static_cast<uint64_t>(value);
+  }
 
   Wide Product(const char* bytes, size_t secret_word) const {
     uint64_t words[2];
