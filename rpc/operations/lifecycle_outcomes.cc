@@ -12,6 +12,7 @@
 #include "rpc/status/valid_text.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
 #include "scheduler/replicated/store/cluster_state.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::rpc {
 namespace {
