@@ -10,8 +10,6 @@ namespace {
 
 using Troubles = std::vector<std::string>;
 
-double Mib(double bytes) { return bytes / (1 << 20); }
-
 bool Has(const google::protobuf::RepeatedField<double>& ids, double id) {
   return std::find(ids.begin(), ids.end(), id) != ids.end();
 }

@@ -10,6 +10,8 @@
 
 namespace blixard::rpc {
 
+inline double Mib(double bytes) { return bytes / (1 << 20); }
+
 // Of the latest term; null when no leader answered.
 const v1::ClusterMember* FindLeader(const v1::ClusterStatus& status);
 

@@ -18,8 +18,6 @@ std::string RoleName(v1::Role role) {
   return absl::AsciiStrToLower(name.substr(name.find('_') + 1));
 }
 
-double Mib(double bytes) { return bytes / (1 << 20); }
-
 void DescribeDisk(const v1::DiskStatus& disk, v1::ClusterMember* member) {
   member->set_log_bytes(static_cast<double>(disk.log_bytes()));
   v1::ClusterDisk& described = *member->mutable_disk();

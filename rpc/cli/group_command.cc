@@ -92,7 +92,7 @@ absl::Status Send(Request request, const char* result, const GroupFlags& flags,
 }
 
 // Shared groups are added and removed with SetGroup, which also works below feature level 3.
-absl::Status Add(const GroupFlags& flags, const CommandContext& context) {
+absl::Status AddGroup(const GroupFlags& flags, const CommandContext& context) {
   v1::SetGroupRequest shared;
   if (absl::Status valid = AddRules(flags.rules, shared.mutable_rules()); !valid.ok()) return valid;
   if (shared.rules().empty()) {
@@ -105,7 +105,7 @@ absl::Status Add(const GroupFlags& flags, const CommandContext& context) {
   return Send(owned, "added", flags, context);
 }
 
-absl::Status Remove(const GroupFlags& flags, const CommandContext& context) {
+absl::Status RemoveGroup(const GroupFlags& flags, const CommandContext& context) {
   if (flags.tenant.empty()) return Send(v1::SetGroupRequest(), "removed", flags, context);
   return Send(v1::DeleteGroupRequest(), "removed", flags, context);
 }
@@ -140,7 +140,7 @@ void PrintTable(const v1::ListGroupsResponse& all) {
   }
 }
 
-absl::Status List(const GroupFlags& flags, const CommandContext& context) {
+absl::Status ListGroups(const GroupFlags& flags, const CommandContext& context) {
   v1::ListGroupsRequest request;
   request.set_consistency(flags.reads.consistency());
   if (!flags.tenant.empty()) request.set_tenant(flags.tenant);
@@ -189,7 +189,7 @@ void AddWrites(CLI::App& group, CommandContext& context) {
     RunStep(*command, flags, context, step);
     return command;
   };
-  CLI::App& add = *named("add", "Create a placement group; VMs join it with --group", Add);
+  CLI::App& add = *named("add", "Create a placement group; VMs join it with --group", AddGroup);
   AddRuleFlags(add, flags->rules);
   add.footer(
       "Examples:\n"
@@ -208,7 +208,7 @@ void AddWrites(CLI::App& group, CommandContext& context) {
       "A rule replaces the one of the same kind and label. Members stay where they are, with a "
       "warning if they violate a rule. Versions are shown by group list --output json.\n\n"
       "Example:\n  blixardctl group set db --apart rack --remove-apart zone");
-  named("remove", "Remove an empty placement group", Remove)
+  named("remove", "Remove an empty placement group", RemoveGroup)
       ->footer("Example:\n  blixardctl group remove db");
 }
 
@@ -218,7 +218,7 @@ void AddReads(CLI::App& group, CommandContext& context) {
   list.add_option("--tenant", flags->tenant, "List only the groups that this tenant can join");
   flags->reads.AddTo(list);
   list.footer("Example:\n  blixardctl group list");
-  RunStep(list, flags, context, List);
+  RunStep(list, flags, context, ListGroups);
   CLI::App& violations =
       *group.add_subcommand("violations", "List the rules that the current placement violates");
   violations.add_option("name", flags->name, "Check only the groups with this name");

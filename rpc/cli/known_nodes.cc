@@ -12,7 +12,7 @@ namespace {
 
 constexpr uint32_t kPageSize = 5000;
 
-std::string Describe(const scheduler::Resources& size) {
+std::string DescribeSize(const scheduler::Resources& size) {
   return fmt::format("{} vCPU, {} GiB memory, {} GiB disk", size.vcpu_milli / 1000.0,
                      size.memory_mib / 1024.0, size.disk_gib);
 }
@@ -53,7 +53,7 @@ absl::Status CheckSizes(absl::Span<const traces::NodeSpec> nodes,
     return absl::FailedPreconditionError(
         fmt::format("node \"{}\" is already registered with {}, not {}; remove the node first or "
                     "use another name",
-                    node.name, Describe(found->second), Describe(node.capacity)));
+                    node.name, DescribeSize(found->second), DescribeSize(node.capacity)));
   }
   return absl::OkStatus();
 }

@@ -39,7 +39,7 @@ std::string RoleName(const v1::Member& member) {
   }
 }
 
-v1::MemberList Describe(const v1::ListMembersResponse& members) {
+v1::MemberList ToMemberList(const v1::ListMembersResponse& members) {
   v1::MemberList list;
   list.set_leader_id(static_cast<double>(members.leader_id()));
   list.set_term(static_cast<double>(members.term()));
@@ -77,7 +77,7 @@ void PrintTable(const v1::MemberList& list) {
 absl::Status Print(MembershipClient& client, const CommandContext& context) {
   const absl::StatusOr<v1::ListMembersResponse> members = client.List();
   if (!members.ok()) return members.status();
-  const v1::MemberList list = Describe(*members);
+  const v1::MemberList list = ToMemberList(*members);
   if (context.json()) {
     std::cout << ToJson(list) << "\n";
   } else {

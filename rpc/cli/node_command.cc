@@ -68,7 +68,7 @@ absl::Status ConfirmRemove(const NodeFlags& flags, const CommandContext& context
                   context.cluster(), Describe(found->node().capacity()), found->node().vms()));
 }
 
-absl::Status Remove(const NodeFlags& flags, const CommandContext& context) {
+absl::Status RemoveNode(const NodeFlags& flags, const CommandContext& context) {
   if (absl::Status wanted = ConfirmRemove(flags, context); !wanted.ok()) return wanted;
   v1::RemoveNodeRequest request;
   request.set_name(flags.name);
@@ -108,7 +108,7 @@ void AddNodeCommand(CLI::App& app, CommandContext& context) {
       ->footer("Example:\n  blixardctl node cordon rack1-a");
   add("uncordon", "Mark a node as schedulable", Uncordon)
       ->footer("Example:\n  blixardctl node uncordon rack1-a");
-  CLI::App* const remove = add("remove", "Remove a node that hosts no VMs", Remove);
+  CLI::App* const remove = add("remove", "Remove a node that hosts no VMs", RemoveNode);
   remove->footer("Example:\n  blixardctl node remove rack1-a --yes");
   flags->confirmation.AddTo(*remove);
 

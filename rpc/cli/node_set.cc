@@ -25,7 +25,7 @@
 namespace blixard::rpc {
 namespace {
 
-struct SetFlags {
+struct NodeSetFlags {
   std::string name;
   uint64_t if_version = 0;
   ResourceFlags capacity;
@@ -42,7 +42,7 @@ struct SetFlags {
   bool remove_reserved = false;
 };
 
-void AddRemovals(const SetFlags& flags, v1::PatchNodeRequest* patch) {
+void AddRemovals(const NodeSetFlags& flags, v1::PatchNodeRequest* patch) {
   AppendTo(patch->mutable_remove_labels(), flags.remove_labels);
   AppendTo(patch->mutable_remove_gpus(), flags.remove_gpus);
   AppendTo(patch->mutable_remove_others(), flags.remove_resources);
@@ -63,7 +63,7 @@ void AddRemovals(const SetFlags& flags, v1::PatchNodeRequest* patch) {
 }
 
 // Covers every flag except --remove-taint.
-absl::StatusOr<v1::PatchNodeRequest> MakePatch(const SetFlags& flags) {
+absl::StatusOr<v1::PatchNodeRequest> MakePatch(const NodeSetFlags& flags) {
   v1::PatchNodeRequest patch;
   AddRemovals(flags, &patch);
   v1::NodeTraits traits;
@@ -119,7 +119,7 @@ absl::Status Send(v1::PatchNodeRequest patch, const std::vector<TaintPattern>& r
   });
 }
 
-absl::Status Set(const SetFlags& flags, const CommandContext& context) {
+absl::Status SetNode(const NodeSetFlags& flags, const CommandContext& context) {
   const absl::StatusOr<v1::PatchNodeRequest> patch = MakePatch(flags);
   if (!patch.ok()) return patch.status();
   std::vector<TaintPattern> removed_taints;
@@ -133,7 +133,7 @@ absl::Status Set(const SetFlags& flags, const CommandContext& context) {
       context, "", [&] { return flags.if_version != 0 ? send() : RetryOnConflict(context, send); });
 }
 
-void AddRemovalFlags(CLI::App& set, SetFlags& flags) {
+void AddRemovalFlags(CLI::App& set, NodeSetFlags& flags) {
   AddKeyList(set, "--remove-label", flags.remove_labels, "Remove the label with this key");
   AddList(set, "--remove-taint", flags.remove_taints,
           "Remove the taints that match KEY[=VALUE][:EFFECT], or * for all. Repeatable");
@@ -154,7 +154,7 @@ void AddRemovalFlags(CLI::App& set, SetFlags& flags) {
 }  // namespace
 
 void AddNodeSet(CLI::App& node, CommandContext& context) {
-  auto flags = std::make_shared<SetFlags>();
+  auto flags = std::make_shared<NodeSetFlags>();
   CLI::App& set =
       *node.add_subcommand("set", "Change the named attributes of a node and keep the rest");
   AddName(set, flags->name);
@@ -171,7 +171,7 @@ void AddNodeSet(CLI::App& node, CommandContext& context) {
       "Examples:\n"
       "  blixardctl node set rack1-a --label rack=7 --remove-taint owner\n"
       "  blixardctl node set gpu-1 --failed-gpu 3 --reserved-memory-gib 16");
-  RunStep(set, flags, context, Set);
+  RunStep(set, flags, context, SetNode);
 }
 
 }  // namespace blixard::rpc

@@ -23,7 +23,7 @@
 namespace blixard::rpc {
 namespace {
 
-struct ShowFlags {
+struct NodeShowFlags {
   std::string name;
   std::vector<std::string> selectors;
   ReadFlags reads;
@@ -104,13 +104,13 @@ void PrintNode(const v1::GetNodeResponse& response) {
   PrintField("VMs", absl::StrCat(node.vms()));
 }
 
-absl::Status Get(const ShowFlags& flags, const CommandContext& context) {
+absl::Status GetNode(const NodeShowFlags& flags, const CommandContext& context) {
   return PrintResponse(context, FindNode(context, flags.name, flags.reads.consistency()),
                        PrintNode);
 }
 
 // The last column of the listing. Labels come last because there may be hundreds.
-std::string Summarize(const v1::Node& node) {
+std::string SummarizeNode(const v1::Node& node) {
   const v1::NodeTraits& traits = node.traits();
   std::vector<std::string> parts;
   const auto add = [&](const char* prefix, const std::string& text) {
@@ -134,7 +134,7 @@ std::string Summarize(const v1::Node& node) {
   return parts.empty() ? "" : " " + absl::StrJoin(parts, "; ");
 }
 
-void PrintTable(const v1::ListNodesResponse& all) {
+void PrintNodeTable(const v1::ListNodesResponse& all) {
   PrintLine(fmt::format("{:>6}  {:<24} {:>6} {:>17} {:>21} {:>15}", "id", "name", "VMs",
                         "vCPU used", "memory GiB used", "disk GiB used"));
   for (const v1::Node& node : all.nodes()) {
@@ -144,39 +144,39 @@ void PrintTable(const v1::ListNodesResponse& all) {
         node.capacity().vcpu_milli() / 1000.0, node.used().memory_mib() / 1024.0,
         node.capacity().memory_mib() / 1024.0, node.used().disk_gib(),
         node.traits().disk_unknown() ? "unknown" : absl::StrCat(node.capacity().disk_gib()),
-        Summarize(node)));
+        SummarizeNode(node)));
   }
 }
 
-absl::Status List(const ShowFlags& flags, const CommandContext& context) {
+absl::Status ListNodes(const NodeShowFlags& flags, const CommandContext& context) {
   v1::ListNodesRequest request;
   request.set_page_size(kListPageSize);
   request.set_consistency(flags.reads.consistency());
   const absl::Status valid = AddExpressions(flags.selectors, request.mutable_labels());
   if (!valid.ok()) return OfFlag("--label", valid);
-  return PrintResponse(context, AskForAll(context, request), PrintTable);
+  return PrintResponse(context, AskForAll(context, request), PrintNodeTable);
 }
 
 }  // namespace
 
 void AddNodeGet(CLI::App& node, CommandContext& context) {
-  auto flags = std::make_shared<ShowFlags>();
+  auto flags = std::make_shared<NodeShowFlags>();
   CLI::App& get = *node.add_subcommand("get", "Show a node, with its usage per NUMA cell and GPU");
   AddName(get, flags->name);
   flags->reads.AddTo(get);
   get.footer(
       "To see its VMs, use blixardctl vm list --node.\n\nExample:\n  blixardctl node get rack1-a");
-  RunStep(get, flags, context, Get);
+  RunStep(get, flags, context, GetNode);
 }
 
 void AddNodeList(CLI::App& node, CommandContext& context) {
-  auto flags = std::make_shared<ShowFlags>();
+  auto flags = std::make_shared<NodeShowFlags>();
   CLI::App& list = *node.add_subcommand("list", "List nodes with their usage and capacity");
   AddList(list, "--label", flags->selectors,
           absl::StrCat("Label selector: ", kExpressionHelp, ". Repeatable"));
   flags->reads.AddTo(list);
   list.footer("Example:\n  blixardctl node list --label zone=north");
-  RunStep(list, flags, context, List);
+  RunStep(list, flags, context, ListNodes);
 }
 
 absl::StatusOr<v1::GetNodeResponse> FindNode(const CommandContext& context, const std::string& name,

@@ -46,7 +46,7 @@ struct ReserveFlags {
   RunFlags run;
 };
 
-void PrintTable(const v1::ListOperationsResponse& all) {
+void PrintOperationTable(const v1::ListOperationsResponse& all) {
   PrintLine(
       fmt::format("{:>8}  {:<32} {:>8} {:>8}  {}", "id", "operation", "age s", "left s", "state"));
   for (v1::Operation operation : all.operations()) {
@@ -59,13 +59,13 @@ void PrintTable(const v1::ListOperationsResponse& all) {
   }
 }
 
-absl::Status List(const OperationFlags& flags, const CommandContext& context) {
+absl::Status ListOperations(const OperationFlags& flags, const CommandContext& context) {
   v1::ListOperationsRequest request;
   request.set_consistency(flags.reads.consistency());
   request.set_include_finished(flags.all);
   if (!flags.tenant.empty()) request.set_tenant(flags.tenant);
   if (flags.kind.has_value()) request.set_kind(*flags.kind);
-  return PrintResponse(context, OperationCalls{context}.List(request), PrintTable);
+  return PrintResponse(context, OperationCalls{context}.List(request), PrintOperationTable);
 }
 
 absl::Status Wait(const OperationFlags& flags, const CommandContext& context) {
@@ -78,7 +78,7 @@ absl::Status Wait(const OperationFlags& flags, const CommandContext& context) {
   return result;
 }
 
-absl::Status Get(const OperationFlags& flags, const CommandContext& context) {
+absl::Status GetOperation(const OperationFlags& flags, const CommandContext& context) {
   OperationFlags once = flags;
   once.run.no_wait = true;
   return Wait(once, context);
@@ -115,7 +115,7 @@ absl::Status Steps(const OperationFlags& flags, const CommandContext& context) {
   });
 }
 
-absl::Status Confirm(const OperationFlags& flags, const CommandContext& context) {
+absl::Status ConfirmOperation(const OperationFlags& flags, const CommandContext& context) {
   const auto all = FindSteps(flags, context);
   if (!all.ok()) return all.status();
   v1::OperationResponse confirmed;
@@ -145,13 +145,13 @@ absl::Status Reserve(const ReserveFlags& flags, const CommandContext& context) {
   return valid.ok() ? RunWrite(context, flags.run, request, "") : valid;
 }
 
-CLI::App& AddList(CLI::App& parent, const char* what, const std::shared_ptr<OperationFlags>& flags,
-                  CommandContext& context) {
+CLI::App& AddOperationList(CLI::App& parent, const char* what,
+                           const std::shared_ptr<OperationFlags>& flags, CommandContext& context) {
   CLI::App& list = *parent.add_subcommand("list", what);
   list.add_flag("--all", flags->all, "Include those among the last 1000 finished operations");
   flags->AddTenant(list);
   flags->reads.AddTo(list);
-  RunStep(list, flags, context, List);
+  RunStep(list, flags, context, ListOperations);
   return list;
 }
 
@@ -170,7 +170,7 @@ void AddOperationCommand(CLI::App& app, CommandContext& context) {
   CLI::App& parent = *app.add_subcommand(
       "operation", "Follow, confirm and cancel migrations, drains and other operations");
   parent.require_subcommand(1)->footer("Example:\n  blixardctl operation list");
-  AddList(parent, "List unfinished operations", flags, context)
+  AddOperationList(parent, "List unfinished operations", flags, context)
       .footer("Example:\n  blixardctl operation list --all");
   const auto add = [&](const char* verb, const char* what, const char* note,
                        auto step) -> CLI::App& {
@@ -181,7 +181,7 @@ void AddOperationCommand(CLI::App& app, CommandContext& context) {
     return command;
   };
   flags->AddTenant(add("get", "Show an operation and its current steps",
-                       "A blocked operation names the VM and the reason.", Get));
+                       "A blocked operation names the VM and the reason.", GetOperation));
   CLI::App& wait =
       add("wait", "Wait until an operation has finished",
           "Keeps waiting while it is blocked. Exits with code 1 unless it succeeds.", Wait);
@@ -200,7 +200,7 @@ void AddOperationCommand(CLI::App& app, CommandContext& context) {
       ->required(false);
   flags->run.AddDryRun(add("confirm", "Confirm all steps of an operation that await confirmation",
                            "Carry them out first. To confirm one step, use blixardctl vm confirm.",
-                           Confirm));
+                           ConfirmOperation));
 }
 
 void AddReservationCommand(CLI::App& app, CommandContext& context) {
@@ -226,7 +226,7 @@ void AddReservationCommand(CLI::App& app, CommandContext& context) {
 
   const auto flags = std::make_shared<OperationFlags>();
   flags->kind = v1::Operation::RESERVE;
-  AddList(parent, "List reservations", flags, context)
+  AddOperationList(parent, "List reservations", flags, context)
       .footer("Example:\n  blixardctl reservation list --tenant blue");
   CLI::App& cancel = *parent.add_subcommand("cancel", "Release the unused slots of a reservation");
   AddId(cancel, flags->id)->required();

@@ -135,7 +135,7 @@ absl::Status Replay(const ReplayFlags& flags, CommandContext& context) {
   const absl::StatusOr<std::vector<ReplicaContent>> replicas =
       ReadReplicas(context.endpoints, kConvergenceTimeout, context.tls);
   if (!replicas.ok()) return Unavailable(replicas.status());
-  const Verdict verdict = Verify(*trace, log.vms, *replicas);
+  const Verdict verdict = rpc::Verify(*trace, log.vms, *replicas);
   const v1::ReplayResult result =
       Summarize(log, verdict, statuses_before, *replicas,
                 static_cast<uint32_t>((*client)->counters().retries - retries_before));

@@ -63,7 +63,7 @@ absl::StatusOr<v1::PatchTenantRequest> MakePatch(const QuotaFlags& flags) {
   return patch;
 }
 
-absl::Status Set(const QuotaFlags& flags, const CommandContext& context) {
+absl::Status SetTenant(const QuotaFlags& flags, const CommandContext& context) {
   absl::StatusOr<v1::PatchTenantRequest> patch = MakePatch(flags);
   if (!patch.ok()) return patch.status();
   v1::TenantAmounts& removed = *patch->mutable_remove_quota();
@@ -157,7 +157,7 @@ void AddSet(CLI::App& tenant, CommandContext& context) {
   set.footer(
       "Existing VMs are not affected.\n\nExample:\n  blixardctl tenant set blue --gpus 4 "
       "--remove-vms");
-  RunStep(set, flags, context, Set);
+  RunStep(set, flags, context, SetTenant);
 }
 
 void AddQuota(CLI::App& tenant, CommandContext& context) {

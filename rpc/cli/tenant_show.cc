@@ -19,7 +19,7 @@
 namespace blixard::rpc {
 namespace {
 
-struct ShowFlags {
+struct TenantShowFlags {
   std::string name;
   ReadFlags reads;
 };
@@ -43,13 +43,13 @@ void PrintTenant(const v1::GetTenantResponse& response) {
   }
 }
 
-absl::Status Get(const ShowFlags& flags, const CommandContext& context) {
+absl::Status GetTenant(const TenantShowFlags& flags, const CommandContext& context) {
   std::string name = flags.name.empty() ? context.tenant : flags.name;
   if (name.empty()) name = std::string(scheduler::kDefaultTenant);
   return PrintResponse(context, FindTenant(context, name, flags.reads.consistency()), PrintTenant);
 }
 
-void PrintTable(const v1::ListTenantsResponse& all) {
+void PrintTenantTable(const v1::ListTenantsResponse& all) {
   const std::vector<QuotaRow> columns = QuotaRows({});
   std::string line = fmt::format("{:<24}", "name");
   for (const QuotaRow& column : columns) line += fmt::format(" {:>15}", column.resource);
@@ -66,29 +66,29 @@ void PrintTable(const v1::ListTenantsResponse& all) {
   }
 }
 
-absl::Status List(const ShowFlags& flags, const CommandContext& context) {
-  return PrintResponse(context, ListAll(context, flags.reads.consistency()), PrintTable);
+absl::Status ListTenants(const TenantShowFlags& flags, const CommandContext& context) {
+  return PrintResponse(context, ListAll(context, flags.reads.consistency()), PrintTenantTable);
 }
 
 }  // namespace
 
 void AddTenantGet(CLI::App& tenant, CommandContext& context) {
-  auto flags = std::make_shared<ShowFlags>();
+  auto flags = std::make_shared<TenantShowFlags>();
   CLI::App& get = *tenant.add_subcommand(
       "get", "Show the usage and quota of a tenant; a tenant may read its own");
   get.add_option("name", flags->name, "Tenant name. Default: the context's tenant, or \"default\"");
   flags->reads.AddTo(get);
   get.footer("Example:\n  blixardctl tenant get blue");
-  RunStep(get, flags, context, Get);
+  RunStep(get, flags, context, GetTenant);
 }
 
 void AddTenantList(CLI::App& tenant, CommandContext& context) {
-  auto flags = std::make_shared<ShowFlags>();
+  auto flags = std::make_shared<TenantShowFlags>();
   CLI::App& list =
       *tenant.add_subcommand("list", "List tenants with their usage and quota (used/limit)");
   flags->reads.AddTo(list);
   list.footer("Example:\n  blixardctl tenant list");
-  RunStep(list, flags, context, List);
+  RunStep(list, flags, context, ListTenants);
 }
 
 absl::StatusOr<v1::GetTenantResponse> FindTenant(const CommandContext& context,

@@ -21,7 +21,7 @@
 namespace blixard::rpc {
 namespace {
 
-std::string Describe(const v1::ExplainVmResponse& answer, const std::string& name) {
+std::string DescribeExplanation(const v1::ExplainVmResponse& answer, const std::string& name) {
   std::string text;
   if (answer.has_placed()) {
     text += fmt::format("VM {} is on node {}; if it were placed now:\n", name,
@@ -63,7 +63,7 @@ std::string WithUnit(v1::Reason reason, int64_t amount) {
   }
 }
 
-std::string Describe(const v1::NodeVerdict& node) {
+std::string DescribeVerdict(const v1::NodeVerdict& node) {
   std::string text = fmt::format("{:<24} {}", node.node_name(), Words(node.reason()));
   if (node.wanted() > 0) {
     text += fmt::format(": requested {}, available {}", WithUnit(node.reason(), node.wanted()),
@@ -101,8 +101,9 @@ absl::Status ExplainVm(const VmFlags& flags, const CommandContext& context) {
     if (context.json()) {
       std::cout << ToJson(*answer) << "\n";
     } else {
-      if (request.page_token() == 0) std::cout << Describe(Escaped(*answer), flags.name);
-      for (const v1::NodeVerdict& node : answer->nodes()) std::cout << Describe(Escaped(node));
+      if (request.page_token() == 0) std::cout << DescribeExplanation(Escaped(*answer), flags.name);
+      for (const v1::NodeVerdict& node : answer->nodes())
+        std::cout << DescribeVerdict(Escaped(node));
     }
     request.set_page_token(answer->next_page_token());
     request.set_best(0);

@@ -78,7 +78,7 @@ std::string UnusualState(const v1::Vm& vm) {
   return state.empty() || state == "running" ? "" : " (" + state + ")";
 }
 
-void PrintTable(const v1::ListVmsResponse& all) {
+void PrintVmTable(const v1::ListVmsResponse& all) {
   PrintLine(fmt::format("{:>8}  {:<24} {:>8} {:>12} {:>10}  {}", "id", "name", "vCPU", "memory GiB",
                         "disk GiB", "node"));
   for (const v1::Vm& vm : all.vms()) {
@@ -104,7 +104,7 @@ absl::Status ListVms(const VmFlags& flags, const CommandContext& context) {
   request.set_node(flags.node);
   const absl::Status valid = AddExpressions(flags.selected, request.mutable_labels());
   if (!valid.ok()) return OfFlag("--label", valid);
-  return PrintResponse(context, AskForAll(context, request), PrintTable);
+  return PrintResponse(context, AskForAll(context, request), PrintVmTable);
 }
 
 absl::StatusOr<v1::GetVmResponse> FindVm(const VmFlags& flags, const CommandContext& context) {

@@ -28,7 +28,7 @@
 namespace blixard::rpc {
 namespace {
 
-struct SetFlags {
+struct VmSetFlags {
   VmFlags vm;
   uint64_t if_version = 0;
   std::vector<std::string> remove_labels;
@@ -74,7 +74,7 @@ v1::UpdateVmRequest ToUpdate(const v1::PatchVmRequest& patch, const v1::Vm& vm) 
   return update;
 }
 
-absl::Status Update(const VmFlags& flags, const CommandContext& context) {
+absl::Status UpdateVm(const VmFlags& flags, const CommandContext& context) {
   v1::PatchVmRequest patch;
   patch.set_name(flags.name);
   patch.set_tenant(flags.tenant);
@@ -97,7 +97,7 @@ absl::Status Update(const VmFlags& flags, const CommandContext& context) {
   });
 }
 
-void AddRemovals(const SetFlags& flags, v1::PatchVmRequest* patch) {
+void AddRemovals(const VmSetFlags& flags, v1::PatchVmRequest* patch) {
   AppendTo(patch->mutable_remove_labels(), flags.remove_labels);
   AppendTo(patch->mutable_remove_groups(), flags.remove_groups);
   AppendTo(patch->mutable_remove_others(), flags.remove_resources);
@@ -110,12 +110,12 @@ void AddRemovals(const SetFlags& flags, v1::PatchVmRequest* patch) {
   if (flags.has("--remove-numa-cells")) patch->set_cells(0);
 }
 
-bool ChangesGpuModels(const SetFlags& flags) {
+bool ChangesGpuModels(const VmSetFlags& flags) {
   return !flags.vm.needs.gpu_models.empty() || !flags.remove_gpu_models.empty();
 }
 
 // Covers every flag except those for GPU models.
-absl::StatusOr<v1::PatchVmRequest> MakePatch(const SetFlags& flags) {
+absl::StatusOr<v1::PatchVmRequest> MakePatch(const VmSetFlags& flags) {
   v1::PatchVmRequest patch;
   AddRemovals(flags, &patch);
   NeedFlags named = flags.vm.needs;
@@ -144,7 +144,7 @@ absl::StatusOr<v1::PatchVmRequest> MakePatch(const SetFlags& flags) {
 
 // The API replaces the GPU request as a whole, so the parts that no flag names are copied from
 // `vm`. That is correct only while the VM is unchanged.
-absl::Status CompleteGpus(const SetFlags& flags, const v1::Vm& vm, v1::PatchVmRequest* patch) {
+absl::Status CompleteGpus(const VmSetFlags& flags, const v1::Vm& vm, v1::PatchVmRequest* patch) {
   const v1::GpuWish& before = vm.needs().gpus();
   if (!patch->has_gpus()) *patch->mutable_gpus() = before;
   if (patch->gpus().count() == 0) {
@@ -158,7 +158,8 @@ absl::Status CompleteGpus(const SetFlags& flags, const v1::Vm& vm, v1::PatchVmRe
   return absl::OkStatus();
 }
 
-absl::Status Send(v1::PatchVmRequest patch, const SetFlags& flags, const CommandContext& context) {
+absl::Status Send(v1::PatchVmRequest patch, const VmSetFlags& flags,
+                  const CommandContext& context) {
   if (patch.gpus().count() > 0 || ChangesGpuModels(flags)) {
     const auto found = FindVm(flags.vm, context);
     if (!found.ok()) return found.status();
@@ -167,7 +168,7 @@ absl::Status Send(v1::PatchVmRequest patch, const SetFlags& flags, const Command
   return PrintResult(context.Ask(patch), {}, flags.vm, context);
 }
 
-absl::Status Set(const SetFlags& flags, const CommandContext& context) {
+absl::Status SetVm(const VmSetFlags& flags, const CommandContext& context) {
   const absl::StatusOr<v1::PatchVmRequest> patch = MakePatch(flags);
   if (!patch.ok()) return patch.status();
   const auto send = [&] { return Send(*patch, flags, context); };
@@ -178,7 +179,7 @@ absl::Status Set(const SetFlags& flags, const CommandContext& context) {
   return WarnOfViolations(context, flags.vm.tenant, change);
 }
 
-void AddRemovalFlags(CLI::App& set, SetFlags& flags) {
+void AddRemovalFlags(CLI::App& set, VmSetFlags& flags) {
   AddKeyList(set, "--remove-label", flags.remove_labels, "Remove the label with this key");
   AddKeyList(set, "--remove-group", flags.remove_groups, "Leave this placement group");
   AddKeyList(set, "--remove-resource", flags.remove_resources,
@@ -200,7 +201,7 @@ void AddRemovalFlags(CLI::App& set, SetFlags& flags) {
 }  // namespace
 
 void AddVmSet(CLI::App& vm, CommandContext& context) {
-  auto flags = std::make_shared<SetFlags>();
+  auto flags = std::make_shared<VmSetFlags>();
   CLI::App& set =
       *vm.add_subcommand("set", "Change the named attributes of a VM and keep the rest");
   flags->command = &set;
@@ -219,7 +220,7 @@ void AddVmSet(CLI::App& vm, CommandContext& context) {
       "Examples:\n"
       "  blixardctl vm set web-1 --memory-gib 8 --label tier=gold --remove-label canary\n"
       "  blixardctl vm set db-1 --group db");
-  RunStep(set, flags, context, Set);
+  RunStep(set, flags, context, SetVm);
 }
 
 void AddVmUpdate(CLI::App& vm, CommandContext& context) {
@@ -235,7 +236,7 @@ void AddVmUpdate(CLI::App& vm, CommandContext& context) {
       "Omitted sizes are unchanged. Removed labels are reported.\n\n"
       "Example:\n"
       "  blixardctl vm update web-1 --memory-gib 8");
-  RunStep(update, flags, context, Update);
+  RunStep(update, flags, context, UpdateVm);
 }
 
 }  // namespace blixard::rpc

@@ -59,7 +59,7 @@ absl::StatusOr<raft::InspectedWal> Inspect(
 
 enum class Shown { kAll, kVerdict };
 
-absl::Status Report(const WalFlags& flags, Shown shown, CommandContext& context) {
+absl::Status PrintReport(const WalFlags& flags, Shown shown, CommandContext& context) {
   const absl::StatusOr<raft::InspectedWal> wal = Inspect(flags.directory, nullptr);
   if (!wal.ok()) return AsUsage(wal.status());
   if (!wal->sound()) context.exit_code = kExitRefused;
@@ -226,13 +226,13 @@ void AddWalCommand(CLI::App& app, CommandContext& context) {
       wal->add_subcommand("inspect", "Show the segments, entry range and hard state of a WAL");
   inspect->footer("Example:\n  blixardctl wal inspect data/1/wal");
   AddDirectory(inspect, *flags);
-  Run(inspect, context, [flags, &context] { return Report(*flags, Shown::kAll, context); });
+  Run(inspect, context, [flags, &context] { return PrintReport(*flags, Shown::kAll, context); });
 
   CLI::App* const verify =
       wal->add_subcommand("verify", "Verify all checksums of a WAL and print a one-line result");
   verify->footer("Example:\n  blixardctl wal verify data/1/wal --output json");
   AddDirectory(verify, *flags);
-  Run(verify, context, [flags, &context] { return Report(*flags, Shown::kVerdict, context); });
+  Run(verify, context, [flags, &context] { return PrintReport(*flags, Shown::kVerdict, context); });
 
   CLI::App* const dump = wal->add_subcommand("dump", "Print every frame of a WAL, one per line");
   dump->footer(

@@ -69,13 +69,13 @@ std::string DescribeDetails(const v1::Change& change) {
 std::string DescribeChange(const v1::Change& change) {
   switch (change.kind()) {
     case v1::Change::NODE:
-      return fmt::format("node {}: {}{}", change.node_name(), Describe(change.resources()),
+      return fmt::format("node {}: {}{}", change.node_name(), rpc::Describe(change.resources()),
                          DescribeDetails(change));
     case v1::Change::NODE_GONE:
       return fmt::format("node {} removed", change.node_name());
     case v1::Change::VM:
       return fmt::format("VM {} on node {}: {}{}", VmName(change.tenant(), change.vm_name()),
-                         DescribeLocation(change), Describe(change.resources()),
+                         DescribeLocation(change), rpc::Describe(change.resources()),
                          DescribeDetails(change));
     case v1::Change::VM_GONE:
       return fmt::format("VM {} deleted from node {}", VmName(change.tenant(), change.vm_name()),

@@ -23,6 +23,9 @@ struct MetricName {
   std::string help;
 };
 
+// Converts a count to a sample's value.
+double Number(auto value) { return static_cast<double>(value); }
+
 // What may fall.
 prometheus::MetricFamily GaugeOf(const MetricName& name, const std::vector<MetricSample>& samples);
 prometheus::MetricFamily GaugeOf(const MetricName& name, double value);

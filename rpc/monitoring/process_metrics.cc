@@ -30,8 +30,6 @@ namespace {
 namespace fs = std::filesystem;
 using Samples = std::vector<MetricSample>;
 
-double Number(auto value) { return static_cast<double>(value); }
-
 std::string ReadFile(const char* path) {
   std::ifstream file(path);
   return {std::istreambuf_iterator<char>(file), {}};

@@ -32,8 +32,6 @@ constexpr std::array<uint64_t, 17> kStageBounds = {
 
 std::string Text(raft::ReplicaId id) { return absl::StrCat(static_cast<uint64_t>(id)); }
 
-double Number(auto value) { return static_cast<double>(value); }
-
 void AddLeadership(const Reading& reading, MetricFamilies& all) {
   const raft::NodeStatus& node = reading.replica.node;
   const bool leads = node.role == raft::Role::kLeader;

@@ -20,6 +20,9 @@ class SocketListener {
   virtual void OnSocketEvents(uint32_t events) = 0;
 };
 
+// The `spin_limit` of a poller that always sleeps.
+inline constexpr auto kNeverSpin = std::chrono::nanoseconds(0);
+
 // One thread calls Wait; the rest may be called by any. A descriptor leaves by being closed, which
 // must happen on the thread that waits: it may still be told of what was seen in the same Wait.
 class SocketPoller {

@@ -22,7 +22,7 @@ namespace blixard::rpc {
 namespace {
 
 constexpr size_t kMaxOutputBytes = 512;
-constexpr absl::Duration kPollInterval = absl::Milliseconds(10);
+constexpr absl::Duration kExitPollInterval = absl::Milliseconds(10);
 
 // Unlike fork, posix_spawn does not copy the replica's page tables, which would pause it.
 absl::StatusOr<pid_t> Spawn(std::array<std::string, 3> words, int output) {
@@ -71,7 +71,7 @@ absl::Status Await(pid_t pid, int pipe, absl::Duration timeout,
   std::string failure;
   while (failure.empty() && !HasExited(pid)) {
     ReadOutput(pipe, output);
-    absl::SleepFor(kPollInterval);
+    absl::SleepFor(kExitPollInterval);
     if (is_cancelled()) failure = "was cancelled";
     if (absl::FromChrono(std::chrono::steady_clock::now() - start) > timeout) {
       failure = absl::StrCat("timed out after ", absl::FormatDuration(timeout));

@@ -27,7 +27,7 @@
 namespace blixard::rpc {
 namespace {
 
-constexpr size_t kMaxQueuedReads = 32'768;
+constexpr size_t kMaxQueuedNodeReads = 32'768;
 constexpr uint32_t kMaxWaitSeconds = 300;
 
 template <class Response>
@@ -60,7 +60,7 @@ grpc::Status AnswerRegistration(absl::string_view bytes, const scheduler::Reques
 }  // namespace
 
 NodeService::NodeService(const ServiceParts& parts, scheduler::LifecycleDriver& driver)
-    : parts_(parts), driver_(driver), polls_(parts), reads_(parts.replica, kMaxQueuedReads) {}
+    : parts_(parts), driver_(driver), polls_(parts), reads_(parts.replica, kMaxQueuedNodeReads) {}
 
 ServiceMethods NodeService::Methods() {
   using Self = NodeService;

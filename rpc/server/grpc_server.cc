@@ -24,8 +24,6 @@
 namespace blixard::rpc {
 namespace {
 
-constexpr auto kNeverSpin = std::chrono::nanoseconds(0);
-
 // One serves some 100,000 calls a second; the replica and its clients want processors, too.
 size_t ThreadCount() { return std::clamp(std::thread::hardware_concurrency() / 4, 1u, 8u); }
 

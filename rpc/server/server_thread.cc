@@ -11,7 +11,6 @@ namespace {
 constexpr auto kTickInterval = std::chrono::seconds(1);
 // Timers scan all connections, so they run at most this often.
 constexpr auto kTimerResolution = std::chrono::milliseconds(10);
-constexpr auto kNeverSpin = std::chrono::nanoseconds(0);
 constexpr int kRoundsAtOnce = 16;  // of what calls ask; then the sockets have their turn
 
 thread_local const ServerThread* this_thread = nullptr;

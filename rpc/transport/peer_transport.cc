@@ -9,7 +9,6 @@ namespace blixard::rpc {
 namespace {
 
 constexpr size_t kBatchBytes = size_t{1} << 20;  // servers take no more than 4 MiB at once
-constexpr auto kNeverSpin = std::chrono::nanoseconds(0);
 
 PeerLinksOptions LinksOf(raft::ClusterId cluster, raft::ReplicaId self,
                          const std::map<raft::ReplicaId, std::string>& addresses,

@@ -56,7 +56,7 @@ class PhysicalSize final : public Constraint {
 };
 
 template <Misfit kReason, Most kFeature>
-void Add(Constraints& constraints) {
+void AddCapacityConstraints(Constraints& constraints) {
   constexpr auto kDimension = static_cast<size_t>(kFeature);
   const uint32_t wanted = constraints.claim().demand.resources.*kDimensions[kDimension].amount;
   if (wanted == 0 && !constraints.claim().legacy_rules) return;
@@ -68,7 +68,7 @@ void Add(Constraints& constraints) {
 
 template <Misfit kReason, Most kFeature>
 constexpr Filter MakeFilter(absl::string_view message) {
-  return {.reason = kReason, .message = message, .add = Add<kReason, kFeature>};
+  return {.reason = kReason, .message = message, .add = AddCapacityConstraints<kReason, kFeature>};
 }
 
 }  // namespace

@@ -42,14 +42,16 @@ class NotExcluded final : public Constraint {
   const Bitmap excluded_ = *context_.claim.excluded_rows;
 };
 
-void Add(Constraints& constraints) {
+void AddCordonConstraints(Constraints& constraints) {
   constraints.AddHard<NotCordoned>(Misfit::kCordoned);
   if (constraints.claim().excluded_rows) constraints.AddHard<NotExcluded>(Misfit::kCordoned);
 }
 
 }  // namespace
 
-constinit const Filter kCordonFilter = {
-    .reason = Misfit::kCordoned, .message = "cordoned", .add = Add, .limits_resize = false};
+constinit const Filter kCordonFilter = {.reason = Misfit::kCordoned,
+                                        .message = "cordoned",
+                                        .add = AddCordonConstraints,
+                                        .limits_resize = false};
 
 }  // namespace blixard::scheduler

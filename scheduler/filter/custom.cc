@@ -21,7 +21,7 @@ class CustomFilter final : public Constraint {
   Stage stage() const override { return Stage::kBuiltIn; }
 };
 
-void Add(Constraints& constraints) {
+void AddCustomConstraints(Constraints& constraints) {
   if (constraints.context().custom_scores.empty()) return;
   constraints.AddHard<CustomFilter>(Misfit::kFilter);
 }
@@ -30,7 +30,7 @@ void Add(Constraints& constraints) {
 
 constinit const Filter kCustomFilter = {.reason = Misfit::kFilter,
                                         .message = "rejected by a custom filter",
-                                        .add = Add,
+                                        .add = AddCustomConstraints,
                                         .limits_resize = false};
 
 }  // namespace blixard::scheduler

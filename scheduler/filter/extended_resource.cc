@@ -32,14 +32,15 @@ class ExtendedResources final : public Constraint {
   }
 };
 
-void Add(Constraints& constraints) {
+void AddExtendedResourceConstraints(Constraints& constraints) {
   if (constraints.claim().demand.other_count == 0) return;
   constraints.AddHard<ExtendedResources>(Misfit::kOther);
 }
 
 }  // namespace
 
-constinit const Filter kExtendedResourceFilter = {
-    .reason = Misfit::kOther, .message = "insufficient extended resource", .add = Add};
+constinit const Filter kExtendedResourceFilter = {.reason = Misfit::kOther,
+                                                  .message = "insufficient extended resource",
+                                                  .add = AddExtendedResourceConstraints};
 
 }  // namespace blixard::scheduler

@@ -36,13 +36,13 @@ class Gpus final : public Constraint {
   }
 };
 
-void Add(Constraints& constraints) {
+void AddGpuConstraints(Constraints& constraints) {
   if (constraints.claim().demand.devices > 0) constraints.AddHard<Gpus>(Misfit::kDevices);
 }
 
 }  // namespace
 
 constinit const Filter kGpuFilter = {
-    .reason = Misfit::kDevices, .message = "insufficient matching GPUs", .add = Add};
+    .reason = Misfit::kDevices, .message = "insufficient matching GPUs", .add = AddGpuConstraints};
 
 }  // namespace blixard::scheduler

@@ -151,7 +151,7 @@ void AddDomainConstraints(const RuleView& rule, Constraints& constraints) {
   }
 }
 
-void Add(Constraints& constraints) {
+void AddGroupConstraints(Constraints& constraints) {
   const Ledger& ledger = constraints.context().ledger;
   ledger.ForEachRule(constraints.claim(),
                      [&](const RuleView& rule) { AddDomainConstraints(rule, constraints); });
@@ -166,6 +166,6 @@ void Add(Constraints& constraints) {
 }  // namespace
 
 constinit const Filter kGroupFilter = {
-    .reason = Misfit::kGroup, .message = "group rule violation", .add = Add};
+    .reason = Misfit::kGroup, .message = "group rule violation", .add = AddGroupConstraints};
 
 }  // namespace blixard::scheduler

@@ -37,13 +37,14 @@ class NumaCells final : public Constraint {
   }
 };
 
-void Add(Constraints& constraints) {
+void AddNumaConstraints(Constraints& constraints) {
   if (constraints.claim().demand.cells > 0) constraints.AddHard<NumaCells>(Misfit::kCells);
 }
 
 }  // namespace
 
-constinit const Filter kNumaFilter = {
-    .reason = Misfit::kCells, .message = "insufficient NUMA cell capacity", .add = Add};
+constinit const Filter kNumaFilter = {.reason = Misfit::kCells,
+                                      .message = "insufficient NUMA cell capacity",
+                                      .add = AddNumaConstraints};
 
 }  // namespace blixard::scheduler

@@ -29,7 +29,7 @@ class Admitted final : public Constraint {
   }
 };
 
-void Add(Constraints& constraints) {
+void AddReservationConstraints(Constraints& constraints) {
   if (!constraints.context().fleet().profiles().has_reservations()) return;
   constraints.AddHard<Admitted>(Misfit::kReserved);
 }
@@ -38,7 +38,7 @@ void Add(Constraints& constraints) {
 
 constinit const Filter kReservationFilter = {.reason = Misfit::kReserved,
                                              .message = "reserved for other tenants",
-                                             .add = Add,
+                                             .add = AddReservationConstraints,
                                              .limits_resize = false};
 
 }  // namespace blixard::scheduler

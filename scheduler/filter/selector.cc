@@ -52,7 +52,7 @@ class Alternatives final : public Constraint {
   }
 };
 
-void Add(Constraints& constraints) {
+void AddSelectorConstraints(Constraints& constraints) {
   const VmSpec& vm = *constraints.claim().vm;
   for (const LabelExpression& expression : vm.required) {
     constraints.AddHard<Selector>(Misfit::kLabels, expression);
@@ -70,7 +70,7 @@ void Add(Constraints& constraints) {
 
 constinit const Filter kSelectorFilter = {.reason = Misfit::kLabels,
                                           .message = "label selector mismatch",
-                                          .add = Add,
+                                          .add = AddSelectorConstraints,
                                           .limits_resize = false};
 
 }  // namespace blixard::scheduler

@@ -33,7 +33,7 @@ class Tolerated final : public Constraint {
   const TaintEffect effect_;
 };
 
-void Add(Constraints& constraints) {
+void AddTaintConstraints(Constraints& constraints) {
   if (!constraints.context().fleet().profiles().has_taints()) return;
   constraints.AddHard<Tolerated>(Misfit::kTaint, TaintEffect::kNoSchedule);
   constraints.AddSoft<Tolerated>(TaintEffect::kPreferNoSchedule);
@@ -41,7 +41,9 @@ void Add(Constraints& constraints) {
 
 }  // namespace
 
-constinit const Filter kTaintFilter = {
-    .reason = Misfit::kTaint, .message = "untolerated taint", .add = Add, .limits_resize = false};
+constinit const Filter kTaintFilter = {.reason = Misfit::kTaint,
+                                       .message = "untolerated taint",
+                                       .add = AddTaintConstraints,
+                                       .limits_resize = false};
 
 }  // namespace blixard::scheduler

@@ -99,7 +99,7 @@ Bitmap SetCache::Matching(const LabelExpression& expression) {
 }
 
 Bitmap SetCache::WithLabel(absl::string_view key) {
-  key_ = "l";
+  key_.assign(1, 'l');
   AppendText(key, key_);
   return Select(
       key, {}, [&](const Profile& node, size_t) { return FindLabel(node.labels, key) != nullptr; });
@@ -120,7 +120,7 @@ Bitmap SetCache::Tolerated(absl::Span<const Toleration> tolerations, TaintEffect
 }
 
 Bitmap SetCache::Admitting(absl::string_view tenant) {
-  key_ = "a";
+  key_.assign(1, 'a');
   AppendText(tenant, key_);
   return Select(kTenants, {},
                 [&](const Profile& node, size_t) { return internal::AdmitsTenant(node, tenant); });
@@ -148,7 +148,7 @@ uint32_t SetCache::FewestMembers(const GroupTable::RuleView& rule, const NodeSet
   };
   std::shared_ptr<Entry> previous;
   if (rule.counts.occupied().size() > kMaxUncachedDomains) {
-    key_ = "h";
+    key_.assign(1, 'h');
     memory::AppendLittleEndian(rule.serial, key_);
     previous = Get(key_, [](Entry&) {});
   }
@@ -177,7 +177,7 @@ Bitmap SetCache::CrowdedFor(char user, const GroupTable::RuleView& rule, uint32_
 }
 
 absl::Span<const DomainCapacity::Amounts> SetCache::FreeByDomain(const GroupTable::RuleView& rule) {
-  key_ = "r";
+  key_.assign(1, 'r');
   AppendText(rule.rule.key, key_);
   current_ = Get(key_, [&](Entry& entry) {
     work_ += entry.capacity.Sync(ledger_, ledger_.groups().topology(rule));

@@ -16,7 +16,7 @@
 namespace blixard::scheduler {
 namespace {
 
-constexpr size_t kMaxDomainsTried = 16;
+constexpr size_t kMaxTargetDomainsTried = 16;
 
 // Calls `visit(group, rule)` for the required affinity rules of the claim.
 void ForEachTie(const GroupTable& groups, const Claim& claim, const auto& visit) {
@@ -81,7 +81,7 @@ bool TargetSearch::MoveUnit(VmList unit) {
   for (const uint32_t vm : unit) draft_.Close(draft_.source(vm));
   std::vector<Draft::Entry> step;
   std::vector<size_t> tried_rows;
-  for (size_t i = 0; i < kMaxDomainsTried && step.empty() && tried_rows.size() == i; ++i) {
+  for (size_t i = 0; i < kMaxTargetDomainsTried && step.empty() && tried_rows.size() == i; ++i) {
     step = TryUnit(unit, tried_rows);
   }
   for (const uint32_t vm : unit) draft_.Reopen(draft_.source(vm));

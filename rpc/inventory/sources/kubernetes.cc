@@ -66,7 +66,7 @@ void ReadTopology(const Value& labels, Item& item) {
   }
 }
 
-bool ReadNode(const Value& node, Item& item) {
+bool ReadKubernetesNode(const Value& node, Item& item) {
   if (const Value& kind = node["kind"]; !kind.empty() && !SameKey(kind.text, "Node")) return false;
   const Value& labels = node["metadata.labels"];
   ReadObjectMetadata(node, item);
@@ -128,7 +128,7 @@ Preset KubernetesNodePreset() {
                       .disk = Allocatable("ephemeral-storage", 1)},
           .has_kubernetes_quantities = true,
           .advice = "use the output of kubectl get nodes -o json",
-          .read = ReadNode};
+          .read = ReadKubernetesNode};
 }
 
 }  // namespace blixard::rpc::inventory

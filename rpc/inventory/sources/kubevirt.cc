@@ -152,7 +152,7 @@ void ReadDefinitionState(const Value& vm, Item& item) {
   }
 }
 
-bool ReadVm(const Value& object, Item& item) {
+bool ReadKubeVirtVm(const Value& object, Item& item) {
   const std::string& kind = object["kind"].text;
   if (!kind.empty() && !SameKey(kind, "VirtualMachineInstance") && !SameKey(kind, "VirtualMachine"))
     return false;
@@ -196,7 +196,7 @@ Preset KubeVirtPreset() {
                       .state = {.names = {"status.phase"}}},
           .has_kubernetes_quantities = true,
           .advice = "use the output of kubectl get vm,vmi -A -o json",
-          .read = ReadVm};
+          .read = ReadKubeVirtVm};
 }
 
 }  // namespace blixard::rpc::inventory

@@ -11,7 +11,7 @@
 namespace blixard::rpc::inventory {
 namespace {
 
-bool ReadNode(const Value& resource, Item& item) {
+bool ReadProxmoxNode(const Value& resource, Item& item) {
   const Value& type = resource["type"];
   if (type.empty() ? !resource["vmid"].empty() : !SameKey(type.text, "node")) return false;
   const std::string& ha_state = resource["hastate"].text;
@@ -49,7 +49,7 @@ Preset ProxmoxPreset(ItemKind kind) {
                                .disk = {.unit = 1},
                                .state = {.names = {"status"}}},
                    .advice = "use the output of pvesh get /cluster/resources --output-format json",
-                   .read = ReadNode};
+                   .read = ReadProxmoxNode};
   if (kind == ItemKind::kNode) return preset;
   preset.columns.name.names = {"name"};
   preset.columns.id.names = {"vmid", "id"};

@@ -61,7 +61,7 @@ void ReadRules(const Value& row, Item& item) {
   }
 }
 
-bool ReadVm(const Value& row, Item& item) {
+bool ReadRvToolsVm(const Value& row, Item& item) {
   if (ReadBool(row.FirstOf({"SRM Placeholder", "vInfoSRMPlaceHolder"}), item))
     item.state = ItemState::kTemplate;
   if (row.FirstOf(
@@ -119,7 +119,7 @@ Preset RvtoolsPreset(ItemKind kind) {
           .sheets = {sheet, "tab" + sheet},
           .columns = is_node ? HostColumns() : VmColumns(),
           .advice = absl::StrCat("use the workbook or its ", sheet, " sheet"),
-          .read = is_node ? ReadHost : ReadVm};
+          .read = is_node ? ReadHost : ReadRvToolsVm};
 }
 
 }  // namespace blixard::rpc::inventory

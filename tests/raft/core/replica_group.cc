@@ -11,7 +11,7 @@
 #include "tests/raft/core/configuration_text.h"
 #include "tests/raft/core/protocol_text.h"
 
-namespace blixard::raft {
+namespace blixard::raft::inline core_group {
 namespace {
 
 RawNodeConfig ConfigFor(RawNodeConfig config, ReplicaId id) {
@@ -325,4 +325,4 @@ void ReplicaGroup::TraceBatch(ReplicaId id, const ReadyBatch& batch) const {
   }
 }
 
-}  // namespace blixard::raft
+}  // namespace blixard::raft::inline core_group

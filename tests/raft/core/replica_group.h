@@ -25,7 +25,8 @@
 #include "raft/core/types.h"
 #include "tests/raft/core/memory_disk.h"
 
-namespace blixard::raft {
+// The inline namespace keeps this ReplicaGroup's symbols apart from those of tests/raft/runtime's.
+namespace blixard::raft::inline core_group {
 
 memory::Buffer PayloadOf(absl::string_view text);
 
@@ -156,6 +157,6 @@ class ReplicaGroup {
   std::function<void(const std::string&)> trace_;
 };
 
-}  // namespace blixard::raft
+}  // namespace blixard::raft::inline core_group
 
 #endif  // BLIXARD_TESTS_RAFT_CORE_REPLICA_GROUP_H_

@@ -25,7 +25,8 @@
 #include "tests/raft/storage/snapshot_text.h"
 #include "tests/raft/storage/status_matchers.h"
 
-namespace blixard::raft {
+// The inline namespace keeps this Leader's symbols apart from those of raft/core's.
+namespace blixard::raft::inline transfer_run {
 
 inline constexpr ClusterId kCluster{7};
 inline constexpr ReplicaId kFollower{9};
@@ -221,6 +222,6 @@ inline void ExpectInstalled(Follower& follower, const Transfer& transfer, uint64
   EXPECT_EQ(follower.files().List("/follower")->size(), 1u) << "nothing unfinished stays";
 }
 
-}  // namespace blixard::raft
+}  // namespace blixard::raft::inline transfer_run
 
 #endif  // BLIXARD_TESTS_RAFT_STORAGE_SNAPSHOT_TRANSFER_RUN_H_
