@@ -21,8 +21,7 @@ class LintTest(unittest.TestCase):
         for name in (".clang-tidy", "tools/lint", "tools/packages.sh"):
             shutil.copy(ROOT / name, self.repo / name)
         scripts = "".join(f"{path.relative_to(ROOT)}\n" for path in ROOT.glob("tools/linter/*.py"))
-        self.write("tools/linter/exempt.txt", scripts + "old.cc\ntools/cc/system.h\n")
-        self.write("tools/cc/system.h", "#include <cstddef>\n")
+        self.write("tools/linter/exempt.txt", scripts + "old.cc\n")
         self.write("old.cc", BUG)
         self.git("init")
         self.commit()
@@ -110,6 +109,16 @@ class LintTest(unittest.TestCase):
     def test_unparsable_file_fails(self):
         self.write("new.cc", '#include "missing.h"\n')
         self.expect(1, "file not found")
+
+    def test_file_that_needs_the_rest_of_its_unit_fails(self):
+        self.write("shared.h", "#pragma once\n#include <vector>\n")
+        self.write("sibling.h", "#pragma once\nint Sibling();\n")
+        includes = '#include <string>\n#include "shared.h"\n#include "sibling.h"\n'
+        for name in "abc":
+            self.write(f"{name}.cc", includes + "static int Local() { return 1; }\nint F() { return Local(); }\n")
+        for name, use in {"system": "std::string().size()", "project": "Sibling()", "local": "Local()"}.items():
+            self.write(f"{name}.cc", f'#include "shared.h"\nauto G() {{ return {use}; }}\n')
+        self.expect(1, "8 files, 0 cached, 3 failed")
 
     def test_unreached_file_fails(self):
         self.write("new.cc", CLEAN)

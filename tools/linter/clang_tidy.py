@@ -1,10 +1,13 @@
-"""Runs clang-tidy on C++ files, each header on its own, and caches passes by content."""
+"""Runs clang-tidy on C++ files, and caches passes by content.
+
+Each source file and header is compiled alone, so this also finds a file that compiles only as part of a unit.
+"""
 import hashlib
 import os
 import re
 import subprocess
 import time
-from collections import Counter
+from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 from pathlib import Path
@@ -13,8 +16,11 @@ TIDY = "clang-tidy-19"
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)[">]', re.MULTILINE)
 # Precompiling costs about as much as parsing the same headers for two files.
 MIN_FILES_TO_PRECOMPILE = 3
-# Files in tools/cc that list project headers. Each is precompiled for the files that include one of its headers.
-PROJECT_PARTS = ("api", "scheduler", "replicated")
+# System headers that no macro of the including file configures: the standard library's, and those of these libraries.
+SELF_CONTAINED = re.compile(r"[a-z_]+|(absl|fmt|glog|gmock|gtest|google|grpcpp)/.*\.h|CLI/CLI\.hpp")
+# Files that agree on which of these they include share a precompiled header.
+EXPENSIVE = ("absl/status/statusor.h", "glog/logging.h", "gtest/gtest.h", "gmock/gmock.h", "grpcpp/grpcpp.h",
+             "CLI/CLI.hpp", "placement.pb.h", "operations.pb.h", "lifecycle.pb.h", "scheduler/state/ledger.h")
 CACHE_SECONDS = 30 * 24 * 3600
 
 
@@ -41,7 +47,7 @@ def toolchain_digest() -> bytes:
     """Covers the configuration, this script, clang-tidy and the packages that provide system headers."""
     versions = subprocess.check_output([TIDY, "--version"])
     versions += subprocess.check_output(["dpkg-query", "--show", TIDY, "lib*-dev", "prometheus-cpp-dev"])
-    inputs = [Path(".clang-tidy"), Path(__file__), *sorted(Path("tools/cc").glob("*.h"))]
+    inputs = [Path(".clang-tidy"), Path(__file__)]
     return hashlib.sha256(versions + b"".join(map(digest_of, inputs))).digest()
 
 
@@ -52,6 +58,7 @@ class ClangTidy:
         self.deadline = deadline
         self.flags = ["-std=c++20", "-I.", "-isystem", str(scratch), "-isystem", "/usr/include/libxml2"]
         self.toolchain = toolchain_digest()
+        self.precompiled: dict[str, Path] = {}
         self.passes = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "blixard-lint"
         self.passes.mkdir(parents=True, exist_ok=True)
 
@@ -62,9 +69,8 @@ class ClangTidy:
             subprocess.check_call(["protoc", f"--cpp_out={self.scratch}", f"--grpc_out={self.scratch}",
                                    "--plugin=protoc-gen-grpc=/usr/bin/grpc_cpp_plugin", proto])
         pending = [name for name in files if not self.cache_entry(name).exists()]
-        users = Counter(map(self.precompiled_header, pending))
         with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-            list(pool.map(self.precompile, [pch for pch in users if users[pch] >= MIN_FILES_TO_PRECOMPILE]))
+            list(pool.map(self.precompile, self.group(pending)))
             failed = list(pool.map(self.analyze, pending)).count(False)
         print(f"clang-tidy: {len(files)} files, {len(files) - len(pending)} cached, {failed} failed")
         return failed == 0
@@ -88,34 +94,36 @@ class ClangTidy:
             if entry.stat().st_mtime < time.time() - CACHE_SECONDS:
                 entry.unlink(missing_ok=True)
 
-    def precompiled_header(self, name: str) -> Path:
-        """Named after the headers in tools/cc that it combines."""
+    def shareable_headers(self, name: str) -> set[str]:
+        """The headers that the file includes, directly or indirectly, and that can be parsed ahead of it."""
         inputs = self.inputs(name)
-        includes = {include for path in inputs for include in includes_of(path)}
-        libraries = {include.split("/")[0] for include in includes}
-        optional = {"grpc": {"grpcpp", "google"}, "gmock": {"gtest", "gmock"}, "cli11": {"CLI"}}
-        parts = ["system", *(part for part in optional if libraries & optional[part])]
-        for part in PROJECT_PARTS:
-            header = Path(f"tools/cc/{part}.h")
-            if not header.exists():
-                continue
-            listed = {include.replace(".grpc.pb", ".pb") for include in includes_of(header)}
-            # The include guard would skip a header that is itself precompiled.
-            if includes & listed and inputs[0] not in self.inputs(str(header)):
-                parts.append(part)
-        return self.scratch / ("-".join(parts) + ".pch")
+        system = {include for path in inputs for include in includes_of(path) if SELF_CONTAINED.fullmatch(include)}
+        return system | {str(path) for path in inputs[1:] if path.suffix == ".h"}
 
-    def precompile(self, pch: Path) -> None:
-        source = pch.with_suffix(".h")
-        source.write_text("".join(f'#include "tools/cc/{part}.h"\n' for part in pch.stem.split("-")))
-        subprocess.check_call(["clang++-19", *self.flags, "-w", "-fpch-instantiate-templates", "-xc++-header", source,
-                               "-o", pch])
+    def group(self, files: list[str]) -> list[list[str]]:
+        """Groups files that include the same expensive headers."""
+        groups = defaultdict(list)
+        for name in files:
+            headers = self.shareable_headers(name)
+            groups[tuple(any(header.endswith(marker) for header in headers) for marker in EXPENSIVE)].append(name)
+        return [group for group in groups.values() if len(group) >= MIN_FILES_TO_PRECOMPILE]
+
+    def precompile(self, files: list[str]) -> None:
+        """Precompiles only headers that all of the files include, so that it hides no missing #include."""
+        headers = set.intersection(*map(self.shareable_headers, files))
+        source = self.scratch / (hashlib.sha256(files[0].encode()).hexdigest() + ".h")
+        source.write_text("".join(f'#include "{header}"\n' for header in sorted(headers)))
+        pch = source.with_suffix(".pch")
+        command = ["clang++-19", *self.flags, "-w", "-fpch-instantiate-templates", "-xc++-header", str(source)]
+        # If a header is broken, the analysis of its users reports the error.
+        if subprocess.run([*command, "-o", pch], capture_output=True).returncode == 0:
+            self.precompiled.update(dict.fromkeys(files, pch))
 
     def analyze(self, name: str) -> bool:
         language = "-xc++-header" if name.endswith(".h") else "-xc++"
         command = [TIDY, "--quiet", "--config-file=.clang-tidy", name, "--", language, *self.flags]
-        if (pch := self.precompiled_header(name)).exists():
-            command += ["-include-pch", str(pch)]
+        if name in self.precompiled:
+            command += ["-include-pch", str(self.precompiled[name])]
         try:
             result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace",
                                     timeout=max(0, self.deadline - time.monotonic()))
