@@ -32,7 +32,7 @@ install -D -m 0644 -t "$documents" "$root"/docs/*.md
 for example in embedding place_vm scheduler_embed service_embed; do
   install -D -m 0644 -t "$documents/examples/$example" "$root/examples/$example"/*.cc
 done
-install -m 0644 -t "$documents/examples/embedding" "$root/examples/embedding/CMakeLists.txt"
+install -m 0644 -t "$documents/examples/embedding" "$root/examples/embedding"/{CMakeLists.txt,*.h}
 
 # Debian's packages that have what was included, and what is linked.
 {

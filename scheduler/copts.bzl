@@ -6,6 +6,6 @@ VECTORIZED = [
     "-ffp-contract=off",
     "-fno-trapping-math",
 ] + select({
-    "//scheduler:optimized": ["-O3"],
+    "//tools/cc:optimized": ["-O3"],
     "//conditions:default": [],
 })

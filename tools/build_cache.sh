@@ -7,14 +7,38 @@
 build_cache=${XDG_CACHE_HOME:-~/.cache}/blixard-build  # also where nobody set HOME
 build_cache_mib=20480
 
-# Prints the versions of the compilers and libraries, which Bazel does not track.
+# Prints "PACKAGE VERSION" for each installed dependency. A library may come from another prefix instead of from its
+# package, and then has a second line.
 dependency_versions() {
-  local module
-  blixard_packages all | cut -d' ' -f1 | xargs dpkg-query -W -f='${Package}=${Version}\n' 2>/dev/null || true
-  if [ -n "${PKG_CONFIG_PATH:-}" ] || ! is_supported_debian; then
-    g++ --version 2>/dev/null || true
-    for module in $(blixard_modules) libglog mimalloc CLI11; do query_module --modversion "$module" || true; done
-  fi
+  local package probe module version
+  blixard_packages all | cut -d' ' -f1 | xargs dpkg-query -W -f='${Package} ${Version}\n' 2>/dev/null |
+    awk 'NF == 2' || true
+  [ -n "${PKG_CONFIG_PATH:-}" ] || ! is_supported_debian || return 0
+  blixard_packages all | while read -r package probe _; do
+    case $probe in
+      module:*) module=${probe#*:} ;;
+      header:glog/*) module=libglog ;;
+      header:mimalloc.h) module=mimalloc ;;
+      header:CLI/*) module=CLI11 ;;
+      *) continue ;;
+    esac
+    if version=$(query_module --modversion "$module"); then echo "$package $version"; fi
+  done
+}
+
+# Prints the bazelrc lines that make Bazel notice upgrades of system files, which it does not track. A library's version
+# reaches only the targets that use it (third_party/system/defs.bzl), and clang's only the builds with clang. g++ also
+# provides clang's standard library. Any change runs the tests again.
+version_settings() {
+  local versions
+  versions=$(dependency_versions)
+  echo "build --action_env=BLIXARD_GCC=$(g++ --version 2>/dev/null | md5sum | cut -d' ' -f1)"
+  echo "build --test_env=BLIXARD_PACKAGES=$(md5sum <<<"$versions" | cut -d' ' -f1)"
+  awk 'NF { tag = $0; gsub(/[^A-Za-z0-9]/, "_", tag); tags[$1] = tags[$1] "_" tag }
+    END {
+      for (package in tags) print "build --define=version_" package "=" substr(tags[package], 2)
+      print "build:clang --action_env=BLIXARD_CLANG=" tags["clang-19"]
+    }' <<<"$versions" | sort
 }
 
 # Prints the bazelrc lines that run the compilers on mimalloc with huge pages, which saves about a sixth of their CPU
@@ -31,7 +55,8 @@ write_build_cache_settings() {
   mkdir -p "$build_cache"
   cat >"$draft" <<RC
 build --disk_cache=$build_cache/parts
-build --action_env=BLIXARD_DEBIAN_PACKAGES=$(dependency_versions | md5sum | cut -d' ' -f1)
+$(version_settings)
+$([ -t 2 ] || echo "build --show_progress_rate_limit=10")
 $(blixard_modules | search_path_settings)
 $(compiler_allocator_settings)
 ${1:-}

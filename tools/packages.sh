@@ -62,7 +62,6 @@ clang-format-19          program:clang-format-19     tools/format
 clang-tidy-19            program:clang-tidy-19       tools/lint
 shellcheck               program:shellcheck          tools/lint
 LIST
-  # Not in "all", whose versions are part of the build cache key.
   [ "${1:-all}" != test ] || cat <<'LIST'
 python3-grpcio           python:grpc                 tests of the Python client
 python3-protobuf         python:google.protobuf      tests of the Python client
@@ -121,6 +120,23 @@ missing_packages() {
   done
 }
 
+# run_apt COMMAND...   runs an apt command, and waits while another process holds one of apt's locks. apt's own
+# DPkg::Lock::Timeout would not cover the lock of the package lists.
+run_apt() {
+  local errors status waiting=no
+  while true; do
+    status=0
+    { errors=$("$@" 2>&1 >&3) || status=$?; } 3>&2
+    if [ "$status" -eq 0 ] || [[ $errors != *'Could not get lock'* ]]; then
+      [ -z "$errors" ] || echo "$errors" >&2
+      return "$status"
+    fi
+    [ "$waiting" = yes ] || echo "Waiting for apt's lock; stop with Ctrl-C. $(grep -m1 'get lock' <<<"$errors")" >&2
+    waiting=yes
+    sleep 2
+  done
+}
+
 ensure_packages() {
   local mode=$1 rows missing as_root=()
   rows=$(missing_packages "${2:-all}")
@@ -143,8 +159,9 @@ ensure_packages() {
     as_root=(sudo)
   fi
   echo "Installing them with apt-get" >&2
-  "${as_root[@]}" apt-get update -qq >&2
+  # In the C locale, because run_apt reads the messages.
+  local apt=("${as_root[@]}" env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -qq)
+  run_apt "${apt[@]}" update
   # shellcheck disable=SC2086
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-    -o Dpkg::Use-Pty=0 $missing >&2
+  run_apt "${apt[@]}" install -y --no-install-recommends -o Dpkg::Use-Pty=0 $missing
 }

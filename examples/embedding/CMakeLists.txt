@@ -17,6 +17,7 @@ embedding_test(request_log_test blixard::memory_optimization blixard::allocation
 embedding_test(replicated_counter_test blixard::raft)
 embedding_test(connected_replicas_test blixard::transport)
 embedding_test(rack_test blixard::scheduler)
+embedding_test(embedded_service_test blixard::service)
 
 add_executable(place_vm ../place_vm/place_vm.cc)
 target_link_libraries(place_vm PRIVATE blixard::client)

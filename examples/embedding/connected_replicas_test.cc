@@ -1,10 +1,6 @@
 // A program of somebody else: its replicas would run on three machines, and reach each other over
 // gRPC. Here they share one.
-#include <arpa/inet.h>
 #include <gtest/gtest.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include <array>
 #include <cstdlib>
@@ -20,6 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "free_address.h"
 #include "raft/core/types.h"
 #include "raft/runtime/blocking_calls.h"
 #include "raft/runtime/replica_on_disk.h"
@@ -81,19 +78,6 @@ struct Member {
   std::unique_ptr<GrpcTransport> transport;
   std::unique_ptr<raft::ReplicaOnDisk> on_disk;  // after what it uses
 };
-
-// A port that nobody has now.
-std::string FreeAddress() {
-  const int probe = socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t length = sizeof(address);
-  EXPECT_EQ(bind(probe, reinterpret_cast<sockaddr*>(&address), length), 0);
-  EXPECT_EQ(getsockname(probe, reinterpret_cast<sockaddr*>(&address), &length), 0);
-  close(probe);
-  return absl::StrCat("127.0.0.1:", ntohs(address.sin_port));
-}
 
 TEST(ConnectedReplicasTest, WhatOneProposesAllHave) {
   std::map<raft::ReplicaId, std::string> addresses;

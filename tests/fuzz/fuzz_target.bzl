@@ -35,15 +35,9 @@ def fuzz_target(name, deps, size = "small"):
     cc_test(
         name = name + "_test",
         size = size,
-        srcs = ["replay_test.cc"],
         data = native.glob(["corpus/" + name + "/*"]),
-        local_defines = ["BLIXARD_FUZZ_TARGET=\\\"" + name + "\\\""],
         deps = [
-            ":fuzz_target",
-            ":mutation",
             ":" + name + "_fuzzer",
-            "//third_party/system:absl_strings",
-            "//third_party/system:glog",
-            "//third_party/system:gmock",
+            ":replay",
         ],
     )

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
@@ -18,17 +19,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/mutation.h"
-
-#ifndef BLIXARD_FUZZ_TARGET
-#error "the macro fuzz_target says which target this is"
-#endif
 
 namespace blixard::fuzz {
 namespace {
 
-const std::string kFolder = absl::StrCat("tests/fuzz/corpus/", BLIXARD_FUZZ_TARGET);
+// From the program's name, so that this file is compiled once for all targets.
+const std::string kTarget(absl::StripSuffix(program_invocation_short_name, "_test"));
+const std::string kFolder = absl::StrCat("tests/fuzz/corpus/", kTarget);
 
 std::string ReadFile(const std::filesystem::path& path) {
   std::ifstream file(path, std::ios::binary);
@@ -57,8 +57,7 @@ TEST(FuzzTest, EverySeedIsInTheCorpus) {
   for (const std::string& seed : Seeds()) {
     EXPECT_NE(std::find(corpus.begin(), corpus.end(), seed), corpus.end())
         << "a seed of " << seed.size()
-        << " bytes is missing; run: bazel run //tests/fuzz:" << BLIXARD_FUZZ_TARGET
-        << "_test -- --rewrite";
+        << " bytes is missing; run: bazel run //tests/fuzz:" << kTarget << "_test -- --rewrite";
   }
 }
 

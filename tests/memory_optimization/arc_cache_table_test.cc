@@ -7,13 +7,15 @@
 #include <random>
 #include <vector>
 
+#include "tests/seed.h"
+
 namespace blixard::memory::internal {
 namespace {
 
 constexpr auto kAny = [](const CacheEntry*) { return true; };
 
 TEST(EntryTableTest, HoldsWhatWasInsertedAndNotErasedHoweverHashesCollide) {
-  const unsigned seed = std::random_device{}();
+  const unsigned seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   for (const uint64_t hashes : {3u, 20u, 1'000'000u}) {
     std::mt19937_64 random(seed);

@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "memory_optimization/cache/cache_registry.h"
+#include "tests/seed.h"
 
 namespace blixard::memory {
 namespace {
@@ -414,7 +415,7 @@ TEST(ArcCacheTest, AThrowingListenerLeavesTheCacheRight) {
 }
 
 TEST(ArcCacheTest, AgreesWithAModelUnderRandomUse) {
-  const unsigned seed = std::random_device{}();
+  const unsigned seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   std::mt19937 random(seed);
   NumberCache cache({.max_entries = 64});

@@ -13,6 +13,7 @@
 
 #include "memory_optimization/arc_cache.h"
 #include "memory_optimization/cache/arc_cache_pin_slots.h"
+#include "tests/seed.h"
 
 namespace blixard::memory {
 namespace {
@@ -35,7 +36,7 @@ std::string Name(int key) { return "node/rack-" + std::to_string(key); }
 
 TEST(ArcCacheThreadsTest, NoGuardEverShowsAFreedValue) {
   constexpr int kKeys = 60;
-  const unsigned seed = std::random_device{}();
+  const unsigned seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   {
     Cache cache({.max_entries = 16});  // tight: most lookups race with an eviction

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "tests/seed.h"
 
 namespace blixard::memory {
 namespace {
@@ -105,7 +106,7 @@ TEST(WeakCacheTest, AFailedLoadWedgesNobody) {
 }
 
 TEST(WeakCacheTest, ThreadsNeverSeeTwoLivingObjectsOfOneKey) {
-  const unsigned seed = std::random_device{}();
+  const unsigned seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   struct Counted {
     explicit Counted(std::atomic<int>* count) : alive(count) { EXPECT_EQ(++*alive, 1); }

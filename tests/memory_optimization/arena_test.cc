@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "memory_optimization/arenas/arena_poison.h"
+#include "tests/seed.h"
 
 namespace blixard::memory {
 namespace {
@@ -60,7 +61,7 @@ TEST(ArenaTest, TextsArePackedWithoutPadding) {
 // Every allocation is filled with its own byte; none may ever show another's. Random sizes,
 // alignments, resets and rollbacks.
 TEST(ArenaTest, AllocationsNeverOverlap) {
-  const uint64_t seed = std::random_device{}();
+  const uint64_t seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   std::mt19937_64 random(seed);
   struct Piece {

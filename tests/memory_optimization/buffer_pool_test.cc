@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "tests/seed.h"
+
 namespace blixard::memory {
 namespace {
 
@@ -219,7 +221,7 @@ TEST(BufferPoolTest, TheDefaultPoolIsOne) {
 }
 
 TEST(BufferPoolThreadsTest, SharesMayBeDroppedByAnyThread) {
-  const unsigned seed = std::random_device{}();
+  const unsigned seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   BufferPool pool({.max_retained_bytes = 16384, .max_live_bytes = 1 << 20});
   std::mutex mutex;

@@ -9,6 +9,7 @@
 #include "memory_optimization/bytes_mut.h"
 #include "memory_optimization/bytes_reader.h"
 #include "memory_optimization/bytes_writer.h"
+#include "tests/seed.h"
 
 namespace blixard::memory {
 namespace {
@@ -163,7 +164,7 @@ TEST(BytesWriterTest, TheFirstRefusalStopsTheWriting) {
 }
 
 TEST(ByteReaderTest, RandomBytesNeverLeadOutside) {
-  const unsigned seed = std::random_device{}();
+  const unsigned seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   std::mt19937 random(seed);
   for (int round = 0; round < 20'000; ++round) {

@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "tests/seed.h"
+
 namespace blixard::memory {
 namespace {
 
@@ -251,7 +253,7 @@ TEST(BytesMutTest, BytesOfTheHeapUnfreezeToo) {
 }
 
 TEST(BytesMutTest, RandomWritesAndSplitsAgreeWithStrings) {
-  const unsigned seed = std::random_device{}();
+  const unsigned seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   std::mt19937 random(seed);
   BufferPool pool({.max_block_bytes = 512});

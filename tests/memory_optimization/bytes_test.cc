@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/hash/hash.h"
+#include "tests/seed.h"
 
 namespace blixard::memory {
 namespace {
@@ -277,7 +278,7 @@ TEST(BytesTest, MovesStealAndSelfAssignmentKeeps) {
 }
 
 TEST(BytesTest, RandomSlicingAgreesWithStrings) {
-  const unsigned seed = std::random_device{}();
+  const unsigned seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   std::mt19937 random(seed);
   BufferPool pool({.max_block_bytes = 1024});

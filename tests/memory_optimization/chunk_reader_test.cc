@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "tests/seed.h"
+
 namespace blixard::memory {
 namespace {
 
@@ -175,7 +177,7 @@ TEST(ChunkReaderTest, LinesAndChunksMayBeMixed) {
 }
 
 TEST(ChunkReaderTest, RandomTextsComeBackWhateverTheReadsWere) {
-  const uint64_t seed = std::random_device{}();
+  const uint64_t seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   std::mt19937_64 random(seed);
   for (int round = 0; round < 300; ++round) {

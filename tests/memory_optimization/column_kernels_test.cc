@@ -7,6 +7,8 @@
 #include <random>
 #include <vector>
 
+#include "tests/seed.h"
+
 namespace blixard::memory {
 namespace {
 
@@ -69,7 +71,7 @@ TEST_P(ColumnKernelsTest, TheExtremesOfTheTypeAreOrdinaryValues) {
 }
 
 TEST_P(ColumnKernelsTest, AgreesWithTheScalarReferenceForEveryTail) {
-  const unsigned seed = std::random_device{}();
+  const unsigned seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   std::mt19937 random(seed);
   for (size_t rows = 0; rows < 200; ++rows) {

@@ -7,6 +7,8 @@
 #include <tuple>
 #include <vector>
 
+#include "tests/seed.h"
+
 namespace blixard::memory {
 namespace {
 
@@ -90,7 +92,7 @@ TEST(ColumnsTest, CopiesAreApartAndMovesSteal) {
 }
 
 TEST(ColumnsTest, RandomChangesAgreeWithAnArrayOfStructs) {
-  const unsigned seed = std::random_device{}();
+  const unsigned seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   std::mt19937 random(seed);
   Columns<int32_t, uint64_t> columns;

@@ -13,6 +13,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/string_view.h"
+#include "tests/seed.h"
 
 namespace blixard::memory {
 namespace {
@@ -43,7 +44,7 @@ TEST(FlatMapTest, TextKeysAreFoundByAnyTextType) {
 }
 
 TEST(FlatMapTest, AgreesWithStdMapOnRandomOperations) {
-  const uint64_t seed = std::random_device{}();
+  const uint64_t seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   std::mt19937_64 random(seed);
   FlatMap<uint64_t, uint64_t> map;

@@ -7,6 +7,8 @@
 #include <stdexcept>
 #include <vector>
 
+#include "tests/seed.h"
+
 namespace blixard::memory {
 namespace {
 
@@ -41,7 +43,7 @@ TEST(HeadroomTest, SaturatedSizeIsRefusedByContainers) {
 }
 
 TEST(HeadroomTest, AgreesWithWideArithmetic) {
-  const uint64_t seed = std::random_device{}();
+  const uint64_t seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   std::mt19937_64 random(seed);
   for (int i = 0; i < 100'000; ++i) {

@@ -16,6 +16,7 @@
 
 #include "memory_optimization/object_pool.h"
 #include "memory_optimization/pool_checks.h"
+#include "tests/seed.h"
 
 namespace blixard::memory {
 namespace {
@@ -23,7 +24,7 @@ namespace {
 struct Options {
   uint64_t faults = 5'000;
   uint64_t cycles = 200'000;
-  uint64_t seed = std::random_device{}();
+  uint64_t seed = TestSeed();
 };
 Options options;
 

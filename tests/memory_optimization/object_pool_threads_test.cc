@@ -14,6 +14,7 @@
 
 #include "memory_optimization/object_pool.h"
 #include "memory_optimization/threads/sanitizers.h"
+#include "tests/seed.h"
 
 namespace blixard::memory {
 namespace {
@@ -69,7 +70,7 @@ TEST(ObjectPoolThreadsTest, AcquiredHereReleasedThere) {
 
 TEST(ObjectPoolThreadsTest, ChurnNeverHandsOneObjectToTwoOwners) {
   constexpr int kThreads = 4;
-  const unsigned seed = std::random_device{}();
+  const unsigned seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   ObjectPool<Slot> pool("slots", {.max_size = 64});  // tight: threads fetch from each other
   Exchange exchange;

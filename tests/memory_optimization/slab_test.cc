@@ -11,6 +11,8 @@
 #include <unordered_map>
 #include <vector>
 
+#include "tests/seed.h"
+
 namespace blixard::memory {
 namespace {
 
@@ -192,7 +194,7 @@ TEST(SlabTest, ObjectsAddedByDestructorsAreDestroyedWithTheSlab) {
 }
 
 TEST(SlabTest, AgreesWithAMapOnRandomOperations) {
-  const uint64_t seed = std::random_device{}();
+  const uint64_t seed = TestSeed();
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   std::mt19937_64 random(seed);
   Slab<std::string, uint8_t> slab(500);  // counts of 8 bits: places retire on the way

@@ -16,6 +16,7 @@
 #include <xxhash.h>
 
 #include "memory_optimization/split_mix.h"
+#include "tests/seed.h"
 
 namespace blixard::memory {
 namespace {
@@ -27,7 +28,10 @@ struct Cost {
   size_t worst = 0;
 };
 
-Cost CostOf(const std::vector<std::string>& keys, std::optional<uint64_t> seed = {}) {
+// A seed that no key below is built against.
+uint64_t UnknownSeed() { return (uint64_t{1} << 32) + TestSeed(); }
+
+Cost CostOf(const std::vector<std::string>& keys, std::optional<uint64_t> seed = UnknownSeed()) {
   StringPool pool({.seed = seed});
   for (const std::string& key : keys) EXPECT_TRUE(pool.Intern(key).ok());
   Cost cost;
@@ -108,7 +112,10 @@ std::vector<std::string> KeysAgainstSeed(uint64_t seed) {
 TEST(StringPoolAdversaryTest, KeysBuiltAgainstAKnownSeedAreNoDearerInPoolsOfTheirOwn) {
   for (const uint64_t seed : {0u, 1u, 42u}) {
     const std::vector<std::string> keys = KeysAgainstSeed(seed);
-    ExpectNoDearer(keys, "a random secret");
+    ExpectNoDearer(keys, "an unknown seed");
+    // The default secret comes from the kernel. The mean is stable across secrets; the worst is
+    // not.
+    EXPECT_LT(CostOf(keys, std::nullopt).mean, 4 * CostOf(OrdinaryKeys()).mean) << "no seed";
     const Cost elsewhere = CostOf(keys, seed + 1);
     EXPECT_LT(elsewhere.mean, 4 * CostOf(OrdinaryKeys()).mean) << "another seed";
   }

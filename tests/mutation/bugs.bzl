@@ -285,13 +285,13 @@ BUGS = [
         tests = ["ReplicaTest.IsolatedLeaderAnswersUnknown"],
         edits = [
             (
-                "raft/runtime/replica:proposal_pipeline.cc",
+                "raft/runtime:replica/proposal_pipeline.cc",
                 "  if (pending_.front()->entry != entry) return {};",
                 """  const EntryId first = pending_.front()->entry;
   if (BUG ? first.index != entry.index : first != entry) return {};""",
             ),
             (
-                "raft/runtime/replica:proposal_pipeline.cc",
+                "raft/runtime:replica/proposal_pipeline.cc",
                 "  }\n  EndPending();",
                 "  }\n  if (!BUG) EndPending();",
             ),
@@ -506,7 +506,7 @@ BUGS = [
         ],
         edits = [
             (
-                "raft/runtime/replica:log_writer.cc",
+                "raft/runtime:replica/log_writer.cc",
                 "  const absl::Status stored = Store(tasks);",
                 """  if (BUG) SendPromises(tasks);
   const absl::Status stored = Store(tasks);""",
@@ -631,7 +631,7 @@ BUGS = [
         ],
         edits = [
             (
-                "raft/runtime/replica:applier.cc",
+                "raft/runtime:replica/applier.cc",
                 '  CHECK_EQ(entry.index, last_.index + 1) << "entries are applied in order, once";',
                 """  CHECK_EQ(entry.index, last_.index + 1) << "entries are applied in order, once";
   if (BUG && item.batch) {
@@ -647,7 +647,7 @@ BUGS = [
         tests = ["SessionStateMachineTest.S24NoRequestIsAppliedTwiceAcrossSnapshotsRestartsAndEvictions"],
         edits = [
             (
-                "raft/runtime/sessions:session_table.cc",
+                "raft/runtime:sessions/session_table.cc",
                 "return Admission::kRepeated;",
                 "return BUG ? Admission::kNew : Admission::kRepeated;",
             ),
@@ -659,12 +659,12 @@ BUGS = [
         tests = ["SessionStateMachineTest.S24NoRequestIsAppliedTwiceAcrossSnapshotsRestartsAndEvictions"],
         edits = [
             (
-                "raft/runtime/sessions:session_state_machine.cc",
+                "raft/runtime:sessions/session_state_machine.cc",
                 "std::string table = sessions_.Encode();",
                 "std::string table = BUG ? SessionTable(sessions_.options()).Encode() : sessions_.Encode();",
             ),
             (
-                "raft/runtime/sessions:session_state_machine.cc",
+                "raft/runtime:sessions/session_state_machine.cc",
                 "if (remembered_.has_value()) remembered = remembered_->Freeze();",
                 "if (remembered_.has_value() && !BUG) remembered = remembered_->Freeze();",
             ),
@@ -1093,7 +1093,7 @@ BUGS = [
         tests = ["ReplicaTest.StopAnswersWhatIsOpen"],
         edits = [
             (
-                "raft/runtime/replica:proposal_pipeline.cc",
+                "raft/runtime:replica/proposal_pipeline.cc",
                 "while (!pending_.empty()) pending_.pop_front()->End(ProposalEnd::kUnknown);",
                 """while (!pending_.empty()) {
     memory::Pooled<ProposalBatch> batch = pending_.pop_front();
@@ -1108,7 +1108,7 @@ BUGS = [
         tests = ["InboxTest.TooManyMessagesAreDropped"],
         edits = [
             (
-                "raft/runtime/replica:inbox.cc",
+                "raft/runtime:replica/inbox.cc",
                 "return waiting_.messages.size() >= bounds_.messages;",
                 "return waiting_.messages.size() >= bounds_.messages && !BUG;",
             ),
@@ -1141,7 +1141,7 @@ BUGS = [
         tests = ["AsyncLoopTest.PlanOvertakenByAnotherEntryIsPlannedAgain"],
         edits = [
             (
-                "raft/runtime/replica:proposal_pipeline.cc",
+                "raft/runtime:replica/proposal_pipeline.cc",
                 "!= task_.entry.index) return true;",
                 "!= task_.entry.index && !BUG) return true;",
             ),
@@ -1153,7 +1153,7 @@ BUGS = [
         tests = ["AsyncLoopTest.PlannedStateIsRebuiltOnlyAfterEarlierPlansAreApplied"],
         edits = [
             (
-                "raft/runtime/replica:proposal_pipeline.cc",
+                "raft/runtime:replica/proposal_pipeline.cc",
                 "  caught_up_at_ = node_.last_index();",
                 "  if (!BUG) caught_up_at_ = node_.last_index();",
             ),
@@ -1165,7 +1165,7 @@ BUGS = [
         tests = ["AsyncLoopTest.EntriesOfTheNextLeaderWaitForThePlanner"],
         edits = [
             (
-                "raft/runtime/replica:proposal_pipeline.cc",
+                "raft/runtime:replica/proposal_pipeline.cc",
                 "return led_term_ != task_.entry.term;",
                 "return led_term_ != task_.entry.term && !BUG;",
             ),

@@ -53,3 +53,33 @@ expect 2 'Missing dependencies:   module extra * C (Debian: c)   header extra.h 
 module extra ''
 touch "$prefix/include/extra.h"
 expect 0 '' ensure_packages install
+
+# apt is retried while another process holds its lock, and only then.
+locked_twice() {
+  echo >>"$TEST_TMPDIR/attempts"
+  [ "$(wc -l <"$TEST_TMPDIR/attempts")" -le 2 ] || { echo installed; return 0; }
+  echo 'E: Could not get lock /var/lib/apt/lists/lock. It is held by process 7 (apt-get)' >&2
+  return 100
+}
+not_found() { echo 'E: Unable to locate package a' >&2; return 100; }
+sleep() { :; }
+expect 0 "Waiting for apt's lock; stop with Ctrl-C. E: Could not get lock * (apt-get) installed" run_apt locked_twice
+expect 100 'E: Unable to locate package a' run_apt not_found
+
+# Installing or upgrading a package changes only its own build setting.
+# shellcheck source=tools/build_cache.sh
+. tools/build_cache.sh
+# changed_settings BEFORE AFTER   each is the output of dependency_versions.
+changed_settings() {
+  local versions_now
+  dependency_versions() { echo "$versions_now"; }
+  comm -13 <(versions_now=$1 version_settings | sort) <(versions_now=$2 version_settings | sort) | grep -v -- --test_env
+}
+expect 0 'build --define=version_libvirt-dev=libvirt_dev_9_0' changed_settings 'zlib 1' $'zlib 1\nlibvirt-dev 9.0'
+expect 0 'build --define=version_zlib=zlib_2' changed_settings $'zlib 1\nlibfmt 9' $'zlib 2\nlibfmt 9'
+expect 0 'build --define=version_clang-19=* build:clang --action_env=*' \
+  changed_settings 'zlib 1' $'zlib 1\nclang-19 19.1'
+
+# Every package that a system library names is a known dependency.
+grep -oP 'packages = \[\K[^]]*' third_party/system/BUILD.bazel | tr -d '" ' | tr , '\n' | sort -u >"$TEST_TMPDIR/named"
+expect 0 '' comm -23 "$TEST_TMPDIR/named" <(blixard_packages all | cut -d' ' -f1 | sort)

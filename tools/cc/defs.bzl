@@ -1,15 +1,22 @@
 """cc_binary, cc_library and cc_test of this project.
 
-They are Bazel's own. Where .bazelrc asks for it, the headers that most files include are
-parsed once for all of them, which halves the time that the whole project takes to compile; tests are
-not optimized there, which halves theirs once more, while what they test is, but for command lines.
-Programs that embed the project get the plain rules, unless they ask for it, too.
-`is_small_work` is for what takes far longer to optimize than it will ever run.
+They are Bazel's own rules, with two additions:
+
+- Under --config=opt and --config=quick they use a precompiled header of the system's libraries. Under the latter, most
+  tests are not optimized. Targets with their own `copts` are left alone, because the header needs matching flags.
+- `is_small_work = True` marks code that takes far longer to optimize than to run. It is compiled at -O1 instead of -O2,
+  and at -O0 under --config=quick.
 """
 
 load("@rules_cc//cc:defs.bzl", _cc_binary = "cc_binary", _cc_library = "cc_library", _cc_test = "cc_test")
 
-_TEST_FOLDERS = ["bench", "examples", "tests"]
+_WITH_CLANG = "//tools/cc:headers_are_precompiled"
+_WITH_GCC = "//tools/cc:headers_are_precompiled_by_gcc"
+
+# g++ ignores a precompiled header that was made with other macros, and by default does so silently.
+GCC_HEADER_OPTIONS = ["-DGLOG_USE_GLOG_EXPORT", "-Winvalid-pch"]
+
+_TEST_DIRECTORIES = ["bench", "examples", "tests"]
 
 # Tests that compute for longer than it takes to optimize them.
 _OPTIMIZED_TESTS = (
@@ -19,94 +26,52 @@ _OPTIMIZED_TESTS = (
     "tests/simulation",
 )
 
-# Packages in which most targets include gRPC through the headers of other targets.
-_INDIRECT_GRPC = ["rpc/server", "tests/integration", "tests/rpc/server", "tests/rpc/service"]
-
-# Packages above the project headers that are precompiled for them. Their tests use the same.
-_LAYERS = {
-    "replicated": ["scheduler/replicated/" + name for name in ["legacy", "machine", "commands", "lifecycle", "leader"]] +
-                  ["scheduler/replicated", "scheduler/lifecycle", "scheduler/simulation"],
-    "scheduler": ["scheduler/" + name for name in ["planners", "operations", "core", "replicated/store"]] + ["scheduler"],
-    "service": ["rpc/service", "rpc/operations", "rpc/dashboard", "rpc/daemon", "rpc/backup"],
-}
-
 def _uses_grpc(package, deps):
-    """Whether a target probably includes gRPC or protobuf. Their precompiled header costs g++ 2 s per file."""
-    folders = package.split("/")
-    if package in _INDIRECT_GRPC:
-        return True
-    if package == "rpc/proto" or ("rpc" not in folders and "agent" not in folders):
-        return False  # the precompiled header is built from rpc/proto
+    """Whether a target probably includes gRPC or protobuf."""
+    directories = package.split("/")
+    if "rpc" not in directories and "integration" not in directories:
+        return False
     return type(deps) != "list" or any(["grpc" in dep or "proto" in dep for dep in deps])
 
-def _headers_of(deps, is_small_work):
-    """Which of //tools/cc:BUILD.bazel's precompiled headers serve a target of this package best."""
-    package = native.package_name()
-    folders = package.split("/")
-    if (is_small_work and folders[0] == "rpc") or (type(deps) == "list" and "//third_party/system:cli11" in deps):
-        return "programs"
-    uses_grpc = _uses_grpc(package, deps)
-    headers = "grpc" if uses_grpc else "system"
-    for layer, packages in _LAYERS.items():
-        if "/".join(folders[1:] if folders[0] == "tests" else folders) in packages and (uses_grpc or layer != "service"):
-            headers = layer
-    return headers + "_tests" if folders[0] in _TEST_FOLDERS else headers
-
-def _is_optimized(headers):
-    """Whether it runs for longer than it takes to optimize it: neither most tests nor what reads a command line."""
-    package = native.package_name()
-    is_test = package.split("/")[0] in _TEST_FOLDERS and not package.startswith(_OPTIMIZED_TESTS)
-    return not is_test and headers != "programs"
-
-def gcc_copts(headers):
-    """g++ silently ignores a precompiled header that was made with other macros."""
-    return ["-DGLOG_USE_GLOG_EXPORT"] + (["-O1"] if headers == "programs" else [])
-
-def _with_precompiled_headers(arguments):
-    """The arguments of a rule and, where headers are precompiled, what makes it use them."""
+def _with_options(arguments):
+    """Returns a rule's arguments with the compiler options and dependencies that the configuration asks for."""
     is_small_work = arguments.pop("is_small_work", False)
     if arguments.get("copts") or not arguments.get("srcs"):
-        return arguments  # they serve only who is compiled with the same flags
+        return arguments
+    package = native.package_name()
     deps = arguments.get("deps", [])
-    headers = _headers_of(deps, is_small_work)
-    repository = native.repository_name()[1:]  # empty in this workspace, else what embeds us calls us
-    home = ""
-    if repository.endswith("planted_bugs"):  # a copy of this one, which takes what is made here
-        home = "@blixard"
-        repository = ""
-    folder = "$(BINDIR)/%stools/cc" % ("external/%s/" % repository if repository else "")
+    is_test = package.split("/")[0] in _TEST_DIRECTORIES
+    is_unoptimized = is_small_work or (is_test and not package.startswith(_OPTIMIZED_TESTS))
 
-    # g++ builds the programs. Its precompiled headers are too large to be worth making for tests.
-    gcc_options, gcc_deps = [], []
-    if native.package_name().split("/")[0] not in _TEST_FOLDERS and not is_small_work:
-        gcc_options = ["-include", "%s/%s_gcc.flat.h" % (folder, headers), "-include", "%s/%s_gcc.stamp.h" % (folder, headers)]
-        gcc_options += gcc_copts(headers)
-        gcc_deps = ["%s//tools/cc:%s_gcc" % (home, headers)]
-    options = []
-    if is_small_work or not _is_optimized(headers):
-        headers += "_unoptimized"
-        options = ["-O0"]
-    if not headers.startswith("system"):
-        options += ["-include", "%s/%s.stamp.h" % (folder, headers)]
+    # The targets in //tools/cc. g++'s files are too large to be worth variants for tests.
+    base = "grpc" if _uses_grpc(package, deps) else "system"
+    gcc = base + "_gcc"
+    clang = base + ("_tests" if is_test else "") + ("_unoptimized" if is_unoptimized else "")
+
+    repository = native.repository_name()[1:]  # empty in this workspace
+    home = "//tools/cc:"
+    if repository.endswith("planted_bugs"):  # a copy of this workspace, which shares its precompiled headers
+        home = "@blixard" + home
+        repository = ""
+    directory = "$(BINDIR)/%stools/cc/" % ("external/%s/" % repository if repository else "")
     return dict(
         arguments,
         copts = select({
-            "//tools/cc:headers_are_precompiled": ["-include-pch", "%s/%s.pch" % (folder, headers)] + options,
-            "//tools/cc:headers_are_precompiled_by_gcc": gcc_options,
+            "//tools/cc:optimized": ["-O1"] if is_small_work else [],
+            "//conditions:default": [],
+        }) + select({
+            _WITH_CLANG: ["-include-pch", directory + clang + ".pch"] + (["-O0"] if is_unoptimized else []),
+            _WITH_GCC: ["-include", directory + gcc + ".flat.h"] + GCC_HEADER_OPTIONS,
             "//conditions:default": [],
         }),
-        deps = deps + select({
-            "//tools/cc:headers_are_precompiled": [home + "//tools/cc:" + headers],
-            "//tools/cc:headers_are_precompiled_by_gcc": gcc_deps,
-            "//conditions:default": [],
-        }),
+        deps = deps + select({_WITH_CLANG: [home + clang], _WITH_GCC: [home + gcc], "//conditions:default": []}),
     )
 
 def cc_binary(**arguments):
-    _cc_binary(**_with_precompiled_headers(arguments))
+    _cc_binary(**_with_options(arguments))
 
 def cc_library(**arguments):
-    _cc_library(**_with_precompiled_headers(arguments))
+    _cc_library(**_with_options(arguments))
 
 def cc_test(**arguments):
-    _cc_test(**_with_precompiled_headers(arguments))
+    _cc_test(**_with_options(arguments))

@@ -15,7 +15,7 @@ def _generate(name, proto, imports, suffix, generator):
     root = "external/" + repository if repository else "."
     native.genrule(
         name = name + "_sources",
-        srcs = [proto] + imports,
+        srcs = [proto, str(Label("//third_party/system:protoc_version"))] + imports,
         outs = [base + ".h", base + ".cc"],
         cmd = "protoc -I%s %s=$(GENDIR)/%s $(location %s)" % (root, generator, root, proto),
     )

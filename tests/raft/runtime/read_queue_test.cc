@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "memory_optimization/split_mix.h"
+#include "tests/seed.h"
 
 namespace blixard::raft {
 namespace {
@@ -105,7 +106,7 @@ TEST_F(ReadQueueTest, NoLeaderRefusesWhatWaits) {
 }
 
 TEST_F(ReadQueueTest, EveryReadEndsOnceWhateverHappens) {
-  const uint64_t seed = ::testing::UnitTest::GetInstance()->random_seed() + 1;
+  const uint64_t seed = TestSeed();
   SCOPED_TRACE(seed);
   memory::SplitMix random(seed);
   uint64_t token = 0;

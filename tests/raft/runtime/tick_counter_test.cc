@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <random>
 
+#include "tests/seed.h"
+
 namespace blixard::raft {
 namespace {
 
@@ -35,7 +37,7 @@ TEST(TickCounterTest, AStallIsCountedButNotMadeUpFor) {
 }
 
 TEST(TickCounterTest, EveryTickIsCountedOnceAndOnItsMoment) {
-  const uint64_t seed = std::random_device()();
+  const uint64_t seed = TestSeed();
   SCOPED_TRACE(seed);
   std::mt19937_64 random(seed);
   const TickGrid grid(kId, kTick);

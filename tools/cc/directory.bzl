@@ -1,0 +1,110 @@
+"""The library and the tests of a directory. They find their files, so a new file needs no change to a BUILD file.
+
+Files are named by globs without the extension, e.g. "wal_*" for the headers and sources that begin with wal_.
+"""
+
+load("//memory_optimization:allocation_test.bzl", "WITH_HOOK")
+load(":defs.bzl", "cc_binary", "cc_library", "cc_test")
+load(":units.bzl", "find_files", "unity_sources")
+
+def directory_library(name, files = ["*"], exclude = [], units = [], public = [], srcs = [], **kwargs):
+    """A cc_library of the directory's headers and sources, apart from *_test.cc.
+
+    Args:
+      name: the target's name, by convention the directory's.
+      files: the files to take, if not all.
+      exclude: files that belong to another target.
+      units: a list of files for each extra translation unit. All other sources are compiled as one.
+      public: headers that outside projects may include. Each gets a public target of its name, which links the library.
+      srcs: generated sources, which are compiled alone.
+      **kwargs: passed to cc_library.
+    """
+    cc_library(
+        name = name,
+        srcs = srcs + unity_sources(name, find_files(files, ".cc", exclude + ["*_test"]), units),
+        hdrs = find_files(files, ".h", exclude),
+        features = ["layering_check", "parse_headers"],
+        **kwargs
+    )
+    for header in public:
+        cc_library(
+            name = header,
+            hdrs = [header + ".h"],
+            features = ["-layering_check"],  # the library has the header's dependencies
+            visibility = ["//visibility:public"],
+            deps = [name],
+        )
+
+def _test_program(name, tests, units, deps, **kwargs):
+    if tests:
+        cc_binary(
+            name = name,
+            testonly = True,
+            srcs = unity_sources(name, [test + ".cc" for test in tests], units),
+            tags = ["manual"],  # built for the tests that a run selects
+            visibility = ["//tests:__subpackages__"],
+            deps = deps + ["//tests:test_main"],
+            **kwargs
+        )
+
+def directory_tests(
+        name,
+        deps,
+        exclude = [],
+        units = [],
+        allocation_tests = [],
+        allocation_units = [],
+        standalone = [],
+        attributes = {},
+        is_small_work = False,
+        **defaults):
+    """One program of the directory's *_test.cc files, and a test target for each file.
+
+    A target runs only its file's tests, so each file has its own process, time limit, tags and log.
+
+    The directory's other sources and headers form the library `fixtures`. To share it with other directories, declare
+    it before this call, with fewer dependencies.
+
+    Args:
+      name: the program's name, by convention the directory's with "_tests".
+      deps: the dependencies of all files. GoogleTest is implied.
+      exclude: files that belong to another target.
+      units: as for directory_library.
+      allocation_tests: files that count allocations. They form a second program, which links the allocation hook.
+      allocation_units: the `units` of that program.
+      standalone: files that need a program of their own, e.g. because they define main().
+      attributes: test attributes such as size, tags and data, by target name. They replace the defaults.
+      is_small_work: see defs.bzl. It applies to the shared programs.
+      **defaults: test attributes of all targets. The size is "small" unless given.
+    """
+    tests = [file[:-len(".cc")] for file in find_files(["*_test"], ".cc", exclude)]
+    for test in allocation_tests + standalone + attributes.keys():
+        if test not in tests:
+            fail("test file %s.cc not found" % test)
+    if not native.existing_rule("fixtures"):
+        directory_library("fixtures", exclude = exclude, testonly = True, deps = deps + ["//third_party/system:gmock"])
+    deps = deps + [":fixtures"]
+    plain = [test for test in tests if test not in allocation_tests + standalone]
+    hooked = name + "_with_hook"
+    _test_program(name, plain, units, deps, is_small_work = is_small_work)
+    _test_program(
+        hooked,
+        allocation_tests,
+        allocation_units,
+        deps,
+        is_small_work = is_small_work,
+        malloc = "//memory_optimization:allocation_hook",
+        target_compatible_with = WITH_HOOK,
+    )
+    for test in tests:
+        settings = dict({"size": "small"}, **defaults)
+        settings.update(attributes.get(test, {}))
+        if test in standalone:
+            cc_test(name = test, srcs = [test + ".cc"], deps = deps + ["//third_party/system:gtest_main"], **settings)
+        else:
+            native.sh_test(
+                name = test,
+                srcs = [name if test in plain else hooked],
+                args = ["--test_file=%s.cc" % test],
+                **settings
+            )

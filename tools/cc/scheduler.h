@@ -1,2 +1,0 @@
-// The scheduler headers that every planner includes.
-#include "scheduler/search/engine.h"
