@@ -49,12 +49,26 @@ compiler_allocator_settings() {
   echo "build --test_env=LD_PRELOAD= --test_env=MIMALLOC_LARGE_OS_PAGES=0"
 }
 
+# Prints the path of a script that runs clang. If `$CC -v` names clang, Bazel makes a list of all system headers an input
+# of every compilation, and installing any library rebuilds everything. Only the layering check needs that list.
+write_clang_wrapper() {
+  local draft=$build_cache/cc.$$ clang
+  # Run through the link /bin, clang would report headers under paths that Bazel rejects.
+  clang=$(realpath -q "$(command -v clang-19)") || clang=clang-19
+  mkdir -p "$build_cache"
+  printf '#!/bin/sh\n[ "$*" = -v ] || exec %q "$@"\n' "$clang" >"$draft"
+  chmod +x "$draft"
+  mv "$draft" "$build_cache/cc"
+  echo "$build_cache/cc"
+}
+
 # write_build_cache_settings [LINE]   prints the path of a bazelrc with the cache, the search paths and LINE.
 write_build_cache_settings() {
   local draft=$build_cache/bazelrc.$$ settings
   mkdir -p "$build_cache"
   cat >"$draft" <<RC
 build --disk_cache=$build_cache/parts
+build:quick --repo_env=CC=$(write_clang_wrapper)
 $(version_settings)
 $([ -t 2 ] || echo "build --show_progress_rate_limit=10")
 $(blixard_modules | search_path_settings)
