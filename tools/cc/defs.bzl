@@ -41,7 +41,8 @@ def _with_options(arguments):
     package = native.package_name()
     deps = arguments.get("deps", [])
     is_test = package.split("/")[0] in _TEST_DIRECTORIES
-    is_unoptimized = is_small_work or (is_test and not package.startswith(_OPTIMIZED_TESTS))
+    parses_flags = type(deps) == "list" and "//third_party/system:cli11" in deps  # slow to optimize
+    is_unoptimized = is_small_work or parses_flags or (is_test and not package.startswith(_OPTIMIZED_TESTS))
 
     # The targets in //tools/cc. g++'s files are too large to be worth variants for tests.
     base = "grpc" if _uses_grpc(package, deps) else "system"
