@@ -72,7 +72,8 @@ def directory_tests(
       units: as for directory_library.
       allocation_tests: files that count allocations. They form a second program, which links the allocation hook.
       allocation_units: the `units` of that program.
-      standalone: files that need a program of their own, e.g. because they define main().
+      standalone: files that need a program of their own, because they define main() or replace a function of libc.
+        Their `attributes` may add `deps`.
       attributes: test attributes such as size, tags and data, by target name. They replace the defaults.
       is_small_work: see defs.bzl. It applies to the shared programs.
       **defaults: test attributes of all targets. The size is "small" unless given.
@@ -100,7 +101,8 @@ def directory_tests(
         settings = dict({"size": "small"}, **defaults)
         settings.update(attributes.get(test, {}))
         if test in standalone:
-            cc_test(name = test, srcs = [test + ".cc"], deps = deps + ["//third_party/system:gtest_main"], **settings)
+            settings["deps"] = deps + settings.get("deps", []) + ["//third_party/system:gtest_main"]
+            cc_test(name = test, srcs = [test + ".cc"], **settings)
         else:
             native.sh_test(
                 name = test,
