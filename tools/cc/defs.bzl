@@ -16,6 +16,10 @@ _WITH_GCC = "//tools/cc:headers_are_precompiled_by_gcc"
 # g++ ignores a precompiled header that was made with other macros, and by default does so silently.
 GCC_HEADER_OPTIONS = ["-DGLOG_USE_GLOG_EXPORT", "-Winvalid-pch"]
 
+# In a large unit, g++ 12 folds identical functions of different template instances, and then reports -Warray-bounds
+# with the wrong instance's size.
+_GCC_OPTIONS = GCC_HEADER_OPTIONS + ["-fno-ipa-icf"]
+
 _TEST_DIRECTORIES = ["bench", "examples", "tests"]
 
 # Tests that compute for longer than it takes to optimize them.
@@ -62,7 +66,7 @@ def _with_options(arguments):
             "//conditions:default": [],
         }) + select({
             _WITH_CLANG: ["-include-pch", directory + clang + ".pch"] + (["-O0"] if is_unoptimized else []),
-            _WITH_GCC: ["-include", directory + gcc + ".flat.h"] + GCC_HEADER_OPTIONS,
+            _WITH_GCC: ["-include", directory + gcc + ".flat.h"] + _GCC_OPTIONS,
             "//conditions:default": [],
         }),
         deps = deps + select({_WITH_CLANG: [home + clang], _WITH_GCC: [home + gcc], "//conditions:default": []}),
