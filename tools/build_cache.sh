@@ -54,7 +54,7 @@ compiler_allocator_settings() {
 write_clang_wrapper() {
   local draft=$build_cache/cc.$$ clang
   # Run through the link /bin, clang would report headers under paths that Bazel rejects.
-  clang=$(realpath -q "$(command -v clang-19)") || clang=clang-19
+  clang=$(realpath -q "$(command -v clang-19)") || clang='clang-19'
   mkdir -p "$build_cache"
   printf '#!/bin/sh\n[ "$*" = -v ] || exec %q "$@"\n' "$clang" >"$draft"
   chmod +x "$draft"
