@@ -49,13 +49,16 @@ void TextStore::Free(uint32_t reference, size_t occupied_bytes) {
 uint32_t TextStore::TakeBucket() {
   const uint32_t taken = spare_buckets_;
   if (taken != 0) {
-    spare_buckets_ = BucketAt(taken)->references[0].load(std::memory_order_relaxed);
+    spare_buckets_ = BucketAt(taken)->Tags(std::memory_order_relaxed).next();
+    BucketAt(taken)->SetNext(0, std::memory_order_release);
   }
   return taken;
 }
 
+// A reader may still be in the bucket, and takes whatever a slot holds for a text. So the free list
+// runs through the link to the next bucket, which leads such a reader only to empty buckets.
 void TextStore::ReturnBucket(uint32_t reference) {
-  BucketAt(reference)->references[0].store(spare_buckets_, std::memory_order_relaxed);
+  BucketAt(reference)->SetNext(spare_buckets_, std::memory_order_release);
   spare_buckets_ = reference;
 }
 
