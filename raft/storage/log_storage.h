@@ -41,7 +41,7 @@ struct LogSpace {
   bool low() const { return free_bytes < wanted_bytes; }
 };
 
-// Used by one thread at a time, except the last six calls. The first error that leaves the disk in
+// Used by one thread at a time, except the last seven calls. The first error that leaves the disk in
 // doubt is final: every later call returns that same error and touches the disk no more (a repeated
 // fsync may claim success for data that is gone; CockroachDB #37102), so the replica has to stop.
 // Not final, with nothing taken and the log as it was: kInvalidArgument, and kResourceExhausted
@@ -99,6 +99,9 @@ class LogStorage {
 
   // space().low(), for those who ask again and again: allocates nothing where that matters.
   virtual bool space_is_low() const { return space().low(); }
+
+  // Assigns space() to `result`. An override reuses its memory, so that polling does not allocate.
+  virtual void ReadSpace(LogSpace& result) const { result = space(); }
 
   // From any thread.
   virtual LogStorageStats stats() const = 0;

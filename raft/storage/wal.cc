@@ -379,9 +379,15 @@ bool Wal::WantsPrepare() const {
 
 // A system that does not tell is not taken for full.
 LogSpace Wal::space() const {
-  return {.directory = options_.directory,
-          .free_bytes = files_.FreeBytes(options_.directory).value_or(UINT64_MAX),
-          .wanted_bytes = options_.reserve_bytes};
+  LogSpace result;
+  ReadSpace(result);
+  return result;
+}
+
+void Wal::ReadSpace(LogSpace& result) const {
+  result.directory = options_.directory;
+  result.free_bytes = files_.FreeBytes(options_.directory).value_or(UINT64_MAX);
+  result.wanted_bytes = options_.reserve_bytes;
 }
 
 bool Wal::space_is_low() const {

@@ -66,6 +66,7 @@ class Wal final : public LogStorage {
   absl::Status CheckPlace() const override { return lock_->CheckPlace(); }
   LogSpace space() const override;
   bool space_is_low() const override;
+  void ReadSpace(LogSpace& result) const override;
   LogStorageStats stats() const override;
 
  private:

@@ -1,22 +1,13 @@
 #include "raft/runtime/replica/disk_monitor.h"
 
-#include <utility>
-
 namespace blixard::raft {
-namespace {
-
-// LogStorage::space allocates, so it is read less often unless the reserve was crossed.
-constexpr uint64_t kChecksPerSpaceReading = 10;
-
-}  // namespace
 
 DiskMonitor::DiskMonitor(const LogStorage& log, const SnapshotStore* snapshots, Mode mode)
     : log_(log), snapshots_(snapshots) {
   if (mode == Mode::kInline) return;
-  space_ = log_.space();
-  lane_ = std::make_unique<TaskLane<uint64_t>>(
-      [this](CheckNumbers& checks) { CheckInBackground(checks.front()); },
-      [](CheckNumbers& checks) { checks.clear(); });
+  space_ = reading_ = log_.space();
+  lane_ = std::make_unique<TaskLane<uint64_t>>([this](CheckNumbers&) { CheckInBackground(); },
+                                               [](CheckNumbers& checks) { checks.clear(); });
 }
 
 absl::Status DiskMonitor::Tick(StallDetector& stalls) {
@@ -34,12 +25,12 @@ absl::Status DiskMonitor::Tick(StallDetector& stalls) {
   return absl::OkStatus();
 }
 
-void DiskMonitor::CheckInBackground(uint64_t number) {
+void DiskMonitor::CheckInBackground() {
   place_ = CheckPlace();
-  if (number % kChecksPerSpaceReading == 0 || log_.space_is_low() != space_is_low()) {
-    LogSpace space = log_.space();
+  log_.ReadSpace(reading_);
+  {
     const std::lock_guard lock(mutex_);
-    space_ = std::move(space);
+    space_ = reading_;
     space_is_low_.store(space_.low(), std::memory_order_relaxed);
   }
   checking_.store(false);

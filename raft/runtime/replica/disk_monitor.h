@@ -39,7 +39,7 @@ class DiskMonitor {
  private:
   using CheckNumbers = std::vector<uint64_t>;
 
-  void CheckInBackground(uint64_t number);
+  void CheckInBackground();
 
   const LogStorage& log_;
   const SnapshotStore* const snapshots_;
@@ -50,6 +50,7 @@ class DiskMonitor {
 
   std::atomic<bool> checking_{false};
   absl::Status place_;  // belongs to the lane while checking_
+  LogSpace reading_;    // likewise
   uint64_t checks_ = 0;
   CheckNumbers to_submit_;
   std::unique_ptr<TaskLane<uint64_t>> lane_;  // null in kInline mode

@@ -46,6 +46,25 @@ TEST(WalAllocationTest, AppendAndSyncWithinASegmentAllocateNothing) {
   EXPECT_EQ(opened->wal->stats().segments, 1u);
 }
 
+TEST(WalAllocationTest, PollingTheDiskAllocatesNothing) {
+  PosixFileSystem files;
+  absl::StatusOr<OpenedWal> opened =
+      Wal::Open(files, memory::BufferPool::Default(),
+                {.directory = absl::StrCat(::testing::TempDir(), "a-name-for-the-heap"),
+                 .cluster = ClusterId{1},
+                 .replica = ReplicaId{2},
+                 .segment_bytes = 1 << 20});
+  ASSERT_THAT(opened, IsOk());
+  const LogStorage& log = *opened->wal;
+  LogSpace space = log.space();
+  space.free_bytes = 0;
+  EXPECT_ALLOCATIONS(0, {
+    log.CheckPlace().IgnoreError();
+    log.ReadSpace(space);
+  });
+  EXPECT_GT(space.free_bytes, 0U);
+}
+
 // What the preparer's thread does, for each segment: names and a file, nothing for its bytes.
 constexpr uint64_t kPerSegment = 12;
 
