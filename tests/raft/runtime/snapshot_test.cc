@@ -152,6 +152,8 @@ TEST(SnapshotTest, AbsentFollowerDoesNotMakeTheLeaderHoldItsLog) {
 TEST(SnapshotTest, TransportsAreToldWhoBelongsToTheGroupAndWhere) {
   ReplicaGroupOptions options = Options(2);
   options.first_voters = 1;
+  // Raising the feature level is a configuration change too, and may come at any tick.
+  options.configure = [](ReplicaConfig& config) { config.holds_level = true; };
   ReplicaGroup group(options);
   for (uint64_t id : {1, 2}) group.Start(id);
   EXPECT_EQ(group.members_told(2), std::vector<Configuration>{{}});  // a member of nothing yet
