@@ -41,13 +41,13 @@ struct LogSpace {
   bool low() const { return free_bytes < wanted_bytes; }
 };
 
-// Used by one thread at a time, except the last seven calls. The first error that leaves the disk in
-// doubt is final: every later call returns that same error and touches the disk no more (a repeated
-// fsync may claim success for data that is gone; CockroachDB #37102), so the replica has to stop.
-// Not final, with nothing taken and the log as it was: kInvalidArgument, and kResourceExhausted
-// when a full disk has no room for one more segment, or for what Sync writes; the same call may be
-// made again later. A final error has neither of these codes, also where a disk was full in the
-// middle of an Append.
+// Used by one thread at a time, except the last seven calls. The first error that leaves the disk
+// in doubt is final: every later call returns that same error and touches the disk no more (a
+// repeated fsync may claim success for data that is gone; CockroachDB #37102), so the replica has
+// to stop. Not final, with nothing taken and the log as it was: kInvalidArgument, and
+// kResourceExhausted when a full disk has no room for one more segment, or for what Sync writes;
+// the same call may be made again later. A final error has neither of these codes, also where a
+// disk was full in the middle of an Append.
 class LogStorage {
  public:
   virtual ~LogStorage() = default;
