@@ -24,10 +24,12 @@ else
 fi
 
 if command -v heaptrack >/dev/null && command -v heaptrack_print >/dev/null; then
+  # Counts only under main: Highway's timer calibration allocates a varying number of times before it.
   recorded() { # USE: allocations in it, as heaptrack counted them
     rm -f ./*.zst ./*.gz
     heaptrack --output "$PWD/record" "$program" "$1" >/dev/null 2>&1
-    heaptrack_print "$(ls record*)" 2>/dev/null | sed -n 's/^calls to allocation functions: \([0-9]*\).*/\1/p'
+    heaptrack_print --print-flamegraph stacks --flamegraph-cost-type allocations "$(ls record*)" >/dev/null 2>&1
+    awk '/(^|;)main[ ;]/ { sum += $NF } END { print sum + 0 }' stacks
   }
   well=$(recorded well)
   rm -f record*
