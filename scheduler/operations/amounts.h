@@ -40,6 +40,10 @@ struct Amounts {
     for (size_t i = 0; i < kSize; ++i) left.of[i] = std::max(left.of[i], right.of[i]);
     return left;
   }
+  friend Amounts Min(Amounts left, const Amounts& right) {
+    for (size_t i = 0; i < kSize; ++i) left.of[i] = std::min(left.of[i], right.of[i]);
+    return left;
+  }
   friend auto operator<=>(const Amounts&, const Amounts&) = default;
 };
 
@@ -52,6 +56,13 @@ inline Amounts AmountsOf(const Demand& demand) {
 // Orders VMs by how hard they are to place.
 inline auto SizeRank(const Amounts& size) {
   return std::tuple(size.of[3], int64_t{size.of[0]} * size.of[1], size);
+}
+
+// Drains and recoveries take the VM with the highest urgency first: by priority, and then the
+// largest, while the most destinations are left.
+using Urgency = std::tuple<int32_t, decltype(SizeRank({}))>;
+inline Urgency UrgencyOf(int32_t priority, const Demand& demand) {
+  return {priority, SizeRank(AmountsOf(demand))};
 }
 
 inline Amounts AvailableAmounts(const Fleet& fleet, size_t row) {

@@ -45,8 +45,9 @@ DrainPlan PlanDrain(Engine& engine, absl::Span<const ResidentVm> vms, NodeId nod
   for (size_t i = 0; i < vms.size(); ++i) {
     if (is_on_node(i)) order.push_back(i);
   }
-  std::ranges::stable_sort(order, std::greater(),
-                           [&](size_t i) { return SizeRank(AmountsOf(vms[i].claim.demand)); });
+  std::ranges::stable_sort(order, std::greater(), [&](size_t i) {
+    return UrgencyOf(vms[i].priority, vms[i].claim.demand);
+  });
   const Ties ties(engine.ledger.groups(), vms);
   std::map<uint64_t, const Claim*> planned;
   DrainPlan plan;

@@ -78,7 +78,7 @@ std::optional<DomainLoss> PlanLoss(Engine& engine, const Domain& domain,
     }
   }
   std::ranges::sort(vms, std::greater(), [](const ResidentVm& vm) {
-    return std::tuple(vm.priority, SizeRank(AmountsOf(vm.claim.demand)), UINT64_MAX - vm.id);
+    return std::tuple(!vm.is_stopped, UrgencyOf(vm.priority, vm.claim.demand), UINT64_MAX - vm.id);
   });
   const Ties ties(engine.ledger.groups(), vms);
   for (size_t i = 0; i < vms.size(); ++i) {

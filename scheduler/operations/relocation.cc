@@ -23,6 +23,7 @@ class Relocator {
       : engine_(engine), unit_(unit), excluded_(unit.size()) {
     for (size_t i = 0; i < unit.size(); ++i) {
       const ResidentVm& vm = unit[i].vm;
+      if (vm.claim.excluded_rows) excluded_[i] = *vm.claim.excluded_rows;
       Exclude(excluded_[i], Fleet::RowOf(vm.holding.node));
       Claim& claim = claims_.emplace_back(WithoutQuota(vm.claim));
       claim.excluded_rows = &excluded_[i];

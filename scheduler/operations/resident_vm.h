@@ -21,6 +21,7 @@ struct ResidentVm {
   int32_t priority = 0;
   bool is_movable = true;
   NodeId previous_node = kNoNode;  // the source of its last move; no rebalancing goal sends it back
+  bool is_stopped = false;         // after a failure, it is placed after all running VMs
 };
 
 // A plan is a sequence of steps, and each step may rely on all earlier ones having finished.

@@ -31,8 +31,9 @@ void VictimSearch::Consider(size_t row, absl::Span<const ResidentVm> vms) {
     candidates_.push_back(
         {.vm = &vm, .size = AmountsOf(vm.claim.demand), .usefulness = Usefulness(vm, free)});
   }
+  // Among equals the highest ID goes first: the youngest VM has the least work to lose.
   std::ranges::sort(candidates_, {}, [](const Candidate& each) {
-    return std::tuple(-each.usefulness, each.vm->priority, each.size, each.vm->id);
+    return std::tuple(-each.usefulness, each.vm->priority, each.size, UINT64_MAX - each.vm->id);
   });
   Amounts largest;
   Amounts sum;

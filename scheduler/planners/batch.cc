@@ -95,7 +95,8 @@ GangPlan::End Rearrange(Engine& engine, const BatchSize& size, Batch& batch) {
 }  // namespace
 
 BatchEnd PlanBatch(Engine& engine, const BatchSize& size, Batch& batch) {
-  const BatchEnd in_order = PlanInOrder(engine, size, batch, Deferral::kAllowed);
+  const BatchEnd in_order =
+      PlanInOrder(engine, size, batch, size.may_defer ? Deferral::kAllowed : Deferral::kNever);
   if (in_order != BatchEnd::kTooFewFit || size.at_least < 2 || !batch.Restart()) return in_order;
   const GangPlan::End searched = Rearrange(engine, size, batch);
   if (searched == GangPlan::End::kPlaced) return BatchEnd::kCommitted;

@@ -35,7 +35,8 @@ class Batch {
 
 struct BatchSize {
   size_t vms = 0;
-  size_t at_least = 0;  // if fewer can be placed, none is
+  size_t at_least = 0;    // if fewer can be placed, none is
+  bool may_defer = true;  // false for a gang that its caller cannot split
 };
 
 enum class BatchEnd : uint8_t {

@@ -59,6 +59,8 @@ class Transaction {
   Transaction& operator=(const Transaction&) = delete;
   ~Transaction();
 
+  const Ledger& ledger() const { return journal_.ledger_; }
+
   // Keeps the changes made so far.
   void Commit() { mark_ = journal_.undo_; }
 
