@@ -54,6 +54,7 @@ int main(int argc, char** argv) {
   blixard::rpc::AddClusterCommand(app, context);
   blixard::rpc::AddClusterCapacity(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddClusterSettings(*app.get_subcommand("cluster"), context);
+  blixard::rpc::AddClusterAutomation(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddContextCommand(app, context);
   blixard::rpc::AddGroupCommand(app, context);
   blixard::rpc::AddGroupBudget(*app.get_subcommand("group"), context);

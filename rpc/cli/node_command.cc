@@ -10,6 +10,7 @@
 #include "rpc/cli/confirmation.h"
 #include "rpc/cli/import_command.h"
 #include "rpc/cli/name_flag.h"
+#include "rpc/cli/node_lifecycle.h"
 #include "rpc/cli/node_set.h"
 #include "rpc/cli/node_show.h"
 #include "rpc/cli/node_update.h"
@@ -46,8 +47,10 @@ absl::Status SetCordoned(const NodeFlags& flags, const CommandContext& context, 
   v1::UpdateNodeRequest request;
   request.set_name(flags.name);
   request.set_cordoned(cordoned);
+  const uint64_t drain = cordoned ? 0 : FindRunningDrain(flags.name, context);
   return AskAndPrint(context, request, [&](const v1::UpdateNodeResponse&) {
-    return fmt::format("node {} {}\n", flags.name, cordoned ? "cordoned" : "uncordoned");
+    return fmt::format("node {} {}\n{}", flags.name, cordoned ? "cordoned" : "uncordoned",
+                       drain == 0 ? "" : DescribeCancelledDrain(drain, context));
   });
 }
 
@@ -107,7 +110,9 @@ void AddNodeCommand(CLI::App& app, CommandContext& context) {
   add("cordon", "Mark a node as unschedulable; its VMs stay", Cordon)
       ->footer("Example:\n  blixardctl node cordon rack1-a");
   add("uncordon", "Mark a node as schedulable", Uncordon)
-      ->footer("Example:\n  blixardctl node uncordon rack1-a");
+      ->footer(
+          "This cancels the node's drain and aborts its migrations.\n\nExample:\n  blixardctl node "
+          "uncordon rack1-a");
   CLI::App* const remove = add("remove", "Remove a node that hosts no VMs", RemoveNode);
   remove->footer("Example:\n  blixardctl node remove rack1-a --yes");
   flags->confirmation.AddTo(*remove);

@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 
 #include "absl/status/status.h"
 #include "rpc/cli/ask.h"
@@ -14,6 +16,7 @@
 #include "rpc/cli/node_show.h"
 #include "rpc/cli/operation_runner.h"
 #include "rpc/cli/operation_text.h"
+#include "rpc/cli/text_output.h"
 #include "rpc/proto/operations.pb.h"
 
 namespace blixard::rpc {
@@ -22,6 +25,7 @@ namespace {
 struct MaintenanceFlags {
   std::string name;
   std::optional<uint64_t> incarnation;
+  bool force = false;
   Confirmation confirmation;
   RunFlags run;
 };
@@ -31,6 +35,63 @@ absl::Status Drain(const MaintenanceFlags& flags, const CommandContext& context)
   request.set_name(flags.name);
   return RunWrite(context, flags.run, request, fmt::format("node {} cordoned", flags.name),
                   RunFlags::Until::kStalled);
+}
+
+constexpr auto kListenTime = std::chrono::seconds(15);
+constexpr auto kListenInterval = std::chrono::milliseconds(200);
+
+// An agent sends four heartbeats per lease. With a long lease, a pause of kListenTime proves
+// nothing.
+absl::Status CheckHeartbeatIsOverdue(const std::string& name, std::chrono::seconds pause,
+                                     const CommandContext& context) {
+  const auto settings = OperationCalls{context}.Ask(v1::GetSettingsRequest());
+  if (!settings.ok()) return settings.status();
+  const std::chrono::seconds overdue(settings->settings().lease_seconds() / 3);
+  if (pause >= overdue) return absl::OkStatus();
+  return absl::FailedPreconditionError(fmt::format(
+      "cannot fence node \"{}\" yet: its next heartbeat is not overdue for another {} s, "
+      "so it may be running; try again then, or add --force",
+      name, (overdue - pause).count()));
+}
+
+// Fails unless the node's agent has stopped sending heartbeats.
+absl::Status AwaitSilence(const std::string& name, const CommandContext& context) {
+  const auto start = std::chrono::steady_clock::now();
+  v1::GetHeartbeatRequest request;
+  request.set_node(name);
+  for (bool is_first = true;; is_first = false) {
+    const auto node = FindNode(context, name, v1::CONSISTENCY_LINEARIZABLE);
+    if (!node.ok()) return node.status();
+    const v1::NodeStatus& status = node->node().status();
+    if (status.incarnation() == 0 || status.state() == v1::NodeStatus::SILENT ||
+        status.state() == v1::NodeStatus::FENCED)
+      return absl::OkStatus();
+    const auto listened = std::chrono::steady_clock::now() - start;
+    const auto heartbeat = OperationCalls{context}.Ask(request);
+    if (absl::IsUnimplemented(heartbeat.status()) ||
+        absl::IsFailedPrecondition(heartbeat.status())) {
+      PrintWarning("the cluster is too old to tell whether the node still sends heartbeats");
+      return absl::OkStatus();
+    }
+    if (!heartbeat.ok()) return heartbeat.status();
+    // The age is rounded down.
+    const auto pause =
+        heartbeat->has_age_ms() ? std::chrono::milliseconds(heartbeat->age_ms() + 1) : listened;
+    if (pause < listened) {
+      return absl::FailedPreconditionError(fmt::format(
+          "cannot fence node \"{}\": its agent still sends heartbeats, so its VMs would run twice; "
+          "power the node off first, or add --force",
+          name));
+    }
+    if (listened >= kListenTime)
+      return CheckHeartbeatIsOverdue(name, std::chrono::duration_cast<std::chrono::seconds>(pause),
+                                     context);
+    if (is_first) {
+      PrintWarning(fmt::format("node {} is not silent yet; listening for heartbeats for up to {} s",
+                               name, kListenTime.count()));
+    }
+    std::this_thread::sleep_for(kListenInterval);
+  }
 }
 
 absl::Status Fence(const MaintenanceFlags& flags, const CommandContext& context) {
@@ -44,6 +105,9 @@ absl::Status Fence(const MaintenanceFlags& flags, const CommandContext& context)
                     node.vms(), node.name(), DescribeState(node), context.cluster()));
     if (!wanted.ok()) return wanted;
   }
+  if (!flags.run.dry_run && !flags.force) {
+    if (absl::Status silent = AwaitSilence(flags.name, context); !silent.ok()) return silent;
+  }
   v1::FenceNodeRequest request;
   request.set_name(flags.name);
   request.set_incarnation(flags.incarnation.value_or(node.status().incarnation()));
@@ -55,12 +119,47 @@ absl::Status Fence(const MaintenanceFlags& flags, const CommandContext& context)
 }
 
 absl::Status Unfence(const MaintenanceFlags& flags, const CommandContext& context) {
+  const auto found = FindNode(context, flags.name, v1::CONSISTENCY_LINEARIZABLE);
+  if (!found.ok()) return found.status();
+  const bool is_fenced = found->node().status().state() == v1::NodeStatus::FENCED;
   v1::UnfenceNodeRequest request;
   request.set_name(flags.name);
-  return RunWrite(context, flags.run, request, fmt::format("node {} unfenced", flags.name));
+  return RunWrite(context, flags.run, request,
+                  is_fenced ? fmt::format("node {} unfenced", flags.name)
+                            : fmt::format("node {} is not fenced; it stays {}", flags.name,
+                                          DescribeState(found->node())));
 }
 
 }  // namespace
+
+uint64_t FindRunningDrain(const std::string& node, const CommandContext& context) {
+  const auto found = FindNode(context, node, v1::CONSISTENCY_LINEARIZABLE);
+  if (!found.ok()) return 0;
+  for (const uint64_t id : found->node().status().operations()) {
+    v1::GetOperationRequest get;
+    get.set_id(id);
+    const auto read = OperationCalls{context}.Ask(get);
+    if (read.ok() && read->operation().kind() == v1::Operation::DRAIN &&
+        read->operation().state() == v1::Operation::RUNNING)
+      return id;
+  }
+  return 0;
+}
+
+std::string DescribeCancelledDrain(uint64_t id, const CommandContext& context) {
+  std::string text = fmt::format("its drain, operation {}, is cancelled\n", id);
+  v1::ListStepsRequest request;
+  request.set_operation(id);
+  const auto steps = OperationCalls{context}.List(request);
+  if (!steps.ok()) return text;
+  for (const v1::Step& step : steps->steps()) {
+    if (step.kind() != v1::Step::MIGRATE || !step.awaits_owner()) continue;
+    text += fmt::format(
+        "VM {} may have moved to {}; answer with blixardctl vm confirm or vm abort\n",
+        step.tenant().empty() ? step.vm() : step.tenant() + "/" + step.vm(), step.target());
+  }
+  return text;
+}
 
 void AddNodeLifecycle(CLI::App& node, CommandContext& context) {
   const auto flags = std::make_shared<MaintenanceFlags>();
@@ -77,13 +176,17 @@ void AddNodeLifecycle(CLI::App& node, CommandContext& context) {
           "Waits, and exits with code 0 once the node is empty. If the drain is blocked or a step "
           "awaits confirmation, names the VM and exits with code 1 while the drain stays active.",
           Drain));
-  CLI::App& fence = add("fence", "Declare a node powered off and restart its VMs elsewhere",
-                        "Power the node off first: this command does not. Exits with code 1 if a "
-                        "VM cannot be recovered yet; the fence still holds.",
-                        Fence);
+  CLI::App& fence =
+      add("fence", "Declare a node powered off and restart its VMs elsewhere",
+          "Power the node off first: this command does not. If its agent is not "
+          "silent yet, waits up to 15 s and refuses if a heartbeat arrives. Exits with "
+          "code 1 if a VM cannot be recovered yet; the fence still holds.",
+          Fence);
   fence.add_option("--incarnation", flags->incarnation,
                    "Fail if the node's agent has rejoined since node get showed this incarnation. "
                    "Default: the current one");
+  fence.add_flag("--force", flags->force,
+                 "Do not listen for heartbeats first. If the node is running, its VMs run twice");
   flags->confirmation.AddTo(fence);
   flags->run.AddAll(fence);
   flags->run.AddDryRun(

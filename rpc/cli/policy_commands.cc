@@ -26,6 +26,8 @@ struct PolicyFlags {
   std::string tenant;
   std::optional<uint32_t> max_unavailable;
   bool remove = false;
+  bool pause = false;
+  bool resume = false;
   std::optional<int32_t> max_priority;
   std::optional<uint32_t> max_pending;
   RunFlags run;
@@ -62,6 +64,8 @@ void PrintSettings(const v1::GetSettingsResponse& response) {
   }
   if (response.mass_failure())
     PrintWarning("mass failure: automatic fencing and recovery are paused");
+  if (response.fencing_paused() || !response.fencing_paused_nodes().empty())
+    PrintWarning("an operator has paused automatic fencing; see blixardctl cluster fencing");
   if (response.nodes_awaiting_report() > 0) {
     PrintWarning(fmt::format(
         "no VM starts until {} more nodes have reported since the restore or are fenced",
@@ -77,6 +81,32 @@ absl::Status Settings(const PolicyFlags& flags, const CommandContext& context) {
   v1::UpdateSettingsRequest request;
   *request.mutable_settings() = flags.settings;
   return RunWrite(context, flags.run, request, "settings updated");
+}
+
+void PrintFencing(const v1::GetSettingsResponse& response) {
+  const char* state = response.mass_failure() ? "paused by a mass failure" : "not paused";
+  PrintLine(fmt::format("automatic fencing is {}", response.fencing_paused() ? "paused" : state));
+  for (const std::string& node : response.fencing_paused_nodes())
+    PrintLine(fmt::format("paused for node {}", node));
+}
+
+absl::Status Fencing(const PolicyFlags& flags, const CommandContext& context) {
+  if (!flags.pause && !flags.resume) {
+    if (!flags.name.empty()) return absl::InvalidArgumentError("a node needs --pause or --resume");
+    return PrintResponse(context, OperationCalls{context}.Ask(v1::GetSettingsRequest()),
+                         PrintFencing);
+  }
+  v1::PauseFencingRequest request;
+  if (!flags.name.empty()) request.set_node(flags.name);
+  request.set_resume(flags.resume);
+  return RunWrite(context, flags.run, request,
+                  fmt::format("automatic fencing {} for {}", flags.resume ? "resumed" : "paused",
+                              flags.name.empty() ? "the cluster" : "node " + flags.name));
+}
+
+absl::Status ReleaseRestored(const PolicyFlags& flags, const CommandContext& context) {
+  return RunWrite(context, flags.run, v1::ReleaseRestoredRequestsRequest(),
+                  "restored pending requests released");
 }
 
 absl::Status ShowBudgets(const PolicyFlags& flags, const CommandContext& context) {
@@ -156,6 +186,34 @@ void AddClusterSettings(CLI::App& cluster, CommandContext& context) {
       "  blixardctl cluster settings\n"
       "  blixardctl cluster settings --migrations-per-node 4");
   RunStep(command, flags, context, Settings);
+}
+
+void AddClusterAutomation(CLI::App& cluster, CommandContext& context) {
+  const auto flags = std::make_shared<PolicyFlags>();
+  CLI::App& fencing = *cluster.add_subcommand("fencing", "Show, pause or resume automatic fencing");
+  AddOptionalName(fencing, flags->name)
+      ->description("Node to pause or resume. Default: the cluster");
+  CLI::Option* const pause =
+      fencing.add_flag("--pause", flags->pause, "Stop running the fence command");
+  fencing.add_flag("--resume", flags->resume, "End the pause")->excludes(pause);
+  flags->run.AddDryRun(fencing);
+  fencing.footer(
+      "A node is fenced automatically only if neither it nor the cluster is paused. blixardctl "
+      "node "
+      "fence still works.\n\nExamples:\n"
+      "  blixardctl cluster fencing\n"
+      "  blixardctl cluster fencing --pause\n"
+      "  blixardctl cluster fencing rack1-a --resume");
+  RunStep(fencing, flags, context, Fencing);
+
+  CLI::App& release = *cluster.add_subcommand(
+      "release-restored", "Let the pending requests of a restored backup start");
+  flags->run.AddDryRun(release);
+  release.footer(
+      "They wait while a node has not reported or runs an unknown guest, because that guest may be "
+      "one of them. First cancel those that are running already.\n\nExample:\n"
+      "  blixardctl cluster release-restored");
+  RunStep(release, flags, context, ReleaseRestored);
 }
 
 void AddGroupBudget(CLI::App& group, CommandContext& context) {

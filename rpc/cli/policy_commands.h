@@ -10,6 +10,7 @@
 namespace blixard::rpc {
 
 void AddClusterSettings(CLI::App& cluster, CommandContext& context);
+void AddClusterAutomation(CLI::App& cluster, CommandContext& context);
 void AddGroupBudget(CLI::App& group, CommandContext& context);
 void AddTenantLimits(CLI::App& tenant, CommandContext& context);
 

@@ -32,6 +32,21 @@ void SubmitFlags::AddForAdoption(CLI::App& command) {
   command.add_flag("--stopped", stopped, "Allocate the VM's resources, but leave it stopped");
 }
 
+void SubmitFlags::AddForUnknownGuest(CLI::App& command) {
+  CLI::Option* const id =
+      command
+          .add_option("--id", guest_id,
+                      "VM ID of an unknown guest that node get lists. The VM keeps it, so that the "
+                      "node's agent manages the guest again")
+          ->check(CLI::PositiveNumber)
+          ->excludes("--stopped");
+  command
+      .add_option_function<std::string>(
+          "--template", [this](const std::string& name) { options.set_template_name(name); },
+          "Name of the template from which the agent built that guest")
+      ->needs(id);
+}
+
 void SubmitFlags::AddForPlacement(CLI::App& command) {
   AddForAdoption(command);
   command.add_option_function<std::string>(
@@ -54,6 +69,15 @@ absl::Status SubmitVms(const CommandContext& context, const SubmitFlags& flags,
     return absl::InvalidArgumentError(
         "VMs with --wait, --priority, --template or another lifecycle flag are placed as a gang; "
         "add --all, or create them one at a time");
+  }
+  if (flags.guest_id != 0) {
+    v1::AdoptGuestRequest adoption;
+    adoption.set_tenant(batch.tenant());
+    *adoption.mutable_vm() = batch.vms(0);
+    adoption.set_vm_id(flags.guest_id);
+    *adoption.mutable_options() = flags.options;
+    return RunWrite(context, {.dry_run = dry_run}, adoption,
+                    "VM " + VmName(batch.tenant(), batch.vms(0).name()) + " adopted");
   }
   v1::SubmitVmsRequest request;
   request.set_dry_run(dry_run);

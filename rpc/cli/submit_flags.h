@@ -18,12 +18,16 @@ struct SubmitFlags {
   bool wait = false;
   uint32_t wait_seconds = 0;
   bool preempt = false;
+  uint64_t guest_id = 0;  // of an unknown guest to adopt
 
   void AddOptions(CLI::App& command);  // those that vm options can change
   void AddForAdoption(CLI::App& command);
+  void AddForUnknownGuest(CLI::App& command);
   void AddForPlacement(CLI::App& command);
 
-  bool any() const { return options.ByteSizeLong() > 0 || stopped || wait || preempt; }
+  bool any() const {
+    return options.ByteSizeLong() > 0 || stopped || wait || preempt || guest_id != 0;
+  }
 };
 
 // Submits the batch as a gang. A request that joins the pending queue counts as a success.

@@ -129,6 +129,7 @@ void AddVmCommand(CLI::App& app, CommandContext& context) {
           "scheduler chooses")
       ->delimiter(',');
   flags->submit.AddForAdoption(*adopt);
+  flags->submit.AddForUnknownGuest(*adopt);
   adopt->footer("Example:\n  blixardctl vm adopt old-1 --node rack1-a --vcpu 4 --memory-gib 16");
 
   AddVmSet(*vm, context);

@@ -23,7 +23,7 @@ absl::Status OperationsClient::Invoke(const char* path, const google::protobuf::
                                         .canceller = canceller_.get()});
   if (!absl::IsUnimplemented(status)) return status;
   return absl::UnimplementedError(
-      "the replica does not support cluster operations (feature level 4); upgrade every replica");
+      "the replica does not support this method of cluster operations; upgrade every replica");
 }
 
 }  // namespace blixard::rpc

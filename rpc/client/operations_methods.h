@@ -21,7 +21,10 @@
   row(ApplyPlan, false)               \
   row(UpdateSettings, false)          \
   row(SetDisruptionBudget, false)     \
-  row(SetTenantLimits, false)
+  row(SetTenantLimits, false)         \
+  row(PauseFencing, false)            \
+  row(ReleaseRestoredRequests, false) \
+  row(AdoptGuest, false)
 
 #define BLIXARD_OPERATION_READS(row) \
   row(GetOperation, true)            \
@@ -29,6 +32,7 @@
   row(ListPendingVms, true)          \
   row(ListSteps, false)              \
   row(GetSettings, false)            \
+  row(GetHeartbeat, false)           \
   row(ListPolicies, false)
 
 // Reads that plan on a copy of the state.

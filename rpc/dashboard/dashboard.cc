@@ -73,6 +73,7 @@ void AddProblems(const rpc::OperationCounts& counts, Overview& overview) {
   if (counts.has_mass_failure) {
     overview.add_problems("A mass failure has paused automatic fencing and recovery.");
   }
+  if (counts.is_fencing_paused) overview.add_problems("An operator has paused automatic fencing.");
   add("Silent nodes", counts.silent_nodes);
   add("Fenced nodes", counts.fenced_nodes);
   add("Nodes that have not reported since the restore", counts.unreported_nodes);
@@ -144,7 +145,7 @@ void Dashboard::ShowOverview(Overview& overview) {
   history_.Show(Clock::now(), overview);
   RecentSummary().totals.CopyTo(*overview.mutable_usage());
   machine_.Read([&](const scheduler::ClusterState& state, raft::LogIndex) {
-    const rpc::OperationCounts counts = rpc::CountOperations(state.lifecycle());
+    const rpc::OperationCounts counts = rpc::CountOperations(state);
     overview.set_vms(state.vm_count());
     overview.set_pending_vms(counts.pending_vms);
     overview.set_operations(state.lifecycle().index().active.size());

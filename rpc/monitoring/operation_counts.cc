@@ -1,18 +1,22 @@
 #include "rpc/monitoring/operation_counts.h"
 
+#include "scheduler/replicated/store/node_failures.h"
+
 namespace blixard::rpc {
 
-OperationCounts CountOperations(const scheduler::LifecycleTable& table) {
+OperationCounts CountOperations(const scheduler::ClusterState& state) {
+  const scheduler::LifecycleTable& table = state.lifecycle();
   const scheduler::LifecycleIndexes& index = table.index();
   OperationCounts counts = {.migrations = index.migrations_by_operation.size(),
                             .pending_vms = index.pending_names.size(),
                             .preempted_vms = index.victims_by_operation.size(),
-                            .restarting_vms = index.restarts_by_time.size(),
+                            .restarting_vms = index.failed_vms.size(),
                             .agents = static_cast<uint64_t>(index.agents),
                             .silent_nodes = index.silent.size(),
                             .fenced_nodes = index.fenced.size(),
                             .unreported_nodes = index.awaiting_report.size(),
-                            .has_mass_failure = table.has_mass_failure()};
+                            .has_mass_failure = HasMassFailure(state),
+                            .is_fencing_paused = table.cluster().fencing_paused()};
   for (const uint64_t id : index.active) {
     const scheduler::stored::Operation& operation = table.operation(id);
     if (!scheduler::stored::Operation::Kind_IsValid(operation.kind())) continue;

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "scheduler/replicated/format/lifecycle.pb.h"
+#include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::rpc {
@@ -24,6 +25,7 @@ struct OperationCounts {
   uint64_t fenced_nodes = 0;
   uint64_t unreported_nodes = 0;
   bool has_mass_failure = false;
+  bool is_fencing_paused = false;  // for the whole cluster
   // Of this process.
   uint64_t heartbeats = 0;
   uint64_t fences_succeeded = 0;
@@ -31,7 +33,7 @@ struct OperationCounts {
 };
 
 // Fills in the replicated figures.
-OperationCounts CountOperations(const scheduler::LifecycleTable& table);
+OperationCounts CountOperations(const scheduler::ClusterState& state);
 
 }  // namespace blixard::rpc
 

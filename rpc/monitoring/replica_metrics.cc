@@ -173,6 +173,8 @@ void AddOperations(const OperationCounts& counts, MetricFamilies& all) {
   gauge({"blixard_node_agents", "Nodes that have an agent"}, counts.agents);
   gauge({"blixard_mass_failure", "1 while a mass failure pauses automatic fencing and recovery"},
         counts.has_mass_failure);
+  gauge({"blixard_fencing_paused", "1 while an operator has paused automatic fencing of all nodes"},
+        counts.is_fencing_paused);
   all.push_back(
       GaugeOf({"blixard_unready_nodes", "Nodes that are not ready, by state"},
               Samples{{{{"state", "silent"}}, Number(counts.silent_nodes)},

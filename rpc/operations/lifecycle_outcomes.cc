@@ -71,6 +71,8 @@ grpc::Status AnswerOperation(absl::string_view bytes, const scheduler::Request& 
   machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
     if (command.has_submit())
       AddPlacements(state, request.tenant, command.submit().batch(), response);
+    if (command.has_adopt_guest())
+      AddPlacements(state, request.tenant, command.adopt_guest().batch(), response);
     if (id == 0) return;
     // By the time of a retry, the operation may have left the history.
     response.mutable_operation()->set_id(id);

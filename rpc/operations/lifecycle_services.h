@@ -33,7 +33,7 @@ class LifecycleServices {
   OperationCounts Count() const {
     OperationCounts counts = parts_.planner.applied().Read(
         [](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
-          return CountOperations(state.lifecycle());
+          return CountOperations(state);
         });
     counts.heartbeats = nodes_.heartbeats();
     counts.fences_succeeded = controllers_->fences_succeeded();
@@ -44,7 +44,7 @@ class LifecycleServices {
  private:
   const ServiceParts parts_;
   scheduler::LifecycleDriver driver_{parts_.planner};
-  OperationsService operations_{parts_};
+  OperationsService operations_{parts_, driver_};
   NodeService nodes_{parts_, driver_};
   std::optional<ControllerThreads> controllers_;
 };

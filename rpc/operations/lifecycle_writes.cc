@@ -165,6 +165,34 @@ absl::Status Translate(const v1::SetTenantLimitsRequest& message, LifecycleWrite
   return absl::OkStatus();
 }
 
+absl::Status Translate(const v1::PauseFencingRequest& message, LifecycleWrite& write) {
+  if (message.has_node()) {
+    write.name = message.node();
+    write.command.set_pause_node_fencing(!message.resume());
+  } else {
+    write.command.set_pause_fencing(!message.resume());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::ReleaseRestoredRequestsRequest& /*message*/,
+                       LifecycleWrite& write) {
+  write.command.set_release_restored(true);
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::AdoptGuestRequest& message, LifecycleWrite& write) {
+  write.name = message.vm().name();
+  write.tenant = message.tenant();
+  stored::Submission& adopt = *write.command.mutable_adopt_guest();
+  adopt.set_vm(message.vm_id());
+  CopyVmOptions(message.options(), *adopt.mutable_options());
+  v1::PlaceVmsRequest batch;
+  *batch.add_vms() = message.vm();
+  batch.mutable_vms(0)->set_runs(true);
+  return EncodeBatch(batch, *adopt.mutable_batch());
+}
+
 absl::Status Translate(const v1::JoinNodeRequest& message, LifecycleWrite& write) {
   write.name = message.node();
   write.command.set_join(message.migration_address());

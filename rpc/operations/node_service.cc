@@ -19,6 +19,7 @@
 #include "rpc/service/placement_answers.h"
 #include "rpc/status/error_status.h"
 #include "scheduler/model/names.h"
+#include "scheduler/replicated/commands/host_registration.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 #include "scheduler/replicated/store/cluster_state.h"
@@ -117,6 +118,8 @@ void NodeService::ProposeHardware(ServerCall& call, const v1::RegisterHostReques
     scheduler::Request converted;
     const absl::Status valid = Convert(write, body, converted);
     if (!valid.ok()) return parts_.calls.RejectInvalid(call, valid);
+    if (converted.op == scheduler::RequestOp::kAddNode)
+      converted.tenant = scheduler::kRegisteredByAgent;
     parts_.calls.Propose(converted, {.call = &call, .answer = AnswerRegistration});
   };
   v1::GetNodeRequest get;

@@ -18,6 +18,7 @@
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/lifecycle/views.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
+#include "scheduler/replicated/store/node_failures.h"
 #include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
@@ -50,10 +51,8 @@ uint64_t ScanPage(const ClusterState& state, RecordKind kind, uint64_t token,
 template <class Request>
 bool MatchesTenant(const Request& request, const stored::Operation& operation) {
   if (!request.has_tenant()) return true;
-  const bool has_tenant = operation.kind() == stored::Operation::MIGRATE ||
-                          operation.kind() == stored::Operation::PLACE ||
-                          operation.kind() == stored::Operation::RESERVE;
-  return has_tenant && operation.tenant() == scheduler::TenantKey(request.tenant());
+  return scheduler::HasTenant(operation) &&
+         operation.tenant() == scheduler::TenantKey(request.tenant());
 }
 
 // A pending request can wait for a victim of another tenant, whose name its owner must not learn.
@@ -62,10 +61,22 @@ v1::Operation DescribeFor(const Request& request, const ClusterState& state, uin
   v1::Operation operation =
       DescribeOperation(id, state.lifecycle().operation(id), state.time().value);
   if (request.has_tenant() && operation.blocked_tenant() != operation.tenant()) {
+    if (operation.kind() == v1::Operation::MIGRATE && !operation.blocked_vm().empty())
+      operation.set_reason("waiting for another tenant's VM in its affinity group");
     operation.clear_blocked_tenant();
     operation.clear_blocked_vm();
   }
   return operation;
+}
+
+// A drain waits for every start and stop on its node, so it lists them among its steps.
+uint64_t FindDrain(const ClusterState& state, uint32_t node) {
+  const scheduler::LifecycleTable& table = state.lifecycle();
+  for (const uint64_t id :
+       scheduler::IdsOf(table.index().operations_by_node, scheduler::NodeId{node})) {
+    if (table.operation(id).kind() == stored::Operation::DRAIN) return id;
+  }
+  return 0;
 }
 
 void AddPendingVm(const ClusterState& state, const scheduler::VmDetails& vm,
@@ -132,7 +143,7 @@ std::optional<v1::Step> FindStep(const ClusterState& state, const stored::Record
   step.set_tenant(vm.tenant());
   step.set_vm(vm.name());
   step.set_vm_id(record.id());
-  step.set_operation(status->operation);
+  step.set_operation(status->operation != 0 ? status->operation : FindDrain(state, vm.node()));
   step.set_generation(status->generation);
   step.set_awaits_owner(!has_agent(vm.node()));
   if (scheduler::IsMigrating(vm) || !changes_state) {
@@ -237,7 +248,14 @@ absl::Status ReadState(const ClusterState& state, const v1::GetSettingsRequest& 
                        v1::GetSettingsResponse& response) {
   const scheduler::LifecycleTable& table = state.lifecycle();
   CHECK(response.mutable_settings()->ParseFromString(table.settings().SerializeAsString()));
-  response.set_mass_failure(table.has_mass_failure());
+  response.set_mass_failure(HasMassFailure(state));
+  response.set_fencing_paused(table.cluster().fencing_paused());
+  table.records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
+    const scheduler::NodeId node{static_cast<uint32_t>(record.id())};
+    if (record.node().fencing_paused())
+      response.add_fencing_paused_nodes(std::string(state.ledger().fleet().name(node)));
+    return response.fencing_paused_nodes_size() < int{kPageItems};
+  });
   response.set_nodes_awaiting_report(static_cast<uint32_t>(table.index().awaiting_report.size()));
   return absl::OkStatus();
 }

@@ -2,9 +2,11 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <chrono>
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <type_traits>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -22,6 +24,14 @@ namespace {
 
 constexpr size_t kMaxQueuedReads = 16'384;
 constexpr size_t kMaxQueuedPlans = 16;
+
+// An older leader does not know the newer methods, so they must not be forwarded to it.
+template <class Request>
+constexpr uint32_t kLevelOf = std::is_same_v<Request, v1::PauseFencingRequest> ||
+                                      std::is_same_v<Request, v1::ReleaseRestoredRequestsRequest> ||
+                                      std::is_same_v<Request, v1::AdoptGuestRequest>
+                                  ? scheduler::kAutomationLevel
+                                  : scheduler::kLifecycleLevel;
 
 // What a caller that is restricted to `tenant` may ask for.
 template <class Request>
@@ -48,10 +58,32 @@ grpc::Status CheckForTenant(absl::string_view tenant, const Request& request) {
 
 }  // namespace
 
-OperationsService::OperationsService(const ServiceParts& parts)
+OperationsService::OperationsService(const ServiceParts& parts, scheduler::LifecycleDriver& driver)
     : parts_(parts),
+      driver_(driver),
       reads_(parts.replica, kMaxQueuedReads),
       plans_(parts.replica, kMaxQueuedPlans) {}
+
+// Heartbeats are in the leader's memory, not in the replicated state.
+template <>
+void OperationsService::Read(ServerCall& call, const v1::GetHeartbeatRequest& request,
+                             v1::GetHeartbeatResponse& response) {
+  if (!Admit(call, request)) return;
+  if (parts_.forwarder.ShouldForward(call.context())) {
+    const grpc::Status level = parts_.CheckLevel(scheduler::kAutomationLevel);
+    return level.ok() ? parts_.forwarder.Forward(call, request, response) : call.Finish(level);
+  }
+  reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, &request, &response] {
+    if (!parts_.forwarder.IsLeader())
+      return call.Finish(parts_.forwarder.RefusalStatus(call.context()));
+    const auto heard = driver_.FindLastHeartbeat(request.node());
+    if (heard.ok() && heard->has_value()) {
+      const auto age = std::chrono::steady_clock::now() - **heard;
+      response.set_age_ms(std::chrono::duration_cast<std::chrono::milliseconds>(age).count());
+    }
+    call.Finish(ToGrpcStatus(heard.status()));
+  });
+}
 
 ServiceMethods OperationsService::Methods() {
   using Self = OperationsService;
@@ -83,26 +115,31 @@ template <class Request>
 void OperationsService::Write(ServerCall& call, const Request& request,
                               v1::OperationResponse& response) {
   if (!Admit(call, request)) return;
-  if (const grpc::Status level = parts_.CheckLevel(); !level.ok()) return call.Finish(level);
-  if (!request.dry_run() && parts_.forwarder.ShouldForward(call.context())) {
+  if (const grpc::Status level = parts_.CheckLevel(kLevelOf<Request>); !level.ok())
+    return call.Finish(level);
+  // A plan's dry run needs a copy of the whole state, which any replica can make.
+  const bool runs_on_copy = std::is_same_v<Request, v1::ApplyPlanRequest> && request.dry_run();
+  if (!runs_on_copy && parts_.forwarder.ShouldForward(call.context())) {
     return parts_.forwarder.Forward(call, request, response);
   }
   std::string body;
   absl::StatusOr<scheduler::Request> converted = ToLifecycleRequest(request, body);
   if (!converted.ok()) return parts_.calls.RejectInvalid(call, converted.status());
-  if (request.dry_run()) return StartDryRun(call, *converted, response);
+  if (request.dry_run()) return StartDryRun(call, *converted, runs_on_copy, response);
   parts_.calls.Propose(*converted,
                        {.call = &call, .response = &response, .answer = AnswerOperation});
 }
 
 void OperationsService::StartDryRun(ServerCall& call, const scheduler::Request& request,
-                                    v1::OperationResponse& response) {
-  plans_.Start(
-      call, v1::CONSISTENCY_LINEARIZABLE,
-      [this, &call, &response, copy = request, body = std::string(request.body)]() mutable {
-        copy.body = body;
-        call.Finish(DryRun(parts_.planner, call.context(), copy, response));
-      });
+                                    bool runs_on_copy, v1::OperationResponse& response) {
+  plans_.Start(call, v1::CONSISTENCY_LINEARIZABLE,
+               [this, &call, &response, runs_on_copy, copy = request,
+                body = std::string(request.body)]() mutable {
+                 copy.body = body;
+                 if (!runs_on_copy && !parts_.forwarder.IsLeader())
+                   return call.Finish(parts_.forwarder.RefusalStatus(call.context()));
+                 call.Finish(DryRun(parts_.planner, call.context(), copy, runs_on_copy, response));
+               });
 }
 
 template <class Request, class Response>

@@ -8,13 +8,15 @@
 #include "rpc/server/handler.h"
 #include "rpc/server/service_methods.h"
 #include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/leader/lifecycle_driver.h"
 
 namespace blixard::rpc {
 
 // Thread-safe. Outlives the server.
 class OperationsService {
  public:
-  explicit OperationsService(const ServiceParts& parts);
+  // `driver` must outlive the service.
+  OperationsService(const ServiceParts& parts, scheduler::LifecycleDriver& driver);
 
   ServiceMethods Methods();
 
@@ -25,7 +27,7 @@ class OperationsService {
   void Read(ServerCall& call, const Request& request, Response& response);
   template <class Request, class Response>
   void Query(ServerCall& call, const Request& request, Response& response);
-  void StartDryRun(ServerCall& call, const scheduler::Request& request,
+  void StartDryRun(ServerCall& call, const scheduler::Request& request, bool runs_on_copy,
                    v1::OperationResponse& response);
 
   // Finishes `call` and returns false if the caller may not make this request now.
@@ -33,6 +35,7 @@ class OperationsService {
   bool Admit(ServerCall& call, const Request& request);
 
   const ServiceParts parts_;
+  scheduler::LifecycleDriver& driver_;
   ReadQueue reads_;
   ReadQueue plans_;
 };

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -65,7 +66,7 @@ v1::Step ToStep(Sandbox& sandbox, const scheduler::Move& move) {
   return step;
 }
 
-v1::Step ToStep(const Sandbox::Effect& effect) {
+v1::Step ToStep(const scheduler::Prediction::Effect& effect) {
   v1::Step step;
   step.set_kind(static_cast<v1::Step::Kind>(effect.kind));
   step.set_tenant(effect.tenant);
@@ -171,14 +172,22 @@ grpc::Status Plan(const scheduler::PlacementPlanner& planner, const CallContext&
 }
 
 grpc::Status DryRun(const scheduler::PlacementPlanner& planner, const CallContext& call,
-                    scheduler::Request request, v1::OperationResponse& response) {
+                    scheduler::Request request, bool runs_on_copy,
+                    v1::OperationResponse& response) {
   // Validation requires an ID, but a dry run is never deduplicated.
   request.id = {.client_id = 1, .sequence = 1};
   request.terms = {};
   const absl::Status valid = scheduler::ValidateRequest(request);
   if (!valid.ok()) return ToGrpcStatus(valid);
-  const Sandbox::Prediction predicted =
-      Sandbox(planner).DryRun(request, [&] { return call.is_cancelled(); });
+  const auto is_cancelled = [&] { return call.is_cancelled(); };
+  std::optional<scheduler::Prediction> prediction;
+  if (!runs_on_copy) prediction = planner.DryRun(request, is_cancelled);
+  // Only operators may cause a copy, also for a request that took too long for the planning thread.
+  if (!prediction && call.tenant.empty() && !is_cancelled())
+    prediction = Sandbox(planner).DryRun(request, is_cancelled);
+  if (is_cancelled()) return grpc::Status::CANCELLED;
+  if (!prediction) return {grpc::StatusCode::UNAVAILABLE, "the dry run was interrupted; try again"};
+  const scheduler::Prediction& predicted = *prediction;
   if (predicted.code == scheduler::OutcomeCode::kNoFit)
     response.set_no_fit(ValidText(predicted.message));
   const size_t shown = std::min(predicted.effects.size(), kMaxShownVms);

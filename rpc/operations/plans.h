@@ -1,5 +1,5 @@
-// Answers dry runs and cluster-wide plans from a private copy of the state. Each can take seconds,
-// and ends early if its call is cancelled.
+// Answers dry runs and cluster-wide plans. One that copies the state can take seconds, and each
+// ends early if its call is cancelled.
 #ifndef BLIXARD_RPC_OPERATIONS_PLANS_H_
 #define BLIXARD_RPC_OPERATIONS_PLANS_H_
 
@@ -17,9 +17,10 @@ grpc::Status Plan(const scheduler::PlacementPlanner& planner, const CallContext&
 grpc::Status Plan(const scheduler::PlacementPlanner& planner, const CallContext& call,
                   const v1::CheckCapacityRequest& request, v1::CheckCapacityResponse& response);
 
+// Runs on the leader's planned state unless `runs_on_copy`.
 // A caller that is restricted to a tenant does not see the names of other tenants' VMs.
 grpc::Status DryRun(const scheduler::PlacementPlanner& planner, const CallContext& call,
-                    scheduler::Request request, v1::OperationResponse& response);
+                    scheduler::Request request, bool runs_on_copy, v1::OperationResponse& response);
 
 }  // namespace blixard::rpc
 

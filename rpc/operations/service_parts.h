@@ -24,10 +24,10 @@ struct ServiceParts {
   PlacementCalls& calls;
 
   // Call it before forwarding, because an older leader does not know these services.
-  grpc::Status CheckLevel() const {
+  grpc::Status CheckLevel(uint32_t needed = scheduler::kLifecycleLevel) const {
     const uint32_t level = planner.applied().level();
-    if (level >= scheduler::kLifecycleLevel) return grpc::Status::OK;
-    return LevelTooLowStatus(scheduler::kLifecycleLevel, level);
+    if (level >= needed) return grpc::Status::OK;
+    return LevelTooLowStatus(needed, level);
   }
 };
 

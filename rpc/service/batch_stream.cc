@@ -44,14 +44,14 @@ void BatchStream::OnReadDone(bool ok) {
 }
 
 void BatchStream::Dispatch(Batch& batch, StreamPosition position) {
-  if (grpc::Status allowed = CheckCaller(*request_); !allowed.ok()) return batch.Finish(allowed);
+  if (grpc::Status allowed = CheckBatch(stream_.context().tenant, *request_); !allowed.ok())
+    return batch.Finish(allowed);
   if (grpc::Status level = calls_.CheckLevel(*request_); !level.ok()) return batch.Finish(level);
   if (is_forwarding_) return forwarder_.Forward(batch, *request_, batch.response, position);
   calls_.Start(batch, *request_, batch.response);
 }
 
-grpc::Status BatchStream::CheckCaller(const v1::PlaceVmsRequest& batch) const {
-  const absl::string_view tenant = stream_.context().tenant;
+grpc::Status CheckBatch(absl::string_view tenant, const v1::PlaceVmsRequest& batch) {
   if (tenant.empty()) return grpc::Status::OK;
   const bool takes_over =
       batch.like().runs() || std::any_of(batch.vms().begin(), batch.vms().end(),

@@ -174,7 +174,8 @@ class ChangeWatches::Watch : public StreamHandler {
     if (KindOf(change) > v1::Change::VM_GONE && !request_.include_status()) return false;
     // To other watchers a move is one update of the VM, which follows.
     if (change.kind == StateChange::Kind::kVmLeft && request_.node().empty()) return false;
-    const bool has_tenant = IsOfVm(change) || change.kind == StateChange::Kind::kOperation;
+    const bool has_tenant = IsOfVm(change) || (change.kind == StateChange::Kind::kOperation &&
+                                               (change.details & StateChange::kNoTenant) == 0);
     if (request_.has_tenant() &&
         (!has_tenant || change.tenant.view() != absl::string_view(request_.tenant()))) {
       return false;

@@ -16,6 +16,7 @@ namespace {
 
 bool NeedsLeader(absl::string_view path) {
   return absl::StartsWith(path, "/blixard.v1.Membership/") ||
+         path == "/blixard.v1.Operations/GetHeartbeat" ||
          (IsForOperators(path) && !absl::StartsWith(path, "/blixard.v1.Backup/"));
 }
 

@@ -19,7 +19,7 @@ enum class StreamPosition { kFirst, kContinuation };
 std::string EncodeForwardedCall(const CallContext& call, raft::ClusterId cluster,
                                 raft::ReplicaId leader, StreamPosition position);
 
-// The service PeerForwarding of replica `self`. It accepts writes and membership calls only.
+// The service PeerForwarding of replica `self`. It accepts only the calls that need the leader.
 ServiceMethods ForwardingMethods(raft::ClusterId cluster, raft::ReplicaId self);
 
 }  // namespace blixard::rpc

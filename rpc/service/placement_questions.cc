@@ -22,11 +22,12 @@
 #include "scheduler/core/tenants.h"
 #include "scheduler/planners/batch.h"
 #include "scheduler/planners/explain.h"
-#include "scheduler/replicated/commands/group_binding.h"
-#include "scheduler/replicated/commands/planned_state.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/vm_batch.h"
 #include "scheduler/replicated/leader/what_if.h"
+#include "scheduler/replicated/planned/group_binding.h"
+#include "scheduler/replicated/planned/planned_state.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/shown_node.h"
 
 namespace blixard::rpc {
@@ -90,6 +91,24 @@ scheduler::VmNeeds NeedsOf(const scheduler::PlannedState& state, absl::string_vi
   scheduler::VmNeeds needs = ToNeeds(vm.resources(), vm.needs());
   BindGroups(state, tenant, needs.groups);
   return needs;
+}
+
+struct PendingVm {
+  scheduler::VmNeeds needs;
+  std::string node;
+};
+
+std::optional<PendingVm> FindPendingVm(const scheduler::PlannedState& state,
+                                       const v1::ExplainVmRequest& request) {
+  const scheduler::LifecycleTable& table = state.lifecycle();
+  const uint64_t id =
+      table.FindPending({scheduler::TenantKey(request.tenant()), request.vm().name()});
+  for (const scheduler::NewVm& vm : scheduler::ReadBatch(table.submission(id).batch())) {
+    if (vm.name == request.vm().name())
+      return PendingVm{scheduler::StoredNeeds(scheduler::SizeOf(vm), vm.needs),
+                       std::string(vm.node)};
+  }
+  return std::nullopt;
 }
 
 void ExplainRefusals(const scheduler::Refusal& refusal, const scheduler::PlannedState& tried,
@@ -211,16 +230,20 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
       planner, scheduler::VmKey(scheduler::TenantKey(request.tenant()), request.vm().name()));
   tried.UseReservationsOf(request.tenant());
   scheduler::PlannedState& state = tried.state();
-  if (!tried.left_out() && !request.vm().has_resources()) {
+  const std::optional<PendingVm> pending =
+      request.vm().has_resources() ? std::nullopt : FindPendingVm(state, request);
+  if (!tried.left_out() && !pending && !request.vm().has_resources()) {
     return ToGrpcStatus(absl::NotFoundError(
         absl::StrCat("VM \"", request.vm().name(),
                      "\" not found; specify resources to explain a hypothetical VM")));
   }
   if (tried.left_out()) FillIn(*tried.left_out(), response->mutable_placed());
-  const scheduler::VmNeeds needs = NeedsOf(state, request.tenant(), request.vm(), tried.left_out());
-  const auto vm = Resolve(
-      state, request.tenant(), needs,
-      tried.left_out() ? std::string(tried.left_out()->node_name.view()) : request.vm().node());
+  const scheduler::VmNeeds needs =
+      pending ? pending->needs : NeedsOf(state, request.tenant(), request.vm(), tried.left_out());
+  const std::string& wanted_node = pending ? pending->node : request.vm().node();
+  const auto vm =
+      Resolve(state, request.tenant(), needs,
+              tried.left_out() ? std::string(tried.left_out()->node_name.view()) : wanted_node);
   if (!vm.ok()) return ToGrpcStatus(vm.status());
   ExplainRefusals(CountReasons(state.engine(), vm->claim), state, response);
   const absl::Status quota = state.ledger().tenants().Check(vm->claim.tenant, needs.vm);
@@ -244,7 +267,6 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
 grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallContext& call,
                         const v1::TryVmsRequest& request, v1::TryVmsResponse* response) {
   scheduler::WhatIf tried(planner);
-  tried.UseReservationsOf(request.batch().tenant());
   response->set_applied_index(tried.applied_index().value);
   response->set_consistency(request.consistency());
   if (absl::Status changed = ChangeNodes(request, tried.state()); !changed.ok()) {
@@ -255,9 +277,11 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
   if (absl::Status valid = Convert(request.batch(), body, batch); !valid.ok()) {
     return ToGrpcStatus(valid);
   }
-  const auto [results, reasons, holdings, search_gave_up, error] =
+  const auto [results, reasons, holdings, search_gave_up, error, code] =
       tried.PlaceVms(batch, [&] { return call.is_cancelled(); });
   if (call.is_cancelled()) return grpc::Status::CANCELLED;
+  if (code == scheduler::OutcomeCode::kQuota)
+    return WithReason({grpc::StatusCode::FAILED_PRECONDITION, error}, "QUOTA");
   if (!error.empty()) return ToGrpcStatus(absl::InvalidArgumentError(error));
   response->set_search_gave_up(search_gave_up);
   for (size_t i = 0; i < results.size(); ++i) {

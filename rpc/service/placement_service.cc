@@ -22,9 +22,6 @@ std::optional<absl::string_view> TenantIn(const Request& request) {
   if constexpr (requires { request.tenant(); }) return request.tenant();
   return std::nullopt;
 }
-std::optional<absl::string_view> TenantIn(const v1::TryVmsRequest& request) {
-  return request.batch().tenant();
-}
 
 // A group without an owner is shared; it is not the default tenant's.
 std::optional<absl::string_view> OwnerOfGroup(absl::string_view tenant) {
@@ -42,6 +39,11 @@ grpc::Status CheckRequest(absl::string_view tenant, const Request& request) {
     if (request.runs()) return TakesOverStatus();
   }
   return CheckTenant(tenant, TenantIn(request));
+}
+
+// A dry run needs the role of the real request.
+grpc::Status CheckRequest(absl::string_view tenant, const v1::TryVmsRequest& request) {
+  return CheckBatch(tenant, request.batch());
 }
 
 grpc::Status CheckRequest(absl::string_view /*tenant*/, const v1::GetFeatureLevelRequest&) {

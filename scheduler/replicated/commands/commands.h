@@ -1,72 +1,59 @@
-// The table of commands. Each is defined in the file of its name, or with the other commands that
-// update the same kind of object.
+// The table of commands. Commands run only on the leader: each validates its request against the
+// planned state, words its own errors, and makes its changes through the editor. They are defined
+// in the file of their kind of object.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_COMMANDS_COMMANDS_H_
 #define BLIXARD_SCHEDULER_REPLICATED_COMMANDS_COMMANDS_H_
 
-#include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 
-#include "scheduler/replicated/commands/command_context.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
-#include "scheduler/replicated/format/outcome.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/lifecycle/editor.h"
 
-namespace blixard::scheduler {
+namespace blixard::scheduler::commands {
 
-namespace commands {
+using lifecycle::Editor;
+using lifecycle::Guest;
+using lifecycle::Refuse;
+using lifecycle::Result;
+using Body = stored::LifecycleRequest;
 
-// A command that does not return kOk has changed nothing.
-using Run = OutcomeCode(const CommandContext& context);
+using Command = Result(Editor& editor);
+Command AddNode, UpdateNode, PatchNode, RemoveNode, PauseFencing;
+Command CreateVm, PlaceVms, SubmitVms, AdoptGuest, UpdateVm, PatchVm, DeleteVm;
+Command SetVmState, SetVmOptions, MigrateVm, ConfirmStep;
+Command SetGroup, CreateGroup, DeleteGroup, PatchGroup;
+Command SetQuota, PatchTenant, SetPolicy, ReserveCapacity;
+Command ApplyPlan, CancelOperation, UpdateSettings, ReleaseRestoredRequests, Reconcile;
 
-Run AddNode, UpdateNode, RemoveNode, CreateVm, PlaceVms, UpdateVm, DeleteVm, SetGroup, SetQuota;
-Run PatchNode, PatchVm, PatchTenant, CreateGroup, DeleteGroup, PatchGroup;
-
-struct Row {
-  RequestOp op;
-  Run* run;
-  uint32_t level = 2;      // the feature level that its records need
-  size_t extra_bytes = 0;  // that its decision may take from the state, beyond the request's size
-};
-
-inline constexpr std::array kTable = {
-    Row{.op = RequestOp::kRegisterNode, .run = AddNode},
-    Row{.op = RequestOp::kAddNode, .run = AddNode},
-    Row{.op = RequestOp::kUpdateNode, .run = UpdateNode, .extra_bytes = kMaxSpecBytes},
-    Row{.op = RequestOp::kRemoveNode, .run = RemoveNode},
-    Row{.op = RequestOp::kCreateVm, .run = CreateVm},
-    Row{.op = RequestOp::kPlaceVms, .run = PlaceVms},
-    Row{.op = RequestOp::kChangeVm, .run = UpdateVm},
-    Row{.op = RequestOp::kDeleteVm, .run = DeleteVm},
-    Row{.op = RequestOp::kRemoveVm, .run = DeleteVm},
-    Row{.op = RequestOp::kSetGroup, .run = SetGroup},
-    Row{.op = RequestOp::kSetQuota, .run = SetQuota},
-    Row{.op = RequestOp::kPatchNode, .run = PatchNode, .level = 3, .extra_bytes = kMaxSpecBytes},
-    Row{.op = RequestOp::kPatchVm, .run = PatchVm, .level = 3, .extra_bytes = 2 * kMaxSpecBytes},
-    Row{.op = RequestOp::kPatchTenant,
-        .run = PatchTenant,
-        .level = 3,
-        .extra_bytes = kMaxSpecBytes},
-    Row{.op = RequestOp::kCreateGroup, .run = CreateGroup, .level = 3},
-    Row{.op = RequestOp::kDeleteGroup, .run = DeleteGroup, .level = 3},
-    Row{.op = RequestOp::kPatchGroup, .run = PatchGroup, .level = 3, .extra_bytes = kMaxSpecBytes},
-    // lifecycle::Controllers runs this one.
-    Row{.op = RequestOp::kLifecycle,
-        .run = nullptr,
-        .level = kLifecycleLevel,
-        .extra_bytes = kMaxLifecycleDecisionBytes},
-};
-
-// Returns null if the op is unknown at this feature level.
-inline const Row* Find(RequestOp op, uint32_t level) {
-  const Row* row = std::ranges::find(kTable, op, &Row::op);
-  return row != kTable.end() && row->level <= level ? row : nullptr;
+// These get the node that the request names.
+using NodeCommand = Result(Editor& editor, NodeId node);
+NodeCommand DrainNode, FenceNode, UnfenceNode, PauseNodeFencing, JoinNode, ReportGuests;
+Result RunOnNode(Editor& editor, NodeCommand& command);
+template <NodeCommand& command>
+Result OnNode(Editor& editor) {
+  return RunOnNode(editor, command);
 }
 
-}  // namespace commands
+struct Row {
+  RequestOp op = RequestOp::kLifecycle;
+  Body::CommandCase body = Body::COMMAND_NOT_SET;  // of a RequestOp::kLifecycle
+  Command* run = nullptr;
+  uint32_t level = op == RequestOp::kLifecycle ? kLifecycleLevel : 2;  // that its records need
+  // That its decision may take from the state, beyond the request's size.
+  size_t extra_bytes = op == RequestOp::kLifecycle ? kMaxLifecycleDecisionBytes : 0;
+};
 
-}  // namespace blixard::scheduler
+// Returns null if the op is unknown. With an empty `body`, kLifecycle has a row that refuses it.
+const Row* Find(RequestOp op, Body::CommandCase body = Body::COMMAND_NOT_SET);
+
+// Runs the request's command, and then the controllers if it has started an operation or released
+// capacity that something waits for. They run only if the decision stays within `max_bytes`. Sets
+// the decision's code, and returns the result. The op must be known.
+Result Run(const lifecycle::CommandContext& context, size_t max_bytes);
+
+}  // namespace blixard::scheduler::commands
 
 #endif  // BLIXARD_SCHEDULER_REPLICATED_COMMANDS_COMMANDS_H_

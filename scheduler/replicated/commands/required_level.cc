@@ -68,7 +68,11 @@ uint32_t RequiredLevel(const Request& request, SpecCache& specs, VmBatchReader& 
       break;
   }
   if (request.op < RequestOp::kSetQuota) return HasBody(request.op) ? 1 : 0;
-  const commands::Row* command = commands::Find(request.op, kNewestLevel);
+  commands::Body body;
+  if (request.op == RequestOp::kLifecycle &&
+      !body.ParseFromArray(request.body.data(), static_cast<int>(request.body.size())))
+    body.Clear();
+  const commands::Row* command = commands::Find(request.op, body.command_case());
   return command == nullptr ? kNewestLevel + 1 : command->level;
 }
 

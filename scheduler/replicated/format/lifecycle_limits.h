@@ -8,6 +8,8 @@
 namespace blixard::scheduler {
 
 inline constexpr uint32_t kLifecycleLevel = 4;
+// Records that a leader of kLifecycleLevel would misread; lifecycle.proto marks them.
+inline constexpr uint32_t kAutomationLevel = 5;
 
 // The capacity that an entry needs for one decision of RequestOp::kLifecycle.
 inline constexpr size_t kMaxLifecycleDecisionBytes = size_t{480} << 10;
@@ -18,9 +20,11 @@ inline constexpr size_t kMaxLifecycleRecordBytes = size_t{36} << 10;
 inline constexpr size_t kMaxSubmittedVms = 256;
 inline constexpr size_t kMaxSubmissionBytes = size_t{33} << 10;
 inline constexpr size_t kMaxPendingBytes = size_t{256} << 20;
-inline constexpr size_t kMaxPreemptors = 32;  // of one gang
+inline constexpr size_t kMaxTenantPendingBytes = kMaxPendingBytes / 16;  // of a named tenant
+inline constexpr size_t kMaxPreemptors = 32;                             // of one gang
 inline constexpr size_t kMaxVictims = 200;
-inline constexpr size_t kMaxUnitVms = 64;  // that affinity forces to move together
+inline constexpr size_t kMaxUnitVms = 64;       // that affinity forces to move together
+inline constexpr size_t kMaxFailedNodes = 128;  // that one VM remembers
 inline constexpr size_t kMaxPlanMoves = 10'000;
 inline constexpr size_t kMaxReservedSlots = 1000;  // of one tenant
 inline constexpr size_t kMaxReservations = 16;     // of one tenant

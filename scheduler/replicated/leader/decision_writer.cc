@@ -5,11 +5,11 @@
 
 #include "absl/status/statusor.h"
 #include "scheduler/replicated/commands/commands.h"
-#include "scheduler/replicated/commands/group_binding.h"
 #include "scheduler/replicated/commands/required_level.h"
 #include "scheduler/replicated/format/entry_codec.h"
 #include "scheduler/replicated/format/records.pb.h"
 #include "scheduler/replicated/lifecycle/controllers.h"
+#include "scheduler/replicated/planned/group_binding.h"
 #include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::scheduler {
@@ -61,7 +61,8 @@ size_t DecisionWriter::Plan(absl::Span<const absl::string_view> requests, memory
       break;
     decision.Clear();
     decision.set_code(static_cast<uint32_t>(OutcomeCode::kInvalid));
-    if (request.ok() && IsAvailable(*request)) Decide(*request);
+    if (request.ok() && IsAvailable(*request))
+      Decide(*request, payload.capacity() - payload.size());
     AppendDecision(decision, payload);
     ++taken;
   }
@@ -69,13 +70,14 @@ size_t DecisionWriter::Plan(absl::Span<const absl::string_view> requests, memory
 }
 
 size_t DecisionWriter::MaxDecisionBytes(const Request& request) {
-  const commands::Row* command = commands::Find(request.op, state_.level());
+  const commands::Row* command = commands::Find(request.op);
   const bool is_batch = request.op == RequestOp::kPlaceVms && buffers_->batch.Open(request.body);
   const size_t per_vm =
       kMaxVmOverhead + (state_.owned_groups().Count(request.tenant) > 0 ? kMaxBindingBytes : 0);
+  const bool has_side_effects =
+      request.op != RequestOp::kLifecycle && !state_.lifecycle().records().empty();
   return EncodedRequestBytes(request) + kMaxDecisionOverhead +
-         (command ? command->extra_bytes : 0) +
-         (request.op == RequestOp::kLifecycle ? 0 : controllers_.side_effect_bytes()) +
+         (command ? command->extra_bytes : 0) + (has_side_effects ? kMaxSideEffectBytes : 0) +
          (is_batch ? buffers_->batch.size() * per_vm : 0);
 }
 
@@ -107,10 +109,8 @@ void DecisionWriter::TrackLabels() {
   }
 }
 
-void DecisionWriter::Decide(Request request) {
+void DecisionWriter::Decide(Request request, size_t max_bytes) {
   stored::Decision& decision = buffers_->decision;
-  const commands::Row* command = commands::Find(request.op, state_.level());
-  if (command == nullptr) return;
   Command identity = ToCommand(request);
   identity.fingerprint = FingerprintOf(identity);
   identity.request_id = request.id = EffectiveId(request, identity.fingerprint);
@@ -120,10 +120,10 @@ void DecisionWriter::Decide(Request request) {
     return decision.set_code(static_cast<uint32_t>(OutcomeCode::kBusy));
 
   const auto is_cancelled = [this] { return budget_.IsExhausted(); };
-  const OutcomeCode code =
-      controllers_.Run(*command, {request, state_, decision, buffers_->batch, is_cancelled});
-  decision.set_code(static_cast<uint32_t>(code));
-  if (code == OutcomeCode::kInvalid) return;
+  const lifecycle::CommandContext context = {request,  state_,          controllers_.caches(),
+                                             decision, buffers_->batch, is_cancelled};
+  if (commands::Run(context, max_bytes - kMaxDecisionOverhead).code == OutcomeCode::kInvalid)
+    return;
   TrackLabels();
   LogRequest(identity, decision);
   state_.Record(identity, OutcomeOf(decision));

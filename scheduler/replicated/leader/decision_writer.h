@@ -10,8 +10,8 @@
 #include "absl/types/span.h"
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/types.h"
-#include "scheduler/replicated/commands/planned_state.h"
 #include "scheduler/replicated/leader/plan_budget.h"
+#include "scheduler/replicated/planned/planned_state.h"
 
 namespace blixard::scheduler {
 
@@ -36,7 +36,7 @@ class DecisionWriter {
   size_t MaxDecisionBytes(const Request& request);
   bool IsAvailable(const Request& request);
   RequestId EffectiveId(const Request& request, uint64_t fingerprint) const;
-  void Decide(Request request);
+  void Decide(Request request, size_t max_bytes);
   void TrackLabels();
 
   PlannedState& state_;

@@ -17,10 +17,10 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "memory_optimization/buffer_pool.h"
-#include "scheduler/replicated/commands/planned_state.h"
 #include "scheduler/replicated/format/command.h"
 #include "scheduler/replicated/leader/plan_budget.h"
 #include "scheduler/replicated/legacy/bodies.h"
+#include "scheduler/replicated/planned/planned_state.h"
 #include "scheduler/search/engine.h"
 
 namespace blixard::scheduler {

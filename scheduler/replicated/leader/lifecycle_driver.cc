@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/store/node_failures.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -36,6 +37,22 @@ absl::StatusOr<std::chrono::seconds> LifecycleDriver::Heartbeat(absl::string_vie
       });
 }
 
+absl::StatusOr<std::optional<LifecycleDriver::Time>> LifecycleDriver::FindLastHeartbeat(
+    absl::string_view node) {
+  const std::lock_guard lock(mutex_);
+  return planner_.applied().Read(
+      [&](const ClusterState& state, raft::LogIndex) -> absl::StatusOr<std::optional<Time>> {
+        const NodeId id = state.ledger().fleet().Find(node);
+        if (id == kNoNode)
+          return absl::NotFoundError(
+              absl::StrCat("node \"", node.substr(0, kMaxNameBytes), "\" not found"));
+        const auto lease = leases_.find(id);
+        const bool is_heard = lease != leases_.end() && lease->second.is_heard &&
+                              lease->second.incarnation == state.lifecycle().node(id).incarnation();
+        return is_heard ? std::optional(lease->second.renewed) : std::nullopt;
+      });
+}
+
 std::optional<std::string> LifecycleDriver::Poll(Time now) {
   const PlacementPlanner::ControllerStatus controllers = planner_.GetControllerStatus();
   const std::lock_guard lock(mutex_);
@@ -53,7 +70,8 @@ std::optional<std::string> LifecycleDriver::Poll(Time now) {
     }
     term_ = controllers.term;
     last_poll_ = now;
-    if (state.lifecycle().has_mass_failure()) fencing_paused_at_ = now;
+    log_time_ = std::max(controllers.now, state.time());
+    if (term_ != raft::Term{} && IsFencingPaused(state)) fencing_paused_at_ = now;
     if (std::exchange(length_, length) == length && now < next_scan_) return;
     if (term_ == raft::Term{}) return leases_.clear();
     state.lifecycle().records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
@@ -73,6 +91,11 @@ std::optional<std::string> LifecycleDriver::Poll(Time now) {
   return request.SerializeAsString();
 }
 
+bool LifecycleDriver::IsFencingPaused(const ClusterState& state) const {
+  return state.lifecycle().cluster().fencing_paused() ||
+         HasMassFailure(state.ledger().fleet(), state.lifecycle(), log_time_.value);
+}
+
 // A granted lease keeps a node from becoming silent, but only a heartbeat ends its silence.
 bool LifecycleDriver::IsSilent(const stored::Record& node, Time now) {
   Lease& lease = leases_[NodeId{static_cast<uint32_t>(node.id())}];
@@ -88,7 +111,7 @@ std::optional<LifecycleDriver::FenceTarget> LifecycleDriver::NextToFence(Time no
   return planner_.applied().Read(
       [&](const ClusterState& state, raft::LogIndex) -> std::optional<FenceTarget> {
         const LifecycleTable& table = state.lifecycle();
-        if (table.has_mass_failure()) return std::nullopt;
+        if (IsFencingPaused(state)) return std::nullopt;
         // The node that was tried longest ago goes first, so a failing command cannot starve the
         // others.
         auto best = leases_.end();
@@ -96,9 +119,15 @@ std::optional<LifecycleDriver::FenceTarget> LifecycleDriver::NextToFence(Time no
           const auto found = leases_.find(NodeId{static_cast<uint32_t>(id)});
           if (found == leases_.end()) continue;
           const auto& [node, lease] = *found;
+          if (table.node(node).fencing_paused() ||
+              IsEmptyInMaintenance(state.ledger().fleet(), table, node)) {
+            found->second.exempt_at = now;
+            continue;
+          }
           const bool is_due =
               lease.incarnation == table.node(node).incarnation() && now >= lease.next_fence &&
-              now - std::max({lease.renewed, granted_at_, fencing_paused_at_}) > 2 * length_;
+              now - std::max({lease.renewed, lease.exempt_at, granted_at_, fencing_paused_at_}) >
+                  2 * length_;
           if (is_due && (best == leases_.end() || lease.next_fence < best->second.next_fence))
             best = found;
         }

@@ -31,12 +31,16 @@ class LifecycleDriver {
   absl::StatusOr<std::chrono::seconds> Heartbeat(absl::string_view node, uint64_t incarnation,
                                                  Time now);
 
+  // When the node's current agent last sent one to this leader, if ever. Errors: kNotFound.
+  absl::StatusOr<std::optional<Time>> FindLastHeartbeat(absl::string_view node);
+
   // Returns the body of a RequestOp::kLifecycle to propose, if there is work. Call it again only
   // after that proposal has ended. May wait for the planner.
   std::optional<std::string> Poll(Time now);
 
-  // Returns a node on which to run the fence command: one that has been silent for two leases,
-  // without a mass failure in that time. The same node is returned again after another lease.
+  // Returns a node on which to run the fence command: one that has been silent for two leases, and
+  // in that time was not empty in maintenance, without a pause or a mass failure. The same node is
+  // returned again after another lease.
   struct FenceTarget {
     std::string node{};
     uint64_t incarnation = 0;
@@ -49,8 +53,10 @@ class LifecycleDriver {
     Time renewed{};
     bool is_heard = false;  // false: granted without a heartbeat
     Time next_fence{};
+    Time exempt_at{};  // when it was last seen paused, or empty in maintenance
   };
 
+  bool IsFencingPaused(const ClusterState& state) const;
   bool IsSilent(const stored::Record& node, Time now);
 
   const PlacementPlanner& planner_;
@@ -59,7 +65,8 @@ class LifecycleDriver {
   raft::Term term_;
   std::chrono::milliseconds length_{0};
   Time granted_at_;         // every lease runs from here at the earliest
-  Time fencing_paused_at_;  // when a mass failure was last seen
+  Time fencing_paused_at_;  // when a pause or a mass failure was last seen
+  raft::LogTime log_time_;  // as of the last poll
   Time last_poll_;
   Time next_scan_;
   absl::flat_hash_map<NodeId, Lease> leases_;

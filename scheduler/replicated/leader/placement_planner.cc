@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "scheduler/replicated/leader/dry_run.h"
 #include "scheduler/replicated/lifecycle/controllers.h"
 
 namespace blixard::scheduler {
@@ -59,7 +60,20 @@ PlacementPlanner::ControllerStatus PlacementPlanner::GetControllerStatus() const
   const raft::LogTime now = clock_.runs() ? clock_.Now() : planned_.time();
   return {.term = term_,
           .has_work = controllers_->HasWork(now),
-          .has_backlog = controllers_->HasBacklog(now)};
+          .has_backlog = controllers_->HasBacklog(now),
+          .now = now};
+}
+
+std::optional<Prediction> PlacementPlanner::DryRun(const Request& request,
+                                                   absl::FunctionRef<bool()> is_cancelled) const {
+  const std::lock_guard lock(mutex_);
+  if (term_ == raft::Term{}) return std::nullopt;
+  PlannedState& state = controllers_->state();
+  budget_.BeginEntry();
+  state.CatchUp();
+  if (clock_.runs()) state.AdvanceTo(clock_.Now());
+  return Predict(state, controllers_->caches().indexes, request,
+                 [&] { return is_cancelled() || budget_.IsExhausted(); });
 }
 
 void PlacementPlanner::CopyPolicyStateTo(PlannedState& copy) const {

@@ -9,20 +9,23 @@
 #include <optional>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/types.h"
 #include "raft/runtime/log_clock.h"
 #include "raft/runtime/planner.h"
-#include "scheduler/replicated/commands/planned_state.h"
 #include "scheduler/replicated/format/command.h"
 #include "scheduler/replicated/leader/decision_writer.h"
 #include "scheduler/replicated/leader/legacy_planner.h"
 #include "scheduler/replicated/leader/plan_budget.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
+#include "scheduler/replicated/planned/planned_state.h"
 
 namespace blixard::scheduler {
+
+struct Prediction;
 
 // 2 minutes of 34,000 requests a second, whose clients do not say when they have been answered.
 // About 100 bytes each, taken as they come.
@@ -74,11 +77,18 @@ class PlacementPlanner : public raft::Planner {
   // a running Plan.
   void CopyPolicyStateTo(PlannedState& copy) const;
 
+  // Runs Predict (dry_run.h) on the planned state, between two entries and within their time limit.
+  // Returns nullopt if this replica does not lead, or the run was cancelled or out of time.
+  // Thread-safe; waits for a running Plan.
+  std::optional<Prediction> DryRun(const Request& request,
+                                   absl::FunctionRef<bool()> is_cancelled) const;
+
   // For LifecycleDriver. Thread-safe; waits for a running Plan.
   struct ControllerStatus {
     raft::Term term{};  // 0: not leading
     bool has_work = false;
     bool has_backlog = false;  // see Controllers::HasBacklog
+    raft::LogTime now{};
   };
   ControllerStatus GetControllerStatus() const;
 
@@ -86,7 +96,7 @@ class PlacementPlanner : public raft::Planner {
   mutable std::mutex mutex_;  // held while the members below change
 
   const size_t max_remembered_;
-  PlanBudget budget_;
+  mutable PlanBudget budget_;
   raft::LogClock clock_;
   LegacyPlanner planned_;  // the planned state at every level
   const std::unique_ptr<lifecycle::Controllers> controllers_;

@@ -1,7 +1,9 @@
 #include "scheduler/replicated/leader/sandbox.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -10,19 +12,14 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "glog/logging.h"
-#include "scheduler/replicated/lifecycle/migration.h"
-#include "scheduler/replicated/lifecycle/operations.h"
-#include "scheduler/replicated/lifecycle/requests.h"
-#include "scheduler/replicated/lifecycle/vm_requests.h"
+#include "scheduler/operations/ties.h"
+#include "scheduler/replicated/lifecycle/disruption.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::scheduler {
 namespace {
-
-using lifecycle::Editor;
-using lifecycle::Guest;
 
 class SnapshotPipe final : public raft::SnapshotSink, public raft::SnapshotSource {
  public:
@@ -41,35 +38,22 @@ class SnapshotPipe final : public raft::SnapshotSink, public raft::SnapshotSourc
   size_t position_ = 0;
 };
 
-// Plays the nodes' part in the guest's current step.
-void CompleteStep(Editor& editor, Guest guest) {
-  const stored::Migration migration = guest.record.migration();
-  if (migration.phase() == stored::Migration::PREPARE) {
-    return lifecycle::ReportMigration(editor, std::move(guest), NodeId{migration.target()},
-                                      stored::VM_MIGRATING);
+// The groups whose budgets would hold back a plan's steps for good.
+std::set<GroupTable::GroupId> FindExhaustedBudgets(PlannedState& state) {
+  lifecycle::LeaderCaches caches(state);
+  stored::Decision unused;
+  VmBatchReader reader;
+  const Request request;
+  const auto never = [] { return false; };
+  const lifecycle::CommandContext context = {request, state, caches, unused, reader, never};
+  const lifecycle::Editor editor(context, stored::LifecycleRequest::default_instance());
+  std::set<GroupTable::GroupId> exhausted;
+  for (const auto& [policy, id] : state.lifecycle().index().policies) {
+    if (policy.first != stored::Policy::GROUP) continue;
+    const absl::StatusOr<GroupTable::GroupId> group = state.ledger().groups().Find(policy.second);
+    if (group.ok() && lifecycle::IsBudgetExhausted(editor, *group)) exhausted.insert(*group);
   }
-  stored::LifecycleRequest::Confirm confirm;
-  confirm.set_force(true);
-  lifecycle::Confirm(editor, std::move(guest), confirm);
-}
-
-void Simulate(Editor& editor, uint64_t id) {
-  const stored::Operation& operation = editor.table().operation(id);
-  const std::optional<Guest> awaited =
-      editor.FindGuest({operation.blocked_tenant(), operation.blocked_vm()});
-  if (awaited && !operation.blocked()) CompleteStep(editor, *awaited);
-  for (const uint64_t vm : IdsOf(editor.index().migrations_by_operation, id)) {
-    if (IsMigrating(editor.table().vm(vm))) CompleteStep(editor, editor.GuestWithRecord(vm));
-  }
-  lifecycle::AdvanceOperation(editor, id);
-}
-
-// These limits only delay an operation, and no time passes here.
-void LiftRateLimits(Editor& editor) {
-  stored::ClusterRecord cluster = editor.table().cluster();
-  cluster.mutable_settings()->set_recoveries_per_minute(UINT32_MAX);
-  cluster.mutable_settings()->set_migrations_per_cluster(UINT32_MAX);
-  editor.Put(cluster);
+  return exhausted;
 }
 
 }  // namespace
@@ -77,8 +61,6 @@ void LiftRateLimits(Editor& editor) {
 struct Sandbox::Parts {
   explicit Parts(const PlacementPlanner& planner)
       : machine(planner.applied().options()), state(machine, planner.planned().options()) {}
-
-  void Collect(const stored::Decision& decision, std::vector<Effect>& effects) const;
 
   PlacementStateMachine machine;  // never applies anything
   PlannedState state;
@@ -103,59 +85,17 @@ raft::LogIndex Sandbox::applied_index() const { return parts_->machine.applied_i
 
 Engine& Sandbox::engine() { return parts_->state.engine(); }
 
-void Sandbox::Parts::Collect(const stored::Decision& decision, std::vector<Effect>& effects) const {
-  const auto add = [&](Effect::Kind kind, const stored::Vm& vm) {
-    Effect& effect = effects.emplace_back(Effect{
-        .kind = kind, .tenant = std::string(TextOf(decision, vm.tenant())), .vm = vm.name()});
-    if (const VmReading before = machine.FindVm({effect.tenant, effect.vm}); before.vm)
-      effect.source = std::string(before.vm->node_name.view());
-    if (kind == Effect::Kind::kPreempt) return;
-    effect.holding = PlacementOf(vm).holding();
-    effect.target = std::string(state.ledger().fleet().name(effect.holding.node));
-  };
-  for (const stored::Step& step : decision.steps()) {
-    if (step.has_add_vm()) add(Effect::Kind::kPlace, step.add_vm());
-    if (step.has_move_vm()) add(Effect::Kind::kMove, step.move_vm());
-    if (step.has_remove_vm()) add(Effect::Kind::kPreempt, step.remove_vm());
-  }
-}
-
-Sandbox::Prediction Sandbox::DryRun(const Request& request,
-                                    absl::FunctionRef<bool()> is_cancelled) {
-  Prediction prediction;
-  lifecycle::LeaderCaches caches;
-  // Returns whether anything changed.
-  const auto run = [&](absl::FunctionRef<void(Editor&)> work) {
-    stored::Decision decision;
-    VmBatchReader reader;
-    const CommandContext context = {request, parts_->state, decision, reader, is_cancelled};
-    Editor editor(context, caches);
-    work(editor);
-    parts_->Collect(decision, prediction.effects);
-    return !decision.steps().empty();
-  };
-  lifecycle::Result result;
-  run([&](Editor& editor) { result = lifecycle::RunRequest(editor, {}); });
-  prediction.code = result.code;
-  prediction.message = result.message;
-  const LifecycleTable& table = parts_->state.lifecycle();
-  if (!table.Has(RecordKind::kOperation, result.id)) return prediction;
-  run(LiftRateLimits);
-  while (!is_cancelled() && run([&](Editor& editor) { Simulate(editor, result.id); })) {
-  }
-  prediction.operation = table.operation(result.id);
-  for (const uint64_t id : IdsOf(table.index().holds_by_operation, result.id)) {
-    const Holding holding = HoldingOf(table.hold(id));
-    prediction.effects.push_back({.kind = Effect::Kind::kReserve,
-                                  .tenant = prediction.operation->tenant(),
-                                  .target = std::string(engine().ledger.fleet().name(holding.node)),
-                                  .holding = holding});
-  }
-  return prediction;
+std::optional<Prediction> Sandbox::DryRun(const Request& request,
+                                          absl::FunctionRef<bool()> is_cancelled) {
+  lifecycle::VmIndexes indexes;
+  return Predict(parts_->state, indexes, request, is_cancelled);
 }
 
 std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
   Ledger& ledger = parts_->state.ledger();
+  const std::set<GroupTable::GroupId> exhausted = purpose == Purpose::kRebalance
+                                                      ? FindExhaustedBudgets(parts_->state)
+                                                      : std::set<GroupTable::GroupId>();
   return parts_->machine.Read([&](const ClusterState& state, raft::LogIndex) {
     std::vector<ResidentVm> residents;
     std::string text;
@@ -174,20 +114,26 @@ std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
       state.texts().Read(texts.tenant, text);
       parts_->names[id] = {text, std::string(name.view())};
       const stored::VmRecord& record = state.lifecycle().vm(id);
+      const Claim claim = ledger
+                              .Resolve({.vm = spec->second.vm,
+                                        .tenant = text,
+                                        .groups = spec->second.groups,
+                                        .until = placement.until})
+                              .value();
+      const bool is_held_by_budget =
+          !lifecycle::IsAtRest(record) && std::ranges::any_of(GroupsOf(claim), [&](auto group) {
+            return exhausted.contains(group);
+          });
       const bool is_busy = record.has_migration() || record.preempted_by() != 0 ||
-                           ledger.fleet().is_unavailable(placement.node);
+                           is_held_by_budget || ledger.fleet().is_unavailable(placement.node);
       residents.push_back(
           {.id = id,
-           .claim = ledger
-                        .Resolve({.vm = spec->second.vm,
-                                  .tenant = text,
-                                  .groups = spec->second.groups,
-                                  .until = placement.until})
-                        .value(),
+           .claim = claim,
            .holding = placement.holding(),
            .priority = record.options().priority(),
            .is_movable = !record.options().pinned() && (purpose == Purpose::kFailover || !is_busy),
-           .previous_node = NodeId{record.rebalanced_from()}});
+           .previous_node = NodeId{record.rebalanced_from()},
+           .is_stopped = !lifecycle::ShouldRun(record)});
     }
     return residents;
   });

@@ -1,5 +1,5 @@
-// Dry runs and cluster-wide plans. They use a private copy of the whole state, so they never delay
-// placement. Construction is O(nodes + VMs).
+// Cluster-wide plans and their dry runs. They use a private copy of the whole state, so they never
+// delay placement. Construction is O(nodes + VMs).
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LEADER_SANDBOX_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LEADER_SANDBOX_H_
 
@@ -12,6 +12,7 @@
 #include "absl/functional/function_ref.h"
 #include "scheduler/operations/resident_vm.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
+#include "scheduler/replicated/leader/dry_run.h"
 #include "scheduler/replicated/leader/placement_planner.h"
 
 namespace blixard::scheduler {
@@ -24,23 +25,8 @@ class Sandbox {
 
   raft::LogIndex applied_index() const;
 
-  struct Effect {
-    enum class Kind : uint8_t { kPlace, kMove, kPreempt, kReserve };
-    Kind kind = Kind::kMove;
-    std::string tenant{};
-    std::string vm{};
-    std::string source{};  // node names
-    std::string target{};
-    Holding holding{};  // at the target
-  };
-  struct Prediction {
-    OutcomeCode code = OutcomeCode::kOk;
-    std::string message{};
-    std::vector<Effect> effects{};
-    std::optional<stored::Operation> operation{};  // as it would end, or with its blocker
-  };
-  // Runs a RequestOp::kLifecycle and then its operation, as if the nodes completed every step.
-  Prediction DryRun(const Request& request, absl::FunctionRef<bool()> is_cancelled);
+  // As Predict, for a request that is too large for the planning thread.
+  std::optional<Prediction> DryRun(const Request& request, absl::FunctionRef<bool()> is_cancelled);
 
   // The input of the planners in scheduler/operations. The claims and keys live as long as this
   // object.

@@ -31,11 +31,13 @@ WhatIf::BatchResult WhatIf::PlaceVms(const Request& request,
                                      absl::FunctionRef<bool()> is_cancelled) {
   stored::Decision decision;
   VmBatchReader reader;
-  commands::PlaceVms({request, state_, decision, reader, is_cancelled});
+  lifecycle::LeaderCaches caches(state_);
+  commands::Run({request, state_, caches, decision, reader, is_cancelled}, /*max_bytes=*/0);
   BatchResult result = {.vms = {},
                         .reasons = ReasonsOf(decision),
                         .search_gave_up = NodeId{decision.node_id()} == kSearchGaveUp,
-                        .error = decision.message()};
+                        .error = decision.message(),
+                        .code = static_cast<OutcomeCode>(decision.code())};
   ForEachBatchVm(decision, [&](const stored::Vm* vm, const stored::Refusal* refusal) {
     result.holdings.push_back(vm != nullptr ? PlacementOf(*vm).holding() : Holding{});
     result.vms.push_back(vm != nullptr

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "scheduler/replicated/commands/planned_state.h"
 #include "scheduler/replicated/format/batch_results.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/planned/planned_state.h"
 
 namespace blixard::scheduler {
 
@@ -27,7 +27,8 @@ class WhatIf {
   const std::optional<VmDetails>& left_out() const { return left_out_; }
   raft::LogIndex applied_index() const { return applied_index_; }
 
-  // Makes the tenant's reserved capacity available, as it is to a real request. Call it once.
+  // Makes the tenant's reserved capacity available, as it is to a real request. Call it at most
+  // once, and not with PlaceVms, which does that itself.
   void UseReservationsOf(absl::string_view tenant);
 
   struct BatchResult {
@@ -35,7 +36,8 @@ class WhatIf {
     NodeReasons reasons;
     std::vector<Holding> holdings{};  // parallel to `vms`
     bool search_gave_up = false;
-    std::string error{};  // why the whole batch is invalid
+    std::string error{};  // why the whole batch is refused
+    OutcomeCode code = OutcomeCode::kOk;
   };
   // `request` is a valid kPlaceVms.
   BatchResult PlaceVms(const Request& request, absl::FunctionRef<bool()> is_cancelled);

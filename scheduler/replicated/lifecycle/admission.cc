@@ -1,5 +1,6 @@
 #include "scheduler/replicated/lifecycle/admission.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -12,14 +13,11 @@
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/lifecycle/attempt.h"
 #include "scheduler/replicated/lifecycle/pending_requests.h"
-#include "scheduler/replicated/lifecycle/policies.h"
 #include "scheduler/replicated/lifecycle/preemption.h"
+#include "scheduler/replicated/lifecycle/restarts.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
-
-// Failed attempts cost the most and log nothing, so the size of a decision does not limit them.
-constexpr int kMaxFailuresPerPass = 64;
 
 Result Validate(const Editor& editor, const stored::Submission& request) {
   const std::vector<NewVm> vms = ReadBatch(request.batch());
@@ -34,7 +32,8 @@ Result Validate(const Editor& editor, const stored::Submission& request) {
   }
   std::set<absl::string_view> names;
   for (const NewVm& vm : vms) {
-    if (vm.runs && (request.wait() || request.preempt() || !template_name.empty())) {
+    const bool has_new_template = !template_name.empty() && request.vm() == 0;
+    if (vm.runs && (request.wait() || request.preempt() || has_new_template)) {
       return Refuse(OutcomeCode::kBadArgument, "adopted VM \"", vm.name,
                     "\" cannot wait, preempt or have a template");
     }
@@ -42,7 +41,24 @@ Result Validate(const Editor& editor, const stored::Submission& request) {
       return Refuse(OutcomeCode::kAlreadyExists, "VM \"", vm.name, "\" already exists");
     }
   }
-  return CheckPriority(editor, request.options());
+  return CheckPriority(editor, request.options().priority());
+}
+
+// Waiting cannot help a request that exceeds the quota on its own.
+Result CheckWholeQuota(const Editor& editor, const stored::Submission& request) {
+  ResolvedGang gang(editor, request);
+  const TenantTable::Tenant& tenant =
+      editor.state().ledger().tenants().at(gang.vms()[0].claim.tenant);
+  if (tenant.quota == TenantQuota{}) return {};
+  TenantTable alone;
+  const TenantTable::TenantId id = alone.FindOrAdd(tenant.name).value();
+  alone.SetQuota(id, tenant.quota);
+  for (const VmToPlace& vm : gang.vms()) {
+    if (const absl::Status fits = alone.Check(id, *vm.claim.vm); !fits.ok())
+      return Refuse(OutcomeCode::kQuota, "the request exceeds the whole quota: ", fits.message());
+    alone.Add(id, *vm.claim.vm);
+  }
+  return {};
 }
 
 Result CheckQueueLimits(const Editor& editor, const stored::Submission& request) {
@@ -51,6 +67,12 @@ Result CheckQueueLimits(const Editor& editor, const stored::Submission& request)
   if (index.pending_names.size() + vms > editor.table().settings().max_pending() ||
       index.pending_bytes >= int64_t{kMaxPendingBytes}) {
     return Refuse(OutcomeCode::kLimitReached, "the pending queue is full");
+  }
+  const auto bytes = index.pending_bytes_by_tenant.find(request.tenant());
+  if (!request.tenant().empty() && bytes != index.pending_bytes_by_tenant.end() &&
+      bytes->second + request.batch().size() > kMaxTenantPendingBytes) {
+    return Refuse(OutcomeCode::kLimitReached, "the tenant's pending VMs may have at most ",
+                  kMaxTenantPendingBytes >> 20, " MiB of labels and constraints");
   }
   const uint32_t limit = editor.table().TenantPolicy(request.tenant()).max_pending();
   const auto own = index.pending_by_tenant.find(request.tenant());
@@ -69,7 +91,8 @@ void Park(Editor& editor, uint64_t id, const Attempt& failed) {
   const stored::Submission& request = editor.table().submission(id);
   if (!request.wait())
     return EndRequest(editor, id, stored::Operation::FAILED, failed.result.message);
-  editor.caches().queue.Sleep(request, failed.wake_on, editor.state().ledger());
+  editor.caches().queue.Sleep(id, failed.wake_on, failed.smallest, editor.state().ledger());
+  editor.caches().OnUnmetDemand(failed.smallest);
   SetBlocker(editor, id,
              Blocker{.tenant = request.tenant(),
                      .vm = failed.vm,
@@ -77,16 +100,49 @@ void Park(Editor& editor, uint64_t id, const Attempt& failed) {
                                             failed.result.message)});
 }
 
+// A request in a backup may have been placed since. Its guest is then unknown, and has another ID.
+bool MayRunAlready(const Editor& editor, uint64_t id) {
+  const stored::ClusterRecord& cluster = editor.table().cluster();
+  return id <= cluster.generation_base() && id > cluster.released_through() &&
+         (editor.table().is_restoring() || !editor.index().nodes_by_unknown_vm.empty());
+}
+
+bool IsVmIdInUse(const Editor& editor, uint64_t id) {
+  bool is_pending = false;
+  editor.table().records().Scan(RecordKind::kSubmission, 0, [&](const stored::Record& record) {
+    is_pending = record.submission().vm() == id;
+    return !is_pending;
+  });
+  return is_pending || editor.state().HasVm(VmId{id});
+}
+
+void AwaitReports(Editor& editor, uint64_t id) {
+  EndPreemption(editor, id);
+  editor.caches().Requeue(id);
+  editor.caches().queue.Sleep(id, WakeOn::kConfiguration, {}, editor.state().ledger());
+  SetBlocker(editor, id,
+             Blocker{.reason = absl::StrCat(
+                         "it was restored from a backup and may be running already: ",
+                         editor.table().is_restoring() ? "not all nodes have reported"
+                                                       : "a node reports an unknown guest")});
+}
+
 }  // namespace
 
 Result Submit(Editor& editor, stored::Submission request) {
   if (Result bound = BindRequest(editor, request); !bound.ok()) return bound;
   if (Result valid = Validate(editor, request); !valid.ok()) return valid;
+  if (Result possible = request.wait() ? CheckWholeQuota(editor, request) : Result{};
+      !possible.ok())
+    return possible;
   Result has_room = CheckQueueLimits(editor, request);
-  // Earlier requests get their turn at newly released capacity first.
-  if (request.wait() && has_room.ok() && editor.caches().queue.HasWork())
+  // Earlier requests get their turn first.
+  const LeaderCaches& caches = editor.caches();
+  if (request.wait() && has_room.ok() &&
+      (caches.HasEvents() || caches.agenda.HasAwake(Tier::kQueue) ||
+       caches.queue.HasAwake(request.options().priority())))
     return {.id = Enqueue(editor, request)};
-  const Attempt attempt = TryPlace(editor, request);
+  const Attempt attempt = TryPlace(editor, request, Turn::kNew);
   if (attempt.result.ok()) return {};
   std::optional<Nomination> nomination = TryPreempt(editor, request, attempt);
   if (!nomination && !request.wait()) {
@@ -100,26 +156,54 @@ Result Submit(Editor& editor, stored::Submission request) {
   return {.id = id};
 }
 
-void AdvanceQueue(Editor& editor) {
-  PendingQueue& queue = editor.caches().queue;
-  if (!queue.HasWork() || editor.IsFull()) return;
-  queue.BeginRound(editor.state().ledger());
-  const WorkBudget budget(editor.state().engine());
-  for (int failures = 0;
-       failures < kMaxFailuresPerPass && !budget.IsExhausted() && !editor.IsFull();) {
-    const uint64_t id = queue.Next(editor.state().ledger());
-    if (id == 0) return;
-    const stored::Submission& request = editor.table().submission(id);
-    const Attempt attempt = TryPlace(editor, request);
-    if (attempt.result.ok()) {
-      EndRequest(editor, id, stored::Operation::SUCCEEDED);
-    } else if (std::optional<Nomination> nomination = TryPreempt(editor, request, attempt)) {
-      StartPreemption(editor, id, *std::move(nomination));
-    } else {
-      Park(editor, id, attempt);
-      ++failures;
-    }
+Result AdoptGuest(Editor& editor, stored::Submission request) {
+  const uint64_t id = request.vm();
+  if (Result bound = BindRequest(editor, request); !bound.ok()) return bound;
+  request.set_vm(id);
+  const std::vector<NewVm> vms = ReadBatch(request.batch());
+  const NodeId node = editor.fleet().Find(vms[0].node);
+  if (vms.size() != 1 || !vms[0].runs || node == kNoNode)
+    return Refuse(OutcomeCode::kBadArgument, "adopting a guest takes one running VM and its node");
+  const auto& unknown = editor.table().node(node).unknown_vms();
+  if (std::ranges::find(unknown, id) == unknown.end()) {
+    return Refuse(OutcomeCode::kNotFound, editor.Describe(node),
+                  " reports no unknown guest with VM ID ", id);
   }
+  if (id == 0 || VmId{id} >= editor.state().next_vm_id())
+    return Refuse(OutcomeCode::kUnsuitable, "VM ID ", id, " was not assigned by this cluster");
+  if (editor.table().FindPending({request.tenant(), vms[0].name}) != 0) {
+    return Refuse(OutcomeCode::kAlreadyExists, "VM \"", vms[0].name,
+                  "\" is pending; if the guest is that VM, delete the pending VM first");
+  }
+  if (IsVmIdInUse(editor, id)) {
+    return Refuse(
+        OutcomeCode::kUnsuitable, "VM ID ", id,
+        " belongs to an existing VM; record its move with blixardctl vm migrate --already-done");
+  }
+  if (Result valid = Validate(editor, request); !valid.ok()) return valid;
+  const Attempt attempt = TryPlace(editor, request, Turn::kNew);
+  if (attempt.result.ok()) ForgetUnknownGuest(editor, node, id);
+  return attempt.result;
+}
+
+void AdvanceRequest(Editor& editor, uint64_t id) {
+  if (MayRunAlready(editor, id)) return AwaitReports(editor, id);
+  if (!IdsOf(editor.index().holds_by_operation, id).empty()) return AdvancePreemption(editor, id);
+  const stored::Submission& request = editor.table().submission(id);
+  const Attempt attempt = TryPlace(editor, request, Turn::kQueued);
+  if (attempt.result.ok()) return EndRequest(editor, id, stored::Operation::SUCCEEDED);
+  std::optional<Nomination> nomination = TryPreempt(editor, request, attempt);
+  nomination ? StartPreemption(editor, id, *std::move(nomination)) : Park(editor, id, attempt);
+}
+
+Result CheckPriority(const Editor& editor, int32_t priority) {
+  const absl::string_view tenant = editor.request().tenant;
+  if (priority <= 0 && !editor.index().negative_caps.contains(tenant)) return {};
+  const int32_t cap = editor.table().TenantPolicy(tenant).max_priority();
+  if (priority <= cap) return {};
+  return Refuse(OutcomeCode::kQuota, "priority ", priority, " exceeds the cap of ", cap,
+                " for tenant \"", tenant.empty() ? kDefaultTenant : tenant,
+                "\"; an operator can raise it");
 }
 
 }  // namespace blixard::scheduler::lifecycle

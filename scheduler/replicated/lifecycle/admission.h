@@ -2,6 +2,8 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_ADMISSION_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_ADMISSION_H_
 
+#include <cstdint>
+
 #include "scheduler/replicated/lifecycle/editor.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -9,8 +11,14 @@ namespace blixard::scheduler::lifecycle {
 // Returns an operation's ID if the VMs wait or preempt, and 0 if they were placed.
 Result Submit(Editor& editor, stored::Submission request);
 
-// Tries a bounded number of the requests that the queue has woken.
-void AdvanceQueue(Editor& editor);
+// Makes an unknown guest a VM under the guest's own ID, so that its agent recognizes it. O(VMs).
+Result AdoptGuest(Editor& editor, stored::Submission request);
+
+// Tries a request whose turn has come.
+void AdvanceRequest(Editor& editor, uint64_t id);
+
+// Checks the priority against the cap of the request's tenant. Does not allocate for priority 0.
+Result CheckPriority(const Editor& editor, int32_t priority);
 
 }  // namespace blixard::scheduler::lifecycle
 

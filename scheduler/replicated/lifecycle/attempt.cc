@@ -1,34 +1,48 @@
 #include "scheduler/replicated/lifecycle/attempt.h"
 
 #include <cstddef>
-#include <cstdint>
+#include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
-#include "scheduler/model/policies.h"
+#include "absl/types/span.h"
 #include "scheduler/planners/explain.h"
-#include "scheduler/planners/gang.h"
-#include "scheduler/replicated/commands/group_binding.h"
+#include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/holds.h"
+#include "scheduler/replicated/lifecycle/placement.h"
 #include "scheduler/replicated/lifecycle/progress.h"
-#include "scheduler/replicated/lifecycle/reservation_loan.h"
+#include "scheduler/replicated/lifecycle/recovery.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
+#include "scheduler/replicated/planned/group_binding.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
 
+// The codes of a batch's single VMs differ from those of a whole submission.
+Result ForSubmission(Result result) {
+  if (result.code == OutcomeCode::kNoGroup) result.code = OutcomeCode::kNotFound;
+  if (result.code == OutcomeCode::kInvalid) result.code = OutcomeCode::kBadArgument;
+  return result;
+}
+
 Attempt ExplainNoFit(Engine& engine, const VmToPlace& vm, Misfit on_its_node) {
   const Refusal refusal = CountReasons(engine, vm.claim, Nearest::kSkip);
+  // What the selected nodes lack says more than how many others there are.
+  Refusal selected = refusal;
+  for (const Misfit reason :
+       {Misfit::kCordoned, Misfit::kLabels, Misfit::kTaint, Misfit::kReserved})
+    selected.nodes -= std::exchange(selected.reasons[static_cast<size_t>(reason)], 0);
   const auto count = [&](Misfit reason) { return refusal.reasons[static_cast<size_t>(reason)]; };
-  const uint32_t excluded = count(Misfit::kCordoned) + count(Misfit::kLabels) +
-                            count(Misfit::kTaint) + count(Misfit::kReserved);
-  WakeOn wake_on = excluded == refusal.nodes ? WakeOn::kConfiguration : WakeOn::kCapacity;
-  if (count(Misfit::kGroup) + count(Misfit::kFilter) > 0) wake_on = WakeOn::kAnyChange;
+  WakeOn wake_on = selected.nodes == 0 ? WakeOn::kConfiguration : WakeOn::kCapacity;
+  if (count(Misfit::kGroup) + count(Misfit::kFilter) > 0 || vm.claim.excluded_rows)
+    wake_on = WakeOn::kAnyChange;
   const bool has_node = vm.node != kNoNode;
+  const Misfit reason = MostCommonReason(selected.nodes > 0 ? selected : refusal);
   return {
       .result = Refuse(OutcomeCode::kNoFit, has_node ? "its node does not fit: " : "no node fits: ",
-                       DescribeMisfit(has_node ? on_its_node : MostCommonReason(refusal))),
+                       DescribeMisfit(has_node ? on_its_node : reason)),
       .wake_on = wake_on};
 }
 
@@ -42,63 +56,51 @@ Attempt Explain(Engine& engine, const VmToPlace& vm, const Decision& decision) {
     return {.result = Refuse(OutcomeCode::kUnsuitable,
                              "the node lacks the VM's NUMA cells, GPUs or extended resources")};
   }
+  if (decision.verdict == Decision::Verdict::kDeferred) {
+    return {.result = Refuse(OutcomeCode::kConflict, "earlier requests go first; try again"),
+            .wake_on = WakeOn::kAnyChange};
+  }
   return ExplainNoFit(engine, vm, decision.misfit);
 }
 
-struct Booking {
-  Attempt attempt{};
-  std::vector<VmPlacement> placements{};
+class SubmittedGang final : public VmBatch {
+ public:
+  SubmittedGang(Editor& editor, const stored::Submission& request, Turn turn,
+                absl::Span<const NewVm> vms)
+      : VmBatch(editor, request.tenant(),
+                turn == Turn::kNew ? std::optional(request.options().priority()) : std::nullopt),
+        vms_(vms) {}
 
-  void Add(const VmToPlace& vm, const Holding& holding) {
-    placements.push_back({.node = holding.node,
-                          .resources = vm.claim.demand.resources,
-                          .until = vm.claim.until,
-                          .devices = holding.devices,
-                          .cells = holding.cells});
+  Attempt attempt;
+  std::vector<VmPlacement> placements;
+
+ private:
+  std::optional<NewVm> Read() override { return vms_[next_++]; }
+  bool Rewind() override {
+    next_ = 0;
+    placements.clear();
+    attempt = {};
+    return true;
   }
+  void OnInvalid(Result why) override { attempt = {.result = ForSubmission(std::move(why))}; }
+  void OnRefused(const VmToPlace& vm, const Decision& decision) override {
+    attempt = Explain(editor_.state().engine(), vm, decision);
+    attempt.vm = std::string(current().name);
+    // Only a single VM is sure to need GPUs on the node that gets it unstuck.
+    if (vms_.size() == 1) attempt.smallest = AmountsOf(vm.claim.demand);
+  }
+  void OnPlaced(Transaction& /*transaction*/, const KnownVm& placed) override {
+    placements.push_back(placed);
+  }
+
+  const absl::Span<const NewVm> vms_;
+  size_t next_ = 0;
 };
 
-Booking BookInOrder(Engine& engine, absl::Span<const VmToPlace> vms,
-                    absl::Span<const NewVm> names) {
-  Transaction transaction(engine.journal);
-  Booking booking;
-  for (size_t i = 0; i < vms.size(); ++i) {
-    const Decision decision = PlanPlacement(engine, transaction, vms[i]);
-    if (!decision.is_placed()) {
-      Attempt attempt = Explain(engine, vms[i], decision);
-      attempt.vm = std::string(names[i].name);
-      return {.attempt = attempt};
-    }
-    booking.Add(vms[i], decision.holding);
-  }
-  transaction.Commit();
-  return booking;
-}
-
-Booking Book(const Editor& editor, const stored::Submission& request,
-             absl::Span<const NodeId> nodes) {
-  Engine& engine = editor.state().engine();
-  ResolvedGang gang(editor, request);
-  if (!gang.status().ok()) return {.attempt = {.result = gang.status()}};
-  std::vector<VmToPlace>& vms = gang.vms();
-  if (editor.state().vm_count() + vms.size() > editor.state().limits().max_vms) {
-    return {.attempt = {.result = Refuse(OutcomeCode::kLimitReached,
-                                         "the cluster has reached its VM limit"),
-                        .wake_on = WakeOn::kAnyChange}};
-  }
-  for (size_t i = 0; i < nodes.size(); ++i) vms[i].node = nodes[i];
-  Booking booking = BookInOrder(engine, vms, ReadBatch(request.batch()));
-  if (booking.attempt.result.code == OutcomeCode::kNoFit && vms.size() > 1) {
-    const GangPlan plan =
-        PlanGang(engine, gang.transaction(), vms, vms.size(), editor.context().is_cancelled);
-    if (plan.end == GangPlan::End::kGaveUp)
-      booking.attempt.result.message += " (the search for another arrangement gave up)";
-    if (plan.end != GangPlan::End::kPlaced) return booking;
-    booking = {};
-    for (size_t i = 0; i < vms.size(); ++i) booking.Add(vms[i], plan.decisions[i].holding);
-  }
-  gang.transaction().Commit();
-  return booking;
+Amounts SmallestOf(absl::Span<const NewVm> vms) {
+  Amounts smallest = AmountsOf({.resources = SizeOf(vms[0])});
+  for (const NewVm& vm : vms) smallest = Min(smallest, AmountsOf({.resources = SizeOf(vm)}));
+  return smallest;
 }
 
 void AddGuest(Editor& editor, const stored::Submission& request, const NewVm& vm,
@@ -110,8 +112,13 @@ void AddGuest(Editor& editor, const stored::Submission& request, const NewVm& vm
   *guest.record.mutable_options() = request.options();
   guest.record.set_stopped(request.stopped());
   guest.record.set_generation(request.generation());
-  Reassign(vm.runs && !request.stopped() ? Presently::kRunning : Presently::kDown, guest.record);
+  // As after CreateVm, an owner confirms no first start unless the VM has a template.
+  const bool needs_start = HasAgent(editor.table().node(placement.node)) || request.vm() != 0 ||
+                           !request.options().template_name().empty();
+  const bool runs = (vm.runs || !needs_start) && !request.stopped();
+  Reassign(runs ? Presently::kRunning : Presently::kDown, guest.record);
   editor.Put(guest);
+  RecoverIfFenced(editor, placement.node);
 }
 
 }  // namespace
@@ -119,48 +126,36 @@ void AddGuest(Editor& editor, const stored::Submission& request, const NewVm& vm
 ResolvedGang::ResolvedGang(const Editor& editor, const stored::Submission& request)
     : transaction_(editor.state().engine().journal) {
   for (const NewVm& vm : ReadBatch(request.batch())) {
-    if (status_.ok()) status_ = Add(editor, request.tenant(), vm);
+    status_ = ForSubmission(ResolveVm(editor, transaction_, request.tenant(), vm,
+                                      specs_.emplace_back(), vms_.emplace_back()));
+    if (!status_.ok()) return;
+    FollowMovingGroups(editor, vms_.back().claim, exclusions_);
   }
 }
 
-Result ResolvedGang::Add(const Editor& editor, absl::string_view tenant, const NewVm& vm) {
-  const NodeId node = editor.fleet().Find(vm.node);
-  if (node == kNoNode && !vm.node.empty())
-    return Refuse(OutcomeCode::kNotFound, "node \"", vm.node, "\" not found");
-  const DecodedVm& spec =
-      specs_.emplace_back(editor.state().specs().Decode(vm.resources, vm.needs).value());
-  if (node == kNoNode && spec.config().spec.policy == kManualPolicy) {
-    return Refuse(OutcomeCode::kBadArgument, "VM \"", vm.name,
-                  "\" has the manual policy but no node");
+Attempt TryPlace(Editor& editor, const stored::Submission& request, Turn turn,
+                 absl::Span<const std::string> nodes) {
+  std::vector<NewVm> vms = ReadBatch(request.batch());
+  if (editor.state().vm_count() + vms.size() > editor.state().limits().max_vms) {
+    return {.result = Refuse(OutcomeCode::kLimitReached, "the cluster has reached its VM limit"),
+            .wake_on = WakeOn::kAnyChange};
   }
-  const absl::StatusOr<Claim> claim = transaction_.Resolve(
-      spec.For(tenant, ExpectedEnd(editor.state().time(), spec.config().lifetime_s)));
-  if (absl::IsInvalidArgument(claim.status()))
-    return Refuse(OutcomeCode::kBadArgument, claim.status().message());
-  if (!claim.ok()) return Refuse(CodeOf(claim.status()), claim.status().message());
-  vms_.push_back({.claim = *claim,
-                  .node = node,
-                  .is_running = vm.runs,
-                  .devices = vm.devices,
-                  .cells = vm.cells});
-  return {};
-}
-
-Attempt TryPlace(Editor& editor, const stored::Submission& request,
-                 absl::Span<const NodeId> nodes) {
-  ReservationLoan loan(editor, request.tenant());
-  Booking booking = Book(editor, request, nodes);
-  const std::vector<NewVm> vms = ReadBatch(request.batch());
-  for (size_t i = 0; i < booking.placements.size(); ++i) {
-    AddGuest(editor, request, vms[i], booking.placements[i]);
-    loan.OnPlaced(booking.placements[i]);
+  for (size_t i = 0; i < nodes.size(); ++i) vms[i].node = nodes[i];
+  SubmittedGang gang(editor, request, turn, vms);
+  const BatchEnd end = gang.Place({.vms = vms.size(), .at_least = vms.size(), .may_defer = false});
+  if (end == BatchEnd::kCommitted) {
+    for (size_t i = 0; i < vms.size(); ++i) AddGuest(editor, request, vms[i], gang.placements[i]);
+    return {};
   }
+  Attempt attempt = std::move(gang.attempt);
+  if (end == BatchEnd::kGaveUp)
+    attempt.result.message += " (the search for another arrangement gave up)";
+  attempt.smallest = Max(attempt.smallest, SmallestOf(vms));
   // The queue sees only free capacity, not what these requests can borrow or take.
   const bool can_use_more =
       request.preempt() || editor.index().reservation_counts.contains(request.tenant());
-  if (booking.attempt.wake_on == WakeOn::kCapacity && can_use_more)
-    booking.attempt.wake_on = WakeOn::kAnyChange;
-  return booking.attempt;
+  if (attempt.wake_on == WakeOn::kCapacity && can_use_more) attempt.wake_on = WakeOn::kAnyChange;
+  return attempt;
 }
 
 Result BindRequest(const Editor& editor, stored::Submission& request) {

@@ -2,18 +2,20 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_ATTEMPT_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_ATTEMPT_H_
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "scheduler/planners/place.h"
 #include "scheduler/replicated/lifecycle/editor.h"
+#include "scheduler/replicated/lifecycle/placement.h"
 
 namespace blixard::scheduler::lifecycle {
 
 // The VMs of a submission with their names resolved. It holds a transaction, which rolls back on
-// destruction unless it was committed.
+// destruction.
 class ResolvedGang {
  public:
   // `request` must outlive this object.
@@ -25,9 +27,8 @@ class ResolvedGang {
   std::vector<VmToPlace>& vms() { return vms_; }
 
  private:
-  Result Add(const Editor& editor, absl::string_view tenant, const NewVm& vm);
-
-  std::vector<DecodedVm> specs_;
+  std::vector<std::optional<DecodedVm>> specs_;
+  Exclusions exclusions_;
   Transaction transaction_;
   std::vector<VmToPlace> vms_;
   Result status_;
@@ -38,11 +39,15 @@ struct Attempt {
   // After a failure.
   std::string vm{};
   WakeOn wake_on = WakeOn::kConfiguration;
+  Amounts smallest{};  // of the VMs that were tried, in each dimension
 };
 
+// A new request goes after the work that outranks it.
+enum class Turn : uint8_t { kNew, kQueued };
+
 // Places all VMs of the request or none. If `nodes` is not empty, it has the node of each VM.
-Attempt TryPlace(Editor& editor, const stored::Submission& request,
-                 absl::Span<const NodeId> nodes = {});
+Attempt TryPlace(Editor& editor, const stored::Submission& request, Turn turn,
+                 absl::Span<const std::string> nodes = {});
 
 // Validates the batch of a client's request, and qualifies the names of the tenant's own groups.
 Result BindRequest(const Editor& editor, stored::Submission& request);

@@ -1,67 +1,135 @@
 #include "scheduler/replicated/lifecycle/controllers.h"
 
-#include "scheduler/replicated/lifecycle/requests.h"
-#include "scheduler/replicated/lifecycle/side_effects.h"
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "scheduler/replicated/lifecycle/admission.h"
+#include "scheduler/replicated/lifecycle/nodes.h"
+#include "scheduler/replicated/lifecycle/operations.h"
+#include "scheduler/replicated/lifecycle/restarts.h"
 
 namespace blixard::scheduler::lifecycle {
-
 namespace {
+
+constexpr int kMaxTasksPerPass = 2048;
+constexpr uint32_t kMaxFailedSearches = 256;  // per pass, and per second within clients' requests
 
 bool IsIdle(const LifecycleIndexes& index) {
   return index.active.empty() && index.pending_names.empty() && index.fenced.empty() &&
-         index.restarts_by_time.empty();
+         index.failed_vms.empty();
+}
+
+void WakeEverything(const LifecycleTable& table, LeaderCaches& caches) {
+  table.records().Scan(RecordKind::kSubmission, 0, [&](const stored::Record& record) {
+    if (table.operation(record.id()).kind() == stored::Operation::PLACE)
+      caches.Requeue(record.id());
+    return true;
+  });
+  const LifecycleIndexes& index = table.index();
+  for (const uint64_t id : index.active) caches.WakeOperation(id);
+  for (const uint64_t id : index.fenced) caches.agenda.Wake({.tier = Tier::kFence, .id = id});
+  for (const uint64_t id : index.failed_vms) caches.agenda.Wake({.tier = Tier::kRestart, .id = id});
+  caches.queue.OnConfigurationChange();
+}
+
+void Advance(Editor& editor, const Task& task) {
+  const uint64_t only = editor.caches().only_operation;
+  if (task.tier == Tier::kFence)
+    return AdvanceFence(editor, NodeId{static_cast<uint32_t>(task.id)});
+  if (only != 0 && task.operation != only) return;
+  if (task.tier == Tier::kRestart) return RestartFailedVm(editor, task.id);
+  AdvanceOperation(editor, task);
+}
+
+// Marks the nodes whose agents are expected as unavailable, and returns them.
+std::vector<NodeId> HideNewNodes(const Editor& editor) {
+  std::vector<NodeId> hidden;
+  for (const auto& [node, until] : editor.caches().expected_agents()) {
+    if (!editor.fleet().Contains(node) || editor.fleet().is_unavailable(node)) continue;
+    editor.state().ledger().SetUnavailable(node, true);
+    hidden.push_back(node);
+  }
+  return hidden;
+}
+
+// Returns false if nothing up to `last` is awake.
+bool RunNext(Editor& editor, Tier last) {
+  LeaderCaches& caches = editor.caches();
+  const std::optional<Task> task = caches.agenda.Next(caches.released);
+  if (!task || task->tier > Tier::kQueue) {
+    if (const uint64_t id = caches.queue.Next(editor.state().ledger(), caches.released)) {
+      const bool is_wanted = caches.only_operation == 0 || id == caches.only_operation;
+      is_wanted ? AdvanceRequest(editor, id) : caches.queue.Remove(id);
+      return true;
+    }
+    if (!caches.has_new_capacity()) caches.released.Clear();
+    if (!task || task->tier > last) return false;
+  }
+  // One change can enable another, so a task runs until it changes nothing.
+  caches.agenda.Run(*task, [&] {
+    const uint64_t changes = editor.changes();
+    Advance(editor, *task);
+    return editor.changes() != changes || editor.IsFull();
+  });
+  return true;
 }
 
 }  // namespace
-
-Controllers::Controllers(const PlannedState& state) : state_(state) {}
-
-Controllers::~Controllers() = default;
 
 void Controllers::Reset(raft::Term term) {
   term_ = term;
   caches_.reset();
 }
 
-void Controllers::RebuildCaches() {
-  caches_ = std::make_unique<LeaderCaches>();
+LeaderCaches& Controllers::caches() {
+  if (has_caches()) return *caches_;
+  caches_ = std::make_unique<LeaderCaches>(state_);
+  caches_->term = term_;
   copies_ = state_.copies();
-  const LifecycleTable& table = state_.lifecycle();
-  table.records().Scan(RecordKind::kSubmission, 0, [&](const stored::Record& record) {
-    if (table.operation(record.id()).kind() != stored::Operation::PLACE) return true;
-    if (IdsOf(table.index().holds_by_operation, record.id()).empty()) {
-      caches_->queue.Add(record.id(), record.submission());
-    } else {
-      caches_->preemptors.insert(record.id());
-    }
-    return true;
-  });
-}
-
-OutcomeCode Controllers::Run(const commands::Row& command, const CommandContext& context) {
-  const bool is_ordinary = command.op != RequestOp::kLifecycle;
-  if (is_ordinary && state_.lifecycle().records().empty()) return command.run(context);
-  if (!has_caches()) RebuildCaches();
-  Editor editor(context, *caches_);
-  if (is_ordinary) return RunWithSideEffects(editor, *command.run);
-  const Result result = RunRequest(editor, term_);
-  context.decision.set_vm_id(result.id);
-  return result.ok() ? result.code : context.Fail(result.code, result.message);
-}
-
-size_t Controllers::side_effect_bytes() const {
-  return state_.lifecycle().records().empty() ? 0 : kMaxSideEffectBytes;
+  WakeEverything(state_.lifecycle(), *caches_);
+  return *caches_;
 }
 
 bool Controllers::HasWork(raft::LogTime now) const {
-  if (IsIdle(state_.lifecycle().index())) return false;
-  return HasBacklog(now) || caches_->queue.HasWork();
+  return HasBacklog(now) || (has_caches() && caches_->HasEvents());
 }
 
 bool Controllers::HasBacklog(raft::LogTime now) const {
-  if (IsIdle(state_.lifecycle().index())) return false;
-  return !has_caches() || caches_->wake_at <= now.value || caches_->next_operation ||
-         caches_->queue.IsInRound();
+  const LifecycleIndexes& index = state_.lifecycle().index();
+  if (!has_caches()) return !IsIdle(index);
+  return caches_->agenda.HasWork(now.value) || caches_->queue.HasAwake() ||
+         HasExpiredRequest(index, now.value) ||
+         (!IsIdle(index) && caches_->HasOverdueAgent(now.value));
+}
+
+void Reconcile(Editor& editor, Tier last) {
+  LeaderCaches& caches = editor.caches();
+  caches.ForgetOverdueAgents();
+  if (caches.only_operation == 0) ExpireRequests(editor);
+  const std::vector<NodeId> hidden = HideNewNodes(editor);
+  caches.BeginRound();
+  const WorkBudget budget(editor.state().engine());
+  const uint64_t before = caches.unmet_demands();
+  const auto failures = [&] { return caches.unmet_demands() - before; };
+  for (int tasks = 0; tasks < kMaxTasksPerPass; ++tasks) {
+    if (editor.IsFull() || budget.IsExhausted() || failures() >= kMaxFailedSearches) break;
+    // Capacity that the last task released goes to the highest rank again.
+    if (caches.has_new_capacity()) caches.BeginRound();
+    if (!RunNext(editor, last)) break;
+  }
+  caches.CountFailedRetries(failures());
+  for (const NodeId node : hidden) editor.state().ledger().SetUnavailable(node, false);
+}
+
+bool MayGoFirst(const LeaderCaches& caches) { return caches.failed_retries() < kMaxFailedSearches; }
+
+const std::vector<uint64_t>* FindWithheldRows(const LeaderCaches& caches, int32_t priority) {
+  if (caches.released.rows().empty() || !MayGoFirst(caches)) return nullptr;
+  const bool is_wanted = caches.has_new_capacity() || caches.agenda.HasAwake(Tier::kQueue) ||
+                         caches.queue.HasAwake(priority);
+  return is_wanted ? &caches.released.bitmap() : nullptr;
 }
 
 }  // namespace blixard::scheduler::lifecycle

@@ -14,24 +14,46 @@ const stored::Policy& BudgetOf(const Editor& editor, absl::string_view group) {
   return editor.table().FindPolicy(stored::Policy::GROUP, group).policy();
 }
 
-struct Disruptions {
-  int64_t in_progress = 0;  // migrating or starting
-  int64_t lasting = 0;
-};
+using Disruptions = DisruptionCounts::Count;
 
-Disruptions CountDisruptions(const Editor& editor, GroupTable::GroupId group) {
-  Disruptions count;
-  const auto& preempted = editor.index().preempted_by_group;
-  const auto queued = preempted.find(editor.state().ledger().groups().name(group));
-  if (queued != preempted.end()) count.lasting = queued->second;
-  for (const auto& [vm, record] : ListMembers(editor, group)) {
-    if (record.stopped()) continue;
-    if (!ShouldRun(record) || IsAtRest(record) || editor.fleet().is_unavailable(vm.node)) {
-      ++count.lasting;
-    } else if (IsMigrating(record) || record.observed() != stored::VM_RUNNING) {
-      ++count.in_progress;
+Disruptions CountOf(const Editor& editor, const Guest& guest) {
+  const stored::VmRecord& record = guest.record;
+  if (record.stopped()) return {};
+  if (!ShouldRun(record) || IsAtRest(record) || IsUnavailable(editor.table().node(guest.vm.node)))
+    return {.lasting = 1};
+  return {.in_progress = IsMigrating(record) || record.observed() != stored::VM_RUNNING};
+}
+
+void Recount(const Editor& editor, NodeId node, DisruptionCounts& counts) {
+  auto& members = counts.by_node[node];
+  const auto add_all = [&](int64_t sign) {
+    for (const auto& [group, count] : members) {
+      counts.by_group[group].in_progress += sign * count.in_progress;
+      counts.by_group[group].lasting += sign * count.lasting;
     }
+  };
+  add_all(-1);
+  members.clear();
+  for (const Guest& guest : editor.GuestsOn(node)) {
+    const Disruptions count = CountOf(editor, guest);
+    if (count.in_progress + count.lasting == 0) continue;
+    for (const std::string& group : GroupNamesOf(guest.vm)) members.emplace_back(group, count);
   }
+  add_all(1);
+}
+
+Disruptions CountDisruptions(const Editor& editor, absl::string_view name) {
+  DisruptionCounts& counts = editor.caches().indexes.disruptions;
+  if (counts.groups.emplace(name).second) {
+    const GroupTable& groups = editor.state().ledger().groups();
+    for (const NodeId node : groups.MemberNodes(groups.Find(name).value())) counts.Invalidate(node);
+  }
+  for (const size_t row : counts.stale.rows()) Recount(editor, Fleet::IdOfRow(row), counts);
+  counts.stale.Clear();
+  Disruptions count = counts.by_group[name];
+  const auto& preempted = editor.index().preempted_by_group;
+  if (const auto queued = preempted.find(name); queued != preempted.end())
+    count.lasting += queued->second;
   return count;
 }
 
@@ -56,23 +78,31 @@ std::vector<Guest> ListMembers(const Editor& editor, GroupTable::GroupId group) 
 }
 
 uint32_t ComputeAllowance(const Editor& editor, GroupTable::GroupId group) {
-  const stored::Policy& budget = BudgetOf(editor, editor.state().ledger().groups().name(group));
+  const absl::string_view name = editor.state().ledger().groups().name(group);
+  const stored::Policy& budget = BudgetOf(editor, name);
   if (!budget.has_max_unavailable()) return UINT32_MAX;
-  const Disruptions count = CountDisruptions(editor, group);
+  const Disruptions count = CountDisruptions(editor, name);
   return static_cast<uint32_t>(
       std::max<int64_t>(budget.max_unavailable() - count.in_progress - count.lasting, 0));
+}
+
+bool IsBudgetExhausted(const Editor& editor, GroupTable::GroupId group) {
+  const absl::string_view name = editor.state().ledger().groups().name(group);
+  const stored::Policy& budget = BudgetOf(editor, name);
+  return budget.has_max_unavailable() &&
+         CountDisruptions(editor, name).lasting >= budget.max_unavailable();
 }
 
 std::optional<Blocker> CheckBudgets(const Editor& editor, const Guest& guest) {
   std::optional<Blocker> worst;
   if (guest.record.observed() != stored::VM_RUNNING) return worst;
-  const Claim claim = ClaimOf(editor, guest);
-  for (const GroupTable::GroupId group : GroupsOf(claim)) {
-    const absl::string_view name = editor.state().ledger().groups().name(group);
+  for (const std::string& name : GroupNamesOf(guest.vm)) {
     const stored::Policy& budget = BudgetOf(editor, name);
     if (!budget.has_max_unavailable()) continue;
-    const Disruptions count = CountDisruptions(editor, group);
+    const Disruptions count = CountDisruptions(editor, name);
     if (count.in_progress + count.lasting < budget.max_unavailable()) continue;
+    editor.agenda().WaitFor(GroupTopic(name));
+    editor.agenda().WaitFor(kAnyNodeTopic);
     Blocker blocker = BlockedBy(guest.record, "the disruption budget of group \"", name,
                                 "\" is used up: ", count.in_progress + count.lasting,
                                 " unavailable, ", budget.max_unavailable(), " allowed");

@@ -7,23 +7,34 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
-#include "scheduler/replicated/lifecycle/progress.h"
+#include "absl/types/span.h"
+#include "scheduler/replicated/lifecycle/blocker.h"
+#include "scheduler/replicated/lifecycle/editor.h"
 
 namespace blixard::scheduler::lifecycle {
 
-// Costs time in proportion to the VMs on the members' nodes.
+// Costs time in proportion to the VMs on the members' nodes. So does the first look at a group's
+// budget; later ones cost only the nodes that have changed since.
 std::vector<Guest> ListMembers(const Editor& editor, GroupTable::GroupId group);
 
 // How many more members may be disrupted; UINT32_MAX if the group has no budget.
 uint32_t ComputeAllowance(const Editor& editor, GroupTable::GroupId group);
+
+// Whether no member may be disrupted, even once the current migrations and starts have ended.
+bool IsBudgetExhausted(const Editor& editor, GroupTable::GroupId group);
 
 // Says why the guest may not be disrupted now. A guest that is not running needs no budget.
 std::optional<Blocker> CheckBudgets(const Editor& editor, const Guest& guest);
 
 // The guest's claim, without the spec.
 Claim ClaimOf(const Editor& editor, const Guest& guest);
+
+inline absl::Span<const std::string> GroupNamesOf(const KnownVm& vm) {
+  return vm.needs ? absl::MakeConstSpan(vm.needs->groups) : absl::Span<const std::string>();
+}
 
 }  // namespace blixard::scheduler::lifecycle
 

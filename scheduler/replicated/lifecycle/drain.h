@@ -1,17 +1,19 @@
-// Empties a node for maintenance. Each pass plans against the current state, so there is no stale
-// plan, and a new leader simply continues.
+// Empties a node for maintenance. Each move is planned against the current state, so there is no
+// stale plan, and a new leader simply continues. evacuation.h describes the three tasks.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_DRAIN_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_DRAIN_H_
 
 #include <cstdint>
+#include <optional>
 
+#include "scheduler/replicated/lifecycle/blocker.h"
 #include "scheduler/replicated/lifecycle/editor.h"
 
 namespace blixard::scheduler::lifecycle {
 
-// Cordons the node. Returns the running drain if there is one.
-Result StartDrain(Editor& editor, NodeId node);
 void AdvanceDrain(Editor& editor, uint64_t id);
+std::optional<Blocker> DrainVm(Editor& editor, uint64_t id, const Guest& guest);
+void SumUpDrain(Editor& editor, uint64_t id);
 
 }  // namespace blixard::scheduler::lifecycle
 

@@ -23,12 +23,26 @@ SharedRecord Encode(stored::Record record) {
 
 }  // namespace
 
-Editor::Editor(const CommandContext& context, LeaderCaches& caches)
-    : context_(context), caches_(caches), last_id_(table().cluster().last_id()) {}
+OutcomeCode CodeOf(Decision::Verdict verdict) {
+  switch (verdict) {
+    case Decision::Verdict::kPlaced:
+      return OutcomeCode::kOk;
+    case Decision::Verdict::kNoFit:
+      return OutcomeCode::kNoFit;
+    case Decision::Verdict::kOverQuota:
+      return OutcomeCode::kQuota;
+    case Decision::Verdict::kUnsuitable:
+      return OutcomeCode::kUnsuitable;
+    case Decision::Verdict::kDeferred:
+      break;
+  }
+  return OutcomeCode::kConflict;
+}
+
+Editor::Editor(const CommandContext& context, const stored::LifecycleRequest& command)
+    : context_(context), command_(command), last_id_(table().cluster().last_id()) {}
 
 Editor::~Editor() {
-  // One change can enable another, so the controllers run until nothing changes.
-  if (bytes_ > 0) WakeAt(0);
   if (last_id_ == table().cluster().last_id()) return;
   stored::ClusterRecord cluster = table().cluster();
   cluster.set_last_id(last_id_);
@@ -62,11 +76,12 @@ std::vector<Guest> Editor::GuestsOn(NodeId node) const {
   return guests;
 }
 
-bool Editor::IsFull() const {
-  const bool is_full = bytes_ >= kFullBytes || context_.is_cancelled();
-  if (is_full) WakeAt(0);
-  return is_full;
+void Editor::WaitFor(const Guest& guest) const {
+  agenda().WaitFor(VmTopic(guest.id()));
+  agenda().WaitFor(NodeTopic(guest.vm.node));
 }
+
+bool Editor::IsFull() const { return bytes_ >= kFullBytes || context_.is_cancelled(); }
 
 template <class Value>
 void Editor::Store(uint64_t id, Value* (stored::Record::*field)(), const Value& value) {
@@ -77,18 +92,24 @@ void Editor::Store(uint64_t id, Value* (stored::Record::*field)(), const Value& 
   SharedRecord after = Encode(std::move(record));
   const stored::Record* before = table().records().Find(kind, id);
   if (before && before->SerializeAsString() == after->bytes) return;
-  CHECK(BookRecord(before, &after->value, state().specs(), state().ledger()));
+  CHECK(BookRecord(before, &after->value, state().specs(), state().engine().journal));
   Log(kind, id, std::move(after));
 }
 
 void Editor::Put(const Guest& guest) {
+  const uint64_t changes = changes_;
   Store(guest.id(), &stored::Record::mutable_vm, guest.record);
+  if (changes_ == changes) return;
   IndexGuest(guest);
-  caches_.queue.OnPlacement();  // it may have become a victim, or freed a disruption budget
+  caches().OnVmChange(guest.vm);
+  // The guest's next start has the VM's new size.
+  if (IsAtRest(guest.record) && !IsMigrating(guest.record)) {
+    for (const uint64_t hold : IdsOf(index().shrinks_by_vm, guest.id()))
+      Erase(RecordKind::kHold, hold);
+  }
 }
 
 void Editor::Put(NodeId id, const stored::NodeRecord& node) {
-  if (IsUnavailable(table().node(id)) != IsUnavailable(node)) caches_.queue.OnConfigurationChange();
   Store(static_cast<uint32_t>(id), &stored::Record::mutable_node, node);
 }
 
@@ -114,15 +135,16 @@ void Editor::Put(const stored::ClusterRecord& cluster) {
 void Editor::Erase(RecordKind kind, uint64_t id) {
   const stored::Record* before = table().records().Find(kind, id);
   if (before == nullptr) return;
-  if (before->has_vm() && caches_.preemptible) caches_.preemptible->Remove(id);
-  if (before->has_submission()) caches_.queue.Remove(id, before->submission());
-  CHECK(BookRecord(before, nullptr, state().specs(), state().ledger()));
+  if (before->has_vm() && caches().indexes.preemptible) caches().indexes.preemptible->Remove(id);
+  CHECK(BookRecord(before, nullptr, state().specs(), state().engine().journal));
   Log(kind, id, nullptr);
 }
 
 void Editor::PutReleased(uint64_t id, const std::optional<stored::Hold>& hold) {
   if (!hold) return Log(RecordKind::kHold, id, nullptr);
-  CHECK(BookHold(*hold, state().specs(), state().ledger()));
+  Transaction transaction(state().engine().journal);
+  CHECK(BookHold(*hold, state().specs(), transaction));
+  transaction.Commit();
   if (hold->SerializeAsString() == table().hold(id).SerializeAsString()) return;
   stored::Record record;
   record.set_id(id);
@@ -139,16 +161,17 @@ void Editor::Log(RecordKind kind, uint64_t id, SharedRecord record) {
     step.set_erase_id(id);
   }
   bytes_ += step.put().size() + kStepOverhead;
-  const SharedRecord before = state().lifecycle().Replace(kind, id, std::move(record));
-  if (before && IsBooked(before->value.hold()))
-    caches_.queue.OnRelease(NodeId{before->value.hold().node()});
+  changes_ += kind != RecordKind::kOperation && kind != RecordKind::kCluster;
+  const SharedRecord before = state().ReplaceRecord(kind, id, record);
+  const stored::Record& none = stored::Record::default_instance();
+  caches().OnRecordChange(before ? before->value : none, record ? record->value : none);
 }
 
 uint32_t Editor::NumberOf(absl::string_view text) {
   const auto [known, is_new] = texts_.try_emplace(text, 0);
   if (!is_new) return known->second;
   bytes_ += text.size() + kStepOverhead;
-  return known->second = context_.AddText(text);
+  return known->second = AddText(text);
 }
 
 void Editor::Log(const Guest& guest, stored::Vm& record) {
@@ -157,6 +180,8 @@ void Editor::Log(const Guest& guest, stored::Vm& record) {
   SetPlacement(guest.vm, record);
   record.set_node_registration(static_cast<uint64_t>(fleet().registration(guest.vm.node)));
   bytes_ += record.ByteSizeLong() + kStepOverhead;
+  ++changes_;
+  caches().OnVmChange(guest.vm);
 }
 
 Guest Editor::AddVm(absl::string_view tenant, const NewVm& vm, VmPlacement placement) {
@@ -183,7 +208,8 @@ void Editor::MoveVm(Guest& guest, const Holding& to) {
   transaction.Release(claim, guest.vm.holding());
   transaction.Allocate(claim, to);
   transaction.Commit();
-  caches_.queue.OnRelease(guest.vm.node);
+  caches().OnVmChange(guest.vm);
+  caches().OnRelease(guest.vm.node);
   guest.vm.node = to.node;
   guest.vm.devices = to.devices;
   guest.vm.cells = to.cells;
@@ -195,23 +221,25 @@ void Editor::MoveVm(Guest& guest, const Holding& to) {
 void Editor::RemoveVm(const Guest& guest) {
   Erase(RecordKind::kVm, guest.id());
   state().RemoveVm(guest.key(), guest.vm);
-  caches_.queue.OnRelease(guest.vm.node);
+  caches().OnRelease(guest.vm.node);
   Log(guest, *context_.decision.add_steps()->mutable_remove_vm());
 }
 
 void Editor::IndexGuest(const Guest& guest) const {
-  if (!caches_.preemptible) return;
+  std::optional<PreemptibleIndex>& preemptible = caches().indexes.preemptible;
+  if (!preemptible) return;
   const stored::VmRecord& record = guest.record;
   if (!record.options().preemptible() || record.options().pinned() || record.has_migration() ||
       record.preempted_by() != 0) {
-    return caches_.preemptible->Remove(guest.id());
+    return preemptible->Remove(guest.id());
   }
   const DecodedVm decoded(guest.vm.resources, guest.vm.needs);
-  caches_.preemptible->Add(
+  preemptible->Add(
       {.id = guest.id(),
        .claim = state().ledger().Resolve(decoded.For(record.tenant(), guest.vm.until)).value(),
        .holding = guest.vm.holding(),
        .priority = record.options().priority()});
+  caches().OnVictimsChange();
 }
 
 }  // namespace blixard::scheduler::lifecycle

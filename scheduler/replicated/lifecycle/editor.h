@@ -1,23 +1,27 @@
-// The one way that operations change the cluster. Each method changes the planned state and appends
-// the matching step to the decision, which replicas apply without deciding anything again.
+// The one writer of the planned state. Each method changes that state, records the change in the
+// decision, which replicas apply without deciding anything again, and wakes whatever waits for it.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_H_
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "scheduler/operations/preemptible_index.h"
-#include "scheduler/replicated/commands/command_context.h"
+#include "scheduler/planners/explain.h"
+#include "scheduler/planners/place.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
-#include "scheduler/replicated/lifecycle/pending_queue.h"
+#include "scheduler/replicated/format/records.pb.h"
+#include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/format/vm_batch.h"
+#include "scheduler/replicated/lifecycle/leader_caches.h"
+#include "scheduler/replicated/planned/planned_state.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -30,9 +34,11 @@ struct Guest {
   VmKey key() const { return {record.tenant(), record.name()}; }
 };
 
-// The outcome of a request. Unless the code is kOk, nothing has changed.
+// The outcome of a command. Unless the code is kOk, nothing has changed.
 struct Result {
   OutcomeCode code = OutcomeCode::kOk;
+  // Cut to kMaxMessageBytes, and not remembered for retries. Empty: the code's generic message.
+  // Except for RequestOp::kLifecycle, the client sees it after "cannot ACTION NAME: ".
   std::string message{};
   uint64_t id = 0;  // of the operation or incarnation
 
@@ -44,44 +50,87 @@ Result Refuse(OutcomeCode code, const Parts&... message) {
   return {.code = code, .message = absl::StrCat(message...)};
 }
 
-// What the leader derives from the records. None of it is replicated.
-struct LeaderCaches {
-  static constexpr uint64_t kNever = UINT64_MAX;
+OutcomeCode CodeOf(Decision::Verdict verdict);
+using scheduler::CodeOf;
 
-  PendingQueue queue{};
-  std::set<uint64_t> preemptors{};  // requests that wait for their victims, outside the queue
-  std::optional<PreemptibleIndex> preemptible{};  // built at the first preemption
-  uint64_t wake_at = 0;                           // when the controllers must run next
-  std::optional<uint64_t> next_operation{};  // where an unfinished pass over the operations resumes
+// What one command works with. All of it outlives the editor.
+struct CommandContext {
+  const Request& request;
+  PlannedState& state;
+  LeaderCaches& caches;
+  stored::Decision& decision;
+  VmBatchReader& batch;  // reused buffer
+  absl::FunctionRef<bool()> is_cancelled;
 };
 
-// Lives for one command. No transaction may be open while it makes a change.
+// Lives for one command. It allocates nothing to create or delete a VM that has no record.
 class Editor {
  public:
-  Editor(const CommandContext& context, LeaderCaches& caches);
+  // `command` is the body of a RequestOp::kLifecycle, and otherwise empty.
+  Editor(const CommandContext& context, const stored::LifecycleRequest& command);
+  Editor(const Editor&) = delete;
+  Editor& operator=(const Editor&) = delete;
   ~Editor();
 
   const CommandContext& context() const { return context_; }
+  const Request& request() const { return context_.request; }
+  const stored::LifecycleRequest& command() const { return command_; }
+  // To read, and to try changes within a transaction.
   PlannedState& state() const { return context_.state; }
   const LifecycleTable& table() const { return state().lifecycle(); }
   const LifecycleIndexes& index() const { return table().index(); }
-  const Fleet& fleet() const { return context_.fleet(); }
-  LeaderCaches& caches() const { return caches_; }
+  const Fleet& fleet() const { return state().ledger().fleet(); }
+  LeaderCaches& caches() const { return context_.caches; }
+  Agenda& agenda() const { return caches().agenda; }
   uint64_t now() const { return state().time().value; }
+
   // E.g. `node "a"`, for messages.
   std::string Describe(NodeId node) const;
-
   std::optional<Guest> FindGuest(const VmKey& key) const;
   Guest GuestWithRecord(uint64_t id) const;
   std::vector<Guest> GuestsOn(NodeId node) const;  // by ID
+  // Makes the running task depend on the guest and its node.
+  void WaitFor(const Guest& guest) const;
 
   // Controllers stop between actions once this is true, and continue in the next decision.
   bool IsFull() const;
-  void WakeAt(uint64_t time) const { caches_.wake_at = std::min(caches_.wake_at, time); }
-
+  // Counts the changes so far, apart from the progress of operations.
+  uint64_t changes() const { return changes_; }
   uint64_t NextId() { return ++last_id_; }
 
-  // Storing an unchanged record logs nothing.
+  // The change that a request asks for (editor_objects.cc). A decision has one of these, or any
+  // number of CreateVm, and replicas apply it before all steps. Each names its object in the
+  // outcome. Errors are the ledger's.
+  absl::Status AddNode(const NodeSpec& node, absl::string_view traits);
+  absl::Status UpdateNode(NodeId id, const NodeSpec& node);
+  void Cordon(NodeId id);
+  void RemoveNode(NodeId id);
+  // Empty `rules` delete the group.
+  absl::Status SetGroup(const std::string& name, absl::string_view rules);
+  absl::Status ReplaceRules(const std::string& name, const std::vector<GroupRule>& rules);
+  absl::Status SetQuota(absl::string_view tenant, absl::string_view quota);
+  // Adds a VM that `transaction` has booked. The numbers are those of the decision's texts.
+  struct VmTextNumbers {
+    uint32_t tenant = 0;
+    uint32_t needs = 0;
+    uint32_t labels = 0;
+  };
+  void CreateVm(Transaction& transaction, const NewVm& vm, const KnownVm& placed,
+                const VmTextNumbers& texts);
+  // Stores the request's VM, which the caller has booked again. Absent texts stay as they are.
+  struct NewTexts {
+    std::optional<absl::string_view> needs{};
+    std::optional<absl::string_view> labels{};
+  };
+  void UpdateVm(const KnownVm& vm, const NewTexts& texts);
+  void DeleteVm(const KnownVm& vm);  // the request's
+
+  // Returns the number under which records of the decision refer to `text`.
+  uint32_t AddText(absl::string_view text);
+  // Records why no node fits, unless the decision has such counts already.
+  void LogReasons(const Refusal& refusal);
+
+  // The steps of operations. Storing an unchanged record logs nothing.
   void Put(const Guest& guest);
   void Put(NodeId id, const stored::NodeRecord& node);
   void Put(uint64_t id, const stored::Hold& hold);  // also books it
@@ -110,10 +159,17 @@ class Editor {
   void Log(const Guest& guest, stored::Vm& record);
   uint32_t NumberOf(absl::string_view text);
 
+  void LogObject(NodeId id, stored::Node& record);
+  void LogObject(absl::string_view name, const VmPlacement& vm, stored::Vm& record);
+  void LogChangedNode(NodeId id);
+  stored::Definition& LogDefinition(stored::Definition::Kind kind, absl::string_view name,
+                                    absl::string_view value);
+
   const CommandContext& context_;
-  LeaderCaches& caches_;
+  const stored::LifecycleRequest& command_;
   uint64_t last_id_;
-  size_t bytes_ = 0;
+  size_t bytes_ = 0;  // of the steps
+  uint64_t changes_ = 0;
   absl::flat_hash_map<std::string, uint32_t> texts_;
 };
 

@@ -1,5 +1,7 @@
 #include "scheduler/replicated/lifecycle/holds.h"
 
+#include <algorithm>
+
 #include "absl/strings/string_view.h"
 #include "scheduler/operations/ties.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
@@ -33,7 +35,7 @@ stored::Hold MakeHold(const Editor& editor, stored::Hold::Kind kind, const Claim
 
 stored::Hold MakeHold(const Editor& editor, stored::Hold::Kind kind, const Guest& guest,
                       const Holding& holding) {
-  const DecodedVm decoded(guest.vm.resources, guest.vm.needs);
+  const DecodedVm decoded(RunningSizeOf(editor, guest), guest.vm.needs);
   Transaction transaction(editor.state().engine().journal);
   stored::Hold hold = MakeHold(
       editor, kind, transaction.Resolve(decoded.For(guest.record.tenant())).value(), holding);
@@ -44,11 +46,13 @@ stored::Hold MakeHold(const Editor& editor, stored::Hold::Kind kind, const Guest
 }
 
 void Terminate(Editor& editor, const Guest& guest, const Holding& from, Copy copy) {
-  if (!HasAgent(editor.table().node(from.node))) return;
   stored::Hold hold = MakeHold(editor, stored::Hold::TERMINATING, guest, from);
   if (copy == Copy::kDown) hold.clear_vcpu_milli();
   hold.set_generation(GenerationOf(editor.table(), guest.record) + 1);
-  editor.Put(editor.NextId(), hold);
+  for (const uint64_t id : IdsOf(editor.index().shrinks_by_vm, guest.id())) {
+    if (NodeId{editor.table().hold(id).node()} == from.node) editor.Erase(RecordKind::kHold, id);
+  }
+  if (HasAgent(editor.table().node(from.node))) editor.Put(editor.NextId(), hold);
 }
 
 uint64_t FindTermination(const Editor& editor, uint64_t vm, NodeId node) {
@@ -71,6 +75,32 @@ void Rehome(Editor& editor, Guest& guest, const Holding& to, Copy old_copy) {
   record.clear_failed_target();
   record.clear_failed_migrations();
   record.clear_migrate_after();
+  record.clear_failed_nodes();
+  record.clear_failed_starts();
+}
+
+Resources RunningSizeOf(const Editor& editor, const Guest& guest) {
+  Resources size = guest.vm.resources;
+  for (const uint64_t id : IdsOf(editor.index().shrinks_by_vm, guest.id()))
+    size = size + ResourcesOf(editor.table().hold(id));
+  return size;
+}
+
+std::optional<stored::Hold> MakeShrinkHold(const Guest& guest, const Resources& running) {
+  Resources excess;
+  for (const Dimension& each : kDimensions) {
+    const uint32_t booked = guest.vm.resources.*each.amount;
+    excess.*each.amount = std::max(running.*each.amount, booked) - booked;
+  }
+  if (excess == Resources{}) return std::nullopt;
+  stored::Hold hold;
+  hold.set_kind(stored::Hold::SHRINK);
+  hold.set_node(static_cast<uint32_t>(guest.vm.node));
+  hold.set_vm(guest.id());
+  hold.set_tenant(guest.record.tenant());
+  hold.set_name(guest.record.name());
+  SetResources(excess, hold);
+  return hold;
 }
 
 void EraseHoldsOf(Editor& editor, uint64_t operation) {

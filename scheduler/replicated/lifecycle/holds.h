@@ -26,6 +26,11 @@ uint64_t FindTermination(const Editor& editor, uint64_t vm, NodeId node);
 // reassigns the VM and stores its record.
 void Rehome(Editor& editor, Guest& guest, const Holding& to, Copy old_copy);
 
+// What the guest's host runs: more than the VM's size after a shrink, until the guest has stopped.
+Resources RunningSizeOf(const Editor& editor, const Guest& guest);
+// The hold for the part of `running` that exceeds the VM's size, if any.
+std::optional<stored::Hold> MakeShrinkHold(const Guest& guest, const Resources& running);
+
 // Erases the reservation slots or nominations of an operation.
 void EraseHoldsOf(Editor& editor, uint64_t operation);
 

@@ -7,6 +7,8 @@
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/lifecycle/disruption.h"
 #include "scheduler/replicated/lifecycle/holds.h"
+#include "scheduler/replicated/lifecycle/progress.h"
+#include "scheduler/replicated/lifecycle/recovery.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 
@@ -43,14 +45,18 @@ void Complete(Editor& editor, Guest& guest) {
   const Migration migration = guest.record.migration();
   const uint32_t source = guest.record.node();
   const bool is_cold = IsAtRest(guest.record) || !IsMigrating(guest.record);
+  const Resources running = RunningSizeOf(editor, guest);
   Rehome(editor, guest, EndMigration(editor, guest),
          migration.runs_at_source() ? Copy::kMayRun : Copy::kDown);
+  if (const auto hold = MakeShrinkHold(guest, running); hold && !is_cold)
+    editor.Put(editor.NextId(), *hold);
   Reassign(is_cold ? Presently::kDown : Presently::kRunning, guest.record);
   Update(editor, migration.operation(), [&](stored::Operation& operation) {
     operation.set_done(operation.done() + 1);
     if (operation.kind() == stored::Operation::REBALANCE) guest.record.set_rebalanced_from(source);
   });
   editor.Put(guest);
+  RecoverIfFenced(editor, guest.vm.node);
 }
 
 // The VM stays at its source. The target is known not to run it.
@@ -67,7 +73,11 @@ void RollBack(Editor& editor, Guest& guest) {
       MarkFailed(editor.table(), editor.now(), record);
     }
   }
-  if (record.failed_operation() != migration.operation()) record.clear_failed_migrations();
+  if (record.failed_operation() != migration.operation()) {
+    record.clear_failed_migrations();
+    record.clear_failed_nodes();
+  }
+  RememberFailure(target.node, record);
   record.set_migrate_after(editor.now() +
                            BackoffSeconds(editor.table(), record.failed_migrations()));
   record.set_failed_migrations(record.failed_migrations() + 1);
@@ -76,18 +86,13 @@ void RollBack(Editor& editor, Guest& guest) {
   editor.Put(guest);
   Update(editor, migration.operation(), [&](stored::Operation& operation) {
     operation.set_failed(operation.failed() + 1);
-    operation.set_last_error(absl::StrCat("VM \"", record.name(), "\": ", record.message()));
+    // A tenant may read the migration of its own VM.
+    const bool is_foreign =
+        operation.kind() == stored::Operation::MIGRATE && operation.tenant() != record.tenant();
+    operation.set_last_error(
+        is_foreign ? "the migration of another tenant's VM in its affinity group failed"
+                   : absl::StrCat("VM \"", record.name(), "\": ", record.message()));
   });
-}
-
-void Abort(Editor& editor, Guest& guest, absl::string_view why) {
-  const Migration::Phase phase = guest.record.migration().phase();
-  if (phase > Migration::TRANSFER) return;
-  SetMessage(why, guest.record);
-  if (phase == Migration::TRANSFER) return Enter(editor, guest, Migration::SETTLE_SOURCE);
-  // The source was never told to send, so neither end has to answer.
-  guest.record.mutable_migration()->set_runs_at_source(true);
-  RollBack(editor, guest);
 }
 
 // Applies the awaited end's final answer: running or stopped.
@@ -122,6 +127,7 @@ std::optional<Blocker> Start(Editor& editor, Guest& guest) {
     return std::nullopt;
   }
   if (FindTermination(editor, guest.id(), target) != 0) {
+    editor.agenda().WaitFor(GuestsTopic(target));
     return WaitingFor(guest.record, editor.Describe(target), " to remove an earlier copy");
   }
   if (HasAgent(table.node(guest.vm.node))) {
@@ -147,12 +153,14 @@ std::optional<std::string> FindReasonToAbort(const Editor& editor, const Guest& 
   if (IsCancelled(editor, migration)) return "the migration was cancelled";
   if (migration.deadline() != 0 && editor.now() >= migration.deadline())
     return "the migration timed out";
-  if (editor.fleet().is_unavailable(target)) return editor.Describe(target) + " became unavailable";
+  if (IsUnavailable(editor.table().node(target)))
+    return editor.Describe(target) + " became unavailable";
   if (IsMigrating(guest.record)) {
     if (editor.table().node(guest.vm.node).fenced())
       return editor.Describe(guest.vm.node) + " was fenced";
   } else if (editor.fleet().room(Fleet::RowOf(target)).cordoned) {
-    return editor.Describe(target) + " was cordoned";
+    return editor.Describe(target) +
+           (editor.fleet().is_cordoned(target) ? " was cordoned" : " runs an unknown guest");
   }
   return std::nullopt;
 }
@@ -176,10 +184,14 @@ Blocker DescribeWait(const Editor& editor, const Guest& guest) {
   return WaitingFor(guest.record, "the migration to ", editor.Describe(TargetOf(guest)));
 }
 
-std::optional<Blocker> Advance(Editor& editor, Guest guest) {
+}  // namespace
+
+std::optional<Blocker> AdvanceMigration(Editor& editor, Guest guest) {
   const stored::VmRecord& record = guest.record;
+  editor.WaitFor(guest);
+  editor.agenda().WaitFor(NodeTopic(TargetOf(guest)));
   if (const std::optional<std::string> why = FindReasonToAbort(editor, guest))
-    Abort(editor, guest, *why);
+    AbortMigration(editor, guest, *why);
   if (record.has_migration() && !IsMigrating(record)) {
     if (std::optional<Blocker> blocker = Start(editor, guest)) return blocker;
   }
@@ -188,11 +200,20 @@ std::optional<Blocker> Advance(Editor& editor, Guest guest) {
     Settle(editor, guest, stored::VM_STOPPED);
   }
   if (!record.has_migration()) return std::nullopt;
-  if (record.migration().deadline() > editor.now()) editor.WakeAt(record.migration().deadline());
+  if (record.migration().deadline() > editor.now())
+    editor.agenda().WaitUntil(record.migration().deadline());
   return DescribeWait(editor, guest);
 }
 
-}  // namespace
+void AbortMigration(Editor& editor, Guest& guest, absl::string_view why) {
+  const Migration::Phase phase = guest.record.migration().phase();
+  if (phase > Migration::TRANSFER) return;
+  SetMessage(why, guest.record);
+  if (phase == Migration::TRANSFER) return Enter(editor, guest, Migration::SETTLE_SOURCE);
+  // The source was never told to send, so neither end has to answer.
+  guest.record.mutable_migration()->set_runs_at_source(true);
+  RollBack(editor, guest);
+}
 
 void QueueMigrations(Editor& editor, uint64_t operation, Unit unit) {
   for (auto& [guest, target] : unit.movers) {
@@ -205,15 +226,17 @@ void QueueMigrations(Editor& editor, uint64_t operation, Unit unit) {
     editor.Put(guest);
   }
   for (Mover& mover : unit.movers) {
-    if (!editor.IsFull()) Advance(editor, std::move(mover.guest));
+    if (!editor.IsFull()) AdvanceMigration(editor, std::move(mover.guest));
   }
 }
 
-std::optional<Blocker> AdvanceMigrations(Editor& editor, uint64_t operation) {
+std::optional<Blocker> AdvanceMigrations(Editor& editor, uint64_t operation, NodeId except) {
   std::optional<Blocker> worst;
   for (const uint64_t vm : IdsOf(editor.index().migrations_by_operation, operation)) {
     if (editor.IsFull()) break;
-    KeepWorst(worst, Advance(editor, editor.GuestWithRecord(vm)));
+    Guest guest = editor.GuestWithRecord(vm);
+    if (guest.vm.node == except && !IsMigrating(guest.record)) continue;
+    KeepWorst(worst, AdvanceMigration(editor, std::move(guest)));
   }
   return worst;
 }
@@ -222,14 +245,27 @@ size_t CountMigrations(const Editor& editor, uint64_t operation) {
   return IdsOf(editor.index().migrations_by_operation, operation).size();
 }
 
+// A migration that only awaits the report of a silent node transfers nothing any more.
+bool HasClusterSlot(const Editor& editor) {
+  const LifecycleTable& table = editor.table();
+  const IdIndex<NodeId>& transfers = editor.index().transfers_by_node;
+  const size_t limit = table.settings().migrations_per_cluster();
+  size_t used = transfers.size() / 2;
+  if (used < limit || editor.index().silent.empty()) return used < limit;
+  for (const auto& [node, vm] : transfers) {
+    const Migration& migration = table.vm(vm).migration();
+    const bool is_target = node == NodeId{migration.target()};
+    used -= table.node(node).silent() &&
+            migration.phase() == (is_target ? Migration::SETTLE_TARGET : Migration::SETTLE_SOURCE);
+  }
+  return used < limit;
+}
+
 std::optional<Blocker> CheckStart(const Editor& editor, const Guest& guest, NodeId target) {
   const LifecycleTable& table = editor.table();
   const stored::VmRecord& record = guest.record;
-  if (table.is_restoring())
-    return BlockedBy(record, "not all nodes have reported or been fenced since the restore");
-  if (const NodeId stray = FindStrayCopy(table, guest.id()); stray != kNoNode) {
-    return BlockedBy(record, editor.Describe(stray), " runs a copy without an assignment");
-  }
+  editor.WaitFor(guest);
+  if (std::optional<Blocker> blocker = CheckOnlyCopy(editor, guest)) return blocker;
   if (MovesAtOnce(table, guest, target)) return std::nullopt;
   if (table.node(guest.vm.node).silent()) {
     return BlockedBy(record, editor.Describe(guest.vm.node),
@@ -240,15 +276,27 @@ std::optional<Blocker> CheckStart(const Editor& editor, const Guest& guest, Node
       return WaitingFor(record, "its start or stop to be confirmed");
     return BlockedBy(record, "its start or stop is not confirmed: ", record.message());
   }
-  const IdIndex<NodeId>& transfers = editor.index().transfers_by_node;
-  if (transfers.size() / 2 >= table.settings().migrations_per_cluster())
+  if (!HasClusterSlot(editor)) {
+    editor.agenda().WaitFor(kClusterSlotTopic);
     return WaitingFor(record, "a migration slot in the cluster");
+  }
   for (const NodeId end : {guest.vm.node, target}) {
-    if (IdsOf(transfers, end).size() >= table.settings().migrations_per_node()) {
+    if (IdsOf(editor.index().transfers_by_node, end).size() >=
+        table.settings().migrations_per_node()) {
+      editor.agenda().WaitFor(SlotTopic(end));
       return WaitingFor(record, "a migration slot on ", editor.Describe(end));
     }
   }
   return std::nullopt;
+}
+
+std::optional<Blocker> CheckOnlyCopy(const Editor& editor, const Guest& guest) {
+  const NodeId stray = FindStrayCopy(editor.table(), guest.id());
+  if (stray == kNoNode && !editor.table().is_restoring()) return std::nullopt;
+  editor.agenda().WaitFor(kUnknownGuestTopic);
+  if (editor.table().is_restoring())
+    return BlockedBy(guest.record, "not all nodes have reported or been fenced since the restore");
+  return BlockedBy(guest.record, editor.Describe(stray), " runs a copy without an assignment");
 }
 
 void ReportMigration(Editor& editor, Guest guest, NodeId node, stored::VmState state) {
@@ -258,9 +306,9 @@ void ReportMigration(Editor& editor, Guest guest, NodeId node, stored::VmState s
     if (is_awaited && (state == stored::VM_RUNNING || state == stored::VM_STOPPED))
       Settle(editor, guest, state);
   } else if (state == stored::VM_FAILED) {
-    Abort(editor, guest,
-          absl::StrCat("the migration failed on ", editor.Describe(node), ": ",
-                       guest.record.message()));
+    AbortMigration(editor, guest,
+                   absl::StrCat("the migration failed on ", editor.Describe(node), ": ",
+                                guest.record.message()));
   } else if (is_awaited && phase == Migration::PREPARE) {
     if (state == stored::VM_MIGRATING) Enter(editor, guest, Migration::TRANSFER);
   } else if (is_awaited && state == stored::VM_STOPPED) {
@@ -276,8 +324,8 @@ Result ConfirmMigration(Editor& editor, Guest guest,
   };
   const uint64_t operation = guest.record.migration().operation();
   if (confirm.failed()) {
-    Abort(editor, guest,
-          confirm.message().empty() ? "the migration was aborted" : confirm.message());
+    AbortMigration(editor, guest,
+                   confirm.message().empty() ? "the migration was aborted" : confirm.message());
   } else if (!is_owners_turn()) {
     return Refuse(
         OutcomeCode::kUnsuitable, "the migration of VM \"", guest.record.name(), "\" ",

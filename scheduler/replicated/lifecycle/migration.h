@@ -20,12 +20,22 @@ namespace blixard::scheduler::lifecycle {
 // Holds the unit's destinations and queues its migrations under the operation.
 void QueueMigrations(Editor& editor, uint64_t operation, Unit unit);
 
-// Advances the operation's migrations, and says what the remaining ones wait for.
-std::optional<Blocker> AdvanceMigrations(Editor& editor, uint64_t operation);
+// Advances the operation's migrations, and says what the remaining ones wait for. It leaves those
+// that are queued on the node `except` to AdvanceMigration.
+std::optional<Blocker> AdvanceMigrations(Editor& editor, uint64_t operation,
+                                         NodeId except = kNoNode);
+std::optional<Blocker> AdvanceMigration(Editor& editor, Guest guest);
+// A queued migration ends at once. A transfer ends once both nodes have reported, and a later phase
+// cannot be aborted.
+void AbortMigration(Editor& editor, Guest& guest, absl::string_view why);
 size_t CountMigrations(const Editor& editor, uint64_t operation);
 
 // Says why a migration of the guest to `target`, which may be kNoNode, cannot start now.
 std::optional<Blocker> CheckStart(const Editor& editor, const Guest& guest, NodeId target);
+
+bool HasClusterSlot(const Editor& editor);
+// Says why some other node might run the guest too.
+std::optional<Blocker> CheckOnlyCopy(const Editor& editor, const Guest& guest);
 
 // Applies a report for the current generation from either end of a started migration.
 void ReportMigration(Editor& editor, Guest guest, NodeId node, stored::VmState state);

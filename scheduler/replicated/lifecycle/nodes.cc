@@ -13,6 +13,7 @@
 #include "scheduler/replicated/lifecycle/recovery.h"
 #include "scheduler/replicated/lifecycle/views.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
+#include "scheduler/replicated/store/node_failures.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -76,6 +77,7 @@ void LiftFence(Editor& editor, NodeId node) {
   stored::NodeRecord record = editor.table().node(node);
   record.clear_fenced();
   record.clear_fenced_automatically();
+  record.clear_recent_until();
   editor.Put(node, record);
 }
 
@@ -110,12 +112,15 @@ Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Repor
   record.set_report_sequence(report.sequence());
   std::map<uint64_t, Guest> assigned = FindAssigned(editor, node);
   if (report.complete()) {
+    std::set<uint64_t> unknown(report.unknown_vms().begin(), report.unknown_vms().end());
+    std::erase_if(unknown, [&](uint64_t vm) {
+      return assigned.contains(vm) || FindTermination(editor, vm, node) != 0;
+    });
+    const bool were_there =
+        record.unknown_since_restore() && std::ranges::includes(record.unknown_vms(), unknown);
+    record.set_unknown_since_restore(!unknown.empty() && (record.awaits_report() || were_there));
     record.clear_awaits_report();
-    record.clear_unknown_vms();
-    for (const uint64_t vm : std::set(report.unknown_vms().begin(), report.unknown_vms().end())) {
-      if (!assigned.contains(vm) && FindTermination(editor, vm, node) == 0)
-        record.add_unknown_vms(vm);
-    }
+    record.mutable_unknown_vms()->Assign(unknown.begin(), unknown.end());
   }
   for (const Reported& reported : report.guests()) {
     if (auto guest = assigned.extract(reported.vm())) {
@@ -128,6 +133,35 @@ Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Repor
   return {};
 }
 
+Result Confirm(Editor& editor, Guest guest, const stored::LifecycleRequest::Confirm& confirm) {
+  stored::VmRecord& record = guest.record;
+  const uint64_t generation = GenerationOf(editor.table(), record);
+  if (confirm.generation() != 0 && confirm.generation() != generation) {
+    return Refuse(OutcomeCode::kUnsuitable, "generation ", confirm.generation(), " of VM \"",
+                  record.name(), "\" is stale; the current one is ", generation);
+  }
+  const bool is_starting = record.observed() == stored::VM_STARTING;
+  const bool is_stopping = record.observed() == stored::VM_STOPPING ||
+                           (IsAtRest(record) && !IsConfirmedDown(editor.table(), record));
+  if (IsMigrating(record) ||
+      (record.has_migration() && (confirm.failed() || !(is_starting || is_stopping)))) {
+    return ConfirmMigration(editor, std::move(guest), confirm);
+  }
+  if (HasAgent(editor.table().node(guest.vm.node)) && !confirm.force()) {
+    return Refuse(OutcomeCode::kUnsuitable, editor.Describe(guest.vm.node),
+                  " has an agent, which reports the state of its VMs");
+  }
+  if (!is_starting && !is_stopping) {
+    return Refuse(OutcomeCode::kUnsuitable, "VM \"", record.name(),
+                  "\" is not starting, stopping or migrating");
+  }
+  const stored::VmState reached = is_starting ? stored::VM_RUNNING : stored::VM_STOPPED;
+  SetMessage(confirm.message(), record);
+  ApplyReport(editor.table(), editor.now(), confirm.failed() ? stored::VM_FAILED : reached, record);
+  editor.Put(guest);
+  return {};
+}
+
 Result Fence(Editor& editor, NodeId node, const stored::LifecycleRequest::Fence& fence) {
   stored::NodeRecord record = editor.table().node(node);
   if (fence.incarnation() != record.incarnation()) {
@@ -137,6 +171,7 @@ Result Fence(Editor& editor, NodeId node, const stored::LifecycleRequest::Fence&
   }
   record.set_fenced_automatically(fence.automatic() &&
                                   (!record.fenced() || record.fenced_automatically()));
+  if (!record.fenced()) record.set_recent_until(editor.now() + kRecentFenceSeconds);
   record.set_fenced(true);
   record.set_fenced_incarnation(fence.incarnation());
   record.clear_awaits_report();
@@ -174,16 +209,13 @@ void UpdateLease(Editor& editor, const stored::LifecycleRequest::Reconcile::Leas
     StartRecovery(editor, node);
 }
 
-void AdvanceFences(Editor& editor) {
-  for (const uint64_t id : std::set(editor.index().fenced)) {
-    if (editor.IsFull()) return;
-    const NodeId node{static_cast<uint32_t>(id)};
-    const stored::NodeRecord& record = editor.table().node(node);
-    const bool is_back =
-        record.incarnation() > record.fenced_incarnation() && record.report_sequence() > 0;
-    if (!is_back && editor.fleet().view(node).vm_count == 0) continue;
-    if (MarkDown(editor, node) && is_back) LiftFence(editor, node);
-  }
+void AdvanceFence(Editor& editor, NodeId node) {
+  const stored::NodeRecord& record = editor.table().node(node);
+  if (!record.fenced()) return;
+  editor.agenda().WaitFor(GuestsTopic(node));
+  const bool is_back =
+      record.incarnation() > record.fenced_incarnation() && record.report_sequence() > 0;
+  if (MarkDown(editor, node) && is_back) LiftFence(editor, node);
 }
 
 }  // namespace blixard::scheduler::lifecycle

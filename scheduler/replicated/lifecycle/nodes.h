@@ -10,13 +10,15 @@ namespace blixard::scheduler::lifecycle {
 // Starts a new incarnation, which invalidates all earlier ones and any fence aimed at them.
 Result Join(Editor& editor, NodeId node, absl::string_view migration_address);
 Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Report& report);
+// The owner's report on the guest's current start, stop or migration.
+Result Confirm(Editor& editor, Guest guest, const stored::LifecycleRequest::Confirm& confirm);
 Result Fence(Editor& editor, NodeId node, const stored::LifecycleRequest::Fence& fence);
 Result Unfence(Editor& editor, NodeId node);
 void UpdateLease(Editor& editor, const stored::LifecycleRequest::Reconcile::Lease& lease);
 
-// Marks the VMs of fenced nodes as down, and lifts the fence of each node that has joined again and
+// Marks the VMs of a fenced node as down, and lifts the fence once the node has joined again and
 // confirmed that it runs nothing.
-void AdvanceFences(Editor& editor);
+void AdvanceFence(Editor& editor, NodeId node);
 
 }  // namespace blixard::scheduler::lifecycle
 

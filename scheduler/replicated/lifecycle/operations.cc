@@ -1,26 +1,23 @@
 #include "scheduler/replicated/lifecycle/operations.h"
 
+#include <cstdint>
 #include <optional>
-#include <set>
 
 #include "absl/strings/str_cat.h"
-#include "scheduler/replicated/lifecycle/admission.h"
 #include "scheduler/replicated/lifecycle/drain.h"
+#include "scheduler/replicated/lifecycle/evacuation.h"
 #include "scheduler/replicated/lifecycle/migration.h"
-#include "scheduler/replicated/lifecycle/nodes.h"
 #include "scheduler/replicated/lifecycle/pending_requests.h"
 #include "scheduler/replicated/lifecycle/plan_execution.h"
 #include "scheduler/replicated/lifecycle/preemption.h"
+#include "scheduler/replicated/lifecycle/progress.h"
 #include "scheduler/replicated/lifecycle/recovery.h"
 #include "scheduler/replicated/lifecycle/reservations.h"
-#include "scheduler/replicated/lifecycle/vm_requests.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
 
 using stored::Operation;
-
-constexpr int kMaxOperationsPerPass = 256;
 
 // For operations that start no further migrations.
 void AwaitMigrations(Editor& editor, uint64_t id) {
@@ -33,42 +30,21 @@ void AwaitMigrations(Editor& editor, uint64_t id) {
   Finish(editor, id, Operation::FAILED, operation.last_error());
 }
 
-void Expire(Editor& editor) {
-  const IdIndex<uint64_t>& deadlines = editor.index().deadlines;
-  while (!deadlines.empty() && !editor.IsFull()) {
-    const auto [deadline, id] = *deadlines.begin();
-    // Log time has whole seconds, so waiting for the next one never cuts a deadline short.
-    if (deadline >= editor.now()) return editor.WakeAt(deadline + 1);
-    const Operation& operation = editor.table().operation(id);
-    if (operation.kind() == Operation::RESERVE) {
-      EndRequest(editor, id, Operation::SUCCEEDED, "the reservation expired");
-    } else {
-      EndRequest(editor, id, Operation::FAILED,
-                 absl::StrCat("the deadline passed: ", operation.reason()));
-    }
-  }
-}
-
-// Resumes where the previous pass stopped, so that every operation gets its turn.
-void AdvanceActive(Editor& editor) {
-  const std::set<uint64_t>& active = editor.index().active;
-  LeaderCaches& caches = editor.caches();
-  if (!caches.next_operation) return;
-  for (int count = 0; count < kMaxOperationsPerPass && !editor.IsFull(); ++count) {
-    const auto next = active.lower_bound(*caches.next_operation);
-    if (next == active.end()) return caches.next_operation.reset();
-    caches.next_operation = *next + 1;
-    AdvanceOperation(editor, *next);
-  }
-}
-
 }  // namespace
 
-void AdvanceOperation(Editor& editor, uint64_t id) {
-  if (editor.caches().preemptors.contains(id)) return AdvancePreemption(editor, id);
-  if (!editor.index().active.contains(id)) return;
+void AdvanceOperation(Editor& editor, const Task& task) {
+  const uint64_t id = task.operation;
   const Operation& operation = editor.table().operation(id);
-  if (operation.state() == Operation::CANCELLING) return AwaitMigrations(editor, id);
+  if (operation.kind() == Operation::PLACE) return WatchNomination(editor, id);
+  const bool is_active = editor.index().active.contains(id);
+  if (!is_active || operation.state() == Operation::CANCELLING) {
+    EndEvacuation(editor, id);
+    if (is_active && task.id == 0 && task.tier != Tier::kStatus) AwaitMigrations(editor, id);
+    return;
+  }
+  const bool is_drain = operation.kind() == Operation::DRAIN;
+  if (task.id != 0) return EvacuateVm(editor, task, is_drain ? DrainVm : RecoverVm);
+  if (task.tier == Tier::kStatus) return (is_drain ? SumUpDrain : SumUpRecovery)(editor, id);
   switch (operation.kind()) {
     case Operation::DRAIN:
       return AdvanceDrain(editor, id);
@@ -86,25 +62,27 @@ void AdvanceOperation(Editor& editor, uint64_t id) {
 void CancelOperation(Editor& editor, uint64_t id) {
   if (editor.table().Has(RecordKind::kSubmission, id))
     return EndRequest(editor, id, Operation::CANCELLED);
+  EndPreemption(editor, id);
   DropMoves(editor, id, editor.table().operation(id).end_move());
   Update(editor, id, [](Operation& operation) { operation.set_state(Operation::CANCELLING); });
 }
 
-// Recovery goes before the queue, since both compete for capacity.
-void Reconcile(Editor& editor) {
-  LeaderCaches& caches = editor.caches();
-  if (caches.wake_at <= editor.now() && !caches.next_operation) {
-    caches.wake_at = LeaderCaches::kNever;
-    caches.next_operation = 0;
-    AdvanceFences(editor);
-    RestartFailedVms(editor);
-    Expire(editor);
-    for (const uint64_t id : std::set(caches.preemptors)) {
-      if (!editor.IsFull()) AdvancePreemption(editor, id);
+// Log time has whole seconds, so waiting for the next one never cuts a deadline short.
+bool HasExpiredRequest(const LifecycleIndexes& index, uint64_t now) {
+  return !index.deadlines.empty() && index.deadlines.begin()->first < now;
+}
+
+void ExpireRequests(Editor& editor) {
+  while (HasExpiredRequest(editor.index(), editor.now()) && !editor.IsFull()) {
+    const uint64_t id = editor.index().deadlines.begin()->second;
+    const Operation& operation = editor.table().operation(id);
+    if (operation.kind() == Operation::RESERVE) {
+      EndRequest(editor, id, Operation::SUCCEEDED, "the reservation expired");
+    } else {
+      EndRequest(editor, id, Operation::FAILED,
+                 absl::StrCat("the deadline passed: ", operation.reason()));
     }
   }
-  AdvanceActive(editor);
-  AdvanceQueue(editor);
 }
 
 }  // namespace blixard::scheduler::lifecycle

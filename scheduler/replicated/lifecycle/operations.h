@@ -8,15 +8,16 @@
 
 namespace blixard::scheduler::lifecycle {
 
-// Takes the operation as far as the current state allows. Does nothing if it is finished.
-void AdvanceOperation(Editor& editor, uint64_t id);
+// Runs one task of an operation, as far as the current state allows.
+void AdvanceOperation(Editor& editor, const Task& task);
 
 // Migrations in progress are aborted, so the operation may be CANCELLING for a while. VMs that have
 // moved stay where they are, and a drained node stays cordoned. `id` must be unfinished.
 void CancelOperation(Editor& editor, uint64_t id);
 
-// One bounded pass of every controller that may have work.
-void Reconcile(Editor& editor);
+// Pending requests and reservations whose deadline has passed.
+bool HasExpiredRequest(const LifecycleIndexes& index, uint64_t now);
+void ExpireRequests(Editor& editor);
 
 }  // namespace blixard::scheduler::lifecycle
 

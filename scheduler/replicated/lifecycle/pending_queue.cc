@@ -1,9 +1,13 @@
 #include "scheduler/replicated/lifecycle/pending_queue.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "absl/hash/hash.h"
+#include "absl/strings/string_view.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -21,138 +25,140 @@ bool MayUseLess(const TenantTable::Tenant& now, const TenantTable::Tenant& befor
          });
 }
 
-}  // namespace
-
 // The hash differs between processes, but no decision depends on the order of hashes.
-PendingQueue::Key PendingQueue::KeyOf(const stored::Submission& request) {
-  uint64_t shape = request.preempt();
+uint64_t HashShape(const stored::Submission& request, uint64_t state) {
+  uint64_t shape = absl::HashOf(state, request.preempt());
   for (const NewVm& vm : ReadBatch(request.batch())) {
     shape = absl::HashOf(shape, vm.needs, vm.node, vm.resources.vcpu_milli, vm.resources.memory_mib,
                          vm.resources.disk_gib);
   }
-  return {
-      .rank = -int64_t{request.options().priority()}, .tenant = request.tenant(), .value = shape};
+  return shape;
 }
 
-PendingQueue::Key PendingQueue::AwakeKey(const Key& key, const Class& members) {
-  return {.rank = key.rank, .tenant = key.tenant, .value = *members.requests.begin()};
+}  // namespace
+
+PendingQueue::Key PendingQueue::AwakeKey(Classes::const_iterator members) {
+  const Key& key = members->first;
+  return {.rank = key.rank, .tenant = key.tenant, .value = *members->second.requests.begin()};
 }
 
-void PendingQueue::Add(uint64_t id, const stored::Submission& request) {
-  const Key key = KeyOf(request);
-  Class& members = classes_[key];
-  const bool is_awake = members.requests.empty() || awake_.erase(AwakeKey(key, members)) > 0;
-  members.requests.insert(id);
-  if (is_awake) awake_[AwakeKey(key, members)] = &members;
-  members.smallest = {kMaxAmount, kMaxAmount, kMaxAmount};
-  for (const NewVm& vm : ReadBatch(request.batch())) {
-    for (const Dimension& each : kDimensions) {
-      members.smallest.*each.amount =
-          std::min(members.smallest.*each.amount, SizeOf(vm).*each.amount);
-    }
-  }
+void PendingQueue::Add(uint64_t id, const stored::Submission& request, uint64_t state) {
+  Remove(id);
+  const auto [members, is_new] =
+      classes_.try_emplace({.rank = -int64_t{request.options().priority()},
+                            .tenant = request.tenant(),
+                            .value = HashShape(request, state)});
+  counts_[static_cast<size_t>(members->second.wake_on)] += is_new;
+  const bool is_awake = is_new || awake_.erase(AwakeKey(members)) > 0;
+  members->second.requests.insert(id);
+  class_of_[id] = members;
+  if (is_awake) Wake(members);
 }
 
-void PendingQueue::Remove(uint64_t id, const stored::Submission& request) {
-  const auto found = classes_.find(KeyOf(request));
-  if (found == classes_.end()) return;
-  auto& [key, members] = *found;
-  const bool is_awake = awake_.erase(AwakeKey(key, members)) > 0;
-  members.requests.erase(id);
-  is_measured_ = false;
-  if (members.requests.empty()) {
-    restless_ -= members.wake_on == WakeOn::kAnyChange;
-    classes_.erase(found);
+void PendingQueue::Remove(uint64_t id) {
+  const auto found = class_of_.extract(id);
+  if (!found) return;
+  const Classes::iterator members = found.mapped();
+  const bool is_awake = awake_.erase(AwakeKey(members)) > 0;
+  members->second.requests.erase(id);
+  if (members->second.requests.empty()) {
+    --counts_[static_cast<size_t>(members->second.wake_on)];
+    classes_.erase(members);
   } else if (is_awake) {
-    awake_[AwakeKey(key, members)] = &members;
+    awake_[AwakeKey(members)] = &members->second;
   }
 }
 
-void PendingQueue::Sleep(const stored::Submission& request, WakeOn wake_on, const Ledger& ledger) {
-  const Key key = KeyOf(request);
-  Class& members = classes_.at(key);
-  awake_.erase(AwakeKey(key, members));
-  restless_ += (wake_on == WakeOn::kAnyChange) - (members.wake_on == WakeOn::kAnyChange);
-  members.wake_on = wake_on;
-  if (wake_on == WakeOn::kQuota) members.tenant = TenantOf(ledger, key.tenant);
-  // A failure suggests that earlier requests have used up the released capacity.
-  if (!is_measured_ && !awake_.empty()) MeasureReleased(ledger.fleet());
+void PendingQueue::SetWakeOn(Class& members, WakeOn wake_on) {
+  --counts_[static_cast<size_t>(members.wake_on)];
+  ++counts_[static_cast<size_t>(members.wake_on = wake_on)];
 }
 
-void PendingQueue::OnRelease(NodeId node) {
-  if (classes_.empty()) return;
-  const size_t row = Fleet::RowOf(node);
-  if (row >= released_.size()) released_.resize(row + 1);
-  released_[row] = has_events_ = true;
+void PendingQueue::Sleep(uint64_t id, WakeOn wake_on, const Amounts& smallest,
+                         const Ledger& ledger) {
+  const Classes::iterator members = class_of_.at(id);
+  awake_.erase(AwakeKey(members));
+  SetWakeOn(members->second, wake_on);
+  members->second.smallest = smallest;
+  if (wake_on == WakeOn::kQuota) members->second.tenant = TenantOf(ledger, members->first.tenant);
+}
+
+void PendingQueue::Wake(Classes::iterator members) {
+  awake_[AwakeKey(members)] = &members->second;
+  turns_.clear();
+}
+
+void PendingQueue::Wake(uint64_t id) {
+  if (const auto found = class_of_.find(id); found != class_of_.end()) Wake(found->second);
 }
 
 void PendingQueue::WakeTenant(absl::string_view tenant) {
-  for (auto& [key, members] : classes_) {
-    if (key.tenant != tenant || members.wake_on != WakeOn::kCapacity) continue;
-    members.wake_on = WakeOn::kConfiguration;  // so that Next does not filter it by free capacity
-    awake_[AwakeKey(key, members)] = &members;
+  for (auto at = classes_.begin(); at != classes_.end(); ++at) {
+    if (at->first.tenant != tenant || at->second.wake_on != WakeOn::kCapacity) continue;
+    SetWakeOn(at->second, WakeOn::kConfiguration);  // so that Next does not filter it by capacity
+    Wake(at);
   }
 }
 
-void PendingQueue::BeginRound(const Ledger& ledger) {
-  const Fleet& fleet = ledger.fleet();
-  if (wakes_all_) MeasureTotals(fleet);
-  if (!has_events_ || !awake_.empty()) return;
-  released_.resize(fleet.rows());
-  released_rows_.clear();
-  for (size_t row = 0; row < released_.size(); ++row) {
-    if (wakes_all_ || released_[row]) released_rows_.push_back(row);
+std::optional<Amounts> PendingQueue::BeginRound(const Ledger& ledger,
+                                                const ReleasedCapacity& released) {
+  std::optional<Amounts> least;
+  has_events_ &= !classes_.empty();
+  if (classes_.empty()) return least;
+  if (is_reconfigured_) MeasureTotals(ledger.fleet());
+  for (auto at = classes_.begin(); at != classes_.end(); ++at) {
+    const Class& members = at->second;
+    if (ShouldWake(at, ledger, released)) Wake(at);
+    if (members.wake_on == WakeOn::kCapacity || members.wake_on == WakeOn::kAnyChange)
+      least = Min(least.value_or(members.smallest), members.smallest);
   }
-  MeasureReleased(fleet);
-  for (const auto& [key, members] : classes_) {
-    if (ShouldWake(key, members, ledger)) awake_[AwakeKey(key, members)] = &members;
-  }
-  released_.clear();
-  has_events_ = wakes_all_ = false;
+  turns_.clear();  // shares may have fallen
+  has_events_ = is_reconfigured_ = false;
+  return least;
 }
 
-bool PendingQueue::ShouldWake(const Key& key, const Class& members, const Ledger& ledger) const {
-  if (members.wake_on == WakeOn::kCapacity) return CouldFit(members);
-  if (wakes_all_ || members.wake_on == WakeOn::kAnyChange) return true;
-  return members.wake_on == WakeOn::kQuota &&
-         MayUseLess(TenantOf(ledger, key.tenant), members.tenant);
+bool PendingQueue::ShouldWake(Classes::const_iterator members, const Ledger& ledger,
+                              const ReleasedCapacity& released) const {
+  const WakeOn wake_on = members->second.wake_on;
+  if (wake_on == WakeOn::kCapacity) return released.MayFit(members->second.smallest);
+  if (!has_events_) return false;
+  if (is_reconfigured_ || wake_on == WakeOn::kAnyChange) return true;
+  return wake_on == WakeOn::kQuota &&
+         MayUseLess(TenantOf(ledger, members->first.tenant), members->second.tenant);
 }
 
-bool PendingQueue::CouldFit(const Class& members) const {
-  for (size_t i = 0; i < kDimensions.size(); ++i) {
-    if (int64_t{members.smallest.*kDimensions[i].amount} > most_free_[i]) return false;
+PendingQueue::Turn PendingQueue::TurnOf(const Key& awake, const Ledger& ledger) const {
+  const TenantAmounts& usage = TenantOf(ledger, awake.tenant).used;
+  double share = 0;
+  for (const TenantAmount& each : kTenantAmounts) {
+    if (totals_.*each.value == 0) continue;
+    share = std::max(
+        share, static_cast<double>(usage.*each.value) / static_cast<double>(totals_.*each.value));
   }
-  return true;
+  return {awake.rank, share, awake.value, awake.tenant};
 }
 
-uint64_t PendingQueue::Next(const Ledger& ledger) {
+void PendingQueue::ListTurns(const Ledger& ledger) {
+  for (auto at = awake_.begin(); at != awake_.end();
+       at = awake_.upper_bound({at->first.rank, at->first.tenant, UINT64_MAX})) {
+    turns_.insert(TurnOf(at->first, ledger));
+  }
+}
+
+uint64_t PendingQueue::Next(const Ledger& ledger, const ReleasedCapacity& released) {
   while (!awake_.empty()) {
-    const auto order = [&](const Key& key) {
-      return std::pair(DominantShare(ledger, key.tenant), key.value);
-    };
-    auto best = awake_.begin();
-    for (auto at = best; at != awake_.end() && at->first.rank == best->first.rank;
-         at = awake_.upper_bound({at->first.rank, at->first.tenant, UINT64_MAX})) {
-      if (at != best && order(at->first) < order(best->first)) best = at;
-    }
-    if (best->second->wake_on != WakeOn::kCapacity || CouldFit(*best->second))
-      return best->first.value;
-    std::erase_if(awake_, [&](const auto& each) {
-      return each.second->wake_on == WakeOn::kCapacity && !CouldFit(*each.second);
-    });
+    if (turns_.empty()) ListTurns(ledger);
+    const Turn listed = std::move(turns_.extract(turns_.begin()).value());
+    const auto& [rank, share, oldest, tenant] = listed;
+    const auto first = awake_.lower_bound({rank, tenant, 0});
+    if (first == awake_.end() || first->first.rank != rank || first->first.tenant != tenant)
+      continue;
+    if (*turns_.insert(TurnOf(first->first, ledger)).first != listed) continue;
+    const Class& members = *first->second;
+    if (members.wake_on != WakeOn::kCapacity || released.MayFit(members.smallest)) return oldest;
+    awake_.erase(first);
   }
   return 0;
-}
-
-void PendingQueue::MeasureReleased(const Fleet& fleet) {
-  most_free_ = {};
-  for (const size_t row : released_rows_) {
-    const NodeRoom& room = fleet.room(row);
-    if (!room.is_node() || room.cordoned) continue;
-    for (size_t i = 0; i < most_free_.size(); ++i)
-      most_free_[i] = std::max(most_free_[i], room.free[i]);
-  }
-  is_measured_ = true;
 }
 
 void PendingQueue::MeasureTotals(const Fleet& fleet) {
@@ -162,17 +168,6 @@ void PendingQueue::MeasureTotals(const Fleet& fleet) {
     totals_.memory_mib += fleet.room(row).promised[1];
     totals_.device_thousandths += uint64_t{fleet.parts(row).device_count} * kWholeDevice;
   }
-}
-
-double PendingQueue::DominantShare(const Ledger& ledger, absl::string_view tenant) const {
-  const TenantAmounts& usage = TenantOf(ledger, tenant).used;
-  double share = 0;
-  for (const TenantAmount& each : kTenantAmounts) {
-    if (totals_.*each.value == 0) continue;
-    share = std::max(
-        share, static_cast<double>(usage.*each.value) / static_cast<double>(totals_.*each.value));
-  }
-  return share;
 }
 
 }  // namespace blixard::scheduler::lifecycle

@@ -19,20 +19,37 @@ uint64_t Enqueue(Editor& editor, const stored::Submission& request) {
   const uint64_t id = editor.NextId();
   editor.Put(id, operation);
   editor.Put(id, request);
-  editor.caches().queue.Add(id, request);
+  editor.caches().Requeue(id);
   return id;
 }
 
+namespace {
+
+void SpareVictim(Editor& editor, uint64_t vm) {
+  Guest victim = editor.GuestWithRecord(vm);
+  victim.record.clear_preempted_by();
+  victim.record.clear_message();
+  Reassign(IsDown(editor.table(), victim.record) ? Presently::kDown : Presently::kUnknown,
+           victim.record);
+  editor.Put(victim);
+}
+
+}  // namespace
+
 void EndPreemption(Editor& editor, uint64_t id) {
-  editor.caches().preemptors.erase(id);
   EraseHoldsOf(editor, id);
+  for (const uint64_t vm : IdsOf(editor.index().victims_by_operation, id)) SpareVictim(editor, vm);
+}
+
+void EndNomination(Editor& editor, uint64_t hold) {
+  const uint64_t id = editor.table().hold(hold).operation();
+  const uint32_t node = editor.table().hold(hold).node();
+  editor.Erase(RecordKind::kHold, hold);
+  for (const uint64_t other : IdsOf(editor.index().holds_by_operation, id)) {
+    if (editor.table().hold(other).node() == node) return;
+  }
   for (const uint64_t vm : IdsOf(editor.index().victims_by_operation, id)) {
-    Guest victim = editor.GuestWithRecord(vm);
-    victim.record.clear_preempted_by();
-    victim.record.clear_message();
-    Reassign(IsDown(editor.table(), victim.record) ? Presently::kDown : Presently::kUnknown,
-             victim.record);
-    editor.Put(victim);
+    if (editor.table().vm(vm).node() == node) SpareVictim(editor, vm);
   }
 }
 

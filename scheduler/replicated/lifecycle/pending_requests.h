@@ -15,6 +15,9 @@ uint64_t Enqueue(Editor& editor, const stored::Submission& request);
 // Releases the capacity held for a preemptor, and restarts its victims that are still placed.
 void EndPreemption(Editor& editor, uint64_t id);
 
+// The same for one nomination. Its victims stay so if the operation has another on their node.
+void EndNomination(Editor& editor, uint64_t hold);
+
 // Finishes a pending request or a reservation, and releases everything that it holds.
 void EndRequest(Editor& editor, uint64_t id, stored::Operation::State state,
                 std::string reason = "");

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/lifecycle/disruption.h"
 #include "scheduler/replicated/lifecycle/migration.h"
@@ -15,6 +16,8 @@ namespace {
 
 // Clients pass the plan through as bytes, and unknown fields would end up in the records.
 constexpr size_t kMaxMoveBytes = 40;
+// Bounds the search for steps that can overtake.
+constexpr size_t kMaxWaitingSteps = 256;
 
 Result Validate(const Editor& editor, const stored::LifecycleRequest::Plan& plan) {
   if (plan.moves_size() > int{kMaxPlanMoves}) {
@@ -55,6 +58,7 @@ Unit CheckStep(const Editor& editor, uint64_t first, uint64_t end) {
     }
     std::optional<Blocker> blocker = CheckStart(editor, *guest, NodeId{move.target()});
     if (!blocker) blocker = CheckBudgets(editor, *guest);
+    editor.agenda().WaitFor(NodeTopic(NodeId{move.target()}));
     if (blocker) return {.blocker = std::move(blocker)};
     movers.push_back({.guest = *guest,
                       .target = {.node = NodeId{move.target()},
@@ -64,24 +68,79 @@ Unit CheckStep(const Editor& editor, uint64_t first, uint64_t end) {
   return PlanUnit(editor, std::move(movers));
 }
 
-// Starts or skips the next step, or says what it waits for.
-std::optional<Blocker> TakeStep(Editor& editor, uint64_t id) {
-  const stored::Operation operation = editor.table().operation(id);
-  uint64_t end = operation.next_move() + 1;
-  while (end < operation.end_move() && editor.table().move(end).with_previous()) ++end;
-  Unit unit = CheckStep(editor, operation.next_move(), end);
-  if (unit.blocker && (!unit.blocker->is_blocked || CountMigrations(editor, id) > 0))
-    return unit.blocker;
-  DropMoves(editor, id, end);
-  if (const std::optional<Blocker>& why = unit.blocker) {
-    Update(editor, id, [&](stored::Operation& record) {
-      record.set_failed(record.failed() + static_cast<uint32_t>(end - operation.next_move()));
-      record.set_last_error(why->vm.empty() ? why->reason
-                                            : absl::StrCat("VM \"", why->vm, "\": ", why->reason));
-    });
+// The steps that a scan has left waiting.
+struct WaitingSteps {
+  std::optional<Blocker> first{};
+  size_t checked = 0;
+  absl::flat_hash_set<uint64_t> vms{};
+  absl::flat_hash_set<uint32_t> targets{};
+};
+
+// A later step could take the capacity that an earlier one is waiting for, or move a VM out of
+// turn.
+bool DependsOn(const Editor& editor, uint64_t first, uint64_t end, const WaitingSteps& waiting) {
+  for (uint64_t id = first; id < end; ++id) {
+    const stored::PlannedMove& move = editor.table().move(id);
+    if (waiting.vms.contains(move.vm()) || waiting.targets.contains(move.target())) return true;
   }
+  return false;
+}
+
+void Skip(Editor& editor, uint64_t id, uint64_t moves, const Blocker& why) {
+  Update(editor, id, [&](stored::Operation& record) {
+    record.set_failed(record.failed() + static_cast<uint32_t>(moves));
+    record.set_last_error(why.vm.empty() ? why.reason
+                                         : absl::StrCat("VM \"", why.vm, "\": ", why.reason));
+  });
+}
+
+// Starts or skips the step with the moves in [first, end). Returns false if it must wait.
+bool TakeStep(Editor& editor, uint64_t id, uint64_t first, uint64_t end, WaitingSteps& waiting) {
+  if (DependsOn(editor, first, end, waiting)) return false;
+  Unit unit = CheckStep(editor, first, end);
+  if (unit.blocker &&
+      (!unit.blocker->is_blocked || waiting.first || CountMigrations(editor, id) > 0)) {
+    if (!waiting.first) waiting.first = std::move(unit.blocker);
+    ++waiting.checked;
+    return false;
+  }
+  for (uint64_t move = first; move < end; ++move) editor.Erase(RecordKind::kMove, move);
+  if (unit.blocker) Skip(editor, id, end - first, *unit.blocker);
   QueueMigrations(editor, id, std::move(unit));
-  return std::nullopt;
+  return true;
+}
+
+// Returns the ID of the operation's first remaining move from `id` on, or `end`.
+uint64_t FindMove(const Editor& editor, uint64_t id, uint64_t end) {
+  uint64_t found = end;
+  editor.table().records().Scan(RecordKind::kMove, id, [&](const stored::Record& record) {
+    found = std::min(record.id(), end);
+    return false;
+  });
+  return found;
+}
+
+// Says what the first remaining step waits for.
+std::optional<Blocker> TakeSteps(Editor& editor, uint64_t id) {
+  const uint64_t last = editor.table().operation(id).end_move();
+  // An older leader expects the remaining moves without gaps.
+  const size_t max_waiting = editor.state().level() >= kAutomationLevel ? kMaxWaitingSteps : 1;
+  WaitingSteps waiting;
+  uint64_t first = FindMove(editor, editor.table().operation(id).next_move(), last);
+  while (first < last && waiting.checked < max_waiting && !editor.IsFull()) {
+    uint64_t end = first + 1;
+    while (end < last && editor.table().move(end).with_previous()) ++end;
+    if (!TakeStep(editor, id, first, end, waiting)) {
+      if (!HasClusterSlot(editor)) break;
+      for (uint64_t move = first; move < end; ++move) {
+        waiting.vms.insert(editor.table().move(move).vm());
+        waiting.targets.insert(editor.table().move(move).target());
+      }
+    }
+    first = FindMove(editor, end, last);
+  }
+  DropMoves(editor, id, FindMove(editor, editor.table().operation(id).next_move(), last));
+  return waiting.first;
 }
 
 }  // namespace
@@ -91,7 +150,7 @@ Result StartPlan(Editor& editor, const stored::LifecycleRequest::Plan& plan) {
   const uint64_t id = editor.NextId();
   for (const stored::PlannedMove& move : plan.moves()) editor.Put(editor.NextId(), move);
   stored::Operation operation =
-      NewOperation(editor, stored::Operation::REBALANCE, editor.context().request.name);
+      NewOperation(editor, stored::Operation::REBALANCE, editor.request().name);
   operation.set_total(plan.moves_size());
   operation.set_next_move(id + 1);
   operation.set_end_move(id + 1 + operation.total());
@@ -101,11 +160,9 @@ Result StartPlan(Editor& editor, const stored::LifecycleRequest::Plan& plan) {
 
 void AdvancePlan(Editor& editor, uint64_t id) {
   const auto operation = [&]() -> const stored::Operation& { return editor.table().operation(id); };
-  std::optional<Blocker> waiting;
-  while (!waiting && operation().next_move() < operation().end_move()) {
-    if (editor.IsFull()) return;
-    waiting = TakeStep(editor, id);
-  }
+  AdvanceMigrations(editor, id);
+  std::optional<Blocker> waiting = TakeSteps(editor, id);
+  if (editor.IsFull()) return;
   if (std::optional<Blocker> moving = AdvanceMigrations(editor, id)) waiting = std::move(moving);
   if (waiting || CountMigrations(editor, id) > 0) return SetBlocker(editor, id, waiting);
   Finish(editor, id,

@@ -1,5 +1,6 @@
-// Runs a rebalancing plan in order. Each step is checked against the current state when its turn
-// comes. A step that does not hold waits for the earlier ones to finish, and is then skipped.
+// Runs a rebalancing plan. Each step is checked against the current state when it starts, and may
+// overtake waiting steps that it does not depend on. A step that does not hold waits for the
+// earlier ones to finish, and is then skipped.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PLAN_EXECUTION_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PLAN_EXECUTION_H_
 

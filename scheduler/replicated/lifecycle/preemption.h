@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "scheduler/replicated/lifecycle/blocker.h"
 #include "scheduler/replicated/lifecycle/editor.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -21,9 +22,18 @@ struct Nomination {
 // Changes nothing.
 std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submission& request);
 
-// `id` is a pending request, which leaves the queue's order meanwhile.
+// `id` is a pending request.
 void StartPreemption(Editor& editor, uint64_t id, Nomination nomination);
+// For a pending request with a nomination. It takes any capacity that has appeared meanwhile, and
+// other victims if an agent fails to stop these.
 void AdvancePreemption(Editor& editor, uint64_t id);
+// The task that gives such a request another turn once its victims are overdue.
+void WatchNomination(Editor& editor, uint64_t id);
+
+// Nominates a node for a guest of the recovery `id`. Returns false if it finds no victims.
+bool PreemptForRecovery(Editor& editor, uint64_t id, const Guest& guest);
+// Evicts the operation's victims on the nominated node that have stopped, and says what is left.
+std::optional<Blocker> AwaitVictims(Editor& editor, uint64_t id, const stored::Hold& nomination);
 
 }  // namespace blixard::scheduler::lifecycle
 

@@ -7,10 +7,6 @@
 
 namespace blixard::scheduler::lifecycle {
 
-void KeepWorst(std::optional<Blocker>& worst, std::optional<Blocker> other) {
-  if (other && (!worst || (other->is_blocked && !worst->is_blocked))) worst = std::move(other);
-}
-
 absl::string_view DescribeMisfit(Misfit misfit) {
   if (misfit == Misfit::kCordoned) return "cordoned or unavailable";
   const auto found = std::ranges::find(kFilters, misfit, &Filter::reason);

@@ -9,33 +9,10 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "scheduler/replicated/lifecycle/blocker.h"
 #include "scheduler/replicated/lifecycle/editor.h"
 
 namespace blixard::scheduler::lifecycle {
-
-// Why an operation does not advance.
-struct Blocker {
-  std::string tenant{};
-  std::string vm{};
-  std::string reason{};
-  bool is_blocked = true;  // false: the operation only has to wait
-};
-
-template <class... Parts>
-Blocker BlockedBy(const stored::VmRecord& vm, const Parts&... reason) {
-  return {.tenant = vm.tenant(), .vm = vm.name(), .reason = absl::StrCat(reason...)};
-}
-
-template <class... Parts>
-Blocker WaitingFor(const stored::VmRecord& vm, const Parts&... what) {
-  return {.tenant = vm.tenant(),
-          .vm = vm.name(),
-          .reason = absl::StrCat("waiting for ", what...),
-          .is_blocked = false};
-}
-
-// Keeps the first blocker, or failing that the first wait.
-void KeepWorst(std::optional<Blocker>& worst, std::optional<Blocker> other);
 
 // E.g. "insufficient memory".
 absl::string_view DescribeMisfit(Misfit misfit);

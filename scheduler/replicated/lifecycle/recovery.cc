@@ -1,15 +1,25 @@
 #include "scheduler/replicated/lifecycle/recovery.h"
 
 #include <algorithm>
-#include <functional>
+#include <cstddef>
+#include <cstdint>
 #include <optional>
-#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/operations/trial.h"
+#include "scheduler/replicated/lifecycle/disruption.h"
+#include "scheduler/replicated/lifecycle/evacuation.h"
 #include "scheduler/replicated/lifecycle/holds.h"
+#include "scheduler/replicated/lifecycle/migration.h"
+#include "scheduler/replicated/lifecycle/pending_requests.h"
+#include "scheduler/replicated/lifecycle/preemption.h"
+#include "scheduler/replicated/lifecycle/progress.h"
+#include "scheduler/replicated/lifecycle/reservation_loan.h"
 #include "scheduler/replicated/lifecycle/units.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
+#include "scheduler/replicated/store/lifecycle_booking.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -17,6 +27,10 @@ namespace {
 // The rate limit counts restarts in fixed windows. It is replicated, so an election does not reset
 // it.
 constexpr uint64_t kWindowSeconds = 60;
+
+uint64_t NextWindow(const Editor& editor) {
+  return (editor.now() / kWindowSeconds + 1) * kWindowSeconds;
+}
 
 uint32_t RecoveriesInWindow(const Editor& editor) {
   const stored::ClusterRecord& cluster = editor.table().cluster();
@@ -30,53 +44,157 @@ void CountRecovery(Editor& editor) {
   editor.Put(cluster);
 }
 
+// A stopped VM is not limited itself, but must not take the capacity of one that is only waiting
+// for its turn.
+std::optional<Blocker> CheckRateLimit(const Editor& editor, const Guest& guest) {
+  Agenda& agenda = editor.agenda();
+  if (ShouldRun(guest.record)) {
+    if (RecoveriesInWindow(editor) < editor.table().settings().recoveries_per_minute())
+      return std::nullopt;
+    agenda.WaitFor(kRateLimitTopic);
+  } else if (!agenda.IsAwaited(kRateLimitTopic)) {
+    return std::nullopt;
+  }
+  agenda.WaitUntil(NextWindow(editor));
+  return WaitingFor(guest.record, "the recovery rate limit");
+}
+
+// An operator's fence is proof whatever the other nodes do, so it is never paused by them.
+std::optional<Blocker> CheckPaused(const Editor& editor, NodeId id) {
+  if (editor.table().is_restoring()) {
+    editor.agenda().WaitFor(kUnknownGuestTopic);
+    return Blocker{.reason = "not all nodes have reported or been fenced since the restore"};
+  }
+  const stored::NodeRecord& node = editor.table().node(id);
+  if ((node.fenced() && !node.fenced_automatically()) || !editor.caches().HasMassFailure())
+    return std::nullopt;
+  editor.agenda().WaitFor(kAnyNodeTopic);
+  editor.agenda().WaitUntil(NextWindow(editor));  // fences stop being recent
+  return Blocker{.reason = absl::StrCat("recovery is paused because more than ",
+                                        editor.table().settings().mass_failure_percent(),
+                                        " % of the nodes are silent or were recently fenced; fence "
+                                        "the node by hand to continue")};
+}
+
 bool MayRestartElsewhere(const Editor& editor, const Guest& guest) {
   const stored::NodeRecord& node = editor.table().node(guest.vm.node);
   return node.fenced() || (node.silent() && guest.record.options().restart_without_fence());
 }
 
-std::optional<Blocker> Recover(Editor& editor, uint64_t operation, const Guest& guest) {
-  if (!MayRestartElsewhere(editor, guest)) {
-    return BlockedBy(guest.record, editor.Describe(guest.vm.node),
-                     " is silent; fence it to restart its VMs elsewhere");
+// By the rules of PlanFailover: the lost VMs that affinity ties together leave their groups, and
+// get nodes as a gang or else one by one. They are down, so they need not move in one step.
+Unit PlanRestart(const Editor& editor, std::vector<Mover> lost) {
+  Engine& engine = editor.state().engine();
+  Transaction transaction(engine.journal);
+  std::vector<DecodedVm> specs;
+  std::vector<VmToPlace> gang;
+  for (const auto& [guest, target] : lost) {
+    const DecodedVm& spec = specs.emplace_back(guest.vm.resources, guest.vm.needs);
+    const Claim claim =
+        transaction.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
+    transaction.Release(claim, guest.vm.holding());
+    gang.push_back({.claim = WithoutQuota(claim)});
   }
-  if (ShouldRun(guest.record) &&
-      RecoveriesInWindow(editor) >= editor.table().settings().recoveries_per_minute()) {
-    editor.WakeAt((editor.now() / kWindowSeconds + 1) * kWindowSeconds);
-    return WaitingFor(guest.record, "the recovery rate limit");
-  }
+  std::vector<Decision> decisions =
+      gang.size() > 1 ? PlaceAll(engine, gang) : std::vector<Decision>();
+  if (decisions.empty() || !decisions.back().is_placed())
+    decisions = {PlanPlacement(engine, transaction, gang[0])};
+  if (!decisions[0].is_placed())
+    return NoNodeFits(lost[0].guest, FindMainReason(engine, gang[0].claim));
+  lost.resize(std::min(decisions.size(), kMaxUnitVms));
+  for (size_t i = 0; i < lost.size(); ++i) lost[i].target = decisions[i].holding;
+  return {.movers = std::move(lost)};
+}
+
+// Stopped VMs on healthy nodes can follow the guest, if it fits nowhere near them.
+Unit PlanWithStoppedVms(const Editor& editor, const Guest& guest) {
   Unit unit = PlanMove(editor, guest, kNoNode);
   for (const auto& [member, target] : unit.movers) {
-    if (const NodeId stray = FindStrayCopy(editor.table(), member.id()); stray != kNoNode) {
-      return BlockedBy(member.record, editor.Describe(stray), " runs a copy without an assignment");
-    }
     if (MayRestartElsewhere(editor, member) || IsDown(editor.table(), member.record)) continue;
-    return BlockedBy(guest.record, "no node fits its affinity to VM \"", member.record.name(),
-                     "\", which may be running");
+    return {.blocker = BlockedBy(guest.record, "no node fits its affinity to VM \"",
+                                 member.record.name(), "\", which may be running"),
+            .misfit = Misfit::kGroup};
   }
+  return unit;
+}
+
+Unit PlanRecovery(const Editor& editor, const Guest& guest) {
+  std::vector<Mover> lost = FindClosure(editor, guest, SIZE_MAX);
+  const size_t others = std::erase_if(lost, [&](const Mover& each) {
+    return !MayRestartElsewhere(editor, each.guest) || CheckMovable(each.guest.record);
+  });
+  Unit unit = PlanRestart(editor, std::move(lost));
+  if (unit.blocker && others > 0) unit = PlanWithStoppedVms(editor, guest);
+  for (const auto& [member, target] : unit.movers) {
+    if (std::optional<Blocker> blocker = CheckOnlyCopy(editor, member))
+      return {.blocker = std::move(blocker)};
+  }
+  return unit;
+}
+
+void Restart(Editor& editor, uint64_t id, Unit& unit, uint64_t counted_vm) {
   for (auto& [member, target] : unit.movers) {
     Rehome(editor, member, target,
            IsDown(editor.table(), member.record) ? Copy::kDown : Copy::kMayRun);
     Reassign(Presently::kDown, member.record);
     editor.Put(member);
-    if (ShouldRun(member.record)) CountRecovery(editor);
+    if (ShouldRun(member.record) && member.id() != counted_vm) CountRecovery(editor);
   }
-  Update(editor, operation, [&](stored::Operation& record) {
+  Update(editor, id, [&](stored::Operation& record) {
     record.set_done(record.done() + static_cast<uint32_t>(unit.movers.size()));
   });
-  return unit.blocker;
 }
 
-// An operator's fence is proof whatever the other nodes do, so it is never paused by them.
-std::optional<Blocker> CheckPaused(const Editor& editor, const stored::NodeRecord& node) {
-  if (editor.table().is_restoring())
-    return Blocker{.reason = "not all nodes have reported or been fenced since the restore"};
-  if (!editor.table().has_mass_failure() || (node.fenced() && !node.fenced_automatically()))
-    return std::nullopt;
-  return Blocker{
-      .reason = absl::StrCat("recovery is paused because more than ",
-                             editor.table().settings().mass_failure_percent(),
-                             " % of the nodes are silent; fence the node by hand to continue")};
+// Returns whether the guest has moved.
+bool RestartInReservation(Editor& editor, uint64_t id, const Guest& guest, uint64_t counted_vm) {
+  if (!editor.index().reservation_counts.contains(guest.record.tenant())) return false;
+  ReservationLoan loan(editor, guest.record.tenant());
+  Unit unit;
+  {
+    Transaction transaction(editor.state().engine().journal);
+    loan.LendAll(transaction);
+    unit = PlanRecovery(editor, guest);
+    if (unit.blocker) return false;
+    for (const auto& [member, target] : unit.movers)
+      loan.OnPlaced(transaction, DecodedVm(member.vm.resources, member.vm.needs).config().spec,
+                    target.node);
+    transaction.Commit();
+  }
+  Restart(editor, id, unit, counted_vm);
+  loan.Settle();
+  return true;
+}
+
+uint64_t FindNomination(const Editor& editor, uint64_t id, uint64_t vm) {
+  for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id)) {
+    if (editor.table().hold(hold).vm() == vm) return hold;
+  }
+  return 0;
+}
+
+// Says why the guest keeps its nomination: the victims still run, and nothing else fits.
+std::optional<Blocker> AwaitNomination(Editor& editor, uint64_t id, const Guest& guest,
+                                       uint64_t nomination) {
+  const stored::Hold hold = editor.table().hold(nomination);
+  if (editor.fleet().room(Fleet::RowOf(NodeId{hold.node()})).cordoned) return std::nullopt;
+  std::optional<Blocker> waiting = AwaitVictims(editor, id, hold);
+  if (!waiting) return std::nullopt;
+  Transaction trial(editor.state().engine().journal);
+  ReleaseHold(hold, editor.state().specs(), trial);
+  const Unit unit = PlanRecovery(editor, guest);
+  WaitForNode(editor, guest, unit, Preempts::kNo);
+  return unit.blocker ? waiting : std::nullopt;
+}
+
+// Gives up the nominations of VMs that no longer need them.
+void PruneNominations(Editor& editor, uint64_t id) {
+  const auto& vms = editor.caches().evacuations[id].vms;
+  for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id)) {
+    const auto vm = vms.find(editor.table().hold(hold).vm());
+    const bool is_needed = vm != vms.end() && vm->second.task.tier == Tier::kRecovery &&
+                           !CheckMovable(editor.table().vm(vm->first));
+    if (!is_needed) EndNomination(editor, hold);
+  }
 }
 
 }  // namespace
@@ -92,30 +210,71 @@ uint64_t StartRecovery(Editor& editor, NodeId node) {
   return id;
 }
 
+void RecoverIfFenced(Editor& editor, NodeId node) {
+  if (editor.table().node(node).fenced()) StartRecovery(editor, node);
+}
+
 void AdvanceRecovery(Editor& editor, uint64_t id) {
   const NodeId node{editor.table().operation(id).node()};
-  if (!editor.fleet().is_unavailable(node)) {
+  if (!IsUnavailable(editor.table().node(node))) {
+    EndPreemption(editor, id);
     return Finish(editor, id, stored::Operation::SUCCEEDED,
                   "the node is back and keeps its remaining VMs");
   }
-  std::optional<Blocker> worst = CheckPaused(editor, editor.table().node(node));
-  std::vector<Guest> guests = worst ? std::vector<Guest>() : editor.GuestsOn(node);
-  std::ranges::stable_sort(guests, std::greater(), [](const Guest& each) {
-    return std::tuple(ShouldRun(each.record), each.record.options().priority(),
-                      each.vm.resources.memory_mib);
-  });
-  for (const Guest& listed : guests) {
-    if (editor.IsFull()) return;
-    // A stopped VM must not take the capacity of one that is only waiting for its turn.
-    if (!ShouldRun(listed.record) && worst && !worst->is_blocked) break;
-    const Guest guest =
-        editor.FindGuest(listed.key()).value();  // an earlier unit may have included it
-    if (guest.vm.node == node) KeepWorst(worst, Recover(editor, id, guest));
+  std::optional<Blocker> paused = CheckPaused(editor, node);
+  if (paused) {
+    EndEvacuation(editor, id);
+    editor.agenda().WaitFor(NodeTopic(node));
+    editor.agenda().WaitFor(GuestsTopic(node));
+    editor.agenda().Wake({.tier = Tier::kStatus, .operation = id});
+  } else {
+    ListEvacuees(editor, id);
   }
+  editor.caches().evacuations[id].blocker = std::move(paused);
+  PruneNominations(editor, id);
+}
+
+std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const Guest& guest) {
+  if (!MayRestartElsewhere(editor, guest)) {
+    return BlockedBy(guest.record, editor.Describe(guest.vm.node),
+                     " is silent; fence it to restart its VMs elsewhere");
+  }
+  if (std::optional<Blocker> paused = CheckPaused(editor, guest.vm.node)) {
+    editor.caches().WakeOperation(id);
+    return paused;
+  }
+  if (std::optional<Blocker> blocker = CheckMovable(guest.record)) return blocker;
+  // A VM that preempts has counted toward the rate limit since then.
+  const uint64_t nomination = FindNomination(editor, id, guest.id());
+  if (std::optional<Blocker> waiting = nomination != 0
+                                           ? AwaitNomination(editor, id, guest, nomination)
+                                           : CheckRateLimit(editor, guest))
+    return waiting;
+  if (nomination != 0) EndNomination(editor, nomination);
+  const uint64_t counted_vm = nomination != 0 ? guest.id() : 0;
+
+  Unit unit = PlanRecovery(editor, guest);
+  if (!unit.blocker) Restart(editor, id, unit, counted_vm);
+  if (!unit.misfit) return unit.blocker;
+  const bool is_urgent = ShouldRun(guest.record);
+  if (is_urgent && RestartInReservation(editor, id, guest, counted_vm)) return std::nullopt;
+  const bool may_preempt = is_urgent && editor.state().level() >= kAutomationLevel;
+  if (may_preempt && !CheckOnlyCopy(editor, guest) && PreemptForRecovery(editor, id, guest)) {
+    CountRecovery(editor);
+    return std::nullopt;
+  }
+  WaitForNode(editor, guest, unit, may_preempt ? Preempts::kYes : Preempts::kNo);
+  return unit.blocker;
+}
+
+void SumUpRecovery(Editor& editor, uint64_t id) {
+  const NodeId node{editor.table().operation(id).node()};
   const uint32_t left = editor.fleet().view(node).vm_count - editor.table().CountBookedHolds(node);
   Update(editor, id,
          [&](stored::Operation& operation) { operation.set_total(operation.done() + left); });
-  left == 0 ? Finish(editor, id, stored::Operation::SUCCEEDED) : SetBlocker(editor, id, worst);
+  if (left == 0) return Finish(editor, id, stored::Operation::SUCCEEDED);
+  const std::optional<Blocker>& paused = editor.caches().evacuations[id].blocker;
+  SetBlocker(editor, id, paused ? paused : FindWorstOfVms(editor, id));
 }
 
 }  // namespace blixard::scheduler::lifecycle

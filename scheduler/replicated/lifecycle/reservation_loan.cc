@@ -1,62 +1,130 @@
 #include "scheduler/replicated/lifecycle/reservation_loan.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <cstddef>
-#include <utility>
+#include <cstdint>
+#include <optional>
 
-#include "glog/logging.h"
+#include "absl/strings/string_view.h"
+#include "scheduler/operations/trial.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/record_fields.h"
+#include "scheduler/search/query.h"
 
 namespace blixard::scheduler::lifecycle {
+namespace {
 
-std::vector<uint64_t> ReleaseSlots(PlannedState& state, absl::string_view tenant) {
+// A slot's mark is one of these, or kLentTo plus the position of a VM.
+constexpr uint32_t kBooked = 0;
+constexpr uint32_t kUsed = 1;
+constexpr uint32_t kLentToAll = 2;
+constexpr uint32_t kLentTo = 3;
+
+}  // namespace
+
+void ReleaseSlots(PlannedState& state, absl::string_view tenant) {
   const LifecycleTable& table = state.lifecycle();
-  std::vector<uint64_t> slots;
+  Transaction transaction(state.engine().journal);
   for (const uint64_t operation : IdsOf(table.index().reservations_by_tenant, tenant)) {
-    for (const uint64_t slot : IdsOf(table.index().holds_by_operation, operation)) {
-      ReleaseHold(table.hold(slot), state.specs(), state.ledger());
-      slots.push_back(slot);
-    }
+    for (const uint64_t slot : IdsOf(table.index().holds_by_operation, operation))
+      ReleaseHold(table.hold(slot), state.specs(), transaction);
   }
-  return slots;
+  transaction.Commit();
 }
 
-void ReservationLoan::OnPlaced(const VmPlacement& vm) {
-  if (slots_.empty()) return;
-  changed_nodes_.insert(vm.node);
-  editor_.WakeAt(0);  // to update the progress
-  const auto mismatch = [&](uint64_t id) {
-    const stored::Hold& slot = editor_.table().hold(id);
-    return std::pair(ResourcesOf(slot) != vm.resources, NodeId{slot.node()} != vm.node);
+ReservationLoan::ReservationLoan(Editor& editor, absl::string_view tenant) : editor_(editor) {
+  if (!editor.index().reservation_counts.contains(tenant)) return;
+  for (const uint64_t operation : IdsOf(editor.index().reservations_by_tenant, tenant)) {
+    const NewVm vm = ReadBatch(editor.table().submission(operation).batch()).at(0);
+    for (const uint64_t slot : IdsOf(editor.index().holds_by_operation, operation))
+      slots_.push_back({.id = slot, .shape = shapes_.size()});
+    shapes_.push_back(editor.state().specs().Decode(vm.resources, vm.needs)->config().spec);
+  }
+  CHECK_LE(slots_.size(), editor.caches().slot_marks.size());
+  editor.caches().slot_marks.fill(kBooked);
+}
+
+bool ReservationLoan::Matches(size_t slot, const VmSpec& vm) const {
+  const VmSpec& shape = shapes_[slots_[slot].shape];
+  const auto is_required = [&](const LabelExpression& each) {
+    return std::ranges::find(vm.required, each) != vm.required.end();
   };
-  const auto best = std::ranges::min_element(slots_, {}, mismatch);
-  if (mismatch(*best).first) return;
-  editor_.PutReleased(*best, std::nullopt);
-  slots_.erase(best);
+  return mark(slot) != kUsed && vm.resources == shape.resources && vm.others == shape.others &&
+         vm.cells == shape.cells && vm.devices.count == shape.devices.count &&
+         vm.devices.share == shape.devices.share &&
+         std::ranges::all_of(shape.required, is_required) &&
+         (shape.alternatives.empty() || vm.alternatives == shape.alternatives);
 }
 
-ReservationLoan::~ReservationLoan() {
-  for (const uint64_t id : slots_) {
-    const stored::Hold& slot = editor_.table().hold(id);
-    if (changed_nodes_.contains(NodeId{slot.node()})) {
-      editor_.PutReleased(id, Shrink(slot));
-    } else {
-      CHECK(BookHold(slot, editor_.state().specs(), editor_.state().ledger()));
-    }
+void ReservationLoan::Release(Transaction& transaction, size_t slot, uint32_t as) {
+  if (mark(slot) == kBooked) ReleaseHold(hold(slot), editor_.state().specs(), transaction);
+  transaction.Save(mark(slot)) = as;
+}
+
+void ReservationLoan::Lend(Transaction& transaction, size_t position, VmToPlace& vm) {
+  if (slots_.empty()) return;
+  const auto own = static_cast<uint32_t>(kLentTo + position);
+  for (size_t slot = 0; slot < slots_.size(); ++slot) {
+    if (mark(slot) != own) continue;
+    vm.node = NodeId{hold(slot).node()};
+    return;
+  }
+  Engine& engine = editor_.state().engine();
+  for (size_t slot = 0; slot < slots_.size(); ++slot) {
+    const NodeId node{hold(slot).node()};
+    if (mark(slot) >= kLentTo || (vm.node != kNoNode && vm.node != node) ||
+        !Matches(slot, *vm.claim.vm))
+      continue;
+    Transaction trial(engine.journal);
+    Release(trial, slot, own);
+    if (!vm.is_running && CheckNode(engine, vm.claim, node, CheckFor::kPlacement) != Misfit::kNone)
+      continue;
+    trial.Commit();
+    vm.node = node;
+    return;
+  }
+  const auto fits_no_node = [&] {
+    Transaction trial(engine.journal);
+    return PlanPlacement(engine, trial, vm).verdict == Decision::Verdict::kNoFit;
+  };
+  if (fits_no_node()) LendAll(transaction);
+}
+
+void ReservationLoan::LendAll(Transaction& transaction) {
+  for (size_t slot = 0; slot < slots_.size(); ++slot) {
+    if (mark(slot) == kBooked) Release(transaction, slot, kLentToAll);
+  }
+}
+
+void ReservationLoan::OnPlaced(Transaction& transaction, const VmSpec& vm, NodeId node) {
+  for (size_t slot = 0; slot < slots_.size(); ++slot) {
+    if (mark(slot) != kBooked && NodeId{hold(slot).node()} == node && Matches(slot, vm))
+      return Release(transaction, slot, kUsed);
+  }
+}
+
+void ReservationLoan::Settle() {
+  for (size_t slot = 0; slot < slots_.size(); ++slot) {
+    if (mark(slot) == kBooked) continue;
+    editor_.PutReleased(slots_[slot].id, mark(slot) == kUsed ? std::nullopt : Shrink(hold(slot)));
   }
 }
 
 std::optional<stored::Hold> ReservationLoan::Shrink(stored::Hold slot) const {
   const Fleet& fleet = editor_.fleet();
-  const size_t row = Fleet::RowOf(NodeId{slot.node()});
+  const auto demand_of = [&](const Resources& size) {
+    return fleet.Count(DecodedVm(size, editor_.state().specs().Find(slot.needs())).config().spec);
+  };
   Resources size = ResourcesOf(slot);
+  if (FitsAsGiven(fleet, demand_of(size), HoldingOf(slot))) return slot;
+  const size_t row = Fleet::RowOf(NodeId{slot.node()});
   for (size_t i = 0; i < kDimensions.size(); ++i) {
     uint32_t& amount = size.*kDimensions[i].amount;
     amount = std::min<uint32_t>(amount, std::max(fleet.room(row).free[i], 0));
   }
-  const Demand demand =
-      fleet.Count(DecodedVm(size, editor_.state().specs().Find(slot.needs())).config().spec);
+  const Demand demand = demand_of(size);
   if (!IsValidResources(size) || CheckParts(fleet.parts(row), demand) != Misfit::kNone)
     return std::nullopt;
   const Holding parts = PickParts(fleet.parts(row), demand);

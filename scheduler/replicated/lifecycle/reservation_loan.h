@@ -2,39 +2,51 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_RESERVATION_LOAN_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_RESERVATION_LOAN_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "scheduler/planners/place.h"
 #include "scheduler/replicated/lifecycle/editor.h"
 
 namespace blixard::scheduler::lifecycle {
 
-// Releases the tenant's reserved slots from the ledger, but not from the records. Returns their
-// IDs.
-std::vector<uint64_t> ReleaseSlots(PlannedState& state, absl::string_view tenant);
+// Releases the tenant's reserved slots from the ledger, but not from the records.
+void ReleaseSlots(PlannedState& state, absl::string_view tenant);
 
-// While it lives, the tenant's slots are free capacity. Afterwards each new VM uses up one slot of
-// its own size, if there is one. The other slots shrink to what is left on their nodes.
-// O(the tenant's slots).
+// A VM that matches a slot, in size, GPUs and selectors, goes to that slot's node and uses the slot
+// up. Any other VM gets reserved capacity only if nothing else fits, and the slots shrink to what
+// it leaves. Slots are lent within transactions, so a rollback returns them. O(the tenant's slots)
+// per VM; for a tenant without any, it does not allocate.
 class ReservationLoan {
  public:
-  ReservationLoan(Editor& editor, absl::string_view tenant)
-      : editor_(editor), slots_(ReleaseSlots(editor.state(), tenant)) {}
-  ReservationLoan(const ReservationLoan&) = delete;
-  ReservationLoan& operator=(const ReservationLoan&) = delete;
-  ~ReservationLoan();
+  ReservationLoan(Editor& editor, absl::string_view tenant);
 
-  void OnPlaced(const VmPlacement& vm);
+  // Prepares the placement of the VM at `position` of a batch, and may set its node. Reading the
+  // same position again gets the same slot.
+  void Lend(Transaction& transaction, size_t position, VmToPlace& vm);
+  void LendAll(Transaction& transaction);
+  void OnPlaced(Transaction& transaction, const VmSpec& vm, NodeId node);
+  // Logs what has become of the slots. Call it once, after the transactions have ended.
+  void Settle();
 
  private:
+  struct Slot {
+    uint64_t id = 0;
+    size_t shape = 0;
+  };
+
+  uint32_t& mark(size_t slot) const { return editor_.caches().slot_marks[slot]; }
+  const stored::Hold& hold(size_t slot) const { return editor_.table().hold(slots_[slot].id); }
+  bool Matches(size_t slot, const VmSpec& vm) const;
+  void Release(Transaction& transaction, size_t slot, uint32_t as);
   std::optional<stored::Hold> Shrink(stored::Hold slot) const;
 
   Editor& editor_;
-  std::vector<uint64_t> slots_;
-  std::set<NodeId> changed_nodes_;
+  std::vector<Slot> slots_;
+  std::vector<VmSpec> shapes_;  // one per reservation
 };
 
 }  // namespace blixard::scheduler::lifecycle

@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "scheduler/replicated/lifecycle/attempt.h"
@@ -40,7 +41,7 @@ std::vector<stored::Hold> PlanSlots(const Editor& editor, const stored::Submissi
 Result CheckLimits(const Editor& editor, absl::Span<const stored::Hold> added) {
   constexpr size_t kSlotOverhead = 64;
   const std::vector<uint64_t> reservations =
-      IdsOf(editor.index().reservations_by_tenant, editor.context().request.tenant);
+      IdsOf(editor.index().reservations_by_tenant, editor.request().tenant);
   size_t slots = added.size();
   size_t bytes = slots * (added[0].needs().size() + kSlotOverhead);
   for (const uint64_t reservation : reservations) {
@@ -76,7 +77,7 @@ Result Reserve(Editor& editor, const stored::LifecycleRequest::Reserve& request)
   }
   if (Result limit = CheckLimits(editor, slots); !limit.ok()) return limit;
   stored::Operation operation =
-      NewOperation(editor, stored::Operation::RESERVE, editor.context().request.name);
+      NewOperation(editor, stored::Operation::RESERVE, editor.request().name);
   operation.set_tenant(shape.tenant());
   operation.set_total(request.count());
   operation.set_deadline(editor.now() + request.seconds());
@@ -87,7 +88,7 @@ Result Reserve(Editor& editor, const stored::LifecycleRequest::Reserve& request)
     slot.set_operation(id);
     editor.Put(editor.NextId(), slot);
   }
-  editor.caches().queue.WakeTenant(shape.tenant());
+  editor.caches().OnReservation(shape.tenant());
   return {.id = id};
 }
 
@@ -100,12 +101,19 @@ void AdvanceReservation(Editor& editor, uint64_t id) {
     editor.Erase(RecordKind::kSubmission, id);
     return Finish(editor, id, stored::Operation::SUCCEEDED);
   }
+  editor.agenda().WaitFor(kAnyNodeTopic);
+  const Resources size = SizeOf(ReadBatch(editor.table().submission(id).batch()).at(0));
+  size_t shrunk = 0;
   for (const uint64_t slot : slots) {
     const NodeId node{editor.table().hold(slot).node()};
+    shrunk += ResourcesOf(editor.table().hold(slot)) != size;
     if (!editor.fleet().room(Fleet::RowOf(node)).cordoned) continue;
     std::vector<stored::Hold> moved = PlanSlots(editor, editor.table().submission(id), 1);
     if (editor.IsFull()) return;
     if (moved.empty()) {
+      const Amounts needed = AmountsOf({.resources = size});
+      editor.agenda().WaitFor(Shape{.topic = absl::HashOf('r', id), .size = needed});
+      editor.caches().OnUnmetDemand(needed);
       return SetBlocker(
           editor, id,
           Blocker{.reason = absl::StrCat("a slot is on ", editor.Describe(node),
@@ -116,7 +124,12 @@ void AdvanceReservation(Editor& editor, uint64_t id) {
     editor.Erase(RecordKind::kHold, slot);
     editor.Put(editor.NextId(), moved[0]);
   }
-  SetBlocker(editor, id, std::nullopt);
+  if (shrunk == 0) return SetBlocker(editor, id, std::nullopt);
+  SetBlocker(editor, id,
+             Blocker{.reason = absl::StrCat(shrunk,
+                                            " slot(s) have shrunk, because other VMs of the "
+                                            "tenant fit nowhere else"),
+                     .is_blocked = false});
 }
 
 }  // namespace blixard::scheduler::lifecycle

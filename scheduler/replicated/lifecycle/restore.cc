@@ -5,6 +5,7 @@
 
 #include "glog/logging.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/lifecycle/vm_states.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -12,14 +13,21 @@ namespace {
 
 // Returns false if the record is to be erased. Migrations and terminations may long be over, and
 // fences lifted. The nodes' reports say where the guests really are.
-bool Adapt(stored::Record& record) {
+bool Adapt(const LifecycleRecords& all, stored::Record& record) {
   if (HasAgent(record.node())) {
     const uint64_t incarnation = record.node().incarnation();
+    const bool is_paused = record.node().fencing_paused();
     record.clear_node();
+    record.mutable_node()->set_fencing_paused(is_paused);
     record.mutable_node()->set_incarnation(incarnation);
     record.mutable_node()->set_awaits_report(true);
   }
   if (record.has_vm()) record.mutable_vm()->clear_migration();
+  const stored::Record* preemptor = all.Find(RecordKind::kOperation, record.vm().preempted_by());
+  if (preemptor && preemptor->operation().kind() == stored::Operation::RECOVER) {
+    record.mutable_vm()->clear_preempted_by();
+    Reassign(Presently::kUnknown, *record.mutable_vm());
+  }
   if (record.operation().kind() <= stored::Operation::RECOVER && record.has_operation() &&
       !IsFinished(record.operation())) {
     stored::Operation& operation = *record.mutable_operation();
@@ -28,7 +36,8 @@ bool Adapt(stored::Record& record) {
     operation.set_ended(0);
     operation.clear_blocked();
   }
-  return !record.has_move() && record.hold().vm() == 0;
+  return !record.has_move() &&
+         (record.hold().vm() == 0 || record.hold().kind() == stored::Hold::SHRINK);
 }
 
 }  // namespace
@@ -38,7 +47,7 @@ void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index) {
   const LifecycleRecords before = state.lifecycle().records();
   before.ForEach([&](const LifecycleRecord& stored) {
     stored::Record record = stored.value;
-    if (Adapt(record)) {
+    if (Adapt(before, record)) {
       CHECK(state.PutRecord(record.SerializeAsString()));
     } else {
       state.EraseRecord(record.value_case(), record.id());

@@ -2,26 +2,53 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/hash/hash.h"
 #include "scheduler/operations/relocation.h"
 #include "scheduler/operations/ties.h"
+#include "scheduler/operations/trial.h"
+#include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/disruption.h"
+#include "scheduler/replicated/lifecycle/holds.h"
+#include "scheduler/replicated/lifecycle/progress.h"
+#include "scheduler/replicated/lifecycle/vm_states.h"
+#include "scheduler/replicated/store/lifecycle_booking.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
 
-// The VM comes first. Stops once there are more than kMaxUnitVms.
-std::vector<Mover> FindClosure(const Editor& editor, const Mover& first) {
-  std::vector<Mover> closure = {first};
-  std::set<uint64_t> seen_vms = {first.guest.id()};
+// A custom filter can change its mind without any event.
+constexpr uint64_t kFilterRetrySeconds = 10;
+
+// A guest that was shrunk moves with the size that it runs with, so it is booked as such first.
+Claim BookRunningSize(const Editor& editor, Transaction& transaction, const Guest& guest,
+                      const DecodedVm& spec) {
+  const Claim claim = transaction.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
+  for (const uint64_t id : IdsOf(editor.index().shrinks_by_vm, guest.id())) {
+    ReleaseHold(editor.table().hold(id), editor.state().specs(), transaction);
+    transaction.Release(ClaimOf(editor, guest), guest.vm.holding());
+    transaction.Allocate(claim, guest.vm.holding());
+  }
+  return claim;
+}
+
+}  // namespace
+
+std::vector<Mover> FindClosure(const Editor& editor, const Guest& guest, size_t limit) {
+  const GroupTable& groups = editor.state().ledger().groups();
+  std::vector<Mover> closure = {{.guest = guest}};
+  std::set<uint64_t> seen_vms = {guest.id()};
   std::set<GroupTable::GroupId> seen_groups;
-  for (size_t i = 0; i < closure.size() && closure.size() <= kMaxUnitVms; ++i) {
+  for (size_t i = 0; i < closure.size() && closure.size() <= limit; ++i) {
     for (const GroupTable::GroupId group :
-         FindTyingGroups(editor.state().ledger().groups(), ClaimOf(editor, closure[i].guest))) {
+         FindTyingGroups(groups, ClaimOf(editor, closure[i].guest))) {
       if (!seen_groups.insert(group).second) continue;
+      editor.agenda().WaitFor(GroupTopic(groups.name(group)));
       for (Guest& member : ListMembers(editor, group)) {
         if (seen_vms.insert(member.id()).second) closure.push_back({.guest = std::move(member)});
       }
@@ -29,8 +56,6 @@ std::vector<Mover> FindClosure(const Editor& editor, const Mover& first) {
   }
   return closure;
 }
-
-}  // namespace
 
 std::optional<Blocker> CheckMovable(const stored::VmRecord& vm) {
   if (vm.has_migration())
@@ -41,42 +66,97 @@ std::optional<Blocker> CheckMovable(const stored::VmRecord& vm) {
   return std::nullopt;
 }
 
-Unit PlanUnit(const Editor& editor, std::vector<Mover> movers) {
+Unit NoNodeFits(const Guest& guest, Misfit misfit) {
+  return {.blocker = BlockedBy(guest.record, "no other node fits: ", DescribeMisfit(misfit)),
+          .misfit = misfit};
+}
+
+Unit PlanUnit(const Editor& editor, std::vector<Mover> movers,
+              const std::vector<uint64_t>* excluded) {
   std::vector<DecodedVm> specs;
   std::vector<VmToMove> unit;
+  Transaction transaction(editor.state().engine().journal);
   for (const auto& [guest, target] : movers) {
     if (std::optional<Blocker> blocker = CheckMovable(guest.record))
       return {.blocker = std::move(blocker)};
-    const DecodedVm& spec = specs.emplace_back(guest.vm.resources, guest.vm.needs);
-    const Claim claim =
-        editor.state().ledger().Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
+    const DecodedVm& spec = specs.emplace_back(RunningSizeOf(editor, guest), guest.vm.needs);
+    Claim claim = BookRunningSize(editor, transaction, guest, spec);
+    claim.excluded_rows = excluded;
     unit.push_back({.vm = {.id = unit.size(), .claim = claim, .holding = guest.vm.holding()},
                     .target = target});
   }
   const Relocation relocation = PlanRelocation(editor.state().engine(), unit);
   if (relocation.blocked) {
     const auto& [guest, target] = movers[relocation.blocked->vm];
-    const std::string where = target.node == kNoNode
-                                  ? "no other node fits"
-                                  : editor.Describe(target.node) + " does not fit";
-    return {.blocker =
-                BlockedBy(guest.record, where, ": ", DescribeMisfit(relocation.blocked->misfit))};
+    const Misfit misfit = relocation.blocked->misfit;
+    if (target.node == kNoNode) return NoNodeFits(guest, misfit);
+    return {.blocker = BlockedBy(guest.record, editor.Describe(target.node),
+                                 " does not fit: ", DescribeMisfit(misfit)),
+            .misfit = misfit};
   }
   for (const Move& move : relocation.moves) movers[move.vm].target = move.to;
   return {.movers = std::move(movers)};
 }
 
-Unit PlanMove(const Editor& editor, const Guest& guest, NodeId target) {
-  const Mover mover = {.guest = guest, .target = {.node = target}};
-  Unit alone = PlanUnit(editor, {mover});
-  if (!alone.blocker || CheckMovable(guest.record)) return alone;
-  std::vector<Mover> closure = FindClosure(editor, mover);
+Unit PlanMove(const Editor& editor, const Guest& guest, NodeId target,
+              const std::vector<uint64_t>* excluded) {
+  Unit alone = PlanUnit(editor, {{.guest = guest, .target = {.node = target}}}, excluded);
+  if (!alone.misfit) return alone;
+  std::vector<Mover> closure = FindClosure(editor, guest, kMaxUnitVms);
   if (closure.size() == 1) return alone;
-  if (closure.size() > kMaxUnitVms) {
-    return {.blocker = BlockedBy(guest.record, "affinity ties it to more than ", kMaxUnitVms,
-                                 " VMs, which cannot move at once")};
+  closure[0].target.node = target;
+  Unit all = closure.size() <= kMaxUnitVms
+                 ? PlanUnit(editor, std::move(closure), excluded)
+                 : Unit{.blocker = BlockedBy(guest.record, "affinity ties it to more than ",
+                                             kMaxUnitVms, " VMs, which cannot move at once")};
+  if (all.blocker && !all.misfit) all.misfit = alone.misfit;  // capacity might let it move alone
+  return all;
+}
+
+// Halving the list needs only a few plans, and still lets the failed nodes take turns.
+Unit PlanAvoidingFailures(const Editor& editor, const Guest& guest) {
+  for (auto avoided = absl::MakeConstSpan(guest.record.failed_nodes()); !avoided.empty();
+       avoided = avoided.last(avoided.size() / 2)) {
+    std::vector<uint64_t> excluded;
+    for (const uint32_t node : avoided) Exclude(excluded, Fleet::RowOf(NodeId{node}));
+    Unit unit = PlanMove(editor, guest, kNoNode, &excluded);
+    if (!unit.blocker) return unit;
   }
-  return PlanUnit(editor, std::move(closure));
+  return PlanMove(editor, guest, kNoNode);
+}
+
+void RememberFailure(NodeId node, stored::VmRecord& vm) {
+  auto& nodes = *vm.mutable_failed_nodes();
+  nodes.erase(std::remove(nodes.begin(), nodes.end(), static_cast<uint32_t>(node)), nodes.end());
+  if (nodes.size() >= int{kMaxFailedNodes}) nodes.erase(nodes.begin());
+  nodes.Add(static_cast<uint32_t>(node));
+}
+
+void WaitForNode(const Editor& editor, const Guest& guest, const Unit& unit, Preempts preempts) {
+  if (!unit.misfit) return;
+  Agenda& agenda = editor.agenda();
+  if (*unit.misfit == Misfit::kFilter) agenda.WaitUntil(editor.now() + kFilterRetrySeconds);
+  const DecodedVm spec(RunningSizeOf(editor, guest), guest.vm.needs);
+  std::string needs;
+  EncodeNeedsOf(spec.config(), needs);
+  const Amounts size = AmountsOf(editor.fleet().Count(spec.config().spec));
+  Shape shape = {.topic = absl::HashOf(needs, size.of, guest.record.tenant(), preempts,
+                                       guest.record.options().priority()),
+                 .size = size,
+                 .may_preempt = preempts == Preempts::kYes};
+  // What group rules allow depends on where the VM is, and on the VMs that move with it.
+  if (!GroupNamesOf(guest.vm).empty()) {
+    shape.topic = absl::HashOf(shape.topic, guest.vm.node);
+    agenda.WaitFor(kAnyNodeTopic);
+  }
+  for (const std::string& group : GroupNamesOf(guest.vm)) agenda.WaitFor(GroupTopic(group));
+  // The VMs tied to it may lack capacity for a smaller size, on another node.
+  if (!FindTyingGroups(editor.state().ledger().groups(), ClaimOf(editor, guest)).empty()) {
+    shape.topic = absl::HashOf(shape.topic, guest.id());
+    shape.size = {};
+  }
+  agenda.WaitFor(shape);
+  editor.caches().OnUnmetDemand(shape.size);
 }
 
 }  // namespace blixard::scheduler::lifecycle

@@ -2,10 +2,13 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_UNITS_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_UNITS_H_
 
+#include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <vector>
 
-#include "scheduler/replicated/lifecycle/progress.h"
+#include "scheduler/replicated/lifecycle/blocker.h"
+#include "scheduler/replicated/lifecycle/editor.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -18,16 +21,31 @@ struct Mover {
 struct Unit {
   std::vector<Mover> movers{};
   std::optional<Blocker> blocker{};
+  std::optional<Misfit> misfit{};  // if the blocker is that no node fits
 };
 
-// Finds or checks the destinations of exactly these VMs. Changes nothing.
-Unit PlanUnit(const Editor& editor, std::vector<Mover> movers);
-
+// The planners change nothing.
+// Finds or checks the destinations of exactly these VMs, other than the `excluded` rows.
+Unit PlanUnit(const Editor& editor, std::vector<Mover> movers,
+              const std::vector<uint64_t>* excluded = nullptr);
 // Tries the VM alone, and then with everything tied to it. `target` may be kNoNode.
-Unit PlanMove(const Editor& editor, const Guest& guest, NodeId target);
+Unit PlanMove(const Editor& editor, const Guest& guest, NodeId target,
+              const std::vector<uint64_t>* excluded = nullptr);
+// Avoids the nodes on which the VM has failed. If no other fits, it takes the one whose failure is
+// longest ago, roughly.
+Unit PlanAvoidingFailures(const Editor& editor, const Guest& guest);
+void RememberFailure(NodeId node, stored::VmRecord& vm);
+
+// The guest, and then the VMs tied to it. Stops once there are more than `limit`.
+std::vector<Mover> FindClosure(const Editor& editor, const Guest& guest, size_t limit);
 
 // Says why the VM cannot be part of a new move.
 std::optional<Blocker> CheckMovable(const stored::VmRecord& vm);
+Unit NoNodeFits(const Guest& guest, Misfit misfit);
+
+// Makes the running task wait for what could give the guest a node that `unit` did not find.
+enum class Preempts : uint8_t { kNo, kYes };
+void WaitForNode(const Editor& editor, const Guest& guest, const Unit& unit, Preempts preempts);
 
 }  // namespace blixard::scheduler::lifecycle
 

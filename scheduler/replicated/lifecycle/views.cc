@@ -52,6 +52,9 @@ std::string ExplainState(const ClusterState& state, uint64_t id, const stored::V
   }
   if (table.index().silent.contains(vm.node()))
     return "its node is silent, so this state may be outdated";
+  const auto shrink = table.index().shrinks_by_vm.lower_bound({id, 0});
+  if (vm.message().empty() && shrink != table.index().shrinks_by_vm.end() && shrink->first == id)
+    return "its former size stays booked until it stops";
   return vm.message();
 }
 

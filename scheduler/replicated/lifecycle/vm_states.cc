@@ -80,6 +80,7 @@ uint64_t BackoffSeconds(const LifecycleTable& table, uint32_t failures) {
 void MarkFailed(const LifecycleTable& table, uint64_t now, stored::VmRecord& vm) {
   if (vm.observed() == stored::VM_RUNNING && now >= vm.running_since() + kStableSeconds)
     vm.clear_failures();
+  vm.set_failed_starts(vm.observed() == stored::VM_STARTING ? vm.failed_starts() + 1 : 0);
   Reassign(Presently::kDown, vm);
   if (!ShouldRun(vm)) return;
   vm.set_observed(stored::VM_FAILED);
@@ -92,6 +93,8 @@ void ApplyReport(const LifecycleTable& table, uint64_t now, stored::VmState repo
   const bool is_ordered_to_run = ShouldRun(vm) && vm.observed() != stored::VM_FAILED;
   if (reported == stored::VM_RUNNING) {
     if (vm.observed() != stored::VM_RUNNING) vm.set_running_since(now);
+    if (vm.observed() == stored::VM_STARTING && vm.failed_operation() == 0) vm.clear_failed_nodes();
+    vm.clear_failed_starts();
     // A guest that runs against its record, as after a restore, voids any earlier confirmation.
     if (IsAtRest(vm)) return Reassign(Presently::kRunning, vm);
     if (is_ordered_to_run) vm.set_observed(stored::VM_RUNNING);

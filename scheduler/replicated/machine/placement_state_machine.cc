@@ -301,12 +301,6 @@ PageEnd PlacementStateMachine::ListNodes(const PageRequest& page,
   return {.next_page_token = static_cast<uint32_t>(id), .applied_index = applied_};
 }
 
-void PlacementStateMachine::ForEachDefinition(
-    absl::FunctionRef<void(const DefinitionKey&, absl::string_view)> visit) const {
-  const std::shared_lock lock(mutex_);
-  for (const auto& [key, definition] : state_->definitions()) visit(key, definition);
-}
-
 std::optional<raft::LogIndex> PlacementStateMachine::ReadChanges(
     raft::LogIndex after, absl::FunctionRef<bool(const StateChange&)> visit) const {
   const std::shared_lock lock(mutex_);

@@ -140,6 +140,7 @@ class PlacementStateMachine : public raft::StateMachine {
   // 2: entries hold complete decisions (apply_entry.h), and snapshots tagged records.
   // 3: patches, tenant-owned groups and request IDs, and more attributes (required_level.h).
   // 4: cluster operations (lifecycle.proto).
+  // 5: the records and commands that lifecycle.proto marks with it.
   // Takes effect with the next command entry, so that replicas of one applied_index agree.
   uint32_t newest_level() const override { return kNewestLevel; }
   void SetLevel(const raft::FeatureLevel& level) override;
@@ -156,10 +157,6 @@ class PlacementStateMachine : public raft::StateMachine {
                   const VmFilter& filter = {}) const;
   PageEnd ListNodes(const PageRequest& page, absl::FunctionRef<void(const NodeDetails&)> visit,
                     absl::Span<const LabelExpression> labels = {}) const;
-
-  // Groups and quotas: `visit(key, definition)` in the order of their names.
-  void ForEachDefinition(
-      absl::FunctionRef<void(const DefinitionKey&, absl::string_view)> visit) const;
 
   // Calls `visit` for the changes of entries behind `after`, until it returns false, and returns
   // how far the state is. Nothing: some are forgotten.

@@ -29,6 +29,7 @@ struct StateChange {
 
   // What changed. Bit i is Change.Detail i of placement.proto.
   using Details = uint16_t;
+  static constexpr Details kNoTenant = 1 << 0;  // a drain, recovery or plan; not shown
   static constexpr Details kAdded = 1 << 1;
   static constexpr Details kCordoned = 1 << 2;
   static constexpr Details kUncordoned = 1 << 3;

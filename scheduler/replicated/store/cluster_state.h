@@ -48,7 +48,7 @@ class Record;
 }  // namespace stored
 
 // ARCHITECTURE.md lists the feature levels.
-inline constexpr uint32_t kNewestLevel = 4;
+inline constexpr uint32_t kNewestLevel = 5;
 
 // Whether the deduplication table retains a request (raft::kRetainedRequests). Clients without
 // terms were written for the table of level 0, which has no time limit.
@@ -233,9 +233,6 @@ class ClusterState {
   // What is numbered from now on is far above all so far: for a state that may have gone on after
   // it was written.
   void SkipNumbers();
-
-  // Room for `vms` VMs without another allocation.
-  void ReserveVms(size_t vms) { vms_.Reserve(vms); }
 
  private:
   // Adds up what is remembered from level 1 on.

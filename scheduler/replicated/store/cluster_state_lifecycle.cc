@@ -54,7 +54,7 @@ bool ClusterState::ReplaceRecord(uint32_t kind, uint64_t id, const SharedRecord&
   const Fleet& fleet = ledger_.fleet();
   const NodeId held{(after ? after : before)->hold().node()};
   if (fleet.Contains(held)) digests_.nodes.Remove(NodeElement(fleet, held).bytes());
-  const bool is_booked = BookRecord(before, after, specs_, ledger_);
+  const bool is_booked = BookRecord(before, after, specs_, journal_);
   if (fleet.Contains(held)) digests_.nodes.Add(NodeElement(fleet, held).bytes());
   if (!is_booked) return false;
 
@@ -72,10 +72,12 @@ void ClusterState::PublishRecord(const stored::Record& before, const stored::Rec
     if (ledger_.fleet().Contains(node)) TellOfNode(StateChange::Kind::kNodeStatus, node);
   };
   if (after.has_operation()) {
-    feed_->Add({.kind = StateChange::Kind::kOperation,
-                .vm = VmId{after.id()},
-                .name = InlineName(after.operation().subject()),
-                .tenant = InlineName(after.operation().tenant())});
+    feed_->Add(
+        {.kind = StateChange::Kind::kOperation,
+         .details = HasTenant(after.operation()) ? StateChange::Details{} : StateChange::kNoTenant,
+         .vm = VmId{after.id()},
+         .name = InlineName(after.operation().subject()),
+         .tenant = InlineName(after.operation().tenant())});
   } else if (after.has_vm()) {
     const VmKey key(after.vm().tenant(), after.vm().name());
     if (const std::optional<KnownVm> vm = FindVm(key))

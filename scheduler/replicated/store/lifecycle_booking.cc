@@ -1,66 +1,80 @@
 #include "scheduler/replicated/store/lifecycle_booking.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "glog/logging.h"
+#include "absl/strings/string_view.h"
 #include "scheduler/model/group_name.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::scheduler {
 namespace {
 
-// Calls `use` with the hold's claim. Returns false if the hold is malformed.
-bool WithClaim(const stored::Hold& hold, SpecCache& specs, Ledger& ledger,
-               absl::FunctionRef<bool(const Claim&)> use) {
-  if (!IsValidResources(ResourcesOf(hold)) || !specs.IsValid(hold.needs())) return false;
+// Returns nullopt if the hold is malformed. The claim has no spec.
+std::optional<Claim> ResolveHold(const stored::Hold& hold, SpecCache& specs,
+                                 Transaction& transaction) {
+  Resources checked = ResourcesOf(hold);
+  if (hold.kind() == stored::Hold::SHRINK) {
+    checked.vcpu_milli = std::max(checked.vcpu_milli, 1U);
+    checked.memory_mib = std::max(checked.memory_mib, 1U);
+  }
+  if (!IsValidResources(checked) || !specs.IsValid(hold.needs())) return std::nullopt;
   const DecodedVm decoded(ResourcesOf(hold), specs.Find(hold.needs()));
   absl::string_view owner;  // only a tenant may name its own groups
   for (const std::string& group : decoded.config().groups)
     owner = std::max(owner, SplitGroupName(group).tenant);
-  absl::StatusOr<Claim> claim = ledger.Resolve(decoded.For(owner));
-  if (!claim.ok()) return false;
-  claim->counts_for_tenant = false;
-  return use(*claim);
+  if (hold.counts_toward_quota()) owner = hold.tenant();
+  absl::StatusOr<Claim> claim = transaction.Resolve(decoded.For(owner));
+  if (!claim.ok()) return std::nullopt;
+  claim->counts_for_tenant = hold.counts_toward_quota();
+  claim->vm = nullptr;
+  return *claim;
+}
+
+// The size of an unknown guest is not booked, so nothing says how much its node has left.
+bool TakesNoVms(const stored::NodeRecord& node) {
+  return IsUnavailable(node) || !node.unknown_vms().empty();
 }
 
 }  // namespace
 
-bool BookHold(const stored::Hold& hold, SpecCache& specs, Ledger& ledger) {
-  if (!IsBooked(hold)) return ledger.fleet().Contains(NodeId{hold.node()});
-  return WithClaim(hold, specs, ledger, [&](const Claim& claim) {
-    const bool is_possible = ledger.fleet().CanRestore(claim.demand, HoldingOf(hold));
-    is_possible ? ledger.Restore(claim, HoldingOf(hold)) : ledger.Drop(claim);
-    return is_possible;
-  });
+bool BookHold(const stored::Hold& hold, SpecCache& specs, Transaction& transaction) {
+  const Fleet& fleet = transaction.ledger().fleet();
+  if (!IsBooked(hold)) return fleet.Contains(NodeId{hold.node()});
+  const std::optional<Claim> claim = ResolveHold(hold, specs, transaction);
+  if (!claim || !fleet.CanRestore(claim->demand, HoldingOf(hold))) return false;
+  transaction.Allocate(*claim, HoldingOf(hold));
+  return true;
 }
 
-void ReleaseHold(const stored::Hold& hold, SpecCache& specs, Ledger& ledger) {
+void ReleaseHold(const stored::Hold& hold, SpecCache& specs, Transaction& transaction) {
   if (!IsBooked(hold)) return;
-  CHECK(WithClaim(hold, specs, ledger, [&](const Claim& claim) {
-    ledger.Leave(claim, HoldingOf(hold));
-    return true;
-  }));
+  transaction.Release(ResolveHold(hold, specs, transaction).value(), HoldingOf(hold));
 }
 
 bool BookRecord(const stored::Record* before, const stored::Record* after, SpecCache& specs,
-                Ledger& ledger) {
+                Journal& journal) {
   if (before == nullptr && after == nullptr) return true;
   const stored::Record& either = after ? *after : *before;
+  Transaction transaction(journal);
+  const Fleet& fleet = transaction.ledger().fleet();
   if (either.has_node()) {
     const NodeId node{static_cast<uint32_t>(either.id())};
-    if (either.id() > UINT32_MAX || !ledger.fleet().Contains(node)) return after == nullptr;
-    const bool is_unavailable = after && IsUnavailable(after->node());
-    if (ledger.fleet().is_unavailable(node) != is_unavailable)
-      ledger.SetUnavailable(node, is_unavailable);
+    if (either.id() > UINT32_MAX || !fleet.Contains(node)) return after == nullptr;
+    const bool is_unavailable = after && TakesNoVms(after->node());
+    if (fleet.is_unavailable(node) != is_unavailable)
+      transaction.SetUnavailable(node, is_unavailable);
+  } else if (either.has_hold()) {
+    if (before && before->hold().node() != either.hold().node()) return false;
+    if (before) ReleaseHold(before->hold(), specs, transaction);
+    if (after && !BookHold(after->hold(), specs, transaction)) return false;
   }
-  if (!either.has_hold()) return true;
-  if (before && before->hold().node() != either.hold().node()) return false;
-  if (before) ReleaseHold(before->hold(), specs, ledger);
-  if (!after || BookHold(after->hold(), specs, ledger)) return true;
-  if (before) CHECK(BookHold(before->hold(), specs, ledger));
-  return false;
+  transaction.Commit();
+  return true;
 }
 
 }  // namespace blixard::scheduler

@@ -7,6 +7,7 @@
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/spec_cache.h"
 #include "scheduler/state/ledger.h"
+#include "scheduler/state/transaction.h"
 
 namespace blixard::scheduler {
 
@@ -17,13 +18,13 @@ inline Holding HoldingOf(const stored::Hold& hold) {
 }
 
 // Checks no placement rule. Returns false, with nothing changed, if the node cannot carry the hold.
-bool BookHold(const stored::Hold& hold, SpecCache& specs, Ledger& ledger);
-void ReleaseHold(const stored::Hold& hold, SpecCache& specs, Ledger& ledger);
+bool BookHold(const stored::Hold& hold, SpecCache& specs, Transaction& transaction);
+void ReleaseHold(const stored::Hold& hold, SpecCache& specs, Transaction& transaction);
 
-// Applies the replacement of `before` by `after` to the ledger; either may be null. Returns false,
-// with nothing changed, if `after` does not match the fleet.
+// Applies the replacement of `before` by `after` to the journal's ledger; either may be null.
+// Returns false, with nothing changed, if `after` does not match the fleet.
 bool BookRecord(const stored::Record* before, const stored::Record* after, SpecCache& specs,
-                Ledger& ledger);
+                Journal& journal);
 
 }  // namespace blixard::scheduler
 

@@ -48,8 +48,8 @@ struct Indexer {
       ids.erase({key, id});
     }
   }
-  void Count(LifecycleIndexes::Counts& counts, const std::string& key) const {
-    if ((counts[key] += sign) == 0) counts.erase(key);
+  void Count(LifecycleIndexes::Counts& counts, const std::string& key, int64_t amount = 1) const {
+    if ((counts[key] += sign * amount) == 0) counts.erase(key);
   }
 
   void Visit(const stored::NodeRecord& node) const {
@@ -66,13 +66,15 @@ struct Indexer {
       List(index.transfers_by_node, NodeId{vm.node()});
       List(index.transfers_by_node, NodeId{vm.migration().target()});
     }
-    if (vm.observed() == stored::VM_FAILED) List(index.restarts_by_time, vm.restart_at());
+    if (vm.observed() == stored::VM_FAILED) List(index.failed_vms);
+    if (vm.migration().follows_unit()) List(index.tied_migrations);
     if (vm.preempted_by() != 0) List(index.victims_by_operation, vm.preempted_by());
   }
 
   void Visit(const stored::Hold& hold) const {
     List(index.holds_by_node, NodeId{hold.node()});
     if (hold.operation() != 0) List(index.holds_by_operation, hold.operation());
+    if (hold.kind() == stored::Hold::SHRINK) List(index.shrinks_by_vm, hold.vm());
   }
 
   void Visit(const stored::Operation& operation) const {
@@ -88,7 +90,9 @@ struct Indexer {
   // A reservation keeps the constraints of its slots in a submission that does not wait.
   void Visit(const stored::Submission& submission) const {
     if (!submission.wait() && !submission.preempt()) return;
-    index.pending_bytes += sign * static_cast<int64_t>(submission.batch().size());
+    const auto bytes = static_cast<int64_t>(submission.batch().size());
+    index.pending_bytes += sign * bytes;
+    Count(index.pending_bytes_by_tenant, submission.tenant(), bytes);
     for (const std::string& group : submission.groups()) Count(index.preempted_by_group, group);
     for (const NewVm& vm : ReadBatch(submission.batch())) {
       Count(index.pending_by_tenant, submission.tenant());
@@ -101,14 +105,18 @@ struct Indexer {
     }
   }
 
+  void Visit(const stored::Policy& policy) const {
+    List(index.policies, std::pair(policy.kind(), policy.name()));
+    if (policy.max_priority() < 0) Count(index.negative_caps, policy.name());
+  }
+
   void Visit(const stored::Record& record) const {
     if (record.has_node()) Visit(record.node());
     if (record.has_vm()) Visit(record.vm());
     if (record.has_hold()) Visit(record.hold());
     if (record.has_operation()) Visit(record.operation());
     if (record.has_submission()) Visit(record.submission());
-    if (record.has_policy())
-      List(index.policies, std::pair(record.policy().kind(), record.policy().name()));
+    if (record.has_policy()) Visit(record.policy());
   }
 };
 
@@ -159,11 +167,6 @@ uint32_t LifecycleTable::CountBookedHolds(NodeId node) const {
   uint32_t count = 0;
   for (const uint64_t id : IdsOf(index_.holds_by_node, node)) count += IsBooked(hold(id));
   return count;
-}
-
-bool LifecycleTable::has_mass_failure() const {
-  const auto silent = static_cast<int64_t>(index_.silent.size());
-  return silent > 1 && silent * 100 > index_.agents * settings_.mass_failure_percent();
 }
 
 std::vector<NewVm> ReadBatch(absl::string_view batch) {

@@ -41,12 +41,14 @@ struct LifecycleIndexes {
   IdIndex<uint64_t> nodes_by_unknown_vm{};
   // VMs.
   IdIndex<uint64_t> migrations_by_operation{};
-  IdIndex<NodeId> transfers_by_node{};  // started migrations, at both ends
-  IdIndex<uint64_t> restarts_by_time{};
+  IdIndex<NodeId> transfers_by_node{};   // started migrations, at both ends
+  std::set<uint64_t> tied_migrations{};  // of VMs that affinity makes move together
+  std::set<uint64_t> failed_vms{};
   IdIndex<uint64_t> victims_by_operation{};
   // Holds.
   IdIndex<NodeId> holds_by_node{};
   IdIndex<uint64_t> holds_by_operation{};  // reservations and nominations
+  IdIndex<uint64_t> shrinks_by_vm{};
   // Unfinished operations, except for the history.
   std::set<uint64_t> active{};  // all but pending requests
   IdIndex<NodeId> operations_by_node{};
@@ -59,8 +61,10 @@ struct LifecycleIndexes {
   Counts pending_by_tenant{};
   Counts preempted_by_group{};
   int64_t pending_bytes = 0;
+  Counts pending_bytes_by_tenant{};
 
   IdIndex<std::pair<stored::Policy::Kind, std::string>> policies{};
+  Counts negative_caps{};  // the tenants that may not use the default priority
 };
 
 // Pointers and references to a record are valid until it is replaced. Copyable. Not thread-safe.
@@ -102,8 +106,6 @@ class LifecycleTable {
 
   // No VM starts after a restore until every node with an agent has reported or been fenced.
   bool is_restoring() const { return !index_.awaiting_report.empty(); }
-  // So many nodes are silent that the fault is more likely in the network or the control plane.
-  bool has_mass_failure() const;
 
  private:
   const stored::Record& At(RecordKind kind, uint64_t id) const;
@@ -121,7 +123,14 @@ Resources SizeOf(const NewVm& vm);
 inline bool IsFinished(const stored::Operation& operation) {
   return operation.state() >= stored::Operation::SUCCEEDED;
 }
-inline bool IsBooked(const stored::Hold& hold) { return hold.vcpu_milli() > 0; }
+inline bool HasTenant(const stored::Operation& operation) {
+  return operation.kind() == stored::Operation::MIGRATE ||
+         operation.kind() == stored::Operation::PLACE ||
+         operation.kind() == stored::Operation::RESERVE;
+}
+inline bool IsBooked(const stored::Hold& hold) {
+  return hold.vcpu_milli() > 0 || hold.kind() == stored::Hold::SHRINK;
+}
 inline bool IsMigrating(const stored::VmRecord& vm) {
   return vm.migration().phase() != stored::Migration::QUEUED;
 }

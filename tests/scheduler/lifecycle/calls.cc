@@ -68,6 +68,47 @@ Call Place(const std::string& vm, const Wish& wish) {
       .op = RequestOp::kPlaceVms, .name = "", .tenant = wish.tenant, .body = BatchOf({vm}, wish)};
 }
 
+Call Resize(const std::string& vm, const Resources& size) {
+  Call call = {.op = RequestOp::kChangeVm, .name = vm};
+  EncodeVmUpdate({.resources = size}, call.body);
+  return call;
+}
+
+Call Relabel(const std::string& vm) {
+  Call call = {.op = RequestOp::kChangeVm, .name = vm};
+  std::string labels;
+  EncodeLabels({{"app", "other"}}, labels);
+  EncodeVmUpdate({.labels = labels}, call.body);
+  return call;
+}
+
+Call Adopt(const std::string& vm, const std::string& node) {
+  Call call = {.op = RequestOp::kPlaceVms, .name = ""};
+  VmBatchWriter(1, 1, call.body)
+      .Add({.name = vm, .resources = Size(1), .node = node, .runs = true});
+  return call;
+}
+
+Call SetVmQuota(const std::string& tenant, uint64_t vms) {
+  Call call = {.op = RequestOp::kSetQuota, .name = tenant};
+  TenantQuota quota;
+  quota.amounts.vms = vms;
+  EncodeQuota(quota, call.body);
+  return call;
+}
+
+Call SetPriorityCap(const std::string& tenant, int32_t cap) {
+  return Lifecycle(tenant, [&](Body& body) {
+    body.mutable_set_policy()->set_kind(stored::Policy::TENANT);
+    body.mutable_set_policy()->set_name(tenant);
+    body.mutable_set_policy()->set_max_priority(cap);
+  });
+}
+
+Call SetPriority(const std::string& vm, int32_t priority) {
+  return Lifecycle(vm, [&](Body& body) { body.mutable_set_options()->set_priority(priority); });
+}
+
 Call Delete(const std::string& vm, const std::string& tenant) {
   return {.op = RequestOp::kRemoveVm, .name = vm, .tenant = tenant};
 }

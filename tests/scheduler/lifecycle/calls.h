@@ -54,6 +54,12 @@ Call AddNode(const NodeSpec& node);
 Call SetCordoned(const std::string& node, bool cordoned);
 Call AddGroup(const std::string& name, const GroupRule& rule);
 Call Place(const std::string& vm, const Wish& wish = {});  // by PlaceVms
+Call Resize(const std::string& vm, const Resources& size);
+Call Relabel(const std::string& vm);
+Call Adopt(const std::string& vm, const std::string& node);
+Call SetVmQuota(const std::string& tenant, uint64_t vms);
+Call SetPriorityCap(const std::string& tenant, int32_t cap);
+Call SetPriority(const std::string& vm, int32_t priority);
 Call Delete(const std::string& vm, const std::string& tenant = "");
 
 Call Submit(const std::string& vm, const Wish& wish = {});

@@ -1,5 +1,7 @@
 #include "tests/scheduler/lifecycle/datacenter.h"
 
+#include <glog/logging.h>
+
 #include <array>
 #include <chrono>
 #include <optional>
@@ -7,6 +9,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/operations/rebalance.h"
+#include "scheduler/replicated/leader/sandbox.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -71,6 +75,19 @@ Call Datacenter::AnyPlan(const ClusterState& state) {
   return calls::ApplyPlan(steps);
 }
 
+Call Datacenter::GoodPlan(const PlacementPlanner& planner) {
+  Sandbox sandbox(planner);
+  const RebalanceOptions options = {
+      .goal = OneIn(2) ? RebalanceGoal::kBalance : RebalanceGoal::kConsolidate, .max_moves = 4};
+  const auto plan =
+      PlanRebalance(sandbox.engine(), sandbox.ListResidents(Sandbox::Purpose::kRebalance), options,
+                    [] { return false; });
+  std::vector<calls::Step> steps;
+  for (const Move& move : plan.value().moves)
+    steps.push_back({move.vm, move.from.node, move.to.node, move.with_previous});
+  return steps.empty() ? calls::Start(AnyVm()) : calls::ApplyPlan(steps);
+}
+
 Call Datacenter::Operate(const ClusterState& state) {
   const std::string vm = AnyVm();
   const std::string host = AnyHost();
@@ -99,7 +116,7 @@ Call Datacenter::Operate(const ClusterState& state) {
     case 8:
       return calls::Reserve(2, {.tenant = OneIn(2) ? "t" : "", .wait_seconds = 10});
     case 9:
-      return AnyPlan(state);
+      return OneIn(12) ? AnyPlan(state) : calls::Resize(vm, Size(1U << random_.Below(3)));
     case 10:
     case 11:
       return calls::Delete(vm);
@@ -137,9 +154,39 @@ void Datacenter::InjectFault(const ClusterState& state) {
       host.PowerOff();
       return Send(Encode(calls::Fence(
           name, state.lifecycle().node(state.ledger().fleet().Find(name)).incarnation())));
+    case 9:
+      host.stalls_stops = true;
+      return;
+    case 10:
+      host.claimed_vm = static_cast<uint64_t>(state.FindVm({"", AnyVm()}).value_or(KnownVm{}).id);
+      return;
+    case 11:
+    case 12:
+      // A reboot during maintenance.
+      if (host.running.empty() &&
+          state.ledger().fleet().is_cordoned(state.ledger().fleet().Find(name)))
+        host.PowerOff();
+      return;
     default:
       host.Repair();
   }
+}
+
+void Datacenter::RunFenceCommand(const PlacementStateMachine& replica, LifecycleDriver& driver) {
+  const auto target = driver.NextToFence(now_);
+  if (!target) return;
+  replica.Read([&](const ClusterState& state, raft::LogIndex) {
+    const NodeId node = state.ledger().fleet().Find(target->node);
+    CHECK(!state.ledger().fleet().is_cordoned(node) || !ListAssignments(state, node).empty() ||
+          state.lifecycle().CountBookedHolds(node) > 0 ||
+          !state.lifecycle().node(node).unknown_vms().empty())
+        << "needless fence of " << target->node;
+  });
+  hosts_[target->node].PowerOff();
+  Send(Encode(calls::Lifecycle(target->node, [&](calls::Body& body) {
+    body.mutable_fence()->set_incarnation(target->incarnation);
+    body.mutable_fence()->set_automatic(true);
+  })));
 }
 
 void Datacenter::Send(std::string request) {
@@ -148,8 +195,9 @@ void Datacenter::Send(std::string request) {
                        std::move(request));
 }
 
-std::vector<std::string> Datacenter::Step(const PlacementStateMachine& replica,
+std::vector<std::string> Datacenter::Step(const PlacementPlanner& planner,
                                           LifecycleDriver& driver) {
+  const PlacementStateMachine& replica = planner.applied();
   now_ += std::chrono::seconds(1);
   std::vector<std::string> requests;
   replica.Read([&](const ClusterState& state, raft::LogIndex) {
@@ -162,18 +210,13 @@ std::vector<std::string> Datacenter::Step(const PlacementStateMachine& replica,
     }
   });
   if (!requests.empty()) return requests;
+  if (OneIn(12)) Send(Encode(GoodPlan(planner)));
   for (std::string& request : hosts_.Step(replica, driver, now_)) Send(std::move(request));
   while (!in_flight_.empty() && in_flight_.begin()->first <= now_)
     requests.push_back(std::move(in_flight_.extract(in_flight_.begin()).mapped()));
   if (const std::optional<std::string> body = driver.Poll(now_))
     requests.push_back(Encode({.body = *body}));
-  if (const auto target = driver.NextToFence(now_)) {
-    hosts_[target->node].PowerOff();
-    Send(Encode(calls::Lifecycle(target->node, [&](calls::Body& body) {
-      body.mutable_fence()->set_incarnation(target->incarnation);
-      body.mutable_fence()->set_automatic(true);
-    })));
-  }
+  RunFenceCommand(replica, driver);
   return requests;
 }
 

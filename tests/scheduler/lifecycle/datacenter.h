@@ -17,7 +17,7 @@ class Datacenter {
 
   // Advances by a second, and returns the requests that reach a replica which believes that it
   // leads.
-  std::vector<std::string> Step(const PlacementStateMachine& replica, LifecycleDriver& driver);
+  std::vector<std::string> Step(const PlacementPlanner& planner, LifecycleDriver& driver);
 
   LifecycleDriver::Time now() const { return now_; }
   SimulatedHosts& hosts() { return hosts_; }
@@ -29,8 +29,10 @@ class Datacenter {
   Wish AnyWish(const std::string& vm);
   std::vector<Call> SetUp();
   Call AnyPlan(const ClusterState& state);
+  Call GoodPlan(const PlacementPlanner& planner);
   Call Operate(const ClusterState& state);
   void InjectFault(const ClusterState& state);
+  void RunFenceCommand(const PlacementStateMachine& replica, LifecycleDriver& driver);
   void Send(std::string request);
   std::string Encode(const Call& call) {
     return call.Encode({.client_id = 2, .sequence = ++sequence_});

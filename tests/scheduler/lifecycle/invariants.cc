@@ -18,9 +18,13 @@ void CheckOwner(const LifecycleTable& table, uint64_t id, const stored::Hold& ho
   if (hold.kind() == stored::Hold::MIGRATION) {
     CHECK_EQ(table.vm(hold.vm()).migration().hold(), id)
         << "capacity stays booked for VM " << hold.name();
+  } else if (hold.kind() == stored::Hold::SHRINK) {
+    CHECK(!table.Has(RecordKind::kVm, hold.vm()) || table.vm(hold.vm()).node() == hold.node());
   } else if (hold.kind() != stored::Hold::TERMINATING) {
-    CHECK(table.Has(RecordKind::kSubmission, hold.operation()) &&
-          !IsFinished(table.operation(hold.operation())));
+    const stored::Operation& operation = table.operation(hold.operation());
+    CHECK(hold.vm() != 0 ? operation.kind() == stored::Operation::RECOVER
+                         : table.Has(RecordKind::kSubmission, hold.operation()));
+    CHECK(!IsFinished(operation));
   }
 }
 
@@ -60,13 +64,23 @@ void CheckInvariants(const ClusterState& state) {
     const std::optional<KnownVm> placed = state.FindVm({vm.tenant(), vm.name()});
     CHECK(placed && placed->id == VmId{record.id()} && placed->node == NodeId{vm.node()})
         << vm.name();
+    if (vm.preempted_by() != 0)
+      CHECK(!IdsOf(table.index().holds_by_operation, vm.preempted_by()).empty()) << vm.name();
     if (!vm.has_migration()) return true;
-    CHECK_EQ(ResourcesOf(table.hold(vm.migration().hold())), placed->resources) << vm.name();
+    Resources running = placed->resources;
+    for (const uint64_t hold : IdsOf(table.index().shrinks_by_vm, record.id()))
+      running = running + ResourcesOf(table.hold(hold));
+    const Resources held = ResourcesOf(table.hold(vm.migration().hold()));
+    // A queued guest may have stopped since.
+    CHECK(held == running || (running == placed->resources && held.vcpu_milli > running.vcpu_milli))
+        << vm.name();
     CHECK(table.index().active.contains(vm.migration().operation())) << vm.name();
     if (!IsMigrating(vm)) return true;
     CHECK_LE(std::max(++transfers[vm.node()], ++transfers[vm.migration().target()]),
              table.settings().migrations_per_node());
-    CHECK_LE(++total, table.settings().migrations_per_cluster());
+    // In later phases, a migration that awaits a silent node has given its slot back.
+    total += vm.migration().phase() <= stored::Migration::TRANSFER;
+    CHECK_LE(total, table.settings().migrations_per_cluster());
     return true;
   });
 }

@@ -217,13 +217,13 @@ TEST_F(OperationsTest, DryRunPredictsADrainAndItsBlocker) {
   AddHosts("abc");
   for (const char* vm : {"u", "v", "w"}) Boot(vm, {.vcpus = 2, .node = "a"});
   Boot("pinned", {.node = "a", .pinned = true});
-  const Sandbox::Prediction prediction = DryRun(Drain("a"));
+  const Prediction prediction = DryRun(Drain("a"));
   EXPECT_TRUE(table().index().active.empty());
   EXPECT_EQ(prediction.operation.value().blocked_vm(), "pinned");
   ASSERT_EQ(prediction.effects.size(), 3U);
   Do(Drain("a"));
   Wait(15);
-  for (const Sandbox::Effect& effect : prediction.effects)
+  for (const Prediction::Effect& effect : prediction.effects)
     ExpectRunsOnlyOn(effect.vm.c_str(), effect.target);
 }
 

@@ -39,8 +39,7 @@ TEST_F(QueueTest, ReleaseWakesOnlyRequestsThatCouldUseIt) {
   ExpectBlocked(request, "v", "insufficient vCPU");
   const uint64_t work = planner().planned().engine().work;
   Do(Delete("small"));
-  EXPECT_TRUE(planner().GetControllerStatus().has_work);
-  EXPECT_FALSE(planner().GetControllerStatus().has_backlog) << "a release waits for the next poll";
+  EXPECT_FALSE(planner().GetControllerStatus().has_work);
   Wait(1);
   EXPECT_EQ(planner().planned().engine().work, work);
   Do(Delete("large"));

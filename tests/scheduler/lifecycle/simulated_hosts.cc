@@ -24,6 +24,7 @@ void SimulatedHosts::Transfer(Host& host) {
     if (!target.has_joined || target.fails_transfers || !host.running.contains(transfer.first))
       return true;
     Run(target, transfer.first, host.running.extract(transfer.first).mapped());
+    target.sizes[transfer.first] = host.sizes[transfer.first];
     ++transfers_;
     return true;
   });
@@ -54,6 +55,7 @@ stored::VmState SimulatedHosts::Execute(Host& host, const Assignment& assignment
       if (is_first_attempt() && !host.running.contains(vm)) {
         const std::string name(assignment.vm.name.view());
         ++starts_[name];
+        host.sizes[vm] = assignment.vm.resources;
         if (!host.fails_starts) Run(host, vm, name);
       }
       return host.running.contains(vm) ? stored::VM_RUNNING : stored::VM_FAILED;
@@ -65,6 +67,7 @@ stored::VmState SimulatedHosts::Execute(Host& host, const Assignment& assignment
       return stored::VM_MIGRATING;
     case Action::kStop:
     case Action::kDelete:
+      if (host.stalls_stops && host.running.contains(vm)) return stored::VM_STOPPING;
       host.running.erase(vm);
       break;
     case Action::kObserve:
@@ -83,7 +86,9 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
   for (const Assignment& each : *agent.assignments)
     states[static_cast<uint64_t>(each.vm.id)] = {each.generation, Execute(host, each)};
   std::vector<uint64_t> unknown;
-  for (const auto& [vm, vm_name] : host.running) {
+  std::map<uint64_t, std::string> seen = host.running;
+  seen.emplace(host.claimed_vm, "");
+  for (const auto& [vm, vm_name] : seen) {
     if (states.contains(vm)) continue;
     unknown.push_back(vm);
     states[0].first = states[0].first * 1'000'003 + vm;
@@ -143,6 +148,18 @@ void SimulatedHosts::OnCommitted(raft::LogIndex index, absl::string_view entry) 
     host.has_joined = true;
     agent.acknowledged = agent.in_flight;
     agent.request = agent.timeout = 0;
+  }
+}
+
+void SimulatedHosts::CheckBookings(const ClusterState& state) const {
+  const Fleet& fleet = state.ledger().fleet();
+  for (const auto& [name, host] : hosts_) {
+    Resources running;
+    for (const auto& [vm, vm_name] : host.running) running = running + host.sizes.at(vm);
+    if (running == Resources{}) continue;
+    const Resources booked = fleet.view(fleet.Find(name)).used;
+    CHECK_LE(running.vcpu_milli, booked.vcpu_milli) << name;
+    CHECK_LE(running.memory_mib, booked.memory_mib) << name;
   }
 }
 

@@ -36,9 +36,12 @@ struct Host {
   bool is_connected = true;
   bool has_joined = false;  // since it was powered on
   bool fails_starts = false;
+  bool stalls_stops = false;
   bool fails_transfers = false;               // incoming ones
   bool stalls_transfers = false;              // outgoing ones
   std::map<uint64_t, std::string> running{};  // names by VM ID
+  std::map<uint64_t, Resources> sizes{};      // by VM ID, as of each guest's start
+  uint64_t claimed_vm = 0;                    // reported as unknown, although it does not run here
   std::map<uint64_t, std::string> sending{};  // targets by VM ID
   std::map<uint64_t, uint64_t> attempted{};   // the generation of the last start or transfer
   Agent agent{};
@@ -46,7 +49,8 @@ struct Host {
   void PowerOff() { *this = {.is_on = false}; }
   void Repair() {
     is_on = is_connected = true;
-    fails_starts = fails_transfers = stalls_transfers = false;
+    claimed_vm = 0;
+    fails_starts = stalls_stops = fails_transfers = stalls_transfers = false;
   }
 };
 
@@ -66,6 +70,9 @@ class SimulatedHosts {
                                 LifecycleDriver::Time now);
   // Delivers the responses in a committed entry.
   void OnCommitted(raft::LogIndex index, absl::string_view entry);
+
+  // CHECKs that each node has booked at least what its host runs.
+  void CheckBookings(const ClusterState& state) const;
 
   std::vector<std::string> HostsOf(const std::string& vm) const;
   int starts(const std::string& vm) { return starts_[vm]; }

@@ -53,7 +53,7 @@ class Replica final : public CombinedMachine, private raft::OutcomeSink {
  private:
   memory::Buffer PlanPlacement(raft::LogIndex index) override {
     if (placement_.level() < kLifecycleLevel) return {};
-    const std::vector<std::string> requests = shared_.datacenter.Step(placement_, driver_);
+    const std::vector<std::string> requests = shared_.datacenter.Step(placement_planner_, driver_);
     if (requests.empty()) return {};
     memory::Buffer entry = memory::BufferPool::Default().Acquire(size_t{512} << 10).value();
     placement_planner_.Plan(index, std::vector<absl::string_view>(requests.begin(), requests.end()),
@@ -63,15 +63,19 @@ class Replica final : public CombinedMachine, private raft::OutcomeSink {
 
   void ApplyPlacement(raft::EntryId id, absl::string_view entry) override {
     placement_.Apply(id, entry, *this);
+    placement_.Read([&](const ClusterState& state, raft::LogIndex) {
+      CHECK_NE(state.last_conflict(), id.index);
+    });
     if (id.index <= shared_.committed) return;
     shared_.committed = id.index;
     shared_.datacenter.hosts().OnCommitted(id.index, entry);
-    placement_.Read([](const ClusterState& state, raft::LogIndex) { CheckInvariants(state); });
+    placement_.Read([&](const ClusterState& state, raft::LogIndex) {
+      CheckInvariants(state);
+      shared_.datacenter.hosts().CheckBookings(state);
+    });
   }
 
-  void Set(size_t /*position*/, absl::string_view outcome) override {
-    CHECK(static_cast<OutcomeCode>(outcome[0]) != OutcomeCode::kConflict);
-  }
+  void Set(size_t /*position*/, absl::string_view /*outcome*/) override {}
 
   Shared& shared_;
   LifecycleDriver driver_{placement_planner_};
@@ -131,6 +135,7 @@ void Heal(Shared& shared, Coverage& coverage) {
   }
   ExpectOperationsFinishedOrBlocked(cluster.table(), coverage);
   ExpectHostsMatch(cluster.state(), hosts);
+  EXPECT_FALSE(cluster.planner().GetControllerStatus().has_work);
   // A new leader tries everything again, so progress now would reveal a missed wake-up.
   const auto progress = [&] {
     return std::tuple(cluster.table().cluster().last_id(), cluster.table().index().history.size(),
@@ -165,7 +170,7 @@ TEST(OperationsSimulationTest, NoVmRunsTwiceAndEveryOperationEnds) {
                         .chaos = 20 * raft::kSecond,
                         .state = {.make = make,
                                   .times_larger = 128,
-                                  .old_level = {raft::kNewestRaftLevel, kLifecycleLevel}}});
+                                  .old_level = {raft::kNewestRaftLevel, kNewestLevel}}});
     ASSERT_EQ(result.violation, "");
     Heal(shared, coverage);
     transfers += shared.datacenter.hosts().transfers();

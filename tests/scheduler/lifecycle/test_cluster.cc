@@ -11,14 +11,13 @@
 namespace blixard::scheduler::lifecycle {
 
 TestCluster::TestCluster(SimulatedHosts& hosts, const std::string& snapshot) : hosts_(hosts) {
-  machine_.SetLevel({.raft = 1, .state_machine = kLifecycleLevel});
+  machine_.SetLevel({.raft = 1, .state_machine = kNewestLevel});
   Restart(snapshot.empty() ? Snapshot() : snapshot);
   Try({.op = RequestOp::kDeleteVm, .name = "raises-the-level"});
 }
 
 void TestCluster::Set(size_t /*position*/, absl::string_view outcome) {
   const Outcome decoded = DecodeOutcome(outcome.substr(0, kOutcomeBytes)).value();
-  CHECK(decoded.code != OutcomeCode::kConflict);
   reply_ = {.code = decoded.code,
             .id = static_cast<uint64_t>(decoded.vm_id),
             .message = std::string(outcome.substr(kOutcomeBytes))};
@@ -30,6 +29,7 @@ void TestCluster::Commit(absl::string_view request) {
   planner_.Plan(index, {request}, entry);
   CHECK_LE(entry.size(), kMaxLifecycleDecisionBytes);
   machine_.Apply({.term = term_, .index = index}, entry.view(), *this);
+  CHECK_NE(state().last_conflict(), index);
   hosts_.OnCommitted(index, entry.view());
   CheckInvariants(state());
 }
@@ -46,8 +46,8 @@ uint64_t TestCluster::Do(const Call& call) {
   return reply.id;
 }
 
-Sandbox::Prediction TestCluster::DryRun(const Call& call) const {
-  return Sandbox(planner_).DryRun(DecodeRequest(call.Encode({1, 1})).value(), [] { return false; });
+Prediction TestCluster::DryRun(const Call& call) const {
+  return planner_.DryRun(DecodeRequest(call.Encode({1, 1})).value(), [] { return false; }).value();
 }
 
 void TestCluster::Wait(int seconds) {

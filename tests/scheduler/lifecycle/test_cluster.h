@@ -33,7 +33,7 @@ class TestCluster : private raft::OutcomeSink {
   Reply Try(const Call& call);
   // CHECKs that the call succeeds, and returns the operation's ID.
   uint64_t Do(const Call& call);
-  Sandbox::Prediction DryRun(const Call& call) const;
+  Prediction DryRun(const Call& call) const;
 
   // Lets the hosts and the controllers work.
   void Wait(int seconds);

@@ -1,4 +1,4 @@
-#include "scheduler/replicated/commands/inflight_map.h"
+#include "scheduler/replicated/planned/inflight_map.h"
 
 #include <gtest/gtest.h>
 

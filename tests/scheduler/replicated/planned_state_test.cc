@@ -1,4 +1,4 @@
-#include "scheduler/replicated/commands/planned_state.h"
+#include "scheduler/replicated/planned/planned_state.h"
 
 #include <gtest/gtest.h>
 

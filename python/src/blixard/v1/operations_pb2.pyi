@@ -12,6 +12,16 @@ REBALANCE_GOAL_BALANCE: RebalanceGoal
 REBALANCE_GOAL_CONSOLIDATE: RebalanceGoal
 REBALANCE_GOAL_DEFRAGMENT: RebalanceGoal
 
+class AdoptGuestRequest(_message.Message):
+    __slots__ = ["dry_run", "options", "request_id", "tenant", "vm", "vm_id"]
+    dry_run: bool
+    options: _placement_pb2.VmOptions
+    request_id: _placement_pb2.RequestId
+    tenant: str
+    vm: _placement_pb2.NewVm
+    vm_id: int
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., vm: _Optional[_Union[_placement_pb2.NewVm, _Mapping]] = ..., vm_id: _Optional[int] = ..., options: _Optional[_Union[_placement_pb2.VmOptions, _Mapping]] = ...) -> None: ...
+
 class ApplyPlanRequest(_message.Message):
     __slots__ = ["dry_run", "goal", "plan", "request_id"]
     dry_run: bool
@@ -123,6 +133,16 @@ class FenceNodeRequest(_message.Message):
     request_id: _placement_pb2.RequestId
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., incarnation: _Optional[int] = ...) -> None: ...
 
+class GetHeartbeatRequest(_message.Message):
+    __slots__ = ["node"]
+    node: str
+    def __init__(self, *, node: _Optional[str] = ...) -> None: ...
+
+class GetHeartbeatResponse(_message.Message):
+    __slots__ = ["age_ms"]
+    age_ms: int
+    def __init__(self, *, age_ms: _Optional[int] = ...) -> None: ...
+
 class GetOperationRequest(_message.Message):
     __slots__ = ["consistency", "id", "tenant"]
     consistency: _placement_pb2.Consistency
@@ -142,12 +162,14 @@ class GetSettingsRequest(_message.Message):
     def __init__(self, *, consistency: _Optional[_Union[_placement_pb2.Consistency, str]] = ...) -> None: ...
 
 class GetSettingsResponse(_message.Message):
-    __slots__ = ["applied_index", "mass_failure", "nodes_awaiting_report", "settings"]
+    __slots__ = ["applied_index", "fencing_paused", "fencing_paused_nodes", "mass_failure", "nodes_awaiting_report", "settings"]
     applied_index: int
+    fencing_paused: bool
+    fencing_paused_nodes: _containers.RepeatedScalarFieldContainer[str]
     mass_failure: bool
     nodes_awaiting_report: int
     settings: ClusterSettings
-    def __init__(self, *, applied_index: _Optional[int] = ..., settings: _Optional[_Union[ClusterSettings, _Mapping]] = ..., mass_failure: bool = ..., nodes_awaiting_report: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, applied_index: _Optional[int] = ..., settings: _Optional[_Union[ClusterSettings, _Mapping]] = ..., mass_failure: bool = ..., nodes_awaiting_report: _Optional[int] = ..., fencing_paused: bool = ..., fencing_paused_nodes: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class GuestReport(_message.Message):
     __slots__ = ["generation", "message", "state", "vm_id"]
@@ -307,6 +329,14 @@ class OperationResponse(_message.Message):
     steps: _containers.RepeatedCompositeFieldContainer[Step]
     def __init__(self, *, operation: _Optional[_Union[Operation, _Mapping]] = ..., steps: _Optional[_Iterable[_Union[Step, _Mapping]]] = ..., no_fit: _Optional[str] = ..., omitted_steps: _Optional[int] = ...) -> None: ...
 
+class PauseFencingRequest(_message.Message):
+    __slots__ = ["dry_run", "node", "request_id", "resume"]
+    dry_run: bool
+    node: str
+    request_id: _placement_pb2.RequestId
+    resume: bool
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., node: _Optional[str] = ..., resume: bool = ...) -> None: ...
+
 class PlanRebalanceRequest(_message.Message):
     __slots__ = ["consistency", "goal", "large_vm", "max_moves"]
     consistency: _placement_pb2.Consistency
@@ -341,6 +371,12 @@ class RegisterHostRequest(_message.Message):
 class RegisterHostResponse(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
+
+class ReleaseRestoredRequestsRequest(_message.Message):
+    __slots__ = ["dry_run", "request_id"]
+    dry_run: bool
+    request_id: _placement_pb2.RequestId
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ...) -> None: ...
 
 class ReportGuestsRequest(_message.Message):
     __slots__ = ["complete", "guests", "incarnation", "node", "request_id", "sequence", "unknown_vms"]

@@ -1,6 +1,6 @@
 // An index of the groups that tenants own. Lookups do not allocate.
-#ifndef BLIXARD_SCHEDULER_REPLICATED_COMMANDS_OWNED_GROUPS_H_
-#define BLIXARD_SCHEDULER_REPLICATED_COMMANDS_OWNED_GROUPS_H_
+#ifndef BLIXARD_SCHEDULER_REPLICATED_PLANNED_OWNED_GROUPS_H_
+#define BLIXARD_SCHEDULER_REPLICATED_PLANNED_OWNED_GROUPS_H_
 
 #include <cstddef>
 #include <map>
@@ -48,4 +48,4 @@ class OwnedGroups {
 
 }  // namespace blixard::scheduler
 
-#endif  // BLIXARD_SCHEDULER_REPLICATED_COMMANDS_OWNED_GROUPS_H_
+#endif  // BLIXARD_SCHEDULER_REPLICATED_PLANNED_OWNED_GROUPS_H_

@@ -1,4 +1,4 @@
-#include "scheduler/replicated/commands/planned_state.h"
+#include "scheduler/replicated/planned/planned_state.h"
 
 #include <glog/logging.h>
 
@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/planned/savepoint.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/shown_node.h"
 
@@ -55,17 +56,35 @@ void PlannedState::CopyFrom(const ClusterState& state, raft::LogIndex applied) {
   Follow(state);
 }
 
+// The applied state leaves level 0 only with its next entry. A new cluster has nothing that the
+// rules of level 0 must be applied to, so that entry can have the group's level already.
+bool PlannedState::CanSkipLevel0(const ClusterState& state) const {
+  const bool is_new = state.requests()->next_position() == 0 &&
+                      state.ledger().fleet().last_registration() == kNoRegistration;
+  return is_new && applied_.level() >= 2 && (raised() || inflight() == 0);
+}
+
 // A level above 1 takes effect with the first entry that is written for it.
 void PlannedState::Follow(const ClusterState& state) {
-  level_ = state.raised() ? std::max(state.level(), applied_.level()) : 0;
+  if (!state.raised()) {
+    level_ = CanSkipLevel0(state) ? applied_.level() : 0;
+    last_known_by_row_ = raised() ? kNoRegistration : state.last_known_by_row();
+    remembered_ = 0;
+    return;
+  }
+  level_ = std::max(state.level(), applied_.level());
   last_known_by_row_ = state.last_known_by_row();
-  if (!raised()) return;
   AdvanceTo(state.remembered()->now());
   remembered_ = state.remembered()->size();
 }
 
 void PlannedState::BeginEntry(raft::LogIndex index) {
   CHECK_LT(index_, index);
+  CatchUp();
+  index_ = index;
+}
+
+void PlannedState::CatchUp() {
   const auto [applied, conflict] =
       applied_.Read([this](const ClusterState& state, raft::LogIndex at) {
         Follow(state);
@@ -76,9 +95,8 @@ void PlannedState::BeginEntry(raft::LogIndex index) {
     // is exactly what this entry will meet.
     const raft::LogIndex last_in_flight = index_;
     CopyApplied();
-    copied_at_ = last_in_flight;
+    index_ = copied_at_ = last_in_flight;
   }
-  index_ = index;
   vms_.ForgetThrough(applied);
   requests_.ForgetThrough(applied);
   labels_.ForgetThrough(applied, [this](TextNumber text) { label_texts_.Release(text); });
@@ -87,6 +105,7 @@ void PlannedState::BeginEntry(raft::LogIndex index) {
 bool PlannedState::HasRoom(size_t max_remembered) const {
   if (remembered_ + requests_.size() < max_remembered) return true;
   return applied_.Read([&](const ClusterState& state, raft::LogIndex) {
+    if (!state.raised()) return false;
     const raft::RememberedRequests& table = *state.remembered();
     return table.HasOver(time_) ||
            remembered_ + requests_.size() < max_remembered + table.CountLingering(time_);
@@ -126,12 +145,14 @@ std::optional<KnownRequest> PlannedState::FindKnown(const RequestId& id) const {
     const bool has_expired = !inflight->is_retained && inflight->keep.IsOver(time_);
     return has_expired ? std::nullopt : std::optional(inflight->known);
   }
-  return applied_.Read([&](const ClusterState& state, raft::LogIndex) {
-    const raft::RememberedRequests& remembered = *state.remembered();
-    const raft::RememberedRequests::Row row = remembered.Find(ToRaft(id), time_);
-    return row == raft::RememberedRequests::kNoRow ? std::nullopt
-                                                   : std::optional(ReadKnown(remembered, row));
-  });
+  return applied_.Read(
+      [&](const ClusterState& state, raft::LogIndex) -> std::optional<KnownRequest> {
+        if (!state.raised()) return std::nullopt;
+        const raft::RememberedRequests& remembered = *state.remembered();
+        const raft::RememberedRequests::Row row = remembered.Find(ToRaft(id), time_);
+        return row == raft::RememberedRequests::kNoRow ? std::nullopt
+                                                       : std::optional(ReadKnown(remembered, row));
+      });
 }
 
 std::optional<raft::ClientNote> PlannedState::FindClient(uint64_t client_id) const {
@@ -139,7 +160,8 @@ std::optional<raft::ClientNote> PlannedState::FindClient(uint64_t client_id) con
     return inflight->client.keep.IsOver(time_) ? std::nullopt : std::optional(inflight->client);
   }
   return applied_.Read([&](const ClusterState& state, raft::LogIndex) {
-    return state.remembered()->FindClient(raft::ClientId{client_id}, time_);
+    return state.raised() ? state.remembered()->FindClient(raft::ClientId{client_id}, time_)
+                          : std::nullopt;
   });
 }
 
@@ -191,8 +213,22 @@ std::string PlannedState::LabelsOf(const VmKey& key, VmId vm) const {
 }
 
 void PlannedState::SetLabels(VmId vm, absl::string_view labels) {
+  if (savepoint_ != nullptr) return;  // no decision depends on them
   if (const TextNumber* before = FindInflightLabels(vm)) label_texts_.Release(*before);
   labels_.Set(index_, HashOf(vm), vm, label_texts_.Hold(labels));
+}
+
+bool PlannedState::HasVm(VmId id) const {
+  bool is_in_flight = false;
+  vms_.ForEach(
+      [&](const VmName&, const std::optional<KnownVm>& vm) { is_in_flight |= vm && vm->id == id; });
+  return is_in_flight || applied_.Read([&](const ClusterState& state, raft::LogIndex) {
+    const VmTable& vms = state.vms();
+    uint32_t slot = vms.NextTaken(0);
+    while (slot != VmTable::kNoSlot && vms.at(slot).placement.id != id)
+      slot = vms.NextTaken(slot + 1);
+    return slot != VmTable::kNoSlot;
+  });
 }
 
 bool PlannedState::IsNameTaken(const VmKey& key) const {
@@ -217,7 +253,15 @@ void PlannedState::ForEachVmOn(NodeId node,
   }
 }
 
+SharedRecord PlannedState::ReplaceRecord(uint32_t kind, uint64_t id, SharedRecord record) {
+  SharedRecord before = lifecycle_->Replace(static_cast<RecordKind>(kind), id, std::move(record));
+  if (savepoint_ != nullptr) savepoint_->records_.push_back({kind, id, before});
+  return before;
+}
+
 void PlannedState::SetVm(const VmKey& key, const std::optional<KnownVm>& vm) {
+  if (savepoint_ != nullptr)
+    savepoint_->vms_.push_back({std::string(key.tenant), std::string(key.name), FindVm(key)});
   vms_.Set(index_, HashOf(key), {.tenant = InlineName(key.tenant), .name = InlineName(key.name)},
            vm);
 }
@@ -238,7 +282,9 @@ void PlannedState::UndoAddVm(const VmKey& key) {
 void PlannedState::RemoveVm(const VmKey& key, const KnownVm& vm) {
   CHECK_GT(vm_count_, 0u);
   const DecodedVm decoded(vm.resources, vm.needs);
-  ledger_.Leave(ledger_.Resolve(decoded.For(key.tenant)).value(), vm.holding());
+  Transaction transaction(engine_->journal);
+  transaction.Release(ledger_.Resolve(decoded.For(key.tenant)).value(), vm.holding());
+  transaction.Commit();
   SetVm(key, std::nullopt);
   --vm_count_;
 }

@@ -1,7 +1,7 @@
 // Decides which group a name in a request means: the tenant's own if it has one, otherwise the
 // shared one. The VM stores the qualified name, so groups created later do not affect it.
-#ifndef BLIXARD_SCHEDULER_REPLICATED_COMMANDS_GROUP_BINDING_H_
-#define BLIXARD_SCHEDULER_REPLICATED_COMMANDS_GROUP_BINDING_H_
+#ifndef BLIXARD_SCHEDULER_REPLICATED_PLANNED_GROUP_BINDING_H_
+#define BLIXARD_SCHEDULER_REPLICATED_PLANNED_GROUP_BINDING_H_
 
 #include <cstddef>
 #include <string>
@@ -9,8 +9,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "scheduler/replicated/commands/planned_state.h"
 #include "scheduler/replicated/format/vm_batch.h"
+#include "scheduler/replicated/planned/planned_state.h"
 
 namespace blixard::scheduler {
 
@@ -28,4 +28,4 @@ absl::Status BindBatch(PlannedState& state, absl::string_view tenant, VmBatchRea
 
 }  // namespace blixard::scheduler
 
-#endif  // BLIXARD_SCHEDULER_REPLICATED_COMMANDS_GROUP_BINDING_H_
+#endif  // BLIXARD_SCHEDULER_REPLICATED_PLANNED_GROUP_BINDING_H_

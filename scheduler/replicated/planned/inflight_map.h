@@ -1,8 +1,8 @@
 // What a leader planned for a key and has not seen applied: key -> latest value, each forgotten
 // when the last entry that set it is applied. Holds what is in flight and no more; keeps its room,
 // so that a steady load allocates nothing. Not thread-safe.
-#ifndef BLIXARD_SCHEDULER_REPLICATED_COMMANDS_INFLIGHT_MAP_H_
-#define BLIXARD_SCHEDULER_REPLICATED_COMMANDS_INFLIGHT_MAP_H_
+#ifndef BLIXARD_SCHEDULER_REPLICATED_PLANNED_INFLIGHT_MAP_H_
+#define BLIXARD_SCHEDULER_REPLICATED_PLANNED_INFLIGHT_MAP_H_
 
 #include <glog/logging.h>
 
@@ -118,4 +118,4 @@ class InflightMap {
 
 }  // namespace blixard::scheduler
 
-#endif  // BLIXARD_SCHEDULER_REPLICATED_COMMANDS_INFLIGHT_MAP_H_
+#endif  // BLIXARD_SCHEDULER_REPLICATED_PLANNED_INFLIGHT_MAP_H_

@@ -5,8 +5,8 @@
 // lock, one question at a time. That is enough although entries are applied meanwhile: what is in
 // flight for a key always includes the last planned change of it, and a key with nothing in flight
 // does not change.
-#ifndef BLIXARD_SCHEDULER_REPLICATED_COMMANDS_PLANNED_STATE_H_
-#define BLIXARD_SCHEDULER_REPLICATED_COMMANDS_PLANNED_STATE_H_
+#ifndef BLIXARD_SCHEDULER_REPLICATED_PLANNED_PLANNED_STATE_H_
+#define BLIXARD_SCHEDULER_REPLICATED_PLANNED_PLANNED_STATE_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -27,14 +27,14 @@
 #include "scheduler/model/names.h"
 #include "scheduler/model/resources.h"
 #include "scheduler/model/types.h"
-#include "scheduler/replicated/commands/inflight_map.h"
-#include "scheduler/replicated/commands/owned_groups.h"
 #include "scheduler/replicated/format/command.h"
 #include "scheduler/replicated/format/outcome.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/format/request_record.h"
 #include "scheduler/replicated/format/vm_batch.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
+#include "scheduler/replicated/planned/inflight_map.h"
+#include "scheduler/replicated/planned/owned_groups.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/shared_texts.h"
 #include "scheduler/replicated/store/spec_cache.h"
@@ -57,6 +57,8 @@ struct EngineOptions {
   std::vector<CustomScore> scores{};
 };
 
+class Savepoint;
+
 class PlannedState {
  public:
   // `applied` must outlive it.
@@ -75,6 +77,9 @@ class PlannedState {
   // What follows goes into the entry at `index`; forgets what has been applied. Indexes rise
   // (CHECKed).
   void BeginEntry(raft::LogIndex index);
+
+  // The same between entries.
+  void CatchUp();
 
   // Whether the group was raised to feature level 1, as BeginEntry found it. What was in flight
   // then was planned by the older rules and is applied by the newer ones, under which more is
@@ -101,11 +106,14 @@ class PlannedState {
   std::optional<Outcome> FindOutcome(const RequestId& id) const;
   std::optional<KnownRequest> FindKnown(const RequestId& id) const;  // only when raised
   std::optional<KnownVm> FindVm(const VmKey& key) const;
+  bool HasVm(VmId id) const;                 // O(VMs)
   bool IsNameTaken(const VmKey& key) const;  // by a placed or pending VM
   // O(the node's VMs + those in flight).
   void ForEachVmOn(NodeId node, absl::FunctionRef<void(const VmKey&, const KnownVm&)> visit) const;
   const LifecycleTable& lifecycle() const { return *lifecycle_; }
-  LifecycleTable& lifecycle() { return *lifecycle_; }
+  // As LifecycleTable::Replace. It does not touch the ledger.
+  std::shared_ptr<const LifecycleRecord> ReplaceRecord(
+      uint32_t kind, uint64_t id, std::shared_ptr<const LifecycleRecord> record);
   // Rises whenever the applied state is copied, which invalidates anything derived from this one.
   uint64_t copies() const { return copies_; }
   const Ledger& ledger() const { return ledger_; }
@@ -116,7 +124,7 @@ class PlannedState {
   VmId next_vm_id() const { return next_vm_id_; }
   RegistrationId last_known_by_row() const { return last_known_by_row_; }
   const ClusterLimits& limits() const { return limits_; }
-  SpecCache& specs() { return specs_; }
+  SpecCache& specs() const { return specs_; }
   const OwnedGroups& owned_groups() const { return owned_groups_; }
   OwnedGroups& owned_groups() { return owned_groups_; }
 
@@ -136,6 +144,8 @@ class PlannedState {
   size_t inflight() const { return vms_.size() + requests_.size(); }
 
  private:
+  friend class Savepoint;
+
   struct VmName {
     InlineName tenant{};
     InlineName name{};
@@ -155,6 +165,7 @@ class PlannedState {
   };
 
   void Follow(const ClusterState& state);
+  bool CanSkipLevel0(const ClusterState& state) const;
   void StartEngine(uint64_t seed);
   const PlannedRequest* FindInflight(const RequestId& id) const;
   const TextNumber* FindInflightLabels(VmId vm) const;
@@ -186,8 +197,9 @@ class PlannedState {
   OwnedGroups owned_groups_;
   const std::unique_ptr<LifecycleTable> lifecycle_;
   uint64_t copies_ = 0;
+  Savepoint* savepoint_ = nullptr;
 };
 
 }  // namespace blixard::scheduler
 
-#endif  // BLIXARD_SCHEDULER_REPLICATED_COMMANDS_PLANNED_STATE_H_
+#endif  // BLIXARD_SCHEDULER_REPLICATED_PLANNED_PLANNED_STATE_H_

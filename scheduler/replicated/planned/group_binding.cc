@@ -1,4 +1,4 @@
-#include "scheduler/replicated/commands/group_binding.h"
+#include "scheduler/replicated/planned/group_binding.h"
 
 #include <cstddef>
 #include <optional>

@@ -1,0 +1,115 @@
+#include "scheduler/replicated/commands/commands.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/strings/string_view.h"
+#include "scheduler/replicated/lifecycle/controllers.h"
+#include "scheduler/replicated/store/record_fields.h"
+
+namespace blixard::scheduler::commands {
+namespace {
+
+Result RefuseUnknown(Editor& /*editor*/) {
+  return Refuse(OutcomeCode::kBadArgument, "the request names no command");
+}
+
+constexpr std::array kTable = {
+    Row{.op = RequestOp::kCreateVm, .run = CreateVm},
+    Row{.op = RequestOp::kPlaceVms, .run = PlaceVms},
+    Row{.op = RequestOp::kDeleteVm, .run = DeleteVm},
+    Row{.op = RequestOp::kRemoveVm, .run = DeleteVm},
+    Row{.op = RequestOp::kChangeVm, .run = UpdateVm},
+    Row{.op = RequestOp::kPatchVm, .run = PatchVm, .level = 3, .extra_bytes = 2 * kMaxSpecBytes},
+    Row{.body = Body::kSubmit, .run = SubmitVms},
+    Row{.body = Body::kAdoptGuest, .run = AdoptGuest, .level = 5},
+    Row{.body = Body::kSetStopped, .run = SetVmState},
+    Row{.body = Body::kSetOptions, .run = SetVmOptions},
+    Row{.body = Body::kMigrate, .run = MigrateVm},
+    Row{.body = Body::kConfirm, .run = ConfirmStep},
+
+    Row{.op = RequestOp::kRegisterNode, .run = AddNode},
+    Row{.op = RequestOp::kAddNode, .run = AddNode},
+    Row{.op = RequestOp::kUpdateNode, .run = UpdateNode, .extra_bytes = kMaxSpecBytes},
+    Row{.op = RequestOp::kPatchNode, .run = PatchNode, .level = 3, .extra_bytes = kMaxSpecBytes},
+    Row{.op = RequestOp::kRemoveNode, .run = RemoveNode},
+    Row{.body = Body::kDrain, .run = OnNode<DrainNode>},
+    Row{.body = Body::kFence, .run = OnNode<FenceNode>},
+    Row{.body = Body::kUnfence, .run = OnNode<UnfenceNode>},
+    Row{.body = Body::kJoin, .run = OnNode<JoinNode>},
+    Row{.body = Body::kReport, .run = OnNode<ReportGuests>},
+    Row{.body = Body::kPauseFencing, .run = PauseFencing, .level = 5},
+    Row{.body = Body::kPauseNodeFencing, .run = OnNode<PauseNodeFencing>, .level = 5},
+
+    Row{.op = RequestOp::kSetGroup, .run = SetGroup},
+    Row{.op = RequestOp::kCreateGroup, .run = CreateGroup, .level = 3},
+    Row{.op = RequestOp::kDeleteGroup, .run = DeleteGroup, .level = 3},
+    Row{.op = RequestOp::kPatchGroup, .run = PatchGroup, .level = 3, .extra_bytes = kMaxSpecBytes},
+
+    Row{.op = RequestOp::kSetQuota, .run = SetQuota},
+    Row{.op = RequestOp::kPatchTenant,
+        .run = PatchTenant,
+        .level = 3,
+        .extra_bytes = kMaxSpecBytes},
+    Row{.body = Body::kSetPolicy, .run = SetPolicy},
+    Row{.body = Body::kReserve, .run = ReserveCapacity},
+
+    Row{.body = Body::kApplyPlan, .run = ApplyPlan},
+    Row{.body = Body::kCancel, .run = CancelOperation},
+    Row{.body = Body::kSetSettings, .run = UpdateSettings},
+    Row{.body = Body::kReleaseRestored, .run = ReleaseRestoredRequests, .level = 5},
+    Row{.body = Body::kReconcile, .run = Reconcile},
+    Row{.run = RefuseUnknown},
+};
+
+// The controllers' steps follow the change that made them possible, so no later request can get in
+// between.
+void FollowUp(Editor& editor, const Result& result, size_t max_bytes) {
+  const bool has_operation =
+      result.id != 0 && editor.table().Has(RecordKind::kOperation, result.id);
+  const bool has_offer =
+      editor.caches().has_new_capacity() && editor.context().decision.added_vms().empty();
+  if (!has_operation && !has_offer) return;
+  const bool is_for_queue =
+      !has_operation || editor.table().Has(RecordKind::kSubmission, result.id);
+  if (is_for_queue && !lifecycle::MayGoFirst(editor.caches())) return;
+  const size_t own_bytes =
+      editor.request().op == RequestOp::kLifecycle ? 0 : editor.context().decision.ByteSizeLong();
+  if (own_bytes + kMaxLifecycleDecisionBytes > max_bytes) return;
+  lifecycle::Reconcile(editor, has_operation ? lifecycle::Tier::kStatus : lifecycle::Tier::kQueue);
+}
+
+Result RunRow(const lifecycle::CommandContext& context, size_t max_bytes) {
+  const Request& request = context.request;
+  Body body;
+  if (request.op == RequestOp::kLifecycle &&
+      !body.ParseFromArray(request.body.data(), static_cast<int>(request.body.size())))
+    return Refuse(OutcomeCode::kBadArgument, "the request is malformed");
+  Editor editor(context, body);
+  Result result = Find(request.op, body.command_case())->run(editor);
+  if (result.ok() && !body.has_reconcile()) FollowUp(editor, result, max_bytes);
+  return result;
+}
+
+}  // namespace
+
+const Row* Find(RequestOp op, Body::CommandCase body) {
+  const Row* row = std::ranges::find_if(
+      kTable, [&](const Row& each) { return each.op == op && each.body == body; });
+  return row == kTable.end() ? nullptr : row;
+}
+
+Result Run(const lifecycle::CommandContext& context, size_t max_bytes) {
+  Result result = RunRow(context, max_bytes);
+  stored::Decision& decision = context.decision;
+  decision.set_code(static_cast<uint32_t>(result.code));
+  if (result.id != 0) decision.set_vm_id(result.id);
+  if (!result.message.empty())
+    SetText(absl::string_view(result.message).substr(0, kMaxMessageBytes),
+            decision.mutable_message());
+  return result;
+}
+
+}  // namespace blixard::scheduler::commands

@@ -1,0 +1,186 @@
+// The commands on nodes. The log gets the whole resulting node.
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "scheduler/replicated/commands/apply_patch.h"
+#include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/commands/host_registration.h"
+#include "scheduler/replicated/format/object_version.h"
+#include "scheduler/replicated/format/patches.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/format/updates.h"
+#include "scheduler/replicated/lifecycle/nodes.h"
+#include "scheduler/replicated/lifecycle/operations.h"
+#include "scheduler/replicated/lifecycle/progress.h"
+#include "scheduler/replicated/store/shown_node.h"
+
+namespace blixard::scheduler::commands {
+namespace {
+
+// Erasing them must fit kMaxSideEffectBytes.
+constexpr size_t kMaxHoldsOfARemovedNode = 8000;
+
+std::string TraitsOf(const NodeSpec& node) {
+  std::string traits;
+  EncodeTraits(node, traits);
+  return traits;
+}
+
+uint16_t UsedDevices(const NodeUsage& usage) {
+  uint16_t used = 0;
+  for (size_t i = 0; i < usage.devices.size(); ++i) {
+    if (usage.devices[i].used > 0) used |= 1U << i;
+  }
+  return used;
+}
+
+// Uncordoning a node ends its drain.
+absl::Status StoreNode(Editor& editor, NodeId id, const NodeSpec& node) {
+  if (absl::Status fits = CheckSpecSize("traits", TraitsOf(node).size()); !fits.ok()) return fits;
+  if (absl::Status stored = editor.UpdateNode(id, node); !stored.ok()) return stored;
+  const uint64_t drain = lifecycle::FindOperation(editor, stored::Operation::DRAIN, id);
+  if (drain != 0 && !node.cordoned) lifecycle::CancelOperation(editor, drain);
+  return absl::OkStatus();
+}
+
+Result ResultOfUpdate(const absl::Status& status) {
+  if (status.ok() || absl::IsResourceExhausted(status)) return {.code = CodeOf(status)};
+  return Refuse(OutcomeCode::kUnsuitable, status.message());
+}
+
+// Clients of 0.1.0 cannot name these attributes, so only a patch removes them.
+void KeepNewerAttributes(const NodeSpec& before, NodeSpec& node) {
+  if (node.reserved == Resources{}) node.reserved = before.reserved;
+  if (node.tenants.empty()) node.tenants = before.tenants;
+  node.disk_unknown |= before.disk_unknown;
+  size_t devices = 0;
+  for (const DeviceSpec& each : node.devices) devices += each.count;
+  if (node.failed_devices == 0)
+    node.failed_devices = before.failed_devices & ((1U << std::min(devices, kMaxDevices)) - 1);
+}
+
+}  // namespace
+
+Result RunOnNode(Editor& editor, NodeCommand& command) {
+  const NodeId node = editor.fleet().Find(editor.request().name);
+  if (node != kNoNode) return command(editor, node);
+  return Refuse(OutcomeCode::kNotFound, "node \"", editor.request().name, "\" not found");
+}
+
+Result AddNode(Editor& editor) {
+  const Request& request = editor.request();
+  NodeSpec node = {.name = std::string(request.name), .capacity = request.resources};
+  if (!DecodeTraits(request.body, node).ok()) return {.code = OutcomeCode::kInvalid};
+  if (editor.fleet().Find(node.name) != kNoNode) return {.code = OutcomeCode::kAlreadyExists};
+  if (!HasRoomForANode(editor.state())) return {.code = OutcomeCode::kLimitReached};
+  const absl::Status added = editor.AddNode(node, request.body);
+  if (added.ok() && request.tenant == kRegisteredByAgent)
+    editor.caches().ExpectAgent(editor.fleet().Find(node.name));
+  return {.code = CodeOf(added)};
+}
+
+Result UpdateNode(Editor& editor) {
+  const std::optional<NodeUpdate> update = DecodeNodeUpdate(editor.request().body);
+  if (!update) return {.code = OutcomeCode::kInvalid};
+  const NodeId id = editor.fleet().Find(editor.request().name);
+  if (id == kNoNode) return {.code = OutcomeCode::kNotFound};
+  NodeSpec node = editor.fleet().spec(id);
+  node.capacity = update->capacity.value_or(node.capacity);
+  node.disk_unknown = node.disk_unknown && node.capacity.disk_gib == 0;
+  if (update->traits) {
+    const NodeSpec before = std::exchange(node, {.name = node.name, .capacity = node.capacity});
+    const absl::Status valid = DecodeTraits(*update->traits, node);
+    if (!valid.ok()) return ResultOfUpdate(valid);
+    KeepNewerAttributes(before, node);
+  }
+  node.cordoned = update->cordoned.value_or(node.cordoned);
+  return ResultOfUpdate(StoreNode(editor, id, node));
+}
+
+Result PatchNode(Editor& editor) {
+  const auto patch = DecodePatch<NodePatch>(editor.request().body);
+  if (!patch) return {.code = OutcomeCode::kInvalid};
+  const NodeId id = editor.fleet().Find(editor.request().name);
+  if (id == kNoNode) return {.code = OutcomeCode::kNotFound};
+  NodeSpec node = editor.fleet().spec(id);
+  const uint64_t version =
+      NodeVersion(ShownNode(editor.state(), id), node.capacity, TraitsOf(node));
+  if (IsStale(patch->if_version, version)) return {.code = OutcomeCode::kStaleVersion};
+  absl::Status status = ApplyPatch(*patch, UsedDevices(editor.fleet().ComputeUsage(id)), node);
+  if (status.ok()) status = StoreNode(editor, id, node);
+  return absl::IsInvalidArgument(status) ? Refuse(OutcomeCode::kBadArgument, status.message())
+                                         : ResultOfUpdate(status);
+}
+
+Result RemoveNode(Editor& editor) {
+  const NodeId id = editor.fleet().Find(editor.request().name);
+  if (id == kNoNode) return {.code = OutcomeCode::kNotFound};
+  const std::vector<uint64_t> holds = IdsOf(editor.index().holds_by_node, id);
+  if (editor.table().CountBookedHolds(id) > 0 || holds.size() > kMaxHoldsOfARemovedNode) {
+    return Refuse(
+        OutcomeCode::kNodeNotEmpty,
+        "it holds capacity for a migration, a reservation or a guest that is still stopping");
+  }
+  // Forgetting such a node would allow a second copy of a guest that it runs.
+  if (editor.table().node(id).awaits_report() || !editor.table().node(id).unknown_vms().empty())
+    return Refuse(OutcomeCode::kNodeNotEmpty,
+                  "it may run unknown guests; stop them or fence the node");
+  if (editor.fleet().view(id).vm_count > 0) return {.code = OutcomeCode::kNodeNotEmpty};
+  editor.RemoveNode(id);
+  for (const uint64_t hold : holds) editor.Erase(RecordKind::kHold, hold);
+  for (const uint64_t operation : IdsOf(editor.index().operations_by_node, id))
+    lifecycle::CancelOperation(editor, operation);
+  editor.Erase(RecordKind::kNode, static_cast<uint32_t>(id));
+  return {};
+}
+
+// Returns the running drain if there is one.
+Result DrainNode(Editor& editor, NodeId node) {
+  uint64_t id = lifecycle::FindOperation(editor, stored::Operation::DRAIN, node);
+  if (Result limit = lifecycle::CheckOperationLimit(editor); id == 0 && !limit.ok()) return limit;
+  editor.Cordon(node);
+  if (id != 0) return {.id = id};
+  stored::Operation operation =
+      lifecycle::NewOperation(editor, stored::Operation::DRAIN, editor.fleet().name(node));
+  operation.set_node(static_cast<uint32_t>(node));
+  id = editor.NextId();
+  editor.Put(id, operation);
+  return {.id = id};
+}
+
+Result FenceNode(Editor& editor, NodeId node) {
+  return lifecycle::Fence(editor, node, editor.command().fence());
+}
+
+Result UnfenceNode(Editor& editor, NodeId node) { return lifecycle::Unfence(editor, node); }
+
+Result JoinNode(Editor& editor, NodeId node) {
+  return lifecycle::Join(editor, node, editor.command().join());
+}
+
+Result ReportGuests(Editor& editor, NodeId node) {
+  return lifecycle::Report(editor, node, editor.command().report());
+}
+
+Result PauseNodeFencing(Editor& editor, NodeId node) {
+  stored::NodeRecord record = editor.table().node(node);
+  record.set_fencing_paused(editor.command().pause_node_fencing());
+  editor.Put(node, record);
+  return {};
+}
+
+Result PauseFencing(Editor& editor) {
+  stored::ClusterRecord cluster = editor.table().cluster();
+  cluster.set_fencing_paused(editor.command().pause_fencing());
+  editor.Put(cluster);
+  return {};
+}
+
+}  // namespace blixard::scheduler::commands

@@ -1,0 +1,82 @@
+// The commands on operations and on the cluster as a whole.
+
+#include <cstdint>
+
+#include "absl/strings/string_view.h"
+#include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/lifecycle/controllers.h"
+#include "scheduler/replicated/lifecycle/nodes.h"
+#include "scheduler/replicated/lifecycle/operations.h"
+#include "scheduler/replicated/lifecycle/plan_execution.h"
+
+namespace blixard::scheduler::commands {
+
+Result ApplyPlan(Editor& editor) {
+  return lifecycle::StartPlan(editor, editor.command().apply_plan());
+}
+
+Result CancelOperation(Editor& editor) {
+  const Body::Cancel& cancel = editor.command().cancel();
+  const uint64_t id = cancel.operation();
+  const stored::Operation& operation = editor.table().operation(id);
+  const bool is_own =
+      operation.kind() == stored::Operation::PLACE && operation.tenant() == editor.request().tenant;
+  if (!editor.table().Has(RecordKind::kOperation, id) || (cancel.as_tenant() && !is_own))
+    return Refuse(OutcomeCode::kNotFound, "operation ", id, " not found");
+  if (operation.state() == stored::Operation::CANCELLED) return {.id = id};
+  if (IsFinished(operation))
+    return Refuse(OutcomeCode::kUnsuitable, "operation ", id, " has already finished");
+  if (editor.table().submission(id).vm() != 0) {
+    return Refuse(OutcomeCode::kUnsuitable, "cancelling operation ", id,
+                  " would delete the preempted VM \"", operation.subject(),
+                  "\"; delete the VM if that is intended");
+  }
+  lifecycle::CancelOperation(editor, id);
+  return {.id = id};
+}
+
+Result UpdateSettings(Editor& editor) {
+  const stored::Settings& changes = editor.command().set_settings();
+  constexpr uint32_t kDay = 86'400;
+  stored::Settings all = editor.table().settings();
+  all.MergeFrom(changes);
+  const struct {
+    absl::string_view name;
+    uint32_t value, min, max;
+  } ranges[] = {{"lease_seconds", all.lease_seconds(), 1, kDay},
+                {"migrations_per_node", all.migrations_per_node(), 1, 1000},
+                {"migrations_per_cluster", all.migrations_per_cluster(), 1, 10'000},
+                {"migration_timeout_seconds", all.migration_timeout_seconds(), 1, kDay},
+                {"recoveries_per_minute", all.recoveries_per_minute(), 1, 1'000'000},
+                {"mass_failure_percent", all.mass_failure_percent(), 0, 100},
+                {"restart_backoff_seconds", all.restart_backoff_seconds(), 1, kDay},
+                {"max_pending", all.max_pending(), 0, 1'000'000}};
+  for (const auto& [name, value, min, max] : ranges) {
+    if (value < min || value > max)
+      return Refuse(OutcomeCode::kBadArgument, name, ": want ", min, " to ", max, ", got ", value);
+  }
+  stored::ClusterRecord cluster = editor.table().cluster();
+  cluster.mutable_settings()->MergeFrom(changes);
+  editor.Put(cluster);
+  return {};
+}
+
+Result ReleaseRestoredRequests(Editor& editor) {
+  stored::ClusterRecord cluster = editor.table().cluster();
+  cluster.set_released_through(cluster.generation_base());
+  editor.Put(cluster);
+  return {};
+}
+
+// Leases that were measured in another term are ignored.
+Result Reconcile(Editor& editor) {
+  const Body::Reconcile& reconcile = editor.command().reconcile();
+  for (const Body::Reconcile::Lease& lease : reconcile.leases()) {
+    if (reconcile.term() != editor.caches().term.value || editor.IsFull()) break;
+    lifecycle::UpdateLease(editor, lease);
+  }
+  lifecycle::Reconcile(editor);
+  return {};
+}
+
+}  // namespace blixard::scheduler::commands

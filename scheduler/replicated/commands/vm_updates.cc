@@ -1,0 +1,194 @@
+// Replaces or patches the size, labels and constraints of a VM, which stays on its node, or deletes
+// it.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "scheduler/planners/place.h"
+#include "scheduler/replicated/commands/apply_patch.h"
+#include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/format/object_version.h"
+#include "scheduler/replicated/format/patches.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/format/updates.h"
+#include "scheduler/replicated/lifecycle/holds.h"
+#include "scheduler/replicated/lifecycle/migration.h"
+#include "scheduler/replicated/lifecycle/operations.h"
+#include "scheduler/replicated/lifecycle/vm_states.h"
+#include "scheduler/replicated/planned/group_binding.h"
+#include "scheduler/replicated/store/lifecycle_booking.h"
+
+namespace blixard::scheduler::commands {
+namespace {
+
+VmKey KeyOf(const Editor& editor) { return {editor.request().tenant, editor.request().name}; }
+
+// Returns nullopt for a VM that the lifecycle does not know of, and does not allocate then.
+std::optional<Guest> FindManagedGuest(const Editor& editor, const KnownVm& vm) {
+  const LifecycleTable& table = editor.table();
+  if (!table.Has(RecordKind::kVm, static_cast<uint64_t>(vm.id)) && !HasAgent(table.node(vm.node)))
+    return std::nullopt;
+  return Guest{.vm = vm, .record = lifecycle::RecordOf(table, KeyOf(editor), vm)};
+}
+
+Result RefuseMigrating(const Guest& guest) {
+  return Refuse(OutcomeCode::kUnsuitable, "it is migrating; wait for operation ",
+                guest.record.migration().operation(), " or abort the migration");
+}
+
+Result RefuseUnplaced(const Editor& editor) {
+  if (editor.table().FindPending(KeyOf(editor)) == 0) return {.code = OutcomeCode::kNotFound};
+  return Refuse(OutcomeCode::kUnsuitable, "it is pending");
+}
+
+Result Resize(Editor& editor, const DecodedVm& after, KnownVm& vm) {
+  Transaction transaction(editor.state().engine().journal);
+  const absl::string_view tenant = editor.request().tenant;
+  const DecodedVm before(vm.resources, vm.needs);
+  const Claim from = transaction.Resolve(before.For(tenant, vm.until)).value();
+  const absl::StatusOr<Claim> to = transaction.Resolve(after.For(tenant, vm.until));
+  if (!to.ok()) {
+    return Refuse(absl::IsNotFound(to.status()) ? OutcomeCode::kNoGroup : OutcomeCode::kBadArgument,
+                  to.status().message());
+  }
+  // The VM may grow back into what it gave up.
+  for (const uint64_t hold : IdsOf(editor.index().shrinks_by_vm, static_cast<uint64_t>(vm.id)))
+    ReleaseHold(editor.table().hold(hold), editor.state().specs(), transaction);
+  const Decision decision =
+      PlanResize(editor.state().engine(), from, vm.holding(), *to, NewConstraints::kIgnore);
+  if (decision.verdict == Decision::Verdict::kNoFit) {
+    Refusal refusal = {.nodes = 1};
+    refusal.reasons[static_cast<size_t>(decision.misfit)] = 1;
+    editor.LogReasons(refusal);
+  }
+  if (!decision.is_placed()) return {.code = lifecycle::CodeOf(decision.verdict)};
+  transaction.Commit();
+  vm.resources = after.config().resources;
+  vm.needs = after.needs();
+  vm.devices = decision.holding.devices;
+  vm.cells = decision.holding.cells;
+  return {};
+}
+
+// Books `after` in place of the VM's size and constraints. A guest of an agent keeps its old size
+// until it stops, so that much stays booked.
+Result Rebook(Editor& editor, KnownVm vm, const DecodedVm& after, const Editor::NewTexts& texts) {
+  std::optional<Guest> guest = FindManagedGuest(editor, vm);
+  if (guest && guest->record.has_migration()) return RefuseMigrating(*guest);
+  const Resources running = guest ? lifecycle::RunningSizeOf(editor, *guest) : vm.resources;
+  if (Result resized = Resize(editor, after, vm); !resized.ok()) return resized;
+  std::optional<stored::Hold> excess;
+  if (guest && HasAgent(editor.table().node(vm.node)) && !lifecycle::IsAtRest(guest->record) &&
+      editor.state().level() >= kAutomationLevel) {
+    guest->vm = vm;
+    excess = lifecycle::MakeShrinkHold(*guest, running);
+  }
+  const std::vector<uint64_t> released =
+      IdsOf(editor.index().shrinks_by_vm, static_cast<uint64_t>(vm.id));
+  if (!released.empty()) {
+    editor.PutReleased(released[0], excess);
+  } else if (excess) {
+    editor.Put(editor.NextId(), *excess);
+  }
+  editor.UpdateVm(vm, texts);
+  return {};
+}
+
+struct EncodedVm {
+  Resources resources{};
+  std::string needs{};
+  std::string labels{};
+};
+
+absl::StatusOr<EncodedVm> Patched(const EncodedVm& vm, const VmPatch& patch) {
+  VmNeeds needs = StoredNeeds(vm.resources, vm.needs);
+  absl::StatusOr<std::vector<Label>> labels = DecodeLabels(vm.labels);
+  if (!labels.ok()) return labels.status();
+  ApplyPatch(patch, needs, *labels);
+
+  EncodedVm patched = {.resources = needs.vm.resources};
+  EncodeNeeds(needs, patched.needs);
+  EncodeLabels(*labels, patched.labels);
+  absl::Status status = ValidateNeeds(needs);
+  status.Update(ValidateLabels("labels", *labels));
+  status.Update(CheckSpecSize("needs", patched.needs.size()));
+  status.Update(CheckSpecSize("labels", patched.labels.size()));
+  if (!status.ok()) return status;
+  return patched;
+}
+
+Result DeletePendingVm(Editor& editor) {
+  const uint64_t operation = editor.table().FindPending(KeyOf(editor));
+  if (operation == 0) return {.code = OutcomeCode::kNotFound};
+  if (editor.table().operation(operation).total() > 1)
+    return Refuse(OutcomeCode::kUnsuitable, "it is part of a pending gang; cancel operation ",
+                  operation);
+  lifecycle::CancelOperation(editor, operation);
+  return {};
+}
+
+}  // namespace
+
+Result UpdateVm(Editor& editor) {
+  const std::optional<VmUpdate> update = DecodeVmUpdate(editor.request().body);
+  if (!update || !DecodeLabels(update->labels.value_or("")).ok())
+    return {.code = OutcomeCode::kInvalid};
+  const std::optional<KnownVm> vm = editor.state().FindVm(KeyOf(editor));
+  if (!vm) return RefuseUnplaced(editor);
+  const Editor::NewTexts texts = {.labels = update->labels};
+  if (update->resources)
+    return Rebook(editor, *vm, DecodedVm(*update->resources, vm->needs), texts);
+  editor.UpdateVm(*vm, texts);
+  return {};
+}
+
+Result PatchVm(Editor& editor) {
+  PlannedState& state = editor.state();
+  auto patch = DecodePatch<VmPatch>(editor.request().body);
+  if (!patch) return {.code = OutcomeCode::kInvalid};
+  const VmKey key = KeyOf(editor);
+  std::optional<KnownVm> vm = state.FindVm(key);
+  if (!vm) return RefuseUnplaced(editor);
+  EncodedVm before = {.resources = vm->resources, .labels = state.LabelsOf(key, vm->id)};
+  EncodeNeedsOf(DecodedVm(vm->resources, vm->needs, vm->lifetime_s).config(), before.needs);
+  if (IsStale(patch->if_version, VmVersion(vm->id, vm->resources, before.needs, before.labels)))
+    return {.code = OutcomeCode::kStaleVersion};
+  BindGroups(state, key.tenant, patch->groups.set);
+  const absl::StatusOr<EncodedVm> after = Patched(before, *patch);
+  if (!after.ok()) return Refuse(OutcomeCode::kBadArgument, after.status().message());
+  Editor::NewTexts texts = {.needs = after->needs};
+  if (after->labels != before.labels) texts.labels = after->labels;
+  if (!patch->lifetime_s && after->resources == before.resources && after->needs == before.needs) {
+    editor.UpdateVm(*vm, texts);
+    return {};
+  }
+  if (patch->lifetime_s) {
+    vm->lifetime_s = *patch->lifetime_s;
+    vm->until = ExpectedEnd(state.time(), vm->lifetime_s);
+  }
+  return Rebook(editor, *vm, state.specs().Decode(after->resources, after->needs).value(), texts);
+}
+
+Result DeleteVm(Editor& editor) {
+  const std::optional<KnownVm> vm = editor.state().FindVm(KeyOf(editor));
+  if (!vm) return DeletePendingVm(editor);
+  std::optional<Guest> guest = FindManagedGuest(editor, *vm);
+  if (guest && IsMigrating(guest->record)) return RefuseMigrating(*guest);
+  if (guest && guest->record.has_migration())
+    lifecycle::AbortMigration(editor, *guest, "the VM was deleted");
+  if (guest) {
+    const bool is_down = lifecycle::IsDown(editor.table(), guest->record);
+    lifecycle::Terminate(editor, *guest, vm->holding(),
+                         is_down ? lifecycle::Copy::kDown : lifecycle::Copy::kMayRun);
+  }
+  editor.DeleteVm(*vm);
+  return {};
+}
+
+}  // namespace blixard::scheduler::commands

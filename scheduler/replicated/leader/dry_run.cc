@@ -1,0 +1,177 @@
+#include "scheduler/replicated/leader/dry_run.h"
+
+#include <glog/logging.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/lifecycle/controllers.h"
+#include "scheduler/replicated/lifecycle/migration.h"
+#include "scheduler/replicated/lifecycle/nodes.h"
+#include "scheduler/replicated/planned/savepoint.h"
+#include "scheduler/replicated/store/lifecycle_booking.h"
+#include "scheduler/replicated/store/record_fields.h"
+
+namespace blixard::scheduler {
+namespace {
+
+using lifecycle::Editor;
+using lifecycle::Guest;
+
+// Plays the nodes' part in the guest's current step.
+void CompleteStep(Editor& editor, Guest guest) {
+  const stored::Migration migration = guest.record.migration();
+  if (migration.phase() == stored::Migration::PREPARE) {
+    return lifecycle::ReportMigration(editor, std::move(guest), NodeId{migration.target()},
+                                      stored::VM_MIGRATING);
+  }
+  stored::LifecycleRequest::Confirm confirm;
+  confirm.set_force(true);
+  lifecycle::Confirm(editor, std::move(guest), confirm);
+}
+
+void CompleteSteps(Editor& editor, uint64_t id) {
+  const stored::Operation& operation = editor.table().operation(id);
+  const std::optional<Guest> awaited =
+      editor.FindGuest({operation.blocked_tenant(), operation.blocked_vm()});
+  if (awaited && !operation.blocked()) CompleteStep(editor, *awaited);
+  for (const uint64_t vm : IdsOf(editor.index().migrations_by_operation, id)) {
+    if (IsMigrating(editor.table().vm(vm))) CompleteStep(editor, editor.GuestWithRecord(vm));
+  }
+  for (const uint64_t vm : IdsOf(editor.index().victims_by_operation, id))
+    CompleteStep(editor, editor.GuestWithRecord(vm));
+}
+
+// These limits only delay an operation, and no time passes here.
+void LiftRateLimits(Editor& editor) {
+  stored::ClusterRecord cluster = editor.table().cluster();
+  cluster.mutable_settings()->set_recoveries_per_minute(UINT32_MAX);
+  cluster.mutable_settings()->set_migrations_per_cluster(UINT32_MAX);
+  editor.Put(cluster);
+}
+
+class DryRun {
+ public:
+  DryRun(PlannedState& state, lifecycle::LeaderCaches& caches, const Request& request,
+         absl::FunctionRef<bool()> is_cancelled)
+      : savepoint_(state), context_{request, state, caches, decision_, reader_, is_cancelled} {}
+
+  Prediction Run() {
+    lifecycle::Result result = commands::Run(context_, /*max_bytes=*/0);
+    CollectEffects();
+    prediction_.code = result.code;
+    prediction_.message = std::move(result.message);
+    if (context_.state.lifecycle().Has(RecordKind::kOperation, result.id))
+      FinishOperation(result.id);
+    return std::move(prediction_);
+  }
+
+  const Savepoint& savepoint() const { return savepoint_; }
+
+ private:
+  // Returns whether anything changed.
+  bool Edit(absl::FunctionRef<void(Editor&)> work) {
+    decision_.Clear();
+    {
+      Editor editor(context_, stored::LifecycleRequest::default_instance());
+      work(editor);
+    }
+    CollectEffects();
+    return !decision_.steps().empty();
+  }
+
+  void FinishOperation(uint64_t id) {
+    lifecycle::LeaderCaches& caches = context_.caches;
+    caches.only_operation = id;
+    caches.WakeOperation(id);
+    Edit(LiftRateLimits);
+    while (!context_.is_cancelled()) {
+      Edit([](Editor& editor) { lifecycle::Reconcile(editor); });
+      if (caches.agenda.HasAwake(lifecycle::Tier::kStatus) || caches.queue.HasAwake()) continue;
+      if (!Edit([&](Editor& editor) { CompleteSteps(editor, id); })) break;
+    }
+    const LifecycleTable& table = context_.state.lifecycle();
+    prediction_.operation = table.operation(id);
+    for (const uint64_t slot : IdsOf(table.index().holds_by_operation, id)) {
+      if (table.hold(slot).kind() != stored::Hold::RESERVATION) continue;
+      const Holding holding = HoldingOf(table.hold(slot));
+      prediction_.effects.push_back({.kind = Prediction::Effect::Kind::kReserve,
+                                     .tenant = prediction_.operation->tenant(),
+                                     .target = NameOf(holding.node),
+                                     .holding = holding});
+    }
+  }
+
+  // Each step on a VM is one change of the savepoint.
+  void CollectEffects() {
+    using Kind = Prediction::Effect::Kind;
+    const auto add = [&](Kind kind, const stored::Vm& vm) {
+      const Savepoint::VmChange& change = savepoint_.vm_changes().at(collected_++);
+      CHECK_EQ(change.name, vm.name());
+      Prediction::Effect& effect = prediction_.effects.emplace_back(
+          Prediction::Effect{.kind = kind, .tenant = change.tenant, .vm = change.name});
+      if (change.before) effect.source = NameOf(change.before->node);
+      if (kind == Kind::kPreempt) return;
+      effect.holding = PlacementOf(vm).holding();
+      effect.target = NameOf(effect.holding.node);
+    };
+    for (const stored::Step& step : decision_.steps()) {
+      if (step.has_add_vm()) add(Kind::kPlace, step.add_vm());
+      if (step.has_move_vm()) add(Kind::kMove, step.move_vm());
+      if (step.has_remove_vm()) add(Kind::kPreempt, step.remove_vm());
+    }
+  }
+
+  std::string NameOf(NodeId node) const {
+    return std::string(context_.state.ledger().fleet().name(node));
+  }
+
+  const Savepoint savepoint_;
+  stored::Decision decision_;
+  VmBatchReader reader_;
+  const lifecycle::CommandContext context_;
+  Prediction prediction_;
+  size_t collected_ = 0;
+};
+
+// Updates the indexes for VMs and nodes whose changes were rolled back.
+void Reindex(const Editor& editor, const std::set<uint64_t>& vms, const std::set<NodeId>& nodes) {
+  lifecycle::VmIndexes& indexes = editor.caches().indexes;
+  for (const NodeId node : nodes) indexes.disruptions.Invalidate(node);
+  if (!indexes.preemptible) return;
+  for (const uint64_t vm : vms) {
+    indexes.preemptible->Remove(vm);
+    if (editor.table().Has(RecordKind::kVm, vm)) editor.IndexGuest(editor.GuestWithRecord(vm));
+  }
+}
+
+}  // namespace
+
+std::optional<Prediction> Predict(PlannedState& state, lifecycle::VmIndexes& indexes,
+                                  const Request& request, absl::FunctionRef<bool()> is_cancelled) {
+  lifecycle::LeaderCaches caches(state);
+  std::swap(caches.indexes, indexes);
+  Prediction prediction;
+  Savepoint::Touched touched;
+  {
+    DryRun run(state, caches, request, is_cancelled);
+    prediction = run.Run();
+    touched = run.savepoint().ListTouched();
+  }
+  stored::Decision unused;
+  VmBatchReader reader;
+  const lifecycle::CommandContext context = {request, state, caches, unused, reader, is_cancelled};
+  Reindex(Editor(context, stored::LifecycleRequest::default_instance()), touched.vms,
+          touched.nodes);
+  std::swap(caches.indexes, indexes);
+  if (is_cancelled()) return std::nullopt;
+  return prediction;
+}
+
+}  // namespace blixard::scheduler

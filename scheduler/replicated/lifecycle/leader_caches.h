@@ -1,0 +1,134 @@
+// What the leader derives from the planned state, and how each change updates it. None of it is
+// replicated.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_LEADER_CACHES_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_LEADER_CACHES_H_
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
+#include "absl/strings/string_view.h"
+#include "scheduler/operations/preemptible_index.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/lifecycle/agenda.h"
+#include "scheduler/replicated/lifecycle/blocker.h"
+#include "scheduler/replicated/lifecycle/pending_queue.h"
+#include "scheduler/replicated/planned/planned_state.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// The unavailable members of groups. A node is counted again only after it has changed.
+struct DisruptionCounts {
+  struct Count {
+    int64_t in_progress = 0;  // migrating or starting
+    int64_t lasting = 0;
+  };
+  absl::flat_hash_set<std::string> groups{};  // those whose nodes have all been counted
+  absl::flat_hash_map<std::string, Count> by_group{};
+  absl::flat_hash_map<NodeId, std::vector<std::pair<std::string, Count>>> by_node{};
+  RowSet stale{};
+
+  void Invalidate(NodeId node) {
+    if (!groups.empty()) stale.Add(Fleet::RowOf(node));
+  }
+};
+
+// These take long to build, so a dry run borrows the leader's.
+struct VmIndexes {
+  std::optional<PreemptibleIndex> preemptible{};  // built at the first preemption
+  DisruptionCounts disruptions{};
+};
+
+// The VMs that a drain or recovery has yet to move.
+struct Evacuation {
+  struct Vm {
+    Task task{};
+    std::string tenant{};
+    std::string name{};
+    std::optional<Blocker> blocker{};
+  };
+  std::map<uint64_t, Vm> vms{};
+  std::optional<Blocker> blocker{};  // of the operation itself; it hides those of the VMs
+};
+
+// Not thread-safe.
+class LeaderCaches {
+ public:
+  // `state` must outlive this object.
+  explicit LeaderCaches(const PlannedState& state) : state_(state) {}
+
+  // The editor calls these after each change. They do not allocate unless something waits for it.
+  void OnVmChange(const KnownVm& vm);
+  void OnRelease(NodeId node);
+  void OnNodeChange(NodeId node);
+  void OnGroupChange(absl::string_view group);
+  void OnRecordChange(const stored::Record& before, const stored::Record& after);
+  void OnVictimsChange() { has_new_victims_ |= agenda.waits_for_capacity(); }
+  void OnReservation(absl::string_view tenant);
+
+  // Until its agent has reported, a new node looks like one that an owner manages, and like one
+  // without guests. The controllers leave it alone until then, or for a few seconds.
+  void ExpectAgent(NodeId node);
+  const std::map<NodeId, uint64_t>& expected_agents() const {
+    return expected_agents_;
+  }  // until when
+  bool HasOverdueAgent(uint64_t now) const;
+  void ForgetOverdueAgents();
+
+  void WakeOperation(uint64_t id);
+  // Adds a pending request to the queue, or updates its place there.
+  void Requeue(uint64_t id);
+  // Something now waits for capacity, so releases that could hold `size` matter.
+  void OnUnmetDemand(const Amounts& size);
+
+  // Wakes what the changes so far may have unblocked.
+  void BeginRound();
+  bool has_new_capacity() const { return has_new_capacity_; }
+  bool HasEvents() const { return has_new_capacity_ || has_new_victims_ || queue.has_events(); }
+
+  // A failed search for capacity costs the most and logs nothing, so the size of a decision does
+  // not limit these. The first counts all of them, and the second those of the controllers in the
+  // current second of log time.
+  uint64_t unmet_demands() const { return unmet_demands_; }
+  uint64_t failed_retries() const;
+  void CountFailedRetries(uint64_t count);
+
+  // Cached until a node changes or a round begins.
+  bool HasMassFailure();
+
+  Agenda agenda;
+  PendingQueue queue;
+  ReleasedCapacity released;
+  VmIndexes indexes;
+  std::map<uint64_t, Evacuation> evacuations;  // by operation
+  raft::Term term;                             // in which leases count
+  uint64_t only_operation = 0;                 // in a dry run, which advances no other
+  // For ReservationLoan. An enclosing transaction may still roll these back after the loan is gone.
+  std::array<uint32_t, kMaxReservedSlots> slot_marks{};
+
+ private:
+  void OnNodeRecordChange(NodeId node, const stored::NodeRecord& before,
+                          const stored::NodeRecord& after);
+  void OnVmRecordChange(uint64_t id, const stored::VmRecord& before, const stored::VmRecord& after);
+  void OnHoldChange(const stored::Hold& hold);
+
+  const PlannedState& state_;
+  std::map<NodeId, uint64_t> expected_agents_;
+  std::optional<Amounts> least_demand_;  // no release of less can help anything
+  bool has_new_capacity_ = false;
+  bool has_new_victims_ = false;
+  std::optional<bool> has_mass_failure_;
+  raft::LogTime failures_time_;
+  uint64_t failures_ = 0;
+  uint64_t unmet_demands_ = 0;
+};
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_LEADER_CACHES_H_

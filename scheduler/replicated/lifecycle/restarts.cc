@@ -1,0 +1,78 @@
+#include "scheduler/replicated/lifecycle/restarts.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "scheduler/replicated/lifecycle/disruption.h"
+#include "scheduler/replicated/lifecycle/holds.h"
+#include "scheduler/replicated/lifecycle/units.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+constexpr uint32_t kStartsPerNode = 3;
+
+// An owner may keep the VM's disks on its node, so only guests of agents move by themselves.
+bool ShouldMove(const Editor& editor, const Guest& guest) {
+  return guest.record.failed_starts() >= kStartsPerNode &&
+         HasAgent(editor.table().node(guest.vm.node)) &&
+         IsConfirmedDown(editor.table(), guest.record);
+}
+
+void MoveAway(Editor& editor, Guest& guest) {
+  Guest avoiding = guest;
+  RememberFailure(guest.vm.node, avoiding.record);
+  const Unit unit = PlanAvoidingFailures(editor, avoiding);
+  // The VMs that affinity ties to it may be healthy.
+  if (unit.movers.size() != 1) return;
+  Rehome(editor, guest, unit.movers[0].target, Copy::kDown);
+  *guest.record.mutable_failed_nodes() = avoiding.record.failed_nodes();
+}
+
+}  // namespace
+
+void RestartFailedVm(Editor& editor, uint64_t id) {
+  const LifecycleTable& table = editor.table();
+  if (table.vm(id).observed() != stored::VM_FAILED) return;
+  Guest guest = editor.GuestWithRecord(id);
+  const stored::VmRecord& record = guest.record;
+  editor.WaitFor(guest);
+  if (record.restart_at() > editor.now()) return editor.agenda().WaitUntil(record.restart_at());
+  const NodeId stray = FindStrayCopy(table, id);
+  if (table.is_restoring() || stray != kNoNode) editor.agenda().WaitFor(kUnknownGuestTopic);
+  if (table.is_restoring() || IsMigrating(record)) return;
+  if (stray != kNoNode) {
+    // Any node can claim any ID, so a report alone moves no VM.
+    if (table.node(stray).unknown_since_restore() && stray != guest.vm.node &&
+        !record.has_migration() && IsDown(table, record))
+      FollowGuest(editor, guest, stray, Presently::kRunning);
+    return;
+  }
+  if (IsUnavailable(table.node(guest.vm.node))) return;
+  if (ShouldMove(editor, guest)) MoveAway(editor, guest);
+  Reassign(Presently::kDown, guest.record);
+  editor.Put(guest);
+}
+
+bool FollowGuest(Editor& editor, Guest& guest, NodeId node, Presently state) {
+  const Demand demand = ClaimOf(editor, guest).demand;
+  if (!editor.fleet().CanAdopt(node, demand)) return false;
+  Holding holding = PickParts(editor.fleet().parts(Fleet::RowOf(node)), demand);
+  holding.node = node;
+  Rehome(editor, guest, holding,
+         IsDown(editor.table(), guest.record) ? Copy::kDown : Copy::kMayRun);
+  Reassign(state, guest.record);
+  editor.Put(guest);
+  ForgetUnknownGuest(editor, node, guest.id());
+  return true;
+}
+
+void ForgetUnknownGuest(Editor& editor, NodeId node, uint64_t vm) {
+  stored::NodeRecord record = editor.table().node(node);
+  const auto unknown = std::find(record.unknown_vms().begin(), record.unknown_vms().end(), vm);
+  if (unknown == record.unknown_vms().end()) return;
+  record.mutable_unknown_vms()->erase(unknown);
+  editor.Put(node, record);
+}
+
+}  // namespace blixard::scheduler::lifecycle

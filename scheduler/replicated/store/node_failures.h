@@ -1,0 +1,30 @@
+// Which silent nodes count as failed.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_STORE_NODE_FAILURES_H_
+#define BLIXARD_SCHEDULER_REPLICATED_STORE_NODE_FAILURES_H_
+
+#include <cstdint>
+
+#include "scheduler/replicated/store/lifecycle_table.h"
+#include "scheduler/state/fleet.h"
+
+namespace blixard::scheduler {
+
+// How long a fenced node counts toward a mass failure.
+inline constexpr uint64_t kRecentFenceSeconds = 3600;
+
+// The node is cordoned and known to run nothing, so its silence harms no VM and may be intended.
+bool IsEmptyInMaintenance(const Fleet& fleet, const LifecycleTable& table, NodeId node);
+
+// So many nodes are silent, or were recently fenced, that the fault is more likely in the network,
+// the agent or the control plane. `now` is log time. O(silent and fenced nodes).
+bool HasMassFailure(const Fleet& fleet, const LifecycleTable& table, uint64_t now);
+
+// Of an applied or a planned state.
+template <class State>
+bool HasMassFailure(const State& state) {
+  return HasMassFailure(state.ledger().fleet(), state.lifecycle(), state.time().value);
+}
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_STORE_NODE_FAILURES_H_
