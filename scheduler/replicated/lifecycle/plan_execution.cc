@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/lifecycle/disruption.h"
 #include "scheduler/replicated/lifecycle/migration.h"
+#include "scheduler/replicated/lifecycle/progress.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
