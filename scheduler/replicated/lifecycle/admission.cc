@@ -117,8 +117,11 @@ bool IsVmIdInUse(const Editor& editor, uint64_t id) {
 }
 
 void AwaitReports(Editor& editor, uint64_t id) {
-  EndPreemption(editor, id);
-  editor.caches().Requeue(id);
+  // A preemptor keeps its nomination unless the reports show that it may wait for long.
+  if (!editor.table().is_restoring()) {
+    EndPreemption(editor, id);
+    editor.caches().Requeue(id);
+  }
   editor.caches().queue.Sleep(id, WakeOn::kConfiguration, {}, editor.state().ledger());
   SetBlocker(editor, id,
              Blocker{.reason = absl::StrCat(

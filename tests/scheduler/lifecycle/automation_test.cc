@@ -142,6 +142,22 @@ TEST_F(AutomationTest, RestoredRequestStartsOnceAllHostsHaveReported) {
   EXPECT_EQ(NodeOf("job"), "b");
 }
 
+TEST_F(AutomationTest, RestoredPreemptorKeepsItsNominationUntilAGuestIsUnknown) {
+  AddHosts("a");
+  Boot("job", {.vcpus = 8, .priority = -1, .preemptible = true});
+  hosts["a"].is_connected = false;
+  const uint64_t request = Do(Submit("db", {.vcpus = 8, .preempt = true}));
+  RestoreBackup(Snapshot());
+  Wait(5);
+  EXPECT_EQ(table().CountBookedHolds(IdOf("a")), 1U);
+  hosts["a"].running[999] = "unknown";
+  hosts["a"].is_connected = true;
+  Wait(5);
+  ExpectBlocked(request, "", "unknown guest");
+  ExpectRunsOnlyOn("job", "a");
+  EXPECT_EQ(table().CountBookedHolds(IdOf("a")), 0U);
+}
+
 TEST_F(AutomationTest, NodeWithAnUnknownGuestKeepsItsVmsButTakesNoMore) {
   AddHosts("a");
   Boot("v", {});
