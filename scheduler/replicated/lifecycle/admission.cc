@@ -123,11 +123,17 @@ void AwaitReports(Editor& editor, uint64_t id) {
     editor.caches().Requeue(id);
   }
   editor.caches().queue.Sleep(id, WakeOn::kConfiguration, {}, editor.state().ledger());
+  // A gang goes on naming the member that did not fit.
+  const stored::Operation& operation = editor.table().operation(id);
+  const bool names_a_vm = operation.blocked() && !operation.blocked_vm().empty();
   SetBlocker(editor, id,
-             Blocker{.reason = absl::StrCat(
+             Blocker{.tenant = names_a_vm ? operation.blocked_tenant() : operation.tenant(),
+                     .vm = names_a_vm ? operation.blocked_vm() : operation.subject(),
+                     .reason = absl::StrCat(
                          "it was restored from a backup and may be running already: ",
                          editor.table().is_restoring() ? "not all nodes have reported"
-                                                       : "a node reports an unknown guest")});
+                                                       : "a node reports an unknown guest"),
+                     .is_blocked = IdsOf(editor.index().holds_by_operation, id).empty()});
 }
 
 }  // namespace

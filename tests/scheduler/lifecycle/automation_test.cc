@@ -91,7 +91,7 @@ TEST_F(AutomationTest, RestoredRequestWaitsWhileAGuestIsUnknown) {
   Do(Delete("y"));
   Wait(5);
   EXPECT_EQ(hosts.starts("job"), 1);
-  ExpectBlocked(request, "", "unknown guest");
+  ExpectBlocked(request, "job", "unknown guest");
   Boot("new", {.vcpus = 4, .wait = true});
   EXPECT_EQ(NodeOf("new"), "b");
   Do(Lifecycle("cluster", [](Body& body) { body.set_release_restored(true); }));
@@ -136,7 +136,7 @@ TEST_F(AutomationTest, RestoredRequestStartsOnceAllHostsHaveReported) {
   RestoreBackup(Snapshot());
   AddNodes("b");
   Wait(5);
-  ExpectBlocked(request, "", "not all nodes have reported");
+  ExpectBlocked(request, "job", "not all nodes have reported");
   hosts["a"].is_connected = true;
   Wait(5);
   EXPECT_EQ(NodeOf("job"), "b");
@@ -150,10 +150,11 @@ TEST_F(AutomationTest, RestoredPreemptorKeepsItsNominationUntilAGuestIsUnknown) 
   RestoreBackup(Snapshot());
   Wait(5);
   EXPECT_EQ(table().CountBookedHolds(IdOf("a")), 1U);
+  EXPECT_FALSE(Op(request).blocked());
   hosts["a"].running[999] = "unknown";
   hosts["a"].is_connected = true;
   Wait(5);
-  ExpectBlocked(request, "", "unknown guest");
+  ExpectBlocked(request, "db", "unknown guest");
   ExpectRunsOnlyOn("job", "a");
   EXPECT_EQ(table().CountBookedHolds(IdOf("a")), 0U);
 }
