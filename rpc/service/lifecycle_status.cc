@@ -24,7 +24,7 @@ v1::NodeStatus::State StateOf(const scheduler::stored::NodeRecord& node) {
 }  // namespace
 
 void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm) {
-  if (state.level() < scheduler::kLifecycleLevel) return;
+  if (!scheduler::HasRecords(state.level())) return;
   const auto found = scheduler::lifecycle::FindVmStatus(state, {vm.tenant(), vm.name()});
   if (!found.has_value()) return;
   v1::VmStatus& status = *vm.mutable_status();
@@ -39,7 +39,7 @@ void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm) {
 }
 
 void AddStatus(const scheduler::ClusterState& state, v1::Node& node) {
-  if (state.level() < scheduler::kLifecycleLevel) return;
+  if (!scheduler::HasRecords(state.level())) return;
   const scheduler::NodeId id = state.ledger().fleet().Find(node.name());
   const scheduler::LifecycleTable& table = state.lifecycle();
   const scheduler::stored::NodeRecord& record = table.node(id);

@@ -74,7 +74,7 @@ absl::StatusOr<scheduler::VmToPlace> Resolve(scheduler::PlannedState& state,
                               .groups = needs.groups,
                               .until = scheduler::ExpectedEnd(state.time(), needs.lifetime_s)});
   if (!claim.ok()) return claim.status();
-  claim->legacy_rules = state.level() < 2;
+  claim->legacy_rules = !scheduler::HasRecords(state.level());
   return scheduler::VmToPlace{.claim = *claim, .node = state.ledger().fleet().Find(node)};
 }
 

@@ -45,7 +45,7 @@ class LoggedBatch final : public lifecycle::VmBatch {
   }
 
   bool Rewind() override {
-    if (body_.empty() || editor_.state().level() < 2) return false;
+    if (body_.empty() || !HasRecords(editor_.state().level())) return false;
     decision_.clear_added_vms();
     decision_.clear_refusals();
     decision_.clear_nodes_by_reason();

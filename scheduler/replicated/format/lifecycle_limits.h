@@ -5,11 +5,9 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace blixard::scheduler {
+#include "scheduler/replicated/format/feature_levels.h"
 
-inline constexpr uint32_t kLifecycleLevel = 4;
-// Records that a leader of kLifecycleLevel would misread; lifecycle.proto marks them.
-inline constexpr uint32_t kAutomationLevel = 5;
+namespace blixard::scheduler {
 
 // The capacity that an entry needs for one decision of RequestOp::kLifecycle.
 inline constexpr size_t kMaxLifecycleDecisionBytes = size_t{480} << 10;

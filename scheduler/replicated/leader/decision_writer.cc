@@ -50,7 +50,7 @@ size_t DecisionWriter::Plan(absl::Span<const absl::string_view> requests, memory
   stored::EntryHeader header;
   header.set_time(static_cast<uint32_t>(state_.time().value));
   header.set_generation(state_.AdvanceGeneration());
-  if (state_.level() > 2) header.set_level(state_.level());
+  header.set_level(state_.level());
   BeginEntry(header, payload);
   stored::Decision& decision = buffers_->decision;
   size_t taken = 0;
@@ -90,7 +90,7 @@ bool DecisionWriter::IsAvailable(const Request& request) {
 // counts only for the identical request, whose fingerprint covers the tenant. Entries from level 0
 // have no fingerprint and belong to the default tenant.
 RequestId DecisionWriter::EffectiveId(const Request& request, uint64_t fingerprint) const {
-  if (request.scoped_client_id == 0 || state_.level() < 3) return request.id;
+  if (request.scoped_client_id == 0) return request.id;
   const RequestId scoped = {.client_id = request.scoped_client_id, .sequence = request.id.sequence};
   const std::optional<KnownRequest> plain = state_.FindKnown(request.id);
   if (!plain || state_.FindKnown(scoped)) return scoped;

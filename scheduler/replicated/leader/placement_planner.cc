@@ -48,7 +48,7 @@ size_t PlacementPlanner::Plan(raft::LogIndex index, absl::Span<const absl::strin
     if (!clock_.runs()) clock_.Start(planned_.time());
     planned_.AdvanceTo(clock_.Now());
   }
-  const size_t taken = planned_.level() >= 2
+  const size_t taken = HasRecords(planned_.level())
                            ? decisions_.Plan(requests, payload)
                            : planned_.Plan(requests, budget_, max_remembered_, payload);
   planned_.engine().index.Sync();  // so that no placement pays for a backlog of other changes

@@ -78,9 +78,7 @@ absl::Status Editor::AddNode(const NodeSpec& node, absl::string_view traits) {
 }
 
 absl::Status Editor::UpdateNode(NodeId id, const NodeSpec& node) {
-  Ledger& ledger = state().ledger();
-  absl::Status status =
-      state().level() >= 3 ? ledger.ReconfigureNode(node) : ledger.UpdateNode(node);
+  absl::Status status = state().ledger().ReconfigureNode(node);
   if (status.ok()) LogChangedNode(id);
   return status;
 }

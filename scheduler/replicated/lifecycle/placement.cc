@@ -33,7 +33,7 @@ Result ResolveVm(const Editor& editor, Transaction& transaction, absl::string_vi
     return Refuse(absl::IsNotFound(claim.status()) ? OutcomeCode::kNoGroup : CodeOf(claim.status()),
                   claim.status().message());
   }
-  claim->legacy_rules = state.level() < 2;  // a dry run predicts the legacy planner
+  claim->legacy_rules = !HasRecords(state.level());  // a dry run predicts the legacy planner
   resolved = {.claim = *claim,
               .node = node,
               .is_running = vm.runs,

@@ -43,7 +43,7 @@ bool Adapt(const LifecycleRecords& all, stored::Record& record) {
 }  // namespace
 
 void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index) {
-  if (state.level() < kLifecycleLevel) return;
+  if (!HasRecords(state.level())) return;
   const LifecycleRecords before = state.lifecycle().records();
   before.ForEach([&](const LifecycleRecord& stored) {
     stored::Record record = stored.value;

@@ -59,10 +59,8 @@ void DescribeBatch(const stored::Decision& decision, const ClusterState& state,
   AppendReasons(ReasonsOf(decision), scratch.details);
 }
 
-std::optional<Outcome> AnswerRetry(const Command& request, const ClusterState& state,
-                                   BodyScratch& scratch) {
+Outcome AnswerRetry(const Command& request, const ClusterState& state, BodyScratch& scratch) {
   const std::optional<Outcome> known = state.Recall(request);
-  if (!known && state.level() < 3) return std::nullopt;
   if (!known) {  // it was retained, and an entry that was in flight has displaced it
     scratch.details = "the request_id has just expired; a retry is executed as a new request";
     return Outcome{.code = OutcomeCode::kBusy};
@@ -72,7 +70,7 @@ std::optional<Outcome> AnswerRetry(const Command& request, const ClusterState& s
   } else if (request.op == CommandOp::kPlaceVms) {
     DescribeAgain(request, *known, state, scratch);
   }
-  return known;
+  return *known;
 }
 
 bool HasOtherReasons(const NoFit& no_fit) {

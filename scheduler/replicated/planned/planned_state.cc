@@ -61,7 +61,7 @@ void PlannedState::CopyFrom(const ClusterState& state, raft::LogIndex applied) {
 bool PlannedState::CanSkipLevel0(const ClusterState& state) const {
   const bool is_new = state.requests()->next_position() == 0 &&
                       state.ledger().fleet().last_registration() == kNoRegistration;
-  return is_new && applied_.level() >= 2 && (raised() || inflight() == 0);
+  return is_new && HasRecords(applied_.level()) && (raised() || inflight() == 0);
 }
 
 // A level above 1 takes effect with the first entry that is written for it.

@@ -137,7 +137,8 @@ absl::Status ClusterState::UpdateNode(const NodeSpec& node) {
   CHECK(id != kNoNode) << "node " << node.name;
   const NodeSpec before = ledger_.fleet().spec(id);
   HideNode(id);
-  absl::Status status = level_ >= 3 ? ledger_.ReconfigureNode(node) : ledger_.UpdateNode(node);
+  absl::Status status =
+      HasRecords(level_) ? ledger_.ReconfigureNode(node) : ledger_.UpdateNode(node);
   ShowNode(id);
   if (status.ok()) {
     TellOfNode(StateChange::Kind::kNode, id, DiffNodes(before, ledger_.fleet().spec(id)));
@@ -342,7 +343,7 @@ DigestParts ClusterState::digest_parts() const {
   DigestParts parts = digests_;
   parts.vms.Add(CountersOf(*this).bytes());
   if (raised()) parts.requests.Add(TimeElement(remembered_->now()).bytes());
-  if (level_ >= 2) parts.requests.Add(GenerationElement(generation_, level_).bytes());
+  if (HasRecords(level_)) parts.requests.Add(GenerationElement(generation_, level_).bytes());
   return parts;
 }
 
@@ -382,7 +383,7 @@ StateDigest ClusterState::ComputeDigestFromScratch() const {
   lifecycle_->records().ForEach(
       [&](const LifecycleRecord& record) { digest.Add(RecordElement(record.bytes)); });
   digest.Add(CountersOf(*this).bytes());
-  if (level_ >= 2) digest.Add(GenerationElement(generation_, level_).bytes());
+  if (HasRecords(level_)) digest.Add(GenerationElement(generation_, level_).bytes());
   return digest;
 }
 

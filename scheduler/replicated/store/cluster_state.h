@@ -22,6 +22,7 @@
 #include "scheduler/model/scheduler_options.h"
 #include "scheduler/model/types.h"
 #include "scheduler/replicated/format/command.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/outcome.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/format/request_record.h"
@@ -47,13 +48,10 @@ namespace stored {
 class Record;
 }  // namespace stored
 
-// ARCHITECTURE.md lists the feature levels.
-inline constexpr uint32_t kNewestLevel = 5;
-
 // Whether the deduplication table retains a request (raft::kRetainedRequests). Clients without
 // terms were written for the table of level 0, which has no time limit.
 constexpr bool IsRetained(const raft::RepeatTerms& terms, uint32_t level) {
-  return level >= 3 && terms.repeat_seconds == 0;
+  return HasRecords(level) && terms.repeat_seconds == 0;
 }
 
 // Bounds of the state. They decide outcomes, so they must be the same on every replica.

@@ -36,7 +36,7 @@ std::string VisiblePart(stored::NodeRecord node) {
 }  // namespace
 
 bool ClusterState::PutRecord(absl::string_view bytes) {
-  if (level_ < kLifecycleLevel || bytes.size() > kMaxLifecycleRecordBytes) return false;
+  if (!HasRecords(level_) || bytes.size() > kMaxLifecycleRecordBytes) return false;
   const auto record = std::make_shared<LifecycleRecord>();
   record->bytes = std::string(bytes);
   return record->value.ParseFromString(record->bytes) && IsWellFormed(record->value) &&
