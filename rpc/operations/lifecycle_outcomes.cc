@@ -66,8 +66,7 @@ grpc::Status AnswerOperation(absl::string_view bytes, const scheduler::Request& 
   }
   scheduler::stored::LifecycleRequest command;
   CHECK(command.ParseFromArray(request.body.data(), static_cast<int>(request.body.size())));
-  const uint64_t id =
-      command.has_cancel() ? command.cancel().operation() : static_cast<uint64_t>(outcome.vm_id);
+  const uint64_t id = command.has_cancel() ? command.cancel().operation() : outcome.created_id();
   machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
     if (command.has_submit())
       AddPlacements(state, request.tenant, command.submit().batch(), response);

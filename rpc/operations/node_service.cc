@@ -39,7 +39,7 @@ grpc::Status AnswerWrite(absl::string_view bytes, const scheduler::Request& requ
   grpc::Status status = ReadLifecycleOutcome(bytes, request, outcome);
   if constexpr (std::is_same_v<Response, v1::JoinNodeResponse>) {
     auto& response = static_cast<Response&>(*message);
-    response.set_incarnation(static_cast<uint64_t>(outcome.vm_id));
+    response.set_incarnation(outcome.created_id());
     machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
       response.set_lease_seconds(state.lifecycle().settings().lease_seconds());
     });

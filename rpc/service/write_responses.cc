@@ -131,7 +131,7 @@ OutcomeCode FillResponse(const AppliedWrite& write, v1::UpdateVmResponse& respon
 OutcomeCode FillResponse(const AppliedWrite& write, v1::PlaceVmsResponse& response) {
   const scheduler::BatchResults results(write.results);
   response.set_sequence(write.request.id.sequence);
-  response.set_search_gave_up(write.outcome.node_id == scheduler::kSearchGaveUp);
+  response.set_search_gave_up(write.outcome.batch_stop() == scheduler::BatchStop::kGaveUp);
   response.mutable_results()->Reserve(static_cast<int>(results.size()));
   for (size_t i = 0; i < results.size(); ++i) {
     const scheduler::VmResult vm = results.at(i);

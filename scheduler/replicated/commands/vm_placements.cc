@@ -155,12 +155,11 @@ Result PlaceVms(Editor& editor) {
                end == BatchEnd::kDeferred ? OutcomeCode::kConflict : OutcomeCode::kNoFit, decision);
   }
   if (end == BatchEnd::kTooFewFit) return {.code = OutcomeCode::kNoFit};
-  if (batch.has_deferred()) decision.set_node_id(static_cast<uint32_t>(kDeferredBatch));
-  if (end == BatchEnd::kGaveUp) decision.set_node_id(static_cast<uint32_t>(kSearchGaveUp));
   for (const stored::Vm& vm : decision.added_vms()) {
     if (vm.adopted()) lifecycle::RecoverIfFenced(editor, NodeId{vm.node()});
   }
-  return {};
+  if (end == BatchEnd::kGaveUp) return {.batch_stop = BatchStop::kGaveUp};
+  return {.batch_stop = batch.has_deferred() ? BatchStop::kDeferred : BatchStop::kNone};
 }
 
 Result AdoptGuest(Editor& editor) {

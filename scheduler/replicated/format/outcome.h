@@ -42,11 +42,13 @@ inline constexpr OutcomeCode kLastOutcomeCode = OutcomeCode::kBadArgument;
 absl::string_view OutcomeCodeName(OutcomeCode code);
 OutcomeCode CodeOf(const absl::Status& status);
 
-// From level 2 on, the `node_id` of a batch that exhausted its work budget. Per-VM refusals are not
-// remembered, so this keeps a retry from reporting deferred VMs as not fitting.
-inline constexpr NodeId kDeferredBatch{UINT32_MAX};
-// Likewise of a gang that was not placed although the search could not rule out a placement.
-inline constexpr NodeId kSearchGaveUp{UINT32_MAX - 1};
+// Why a batch ended early. Refusals of single VMs are not remembered, so this keeps a retry from
+// reporting them as not fitting. It is stored in place of a node ID.
+enum class BatchStop : uint32_t {
+  kNone = 0,
+  kDeferred = UINT32_MAX,    // it exhausted its work budget
+  kGaveUp = UINT32_MAX - 1,  // the search could not rule out a placement of the gang
+};
 
 struct Outcome {
   OutcomeCode code = OutcomeCode::kInvalid;
@@ -54,6 +56,11 @@ struct Outcome {
   NodeId node_id = kNoNode;
   VmId vm_id = kNoVm;  // kOk of a create or delete
   NoFit no_fit{};      // kNoFit
+
+  // These results share the stored fields above. Of RequestOp::kPlaceVms:
+  BatchStop batch_stop() const { return static_cast<BatchStop>(node_id); }
+  // Of RequestOp::kLifecycle: the ID of its operation or incarnation, or 0.
+  uint64_t created_id() const { return static_cast<uint64_t>(vm_id); }
 
   friend bool operator==(const Outcome&, const Outcome&) = default;
 };

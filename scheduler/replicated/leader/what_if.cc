@@ -32,12 +32,13 @@ WhatIf::BatchResult WhatIf::PlaceVms(const Request& request,
   stored::Decision decision;
   VmBatchReader reader;
   lifecycle::LeaderCaches caches(state_);
-  commands::Run({request, state_, caches, decision, reader, is_cancelled}, /*max_bytes=*/0);
+  const commands::Result ran =
+      commands::Run({request, state_, caches, decision, reader, is_cancelled}, /*max_bytes=*/0);
   BatchResult result = {.vms = {},
                         .reasons = ReasonsOf(decision),
-                        .search_gave_up = NodeId{decision.node_id()} == kSearchGaveUp,
-                        .error = decision.message(),
-                        .code = static_cast<OutcomeCode>(decision.code())};
+                        .search_gave_up = ran.batch_stop == BatchStop::kGaveUp,
+                        .error = ran.ok() || ran.code == OutcomeCode::kNoFit ? "" : ran.message,
+                        .code = ran.code};
   ForEachBatchVm(decision, [&](const stored::Vm* vm, const stored::Refusal* refusal) {
     result.holdings.push_back(vm != nullptr ? PlacementOf(*vm).holding() : Holding{});
     result.vms.push_back(vm != nullptr

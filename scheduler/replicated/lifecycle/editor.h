@@ -40,7 +40,8 @@ struct Result {
   // Cut to kMaxMessageBytes, and not remembered for retries. Empty: the code's generic message.
   // Except for RequestOp::kLifecycle, the client sees it after "cannot ACTION NAME: ".
   std::string message{};
-  uint64_t id = 0;  // of the operation or incarnation
+  uint64_t id = 0;  // of the operation or incarnation; of several operations, the highest
+  BatchStop batch_stop = BatchStop::kNone;
 
   bool ok() const { return code == OutcomeCode::kOk; }
 };

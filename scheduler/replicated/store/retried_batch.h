@@ -33,7 +33,7 @@ void DescribeAgain(const Command& command, const Outcome& known, State& state,
   if (!scratch.batch.Open(command.body)) return;
   const std::string placed = state.PlacedBefore(command.request_id);
   const OutcomeCode unplaced =
-      known.node_id == kDeferredBatch ? OutcomeCode::kConflict : OutcomeCode::kNoFit;
+      known.batch_stop() == BatchStop::kDeferred ? OutcomeCode::kConflict : OutcomeCode::kNoFit;
   VmId next = known.vm_id;
   for (size_t i = 0; i < scratch.batch.size(); ++i) {
     const std::optional<NewVm> vm = scratch.batch.Next();
