@@ -36,20 +36,12 @@ void AddPlacements(const scheduler::ClusterState& state, absl::string_view tenan
 
 }  // namespace
 
-grpc::Status LifecycleStatus(OutcomeCode code, absl::string_view message,
-                             const scheduler::Request& request) {
-  grpc::Status status = internal::ExplainLone(code, request);
-  if (status.ok() || message.empty()) return status;
-  return WithReason({status.error_code(), ValidText(message)}, FindReason(status),
-                    FindRetryDelay(status));
-}
-
 grpc::Status ReadLifecycleOutcome(absl::string_view bytes, const scheduler::Request& request,
                                   scheduler::Outcome& outcome) {
   grpc::Status status = internal::ReadOutcome(bytes, request, outcome);
   if (bytes.size() <= scheduler::kOutcomeBytes || outcome.code == OutcomeCode::kIdReused)
     return status;
-  return LifecycleStatus(outcome.code, bytes.substr(scheduler::kOutcomeBytes), request);
+  return internal::ExplainLone(outcome.code, request, bytes.substr(scheduler::kOutcomeBytes));
 }
 
 grpc::Status AnswerOperation(absl::string_view bytes, const scheduler::Request& request,

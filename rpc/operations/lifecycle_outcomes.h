@@ -12,10 +12,6 @@
 
 namespace blixard::rpc {
 
-// OK for kOk and kNoFit. `message` is the leader's explanation, which a retry may lack.
-grpc::Status LifecycleStatus(scheduler::OutcomeCode code, absl::string_view message,
-                             const scheduler::Request& request);
-
 // Decodes `bytes` into `outcome`, and returns its status.
 grpc::Status ReadLifecycleOutcome(absl::string_view bytes, const scheduler::Request& request,
                                   scheduler::Outcome& outcome);

@@ -13,9 +13,9 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "rpc/operations/lifecycle_outcomes.h"
 #include "rpc/operations/lifecycle_writes.h"
 #include "rpc/operations/operation_reads.h"
+#include "rpc/service/change_outcomes.h"
 #include "rpc/service/specs.h"
 #include "rpc/status/error_status.h"
 #include "rpc/status/valid_text.h"
@@ -198,7 +198,7 @@ grpc::Status DryRun(const scheduler::PlacementPlanner& planner, const CallContex
         DescribeOperation(0, *predicted.operation, predicted.operation->created());
   }
   if (!call.tenant.empty()) HideOtherTenants(scheduler::TenantKey(call.tenant), response);
-  return LifecycleStatus(predicted.code, predicted.message, request);
+  return internal::ExplainLone(predicted.code, request, predicted.message);
 }
 
 }  // namespace blixard::rpc

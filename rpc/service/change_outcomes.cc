@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "rpc/service/rejection_details.h"
+#include "rpc/service/legacy_rejections.h"
 #include "rpc/status/error_status.h"
 #include "rpc/status/valid_text.h"
 #include "scheduler/core/tenants.h"
@@ -214,7 +214,9 @@ grpc::Status internal::ReadOutcome(absl::string_view bytes, const Request& reque
       {status.error_code(), Cannot(request, ValidText(bytes.substr(scheduler::kOutcomeBytes)))});
 }
 
-grpc::Status internal::ExplainLone(OutcomeCode code, Request request) {
+grpc::Status internal::ExplainLone(OutcomeCode code, Request request, absl::string_view message) {
+  if (const grpc::Status status = ToStatus(code, request); !status.ok() && !message.empty())
+    return Reasoned(code, {status.error_code(), ValidText(message)});
   scheduler::VmBatchReader batch;
   if (request.op != scheduler::RequestOp::kPlaceVms || !batch.Open(request.body)) {
     return ToStatus(code, request);
@@ -251,15 +253,17 @@ grpc::Status WithDetails(grpc::Status status, absl::string_view bytes, const Req
     const uint32_t needed = scheduler::RequiredLevel(request);
     return needed > 1 && needed > state.level() ? LevelTooLowStatus(needed, state.level()) : status;
   }
-  if (status.error_code() != grpc::StatusCode::FAILED_PRECONDITION) return status;
+  if (status.error_code() != grpc::StatusCode::FAILED_PRECONDITION ||
+      scheduler::HasRecords(state.level()))
+    return status;
   Outcome outcome;
   if (internal::ReadOutcome(bytes, request, outcome)
           .ok()) {  // a batch of one VM, which has its own outcome
     outcome.code = scheduler::BatchResults(bytes.substr(scheduler::kOutcomeBytes)).at(0).code;
-  } else if (bytes.size() > scheduler::kOutcomeBytes) {
-    return status;  // it has the leader's message
   }
-  const std::string message = DescribeRejection(outcome.code, request, state);
+  const std::string message = state.Read([&](const scheduler::ClusterState& now, auto /*applied*/) {
+    return DescribeLegacyRejection(outcome.code, request, now);
+  });
   return message.empty() ? status : Reasoned(outcome.code, {status.error_code(), message});
 }
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/string_view.h"
 #include "rpc/service/change_requests.h"
+#include "scheduler/replicated/format/batch_results.h"
 #include "scheduler/replicated/format/outcome.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
@@ -18,8 +19,10 @@ namespace internal {
 grpc::Status ReadOutcome(absl::string_view bytes, const scheduler::Request& request,
                          scheduler::Outcome& outcome);
 
-// The error for `code`. If `request` is a batch of one VM, the message names that VM.
-grpc::Status ExplainLone(scheduler::OutcomeCode code, scheduler::Request request);
+// The error for `code`. If `request` is a batch of one VM, the message names that VM. The leader's
+// `message`, which a retry lacks, replaces the generic one.
+grpc::Status ExplainLone(scheduler::OutcomeCode code, scheduler::Request request,
+                         absl::string_view message);
 
 }  // namespace internal
 
@@ -31,16 +34,17 @@ grpc::Status Answer(absl::string_view bytes, const scheduler::Request& request,
   scheduler::Outcome outcome;
   grpc::Status status = internal::ReadOutcome(bytes, request, outcome);
   if (!status.ok()) return status;
-  const scheduler::OutcomeCode code =
-      FillResponse({request, outcome, bytes.substr(scheduler::kOutcomeBytes)}, *response);
-  return code == scheduler::OutcomeCode::kOk ? status : internal::ExplainLone(code, request);
+  const absl::string_view results = bytes.substr(scheduler::kOutcomeBytes);
+  const scheduler::OutcomeCode code = FillResponse({request, outcome, results}, *response);
+  if (code == scheduler::OutcomeCode::kOk) return status;
+  return internal::ExplainLone(code, request, scheduler::BatchResults(results).message());
 }
 
 // The error for a request that needs a higher feature level than the `active` one.
 grpc::Status LevelTooLowStatus(uint32_t needed, uint32_t active);
 
-// Adds numbers from `state` (rejection_details.h) to the message of `status`, which Answer returned
-// for `bytes` and `request`. The reason stays. Does not allocate or lock if `status` is OK.
+// Adds what the log does not hold to the message of `status`, which Answer returned for `bytes` and
+// `request`: the feature level that is missing, or the numbers of legacy_rejections.h.
 grpc::Status WithDetails(grpc::Status status, absl::string_view bytes,
                          const scheduler::Request& request,
                          const scheduler::PlacementStateMachine& state);

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -13,6 +14,7 @@
 #include "memory_optimization/scratch.h"
 #include "scheduler/planners/explain.h"
 #include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/commands/rejections.h"
 #include "scheduler/replicated/lifecycle/admission.h"
 #include "scheduler/replicated/lifecycle/placement.h"
 #include "scheduler/replicated/lifecycle/recovery.h"
@@ -33,6 +35,9 @@ class LoggedBatch final : public lifecycle::VmBatch {
         tenant_(editor.AddText(editor.request().tenant)) {}
 
   using VmBatch::has_deferred;
+
+  // Only a response about a single VM has room for a message.
+  std::string TakeMessage() { return std::move(message_); }
 
  private:
   std::optional<NewVm> Read() override {
@@ -66,6 +71,15 @@ class LoggedBatch final : public lifecycle::VmBatch {
       if (reason == Misfit::kNone) reason = MostCommonReason(refusal);
     }
     Reject(lifecycle::CodeOf(decision.verdict), reason);
+    if (body_.empty() || editor_.context().batch.size() == 1) Explain(*vm.claim.vm, decision);
+  }
+
+  void Explain(const VmSpec& spec, const Decision& decision) {
+    const Ledger& ledger = editor_.state().ledger();
+    if (decision.verdict == Decision::Verdict::kOverQuota)
+      message_ = ExplainQuota(ledger, {editor_.request().tenant, current().name}, spec);
+    if (decision.verdict == Decision::Verdict::kUnsuitable)
+      message_ = ExplainAdoption(ledger, current(), spec);
   }
 
   void OnPlaced(Transaction& transaction, const KnownVm& placed) override {
@@ -91,6 +105,7 @@ class LoggedBatch final : public lifecycle::VmBatch {
   const absl::FunctionRef<NewVm()> read_;
   const absl::string_view body_;
   const uint32_t tenant_;
+  std::string message_;
 };
 
 // Validates the encoding and finds the texts, which keep their numbers in the log.
@@ -122,10 +137,11 @@ Result CreateVm(Editor& editor) {
   const auto read = [&] {
     return NewVm{.name = editor.request().name, .resources = editor.request().resources};
   };
-  LoggedBatch(editor, read).Place({.vms = 1});
+  LoggedBatch batch(editor, read);
+  batch.Place({.vms = 1});
   const auto& refusals = editor.context().decision.refusals();
-  return {.code =
-              refusals.empty() ? OutcomeCode::kOk : static_cast<OutcomeCode>(refusals[0].code())};
+  if (refusals.empty()) return {};
+  return {.code = static_cast<OutcomeCode>(refusals[0].code()), .message = batch.TakeMessage()};
 }
 
 Result PlaceVms(Editor& editor) {
@@ -154,12 +170,13 @@ Result PlaceVms(Editor& editor) {
     RefuseRest(reader.size(),
                end == BatchEnd::kDeferred ? OutcomeCode::kConflict : OutcomeCode::kNoFit, decision);
   }
-  if (end == BatchEnd::kTooFewFit) return {.code = OutcomeCode::kNoFit};
+  if (end == BatchEnd::kTooFewFit) return Refuse(OutcomeCode::kNoFit, batch.TakeMessage());
   for (const stored::Vm& vm : decision.added_vms()) {
     if (vm.adopted()) lifecycle::RecoverIfFenced(editor, NodeId{vm.node()});
   }
   if (end == BatchEnd::kGaveUp) return {.batch_stop = BatchStop::kGaveUp};
-  return {.batch_stop = batch.has_deferred() ? BatchStop::kDeferred : BatchStop::kNone};
+  return {.message = batch.TakeMessage(),
+          .batch_stop = batch.has_deferred() ? BatchStop::kDeferred : BatchStop::kNone};
 }
 
 Result AdoptGuest(Editor& editor) {

@@ -13,6 +13,7 @@
 #include "scheduler/planners/place.h"
 #include "scheduler/replicated/commands/apply_patch.h"
 #include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/commands/rejections.h"
 #include "scheduler/replicated/format/object_version.h"
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
@@ -66,6 +67,10 @@ Result Resize(Editor& editor, const DecodedVm& after, KnownVm& vm) {
     Refusal refusal = {.nodes = 1};
     refusal.reasons[static_cast<size_t>(decision.misfit)] = 1;
     editor.LogReasons(refusal);
+  }
+  if (decision.verdict == Decision::Verdict::kOverQuota) {
+    return Refuse(OutcomeCode::kQuota, ExplainGrowth(editor.state().ledger(), KeyOf(editor),
+                                                     before.config().spec, after.config().spec));
   }
   if (!decision.is_placed()) return {.code = lifecycle::CodeOf(decision.verdict)};
   transaction.Commit();

@@ -18,14 +18,25 @@ void AppendResult(const VmResult& result, std::string& details) {
   memory::AppendLittleEndian(static_cast<uint64_t>(result.vm), details);
 }
 
-void AppendReasons(const NodeReasons& reasons, std::string& details) {
+void AppendReasons(const NodeReasons& reasons, std::string& details, absl::string_view message) {
   memory::AppendLittleEndian(reasons.nodes, details);
   for (const uint32_t nodes : reasons.reasons) memory::AppendLittleEndian(nodes, details);
   memory::AppendLittleEndian(static_cast<uint32_t>(reasons.nearest), details);
+  message = message.substr(0, kMaxMessageBytes);
+  details.append(message.data(), message.size());
+  memory::AppendLittleEndian(static_cast<uint16_t>(message.size()), details);
 }
 
 size_t BatchResults::size() const {
-  return details.size() < kReasonsBytes ? 0 : (details.size() - kReasonsBytes) / kResultBytes;
+  const size_t rest = kReasonsBytes + message().size() + sizeof(uint16_t);
+  return details.size() < rest ? 0 : (details.size() - rest) / kResultBytes;
+}
+
+absl::string_view BatchResults::message() const {
+  if (details.size() < sizeof(uint16_t)) return {};
+  const size_t end = details.size() - sizeof(uint16_t);
+  const size_t size = memory::ByteReader(details.substr(end)).Get<uint16_t>();
+  return size <= end ? details.substr(end - size, size) : absl::string_view();
 }
 
 VmResult BatchResults::at(size_t vm) const {

@@ -1,6 +1,6 @@
 // What came of each VM of a batch: follows the outcome of the batch. For each VM code (1), what
 // kept it from most nodes (1), node and VM id (12); then NodeReasons of the first that found no
-// node.
+// node, the leader's message about a single VM, and the size of that message (2).
 #ifndef BLIXARD_SCHEDULER_REPLICATED_FORMAT_BATCH_RESULTS_H_
 #define BLIXARD_SCHEDULER_REPLICATED_FORMAT_BATCH_RESULTS_H_
 
@@ -26,7 +26,8 @@ struct VmResult {
 };
 
 void AppendResult(const VmResult& result, std::string& details);
-void AppendReasons(const NodeReasons& reasons, std::string& details);
+void AppendReasons(const NodeReasons& reasons, std::string& details,
+                   absl::string_view message = {});
 
 // Of the bytes behind the outcome.
 struct BatchResults {
@@ -35,6 +36,7 @@ struct BatchResults {
   size_t size() const;
   VmResult at(size_t vm) const;
   NodeReasons reasons() const;
+  absl::string_view message() const;
 
   absl::string_view details;
 };

@@ -56,7 +56,7 @@ void DescribeBatch(const stored::Decision& decision, const ClusterState& state,
     }
     ++position;
   });
-  AppendReasons(ReasonsOf(decision), scratch.details);
+  AppendReasons(ReasonsOf(decision), scratch.details, decision.message());
 }
 
 Outcome AnswerRetry(const Command& request, const ClusterState& state, BodyScratch& scratch) {
