@@ -22,7 +22,7 @@ scheduler::VmBatchReader& OpenBatch(const scheduler::Request& request) {
 template <class Message>
 void AddDetails(const scheduler::ClusterState& state, const scheduler::VmKey& key,
                 Message& message) {
-  const std::optional<scheduler::KnownVm> vm = state.FindVm(key);
+  const std::optional<scheduler::VmPlacement> vm = state.FindVm(key);
   if (!vm || vm->id != scheduler::VmId{message.vm_id()}) return;
   const absl::string_view node = state.ledger().fleet().name(vm->node);
   message.set_node_id(static_cast<uint32_t>(ShownNode(state, vm->node)));

@@ -113,7 +113,7 @@ void LegacyPlanner::PutVm(const VmKey& key, const Claim& claim, const NewVm& vm,
       vm.runs ? ledger().Adopt(claim, placement.node) : ledger().Enter(claim, placement.node);
   placement.devices = holding.devices;
   placement.cells = holding.cells;
-  AddVm(key, {placement, 0, specs().Find(vm.needs), LifetimeOf(vm.needs)});
+  AddVm(key, {placement, specs().Find(vm.needs), LifetimeOf(vm.needs)});
   if (!vm.labels.empty()) SetLabels(placement.id, vm.labels);
 }
 

@@ -34,7 +34,7 @@ class LegacyPlanner : public PlannedState {
   size_t Plan(absl::Span<const absl::string_view> requests, const PlanBudget& budget,
               size_t max_remembered, memory::Buffer& payload);
 
-  static SharedNeeds NeedsOf(const KnownVm& vm) { return vm.needs; }
+  SharedNeeds NeedsOf(const VmKey& key) const { return FindVm(key).value().needs; }
   static std::string PlacedBefore(const RequestId& /*id*/) { return ""; }
   VmDecision DecisionOn(const Command& command, size_t position, const NewVm& vm,
                         const Claim& claim);
@@ -74,6 +74,8 @@ class LegacyPlanner : public PlannedState {
   std::optional<WorkBudget> work_;
   const PlanBudget* time_ = nullptr;
 };
+
+inline LegacyPlanner& Legacy(LegacyPlanner& state) { return state; }
 
 }  // namespace blixard::scheduler
 

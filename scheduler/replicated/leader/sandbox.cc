@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -20,23 +21,6 @@
 
 namespace blixard::scheduler {
 namespace {
-
-class SnapshotPipe final : public raft::SnapshotSink, public raft::SnapshotSource {
- public:
-  absl::Status Write(absl::string_view bytes) override {
-    bytes_.append(bytes.data(), bytes.size());
-    return absl::OkStatus();
-  }
-  absl::StatusOr<size_t> Read(absl::Span<char> buffer) override {
-    const size_t size = bytes_.copy(buffer.data(), buffer.size(), position_);
-    position_ += size;
-    return size;
-  }
-
- private:
-  std::string bytes_;
-  size_t position_ = 0;
-};
 
 // The groups whose budgets would hold back a plan's steps for good.
 std::set<GroupTable::GroupId> FindExhaustedBudgets(PlannedState& state) {
@@ -60,28 +44,29 @@ std::set<GroupTable::GroupId> FindExhaustedBudgets(PlannedState& state) {
 
 struct Sandbox::Parts {
   explicit Parts(const PlacementPlanner& planner)
-      : machine(planner.applied().options()), state(machine, planner.planned().options()) {}
+      : state(planner.applied(), planner.planned().options()) {}
 
-  PlacementStateMachine machine;  // never applies anything
   PlannedState state;
+  const PlannedState::FrozenVms* frozen = nullptr;
+  raft::LogIndex applied_index;
   // Of the residents. VMs with the same size and constraints share a spec.
   std::map<std::tuple<TextNumber, uint32_t, uint32_t, uint32_t>, VmNeeds> specs;
-  std::map<uint64_t, std::pair<std::string, std::string>> names;
+  std::map<TextNumber, std::string> tenants;
+  absl::flat_hash_map<uint64_t, uint32_t> slots;  // by VM ID
 };
 
 Sandbox::Sandbox(const PlacementPlanner& planner) : parts_(std::make_unique<Parts>(planner)) {
-  SnapshotPipe snapshot;
-  absl::Status status = planner.applied().CopyState()->WriteTo(snapshot);
-  status.Update(parts_->machine.Restore(snapshot));
-  CHECK(status.ok()) << status;
-  parts_->machine.SetLevel({.state_machine = planner.applied().level()});
-  parts_->state.CopyApplied();
+  planner.applied().Read([&](const ClusterState& state, raft::LogIndex applied) {
+    parts_->state.CopyFrom(state, applied);
+    parts_->frozen = &parts_->state.FreezeVms(state);
+    parts_->applied_index = applied;
+  });
   planner.CopyPolicyStateTo(parts_->state);
 }
 
 Sandbox::~Sandbox() = default;
 
-raft::LogIndex Sandbox::applied_index() const { return parts_->machine.applied_index(); }
+raft::LogIndex Sandbox::applied_index() const { return parts_->applied_index; }
 
 Engine& Sandbox::engine() { return parts_->state.engine(); }
 
@@ -96,52 +81,51 @@ std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
   const std::set<GroupTable::GroupId> exhausted = purpose == Purpose::kRebalance
                                                       ? FindExhaustedBudgets(parts_->state)
                                                       : std::set<GroupTable::GroupId>();
-  return parts_->machine.Read([&](const ClusterState& state, raft::LogIndex) {
-    std::vector<ResidentVm> residents;
-    std::string text;
-    const VmTable& vms = state.vms();
-    for (uint32_t slot = vms.NextTaken(0); slot != VmTable::kNoSlot;
-         slot = vms.NextTaken(slot + 1)) {
-      const auto& [placement, texts, name] = vms.at(slot);
-      const auto id = static_cast<uint64_t>(placement.id);
-      const Resources& size = placement.resources;
-      const auto [spec, is_new] =
-          parts_->specs.try_emplace({texts.needs, size.vcpu_milli, size.memory_mib, size.disk_gib});
-      if (is_new) {
-        state.texts().Read(texts.needs, text);
-        spec->second = StoredNeeds(size, text);
-      }
-      state.texts().Read(texts.tenant, text);
-      parts_->names[id] = {text, std::string(name.view())};
-      const stored::VmRecord& record = state.lifecycle().vm(id);
-      const Claim claim = ledger
-                              .Resolve({.vm = spec->second.vm,
-                                        .tenant = text,
-                                        .groups = spec->second.groups,
-                                        .until = placement.until})
-                              .value();
-      const bool is_held_by_budget =
-          !lifecycle::IsAtRest(record) && std::ranges::any_of(GroupsOf(claim), [&](auto group) {
-            return exhausted.contains(group);
-          });
-      const bool is_busy = record.has_migration() || record.preempted_by() != 0 ||
-                           is_held_by_budget || ledger.fleet().is_unavailable(placement.node);
-      residents.push_back(
-          {.id = id,
-           .claim = claim,
-           .holding = placement.holding(),
-           .priority = record.options().priority(),
-           .is_movable = !record.options().pinned() && (purpose == Purpose::kFailover || !is_busy),
-           .previous_node = NodeId{record.rebalanced_from()},
-           .is_stopped = !lifecycle::ShouldRun(record)});
+  const VmTable& vms = parts_->frozen->vms;
+  const SharedTexts& all_texts = parts_->frozen->texts;
+  std::vector<ResidentVm> residents;
+  residents.reserve(vms.size());
+  std::string text;
+  for (uint32_t slot = vms.NextTaken(0); slot != VmTable::kNoSlot; slot = vms.NextTaken(slot + 1)) {
+    const auto& [placement, texts, name] = vms.at(slot);
+    const auto id = static_cast<uint64_t>(placement.id);
+    const Resources& size = placement.resources;
+    const auto [spec, is_new] =
+        parts_->specs.try_emplace({texts.needs, size.vcpu_milli, size.memory_mib, size.disk_gib});
+    if (is_new) {
+      all_texts.Read(texts.needs, text);
+      spec->second = StoredNeeds(size, text);
     }
-    return residents;
-  });
+    const auto [tenant, is_first] = parts_->tenants.try_emplace(texts.tenant);
+    if (is_first) all_texts.Read(texts.tenant, tenant->second);
+    parts_->slots[id] = slot;
+    const stored::VmRecord& record = parts_->state.lifecycle().vm(id);
+    const Claim claim = ledger
+                            .Resolve({.vm = spec->second.vm,
+                                      .tenant = tenant->second,
+                                      .groups = spec->second.groups,
+                                      .until = placement.until})
+                            .value();
+    const bool is_held_by_budget =
+        !lifecycle::IsAtRest(record) &&
+        std::ranges::any_of(GroupsOf(claim), [&](auto group) { return exhausted.contains(group); });
+    const bool is_busy = record.has_migration() || record.preempted_by() != 0 ||
+                         is_held_by_budget || ledger.fleet().is_unavailable(placement.node);
+    residents.push_back(
+        {.id = id,
+         .claim = claim,
+         .holding = placement.holding(),
+         .priority = record.options().priority(),
+         .is_movable = !record.options().pinned() && (purpose == Purpose::kFailover || !is_busy),
+         .previous_node = NodeId{record.rebalanced_from()},
+         .is_stopped = !lifecycle::ShouldRun(record)});
+  }
+  return residents;
 }
 
 VmKey Sandbox::KeyOf(uint64_t resident) const {
-  const auto& [tenant, name] = parts_->names.at(resident);
-  return {tenant, name};
+  const Vm& vm = parts_->frozen->vms.at(parts_->slots.at(resident));
+  return {parts_->tenants.at(vm.texts.tenant), vm.name.view()};
 }
 
 }  // namespace blixard::scheduler

@@ -1,5 +1,6 @@
-// Cluster-wide plans and their dry runs. They use a private copy of the whole state, so they never
-// delay placement. Construction is O(nodes + VMs).
+// Cluster-wide plans and their dry runs. They work on a private copy of the state, off the
+// planning thread. Construction blocks applying while it copies the ledger and the indexes of the
+// VMs; the VMs themselves and the records stay shared.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LEADER_SANDBOX_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LEADER_SANDBOX_H_
 

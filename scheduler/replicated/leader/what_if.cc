@@ -9,7 +9,7 @@ namespace blixard::scheduler {
 
 WhatIf::WhatIf(const PlacementPlanner& planner, const std::optional<VmKey>& without)
     : state_(planner.planned().applied(), planner.planned().options()) {
-  std::optional<KnownVm> vm;
+  std::optional<VmPlacement> vm;
   state_.applied().Read([&](const ClusterState& state, raft::LogIndex applied) {
     state_.CopyFrom(state, applied);
     applied_index_ = applied;
@@ -19,8 +19,7 @@ WhatIf::WhatIf(const PlacementPlanner& planner, const std::optional<VmKey>& with
   });
   planner.CopyPolicyStateTo(state_);
   if (!vm) return;
-  vm->needs = state_.specs().Find(left_out_->needs);
-  state_.RemoveVm(*without, *vm);
+  state_.RemoveVm(*without, {*vm, state_.specs().Find(left_out_->needs)});
 }
 
 void WhatIf::UseReservationsOf(absl::string_view tenant) {

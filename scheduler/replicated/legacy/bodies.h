@@ -1,9 +1,8 @@
 // What commands with a body do to a state: the part of judge.h for nodes with traits, batches of
 // VMs, groups and quotas. All or nothing: what is not kOk has changed nothing.
 //
-// Beside what judge.h names, State offers time, specs, NeedsOf and DecisionOn to ask; and
-// UpdateNode, SetGroup, SetQuota, Resolve, Drop, PutVm, ResizeVm, RelabelVm, MarkChanges and
-// UndoChanges.
+// State also offers time, UpdateNode, SetGroup, SetQuota, RelabelVm, MarkChanges and UndoChanges.
+// Legacy(state) offers the methods of LegacyMutators.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LEGACY_BODIES_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LEGACY_BODIES_H_
 
@@ -25,6 +24,7 @@
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
 #include "scheduler/replicated/format/vm_batch.h"
+#include "scheduler/replicated/legacy/mutators.h"
 #include "scheduler/replicated/store/retried_batch.h"
 #include "scheduler/replicated/store/shown_node.h"
 #include "scheduler/replicated/store/spec_cache.h"
@@ -80,7 +80,7 @@ VmResult PlaceVm(const Command& command, size_t position, const NewVm& vm, State
   if (state.FindVm(key)) return {.code = OutcomeCode::kAlreadyExists};
   if (state.vm_count() >= state.limits().max_vms) return {.code = OutcomeCode::kLimitReached};
   if (!vm.node.empty() && fleet.Find(vm.node) == kNoNode) return {.code = OutcomeCode::kNotFound};
-  const std::optional<DecodedVm> decoded = state.specs().Decode(vm.resources, vm.needs);
+  const std::optional<DecodedVm> decoded = Legacy(state).specs().Decode(vm.resources, vm.needs);
   if (!decoded) return {.code = OutcomeCode::kInvalid};
   if (vm.node.empty() && (vm.runs || decoded->config().spec.policy == kManualPolicy)) {
     return {.code = OutcomeCode::kInvalid};
@@ -89,17 +89,17 @@ VmResult PlaceVm(const Command& command, size_t position, const NewVm& vm, State
   const uint32_t until =
       lifetime_s == 0 ? 0 : static_cast<uint32_t>(state.time().value) + lifetime_s;
   const VmRequest request = decoded->For(command.tenant, until);
-  const absl::StatusOr<Claim> claim = state.Resolve(request);
+  const absl::StatusOr<Claim> claim = Legacy(state).Resolve(request);
   if (absl::IsNotFound(claim.status())) return {.code = OutcomeCode::kNoGroup};
   if (!claim.ok()) return {.code = CodeOf(claim.status())};
   const auto refuse = [&](const VmResult& result) {
-    state.Drop(*claim);
+    Legacy(state).Drop(*claim);
     return result;
   };
   if (!vm.runs && state.ledger().tenants().FindExcess(claim->tenant, request.vm)) {
     return refuse({.code = OutcomeCode::kQuota});
   }
-  const VmDecision decision = state.DecisionOn(command, position, vm, *claim);
+  const VmDecision decision = Legacy(state).DecisionOn(command, position, vm, *claim);
   if (decision.node == kNoNode) {
     return refuse({.code = OutcomeCode::kNoFit, .misfit = decision.misfit});
   }
@@ -109,8 +109,9 @@ VmResult PlaceVm(const Command& command, size_t position, const NewVm& vm, State
     return refuse({.code = vm.runs ? OutcomeCode::kUnsuitable : OutcomeCode::kConflict});
   }
   const VmId id = state.next_vm_id();
-  state.PutVm(key, *claim, vm,
-              {.id = id, .node = decision.node, .resources = request.vm.resources, .until = until});
+  Legacy(state).PutVm(
+      key, *claim, vm,
+      {.id = id, .node = decision.node, .resources = request.vm.resources, .until = until});
   return {.code = OutcomeCode::kOk, .node = ShownNode(state, decision.node), .vm = id};
 }
 
@@ -153,7 +154,7 @@ Outcome PlaceVms(const Command& command, State& state, BodyScratch& scratch) {
       ++failed;
     }
   }
-  const NodeReasons reasons = state.ReasonsOf(command);
+  const NodeReasons reasons = Legacy(state).ReasonsOf(command);
   Outcome outcome = {.code = OutcomeCode::kOk, .vm_id = first};
   if (failed > size - at_least) {
     TakeBack(command, state, scratch);
@@ -168,14 +169,15 @@ Outcome PlaceVms(const Command& command, State& state, BodyScratch& scratch) {
 }
 
 template <class State>
-Outcome ResizeVm(const VmKey& key, const KnownVm& vm, const Resources& resources, State& state) {
-  const SharedNeeds needs = state.NeedsOf(vm);
+Outcome ResizeVm(const VmKey& key, const VmPlacement& vm, const Resources& resources,
+                 State& state) {
+  const SharedNeeds needs = Legacy(state).NeedsOf(key);
   const DecodedVm before(vm.resources, needs);
   const DecodedVm after(resources, needs);
-  const absl::StatusOr<Claim> from = state.Resolve(before.For(key.tenant, vm.until));
-  const absl::StatusOr<Claim> to = state.Resolve(after.For(key.tenant, vm.until));
+  const absl::StatusOr<Claim> from = Legacy(state).Resolve(before.For(key.tenant, vm.until));
+  const absl::StatusOr<Claim> to = Legacy(state).Resolve(after.For(key.tenant, vm.until));
   CHECK(from.ok() && to.ok()) << "VM " << key.name << " is there: " << from.status();
-  const Ledger::Changed changed = state.ResizeVm(key, *from, *to);
+  const Ledger::Changed changed = Legacy(state).ResizeVm(key, *from, *to);
   if (changed.excess) return {.code = OutcomeCode::kQuota};
   if (changed.ok()) return {.code = OutcomeCode::kOk};
   NodeReasons reasons = {.nodes = 1};
@@ -190,7 +192,7 @@ Outcome ChangeVm(const Command& command, State& state) {
   if (!update || (update->labels && !DecodeLabels(*update->labels).ok())) {
     return {.code = OutcomeCode::kInvalid};
   }
-  const std::optional<KnownVm> vm = state.FindVm(key);
+  const auto vm = state.FindVm(key);
   if (!vm) return {.code = OutcomeCode::kNotFound};
   if (update->resources) {
     const Outcome resized = ResizeVm(key, *vm, *update->resources, state);
@@ -214,7 +216,7 @@ Outcome CarryOut(const Command& command, State& state, BodyScratch& scratch) {
       return ChangeVm(command, state);
     case CommandOp::kRemoveVm: {
       const VmKey key(command.tenant, command.name);
-      const std::optional<KnownVm> vm = state.FindVm(key);
+      const auto vm = state.FindVm(key);
       if (!vm) return {.code = OutcomeCode::kNotFound};
       const NodeId node = ShownNode(state, vm->node);
       state.RemoveVm(key, *vm);

@@ -61,7 +61,7 @@ Outcome JudgeCreateVm(const Command& command, const State& state) {
 
 template <class State>
 Outcome JudgeDeleteVm(const Command& command, const State& state) {
-  const std::optional<KnownVm> vm = state.FindVm(command.name);
+  const auto vm = state.FindVm(command.name);
   if (!vm) return {.code = OutcomeCode::kNotFound};
   return {.code = OutcomeCode::kOk, .node_id = vm->node, .vm_id = vm->id};
 }
@@ -94,12 +94,12 @@ void Perform(const Command& command, const Outcome& outcome, State& state) {
   if (outcome.code != OutcomeCode::kOk) return;
   switch (command.op) {
     case CommandOp::kRegisterNode:
-      CHECK_EQ(state.AddNode(command.name, command.resources), outcome.node_id);
+      CHECK_EQ(Legacy(state).AddNode(command.name, command.resources), outcome.node_id);
       return;
     case CommandOp::kRemoveNode:
       return state.RemoveNode(outcome.node_id);
     case CommandOp::kCreateVm:
-      return state.CreateVm(
+      return Legacy(state).CreateVm(
           command.name,
           {.id = outcome.vm_id, .node = outcome.node_id, .resources = command.resources});
     case CommandOp::kDeleteVm:

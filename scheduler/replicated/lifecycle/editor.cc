@@ -187,7 +187,7 @@ void Editor::Log(const Guest& guest, stored::Vm& record) {
 Guest Editor::AddVm(absl::string_view tenant, const NewVm& vm, VmPlacement placement) {
   const VmKey key(tenant, vm.name);
   if (placement.id == kNoVm) placement.id = state().next_vm_id();
-  Guest guest = {.vm = {placement, 0, state().specs().Find(vm.needs),
+  Guest guest = {.vm = {placement, state().specs().Find(vm.needs),
                         vm.needs.empty() ? 0 : LifetimeOf(vm.needs)},
                  .record = RecordOf(table(), key, placement)};
   state().AddVm(key, guest.vm);

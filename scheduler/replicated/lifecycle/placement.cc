@@ -106,7 +106,7 @@ void VmBatch::OnDecision(Transaction& transaction, const VmToPlace& vm, const De
                                  .until = vm.claim.until,
                                  .devices = holding.devices,
                                  .cells = holding.cells};
-  OnPlaced(transaction, {placement, 0, spec_->needs(), spec_->config().lifetime_s});
+  OnPlaced(transaction, {placement, spec_->needs(), spec_->config().lifetime_s});
 }
 
 bool VmBatch::Restart() {

@@ -21,7 +21,7 @@ std::string NodeName(const ClusterState& state, NodeId node) {
 void AddAssignment(const ClusterState& state, const VmKey& key, NodeId node,
                    std::vector<Assignment>& assignments) {
   const LifecycleTable& table = state.lifecycle();
-  const std::optional<KnownVm> vm = state.FindVm(key);
+  const std::optional<VmPlacement> vm = state.FindVm(key);
   if (!vm) return;
   const stored::VmRecord record = RecordOf(table, key, *vm);
   if (node != vm->node && !IsMigrating(record)) return;
@@ -110,7 +110,7 @@ std::optional<VmStatus> FindVmStatus(const ClusterState& state, const VmKey& key
                     .message = table.operation(operation).reason(),
                     .operation = operation};
   }
-  const std::optional<KnownVm> vm = state.FindVm(key);
+  const std::optional<VmPlacement> vm = state.FindVm(key);
   if (!vm) return std::nullopt;
   // Unlike RecordOf, this copies no strings, so that GetVm does not allocate.
   stored::VmRecord implicit;

@@ -56,7 +56,7 @@ class ChangeApplier {
   }
 
   bool MoveVm(const stored::Vm& record) {
-    const std::optional<KnownVm> vm =
+    const std::optional<VmPlacement> vm =
         IsWellFormed(record) ? state_.FindVm(KeyOf(record)) : std::nullopt;
     return vm && state_.MoveVm(KeyOf(record), *vm, PlacementOf(record).holding());
   }
@@ -78,9 +78,9 @@ class ChangeApplier {
            IsRegistered(NodeId{vm.node()}, vm.node_registration());
   }
 
-  std::optional<KnownVm> FindSame(const stored::Vm& record) const {
+  std::optional<VmPlacement> FindSame(const stored::Vm& record) const {
     if (!IsWellFormed(record)) return std::nullopt;
-    std::optional<KnownVm> vm = state_.FindVm(KeyOf(record));
+    std::optional<VmPlacement> vm = state_.FindVm(KeyOf(record));
     return vm && vm->node == NodeId{record.node()} ? vm : std::nullopt;
   }
 
@@ -110,7 +110,7 @@ class ChangeApplier {
   }
 
   bool ChangeVm(const stored::Vm& record) {
-    const std::optional<KnownVm> vm = FindSame(record);
+    const std::optional<VmPlacement> vm = FindSame(record);
     if (!vm) return false;
     VmPlacement placement = PlacementOf(record);
     placement.id = vm->id;
@@ -121,7 +121,7 @@ class ChangeApplier {
   }
 
   bool RemoveVm(const stored::Vm& record) {
-    const std::optional<KnownVm> vm = FindSame(record);
+    const std::optional<VmPlacement> vm = FindSame(record);
     if (vm) state_.RemoveVm(KeyOf(record), *vm);
     return vm.has_value();
   }

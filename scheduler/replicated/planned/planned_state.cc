@@ -181,21 +181,33 @@ uint32_t PlannedState::HashOf(const VmKey& key) {
   return HashName(key.name) ^ (key.tenant.empty() ? 0 : HashName(key.tenant) * 31);
 }
 
+template <class Visit>
+auto PlannedState::ReadVms(const Visit& visit) const {
+  if (frozen_) return visit(frozen_->vms, frozen_->texts);
+  return applied_.Read(
+      [&](const ClusterState& state, raft::LogIndex) { return visit(state.vms(), state.texts()); });
+}
+
+std::optional<VmPlacement> PlannedState::ReadApplied(const VmKey& key,
+                                                     TextNumber VmTexts::* text) const {
+  return ReadVms([&](const VmTable& vms, const SharedTexts& texts) -> std::optional<VmPlacement> {
+    const uint32_t slot = FindSlot(vms, texts, key);
+    if (slot == VmTable::kNoSlot) return std::nullopt;
+    text_.clear();
+    if (const TextNumber number = vms.at(slot).texts.*text) texts.Read(number, text_);
+    return vms.at(slot).placement;
+  });
+}
+
 std::optional<KnownVm> PlannedState::FindVm(const VmKey& key) const {
   const std::optional<KnownVm>* inflight = vms_.Find(HashOf(key), [&](const VmName& other) {
     return other.name.view() == key.name && other.tenant.view() == key.tenant;
   });
   if (inflight != nullptr) return *inflight;
-  std::optional<KnownVm> vm = applied_.Read([&](const ClusterState& state, raft::LogIndex) {
-    std::optional<KnownVm> applied = state.FindVm(key);
-    text_.clear();
-    if (applied && applied->needs_text != 0) state.texts().Read(applied->needs_text, text_);
-    return applied;
-  });
-  if (!vm || text_.empty()) return vm;
-  vm->needs = specs_.Find(text_);
-  vm->lifetime_s = LifetimeOf(text_);
-  return vm;
+  const std::optional<VmPlacement> placement = ReadApplied(key, &VmTexts::needs);
+  if (!placement) return std::nullopt;
+  if (text_.empty()) return KnownVm{*placement};
+  return KnownVm{*placement, specs_.Find(text_), LifetimeOf(text_)};
 }
 
 const TextNumber* PlannedState::FindInflightLabels(VmId vm) const {
@@ -208,8 +220,8 @@ std::string PlannedState::LabelsOf(const VmKey& key, VmId vm) const {
     return text_;
   }
   // A VM that is still in flight and is not in labels_ has none.
-  const std::optional<VmDetails> applied = applied_.FindVm(key).vm;
-  return applied && applied->id == vm ? applied->labels : "";
+  const std::optional<VmPlacement> applied = ReadApplied(key, &VmTexts::labels);
+  return applied && applied->id == vm ? text_ : "";
 }
 
 void PlannedState::SetLabels(VmId vm, absl::string_view labels) {
@@ -222,13 +234,12 @@ bool PlannedState::HasVm(VmId id) const {
   bool is_in_flight = false;
   vms_.ForEach(
       [&](const VmName&, const std::optional<KnownVm>& vm) { is_in_flight |= vm && vm->id == id; });
-  return is_in_flight || applied_.Read([&](const ClusterState& state, raft::LogIndex) {
-    const VmTable& vms = state.vms();
-    uint32_t slot = vms.NextTaken(0);
-    while (slot != VmTable::kNoSlot && vms.at(slot).placement.id != id)
-      slot = vms.NextTaken(slot + 1);
-    return slot != VmTable::kNoSlot;
-  });
+  return is_in_flight || ReadVms([&](const VmTable& vms, const SharedTexts& /*texts*/) {
+           uint32_t slot = vms.NextTaken(0);
+           while (slot != VmTable::kNoSlot && vms.at(slot).placement.id != id)
+             slot = vms.NextTaken(slot + 1);
+           return slot != VmTable::kNoSlot;
+         });
 }
 
 bool PlannedState::IsNameTaken(const VmKey& key) const {
@@ -238,10 +249,10 @@ bool PlannedState::IsNameTaken(const VmKey& key) const {
 void PlannedState::ForEachVmOn(NodeId node,
                                absl::FunctionRef<void(const VmKey&, const KnownVm&)> visit) const {
   std::set<std::pair<std::string, std::string>> candidates;
-  applied_.Read([&](const ClusterState& state, raft::LogIndex) {
-    for (const uint32_t slot : state.vms().SlotsOn(node)) {
-      state.texts().Read(state.vms().at(slot).texts.tenant, text_);
-      candidates.emplace(text_, state.vms().at(slot).name.view());
+  ReadVms([&](const VmTable& vms, const SharedTexts& texts) {
+    for (const uint32_t slot : vms.SlotsOn(node)) {
+      texts.Read(vms.at(slot).texts.tenant, text_);
+      candidates.emplace(text_, vms.at(slot).name.view());
     }
   });
   vms_.ForEach([&](const VmName& key, const std::optional<KnownVm>& vm) {

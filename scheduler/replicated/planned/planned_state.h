@@ -52,6 +52,12 @@ inline uint32_t ExpectedEnd(raft::LogTime now, uint32_t lifetime_s) {
              : static_cast<uint32_t>(std::min<uint64_t>(now.value + lifetime_s, UINT32_MAX));
 }
 
+// A VM of the planned state, with its constraints decoded.
+struct KnownVm : VmPlacement {
+  SharedNeeds needs{};
+  uint32_t lifetime_s = 0;
+};
+
 struct EngineOptions {
   SchedulerOptions scheduler{};  // its seed is replaced in each term
   std::vector<CustomScore> scores{};
@@ -73,6 +79,17 @@ class PlannedState {
   void CopyApplied();
   // The same from within PlacementStateMachine::Read, on a new or cleared object.
   void CopyFrom(const ClusterState& state, raft::LogIndex applied);
+
+  // After CopyFrom and under the same lock: also copies the VMs, so that later entries do not show.
+  // Their rows stay shared until they change. No entry may be planned afterwards.
+  struct FrozenVms {
+    VmTable vms;
+    SharedTexts texts;
+  };
+  const FrozenVms& FreezeVms(const ClusterState& state) {
+    frozen_ = std::make_unique<FrozenVms>(FrozenVms{state.vms(), state.texts()});
+    return *frozen_;
+  }
 
   // What follows goes into the entry at `index`; forgets what has been applied. Indexes rise
   // (CHECKed).
@@ -164,6 +181,11 @@ class PlannedState {
     bool is_retained = false;
   };
 
+  // Calls `visit(vms, texts)` with the applied VMs.
+  template <class Visit>
+  auto ReadVms(const Visit& visit) const;
+  // Also reads one of the VM's texts into text_.
+  std::optional<VmPlacement> ReadApplied(const VmKey& key, TextNumber VmTexts::* text) const;
   void Follow(const ClusterState& state);
   bool CanSkipLevel0(const ClusterState& state) const;
   void StartEngine(uint64_t seed);
@@ -196,6 +218,7 @@ class PlannedState {
   SharedTexts label_texts_;
   OwnedGroups owned_groups_;
   const std::unique_ptr<LifecycleTable> lifecycle_;
+  std::unique_ptr<FrozenVms> frozen_;
   uint64_t copies_ = 0;
   Savepoint* savepoint_ = nullptr;
 };

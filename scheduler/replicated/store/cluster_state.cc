@@ -99,29 +99,17 @@ std::string ClusterState::PlacedBefore(const RequestId& id) const {
   return std::string(DecodeRecord(bytes.view())->request.name);
 }
 
-uint32_t ClusterState::SlotOf(const VmKey& key) const {
-  const TextNumber tenant = texts_.Find(key.tenant);
-  return tenant == SharedTexts::kNone ? VmTable::kNoSlot : vms_.Find(key.name, tenant);
-}
-
-std::optional<KnownVm> ClusterState::FindVm(const VmKey& key) const {
+std::optional<VmPlacement> ClusterState::FindVm(const VmKey& key) const {
   const uint32_t slot = SlotOf(key);
   if (slot == VmTable::kNoSlot) return std::nullopt;
-  const Vm& vm = vms_.at(slot);
-  return KnownVm{vm.placement, vm.texts.needs, nullptr};
+  return vms_.at(slot).placement;
 }
 
-SharedNeeds ClusterState::NeedsOf(const KnownVm& vm) {
-  if (vm.needs_text == 0) return nullptr;
-  texts_.Read(vm.needs_text, text_);
+SharedNeeds ClusterState::NeedsAt(uint32_t slot) {
+  const TextNumber needs = vms_.at(slot).texts.needs;
+  if (needs == 0) return nullptr;
+  texts_.Read(needs, text_);
   return specs_.Find(text_);
-}
-
-NodeId ClusterState::AddNode(absl::string_view name, const Resources& capacity) {
-  const absl::StatusOr<NodeId> node =
-      AddNode(NodeSpec{.name = std::string(name), .capacity = capacity});
-  CHECK(node.ok()) << node.status();
-  return *node;
 }
 
 absl::StatusOr<NodeId> ClusterState::AddNode(const NodeSpec& node) {

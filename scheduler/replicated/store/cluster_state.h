@@ -123,11 +123,11 @@ class ClusterState {
   // return false, with nothing changed, if a group is missing or the node cannot hold that.
   bool BookVm(const VmKey& key, const NewVm& texts, const VmPlacement& placement);
   // `needs`, from EncodeNeeds, replaces those of the VM.
-  bool RebookVm(const VmKey& key, const KnownVm& vm, const VmPlacement& placement,
+  bool RebookVm(const VmKey& key, const VmPlacement& vm, const VmPlacement& placement,
                 std::optional<absl::string_view> needs = std::nullopt);
 
   // Gives the VM another node, cells and GPUs. Returns false as BookVm does.
-  bool MoveVm(const VmKey& key, const KnownVm& vm, const Holding& to);
+  bool MoveVm(const VmKey& key, const VmPlacement& vm, const Holding& to);
 
   // The records of cluster operations. PutRecord takes an encoded stored::Record, and returns
   // false, with nothing changed, if that is malformed or does not match the fleet.
@@ -144,7 +144,7 @@ class ClusterState {
   // What Judge asks.
   std::optional<Outcome> Recall(const Command& command) const;
   std::optional<Outcome> FindOutcome(const RequestId& id) const;  // of a request executed
-  std::optional<KnownVm> FindVm(const VmKey& key) const;
+  std::optional<VmPlacement> FindVm(const VmKey& key) const;
   const Ledger& ledger() const { return ledger_; }
   size_t vm_count() const { return vms_.size(); }
   VmId next_vm_id() const { return next_vm_id_; }
@@ -152,37 +152,19 @@ class ClusterState {
   RegistrationId last_known_by_row() const { return last_known_by_row_; }
   const ClusterLimits& limits() const { return limits_; }
   raft::LogTime time() const { return raised() ? remembered_->now() : raft::LogTime{}; }
-  SpecCache& specs() { return specs_; }
-  SharedNeeds NeedsOf(const KnownVm& vm);
-  // The leader's, which stand in the command.
-  static VmDecision DecisionOn(const Command& command, size_t position, const NewVm& /*vm*/,
-                               const Claim& /*claim*/) {
-    return VmDecisions::Get(position, command.decisions);
-  }
-  static NodeReasons ReasonsOf(const Command& command) {
-    return VmDecisions::GetReasons(command.decisions);
-  }
   // Of a batch that Recall knows: a bit for each VM that got its place.
   std::string PlacedBefore(const RequestId& id) const;
 
   // What Execute does. Each CHECKs that Judge would have allowed it, and returns errors where only
   // trying tells: then nothing has changed.
   absl::StatusOr<NodeId> AddNode(const NodeSpec& node);
-  NodeId AddNode(absl::string_view name, const Resources& capacity);
   absl::Status UpdateNode(const NodeSpec& node);
   void RemoveNode(NodeId node);
   absl::Status SetGroup(absl::string_view name, absl::string_view rules);  // none: it goes
   absl::Status SetGroupRules(absl::string_view name, absl::string_view rules);
   absl::Status SetQuota(absl::string_view tenant, absl::string_view quota);
-  absl::StatusOr<Claim> Resolve(const VmRequest& request) { return ledger_.Resolve(request); }
-  void Drop(const Claim& claim) { ledger_.Drop(claim); }
-  // `placement` but for what the VM gets there.
-  void PutVm(const VmKey& key, const Claim& claim, const NewVm& vm, VmPlacement placement);
-  void RemoveVm(const VmKey& key, const KnownVm& vm);
-  Ledger::Changed ResizeVm(const VmKey& key, const Claim& from, const Claim& to);
+  void RemoveVm(const VmKey& key, const VmPlacement& placement);
   void RelabelVm(const VmKey& key, absl::string_view labels);
-  // PutVm of one that needs its resources alone.
-  void CreateVm(const VmKey& key, const VmPlacement& placement);
   void Record(const Command& command, const Outcome& outcome, absl::string_view details = {});
   void RecordOutcome(const RequestId& id, const Outcome& outcome);  // below level 1
   // Of a batch that is taken back, as if it had never been.
@@ -195,7 +177,7 @@ class ClusterState {
   // stands for.
   RecordBytes DescribeReuse(const RequestId& id) const;
 
-  uint32_t SlotOf(const VmKey& key) const;  // or VmTable::kNoSlot
+  uint32_t SlotOf(const VmKey& key) const { return FindSlot(vms_, texts_, key); }
   const VmTable& vms() const { return vms_; }
   const SharedTexts& texts() const { return texts_; }
   const Definitions& definitions() const { return *definitions_; }
@@ -233,6 +215,8 @@ class ClusterState {
   void SkipNumbers();
 
  private:
+  friend class LegacyMutators;
+
   // Adds up what is remembered from level 1 on.
   class RememberedDigest : public raft::RememberedRowWatcher {
    public:
@@ -246,7 +230,15 @@ class ClusterState {
 
   // Keeps digest and image right while `change` changes what is on the node.
   template <class Change>
-  auto ChangeOn(NodeId node, const Change& change);
+  auto ChangeOn(NodeId node, const Change& change) {
+    RemoveNodeDigest(node);
+    auto changed = change();
+    AddNodeDigest(node);
+    return changed;
+  }
+  void AddNodeDigest(NodeId node);
+  void RemoveNodeDigest(NodeId node);
+  SharedNeeds NeedsAt(uint32_t slot);
   bool ReplaceRecord(uint32_t kind, uint64_t id,
                      const std::shared_ptr<const LifecycleRecord>& record);
   void PublishRecord(const stored::Record& before, const stored::Record& after);

@@ -53,9 +53,9 @@ bool ClusterState::ReplaceRecord(uint32_t kind, uint64_t id, const SharedRecord&
   if (before == nullptr && after == nullptr) return true;
   const Fleet& fleet = ledger_.fleet();
   const NodeId held{(after ? after : before)->hold().node()};
-  if (fleet.Contains(held)) digests_.nodes.Remove(NodeElement(fleet, held).bytes());
+  if (fleet.Contains(held)) RemoveNodeDigest(held);
   const bool is_booked = BookRecord(before, after, specs_, journal_);
-  if (fleet.Contains(held)) digests_.nodes.Add(NodeElement(fleet, held).bytes());
+  if (fleet.Contains(held)) AddNodeDigest(held);
   if (!is_booked) return false;
 
   const SharedRecord previous = lifecycle_->Replace(static_cast<RecordKind>(kind), id, record);
@@ -80,7 +80,7 @@ void ClusterState::PublishRecord(const stored::Record& before, const stored::Rec
          .tenant = InlineName(after.operation().tenant())});
   } else if (after.has_vm()) {
     const VmKey key(after.vm().tenant(), after.vm().name());
-    if (const std::optional<KnownVm> vm = FindVm(key))
+    if (const std::optional<VmPlacement> vm = FindVm(key))
       TellOfVm(StateChange::Kind::kVmStatus, key, *vm);
     publish_node(after.vm().migration().target());
   } else if (before.has_hold() || after.has_hold()) {

@@ -14,12 +14,12 @@
 
 namespace blixard::scheduler {
 
-template <class Change>
-auto ClusterState::ChangeOn(NodeId node, const Change& change) {
-  digests_.nodes.Remove(NodeElement(ledger_.fleet(), node).bytes());
-  auto changed = change();
+void ClusterState::AddNodeDigest(NodeId node) {
   digests_.nodes.Add(NodeElement(ledger_.fleet(), node).bytes());
-  return changed;
+}
+
+void ClusterState::RemoveNodeDigest(NodeId node) {
+  digests_.nodes.Remove(NodeElement(ledger_.fleet(), node).bytes());
 }
 
 void ClusterState::AddVmRow(uint32_t slot, StateDigest& digest) const {
@@ -34,24 +34,13 @@ void ClusterState::RemoveVmRow(uint32_t slot) {
   if (HasMore(vm)) digests_.vms.Remove(MoreOfVmElement(vm, texts_).bytes());
 }
 
-void ClusterState::PutVm(const VmKey& key, const Claim& claim, const NewVm& vm,
-                         VmPlacement placement) {
-  CHECK_EQ(placement.id, next_vm_id_);
-  const Holding holding = ChangeOn(placement.node, [&] {
-    return vm.runs ? ledger_.Adopt(claim, placement.node) : ledger_.Enter(claim, placement.node);
-  });
-  placement.devices = holding.devices;
-  placement.cells = holding.cells;
-  InsertVm(key, vm, placement);
-}
-
 bool ClusterState::Book(const VmKey& key, const NewVm& texts, const VmPlacement& placement) {
   const std::optional<DecodedVm> vm = specs_.Decode(placement.resources, texts.needs);
   if (!vm || vm->config().resources != placement.resources) return false;
-  const absl::StatusOr<Claim> claim = Resolve(vm->For(key.tenant, placement.until));
+  const absl::StatusOr<Claim> claim = ledger_.Resolve(vm->For(key.tenant, placement.until));
   if (!claim.ok()) return false;
   if (!ledger_.fleet().CanRestore(claim->demand, placement.holding())) {
-    Drop(*claim);
+    ledger_.Drop(*claim);
     return false;
   }
   return ChangeOn(placement.node, [&] {
@@ -66,16 +55,16 @@ bool ClusterState::BookVm(const VmKey& key, const NewVm& texts, const VmPlacemen
   return true;
 }
 
-bool ClusterState::RebookVm(const VmKey& key, const KnownVm& vm, const VmPlacement& placement,
+bool ClusterState::RebookVm(const VmKey& key, const VmPlacement& vm, const VmPlacement& placement,
                             std::optional<absl::string_view> needs) {
   if (placement == vm && !needs) return true;
-  const DecodedVm before(vm.resources, NeedsOf(vm));
+  const DecodedVm before(vm.resources, NeedsAt(SlotOf(key)));
   const std::optional<DecodedVm> after = needs ? specs_.Decode(placement.resources, *needs)
                                                : DecodedVm(placement.resources, before.needs());
   if (!after || after->config().resources != placement.resources) return false;
   const bool is_booked = ChangeOn(vm.node, [&] {
     Transaction transaction(journal_);
-    transaction.Release(Resolve(before.For(key.tenant, vm.until)).value(), vm.holding());
+    transaction.Release(ledger_.Resolve(before.For(key.tenant, vm.until)).value(), vm.holding());
     const absl::StatusOr<Claim> claim =
         transaction.Resolve(after->For(key.tenant, placement.until));
     if (!claim.ok() || !ledger_.fleet().CanRestore(claim->demand, placement.holding()))
@@ -88,9 +77,9 @@ bool ClusterState::RebookVm(const VmKey& key, const KnownVm& vm, const VmPlaceme
   return is_booked;
 }
 
-bool ClusterState::MoveVm(const VmKey& key, const KnownVm& vm, const Holding& to) {
-  const DecodedVm decoded(vm.resources, NeedsOf(vm));
-  const Claim claim = Resolve(decoded.For(key.tenant, vm.until)).value();
+bool ClusterState::MoveVm(const VmKey& key, const VmPlacement& vm, const Holding& to) {
+  const DecodedVm decoded(vm.resources, NeedsAt(SlotOf(key)));
+  const Claim claim = ledger_.Resolve(decoded.For(key.tenant, vm.until)).value();
   if (!ledger_.fleet().CanRestore(claim.demand, to)) return false;
   ChangeOn(to.node, [&] {
     ledger_.Restore(claim, to);
@@ -122,12 +111,11 @@ void ClusterState::InsertVm(const VmKey& key, const NewVm& vm, const VmPlacement
   TellOfVm(StateChange::Kind::kVm, key, placement, StateChange::kAdded);
 }
 
-void ClusterState::RemoveVm(const VmKey& key, const KnownVm& vm) {
-  const VmPlacement& placement = vm;
-  const DecodedVm decoded(vm.resources, NeedsOf(vm));
-  const Claim claim = Resolve(decoded.For(key.tenant)).value();
+void ClusterState::RemoveVm(const VmKey& key, const VmPlacement& placement) {
   const uint32_t slot = SlotOf(key);
   CHECK(slot != VmTable::kNoSlot && vms_.at(slot).placement == placement) << "VM " << key.name;
+  const DecodedVm decoded(placement.resources, NeedsAt(slot));
+  const Claim claim = ledger_.Resolve(decoded.For(key.tenant)).value();
   TellOfVm(StateChange::Kind::kVmGone, key, placement);
   RemoveVmRow(slot);
   const VmTexts texts = vms_.at(slot).texts;
@@ -137,20 +125,6 @@ void ClusterState::RemoveVm(const VmKey& key, const KnownVm& vm) {
     return 0;
   });
   for (const TextNumber text : {texts.tenant, texts.needs, texts.labels}) texts_.Release(text);
-}
-
-Ledger::Changed ClusterState::ResizeVm(const VmKey& key, const Claim& from, const Claim& to) {
-  const uint32_t slot = SlotOf(key);
-  CHECK(slot != VmTable::kNoSlot) << "VM " << key.name;
-  VmPlacement placement = vms_.at(slot).placement;
-  const Ledger::Changed changed =
-      ChangeOn(placement.node, [&] { return ledger_.Change(from, placement.holding(), to); });
-  if (!changed.ok()) return changed;
-  placement.resources = to.demand.resources;
-  placement.devices = changed.holding.devices;
-  placement.cells = changed.holding.cells;
-  SetPlacement(key, placement);
-  return changed;
 }
 
 void ClusterState::SetPlacement(const VmKey& key, const VmPlacement& placement,
@@ -181,11 +155,6 @@ void ClusterState::RelabelVm(const VmKey& key, absl::string_view labels) {
   AddVmRow(slot, digests_.vms);
   TellOfVm(StateChange::Kind::kVm, key, vms_.at(slot).placement,
            before == texts.labels ? 0 : StateChange::kLabels);
-}
-
-void ClusterState::CreateVm(const VmKey& key, const VmPlacement& placement) {
-  const VmSpec vm = {.resources = placement.resources};
-  PutVm(key, Resolve({.vm = vm, .tenant = key.tenant}).value(), {}, placement);
 }
 
 }  // namespace blixard::scheduler

@@ -41,7 +41,7 @@ void DescribeAgain(const Command& command, const Outcome& known, State& state,
     VmResult result = {.code = was_placed ? OutcomeCode::kOk : unplaced};
     if (was_placed && vm) {
       result.vm = std::exchange(next, VmId{static_cast<uint64_t>(next) + 1});
-      const std::optional<KnownVm> there = state.FindVm(VmKey(command.tenant, vm->name));
+      const auto there = state.FindVm(VmKey(command.tenant, vm->name));
       if (there && there->id == result.vm) result.node = ShownNode(state, there->node);
     }
     AppendResult(result, scratch.details);

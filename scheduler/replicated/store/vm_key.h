@@ -1,11 +1,11 @@
-// How commands name a VM, and what they find.
+// How commands name a VM.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_STORE_VM_KEY_H_
 #define BLIXARD_SCHEDULER_REPLICATED_STORE_VM_KEY_H_
 
 #include <cstdint>
 
 #include "absl/strings/string_view.h"
-#include "scheduler/replicated/store/spec_cache.h"
+#include "scheduler/replicated/store/shared_texts.h"
 #include "scheduler/replicated/store/vm_table.h"
 
 namespace blixard::scheduler {
@@ -20,11 +20,11 @@ struct VmKey {
   absl::string_view name;
 };
 
-struct KnownVm : VmPlacement {
-  TextNumber needs_text = 0;  // of ClusterState
-  SharedNeeds needs{};        // of PlannedState
-  uint32_t lifetime_s = 0;    // of PlannedState
-};
+// Returns VmTable::kNoSlot if there is no such VM.
+inline uint32_t FindSlot(const VmTable& vms, const SharedTexts& texts, const VmKey& key) {
+  const TextNumber tenant = texts.Find(key.tenant);
+  return tenant == SharedTexts::kNone ? VmTable::kNoSlot : vms.Find(key.name, tenant);
+}
 
 }  // namespace blixard::scheduler
 

@@ -67,7 +67,7 @@ std::vector<Call> Datacenter::SetUp() {
 Call Datacenter::AnyPlan(const ClusterState& state) {
   std::vector<calls::Step> steps;
   for (uint64_t left = 1 + random_.Below(4); left > 0; --left) {
-    if (const std::optional<KnownVm> vm = state.FindVm({"", AnyVm()})) {
+    if (const std::optional<VmPlacement> vm = state.FindVm({"", AnyVm()})) {
       steps.push_back({static_cast<uint64_t>(vm->id), vm->node,
                        state.ledger().fleet().Find(AnyHost()), OneIn(4)});
     }
@@ -158,7 +158,8 @@ void Datacenter::InjectFault(const ClusterState& state) {
       host.stalls_stops = true;
       return;
     case 10:
-      host.claimed_vm = static_cast<uint64_t>(state.FindVm({"", AnyVm()}).value_or(KnownVm{}).id);
+      host.claimed_vm =
+          static_cast<uint64_t>(state.FindVm({"", AnyVm()}).value_or(VmPlacement{}).id);
       return;
     case 11:
     case 12:

@@ -61,7 +61,7 @@ void CheckInvariants(const ClusterState& state) {
   uint32_t total = 0;
   table.records().Scan(RecordKind::kVm, 0, [&](const stored::Record& record) {
     const stored::VmRecord& vm = record.vm();
-    const std::optional<KnownVm> placed = state.FindVm({vm.tenant(), vm.name()});
+    const std::optional<VmPlacement> placed = state.FindVm({vm.tenant(), vm.name()});
     CHECK(placed && placed->id == VmId{record.id()} && placed->node == NodeId{vm.node()})
         << vm.name();
     if (vm.preempted_by() != 0)

@@ -36,30 +36,31 @@ TEST(ClusterStateTest, AnySingleChangeGivesAnotherDigest) {
   const auto delete_a = [](ClusterState& state) { state.RemoveVm("a", *state.FindVm("a")); };
   const std::vector<std::function<void(ClusterState&)>> changes = {
       [](ClusterState&) {},
-      [](ClusterState& state) { state.AddNode("n3", kNodeCapacity); },
-      [](ClusterState& state) { state.AddNode("n4", kNodeCapacity); },
-      [](ClusterState& state) { state.AddNode("n3", kVmSize); },
+      [](ClusterState& state) { Legacy(state).AddNode("n3", kNodeCapacity); },
+      [](ClusterState& state) { Legacy(state).AddNode("n4", kNodeCapacity); },
+      [](ClusterState& state) { Legacy(state).AddNode("n3", kVmSize); },
       delete_a,
       [](ClusterState& state) {
-        state.CreateVm("c", {.id = VmId{3}, .node = NodeId{1}, .resources = kVmSize});
+        Legacy(state).CreateVm("c", {.id = VmId{3}, .node = NodeId{1}, .resources = kVmSize});
       },
       [](ClusterState& state) {
-        state.CreateVm("c", {.id = VmId{3}, .node = NodeId{2}, .resources = kVmSize});
+        Legacy(state).CreateVm("c", {.id = VmId{3}, .node = NodeId{2}, .resources = kVmSize});
       },
       [](ClusterState& state) {
-        state.CreateVm("d", {.id = VmId{3}, .node = NodeId{1}, .resources = kVmSize});
+        Legacy(state).CreateVm("d", {.id = VmId{3}, .node = NodeId{1}, .resources = kVmSize});
       },
       [](ClusterState& state) {
-        state.CreateVm("c", {.id = VmId{3},
-                             .node = NodeId{1},
-                             .resources = {.vcpu_milli = 1, .memory_mib = 1, .disk_gib = 0}});
+        Legacy(state).CreateVm("c",
+                               {.id = VmId{3},
+                                .node = NodeId{1},
+                                .resources = {.vcpu_milli = 1, .memory_mib = 1, .disk_gib = 0}});
       },
       [&](ClusterState& state) {  // the same VM under a new id
         delete_a(state);
-        state.CreateVm("a", {.id = VmId{3}, .node = NodeId{1}, .resources = kVmSize});
+        Legacy(state).CreateVm("a", {.id = VmId{3}, .node = NodeId{1}, .resources = kVmSize});
       },
       [](ClusterState& state) {  // only a counter is left of it
-        const NodeId node = state.AddNode("n3", kNodeCapacity);
+        const NodeId node = Legacy(state).AddNode("n3", kNodeCapacity);
         state.RemoveNode(node);
       },
       [](ClusterState& state) { state.RecordOutcome(RequestOf(9), {.code = OutcomeCode::kOk}); },
@@ -115,7 +116,7 @@ TEST(ClusterStateTest, PartsTellWhatChanged) {
   EXPECT_FALSE(recorded.requests == before.requests);
   // Moved by hand to another node of the same size: what is used on both changes too.
   state.RemoveVm("a", *state.FindVm("a"));
-  state.CreateVm("a", {.id = VmId{3}, .node = NodeId{2}, .resources = kVmSize});
+  Legacy(state).CreateVm("a", {.id = VmId{3}, .node = NodeId{2}, .resources = kVmSize});
   EXPECT_FALSE(state.digest_parts().nodes == recorded.nodes);
   EXPECT_FALSE(state.digest_parts().vms == recorded.vms);
   EXPECT_EQ(state.digest_parts().requests, recorded.requests);

@@ -93,7 +93,7 @@ class DecisionsTest : public testing::Test, public raft::OutcomeSink {
   BatchResults results() const {
     return BatchResults(absl::string_view(outcome_).substr(kOutcomeBytes));
   }
-  KnownVm Find(const char* name) const {
+  VmPlacement Find(const char* name) const {
     return machine_.Read(
         [&](const ClusterState& state, auto) { return state.FindVm(name).value(); });
   }
