@@ -13,6 +13,7 @@
 
 #include "absl/types/span.h"
 #include "scheduler/operations/target_search.h"
+#include "scheduler/operations/work_costs.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -63,11 +64,11 @@ class Balancer {
         queue.emplace(2 * share * (gap - share), guest.vm);
       }
     }
-    draft_.Charge(10 * queue.size());
+    draft_.Charge(kQueuePushWork * queue.size());
     while (!queue.empty() && draft_.moves().size() < end && !draft_.MustStop()) {
       const uint32_t vm = queue.top().second;
       queue.pop();
-      draft_.Charge(100);
+      draft_.Charge(kQueuePopWork);
       if (!draft_.CanMove(vm)) continue;
       Step step = FindSingleMove(vm);
       if (step.moves.empty()) step = FindTiedStep(vm);
@@ -112,7 +113,7 @@ class Balancer {
     auto next = by_load_.lower_bound(first);
     for (; next != by_load_.end() && !draft_.nodes()[next->second].usable.Covers(size); ++next) {
       first = *next;
-      draft_.Charge(6);
+      draft_.Charge(kOrderedVisitWork);
     }
     return next;
   }
@@ -127,7 +128,7 @@ class Balancer {
       const auto [load, row] = *next;
       if (load > load_[source] - kMinLoadGap) break;
       if (!best.moves.empty() && ++compared == kTargetsCompared) break;
-      draft_.Charge(6);
+      draft_.Charge(kOrderedVisitWork);
       if (!draft_.nodes()[row].usable.Covers(draft_.guest(vm).size)) continue;
       const double gain = GainOf(std::array{relief, LoadChange(row, ShareOf(vm, row))});
       if (gain <= best.gain && ++useless == kMaxUselessTargets) break;

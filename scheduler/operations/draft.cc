@@ -15,6 +15,7 @@
 #include "glog/logging.h"
 #include "scheduler/model/labels.h"
 #include "scheduler/operations/trial.h"
+#include "scheduler/operations/work_costs.h"
 #include "scheduler/search/query.h"
 #include "scheduler/state/profiles.h"
 #include "scheduler/state/spec_table.h"
@@ -22,24 +23,7 @@
 namespace blixard::scheduler {
 namespace {
 
-constexpr uint64_t kCheckWork = 40;
-constexpr uint64_t kBookingWork = 80;
-constexpr uint64_t kPartsWork = 20;
 constexpr uint64_t kWorkPerPoll = 100'000;
-constexpr uint64_t kIndexSyncWork = 300;
-
-// How much a further member on the row would go against a preferred rule.
-uint32_t CountConflicts(const Fleet& fleet, const GroupTable::RuleView& view, size_t row) {
-  if (view.DomainOf(row) == NodePartition::kNoDomain) return 1;
-  const uint32_t here = view.counts.at(view.DomainOf(row));
-  if (view.rule.kind == GroupRuleKind::kTogether) {
-    return view.counts.NextCountBelow(UINT32_MAX) - here;
-  }
-  if (view.rule.kind == GroupRuleKind::kApart) return here;
-  const uint32_t skew =
-      here + 1 - view.counts.Minimum(view.topology ? view.topology->domain_count() : fleet.size());
-  return skew - std::min(skew, view.rule.max_skew);
-}
 
 }  // namespace
 
@@ -69,14 +53,14 @@ Draft::Draft(const Engine& engine, absl::Span<const ResidentVm> vms,
 
 void Draft::ClassifyVms() {
   SpecTable specs;
-  std::map<std::tuple<ShapeId, TenantTable::TenantId, uint32_t, uint32_t>, uint32_t> shapes;
+  std::map<std::tuple<ShapeId, TenantTable::TenantId, float, uint32_t>, uint32_t> shapes;
   for (uint32_t vm = 0; vm < vms_.size(); ++vm) {
     const Claim& claim = vms_[vm].claim;
     const absl::StatusOr<ShapeId> spec = specs.Acquire(*claim.vm);
     // Where a group member may go depends on where it is.
     const bool is_unique = !spec.ok() || claim.group_count > 0;
-    const std::tuple key(spec.value_or(ShapeId{}), claim.tenant, Penalty(claim, source(vm)),
-                         is_unique ? vm : kNoIndex);
+    const std::tuple key(spec.value_or(ShapeId{}), claim.tenant,
+                         is_unique ? 0 : Penalty(claim, source(vm)), is_unique ? vm : kNoIndex);
     const uint32_t shape = shapes.try_emplace(key, shapes.size()).first->second;
     guests_.push_back({.size = AmountsOf(claim.demand), .vm = vm, .shape = shape});
     if (CanMove(vm)) AddGuest(vm);
@@ -93,18 +77,8 @@ void Draft::AddGuest(uint32_t vm) {
                 guests_[vm]);
 }
 
-// The soft constraints that the user asked for, without the scheduler's own packing preferences.
-uint32_t Draft::Penalty(const Claim& claim, size_t row) const {
-  const Profile& profile = fleet().profile(row);
-  uint32_t missed = 100 * internal::CountUntolerated(profile, claim.vm->tolerations,
-                                                     TaintEffect::kPreferNoSchedule);
-  for (const Preference& preference : claim.vm->preferred) {
-    if (!Matches(profile.labels, preference.expression)) missed += preference.weight;
-  }
-  ledger_.ForEachRule(claim, [&](const GroupTable::RuleView& view) {
-    if (!view.rule.required) missed += 100 * CountConflicts(fleet(), view, row);
-  });
-  return missed;
+float Draft::Penalty(const Claim& claim, size_t row) {
+  return ComputePenalty(engine_, claim, Fleet::IdOfRow(row));
 }
 
 bool Draft::RulesAccept(uint32_t vm, size_t row) {
@@ -142,12 +116,14 @@ bool Draft::AcceptsReleased(uint32_t vm, const Claim& claim, size_t row) {
   if (row == source(vm) || (vm != repairing_ && node == vms_[vm].previous_node)) return false;
   if (claim.demand.needs_parts() && !PartsHold(row, fleet().parts(row), claim.demand)) return false;
   if (CheckNode(engine_, claim, node, CheckFor::kPlacement) != Misfit::kNone) return false;
-  return repairing_ != kNoIndex || Penalty(claim, row) <= Penalty(claim, source(vm));
+  if (repairing_ != kNoIndex) return true;
+  const float penalty = Penalty(claim, row);
+  return penalty == 0 || penalty <= Penalty(claim, source(vm));
 }
 
 RuleExcess Draft::Excess(uint32_t vm) {
   ledger_.ForEachRule(vms_[vm].claim, [&](const GroupTable::RuleView& view) {
-    if (view.rule.required) Charge(kBookingWork + 8 * view.counts.occupied().size());
+    if (view.rule.required) Charge(kBookingWork + kMemberWork * view.counts.occupied().size());
   });
   RuleExcess excess = MeasureExcess(ledger_, vms_[vm]);
   for (const uint32_t members : excess) Charge(kBookingWork * members);

@@ -98,7 +98,7 @@ class Draft {
   void Append(const Entry& move);  // checks nothing
   void Truncate(size_t moves);
 
-  // A unit of work is about the cost of testing one node's capacity.
+  // In the units of work_costs.h.
   void Charge(uint64_t work) { work_ += work; }
   uint64_t work() const { return work_; }
   void SetWorkLimit(uint64_t limit) { work_limit_ = limit; }
@@ -107,7 +107,7 @@ class Draft {
 
  private:
   void ClassifyVms();
-  uint32_t Penalty(const Claim& claim, size_t row) const;
+  float Penalty(const Claim& claim, size_t row);
   bool AcceptsClaim(uint32_t vm, const Claim& claim, size_t row);
   uint32_t CountSlots(NodeParts parts, uint32_t at_most) const;
   void Rebook(uint32_t vm, const Holding& from, const Holding& to);

@@ -9,6 +9,7 @@
 #include "scheduler/operations/amounts.h"
 #include "scheduler/operations/draft.h"
 #include "scheduler/operations/target_search.h"
+#include "scheduler/operations/work_costs.h"
 
 namespace blixard::scheduler {
 
@@ -39,7 +40,7 @@ class EjectionSearch {
     steps_left_ = steps;
     current_.usable = node.usable;
     Extend(node.guests, rest);
-    draft_.Charge(2 + node.guests.size() + 4 * (steps - steps_left_));
+    draft_.Charge(kScoreWork + node.guests.size() + kEjectionStepWork * (steps - steps_left_));
   }
 
  private:

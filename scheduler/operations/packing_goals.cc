@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "scheduler/operations/work_costs.h"
 #include "scheduler/search/query.h"
 #include "scheduler/state/transaction.h"
 
@@ -35,7 +36,7 @@ class Consolidation final : public PackingGoal {
       all.cost += chains.Estimate(guest);
       all.usable = all.usable + guest.size;
     }
-    draft_.Charge(4 * bookings);
+    draft_.Charge(kEjectionStepWork * bookings);
     if (all.cost <= max_cost) visit(all);
   }
 

@@ -12,6 +12,7 @@
 #include "memory_optimization/flat_map.h"
 #include "memory_optimization/split_mix.h"
 #include "scheduler/operations/chain_search.h"
+#include "scheduler/operations/work_costs.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -67,7 +68,7 @@ class GreedyPass {
 
   std::optional<Gain> FindGain(size_t row, size_t max_cost) {
     std::optional<Gain> best;
-    draft_.Charge(8);
+    draft_.Charge(kGainWork);
     goal_.ForEachGain(row, chains_, max_cost, [&](const Ejection& ejection) {
       const Amounts size = ejection.usable - draft_.nodes()[row].usable;
       const std::pair rank(
@@ -94,7 +95,7 @@ class GreedyPass {
       if (const auto gain = FindGain(row, max_cost)) order.emplace_back(gain->rank.second, row);
     }
     std::ranges::sort(order);
-    draft_.Charge(20 * order.size());
+    draft_.Charge(kSortWork * order.size());
     const size_t start = draft_.moves().size();
     for (const auto& [weight, row] : order) {
       if (MovesLeft() == 0 || draft_.MustStop()) break;

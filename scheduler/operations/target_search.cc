@@ -11,6 +11,7 @@
 #include "absl/types/span.h"
 #include "scheduler/operations/rule_excess.h"
 #include "scheduler/operations/ties.h"
+#include "scheduler/operations/work_costs.h"
 #include "scheduler/state/transaction.h"
 
 namespace blixard::scheduler {
@@ -35,7 +36,7 @@ size_t TargetSearch::FindBest(const Amounts& size, absl::FunctionRef<bool(size_t
   const auto visit = [&](size_t row) {
     const Draft::Node& node = draft_.nodes()[row];
     if (!node.usable.Covers(size)) return;
-    draft_.Charge(2);
+    draft_.Charge(kScoreWork);
     const float score = Score(node, node.usable - size);
     if (score >= best_score || !accepts(row)) return;
     best_score = score;
@@ -62,7 +63,7 @@ VmList TargetSearch::TiedInDomain(uint32_t vm, GroupTable::GroupId group,
 bool TargetSearch::MoveWithTies(uint32_t vm, size_t max_moves) {
   const absl::Span<const uint32_t> closure = draft_.ties().closure(vm);
   if (closure.size() == 1) return false;
-  draft_.Charge(8 * closure.size());
+  draft_.Charge(kMemberWork * closure.size());
   std::vector<VmList> units = {VmList(closure.begin(), closure.end())};
   ForEachTie(draft_.groups(), draft_.vms()[vm].claim, [&](auto group, const auto& rule) {
     VmList unit = TiedInDomain(vm, group, rule);
@@ -109,7 +110,7 @@ std::vector<Draft::Entry> TargetSearch::TryUnit(const VmList& unit,
   std::vector<RuleExcess> before;
   for (const uint32_t vm : unit) before.push_back(draft_.Excess(vm));
   const auto was_tried = [&](size_t row) {
-    draft_.Charge(4 * tried_rows.size());
+    draft_.Charge(kDomainCompareWork * tried_rows.size());
     return std::ranges::any_of(tried_rows, [&](size_t tried) {
       return ShareAffinityDomains(draft_.groups(), vms[unit[0]].claim, row, tried);
     });

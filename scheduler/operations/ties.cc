@@ -1,9 +1,11 @@
 #include "scheduler/operations/ties.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <numeric>
+#include <utility>
+#include <vector>
 
 #include "absl/types/span.h"
 
@@ -31,24 +33,26 @@ bool ShareAffinityDomains(const GroupTable& groups, const Claim& claim, size_t r
   return true;
 }
 
-// Union-find with path halving.
 Ties::Ties(const GroupTable& groups, absl::Span<const ResidentVm> vms)
-    : root_(vms.size()), closures_(vms.size()) {
-  std::iota(root_.begin(), root_.end(), 0);
-  const auto find = [&](uint32_t vm) {
-    for (; root_[vm] != vm; vm = root_[vm]) root_[vm] = root_[root_[vm]];
-    return vm;
-  };
-  std::map<GroupTable::GroupId, uint32_t> first_member;
+    : root_(vms.size(), UINT32_MAX), closures_(vms.size()) {
+  std::map<GroupTable::GroupId, std::vector<uint32_t>> members;
   for (uint32_t vm = 0; vm < vms.size(); ++vm) {
-    for (const GroupTable::GroupId group : FindTyingGroups(groups, vms[vm].claim)) {
-      const uint32_t root = find(first_member.try_emplace(group, vm).first->second);
-      root_[find(vm)] = root;
-    }
+    for (const GroupTable::GroupId group : FindTyingGroups(groups, vms[vm].claim))
+      members[group].push_back(vm);
   }
-  for (uint32_t vm = 0; vm < vms.size(); ++vm) {
-    root_[vm] = find(vm);
-    closures_[root_[vm]].push_back(vm);
+  std::vector<uint32_t> closure;
+  for (uint32_t root = 0; root < vms.size(); ++root) {
+    if (root_[root] != UINT32_MAX) continue;
+    root_[root] = root;
+    closure = {root};
+    const auto claim_of = [&](uint32_t vm) -> const Claim& { return vms[vm].claim; };
+    ExpandClosure(groups, closure, SIZE_MAX, claim_of, [&](GroupTable::GroupId group) {
+      for (const uint32_t vm : members[group]) {
+        if (std::exchange(root_[vm], root) != root) closure.push_back(vm);
+      }
+    });
+    std::ranges::sort(closure);
+    closures_[root].assign(closure.begin(), closure.end());
   }
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
@@ -34,6 +35,20 @@ GroupIds FindTyingGroups(const GroupTable& groups, const Claim& claim);
 
 // Whether no required affinity rule of the claim tells the two rows apart.
 bool ShareAffinityDomains(const GroupTable& groups, const Claim& claim, size_t row, size_t other);
+
+// Breadth-first search over required affinity. `closure` starts with one VM and receives those tied
+// to it, until it has more than `limit`. `add_members(group)` is called once for each tying group,
+// and appends the members that `closure` lacks.
+template <class Vm>
+void ExpandClosure(const GroupTable& groups, const std::vector<Vm>& closure, size_t limit,
+                   const auto& claim_of, const auto& add_members) {
+  std::set<GroupTable::GroupId> seen;
+  for (size_t i = 0; i < closure.size() && closure.size() <= limit; ++i) {
+    for (const GroupTable::GroupId group : FindTyingGroups(groups, claim_of(closure[i]))) {
+      if (seen.insert(group).second) add_members(group);
+    }
+  }
+}
 
 // The transitive closures of a list of VMs. VMs are identified by their position in the list.
 class Ties {

@@ -137,4 +137,12 @@ Misfit CheckNode(Engine& engine, const Claim& claim, NodeId node, CheckFor purpo
   return violated == nullptr ? Misfit::kNone : violated->reason;
 }
 
+float ComputePenalty(Engine& engine, const Claim& claim, NodeId node) {
+  if (claim.group_count > 0) engine.index.Sync();
+  const memory::ArenaScope scope(engine.scratch);
+  Constraints constraints(ContextOf(engine, claim));
+  for (const Filter* filter : kFilters) filter->add(constraints);
+  return constraints.Penalty(Fleet::RowOf(node));
+}
+
 }  // namespace blixard::scheduler

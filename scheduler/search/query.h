@@ -63,6 +63,10 @@ enum class CheckFor : uint8_t { kPlacement, kResize };
 // Checks one node. Uses the index only to find the domains of spread rules.
 Misfit CheckNode(Engine& engine, const Claim& claim, NodeId node, CheckFor purpose);
 
+// The penalty of the request's soft constraints on one node, without the scheduler's own packing
+// preferences.
+float ComputePenalty(Engine& engine, const Claim& claim, NodeId node);
+
 }  // namespace blixard::scheduler
 
 #endif  // BLIXARD_SCHEDULER_SEARCH_QUERY_H_

@@ -42,18 +42,14 @@ Claim BookRunningSize(const Editor& editor, Transaction& transaction, const Gues
 std::vector<Mover> FindClosure(const Editor& editor, const Guest& guest, size_t limit) {
   const GroupTable& groups = editor.state().ledger().groups();
   std::vector<Mover> closure = {{.guest = guest}};
-  std::set<uint64_t> seen_vms = {guest.id()};
-  std::set<GroupTable::GroupId> seen_groups;
-  for (size_t i = 0; i < closure.size() && closure.size() <= limit; ++i) {
-    for (const GroupTable::GroupId group :
-         FindTyingGroups(groups, ClaimOf(editor, closure[i].guest))) {
-      if (!seen_groups.insert(group).second) continue;
-      editor.agenda().WaitFor(GroupTopic(groups.name(group)));
-      for (Guest& member : ListMembers(editor, group)) {
-        if (seen_vms.insert(member.id()).second) closure.push_back({.guest = std::move(member)});
-      }
+  std::set<uint64_t> seen = {guest.id()};
+  const auto claim_of = [&](const Mover& mover) { return ClaimOf(editor, mover.guest); };
+  ExpandClosure(groups, closure, limit, claim_of, [&](GroupTable::GroupId group) {
+    editor.agenda().WaitFor(GroupTopic(groups.name(group)));
+    for (Guest& member : ListMembers(editor, group)) {
+      if (seen.insert(member.id()).second) closure.push_back({.guest = std::move(member)});
     }
-  }
+  });
   return closure;
 }
 
