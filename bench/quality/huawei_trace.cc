@@ -12,8 +12,8 @@
 #include "absl/strings/string_view.h"
 #include "bench/quality/traces.h"
 #include "glog/logging.h"
-#include "rpc/replay/traces/csv_fields.h"
-#include "rpc/replay/traces/csv_rows.h"
+#include "rpc/parsing/csv_fields.h"
+#include "rpc/parsing/csv_rows.h"
 
 namespace blixard::bench {
 namespace {

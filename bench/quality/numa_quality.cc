@@ -17,8 +17,8 @@
 #include "bench/quality/traces.h"
 #include "bench/rows.h"
 #include "memory_optimization/split_mix.h"
-#include "rpc/replay/traces/csv_fields.h"
-#include "rpc/replay/traces/csv_rows.h"
+#include "rpc/parsing/csv_fields.h"
+#include "rpc/parsing/csv_rows.h"
 #include "scheduler/core/scheduler.h"
 
 namespace blixard::bench {

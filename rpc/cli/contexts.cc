@@ -14,7 +14,7 @@
 #include "absl/strings/str_join.h"
 #include "raft/storage/directory_path.h"
 #include "raft/storage/posix_file.h"
-#include "rpc/replay/traces/text_file.h"
+#include "rpc/parsing/text_file.h"
 
 namespace blixard::rpc {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "rpc/cli/size_flag.h"
-#include "rpc/replay/traces/amount.h"
+#include "rpc/parsing/amount.h"
 #include "scheduler/core/resources.h"
 
 namespace blixard::rpc {

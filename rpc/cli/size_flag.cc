@@ -8,7 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "rpc/replay/traces/amount.h"
+#include "rpc/parsing/amount.h"
 
 namespace blixard::rpc {
 namespace {

@@ -17,9 +17,9 @@
 #include "rpc/cli/patching.h"
 #include "rpc/cli/size_flag.h"
 #include "rpc/cli/tenant_show.h"
+#include "rpc/parsing/amount.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/proto/placement.pb.h"
-#include "rpc/replay/traces/amount.h"
 
 namespace blixard::rpc {
 namespace {

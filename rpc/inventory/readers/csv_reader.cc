@@ -8,9 +8,9 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "rpc/inventory/readers/limits.h"
-#include "rpc/replay/traces/csv_header.h"
-#include "rpc/replay/traces/csv_number.h"
-#include "rpc/replay/traces/csv_records.h"
+#include "rpc/parsing/csv_header.h"
+#include "rpc/parsing/csv_number.h"
+#include "rpc/parsing/csv_records.h"
 
 namespace blixard::rpc::inventory {
 namespace {

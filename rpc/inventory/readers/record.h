@@ -9,7 +9,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "rpc/replay/traces/csv_number.h"
+#include "rpc/parsing/csv_number.h"
 
 namespace blixard::rpc::inventory {
 

@@ -14,7 +14,7 @@
 #include "rpc/inventory/readers/json_reader.h"
 #include "rpc/inventory/readers/limits.h"
 #include "rpc/inventory/readers/workbook_reader.h"
-#include "rpc/replay/traces/text_file.h"
+#include "rpc/parsing/text_file.h"
 #include "rpc/status/valid_text.h"
 
 namespace blixard::rpc::inventory {

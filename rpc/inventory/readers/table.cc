@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "rpc/inventory/readers/limits.h"
-#include "rpc/replay/traces/csv_header.h"
+#include "rpc/parsing/csv_header.h"
 
 namespace blixard::rpc::inventory {
 namespace {

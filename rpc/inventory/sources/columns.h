@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "rpc/inventory/readers/record.h"
 #include "rpc/inventory/readers/table.h"
-#include "rpc/replay/traces/amount.h"
+#include "rpc/parsing/amount.h"
 
 namespace blixard::rpc::inventory {
 

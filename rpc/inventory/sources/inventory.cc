@@ -13,7 +13,7 @@
 #include "rpc/inventory/readers/limits.h"
 #include "rpc/inventory/sources/item_reader.h"
 #include "rpc/inventory/sources/preset.h"
-#include "rpc/replay/traces/csv_rows.h"
+#include "rpc/parsing/csv_rows.h"
 
 namespace blixard::rpc::inventory {
 namespace {

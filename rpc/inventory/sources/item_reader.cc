@@ -10,8 +10,8 @@
 #include "absl/strings/str_split.h"
 #include "rpc/inventory/sources/quantity.h"
 #include "rpc/inventory/sources/states.h"
-#include "rpc/replay/traces/amount.h"
-#include "rpc/replay/traces/csv_number.h"
+#include "rpc/parsing/amount.h"
+#include "rpc/parsing/csv_number.h"
 
 namespace blixard::rpc::inventory {
 namespace {

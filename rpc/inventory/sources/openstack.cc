@@ -10,7 +10,7 @@
 #include "rpc/inventory/sources/item_reader.h"
 #include "rpc/inventory/sources/preset.h"
 #include "rpc/inventory/sources/quantity.h"
-#include "rpc/replay/traces/amount.h"
+#include "rpc/parsing/amount.h"
 
 namespace blixard::rpc::inventory {
 namespace {

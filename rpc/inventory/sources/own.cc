@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "rpc/inventory/sources/preset.h"
-#include "rpc/replay/traces/amount.h"
+#include "rpc/parsing/amount.h"
 
 namespace blixard::rpc::inventory {
 

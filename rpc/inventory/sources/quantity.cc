@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/strip.h"
-#include "rpc/replay/traces/amount.h"
+#include "rpc/parsing/amount.h"
 #include "scheduler/core/resources.h"
 
 namespace blixard::rpc::inventory {

@@ -4,8 +4,8 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/match.h"
-#include "rpc/replay/traces/csv_fields.h"
-#include "rpc/replay/traces/csv_rows.h"
+#include "rpc/parsing/csv_fields.h"
+#include "rpc/parsing/csv_rows.h"
 
 namespace blixard::rpc::traces {
 namespace {

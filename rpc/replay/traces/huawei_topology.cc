@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "rpc/replay/traces/csv_fields.h"
-#include "rpc/replay/traces/csv_rows.h"
+#include "rpc/parsing/csv_fields.h"
+#include "rpc/parsing/csv_rows.h"
 #include "scheduler/core/resources.h"
 
 namespace blixard::rpc::traces {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "rpc/replay/traces/csv_rows.h"
+#include "rpc/parsing/csv_rows.h"
 #include "rpc/replay/traces/trace.h"
 
 namespace blixard::rpc::traces {

@@ -7,8 +7,8 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "rpc/replay/traces/csv_fields.h"
-#include "rpc/replay/traces/csv_rows.h"
+#include "rpc/parsing/csv_fields.h"
+#include "rpc/parsing/csv_rows.h"
 #include "rpc/replay/traces/huawei_topology.h"
 #include "rpc/replay/traces/openb.h"
 

@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
-#include "rpc/replay/traces/amount.h"
+#include "rpc/parsing/amount.h"
 
 namespace blixard::rpc::traces {
 namespace {

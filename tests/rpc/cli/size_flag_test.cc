@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "rpc/replay/traces/amount.h"
+#include "rpc/parsing/amount.h"
 
 namespace blixard::rpc {
 namespace {

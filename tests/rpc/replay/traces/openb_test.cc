@@ -2,7 +2,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "tests/rpc/replay/traces/csv_file.h"
+#include "tests/rpc/parsing/csv_file.h"
 #include "tests/rpc/replay/traces/public_traces.h"
 
 namespace blixard::rpc::traces {

@@ -1,7 +1,7 @@
 #include "rpc/replay/traces/read_trace.h"
 
 #include "gtest/gtest.h"
-#include "tests/rpc/replay/traces/csv_file.h"
+#include "tests/rpc/parsing/csv_file.h"
 
 namespace blixard::rpc::traces {
 namespace {

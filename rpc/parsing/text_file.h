@@ -1,6 +1,6 @@
 // The text of a file, however people and their spreadsheets saved it.
-#ifndef BLIXARD_RPC_REPLAY_TRACES_TEXT_FILE_H_
-#define BLIXARD_RPC_REPLAY_TRACES_TEXT_FILE_H_
+#ifndef BLIXARD_RPC_PARSING_TEXT_FILE_H_
+#define BLIXARD_RPC_PARSING_TEXT_FILE_H_
 
 #include <cstddef>
 #include <string>
@@ -30,4 +30,4 @@ absl::StatusOr<std::string> ToUtf8(const std::string& path, const char* encoding
 
 }  // namespace blixard::rpc::traces
 
-#endif  // BLIXARD_RPC_REPLAY_TRACES_TEXT_FILE_H_
+#endif  // BLIXARD_RPC_PARSING_TEXT_FILE_H_

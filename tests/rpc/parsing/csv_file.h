@@ -1,6 +1,6 @@
 // A CSV text as a file that the readers under test can open.
-#ifndef BLIXARD_TESTS_RPC_REPLAY_TRACES_CSV_FILE_H_
-#define BLIXARD_TESTS_RPC_REPLAY_TRACES_CSV_FILE_H_
+#ifndef BLIXARD_TESTS_RPC_PARSING_CSV_FILE_H_
+#define BLIXARD_TESTS_RPC_PARSING_CSV_FILE_H_
 
 #include <cstdio>
 #include <string>
@@ -25,4 +25,4 @@ inline std::string CsvFile(absl::string_view text) {
 
 }  // namespace blixard::rpc::traces
 
-#endif  // BLIXARD_TESTS_RPC_REPLAY_TRACES_CSV_FILE_H_
+#endif  // BLIXARD_TESTS_RPC_PARSING_CSV_FILE_H_

@@ -1,7 +1,7 @@
 // Splits the text of a CSV file into records and these into fields, as RFC 4180 has them: a field
 // in double quotes may hold separators, line breaks and, doubled, quotes.
-#ifndef BLIXARD_RPC_REPLAY_TRACES_CSV_RECORDS_H_
-#define BLIXARD_RPC_REPLAY_TRACES_CSV_RECORDS_H_
+#ifndef BLIXARD_RPC_PARSING_CSV_RECORDS_H_
+#define BLIXARD_RPC_PARSING_CSV_RECORDS_H_
 
 #include <cstddef>
 #include <string>
@@ -44,4 +44,4 @@ class CsvRecords {
 
 }  // namespace blixard::rpc::traces
 
-#endif  // BLIXARD_RPC_REPLAY_TRACES_CSV_RECORDS_H_
+#endif  // BLIXARD_RPC_PARSING_CSV_RECORDS_H_

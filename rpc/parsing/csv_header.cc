@@ -1,10 +1,10 @@
-#include "rpc/replay/traces/csv_header.h"
+#include "rpc/parsing/csv_header.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "rpc/replay/traces/csv_records.h"
+#include "rpc/parsing/csv_records.h"
 
 namespace blixard::rpc::traces {
 namespace {

@@ -1,4 +1,4 @@
-#include "rpc/replay/traces/amount.h"
+#include "rpc/parsing/amount.h"
 
 #include <gtest/gtest.h>
 

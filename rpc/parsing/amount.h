@@ -1,11 +1,11 @@
 // Sizes as people and their tools write them: 4G, 512MiB, 32784736Ki, 1.5, 500m.
-#ifndef BLIXARD_RPC_REPLAY_TRACES_AMOUNT_H_
-#define BLIXARD_RPC_REPLAY_TRACES_AMOUNT_H_
+#ifndef BLIXARD_RPC_PARSING_AMOUNT_H_
+#define BLIXARD_RPC_PARSING_AMOUNT_H_
 
 #include <optional>
 
 #include "absl/strings/string_view.h"
-#include "rpc/replay/traces/csv_number.h"
+#include "rpc/parsing/csv_number.h"
 
 namespace blixard::rpc::traces {
 
@@ -23,4 +23,4 @@ std::optional<double> ParseVcpus(absl::string_view text, DecimalMark mark = Deci
 
 }  // namespace blixard::rpc::traces
 
-#endif  // BLIXARD_RPC_REPLAY_TRACES_AMOUNT_H_
+#endif  // BLIXARD_RPC_PARSING_AMOUNT_H_

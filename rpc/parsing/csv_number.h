@@ -1,7 +1,7 @@
 // Numbers as spreadsheets of different countries write them: 1234.5 and 1.2345E+03, with signs
 // between thousands 1,234.5, and with a decimal comma 1.234,5 or 1 234,5.
-#ifndef BLIXARD_RPC_REPLAY_TRACES_CSV_NUMBER_H_
-#define BLIXARD_RPC_REPLAY_TRACES_CSV_NUMBER_H_
+#ifndef BLIXARD_RPC_PARSING_CSV_NUMBER_H_
+#define BLIXARD_RPC_PARSING_CSV_NUMBER_H_
 
 #include <optional>
 
@@ -21,4 +21,4 @@ std::optional<double> ParseNumber(absl::string_view text, DecimalMark mark);
 
 }  // namespace blixard::rpc::traces
 
-#endif  // BLIXARD_RPC_REPLAY_TRACES_CSV_NUMBER_H_
+#endif  // BLIXARD_RPC_PARSING_CSV_NUMBER_H_

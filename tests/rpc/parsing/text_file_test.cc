@@ -1,11 +1,11 @@
-#include "rpc/replay/traces/text_file.h"
+#include "rpc/parsing/text_file.h"
 
 #include <string>
 #include <vector>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "tests/rpc/replay/traces/csv_file.h"
+#include "tests/rpc/parsing/csv_file.h"
 
 namespace blixard::rpc::traces {
 namespace {

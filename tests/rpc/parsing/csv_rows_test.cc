@@ -1,12 +1,12 @@
-#include "rpc/replay/traces/csv_rows.h"
+#include "rpc/parsing/csv_rows.h"
 
 #include <string>
 #include <vector>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "rpc/replay/traces/csv_records.h"
-#include "tests/rpc/replay/traces/csv_file.h"
+#include "rpc/parsing/csv_records.h"
+#include "tests/rpc/parsing/csv_file.h"
 
 namespace blixard::rpc::traces {
 namespace {

@@ -1,4 +1,4 @@
-#include "rpc/replay/traces/csv_records.h"
+#include "rpc/parsing/csv_records.h"
 
 #include <algorithm>
 

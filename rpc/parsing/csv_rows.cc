@@ -1,4 +1,4 @@
-#include "rpc/replay/traces/csv_rows.h"
+#include "rpc/parsing/csv_rows.h"
 
 #include <glog/logging.h>
 
@@ -9,8 +9,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "rpc/replay/traces/csv_records.h"
-#include "rpc/replay/traces/text_file.h"
+#include "rpc/parsing/csv_records.h"
+#include "rpc/parsing/text_file.h"
 
 namespace blixard::rpc::traces {
 namespace {

@@ -1,4 +1,4 @@
-#include "rpc/replay/traces/text_file.h"
+#include "rpc/parsing/text_file.h"
 
 #include <iconv.h>
 #include <sys/stat.h>

@@ -1,7 +1,7 @@
 // Rows of a CSV file by column name, whoever saved it: with commas, semicolons or tabs, with titles
 // above the header, with columns in any order and more of them than are asked for.
-#ifndef BLIXARD_RPC_REPLAY_TRACES_CSV_ROWS_H_
-#define BLIXARD_RPC_REPLAY_TRACES_CSV_ROWS_H_
+#ifndef BLIXARD_RPC_PARSING_CSV_ROWS_H_
+#define BLIXARD_RPC_PARSING_CSV_ROWS_H_
 
 #include <array>
 #include <cstddef>
@@ -13,8 +13,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "rpc/replay/traces/csv_header.h"
-#include "rpc/replay/traces/csv_number.h"
+#include "rpc/parsing/csv_header.h"
+#include "rpc/parsing/csv_number.h"
 
 namespace blixard::rpc::traces {
 
@@ -96,4 +96,4 @@ absl::Status ForEachCsvRow(const std::string& path, const std::vector<CsvColumn>
 
 }  // namespace blixard::rpc::traces
 
-#endif  // BLIXARD_RPC_REPLAY_TRACES_CSV_ROWS_H_
+#endif  // BLIXARD_RPC_PARSING_CSV_ROWS_H_

@@ -1,7 +1,7 @@
 // Values of a CSV row that all trace readers share: amounts of resources, times, names. Every error
 // is CsvRow::Error, so it says file, line, column, what is wanted and what stands there.
-#ifndef BLIXARD_RPC_REPLAY_TRACES_CSV_FIELDS_H_
-#define BLIXARD_RPC_REPLAY_TRACES_CSV_FIELDS_H_
+#ifndef BLIXARD_RPC_PARSING_CSV_FIELDS_H_
+#define BLIXARD_RPC_PARSING_CSV_FIELDS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -10,7 +10,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "rpc/replay/traces/csv_rows.h"
+#include "rpc/parsing/csv_rows.h"
 
 namespace blixard::rpc::traces {
 
@@ -39,4 +39,4 @@ absl::StatusOr<std::string> ReadNewName(const CsvRow& row, size_t column, absl::
 
 }  // namespace blixard::rpc::traces
 
-#endif  // BLIXARD_RPC_REPLAY_TRACES_CSV_FIELDS_H_
+#endif  // BLIXARD_RPC_PARSING_CSV_FIELDS_H_

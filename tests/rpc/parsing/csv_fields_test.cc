@@ -1,4 +1,4 @@
-#include "rpc/replay/traces/csv_fields.h"
+#include "rpc/parsing/csv_fields.h"
 
 #include <string>
 #include <vector>

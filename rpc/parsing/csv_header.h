@@ -1,7 +1,7 @@
 // Where the table begins in a CSV file: titles may stand above its header, and which character
 // separates the columns shows there.
-#ifndef BLIXARD_RPC_REPLAY_TRACES_CSV_HEADER_H_
-#define BLIXARD_RPC_REPLAY_TRACES_CSV_HEADER_H_
+#ifndef BLIXARD_RPC_PARSING_CSV_HEADER_H_
+#define BLIXARD_RPC_PARSING_CSV_HEADER_H_
 
 #include <cstddef>
 #include <string>
@@ -37,4 +37,4 @@ CsvHeader FindCsvHeader(absl::string_view text, const std::vector<CsvColumn>& co
 
 }  // namespace blixard::rpc::traces
 
-#endif  // BLIXARD_RPC_REPLAY_TRACES_CSV_HEADER_H_
+#endif  // BLIXARD_RPC_PARSING_CSV_HEADER_H_

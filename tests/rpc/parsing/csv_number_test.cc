@@ -1,4 +1,4 @@
-#include "rpc/replay/traces/csv_number.h"
+#include "rpc/parsing/csv_number.h"
 
 #include <vector>
 
