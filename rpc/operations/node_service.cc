@@ -61,7 +61,11 @@ grpc::Status AnswerRegistration(absl::string_view bytes, const scheduler::Reques
 }  // namespace
 
 NodeService::NodeService(const ServiceParts& parts, scheduler::LifecycleDriver& driver)
-    : parts_(parts), driver_(driver), polls_(parts), reads_(parts.replica, kMaxQueuedNodeReads) {}
+    : parts_(parts),
+      gate_(parts.gate()),
+      driver_(driver),
+      polls_(parts),
+      reads_(parts.confirm_read(), kMaxQueuedNodeReads) {}
 
 ServiceMethods NodeService::Methods() {
   using Self = NodeService;
@@ -76,28 +80,16 @@ ServiceMethods NodeService::Methods() {
 }
 
 bool NodeService::Admit(ServerCall& call, absl::string_view node) {
-  grpc::Status status = parts_.admission.Admit(call.context());
+  grpc::Status status = gate_.Admit(call.context());
   if (status.ok()) status = CheckNode(call.context().node, node);
   if (status.ok()) status = ToGrpcStatus(scheduler::ValidateName({.field = "node", .value = node}));
-  if (status.ok()) status = parts_.CheckLevel();
-  if (!status.ok()) call.Finish(status);
-  return status.ok();
-}
-
-bool NodeService::RouteToLeader(ServerCall& call, const google::protobuf::Message& request,
-                                google::protobuf::Message& response) {
-  if (parts_.forwarder.IsLeader()) return true;
-  if (parts_.forwarder.ShouldForward(call.context())) {
-    parts_.forwarder.Forward(call, request, response);
-  } else {
-    call.Finish(parts_.forwarder.RefusalStatus(call.context()));
-  }
-  return false;
+  if (status.ok()) status = gate_.CheckLevel(scheduler::kLifecycleLevel);
+  return !FinishOnError(call, status);
 }
 
 template <class Request, class Response>
 void NodeService::Write(ServerCall& call, const Request& request, Response& response) {
-  if (!Admit(call, request.node()) || !RouteToLeader(call, request, response)) return;
+  if (!Admit(call, request.node()) || gate_.ForwardOrRefuse(call, request, response)) return;
   std::string body;
   absl::StatusOr<scheduler::Request> converted = ToLifecycleRequest(request, body);
   if (!converted.ok()) return parts_.calls.RejectInvalid(call, converted.status());
@@ -107,7 +99,7 @@ void NodeService::Write(ServerCall& call, const Request& request, Response& resp
 
 void NodeService::RegisterHost(ServerCall& call, const v1::RegisterHostRequest& request,
                                v1::RegisterHostResponse& response) {
-  if (!Admit(call, request.node()) || !RouteToLeader(call, request, response)) return;
+  if (!Admit(call, request.node()) || gate_.ForwardOrRefuse(call, request, response)) return;
   reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE,
                [this, &call, &request] { ProposeHardware(call, request); });
 }
@@ -133,11 +125,11 @@ void NodeService::ProposeHardware(ServerCall& call, const v1::RegisterHostReques
 
 void NodeService::Heartbeat(ServerCall& call, const v1::HeartbeatRequest& request,
                             v1::HeartbeatResponse& response) {
-  if (!Admit(call, request.node()) || !RouteToLeader(call, request, response)) return;
+  if (!Admit(call, request.node()) || gate_.ForwardOrRefuse(call, request, response)) return;
   if (RenewLease(request, response).ok()) return call.Finish(grpc::Status::OK);
   // A new leader may not have applied the node's join yet, so only current state may reject it.
   reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, &request, &response] {
-    if (RouteToLeader(call, request, response))
+    if (!gate_.ForwardOrRefuse(call, request, response))
       call.Finish(ToGrpcStatus(RenewLease(request, response)));
   });
 }

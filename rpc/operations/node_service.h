@@ -8,11 +8,11 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "rpc/operations/assignment_polls.h"
-#include "rpc/operations/read_queue.h"
 #include "rpc/operations/service_parts.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/server/handler.h"
 #include "rpc/server/service_methods.h"
+#include "rpc/service/read_queue.h"
 #include "scheduler/replicated/leader/lifecycle_driver.h"
 
 namespace blixard::rpc {
@@ -36,15 +36,13 @@ class NodeService {
   template <class Request, class Response>
   void Write(ServerCall& call, const Request& request, Response& response);
 
-  // Both return false if they have finished or forwarded `call`.
+  // Returns false if it has finished `call`.
   bool Admit(ServerCall& call, absl::string_view node);
-  bool RouteToLeader(ServerCall& call, const google::protobuf::Message& request,
-                     google::protobuf::Message& response);
-
   void ProposeHardware(ServerCall& call, const v1::RegisterHostRequest& request);
   absl::Status RenewLease(const v1::HeartbeatRequest& request, v1::HeartbeatResponse& response);
 
   const ServiceParts parts_;
+  const RequestGate gate_;
   scheduler::LifecycleDriver& driver_;
   std::atomic<uint64_t> heartbeats_{0};
   AssignmentPolls polls_;

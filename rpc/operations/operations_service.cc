@@ -15,8 +15,8 @@
 #include "rpc/operations/lifecycle_writes.h"
 #include "rpc/operations/operation_reads.h"
 #include "rpc/operations/plans.h"
-#include "rpc/service/access.h"
 #include "rpc/status/error_status.h"
+#include "scheduler/replicated/commands/required_level.h"
 #include "scheduler/replicated/store/cluster_state.h"
 
 namespace blixard::rpc {
@@ -25,57 +25,29 @@ namespace {
 constexpr size_t kMaxQueuedReads = 16'384;
 constexpr size_t kMaxQueuedPlans = 16;
 
-// An older leader does not know the newer methods, so they must not be forwarded to it.
+// A plan's dry run needs a copy of the whole state, which any replica can make.
 template <class Request>
-constexpr uint32_t kLevelOf = std::is_same_v<Request, v1::PauseFencingRequest> ||
-                                      std::is_same_v<Request, v1::ReleaseRestoredRequestsRequest> ||
-                                      std::is_same_v<Request, v1::AdoptGuestRequest>
-                                  ? scheduler::kAutomationLevel
-                                  : scheduler::kLifecycleLevel;
-
-// What a caller that is restricted to `tenant` may ask for.
-template <class Request>
-grpc::Status CheckForTenant(absl::string_view tenant, const Request& request) {
-  if constexpr (requires { request.options(); }) {
-    if (request.options().has_pinned()) {
-      return {
-          grpc::StatusCode::PERMISSION_DENIED,
-          "pinning or unpinning a VM requires the role operator; the caller has the role tenant"};
-    }
-  }
-  if constexpr (requires { request.vms(); }) {
-    for (const v1::NewVm& vm : request.vms()) {
-      if (vm.runs()) return TakesOverStatus();
-    }
-  }
-  std::optional<absl::string_view> named;
-  if constexpr (requires { request.tenant(); }) named = request.tenant();
-  if constexpr (requires { request.has_tenant(); }) {
-    if (!request.has_tenant()) named.reset();
-  }
-  return CheckTenant(tenant, named);
-}
+constexpr bool kDryRunNeedsCopy = std::is_same_v<Request, v1::ApplyPlanRequest>;
 
 }  // namespace
 
 OperationsService::OperationsService(const ServiceParts& parts, scheduler::LifecycleDriver& driver)
     : parts_(parts),
+      gate_(parts.gate()),
       driver_(driver),
-      reads_(parts.replica, kMaxQueuedReads),
-      plans_(parts.replica, kMaxQueuedPlans) {}
+      reads_(parts.confirm_read(), kMaxQueuedReads),
+      plans_(parts.confirm_read(), kMaxQueuedPlans) {}
 
 // Heartbeats are in the leader's memory, not in the replicated state.
 template <>
 void OperationsService::Read(ServerCall& call, const v1::GetHeartbeatRequest& request,
                              v1::GetHeartbeatResponse& response) {
-  if (!Admit(call, request)) return;
-  if (parts_.forwarder.ShouldForward(call.context())) {
-    const grpc::Status level = parts_.CheckLevel(scheduler::kAutomationLevel);
-    return level.ok() ? parts_.forwarder.Forward(call, request, response) : call.Finish(level);
-  }
+  if (FinishOnError(call, gate_.Admit(call.context(), request))) return;
+  if (!parts_.forwarder.IsLeader() &&
+      FinishOnError(call, gate_.CheckLevel(scheduler::kAutomationLevel)))
+    return;
   reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, &request, &response] {
-    if (!parts_.forwarder.IsLeader())
-      return call.Finish(parts_.forwarder.RefusalStatus(call.context()));
+    if (gate_.ForwardOrRefuse(call, request, response)) return;
     const auto heard = driver_.FindLastHeartbeat(request.node());
     if (heard.ok() && heard->has_value()) {
       const auto age = std::chrono::steady_clock::now() - **heard;
@@ -103,48 +75,34 @@ ServiceMethods OperationsService::Methods() {
 }
 
 template <class Request>
-bool OperationsService::Admit(ServerCall& call, const Request& request) {
-  CallContext& context = call.context();
-  grpc::Status status = parts_.admission.Admit(context);
-  if (status.ok() && !context.tenant.empty()) status = CheckForTenant(context.tenant, request);
-  if (!status.ok()) call.Finish(status);
-  return status.ok();
-}
-
-template <class Request>
 void OperationsService::Write(ServerCall& call, const Request& request,
                               v1::OperationResponse& response) {
-  if (!Admit(call, request)) return;
-  if (const grpc::Status level = parts_.CheckLevel(kLevelOf<Request>); !level.ok())
-    return call.Finish(level);
-  // A plan's dry run needs a copy of the whole state, which any replica can make.
-  const bool runs_on_copy = std::is_same_v<Request, v1::ApplyPlanRequest> && request.dry_run();
-  if (!runs_on_copy && parts_.forwarder.ShouldForward(call.context())) {
-    return parts_.forwarder.Forward(call, request, response);
-  }
+  if (FinishOnError(call, gate_.Admit(call.context(), request))) return;
   std::string body;
   absl::StatusOr<scheduler::Request> converted = ToLifecycleRequest(request, body);
   if (!converted.ok()) return parts_.calls.RejectInvalid(call, converted.status());
-  if (request.dry_run()) return StartDryRun(call, *converted, runs_on_copy, response);
+  if (FinishOnError(call, gate_.CheckLevel(scheduler::RequiredLevel(*converted)))) return;
+  const bool runs_here = kDryRunNeedsCopy<Request> && request.dry_run();
+  if (!runs_here && gate_.Forward(call, request, response)) return;
+  if (request.dry_run()) return StartDryRun(call, request, response);
   parts_.calls.Propose(*converted,
                        {.call = &call, .response = &response, .answer = AnswerOperation});
 }
 
-void OperationsService::StartDryRun(ServerCall& call, const scheduler::Request& request,
-                                    bool runs_on_copy, v1::OperationResponse& response) {
-  plans_.Start(call, v1::CONSISTENCY_LINEARIZABLE,
-               [this, &call, &response, runs_on_copy, copy = request,
-                body = std::string(request.body)]() mutable {
-                 copy.body = body;
-                 if (!runs_on_copy && !parts_.forwarder.IsLeader())
-                   return call.Finish(parts_.forwarder.RefusalStatus(call.context()));
-                 call.Finish(DryRun(parts_.planner, call.context(), copy, runs_on_copy, response));
-               });
+template <class Request>
+void OperationsService::StartDryRun(ServerCall& call, const Request& request,
+                                    v1::OperationResponse& response) {
+  plans_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, &request, &response] {
+    if (!kDryRunNeedsCopy<Request> && gate_.ForwardOrRefuse(call, request, response)) return;
+    std::string body;
+    call.Finish(DryRun(parts_.planner, call.context(), ToLifecycleRequest(request, body).value(),
+                       kDryRunNeedsCopy<Request>, response));
+  });
 }
 
 template <class Request, class Response>
 void OperationsService::Read(ServerCall& call, const Request& request, Response& response) {
-  if (!Admit(call, request)) return;
+  if (FinishOnError(call, gate_.Admit(call.context(), request))) return;
   reads_.Start(call, request.consistency(), [this, &call, &request, &response] {
     const auto read = [&](const scheduler::ClusterState& state, raft::LogIndex applied) {
       response.set_applied_index(applied.value);
@@ -156,8 +114,8 @@ void OperationsService::Read(ServerCall& call, const Request& request, Response&
 
 template <class Request, class Response>
 void OperationsService::Query(ServerCall& call, const Request& request, Response& response) {
-  if (!Admit(call, request)) return;
-  if (const grpc::Status level = parts_.CheckLevel(); !level.ok()) return call.Finish(level);
+  if (FinishOnError(call, gate_.Admit(call.context(), request))) return;
+  if (FinishOnError(call, gate_.CheckLevel(scheduler::kLifecycleLevel))) return;
   plans_.Start(call, request.consistency(), [this, &call, &request, &response] {
     call.Finish(Plan(parts_.planner, call.context(), request, response));
   });

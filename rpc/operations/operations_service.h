@@ -2,11 +2,11 @@
 #ifndef BLIXARD_RPC_OPERATIONS_OPERATIONS_SERVICE_H_
 #define BLIXARD_RPC_OPERATIONS_OPERATIONS_SERVICE_H_
 
-#include "rpc/operations/read_queue.h"
 #include "rpc/operations/service_parts.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/server/handler.h"
 #include "rpc/server/service_methods.h"
+#include "rpc/service/read_queue.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/leader/lifecycle_driver.h"
 
@@ -27,14 +27,11 @@ class OperationsService {
   void Read(ServerCall& call, const Request& request, Response& response);
   template <class Request, class Response>
   void Query(ServerCall& call, const Request& request, Response& response);
-  void StartDryRun(ServerCall& call, const scheduler::Request& request, bool runs_on_copy,
-                   v1::OperationResponse& response);
-
-  // Finishes `call` and returns false if the caller may not make this request now.
   template <class Request>
-  bool Admit(ServerCall& call, const Request& request);
+  void StartDryRun(ServerCall& call, const Request& request, v1::OperationResponse& response);
 
   const ServiceParts parts_;
+  const RequestGate gate_;
   scheduler::LifecycleDriver& driver_;
   ReadQueue reads_;
   ReadQueue plans_;

@@ -4,14 +4,14 @@
 
 #include <grpcpp/grpcpp.h>
 
-#include <cstdint>
+#include <functional>
 
 #include "raft/runtime/replica.h"
 #include "rpc/service/admission.h"
-#include "rpc/service/change_outcomes.h"
 #include "rpc/service/forwarder.h"
 #include "rpc/service/placement_calls.h"
-#include "scheduler/replicated/format/lifecycle_limits.h"
+#include "rpc/service/read_queue.h"
+#include "rpc/service/request_gate.h"
 #include "scheduler/replicated/leader/placement_planner.h"
 
 namespace blixard::rpc {
@@ -23,11 +23,9 @@ struct ServiceParts {
   Forwarder& forwarder;
   PlacementCalls& calls;
 
-  // Call it before forwarding, because an older leader does not know these services.
-  grpc::Status CheckLevel(uint32_t needed = scheduler::kLifecycleLevel) const {
-    const uint32_t level = planner.applied().level();
-    if (level >= needed) return grpc::Status::OK;
-    return LevelTooLowStatus(needed, level);
+  RequestGate gate() const { return {admission, forwarder, planner.applied()}; }
+  ReadQueue::Confirm confirm_read() const {
+    return std::bind_front(&raft::Replica::Read, &replica);
   }
 };
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "rpc/service/access.h"
+#include "rpc/service/request_gate.h"
 #include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
@@ -44,19 +44,11 @@ void BatchStream::OnReadDone(bool ok) {
 }
 
 void BatchStream::Dispatch(Batch& batch, StreamPosition position) {
-  if (grpc::Status allowed = CheckBatch(stream_.context().tenant, *request_); !allowed.ok())
+  if (grpc::Status allowed = CheckScope(stream_.context().tenant, *request_); !allowed.ok())
     return batch.Finish(allowed);
   if (grpc::Status level = calls_.CheckLevel(*request_); !level.ok()) return batch.Finish(level);
   if (is_forwarding_) return forwarder_.Forward(batch, *request_, batch.response, position);
   calls_.Start(batch, *request_, batch.response);
-}
-
-grpc::Status CheckBatch(absl::string_view tenant, const v1::PlaceVmsRequest& batch) {
-  if (tenant.empty()) return grpc::Status::OK;
-  const bool takes_over =
-      batch.like().runs() || std::any_of(batch.vms().begin(), batch.vms().end(),
-                                         [](const v1::NewVm& vm) { return vm.runs(); });
-  return takes_over ? TakesOverStatus() : CheckTenant(tenant, batch.tenant());
 }
 
 void BatchStream::OnBatchEnd(Batch& batch, grpc::Status status) {

@@ -16,9 +16,6 @@
 
 namespace blixard::rpc {
 
-// Whether a caller that is restricted to `tenant`, if that is not empty, may place the batch.
-grpc::Status CheckBatch(absl::string_view tenant, const v1::PlaceVmsRequest& batch);
-
 // The leader pipelines up to kWindow batches. A follower forwards one batch at a time, which keeps
 // their order and lets the stream outlive a leader change. Deletes itself when the call is done.
 class BatchStream : public StreamHandler {

@@ -13,6 +13,7 @@
 #include "rpc/service/forwarder.h"
 #include "rpc/service/placement_calls.h"
 #include "rpc/service/placement_reads.h"
+#include "rpc/service/request_gate.h"
 #include "scheduler/replicated/leader/placement_planner.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 
@@ -44,22 +45,16 @@ class PlacementService {
   void Write(ServerCall& call, const Request& request, Response& response);
   template <class Request, class Response>
   void Read(ServerCall& call, const Request& request, Response& response);
-  template <class Request, class Response>
-  void Query(ServerCall& call, const Request& request, Response& response);  // a what-if query
   StreamHandler* PlaceVms(ServerStream& stream);
   StreamHandler* Watch(ServerStream& stream, const v1::WatchRequest& request);
 
-  // Admission::Admit, and a check that the request stays within the caller's tenant.
-  template <class Request>
-  grpc::Status Admit(CallContext& call, const Request& request);
   // A change that Admit refused.
   void CountRefused(const grpc::Status& admission);
 
-  Admission& admission_;
+  const RequestGate gate_;
   Forwarder& forwarder_;
   PlacementCalls calls_;
   PlacementReads reads_;
-  PlacementReads questions_;
   ChangeWatches watches_;
 };
 

@@ -1,0 +1,116 @@
+#include "rpc/service/read_queue.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "memory_optimization/object_pool.h"
+#include "rpc/service/placement_answers.h"
+#include "rpc/status/error_status.h"
+
+namespace blixard::rpc {
+namespace {
+
+constexpr size_t kPooledReads = 16'384;
+
+grpc::Status UnconfirmedReadStatus() {
+  return {grpc::StatusCode::UNAVAILABLE,
+          "no leader confirmed the read in time; an election may be in progress. Retry here or on "
+          "another replica, or allow a stale read (--stale, CONSISTENCY_STALE)"};
+}
+
+grpc::Status RefusedReadStatus(const absl::Status& refused) {
+  if (!absl::IsUnavailable(refused)) return ToGrpcStatus(refused);
+  return {grpc::StatusCode::UNAVAILABLE, absl::StrCat(refused.message(), "; try another replica")};
+}
+
+}  // namespace
+
+class ReadQueue::Read final : public raft::ReadListener {
+ public:
+  static memory::ObjectPool<Read>& Pool() {
+    static auto& pool = *new memory::ObjectPool<Read>(
+        "waiting_read",
+        {.min_size = 16, .max_size = kPooledReads, .on_exhausted = memory::OnExhausted::kHeap});
+    return pool;
+  }
+
+  void Expect(ReadQueue& queue, ServerCall& call, const Task& task, Cost cost) {
+    queue_ = &queue;
+    call_ = &call;
+    task_ = task;
+    cost_ = cost;
+  }
+
+  // The replica's thread calls this, and must not be kept for long.
+  void OnReadEnd(uint64_t /*token*/, raft::ReadEnd end, raft::LogIndex /*index*/) override {
+    end_ = end;
+    ReadQueue& queue = *queue_;
+    if (cost_ == Cost::kLookup && queue.waiting_.load(std::memory_order_relaxed) == 1)
+      return Serve();
+    const std::lock_guard lock(queue.mutex_);
+    queue.ready_.push_back(this);
+    queue.lane_.Submit(queue.ready_);
+  }
+
+  void Serve() {
+    ServerCall& call = *call_;
+    const Task task = task_;
+    const bool is_confirmed = end_ == raft::ReadEnd::kReady;
+    Release();
+    if (call.context().is_cancelled()) return call.Finish(grpc::Status::CANCELLED);
+    is_confirmed ? task.run(task.captures.data()) : call.Finish(UnconfirmedReadStatus());
+  }
+
+  void Release() {
+    queue_->waiting_.fetch_sub(1, std::memory_order_relaxed);
+    Pool().Attach(this).Reset();
+  }
+
+  void Reset() {
+    queue_ = nullptr;
+    call_ = nullptr;
+  }
+
+ private:
+  ReadQueue* queue_ = nullptr;
+  ServerCall* call_ = nullptr;
+  Task task_;
+  Cost cost_ = Cost::kScan;
+  raft::ReadEnd end_ = raft::ReadEnd::kRefused;
+};
+
+ReadQueue::ReadQueue(Confirm confirm, size_t limit)
+    : confirm_(std::move(confirm)),
+      limit_(limit),
+      lane_(
+          [](std::vector<Read*>& reads) {
+            for (Read* const read : reads) read->Serve();
+          },
+          [](std::vector<Read*>& reads) { reads.clear(); }) {}
+
+void ReadQueue::Enqueue(ServerCall& call, v1::Consistency consistency, const Task& task,
+                        Cost cost) {
+  const absl::Status valid = CheckConsistency(consistency);
+  if (!valid.ok()) return call.Finish(ToGrpcStatus(valid));
+  const bool is_stale = consistency == v1::CONSISTENCY_STALE;
+  if (is_stale && cost == Cost::kLookup) return task.run(task.captures.data());
+  if (waiting_.fetch_add(1, std::memory_order_relaxed) >=
+      (call.context().tenant.empty() ? limit_ : limit_ / 2)) {
+    waiting_.fetch_sub(1, std::memory_order_relaxed);
+    return call.Finish(
+        BusyStatus("too many reads or plans are pending; nothing was done, retry later"));
+  }
+  Read* const read = Read::Pool().Acquire().Detach();  // comes back in Release
+  read->Expect(*this, call, task, cost);
+  if (is_stale) return read->OnReadEnd(0, raft::ReadEnd::kReady, {});
+  if (const absl::Status asked = confirm_({.listener = read}); !asked.ok()) {
+    read->Release();
+    call.Finish(RefusedReadStatus(asked));
+  }
+}
+
+}  // namespace blixard::rpc
