@@ -13,7 +13,9 @@
 namespace blixard::rpc {
 
 // `name` must outlive `command`.
-inline void AddName(CLI::App& command, std::string& name) {
+// `name` is a string, or a vector for one or more names.
+template <class Names>
+void AddName(CLI::App& command, Names& name) {
   const std::string wanted =
       absl::StrCat("1 to ", scheduler::kMaxNameBytes, " characters of A-Z a-z 0-9 . _ -");
   command.add_option("name", name, "Name, " + wanted)

@@ -8,8 +8,11 @@
 #include <optional>
 #include <string>
 #include <thread>
+#include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/confirmation.h"
 #include "rpc/cli/name_flag.h"
@@ -24,17 +27,29 @@ namespace {
 
 struct MaintenanceFlags {
   std::string name;
+  std::vector<std::string> names;  // of a drain or fence
   std::optional<uint64_t> incarnation;
   bool force = false;
   Confirmation confirmation;
   RunFlags run;
 };
 
+// "node a" or "3 nodes".
+std::string NameNodes(const std::vector<std::string>& names) {
+  return names.size() == 1 ? "node " + names[0] : fmt::format("{} nodes", names.size());
+}
+
+// A single node uses the older method, which every cluster has.
 absl::Status Drain(const MaintenanceFlags& flags, const CommandContext& context) {
-  v1::DrainNodeRequest request;
-  request.set_name(flags.name);
-  return RunWrite(context, flags.run, request, fmt::format("node {} cordoned", flags.name),
-                  RunFlags::Until::kStalled);
+  const auto run = [&](const auto& request) {
+    return RunWrite(context, flags.run, request, NameNodes(flags.names) + " cordoned",
+                    RunFlags::Until::kStalled);
+  };
+  v1::DrainNodeRequest one;
+  one.set_name(flags.names[0]);
+  v1::DrainNodesRequest several;
+  several.mutable_names()->Assign(flags.names.begin(), flags.names.end());
+  return flags.names.size() == 1 ? run(one) : run(several);
 }
 
 constexpr auto kListenTime = std::chrono::seconds(15);
@@ -54,68 +69,105 @@ absl::Status CheckHeartbeatIsOverdue(const std::string& name, std::chrono::secon
       name, (overdue - pause).count()));
 }
 
-// Fails unless the node's agent has stopped sending heartbeats.
-absl::Status AwaitSilence(const std::string& name, const CommandContext& context) {
-  const auto start = std::chrono::steady_clock::now();
+// Returns whether the node's agent has stopped sending heartbeats, or false if that is not known
+// yet. Fails if one has arrived since `start`.
+absl::StatusOr<bool> IsSilent(const std::string& name, std::chrono::steady_clock::time_point start,
+                              const CommandContext& context) {
+  const auto node = FindNode(context, name, v1::CONSISTENCY_LINEARIZABLE);
+  if (!node.ok()) return node.status();
+  const v1::NodeStatus& status = node->node().status();
+  if (status.incarnation() == 0 || status.state() == v1::NodeStatus::SILENT ||
+      status.state() == v1::NodeStatus::FENCED)
+    return true;
+  const auto listened = std::chrono::steady_clock::now() - start;
   v1::GetHeartbeatRequest request;
   request.set_node(name);
+  const auto heartbeat = OperationCalls{context}.Ask(request);
+  if (absl::IsUnimplemented(heartbeat.status()) || absl::IsFailedPrecondition(heartbeat.status())) {
+    PrintWarning("the cluster is too old to tell whether the node still sends heartbeats");
+    return true;
+  }
+  if (!heartbeat.ok()) return heartbeat.status();
+  // The age is rounded down.
+  const auto pause =
+      heartbeat->has_age_ms() ? std::chrono::milliseconds(heartbeat->age_ms() + 1) : listened;
+  if (pause < listened) {
+    return absl::FailedPreconditionError(fmt::format(
+        "cannot fence node \"{}\": its agent still sends heartbeats, so its VMs would run twice; "
+        "power the node off first, or add --force",
+        name));
+  }
+  if (listened < kListenTime) return false;
+  const absl::Status overdue = CheckHeartbeatIsOverdue(
+      name, std::chrono::duration_cast<std::chrono::seconds>(pause), context);
+  return overdue.ok() ? absl::StatusOr<bool>(true) : overdue;
+}
+
+// Listens to all nodes at the same time.
+absl::Status AwaitSilence(std::vector<std::string> names, const CommandContext& context) {
+  const auto start = std::chrono::steady_clock::now();
   for (bool is_first = true;; is_first = false) {
-    const auto node = FindNode(context, name, v1::CONSISTENCY_LINEARIZABLE);
-    if (!node.ok()) return node.status();
-    const v1::NodeStatus& status = node->node().status();
-    if (status.incarnation() == 0 || status.state() == v1::NodeStatus::SILENT ||
-        status.state() == v1::NodeStatus::FENCED)
-      return absl::OkStatus();
-    const auto listened = std::chrono::steady_clock::now() - start;
-    const auto heartbeat = OperationCalls{context}.Ask(request);
-    if (absl::IsUnimplemented(heartbeat.status()) ||
-        absl::IsFailedPrecondition(heartbeat.status())) {
-      PrintWarning("the cluster is too old to tell whether the node still sends heartbeats");
-      return absl::OkStatus();
+    for (const std::string& name : std::exchange(names, {})) {
+      const absl::StatusOr<bool> is_silent = IsSilent(name, start, context);
+      if (!is_silent.ok()) return is_silent.status();
+      if (!*is_silent) names.push_back(name);
     }
-    if (!heartbeat.ok()) return heartbeat.status();
-    // The age is rounded down.
-    const auto pause =
-        heartbeat->has_age_ms() ? std::chrono::milliseconds(heartbeat->age_ms() + 1) : listened;
-    if (pause < listened) {
-      return absl::FailedPreconditionError(fmt::format(
-          "cannot fence node \"{}\": its agent still sends heartbeats, so its VMs would run twice; "
-          "power the node off first, or add --force",
-          name));
-    }
-    if (listened >= kListenTime)
-      return CheckHeartbeatIsOverdue(name, std::chrono::duration_cast<std::chrono::seconds>(pause),
-                                     context);
+    if (names.empty()) return absl::OkStatus();
     if (is_first) {
-      PrintWarning(fmt::format("node {} is not silent yet; listening for heartbeats for up to {} s",
-                               name, kListenTime.count()));
+      PrintWarning(fmt::format("{} {} not silent yet; listening for heartbeats for up to {} s",
+                               NameNodes(names), names.size() == 1 ? "is" : "are",
+                               kListenTime.count()));
     }
     std::this_thread::sleep_for(kListenInterval);
   }
 }
 
+absl::Status ConfirmFence(const MaintenanceFlags& flags, const std::vector<v1::Node>& nodes,
+                          const CommandContext& context) {
+  uint64_t vms = 0;
+  std::vector<std::string> described;
+  for (const v1::Node& node : nodes) {
+    vms += node.vms();
+    described.push_back(fmt::format("node {} ({})", node.name(), DescribeState(node)));
+  }
+  return flags.confirmation.Ask(
+      fmt::format("The {} VMs of {} of cluster {} will restart elsewhere. Unless {} powered off, "
+                  "they will run twice and may corrupt their disks.",
+                  vms, absl::StrJoin(described, ", "), context.cluster(),
+                  nodes.size() == 1 ? "the node is" : "the nodes are"));
+}
+
 absl::Status Fence(const MaintenanceFlags& flags, const CommandContext& context) {
-  const auto found = FindNode(context, flags.name, v1::CONSISTENCY_LINEARIZABLE);
-  if (!found.ok()) return found.status();
-  const v1::Node& node = found->node();
+  if (flags.incarnation && flags.names.size() > 1)
+    return absl::InvalidArgumentError("--incarnation applies to a single node");
+  std::vector<v1::Node> nodes;
+  v1::FenceNodesRequest several;
+  bool has_owner = false;
+  for (const std::string& name : flags.names) {
+    const auto found = FindNode(context, name, v1::CONSISTENCY_LINEARIZABLE);
+    if (!found.ok()) return found.status();
+    v1::FenceNodesRequest::Node& named = *several.add_nodes();
+    named.set_name(name);
+    named.set_incarnation(flags.incarnation.value_or(found->node().status().incarnation()));
+    has_owner |= named.incarnation() == 0;
+    nodes.push_back(found->node());
+  }
   if (!flags.run.dry_run && flags.confirmation.IsWanted()) {
-    absl::Status wanted = flags.confirmation.Ask(
-        fmt::format("The {} VMs of node {} ({}) of cluster {} will restart elsewhere. Unless the "
-                    "node is powered off, they will run twice and may corrupt their disks.",
-                    node.vms(), node.name(), DescribeState(node), context.cluster()));
-    if (!wanted.ok()) return wanted;
+    if (absl::Status wanted = ConfirmFence(flags, nodes, context); !wanted.ok()) return wanted;
   }
   if (!flags.run.dry_run && !flags.force) {
-    if (absl::Status silent = AwaitSilence(flags.name, context); !silent.ok()) return silent;
+    if (absl::Status silent = AwaitSilence(flags.names, context); !silent.ok()) return silent;
   }
-  v1::FenceNodeRequest request;
-  request.set_name(flags.name);
-  request.set_incarnation(flags.incarnation.value_or(node.status().incarnation()));
-  const char* const next = request.incarnation() == 0 && !flags.run.dry_run
-                               ? "; blixardctl operation steps lists the VMs to start"
-                               : "";
-  return RunWrite(context, flags.run, request, fmt::format("node {} fenced{}", flags.name, next),
-                  RunFlags::Until::kHandedOver);
+  const char* const next =
+      has_owner && !flags.run.dry_run ? "; blixardctl operation steps lists the VMs to start" : "";
+  const auto run = [&](const auto& request) {
+    return RunWrite(context, flags.run, request, NameNodes(flags.names) + " fenced" + next,
+                    RunFlags::Until::kHandedOver);
+  };
+  v1::FenceNodeRequest one;
+  one.set_name(flags.names[0]);
+  one.set_incarnation(several.nodes(0).incarnation());
+  return flags.names.size() == 1 ? run(one) : run(several);
 }
 
 absl::Status Unfence(const MaintenanceFlags& flags, const CommandContext& context) {
@@ -163,25 +215,27 @@ std::string DescribeCancelledDrain(uint64_t id, const CommandContext& context) {
 
 void AddNodeLifecycle(CLI::App& node, CommandContext& context) {
   const auto flags = std::make_shared<MaintenanceFlags>();
-  const auto add = [&](const char* verb, const char* what, const char* note,
-                       auto step) -> CLI::App& {
+  const auto add = [&](const char* verb, const char* what, const char* note, auto step,
+                       auto& names) -> CLI::App& {
     CLI::App& command = *node.add_subcommand(verb, what);
-    AddName(command, flags->name);
+    AddName(command, names);
     command.footer(fmt::format("{}\n\nExample:\n  blixardctl node {} rack1-a", note, verb));
     RunStep(command, flags, context, step);
     return command;
   };
   flags->run.AddAll(
-      add("drain", "Cordon a node and migrate its VMs away",
-          "Waits, and exits with code 0 once the node is empty. If the drain is blocked or a step "
+      add("drain", "Cordon nodes and migrate their VMs away",
+          "Up to 500 nodes are planned together, so no VM moves to another of them. "
+          "Waits, and exits with code 0 once they are empty. If the drain is blocked or a step "
           "awaits confirmation, names the VM and exits with code 1 while the drain stays active.",
-          Drain));
+          Drain, flags->names));
   CLI::App& fence =
-      add("fence", "Declare a node powered off and restart its VMs elsewhere",
+      add("fence", "Declare nodes powered off and restart their VMs elsewhere",
           "Power the node off first: this command does not. If its agent is not "
           "silent yet, waits up to 15 s and refuses if a heartbeat arrives. Exits with "
-          "code 1 if a VM cannot be recovered yet; the fence still holds.",
-          Fence);
+          "code 1 if a VM cannot be recovered yet; the fence still holds. Name all "
+          "nodes that failed together, up to 500, so that their VMs restart in order of priority.",
+          Fence, flags->names);
   fence.add_option("--incarnation", flags->incarnation,
                    "Fail if the node's agent has rejoined since node get showed this incarnation. "
                    "Default: the current one");
@@ -192,7 +246,7 @@ void AddNodeLifecycle(CLI::App& node, CommandContext& context) {
   flags->run.AddDryRun(
       add("unfence", "Return a fenced node without an agent to service",
           "First remove the guests that were restarted elsewhere. An agent lifts its own fence.",
-          Unfence));
+          Unfence, flags->name));
 }
 
 }  // namespace blixard::rpc

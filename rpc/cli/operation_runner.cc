@@ -7,6 +7,9 @@
 #include <functional>
 #include <iostream>
 #include <optional>
+#include <set>
+#include <tuple>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
@@ -29,6 +32,22 @@ bool IsFinished(const v1::Operation& operation) {
   return operation.state() >= v1::Operation::SUCCEEDED;
 }
 
+// Those of a request for several nodes, or else the only one.
+std::vector<v1::Operation*> OperationsOf(v1::OperationResponse& response) {
+  if (response.has_operation()) return {response.mutable_operation()};
+  return {response.mutable_operations()->pointer_begin(),
+          response.mutable_operations()->pointer_end()};
+}
+
+// The operation that decides the state of the whole request: it is blocked only if all unfinished
+// ones are, and has succeeded only if all have.
+const v1::Operation& DecidingOperation(const v1::OperationResponse& response) {
+  if (response.operations().empty()) return response.operation();
+  return *std::ranges::min_element(response.operations(), {}, [](const v1::Operation& each) {
+    return std::tuple(IsFinished(each), each.blocked(), each.state() == v1::Operation::SUCCEEDED);
+  });
+}
+
 bool AwaitsOwner(const v1::OperationResponse& response) {
   return std::any_of(response.steps().begin(), response.steps().end(),
                      [](const v1::Step& step) { return step.awaits_owner(); });
@@ -36,25 +55,34 @@ bool AwaitsOwner(const v1::OperationResponse& response) {
 
 // A blocker may go away when a step in progress ends.
 bool IsStuck(const v1::OperationResponse& response) {
-  return response.operation().blocked() &&
+  return DecidingOperation(response).blocked() &&
          std::all_of(response.steps().begin(), response.steps().end(),
                      [](const v1::Step& step) { return step.queued(); });
 }
 
 absl::Status Refresh(const CommandContext& context, const std::string& tenant,
                      v1::OperationResponse& response) {
-  v1::GetOperationRequest get;
-  get.set_id(response.operation().id());
-  if (!tenant.empty()) get.set_tenant(tenant);
-  const auto found = OperationCalls{context}.Ask(get);
-  if (!found.ok()) return found.status();
-  *response.mutable_operation() = found->operation();
+  std::set<uint64_t> unfinished;
+  for (v1::Operation* const operation : OperationsOf(response)) {
+    if (IsFinished(*operation)) continue;
+    v1::GetOperationRequest get;
+    get.set_id(operation->id());
+    if (!tenant.empty()) get.set_tenant(tenant);
+    const auto found = OperationCalls{context}.Ask(get);
+    if (!found.ok()) return found.status();
+    *operation = found->operation();
+    if (!IsFinished(*operation)) unfinished.insert(operation->id());
+  }
   response.clear_steps();
-  if (IsFinished(found->operation())) return absl::OkStatus();
+  if (unfinished.empty()) return absl::OkStatus();
   v1::ListStepsRequest list;
-  list.set_operation(get.id());
+  if (unfinished.size() == 1) list.set_operation(*unfinished.begin());
   const auto steps = OperationCalls{context}.List(list);
-  if (steps.ok()) *response.mutable_steps() = steps->steps();
+  if (steps.ok()) {
+    for (const v1::Step& step : steps->steps()) {
+      if (unfinished.contains(step.operation())) *response.add_steps() = step;
+    }
+  }
   // Tenants may not list steps.
   return absl::IsPermissionDenied(steps.status()) ? absl::OkStatus() : steps.status();
 }
@@ -72,9 +100,13 @@ class OperationProgress {
  public:
   ~OperationProgress() { EndLine(); }
 
-  void Show(const v1::Operation& operation) {
+  void Show(const v1::OperationResponse& response) {
+    const v1::Operation& operation = DecidingOperation(response);
     if (!bar_.has_value()) {
-      std::cerr << "waiting for " << EscapeText(NameOperation(operation)) << "\n";
+      const std::string name = response.has_operation()
+                                   ? NameOperation(operation)
+                                   : fmt::format("{} operations", response.operations_size());
+      std::cerr << "waiting for " << EscapeText(name) << "\n";
       bar_.emplace("progress", Progress::IsTerminal());
     }
     const std::string blocker =
@@ -83,8 +115,14 @@ class OperationProgress {
       EndLine();
       std::cerr << EscapeText(DescribeProgress(operation)) << "\n";
     }
-    bar_->Show(std::min(operation.done(), operation.total()), operation.total());
-    is_line_open_ = Progress::IsTerminal() && operation.total() > 0;
+    uint64_t done = response.operation().done();
+    uint64_t total = response.operation().total();
+    for (const v1::Operation& each : response.operations()) {
+      done += each.done();
+      total += each.total();
+    }
+    bar_->Show(std::min(done, total), total);
+    is_line_open_ = Progress::IsTerminal() && total > 0;
   }
 
  private:
@@ -145,15 +183,15 @@ absl::Status ConfirmStep(const CommandContext& context, const v1::Step& step, bo
 absl::Status FollowOperation(const CommandContext& context, const RunFlags& flags, Until until,
                              v1::OperationResponse& response, const std::string& tenant) {
   if (response.has_no_fit()) return absl::NotFoundError(response.no_fit());
-  if (!response.has_operation() || until == Until::kStarted) return absl::OkStatus();
-  if (flags.dry_run) return ResultOf(response.operation());
+  if (OperationsOf(response).empty() || until == Until::kStarted) return absl::OkStatus();
+  if (flags.dry_run) return ResultOf(DecidingOperation(response));
   if (flags.no_wait) return Refresh(context, tenant, response);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(flags.max_seconds);
   OperationProgress progress;
   int stuck_polls = 0;
   while (true) {
     if (absl::Status read = Refresh(context, tenant, response); !read.ok()) return read;
-    const v1::Operation& operation = response.operation();
+    const v1::Operation& operation = DecidingOperation(response);
     if (IsFinished(operation)) return ResultOf(operation);
     if (until != Until::kFinished && !flags.auto_confirm && AwaitsOwner(response)) {
       return until == Until::kHandedOver ? absl::OkStatus()
@@ -165,7 +203,7 @@ absl::Status FollowOperation(const CommandContext& context, const RunFlags& flag
     if (flags.max_seconds > 0 && std::chrono::steady_clock::now() >= deadline) {
       return UnfinishedError(operation, "did not finish within --max-seconds");
     }
-    if (until == Until::kFinished || stuck_polls == 0) progress.Show(operation);
+    if (until == Until::kFinished || stuck_polls == 0) progress.Show(response);
     if (!flags.auto_confirm || !AwaitsOwner(response)) {
       absl::SleepFor(kPollInterval);
     } else if (absl::Status sent = ConfirmAll(context, response); !sent.ok()) {
@@ -179,9 +217,11 @@ void PrintResult(const RunFlags& flags, const std::string& done,
   if (response.has_no_fit()) return;
   if (flags.dry_run) PrintLine("dry run, nothing was changed:");
   if (!done.empty()) PrintLine(done);
-  if (response.has_operation()) {
-    PrintLine(NameOperation(response.operation()) + ": " + DescribeProgress(response.operation()));
-  }
+  const auto print = [](const v1::Operation& operation) {
+    PrintLine(NameOperation(operation) + ": " + DescribeProgress(operation));
+  };
+  if (response.has_operation()) print(response.operation());
+  std::ranges::for_each(response.operations(), print);
   for (const v1::Step& step : response.steps()) PrintLine("  " + DescribeStep(step));
   if (response.omitted_steps() > 0)
     PrintLine(fmt::format("  and {} more", response.omitted_steps()));

@@ -22,6 +22,8 @@
   row(UpdateSettings, false)          \
   row(SetDisruptionBudget, false)     \
   row(SetTenantLimits, false)         \
+  row(DrainNodes, false)              \
+  row(FenceNodes, false)              \
   row(PauseFencing, false)            \
   row(ReleaseRestoredRequests, false) \
   row(AdoptGuest, false)

@@ -11,6 +11,7 @@
 #include "rpc/status/error_status.h"
 #include "rpc/status/valid_text.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
+#include "scheduler/replicated/lifecycle/views.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 
@@ -65,6 +66,14 @@ grpc::Status AnswerOperation(absl::string_view bytes, const scheduler::Request& 
     if (command.has_adopt_guest())
       AddPlacements(state, request.tenant, command.adopt_guest().batch(), response);
     if (id == 0) return;
+    if (command.has_drain_nodes() || command.has_fence_nodes()) {
+      const scheduler::LifecycleTable& table = state.lifecycle();
+      for (const uint64_t each :
+           scheduler::lifecycle::ListOperationsOf(command, id, table, state.ledger().fleet()))
+        *response.add_operations() =
+            DescribeOperation(each, table.operation(each), state.time().value);
+      return;
+    }
     // By the time of a retry, the operation may have left the history.
     response.mutable_operation()->set_id(id);
     v1::GetOperationRequest get;

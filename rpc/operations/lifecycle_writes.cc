@@ -28,6 +28,12 @@ absl::Status EncodeBatch(const v1::PlaceVmsRequest& batch, std::string& bytes) {
   return Convert(batch, bytes, unused);
 }
 
+absl::Status CheckNodeCount(int nodes) {
+  if (nodes > 0 && nodes <= int{scheduler::kMaxRequestedNodes}) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("nodes: want 1 to ", scheduler::kMaxRequestedNodes, ", got ", nodes));
+}
+
 std::string Truncated(const std::string& message) {
   return message.substr(0, scheduler::kMaxStatusMessageBytes);
 }
@@ -98,6 +104,23 @@ absl::Status Translate(const v1::DrainNodeRequest& message, LifecycleWrite& writ
 absl::Status Translate(const v1::FenceNodeRequest& message, LifecycleWrite& write) {
   write.name = message.name();
   write.command.mutable_fence()->set_incarnation(message.incarnation());
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::DrainNodesRequest& message, LifecycleWrite& write) {
+  if (absl::Status valid = CheckNodeCount(message.names_size()); !valid.ok()) return valid;
+  for (const std::string& name : message.names())
+    write.command.mutable_drain_nodes()->add_nodes()->set_name(name);
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::FenceNodesRequest& message, LifecycleWrite& write) {
+  if (absl::Status valid = CheckNodeCount(message.nodes_size()); !valid.ok()) return valid;
+  for (const v1::FenceNodesRequest::Node& named : message.nodes()) {
+    auto& node = *write.command.mutable_fence_nodes()->add_nodes();
+    node.set_name(named.name());
+    node.set_incarnation(named.incarnation());
+  }
   return absl::OkStatus();
 }
 

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "glog/logging.h"
 #include "rpc/operations/lifecycle_writes.h"
 #include "rpc/operations/operation_reads.h"
 #include "rpc/service/change_outcomes.h"
@@ -193,9 +194,12 @@ grpc::Status DryRun(const scheduler::PlacementPlanner& planner, const CallContex
   const size_t shown = std::min(predicted.effects.size(), kMaxShownVms);
   for (size_t i = 0; i < shown; ++i) *response.add_steps() = ToStep(predicted.effects[i]);
   response.set_omitted_steps(static_cast<uint32_t>(predicted.effects.size() - shown));
-  if (predicted.operation.has_value()) {
-    *response.mutable_operation() =
-        DescribeOperation(0, *predicted.operation, predicted.operation->created());
+  scheduler::stored::LifecycleRequest command;
+  CHECK(command.ParseFromString(std::string(request.body)));
+  const bool has_several = command.has_drain_nodes() || command.has_fence_nodes();
+  for (const scheduler::stored::Operation& operation : predicted.operations) {
+    *(has_several ? response.add_operations() : response.mutable_operation()) =
+        DescribeOperation(0, operation, operation.created());
   }
   if (!call.tenant.empty()) HideOtherTenants(scheduler::TenantKey(call.tenant), response);
   return internal::ExplainLone(predicted.code, request, predicted.message);

@@ -37,6 +37,8 @@ constexpr std::array kTable = {
     Row{.op = RequestOp::kRemoveNode, .run = RemoveNode},
     Row{.body = Body::kDrain, .run = OnNode<DrainNode>},
     Row{.body = Body::kFence, .run = OnNode<FenceNode>},
+    Row{.body = Body::kDrainNodes, .run = DrainNodes, .level = 5},
+    Row{.body = Body::kFenceNodes, .run = FenceNodes, .level = 5},
     Row{.body = Body::kUnfence, .run = OnNode<UnfenceNode>},
     Row{.body = Body::kJoin, .run = OnNode<JoinNode>},
     Row{.body = Body::kReport, .run = OnNode<ReportGuests>},

@@ -21,7 +21,7 @@ using lifecycle::Result;
 using Body = stored::LifecycleRequest;
 
 using Command = Result(Editor& editor);
-Command AddNode, UpdateNode, PatchNode, RemoveNode, PauseFencing;
+Command AddNode, UpdateNode, PatchNode, RemoveNode, DrainNodes, FenceNodes, PauseFencing;
 Command CreateVm, PlaceVms, SubmitVms, AdoptGuest, UpdateVm, PatchVm, DeleteVm;
 Command SetVmState, SetVmOptions, MigrateVm, ConfirmStep;
 Command SetGroup, CreateGroup, DeleteGroup, PatchGroup;

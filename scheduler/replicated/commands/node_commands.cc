@@ -1,4 +1,4 @@
-// The commands on nodes. The log gets the whole resulting node.
+// Adds, updates and removes nodes. The log gets the whole resulting node.
 
 #include <algorithm>
 #include <cstddef>
@@ -16,7 +16,6 @@
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
-#include "scheduler/replicated/lifecycle/nodes.h"
 #include "scheduler/replicated/lifecycle/operations.h"
 #include "scheduler/replicated/lifecycle/progress.h"
 #include "scheduler/replicated/store/shown_node.h"
@@ -67,12 +66,6 @@ void KeepNewerAttributes(const NodeSpec& before, NodeSpec& node) {
 }
 
 }  // namespace
-
-Result RunOnNode(Editor& editor, NodeCommand& command) {
-  const NodeId node = editor.fleet().Find(editor.request().name);
-  if (node != kNoNode) return command(editor, node);
-  return Refuse(OutcomeCode::kNotFound, "node \"", editor.request().name, "\" not found");
-}
 
 Result AddNode(Editor& editor) {
   const Request& request = editor.request();
@@ -138,48 +131,6 @@ Result RemoveNode(Editor& editor) {
   for (const uint64_t operation : IdsOf(editor.index().operations_by_node, id))
     lifecycle::CancelOperation(editor, operation);
   editor.Erase(RecordKind::kNode, static_cast<uint32_t>(id));
-  return {};
-}
-
-// Returns the running drain if there is one.
-Result DrainNode(Editor& editor, NodeId node) {
-  uint64_t id = lifecycle::FindOperation(editor, stored::Operation::DRAIN, node);
-  if (Result limit = lifecycle::CheckOperationLimit(editor); id == 0 && !limit.ok()) return limit;
-  editor.Cordon(node);
-  if (id != 0) return {.id = id};
-  stored::Operation operation =
-      lifecycle::NewOperation(editor, stored::Operation::DRAIN, editor.fleet().name(node));
-  operation.set_node(static_cast<uint32_t>(node));
-  id = editor.NextId();
-  editor.Put(id, operation);
-  return {.id = id};
-}
-
-Result FenceNode(Editor& editor, NodeId node) {
-  return lifecycle::Fence(editor, node, editor.command().fence());
-}
-
-Result UnfenceNode(Editor& editor, NodeId node) { return lifecycle::Unfence(editor, node); }
-
-Result JoinNode(Editor& editor, NodeId node) {
-  return lifecycle::Join(editor, node, editor.command().join());
-}
-
-Result ReportGuests(Editor& editor, NodeId node) {
-  return lifecycle::Report(editor, node, editor.command().report());
-}
-
-Result PauseNodeFencing(Editor& editor, NodeId node) {
-  stored::NodeRecord record = editor.table().node(node);
-  record.set_fencing_paused(editor.command().pause_node_fencing());
-  editor.Put(node, record);
-  return {};
-}
-
-Result PauseFencing(Editor& editor) {
-  stored::ClusterRecord cluster = editor.table().cluster();
-  cluster.set_fencing_paused(editor.command().pause_fencing());
-  editor.Put(cluster);
   return {};
 }
 

@@ -24,6 +24,7 @@ inline constexpr size_t kMaxVictims = 200;
 inline constexpr size_t kMaxUnitVms = 64;       // that affinity forces to move together
 inline constexpr size_t kMaxFailedNodes = 128;  // that one VM remembers
 inline constexpr size_t kMaxPlanMoves = 10'000;
+inline constexpr size_t kMaxRequestedNodes = 500;  // of one drain or fence
 inline constexpr size_t kMaxReservedSlots = 1000;  // of one tenant
 inline constexpr size_t kMaxReservations = 16;     // of one tenant
 inline constexpr size_t kMaxReportedGuests = 64;   // in one report

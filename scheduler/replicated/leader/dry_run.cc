@@ -14,6 +14,7 @@
 #include "scheduler/replicated/lifecycle/controllers.h"
 #include "scheduler/replicated/lifecycle/migration.h"
 #include "scheduler/replicated/lifecycle/nodes.h"
+#include "scheduler/replicated/lifecycle/views.h"
 #include "scheduler/replicated/planned/savepoint.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/record_fields.h"
@@ -67,8 +68,13 @@ class DryRun {
     CollectEffects();
     prediction_.code = result.code;
     prediction_.message = std::move(result.message);
-    if (context_.state.lifecycle().Has(RecordKind::kOperation, result.id))
-      FinishOperation(result.id);
+    stored::LifecycleRequest body;
+    if (!result.ok() || !body.ParseFromString(std::string(context_.request.body)))
+      return prediction_;
+    const std::vector<uint64_t> ids = lifecycle::ListOperationsOf(
+        body, result.id, context_.state.lifecycle(), context_.state.ledger().fleet());
+    if (!ids.empty()) FinishOperations(ids);
+    for (const uint64_t id : ids) CollectOperation(id);
     return std::move(prediction_);
   }
 
@@ -86,23 +92,29 @@ class DryRun {
     return !decision_.steps().empty();
   }
 
-  void FinishOperation(uint64_t id) {
+  void FinishOperations(const std::vector<uint64_t>& ids) {
     lifecycle::LeaderCaches& caches = context_.caches;
-    caches.only_operation = id;
-    caches.WakeOperation(id);
+    caches.only_operations = {ids.begin(), ids.end()};
+    for (const uint64_t id : ids) caches.WakeOperation(id);
     Edit(LiftRateLimits);
     while (!context_.is_cancelled()) {
       Edit([](Editor& editor) { lifecycle::Reconcile(editor); });
       if (caches.agenda.HasAwake(lifecycle::Tier::kStatus) || caches.queue.HasAwake()) continue;
-      if (!Edit([&](Editor& editor) { CompleteSteps(editor, id); })) break;
+      bool has_changed = false;
+      for (const uint64_t id : ids)
+        has_changed |= Edit([&](Editor& editor) { CompleteSteps(editor, id); });
+      if (!has_changed) break;
     }
+  }
+
+  void CollectOperation(uint64_t id) {
     const LifecycleTable& table = context_.state.lifecycle();
-    prediction_.operation = table.operation(id);
+    prediction_.operations.push_back(table.operation(id));
     for (const uint64_t slot : IdsOf(table.index().holds_by_operation, id)) {
       if (table.hold(slot).kind() != stored::Hold::RESERVATION) continue;
       const Holding holding = HoldingOf(table.hold(slot));
       prediction_.effects.push_back({.kind = Prediction::Effect::Kind::kReserve,
-                                     .tenant = prediction_.operation->tenant(),
+                                     .tenant = table.operation(id).tenant(),
                                      .target = NameOf(holding.node),
                                      .holding = holding});
     }

@@ -32,10 +32,10 @@ struct Prediction {
   OutcomeCode code = OutcomeCode::kOk;
   std::string message{};
   std::vector<Effect> effects{};
-  std::optional<stored::Operation> operation{};  // as it would end, or with its blocker
+  std::vector<stored::Operation> operations{};  // as they would end, or with their blockers
 };
 
-// Runs a RequestOp::kLifecycle and then its operation, with the real commands and controllers, as
+// Runs a RequestOp::kLifecycle and then its operations, with the real commands and controllers, as
 // if the nodes completed every step. Its cost is that of those steps. It leaves `state` as it was,
 // and `indexes` valid for it. Returns nullopt if it was cancelled.
 std::optional<Prediction> Predict(PlannedState& state, lifecycle::VmIndexes& indexes,

@@ -35,10 +35,9 @@ void WakeEverything(const LifecycleTable& table, LeaderCaches& caches) {
 }
 
 void Advance(Editor& editor, const Task& task) {
-  const uint64_t only = editor.caches().only_operation;
   if (task.tier == Tier::kFence)
     return AdvanceFence(editor, NodeId{static_cast<uint32_t>(task.id)});
-  if (only != 0 && task.operation != only) return;
+  if (!editor.caches().Advances(task.operation)) return;
   if (task.tier == Tier::kRestart) return RestartFailedVm(editor, task.id);
   AdvanceOperation(editor, task);
 }
@@ -60,8 +59,7 @@ bool RunNext(Editor& editor, Tier last) {
   const std::optional<Task> task = caches.agenda.Next(caches.released);
   if (!task || task->tier > Tier::kQueue) {
     if (const uint64_t id = caches.queue.Next(editor.state().ledger(), caches.released)) {
-      const bool is_wanted = caches.only_operation == 0 || id == caches.only_operation;
-      is_wanted ? AdvanceRequest(editor, id) : caches.queue.Remove(id);
+      caches.Advances(id) ? AdvanceRequest(editor, id) : caches.queue.Remove(id);
       return true;
     }
     if (!caches.has_new_capacity()) caches.released.Clear();
@@ -107,7 +105,7 @@ bool Controllers::HasBacklog(raft::LogTime now) const {
 void Reconcile(Editor& editor, Tier last) {
   LeaderCaches& caches = editor.caches();
   caches.ForgetOverdueAgents();
-  if (caches.only_operation == 0) ExpireRequests(editor);
+  if (caches.only_operations.empty()) ExpireRequests(editor);
   const std::vector<NodeId> hidden = HideNewNodes(editor);
   caches.BeginRound();
   const WorkBudget budget(editor.state().engine());

@@ -100,8 +100,8 @@ class Editor {
   uint64_t NextId() { return ++last_id_; }
 
   // The change that a request asks for (editor_objects.cc). A decision has one of these, or any
-  // number of CreateVm, and replicas apply it before all steps. Each names its object in the
-  // outcome. Errors are the ledger's.
+  // number of CreateVm or Cordon, and replicas apply it before all steps. Each names its object in
+  // the outcome. Errors are the ledger's.
   absl::Status AddNode(const NodeSpec& node, absl::string_view traits);
   absl::Status UpdateNode(NodeId id, const NodeSpec& node);
   void Cordon(NodeId id);

@@ -53,6 +53,7 @@ void Editor::LogChangedNode(NodeId id) {
   std::string traits;
   EncodeTraits(fleet().spec(id), traits);
   record.set_traits(AddText(traits));
+  bytes_ += record.ByteSizeLong() + traits.size();
   caches().OnNodeChange(id);
 }
 

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -99,6 +100,10 @@ class LeaderCaches {
   uint64_t failed_retries() const;
   void CountFailedRetries(uint64_t count);
 
+  bool Advances(uint64_t operation) const {
+    return only_operations.empty() || only_operations.contains(operation);
+  }
+
   // Cached until a node changes or a round begins.
   bool HasMassFailure();
 
@@ -108,7 +113,7 @@ class LeaderCaches {
   VmIndexes indexes;
   std::map<uint64_t, Evacuation> evacuations;  // by operation
   raft::Term term;                             // in which leases count
-  uint64_t only_operation = 0;                 // in a dry run, which advances no other
+  std::set<uint64_t> only_operations;          // in a dry run, which advances no others
   // For ReservationLoan. An enclosing transaction may still roll these back after the loan is gone.
   std::array<uint32_t, kMaxReservedSlots> slot_marks{};
 

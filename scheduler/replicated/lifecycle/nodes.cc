@@ -162,13 +162,15 @@ Result Confirm(Editor& editor, Guest guest, const stored::LifecycleRequest::Conf
   return {};
 }
 
-Result Fence(Editor& editor, NodeId node, const stored::LifecycleRequest::Fence& fence) {
+Result CheckFence(const Editor& editor, NodeId node, uint64_t incarnation) {
+  const uint64_t current = editor.table().node(node).incarnation();
+  if (incarnation == current) return {};
+  return Refuse(OutcomeCode::kUnsuitable, editor.Describe(node), " has incarnation ", current,
+                ", not ", incarnation, ": it has joined again and may be running VMs");
+}
+
+uint64_t Fence(Editor& editor, NodeId node, const stored::LifecycleRequest::Fence& fence) {
   stored::NodeRecord record = editor.table().node(node);
-  if (fence.incarnation() != record.incarnation()) {
-    return Refuse(OutcomeCode::kUnsuitable, editor.Describe(node), " has incarnation ",
-                  record.incarnation(), ", not ", fence.incarnation(),
-                  ": it has joined again and may be running VMs");
-  }
   record.set_fenced_automatically(fence.automatic() &&
                                   (!record.fenced() || record.fenced_automatically()));
   if (!record.fenced()) record.set_recent_until(editor.now() + kRecentFenceSeconds);
@@ -177,7 +179,7 @@ Result Fence(Editor& editor, NodeId node, const stored::LifecycleRequest::Fence&
   record.clear_awaits_report();
   record.clear_unknown_vms();
   editor.Put(node, record);
-  return {.id = StartRecovery(editor, node)};
+  return StartRecovery(editor, node);
 }
 
 Result Unfence(Editor& editor, NodeId node) {

@@ -12,7 +12,9 @@ Result Join(Editor& editor, NodeId node, absl::string_view migration_address);
 Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Report& report);
 // The owner's report on the guest's current start, stop or migration.
 Result Confirm(Editor& editor, Guest guest, const stored::LifecycleRequest::Confirm& confirm);
-Result Fence(Editor& editor, NodeId node, const stored::LifecycleRequest::Fence& fence);
+// A fence must name the node's current incarnation. Fence returns the recovery's ID.
+Result CheckFence(const Editor& editor, NodeId node, uint64_t incarnation);
+uint64_t Fence(Editor& editor, NodeId node, const stored::LifecycleRequest::Fence& fence);
 Result Unfence(Editor& editor, NodeId node);
 void UpdateLease(Editor& editor, const stored::LifecycleRequest::Reconcile::Lease& lease);
 

@@ -22,8 +22,8 @@ stored::Operation NewOperation(const Editor& editor, stored::Operation::Kind kin
   return operation;
 }
 
-Result CheckOperationLimit(const Editor& editor) {
-  if (editor.index().active.size() < kMaxActiveOperations) return {};
+Result CheckOperationLimit(const Editor& editor, size_t added) {
+  if (added == 0 || editor.index().active.size() + added <= kMaxActiveOperations) return {};
   return Refuse(OutcomeCode::kLimitReached, "the limit of ", kMaxActiveOperations,
                 " unfinished operations is reached");
 }

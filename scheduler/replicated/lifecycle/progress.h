@@ -19,7 +19,7 @@ absl::string_view DescribeMisfit(Misfit misfit);
 
 stored::Operation NewOperation(const Editor& editor, stored::Operation::Kind kind,
                                absl::string_view subject);
-Result CheckOperationLimit(const Editor& editor);
+Result CheckOperationLimit(const Editor& editor, size_t added = 1);
 // Returns the ID of the node's unfinished operation of that kind, or 0.
 uint64_t FindOperation(const Editor& editor, stored::Operation::Kind kind, NodeId node);
 

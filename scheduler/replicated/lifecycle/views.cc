@@ -1,6 +1,7 @@
 #include "scheduler/replicated/lifecycle/views.h"
 
 #include <algorithm>
+#include <map>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -95,6 +96,32 @@ absl::Status CheckIncarnation(const LifecycleTable& table, NodeId node, uint64_t
     return refuse("predates a restore from backup");
   if (incarnation <= record.fenced_incarnation()) return refuse("has been fenced");
   return absl::OkStatus();
+}
+
+// New operations have consecutive IDs up to `id`. A node whose operation is older had it already.
+std::vector<uint64_t> ListOperationsOf(const stored::LifecycleRequest& request, uint64_t id,
+                                       const LifecycleTable& table, const Fleet& fleet) {
+  if (!request.has_drain_nodes() && !request.has_fence_nodes())
+    return table.Has(RecordKind::kOperation, id) ? std::vector{id} : std::vector<uint64_t>();
+  const bool is_drain = request.has_drain_nodes();
+  const auto& nodes = (is_drain ? request.drain_nodes() : request.fence_nodes()).nodes();
+  std::map<absl::string_view, uint64_t> latest;  // by node
+  const auto consider = [&](uint64_t candidate) {
+    const stored::Operation& operation = table.operation(candidate);
+    if (candidate > id ||
+        operation.kind() != (is_drain ? stored::Operation::DRAIN : stored::Operation::RECOVER))
+      return;
+    latest[operation.subject()] = std::max(latest[operation.subject()], candidate);
+  };
+  for (uint64_t back = 0; back < std::min<uint64_t>(id, nodes.size()); ++back) consider(id - back);
+  std::vector<uint64_t> ids;
+  for (const auto& node : nodes) {
+    std::ranges::for_each(IdsOf(table.index().operations_by_node, fleet.Find(node.name())),
+                          consider);
+    if (const auto found = latest.find(node.name()); found != latest.end())
+      ids.push_back(found->second);
+  }
+  return ids;
 }
 
 std::optional<VmStatus> FindVmStatus(const ClusterState& state, const VmKey& key) {

@@ -34,6 +34,11 @@ std::vector<Assignment> ListAssignments(const ClusterState& state, NodeId node);
 // must then join again. Give assignments only to an agent that passes this check.
 absl::Status CheckIncarnation(const LifecycleTable& table, NodeId node, uint64_t incarnation);
 
+// The operations of a request that returned `id`: that one, or one per node of a request for
+// several, in its order. It omits those that have left the history.
+std::vector<uint64_t> ListOperationsOf(const stored::LifecycleRequest& request, uint64_t id,
+                                       const LifecycleTable& table, const Fleet& fleet);
+
 struct VmStatus {
   stored::VmState desired = stored::VM_RUNNING;
   stored::VmState observed = stored::VM_RUNNING;

@@ -30,13 +30,16 @@ class ChangeApplier {
   bool ApplyChange() {
     const int changes = !decision_.added_vms().empty() + decision_.changed_vms_size() +
                         decision_.removed_vms_size() + decision_.added_nodes_size() +
-                        decision_.changed_nodes_size() + decision_.removed_nodes_size() +
+                        !decision_.changed_nodes().empty() + decision_.removed_nodes_size() +
                         decision_.definitions_size();
     if (changes > 1) return false;
     if (!decision_.changed_vms().empty()) return ChangeVm(decision_.changed_vms(0));
     if (!decision_.removed_vms().empty()) return RemoveVm(decision_.removed_vms(0));
     if (!decision_.added_nodes().empty()) return AddNode(decision_.added_nodes(0));
-    if (!decision_.changed_nodes().empty()) return ChangeNode(decision_.changed_nodes(0));
+    if (!decision_.changed_nodes().empty()) {
+      return std::ranges::all_of(decision_.changed_nodes(),
+                                 [this](const stored::Node& node) { return ChangeNode(node); });
+    }
     if (!decision_.removed_nodes().empty()) return RemoveNode(decision_.removed_nodes(0));
     if (!decision_.definitions().empty()) return Define(decision_.definitions(0));
     return AddVms();
