@@ -32,7 +32,10 @@ inline constexpr size_t kMaxUnknownVms = 2048;     // on one node
 inline constexpr size_t kMaxAddressBytes = 1024;
 inline constexpr size_t kMaxStatusMessageBytes = 256;  // longer messages are truncated
 inline constexpr size_t kMaxActiveOperations = 4096;   // migrations, drains and reservations
-inline constexpr size_t kKeptOperations = 1000;        // finished ones
+// Finished operations. Recent ones stay beyond the first limit, so that their clients see them end.
+inline constexpr size_t kKeptOperations = 1000;
+inline constexpr size_t kMaxKeptOperations = 100'000;
+inline constexpr uint64_t kRecentOperationSeconds = 300;
 inline constexpr size_t kMaxPolicies = size_t{1} << 17;
 
 }  // namespace blixard::scheduler

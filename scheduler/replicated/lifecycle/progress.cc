@@ -53,17 +53,26 @@ void SetBlocker(Editor& editor, uint64_t id, const std::optional<Blocker>& block
 }
 
 void Finish(Editor& editor, uint64_t id, stored::Operation::State state, std::string reason) {
+  constexpr int kDroppedPerFinish = 8;
   const IdIndex<uint64_t>& history = editor.index().history;
   Update(editor, id, [&](stored::Operation& operation) {
     operation.set_state(state);
     operation.set_ended(history.empty() ? 1 : history.rbegin()->first + 1);
+    operation.set_finished(editor.now());
     operation.set_reason(std::move(reason));
     operation.clear_blocked_tenant();
     operation.clear_blocked_vm();
     operation.clear_blocked();
   });
-  if (history.size() > kKeptOperations)
-    editor.Erase(RecordKind::kOperation, history.begin()->second);
+  // Dropping more than was added lets the history shrink again after a burst.
+  for (int dropped = 0; dropped < kDroppedPerFinish && history.size() > kKeptOperations;
+       ++dropped) {
+    const uint64_t oldest = history.begin()->second;
+    const uint64_t finished = editor.table().operation(oldest).finished();
+    if (editor.now() < finished + kRecentOperationSeconds && history.size() <= kMaxKeptOperations)
+      break;
+    editor.Erase(RecordKind::kOperation, oldest);
+  }
 }
 
 }  // namespace blixard::scheduler::lifecycle

@@ -25,7 +25,7 @@ uint64_t FindOperation(const Editor& editor, stored::Operation::Kind kind, NodeI
 
 void Update(Editor& editor, uint64_t id, absl::FunctionRef<void(stored::Operation&)> change);
 void SetBlocker(Editor& editor, uint64_t id, const std::optional<Blocker>& blocker);
-// Also drops the oldest finished operation beyond kKeptOperations.
+// Also trims the history of finished operations.
 void Finish(Editor& editor, uint64_t id, stored::Operation::State state, std::string reason = "");
 
 }  // namespace blixard::scheduler::lifecycle
