@@ -1,6 +1,7 @@
 // Replaces or patches the size, labels and constraints of a VM, which stays on its node, or deletes
 // it.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -18,6 +19,7 @@
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
+#include "scheduler/replicated/lifecycle/admission.h"
 #include "scheduler/replicated/lifecycle/holds.h"
 #include "scheduler/replicated/lifecycle/migration.h"
 #include "scheduler/replicated/lifecycle/operations.h"
@@ -41,11 +43,6 @@ std::optional<Guest> FindManagedGuest(const Editor& editor, const KnownVm& vm) {
 Result RefuseMigrating(const Guest& guest) {
   return Refuse(OutcomeCode::kUnsuitable, "it is migrating; wait for operation ",
                 guest.record.migration().operation(), " or abort the migration");
-}
-
-Result RefuseUnplaced(const Editor& editor) {
-  if (editor.table().FindPending(KeyOf(editor)) == 0) return {.code = OutcomeCode::kNotFound};
-  return Refuse(OutcomeCode::kUnsuitable, "it is pending");
 }
 
 Result Resize(Editor& editor, const DecodedVm& after, KnownVm& vm) {
@@ -128,6 +125,23 @@ absl::StatusOr<EncodedVm> Patched(const EncodedVm& vm, const VmPatch& patch) {
   return patched;
 }
 
+// `change` gets the VM as it waits, and returns it as it should be.
+Result ChangePendingSpec(Editor& editor,
+                         absl::FunctionRef<absl::StatusOr<EncodedVm>(EncodedVm)> change) {
+  const uint64_t id = editor.table().FindPending(KeyOf(editor));
+  if (id == 0) return {.code = OutcomeCode::kNotFound};
+  const std::vector<NewVm> vms = ReadBatch(editor.table().submission(id).batch());
+  const NewVm& vm = *std::ranges::find(vms, editor.request().name, &NewVm::name);
+  const absl::StatusOr<EncodedVm> after = change(
+      {.resources = SizeOf(vm), .needs = std::string(vm.needs), .labels = std::string(vm.labels)});
+  if (!after.ok()) return Refuse(OutcomeCode::kBadArgument, after.status().message());
+  return lifecycle::ReplacePendingVm(editor, id,
+                                     {.name = editor.request().name,
+                                      .resources = after->resources,
+                                      .needs = after->needs,
+                                      .labels = after->labels});
+}
+
 Result DeletePendingVm(Editor& editor) {
   const uint64_t operation = editor.table().FindPending(KeyOf(editor));
   if (operation == 0) return {.code = OutcomeCode::kNotFound};
@@ -145,7 +159,14 @@ Result UpdateVm(Editor& editor) {
   if (!update || !DecodeLabels(update->labels.value_or("")).ok())
     return {.code = OutcomeCode::kInvalid};
   const std::optional<KnownVm> vm = editor.state().FindVm(KeyOf(editor));
-  if (!vm) return RefuseUnplaced(editor);
+  if (!vm) {
+    return ChangePendingSpec(editor, [&](EncodedVm pending) {
+      pending.resources = update->resources.value_or(pending.resources);
+      if (!pending.needs.empty()) SetEncodedResources(pending.resources, pending.needs);
+      if (update->labels) pending.labels = std::string(*update->labels);
+      return pending;
+    });
+  }
   const Editor::NewTexts texts = {.labels = update->labels};
   if (update->resources)
     return Rebook(editor, *vm, DecodedVm(*update->resources, vm->needs), texts);
@@ -159,12 +180,18 @@ Result PatchVm(Editor& editor) {
   if (!patch) return {.code = OutcomeCode::kInvalid};
   const VmKey key = KeyOf(editor);
   std::optional<KnownVm> vm = state.FindVm(key);
-  if (!vm) return RefuseUnplaced(editor);
+  BindGroups(state, key.tenant, patch->groups.set);
+  if (!vm) {
+    // A pending VM has no version.
+    if (patch->if_version != 0 && editor.table().FindPending(key) != 0)
+      return {.code = OutcomeCode::kStaleVersion};
+    return ChangePendingSpec(editor,
+                             [&](const EncodedVm& pending) { return Patched(pending, *patch); });
+  }
   EncodedVm before = {.resources = vm->resources, .labels = state.LabelsOf(key, vm->id)};
   EncodeNeedsOf(DecodedVm(vm->resources, vm->needs, vm->lifetime_s).config(), before.needs);
   if (IsStale(patch->if_version, VmVersion(vm->id, vm->resources, before.needs, before.labels)))
     return {.code = OutcomeCode::kStaleVersion};
-  BindGroups(state, key.tenant, patch->groups.set);
   const absl::StatusOr<EncodedVm> after = Patched(before, *patch);
   if (!after.ok()) return Refuse(OutcomeCode::kBadArgument, after.status().message());
   Editor::NewTexts texts = {.needs = after->needs};

@@ -61,19 +61,25 @@ Result CheckWholeQuota(const Editor& editor, const stored::Submission& request) 
   return {};
 }
 
+Result CheckQueueBytes(const Editor& editor, const std::string& tenant, size_t added) {
+  const LifecycleIndexes& index = editor.index();
+  if (index.pending_bytes >= int64_t{kMaxPendingBytes})
+    return Refuse(OutcomeCode::kLimitReached, "the pending queue is full");
+  const auto bytes = index.pending_bytes_by_tenant.find(tenant);
+  if (tenant.empty() || bytes == index.pending_bytes_by_tenant.end() ||
+      bytes->second + added <= kMaxTenantPendingBytes)
+    return {};
+  return Refuse(OutcomeCode::kLimitReached, "the tenant's pending VMs may have at most ",
+                kMaxTenantPendingBytes >> 20, " MiB of labels and constraints");
+}
+
 Result CheckQueueLimits(const Editor& editor, const stored::Submission& request) {
   const LifecycleIndexes& index = editor.index();
   const size_t vms = ReadBatch(request.batch()).size();
-  if (index.pending_names.size() + vms > editor.table().settings().max_pending() ||
-      index.pending_bytes >= int64_t{kMaxPendingBytes}) {
+  if (index.pending_names.size() + vms > editor.table().settings().max_pending())
     return Refuse(OutcomeCode::kLimitReached, "the pending queue is full");
-  }
-  const auto bytes = index.pending_bytes_by_tenant.find(request.tenant());
-  if (!request.tenant().empty() && bytes != index.pending_bytes_by_tenant.end() &&
-      bytes->second + request.batch().size() > kMaxTenantPendingBytes) {
-    return Refuse(OutcomeCode::kLimitReached, "the tenant's pending VMs may have at most ",
-                  kMaxTenantPendingBytes >> 20, " MiB of labels and constraints");
-  }
+  if (Result fits = CheckQueueBytes(editor, request.tenant(), request.batch().size()); !fits.ok())
+    return fits;
   const uint32_t limit = editor.table().TenantPolicy(request.tenant()).max_pending();
   const auto own = index.pending_by_tenant.find(request.tenant());
   if ((own == index.pending_by_tenant.end() ? 0 : own->second) + vms <= limit) return {};
@@ -193,6 +199,38 @@ Result AdoptGuest(Editor& editor, stored::Submission request) {
   const Attempt attempt = TryPlace(editor, request, Turn::kNew);
   if (attempt.result.ok()) ForgetUnknownGuest(editor, node, id);
   return attempt.result;
+}
+
+Result ReplacePendingVm(Editor& editor, uint64_t id, const NewVm& changed) {
+  const stored::Submission before = editor.table().submission(id);
+  const std::vector<NewVm> vms = ReadBatch(before.batch());
+  stored::Submission request = before;
+  request.clear_batch();
+  VmBatchWriter writer(vms.size(), vms.size(), *request.mutable_batch());
+  bool needs_other_capacity = false;
+  for (NewVm vm : vms) {
+    if (vm.name == changed.name) {
+      needs_other_capacity = SizeOf(vm) != changed.resources || vm.needs != changed.needs;
+      vm.resources = changed.resources;
+      vm.needs = changed.needs;
+      vm.labels = changed.labels;
+    }
+    writer.Add(vm);
+  }
+  const size_t bytes = request.batch().size();
+  if (bytes > kMaxSubmissionBytes) {
+    return Refuse(OutcomeCode::kBadArgument, "a pending request may have at most ",
+                  kMaxSubmissionBytes, " encoded bytes");
+  }
+  Result valid = ResolvedGang(editor, request).status();
+  if (valid.ok() && needs_other_capacity) valid = CheckWholeQuota(editor, request);
+  if (valid.ok() && bytes > before.batch().size())
+    valid = CheckQueueBytes(editor, request.tenant(), bytes - before.batch().size());
+  if (!valid.ok()) return valid;
+  if (needs_other_capacity) EndPreemption(editor, id);
+  editor.Put(id, request);
+  editor.caches().Requeue(id);
+  return {};
 }
 
 void AdvanceRequest(Editor& editor, uint64_t id) {

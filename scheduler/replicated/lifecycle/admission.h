@@ -14,6 +14,9 @@ Result Submit(Editor& editor, stored::Submission request);
 // Makes an unknown guest a VM under the guest's own ID, so that its agent recognizes it. O(VMs).
 Result AdoptGuest(Editor& editor, stored::Submission request);
 
+// Gives a VM of a pending request the size, constraints and labels of `changed`.
+Result ReplacePendingVm(Editor& editor, uint64_t id, const NewVm& changed);
+
 // Tries a request whose turn has come.
 void AdvanceRequest(Editor& editor, uint64_t id);
 
