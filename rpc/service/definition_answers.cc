@@ -8,10 +8,12 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "rpc/service/placement_answers.h"
 #include "rpc/service/specs.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/format/object_version.h"
+#include "scheduler/replicated/lifecycle/views.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/definitions.h"
 #include "scheduler/state/rule_violations.h"
@@ -24,6 +26,7 @@ using scheduler::ClusterState;
 using scheduler::GroupName;
 using scheduler::RuleViolation;
 using GroupId = scheduler::GroupTable::GroupId;
+using HeldNodes = absl::Span<const scheduler::NodeId>;
 using Tenant = scheduler::TenantTable::Tenant;
 
 constexpr int kMaxDomains = 100;
@@ -31,12 +34,13 @@ constexpr int kMaxDomains = 100;
 constexpr size_t kMaxNodeVisits = 2'000'000;
 constexpr size_t kEnoughBytes = size_t{1} << 20;
 
-// Calls `show(name, id)`, which returns the bytes that it added, for one page of the groups that
-// match. Returns the key of the last one, or "" if no more follow.
+// Calls `show(name, id, held)`, which returns the bytes that it added, for one page of the groups
+// that match. Returns the key of the last one, or "" if no more follow.
 std::string ShowGroups(const ClusterState& state, const auto& request, const auto& matches,
                        const auto& show) {
   constexpr auto kGroup = scheduler::DefinitionKind::kGroup;
   const scheduler::GroupTable& groups = state.ledger().groups();
+  scheduler::lifecycle::HeldMembers held = scheduler::lifecycle::ListHeldMembers(state.lifecycle());
   size_t left = ToPageSize(request);
   size_t visits = 0;
   size_t bytes = 0;
@@ -49,7 +53,7 @@ std::string ShowGroups(const ClusterState& state, const auto& request, const aut
     last = at->first.name;
     const GroupId group = groups.Find(last).value();
     if (groups.members(group) > 1) visits += state.ledger().fleet().size();
-    bytes += show(name, group);
+    bytes += show(name, group, held[at->first.name]);
   }
   return "";
 }
@@ -59,13 +63,13 @@ bool BelongsTo(const GroupName& group, absl::string_view tenant) {
 }
 
 size_t AddGroup(const scheduler::Ledger& ledger, const GroupName& name, GroupId group,
-                v1::ListGroupsResponse& response) {
+                HeldNodes held, v1::ListGroupsResponse& response) {
   const std::vector<scheduler::GroupRule> rules = RulesOf(ledger.groups(), group);
-  const std::vector<RuleViolation> violations = FindViolations(ledger, group);
+  const std::vector<RuleViolation> violations = FindViolations(ledger, group, held);
   v1::Group& added = *response.add_groups();
   added.set_name(std::string(name.name));
   added.set_tenant(std::string(name.tenant));
-  added.set_members(ledger.groups().members(group));
+  added.set_members(ledger.groups().members(group) - static_cast<uint32_t>(held.size()));
   added.set_version(scheduler::GroupVersion(rules));
   for (const scheduler::GroupRule& rule : rules) {
     ToMessage(rule, added.add_rules());
@@ -76,8 +80,8 @@ size_t AddGroup(const scheduler::Ledger& ledger, const GroupName& name, GroupId 
 }
 
 size_t AddViolations(const scheduler::Ledger& ledger, const GroupName& name, GroupId group,
-                     v1::ListViolationsResponse& response) {
-  const std::vector<RuleViolation> violations = FindViolations(ledger, group);
+                     HeldNodes held, v1::ListViolationsResponse& response) {
+  const std::vector<RuleViolation> violations = FindViolations(ledger, group, held);
   size_t bytes = 0;
   for (auto at = violations.begin(); at != violations.end();) {
     const scheduler::GroupRule& rule = at->rule;
@@ -115,8 +119,8 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
     return !request.has_tenant() || group.tenant.empty() || BelongsTo(group, request.tenant());
   };
   return ReadState(state, request, *response, [&](const ClusterState& now) {
-    const auto show = [&](const GroupName& name, GroupId group) {
-      return AddGroup(now.ledger(), name, group, *response);
+    const auto show = [&](const GroupName& name, GroupId group, HeldNodes held) {
+      return AddGroup(now.ledger(), name, group, held, *response);
     };
     response->set_more(!ShowGroups(now, request, matches, show).empty());
   });
@@ -130,8 +134,8 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
            (request.group().empty() || group.name == request.group());
   };
   return ReadState(state, request, *response, [&](const ClusterState& now) {
-    const auto show = [&](const GroupName& name, GroupId group) {
-      return AddViolations(now.ledger(), name, group, *response);
+    const auto show = [&](const GroupName& name, GroupId group, HeldNodes held) {
+      return AddViolations(now.ledger(), name, group, held, *response);
     };
     response->set_next_after(ShowGroups(now, request, matches, show));
   });

@@ -59,7 +59,8 @@ std::string DomainName(const Fleet& fleet, const RuleView& rule, uint32_t domain
 }
 
 // Leaves `group` and `rule` of the results empty.
-std::vector<RuleViolation> CheckRule(const Ledger& ledger, GroupId group, const RuleView& rule) {
+std::vector<RuleViolation> CheckRule(const Ledger& ledger, GroupId group, const RuleView& rule,
+                                     absl::Span<const NodeId> held) {
   const Fleet& fleet = ledger.fleet();
   const GroupRuleKind kind = rule.rule.kind;
   uint32_t allowed = kind == GroupRuleKind::kApart ? 1 : 0;
@@ -72,7 +73,10 @@ std::vector<RuleViolation> CheckRule(const Ledger& ledger, GroupId group, const 
   }
   for (const auto& [row, members] : ledger.groups().members_by_row(group)) {
     if (rule.DomainOf(row) != kNoDomain) continue;
-    found.push_back({.domain = NodeName(fleet, row), .members = members, .lacks_label = true});
+    const auto placed =
+        static_cast<uint32_t>(members - std::ranges::count(held, Fleet::IdOfRow(row)));
+    if (placed > 0)
+      found.push_back({.domain = NodeName(fleet, row), .members = placed, .lacks_label = true});
   }
   std::ranges::sort(
       found, {}, [](const RuleViolation& each) { return std::tie(each.lacks_label, each.domain); });
@@ -85,11 +89,19 @@ std::vector<RuleViolation> CheckRule(const Ledger& ledger, GroupId group, const 
 
 }  // namespace
 
-std::vector<RuleViolation> FindViolations(const Ledger& ledger, GroupId group) {
+std::vector<RuleViolation> FindViolations(const Ledger& ledger, GroupId group,
+                                          absl::Span<const NodeId> held) {
   std::vector<RuleViolation> violations;
   for (size_t i = 0; i < ledger.groups().rule_count(group); ++i) {
-    const RuleView rule = ledger.groups().rule(group, i);
-    for (RuleViolation& violation : CheckRule(ledger, group, rule)) {
+    const RuleView booked = ledger.groups().rule(group, i);
+    DomainCounts placed = held.empty() ? DomainCounts() : booked.counts;
+    for (const NodeId node : held) {
+      const uint32_t domain = booked.DomainOf(Fleet::RowOf(node));
+      if (domain != kNoDomain) placed.Add(domain, -1);
+    }
+    const RuleView rule = {booked.rule, held.empty() ? booked.counts : placed, booked.topology,
+                           booked.number, booked.serial};
+    for (RuleViolation& violation : CheckRule(ledger, group, rule, held)) {
       violation.group = std::string(ledger.groups().name(group));
       violation.rule = rule.rule;
       violations.push_back(std::move(violation));

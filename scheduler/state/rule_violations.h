@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/types/span.h"
 #include "scheduler/model/types.h"
 #include "scheduler/state/groups.h"
 #include "scheduler/state/ledger.h"
@@ -33,7 +34,10 @@ struct RuleViolation {
 // selector, those without a NoSchedule taint or a reservation that could exclude it.
 //
 // A group costs O(nodes with members), plus O(nodes) for a spread rule whose counts are uneven.
-std::vector<RuleViolation> FindViolations(const Ledger& ledger, GroupTable::GroupId group);
+// `held` has the node of each member that is only booked, e.g. as a migration's target, and so does
+// not count.
+std::vector<RuleViolation> FindViolations(const Ledger& ledger, GroupTable::GroupId group,
+                                          absl::Span<const NodeId> held = {});
 // Of the groups with a member on `node`, or of all groups.
 std::vector<RuleViolation> FindViolations(const Ledger& ledger, NodeId node = kNoNode);
 

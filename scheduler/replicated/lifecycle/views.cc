@@ -5,7 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
+#include "scheduler/replicated/store/record_fields.h"
 #include "scheduler/replicated/store/shown_node.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -122,6 +124,20 @@ std::vector<uint64_t> ListOperationsOf(const stored::LifecycleRequest& request, 
       ids.push_back(found->second);
   }
   return ids;
+}
+
+HeldMembers ListHeldMembers(const LifecycleTable& table) {
+  HeldMembers held;
+  table.records().Scan(RecordKind::kHold, 0, [&](const stored::Record& record) {
+    const stored::Hold& hold = record.hold();
+    const bool has_groups =
+        hold.kind() == stored::Hold::MIGRATION || hold.kind() == stored::Hold::NOMINATION;
+    if (!has_groups || !IsBooked(hold)) return true;
+    for (const std::string& group : StoredNeeds(ResourcesOf(hold), hold.needs()).groups)
+      held[group].push_back(NodeId{hold.node()});
+    return true;
+  });
+  return held;
 }
 
 std::optional<VmStatus> FindVmStatus(const ClusterState& state, const VmKey& key) {

@@ -4,6 +4,8 @@
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_VIEWS_H_
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -38,6 +40,11 @@ absl::Status CheckIncarnation(const LifecycleTable& table, NodeId node, uint64_t
 // several, in its order. It omits those that have left the history.
 std::vector<uint64_t> ListOperationsOf(const stored::LifecycleRequest& request, uint64_t id,
                                        const LifecycleTable& table, const Fleet& fleet);
+
+// By group, the nodes on which the ledger counts a hold as a member: the targets of migrations and
+// the nominations of preemptors. O(holds).
+using HeldMembers = std::map<std::string, std::vector<NodeId>, std::less<>>;
+HeldMembers ListHeldMembers(const LifecycleTable& table);
 
 struct VmStatus {
   stored::VmState desired = stored::VM_RUNNING;
