@@ -14,7 +14,6 @@
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/json.h"
-#include "rpc/cli/operation_runner.h"
 #include "rpc/cli/operation_text.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
@@ -85,32 +84,40 @@ std::string DescribeChange(const v1::Change& change) {
   }
 }
 
-// A status event only names its object, so the text shows the state at the time of printing.
-std::string DescribeEvent(const WatchFlags& flags, const CommandContext& context,
-                          const v1::Change& change) {
-  if (change.kind() == v1::Change::OPERATION) {
-    v1::GetOperationRequest request;
-    request.set_id(change.operation());
-    if (flags.tenant) request.set_tenant(*flags.tenant);
-    const auto now = OperationCalls{context}.Ask(request);
-    if (!now.ok()) return fmt::format("operation {} changed", change.operation());
-    return NameOperation(now->operation()) + " changed; now " + DescribeProgress(now->operation());
-  }
+std::string DescribeOperationEvent(const v1::Change& change) {
+  const v1::Change::OperationStatus& status = change.operation_status();
+  v1::Operation::Kind kind{};
+  v1::Operation::State state{};
+  if (!v1::Operation::Kind_Parse(status.kind(), &kind) ||
+      !v1::Operation::State_Parse(status.state(), &state))
+    return fmt::format("operation {} changed", change.operation());
+  v1::Operation operation;
+  operation.set_id(change.operation());
+  operation.set_kind(kind);
+  operation.set_state(state);
+  operation.set_tenant(change.tenant());
+  operation.set_subject(status.subject());
+  operation.set_total(status.total());
+  operation.set_done(status.done());
+  operation.set_blocked(status.blocked());
+  return NameOperation(operation) + " changed; now " + DescribeProgress(operation);
+}
+
+// Version 0.2.0 sends no state with a status event.
+std::string DescribeEvent(const v1::Change& change) {
+  if (change.kind() == v1::Change::OPERATION) return DescribeOperationEvent(change);
   if (change.kind() == v1::Change::NODE_STATUS) {
     if (change.node_name().empty()) return "cluster status changed";
-    v1::GetNodeRequest request;
-    request.set_name(change.node_name());
-    const auto now = context.Ask(request);
+    v1::Node node;
+    *node.mutable_status() = change.node_status();
     return fmt::format("node {} changed status{}", change.node_name(),
-                       now.ok() ? "; now " + DescribeState(now->node()) : "");
+                       change.has_node_status() ? "; now " + DescribeState(node) : "");
   }
   if (change.kind() != v1::Change::VM_STATUS) return DescribeChange(change);
-  v1::GetVmRequest request;
-  request.set_tenant(change.tenant());
-  request.set_name(change.vm_name());
-  const auto now = context.Ask(request);
+  v1::Vm vm;
+  *vm.mutable_status() = change.vm_status();
   return fmt::format("VM {} changed status{}", VmName(change.tenant(), change.vm_name()),
-                     now.ok() ? "; now " + DescribeState(now->vm()) : "");
+                     change.has_vm_status() ? "; now " + DescribeState(vm) : "");
 }
 
 // Reads the current position from a VM listing, which a tenant may also request.
@@ -138,8 +145,7 @@ absl::Status Watch(const WatchFlags& flags, const CommandContext& context) {
   absl::Status status = (*client)->Watch(request, [&](const v1::WatchResponse& response) {
     for (const v1::Change& change : response.changes()) {
       PrintLine(context.json() ? ToJson(change)
-                               : fmt::format("{:>8}  {}", change.index(),
-                                             DescribeEvent(flags, context, change)));
+                               : fmt::format("{:>8}  {}", change.index(), DescribeEvent(change)));
       if (!std::cout.flush() || ++shown == flags.count) return false;
     }
     return true;

@@ -12,6 +12,7 @@
 #include "rpc/service/specs.h"
 #include "rpc/status/error_status.h"
 #include "scheduler/core/tenants.h"
+#include "scheduler/replicated/format/lifecycle.pb.h"
 #include "scheduler/replicated/store/change_feed.h"
 
 namespace blixard::rpc {
@@ -51,7 +52,28 @@ v1::Change::Kind KindOf(const StateChange& change) {
   return v1::Change::OPERATION;
 }
 
+void AddStatus(const StateChange& change, v1::Change& message) {
+  using scheduler::stored::Operation;
+  const StateChange::Status& status = change.status;
+  if (change.kind == StateChange::Kind::kVmStatus) {
+    message.mutable_vm_status()->set_observed(static_cast<v1::VmState>(status.state));
+    message.mutable_vm_status()->set_desired(status.is_stopped ? v1::VM_STATE_STOPPED
+                                                               : v1::VM_STATE_RUNNING);
+  } else if (change.kind == StateChange::Kind::kNodeStatus && change.node != scheduler::kNoNode) {
+    message.mutable_node_status()->set_state(static_cast<v1::NodeStatus::State>(status.state));
+  } else if (change.kind == StateChange::Kind::kOperation) {
+    v1::Change::OperationStatus& operation = *message.mutable_operation_status();
+    operation.set_kind(Operation::Kind_Name(static_cast<Operation::Kind>(status.operation_kind)));
+    operation.set_state(Operation::State_Name(static_cast<Operation::State>(status.state)));
+    operation.set_subject(std::string(change.name.view()));
+    operation.set_total(status.total);
+    operation.set_done(status.done);
+    operation.set_blocked(status.is_blocked);
+  }
+}
+
 void FillIn(const StateChange& change, v1::Change* message) {
+  AddStatus(change, *message);
   message->set_kind(KindOf(change));
   message->set_index(change.index.value);
   if (change.kind == StateChange::Kind::kOperation) {

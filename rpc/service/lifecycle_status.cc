@@ -15,12 +15,6 @@ namespace {
 // Keeps a page of nodes within the message size that clients accept.
 constexpr int kMaxShownUnknownVms = 16;
 
-v1::NodeStatus::State StateOf(const scheduler::stored::NodeRecord& node) {
-  if (node.fenced()) return v1::NodeStatus::FENCED;
-  if (node.silent()) return v1::NodeStatus::SILENT;
-  return node.awaits_report() ? v1::NodeStatus::AWAITING_REPORT : v1::NodeStatus::READY;
-}
-
 }  // namespace
 
 void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm) {
@@ -44,7 +38,7 @@ void AddStatus(const scheduler::ClusterState& state, v1::Node& node) {
   const scheduler::LifecycleTable& table = state.lifecycle();
   const scheduler::stored::NodeRecord& record = table.node(id);
   v1::NodeStatus& status = *node.mutable_status();
-  status.set_state(StateOf(record));
+  status.set_state(static_cast<v1::NodeStatus::State>(scheduler::StateOf(record)));
   status.set_incarnation(record.incarnation());
   status.set_holds(table.CountBookedHolds(id));
   for (const uint64_t operation : scheduler::IdsOf(table.index().operations_by_node, id)) {

@@ -163,7 +163,7 @@ std::optional<VmStatus> FindVmStatus(const ClusterState& state, const VmKey& key
   const stored::VmRecord& record = own ? own->vm() : implicit;
   return VmStatus{
       .desired = desired(record),
-      .observed = IsMigrating(record) ? stored::VM_MIGRATING : record.observed(),
+      .observed = ObservedState(record),
       .generation = GenerationOf(table, record),
       .options = record.options(),
       .message = ExplainState(state, static_cast<uint64_t>(vm->id), record),

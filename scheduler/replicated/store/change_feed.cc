@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace blixard::scheduler {
 
@@ -17,10 +18,19 @@ void ChangeFeed::Add(StateChange change) {
       --pending_;
     }
   }
+  if (change.kind >= StateChange::Kind::kVmStatus) {
+    const uint64_t object =
+        change.vm != kNoVm ? static_cast<uint64_t>(change.vm) : static_cast<uint32_t>(change.node);
+    const auto latest = statuses_.try_emplace({change.kind, object}, pending_).first;
+    const uint64_t before = std::exchange(latest->second, pending_);
+    if (before < pending_ && pending_ - before < kept_)
+      ring_.Mutable(before % kept_).is_superseded = true;
+  }
   ring_.Mutable(pending_++ % kept_) = change;
 }
 
 void ChangeFeed::EndEntry(raft::LogIndex index) {
+  statuses_.clear();
   for (; end_ < pending_; ++end_) ring_.Mutable(end_ % kept_).index = index;
   if (end_ - first_ <= kept_) return;
   // The ring has come round: who was written over is known by who follows.

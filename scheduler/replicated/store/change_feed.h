@@ -5,7 +5,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "raft/core/types.h"
 #include "raft/runtime/sessions/shared_pages.h"
 #include "scheduler/model/names.h"
@@ -40,7 +42,18 @@ struct StateChange {
   static constexpr Details kGroups = 1 << 8;
   static constexpr Details kNeeds = 1 << 9;
 
+  // The object's state after the entry, for the last three kinds.
+  struct Status {
+    uint8_t state = 0;  // the observed stored::VmState, a NodeState, or stored::Operation::State
+    uint8_t operation_kind = 0;
+    bool is_stopped = false;  // a VM's desired state
+    bool is_blocked = false;  // an operation's, like the rest
+    uint32_t done = 0;
+    uint32_t total = 0;
+  };
+
   Kind kind = Kind::kNode;
+  bool is_superseded = false;  // by a later change of the entry; readers never see it
   Details details = 0;
   NodeId node = kNoNode;  // as users know it; of a VM where it is, or was
   VmId vm = kNoVm;
@@ -51,18 +64,19 @@ struct StateChange {
   InlineName tenant{};     // of a VM; empty: the default one
   uint16_t devices = 0;    // of a VM, as in Holding
   uint8_t cells = 0;
+  Status status{};
 };
 
 inline constexpr size_t kKeptChanges = size_t{1} << 17;
 
-// Not thread-safe. Takes memory as it fills for the first time, 232 bytes a change.
+// Not thread-safe. Takes memory as it fills for the first time, 248 bytes a change.
 class ChangeFeed {
  public:
   // CHECKs that `kept` is above 0. An entry has fewer changes than that.
   explicit ChangeFeed(size_t kept = kKeptChanges);
 
   // A change of the entry that is being applied; of a VM or node that just changed the latest one
-  // counts, with the details of both.
+  // counts, with the details of both. Of an object's status, only the entry's last change counts.
   void Add(StateChange change);
 
   // What was added behind a mark did not happen after all.
@@ -82,7 +96,9 @@ class ChangeFeed {
   // begin() on (CHECKed).
   template <class Visit>
   void ForEachAfter(raft::LogIndex after, const Visit& visit) const {
-    for (uint64_t at = FindAfter(after); at < end_ && visit(ring_[at % kept_]); ++at) {
+    for (uint64_t at = FindAfter(after); at < end_; ++at) {
+      const StateChange& change = ring_[at % kept_];
+      if (!change.is_superseded && !visit(change)) return;
     }
   }
 
@@ -95,6 +111,8 @@ class ChangeFeed {
   uint64_t end_ = 0;      // those from here on belong to the entry being applied
   uint64_t pending_ = 0;  // the next one
   raft::LogIndex begin_{};
+  // The positions of this entry's status changes, by kind and object.
+  absl::flat_hash_map<std::pair<StateChange::Kind, uint64_t>, uint64_t> statuses_;
 };
 
 }  // namespace blixard::scheduler

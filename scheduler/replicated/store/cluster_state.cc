@@ -168,18 +168,20 @@ void ClusterState::HideNode(NodeId id) {
   texts_.Release(node.traits);
 }
 
-void ClusterState::TellOfNode(StateChange::Kind kind, NodeId id, StateChange::Details details) {
+void ClusterState::TellOfNode(StateChange::Kind kind, NodeId id, StateChange::Details details,
+                              const StateChange::Status& status) {
   if (feed_ == nullptr) return;
   const NodeView node = ledger_.fleet().view(id);
   feed_->Add({.kind = kind,
               .details = details,
               .node = ShownNode(*this, id),
               .resources = node.capacity,
-              .name = InlineName(node.name)});
+              .name = InlineName(node.name),
+              .status = status});
 }
 
 void ClusterState::TellOfVm(StateChange::Kind kind, const VmKey& key, const VmPlacement& placement,
-                            StateChange::Details details) {
+                            StateChange::Details details, const StateChange::Status& status) {
   if (feed_ == nullptr) return;
   feed_->Add({.kind = kind,
               .details = details,
@@ -190,7 +192,8 @@ void ClusterState::TellOfVm(StateChange::Kind kind, const VmKey& key, const VmPl
               .node_name = InlineName(ledger_.fleet().name(placement.node)),
               .tenant = InlineName(key.tenant),
               .devices = placement.devices,
-              .cells = placement.cells});
+              .cells = placement.cells,
+              .status = status});
 }
 
 void ClusterState::Define(const DefinitionKey& key, absl::string_view definition) {

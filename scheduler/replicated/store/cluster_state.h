@@ -246,9 +246,10 @@ class ClusterState {
   void HideNode(NodeId id);
   void AddVmRow(uint32_t slot, StateDigest& digest) const;
   void RemoveVmRow(uint32_t slot);
-  void TellOfNode(StateChange::Kind kind, NodeId id, StateChange::Details details = 0);
+  void TellOfNode(StateChange::Kind kind, NodeId id, StateChange::Details details = 0,
+                  const StateChange::Status& status = {});
   void TellOfVm(StateChange::Kind kind, const VmKey& key, const VmPlacement& placement,
-                StateChange::Details details = 0);
+                StateChange::Details details = 0, const StateChange::Status& status = {});
   bool Book(const VmKey& key, const NewVm& texts, const VmPlacement& placement);
   void InsertVm(const VmKey& key, const NewVm& vm, const VmPlacement& placement);
   void SetPlacement(const VmKey& key, const VmPlacement& placement,

@@ -33,6 +33,14 @@ std::string VisiblePart(stored::NodeRecord node) {
   return node.SerializeAsString();
 }
 
+StateChange::Status StatusOf(const stored::Operation& operation) {
+  return {.state = static_cast<uint8_t>(operation.state()),
+          .operation_kind = static_cast<uint8_t>(operation.kind()),
+          .is_blocked = operation.blocked(),
+          .done = operation.done(),
+          .total = operation.total()};
+}
+
 }  // namespace
 
 bool ClusterState::PutRecord(absl::string_view bytes) {
@@ -69,7 +77,9 @@ bool ClusterState::ReplaceRecord(uint32_t kind, uint64_t id, const SharedRecord&
 void ClusterState::PublishRecord(const stored::Record& before, const stored::Record& after) {
   const auto publish_node = [&](uint64_t id) {
     const NodeId node{static_cast<uint32_t>(id)};
-    if (ledger_.fleet().Contains(node)) TellOfNode(StateChange::Kind::kNodeStatus, node);
+    if (!ledger_.fleet().Contains(node)) return;
+    TellOfNode(StateChange::Kind::kNodeStatus, node, 0,
+               {.state = static_cast<uint8_t>(StateOf(lifecycle_->node(node)))});
   };
   if (after.has_operation()) {
     feed_->Add(
@@ -77,11 +87,15 @@ void ClusterState::PublishRecord(const stored::Record& before, const stored::Rec
          .details = HasTenant(after.operation()) ? StateChange::Details{} : StateChange::kNoTenant,
          .vm = VmId{after.id()},
          .name = InlineName(after.operation().subject()),
-         .tenant = InlineName(after.operation().tenant())});
+         .tenant = InlineName(after.operation().tenant()),
+         .status = StatusOf(after.operation())});
   } else if (after.has_vm()) {
     const VmKey key(after.vm().tenant(), after.vm().name());
-    if (const std::optional<VmPlacement> vm = FindVm(key))
-      TellOfVm(StateChange::Kind::kVmStatus, key, *vm);
+    if (const std::optional<VmPlacement> vm = FindVm(key)) {
+      TellOfVm(StateChange::Kind::kVmStatus, key, *vm, 0,
+               {.state = static_cast<uint8_t>(ObservedState(after.vm())),
+                .is_stopped = after.vm().stopped()});
+    }
     publish_node(after.vm().migration().target());
   } else if (before.has_hold() || after.has_hold()) {
     publish_node(std::max(before.hold().node(), after.hold().node()));

@@ -135,6 +135,17 @@ inline bool IsMigrating(const stored::VmRecord& vm) {
   return vm.migration().phase() != stored::Migration::QUEUED;
 }
 inline bool HasAgent(const stored::NodeRecord& node) { return node.incarnation() != 0; }
+inline stored::VmState ObservedState(const stored::VmRecord& vm) {
+  return IsMigrating(vm) ? stored::VM_MIGRATING : vm.observed();
+}
+
+// The values are those of NodeStatus.State in the API.
+enum class NodeState : uint8_t { kReady, kSilent, kFenced, kAwaitingReport };
+inline NodeState StateOf(const stored::NodeRecord& node) {
+  if (node.fenced()) return NodeState::kFenced;
+  if (node.silent()) return NodeState::kSilent;
+  return node.awaits_report() ? NodeState::kAwaitingReport : NodeState::kReady;
+}
 inline bool IsUnavailable(const stored::NodeRecord& node) { return node.silent() || node.fenced(); }
 
 }  // namespace blixard::scheduler
