@@ -109,7 +109,9 @@ std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
     const bool is_held_by_budget =
         !lifecycle::IsAtRest(record) &&
         std::ranges::any_of(GroupsOf(claim), [&](auto group) { return exhausted.contains(group); });
-    const bool is_busy = record.has_migration() || record.preempted_by() != 0 ||
+    // A guest that was shrunk would move with a size that its claim does not have.
+    const bool is_shrunk = !IdsOf(parts_->state.lifecycle().index().shrinks_by_vm, id).empty();
+    const bool is_busy = is_shrunk || record.has_migration() || record.preempted_by() != 0 ||
                          is_held_by_budget || ledger.fleet().is_unavailable(placement.node);
     residents.push_back(
         {.id = id,
