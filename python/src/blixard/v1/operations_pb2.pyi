@@ -125,6 +125,13 @@ class DrainNodeRequest(_message.Message):
     request_id: _placement_pb2.RequestId
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ...) -> None: ...
 
+class DrainNodesRequest(_message.Message):
+    __slots__ = ["dry_run", "names", "request_id"]
+    dry_run: bool
+    names: _containers.RepeatedScalarFieldContainer[str]
+    request_id: _placement_pb2.RequestId
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., names: _Optional[_Iterable[str]] = ...) -> None: ...
+
 class FenceNodeRequest(_message.Message):
     __slots__ = ["dry_run", "incarnation", "name", "request_id"]
     dry_run: bool
@@ -132,6 +139,18 @@ class FenceNodeRequest(_message.Message):
     name: str
     request_id: _placement_pb2.RequestId
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., incarnation: _Optional[int] = ...) -> None: ...
+
+class FenceNodesRequest(_message.Message):
+    __slots__ = ["dry_run", "nodes", "request_id"]
+    class Node(_message.Message):
+        __slots__ = ["incarnation", "name"]
+        incarnation: int
+        name: str
+        def __init__(self, *, name: _Optional[str] = ..., incarnation: _Optional[int] = ...) -> None: ...
+    dry_run: bool
+    nodes: _containers.RepeatedCompositeFieldContainer[FenceNodesRequest.Node]
+    request_id: _placement_pb2.RequestId
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., nodes: _Optional[_Iterable[_Union[FenceNodesRequest.Node, _Mapping]]] = ...) -> None: ...
 
 class GetHeartbeatRequest(_message.Message):
     __slots__ = ["node"]
@@ -322,12 +341,13 @@ class Operation(_message.Message):
     def __init__(self, *, id: _Optional[int] = ..., kind: _Optional[_Union[Operation.Kind, str]] = ..., state: _Optional[_Union[Operation.State, str]] = ..., subject: _Optional[str] = ..., tenant: _Optional[str] = ..., total: _Optional[int] = ..., done: _Optional[int] = ..., failed: _Optional[int] = ..., reason: _Optional[str] = ..., blocked: bool = ..., blocked_vm: _Optional[str] = ..., blocked_tenant: _Optional[str] = ..., age_seconds: _Optional[int] = ..., remaining_seconds: _Optional[int] = ...) -> None: ...
 
 class OperationResponse(_message.Message):
-    __slots__ = ["no_fit", "omitted_steps", "operation", "steps"]
+    __slots__ = ["no_fit", "omitted_steps", "operation", "operations", "steps"]
     no_fit: str
     omitted_steps: int
     operation: Operation
+    operations: _containers.RepeatedCompositeFieldContainer[Operation]
     steps: _containers.RepeatedCompositeFieldContainer[Step]
-    def __init__(self, *, operation: _Optional[_Union[Operation, _Mapping]] = ..., steps: _Optional[_Iterable[_Union[Step, _Mapping]]] = ..., no_fit: _Optional[str] = ..., omitted_steps: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, operation: _Optional[_Union[Operation, _Mapping]] = ..., steps: _Optional[_Iterable[_Union[Step, _Mapping]]] = ..., no_fit: _Optional[str] = ..., omitted_steps: _Optional[int] = ..., operations: _Optional[_Iterable[_Union[Operation, _Mapping]]] = ...) -> None: ...
 
 class PauseFencingRequest(_message.Message):
     __slots__ = ["dry_run", "node", "request_id", "resume"]

@@ -47,11 +47,20 @@ class CellUsage(_message.Message):
     def __init__(self, *, allocatable: _Optional[_Union[NumaCell, _Mapping]] = ..., used: _Optional[_Union[NumaCell, _Mapping]] = ...) -> None: ...
 
 class Change(_message.Message):
-    __slots__ = ["cells", "details", "gpus", "index", "kind", "node_id", "node_name", "operation", "resources", "tenant", "vm_id", "vm_name"]
+    __slots__ = ["cells", "details", "gpus", "index", "kind", "node_id", "node_name", "node_status", "operation", "operation_status", "resources", "tenant", "vm_id", "vm_name", "vm_status"]
     class Detail(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
+    class OperationStatus(_message.Message):
+        __slots__ = ["blocked", "done", "kind", "state", "subject", "total"]
+        blocked: bool
+        done: int
+        kind: str
+        state: str
+        subject: str
+        total: int
+        def __init__(self, *, kind: _Optional[str] = ..., state: _Optional[str] = ..., subject: _Optional[str] = ..., total: _Optional[int] = ..., done: _Optional[int] = ..., blocked: bool = ...) -> None: ...
     ADDED: Change.Detail
     CORDONED: Change.Detail
     DETAIL_UNSPECIFIED: Change.Detail
@@ -76,12 +85,15 @@ class Change(_message.Message):
     kind: Change.Kind
     node_id: int
     node_name: str
+    node_status: NodeStatus
     operation: int
+    operation_status: Change.OperationStatus
     resources: Resources
     tenant: str
     vm_id: int
     vm_name: str
-    def __init__(self, *, kind: _Optional[_Union[Change.Kind, str]] = ..., index: _Optional[int] = ..., node_id: _Optional[int] = ..., node_name: _Optional[str] = ..., resources: _Optional[_Union[Resources, _Mapping]] = ..., vm_id: _Optional[int] = ..., vm_name: _Optional[str] = ..., tenant: _Optional[str] = ..., cells: _Optional[_Iterable[int]] = ..., gpus: _Optional[_Iterable[int]] = ..., details: _Optional[_Iterable[_Union[Change.Detail, str]]] = ..., operation: _Optional[int] = ...) -> None: ...
+    vm_status: VmStatus
+    def __init__(self, *, kind: _Optional[_Union[Change.Kind, str]] = ..., index: _Optional[int] = ..., node_id: _Optional[int] = ..., node_name: _Optional[str] = ..., resources: _Optional[_Union[Resources, _Mapping]] = ..., vm_id: _Optional[int] = ..., vm_name: _Optional[str] = ..., tenant: _Optional[str] = ..., cells: _Optional[_Iterable[int]] = ..., gpus: _Optional[_Iterable[int]] = ..., details: _Optional[_Iterable[_Union[Change.Detail, str]]] = ..., operation: _Optional[int] = ..., vm_status: _Optional[_Union[VmStatus, _Mapping]] = ..., node_status: _Optional[_Union[NodeStatus, _Mapping]] = ..., operation_status: _Optional[_Union[Change.OperationStatus, _Mapping]] = ...) -> None: ...
 
 class CountVmsRequest(_message.Message):
     __slots__ = ["at_most", "consistency", "on_nodes_like", "tenant", "vm"]
