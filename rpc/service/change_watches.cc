@@ -52,7 +52,7 @@ v1::Change::Kind KindOf(const StateChange& change) {
   return v1::Change::OPERATION;
 }
 
-void AddStatus(const StateChange& change, v1::Change& message) {
+void AddEventStatus(const StateChange& change, v1::Change& message) {
   using scheduler::stored::Operation;
   const StateChange::Status& status = change.status;
   if (change.kind == StateChange::Kind::kVmStatus) {
@@ -73,7 +73,7 @@ void AddStatus(const StateChange& change, v1::Change& message) {
 }
 
 void FillIn(const StateChange& change, v1::Change* message) {
-  AddStatus(change, *message);
+  AddEventStatus(change, *message);
   message->set_kind(KindOf(change));
   message->set_index(change.index.value);
   if (change.kind == StateChange::Kind::kOperation) {
