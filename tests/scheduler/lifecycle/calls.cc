@@ -1,7 +1,11 @@
 #include "tests/scheduler/lifecycle/calls.h"
 
+#include <map>
+
+#include "scheduler/operations/rebalance.h"
 #include "scheduler/replicated/format/updates.h"
 #include "scheduler/replicated/format/vm_batch.h"
+#include "scheduler/replicated/leader/sandbox.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -166,6 +170,30 @@ Call Fence(const std::string& node, uint64_t incarnation) {
   return Lifecycle(node, [&](Body& body) { body.mutable_fence()->set_incarnation(incarnation); });
 }
 
+Call AutoFence(const std::string& node, uint64_t incarnation) {
+  return Lifecycle(node, [&](Body& body) {
+    body.mutable_fence()->set_incarnation(incarnation);
+    body.mutable_fence()->set_automatic(true);
+  });
+}
+
+Call DrainNodes(const std::vector<std::string>& nodes) {
+  return Lifecycle("cluster", [&](Body& body) {
+    Body::Nodes& request = *body.mutable_drain_nodes();
+    for (const std::string& node : nodes) request.add_nodes()->set_name(node);
+  });
+}
+
+Call FenceNodes(const std::map<std::string, uint64_t>& incarnations) {
+  return Lifecycle("cluster", [&](Body& body) {
+    for (const auto& [name, incarnation] : incarnations) {
+      Body::Nodes::Node& node = *body.mutable_fence_nodes()->add_nodes();
+      node.set_name(name);
+      node.set_incarnation(incarnation);
+    }
+  });
+}
+
 Call Cancel(uint64_t operation) {
   return Lifecycle("cluster", [&](Body& body) { body.mutable_cancel()->set_operation(operation); });
 }
@@ -179,6 +207,17 @@ Call SetBudget(const std::string& group, uint32_t max_unavailable) {
 
 Call Configure(absl::FunctionRef<void(stored::Settings&)> fill) {
   return Lifecycle("cluster", [&](Body& body) { fill(*body.mutable_set_settings()); });
+}
+
+std::vector<Step> PlanSteps(const PlacementPlanner& planner, RebalanceGoal goal) {
+  Sandbox sandbox(planner);
+  const auto plan =
+      PlanRebalance(sandbox.engine(), sandbox.ListResidents(Sandbox::Purpose::kRebalance),
+                    {.goal = goal, .max_moves = 4}, [] { return false; });
+  std::vector<Step> steps;
+  for (const Move& move : plan.value().moves)
+    steps.push_back({move.vm, move.from.node, move.to.node, move.with_previous});
+  return steps;
 }
 
 Call ApplyPlan(const std::vector<Step>& steps) {

@@ -3,13 +3,16 @@
 #define BLIXARD_TESTS_SCHEDULER_LIFECYCLE_CALLS_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "scheduler/operations/rebalance_plan.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/leader/placement_planner.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -72,6 +75,9 @@ Call Confirm(const std::string& vm);
 Call Abort(const std::string& vm);
 Call Drain(const std::string& node);
 Call Fence(const std::string& node, uint64_t incarnation);
+Call AutoFence(const std::string& node, uint64_t incarnation);  // by the fence command
+Call DrainNodes(const std::vector<std::string>& nodes);
+Call FenceNodes(const std::map<std::string, uint64_t>& incarnations);
 Call Cancel(uint64_t operation);
 Call SetBudget(const std::string& group, uint32_t max_unavailable);
 Call Configure(absl::FunctionRef<void(stored::Settings&)> fill);
@@ -83,6 +89,8 @@ struct Step {
   bool with_previous = false;
 };
 Call ApplyPlan(const std::vector<Step>& steps);
+// The rebalancer's plan for the planner's applied state.
+std::vector<Step> PlanSteps(const PlacementPlanner& planner, RebalanceGoal goal);
 
 }  // namespace calls
 

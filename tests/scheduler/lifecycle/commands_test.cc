@@ -5,10 +5,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/replicated/format/batch_results.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
@@ -39,6 +41,71 @@ TEST_F(CommandsTest, PendingVmCanBeStoppedAndReprioritized) {
   Wait(1);
   EXPECT_EQ(Status("second").observed, stored::VM_STOPPED);
   EXPECT_EQ(Status("first").observed, stored::VM_PENDING);
+}
+
+TEST_F(CommandsTest, PendingVmStartsOnceItIsResizedToFit) {
+  AddNodes("a");
+  Do(AddGroup("g", {.kind = GroupRuleKind::kApart, .required = false}));
+  Do(Submit("plain", {.vcpus = 9, .wait = true}));
+  Do(SubmitGang({"first", "second"}, {.vcpus = 5, .group = "g", .wait = true}));
+  Do(Relabel("plain"));
+  Do(Resize("plain", Size(2)));
+  Do(Resize("second", Size(1)));
+  Wait(1);
+  EXPECT_EQ(UsedVcpus("a"), 8U);
+  EXPECT_THAT(DescribeVm(state(), "plain").value().labels, testing::HasSubstr("other"));
+  ExpectRefused(Resize("missing", Size(1)), kNotFound, "");
+}
+
+TEST_F(CommandsTest, ResizedPreemptorSparesItsVictims) {
+  AddNodes("a");
+  Do(Submit("job", {.vcpus = 4, .priority = -1, .preemptible = true}));
+  Do(Submit("db", {.vcpus = 8, .wait = true, .preempt = true}));
+  ASSERT_EQ(Status("job").observed, stored::VM_STOPPING);
+  Do(Resize("db", Size(4)));
+  Wait(1);
+  EXPECT_EQ(NodeOf("db"), "a");
+  EXPECT_EQ(Status("job").observed, stored::VM_STARTING);
+}
+
+TEST_F(CommandsTest, BurstOfOperationsStaysInTheHistoryForAWhile) {
+  AddNodes("a");
+  const uint64_t first = Do(Drain("a"));
+  for (size_t i = 0; i < kKeptOperations + 20; ++i) Do(Drain("a"));
+  EXPECT_EQ(Op(first).state(), Operation::SUCCEEDED);
+  Sleep(kRecentOperationSeconds + 1);
+  for (int i = 0; i < 5; ++i) Do(Drain("a"));
+  EXPECT_FALSE(table().Has(RecordKind::kOperation, first));
+  EXPECT_EQ(table().index().history.size(), kKeptOperations);
+}
+
+TEST_F(CommandsTest, QuotaErrorHasTheNumbersOfItsDecision) {
+  AddNodes("a");
+  Do(SetVmQuota("t", 1));
+  Do(Place("u", {.tenant = "t"}));
+  const Reply reply = Try(Place("v", {.tenant = "t"}));
+  const BatchResults results(reply.message);
+  ASSERT_EQ(results.size(), 1U);
+  EXPECT_EQ(results.at(0).code, kQuota);
+  EXPECT_THAT(std::string(results.message()), testing::HasSubstr("requested 1, used 1, limit 1"));
+}
+
+TEST_F(CommandsTest, EntryHasOneStatusChangePerObjectWithItsStateThen) {
+  AddNodes("ab");
+  Do(Submit("v", {.node = "a"}));
+  const raft::LogIndex before = machine().applied_index();
+  Do(Migrate("v", "b"));
+  Do(Confirm("v"));
+  std::map<StateChange::Kind, std::vector<int>> states;
+  machine().ReadChanges(before, [&](const StateChange& change) {
+    states[change.kind].push_back(change.status.state);
+    return true;
+  });
+  EXPECT_THAT(states[StateChange::Kind::kVmStatus],
+              testing::ElementsAre(stored::VM_MIGRATING, stored::VM_RUNNING));
+  EXPECT_THAT(states[StateChange::Kind::kOperation],
+              testing::ElementsAre(Operation::RUNNING, Operation::SUCCEEDED));
+  EXPECT_EQ(states[StateChange::Kind::kNodeStatus].size(), 2U);
 }
 
 TEST_F(CommandsTest, GroupOfAPendingVmCannotBeRemoved) {

@@ -9,8 +9,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "scheduler/operations/rebalance.h"
-#include "scheduler/replicated/leader/sandbox.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -54,8 +52,12 @@ std::vector<Call> Datacenter::SetUp() {
     settings.set_restart_backoff_seconds(1);
   })};
 
-  for (const auto& [name, host] : hosts_.all())
-    setup.push_back(calls::AddNode({.name = name, .capacity = Size(6), .devices = {{"T4", 2}}}));
+  for (int i = 0; i < kHosts; ++i) {
+    setup.push_back(calls::AddNode({.name = absl::StrCat("h", i),
+                                    .capacity = Size(6),
+                                    .devices = {{"T4", 2}},
+                                    .labels = {{"rack", absl::StrCat(i / 2)}}}));
+  }
   setup.push_back(calls::AddGroup("apart", {.kind = GroupRuleKind::kApart}));
   setup.push_back(calls::AddGroup("together", {.kind = GroupRuleKind::kTogether}));
   setup.push_back(calls::AddGroup("budgeted", {.kind = GroupRuleKind::kSpread, .required = false}));
@@ -76,15 +78,8 @@ Call Datacenter::AnyPlan(const ClusterState& state) {
 }
 
 Call Datacenter::GoodPlan(const PlacementPlanner& planner) {
-  Sandbox sandbox(planner);
-  const RebalanceOptions options = {
-      .goal = OneIn(2) ? RebalanceGoal::kBalance : RebalanceGoal::kConsolidate, .max_moves = 4};
-  const auto plan =
-      PlanRebalance(sandbox.engine(), sandbox.ListResidents(Sandbox::Purpose::kRebalance), options,
-                    [] { return false; });
-  std::vector<calls::Step> steps;
-  for (const Move& move : plan.value().moves)
-    steps.push_back({move.vm, move.from.node, move.to.node, move.with_previous});
+  const std::vector<calls::Step> steps =
+      calls::PlanSteps(planner, OneIn(2) ? RebalanceGoal::kBalance : RebalanceGoal::kConsolidate);
   return steps.empty() ? calls::Start(AnyVm()) : calls::ApplyPlan(steps);
 }
 
@@ -103,7 +98,7 @@ Call Datacenter::Operate(const ClusterState& state) {
     case 1:
       return calls::Start(vm);
     case 2:
-      return calls::Drain(host);
+      return OneIn(4) ? calls::DrainNodes({host, AnyHost()}) : calls::Drain(host);
     case 3:
     case 4:
     case 5:
@@ -184,10 +179,7 @@ void Datacenter::RunFenceCommand(const PlacementStateMachine& replica, Lifecycle
         << "needless fence of " << target->node;
   });
   hosts_[target->node].PowerOff();
-  Send(Encode(calls::Lifecycle(target->node, [&](calls::Body& body) {
-    body.mutable_fence()->set_incarnation(target->incarnation);
-    body.mutable_fence()->set_automatic(true);
-  })));
+  Send(Encode(calls::AutoFence(target->node, target->incarnation)));
 }
 
 void Datacenter::Send(std::string request) {

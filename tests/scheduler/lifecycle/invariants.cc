@@ -48,11 +48,24 @@ void CheckCapacity(const ClusterState& state) {
     if (!fleet.room(row).is_node()) continue;
     const NodeView node = fleet.view(Fleet::IdOfRow(row));
     CHECK_EQ(node.used, booked[row] + nominated[row]) << node.name;
-    CHECK_LE(booked[row].vcpu_milli, node.capacity.vcpu_milli) << node.name;
   }
 }
 
 }  // namespace
+
+void CheckNoNodeIsOverfull(const ClusterState& state) {
+  const Fleet& fleet = state.ledger().fleet();
+  for (size_t row = 0; row < fleet.rows(); ++row) {
+    if (!fleet.room(row).is_node()) continue;
+    const NodeView node = fleet.view(Fleet::IdOfRow(row));
+    uint64_t booked = node.used.vcpu_milli;
+    for (const uint64_t id : IdsOf(state.lifecycle().index().holds_by_node, Fleet::IdOfRow(row))) {
+      const stored::Hold& hold = state.lifecycle().hold(id);
+      if (hold.kind() == stored::Hold::NOMINATION) booked -= hold.vcpu_milli();
+    }
+    CHECK_LE(booked, node.capacity.vcpu_milli) << node.name;
+  }
+}
 
 void CheckInvariants(const ClusterState& state) {
   CheckCapacity(state);

@@ -10,6 +10,9 @@ namespace blixard::scheduler::lifecycle {
 // owner, that only nominations overbook a node, and that migrations are within their limits.
 void CheckInvariants(const ClusterState& state);
 
+// CHECKs that no node has more booked than it has, apart from nominations.
+void CheckNoNodeIsOverfull(const ClusterState& state);
+
 }  // namespace blixard::scheduler::lifecycle
 
 #endif  // BLIXARD_TESTS_SCHEDULER_LIFECYCLE_INVARIANTS_H_

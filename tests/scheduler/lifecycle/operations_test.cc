@@ -219,7 +219,7 @@ TEST_F(OperationsTest, DryRunPredictsADrainAndItsBlocker) {
   Boot("pinned", {.node = "a", .pinned = true});
   const Prediction prediction = DryRun(Drain("a"));
   EXPECT_TRUE(table().index().active.empty());
-  EXPECT_EQ(prediction.operation.value().blocked_vm(), "pinned");
+  EXPECT_EQ(prediction.operations.at(0).blocked_vm(), "pinned");
   ASSERT_EQ(prediction.effects.size(), 3U);
   Do(Drain("a"));
   Wait(15);

@@ -182,7 +182,8 @@ TEST_F(RankingTest, RecoveryPreemptsAndUsesItsTenantsReservation) {
   Do(Reserve(1, {.vcpus = 8, .tenant = "t", .wait_seconds = 1000}));
   PowerOffAndFence("c");
   EXPECT_EQ(NodeOf({"t", "web"}), "d");
-  EXPECT_EQ(DryRun(Fence("b", Node("b").incarnation())).operation->state(), Operation::SUCCEEDED);
+  EXPECT_EQ(DryRun(Fence("b", Node("b").incarnation())).operations.at(0).state(),
+            Operation::SUCCEEDED);
   const uint64_t recovery = PowerOffAndFence("b");
   Elect();
   Wait(10);

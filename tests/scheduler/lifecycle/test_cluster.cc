@@ -13,6 +13,7 @@ namespace blixard::scheduler::lifecycle {
 TestCluster::TestCluster(SimulatedHosts& hosts, const std::string& snapshot) : hosts_(hosts) {
   machine_.SetLevel({.raft = 1, .state_machine = kNewestLevel});
   Restart(snapshot.empty() ? Snapshot() : snapshot);
+  client_id_ += machine_.applied_index().value;
   Try({.op = RequestOp::kDeleteVm, .name = "raises-the-level"});
 }
 
@@ -32,10 +33,11 @@ void TestCluster::Commit(absl::string_view request) {
   CHECK_NE(state().last_conflict(), index);
   hosts_.OnCommitted(index, entry.view());
   CheckInvariants(state());
+  if (!allows_overfull_nodes_) CheckNoNodeIsOverfull(state());
 }
 
 TestCluster::Reply TestCluster::Try(const Call& call) {
-  Commit(call.Encode({.client_id = 1, .sequence = ++sequence_}));
+  Commit(call.Encode({.client_id = client_id_, .sequence = ++sequence_}));
   return reply_;
 }
 
@@ -60,6 +62,16 @@ void TestCluster::Wait(int seconds) {
       if (!body) break;
       Do({.body = *body});
     }
+  }
+}
+
+void TestCluster::Settle() {
+  constexpr int kQuietSeconds = 70;
+  StateDigest digest;
+  for (int round = 0; digest != state().placement_digest(); ++round) {
+    CHECK_LT(round, 10) << "the cluster never comes to rest";
+    digest = state().placement_digest();
+    Wait(kQuietSeconds);
   }
 }
 

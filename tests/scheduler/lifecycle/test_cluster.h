@@ -37,12 +37,16 @@ class TestCluster : private raft::OutcomeSink {
 
   // Lets the hosts and the controllers work.
   void Wait(int seconds);
+  // Waits until nothing changes for longer than any backoff. CHECKs that this happens.
+  void Settle();
   void Sleep(int seconds) { now_ += std::chrono::seconds(seconds); }  // nothing runs meanwhile
 
   // Replaces the leader by one that has only a snapshot of the state.
   void Elect() { Restart(Snapshot()); }
   std::string Snapshot() const;
   void RestoreBackup(const std::string& snapshot);
+  // After a restore, a VM follows its guest even into the capacity of one that was deleted since.
+  void AllowOverfullNodes() { allows_overfull_nodes_ = true; }
 
   // Valid until the next election.
   const ClusterState& state() const {
@@ -64,7 +68,9 @@ class TestCluster : private raft::OutcomeSink {
   PlacementPlanner planner_{machine_, {.clock = [this] { return now_; }}};
   std::optional<LifecycleDriver> driver_;
   raft::Term term_;
+  uint64_t client_id_ = uint64_t{1} << 32;  // differs from those in the snapshot
   uint64_t sequence_ = 0;
+  bool allows_overfull_nodes_ = false;
   Reply reply_;
 };
 

@@ -1,7 +1,7 @@
 // Cluster operations in the Raft simulator: replicas suffer partitions, crashes and elections while
 // hosts fail and an operator keeps starting work. Then all faults stop, and one replica continues
-// from the latest state until nothing changes. BLIXARD_SEEDS and BLIXARD_FIRST_SEED select the
-// seeds.
+// from the latest state until nothing changes, and the drills (drills.h) run on the result.
+// BLIXARD_SEEDS and BLIXARD_FIRST_SEED select the seeds.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -18,8 +18,10 @@
 #include "glog/logging.h"
 #include "gtest/gtest.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/state/rule_violations.h"
 #include "tests/raft/runtime/memory_stream.h"
 #include "tests/scheduler/lifecycle/datacenter.h"
+#include "tests/scheduler/lifecycle/drills.h"
 #include "tests/scheduler/lifecycle/invariants.h"
 #include "tests/scheduler/lifecycle/test_cluster.h"
 #include "tests/scheduler/simulation/combined_machine.h"
@@ -35,6 +37,8 @@ struct Shared {
   Datacenter datacenter;
   raft::LogIndex committed{};
   std::string latest_state{};
+  uint64_t entries_until_backup = 0;
+  std::string backup{};
 };
 
 class Replica final : public CombinedMachine, private raft::OutcomeSink {
@@ -44,13 +48,16 @@ class Replica final : public CombinedMachine, private raft::OutcomeSink {
         shared_(shared) {}
 
   ~Replica() override {
-    if (placement_.applied_index() != shared_.committed) return;
-    raft::MemorySink sink;
-    CHECK(placement_.Freeze()->WriteTo(sink).ok());
-    shared_.latest_state = sink.bytes();
+    if (placement_.applied_index() == shared_.committed) shared_.latest_state = Snapshot();
   }
 
  private:
+  std::string Snapshot() const {
+    raft::MemorySink sink;
+    CHECK(placement_.CopyState()->WriteTo(sink).ok());
+    return sink.bytes();
+  }
+
   memory::Buffer PlanPlacement(raft::LogIndex index) override {
     if (placement_.level() < kLifecycleLevel) return {};
     const std::vector<std::string> requests = shared_.datacenter.Step(placement_planner_, driver_);
@@ -69,10 +76,13 @@ class Replica final : public CombinedMachine, private raft::OutcomeSink {
     if (id.index <= shared_.committed) return;
     shared_.committed = id.index;
     shared_.datacenter.hosts().OnCommitted(id.index, entry);
-    placement_.Read([&](const ClusterState& state, raft::LogIndex) {
+    const bool is_set_up = placement_.Read([&](const ClusterState& state, raft::LogIndex) {
       CheckInvariants(state);
+      CheckNoNodeIsOverfull(state);
       shared_.datacenter.hosts().CheckBookings(state);
+      return state.vm_count() > 0;
     });
+    if (is_set_up && --shared_.entries_until_backup == 0) shared_.backup = Snapshot();
   }
 
   void Set(size_t /*position*/, absl::string_view /*outcome*/) override {}
@@ -102,39 +112,32 @@ void ExpectOperationsFinishedOrBlocked(const LifecycleTable& table, Coverage& co
   EXPECT_TRUE(table.index().fenced.empty() && table.index().silent.empty());
 }
 
-void ExpectHostsMatch(const ClusterState& state, SimulatedHosts& hosts) {
-  for (const auto& [name, host] : hosts.all()) {
-    std::map<uint64_t, std::string> expected;
-    int apart = 0;
-    for (const Assignment& each : ListAssignments(state, state.ledger().fleet().Find(name))) {
-      ASSERT_TRUE(each.action == Action::kRun || each.action == Action::kStop)
-          << each.vm.name.view();
-      const VmStatus status = FindVmStatus(state, each.vm.name.view()).value();
-      EXPECT_EQ(status.observed, status.desired) << each.vm.name.view() << ": " << status.message;
-      if (status.desired == stored::VM_RUNNING)
-        expected.emplace(static_cast<uint64_t>(each.vm.id), each.vm.name.view());
-      apart += each.vm.needs.find("apart") != std::string::npos;
-    }
-    EXPECT_EQ(host.running, expected) << name;
-    EXPECT_LE(apart, 1) << name;
-  }
+void ExpectAntiAffinityHolds(const ClusterState& state) {
+  const Ledger& ledger = state.ledger();
+  EXPECT_TRUE(FindViolations(ledger, ledger.groups().Find("apart").value()).empty());
 }
 
-void Heal(Shared& shared, Coverage& coverage) {
-  constexpr int kQuietSeconds = 70;  // longer than any backoff
+void RunDrills(const SimulatedHosts& hosts, const std::string& snapshot, const std::string& backup,
+               uint64_t seed, Coverage& coverage) {
+  for (const auto drill : {&Drill::LoseRack, &Drill::DrainNodes, &Drill::Compete,
+                           &Drill::RefuseMigrations, &Drill::RefuseStarts, &Drill::StopAgents})
+    (Drill(hosts, snapshot, seed).*drill)();
+  Drill(hosts, snapshot, seed).Restore(seed % 2 == 0 ? backup : "");
+  Drill repeated(hosts, snapshot, seed);
+  for (int i = 0; i < 4; ++i)
+    coverage[{Operation::REBALANCE, Operation::SUCCEEDED}] += repeated.Rebalance();
+}
+
+void Heal(Shared& shared, uint64_t seed, Coverage& coverage) {
   SimulatedHosts& hosts = shared.datacenter.hosts();
   for (auto& [name, host] : hosts.all()) host.Repair();
   TestCluster cluster(hosts, shared.latest_state);
   if (cluster.table().index().policies.empty()) return;  // the faults prevented the setup
   cluster.Wait(30);
-  StateDigest digest;
-  for (int round = 0; digest != cluster.state().placement_digest(); ++round) {
-    ASSERT_LT(round, 10) << "the cluster never comes to rest";
-    digest = cluster.state().placement_digest();
-    cluster.Wait(kQuietSeconds);
-  }
+  cluster.Settle();
   ExpectOperationsFinishedOrBlocked(cluster.table(), coverage);
   ExpectHostsMatch(cluster.state(), hosts);
+  ExpectAntiAffinityHolds(cluster.state());
   EXPECT_FALSE(cluster.planner().GetControllerStatus().has_work);
   // A new leader tries everything again, so progress now would reveal a missed wake-up.
   const auto progress = [&] {
@@ -145,6 +148,7 @@ void Heal(Shared& shared, Coverage& coverage) {
   cluster.Elect();
   cluster.Wait(1);
   EXPECT_EQ(progress(), before);
+  RunDrills(hosts, cluster.Snapshot(), shared.backup, seed, coverage);
 }
 
 uint64_t FromEnvironment(const char* name, uint64_t value) {
@@ -162,7 +166,7 @@ TEST(OperationsSimulationTest, NoVmRunsTwiceAndEveryOperationEnds) {
   uint64_t transfers = 0;
   for (uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) {
     std::cerr << "seed " << seed << "\n";  // a failed CHECK ends the process
-    Shared shared = {Datacenter(seed)};
+    Shared shared = {.datacenter = Datacenter(seed), .entries_until_backup = 1 + seed % 97};
     const auto make = [&](raft::ReplicaId, uint32_t) { return std::make_unique<Replica>(shared); };
     const raft::WorldResult result =
         raft::RunWorld({.seed = seed,
@@ -172,7 +176,7 @@ TEST(OperationsSimulationTest, NoVmRunsTwiceAndEveryOperationEnds) {
                                   .times_larger = 128,
                                   .old_level = {raft::kNewestRaftLevel, kNewestLevel}}});
     ASSERT_EQ(result.violation, "");
-    Heal(shared, coverage);
+    Heal(shared, seed, coverage);
     transfers += shared.datacenter.hosts().transfers();
   }
   std::cerr << transfers << " live migrations\n";
@@ -181,6 +185,8 @@ TEST(OperationsSimulationTest, NoVmRunsTwiceAndEveryOperationEnds) {
               << count << "\n";
   if (seeds < kDefaultSeeds || HasFailure()) return;
   EXPECT_GT(transfers, seeds);
+  EXPECT_GT((coverage[{Operation::REBALANCE, Operation::SUCCEEDED}]),
+            (coverage[{Operation::REBALANCE, Operation::FAILED}]));
   for (int kind = 0; kind <= Operation::Kind_MAX; ++kind) {
     for (const Operation::State state : {Operation::SUCCEEDED, Operation::CANCELLED}) {
       EXPECT_TRUE(coverage.contains({static_cast<Operation::Kind>(kind), state}))
