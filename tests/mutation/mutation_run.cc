@@ -59,7 +59,8 @@ void Print(const std::string& lines) {
 int Run(const Flags& flags) {
   Progress progress;
   progress.Show("looking whether all is well without any bug put back");
-  const std::string broken = FindBrokenWithoutBug(flags.search);
+  const std::vector<MutationRow> rows = ChosenRows(flags.only);
+  const std::string broken = FindBrokenWithoutBug(rows, flags.search);
   progress.Show("");
   if (!broken.empty()) {
     absl::FPrintF(stderr, "tools/mutate: without any bug put back %s\n", broken);
@@ -67,7 +68,6 @@ int Run(const Flags& flags) {
   }
   MutationReport report(flags.format, flags.search.seeds);
   Print(report.Head());
-  const std::vector<MutationRow> rows = ChosenRows(flags.only);
   for (size_t i = 0; i < rows.size(); ++i) {
     progress.Show(absl::StrFormat("%d/%d %s", i + 1, rows.size(), rows[i].name));
     const SearchResult result = Search(rows[i], flags.search);
@@ -79,8 +79,7 @@ int Run(const Flags& flags) {
 }
 
 int Main(int argc, char** argv) {
-  CLI::App app("Puts known Raft bugs back, one by one, and prints who notices each.",
-               "tools/mutate");
+  CLI::App app("Puts known bugs back, one by one, and prints who notices each.", "tools/mutate");
   Flags flags;
   app.add_option("--programs", flags.search.folder, "Folder of the test programs with the bugs")
       ->group("");  // tools/mutate knows it

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <set>
+#include <map>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -43,6 +43,11 @@ uint64_t SeedOf(absl::string_view output, uint64_t budget) {
 // Many times what healthy groups need.
 uint32_t SecondsOfGroups(const SearchOptions& options) {
   return options.seconds + static_cast<uint32_t>(options.seeds / 10);
+}
+
+// The operations simulator is one test of many seeds.
+uint32_t SecondsOf(const MutationRow& row, const SearchOptions& options) {
+  return row.part == MutatedPart::kReplicated ? 10 * options.seconds : options.seconds;
 }
 
 struct GroupNotice {
@@ -90,7 +95,7 @@ SearchResult Search(const MutationRow& row, const SearchOptions& options) {
     const TestOutcome outcome = RunTests({.folder = options.folder,
                                           .tests = {test},
                                           .bug = row.number,
-                                          .seconds = options.seconds,
+                                          .seconds = SecondsOf(row, options),
                                           .environment = {}});
     const bool caught = !outcome.passed && (row.hangs || !outcome.timed_out);
     (caught ? result.caught_by : result.not_caught_by).push_back(test);
@@ -101,21 +106,21 @@ SearchResult Search(const MutationRow& row, const SearchOptions& options) {
     result.group_seed = notice.seed;
     result.groups_hang = notice.hangs;
   }
-  if (options.simulate && row.part != MutatedPart::kTransport) {
+  if (options.simulate && row.part < MutatedPart::kTransport) {
     result.simulator_tried = true;
     result.simulator_seed = WorldSeedsNeeded(row.number, options);
   }
   return result;
 }
 
-std::string FindBrokenWithoutBug(const SearchOptions& options) {
-  std::set<std::string> tests;
-  for (const MutationRow& row : MutationTable()) {
-    for (const std::string& test : TestsOf(row)) tests.insert(test);
+std::string FindBrokenWithoutBug(absl::Span<const MutationRow> rows, const SearchOptions& options) {
+  std::map<std::string, uint32_t> tests;
+  for (const MutationRow& row : rows) {
+    for (const std::string& test : TestsOf(row)) tests[test] = SecondsOf(row, options);
   }
-  for (const std::string& test : tests) {
-    const TestOutcome outcome =
-        RunTests({.folder = options.folder, .tests = {test}, .environment = {}});
+  for (const auto& [test, seconds] : tests) {
+    const TestOutcome outcome = RunTests(
+        {.folder = options.folder, .tests = {test}, .seconds = seconds, .environment = {}});
     if (!outcome.passed) return absl::StrCat(test, " fails: ", outcome.output);
   }
   const GroupNotice groups = AskGroups(mutation::kNoBug, options);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/types/span.h"
 #include "tests/mutation/mutation_table.h"
 
 namespace blixard::raft {
@@ -36,7 +37,7 @@ SearchResult Search(const MutationRow& row, const SearchOptions& options);
 
 // What fails without any bug put back, as a sentence; empty: nothing, so that a failure with one
 // means something.
-std::string FindBrokenWithoutBug(const SearchOptions& options);
+std::string FindBrokenWithoutBug(absl::Span<const MutationRow> rows, const SearchOptions& options);
 
 }  // namespace blixard::raft
 

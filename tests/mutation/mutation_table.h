@@ -10,8 +10,9 @@
 
 namespace blixard::raft {
 
-// Where the bug is. Random groups run the core only, the simulator all but the transport.
-enum class MutatedPart { kCore, kStorage, kRuntime, kTransport };
+// Where the bug is. Random groups run the core only, the simulator all of Raft. The rules of
+// cluster operations (kReplicated) have a simulator of their own, which is their named test.
+enum class MutatedPart { kCore, kStorage, kRuntime, kTransport, kReplicated };
 
 struct MutationRow {
   int number = 0;          // see active_bug.h
@@ -25,6 +26,9 @@ struct MutationRow {
 
 absl::Span<const MutationRow> MutationTable();
 
+// Those whose test programs `tools/test` builds. The others would compile the scheduler a second
+// time.
+std::vector<MutationRow> RaftMutants();
 // The number of a switch; CHECKs that there is one of that name.
 int NumberOfBug(absl::string_view name);
 

@@ -37,14 +37,13 @@ TEST_P(MutationTest, FailsItsTests) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Switches, MutationTest,
-                         testing::ValuesIn(MutationTable().begin(), MutationTable().end()),
+INSTANTIATE_TEST_SUITE_P(Switches, MutationTest, testing::ValuesIn(RaftMutants()),
                          [](const auto& info) { return std::string(info.param.name); });
 
 // Else failing would mean nothing. The same programs, so that a test that is gone is missed, too.
 TEST(MutationTableTest, TestsPassWithoutABug) {
   std::map<std::string, std::set<std::string>> tests_of;
-  for (const MutationRow& row : MutationTable()) {
+  for (const MutationRow& row : RaftMutants()) {
     for (const std::string& test : TestsOf(row)) tests_of[ProgramOf(test)].insert(test);
   }
   for (const auto& [program, tests] : tests_of) {

@@ -1,6 +1,9 @@
 """This repository once more, under another name, with the bugs of bugs.bzl in its sources."""
 
-load(":bugs.bzl", "BUGS")
+load(":bugs.bzl", RAFT_BUGS = "BUGS")
+load(":operations_mutants.bzl", "OPERATIONS_MUTANTS")
+
+BUGS = RAFT_BUGS + OPERATIONS_MUTANTS
 
 def _file_of(label):
     return label.replace(":", "/")

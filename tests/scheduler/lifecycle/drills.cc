@@ -141,12 +141,27 @@ bool Drill::Rebalance() {
 }
 
 void Drill::LoseRack() {
-  Sandbox sandbox(cluster_.planner());
-  const std::vector<DomainLoss> losses =
-      PlanFailover(sandbox.engine(), sandbox.ListResidents(Sandbox::Purpose::kFailover), "rack",
-                   [] { return false; })
-          .value();
-  const DomainLoss& loss = losses[random_.Below(losses.size())];
+  const size_t position = random_.Below(3);
+  const auto check = [&] {
+    Sandbox sandbox(cluster_.planner());
+    return PlanFailover(sandbox.engine(), sandbox.ListResidents(Sandbox::Purpose::kFailover),
+                        "rack", [] { return false; })
+        .value()
+        .at(position);
+  };
+  // The promise is hardest to keep when the cluster is as full as it allows.
+  for (int i = 0; i < 8 && check().is_absorbed(); ++i) {
+    const std::string name = absl::StrCat("filler", i);
+    const auto vcpus = static_cast<uint32_t>(1 + random_.Below(4));
+    const bool is_placed =
+        cluster_.Try(calls::Submit(name, {.vcpus = vcpus, .node = ShuffledHosts()[0]})).code ==
+        OutcomeCode::kOk;
+    if (!is_placed || check().is_absorbed()) continue;
+    cluster_.Do(calls::Delete(name));
+    cluster_.Wait(10);
+  }
+  cluster_.Settle();
+  const DomainLoss loss = check();
   const Fleet& fleet = cluster_.state().ledger().fleet();
   std::vector<std::string> rack = ShuffledHosts();
   std::erase_if(rack, [&](const std::string& node) {
@@ -233,10 +248,10 @@ void Drill::ExpectNoneCouldLeave(const std::string& node,
 
 void Drill::RefuseMigrations() {
   const std::vector<std::string> nodes = ShuffledHosts();
-  hosts_[nodes[1]].fails_transfers = hosts_[nodes[2]].fails_transfers = true;
+  for (size_t i = 2; i < nodes.size(); ++i) hosts_[nodes[i]].fails_transfers = true;
   cluster_.Do(calls::Drain(nodes[0]));
   cluster_.Wait(200);
-  ExpectNoneCouldLeave(nodes[0], absl::MakeSpan(nodes).subspan(3));
+  ExpectNoneCouldLeave(nodes[0], {nodes[1]});
 }
 
 void Drill::RefuseStarts() {
