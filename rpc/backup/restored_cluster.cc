@@ -101,6 +101,18 @@ absl::StatusOr<BackupSummary> VerifyBackup(raft::FileSystem& files, const std::s
   return Summarize(*state, (*reader)->bytes());
 }
 
+absl::StatusOr<BackupSummary> VerifySavedBackup(raft::FileSystem& files, const std::string& path) {
+  absl::StatusOr<std::unique_ptr<BackupReader>> reader = BackupReader::Open(files, path);
+  if (!reader.ok() || !scheduler::IsNewerState(**reader)) return VerifyBackup(files, path);
+  reader = BackupReader::Open(files, path);
+  if (!reader.ok()) return reader.status();
+  std::string buffer(size_t{64} << 10, '\0');
+  absl::StatusOr<size_t> read = buffer.size();
+  while (read.ok() && *read > 0) read = (*reader)->Read(absl::MakeSpan(buffer));
+  if (!read.ok()) return read.status();
+  return BackupSummary{.bytes = (*reader)->bytes(), .is_checksum_only = true};
+}
+
 absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
                                              const RestoreOptions& options) {
   if (absl::Status valid = Validate(options); !valid.ok()) return valid;

@@ -19,11 +19,16 @@ struct BackupSummary {
   uint32_t nodes = 0;
   uint64_t vms = 0;
   uint64_t bytes = 0;
+  bool is_checksum_only = false;  // then only `bytes` is known
 };
 
 // Reads all of a backup, down to the digest of the state. Errors: kDataLoss naming file or field,
 // and the disk's.
 absl::StatusOr<BackupSummary> VerifyBackup(raft::FileSystem& files, const std::string& path);
+
+// As VerifyBackup, but a backup of a later version passes by its checksum, so that an outdated
+// backup machine keeps saving and pruning.
+absl::StatusOr<BackupSummary> VerifySavedBackup(raft::FileSystem& files, const std::string& path);
 
 struct RestoreOptions {
   std::string backup;

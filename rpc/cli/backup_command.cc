@@ -29,6 +29,7 @@
 #include "rpc/cli/confirmation.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/read_flags.h"
+#include "rpc/cli/text_output.h"
 #include "rpc/client/backup_client.h"
 #include "rpc/client/member_id.h"
 #include "rpc/proto/output.pb.h"
@@ -60,7 +61,10 @@ absl::Status Print(const BackupSummary& summary, const std::string& file, const 
     report.set_nodes(summary.nodes);
     report.set_vms(summary.vms);
     report.set_bytes(summary.bytes);
+    if (summary.is_checksum_only) report.set_checksum_only(true);
     std::cout << ToJson(report) << "\n";
+  } else if (summary.is_checksum_only) {
+    std::cout << fmt::format("{}: {} bytes\n", EscapeText(done), summary.bytes);
   } else {
     std::cout << fmt::format("{}: {} nodes, {} VMs, {} bytes, at log index {}\n", EscapeText(done),
                              summary.nodes, summary.vms, summary.bytes, summary.applied_index);
@@ -136,8 +140,13 @@ absl::Status Save(const BackupFlags& flags, const CommandContext& context) {
                      absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone()), kSuffix);
   }
   if (absl::Status fetched = Fetch(file, flags, context); !fetched.ok()) return fetched;
-  const absl::StatusOr<BackupSummary> summary = VerifyBackup(files, file);
+  const absl::StatusOr<BackupSummary> summary = VerifySavedBackup(files, file);
   if (!summary.ok()) return summary.status();
+  if (summary->is_checksum_only) {
+    PrintWarning(
+        "the cluster is newer than this program, so only the backup's checksum was verified; "
+        "upgrade blixardctl to restore it");
+  }
   if (flags.keep > 0) {
     if (absl::Status removed = RemoveOldOnes(flags); !removed.ok()) return removed;
   }

@@ -158,6 +158,19 @@ absl::Status Malformed(absl::string_view what) {
   return absl::DataLossError(absl::StrCat("state snapshot: ", what));
 }
 
+absl::Status TakeRecord(BufferedSource& in, google::protobuf::MessageLite& record) {
+  absl::StatusOr<absl::string_view> bytes = in.Take(sizeof(uint32_t));
+  if (!bytes.ok()) return bytes.status();
+  const auto size = memory::ByteReader(*bytes).Get<uint32_t>();
+  if (size > kSnapshotBlockBytes)
+    return Malformed(absl::StrCat("a block of ", size, " bytes is too large"));
+  bytes = in.Take(size);
+  if (!bytes.ok()) return bytes.status();
+  return record.ParseFromArray(bytes->data(), static_cast<int>(size))
+             ? absl::OkStatus()
+             : Malformed("a block cannot be parsed");
+}
+
 class RecordReader {
  public:
   RecordReader(BufferedSource& in, StateBuilder& builder) : in_(in), builder_(builder) {}
@@ -169,7 +182,7 @@ class RecordReader {
       for (int i = 0; status.ok() && i < records.size(); ++i) status = Add(records[i]);
     };
     while (status.ok() && !block.has_end()) {
-      status = Take(block);
+      status = TakeRecord(in_, block);
       texts_.insert(texts_.end(), block.texts().begin(), block.texts().end());
       add_all(block.definitions());
       add_all(block.nodes());
@@ -189,22 +202,9 @@ class RecordReader {
     return {.high = record.digest_high(), .low = record.digest_low()};
   }
 
-  absl::Status Take(google::protobuf::MessageLite& record) {
-    absl::StatusOr<absl::string_view> bytes = in_.Take(sizeof(uint32_t));
-    if (!bytes.ok()) return bytes.status();
-    const auto size = memory::ByteReader(*bytes).Get<uint32_t>();
-    if (size > kSnapshotBlockBytes)
-      return Malformed(absl::StrCat("a block of ", size, " bytes is too large"));
-    bytes = in_.Take(size);
-    if (!bytes.ok()) return bytes.status();
-    return record.ParseFromArray(bytes->data(), static_cast<int>(size))
-               ? absl::OkStatus()
-               : Malformed("a block cannot be parsed");
-  }
-
   absl::Status ReadHeader() {
     stored::SnapshotHeader header;
-    if (absl::Status status = Take(header); !status.ok()) return status;
+    if (absl::Status status = TakeRecord(in_, header); !status.ok()) return status;
     if (header.level() < 2 || header.level() > kNewestLevel) {
       return Malformed(absl::StrCat("this version cannot read feature level ", header.level()));
     }
@@ -270,6 +270,11 @@ absl::Status WriteRecords(const StateImage& image, BufferedSink& out) {
 
 absl::Status ReadRecords(BufferedSource& in, StateBuilder& builder) {
   return RecordReader(in, builder).Read();
+}
+
+uint32_t ReadLevel(BufferedSource& in) {
+  stored::SnapshotHeader header;
+  return TakeRecord(in, header).ok() ? header.level() : 0;
 }
 
 }  // namespace blixard::scheduler

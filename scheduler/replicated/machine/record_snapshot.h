@@ -4,6 +4,8 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_MACHINE_RECORD_SNAPSHOT_H_
 #define BLIXARD_SCHEDULER_REPLICATED_MACHINE_RECORD_SNAPSHOT_H_
 
+#include <cstdint>
+
 #include "absl/status/status.h"
 #include "scheduler/replicated/format/snapshot_buffering.h"
 #include "scheduler/replicated/store/state_builder.h"
@@ -13,6 +15,9 @@ namespace blixard::scheduler {
 
 absl::Status WriteRecords(const StateImage& image, BufferedSink& out);
 absl::Status ReadRecords(BufferedSource& in, StateBuilder& builder);
+
+// Reads only the header. Returns 0 if that is malformed.
+uint32_t ReadLevel(BufferedSource& in);
 
 }  // namespace blixard::scheduler
 

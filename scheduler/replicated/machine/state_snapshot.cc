@@ -44,4 +44,12 @@ absl::StatusOr<RestoredState> ReadState(raft::SnapshotSource& source, const Stat
   return builder.Finish();
 }
 
+bool IsNewerState(raft::SnapshotSource& source) {
+  BufferedSource in(source);
+  const absl::StatusOr<absl::string_view> start = in.Take(kMagic.size() + 1);
+  if (!start.ok() || start->substr(0, kMagic.size()) != kMagic) return false;
+  const auto format = static_cast<uint8_t>(start->back());
+  return format == kRecordStateFormat ? ReadLevel(in) > kNewestLevel : format > kRecordStateFormat;
+}
+
 }  // namespace blixard::scheduler

@@ -24,6 +24,10 @@ absl::Status WriteState(const StateImage& image, raft::SnapshotSink& sink);
 // not have written; the source's.
 absl::StatusOr<RestoredState> ReadState(raft::SnapshotSource& source, const StateOptions& options);
 
+// Whether the state has a format or feature level that only a later version reads. Reads only its
+// start.
+bool IsNewerState(raft::SnapshotSource& source);
+
 }  // namespace blixard::scheduler
 
 #endif  // BLIXARD_SCHEDULER_REPLICATED_MACHINE_STATE_SNAPSHOT_H_

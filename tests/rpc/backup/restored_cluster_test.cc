@@ -71,6 +71,27 @@ class RestoredClusterTest : public ::testing::Test {
   raft::MemoryFileSystem files_;
 };
 
+TEST_F(RestoredClusterTest, NewerBackupIsSavedByItsChecksumButNotRestored) {
+  // A later format, and this format with a header whose first field says feature level 99.
+  for (const std::string& start :
+       {std::string("BXSTATE\4"), std::string("BXSTATE\3\2\0\0\0\x08\x63", 14)}) {
+    const auto writer = BackupWriter::Create(files_, kPath);
+    ASSERT_THAT((*writer)->Write(start + std::string(200'000, 'x')), IsOk());
+    ASSERT_THAT((*writer)->Commit(), IsOk());
+    const auto saved = VerifySavedBackup(files_, kPath);
+    ASSERT_THAT(saved, IsOk());
+    EXPECT_TRUE(saved->is_checksum_only);
+    EXPECT_FALSE(VerifyBackup(files_, kPath).ok());
+    EXPECT_FALSE(RestoreCluster(files_, Options()).ok());
+
+    ASSERT_THAT((*files_.Open(kPath, raft::OpenMode::kExisting))->Write(150'000, "y"), IsOk());
+    EXPECT_THAT(VerifySavedBackup(files_, kPath),
+                StatusIs(absl::StatusCode::kDataLoss, HasSubstr("checksum")));
+  }
+  Save();
+  EXPECT_EQ(VerifySavedBackup(files_, kPath).value().vms, 1U);
+}
+
 TEST_F(RestoredClusterTest, TheNewGroupBeginsWithTheStateAndItsOwnMembers) {
   Save();
   const absl::StatusOr<BackupSummary> verified = VerifyBackup(files_, kPath);
