@@ -211,7 +211,8 @@ TEST_P(BodiesTest, PartsOfANodeStayWhileVmsAreThere) {
     EncodeNodeUpdate({.traits = traits}, body_);
     return Do({.op = RequestOp::kUpdateNode, .name = "a", .body = body_}).code;
   };
-  EXPECT_EQ(set_gpus(1), OutcomeCode::kUnsuitable);
+  // Complete decisions allow any change that leaves the VMs their parts.
+  EXPECT_EQ(set_gpus(1), HasRecords(GetParam()) ? kOk : OutcomeCode::kUnsuitable);
   EXPECT_EQ(Do({.op = RequestOp::kDeleteVm, .name = "1"}).code, kOk);
   EXPECT_EQ(set_gpus(1), kOk);
 }

@@ -192,7 +192,8 @@ TEST_P(RequestIdsTest, ARepeatedRequestIsKnownToTheNextLeader) {
 
 TEST_P(RequestIdsTest, WhatNobodyMayRepeatAnyMoreIsForgotten) {
   Raise();
-  const Asked create = {.sequence = 1};
+  // Above level 1, a request without a retry window is retained for longer.
+  const Asked create = {.sequence = 1, .terms = Terms(0, HasRecords(GetParam()) ? 120 : 0)};
   ASSERT_EQ(Ask(create).code, OutcomeCode::kOk);
   ASSERT_EQ(Ask({.op = RequestOp::kDeleteVm, .sequence = 2}).code, OutcomeCode::kOk);
   Pass(121);
@@ -209,7 +210,8 @@ TEST_P(RequestIdsTest, WhatWasRememberedBelowTheLevelIsKeptForTwoMinutes) {
   Pass(120);
   EXPECT_EQ(Ask(create), first);
   Pass(1);
-  EXPECT_EQ(Ask(create).vm_id, VmId{2});
+  // Above level 1, it stays while it is among the latest requests, as it did at level 0.
+  EXPECT_EQ(Ask(create).vm_id, HasRecords(GetParam()) ? first.vm_id : VmId{2});
 }
 
 TEST_P(RequestIdsTest, BelowTheLevelNothingChanges) {
