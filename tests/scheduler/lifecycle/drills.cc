@@ -175,25 +175,38 @@ void Drill::LoseRack() {
     EXPECT_THAT(rack, testing::Not(testing::Contains(vm.node))) << vm.name << " was not recovered";
 }
 
+void Drill::LiftMigrationLimits() {
+  cluster_.Do(calls::Configure([](stored::Settings& settings) {
+    settings.set_migrations_per_node(100);
+    settings.set_migrations_per_cluster(100);
+  }));
+}
+
+// A VM that waits for a slot or a budget holds no capacity, so its target depends on which
+// migrations end first, and no dry run can know that.
 void Drill::DrainNodes() {
-  std::vector<std::string> nodes = ShuffledHosts();
-  nodes.resize(1 + random_.Below(2));
+  const std::vector<std::string> hosts = ShuffledHosts();
+  const std::vector<std::string> nodes(hosts.begin(), hosts.begin() + (OneIn(2) ? 1 : 2));
+  const bool has_limits = OneIn(2);
+  if (!has_limits) {
+    LiftMigrationLimits();
+    cluster_.Do(calls::SetBudget("budgeted", 100));
+  }
   const Prediction predicted = cluster_.DryRun(calls::DrainNodes(nodes));
   cluster_.Do(calls::DrainNodes(nodes));
   cluster_.Settle();
   hosts_.CheckBookings(cluster_.state());
-  if (std::ranges::count(predicted.operations, Operation::SUCCEEDED, &Operation::state) !=
-      std::ssize(nodes))
+  for (const std::string& node : nodes)
+    ExpectNoneCouldLeave(node, absl::MakeSpan(hosts).subspan(nodes.size()));
+  if (has_limits || std::ranges::count(predicted.operations, Operation::SUCCEEDED,
+                                       &Operation::state) != std::ssize(nodes))
     return;
   for (const Vm& vm : ListVms())
     EXPECT_THAT(nodes, testing::Not(testing::Contains(vm.node))) << vm.name << " was not drained";
 }
 
 void Drill::Compete() {
-  cluster_.Do(calls::Configure([](stored::Settings& settings) {
-    settings.set_migrations_per_node(100);
-    settings.set_migrations_per_cluster(100);
-  }));
+  LiftMigrationLimits();
   const std::vector<std::string> nodes = ShuffledHosts();
   for (const std::string& node : nodes) cluster_.Do(calls::SetCordoned(node, true));
   for (int i = 0; i < 4; ++i) {

@@ -24,7 +24,8 @@ class Drill {
   bool Rebalance();
   // A rack whose loss `cluster capacity` calls absorbed is recovered.
   void LoseRack();
-  // A drain that succeeds as a dry run succeeds.
+  // A drain leaves no VM that fits elsewhere. Unless a limit delays a move, it succeeds if its dry
+  // run does.
   void DrainNodes();
   // New capacity goes to recoveries, drains and the queue in that order, and within each by
   // priority.
@@ -56,6 +57,7 @@ class Drill {
   const stored::NodeRecord& RecordOf(const std::string& node) const;
   uint32_t FreeVcpus(const std::string& node) const;
   void ClearWork();
+  void LiftMigrationLimits();
   void PowerOffAndFence(const std::vector<std::string>& nodes);
   void ExpectNoneCouldLeave(const std::string& node, absl::Span<const std::string> targets) const;
   void OfferNode(const std::string& node, const std::string& drained);
