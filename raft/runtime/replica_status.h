@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "absl/status/status.h"
@@ -56,6 +57,8 @@ struct ReplicaStatus {
   // Describes the oldest work that has exceeded ReplicaConfig::stall_timeout; empty if there is
   // none.
   std::string stall = {};
+  // On a leader: the peers that need a snapshot and whose latest transfer failed, with its error.
+  std::map<ReplicaId, std::string> snapshot_errors = {};
 };
 
 }  // namespace blixard::raft

@@ -57,6 +57,7 @@ bool SnapshotSender::Fill(SnapshotChunk& chunk, uint64_t size) {
   const absl::StatusOr<size_t> read =
       reader_->ReadAt(next_, absl::MakeSpan(data->mutable_data(), size));
   if (!read.ok()) {
+    read_failed_ = true;
     Fail(read.status());
     return false;
   }

@@ -38,6 +38,8 @@ class SnapshotSender {
   State state() const { return state_; }
   // Why it failed: kUnavailable when the peer stayed silent or refused, else what the reader said.
   const absl::Status& status() const { return status_; }
+  // The transfer failed because of the local file, not because of the peer.
+  bool read_failed() const { return read_failed_; }
 
   const SnapshotMeta& meta() const { return reader_->meta(); }
   const TransferId& transfer() const { return transfer_; }
@@ -58,6 +60,7 @@ class SnapshotSender {
   ByteBudget budget_;
   State state_ = State::kSending;
   absl::Status status_;
+  bool read_failed_ = false;
   uint64_t acked_ = 0;       // the receiver has everything before
   uint64_t next_ = 0;        // to be sent; from acked_ on
   uint64_t high_water_ = 0;  // next_ was here once

@@ -115,10 +115,14 @@ absl::StatusOr<std::unique_ptr<SnapshotReader>> SnapshotStore::OpenFile(const En
                       last);
 }
 
+absl::Status SnapshotStore::RenameToDamaged(const EntryId& last) {
+  const std::string path = PathOf(SnapshotFileName(last));
+  return files_.Rename({.from = path, .to = absl::StrCat(path, kDamagedSuffix)});
+}
+
 absl::Status SnapshotStore::SetAside(size_t place, const absl::Status& reason) {
   const std::string name = SnapshotFileName(kept_[place].last);
-  absl::Status status =
-      files_.Rename({.from = PathOf(name), .to = PathOf(absl::StrCat(name, kDamagedSuffix))});
+  absl::Status status = RenameToDamaged(kept_[place].last);
   if (status.ok()) status = files_.SyncDirectory(options_.directory);
   if (!status.ok()) return status;
   kept_.erase(kept_.begin() + static_cast<std::ptrdiff_t>(place));
@@ -141,6 +145,11 @@ std::optional<SnapshotMeta> SnapshotStore::newest() const {
   const std::lock_guard lock(mutex_);
   if (kept_.empty()) return std::nullopt;
   return kept_.front();
+}
+
+bool SnapshotStore::HasThrough(LogIndex index) const {
+  const std::lock_guard lock(mutex_);
+  return index <= (kept_.empty() ? LogIndex{0} : kept_.front().last.index);
 }
 
 std::optional<SnapshotMeta> SnapshotStore::NewestOf(const Stretch& entries) const {
@@ -206,7 +215,42 @@ absl::Status SnapshotStore::Insert(const std::string& path, const SnapshotMeta& 
     kept_.insert(place, meta);
   }
   lock.unlock();
-  return Prune();
+  status = SetAsideUnreadable(meta.last);
+  return status.ok() ? Prune() : status;
+}
+
+// The renames need no sync: a file that comes back after a crash is older than its replacement.
+absl::Status SnapshotStore::SetAsideUnreadable(const EntryId& replacement) {
+  std::vector<EntryId> replaced;
+  {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(unreadable_, [&](const Unreadable& one) {
+      if (one.last.index < replacement.index) replaced.push_back(one.last);
+      return one.last.index <= replacement.index;  // the same entry: it was overwritten
+    });
+  }
+  if (replaced.empty()) return absl::OkStatus();
+  for (const EntryId& last : replaced) {
+    absl::Status renamed = RenameToDamaged(last);
+    if (!renamed.ok() && !absl::IsNotFound(renamed)) return renamed;
+  }
+  absl::StatusOr<std::vector<std::string>> names = files_.List(options_.directory);
+  if (!names.ok()) return names.status();
+  // Unfinished files may be in use.
+  std::erase_if(*names,
+                [](const std::string& name) { return !absl::EndsWith(name, kDamagedSuffix); });
+  return SweepNames(*names);
+}
+
+void SnapshotStore::MarkUnreadable(const EntryId& last, const absl::Status& reason) {
+  const std::lock_guard adopting(adopt_mutex_);
+  const std::lock_guard lock(mutex_);
+  if (std::erase_if(kept_, [&](const SnapshotMeta& kept) { return kept.last == last; }) == 0)
+    return;
+  unreadable_.push_back(
+      {.last = last,
+       .error = absl::DataLossError(absl::StrCat("snapshot ", PathOf(SnapshotFileName(last)),
+                                                 " is unreadable: ", reason.message()))});
 }
 
 // Only after the directory was synced: the old ones go when the new one is there to stay.
@@ -235,6 +279,12 @@ absl::Status SnapshotStore::Keep(absl::Status status) {
 }
 
 absl::StatusOr<std::unique_ptr<SnapshotReader>> SnapshotStore::Open(const EntryId& last) const {
+  {
+    const std::lock_guard lock(mutex_);
+    for (const Unreadable& one : unreadable_) {
+      if (one.last == last) return one.error;
+    }
+  }
   return OpenFile(last);
 }
 

@@ -53,6 +53,9 @@ class SnapshotStore {
 
   std::optional<SnapshotMeta> newest() const;
 
+  // Whether a snapshot covers the log through `index`; always true for 0. Does not allocate.
+  bool HasThrough(LogIndex index) const;
+
   struct Stretch {
     LogIndex after;
     LogIndex through;
@@ -68,8 +71,14 @@ class SnapshotStore {
   // no group may have.
   absl::StatusOr<std::unique_ptr<SnapshotWriter>> Create(const SnapshotMeta& meta);
 
-  // kNotFound when there is none of that entry.
+  // kNotFound when there is none of that entry. After MarkUnreadable, kDataLoss.
   absl::StatusOr<std::unique_ptr<SnapshotReader>> Open(const EntryId& last) const;
+
+  // Stops listing a snapshot that failed to read, so that the owner writes another one, of the same
+  // entry or a later one. The file is set aside only once that one is durable: the error may be
+  // transient, and a restart may need the file. Does nothing for a snapshot that is not listed. May
+  // wait for another thread's disk access.
+  void MarkUnreadable(const EntryId& last, const absl::Status& reason);
 
   absl::Status status() const;
 
@@ -77,6 +86,11 @@ class SnapshotStore {
   absl::Status CheckPlace() const { return lock_->CheckPlace(); }
 
  private:
+  struct Unreadable {
+    EntryId last;
+    absl::Status error;
+  };
+
   SnapshotStore(FileSystem& files, SnapshotStoreOptions options,
                 std::unique_ptr<DirectoryLock> lock);
 
@@ -87,6 +101,8 @@ class SnapshotStore {
   absl::Status SetAside(size_t place, const absl::Status& reason);
   absl::Status Adopt(const std::string& path, const SnapshotMeta& meta);
   absl::Status Insert(const std::string& path, const SnapshotMeta& meta);
+  absl::Status SetAsideUnreadable(const EntryId& replacement);
+  absl::Status RenameToDamaged(const EntryId& last);
   absl::Status Prune();
   void Abandon(const std::string& path, const absl::Status& failure);
   absl::Status Keep(absl::Status status);
@@ -96,13 +112,14 @@ class SnapshotStore {
   const SnapshotStoreOptions options_;
   const std::unique_ptr<DirectoryLock> lock_;
 
-  std::mutex adopt_mutex_;  // serializes Adopt, the only writer of kept_ after Open
+  std::mutex adopt_mutex_;  // serializes Adopt and MarkUnreadable, which change kept_
   // Never held during disk access: the protocol thread takes it.
   mutable std::mutex mutex_;
-  std::vector<std::string> damage_;  // guarded by mutex_
-  std::vector<SnapshotMeta> kept_;   // newest first; guarded by mutex_
-  uint64_t files_made_ = 0;          // guarded by mutex_
-  absl::Status status_;              // guarded by mutex_
+  std::vector<std::string> damage_;     // guarded by mutex_
+  std::vector<SnapshotMeta> kept_;      // newest first; guarded by mutex_
+  std::vector<Unreadable> unreadable_;  // not replaced yet; guarded by mutex_
+  uint64_t files_made_ = 0;             // guarded by mutex_
+  absl::Status status_;                 // guarded by mutex_
 };
 
 }  // namespace blixard::raft

@@ -89,6 +89,7 @@ ReplicaStatus ReplicaLoop::Status() const {
   ReplicaStatus status;
   status.node = node_->GetStatus();
   status.stall = stalls_.Describe();
+  status.snapshot_errors = snapshot_retries_.Errors();
   status.applied = applied_.index;
   status.counters.proposals = pipeline_.proposals();
   status.counters.entries_proposed = pipeline_.entries();
@@ -104,6 +105,7 @@ void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
     node_->Tick();
     reads_.Tick();
     stalls_.Tick();
+    RetrySnapshots();
     // A restore takes as long as the state is large, and later applies wait for it.
     if (open_restores_ > 0) stalls_.ResetAge(StallDetector::Work::kApply);
     if (++ticks_since_compaction_ >= config_.election_ticks) CompactLog();

@@ -28,6 +28,7 @@
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/replica_status.h"
 #include "raft/runtime/snapshots/opened_snapshot.h"
+#include "raft/runtime/snapshots/snapshot_retries.h"
 #include "raft/runtime/snapshots/snapshot_task.h"
 #include "raft/runtime/stage_latencies.h"
 #include "raft/runtime/transport.h"
@@ -106,6 +107,7 @@ class ReplicaLoop {
  private:
   // One that the state machine reads and one that waits for it, each with an open file.
   static constexpr size_t kMaxRestores = 2;
+  static constexpr uint32_t kMaxSnapshotBackoffElections = 4;  // in election timeouts
 
   // replica_loop.cc
   void Accept(Inbox::Batch& batch, uint64_t ticks);
@@ -134,6 +136,7 @@ class ReplicaLoop {
 
   // replica_loop_snapshots.cc
   bool SnapshotIsDue() const;
+  bool SnapshotIsLost() const;
   void StepSnapshot(Message& message);
   void StepOpenedSnapshot(Message& message, OpenedSnapshot opened);
   bool StandsForDurable(Message& message) const;
@@ -142,6 +145,8 @@ class ReplicaLoop {
   void SubmitSnapshot(ApplyTask& task);
   void Handle(SnapshotEvent& event);
   void OnWritten(const SnapshotEvent& event);
+  void OnNotWritten(const SnapshotEvent& event);
+  void RetrySnapshots();
   void AdoptSnapshot();
   void CompactLog();
 
@@ -156,6 +161,7 @@ class ReplicaLoop {
   ReadQueue reads_;
   MembershipRequests membership_;
   StallDetector stalls_;
+  SnapshotRetries snapshot_retries_{kMaxSnapshotBackoffElections * config_.election_ticks};
 
   absl::Status failure_;      // of Round; final
   uint64_t clock_ticks_ = 0;  // went by, missed ones included

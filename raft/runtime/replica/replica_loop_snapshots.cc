@@ -18,6 +18,11 @@ bool ReplicaLoop::SnapshotIsDue() const {
          log_bytes_.total() - snapshot_asked_bytes_ >= config_.snapshot_bytes;
 }
 
+// The store has marked the node's snapshot unreadable, and has none that could replace it.
+bool ReplicaLoop::SnapshotIsLost() const {
+  return !snapshots_->HasThrough(node_->snapshot().last.index);
+}
+
 // A leader's word of a snapshot is taken for the newest one that is durable here. That may be a
 // later one, which an earlier leader brought and whose word was lost: the exchange then sends
 // nothing, as there is nothing to send, and waiting for exactly what this leader has would last for
@@ -93,16 +98,14 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
         SubmitSnapshot(NewApply());  // by now perhaps nothing is applied any more
       return;
     case SnapshotEvent::Kind::kNotWritten:
-      ++snapshot_counters_.failed;
-      snapshot_under_way_ = false;  // the next one is due after as many entries again
-      LOG(WARNING) << "cannot take a snapshot at index " << event.meta.last.index << ": "
-                   << event.status;
-      return;
+      return OnNotWritten(event);
     case SnapshotEvent::Kind::kDelivered:
       LOG_IF(WARNING, !event.status.ok())
           << "snapshot for replica " << event.peer << ": " << event.status;
       ++(event.status.ok() ? snapshot_counters_.sent : snapshot_counters_.not_sent);
-      node_->ReportSnapshot(event.peer, event.status.ok());
+      if (snapshot_retries_.OnTransferEnd(event.peer, event.status)) {
+        node_->ReportSnapshot(event.peer, event.status.ok());
+      }
       return;
     case SnapshotEvent::Kind::kOpened:
       opening_snapshot_ = false;
@@ -122,6 +125,24 @@ void ReplicaLoop::OnWritten(const SnapshotEvent& event) {
   if (event.meta.last.index <= node_->snapshot().last.index) return;  // a leader's was installed
   CompactLog();
   if (node_->snapshot().last == event.meta.last) ++snapshot_counters_.taken;
+}
+
+void ReplicaLoop::OnNotWritten(const SnapshotEvent& event) {
+  ++snapshot_counters_.failed;
+  snapshot_under_way_ = false;  // the next one is due after as many entries again
+  LOG(WARNING) << "cannot take a snapshot at index " << event.meta.last.index << ": "
+               << event.status;
+  // A peer is waiting for a snapshot, and only another leader has one.
+  if (SnapshotIsLost() && !snapshot_retries_.empty() && Transfer(kNoReplica).ok()) {
+    LOG(WARNING) << "cannot replace the unreadable snapshot; transferring leadership";
+  }
+}
+
+void ReplicaLoop::RetrySnapshots() {
+  if (snapshot_retries_.empty()) return;
+  for (const ReplicaId peer : snapshot_retries_.Tick(node_->GetStatus().peers)) {
+    node_->ReportSnapshot(peer, /*delivered=*/false);
+  }
 }
 
 // The node's is the newest in the store of what is applied here, whoever took it: only what stands
@@ -148,7 +169,9 @@ void ReplicaLoop::CompactLog() {
   ticks_since_compaction_ = 0;
   if (snapshots_ == nullptr) return;
   AdoptSnapshot();  // perhaps the one that was wanted
-  if (node_->WantsNewerSnapshot() && !snapshot_under_way_) SubmitSnapshot(NewApply());
+  if ((node_->WantsNewerSnapshot() || SnapshotIsLost()) && !snapshot_under_way_) {
+    SubmitSnapshot(NewApply());
+  }
   const EntryId snapshot = node_->snapshot().last;
   const LogIndex first = node_->log().first_index();
   if (snapshot.index < first) return;

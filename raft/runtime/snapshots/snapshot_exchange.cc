@@ -20,6 +20,7 @@ void SnapshotExchange::Send(SnapshotTask& task, SnapshotEvents& events) {
   const ReplicaId peer = task.message.to;
   absl::StatusOr<std::unique_ptr<SnapshotReader>> reader = store_.Open(task.message.log);
   if (!reader.ok()) {
+    OnReadError(task.message.log, reader.status());
     SnapshotEvent event{.kind = SnapshotEvent::Kind::kDelivered};
     event.peer = peer;
     event.status = reader.status();
@@ -32,6 +33,12 @@ void SnapshotExchange::Send(SnapshotTask& task, SnapshotEvents& events) {
       SnapshotRoute{.cluster = options_.cluster, .from = options_.self, .to = peer},
       TransferId{.term = task.message.term, .number = ++transfers_}, *std::move(reader));
   sending.message = std::move(task.message);
+}
+
+// A shortage of buffers, or of descriptors or kernel memory (kInternal), is not the file's fault.
+void SnapshotExchange::OnReadError(const EntryId& last, const absl::Status& error) {
+  if (absl::IsResourceExhausted(error) || absl::IsInternal(error)) return;
+  store_.MarkUnreadable(last, error);
 }
 
 void SnapshotExchange::Receive(absl::string_view frame) {
@@ -91,6 +98,7 @@ void SnapshotExchange::EndFinished(SnapshotEvents& events) {
     SnapshotEvent event{.kind = SnapshotEvent::Kind::kDelivered};
     event.peer = sending->first;
     event.status = sender.status();
+    if (sender.read_failed()) OnReadError(sender.meta().last, sender.status());
     if (sender.state() == SnapshotSender::State::kInstalled) {
       transport_.Send(sending->second.message);
     }

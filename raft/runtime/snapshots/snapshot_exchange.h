@@ -34,7 +34,8 @@ class SnapshotExchange {
 
   SnapshotExchange(const Options& options, SnapshotStore& store, Transport& transport);
 
-  // Begins a transfer, in place of one to the same peer that is under way.
+  // Begins a transfer, in place of one to the same peer that is under way. A snapshot that
+  // cannot be read, now or during the transfer, is marked unreadable in the store.
   void Send(SnapshotTask& task, SnapshotEvents& events);
 
   // What a peer's exchange gave its transport. Damaged frames and those for others are dropped.
@@ -54,6 +55,7 @@ class SnapshotExchange {
     Message message;  // for the peer's core, once the data are there
   };
 
+  void OnReadError(const EntryId& last, const absl::Status& error);
   void SendChunks();
   void SendAcks();
   void EndFinished(SnapshotEvents& events);

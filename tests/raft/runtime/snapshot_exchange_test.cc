@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "raft/storage/snapshot_format.h"
 #include "tests/raft/storage/memory_file_system.h"
 #include "tests/raft/storage/snapshot_text.h"
 #include "tests/raft/storage/status_matchers.h"
@@ -124,6 +125,25 @@ TEST_F(SnapshotExchangeTest, SnapshotThatIsGoneIsReportedAtOnce) {
   EXPECT_EQ(leader_.events[0].kind, SnapshotEvent::Kind::kDelivered);
   EXPECT_EQ(leader_.events[0].status.code(), absl::StatusCode::kNotFound);
   EXPECT_FALSE(leader_.exchange->is_active());
+}
+
+TEST_F(SnapshotExchangeTest, UnreadableFilesStayUntilReplacedAndDoNotPileUp) {
+  for (uint64_t index = 5; index < 9; ++index) {
+    const std::string path = "/snapshots/" + SnapshotFileName(MetaOf(index).last);
+    leader_.files.FlipBit(path, kStreamBytes / 2, 0);
+    leader_.events.clear();
+    Order(index);
+    TickUntilEnded();
+    EXPECT_FALSE(leader_.store->HasThrough(LogIndex{index}));
+    EXPECT_TRUE(absl::IsDataLoss(leader_.store->Open(MetaOf(index).last).status()));
+    EXPECT_THAT(leader_.files.Paths(), ::testing::Contains(path));
+    ASSERT_THAT(WriteSnapshot(*leader_.store, MetaOf(index + 1), StreamOf(index + 1, kStreamBytes)),
+                IsOk());
+    EXPECT_THAT(leader_.files.Paths(), ::testing::Contains(path + ".damaged"));
+  }
+  EXPECT_THAT(
+      leader_.files.Paths(),
+      ::testing::Contains(::testing::EndsWith(".damaged")).Times(SnapshotStore::kKeptDamaged));
 }
 
 TEST_F(SnapshotExchangeTest, SilentPeerIsGivenUpAndMayBeTriedAgain) {

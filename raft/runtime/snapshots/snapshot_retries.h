@@ -1,0 +1,48 @@
+// Exponential backoff for snapshot transfers that fail, and the latest error of each peer.
+#ifndef BLIXARD_RAFT_RUNTIME_SNAPSHOTS_SNAPSHOT_RETRIES_H_
+#define BLIXARD_RAFT_RUNTIME_SNAPSHOTS_SNAPSHOT_RETRIES_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/types/span.h"
+#include "raft/core/node_status.h"
+#include "raft/core/types.h"
+
+namespace blixard::raft {
+
+// A leader sends a snapshot again as soon as it learns that the transfer failed, so the owner
+// delays that report: not at all after a peer's first failure, then by 1, 2, 4... ticks. Has no
+// clock, and is not thread-safe.
+class SnapshotRetries {
+ public:
+  explicit SnapshotRetries(uint32_t max_delay_ticks) : max_delay_ticks_(max_delay_ticks) {}
+
+  // Records the result of a transfer. Returns whether to report it now; otherwise Tick says when.
+  bool OnTransferEnd(ReplicaId peer, const absl::Status& result);
+
+  // Returns the peers whose failure is to be reported now. `peers` is NodeStatus::peers: a peer
+  // that is missing there, or is replicating again, is forgotten.
+  std::vector<ReplicaId> Tick(absl::Span<const PeerStatus> peers);
+
+  // No peer's latest transfer has failed, so Tick has nothing to do.
+  bool empty() const { return failures_.empty(); }
+  std::map<ReplicaId, std::string> Errors() const;
+
+ private:
+  struct Failure {
+    std::string error;
+    uint32_t next_delay_ticks = 0;
+    uint32_t ticks_left = 0;  // 0: reported
+  };
+
+  const uint32_t max_delay_ticks_;
+  std::map<ReplicaId, Failure> failures_;
+};
+
+}  // namespace blixard::raft
+
+#endif  // BLIXARD_RAFT_RUNTIME_SNAPSHOTS_SNAPSHOT_RETRIES_H_
