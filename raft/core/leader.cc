@@ -221,7 +221,8 @@ PeerStatus Leader::StatusOf(const Member& member) const {
           .pending_snapshot = progress.pending_snapshot(),
           .is_voter = state_.configuration.HasVoter(member.id),
           .is_learner = state_.configuration.HasLearner(member.id),
-          .lost_data = HasLostData(member)};
+          .lost_data = HasLostData(member),
+          .offered_level = member.newest_level};
 }
 
 }  // namespace blixard::raft

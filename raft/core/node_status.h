@@ -8,6 +8,7 @@
 
 #include "absl/strings/string_view.h"
 #include "raft/core/configuration.h"
+#include "raft/core/feature_level.h"
 #include "raft/core/types.h"
 
 namespace blixard::raft {
@@ -57,6 +58,8 @@ struct PeerStatus {
   bool is_voter = false;       // in either half of a joint configuration
   bool is_learner = false;
   bool lost_data = false;  // it no longer has what it had acknowledged in this term
+  // The highest level that it accepts, as last reported: the active one if it holds the level.
+  FeatureLevel offered_level = {};
 };
 
 struct NodeStatus {
@@ -78,8 +81,10 @@ struct NodeStatus {
   ReplicaId transferee = kNoReplica;  // on a leader: it is being given the leadership
   bool lost_data = false;             // see RawNode::LostData
   size_t uncommitted_bytes = 0;
-  uint64_t campaigns = 0;         // elections this replica started since it was made
-  std::vector<PeerStatus> peers;  // on a leader: the other members, ascending by id
+  uint64_t campaigns = 0;          // elections this replica started since it was made
+  std::vector<PeerStatus> peers;   // on a leader: the other members, ascending by id
+  FeatureLevel newest_level = {};  // that this replica supports
+  bool holds_level = false;        // see RawNodeConfig::holds_level
 };
 
 }  // namespace blixard::raft

@@ -350,7 +350,9 @@ NodeStatus RawNode::GetStatus() const {
                     .applied_index = state_.applied,
                     .lost_data = lost_data_,
                     .campaigns = campaigns_,
-                    .peers = {}};
+                    .peers = {},
+                    .newest_level = state_.config.newest_level,
+                    .holds_level = state_.config.holds_level};
   if (!leadership_.has_value()) return status;
   status.transferee = leadership_->transferee();
   status.uncommitted_bytes = leadership_->uncommitted_bytes();
