@@ -1,6 +1,7 @@
 #include "rpc/operations/fence_command.h"
 
 #include <fcntl.h>
+#include <glog/logging.h>
 #include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -12,9 +13,15 @@
 #include <csignal>
 #include <cstddef>
 #include <filesystem>
+#include <fstream>
+#include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "rpc/status/valid_text.h"
 
@@ -24,13 +31,44 @@ namespace {
 constexpr size_t kMaxOutputBytes = 512;
 constexpr absl::Duration kExitPollInterval = absl::Milliseconds(10);
 
-// Unlike fork, posix_spawn does not copy the replica's page tables, which would pause it.
-absl::StatusOr<pid_t> Spawn(std::array<std::string, 3> words, int output) {
+// Without the variables that systemd addresses to the replica's own process: with them, the command
+// could report readiness or feed the watchdog in its name.
+std::vector<char*> FenceEnvironment() {
+  constexpr std::array<absl::string_view, 4> kPrivate = {"NOTIFY_SOCKET=", "WATCHDOG_", "LISTEN_",
+                                                         "JOURNAL_STREAM="};
+  std::vector<char*> variables;
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    const auto matches = [&](absl::string_view start) {
+      return absl::StartsWith(*variable, start);
+    };
+    if (std::ranges::none_of(kPrivate, matches)) variables.push_back(*variable);
+  }
+  variables.push_back(nullptr);
+  return variables;
+}
+
+// -1 stands for /dev/null.
+struct ChildStreams {
+  int input = -1;
+  int output = -1;
+};
+
+// Starts a process in a new process group. Unlike fork, posix_spawn does not copy the replica's
+// page tables, which would pause it.
+absl::StatusOr<pid_t> Spawn(std::vector<std::string> words, ChildStreams streams) {
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-  posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
-  posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+  for (const int stream : {STDOUT_FILENO, STDERR_FILENO, STDIN_FILENO}) {
+    const int source = stream == STDIN_FILENO ? streams.input : streams.output;
+    if (source >= 0) {
+      posix_spawn_file_actions_adddup2(&files, source, stream);
+    } else {
+      posix_spawn_file_actions_addopen(&files, stream, "/dev/null", O_RDWR, 0);
+    }
+  }
+#if __GLIBC_PREREQ(2, 34)
+  posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+#endif
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
   sigset_t signals;
@@ -40,13 +78,72 @@ absl::StatusOr<pid_t> Spawn(std::array<std::string, 3> words, int output) {
   posix_spawnattr_setsigdefault(&attributes, &signals);
   posix_spawnattr_setflags(&attributes,
                            POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  const std::array<char*, 4> arguments = {words[0].data(), words[1].data(), words[2].data()};
+  std::vector<char*> arguments(words.size() + 1, nullptr);
+  std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
   pid_t pid = 0;
-  const int error = posix_spawn(&pid, arguments[0], &files, &attributes, arguments.data(), environ);
+  const int error = posix_spawn(&pid, words[0].c_str(), &files, &attributes, arguments.data(),
+                                FenceEnvironment().data());
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&files);
   if (error != 0) return absl::ErrnoToStatus(error, absl::StrCat("cannot run ", words[0]));
   return pid;
+}
+
+// Kills a process group if this process dies first. A shell waits for the end of a pipe that only
+// this process can write to. PR_SET_PDEATHSIG would need fork, and would miss the grandchildren.
+class OrphanGuard {
+ public:
+  explicit OrphanGuard(pid_t group) {
+    std::array<int, 2> pipe = {};
+    if (pipe2(pipe.data(), O_CLOEXEC) != 0) {
+      shell_ = absl::ErrnoToStatus(errno, "cannot create a pipe");
+      return;
+    }
+    lifeline_ = pipe[1];
+    shell_ = Spawn({"/bin/sh", "-c", absl::StrCat("read line; kill -s KILL -- -", group)},
+                   {.input = pipe[0]});
+    close(pipe[0]);
+  }
+  OrphanGuard(const OrphanGuard&) = delete;
+  OrphanGuard& operator=(const OrphanGuard&) = delete;
+
+  ~OrphanGuard() {
+    if (shell_.ok()) {
+      kill(*shell_, SIGKILL);
+      while (waitpid(*shell_, nullptr, 0) < 0 && errno == EINTR) {
+      }
+    }
+    if (lifeline_ >= 0) close(lifeline_);
+  }
+
+  const absl::Status& status() const { return shell_.status(); }
+
+ private:
+  absl::StatusOr<pid_t> shell_;
+  int lifeline_ = -1;
+};
+
+bool IsExecutableFile(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::is_regular_file(path, ignored) && access(path.c_str(), X_OK) == 0;
+}
+
+// Returns why execve would reject the file's format, or nothing. A binary may be unreadable.
+std::string FindFormatError(const std::string& program) {
+  std::ifstream file(program, std::ios::binary);
+  if (!file.is_open()) return "";
+  std::array<char, 256> bytes;  // as much as Linux reads
+  file.read(bytes.data(), bytes.size());
+  absl::string_view start(bytes.data(), static_cast<size_t>(file.gcount()));
+  if (absl::StartsWith(start, "\177ELF")) return "";
+  if (!absl::ConsumePrefix(&start, "#!")) {
+    return "is neither a binary nor a script whose first line starts with #!";
+  }
+  start.remove_prefix(std::min(start.find_first_not_of(" \t"), start.size()));
+  const std::string interpreter(start.substr(0, start.find_first_of(" \t\n")));
+  if (IsExecutableFile(interpreter)) return "";
+  return absl::StrCat("needs the interpreter \"", absl::CHexEscape(interpreter),
+                      "\", which is not an executable file");
 }
 
 // Leaves the child a zombie, so that the ID of its process group cannot be reused yet.
@@ -66,6 +163,9 @@ void ReadOutput(int pipe, std::string& output) {
 
 absl::Status Await(pid_t pid, int pipe, absl::Duration timeout,
                    absl::FunctionRef<bool()> is_cancelled) {
+  const OrphanGuard guard(pid);
+  LOG_IF(WARNING, !guard.status().ok())
+      << "the fence command would outlive a crash of this replica: " << guard.status().message();
   const auto start = std::chrono::steady_clock::now();
   std::string output;
   std::string failure;
@@ -96,14 +196,14 @@ absl::Status Await(pid_t pid, int pipe, absl::Duration timeout,
 
 absl::Status FenceCommand::Validate() const {
   if (program.empty()) return absl::OkStatus();
-  std::error_code ignored;
-  if (program.front() != '/' || !std::filesystem::is_regular_file(program, ignored) ||
-      access(program.c_str(), X_OK) != 0) {
+  if (program.front() != '/' || !IsExecutableFile(program)) {
     return absl::InvalidArgumentError(
         absl::StrCat("--fence-command \"", program,
                      "\" is not the absolute path of an executable file; it takes no arguments"));
   }
-  return absl::OkStatus();
+  const std::string error = FindFormatError(program);
+  if (error.empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("--fence-command \"", program, "\" ", error));
 }
 
 absl::Status FenceCommand::Run(const std::string& node, uint64_t incarnation,
@@ -115,7 +215,8 @@ absl::Status FenceCommand::Run(const std::string& node, uint64_t incarnation,
   std::array<int, 2> pipe = {};
   if (pipe2(pipe.data(), O_CLOEXEC) != 0) return absl::ErrnoToStatus(errno, "cannot create a pipe");
   fcntl(pipe[0], F_SETFL, O_NONBLOCK);
-  const absl::StatusOr<pid_t> pid = Spawn({program, node, absl::StrCat(incarnation)}, pipe[1]);
+  const absl::StatusOr<pid_t> pid =
+      Spawn({program, node, absl::StrCat(incarnation)}, {.output = pipe[1]});
   close(pipe[1]);
   absl::Status status = pid.ok() ? Await(*pid, pipe[0], timeout, is_cancelled) : pid.status();
   close(pipe[0]);

@@ -1,8 +1,15 @@
 #include "rpc/operations/fence_command.h"
 
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
+#include <csignal>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -15,10 +22,10 @@ namespace {
 
 using testing::HasSubstr;
 
-FenceCommand Script(const std::string& text) {
+FenceCommand Script(const std::string& text, const std::string& first_line = "#!/bin/sh") {
   static int scripts = 0;
   const std::string path = absl::StrCat(testing::TempDir(), "/fence script ", ++scripts);
-  std::ofstream(path) << "#!/bin/sh\n" << text << "\n";
+  std::ofstream(path) << first_line << "\n" << text << "\n";
   std::filesystem::permissions(path, std::filesystem::perms::owner_all);
   return {.program = path};
 }
@@ -53,6 +60,51 @@ TEST(FenceCommandTest, NeedsTheAbsolutePathOfAnExecutable) {
   for (const char* program : {"true", "/bin", "/bin/true --off"}) {
     EXPECT_FALSE(FenceCommand{.program = program}.Validate().ok()) << program;
   }
+}
+
+TEST(FenceCommandTest, NeedsAProgramThatTheKernelCanStart) {
+  EXPECT_TRUE(FenceCommand{.program = "/bin/true"}.Validate().ok());
+  EXPECT_TRUE(Script("", "#! /bin/sh -e").Validate().ok());
+  EXPECT_THAT(Script("", "echo off").Validate().ToString(), HasSubstr("#!"));
+  for (const char* line : {"#!/no/such/shell", "#!/bin/sh\r", "#!"}) {
+    EXPECT_THAT(Script("", line).Validate().ToString(), HasSubstr("interpreter")) << line;
+  }
+}
+
+// NOLINTBEGIN(concurrency-mt-unsafe): no other thread runs.
+TEST(FenceCommandTest, InheritsNoDescriptorsAndNoServiceManagerVariables) {
+  setenv("NOTIFY_SOCKET", "unused", 1);
+  setenv("WATCHDOG_USEC", "1", 1);
+  setenv("BMC_USER", "admin", 1);
+  const int descriptor = fcntl(STDERR_FILENO, F_DUPFD, 100);
+  EXPECT_EQ(ErrorOf(Script("test \"$NOTIFY_SOCKET$WATCHDOG_USEC$BMC_USER\" = admin")), "");
+  EXPECT_EQ(ErrorOf(Script(absl::StrCat("test ! -L /proc/$$/fd/", descriptor))), "");
+  close(descriptor);
+  for (const char* name : {"NOTIFY_SOCKET", "WATCHDOG_USEC", "BMC_USER"}) unsetenv(name);
+}
+// NOLINTEND(concurrency-mt-unsafe)
+
+// The command and its child hold a FIFO open for as long as they live.
+TEST(FenceCommandTest, EndsWithItsChildrenWhenTheReplicaIsKilled) {
+  const std::string fifo = testing::TempDir() + "/fence fifo";
+  const std::string started = testing::TempDir() + "/fence started";
+  ASSERT_EQ(mkfifo(fifo.c_str(), 0600), 0);
+  pollfd reader = {.fd = open(fifo.c_str(), O_RDONLY | O_NONBLOCK), .events = POLLIN, .revents = 0};
+  const FenceCommand command =
+      Script(absl::StrCat("exec 3>'", fifo, "'; sleep 100 & touch '", started, "'; wait"));
+  const auto die_once_started = [&] {
+    return std::filesystem::exists(started) && raise(SIGKILL) == 0;
+  };
+  const pid_t replica = fork();
+  if (replica == 0) _exit(command.Run("n1", 7, die_once_started).raw_code());
+  int status = 0;
+  ASSERT_EQ(waitpid(replica, &status, 0), replica);
+  ASSERT_TRUE(WIFSIGNALED(status));
+  EXPECT_EQ(poll(&reader, 1, 30'000), 1);
+  EXPECT_EQ(reader.revents, POLLHUP);
+  close(reader.fd);
+  std::filesystem::remove(fifo);
+  std::filesystem::remove(started);
 }
 
 }  // namespace
