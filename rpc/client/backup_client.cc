@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "raft/core/checksum.h"
+#include "rpc/client/handshake_probe.h"
 #include "rpc/client/steady_timer.h"
 #include "rpc/net/channel.h"
 #include "rpc/proto/backup.grpc.pb.h"
@@ -72,7 +73,8 @@ absl::Status SaveState(const SaveOptions& options,
         is_whole ? absl::OkStatus() : absl::DataLossError("the backup was corrupted in transfer");
   }
   const grpc::Status ended = stream->Finish();
-  return ended.ok() ? status : FromGrpcStatus(ended);
+  if (ended.ok()) return status;
+  return ExplainConnectError(FromGrpcStatus(ended), options.endpoint, options.tls);
 }
 
 }  // namespace blixard::rpc

@@ -3,8 +3,11 @@
 #include <glog/logging.h>
 #include <grpcpp/grpcpp.h>
 
+#include <algorithm>
+#include <map>
 #include <optional>
 
+#include "rpc/client/handshake_probe.h"
 #include "rpc/net/channel.h"
 #include "rpc/net/host_port.h"
 #include "rpc/status/error_status.h"
@@ -25,6 +28,7 @@ const Endpoints::Endpoint* Endpoints::Leader() {
 }
 
 Endpoints::Meaning Endpoints::Learn(const Endpoint* asked, const grpc::Status& error) {
+  SetCannotConnect(asked, error);
   if (const std::optional<v1::NotLeader> not_leader = FindNotLeader(error)) {
     if (not_leader->leader_address().empty()) {
       TryNext(asked);
@@ -45,6 +49,38 @@ Endpoints::Meaning Endpoints::Learn(const Endpoint* asked, const grpc::Status& e
     default:
       return Meaning::kFinal;
   }
+}
+
+void Endpoints::SetCannotConnect(const Endpoint* asked, const grpc::Status& error) {
+  std::lock_guard lock(mutex_);
+  for (Endpoint& endpoint : list_) {
+    if (&endpoint == asked) endpoint.cannot_connect = IsConnectError(error.error_message());
+  }
+}
+
+absl::Status Endpoints::CheckHandshakes(LastAnswer& last_answer) {
+  std::vector<std::string> suspects;
+  size_t candidates = 0;
+  {
+    std::lock_guard lock(mutex_);
+    for (const Endpoint& endpoint : list_) {
+      if (!endpoint.is_given && !endpoint.is_member) continue;
+      if (endpoint.channel->GetState(false) != GRPC_CHANNEL_TRANSIENT_FAILURE) {
+        return absl::OkStatus();
+      }
+      ++candidates;
+      if (endpoint.cannot_connect) suspects.push_back(endpoint.address);
+    }
+  }
+  if (suspects.empty()) return absl::OkStatus();
+  const std::map<std::string, std::string> mismatches = handshakes_.Poll(suspects);
+  if (mismatches.empty()) return absl::OkStatus();
+  const std::string error = kHandshakeErrorPrefix + mismatches.begin()->second;
+  last_answer.NoteHandshakeError(error);
+  const auto rejecting = std::ranges::count_if(
+      suspects, [&](const std::string& address) { return mismatches.contains(address); });
+  return static_cast<size_t>(rejecting) == candidates ? absl::UnavailableError(error)
+                                                      : absl::OkStatus();
 }
 
 void Endpoints::FollowHint(const Endpoint* asked, const std::string& address) {

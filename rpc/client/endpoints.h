@@ -12,6 +12,9 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "rpc/client/handshake_check.h"
+#include "rpc/client/last_answer.h"
 #include "rpc/net/tls.h"
 #include "rpc/proto/membership.grpc.pb.h"
 #include "rpc/proto/placement.grpc.pb.h"
@@ -29,6 +32,7 @@ class Endpoints {
     // Whether it is worth a try: one that the caller named, or a member as of the last list.
     bool is_given = false;
     bool is_member = false;
+    bool cannot_connect = false;  // as of the latest error
   };
 
   // At least one address.
@@ -48,6 +52,11 @@ class Endpoints {
   // `asked` ended an attempt with `error`. Unless that is final, Leader() is whom to ask next.
   Meaning Learn(const Endpoint* asked, const grpc::Status& error);
 
+  // Call it after a failed attempt; it does not block. While no endpoint can be connected to, it
+  // looks for a mismatch of the TLS settings, and notes one in `last_answer`. kUnavailable once
+  // every endpoint is known to have one: retrying is pointless then.
+  absl::Status CheckHandshakes(LastAnswer& last_answer);
+
   // `asked` said that `address` leads; unknown addresses are added. The bound keeps a confused
   // cluster from growing the list for ever: beyond, the hint counts as "not known".
   void FollowHint(const Endpoint* asked, const std::string& address);
@@ -61,9 +70,11 @@ class Endpoints {
  private:
   static constexpr size_t kMaxEndpoints = 64;
 
+  void SetCannotConnect(const Endpoint* asked, const grpc::Status& error);
   size_t FindOrAdd(const std::string& given);  // mutex_ held; list_.size() = no room
 
   const TlsFiles tls_;
+  HandshakeCheck handshakes_{tls_};
   std::mutex mutex_;
   std::deque<Endpoint> list_;  // guarded by mutex_
   size_t leader_ = 0;          // guarded by mutex_

@@ -15,12 +15,18 @@ class LastAnswer {
   // An attempt at the replica at `address` ended with `status`, which is not OK.
   void Note(absl::string_view address, const absl::Status& status);
 
+  // The TLS settings do not match those of some replica. Shown until a replica responds.
+  void NoteHandshakeError(const std::string& error) { handshake_error_ = error; }
+
   // "ADDRESS said: ...", and who was asked after that without an answer; before the first Note
   // that nobody was asked.
   std::string ToString() const;
 
  private:
+  std::string DescribeAttempts() const;
+
   std::string answered_;
+  std::string handshake_error_;
   std::string silent_;  // address of the last attempt, when it had no answer
 };
 

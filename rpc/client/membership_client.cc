@@ -61,6 +61,8 @@ absl::Status AskLeader(Endpoints& endpoints, absl::Duration timeout, const Ask& 
     if (meaning == Endpoints::Meaning::kFinal) return outcome.Qualify(status);
     if (is_write && is_sent) outcome.RecordAttempt(answer);
     last_answer.Note(endpoint->address, status);
+    absl::Status tls = endpoints.CheckHandshakes(last_answer);
+    if (!tls.ok() && !outcome.may_be_applied()) return tls;
     if (!outcome.HasTimeToRetry(TimeUntil(give_up_at) - kPause, timeout)) {
       const std::string limit = absl::FormatDuration(timeout);
       return absl::DeadlineExceededError(

@@ -166,6 +166,7 @@ class PlacementClient::Impl {
       if (endpoints_.Learn(endpoint, status) == Endpoints::Meaning::kFinal) {
         return FromGrpcStatus(status);
       }
+      if (absl::Status tls = endpoints_.CheckHandshakes(last_answer); !tls.ok()) return tls;
       if (TimeUntil(give_up_at) <= absl::ZeroDuration()) {
         return absl::UnavailableError(
             absl::StrCat("cannot watch any replica; ", last_answer.ToString()));
@@ -276,6 +277,9 @@ class PlacementClient::Impl {
 
     void Retry(const grpc::Status& status, Endpoints::Meaning meaning) {
       last_answer_.Note(endpoint_->address, FromGrpcStatus(status));
+      const absl::Status tls = client_.endpoints_.CheckHandshakes(last_answer_);
+      // Not on the first attempt, so that a caller that loops is paced by at least one pause.
+      if (!tls.ok() && attempts_ > 1 && !outcome_.may_be_applied()) return End(tls);
       const absl::Duration pause = std::max(PauseAfter(meaning), FindRetryDelay(status));
       if (!outcome_.HasTimeToRetry(TimeUntil(give_up_at_) - pause, limit_)) {
         return End(absl::DeadlineExceededError(

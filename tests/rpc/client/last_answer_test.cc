@@ -18,6 +18,12 @@ TEST(LastAnswerTest, IsWhatTheLastReplicaSaid) {
   EXPECT_EQ(last.ToString(), "b:2 responded: an election");
 }
 
+TEST(LastAnswerTest, AFailedConnectionIsNoResponse) {
+  LastAnswer last;
+  last.Note("a:1", absl::UnavailableError("failed to connect to all addresses"));
+  EXPECT_EQ(last.ToString(), "cannot reach a:1: failed to connect to all addresses");
+}
+
 TEST(LastAnswerTest, AnAttemptWithoutAnAnswerDoesNotHideTheOneBefore) {
   LastAnswer last;
   last.Note("a:1", kSilence);
