@@ -70,6 +70,7 @@ void StateWatch::LookForLeader(const v1::ReplicaStatus& self,
 }
 
 std::vector<v1::ReplicaStatus> StateWatch::AskPeers(const v1::ReplicaStatus& self) {
+  if (tls_watch_.HasChanged()) clients_.clear();
   std::vector<v1::ReplicaStatus> answers;
   std::map<std::string, std::unique_ptr<ReplicaClient>> clients;
   const v1::MemberIds& members = self.members();
@@ -82,7 +83,14 @@ std::vector<v1::ReplicaStatus> StateWatch::AskPeers(const v1::ReplicaStatus& sel
       if (client == nullptr) client = std::make_unique<ReplicaClient>(address, kPatience, tls_);
       if (thread_.stopping()) continue;
       absl::StatusOr<v1::ReplicaStatus> answer = client->GetStatusNow();
-      if (answer.ok()) answers.push_back(*std::move(answer));
+      if (answer.ok()) {
+        answers.push_back(*std::move(answer));
+      } else if (absl::IsPermissionDenied(answer.status()) ||
+                 absl::IsUnauthenticated(answer.status())) {
+        LOG_EVERY_T(WARNING, 60) << "cannot compare state digests with replica " << id << ": "
+                                 << answer.status().message();
+        client.reset();  // only a new handshake can change that
+      }
     }
   }
   clients_ = std::move(clients);

@@ -51,6 +51,7 @@ class StateWatch {
   const std::function<void(const StateDifference&)> on_odd_;
   const std::function<void(raft::ReplicaId)> hand_over_;
   const TlsFiles tls_;
+  TlsFilesWatch tls_watch_{tls_};
   const OnPolled on_polled_;
   std::map<std::string, std::unique_ptr<ReplicaClient>> clients_;  // of members, by address
   ConfirmedDifferences differences_;

@@ -44,6 +44,15 @@ int NoPassword(char*, int, int, void*) { return 0; }
 
 }  // namespace
 
+absl::Status ShownCertificate::Recheck() const {
+  if (absl::Now() >= expires_at) {
+    return absl::UnauthenticatedError(absl::StrCat(
+        kChainErrorPrefix, "expired at ", absl::FormatTime(expires_at, absl::UTCTimeZone()),
+        "; reconnect with a renewed certificate"));
+  }
+  return verified == nullptr ? absl::OkStatus() : verified->Recheck();
+}
+
 absl::Status CheckCaBundle(const std::string& path) {
   const absl::StatusOr<std::string> pem = ReadSmallFile(path);
   return pem.ok() ? CheckAnyIsValid(ParseCertificates(*pem), path) : pem.status();

@@ -2,6 +2,7 @@
 #ifndef BLIXARD_RPC_NET_CERTIFICATES_H_
 #define BLIXARD_RPC_NET_CERTIFICATES_H_
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,6 +12,19 @@
 
 namespace blixard::rpc {
 
+// Starts every error about the certificate of an open connection, also in version 0.2.0.
+inline constexpr char kChainErrorPrefix[] = "the certificate chain of this connection ";
+
+// A chain that a handshake has verified. Thread-safe.
+class VerifiedChain {
+ public:
+  virtual ~VerifiedChain() = default;
+
+  // kUnauthenticated once its CA was removed or one of its certificates was revoked. Cheap enough
+  // for every call: it checks no signature, and allocates only to reload a changed file.
+  virtual absl::Status Recheck() const = 0;
+};
+
 // What the other side of a connection showed of itself, after it was verified.
 struct ShownCertificate {
   std::string name = {};               // its common name
@@ -18,6 +32,11 @@ struct ShownCertificate {
   std::string chain = {};              // PEM: its own, then those between it and its authority
   absl::Time expires_at = absl::InfiniteFuture();  // the earliest expiry in the verified chain
   std::string local_certificate = {};              // PEM: the leaf that this side presented
+  std::shared_ptr<const VerifiedChain> verified = nullptr;  // null without a certificate
+
+  // Whether the connection may still use it. kUnauthenticated: it has expired since the handshake,
+  // or VerifiedChain::Recheck fails.
+  absl::Status Recheck() const;
 };
 
 // kInvalidArgument naming the file: it cannot be read, or has no PEM certificate that is valid now.

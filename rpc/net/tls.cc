@@ -8,6 +8,7 @@
 #include <map>
 #include <mutex>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
@@ -74,11 +75,43 @@ std::shared_ptr<grpc::ChannelCredentials> WithToken(
       grpc::MetadataCredentialsFromPlugin(std::make_unique<SentToken>(*std::move(file))));
 }
 
-absl::Status VerifyServer(const TlsFiles& files, absl::string_view chain) {
-  const absl::StatusOr<TrustStore> store = TrustStore::Read(files.authority);
+absl::Status VerifyServer(const TlsFiles& files, WatchedFile<RevocationList>* crl,
+                          absl::string_view chain) {
+  absl::StatusOr<TrustStore> store = TrustStore::Read(files.authority);
   if (!store.ok()) return store.status();
+  if (crl != nullptr) store->Revoke(*crl->Get());
   if (!files.require_replica) return store->VerifyServer(chain);
   return store->VerifyReplica(chain, ReadSmallFile(files.certificate).value_or(""));
+}
+
+// Null, so that no connection is made, if the CRL or the token cannot be read.
+std::shared_ptr<grpc::ChannelCredentials> MakeCredentials(const TlsFiles& files) {
+  std::shared_ptr<WatchedFile<RevocationList>> crl;
+  if (!files.crl.empty()) {
+    auto opened = WatchedFile<RevocationList>::Open(files.crl, RevocationList::Parse);
+    if (!opened.ok()) return nullptr;
+    crl = *std::move(opened);
+  }
+  grpc::experimental::TlsChannelCredentialsOptions options;
+  options.set_certificate_provider(Watch(files));
+  options.watch_root_certs();  // or gRPC would load the system's roots
+  VerifyServersWith(
+      [files, crl](absl::string_view chain) { return VerifyServer(files, crl.get(), chain); },
+      options);
+  if (!files.certificate.empty()) options.watch_identity_key_cert_pairs();
+  return WithToken(grpc::experimental::TlsCredentials(options), files.token);
+}
+
+struct CachedCredentials {
+  explicit CachedCredentials(const TlsFiles& files) : watch(files) {}
+
+  TlsFilesWatch watch;
+  std::shared_ptr<grpc::ChannelCredentials> credentials;
+};
+
+std::vector<FileVersion> VersionsOf(const TlsFiles& files) {
+  return {FileVersion::Of(files.authority), FileVersion::Of(files.certificate),
+          FileVersion::Of(files.key), FileVersion::Of(files.crl)};
 }
 
 absl::Status Named(absl::string_view name, const absl::Status& status) {
@@ -107,35 +140,44 @@ absl::Status TlsFiles::Validate() const {
         name, ": required, because tls-ca, tls-cert and tls-key must be set together"));
   }
   absl::Status valid = Named("tls-ca", CheckCaBundle(authority));
+  if (valid.ok() && !crl.empty()) valid = Named("tls-crl", RevocationList::Read(crl).status());
   if (!valid.ok() || certificate.empty()) return valid;
   valid = Named("tls-cert", CheckCertificateChain(certificate));
   return valid.ok() ? Named("tls-key", CheckKey(key, certificate)) : valid;
 }
 
+TlsFilesWatch::TlsFilesWatch(TlsFiles files)
+    : files_(std::move(files)), versions_(VersionsOf(files_)) {}
+
+TlsFilesWatch::~TlsFilesWatch() = default;
+
+bool TlsFilesWatch::HasChanged() {
+  if (!files_.IsSet()) return false;
+  std::vector<FileVersion> now = VersionsOf(files_);
+  if (now == versions_) return false;
+  versions_ = std::move(now);
+  return files_.Validate().ok();
+}
+
 std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials(const TlsFiles& files) {
   if (!files.IsSet()) return grpc::InsecureChannelCredentials();
   static std::mutex mutex;
-  static auto* const known = new std::map<TlsFiles, std::shared_ptr<grpc::ChannelCredentials>>();
+  static auto* const known = new std::map<TlsFiles, CachedCredentials>();
   const std::lock_guard lock(mutex);
-  std::shared_ptr<grpc::ChannelCredentials>& credentials = (*known)[files];
-  if (credentials == nullptr) {
-    grpc::experimental::TlsChannelCredentialsOptions options;
-    options.set_certificate_provider(Watch(files));
-    options.watch_root_certs();  // or gRPC would load the system's roots
-    VerifyServersWith([files](absl::string_view chain) { return VerifyServer(files, chain); },
-                      options);
-    if (!files.certificate.empty()) options.watch_identity_key_cert_pairs();
-    credentials = WithToken(grpc::experimental::TlsCredentials(options), files.token);
+  CachedCredentials& cached = known->try_emplace(files, files).first->second;
+  // gRPC reloads the files too, but a channel made before that would keep the old certificate.
+  if (cached.watch.HasChanged() || cached.credentials == nullptr) {
+    cached.credentials = MakeCredentials(files);
   }
-  return credentials;
+  return cached.credentials;
 }
 
 absl::Status ServerTls::Validate() const {
   if (mode == TlsMode::kOff) {
     if (!files.IsSet() && peer_authority.empty() && tokens.empty()) return absl::OkStatus();
     return absl::InvalidArgumentError(
-        "tls: must be \"both\" or \"only\" when tls-ca, tls-cert, tls-key, tls-peer-ca or tokens "
-        "is set");
+        "tls: must be \"both\" or \"only\" when tls-ca, tls-cert, tls-key, tls-peer-ca, tls-crl "
+        "or tokens is set");
   }
   if (!files.IsSet()) {
     return absl::InvalidArgumentError("tls-ca: required unless tls = off");

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 
@@ -12,6 +13,8 @@ class ChannelCredentials;
 }  // namespace grpc
 
 namespace blixard::rpc {
+
+struct FileVersion;
 
 // PEM, each file. None at all: connections are plain. New files count for connections that are
 // made five seconds later; key and certificate must change together, as by renaming their folder.
@@ -24,9 +27,11 @@ struct TlsFiles {
   std::string token = {};
   // For connections between replicas: the server must present a replica certificate.
   bool require_replica = false;
+  std::string crl = {};  // optional: CRLs that revoke certificates of the other side
 
   bool IsSet() const {
-    return !authority.empty() || !certificate.empty() || !key.empty() || !token.empty();
+    return !authority.empty() || !certificate.empty() || !key.empty() || !token.empty() ||
+           !crl.empty();
   }
   auto operator<=>(const TlsFiles&) const = default;
 
@@ -35,7 +40,23 @@ struct TlsFiles {
   absl::Status Validate() const;
 };
 
-// The same for the same files, so that they are watched once.
+// Tells when a gRPC channel should be replaced: an open connection keeps the certificates of its
+// handshake. Not thread-safe.
+class TlsFilesWatch {
+ public:
+  explicit TlsFilesWatch(TlsFiles files);
+  ~TlsFilesWatch();
+
+  // True once after each change of the CA, certificate, key or CRL that leaves the files valid.
+  bool HasChanged();
+
+ private:
+  const TlsFiles files_;
+  std::vector<FileVersion> versions_;
+};
+
+// The same for the same files, so that they are watched once. They have the files' current content,
+// unless that is invalid.
 std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials(const TlsFiles& files);
 
 // Whom a server lets in.
@@ -56,7 +77,8 @@ struct ServerTls {
     return {.authority = peer_authority,
             .certificate = files.certificate,
             .key = files.key,
-            .require_replica = true};
+            .require_replica = true,
+            .crl = files.crl};
   }
   absl::Status Validate() const;  // kInvalidArgument naming the setting of blixardd
 };

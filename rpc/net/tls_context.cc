@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "rpc/net/trust_store.h"
+#include "rpc/net/trust_watch.h"
 #include "rpc/net/watched_file.h"
 #include "rpc/net/x509.h"
 
@@ -21,7 +22,7 @@ constexpr unsigned char kHttp2[] = {2, 'h', '2'};  // its length, and how ALPN c
 
 std::string ContentOf(const TlsFiles& files) {
   std::string content;
-  for (const std::string& path : {files.authority, files.certificate, files.key}) {
+  for (const std::string& path : {files.authority, files.certificate, files.key, files.crl}) {
     std::ifstream file(path);
     content.append(std::istreambuf_iterator<char>(file), {});
     content += '\0';
@@ -68,8 +69,42 @@ void SetLimits(SSL_CTX* context) {
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
 }
 
-int VerifyReplica(X509_STORE_CTX* chain, void* context) {
+// An SSL_CTX owns a reference to its TrustWatch in this slot, since connections outlive the
+// TlsContext.
+int TrustWatchSlot() {
+  static const int slot = SSL_CTX_get_ex_new_index(
+      0, nullptr, nullptr, nullptr, [](void*, void* watch, CRYPTO_EX_DATA*, int, long, void*) {
+        delete static_cast<std::shared_ptr<TrustWatch>*>(watch);
+      });
+  return slot;
+}
+
+bool AttachTrustWatch(SSL_CTX* context, const std::shared_ptr<TrustWatch>& trust) {
+  auto* const reference = new std::shared_ptr<TrustWatch>(trust);
+  if (SSL_CTX_set_ex_data(context, TrustWatchSlot(), reference) == 1) return true;
+  delete reference;
+  return false;
+}
+
+// Null for a context that no TlsContext has made.
+std::shared_ptr<const VerifiedChain> FollowChain(const SSL_CTX* context,
+                                                 const STACK_OF(X509) * verified) {
+  const auto* const watch =
+      static_cast<std::shared_ptr<TrustWatch>*>(SSL_CTX_get_ex_data(context, TrustWatchSlot()));
+  return watch == nullptr ? nullptr : (*watch)->Follow(verified);
+}
+
+int VerifyUnrevoked(X509_STORE_CTX* chain, void* context) {
   if (X509_verify_cert(chain) != 1) return 0;
+  const auto verified =
+      FollowChain(static_cast<SSL_CTX*>(context), X509_STORE_CTX_get0_chain(chain));
+  if (verified->Recheck().ok()) return 1;
+  X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REVOKED);
+  return 0;
+}
+
+int VerifyReplica(X509_STORE_CTX* chain, void* context) {
+  if (VerifyUnrevoked(chain, context) != 1) return 0;
   if (CheckReplicaChain(chain, SSL_CTX_get0_certificate(static_cast<SSL_CTX*>(context))).ok())
     return 1;
   X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REJECTED);
@@ -88,12 +123,13 @@ void WarnIfPeersWouldReject(const TlsFiles& files) {
       << ". It must chain to tls-peer-ca, allow both serverAuth and clientAuth, and have no role";
 }
 
-absl::StatusOr<std::shared_ptr<SSL_CTX>> MakeContext(const TlsFiles& files, TlsContext::Use use) {
+absl::StatusOr<std::shared_ptr<SSL_CTX>> MakeContext(const TlsFiles& files, TlsContext::Use use,
+                                                     const std::shared_ptr<TrustWatch>& trust) {
   const std::shared_ptr<SSL_CTX> context(
       SSL_CTX_new(use == TlsContext::Use::kPeer ? TLS_client_method() : TLS_server_method()),
       &SSL_CTX_free);
   SSL_CTX* const raw = context.get();
-  const bool is_made = raw != nullptr && SetAlgorithms(raw) &&
+  const bool is_made = raw != nullptr && SetAlgorithms(raw) && AttachTrustWatch(raw, trust) &&
                        SSL_CTX_use_certificate_chain_file(raw, files.certificate.c_str()) == 1 &&
                        SSL_CTX_use_PrivateKey_file(raw, files.key.c_str(), SSL_FILETYPE_PEM) == 1 &&
                        SSL_CTX_load_verify_locations(raw, files.authority.c_str(), nullptr) == 1;
@@ -113,7 +149,8 @@ absl::StatusOr<std::shared_ptr<SSL_CTX>> MakeContext(const TlsFiles& files, TlsC
   } else if (use != TlsContext::Use::kHttp) {
     SSL_CTX_set_alpn_select_cb(raw, ChooseHttp2, nullptr);
   }
-  if (files.require_replica) SSL_CTX_set_cert_verify_callback(raw, VerifyReplica, raw);
+  SSL_CTX_set_cert_verify_callback(raw, files.require_replica ? VerifyReplica : VerifyUnrevoked,
+                                   raw);
   SetLimits(raw);
   return context;
 }
@@ -130,8 +167,14 @@ absl::Status TlsContext::Load(const std::string& content) {
   look_at_ = std::chrono::steady_clock::now() + kLookEvery;
   content_ = content;
   if (absl::Status valid = files_.Validate(); !valid.ok()) return valid;
-  absl::StatusOr<std::shared_ptr<SSL_CTX>> made = MakeContext(files_, use_);
+  if (trust_ == nullptr) {
+    absl::StatusOr<std::shared_ptr<TrustWatch>> trust = TrustWatch::Open(files_);
+    if (!trust.ok()) return trust.status();
+    trust_ = *std::move(trust);
+  }
+  absl::StatusOr<std::shared_ptr<SSL_CTX>> made = MakeContext(files_, use_, trust_);
   if (!made.ok()) return made.status();
+  trust_->Refresh();
   context_ = *std::move(made);
   WarnOfInvalidCertificates(files_.authority);
   WarnOfInvalidCertificates(files_.certificate);
@@ -164,6 +207,7 @@ ShownCertificate CertificateOf(const SSL* connection) {
     shown.expires_at = std::min(shown.expires_at, NotAfter(sk_X509_value(verified, i)));
   }
   shown.local_certificate = ToPem(SSL_get_certificate(connection));
+  shown.verified = FollowChain(SSL_get_SSL_CTX(connection), verified);
   return shown;
 }
 

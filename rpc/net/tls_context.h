@@ -16,8 +16,10 @@
 
 namespace blixard::rpc {
 
+class TrustWatch;
+
 // Asks who connects for a certificate, and lets nobody in with one that none of the authorities
-// issued. Not thread-safe.
+// issued, or that is revoked. Not thread-safe.
 class TlsContext {
  public:
   enum class Use {
@@ -40,12 +42,14 @@ class TlsContext {
 
   const TlsFiles files_;
   const Use use_;
-  std::string content_;  // of all files, as of the last look
+  std::string content_;                // of all files, as of the last look
+  std::shared_ptr<TrustWatch> trust_;  // shared by all contexts and their connections
   std::shared_ptr<SSL_CTX> context_;
   std::chrono::steady_clock::time_point look_at_{};
 };
 
-// What the other side showed of itself; nothing without a certificate.
+// What the other side showed of itself; nothing without a certificate. For a connection of a
+// TlsContext, ShownCertificate::Recheck follows that context's files.
 ShownCertificate CertificateOf(const SSL* connection);
 
 }  // namespace blixard::rpc

@@ -55,8 +55,26 @@ bool IsClientRole(const std::string& uri) {
 
 absl::Status Accept(const X509_STORE_CTX*) { return absl::OkStatus(); }
 
+// X509_NAME_hash_ex uses the canonical form of the name, but has only 32 bits. That is enough to
+// tell a few CAs apart, and a collision could only revoke too much.
+std::string RevocationKey(const X509_NAME* issuer, const ASN1_INTEGER* serial) {
+  return absl::StrCat(
+      X509_NAME_hash_ex(issuer, nullptr, nullptr, nullptr), ":",
+      absl::string_view(reinterpret_cast<const char*>(ASN1_STRING_get0_data(serial)),
+                        static_cast<size_t>(ASN1_STRING_length(serial))));
+}
+
+bool IsRevoked(const X509_STORE_CTX* verified, const RevocationList& revoked) {
+  const STACK_OF(X509)* const chain = X509_STORE_CTX_get0_chain(verified);
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    if (revoked.Contains(RevocationKeyOf(sk_X509_value(chain, i)))) return true;
+  }
+  return false;
+}
+
 template <class Check>
-absl::Status Verify(X509_STORE* store, absl::string_view chain, int purpose, const Check& check) {
+absl::Status Verify(X509_STORE* store, const RevocationList& revoked, absl::string_view chain,
+                    int purpose, const Check& check) {
   const std::vector<X509Ptr> presented = ParseCertificates(chain);
   if (presented.empty()) return absl::UnauthenticatedError("no certificate");
   const OpenSslPtr<STACK_OF(X509), FreeStack> untrusted(sk_X509_new_null());
@@ -68,12 +86,40 @@ absl::Status Verify(X509_STORE* store, absl::string_view chain, int purpose, con
       X509_STORE_CTX_set_purpose(context.get(), purpose) == 1 &&
       X509_verify_cert(context.get()) == 1;
   ERR_clear_error();
+  if (is_valid && IsRevoked(context.get(), revoked)) {
+    return absl::UnauthenticatedError(X509_verify_cert_error_string(X509_V_ERR_CERT_REVOKED));
+  }
   if (is_valid) return check(context.get());
   return absl::UnauthenticatedError(
       X509_verify_cert_error_string(X509_STORE_CTX_get_error(context.get())));
 }
 
 }  // namespace
+
+std::string RevocationKeyOf(const X509* certificate) {
+  return RevocationKey(X509_get_issuer_name(certificate), X509_get0_serialNumber(certificate));
+}
+
+absl::StatusOr<RevocationList> RevocationList::Parse(absl::string_view pem) {
+  const absl::StatusOr<std::vector<CrlPtr>> crls = ParseCrls(pem);
+  if (!crls.ok()) return crls.status();
+  RevocationList list;
+  for (const CrlPtr& crl : *crls) {
+    const STACK_OF(X509_REVOKED)* const entries = X509_CRL_get_REVOKED(crl.get());
+    for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i) {
+      list.keys_.insert(
+          RevocationKey(X509_CRL_get_issuer(crl.get()),
+                        X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i))));
+    }
+  }
+  return list;
+}
+
+absl::StatusOr<RevocationList> RevocationList::Read(const std::string& path) {
+  const absl::StatusOr<std::string> pem = ReadSmallFile(path);
+  if (!pem.ok()) return pem.status();
+  return Parse(*pem);
+}
 
 absl::StatusOr<TrustStore> TrustStore::Parse(absl::string_view pem) {
   const std::vector<X509Ptr> bundle = ParseCertificates(pem);
@@ -92,19 +138,20 @@ absl::StatusOr<TrustStore> TrustStore::Read(const std::string& path) {
 }
 
 absl::Status TrustStore::VerifyServer(absl::string_view chain) const {
-  return Verify(store_.get(), chain, X509_PURPOSE_SSL_SERVER, Accept);
+  return Verify(store_.get(), revoked_, chain, X509_PURPOSE_SSL_SERVER, Accept);
 }
 
 absl::Status TrustStore::VerifyClient(absl::string_view chain) const {
-  return Verify(store_.get(), chain, X509_PURPOSE_SSL_CLIENT, Accept);
+  return Verify(store_.get(), revoked_, chain, X509_PURPOSE_SSL_CLIENT, Accept);
 }
 
 absl::Status TrustStore::VerifyReplica(absl::string_view chain,
                                        absl::string_view local_certificate) const {
-  return Verify(store_.get(), chain, X509_PURPOSE_SSL_SERVER, [&](const X509_STORE_CTX* verified) {
-    const std::vector<X509Ptr> local = ParseCertificates(local_certificate);
-    return CheckReplicaChain(verified, local.empty() ? nullptr : local.front().get());
-  });
+  return Verify(store_.get(), revoked_, chain, X509_PURPOSE_SSL_SERVER,
+                [&](const X509_STORE_CTX* verified) {
+                  const std::vector<X509Ptr> local = ParseCertificates(local_certificate);
+                  return CheckReplicaChain(verified, local.empty() ? nullptr : local.front().get());
+                });
 }
 
 void SetVerifyParameters(X509_VERIFY_PARAM* parameters) {

@@ -1,9 +1,10 @@
-// Certificate chain verification, and the rule that identifies a replica.
+// Certificate chain verification, revocation, and the rule that identifies a replica.
 #ifndef BLIXARD_RPC_NET_TRUST_STORE_H_
 #define BLIXARD_RPC_NET_TRUST_STORE_H_
 
 #include <openssl/x509_vfy.h>
 
+#include <set>
 #include <string>
 #include <utility>
 
@@ -14,12 +15,33 @@
 
 namespace blixard::rpc {
 
+// Identifies a certificate as a CRL does: by the name of its issuer and its serial number.
+std::string RevocationKeyOf(const X509* certificate);
+
+// The certificates that the CRLs of a PEM file revoke. The operator supplies the file, as with the
+// CAs, so signatures and dates are not checked: an outdated CRL still revokes, and a CA without one
+// revokes nothing. Thread-safe.
+class RevocationList {
+ public:
+  // Errors: those of ParseCrls and ReadSmallFile.
+  static absl::StatusOr<RevocationList> Parse(absl::string_view pem);
+  static absl::StatusOr<RevocationList> Read(const std::string& path);
+
+  bool Contains(const std::string& revocation_key) const { return keys_.contains(revocation_key); }
+
+ private:
+  std::set<std::string> keys_;
+};
+
 // The CAs of a PEM bundle. Each one is a trust anchor, whether root or intermediate. Thread-safe.
 class TrustStore {
  public:
   // kInvalidArgument if there is no certificate, or the file cannot be read.
   static absl::StatusOr<TrustStore> Parse(absl::string_view pem);
   static absl::StatusOr<TrustStore> Read(const std::string& path);
+
+  // From now on, a chain with one of these certificates is rejected.
+  void Revoke(RevocationList revoked) { revoked_ = std::move(revoked); }
 
   // `chain` is PEM, leaf first. kUnauthenticated with the reason. Host names are not checked.
   absl::Status VerifyServer(absl::string_view chain) const;
@@ -32,6 +54,7 @@ class TrustStore {
   explicit TrustStore(OpenSslPtr<X509_STORE, X509_STORE_free> store) : store_(std::move(store)) {}
 
   OpenSslPtr<X509_STORE, X509_STORE_free> store_;
+  RevocationList revoked_;
 };
 
 // Applies the trust anchor rule and the limits that every verification shares.

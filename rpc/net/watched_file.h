@@ -20,6 +20,21 @@ namespace blixard::rpc {
 // kInvalidArgument naming the file when it cannot be read or is larger than 1 MiB.
 absl::StatusOr<std::string> ReadSmallFile(const std::string& path);
 
+// Differs once a file was written or replaced. All zero for a missing file.
+struct FileVersion {
+  static FileVersion Of(const std::string& path) {
+    struct stat file = {};
+    if (stat(path.c_str(), &file) != 0) return {};
+    return {file.st_ino, file.st_size, file.st_mtim.tv_sec, file.st_mtim.tv_nsec};
+  }
+  bool operator==(const FileVersion&) const = default;
+
+  ino_t inode = 0;
+  off_t size = 0;
+  time_t seconds = 0;
+  long nanoseconds = 0;
+};
+
 // Thread-safe. Whoever asks after five seconds looks whether the file is another one; as long as it
 // is missing or wrong, what it said before counts, and the log says why.
 template <class Content>
@@ -39,7 +54,7 @@ class WatchedFile {
     const auto now = std::chrono::steady_clock::now();
     if (now >= next_look_) {
       next_look_ = now + kBetweenLooks;
-      if (Version::Of(path_) != version_) {
+      if (FileVersion::Of(path_) != version_) {
         const absl::Status read = Read();
         LOG_IF(ERROR, !read.ok()) << path_ << ": reload failed, keeping the previous contents: "
                                   << read.message();
@@ -48,27 +63,19 @@ class WatchedFile {
     return content_;
   }
 
+  // Makes the next Get check the file, however recent the last check was.
+  void Expire() {
+    const std::lock_guard lock(mutex_);
+    next_look_ = {};
+  }
+
  private:
   static constexpr std::chrono::seconds kBetweenLooks{5};
-
-  struct Version {
-    static Version Of(const std::string& path) {
-      struct stat file = {};
-      if (stat(path.c_str(), &file) != 0) return {};
-      return {file.st_ino, file.st_size, file.st_mtim.tv_sec, file.st_mtim.tv_nsec};
-    }
-    bool operator==(const Version&) const = default;
-
-    ino_t inode = 0;
-    off_t size = 0;
-    time_t seconds = 0;
-    long nanoseconds = 0;
-  };
 
   WatchedFile(std::string path, Parse parse) : path_(std::move(path)), parse_(std::move(parse)) {}
 
   absl::Status Read() {
-    version_ = Version::Of(path_);  // before: what comes meanwhile is another one
+    version_ = FileVersion::Of(path_);  // before: what comes meanwhile is another one
     const absl::StatusOr<std::string> text = ReadSmallFile(path_);
     if (!text.ok()) return text.status();
     absl::StatusOr<Content> content = parse_(*text);
@@ -83,7 +90,7 @@ class WatchedFile {
   // Guarded by mutex_.
   std::chrono::steady_clock::time_point next_look_ =
       std::chrono::steady_clock::now() + kBetweenLooks;
-  Version version_;
+  FileVersion version_;
   std::shared_ptr<const Content> content_;
 };
 

@@ -6,6 +6,9 @@
 
 #include <ctime>
 
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+
 namespace blixard::rpc {
 namespace {
 
@@ -26,6 +29,26 @@ std::vector<X509Ptr> ParseCertificates(absl::string_view pem) {
   }
   ERR_clear_error();  // OpenSSL reports the end of the input as an error
   return certificates;
+}
+
+absl::StatusOr<std::vector<CrlPtr>> ParseCrls(absl::string_view pem) {
+  std::vector<CrlPtr> crls;
+  bool is_at_end = true;
+  if (!pem.empty()) {
+    const OpenSslPtr<BIO, BIO_free> source(
+        BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+    while (X509_CRL* const next = PEM_read_bio_X509_CRL(source.get(), nullptr, nullptr, nullptr)) {
+      crls.emplace_back(next);
+    }
+    is_at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+    ERR_clear_error();
+  }
+  if (!is_at_end) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("CRL number ", crls.size() + 1, " in the file is malformed"));
+  }
+  if (crls.empty()) return absl::InvalidArgumentError("the file has no PEM CRL");
+  return crls;
 }
 
 std::string ToPem(const X509* certificate) {

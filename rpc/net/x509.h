@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 
@@ -20,9 +21,12 @@ struct OpenSslDeleter {
 template <class Object, auto Free>
 using OpenSslPtr = std::unique_ptr<Object, OpenSslDeleter<Free>>;
 using X509Ptr = OpenSslPtr<X509, X509_free>;
+using CrlPtr = OpenSslPtr<X509_CRL, X509_CRL_free>;
 
 // The certificates in `pem`, up to the first malformed one.
 std::vector<X509Ptr> ParseCertificates(absl::string_view pem);
+// kInvalidArgument unless `pem` has at least one CRL and all of them are complete.
+absl::StatusOr<std::vector<CrlPtr>> ParseCrls(absl::string_view pem);
 std::string ToPem(const X509* certificate);
 
 std::string CommonNameOf(const X509* certificate);         // empty if there is none

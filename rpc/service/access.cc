@@ -9,7 +9,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "absl/time/clock.h"
 #include "rpc/client/operations_methods.h"
 #include "rpc/client/placement_methods.h"
 #include "rpc/net/replica_verifier.h"
@@ -210,12 +209,7 @@ absl::StatusOr<CallerView> Access::Identify(const std::vector<std::string>& cert
 
 absl::StatusOr<CallerView> Access::Identify(const ShownCertificate& certificate,
                                             absl::string_view authorization) const {
-  if (absl::Now() >= certificate.expires_at) {
-    return absl::UnauthenticatedError(
-        absl::StrCat("the certificate chain of this connection expired at ",
-                     absl::FormatTime(certificate.expires_at, absl::UTCTimeZone()),
-                     "; reconnect with a renewed certificate"));
-  }
+  if (absl::Status valid = certificate.Recheck(); !valid.ok()) return valid;
   if (tokens_ != nullptr && !authorization.empty()) {
     return CallerWithToken(BearerToken(authorization));
   }

@@ -52,8 +52,8 @@ class Access {
   ~Access();
 
   // `authorization` is the header of that name, empty without one. kUnauthenticated: the token
-  // is unknown, or the certificate has expired since the handshake. The result may point into
-  // `certificate`.
+  // is unknown, or the certificate is no longer valid (ShownCertificate::Recheck). The result may
+  // point into `certificate`.
   absl::StatusOr<CallerView> Identify(const ShownCertificate& certificate,
                                       absl::string_view authorization) const;
 

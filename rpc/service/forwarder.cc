@@ -1,5 +1,6 @@
 #include "rpc/service/forwarder.h"
 
+#include <glog/logging.h>
 #include <grpcpp/client_context.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
@@ -9,6 +10,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "rpc/net/certificates.h"
 #include "rpc/net/channel.h"
 #include "rpc/net/deadline.h"
 #include "rpc/status/error_status.h"
@@ -27,6 +29,15 @@ constexpr auto kReconnectInterval = std::chrono::milliseconds(100);
 grpc::Status NoLeaderStatus() {
   return {grpc::StatusCode::UNAVAILABLE,
           "there is no leader, or leadership is changing; the request was not executed, retry it"};
+}
+
+// The leader rejected this replica's certificate, and never looked at the client's credentials.
+bool IsHopRejected(const grpc::Status& status) {
+  const bool is_denied = status.error_code() == grpc::StatusCode::PERMISSION_DENIED ||
+                         status.error_code() == grpc::StatusCode::UNAUTHENTICATED;
+  return is_denied && (absl::StartsWith(status.error_message(), kChainErrorPrefix) ||
+                       absl::StartsWith(status.error_message(),
+                                        absl::StrCat(kForwardPath, " requires the role")));
 }
 
 // Under TLS, released versions deny an unknown method instead of responding UNIMPLEMENTED.
@@ -54,6 +65,14 @@ bool IsOutcomeUnknown(const grpc::Status& status) {
 // Translates the status of the hop into the status for the client.
 grpc::Status ClientStatus(const grpc::Status& status, const v1::NotLeader& leader,
                           CallContext& call) {
+  if (IsHopRejected(status)) {
+    const std::string reason =
+        absl::StrCat("replica ", leader.leader_id(),
+                     " rejected the forwarding replica's certificate: ", status.error_message());
+    LOG_EVERY_T(WARNING, 10) << "cannot forward: " << reason;
+    return {grpc::StatusCode::UNAVAILABLE,
+            absl::StrCat("the request was not executed, retry it; ", reason)};
+  }
   if (IsForwardingUnsupported(status)) return NotLeaderStatus(leader);
   if (FindNotLeader(status).has_value()) return NoLeaderStatus();
   if (IsOutcomeUnknown(status)) {
@@ -75,7 +94,10 @@ struct Forwarder::Hop {
 };
 
 Forwarder::Forwarder(ForwarderOptions options)
-    : options_(std::move(options)), sweeper_(kSweepInterval, [this] { CancelAbandonedHops(); }) {}
+    : options_(std::move(options)), sweeper_(kSweepInterval, [this] {
+        CancelAbandonedHops();
+        FollowCertificates();
+      }) {}
 
 bool Forwarder::MayForward(const CallContext& call) const {
   return options_.is_enabled && call.origin().forwarded_by.empty() &&
@@ -104,10 +126,11 @@ v1::NotLeader Forwarder::FindLeader() const {
 // A failed channel rejects calls until its backoff ends, even if the leader is back.
 std::shared_ptr<grpc::Channel> Forwarder::Refresh(CachedChannel& cached, const std::string& address,
                                                   const TlsFiles& tls) {
-  const bool is_usable = cached.address == address &&
-                         (cached.channel->GetState(false) != GRPC_CHANNEL_TRANSIENT_FAILURE ||
-                          Clock::now() - cached.created_at < kReconnectInterval);
-  if (is_usable) return nullptr;
+  if (cached.address == address) {
+    const bool is_broken =
+        cached.is_stale || cached.channel->GetState(false) == GRPC_CHANNEL_TRANSIENT_FAILURE;
+    if (!is_broken || Clock::now() - cached.created_at < kReconnectInterval) return nullptr;
+  }
   return std::exchange(cached, {address, MakeChannel(address, Proxy::kNever, tls), Clock::now()})
       .channel;
 }
@@ -148,10 +171,17 @@ void Forwarder::Complete(Hop& hop, const grpc::Status& status) {
   ServerCall& call = *hop.call;
   grpc::Status result = ClientStatus(status, hop.leader, call.context());
   std::unique_lock lock(mutex_);
+  if (IsHopRejected(status)) secured_.is_stale = true;
   std::shared_ptr<Hop> ended = std::move(hops_.extract(&hop).mapped());
   lock.unlock();
   ended.reset();
   call.Finish(std::move(result));  // last: the server may stop, and this object be destroyed
+}
+
+void Forwarder::FollowCertificates() {
+  if (!tls_watch_.HasChanged()) return;
+  const std::lock_guard lock(mutex_);
+  secured_.is_stale = true;
 }
 
 // Without this, a call to a frozen or partitioned leader would wait for the keepalive timeout.

@@ -33,7 +33,8 @@ struct ForwarderOptions {
 };
 
 // A call is forwarded at most once and never retried. The hop uses TLS exactly if the client does,
-// so the leader applies the same rules as to a direct call. Thread-safe; outlives the server.
+// so the leader applies the same rules as to a direct call. The connection is replaced when the TLS
+// files change or the leader rejects it. Thread-safe; outlives the server.
 class Forwarder {
  public:
   explicit Forwarder(ForwarderOptions options);
@@ -60,6 +61,7 @@ class Forwarder {
     std::string address;
     std::shared_ptr<grpc::Channel> channel;
     std::chrono::steady_clock::time_point created_at;
+    bool is_stale = false;  // its handshake predates the current certificates, or was rejected
   };
 
   bool MayForward(const CallContext& call) const;
@@ -68,8 +70,10 @@ class Forwarder {
                                                 const TlsFiles& tls);
   void Complete(Hop& hop, const grpc::Status& status);
   void CancelAbandonedHops();
+  void FollowCertificates();
 
   const ForwarderOptions options_;
+  TlsFilesWatch tls_watch_{options_.tls};  // used only by sweeper_
   std::mutex mutex_;
   // Guarded by mutex_.
   CachedChannel plaintext_;

@@ -9,6 +9,9 @@
 #include <cstdio>
 #include <utility>
 
+#include "rpc/net/watched_file.h"
+#include "rpc/net/x509.h"
+
 namespace blixard::rpc {
 namespace {
 
@@ -92,6 +95,23 @@ TlsFiles TestAuthority::Issue(const std::string& name, const std::string& names,
   X509_free(certificate);
   EVP_PKEY_free(key);
   return files;
+}
+
+std::string TestAuthority::Crl(const std::vector<std::string>& certificates) const {
+  const CrlPtr crl(X509_CRL_new());
+  X509_CRL_set_issuer_name(crl.get(), X509_get_subject_name(certificate_));
+  X509_CRL_set1_lastUpdate(crl.get(), X509_get0_notBefore(certificate_));
+  for (const std::string& path : certificates) {
+    const std::vector<X509Ptr> chain = ParseCertificates(ReadSmallFile(path).value());
+    X509_REVOKED* const entry = X509_REVOKED_new();
+    X509_REVOKED_set_serialNumber(entry, X509_get_serialNumber(chain.front().get()));
+    X509_REVOKED_set_revocationDate(entry, X509_getm_notBefore(certificate_));
+    X509_CRL_add0_revoked(crl.get(), entry);
+  }
+  CHECK_GT(X509_CRL_sign(crl.get(), key_, EVP_sha256()), 0);
+  const std::string path = PathOf(name_ + "-crl");
+  Save(path, [&](FILE* file) { return PEM_write_X509_CRL(file, crl.get()); });
+  return ReadSmallFile(path).value();
 }
 
 }  // namespace blixard::rpc

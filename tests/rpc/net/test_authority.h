@@ -6,6 +6,7 @@
 #include <openssl/x509.h>
 
 #include <string>
+#include <vector>
 
 #include "rpc/net/tls.h"
 
@@ -28,6 +29,9 @@ class TestAuthority {
   // set. `usage` is an extendedKeyUsage, e.g. "serverAuth".
   TlsFiles Issue(const std::string& name, const std::string& names, long seconds = 3600,
                  const std::string& usage = "") const;
+
+  // Returns a CRL in PEM that revokes the first certificate of each of these files.
+  std::string Crl(const std::vector<std::string>& certificates) const;
 
  private:
   std::string PathOf(const std::string& name) const { return directory_ + "/" + name + ".pem"; }

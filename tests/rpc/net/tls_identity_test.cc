@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <openssl/ssl.h>
 
+#include <cstdio>
 #include <fstream>
 #include <memory>
 #include <string>
@@ -218,6 +219,56 @@ TEST_F(TlsIdentityTest, CiphersProhibitedByHttp2AreRejected) {
   EXPECT_EQ(Handshake(context, local_).server.error(), "no shared cipher");
   SSL_CTX_set_cipher_list(context.get(), "ECDHE-ECDSA-AES128-GCM-SHA256");
   EXPECT_TRUE(Handshake(context, local_).ok());
+}
+
+TEST_F(TlsIdentityTest, CrlRejectsALeafOrAnIntermediateAtBothEnds) {
+  const TlsFiles remote = Trusting(all_, replicas_.Issue("remote", kLoopback));
+  struct Case {
+    std::string crl;
+    bool is_accepted;
+  };
+  for (const Case& c : std::vector<Case>{
+           {replicas_.Crl({}), true},
+           {clients_.Crl({remote.certificate}), true},  // the same serial of another CA
+           {clients_.Crl({}) + replicas_.Crl({remote.certificate}), false},
+           {root_.Crl({replicas_.path()}), false}}) {
+    TlsFiles local = local_;
+    local.crl = absl::StrCat(directory_.path(), "/crl", ++bundles_);
+    SCOPED_TRACE(local.crl);
+    std::ofstream(local.crl) << c.crl;
+    const TlsFiles to_peers =
+        ServerTls{.files = local, .peer_authority = replicas_.path()}.ToPeers();
+    EXPECT_EQ(Handshake(ClientContext(remote), local).ok(), c.is_accepted);
+    EXPECT_EQ(Handshake(ClientContext(to_peers), remote).ok(), c.is_accepted);
+    EXPECT_EQ(ChannelAccepts(to_peers, remote), c.is_accepted);
+  }
+}
+
+TEST_F(TlsIdentityTest, CrlFileMustBeComplete) {
+  TlsFiles files = local_;
+  files.crl = directory_.path() + "/crl";
+  EXPECT_THAT(files.Validate().ToString(), HasSubstr("tls-crl: cannot read"));
+  const std::string crl = replicas_.Crl({});
+  for (const std::string& text :
+       {std::string(), ReadSmallFile(root_.path()).value(), crl + crl.substr(0, crl.size() / 2)}) {
+    std::ofstream(files.crl) << text;
+    EXPECT_THAT(files.Validate().ToString(), HasSubstr("tls-crl: ")) << text;
+  }
+}
+
+TEST_F(TlsIdentityTest, OnlyACompleteRenewalCountsAsAChange) {
+  const TlsFiles files = Trusting(all_, replicas_.Issue("own", kLoopback));
+  const TlsFiles next = replicas_.Issue("next", kLoopback);
+  TlsFilesWatch watch(files);
+  const auto credentials = ChannelCredentials(files);
+  EXPECT_FALSE(watch.HasChanged());
+  ASSERT_EQ(std::rename(next.key.c_str(), files.key.c_str()), 0);
+  EXPECT_FALSE(watch.HasChanged()) << "the key does not match the certificate yet";
+  EXPECT_EQ(ChannelCredentials(files), credentials);
+  ASSERT_EQ(std::rename(next.certificate.c_str(), files.certificate.c_str()), 0);
+  EXPECT_TRUE(watch.HasChanged());
+  EXPECT_FALSE(watch.HasChanged());
+  EXPECT_NE(ChannelCredentials(files), credentials);
 }
 
 }  // namespace

@@ -87,6 +87,19 @@ TEST_F(ForwarderTest, OldLeaderYieldsNotLeader) {
             StatusCode::PERMISSION_DENIED);
 }
 
+TEST_F(ForwarderTest, RejectedReplicaCertificateIsRetriableAndNotBlamedOnTheClient) {
+  for (const grpc::Status& status :
+       {grpc::Status(StatusCode::PERMISSION_DENIED,
+                     std::string(kForwardPath) + " requires the role replica"),
+        {StatusCode::UNAUTHENTICATED, std::string(kChainErrorPrefix) + "was revoked"}}) {
+    const grpc::Status result = StatusIfLeaderResponds(status);
+    EXPECT_EQ(result.error_code(), StatusCode::UNAVAILABLE);
+    EXPECT_THAT(result.error_message(), ::testing::HasSubstr("forwarding replica's certificate"));
+  }
+  EXPECT_EQ(StatusIfLeaderResponds({StatusCode::UNAUTHENTICATED, "invalid token"}).error_code(),
+            StatusCode::UNAUTHENTICATED);
+}
+
 TEST_F(ForwarderTest, DeposedLeaderAndTransportErrorsYieldUnavailable) {
   for (const grpc::Status& status : {NotLeaderStatus({}),
                                      grpc::Status::CANCELLED,
