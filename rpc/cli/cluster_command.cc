@@ -3,51 +3,37 @@
 #include <algorithm>
 #include <iostream>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "rpc/cli/cluster_health.h"
 #include "rpc/cli/cluster_status.h"
+#include "rpc/cli/cluster_survey.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/members_command.h"
 #include "rpc/cli/text_output.h"
-#include "rpc/client/replica_client.h"
 #include "rpc/net/host_port.h"
 #include "rpc/proto/output.pb.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {
 
 constexpr double kMaxSecondsEach = 3;
 
-// All at once: those that do not answer take their time together.
-std::vector<ReplicaAnswer> AskAll(const std::vector<std::string>& endpoints, absl::Duration timeout,
-                                  const TlsFiles& tls) {
-  std::vector<ReplicaAnswer> answers;
-  for (const std::string& endpoint : endpoints) answers.push_back({.address = endpoint});
-  std::vector<std::thread> asking;
-  for (ReplicaAnswer& answer : answers) {
-    asking.emplace_back([&answer, timeout, &tls] {
-      answer.status = ReplicaClient(answer.address, timeout, tls).GetStatusNow();
-    });
-  }
-  for (std::thread& one : asking) one.join();
-  return answers;
-}
-
-absl::StatusOr<std::vector<ReplicaAnswer>> AskAll(const CommandContext& context) {
+absl::StatusOr<SurveyOptions> SurveyOptionsOf(const CommandContext& context) {
   for (const std::string& endpoint : context.endpoints) {
     absl::Status valid = CheckHostPort("--endpoints", endpoint);
     if (!valid.ok()) return valid;
   }
-  return AskAll(context.endpoints, absl::Seconds(std::min(context.timeout_s, kMaxSecondsEach)),
-                context.tls);
+  return SurveyOptions{.endpoints = context.endpoints,
+                       .timeout = absl::Seconds(std::min(context.timeout_s, kMaxSecondsEach)),
+                       .tls = context.tls};
 }
 
 absl::Status Status(CommandContext& context) {
-  const absl::StatusOr<std::vector<ReplicaAnswer>> answers = AskAll(context);
-  if (!answers.ok()) return answers.status();
-  const v1::ClusterStatus status = Describe(*answers);
+  const absl::StatusOr<SurveyOptions> options = SurveyOptionsOf(context);
+  if (!options.ok()) return options.status();
+  const v1::ClusterStatus status = Describe(AskEndpoints(*options));
   std::cout << (context.json() ? ToJson(status) + "\n" : Format(Escaped(status)));
   const auto& members = status.members();
   if (std::any_of(members.begin(), members.end(),
@@ -58,19 +44,17 @@ absl::Status Status(CommandContext& context) {
 }
 
 absl::Status Health(CommandContext& context) {
-  const absl::StatusOr<std::vector<ReplicaAnswer>> answers = AskAll(context);
-  if (!answers.ok()) return answers.status();
-  const v1::ClusterStatus status = Describe(*answers);
-  std::vector<v1::ReplicaStatus> replicas;
-  for (const ReplicaAnswer& answer : *answers) {
-    if (answer.status.ok()) replicas.push_back(*answer.status);
+  const absl::StatusOr<SurveyOptions> options = SurveyOptionsOf(context);
+  if (!options.ok()) return options.status();
+  const ClusterSurvey survey = SurveyCluster(*options);
+  const v1::ClusterHealth health = HealthOf(survey);
+  if (!context.json()) {
+    for (const std::string& note : survey.notes) std::cout << "note: " << EscapeText(note) << "\n";
   }
-  const v1::ClusterHealth health = HealthOf(status, replicas);
   std::cout << (context.json() ? ToJson(health) + "\n" : Format(Escaped(health)));
-  const auto& members = status.members();
-  const bool is_silent =
-      std::none_of(members.begin(), members.end(),
-                   [](const v1::ClusterMember& member) { return member.error().empty(); });
+  const bool is_silent = std::ranges::none_of(survey.answers, [](const ReplicaAnswer& answer) {
+    return answer.status.ok() || IsDenied(answer);
+  });
   if (!health.healthy()) context.exit_code = is_silent ? kExitUnavailable : kExitRefused;
   return absl::OkStatus();
 }
@@ -103,11 +87,14 @@ void AddClusterCommand(CLI::App& app, CommandContext& context) {
   CLI::App* const health =
       cluster->add_subcommand("health", "Check cluster health and list problems");
   health->footer(
-      "Queries every replica in --endpoints.\n\n"
+      "Queries every replica in --endpoints and the other members, so one address or a load "
+      "balancer is enough. Also checks that each follower can forward to the leader. Needs the "
+      "role viewer or operator.\n\n"
       "Examples:\n"
       "  blixardctl cluster health\n"
       "  report=$(blixardctl cluster health) || mail -s blixard root <<<\"$report\"\n\n"
-      "Exit codes: 0 healthy; 1 unhealthy; 2 usage error; 3 no replica is reachable.");
+      "Exit codes: 0 healthy; 1 unhealthy, or access denied; 2 usage error; 3 no replica is "
+      "reachable.");
   health->callback([&context] {
     const absl::Status done = Health(context);
     if (!done.ok()) context.Fail(done);

@@ -55,10 +55,41 @@ void AddStranger(const v1::ClusterMember& member, const v1::ClusterMember& leade
                   id, leader.replica_id()));
 }
 
-bool IsStalled(double id, const std::vector<v1::ReplicaStatus>& replicas) {
+// Such a follower may respond to heartbeats, but a quorum cannot rely on it.
+bool IsStalledOrFailed(double id, const std::vector<v1::ReplicaStatus>& replicas) {
   return std::any_of(replicas.begin(), replicas.end(), [id](const v1::ReplicaStatus& replica) {
-    return static_cast<double>(replica.replica_id()) == id && !replica.stall().empty();
+    return static_cast<double>(replica.replica_id()) == id &&
+           (!replica.stall().empty() || !replica.failure().empty());
   });
+}
+
+// Empty unless the leader fails to send the follower a snapshot that it needs.
+std::string FindSnapshotError(const v1::ClusterMember& leader, const v1::ClusterFollower& follower,
+                              const std::vector<v1::ReplicaStatus>& replicas) {
+  for (const v1::ReplicaStatus& replica : replicas) {
+    if (static_cast<double>(replica.replica_id()) != leader.replica_id()) continue;
+    for (const v1::PeerProgress& peer : replica.peers()) {
+      if (static_cast<double>(peer.replica_id()) == follower.replica_id()) {
+        return peer.snapshot_error();
+      }
+    }
+  }
+  return "";
+}
+
+// Without a response, nothing is known about the leader.
+void AddMissingLeader(const v1::ClusterStatus& status, v1::ClusterHealth& health) {
+  bool has_response = false;
+  for (const v1::ClusterMember& member : status.members()) {
+    has_response = has_response || member.error().empty();
+    if (member.leader_id() == 0) continue;
+    health.add_troubles(fmt::format("no leader responded, although replica {} follows replica {}",
+                                    member.replica_id(), member.leader_id()));
+    return;
+  }
+  if (!has_response) return;
+  health.add_troubles(
+      "no leader: writes are unavailable until a quorum of voters is up and connected");
 }
 
 void AddStalls(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
@@ -91,9 +122,13 @@ void AddFollowers(const v1::ClusterMember& leader, const v1::ClusterStatus& stat
       health.add_troubles(fmt::format(
           "replica {}: unreachable from leader {}; check its process, its host and the network", id,
           leader.replica_id()));
+    } else if (const std::string error = FindSnapshotError(leader, follower, replicas);
+               !error.empty()) {
+      health.add_troubles(fmt::format(
+          "replica {}: cannot catch up, because the snapshot transfer from leader {} failed: {}",
+          id, leader.replica_id(), error));
     } else if (!follower.lost_data()) {
-      // A stalled follower responds to heartbeats, but a quorum cannot rely on it.
-      answering += Has(leader.voters(), id) && !IsStalled(id, replicas) ? 1 : 0;
+      answering += Has(leader.voters(), id) && !IsStalledOrFailed(id, replicas) ? 1 : 0;
     } else if (!says_so_itself) {
       health.add_troubles(
           fmt::format("replica {}: lost acknowledged log entries according to leader {}; remove it "
@@ -144,8 +179,7 @@ v1::ClusterHealth HealthOf(const v1::ClusterStatus& status,
   }
   const v1::ClusterMember* const leader = FindLeader(status);
   if (leader == nullptr) {
-    health.add_troubles(
-        "no leader: writes are unavailable until a quorum of voters is up and connected");
+    AddMissingLeader(status, health);
   } else {
     AddFollowers(*leader, status, replicas, health);
   }
@@ -154,6 +188,34 @@ v1::ClusterHealth HealthOf(const v1::ClusterStatus& status,
   health.set_healthy(health.troubles().empty());
   if (!health.healthy()) AddPeerErrors(replicas, health);
   return health;
+}
+
+v1::ClusterHealth HealthOf(const ClusterSurvey& survey) {
+  std::vector<ReplicaAnswer> answers = survey.answers;
+  std::erase_if(answers, IsDenied);
+  std::vector<v1::ReplicaStatus> replicas;
+  for (const ReplicaAnswer& answer : answers) {
+    if (answer.status.ok()) replicas.push_back(*answer.status);
+  }
+  v1::ClusterHealth health = HealthOf(Describe(answers), replicas);
+  for (const ReplicaAnswer& answer : survey.answers) {
+    if (!IsDenied(answer)) continue;
+    health.add_troubles(
+        fmt::format("{}: access denied; this command needs the role viewer or operator: {}",
+                    answer.address, std::string(answer.status.status().message())));
+  }
+  for (const auto& [id, error] : survey.forwarding_errors) {
+    if (health.leader_id() == 0) break;  // that is the cause
+    health.add_troubles(
+        fmt::format("replica {}: cannot forward writes to the leader: {}", id, error));
+  }
+  health.set_healthy(health.troubles().empty());
+  return health;
+}
+
+bool IsDenied(const ReplicaAnswer& answer) {
+  return absl::IsPermissionDenied(answer.status.status()) ||
+         absl::IsUnauthenticated(answer.status.status());
 }
 
 std::string Format(const v1::ClusterHealth& health) {

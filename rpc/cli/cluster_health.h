@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "rpc/cli/cluster_survey.h"
 #include "rpc/proto/cluster.pb.h"
 #include "rpc/proto/output.pb.h"
 
@@ -19,10 +20,16 @@ const v1::ClusterMember* FindLeader(const v1::ClusterStatus& status);
 std::vector<std::string> FindTroubles(const v1::ClusterStatus& status);
 
 // These, who does not answer, and how many voters may still fail. `replicas` are the responses that
-// `status` was built from. They add stalls and, if the cluster is unhealthy, peer connection
-// errors.
+// `status` was built from. They add stalls, failing snapshot transfers and, if the cluster is
+// unhealthy, peer connection errors.
 v1::ClusterHealth HealthOf(const v1::ClusterStatus& status,
                            const std::vector<v1::ReplicaStatus>& replicas = {});
+
+// The same for a survey, which adds broken forwarding and denied access.
+v1::ClusterHealth HealthOf(const ClusterSurvey& survey);
+
+// The replica responded, but rejected the caller's credentials or role.
+bool IsDenied(const ReplicaAnswer& answer);
 
 std::string Format(const v1::ClusterHealth& health);
 

@@ -82,6 +82,7 @@ absl::Status Print(MembershipClient& client, const CommandContext& context) {
     std::cout << ToJson(list) << "\n";
   } else {
     PrintTable(Escaped(list));
+    if (!members->level_holders().empty()) PrintLine(members->level_holders());
   }
   return absl::OkStatus();
 }

@@ -6,6 +6,7 @@
 #include "rpc/client/limited_context.h"
 #include "rpc/net/channel.h"
 #include "rpc/proto/cluster.grpc.pb.h"
+#include "rpc/proto/membership.grpc.pb.h"
 #include "rpc/proto/placement.grpc.pb.h"
 #include "rpc/status/error_status.h"
 
@@ -18,7 +19,9 @@ constexpr uint32_t kPageSize = 5000;
 
 struct ReplicaClient::Stubs {
   explicit Stubs(const std::shared_ptr<grpc::Channel>& channel)
-      : placement(v1::Placement::NewStub(channel)), cluster(v1::Cluster::NewStub(channel)) {}
+      : placement(v1::Placement::NewStub(channel)),
+        cluster(v1::Cluster::NewStub(channel)),
+        membership(v1::Membership::NewStub(channel)) {}
 
   enum class IfNobodyListens { kWait, kFail };
 
@@ -68,6 +71,7 @@ struct ReplicaClient::Stubs {
 
   const std::unique_ptr<v1::Placement::Stub> placement;
   const std::unique_ptr<v1::Cluster::Stub> cluster;
+  const std::unique_ptr<v1::Membership::Stub> membership;
 };
 
 ReplicaClient::ReplicaClient(const std::string& address, absl::Duration timeout,
@@ -84,6 +88,15 @@ absl::StatusOr<v1::ReplicaStatus> ReplicaClient::GetStatus() {
 
 absl::StatusOr<v1::ReplicaStatus> ReplicaClient::GetStatusNow() {
   return stubs_->AskStatus(timeout_, Stubs::IfNobodyListens::kFail);
+}
+
+absl::StatusOr<v1::ListMembersResponse> ReplicaClient::ListMembers() {
+  return Stubs::Ask<v1::ListMembersResponse>(
+      timeout_,
+      [&](grpc::ClientContext* context, v1::ListMembersResponse* response) {
+        return stubs_->membership->ListMembers(context, v1::ListMembersRequest(), response);
+      },
+      Stubs::IfNobodyListens::kFail);
 }
 
 absl::Status ReplicaClient::ListVms(const std::function<void(const v1::Vm&)>& visit) {

@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "rpc/net/tls.h"
 #include "rpc/proto/cluster.pb.h"
+#include "rpc/proto/membership.pb.h"
 #include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
@@ -26,6 +27,9 @@ class ReplicaClient {
   absl::StatusOr<v1::ReplicaStatus> GetStatus();
   // The same, but an address where nobody listens is not waited for.
   absl::StatusOr<v1::ReplicaStatus> GetStatusNow();
+  // Asks once. A follower forwards the call, so it also tests forwarding; kFailedPrecondition from
+  // one that does not forward.
+  absl::StatusOr<v1::ListMembersResponse> ListMembers();
   // Calls `visit` for every VM or node that this replica has, page by page: CONSISTENCY_STALE. For
   // what is newest ask a PlacementClient.
   absl::Status ListVms(const std::function<void(const v1::Vm&)>& visit);

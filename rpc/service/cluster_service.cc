@@ -9,6 +9,7 @@
 #include "raft/runtime/replica_status.h"
 #include "raft/runtime/stage_latencies.h"
 #include "raft/storage/log_storage.h"
+#include "rpc/service/level_holders.h"
 #include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
@@ -158,6 +159,11 @@ void ClusterService::GetStatus(ServerCall& call, const v1::GetStatusRequest&,
 void ClusterService::Describe(const raft::ReplicaStatus& status,
                               v1::ReplicaStatus* response) const {
   FillIn(status.node, response);
+  for (v1::PeerProgress& peer : *response->mutable_peers()) {
+    const auto error = status.snapshot_errors.find(raft::ReplicaId{peer.replica_id()});
+    if (error != status.snapshot_errors.end()) peer.set_snapshot_error(ValidText(error->second));
+  }
+  response->set_level_holders(DescribeLevelHolders(status.node));
   response->set_applied_index(status.applied.value);
   FillIn(status.counters, response->mutable_counters());
   FillIn(state_.Summary(), response);

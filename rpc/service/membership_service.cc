@@ -12,7 +12,9 @@
 #include "raft/runtime/replica_status.h"
 #include "rpc/client/member_id.h"
 #include "rpc/net/host_port.h"
+#include "rpc/service/level_holders.h"
 #include "rpc/status/error_status.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {
@@ -132,7 +134,10 @@ ServiceMethods MembershipService::Methods() {
   return methods;
 }
 
-void MembershipService::Describe(const NodeStatus& now, v1::ListMembersResponse* response) const {
+void MembershipService::Describe(const raft::ReplicaStatus& status,
+                                 v1::ListMembersResponse* response) const {
+  const NodeStatus& now = status.node;
+  response->set_level_holders(DescribeLevelHolders(now));
   response->set_leader_id(static_cast<uint64_t>(now.id));
   response->set_term(now.term.value);
   response->set_last_index(now.last_index.value);
@@ -141,6 +146,8 @@ void MembershipService::Describe(const NodeStatus& now, v1::ListMembersResponse*
     member->set_replica_id(static_cast<uint64_t>(id));
     member->set_address(find_address_(id));
     member->set_role(RoleOf(now.configuration, id));
+    const auto error = status.snapshot_errors.find(id);
+    if (error != status.snapshot_errors.end()) member->set_snapshot_error(ValidText(error->second));
     if (const PeerStatus* const peer = FindPeer(now, id)) {
       FillIn(*peer, now, member);
     } else {
@@ -181,7 +188,7 @@ void MembershipService::Serve(ServerCall& call, const Request& request, Response
     if (now.role != raft::Role::kLeader)
       return call.Finish(forwarder_.RefusalStatus(call.context()));
     if constexpr (std::is_same_v<Request, v1::ListMembersRequest>) {
-      Describe(now, &response);
+      Describe(status, &response);
       call.Finish(grpc::Status::OK);
     } else if constexpr (std::is_same_v<Request, v1::AddMemberRequest>) {
       Submit(call, now.id, PlanAdd(now, request));

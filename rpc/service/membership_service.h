@@ -41,7 +41,7 @@ class MembershipService {
   // Submits `request` to the replica, and finishes the call with its result.
   void Submit(ServerCall& call, raft::ReplicaId self, absl::StatusOr<raft::ReplicaRequest> request);
 
-  void Describe(const raft::NodeStatus& now, v1::ListMembersResponse* response) const;
+  void Describe(const raft::ReplicaStatus& status, v1::ListMembersResponse* response) const;
 
   absl::StatusOr<raft::ReplicaRequest> PlanAdd(const raft::NodeStatus& now,
                                                const v1::AddMemberRequest& request) const;

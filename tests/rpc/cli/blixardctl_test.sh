@@ -180,6 +180,7 @@ for i in 1 2; do
 done
 expect 0 "healthy: replica" cluster health
 expect 0 '"healthy":true' --output json cluster health
+for endpoint in ${endpoints//,/ }; do endpoints=$endpoint expect 0 "healthy: replica" cluster health; done
 expect 1 "unreachable" --endpoints "$endpoints,127.0.0.1:1" cluster health
 endpoints=127.0.0.1:1 expect 3 "unreachable" cluster health
 expect 0 "leader" cluster status
