@@ -168,6 +168,9 @@ absl::StatusOr<ReplicaRequest> MembershipService::PlanAdd(
   const Configuration& configuration = now.configuration;
   for (ReplicaId id : configuration.Members()) {
     if (!AreOnePlace(find_address_(id), request.address())) continue;
+    // With --force-peer-addresses, the address in use may have yet to be stored.
+    const std::string stored(configuration.AddressOf(id));
+    if (id == added && !stored.empty() && !AreOnePlace(stored, request.address())) continue;
     return absl::AlreadyExistsError(
         absl::StrCat("replica ", static_cast<uint64_t>(id), " is already a ",
                      configuration.HasVoter(id) ? "voter" : "learner", " at ", request.address()));
