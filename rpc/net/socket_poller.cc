@@ -48,6 +48,8 @@ void SocketPoller::Change(int fd, uint32_t events, SocketListener& listener) {
   Control(EPOLL_CTL_MOD, fd, events, &listener);
 }
 
+void SocketPoller::Remove(int fd) { Control(EPOLL_CTL_DEL, fd, 0, nullptr); }
+
 void SocketPoller::Control(int operation, int fd, uint32_t events, SocketListener* listener) {
   epoll_event event = {};
   event.events = events;

@@ -37,6 +37,8 @@ class SocketPoller {
   // `listener` is not owned.
   void Add(int fd, uint32_t events, SocketListener& listener);
   void Change(int fd, uint32_t events, SocketListener& listener);
+  // For a descriptor that stays open. Like closing, only on the thread that waits.
+  void Remove(int fd);
 
   // Tells listeners what happened, at once or as soon as something does, at most once per
   // descriptor; returns then, when woken, or after `timeout` (negative: never).

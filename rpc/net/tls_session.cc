@@ -53,6 +53,10 @@ TlsSession::TlsSession(const std::shared_ptr<SSL_CTX>& context, const std::strin
     return;
   }
   SSL_set_connect_state(ssl_.get());
+  std::string protocols = {2, 'h', '2', static_cast<char>(kPeerProtocol.size())};
+  protocols.append(kPeerProtocol.data(), kPeerProtocol.size());
+  SSL_set_alpn_protos(ssl_.get(), reinterpret_cast<const unsigned char*>(protocols.data()),
+                      static_cast<unsigned>(protocols.size()));
   const bool is_address = X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_.get()), host.c_str());
   if (!is_address) {
     SSL_set1_host(ssl_.get(), host.c_str());

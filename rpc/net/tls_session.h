@@ -11,10 +11,14 @@
 
 namespace blixard::rpc {
 
+// Peers offer this ALPN name after "h2", so that a busy server can start their handshakes first. It
+// is never selected, and proves nothing.
+inline constexpr absl::string_view kPeerProtocol = "blixard-peer";
+
 // One side of one connection. Not thread-safe.
 class TlsSession {
  public:
-  // The server's, or with `host` the side of a client, which wants a certificate for that host.
+  // The server's, or with `host` the side of a peer, which wants a certificate for that host.
   explicit TlsSession(const std::shared_ptr<SSL_CTX>& context, const std::string& host = "");
 
   // Appends what `received` says to `text`. False: the connection is of no use any more; what

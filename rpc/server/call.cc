@@ -18,18 +18,24 @@ void ClearBuffer(std::string& buffer, size_t spare_bytes) {
   if (buffer.capacity() > spare_bytes) buffer.shrink_to_fit();
 }
 
-grpc::Status OverBudgetStatus() {
-  return BusyStatus("too many large requests and responses are in flight; retry later");
+// A growing buffer has up to twice the capacity that it uses, so a charge covers at least half of
+// the memory. The minimum charge of a call covers its small buffers.
+size_t ChargeFor(size_t used_bytes, size_t capacity_bytes) {
+  return capacity_bytes <= kSmallCallBytes ? used_bytes : std::max(used_bytes, capacity_bytes / 2);
 }
 
 }  // namespace
+
+grpc::Status OverBudgetStatus() {
+  return BusyStatus("too many requests and responses are in flight; nothing was done, retry later");
+}
 
 void Call::StartRead(google::protobuf::Message& message) {
   thread_->Submit(*this, {.read = &message});
 }
 
 void Call::StartWrite(const google::protobuf::Message& message) {
-  AppendFramed(message, written_);
+  Serialize(message);
   thread_->Submit(*this, {.written = &message});
 }
 
@@ -39,11 +45,20 @@ void Call::Finish(grpc::Status status) {
 }
 
 void Call::FinishWith(const google::protobuf::Message& response) {
-  AppendFramed(response, written_);
+  Serialize(response);
   thread_->Submit(*this, {.written = &response, .finishes = true});
 }
 
+// Charges at once, because the thread may start many more handlers before it executes this write.
+// The handler's message is about as large as its serialization.
+void Call::Serialize(const google::protobuf::Message& message) {
+  AppendFramed(message, written_);
+  if (written_.size() <= kSmallCallBytes) return;
+  account_->Recharge(written_charged_bytes_, 2 * written_.size());
+}
+
 void Call::Start(Begin begin) {
+  rules_ = &begin.rules;
   thread_ = &begin.thread;
   wire_ = &begin.wire;
   stream_ = begin.stream;
@@ -53,11 +68,19 @@ void Call::Start(Begin begin) {
   const auto timeout = head_.timeout();
   expires_at = timeout.has_value() ? Clock::now() + *timeout : CallContext::kNoDeadline;
   context_.emplace(*origin_, head_, expires_at);
-  if (begin.hooks.make_observer != nullptr) observer_ = begin.hooks.make_observer(*context_);
   input_.SetEncoding(head_.encoding());
   thread_->CountCalls(1);
   EnforceBudget();
+  if (!is_aborted() && kind_ != CallKind::kPeerStream) Admit();
   React();
+}
+
+void Call::Admit() {
+  const CallHooks& hooks = rules_->hooks;
+  if (hooks.admit != nullptr) {
+    if (const grpc::Status admitted = hooks.admit(*context_); !admitted.ok()) return Fail(admitted);
+  }
+  if (hooks.make_observer != nullptr) observer_ = hooks.make_observer(*context_);
 }
 
 void Call::Receive(absl::string_view bytes) {
@@ -86,6 +109,7 @@ void Call::OpenWindow() {
 }
 
 void Call::Execute(const CallOps& ops) {
+  if (ops.parses) turn_ = Turn::kGranted;
   if (ops.read != nullptr) reading_ = ops.read;
   if (ops.read != nullptr || ops.finishes) request_bytes_ = 0;
   if (ops.written != nullptr) {
@@ -102,18 +126,21 @@ void Call::Execute(const CallOps& ops) {
   React();
 }
 
-// Only a large unary response is refused for memory. Such a response belongs to a read, so the
-// client can retry safely.
+// A large response to a read fails at the limit. The response to a write fails only at the hard
+// limit, because its client cannot tell what happened without it.
 void Call::QueueOutput() {
   is_writing_ = true;
-  was_large_ = was_large_ || written_.size() > kSmallCallBytes;
+  const bool is_large = written_.size() > kSmallCallBytes;
+  was_large_ = was_large_ || is_large;
+  account_->Recharge(written_charged_bytes_, 0);
   if (is_aborted()) return ClearBuffer(written_, spare_bytes());
   std::swap(sending_, written_);
-  if (kind_ != CallKind::kUnary || sending_.size() <= kSmallCallBytes) return;
+  written_spare_bytes_ = written_.capacity();
+  if (!is_large) return;
   UpdateCharge();
-  if (!IsOverBudget()) return;
-  ClearBuffer(sending_, spare_bytes());
-  Fail(OverBudgetStatus());
+  if (!account_->IsOverLimit() || (MayHaveWritten() && !account_->IsOverHardLimit())) return;
+  ClearBuffer(sending_, 0);
+  FailOverBudget();
 }
 
 size_t Call::TakeOutput(uint8_t* to, size_t size) {
@@ -129,7 +156,21 @@ size_t Call::TakeOutput(uint8_t* to, size_t size) {
   return taken;
 }
 
+bool Call::AwaitTurn() {
+  if (turn_ == Turn::kNone && kind_ != CallKind::kPeerStream && has_message() &&
+      input_.is_expensive()) {
+    turn_ = Turn::kAwaited;
+    thread_->Submit(*this, {.parses = true});
+  }
+  return !is_awaiting_turn();
+}
+
 bool Call::TakeMessage(google::protobuf::Message& message) {
+  turn_ = Turn::kNone;
+  if (account_->IsOverLimit()) {
+    FailOverBudget();
+    return false;
+  }
   if (const grpc::Status taken = input_.Take(message); !taken.ok()) {
     was_large_ = true;  // a failed parse may have filled the message
     Fail(taken);
@@ -139,6 +180,7 @@ bool Call::TakeMessage(google::protobuf::Message& message) {
   input_.Shrink(spare_bytes());
   EnforceBudget();
   if (is_aborted()) return false;
+  has_delivered_ = true;
   if (observer_ != nullptr) observer_->OnRequest(message);
   OpenWindow();
   return true;
@@ -160,28 +202,40 @@ void Call::FailIfTruncated() {
 // The buffer capacity that is kept for the next message.
 size_t Call::spare_bytes() const {
   constexpr size_t kStreamSpareBytes = size_t{32} << 10;
-  if (kind_ == CallKind::kPeerStream) return 2 * MessageReader::kMaxMessageBytes;
+  if (kind_ == CallKind::kPeerStream &&
+      !account_->IsOverLimit(kPeerMemoryLimits.guaranteed_bytes)) {
+    return 2 * MessageReader::kMaxMessageBytes;
+  }
   return kind_ == CallKind::kUnary ? kSmallCallBytes : kStreamSpareBytes;
 }
 
 void Call::UpdateCharge() {
-  size_t bytes = head_.bytes() + input_.buffered_bytes() + request_bytes_ + sending_.size();
-  if (bytes <= kSmallCallBytes) bytes = 0;
-  if (bytes == charged_bytes_) return;
-  was_large_ = true;
-  account_->Refund(std::exchange(charged_bytes_, bytes));
-  account_->Charge(bytes);
+  // The handler of a stream keeps its message until that is sent.
+  const size_t output_bytes = (kind_ == CallKind::kUnary ? 1 : 2) * sending_.size();
+  const size_t bytes = head_.bytes() + ChargeFor(input_.buffered_bytes(), input_.capacity_bytes()) +
+                       request_bytes_ + ChargeFor(output_bytes, sending_.capacity()) +
+                       ChargeFor(0, written_spare_bytes_);
+  was_large_ = was_large_ || bytes > kSmallCallBytes;
+  account_->Recharge(charged_bytes_, std::max(bytes, kSmallCallBytes));
 }
 
-bool Call::IsOverBudget() const {
-  return charged_bytes_ > 0 &&
-         (account_->exceeds_connection_limit() ||
-          (kind_ != CallKind::kPeerStream && account_->exceeds_server_limit()));
-}
-
+// The session has checked the minimum charge before it started the call.
 void Call::EnforceBudget() {
   UpdateCharge();
-  if (IsOverBudget()) Fail(OverBudgetStatus());
+  if (charged_bytes_ > kSmallCallBytes && account_->IsOverLimit()) FailOverBudget();
+}
+
+bool Call::MayHaveWritten() const {
+  return has_delivered_ && rules_->hooks.is_write != nullptr && rules_->hooks.is_write(head_);
+}
+
+void Call::FailOverBudget() {
+  if (has_ended()) return;
+  rules_->load.CountCallOverBudget();
+  if (!MayHaveWritten()) return Fail(OverBudgetStatus());
+  Fail({grpc::StatusCode::UNAVAILABLE,
+        "too many requests and responses are in flight; requests without a response may have been "
+        "executed, so retry them with the same request_id"});
 }
 
 // Output that is already queued is still sent, so that the client never sees half a message.
@@ -214,7 +268,7 @@ void Call::Leave() {
   context_.reset();
   origin_.reset();
   head_.Clear();
-  if (charged_bytes_ > 0) account_->Refund(std::exchange(charged_bytes_, 0));
+  account_->Recharge(charged_bytes_, 0);
   account_.reset();
   request_bytes_ = 0;
   was_large_ = false;
@@ -222,6 +276,9 @@ void Call::Leave() {
   input_.Shrink(kSmallCallBytes);
   withheld_window_ = 0;
   has_all_input_ = false;
+  has_delivered_ = false;
+  turn_ = Turn::kNone;
+  written_spare_bytes_ = 0;
   reading_ = nullptr;
   is_writing_ = false;
   ClearBuffer(written_, kSmallCallBytes);

@@ -13,8 +13,8 @@
 
 #include "absl/strings/string_view.h"
 #include "rpc/server/call_context.h"
-#include "rpc/server/call_hooks.h"
 #include "rpc/server/call_observer.h"
+#include "rpc/server/call_rules.h"
 #include "rpc/server/handler.h"
 #include "rpc/server/memory_budget.h"
 #include "rpc/server/message_reader.h"
@@ -25,11 +25,12 @@ namespace blixard::rpc {
 
 class Call;
 
-// Operations that a handler has started.
+// Operations that a handler has started, or the turn that the call itself waits for.
 struct CallOps {
   google::protobuf::Message* read = nullptr;
   const google::protobuf::Message* written = nullptr;
   bool finishes = false;
+  bool parses = false;  // an expensive request; the thread may serve other calls first
 };
 
 // The server thread of a call.
@@ -49,6 +50,9 @@ class CallWire {
   virtual void OpenWindow(int32_t stream, size_t bytes) = 0;
 };
 
+// BUSY, for a call that has changed nothing.
+grpc::Status OverBudgetStatus();
+
 // A call lives until its stream is closed and its handler has finished, and then releases itself.
 // The ServerStream methods are thread-safe; all others belong to the server thread.
 class Call : public ServerStream {
@@ -62,7 +66,7 @@ class Call : public ServerStream {
     std::shared_ptr<const CallOrigin> origin;
     RequestHead& head;  // swapped with the call's empty one
     std::shared_ptr<MemoryAccount> account;
-    const CallHooks& hooks;
+    const CallRules& rules;
   };
 
   explicit Call(CallKind kind) : kind_(kind) {}
@@ -104,6 +108,11 @@ class Call : public ServerStream {
   // Thread-safe. Writes and finishes in one step.
   void FinishWith(const google::protobuf::Message& response);
 
+  // Returns false if the next message has to wait for its turn. React runs when that has come, and
+  // the call must not Leave until then.
+  bool AwaitTurn();
+  bool is_awaiting_turn() const { return turn_ == Turn::kAwaited; }
+
   // Both fail the call and return false if there is no valid message.
   bool TakeMessage(google::protobuf::Message& message);
   bool TakeOnlyMessage(google::protobuf::Message& message);
@@ -121,17 +130,23 @@ class Call : public ServerStream {
   bool is_writing_ = false;
 
  private:
+  enum class Turn : uint8_t { kNone, kAwaited, kGranted };
+
+  void Admit();
   void Fail(const grpc::Status& status);
+  void Serialize(const google::protobuf::Message& message);
   void QueueOutput();
   void OpenWindow();
   void UpdateCharge();
-  bool IsOverBudget() const;
   void EnforceBudget();
+  void FailOverBudget();
+  bool MayHaveWritten() const;
   size_t spare_bytes() const;
 
   const CallKind kind_;
   CallThread* thread_ = nullptr;
   CallWire* wire_ = nullptr;
+  const CallRules* rules_ = nullptr;
   int32_t stream_ = 0;
   std::shared_ptr<const CallOrigin> origin_;
   RequestHead head_;
@@ -146,9 +161,13 @@ class Call : public ServerStream {
   MessageReader input_;
   size_t withheld_window_ = 0;  // bytes received and not yet returned to the flow-control window
   bool has_all_input_ = false;
+  bool has_delivered_ = false;  // a request to the handler
+  Turn turn_ = Turn::kNone;
 
-  std::string written_;  // belongs to the handler until it submits the write
-  grpc::Status status_;  // belongs to the handler until it finishes
+  std::string written_;               // belongs to the handler until it submits the write
+  size_t written_charged_bytes_ = 0;  // likewise
+  size_t written_spare_bytes_ = 0;    // the capacity of written_ when the handler got it back
+  grpc::Status status_;               // belongs to the handler until it finishes
   std::string sending_;
   size_t sent_ = 0;  // of sending_
   bool is_finished_ = false;

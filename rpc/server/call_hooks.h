@@ -4,6 +4,7 @@
 
 #include <grpcpp/support/status.h>
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 
@@ -13,12 +14,23 @@
 
 namespace blixard::rpc {
 
+// Whose slot a connection occupies (connection_slots.h).
+enum class ConnectionClass : uint8_t { kClient, kUnidentified, kOperator, kPeer };
+
 // Each may be null. Called by all threads of the server.
 struct CallHooks {
   // Asked about each call over TLS; null: they may call everything.
   std::function<grpc::Status(const CallOrigin&, const RequestHead&)> check_access = nullptr;
   // Called once a second for each open stream over TLS. An error ends the stream.
   std::function<grpc::Status(const CallContext&)> recheck_access = nullptr;
+  // Returns kClient, kOperator or kPeer, for each call on a reserved connection. Null: kClient.
+  std::function<ConnectionClass(const CallOrigin&, const RequestHead&)> classify = nullptr;
+  // Called for each call but peer streams, before its request is read and before make_observer. An
+  // error ends the call.
+  std::function<grpc::Status(CallContext&)> admit = nullptr;
+  // Whether a call may change state, and so must not fail with BUSY once its handler has a request.
+  // Null: none does.
+  std::function<bool(const RequestHead&)> is_write = nullptr;
   // May return null. The context outlives the observer.
   std::function<std::unique_ptr<CallObserver>(CallContext&)> make_observer = nullptr;
   // Before and after a thread takes requests, as many as have come: for services that do better

@@ -30,6 +30,12 @@ Route FindAndAuthorize(const CallRules& rules, const CallOrigin& origin, const R
 
 }  // namespace
 
+bool IsPeerStream(const CallRules& rules, const CallOrigin& origin, const RequestHead& head) {
+  const auto found = rules.methods.find(head.path());
+  return found != rules.methods.end() && found->second->is_peer_stream &&
+         FindAndAuthorize(rules, origin, head).method != nullptr;
+}
+
 Route RouteCall(const CallRules& rules, std::shared_ptr<const CallOrigin>& origin,
                 RequestHead& head) {
   Route route = FindAndAuthorize(rules, *origin, head);

@@ -11,6 +11,7 @@
 #include "rpc/server/call_context.h"
 #include "rpc/server/call_hooks.h"
 #include "rpc/server/connection_timeouts.h"
+#include "rpc/server/load_meter.h"
 #include "rpc/server/memory_budget.h"
 #include "rpc/server/method.h"
 #include "rpc/server/request_head.h"
@@ -18,16 +19,24 @@
 namespace blixard::rpc {
 
 struct CallRules {
-  absl::flat_hash_map<std::string, const Method*> methods;  // by path
-  CallHooks hooks;
-  ConnectionTimeouts timeouts;
-  mutable MemoryBudget memory;
+  LoadMeter& load;
+  absl::flat_hash_map<std::string, const Method*> methods = {};  // by path
+  CallHooks hooks = {};
+  ConnectionTimeouts timeouts = {};
+  // Separate budgets, so that clients cannot starve peers, and anonymous callers cannot starve
+  // clients.
+  mutable MemoryBudget client_memory = {};
+  mutable MemoryBudget peer_memory = {.limits = kPeerMemoryLimits};
+  mutable MemoryBudget anonymous_memory = {.limits = kAnonymousMemoryLimits};
 };
 
 struct Route {
   const Method* method = nullptr;  // null: the call is rejected with `status`
   grpc::Status status = {};
 };
+
+// Whether the call is an authorized peer stream. `head` needs only its path. Thread-safe.
+bool IsPeerStream(const CallRules& rules, const CallOrigin& origin, const RequestHead& head);
 
 // Validates the headers, finds the method and authorizes the caller. For a call through a tunnel,
 // `origin` and `head` become those of the inner call. Thread-safe.

@@ -1,7 +1,5 @@
 #include "rpc/server/grpc_server.h"
 
-#include <glog/logging.h>
-
 #include <algorithm>
 #include <optional>
 #include <thread>
@@ -11,13 +9,14 @@
 #include "absl/strings/str_cat.h"
 #include "raft/runtime/replica/shortage.h"
 #include "rpc/net/accept_loop.h"
-#include "rpc/net/connection_bound.h"
 #include "rpc/net/host_port.h"
 #include "rpc/net/listening.h"
 #include "rpc/net/socket_poller.h"
 #include "rpc/net/tls_context.h"
-#include "rpc/server/connection.h"
+#include "rpc/server/call_rules.h"
+#include "rpc/server/handshake_thread.h"
 #include "rpc/server/health_service.h"
+#include "rpc/server/new_connection.h"
 #include "rpc/server/reflection_service.h"
 #include "rpc/server/server_thread.h"
 
@@ -31,10 +30,12 @@ size_t ThreadCount() { return std::clamp(std::thread::hardware_concurrency() / 4
 
 struct GrpcServer::Parts {
   Parts(const GrpcServerOptions& options, std::vector<ServiceMethods> others)
-      : mode(options.tls.mode), bound(options.max_connections), services(std::move(others)) {
-    rules.hooks = options.hooks;
-    rules.timeouts = options.timeouts;
-    rules.memory.limits = options.memory;
+      : rules{.load = options.load != nullptr ? *options.load : own_load,
+              .hooks = options.hooks,
+              .timeouts = options.timeouts,
+              .client_memory = {.limits = options.memory}},
+        slots(options.max_connections, options.reserved, rules.load),
+        services(std::move(others)) {
     services.push_back(health.Methods());
     services.push_back(reflection.Methods("v1"));
     services.push_back(reflection.Methods("v1alpha"));
@@ -46,26 +47,48 @@ struct GrpcServer::Parts {
     reflection.SetServices(std::move(names));
   }
 
-  // On the thread of the loop.
-  void Take(TcpSocket socket) {
-    if (!bound.Admit(socket)) {
-      LOG_EVERY_N(WARNING, 1000) << "connection limit reached; rejecting a new connection";
-      return;
+  absl::Status StartThreads(TlsMode mode) {
+    auto peers = ServerThread::Start(rules, nullptr);
+    if (!peers.ok()) return peers.status();
+    peer_thread = *std::move(peers);
+    for (size_t i = 0; i < ThreadCount(); ++i) {
+      auto clients = ServerThread::Start(rules, peer_thread.get());
+      if (!clients.ok()) return clients.status();
+      ServerThread& thread = *client_threads.emplace_back(*std::move(clients));
+      if (mode == TlsMode::kOff) continue;
+      auto handshakes = HandshakeThread::Start(
+          {.allows_plaintext = mode == TlsMode::kBoth,
+           .timeout = rules.timeouts.handshake,
+           .on_ready = [&thread](NewConnection ready) { thread.Take(std::move(ready)); }},
+          rules.load);
+      if (!handshakes.ok()) return handshakes.status();
+      handshake_threads.push_back(*std::move(handshakes));
     }
-    next = (next + 1) % threads.size();
-    threads[next]->Take(std::move(socket), {.tls = tls == nullptr ? nullptr : tls->Get(),
-                                            .also_plain = mode == TlsMode::kBoth});
+    return absl::OkStatus();
   }
 
-  const TlsMode mode;
-  ConnectionBound bound;
+  // On the thread of the loop.
+  void Take(TcpSocket socket) {
+    std::unique_ptr<ConnectionSlots::Slot> slot = slots.Acquire(std::move(socket));
+    if (slot == nullptr) return;
+    next = (next + 1) % client_threads.size();
+    if (tls == nullptr) return client_threads[next]->Take(NewConnection(std::move(slot)));
+    handshake_threads[next]->Take(NewConnection(std::move(slot)), tls->Get());
+  }
+
+  LoadMeter own_load;
+  CallRules rules;
+  ConnectionSlots slots;
   HealthService health;
   ReflectionService reflection;
   std::vector<ServiceMethods> services;
-  CallRules rules;
   std::unique_ptr<TlsContext> tls;  // null: nobody comes in with a certificate
-  std::vector<std::unique_ptr<ServerThread>> threads;
-  size_t next = 0;  // of threads
+  // Each passes connections to the one before it.
+  std::unique_ptr<ServerThread> peer_thread;
+  std::vector<std::unique_ptr<ServerThread>> client_threads;
+  std::vector<std::unique_ptr<HandshakeThread>>
+      handshake_threads;  // with TLS, one per client thread
+  size_t next = 0;        // of client_threads
   std::optional<AcceptLoop> loop;
 };
 
@@ -91,11 +114,7 @@ absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(
     }
     auto poller = SocketPoller::Create(kNeverSpin);
     if (!poller.ok()) return poller.status();
-    for (size_t i = 0; i < ThreadCount(); ++i) {
-      auto thread = ServerThread::Start(parts->rules);
-      if (!thread.ok()) return thread.status();
-      parts->threads.push_back(*std::move(thread));
-    }
+    if (absl::Status started = parts->StartThreads(options.tls.mode); !started.ok()) return started;
     parts->loop.emplace(*std::move(listening), *std::move(poller),
                         [all = parts.get()](TcpSocket socket) { all->Take(std::move(socket)); });
     return std::unique_ptr<GrpcServer>(new GrpcServer(std::move(parts)));
@@ -115,8 +134,11 @@ void GrpcServer::StopServing() { parts_->health.StopServing(); }
 
 void GrpcServer::Stop(std::chrono::milliseconds grace) {
   parts_->loop.reset();
-  for (const auto& thread : parts_->threads) thread->BeginStop(grace);
-  parts_->threads.clear();
+  parts_->handshake_threads.clear();
+  for (const auto& thread : parts_->client_threads) thread->BeginStop(grace);
+  if (parts_->peer_thread != nullptr) parts_->peer_thread->BeginStop(grace);
+  parts_->client_threads.clear();
+  parts_->peer_thread.reset();
 }
 
 }  // namespace blixard::rpc

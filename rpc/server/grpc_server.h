@@ -14,7 +14,9 @@
 #include "rpc/net/tcp_socket.h"
 #include "rpc/net/tls.h"
 #include "rpc/server/call_hooks.h"
+#include "rpc/server/connection_slots.h"
 #include "rpc/server/connection_timeouts.h"
+#include "rpc/server/load_meter.h"
 #include "rpc/server/memory_budget.h"
 #include "rpc/server/service_methods.h"
 
@@ -24,13 +26,14 @@ struct GrpcServerOptions {
   std::string listen;  // host:port; a name stands for all its addresses, 0.0.0.0 and [::] for every
                        // one that the machine has
   TcpSocket::Port port = TcpSocket::Port::kOwn;
-  // Each further one is closed at once; so is one that leaves too few descriptors
-  // (connection_bound.h). Those that stand are not touched.
+  // Of clients. A further one is closed, unless hooks.classify gives it a slot of `reserved`.
   size_t max_connections = 8192;
+  ReservedSlots reserved = {};
   ServerTls tls = {};
   CallHooks hooks = {};
   ConnectionTimeouts timeouts = {};
-  MemoryLimits memory = {};
+  MemoryLimits memory = {};   // of clients
+  LoadMeter* load = nullptr;  // optional; outlives the server
 };
 
 class GrpcServer {

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "rpc/net/http2_header.h"
 #include "rpc/server/http2_limits.h"
 #include "rpc/server/status_headers.h"
@@ -42,10 +43,13 @@ struct Http2Session::Callbacks {
   static int OnHeader(nghttp2_session*, const nghttp2_frame* frame, const uint8_t* name,
                       size_t name_size, const uint8_t* value, size_t value_size, uint8_t,
                       void* self) {
-    if (frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
-      Of(self).head_.Add(ViewOf(name, name_size), ViewOf(value, value_size));
-    }
-    return 0;
+    if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
+    Http2Session& session = Of(self);
+    session.head_.Add(ViewOf(name, name_size), ViewOf(value, value_size));
+    if (session.state_ != State::kNew || session.head_.path().empty()) return 0;
+    const bool is_peer = IsPeerStream(session.rules_, *session.origin_, session.head_);
+    session.state_ = is_peer ? State::kAwaitingPeerThread : State::kClient;
+    return is_peer ? NGHTTP2_ERR_PAUSE : 0;
   }
 
   static int OnData(nghttp2_session* session, uint8_t, int32_t stream, const uint8_t* data,
@@ -140,33 +144,62 @@ struct Http2Session::Callbacks {
   }
 };
 
-Http2Session::Http2Session(const CallOrigin& origin, const CallRules& rules, CallThread& thread,
-                           std::function<void()> on_output)
-    : origin_(std::make_shared<CallOrigin>(origin)),
+Http2Session::Http2Session(CallOrigin origin, ConnectionSlots::Slot& slot, const CallRules& rules,
+                           CallThread& thread, std::function<void()> on_output)
+    : origin_(std::make_shared<CallOrigin>(std::move(origin))),
+      slot_(slot),
       rules_(rules),
-      thread_(thread),
+      thread_(&thread),
       on_output_(std::move(on_output)),
-      account_(std::make_shared<MemoryAccount>(rules.memory)),
+      client_account_(std::make_shared<MemoryAccount>(rules.client_memory)),
+      peer_account_(std::make_shared<MemoryAccount>(rules.peer_memory)),
+      anonymous_account_(std::make_shared<MemoryAccount>(rules.anonymous_memory)),
       session_(NewServerSession(Callbacks::All(), this)) {}
 
 Http2Session::~Http2Session() {
   while (!calls_.empty()) EndCall(*calls_.back());
   nghttp2_session_del(session_);
+  anonymous_account_->Recharge(rejections_charged_bytes_, 0);
 }
 
 bool Http2Session::Receive(absl::string_view bytes) {
-  return nghttp2_session_mem_recv(session_, reinterpret_cast<const uint8_t*>(bytes.data()),
-                                  bytes.size()) >= 0;
+  if (!awaits_peer_thread()) {
+    const ssize_t used = nghttp2_session_mem_recv(
+        session_, reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size());
+    if (used < 0) return false;
+    bytes.remove_prefix(static_cast<size_t>(used));
+  }
+  if (awaits_peer_thread()) unread_.append(bytes.data(), bytes.size());
+  return ChargeRejections();
+}
+
+bool Http2Session::ResumeOn(CallThread& peer_thread) {
+  thread_ = &peer_thread;
+  state_ = State::kPeer;
+  return Receive(std::exchange(unread_, {}));
 }
 
 bool Http2Session::AppendOutput(std::string& output, size_t enough_bytes) {
   while (output.size() < enough_bytes) {
     const uint8_t* frame = nullptr;
     const ssize_t size = nghttp2_session_mem_send(session_, &frame);
-    if (size <= 0) return size == 0;
+    if (size < 0) return false;
+    if (size == 0) break;
     output.append(reinterpret_cast<const char*>(frame), static_cast<size_t>(size));
   }
-  return true;
+  return ChargeRejections();
+}
+
+// A few bytes of input can queue a status in nghttp2 that has no call to charge it to. Returns
+// false if these exceed the budget, since only closing the connection frees them.
+bool Http2Session::ChargeRejections() {
+  constexpr size_t kUnchargedFrames = 64;
+  constexpr size_t kRejectionBytes = size_t{2} << 10;
+  const size_t covered = 2 * calls_.size() + kUnchargedFrames;  // a status and a reset per call
+  const size_t excess =
+      std::max(nghttp2_session_get_outbound_queue_size(session_), covered) - covered;
+  anonymous_account_->Recharge(rejections_charged_bytes_, excess * kRejectionBytes);
+  return excess == 0 || !anonymous_account_->IsOverHardLimit();
 }
 
 void Http2Session::BeginCall(int32_t stream) {
@@ -174,9 +207,22 @@ void Http2Session::BeginCall(int32_t stream) {
     if (!head_.is_post()) return SendHttpError(stream, "405");
     if (!head_.is_grpc()) return SendHttpError(stream, "415");
   }
+  if (const grpc::Status allowed = CheckConnection(); !allowed.ok()) {
+    SendTrailersOnly(stream, allowed);
+    if (!std::exchange(is_rejected_, true)) GoAway();
+    return;
+  }
   std::shared_ptr<const CallOrigin> origin = origin_;
   const Route route = RouteCall(rules_, origin, head_);
   if (route.method == nullptr) return SendTrailersOnly(stream, route.status);
+  const std::shared_ptr<MemoryAccount>& account = AccountFor(*route.method);
+  if (account->IsOverLimit(kSmallCallBytes)) {
+    rules_.load.CountCallOverBudget();
+    if (account == client_account_ && !account->IsOverConnectionLimit(kSmallCallBytes)) {
+      rules_.load.ReportOverload(LoadMeter::Overload::kMemory);
+    }
+    return SendTrailersOnly(stream, OverBudgetStatus());
+  }
   Call& call = *route.method->make_call();
   call.index = calls_.size();
   calls_.push_back(&call);
@@ -185,14 +231,34 @@ void Http2Session::BeginCall(int32_t stream) {
     nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, stream,
                                           kPeerStreamWindowBytes);
   }
-  call.Start({.thread = thread_,
+  call.Start({.thread = *thread_,
               .wire = *this,
               .stream = stream,
               .origin = std::move(origin),
               .head = head_,
-              .account = account_,
-              .hooks = rules_.hooks});
+              .account = account,
+              .rules = rules_});
   next_expiry_ = std::min(next_expiry_, call.expires_at);
+}
+
+grpc::Status Http2Session::CheckConnection() {
+  if (state_ == State::kPeer && !IsPeerStream(rules_, *origin_, head_)) {
+    return {grpc::StatusCode::UNAVAILABLE,
+            "this connection carries only peer streams; retry on a new connection"};
+  }
+  if (!slot_.is_reserved()) return grpc::Status::OK;
+  const auto& classify = rules_.hooks.classify;
+  if (slot_.Claim(classify == nullptr ? ConnectionClass::kClient : classify(*origin_, head_))) {
+    return grpc::Status::OK;
+  }
+  return {grpc::StatusCode::UNAVAILABLE,
+          "the replica has reached its connection limit (--max-connections); nothing was done, "
+          "retry later or at another replica"};
+}
+
+const std::shared_ptr<MemoryAccount>& Http2Session::AccountFor(const Method& method) {
+  if (method.is_peer_stream) return peer_account_;
+  return absl::StartsWith(method.path, "/grpc.") ? anonymous_account_ : client_account_;
 }
 
 void Http2Session::EndCall(Call& call) {

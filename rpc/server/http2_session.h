@@ -16,19 +16,20 @@
 #include "rpc/server/call.h"
 #include "rpc/server/call_context.h"
 #include "rpc/server/call_rules.h"
+#include "rpc/server/connection_slots.h"
 #include "rpc/server/memory_budget.h"
 #include "rpc/server/request_head.h"
 
 namespace blixard::rpc {
 
-// Belongs to one server thread.
+// Belongs to one server thread at a time.
 class Http2Session final : public CallWire {
  public:
   using Clock = Call::Clock;
 
-  // `rules` and `thread` outlive the session. A call that has new output invokes `on_output`.
-  Http2Session(const CallOrigin& origin, const CallRules& rules, CallThread& thread,
-               std::function<void()> on_output);
+  // `slot`, `rules` and `thread` outlive the session. New output invokes `on_output`.
+  Http2Session(CallOrigin origin, ConnectionSlots::Slot& slot, const CallRules& rules,
+               CallThread& thread, std::function<void()> on_output);
   ~Http2Session() override;  // cancels the open calls
   Http2Session(const Http2Session&) = delete;
   Http2Session& operator=(const Http2Session&) = delete;
@@ -36,6 +37,14 @@ class Http2Session final : public CallWire {
   // Both return false after a fatal error.
   bool Receive(absl::string_view bytes);
   bool AppendOutput(std::string& output, size_t enough_bytes);
+
+  // If the first call is a peer stream, Receive stops within its headers and keeps the remaining
+  // bytes. ResumeOn continues with them, and returns like Receive.
+  bool awaits_peer_thread() const { return state_ == State::kAwaitingPeerThread; }
+  bool ResumeOn(CallThread& peer_thread);
+
+  // A call has shown that the connection may not stay. It ends with the calls that it has.
+  bool is_rejected() const { return is_rejected_; }
 
   void Send(Call& call) override;
   void OpenWindow(int32_t stream, size_t bytes) override;
@@ -53,6 +62,7 @@ class Http2Session final : public CallWire {
   void AnnounceGoAway();
   void GoAway();
 
+  const CallOrigin& origin() const { return *origin_; }
   bool has_received_settings() const { return has_received_settings_; }
   bool has_calls() const { return !calls_.empty(); }
   int32_t last_stream() const { return nghttp2_session_get_last_proc_stream_id(session_); }
@@ -61,22 +71,34 @@ class Http2Session final : public CallWire {
  private:
   struct Callbacks;  // of nghttp2
 
+  enum class State : uint8_t { kNew, kClient, kAwaitingPeerThread, kPeer };
+
+  bool ChargeRejections();
   void BeginCall(int32_t stream);
+  grpc::Status CheckConnection();
+  const std::shared_ptr<MemoryAccount>& AccountFor(const Method& method);
   void EndCall(Call& call);
   void SendHttpError(int32_t stream, absl::string_view http_status);
   void SendTrailersOnly(int32_t stream, const grpc::Status& status);
 
   const std::shared_ptr<const CallOrigin> origin_;
+  ConnectionSlots::Slot& slot_;
   const CallRules& rules_;
-  CallThread& thread_;
+  CallThread* thread_;
   const std::function<void()> on_output_;
-  const std::shared_ptr<MemoryAccount>
-      account_;  // shared with calls, which may outlive the session
+  // Shared with calls, which may outlive the session.
+  const std::shared_ptr<MemoryAccount> client_account_;
+  const std::shared_ptr<MemoryAccount> peer_account_;
+  const std::shared_ptr<MemoryAccount> anonymous_account_;
+  size_t rejections_charged_bytes_ = 0;
   nghttp2_session* const session_;
   RequestHead head_;  // of the call whose headers are arriving
   std::vector<Call*> calls_;
   Clock::time_point next_expiry_ = CallContext::kNoDeadline;
   bool has_received_settings_ = false;
+  bool is_rejected_ = false;
+  State state_ = State::kNew;
+  std::string unread_;  // while it awaits the peer thread
 };
 
 }  // namespace blixard::rpc

@@ -82,6 +82,11 @@ bool MessageReader::has_message() const {
   return left >= kPrefixBytes && left - kPrefixBytes >= FirstLength();
 }
 
+bool MessageReader::is_expensive() const {
+  constexpr size_t kMaxCheapBytes = size_t{16} << 10;
+  return bytes_[begin_] != 0 || FirstLength() > kMaxCheapBytes;
+}
+
 grpc::Status MessageReader::Take(google::protobuf::Message& message) {
   const bool is_compressed = bytes_[begin_] != 0;
   const absl::string_view framed(bytes_.data() + begin_ + kPrefixBytes, FirstLength());

@@ -35,6 +35,9 @@ class MessageReader {
     return has_message() && buffered_bytes() > kPrefixBytes + FirstLength();
   }
   size_t buffered_bytes() const { return bytes_.size() - begin_; }
+  size_t capacity_bytes() const { return bytes_.capacity(); }
+  // Whether the next message, of which all is there, is compressed or large.
+  bool is_expensive() const;
   // The estimated memory of the message that Take parsed last.
   size_t parsed_bytes() const { return parsed_bytes_; }
 

@@ -21,8 +21,8 @@ enum class CallKind {
   kUnary,
   kServerStream,
   kBidiStream,
-  // A bidirectional stream between replicas. It keeps its buffers and is exempt from the server's
-  // memory limit, so that clients cannot starve replication.
+  // A bidirectional stream between replicas. It skips admission and has its own memory budget. As
+  // the first call of a connection, it moves that to the peer thread, where no client can delay it.
   kPeerStream
 };
 
@@ -47,6 +47,7 @@ struct Method {
   std::string path;  // "/blixard.v1.Placement/GetVm"
   std::function<Call*()> make_call = nullptr;
   TunnelMethod unwrap = nullptr;
+  bool is_peer_stream = false;
 };
 
 }  // namespace blixard::rpc

@@ -12,19 +12,26 @@ constexpr auto kTickInterval = std::chrono::seconds(1);
 // Timers scan all connections, so they run at most this often.
 constexpr auto kTimerResolution = std::chrono::milliseconds(10);
 constexpr int kRoundsAtOnce = 16;  // of what calls ask; then the sockets have their turn
+// Expensive requests get this long, or the time of one, before the sockets are polled again.
+constexpr auto kParseSlice = std::chrono::milliseconds(2);
 
 thread_local const ServerThread* this_thread = nullptr;
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<ServerThread>> ServerThread::Start(const CallRules& rules) {
+absl::StatusOr<std::unique_ptr<ServerThread>> ServerThread::Start(const CallRules& rules,
+                                                                  ServerThread* peer_thread) {
   auto poller = SocketPoller::Create(kNeverSpin);
   if (!poller.ok()) return poller.status();
-  return std::unique_ptr<ServerThread>(new ServerThread(rules, *std::move(poller)));
+  return std::unique_ptr<ServerThread>(new ServerThread(rules, peer_thread, *std::move(poller)));
 }
 
-ServerThread::ServerThread(const CallRules& rules, std::unique_ptr<SocketPoller> poller)
-    : rules_(rules), poller_(std::move(poller)), thread_([this] { Run(); }) {}
+ServerThread::ServerThread(const CallRules& rules, ServerThread* peer_thread,
+                           std::unique_ptr<SocketPoller> poller)
+    : rules_(rules),
+      peer_thread_(peer_thread),
+      poller_(std::move(poller)),
+      thread_([this] { Run(); }) {}
 
 ServerThread::~ServerThread() {
   BeginStop(std::chrono::milliseconds(0));
@@ -32,15 +39,24 @@ ServerThread::~ServerThread() {
   while (waking_.load() > 0) std::this_thread::yield();
 }
 
-void ServerThread::Take(TcpSocket socket, Connection::Security security) {
-  const auto shared = std::make_shared<TcpSocket>(std::move(socket));
-  Post([this, shared, security = std::move(security)] {
+void ServerThread::Take(NewConnection accepted) {
+  Post([this, shared = std::make_shared<NewConnection>(std::move(accepted))] {
     if (cancel_at_.has_value()) return;
-    auto connection =
-        std::make_unique<Connection>(std::move(*shared), security, rules_, *this, active_);
-    poller_->Add(connection->fd(), EPOLLIN, *connection);
-    connections_.emplace(connection.get(), std::move(connection));
+    Register(std::make_unique<Connection>(std::move(*shared), rules_, *this, active_));
   });
+}
+
+void ServerThread::Adopt(std::unique_ptr<Connection> connection) {
+  Post([this, shared = std::make_shared<std::unique_ptr<Connection>>(std::move(connection))] {
+    if (cancel_at_.has_value()) return;
+    (*shared)->Attach(*this, active_);
+    Register(std::move(*shared));
+  });
+}
+
+void ServerThread::Register(std::unique_ptr<Connection> connection) {
+  poller_->Add(connection->fd(), EPOLLIN, *connection);
+  connections_.emplace(connection.get(), std::move(connection));
 }
 
 void ServerThread::Post(std::function<void()> task) {
@@ -52,6 +68,7 @@ void ServerThread::Post(std::function<void()> task) {
 }
 
 void ServerThread::Submit(Call& call, const CallOps& ops) {
+  if (ops.parses) return parse_queue_.push_back(&call);
   if (this_thread == this) has_own_asks_ = true;
   {
     const std::lock_guard lock(mutex_);
@@ -75,10 +92,21 @@ void ServerThread::Run() {
       FlushAll();
       if (!had_any && !has_own_asks_) break;
     }
+    if (!parse_queue_.empty()) ParseQueued();
     now = Clock::now();
     if (now >= std::max(next_timer_, timers_ran_at_ + kTimerResolution)) RunTimers(now);
     if (cancel_at_.has_value() && HasStopped(now)) return;
   }
+}
+
+void ServerThread::ParseQueued() {
+  const Clock::time_point end = Clock::now() + kParseSlice;
+  do {
+    Call* const call = parse_queue_.front();
+    parse_queue_.pop_front();
+    call->Execute({.parses = true});
+  } while (!parse_queue_.empty() && Clock::now() < end);
+  FlushAll();
 }
 
 bool ServerThread::CarryOut() {
@@ -100,7 +128,10 @@ void ServerThread::FlushAll() {
   while (!active_.empty()) {
     Connection* const connection = active_.back();
     active_.pop_back();
-    if (connection->Flush(*poller_)) {
+    if (connection->awaits_peer_thread()) {
+      connection->Detach(*poller_);
+      peer_thread_->Adopt(std::move(connections_.extract(connection).mapped()));
+    } else if (connection->Flush(*poller_)) {
       next_timer_ = std::min(next_timer_, connection->next_expiry());
     } else {
       connections_.erase(connection);
@@ -112,7 +143,7 @@ void ServerThread::RunTimers(Clock::time_point now) {
   const bool ticks = now >= tick_at_;
   if (ticks) {
     tick_at_ = now + kTickInterval;
-    trimmer_.Tick(rules_.memory);
+    trimmer_.Tick(peer_thread_ == nullptr ? rules_.peer_memory : rules_.client_memory);
   }
   timers_ran_at_ = now;
   next_timer_ = tick_at_;
@@ -125,7 +156,7 @@ void ServerThread::RunTimers(Clock::time_point now) {
 }
 
 std::chrono::milliseconds ServerThread::PollTimeout(Clock::time_point now) const {
-  if (has_own_asks_) return std::chrono::milliseconds(0);
+  if (has_own_asks_ || !parse_queue_.empty()) return std::chrono::milliseconds(0);
   if (cancel_at_.has_value()) return kTimerResolution;
   return std::max(std::chrono::ceil<std::chrono::milliseconds>(next_timer_ - now),
                   kTimerResolution);

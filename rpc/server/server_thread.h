@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -14,21 +15,24 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
 #include "rpc/net/socket_poller.h"
-#include "rpc/net/tcp_socket.h"
 #include "rpc/server/call.h"
 #include "rpc/server/connection.h"
 #include "rpc/server/memory_budget.h"
+#include "rpc/server/new_connection.h"
 
 namespace blixard::rpc {
 
 class ServerThread final : public CallThread {
  public:
-  // `rules` outlive it. kResourceExhausted without the descriptors that it needs.
-  static absl::StatusOr<std::unique_ptr<ServerThread>> Start(const CallRules& rules);
+  // Starts a client thread, which passes the connections of peers to `peer_thread`; with null, the
+  // peer thread itself. Both arguments outlive it. kResourceExhausted without the descriptors that
+  // it needs.
+  static absl::StatusOr<std::unique_ptr<ServerThread>> Start(const CallRules& rules,
+                                                             ServerThread* peer_thread);
   ~ServerThread() override;  // begins to stop, and waits for all calls
 
-  // From now on it serves this connection. Thread-safe.
-  void Take(TcpSocket socket, Connection::Security security);
+  // From now on it serves this connection. Only for a client thread. Thread-safe.
+  void Take(NewConnection accepted);
 
   void Submit(Call& call, const CallOps& ops) override;
   void CountCalls(int change) override { calls_ += change; }
@@ -44,10 +48,14 @@ class ServerThread final : public CallThread {
     CallOps ops;
   };
 
-  ServerThread(const CallRules& rules, std::unique_ptr<SocketPoller> poller);
+  ServerThread(const CallRules& rules, ServerThread* peer_thread,
+               std::unique_ptr<SocketPoller> poller);
 
   void Post(std::function<void()> task);
+  void Adopt(std::unique_ptr<Connection> connection);  // thread-safe
+  void Register(std::unique_ptr<Connection> connection);
   void Run();
+  void ParseQueued();
   bool CarryOut();  // what was posted and asked; whether there was any
   void FlushAll();
   void RunTimers(Clock::time_point now);
@@ -55,6 +63,7 @@ class ServerThread final : public CallThread {
   bool HasStopped(Clock::time_point now);
 
   const CallRules& rules_;
+  ServerThread* const peer_thread_;
   const std::unique_ptr<SocketPoller> poller_;
 
   std::atomic<int> waking_{0};  // threads in Submit that still need poller_
@@ -66,7 +75,8 @@ class ServerThread final : public CallThread {
   std::vector<Connection*> active_;
   absl::flat_hash_map<Connection*, std::unique_ptr<Connection>> connections_;
   std::vector<Asked> carried_;
-  bool has_own_asks_ = false;  // which wake nobody
+  std::deque<Call*> parse_queue_;  // calls with an expensive request
+  bool has_own_asks_ = false;      // which wake nobody
   int calls_ = 0;
   HeapTrimmer trimmer_;
   Clock::time_point tick_at_{};

@@ -31,7 +31,9 @@ void ServiceMethods::AddUnary(absl::string_view name, UnaryMethod method,
 }
 
 void ServiceMethods::AddStream(absl::string_view name, StreamMethod method) {
-  AddPath(name).make_call = [method = std::move(method)] { return new StreamCall(method); };
+  Method& added = AddPath(name);
+  added.is_peer_stream = method.kind == CallKind::kPeerStream;
+  added.make_call = [method = std::move(method)] { return new StreamCall(method); };
 }
 
 void ServiceMethods::AddTunnel(absl::string_view name, TunnelMethod unwrap) {

@@ -8,14 +8,14 @@ namespace blixard::rpc {
 void StreamCall::React() {
   if (!has_started_ && !is_closed() && !has_ended()) StartHandler();
   if (handler_ != nullptr) NotifyHandler();
-  if (!is_closed() || (has_started_ && !is_finished())) return;
+  if (!is_closed() || is_awaiting_turn() || (has_started_ && !is_finished())) return;
   if (handler_ != nullptr) handler_->OnDone();
   Leave();
 }
 
 void StreamCall::StartHandler() {
   if (kind() == CallKind::kServerStream) {
-    if (!has_all_input()) return;
+    if (!has_all_input() || !AwaitTurn()) return;
     request_.reset(method_.request->New());
     if (!TakeOnlyMessage(*request_)) return request_.reset();
   }
@@ -38,7 +38,7 @@ void StreamCall::NotifyHandler() {
 void StreamCall::CompleteRead() {
   FailIfTruncated();
   const bool is_open = !is_closed() && !has_ended();
-  if (is_open && !has_message() && !has_all_input()) return;
+  if (is_open && (has_message() ? !AwaitTurn() : !has_all_input())) return;
   google::protobuf::Message& message = *std::exchange(reading_, nullptr);
   handler_->OnReadDone(is_open && has_message() && TakeMessage(message));
 }

@@ -17,12 +17,12 @@ void UnaryCall::Finish(grpc::Status status) {
 }
 
 void UnaryCall::React() {
-  if (!has_started_ && !is_closed() && !has_ended() && has_all_input()) {
+  if (!has_started_ && !is_closed() && !has_ended() && has_all_input() && AwaitTurn()) {
     google::protobuf::Message& request = request_.Get(*method_->request);
     has_started_ = TakeOnlyMessage(request);
     if (has_started_) method_->handler(*this, request, response_.Get(*method_->response));
   }
-  if (has_started_ && !is_finished()) return;
+  if (is_awaiting_turn() || (has_started_ && !is_finished())) return;
   if (was_large()) {
     request_.Free();
     response_.Free();

@@ -20,8 +20,11 @@
 #include "rpc/proto/reflection.pb.h"
 #include "rpc/server/call.h"
 #include "rpc/server/connection.h"
+#include "rpc/server/connection_slots.h"
 #include "rpc/server/health_service.h"
+#include "rpc/server/load_meter.h"
 #include "rpc/server/message_reader.h"
+#include "rpc/server/new_connection.h"
 #include "rpc/server/reflection_service.h"
 #include "tests/fuzz/fuzz_target.h"
 
@@ -49,7 +52,8 @@ class PlayedThread : public rpc::CallThread {
     PCHECK(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) == 0);
     const rpc::TcpSocket client(ends[0]);
     {
-      rpc::Connection connection(rpc::TcpSocket(ends[1]), {}, rules_, *this, active_);
+      rpc::Connection connection(rpc::NewConnection(slots_.Acquire(rpc::TcpSocket(ends[1]))),
+                                 rules_, *this, active_);
       poller_->Add(connection.fd(), EPOLLIN, connection);
       for (bool stands = true; stands && !bytes.empty();) {
         const absl::string_view next = bytes.substr(0, kAtOnce);
@@ -76,7 +80,9 @@ class PlayedThread : public rpc::CallThread {
   rpc::ReflectionService reflection_;
   const rpc::ServiceMethods health_methods_ = health_.Methods();
   const rpc::ServiceMethods reflection_methods_ = reflection_.Methods("v1alpha");
-  rpc::CallRules rules_;
+  rpc::LoadMeter load_;
+  rpc::ConnectionSlots slots_{1, {}, load_};
+  rpc::CallRules rules_{.load = load_};
   const std::unique_ptr<rpc::SocketPoller> poller_ =
       rpc::SocketPoller::Create(std::chrono::nanoseconds(0)).value();
   std::vector<std::pair<rpc::Call*, rpc::CallOps>> asked_;

@@ -73,7 +73,7 @@ class UnaryCallAllocationTest : public ::testing::Test, public CallThread, publi
                 .origin = origin_,
                 .head = head_,
                 .account = account_,
-                .hooks = {}});
+                .rules = rules_});
     call.Receive(bytes);
     call.ReceiveEnd();
     ASSERT_EQ(asked_.size(), 1u);
@@ -88,8 +88,9 @@ class UnaryCallAllocationTest : public ::testing::Test, public CallThread, publi
   Service service_;
   ServiceMethods methods_{v1::Placement::service_full_name()};
   std::shared_ptr<CallOrigin> origin_ = std::make_shared<CallOrigin>();
-  MemoryBudget budget_;
-  std::shared_ptr<MemoryAccount> account_ = std::make_shared<MemoryAccount>(budget_);
+  LoadMeter load_;
+  const CallRules rules_{.load = load_};
+  std::shared_ptr<MemoryAccount> account_ = std::make_shared<MemoryAccount>(rules_.client_memory);
   RequestHead head_;
   std::vector<std::pair<Call*, CallOps>> asked_;
   std::array<uint8_t, 256> sent_{};
