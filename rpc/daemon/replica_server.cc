@@ -6,12 +6,14 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <random>
 #include <system_error>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "raft/core/node_status.h"
 #include "raft/runtime/replica.h"
@@ -24,6 +26,7 @@
 #include "rpc/daemon/state_watch.h"
 #include "rpc/daemon/status_log.h"
 #include "rpc/dashboard/dashboard.h"
+#include "rpc/monitoring/change_counts.h"
 #include "rpc/monitoring/monitoring_port.h"
 #include "rpc/monitoring/reading.h"
 #include "rpc/net/host_port.h"
@@ -102,6 +105,10 @@ absl::Status CheckHttp(const ReplicaServerOptions& options) {
       "http: ", options.http, " uses the port of the gRPC service; choose another port"));
 }
 
+bool IsWrite(const RequestHead& head) {
+  return IsAudited(head.path()) && !absl::StartsWith(head.path(), "/blixard.v1.Backup/");
+}
+
 // As the log says: a cluster may have grown since the options were written.
 bool HasOtherVoters(const raft::NodeStatus& node) {
   const auto& voters = node.configuration.voters;
@@ -153,14 +160,30 @@ struct ReplicaServer::Parts {
     return status;
   }
 
+  grpc::Status Admit(CallContext& call) {
+    grpc::Status admitted = admission->Admit(call);
+    if (admitted.ok()) return admitted;
+    if (admitted.error_code() == grpc::StatusCode::RESOURCE_EXHAUSTED && IsWrite(call.head()) &&
+        absl::StartsWith(call.head().path(), "/blixard.v1.Placement/")) {
+      placement_service->calls().counts().CountRefusal(ChangeRefusal::kClientLimit);
+    }
+    if (auditor.has_value()) auditor->RecordDenied(call.origin(), call.head(), admitted);
+    return admitted;
+  }
+
   GrpcServerOptions ServerOptions(const std::string& listen) {
     GrpcServerOptions server_options = {
         .listen = listen,
         .port = options.reuse_port ? TcpSocket::Port::kShared : TcpSocket::Port::kOwn,
         .max_connections = options.max_connections,
+        .reserved = ReservedSlots::ForDescriptorLimit(),
         .tls = options.tls,
-        .hooks = {.before_requests = [this] { on_disk->replica().Gather(); },
-                  .after_requests = [this] { on_disk->replica().CarryOut(); }}};
+        .hooks = {.classify = std::bind_front(&Admission::Classify, &*admission),
+                  .admit = [this](CallContext& call) { return Admit(call); },
+                  .is_write = IsWrite,
+                  .before_requests = [this] { on_disk->replica().Gather(); },
+                  .after_requests = [this] { on_disk->replica().CarryOut(); }},
+        .load = &admission->load()};
     if (access != nullptr) {
       server_options.hooks.check_access = [this](const CallOrigin& origin,
                                                  const RequestHead& head) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "rpc/server/call_context.h"
 #include "rpc/status/error_status.h"
@@ -41,11 +42,13 @@ grpc::Status Admission::Admit(CallContext& call) {
   call.tenant = caller->tenant;
   call.node = caller->node;
   call.tenant_owner = std::move(caller->owner);
+  if (call.place.is_taken()) return grpc::Status::OK;
   const absl::string_view client =
       caller->name.empty() ? absl::string_view(call.origin().host) : caller->name;
   const auto cost = call.origin().continues_stream ? ClientLimits::Cost::kContinuation
                                                    : ClientLimits::Cost::kNewCall;
-  const ClientLimits::Decision decision = limits_.Admit(client, call.place, cost);
+  ClientLimits& limits = absl::StartsWith(call.head().path(), "/grpc.") ? probe_limits_ : limits_;
+  const ClientLimits::Decision decision = limits.Admit(client, call.place, cost);
   return decision.answer == ClientLimits::Answer::kAdmitted ? grpc::Status::OK
                                                             : RefusedStatus(client, decision);
 }
@@ -59,6 +62,22 @@ grpc::Status Admission::Recheck(const CallContext& call) const {
   return {grpc::StatusCode::PERMISSION_DENIED,
           absl::StrCat("the caller is now restricted to tenant \"", caller->tenant,
                        "\"; start a new call")};
+}
+
+ConnectionClass Admission::Classify(const CallOrigin& origin, const RequestHead& head) const {
+  const std::string& path = head.path();
+  if (absl::StartsWith(path, "/blixard.v1.Nodes/") || MayCall(Role::kNone, path)) {
+    return ConnectionClass::kClient;
+  }
+  Role role = MayCall(Role::kOperator, path) ? Role::kOperator : Role::kReplica;
+  if (origin.is_secured && access_ != nullptr) {
+    const absl::StatusOr<CallerView> caller =
+        access_->Identify(origin.certificate, head.Find("authorization"));
+    role = caller.ok() ? caller->role : Role::kNone;
+  }
+  if (!MayCall(role, path)) return ConnectionClass::kClient;
+  if (role == Role::kReplica) return ConnectionClass::kPeer;
+  return role == Role::kOperator ? ConnectionClass::kOperator : ConnectionClass::kClient;
 }
 
 }  // namespace blixard::rpc

@@ -6,7 +6,10 @@
 
 #include "absl/status/statusor.h"
 #include "rpc/server/call_context.h"
+#include "rpc/server/call_hooks.h"
 #include "rpc/server/client_limits.h"
+#include "rpc/server/load_meter.h"
+#include "rpc/server/request_head.h"
 #include "rpc/service/access.h"
 
 namespace blixard::rpc {
@@ -16,22 +19,38 @@ class Admission {
  public:
   // `access` outlives it; null: there are no certificates, and callers are told apart by their
   // address.
-  Admission(const Access* access, const ClientLimit& limit) : access_(access), limits_(limit) {}
+  Admission(const Access* access, const ClientLimit& limit)
+      : access_(access), limits_(limit), probe_limits_(limit) {}
 
-  void Change(const ClientLimit& limit) { limits_.Change(limit); }
+  void Change(const ClientLimit& limit) {
+    limits_.Change(limit);
+    probe_limits_.Change(limit);
+  }
 
   // Authorizes the caller and applies its limits. On OK, sets the tenant and the place of `call`.
   // Errors: UNAUTHENTICATED, PERMISSION_DENIED, or RESOURCE_EXHAUSTED with a RetryInfo.
+  // The server calls it when the headers arrive. A handler calls it again when it gets the request,
+  // which may be much later; that only authorizes.
   grpc::Status Admit(CallContext& call);
 
   // Checks that the credentials of an open stream still grant what it was admitted with.
   grpc::Status Recheck(const CallContext& call) const;
+
+  // For CallHooks::classify. Agents are clients even with an operator's credentials. Without TLS,
+  // the method alone decides.
+  ConnectionClass Classify(const CallOrigin& origin, const RequestHead& head) const;
+
+  // What the replica's server has rejected before admission.
+  LoadMeter& load() { return load_; }
 
  private:
   absl::StatusOr<CallerView> Authorize(const CallContext& call) const;
 
   const Access* const access_;
   ClientLimits limits_;
+  ClientLimits
+      probe_limits_;  // health and reflection, which must not lock out a host's other calls
+  LoadMeter load_;
 };
 
 }  // namespace blixard::rpc

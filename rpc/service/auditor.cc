@@ -1,9 +1,12 @@
 #include "rpc/service/auditor.h"
 
+#include <glog/logging.h>
 #include <google/protobuf/message.h>
 #include <google/protobuf/util/json_util.h>
 
+#include <chrono>
 #include <deque>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -38,6 +41,30 @@ std::string RequestToJson(const google::protobuf::Message& request) {
   return sent.ParseFromString(request.SerializeAsString()) ? ToJson(sent) : "null";
 }
 
+// JSON costs much more than the wire format, so a large request is converted only if its record
+// shows it.
+class AuditedRequest {
+ public:
+  explicit AuditedRequest(const google::protobuf::Message& request)
+      : large_(request.ByteSizeLong() > kMaxRejectedRequestBytes ? request.New() : nullptr),
+        text_(large_ == nullptr ? RequestToJson(request) : request.SerializeAsString()) {}
+
+  bool is_long() const { return text_.size() > kMaxRejectedRequestBytes; }
+  std::string Json() const {
+    if (large_ == nullptr) return text_;
+    return large_->ParseFromString(text_) ? RequestToJson(*large_) : "null";
+  }
+
+ private:
+  std::unique_ptr<google::protobuf::Message> large_;  // null: text_ is JSON
+  std::string text_;
+};
+
+bool IsDenial(const grpc::Status& status) {
+  return status.error_code() == grpc::StatusCode::UNAUTHENTICATED ||
+         status.error_code() == grpc::StatusCode::PERMISSION_DENIED;
+}
+
 std::string CallerName(const Access* access, const CallContext& call) {
   if (access == nullptr) return "";
   const ShownCertificate& certificate = call.origin().certificate;
@@ -67,27 +94,40 @@ class Auditor::Observer final : public CallObserver {
   }
 
   void OnRequest(const google::protobuf::Message& request) override {
-    requests_.push_back(RequestToJson(request));
+    requests_.emplace_back(request);
   }
 
   void OnResponse(const google::protobuf::Message& response) override {
     if (requests_.empty()) return;
-    Record(grpc::Status::OK, requests_.front(), ToJson(response));
+    Record(grpc::Status::OK, requests_.front().Json(), ToJson(response));
     requests_.pop_front();
   }
 
   void OnEnd(const grpc::Status& status) override {
     const bool is_rejection = !MayHaveExecuted(status);
     if (requests_.empty() && is_rejection) Record(status, "null", "null");
-    for (const std::string& request : requests_) {
-      const bool is_omitted = is_rejection && request.size() > kMaxRejectedRequestBytes;
-      Record(status, is_omitted ? "null" : absl::string_view(request), "null");
+    for (const AuditedRequest& request : requests_) {
+      Record(status, is_rejection && request.is_long() ? "null" : request.Json(), "null");
     }
+  }
+
+  void OnNotAdmitted(const grpc::Status& status) {
+    is_admitted_ = false;
+    Record(status, "null", "null");
   }
 
  private:
   void Record(const grpc::Status& status, absl::string_view request, absl::string_view response) {
     if (call_.is_audited_by_leader.exchange(false)) return;
+    std::optional<uint64_t> suppressed = 0;
+    if (!is_admitted_ || IsDenial(status)) {
+      suppressed = owner_.denials_.Sample(call_.origin().host, std::chrono::steady_clock::now());
+    }
+    if (!suppressed.has_value()) {
+      LOG_EVERY_T(WARNING, 60) << "too many denied calls, e.g. from " << call_.origin().host
+                               << "; the audit log records only a sample";
+      return;
+    }
     record_.set_time(absl::FormatTime(absl::RFC3339_full, absl::Now(), absl::UTCTimeZone()));
     record_.set_outcome(
         absl::StatusCodeToString(static_cast<absl::StatusCode>(status.error_code())));
@@ -95,6 +135,7 @@ class Auditor::Observer final : public CallObserver {
     record_.set_applied_index(static_cast<double>(owner_.applied_index_()));
     std::string line = ToJson(record_);
     line.pop_back();
+    if (*suppressed > 0) absl::StrAppend(&line, ",\"suppressed\":", *suppressed);
     absl::StrAppend(&line, ",\"request\":", request, ",\"response\":", response, "}");
     owner_.log_.Write(std::move(line));
   }
@@ -102,7 +143,8 @@ class Auditor::Observer final : public CallObserver {
   const Auditor& owner_;
   CallContext& call_;
   v1::AuditRecord record_;
-  std::deque<std::string> requests_;  // JSON of the requests without a response
+  std::deque<AuditedRequest> requests_;  // without a response
+  bool is_admitted_ = true;
 };
 
 std::unique_ptr<CallObserver> Auditor::Observe(CallContext& call) const {
@@ -122,8 +164,9 @@ void Auditor::RecordInternal(absl::string_view method, const google::protobuf::M
 
 void Auditor::RecordDenied(const CallOrigin& origin, const RequestHead& head,
                            const grpc::Status& status) const {
+  if (!IsAudited(head.path())) return;
   CallContext call(origin, head);
-  if (const auto observer = Observe(call)) observer->OnEnd(status);
+  Observer(*this, call).OnNotAdmitted(status);
 }
 
 }  // namespace blixard::rpc

@@ -14,10 +14,12 @@
 #include "rpc/server/request_head.h"
 #include "rpc/service/access.h"
 #include "rpc/service/audit_log.h"
+#include "rpc/service/denial_sampler.h"
 
 namespace blixard::rpc {
 
-// Writes one line of JSON per request, on the replica that decided its outcome. Thread-safe.
+// Writes one line of JSON per request, on the replica that decided its outcome. Denied calls are
+// sampled. Thread-safe.
 class Auditor {
  public:
   // `log` and `access` outlive the auditor. Without `access`, callers have no names.
@@ -28,7 +30,7 @@ class Auditor {
   // Returns null for a method that is not audited.
   std::unique_ptr<CallObserver> Observe(CallContext& call) const;
 
-  // Records a call that was rejected for its credentials before its request was read.
+  // Records a call that was rejected for its credentials or limits before its request was read.
   void RecordDenied(const CallOrigin& origin, const RequestHead& head,
                     const grpc::Status& status) const;
 
@@ -43,6 +45,7 @@ class Auditor {
   const uint64_t replica_;
   const std::function<uint64_t()> applied_index_;
   const Access* const access_;
+  mutable DenialSampler denials_;
 };
 
 }  // namespace blixard::rpc

@@ -1,0 +1,116 @@
+// A cluster whose clients take all that they can get.
+#include <gmock/gmock.h>
+#include <grpcpp/grpcpp.h>
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <fstream>
+#include <iterator>
+#include <memory>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "rpc/daemon/replica_server.h"
+#include "rpc/net/tls.h"
+#include "rpc/proto/placement.grpc.pb.h"
+#include "rpc/service/denial_sampler.h"
+#include "tests/rpc/conformance/raw_client.h"
+#include "tests/rpc/service/service_cluster.h"
+
+namespace blixard::rpc {
+namespace {
+
+class ClientFloodTest : public ServiceCluster {
+ protected:
+  void Restart(size_t replica) {
+    options_.replica.id = raft::ReplicaId{replica + 1};
+    options_.listen = ports_[replica].address();
+    options_.data_directory = absl::StrCat(directory_.path(), "/", replica);
+    servers_[replica] = ReplicaServer::Start(options_, nullptr).value();
+  }
+
+  // No replica has a slot for clients, so every connection needs a reserved one.
+  void ExpectRestartedFollowerFormsTheQuorum(const TlsFiles& admin) {
+    servers_[follower()].reset();
+    servers_[(leader_ + 2) % 3].reset();
+    Restart(follower());
+    int attempt = 0;
+    EXPECT_TRUE(Eventually(
+        [&] { return Create(follower(), VmNamed(absl::StrCat("v", ++attempt)), admin).ok(); }));
+  }
+
+  grpc::Status CreateOn(v1::Placement::Stub& stub, const std::string& tenant) {
+    grpc::ClientContext context;
+    v1::CreateVmResponse response;
+    return stub.CreateVm(&context, VmNamed("v", tenant), &response);
+  }
+};
+
+TEST_F(ClientFloodTest, PlaintextPeersAndOperatorsConnectToAFullReplicaButAgentsDoNot) {
+  options_.max_connections = 0;
+  Start();
+  for (const char* path : {"/blixard.v1.Nodes/Heartbeat", "/grpc.health.v1.Health/Watch"}) {
+    RawClient agent(ports_[leader_].address());
+    agent.SendPreface();
+    EXPECT_EQ(agent.Call("", Framed(""), {{":path", path}}).outcome, "14") << path;
+    EXPECT_TRUE(agent.AwaitClose());
+  }
+  ExpectRestartedFollowerFormsTheQuorum({});
+}
+
+TEST_F(ClientFloodTest, TlsPeersAndOperatorsConnectToAFullReplicaButTenantsDoNot) {
+  options_.max_connections = 0;
+  Secure();
+  Start();
+  const grpc::Status rejected =
+      Create(leader_, VmNamed("v", "red"), WithCertificate("ci", "tenant:red"));
+  EXPECT_EQ(rejected.error_code(), grpc::StatusCode::UNAVAILABLE);
+  EXPECT_THAT(rejected.error_message(), ::testing::HasSubstr("--max-connections"));
+  ExpectRestartedFollowerFormsTheQuorum(WithToken());
+}
+
+TEST_F(ClientFloodTest, HealthWatchesHaveALimitOfTheirOwn) {
+  options_.client_limit.calls = 10;
+  Start();
+  RawClient probe(ports_[leader_].address());
+  probe.SendPreface();
+  const RawClient::Headers watch = {{":path", "/grpc.health.v1.Health/Watch"}};
+  for (int i = 0; i < 10; ++i) probe.Start("", watch);
+  EXPECT_EQ(probe.Call("", Framed(""), watch).outcome, "8");
+  EXPECT_TRUE(Create(leader_, VmNamed("v")).ok());
+}
+
+TEST_F(ClientFloodTest, AuditLogSamplesDeniedCallsButNoWrites) {
+  Secure();
+  Start();
+  constexpr size_t kCalls = 5 * size_t{DenialSampler::kMaxPerHost};
+  const auto anonymous = Stub(leader_, {.authority = WithToken().authority});
+  const auto tenant = Stub(leader_, WithCertificate("ci", "tenant:red"));
+  for (size_t i = 0; i < kCalls; ++i) {
+    ASSERT_EQ(CreateOn(*anonymous, "red").error_code(), grpc::StatusCode::UNAUTHENTICATED);
+    ASSERT_EQ(CreateOn(*tenant, "blue").error_code(), grpc::StatusCode::PERMISSION_DENIED);
+  }
+  ASSERT_TRUE(CreateOn(*tenant, "red").ok());
+  const auto records = StopAndReadAudit("CreateVm");
+  ASSERT_GT(records.size(), DenialSampler::kMaxPerHost);
+  EXPECT_LT(records.size(), kCalls);
+  EXPECT_EQ(records.back().outcome(), "OK");
+}
+
+TEST_F(ClientFloodTest, AuditLogShowsALargeAcceptedRequest) {
+  Secure();
+  Start();
+  v1::CreateVmRequest request = VmNamed("v");
+  for (int i = 0; i < 40; ++i) {
+    (*request.mutable_labels())[absl::StrCat("label-", i)] = std::string(60, 'x');
+  }
+  ASSERT_GT(request.ByteSizeLong(), 2048U);
+  ASSERT_EQ(Create(leader_, request, WithToken()).error_message(), "");
+  servers_ = {};
+  std::ifstream log(options_.audit_log);
+  EXPECT_THAT(std::string(std::istreambuf_iterator<char>(log), {}),
+              ::testing::HasSubstr("\"label-39\":\"xxx"));
+}
+
+}  // namespace
+}  // namespace blixard::rpc
