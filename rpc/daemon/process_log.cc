@@ -4,15 +4,45 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <atomic>
+#include <cerrno>
 #include <cstddef>
+#include <cstdio>
+#include <ctime>
+#include <new>
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/civil_time.h"
 #include "absl/time/time.h"
 #include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
+
+// Null unless the program links mimalloc, whose operator new aborts without calling a new-handler.
+extern "C" [[gnu::weak]] void mi_register_error(void (*handler)(int error, void*), void* argument);
+
 namespace {
+
+std::atomic<bool> is_log_json{false};
+
+// Allocates nothing, which rules out glog.
+void LogOutOfMemory() {
+  static std::atomic<time_t> logged_at{0};
+  const time_t now = time(nullptr);
+  if (logged_at.exchange(now) == now) return;
+  const absl::CivilSecond at = absl::CivilSecond(1970) + now;
+  std::array<char, 256> line;
+  const int size = std::snprintf(
+      line.data(), line.size(), "%s%04d-%02d-%02dT%02d:%02d:%02d.000000Z%s%s%s\n",
+      is_log_json ? R"({"time":")" : "E ", static_cast<int>(at.year()), at.month(), at.day(),
+      at.hour(), at.minute(), at.second(),
+      is_log_json ? R"(","level":"error","source":"process_log.cc","message":")" : " ",
+      "out of memory: an allocation failed; raise the memory limit of the replica",
+      is_log_json ? R"("})" : "");
+  (void)!write(STDERR_FILENO, line.data(), static_cast<size_t>(size));
+}
 
 // RFC 8259, 7: what a string may not hold as it is.
 void AppendString(absl::string_view text, std::string* json) {
@@ -86,6 +116,7 @@ void SetLogFormat(const std::string& format) {
   static auto* const lines = new JsonLines();  // other threads may log until the very end
   google::RemoveLogSink(lines);
   const bool is_json = format == "json";
+  is_log_json = is_json;
   if (is_json) {
     google::AddLogSink(lines);
     // glog would write into files what it does not write to standard error.
@@ -95,6 +126,19 @@ void SetLogFormat(const std::string& format) {
     FLAGS_stderrthreshold = google::NUM_SEVERITIES;
   }
   FLAGS_logtostderr = !is_json;
+}
+
+void LogAllocationFailures() {
+  std::set_new_handler([] {
+    LogOutOfMemory();
+    std::set_new_handler(nullptr);  // so that the next attempt fails as usual
+  });
+  if (mi_register_error == nullptr) return;
+  mi_register_error(
+      [](int error, void*) {
+        if (error == ENOMEM) LogOutOfMemory();
+      },
+      nullptr);
 }
 
 }  // namespace blixard::rpc

@@ -27,6 +27,10 @@ std::string ToJson(const LogRecord& record);
 void SetLogLevel(const std::string& level);
 void SetLogFormat(const std::string& format);
 
+// Makes a failed allocation write a line in the current format, at most once a second. The process
+// usually aborts next.
+void LogAllocationFailures();
+
 }  // namespace blixard::rpc
 
 #endif  // BLIXARD_RPC_DAEMON_PROCESS_LOG_H_

@@ -56,6 +56,7 @@ int Serve(const SettingsSource& source) {
   if (!options.ok()) return Usage(options.status());
   SetLogLevel(settings->flags.log_level);
   SetLogFormat(settings->flags.log_format);
+  LogAllocationFailures();
   HoldTermination();
   HoldReload();
   std::atomic<bool> failed{false};
