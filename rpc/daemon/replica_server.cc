@@ -61,6 +61,7 @@ namespace {
 // A body and what stands around it.
 constexpr size_t kLargestRequestBytes = scheduler::kMaxBodyBytes + (size_t{16} << 10);
 constexpr auto kShutdownGrace = std::chrono::milliseconds(500);
+constexpr size_t kMaxRaftConnections = 256;  // one per peer
 
 raft::ReplicaConfig RaftConfig(const ReplicaServerOptions& options) {
   raft::ReplicaConfig config = options.replica;
@@ -105,6 +106,28 @@ absl::Status CheckHttp(const ReplicaServerOptions& options) {
       "http: ", options.http, " uses the port of the gRPC service; choose another port"));
 }
 
+// Empty without a separate listener for Raft traffic.
+std::string RaftListenOf(const ReplicaServerOptions& options) {
+  const auto own = options.raft_addresses.find(options.replica.id);
+  const bool is_default = options.raft_listen.empty() && own != options.raft_addresses.end();
+  return is_default ? own->second : options.raft_listen;
+}
+
+absl::Status CheckRaftAddresses(const ReplicaServerOptions& options) {
+  if (absl::Status valid = CheckAddresses(options.raft_addresses); !valid.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat("raft-address: ", valid.message()));
+  }
+  const std::string listen = RaftListenOf(options);
+  if (listen.empty()) return absl::OkStatus();
+  if (absl::Status valid = CheckHostPort("raft-listen", listen); !valid.ok()) return valid;
+  if (!AreOnePlace(listen, options.listen) &&
+      (options.http.empty() || !AreOnePlace(listen, options.http))) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      "raft-listen: ", listen, " uses the port of the gRPC or HTTP service; choose another port"));
+}
+
 bool IsWrite(const RequestHead& head) {
   return IsAudited(head.path()) && !absl::StartsWith(head.path(), "/blixard.v1.Backup/");
 }
@@ -131,6 +154,7 @@ absl::Status ReplicaServerOptions::Validate() const {
   if (absl::Status valid = CheckHostPort("listen", listen); !valid.ok()) return valid;
   if (absl::Status valid = tls.Validate(); !valid.ok()) return valid;
   if (absl::Status valid = CheckHttp(*this); !valid.ok()) return valid;
+  if (absl::Status valid = CheckRaftAddresses(*this); !valid.ok()) return valid;
   if (absl::Status valid = fence.Validate(); !valid.ok()) return valid;
   if (!tls.tokens.empty()) {
     if (absl::Status valid = AccessTokens::Open(tls.tokens).status(); !valid.ok()) return valid;
@@ -196,15 +220,29 @@ struct ReplicaServer::Parts {
         return admission->Recheck(call);
       };
     }
-    if (audit_log != nullptr) {
-      auditor.emplace(
-          *audit_log, static_cast<uint64_t>(options.replica.id),
-          [this] { return state_machine.applied_index().value; }, access.get());
+    if (auditor.has_value()) {
       server_options.hooks.make_observer = [this](CallContext& call) {
         return auditor->Observe(call);
       };
     }
     return server_options;
+  }
+
+  // Shares no thread, connection slot or memory budget with the clients' server.
+  absl::Status OpenRaftListener() {
+    if (RaftListenOf(options).empty()) return absl::OkStatus();
+    const std::string listen = WhereToListen(RaftListenOf(options), options.raft_addresses);
+    LOG_IF(WARNING, options.tls.mode != TlsMode::kOnly && !IsOnLoopbackOnly(listen))
+        << "the listener at " << listen << " allows unauthenticated Raft messages; see --tls";
+    GrpcServerOptions server_options = ServerOptions(listen);
+    server_options.max_connections = kMaxRaftConnections;
+    server_options.tls.tokens.clear();  // every caller needs a certificate
+    server_options.load = nullptr;      // no agent is turned away here
+    auto started = GrpcServer::Start(server_options, {peer_service->Methods()});
+    if (!started.ok()) return started.status();
+    raft_server = *std::move(started);
+    LOG(INFO) << "listening for Raft traffic on " << listen;
+    return absl::OkStatus();
   }
 
   absl::Status SetUpAccess() {
@@ -219,6 +257,10 @@ struct ReplicaServer::Parts {
       access = std::make_unique<Access>(options.tls.peer_authority, std::move(tokens));
     }
     admission.emplace(access.get(), options.client_limit);
+    if (audit_log == nullptr) return absl::OkStatus();
+    auditor.emplace(
+        *audit_log, static_cast<uint64_t>(options.replica.id),
+        [this] { return state_machine.applied_index().value; }, access.get());
     return absl::OkStatus();
   }
 
@@ -291,6 +333,7 @@ struct ReplicaServer::Parts {
   std::optional<Auditor> auditor;
   std::optional<LifecycleServices> lifecycle;
   std::unique_ptr<GrpcServer> server;
+  std::unique_ptr<GrpcServer> raft_server;  // only with a separate Raft address
   std::optional<HealthReport> health;
   std::optional<StatusLog> log;
   std::optional<dashboard::Dashboard> site;  // only with an HTTP port
@@ -316,7 +359,7 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
         raft::Replica* const running = all->running_replica.load(std::memory_order_acquire);
         if (running != nullptr) running->ReportUnreachable(peer);
       },
-      options.tls);
+      options.tls, options.raft_addresses);
   absl::StatusOr<std::unique_ptr<raft::ReplicaOnDisk>> on_disk = raft::ReplicaOnDisk::Start(
       RaftConfig(options),
       {.directory = options.data_directory, .reserve_bytes = options.disk_reserve_bytes},
@@ -366,6 +409,7 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
                          ForwardingMethods(options.replica.cluster, options.replica.id)});
   if (!listening.ok()) return listening.status();
   all->server = *std::move(listening);
+  if (absl::Status opened = all->OpenRaftListener(); !opened.ok()) return opened;
   all->lifecycle->StartControllers(options.fence, all->auditor ? &*all->auditor : nullptr);
   all->health.emplace(*all->server, [&replica] { return replica.Status(); });
   all->log.emplace([&replica] { return replica.Status(); },
@@ -408,6 +452,7 @@ void ReplicaServer::Stop() {
   replica.Stop();
   if (parts_->lifecycle.has_value()) parts_->lifecycle->StopControllers();
   if (parts_->placement_service.has_value()) parts_->placement_service->EndWatches();
+  parts_->raft_server.reset();
   if (parts_->server != nullptr) {
     parts_->server->Stop(kShutdownGrace);
     parts_->server.reset();

@@ -53,6 +53,11 @@ struct ReplicaServerOptions {
   FenceCommand fence = {};
   size_t max_connections = 8192;  // each node agent needs one
 
+  // host:port of the separate listeners for Raft traffic. A replica without an entry is reached at
+  // its address in `peers` or in the log.
+  std::map<raft::ReplicaId, std::string> raft_addresses = {};
+  std::string raft_listen = {};  // host:port; empty: this replica's entry, if it has one
+
   // kInvalidArgument naming the setting, what is wanted and what was given.
   absl::Status Validate() const;
 };

@@ -1,5 +1,6 @@
 #include "rpc/daemon/serve_flags.h"
 
+#include <map>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -38,6 +39,13 @@ void AddIdentity(CLI::App& command, ServeFlags& flags) {
                      "Data directory, exclusive to this replica; created if missing. Required");
   command.add_option("--listen", flags.listen,
                      "Listen address, HOST:PORT. Default: this replica's --peer address");
+  command.add_option(
+      "--raft-address", flags.raft_addresses,
+      "Separate address of a replica for Raft traffic, ID=HOST:PORT. Repeat for every "
+      "replica that has one, including this one. Default: its --peer address");
+  command.add_option("--raft-listen", flags.raft_listen,
+                     "Listen address for Raft traffic, HOST:PORT. Default: this replica's "
+                     "--raft-address, if it has one");
   command
       .add_option("--cluster", flags.cluster, "Cluster ID; peers with a different ID are rejected")
       ->capture_default_str()
@@ -147,19 +155,20 @@ void AddDisk(CLI::App& command, ServeFlags& flags) {
             "Time that a leader waits for a leadership transfer at shutdown, in milliseconds");
 }
 
-absl::Status AddPeer(const std::string& peer, ReplicaServerOptions& options) {
+absl::Status AddAddress(absl::string_view flag, const std::string& peer,
+                        std::map<raft::ReplicaId, std::string>& addresses) {
   const std::pair<std::string, std::string> parts = absl::StrSplit(peer, absl::MaxSplits('=', 1));
   if (parts.second.empty()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("--peer: want ID=HOST:PORT, got \"", peer, "\""));
+        absl::StrCat(flag, ": want ID=HOST:PORT, got \"", peer, "\""));
   }
   uint64_t id = 0;
   const std::string wrong = WrongMemberId(parts.first);
   if (!wrong.empty() || !absl::SimpleAtoi(parts.first, &id)) {
-    return absl::InvalidArgumentError(absl::StrCat("--peer ", peer, ": ", wrong));
+    return absl::InvalidArgumentError(absl::StrCat(flag, " ", peer, ": ", wrong));
   }
-  if (options.peers.emplace(raft::ReplicaId{id}, parts.second).second) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("--peer: duplicate replica ID ", id));
+  if (addresses.emplace(raft::ReplicaId{id}, parts.second).second) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(flag, ": duplicate replica ID ", id));
 }
 
 // A port alone is one that only this machine reaches.
@@ -245,10 +254,16 @@ absl::StatusOr<ReplicaServerOptions> ServeFlags::Parse() const {
       .hand_over_limit = absl::Milliseconds(hand_over_ms),
       .scheduler_cache_bytes = scheduler_cache_mib * kMib,
       .fence = {.program = fence_command, .timeout = absl::Seconds(fence_timeout_s)},
-      .max_connections = max_connections};
+      .max_connections = max_connections,
+      .raft_listen = raft_listen};
   if (id == 0) return absl::InvalidArgumentError("--id is required");
   for (const std::string& peer : peers) {
-    if (absl::Status added = AddPeer(peer, options); !added.ok()) return added;
+    if (absl::Status added = AddAddress("--peer", peer, options.peers); !added.ok()) return added;
+  }
+  for (const std::string& address : raft_addresses) {
+    if (address.empty()) continue;  // check-config prints an empty list as ""
+    absl::Status added = AddAddress("--raft-address", address, options.raft_addresses);
+    if (!added.ok()) return added;
   }
   const auto self = options.peers.find(options.replica.id);
   if (self == options.peers.end()) {
@@ -261,6 +276,8 @@ absl::StatusOr<ReplicaServerOptions> ServeFlags::Parse() const {
   options.listen = UsualForm(options.listen);
   options.http = UsualForm(options.http);
   for (auto& [peer, address] : options.peers) address = UsualForm(address);
+  options.raft_listen = UsualForm(options.raft_listen);
+  for (auto& [peer, address] : options.raft_addresses) address = UsualForm(address);
   return options;
 }
 

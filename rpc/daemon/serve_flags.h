@@ -20,6 +20,8 @@ struct ServeFlags {
   bool join = false;
   std::string data_directory;
   std::string listen;
+  std::vector<std::string> raft_addresses;  // ID=HOST:PORT
+  std::string raft_listen;
   uint64_t cluster = 1;
   bool reuse_port = false;
 

@@ -91,6 +91,10 @@ void PeerLinks::FollowAddresses() {
     const std::lock_guard lock(mutex_);
     wanted = addresses_.Wanted();
   }
+  for (const auto& [peer, address] : options_.link_addresses) {
+    if (const auto found = wanted.find(peer); found != wanted.end())
+      found->second.address = address;
+  }
   while (wanted.size() > kMaxLinks) wanted.erase(std::prev(wanted.end()));
   for (const auto& [peer, where] : linked_) {
     const auto same = wanted.find(peer);

@@ -38,6 +38,8 @@ struct PeerLinksOptions {
   std::function<std::unique_ptr<PeerWire>(raft::ReplicaId, const std::string& address)> make_wire;
   // Called by the poller's thread when a connection breaks.
   std::function<void(raft::ReplicaId)> on_unreachable;
+  // Links to these replicas connect here instead. AddressOf is not affected.
+  std::map<raft::ReplicaId, std::string> link_addresses = {};
 };
 
 // Any thread, except where it says otherwise.

@@ -12,8 +12,8 @@ constexpr size_t kBatchBytes = size_t{1} << 20;  // servers take no more than 4 
 
 PeerLinksOptions LinksOf(raft::ClusterId cluster, raft::ReplicaId self,
                          const std::map<raft::ReplicaId, std::string>& addresses,
-                         std::function<void(raft::ReplicaId)> on_unreachable,
-                         const ServerTls& tls) {
+                         std::function<void(raft::ReplicaId)> on_unreachable, const ServerTls& tls,
+                         const std::map<raft::ReplicaId, std::string>& link_addresses) {
   const auto own = addresses.find(self);
   const std::string own_address = own == addresses.end() ? "" : own->second;
   const auto make_wire = [=](raft::ReplicaId peer, const std::string& address) {
@@ -28,7 +28,8 @@ PeerLinksOptions LinksOf(raft::ClusterId cluster, raft::ReplicaId self,
           .addresses = addresses,
           .batch_bytes = kBatchBytes,
           .make_wire = make_wire,
-          .on_unreachable = std::move(on_unreachable)};
+          .on_unreachable = std::move(on_unreachable),
+          .link_addresses = link_addresses};
 }
 
 }  // namespace
@@ -36,9 +37,11 @@ PeerLinksOptions LinksOf(raft::ClusterId cluster, raft::ReplicaId self,
 PeerTransport::PeerTransport(raft::ClusterId cluster, raft::ReplicaId self,
                              const std::map<raft::ReplicaId, std::string>& addresses,
                              std::function<void(raft::ReplicaId)> on_unreachable,
-                             const ServerTls& tls)
+                             const ServerTls& tls,
+                             const std::map<raft::ReplicaId, std::string>& link_addresses)
     : poller_(SocketPoller::Create(kNeverSpin).value()),
-      links_(LinksOf(cluster, self, addresses, std::move(on_unreachable), tls), *poller_),
+      links_(LinksOf(cluster, self, addresses, std::move(on_unreachable), tls, link_addresses),
+             *poller_),
       thread_([this] { Run(); }) {}
 
 PeerTransport::~PeerTransport() {

@@ -27,10 +27,12 @@ class PeerTransport : public raft::Transport {
  public:
   // `addresses` holds this replica, where its peers reach it, and those that are known before the
   // log says more (peer_addresses.h). `on_unreachable` is called with the peer's id when a
-  // connection breaks, by the thread of the links; not after the destructor has returned.
+  // connection breaks, by the thread of the links; not after the destructor has returned. Links
+  // to the replicas in `link_addresses` connect there instead, which does not affect AddressOf.
   PeerTransport(raft::ClusterId cluster, raft::ReplicaId self,
                 const std::map<raft::ReplicaId, std::string>& addresses,
-                std::function<void(raft::ReplicaId)> on_unreachable, const ServerTls& tls = {});
+                std::function<void(raft::ReplicaId)> on_unreachable, const ServerTls& tls = {},
+                const std::map<raft::ReplicaId, std::string>& link_addresses = {});
   ~PeerTransport() override;
 
   void Send(const raft::Message& message) override { links_.Send(message); }

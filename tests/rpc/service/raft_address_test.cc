@@ -1,0 +1,76 @@
+#include <gmock/gmock.h>
+#include <grpcpp/grpcpp.h>
+#include <gtest/gtest.h>
+
+#include <array>
+#include <cstddef>
+#include <string>
+
+#include "rpc/daemon/replica_server.h"
+#include "rpc/daemon/reserved_port.h"
+#include "rpc/net/channel.h"
+#include "rpc/net/tls.h"
+#include "rpc/proto/cluster.grpc.pb.h"
+#include "tests/rpc/service/service_cluster.h"
+
+namespace blixard::rpc {
+namespace {
+
+class RaftAddressTest : public ServiceCluster {
+ protected:
+  void UseRaftPorts(size_t count) {
+    for (size_t i = 0; i < count; ++i) {
+      options_.raft_addresses[raft::ReplicaId{i + 1}] = raft_ports_[i].address();
+    }
+  }
+
+  static grpc::Status GetStatus(const ReservedPort& port, v1::ReplicaStatus& status,
+                                const TlsFiles& tls = {}) {
+    grpc::ClientContext context;
+    return v1::Cluster::NewStub(MakeChannel(port.address(), Proxy::kNever, tls))
+        ->GetStatus(&context, {}, &status);
+  }
+
+  const std::array<ReservedPort, 3> raft_ports_ = {
+      ReservedPort::Take().value(), ReservedPort::Take().value(), ReservedPort::Take().value()};
+};
+
+TEST_F(RaftAddressTest, ClientsLearnOnlyTheClientAddress) {
+  UseRaftPorts(3);
+  Secure();
+  Start();
+  EXPECT_TRUE(Create(follower(), VmNamed("v"), WithToken()).ok());
+  v1::ReplicaStatus status;
+  ASSERT_TRUE(GetStatus(ports_[follower()], status, WithToken()).ok());
+  EXPECT_EQ(status.leader_address(), ports_[leader_].address());
+  EXPECT_EQ(GetStatus(raft_ports_[0], status, WithToken()).error_code(),
+            grpc::StatusCode::UNAVAILABLE);
+  EXPECT_EQ(GetStatus(raft_ports_[0], status, WithCertificate("admin", "operator")).error_code(),
+            grpc::StatusCode::UNIMPLEMENTED);
+}
+
+TEST_F(RaftAddressTest, ReplicaWithoutOneIsReachedAtItsClientAddress) {
+  UseRaftPorts(1);
+  Start();
+  EXPECT_TRUE(Create(follower(), VmNamed("v")).ok());
+}
+
+TEST_F(RaftAddressTest, PeersConnectOnlyToTheRaftAddress) {
+  UseRaftPorts(3);
+  Start();
+  servers_[follower()].reset();
+  options_.replica.id = raft::ReplicaId{follower() + 1};
+  options_.data_directory = directory_.path() + "/" + std::to_string(follower());
+  const ReservedPort unknown_to_peers = ReservedPort::Take().value();
+  options_.listen = unknown_to_peers.address();
+  servers_[follower()] = ReplicaServer::Start(options_, nullptr).value();
+  EXPECT_TRUE(Eventually([this] { return servers_[follower()]->HasLeader(); }));
+
+  options_.raft_listen = options_.listen;
+  EXPECT_THAT(std::string(options_.Validate().message()), ::testing::HasSubstr("raft-listen"));
+  options_.raft_addresses[raft::ReplicaId{1}] = "no port";
+  EXPECT_THAT(std::string(options_.Validate().message()), ::testing::HasSubstr("raft-address"));
+}
+
+}  // namespace
+}  // namespace blixard::rpc
