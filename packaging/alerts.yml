@@ -39,6 +39,13 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The disk of {{ $labels.instance }} is almost full: the replica rejects writes"
+      - alert: BlixardRejectsClients
+        # A burst of handshakes after a failover ends sooner.
+        expr: blixard_server_overloaded == 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} rejects clients: while it leads, failed hosts are not fenced"
       - alert: BlixardDiskFillsUp
         expr: blixard_disk_free_bytes < 4 * blixard_disk_reserve_bytes
         for: 10m

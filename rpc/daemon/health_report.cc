@@ -12,7 +12,8 @@ constexpr std::array kLivenessNames = {"", "blixard.v1.Backup", "blixard.v1.Clus
                                        "blixard.v1.Membership", "blixard.v1.Placement"};
 
 std::map<std::string, bool> BeginWithout(GrpcServer& server) {
-  std::map<std::string, bool> serving = {{"reads", false}, {"writes", false}};
+  std::map<std::string, bool> serving = {
+      {"reads", false}, {"writes", false}, {"connections", true}};
   for (const char* name : kLivenessNames) serving[name] = true;
   for (const auto& [name, is_serving] : serving) server.SetServing(name, is_serving);
   return serving;
@@ -20,8 +21,10 @@ std::map<std::string, bool> BeginWithout(GrpcServer& server) {
 
 }  // namespace
 
-HealthReport::HealthReport(GrpcServer& server, std::function<raft::ReplicaStatus()> get_status)
+HealthReport::HealthReport(GrpcServer& server, const LoadMeter& load,
+                           std::function<raft::ReplicaStatus()> get_status)
     : server_(server),
+      load_(load),
       told_(BeginWithout(server)),
       thread_(std::chrono::seconds(1),
               [this, get = std::move(get_status)] { Tell(HealthOf(get())); }) {}
@@ -32,6 +35,7 @@ void HealthReport::Tell(const Health& health) {
   for (const char* name : kLivenessNames) Tell(name, health.runs.ok());
   Tell("reads", health.reads.ok());
   Tell("writes", health.writes.ok());
+  Tell("connections", load_.Sample().overload.ok());
 }
 
 // gRPC would tell who watches each time, whether anything has changed or not.

@@ -279,6 +279,7 @@ struct ReplicaServer::Parts {
                        .state = state_machine.Summary(),
                        .changes = &placement_service->change_counts()};
     reading.operations = lifecycle->Count();
+    reading.server = admission->load().Sample();
     reading.log_bytes = reading.replica.storage.segments * raft::WalOptions().segment_bytes;
     for (size_t stage = 0; stage < raft::kStages; ++stage) {
       reading.latencies[stage] = replica.Latencies(static_cast<raft::Stage>(stage));
@@ -411,7 +412,8 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
   all->server = *std::move(listening);
   if (absl::Status opened = all->OpenRaftListener(); !opened.ok()) return opened;
   all->lifecycle->StartControllers(options.fence, all->auditor ? &*all->auditor : nullptr);
-  all->health.emplace(*all->server, [&replica] { return replica.Status(); });
+  all->health.emplace(*all->server, all->admission->load(),
+                      [&replica] { return replica.Status(); });
   all->log.emplace([&replica] { return replica.Status(); },
                    [all](raft::ReplicaId id) { return all->transport->AddressOf(id); });
   all->CreateDashboard();

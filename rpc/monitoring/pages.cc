@@ -64,11 +64,14 @@ HttpAnswer Pages::Answer(const HttpRequest& request, Clock::time_point now) {
   if (request.path == "/healthz") return ShowHealth(now);
   if (request.path == "/readyz") return ShowReadiness(For::kReads, now);
   if (request.path == "/readyz/writes") return ShowReadiness(For::kWrites, now);
+  if (request.path == "/readyz/connections") return ShowOverload(now);
   std::optional<HttpAnswer> file = site_ == nullptr ? std::nullopt : site_->FindFile(request.path);
   if (file.has_value()) return *std::move(file);
   if (request.path != "/metrics" && !IsQuery(request)) {
     return {.status = 404,
-            .text = "not found; valid paths: /, /healthz, /readyz, /readyz/writes, /metrics\n"};
+            .text =
+                "not found; valid paths: /, /healthz, /readyz, /readyz/writes, "
+                "/readyz/connections, /metrics\n"};
   }
   if (may_read_ && !may_read_(request.certificate_uris, request.bearer_token)) {
     return Refusal(request);
@@ -104,6 +107,12 @@ HttpAnswer Pages::ShowReadiness(For what, Clock::time_point now) const {
   const absl::Status& asked = what == For::kReads ? health.reads : health.writes;
   return {.status = asked.ok() ? 200u : 503u,
           .text = absl::StrCat(Line("reads", health.reads), Line("writes", health.writes))};
+}
+
+HttpAnswer Pages::ShowOverload(Clock::time_point now) const {
+  absl::Status accepts = CurrentHealth(now).runs;
+  if (accepts.ok()) accepts = Latest()->reading.server.overload;
+  return {.status = accepts.ok() ? 200u : 503u, .text = Line("connections", accepts)};
 }
 
 HttpAnswer Pages::ShowMetrics(Clock::time_point now) {

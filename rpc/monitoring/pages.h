@@ -53,6 +53,7 @@ class Pages {
   Health CurrentHealth(Clock::time_point now) const;
   HttpAnswer ShowHealth(Clock::time_point now) const;
   HttpAnswer ShowReadiness(For what, Clock::time_point now) const;
+  HttpAnswer ShowOverload(Clock::time_point now) const;
   HttpAnswer ShowMetrics(Clock::time_point now);
 
   const ProcessSources process_;

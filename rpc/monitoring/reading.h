@@ -10,6 +10,7 @@
 #include "raft/runtime/stage_latencies.h"
 #include "rpc/monitoring/change_counts.h"
 #include "rpc/monitoring/operation_counts.h"
+#include "rpc/server/load_meter.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
@@ -22,6 +23,7 @@ struct Reading {
   uint64_t log_bytes = 0;                 // of the log's files, whether filled or not
   uint64_t leader_changes = 0;            // that were seen since the start
   OperationCounts operations = {};
+  ServerLoad server = {};
 };
 
 }  // namespace blixard::rpc

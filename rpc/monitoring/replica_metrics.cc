@@ -187,6 +187,22 @@ void AddOperations(const OperationCounts& counts, MetricFamilies& all) {
                                   {{{"result", "failed"}}, Number(counts.fences_failed)}}));
 }
 
+void AddServerLoad(const ServerLoad& load, MetricFamilies& all) {
+  all.push_back(GaugeOf({"blixard_server_overloaded",
+                         "1 while clients may be unable to connect; a leader fences no node then"},
+                        load.overload.ok() ? 0 : 1));
+  all.push_back(CounterOf(
+      {"blixard_connections_rejected_total", "Connections closed because of the connection limit"},
+      Number(load.rejected_connections)));
+  all.push_back(GaugeOf({"blixard_handshakes_queued", "TLS handshakes that are waiting to start"},
+                        Number(load.queued_handshakes)));
+  all.push_back(CounterOf({"blixard_handshakes_dropped_total",
+                           "TLS handshakes that timed out or were abandoned before they started"},
+                          Number(load.dropped_handshakes)));
+  all.push_back(CounterOf({"blixard_calls_over_budget_total", "Calls failed by a memory budget"},
+                          Number(load.calls_over_budget)));
+}
+
 void AddChanges(const ChangeCounts& changes, MetricFamilies& all) {
   using scheduler::OutcomeCode;
   Samples outcomes;
@@ -223,6 +239,7 @@ MetricFamilies ReplicaMetrics(const Reading& reading) {
   AddLog(reading, all);
   AddProposals(reading, all);
   AddOperations(reading.operations, all);
+  AddServerLoad(reading.server, all);
   if (reading.changes != nullptr) AddChanges(*reading.changes, all);
   all.push_back(GaugeOf({"blixard_nodes", "Nodes registered"}, reading.state.nodes));
   all.push_back(GaugeOf({"blixard_vms", "VMs placed"}, Number(reading.state.vms)));

@@ -62,9 +62,16 @@ absl::Status ControllerThreads::Propose(absl::string_view name, absl::string_vie
   return FromGrpcStatus(call.Wait());
 }
 
+// The server cannot tell which nodes it has turned away, so all of them get a full lease.
+void ControllerThreads::ExtendLeasesIfOverloaded() {
+  const auto now = std::chrono::steady_clock::now();
+  if (parts_.admission.load().IsOverloaded(now)) driver_.ExtendLeases(now);
+}
+
 // After a failed proposal, the next poll finds the same work again.
 void ControllerThreads::Reconcile() {
   for (int i = 0; i < kMaxProposalsPerPoll; ++i) {
+    ExtendLeasesIfOverloaded();
     const std::optional<std::string> body = driver_.Poll(std::chrono::steady_clock::now());
     if (!body.has_value() || !Propose("cluster", *body).ok()) return;
     // Under load there are always new releases, and each round for them scans the pending queue.
@@ -75,6 +82,7 @@ void ControllerThreads::Reconcile() {
 void ControllerThreads::FenceNext() {
   const auto is_cancelled = [this] { return is_stopping_.load() || !parts_.forwarder.IsLeader(); };
   if (is_cancelled()) return;
+  ExtendLeasesIfOverloaded();
   const auto target = driver_.NextToFence(std::chrono::steady_clock::now());
   if (!target.has_value()) return;
   LOG(WARNING) << "node " << target->node << " is silent; running " << fence_.program;

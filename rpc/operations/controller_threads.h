@@ -28,6 +28,7 @@ class ControllerThreads {
   uint64_t fences_failed() const { return fences_failed_.load(); }
 
  private:
+  void ExtendLeasesIfOverloaded();
   void Reconcile();
   void FenceNext();
   absl::Status Propose(absl::string_view name, absl::string_view body);

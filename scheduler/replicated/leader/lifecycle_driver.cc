@@ -37,6 +37,11 @@ absl::StatusOr<std::chrono::seconds> LifecycleDriver::Heartbeat(absl::string_vie
       });
 }
 
+void LifecycleDriver::ExtendLeases(Time now) {
+  const std::lock_guard lock(mutex_);
+  granted_at_ = std::max(granted_at_, now);
+}
+
 absl::StatusOr<std::optional<LifecycleDriver::Time>> LifecycleDriver::FindLastHeartbeat(
     absl::string_view node) {
   const std::lock_guard lock(mutex_);

@@ -31,6 +31,10 @@ class LifecycleDriver {
   absl::StatusOr<std::chrono::seconds> Heartbeat(absl::string_view node, uint64_t incarnation,
                                                  Time now);
 
+  // Gives every node a full lease from `now`, because heartbeats may not have reached this replica.
+  // A silent node stays silent, but is not fenced for two more leases.
+  void ExtendLeases(Time now);
+
   // When the node's current agent last sent one to this leader, if ever. Errors: kNotFound.
   absl::StatusOr<std::optional<Time>> FindLastHeartbeat(absl::string_view node);
 

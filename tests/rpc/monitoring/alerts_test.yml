@@ -129,3 +129,14 @@ tests:
           - exp_labels: {severity: page, job: vms, instance: a}
             exp_annotations: {summary: "a is stalled: a log write, plan or apply does not finish"}
       - {eval_time: 2m, alertname: BlixardStalled, exp_alerts: []}
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_server_overloaded{job="vms", instance="a"}', values: 0 1 0 1 1 1 0}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: BlixardRejectsClients, exp_alerts: []}
+      - eval_time: 5m
+        alertname: BlixardRejectsClients
+        exp_alerts:
+          - exp_labels: {severity: page, job: vms, instance: a}
+            exp_annotations: {summary: "a rejects clients: while it leads, failed hosts are not fenced"}
+      - {eval_time: 6m, alertname: BlixardRejectsClients, exp_alerts: []}

@@ -49,6 +49,18 @@ class PagesTest : public ::testing::Test {
   Pages pages_{{}, nullptr};
 };
 
+TEST_F(PagesTest, OverloadFailsOnlyItsOwnProbe) {
+  EXPECT_EQ(Ask("/readyz/connections").text, "connections: no: the replica is starting\n");
+  Reading reading = Leading();
+  pages_.Show(reading, kNow);
+  EXPECT_EQ(Ask("/readyz/connections").status, 200u);
+  reading.server.overload = absl::ResourceExhaustedError("full");
+  pages_.Show(reading, kNow);
+  EXPECT_EQ(Ask("/readyz/connections").status, 503u);
+  EXPECT_EQ(Ask("/readyz/connections").text, "connections: no: full\n");
+  EXPECT_EQ(Ask("/readyz").status, 200u);
+}
+
 TEST_F(PagesTest, ReadinessSaysWhatIsServedAndWhyTheRestIsNot) {
   EXPECT_EQ(Ask("/readyz").text,
             "reads: no: the replica is starting\nwrites: no: the replica is starting\n");
