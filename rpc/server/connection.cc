@@ -161,9 +161,10 @@ void Connection::CheckLifetime(Clock::time_point now) {
   if (std::exchange(last_stream_, last_stream) != last_stream || session_->has_calls())
     used_at_ = now;
   // A client that has renewed its certificate reconnects before any of its calls is rejected.
-  const bool expires_soon =
-      absl::Now() + absl::Seconds(3) >= session_->origin().certificate.expires_at;
-  if (now - used_at_ < rules_.timeouts.idle && !expires_soon) return;
+  const ShownCertificate& certificate = session_->origin().certificate;
+  const bool is_trusted =
+      absl::Now() + absl::Seconds(3) < certificate.expires_at && certificate.Recheck().ok();
+  if (now - used_at_ < rules_.timeouts.idle && is_trusted) return;
   shutdown_ = Shutdown::kAnnounced;
   session_->AnnounceGoAway();
 }

@@ -127,6 +127,7 @@ GrpcWire::~GrpcWire() { nghttp2_session_del(session_); }
 void GrpcWire::Begin(std::string& output) {
   nghttp2_session_del(std::exchange(session_, nullptr));
   tls_.reset();
+  peer_certificate_ = {};
   frames_.clear();
   sent_ = 0;
   hello_.Clear();
@@ -205,6 +206,7 @@ absl::Status GrpcWire::Receive(absl::string_view received, std::string& output) 
 }
 
 absl::Status GrpcWire::Tick(std::chrono::steady_clock::time_point now, std::string& output) {
+  if (const absl::Status valid = peer_certificate_.Recheck(); !valid.ok()) Fail(valid.message());
   if (!failure_.ok()) return failure_;
   switch (keepalive_.Tick(now)) {
     case Keepalive::Action::kNone:
@@ -237,6 +239,7 @@ void GrpcWire::TakeHello(absl::string_view bytes) {
   const auto cluster = static_cast<uint64_t>(options_.cluster);
   const auto peer = static_cast<uint64_t>(options_.peer);
   was_greeted_ = hello.cluster_id() == cluster && hello.replica_id() == peer;
+  if (was_greeted_ && tls_ != nullptr) peer_certificate_ = CertificateOf(tls_->get());
   if (was_greeted_) return keepalive_.OnHandshakeDone();
   Fail(absl::StrCat("reached replica ", hello.replica_id(), " of cluster ", hello.cluster_id(),
                     " instead of replica ", peer, " of cluster ", cluster,

@@ -61,7 +61,8 @@ class GrpcWire : public PeerWire {
   bool was_greeted_ = true;  // by the last peer that was reached
 
   // Of the connection.
-  std::unique_ptr<TlsSession> tls_;  // null: plain
+  std::unique_ptr<TlsSession> tls_;    // null: plain
+  ShownCertificate peer_certificate_;  // set with the hello
   nghttp2_session* session_ = nullptr;
   int32_t stream_ = 0;
   std::string frames_;  // for the stream

@@ -83,6 +83,17 @@ TEST_F(CertificateRotationTest, RemovedCaLosesItsOpenConnections) {
   EXPECT_TRUE(GetStatus(Channel(leader_, WithCertificate("other", "viewer"))).ok());
 }
 
+TEST_F(CertificateRotationTest, RenewedClientReconnectsWhenItsOldCaIsRemoved) {
+  Start();
+  const auto channel = Channel(leader_, SecondClient("renewed"));
+  const auto unrenewed = Channel(leader_, SecondClient("old"));
+  ASSERT_TRUE(GetStatus(channel).ok() && GetStatus(unrenewed).ok());
+  WithCertificate("renewed", "operator");
+  Replace(options_.tls.files.authority, first_cas_);
+  ASSERT_TRUE(Eventually([&] { return !GetStatus(unrenewed).ok(); }));
+  EXPECT_TRUE(Eventually([&] { return GetStatus(channel).ok(); }));
+}
+
 TEST_F(CertificateRotationTest, CrlLocksOutOneCertificateOfACa) {
   options_.tls.files.crl = directory_.path() + "/crl.pem";
   Replace(options_.tls.files.crl, second_clients_.Crl({}));
