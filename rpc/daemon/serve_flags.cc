@@ -70,6 +70,9 @@ void AddTls(CLI::App& command, ServeFlags& flags) {
   command.add_option("--tls-peer-ca", flags.tls_peer_authority,
                      "CA certificate (PEM) for verifying peers. Use a different CA for clients, so "
                      "that they cannot pose as replicas");
+  command.add_option("--tls-crl", flags.tls_crl,
+                     "Certificate revocation lists (PEM) of any of the CAs. Reloaded when changed; "
+                     "also applies to open connections. Default: none");
   command.add_option("--tokens", flags.tokens,
                      "Bearer token file. Each line has the SHA-256 of a token, a role (viewer, "
                      "operator, tenant:NAME or node:NAME) and a client name");
@@ -242,7 +245,10 @@ absl::StatusOr<ReplicaServerOptions> ServeFlags::Parse() const {
       .data_directory = data_directory,
       .reuse_port = reuse_port,
       .tls = {.mode = ModeOf(tls),
-              .files = {.authority = tls_authority, .certificate = tls_certificate, .key = tls_key},
+              .files = {.authority = tls_authority,
+                        .certificate = tls_certificate,
+                        .key = tls_key,
+                        .crl = tls_crl},
               .peer_authority = tls_peer_authority,
               .tokens = tokens},
       .client_limit = {.calls = client_calls, .calls_per_second = client_calls_per_second},

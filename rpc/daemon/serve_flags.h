@@ -30,6 +30,7 @@ struct ServeFlags {
   std::string tls_certificate;
   std::string tls_key;
   std::string tls_peer_authority;
+  std::string tls_crl;
   std::string tokens;
   uint32_t client_calls = ClientLimit().calls;
   uint32_t client_calls_per_second = ClientLimit().calls_per_second;

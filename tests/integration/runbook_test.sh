@@ -155,6 +155,8 @@ begin_secured() {
   section "Create certificates" | sed -n '/^openssl req/,/^```/p' | sed '/^```/d' >make-certificates
   # shellcheck source=/dev/null
   . ./make-certificates 2>openssl.log || fail "$(cat openssl.log)"
+  section "Revoke a certificate" | sed -n '/^printf/,/^```/p' | sed '/^```/d' >revoke
+  grep -v -e -revoke revoke | bash -e 2>openssl.log || fail "$(cat openssl.log)"
   for id in 2 3; do issue replicas "replica-$id" "IP:10.0.0.$id" 2>>openssl.log; done
   export BLIXARD_TLS_CA=replicas.pem BLIXARD_TLS_CERT=anna.pem BLIXARD_TLS_KEY=anna.key
   for id in 1 2 3; do start_secured "$id"; done
@@ -163,7 +165,7 @@ begin_secured() {
 }
 start_secured() {
   start "$1" --tls only --tls-ca authorities.pem --tls-cert "replica-$1.pem" --tls-key "replica-$1.key" \
-    --tls-peer-ca replicas.pem
+    --tls-peer-ca replicas.pem --tls-crl crl.pem
 }
 
 begin_secured
@@ -178,4 +180,10 @@ grep -q "replica-1.pem" log1 || fail "want the file named"
 issue replicas replica-1 IP:10.0.0.1 2>>openssl.log
 start_secured 1
 follow "A certificate has expired"
+is_well
+
+viewer=(blixardctl --tls-cert dashboard.pem --tls-key dashboard.key)
+await "${viewer[@]}" vm list
+bash -e revoke 2>openssl.log || fail "$(cat openssl.log)"
+await bash -c "${viewer[*]} vm list 2>&1 | grep 'certificate revoked'"
 is_well
