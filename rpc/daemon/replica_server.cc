@@ -269,7 +269,9 @@ struct ReplicaServer::Parts {
     if (access == nullptr) return {};
     return [this](const std::vector<std::string>& certificate_uris, absl::string_view token) {
       const absl::StatusOr<CallerView> caller = access->Identify(certificate_uris, token);
-      return caller.ok() && (caller->role == Role::kViewer || caller->role == Role::kOperator);
+      if (!caller.ok()) return caller.status();
+      const bool may_read = caller->role == Role::kViewer || caller->role == Role::kOperator;
+      return may_read ? absl::OkStatus() : absl::PermissionDeniedError(NameOf(caller->role));
     };
   }
 

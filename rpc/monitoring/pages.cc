@@ -32,7 +32,10 @@ absl::Status CheckAge(Pages::Clock::duration age, std::chrono::seconds limit) {
       absl::StrCat("the replica has been unresponsive for ", seconds, " s; its disk may be hung"));
 }
 
-HttpAnswer Refusal(const HttpRequest& request) {
+HttpAnswer Refusal(const HttpRequest& request, const absl::Status& error) {
+  if (absl::IsUnauthenticated(error)) {
+    return {.status = 401, .text = absl::StrCat(error.message(), "\n")};
+  }
   if (request.certificate_uris.empty() && request.bearer_token.empty()) {
     return {.status = 401,
             .text =
@@ -73,8 +76,9 @@ HttpAnswer Pages::Answer(const HttpRequest& request, Clock::time_point now) {
                 "not found; valid paths: /, /healthz, /readyz, /readyz/writes, "
                 "/readyz/connections, /metrics\n"};
   }
-  if (may_read_ && !may_read_(request.certificate_uris, request.bearer_token)) {
-    return Refusal(request);
+  if (may_read_) {
+    const absl::Status allowed = may_read_(request.certificate_uris, request.bearer_token);
+    if (!allowed.ok()) return Refusal(request, allowed);
   }
   return IsQuery(request) ? site_->Query(request, CurrentHealth(now).reads) : ShowMetrics(now);
 }

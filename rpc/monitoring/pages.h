@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "rpc/monitoring/health.h"
 #include "rpc/monitoring/http_server.h"
@@ -19,9 +20,9 @@
 namespace blixard::rpc {
 
 // Whether a caller may read the metrics, by the URIs in its certificate and its bearer token; each
-// may be missing.
-using MayRead = std::function<bool(const std::vector<std::string>& certificate_uris,
-                                   absl::string_view bearer_token)>;
+// may be missing. kUnauthenticated for an unknown token; any other error for a missing role.
+using MayRead = std::function<absl::Status(const std::vector<std::string>& certificate_uris,
+                                           absl::string_view bearer_token)>;
 
 // Answers probes and scrapes from the latest reading, so that they never reach the replica.
 // Thread-safe, except that Answer takes one query of the site and one other request at a time.

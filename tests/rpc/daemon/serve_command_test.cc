@@ -174,7 +174,7 @@ TEST_F(ServeCommandTest, WithTlsMetricsWantTheRoleViewer) {
                  nobody);
   };
   EXPECT_THAT(with_token("secret"), StartsWith("HTTP/1.1 200"));
-  EXPECT_THAT(with_token("secrets"), StartsWith("HTTP/1.1 403"));
+  EXPECT_THAT(with_token("secrets"), StartsWith("HTTP/1.1 401"));
 }
 
 TEST_F(ServeCommandTest, TakesUpNewSettingsWhileItRuns) {

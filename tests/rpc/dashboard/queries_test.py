@@ -132,8 +132,8 @@ class QueriesTest(DashboardTest):
         for query in ("overview", "map", "vms?tenant=shop", "memory", "other"):
             path = f"/dashboard/api/{query}"
             self.assertEqual(self.fetch(path)[0], 401)
-            for token in (TOKENS["tenant:shop"], "unknown"):
-                self.assertEqual(self.fetch(path, Authorization=f"Bearer {token}")[0], 403)
+            for token, status in ((TOKENS["tenant:shop"], 403), ("unknown", 401)):
+                self.assertEqual(self.fetch(path, Authorization=f"Bearer {token}")[0], status)
         self.assertEqual(self.fetch("/dashboard/api/map", Authorization=f"Bearer {TOKENS['viewer']}")[0], 200)
         self.context.load_cert_chain(self.files / "client.pem", self.files / "client.key")
         self.assertEqual(self.fetch("/dashboard/api/map")[0], 200)

@@ -141,14 +141,17 @@ TEST_F(PagesTest, FiguresAreThoseOfTheReading) {
 
 TEST_F(PagesTest, OnlyMetricsWantARole) {
   Pages guarded({}, [](const std::vector<std::string>& uris, absl::string_view token) {
-    return token == "good" || (!uris.empty() && uris.front() == "blixard:viewer");
+    if (token == "bad") return absl::UnauthenticatedError("invalid bearer token");
+    const bool may_read = token == "good" || (!uris.empty() && uris.front() == "blixard:viewer");
+    return may_read ? absl::OkStatus() : absl::PermissionDeniedError("");
   });
   const auto status = [&](HttpRequest request) { return guarded.Answer(request, kNow).status; };
   EXPECT_EQ(status({.path = "/healthz"}), 200u);
   EXPECT_EQ(status({.path = "/metrics"}), 401u);
   EXPECT_EQ(status({.path = "/metrics", .certificate_uris = {"blixard:tenant:blue"}}), 403u);
   EXPECT_EQ(status({.path = "/metrics", .certificate_uris = {"blixard:viewer"}}), 200u);
-  EXPECT_EQ(status({.path = "/metrics", .bearer_token = "bad"}), 403u);
+  EXPECT_EQ(status({.path = "/metrics", .bearer_token = "bad"}), 401u);
+  EXPECT_EQ(status({.path = "/metrics", .bearer_token = "tenant"}), 403u);
   EXPECT_EQ(status({.path = "/metrics", .bearer_token = "good"}), 200u);
   EXPECT_EQ(status({.path = "/metric"}), 404u);
 }
