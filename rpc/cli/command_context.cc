@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "rpc/cli/text_output.h"
+#include "rpc/client/handshake_probe.h"
+#include "rpc/client/membership_client.h"
 #include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
@@ -30,6 +32,12 @@ absl::Status CommandContext::Prepare(google::protobuf::Message& request) const {
 
 void CommandContext::Fail(const absl::Status& status, const char* advice) {
   std::cerr << "blixardctl: " << EscapeText(status.message()) << "\n";
+  if (absl::StrContains(status.message(), "needs feature level") && !endpoints.empty()) {
+    const auto members = MembershipClient(endpoints, absl::Seconds(2), tls).List();
+    if (members.ok() && !members->level_holders().empty()) {
+      std::cerr << EscapeText(members->level_holders()) << "\n";
+    }
+  }
   // With TLS, version 0.1.0 denies the methods that it does not know, in these words.
   const bool is_unknown_method = absl::IsPermissionDenied(status) &&
                                  absl::StrContains(status.message(), "want the role of nobody");
@@ -39,7 +47,7 @@ void CommandContext::Fail(const absl::Status& status, const char* advice) {
       break;
     case absl::StatusCode::kUnavailable:
     case absl::StatusCode::kDeadlineExceeded:
-      std::cerr << advice << "\n";
+      if (!absl::StrContains(status.message(), kHandshakeErrorPrefix)) std::cerr << advice << "\n";
       exit_code = kExitUnavailable;
       break;
     case absl::StatusCode::kUnimplemented:

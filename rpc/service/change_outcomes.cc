@@ -70,7 +70,8 @@ grpc::Status NotRaisedStatus(const Request& request) {
           absl::StrCat(
               "cannot ", KindOf(request.op),
               ": the request needs feature level 1 and the cluster is at level 0 until every "
-              "replica is upgraded and none sets --hold-level; nothing was done, retry later")};
+              "member is reachable and upgraded and none sets --hold-level (see blixardctl cluster "
+              "members); nothing was done, retry later")};
 }
 
 grpc::Status NotEmptyStatus(const Request& request) {
@@ -242,9 +243,10 @@ grpc::Status LevelTooLowStatus(uint32_t needed, uint32_t active) {
   return Reasoned(
       OutcomeCode::kInvalid,
       {active == 0 ? grpc::StatusCode::RESOURCE_EXHAUSTED : grpc::StatusCode::FAILED_PRECONDITION,
-       absl::StrCat(
-           "the request needs feature level ", needed, " and the cluster is at level ", active,
-           " until every replica is upgraded and none sets --hold-level; nothing was done")});
+       absl::StrCat("the request needs feature level ", needed, " and the cluster is at level ",
+                    active,
+                    " until every member is reachable and upgraded and none sets --hold-level (see "
+                    "blixardctl cluster members); nothing was done")});
 }
 
 grpc::Status WithDetails(grpc::Status status, absl::string_view bytes, const Request& request,
