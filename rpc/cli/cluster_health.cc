@@ -100,6 +100,16 @@ void AddStalls(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth
   }
 }
 
+void AddOverloads(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
+  for (const v1::ReplicaStatus& replica : replicas) {
+    if (replica.overload().empty()) continue;
+    const bool leads = replica.leader_id() == replica.replica_id();
+    health.add_troubles(fmt::format("replica {}: overloaded{}: {}", replica.replica_id(),
+                                    leads ? ", so automatic fencing is paused" : "",
+                                    replica.overload()));
+  }
+}
+
 void AddPeerErrors(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
   for (const v1::ReplicaStatus& replica : replicas) {
     for (const v1::PeerError& peer : replica.peer_errors()) {
@@ -185,6 +195,7 @@ v1::ClusterHealth HealthOf(const v1::ClusterStatus& status,
   }
   for (std::string& trouble : FindTroubles(status)) health.add_troubles(std::move(trouble));
   AddStalls(replicas, health);
+  AddOverloads(replicas, health);
   health.set_healthy(health.troubles().empty());
   if (!health.healthy()) AddPeerErrors(replicas, health);
   return health;

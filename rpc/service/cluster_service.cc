@@ -181,6 +181,7 @@ void ClusterService::Describe(const raft::ReplicaStatus& status,
   if (!status.failure.ok()) response->set_failure(ValidText(status.failure.ToString()));
   response->set_stall(status.stall);
   response->set_is_open(is_open_);
+  response->set_overload(std::string(admission_.load().Sample().overload.message()));
   const v1::NotLeader leader = find_leader_();
   response->set_leader_id(leader.leader_id());
   response->set_leader_address(leader.leader_address());

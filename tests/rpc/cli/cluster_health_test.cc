@@ -108,6 +108,17 @@ TEST(ClusterHealthTest, StalledFollowerIsReportedAndNotCountedOn) {
   EXPECT_EQ(health.may_fail(), 0U);
 }
 
+TEST(ClusterHealthTest, OverloadedLeaderReportsPausedFencing) {
+  v1::ReplicaStatus replica;
+  replica.set_replica_id(1);
+  replica.set_overload("full");
+  EXPECT_THAT(HealthOf(Healthy(), {replica}).troubles(),
+              ElementsAre("replica 1: overloaded: full"));
+  replica.set_leader_id(1);
+  EXPECT_THAT(HealthOf(Healthy(), {replica}).troubles(),
+              ElementsAre("replica 1: overloaded, so automatic fencing is paused: full"));
+}
+
 TEST(ClusterHealthTest, PeerErrorsAreShownOnlyWithAnotherProblem) {
   v1::ReplicaStatus replica;
   replica.set_replica_id(2);
