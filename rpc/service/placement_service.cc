@@ -67,17 +67,9 @@ ServiceMethods PlacementService::Methods() {
   return methods;
 }
 
-void PlacementService::CountRefused(const grpc::Status& admission) {
-  if (admission.error_code() != grpc::StatusCode::RESOURCE_EXHAUSTED) return;
-  calls_.counts().CountRefusal(ChangeRefusal::kClientLimit);
-}
-
 template <class Request, class Response>
 void PlacementService::Write(ServerCall& call, const Request& request, Response& response) {
-  if (const grpc::Status admitted = gate_.Admit(call.context(), request); !admitted.ok()) {
-    CountRefused(admitted);
-    return call.Finish(admitted);
-  }
+  if (FinishOnError(call, gate_.Admit(call.context(), request))) return;
   if (FinishOnError(call, calls_.CheckLevel(request)) || gate_.Forward(call, request, response))
     return;
   calls_.Start(call, request, response);
@@ -91,7 +83,6 @@ void PlacementService::Read(ServerCall& call, const Request& request, Response& 
 
 StreamHandler* PlacementService::PlaceVms(ServerStream& stream) {
   if (const grpc::Status admitted = gate_.Admit(stream.context()); !admitted.ok()) {
-    CountRefused(admitted);
     return Reject(stream, admitted);
   }
   return new BatchStream(stream, calls_, forwarder_);

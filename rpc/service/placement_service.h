@@ -48,8 +48,6 @@ class PlacementService {
   StreamHandler* PlaceVms(ServerStream& stream);
   StreamHandler* Watch(ServerStream& stream, const v1::WatchRequest& request);
 
-  // A change that Admit refused.
-  void CountRefused(const grpc::Status& admission);
 
   const RequestGate gate_;
   Forwarder& forwarder_;
