@@ -23,6 +23,7 @@
 #include "raft/storage/wal_options.h"
 #include "rpc/client/state_differences.h"
 #include "rpc/daemon/health_report.h"
+#include "rpc/daemon/peer_flag_transport.h"
 #include "rpc/daemon/state_watch.h"
 #include "rpc/daemon/status_log.h"
 #include "rpc/dashboard/dashboard.h"
@@ -322,6 +323,7 @@ struct ReplicaServer::Parts {
   scheduler::PlacementStateMachine state_machine{{.cache_bytes = options.scheduler_cache_bytes}};
   scheduler::PlacementPlanner planner{state_machine, PlannerOptionsOf(options)};
   std::unique_ptr<PeerTransport> transport;
+  std::optional<PeerFlagTransport> flag_transport;
   std::atomic<raft::Replica*> running_replica{nullptr};
   std::unique_ptr<raft::ReplicaOnDisk> on_disk;
   std::unique_ptr<Access> access;  // null without TLS
@@ -363,12 +365,13 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
         if (running != nullptr) running->ReportUnreachable(peer);
       },
       options.tls, options.raft_addresses);
+  raft::Transport& transport = parts->flag_transport.emplace(
+      *parts->transport, options.peers,
+      options.force_peer_addresses ? AddressPrecedence::kFlags : AddressPrecedence::kLog);
   absl::StatusOr<std::unique_ptr<raft::ReplicaOnDisk>> on_disk = raft::ReplicaOnDisk::Start(
       RaftConfig(options),
       {.directory = options.data_directory, .reserve_bytes = options.disk_reserve_bytes},
-      {.transport = *parts->transport,
-       .state_machine = parts->state_machine,
-       .planner = &parts->planner},
+      {.transport = transport, .state_machine = parts->state_machine, .planner = &parts->planner},
       [all](const absl::Status& failure) { all->Fail(failure); });
   if (!on_disk.ok()) return on_disk.status();
   parts->on_disk = *std::move(on_disk);

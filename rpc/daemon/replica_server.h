@@ -31,8 +31,9 @@ struct ReplicaServerOptions {
   std::map<raft::ReplicaId, std::string> peers = {};
   bool join = false;  // `peers` did not begin the cluster with this one: it was, or is
                       // to be, added to them (blixardctl cluster add)
-  std::string data_directory = {};  // of this replica alone; made if missing
-  bool reuse_port = false;          // see ReservedPort
+  bool force_peer_addresses = false;  // `peers` take precedence over the log
+  std::string data_directory = {};    // of this replica alone; made if missing
+  bool reuse_port = false;            // see ReservedPort
   ServerTls tls = {};
   ClientLimit client_limit = {};
   bool forward_writes = true;  // to the leader, when this replica follows

@@ -30,6 +30,10 @@ void AddIdentity(CLI::App& command, ServeFlags& flags) {
   command.add_option("--peer", flags.peers,
                      "Replica address, ID=HOST:PORT. Repeat for every replica, including this one. "
                      "Addresses stored in the cluster membership take precedence. Required");
+  command.add_flag("--force-peer-addresses", flags.force_peer_addresses,
+                   "Prefer --peer to the addresses stored in the cluster membership, after a "
+                   "majority of the replicas has moved. Loses no data. Remove it once blixardctl "
+                   "cluster add has stored the new addresses");
   command.add_flag("--join", flags.join,
                    "Join an existing cluster instead of bootstrapping: with an empty data "
                    "directory, wait for blixardctl cluster add. Safe to leave set afterwards");
@@ -242,6 +246,7 @@ absl::StatusOr<ReplicaServerOptions> ServeFlags::Parse() const {
   ReplicaServerOptions options{
       .replica = replica,
       .join = join,
+      .force_peer_addresses = force_peer_addresses,
       .data_directory = data_directory,
       .reuse_port = reuse_port,
       .tls = {.mode = ModeOf(tls),

@@ -18,6 +18,7 @@ struct ServeFlags {
   uint64_t id = 0;
   std::vector<std::string> peers;  // ID=HOST:PORT
   bool join = false;
+  bool force_peer_addresses = false;
   std::string data_directory;
   std::string listen;
   std::vector<std::string> raft_addresses;  // ID=HOST:PORT

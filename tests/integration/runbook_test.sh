@@ -104,7 +104,7 @@ begin() {
 }
 
 ip link set lo up
-for host in 1 2 3 4; do ip address add "10.0.0.$host/32" dev lo; done
+for host in 10.0.{0,1}.{1,2,3,4}; do ip address add "$host/32" dev lo; done
 mount -t tmpfs -o size=1g tmpfs /var/lib || { echo "SKIPPED: no file system can be mounted here"; exit 0; }
 mkdir "$disk" && cd "$disk" || exit 1
 
@@ -112,6 +112,25 @@ begin
 lose 2
 follow "Replace a failed replica"
 BLIXARD_ENDPOINTS=10.0.0.1:7000,10.0.0.3:7000,10.0.0.4:7000 is_well
+
+# Replicas 1 and 4 move, and replica 3 stays down, so that a leader needs the address stored for 4.
+start_moved() {
+  local id
+  for id in "${!running[@]}"; do stop "$id"; done
+  for id in "${moved[@]}"; do
+    local peers=(--peer "1=10.0.1.1:7000" --peer "3=10.0.1.3:7000" --peer "4=10.0.1.4:7000")
+    blixardd serve --id "$id" --data-dir "$disk/$id" "${peers[@]}" "$@" >>"$disk/log$id" 2>&1 &
+    running[$id]=$!
+  done
+}
+moved=(1 4)
+start_moved
+await grep "ignoring --peer 4=10.0.1.4:7000" "$disk/log1"
+start_moved --force-peer-addresses
+BLIXARD_ENDPOINTS=10.0.1.1:7000 follow "New addresses" "blixardctl cluster health"
+moved=(1 3 4)
+start_moved
+BLIXARD_ENDPOINTS=10.0.1.1:7000 is_well
 
 begin
 stop 2
