@@ -132,6 +132,7 @@ int Serve(CLI::App& app, Flags& flags) {
   rpc::HoldTermination();
   // Every node retries during an outage, so pause for longer than an interactive client would.
   flags.client.retry_pause = absl::Milliseconds(200);
+  flags.client.routing = rpc::Routing::kAnyReplica;
   flags.client.call_timeout = absl::Seconds(10);
   const auto client = rpc::PlacementClient::Create(flags.client);
   if (!client.ok()) return FailUsage(client.status());

@@ -3,6 +3,7 @@
 // Three blixardd processes serve plaintext gRPC on loopback. Each node has its own connection,
 // keeps a long poll open and sends four heartbeats per lease, evenly spread so that none are
 // batched. The baseline sends gRPC health checks over the same connections at the same rate.
+// Then the agents move to the two followers, which relay their heartbeats.
 #include <glog/logging.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/grpcpp.h>
@@ -27,6 +28,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "absl/types/span.h"
 #include "bench/result.h"
 #include "rpc/client/membership_client.h"
 #include "rpc/client/operations_client.h"
@@ -67,6 +69,12 @@ class Fleet {
     for (size_t i = 0; i < nodes; ++i) {
       agents_[i] = {absl::StrCat("node-", i), MakeChannel(leader, Proxy::kNever, {})};
     }
+  }
+
+  // An open poll stays where it is until it ends.
+  void MoveTo(absl::Span<const std::string> replicas) {
+    for (size_t i = 0; i < agents_.size(); ++i)
+      agents_[i].channel = MakeChannel(replicas[i % replicas.size()], Proxy::kNever, {});
   }
 
   void Register() {
@@ -215,6 +223,8 @@ std::vector<bench::Result> Run(const DevClusterOptions& options, size_t nodes, i
 
   Fleet fleet(leader.address, nodes);
   std::cerr << "heartbeats: registering " << nodes << " nodes\n";
+  const double idle =
+      CoresDuring(leader.pid, interval, [&] { absl::SleepFor(absl::FromChrono(interval)); });
   fleet.Register();
   const double baseline = CoresDuring(leader.pid, interval, [&] {
     fleet.Round(interval, [&](const Agent& agent) { fleet.CheckHealth(agent); });
@@ -228,10 +238,16 @@ std::vector<bench::Result> Run(const DevClusterOptions& options, size_t nodes, i
   std::cerr << "heartbeats: measuring\n";
   const uint64_t first_index = read().applied_index();
   // Five rounds outlast a lease, so that lost heartbeats would show as a log entry.
-  const double cores = CoresDuring(leader.pid, rounds * interval, [&] {
-    for (int i = 0; i < rounds; ++i)
+  const auto beat = [&](int times) {
+    for (int i = 0; i < times; ++i)
       fleet.Round(interval, [&](const Agent& agent) { fleet.Heartbeat(agent); });
-  });
+  };
+  const double cores = CoresDuring(leader.pid, rounds * interval, [&] { beat(rounds); });
+  std::cerr << "heartbeats: moving to the followers\n";
+  fleet.MoveTo(absl::MakeSpan(endpoints).subspan(1));
+  beat(3);  // outlasts the open polls
+  const double relayed = CoresDuring(leader.pid, rounds * interval, [&] { beat(rounds); });
+  const double relayed_us = (relayed - idle) * 1e6 / static_cast<double>(nodes);
   const auto errors = static_cast<double>(fleet.errors());
   const auto entries = static_cast<double>(read().applied_index() - first_index);
   std::cerr << "heartbeats: stopping\n";
@@ -247,6 +263,15 @@ std::vector<bench::Result> Run(const DevClusterOptions& options, size_t nodes, i
            .ratio = baseline / cores,
            .target = "<= 0.25 cores",
            .reached = cores <= 0.25},
+          {.group = "operations",
+           .subject = subject + "leader CPU per agent on a follower",
+           .value = relayed_us,
+           .unit = "us/s",
+           .peer = "on the leader",
+           .peer_value = (cores - idle) * 1e6 / static_cast<double>(nodes),
+           .ratio = (cores - idle) / (relayed - idle),
+           .target = "<= 3 us/s",
+           .reached = relayed_us <= 3},
           {.group = "operations",
            .subject = subject + "log entries",
            .value = entries,

@@ -103,9 +103,10 @@ void AddStalls(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth
 void AddOverloads(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
   for (const v1::ReplicaStatus& replica : replicas) {
     if (replica.overload().empty()) continue;
-    const bool leads = replica.leader_id() == replica.replica_id();
+    // A follower that knows the leader tells it.
+    const bool pauses = replica.leader_id() != 0;
     health.add_troubles(fmt::format("replica {}: overloaded{}: {}", replica.replica_id(),
-                                    leads ? ", so automatic fencing is paused" : "",
+                                    pauses ? ", so automatic fencing is paused" : "",
                                     replica.overload()));
   }
 }

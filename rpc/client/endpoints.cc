@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 
+#include "absl/hash/hash.h"
 #include "rpc/client/handshake_probe.h"
 #include "rpc/net/channel.h"
 #include "rpc/net/host_port.h"
@@ -14,12 +15,20 @@
 
 namespace blixard::rpc {
 
-Endpoints::Endpoints(const std::vector<std::string>& addresses, const TlsFiles& tls) : tls_(tls) {
+Endpoints::Endpoints(const std::vector<std::string>& addresses, const TlsFiles& tls,
+                     std::optional<uint64_t> seed)
+    : seed_(seed), tls_(tls) {
   CHECK(!addresses.empty());
   for (const std::string& address : addresses) {
     const size_t found = FindOrAdd(address);
-    if (found < list_.size()) list_[found].is_given = true;
+    if (found == list_.size()) continue;
+    list_[found].is_given = true;
+    if (RankOf(found) < RankOf(leader_)) leader_ = found;
   }
+}
+
+uint64_t Endpoints::RankOf(size_t position) const {
+  return seed_ ? absl::HashOf(*seed_, list_[position].address) : position;
 }
 
 const Endpoints::Endpoint* Endpoints::Leader() {
@@ -104,10 +113,27 @@ void Endpoints::FollowMembers(const std::vector<std::string>& addresses) {
 void Endpoints::TryNext(const Endpoint* asked) {
   std::lock_guard lock(mutex_);
   if (&list_[leader_] != asked) return;
-  for (size_t step = 0; step < list_.size(); ++step) {
-    leader_ = (leader_ + 1) % list_.size();
-    if (list_[leader_].is_given || list_[leader_].is_member) return;
+  // Unsigned differences wrap around, so the smallest one belongs to the next in the cycle.
+  const uint64_t after = RankOf(leader_) + 1;
+  std::optional<size_t> next;
+  for (size_t i = 0; i < list_.size(); ++i) {
+    if (!list_[i].is_given && !list_[i].is_member) continue;
+    if (!next || RankOf(i) - after < RankOf(*next) - after) next = i;
   }
+  leader_ = next.value_or(leader_);
+}
+
+void Endpoints::PreferAmong(const std::vector<std::string>& addresses) {
+  const std::lock_guard lock(mutex_);
+  if (std::ranges::none_of(list_,
+                           [](const Endpoint& each) { return each.is_given && each.is_member; }))
+    return;
+  std::optional<size_t> best;
+  for (const std::string& address : addresses) {
+    const size_t found = FindOrAdd(address);
+    if (found < list_.size() && (!best || RankOf(found) < RankOf(*best))) best = found;
+  }
+  leader_ = best.value_or(leader_);
 }
 
 size_t Endpoints::FindOrAdd(const std::string& given) {

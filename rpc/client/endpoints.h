@@ -6,9 +6,11 @@
 #include <grpcpp/support/status.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,8 +37,10 @@ class Endpoints {
     bool cannot_connect = false;  // as of the latest error
   };
 
-  // At least one address.
-  explicit Endpoints(const std::vector<std::string>& addresses, const TlsFiles& tls = {});
+  // At least one address. They are tried in their order, or with a `seed` in an order that is
+  // random but stable as members come and go (rendezvous hashing).
+  explicit Endpoints(const std::vector<std::string>& addresses, const TlsFiles& tls = {},
+                     std::optional<uint64_t> seed = std::nullopt);
 
   // Where the next attempt goes.
   const Endpoint* Leader();
@@ -63,6 +67,10 @@ class Endpoints {
   // The cluster's members as its leader lists them: new ones are added, and whoever was replaced is
   // not tried any more, unless the caller named it.
   void FollowMembers(const std::vector<std::string>& addresses);
+  // Moves to the first of these members in this object's order, so that a member that is new or
+  // back gets its share of the clients. Does nothing unless the caller has named a member: the
+  // others may be behind a load balancer.
+  void PreferAmong(const std::vector<std::string>& addresses);
   // `asked` did not answer, or knew of no leader: try the next one, unless another call already
   // has.
   void TryNext(const Endpoint* asked);
@@ -73,6 +81,9 @@ class Endpoints {
   void SetCannotConnect(const Endpoint* asked, const grpc::Status& error);
   size_t FindOrAdd(const std::string& given);  // mutex_ held; list_.size() = no room
 
+  uint64_t RankOf(size_t position) const;  // the lowest is tried first
+
+  const std::optional<uint64_t> seed_;
   const TlsFiles tls_;
   HandshakeCheck handshakes_{tls_};
   std::mutex mutex_;

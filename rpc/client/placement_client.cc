@@ -91,10 +91,22 @@ constexpr absl::Duration kLearnMembersEvery = absl::Seconds(5);
 // Node agents are many, and would otherwise list the members with every heartbeat.
 constexpr absl::Duration kAgentsLearnMembersEvery = absl::Minutes(1);
 
+// Each listing costs the leader a call, and may move the client to another replica.
+constexpr absl::Duration kSpreadEvery = absl::Minutes(10);
+
+absl::Duration RandomUpTo(absl::Duration limit) {
+  absl::BitGen random;
+  return limit * absl::Uniform(random, 0.0, 1.0);
+}
+
+std::optional<uint64_t> SeedFor(Routing routing) {
+  absl::BitGen random;
+  return routing == Routing::kLeader ? std::nullopt
+                                     : std::optional(absl::Uniform<uint64_t>(random));
+}
+
 struct Listing {
-  explicit Listing(absl::Duration limit) : context(limit) {
-    context.get()->AddMetadata(kNoForwardHeader, "1");
-  }
+  explicit Listing(absl::Duration limit) : context(limit) {}
 
   LimitedContext context;
   v1::ListMembersRequest request;
@@ -109,13 +121,22 @@ std::vector<std::string> AddressesOf(const v1::ListMembersResponse& members) {
   return addresses;
 }
 
+std::vector<std::string> ActiveAddressesOf(const v1::ListMembersResponse& members) {
+  std::vector<std::string> addresses;
+  for (const v1::Member& member : members.members()) {
+    if (!member.address().empty() && (member.active() || member.leads()))
+      addresses.push_back(member.address());
+  }
+  return addresses;
+}
+
 }  // namespace
 
 class PlacementClient::Impl {
  public:
   explicit Impl(const ClientOptions& options)
       : options_(options),
-        endpoints_(options.endpoints, options.tls),
+        endpoints_(options.endpoints, options.tls, SeedFor(options.routing)),
         client_id_(options.client_id) {
     absl::BitGen random;
     while (client_id_ == 0) client_id_ = absl::Uniform<uint64_t>(random);
@@ -249,7 +270,7 @@ class PlacementClient::Impl {
 
     void SendRequest() {
       context_.emplace(AttemptTimeout());
-      context_->get()->AddMetadata(kNoForwardHeader, "1");
+      if (client_.seeks_leader()) context_->get()->AddMetadata(kNoForwardHeader, "1");
       const auto ended = [this](const grpc::Status& status) { Answer(context_->Explain(status)); };
       if constexpr (kIsUntyped<Request>) {
         request_.Send(endpoint_->channel, context_->shared(), ended);
@@ -299,7 +320,10 @@ class PlacementClient::Impl {
       const bool redirected = meaning == Endpoints::Meaning::kRedirected;
       if (redirected) client_.redirects_.fetch_add(1, std::memory_order_relaxed);
       if (redirected && attempts_ == 1) return absl::ZeroDuration();
-      return client_.options_.retry_pause * std::min(attempts_, 10);
+      // All clients of a lost replica come at once, and each needs a handshake at the next one.
+      const bool moves = !client_.seeks_leader() && meaning == Endpoints::Meaning::kUnclear;
+      const absl::Duration pause = client_.options_.retry_pause;
+      return moves ? pause + RandomUpTo(9 * pause) : pause * std::min(attempts_, 10);
     }
 
     void End(const absl::StatusOr<Response>& result) {
@@ -329,14 +353,17 @@ class PlacementClient::Impl {
     {
       std::lock_guard lock(mutex_);
       if (TimeUntil(learn_at_) > absl::ZeroDuration()) return;
-      learn_at_ = After(interval);
+      learn_at_ = After(seeks_leader() ? interval : kSpreadEvery / 2 + RandomUpTo(kSpreadEvery));
       ++calls_;
     }
     auto* const listing = new Listing(options_.attempt_timeout);
+    if (seeks_leader()) listing->context.get()->AddMetadata(kNoForwardHeader, "1");
     endpoint.membership->async()->ListMembers(
         listing->context.get(), &listing->request, &listing->response,
         [this, listing](const grpc::Status& status) {
           if (status.ok()) endpoints_.FollowMembers(AddressesOf(listing->response));
+          if (status.ok() && !seeks_leader())
+            endpoints_.PreferAmong(ActiveAddressesOf(listing->response));
           delete listing;
           EndCall();
         });
@@ -350,6 +377,8 @@ class PlacementClient::Impl {
     const absl::Duration limit = std::max(options_.call_timeout, absl::ZeroDuration());
     return kIsChange<Request> ? std::min(limit, kLongest) : limit;
   }
+
+  bool seeks_leader() const { return options_.routing == Routing::kLeader; }
 
   void EndChange(uint64_t sequence) {
     std::lock_guard lock(mutex_);

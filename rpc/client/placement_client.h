@@ -44,6 +44,13 @@ BLIXARD_PLACEMENT_CALL(PlaceVms)
 
 }  // namespace internal
 
+enum class Routing : uint8_t {
+  kLeader,
+  // For node agents. Each client prefers a random member, which forwards its writes, and moves only
+  // if that member fails it. It then pauses for up to ten times `retry_pause`.
+  kAnyReplica,
+};
+
 struct ClientOptions {
   std::vector<std::string> endpoints;  // host:port of some replicas, better all
   uint64_t client_id = 0;              // 0 = random
@@ -52,6 +59,7 @@ struct ClientOptions {
       absl::Seconds(30);  // over all attempts; for a change 1 hour at most
   absl::Duration retry_pause = absl::Milliseconds(20);
   TlsFiles tls = {};
+  Routing routing = Routing::kLeader;
 };
 
 struct ClientCounters {

@@ -411,7 +411,7 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
                         {all->placement_service->Methods(), all->cluster_service->Methods(),
                          all->membership_service->Methods(), all->backup_service->Methods(),
                          all->lifecycle->OperationMethods(), all->lifecycle->NodeMethods(),
-                         all->peer_service->Methods(),
+                         all->lifecycle->RelayMethods(), all->peer_service->Methods(),
                          ForwardingMethods(options.replica.cluster, options.replica.id)});
   if (!listening.ok()) return listening.status();
   all->server = *std::move(listening);

@@ -7,9 +7,12 @@
 #include <cstdint>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "raft/runtime/blocking_calls.h"
 #include "rpc/service/lifecycle_status.h"
 #include "rpc/service/placement_answers.h"
 #include "rpc/service/specs.h"
@@ -27,6 +30,8 @@ namespace {
 
 constexpr auto kTickInterval = std::chrono::milliseconds(50);
 constexpr auto kSweepInterval = std::chrono::milliseconds(500);
+// Polls outlast an election with the default timeouts, so that their agents stay here.
+constexpr auto kMaxLeaderlessTime = std::chrono::seconds(3);
 constexpr size_t kMaxPollsPerNode = 4;
 
 // Labels and selectors are left out: a node has no use for them, and they can be large.
@@ -79,6 +84,11 @@ absl::Status List(const scheduler::ClusterState& state, const v1::ListAssignment
   return absl::OkStatus();
 }
 
+grpc::Status CutOffStatus() {
+  return {grpc::StatusCode::UNAVAILABLE,
+          "this replica has no leader and may miss changes; poll another replica"};
+}
+
 }  // namespace
 
 AssignmentPolls::AssignmentPolls(const ServiceParts& parts)
@@ -96,7 +106,33 @@ void AssignmentPolls::Start(ServerCall& call, const v1::ListAssignmentsRequest& 
                                                kMaxPollsPerNode, " open long polls")));
   }
   if (polls_.empty()) scanned_ = {response.applied_index()};
+  leader_seen_at_ = now;
   polls_.emplace(request.node(), poll);
+}
+
+void AssignmentPolls::ConfirmAndStart(ServerCall& call, const v1::ListAssignmentsRequest& request,
+                                      v1::ListAssignmentsResponse& response) {
+  const std::lock_guard lock(mutex_);
+  unconfirmed_.push_back({&call, &request, &response, Clock::now() + kMaxLeaderlessTime});
+}
+
+void AssignmentPolls::ConfirmReads() {
+  std::unique_lock lock(mutex_);
+  const std::vector<Poll> polls = std::exchange(unconfirmed_, {});
+  lock.unlock();
+  if (polls.empty()) return;
+  const bool is_confirmed = raft::AwaitReadable(parts_.replica, absl::Seconds(1)).ok();
+  const Clock::time_point now = Clock::now();
+  for (const Poll& poll : polls) {
+    if (is_confirmed) {
+      Start(*poll.call, *poll.request, *poll.response);
+    } else if (now >= poll.deadline || poll.call->context().is_cancelled()) {
+      poll.call->Finish(CutOffStatus());
+    } else {
+      const std::lock_guard retry(mutex_);
+      unconfirmed_.push_back(poll);
+    }
+  }
 }
 
 bool AssignmentPolls::TryFinish(const Poll& poll, Clock::time_point now) const {
@@ -113,6 +149,7 @@ bool AssignmentPolls::TryFinish(const Poll& poll, Clock::time_point now) const {
 }
 
 void AssignmentPolls::Tick() {
+  ConfirmReads();
   const std::lock_guard lock(mutex_);
   if (polls_.empty()) return;
   const Clock::time_point now = Clock::now();
@@ -144,14 +181,14 @@ void AssignmentPolls::FinishChanged(Clock::time_point now) {
 }
 
 void AssignmentPolls::FinishExpired(Clock::time_point now) {
-  const bool is_cut_off = parts_.replica.leader() == raft::kNoReplica;
+  if (parts_.replica.leader() != raft::kNoReplica) leader_seen_at_ = now;
+  const bool is_cut_off = now - leader_seen_at_ >= kMaxLeaderlessTime;
   std::erase_if(polls_, [&](const auto& entry) {
     const Poll& poll = entry.second;
     if (!is_cut_off && !poll.call->context().is_cancelled()) {
       return now >= poll.deadline && TryFinish(poll, now);
     }
-    poll.call->Finish({grpc::StatusCode::UNAVAILABLE,
-                       "this replica has no leader and may miss changes; poll another replica"});
+    poll.call->Finish(CutOffStatus());
     return true;
   });
 }

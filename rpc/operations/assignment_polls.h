@@ -9,6 +9,7 @@
 #include <map>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "rpc/monitoring/repeating_thread.h"
 #include "rpc/operations/service_parts.h"
@@ -26,6 +27,11 @@ class AssignmentPolls {
   void Start(ServerCall& call, const v1::ListAssignmentsRequest& request,
              v1::ListAssignmentsResponse& response);
 
+  // The same, but it confirms the read itself, with one ReadIndex for all polls of the last 50 ms.
+  // Idle agents then cost the leader almost nothing.
+  void ConfirmAndStart(ServerCall& call, const v1::ListAssignmentsRequest& request,
+                       v1::ListAssignmentsResponse& response);
+
  private:
   using Clock = std::chrono::steady_clock;
   struct Poll {
@@ -36,6 +42,7 @@ class AssignmentPolls {
   };
 
   void Tick();
+  void ConfirmReads();
   // All of these need mutex_.
   bool TryFinish(const Poll& poll, Clock::time_point now) const;
   void FinishChanged(Clock::time_point now);
@@ -45,6 +52,8 @@ class AssignmentPolls {
   // Held from listing a node until its poll is stored, so that no change slips in between.
   std::mutex mutex_;
   std::multimap<std::string, Poll> polls_;  // by node
+  std::vector<Poll> unconfirmed_;           // their deadlines are those of the confirmation
+  Clock::time_point leader_seen_at_;
   raft::LogIndex scanned_;
   Clock::time_point next_sweep_;
   RepeatingThread thread_;  // last, because it uses the other members

@@ -22,12 +22,16 @@ class LifecycleServices {
 
   ServiceMethods OperationMethods() { return operations_.Methods(); }
   ServiceMethods NodeMethods() { return nodes_.Methods(); }
+  ServiceMethods RelayMethods() { return nodes_.RelayMethods(); }
 
   // `auditor` may be null. Stop the controllers after Replica::Stop.
   void StartControllers(const FenceCommand& fence, const Auditor* auditor) {
     controllers_.emplace(parts_, driver_, fence, auditor);
   }
-  void StopControllers() { controllers_.reset(); }
+  void StopControllers() {
+    controllers_.reset();
+    nodes_.StopRelay();
+  }
 
   // From any thread, while the controllers run.
   OperationCounts Count() const {

@@ -65,7 +65,10 @@ NodeService::NodeService(const ServiceParts& parts, scheduler::LifecycleDriver& 
       gate_(parts.gate()),
       driver_(driver),
       polls_(parts),
-      reads_(parts.confirm_read(), kMaxQueuedNodeReads) {}
+      reads_(parts.confirm_read(), kMaxQueuedNodeReads),
+      relay_(parts, [this](const HeartbeatRelay::Heartbeat& heartbeat) {
+        ServeHeartbeat(*heartbeat.call, *heartbeat.request, *heartbeat.response);
+      }) {}
 
 ServiceMethods NodeService::Methods() {
   using Self = NodeService;
@@ -76,6 +79,12 @@ ServiceMethods NodeService::Methods() {
   methods.Add("ListAssignments", *this, &Self::ListAssignments);
   methods.Add("ReportGuests", *this,
               &Self::Write<v1::ReportGuestsRequest, v1::ReportGuestsResponse>);
+  return methods;
+}
+
+ServiceMethods NodeService::RelayMethods() {
+  ServiceMethods methods("blixard.v1.PeerHeartbeats");
+  methods.Add("Relay", *this, &NodeService::Relay);
   return methods;
 }
 
@@ -125,7 +134,34 @@ void NodeService::ProposeHardware(ServerCall& call, const v1::RegisterHostReques
 
 void NodeService::Heartbeat(ServerCall& call, const v1::HeartbeatRequest& request,
                             v1::HeartbeatResponse& response) {
-  if (!Admit(call, request.node()) || gate_.ForwardOrRefuse(call, request, response)) return;
+  if (!Admit(call, request.node()) || relay_.Add({&call, &request, &response})) return;
+  ServeHeartbeat(call, request, response);
+}
+
+void NodeService::Relay(ServerCall& call, const v1::RelayRequest& request,
+                        v1::RelayResponse& response) {
+  if (FinishOnError(call, gate_.Admit(call.context()))) return;
+  if (!parts_.forwarder.IsLeader() ||
+      raft::ClusterId{request.cluster_id()} != parts_.forwarder.options().cluster)
+    return call.Finish(NotLeaderStatus(v1::NotLeader()));
+  const auto now = std::chrono::steady_clock::now();
+  const raft::ReplicaId sender{request.replica_id()};
+  driver_.OnRelay(sender, now);
+  // The sender cannot tell which agents it has turned away.
+  if (request.overloaded()) driver_.ExtendLeases(now);
+  for (int i = 0; i < request.heartbeats_size(); ++i) {
+    const v1::RelayRequest::Heartbeat& heartbeat = request.heartbeats(i);
+    const auto lease = driver_.Heartbeat(heartbeat.node(), heartbeat.incarnation(), now, sender);
+    lease.ok() ? response.set_lease_seconds(static_cast<uint32_t>(lease->count()))
+               : response.add_rejected(i);
+  }
+  heartbeats_ += request.heartbeats_size() - response.rejected_size();
+  call.Finish(grpc::Status::OK);
+}
+
+void NodeService::ServeHeartbeat(ServerCall& call, const v1::HeartbeatRequest& request,
+                                 v1::HeartbeatResponse& response) {
+  if (gate_.ForwardOrRefuse(call, request, response)) return;
   if (RenewLease(request, response).ok()) return call.Finish(grpc::Status::OK);
   // A new leader may not have applied the node's join yet, so only current state may reject it.
   reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, &request, &response] {
@@ -151,6 +187,7 @@ void NodeService::ListAssignments(ServerCall& call, const v1::ListAssignmentsReq
     return call.Finish(ToGrpcStatus(absl::InvalidArgumentError(absl::StrCat(
         "wait_seconds: want 0 to ", kMaxWaitSeconds, ", got ", request.wait_seconds()))));
   }
+  if (request.wait_seconds() > 0) return polls_.ConfirmAndStart(call, request, response);
   reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE,
                [this, &call, &request, &response] { polls_.Start(call, request, response); });
 }

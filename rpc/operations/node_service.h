@@ -8,7 +8,9 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "rpc/operations/assignment_polls.h"
+#include "rpc/operations/heartbeat_relay.h"
 #include "rpc/operations/service_parts.h"
+#include "rpc/proto/forwarding.pb.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/server/handler.h"
 #include "rpc/server/service_methods.h"
@@ -23,6 +25,8 @@ class NodeService {
   NodeService(const ServiceParts& parts, scheduler::LifecycleDriver& driver);
 
   ServiceMethods Methods();
+  ServiceMethods RelayMethods();  // the leader's end of HeartbeatRelay
+  void StopRelay() { relay_.Stop(); }
 
   uint64_t heartbeats() const { return heartbeats_.load(); }  // that renewed a lease here
 
@@ -31,6 +35,7 @@ class NodeService {
                     v1::RegisterHostResponse& response);
   void Heartbeat(ServerCall& call, const v1::HeartbeatRequest& request,
                  v1::HeartbeatResponse& response);
+  void Relay(ServerCall& call, const v1::RelayRequest& request, v1::RelayResponse& response);
   void ListAssignments(ServerCall& call, const v1::ListAssignmentsRequest& request,
                        v1::ListAssignmentsResponse& response);
   template <class Request, class Response>
@@ -39,6 +44,8 @@ class NodeService {
   // Returns false if it has finished `call`.
   bool Admit(ServerCall& call, absl::string_view node);
   void ProposeHardware(ServerCall& call, const v1::RegisterHostRequest& request);
+  void ServeHeartbeat(ServerCall& call, const v1::HeartbeatRequest& request,
+                      v1::HeartbeatResponse& response);
   absl::Status RenewLease(const v1::HeartbeatRequest& request, v1::HeartbeatResponse& response);
 
   const ServiceParts parts_;
@@ -47,6 +54,7 @@ class NodeService {
   std::atomic<uint64_t> heartbeats_{0};
   AssignmentPolls polls_;
   ReadQueue reads_;
+  HeartbeatRelay relay_;
 };
 
 }  // namespace blixard::rpc

@@ -5,6 +5,7 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
 
+#include <future>
 #include <utility>
 #include <vector>
 
@@ -135,6 +136,35 @@ std::shared_ptr<grpc::Channel> Forwarder::Refresh(CachedChannel& cached, const s
       .channel;
 }
 
+std::shared_ptr<grpc::Channel> Forwarder::ChannelTo(const std::string& address, bool is_secured,
+                                                    std::shared_ptr<grpc::Channel>& replaced) {
+  CachedChannel& cached = is_secured ? secured_ : plaintext_;
+  replaced = Refresh(cached, address, is_secured ? options_.tls : TlsFiles());
+  return cached.channel;
+}
+
+grpc::Status Forwarder::CallLeader(const std::string& path, const Message& request,
+                                   Message& response, std::chrono::nanoseconds timeout) {
+  const std::string address = FindLeader().leader_address();
+  if (address.empty()) return NoLeaderStatus();
+  std::shared_ptr<grpc::Channel> replaced;
+  std::unique_lock lock(mutex_);
+  const std::shared_ptr<grpc::Channel> channel = ChannelTo(address, options_.tls.IsSet(), replaced);
+  lock.unlock();
+  grpc::ClientContext context;
+  context.set_deadline(DeadlineIn(timeout));
+  const auto result = std::make_shared<std::promise<grpc::Status>>();
+  std::future<grpc::Status> ended = result->get_future();
+  grpc::TemplatedGenericStub<Message, Message>(channel).UnaryCall(
+      &context, path, {}, &request, &response,
+      [result](const grpc::Status& status) { result->set_value(status); });
+  grpc::Status status = ended.get();
+  lock.lock();
+  secured_.is_stale |= status.error_code() == grpc::StatusCode::PERMISSION_DENIED ||
+                       status.error_code() == grpc::StatusCode::UNAUTHENTICATED;
+  return status;
+}
+
 void Forwarder::Forward(ServerCall& call, const Message& request, Message& response,
                         StreamPosition position) {
   const CallContext& client = call.context();
@@ -155,10 +185,7 @@ void Forwarder::Forward(ServerCall& call, const Message& request, Message& respo
   std::shared_ptr<grpc::Channel> channel;
   {
     const std::lock_guard lock(mutex_);
-    const bool is_secured = client.origin().is_secured;
-    replaced =
-        is_secured ? Refresh(secured_, address, options_.tls) : Refresh(plaintext_, address, {});
-    channel = (is_secured ? secured_ : plaintext_).channel;
+    channel = ChannelTo(address, client.origin().is_secured, replaced);
     hops_.emplace(hop.get(), hop);
   }
   static const std::string& path = *new std::string(kForwardPath);

@@ -39,6 +39,10 @@ class Forwarder {
  public:
   explicit Forwarder(ForwarderOptions options);
 
+  const ForwarderOptions& options() const { return options_; }
+
+  // Whether `call` may be forwarded, whoever leads.
+  bool MayForward(const CallContext& call) const;
   // Whether another replica leads and `call` may be forwarded to it.
   bool ShouldForward(const CallContext& call) const;
 
@@ -47,6 +51,10 @@ class Forwarder {
   void Forward(ServerCall& call, const google::protobuf::Message& request,
                google::protobuf::Message& response,
                StreamPosition position = StreamPosition::kFirst);
+
+  // Calls the leader in this replica's own name, and waits for the result.
+  grpc::Status CallLeader(const std::string& path, const google::protobuf::Message& request,
+                          google::protobuf::Message& response, std::chrono::nanoseconds timeout);
 
   // The status for a call that this replica did not execute because it does not lead: NotLeader if
   // the call may not be forwarded, otherwise UNAVAILABLE, which plain clients retry.
@@ -64,7 +72,9 @@ class Forwarder {
     bool is_stale = false;  // its handshake predates the current certificates, or was rejected
   };
 
-  bool MayForward(const CallContext& call) const;
+  std::shared_ptr<grpc::Channel> ChannelTo(
+      const std::string& address, bool is_secured,
+      std::shared_ptr<grpc::Channel>& replaced);  // needs mutex_
   // With mutex_ held. Returns the channel that was replaced, if any.
   static std::shared_ptr<grpc::Channel> Refresh(CachedChannel& cached, const std::string& address,
                                                 const TlsFiles& tls);

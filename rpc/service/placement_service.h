@@ -48,7 +48,6 @@ class PlacementService {
   StreamHandler* PlaceVms(ServerStream& stream);
   StreamHandler* Watch(ServerStream& stream, const v1::WatchRequest& request);
 
-
   const RequestGate gate_;
   Forwarder& forwarder_;
   PlacementCalls calls_;

@@ -22,19 +22,39 @@ std::chrono::milliseconds LeaseOf(const LifecycleTable& table) {
 }  // namespace
 
 absl::StatusOr<std::chrono::seconds> LifecycleDriver::Heartbeat(absl::string_view node,
-                                                                uint64_t incarnation, Time now) {
+                                                                uint64_t incarnation, Time now,
+                                                                raft::ReplicaId relay) {
   const std::lock_guard lock(mutex_);
-  return planner_.applied().Read(
-      [&](const ClusterState& state, raft::LogIndex) -> absl::StatusOr<std::chrono::seconds> {
-        const NodeId id = state.ledger().fleet().Find(node);
-        if (id == kNoNode)
-          return absl::NotFoundError(absl::StrCat("node \"", node, "\" not found"));
-        if (absl::Status valid = lifecycle::CheckIncarnation(state.lifecycle(), id, incarnation);
-            !valid.ok())
-          return valid;
-        leases_[id] = {.incarnation = incarnation, .renewed = now, .is_heard = true};
-        return std::chrono::seconds(state.lifecycle().settings().lease_seconds());
-      });
+  return planner_.applied().Read([&](const ClusterState& state,
+                                     raft::LogIndex) -> absl::StatusOr<std::chrono::seconds> {
+    const NodeId id = state.ledger().fleet().Find(node);
+    if (id == kNoNode) return absl::NotFoundError(absl::StrCat("node \"", node, "\" not found"));
+    if (absl::Status valid = lifecycle::CheckIncarnation(state.lifecycle(), id, incarnation);
+        !valid.ok())
+      return valid;
+    leases_[id] = {.incarnation = incarnation, .renewed = now, .is_heard = true, .relay = relay};
+    return std::chrono::seconds(state.lifecycle().settings().lease_seconds());
+  });
+}
+
+void LifecycleDriver::OnRelay(raft::ReplicaId relay, Time now) {
+  const std::lock_guard lock(mutex_);
+  ExtendLeasesOfLostRelays(now);
+  relays_[relay] = now;
+}
+
+// A lease that had run out while its relay still called says that the node itself has failed.
+void LifecycleDriver::ExtendLeasesOfLostRelays(Time now) {
+  std::erase_if(relays_, [&](const auto& entry) {
+    const auto& [relay, last_call] = entry;
+    if (now - last_call <= kRelayTimeout) return false;
+    for (auto& [node, lease] : leases_) {
+      if (lease.relay != relay) continue;
+      lease.relay = raft::kNoReplica;
+      if (last_call - lease.renewed <= length_) lease.granted_at = now;
+    }
+    return true;
+  });
 }
 
 void LifecycleDriver::ExtendLeases(Time now) {
@@ -61,6 +81,7 @@ absl::StatusOr<std::optional<LifecycleDriver::Time>> LifecycleDriver::FindLastHe
 std::optional<std::string> LifecycleDriver::Poll(Time now) {
   const PlacementPlanner::ControllerStatus controllers = planner_.GetControllerStatus();
   const std::lock_guard lock(mutex_);
+  ExtendLeasesOfLostRelays(now);
   stored::LifecycleRequest::Reconcile
       reconcile;  // on the stack, so that an idle poll does not allocate
   reconcile.set_term(controllers.term.value);
@@ -107,7 +128,7 @@ bool LifecycleDriver::IsSilent(const stored::Record& node, Time now) {
   if (lease.incarnation != node.node().incarnation())
     lease = {.incarnation = node.node().incarnation(), .renewed = now};
   if (node.node().silent()) return !lease.is_heard || now - lease.renewed > length_;
-  return now - std::max(lease.renewed, granted_at_) > length_;
+  return now - std::max({lease.renewed, lease.granted_at, granted_at_}) > length_;
 }
 
 std::optional<LifecycleDriver::FenceTarget> LifecycleDriver::NextToFence(Time now) {
@@ -129,10 +150,11 @@ std::optional<LifecycleDriver::FenceTarget> LifecycleDriver::NextToFence(Time no
             found->second.exempt_at = now;
             continue;
           }
-          const bool is_due =
-              lease.incarnation == table.node(node).incarnation() && now >= lease.next_fence &&
-              now - std::max({lease.renewed, lease.exempt_at, granted_at_, fencing_paused_at_}) >
-                  2 * length_;
+          const bool is_due = lease.incarnation == table.node(node).incarnation() &&
+                              now >= lease.next_fence &&
+                              now - std::max({lease.renewed, lease.granted_at, lease.exempt_at,
+                                              granted_at_, fencing_paused_at_}) >
+                                  2 * length_;
           if (is_due && (best == leases_.end() || lease.next_fence < best->second.next_fence))
             best = found;
         }

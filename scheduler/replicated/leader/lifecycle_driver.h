@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -28,8 +29,15 @@ class LifecycleDriver {
 
   // Renews a lease and returns its length. Only for the leader. Never waits for the planner.
   // Errors: kNotFound; kFailedPrecondition as lifecycle::CheckIncarnation.
+  // `relay` is the replica that received it, if another; call OnRelay first.
   absl::StatusOr<std::chrono::seconds> Heartbeat(absl::string_view node, uint64_t incarnation,
-                                                 Time now);
+                                                 Time now,
+                                                 raft::ReplicaId relay = raft::kNoReplica);
+
+  // A replica that relays heartbeats has called. Once it has not for kRelayTimeout, the nodes that
+  // it served get a full lease, in which their agents can find another replica.
+  static constexpr std::chrono::milliseconds kRelayTimeout{1500};
+  void OnRelay(raft::ReplicaId relay, Time now);
 
   // Gives every node a full lease from `now`, because heartbeats may not have reached this replica.
   // A silent node stays silent, but is not fenced for two more leases.
@@ -56,11 +64,14 @@ class LifecycleDriver {
     uint64_t incarnation = 0;
     Time renewed{};
     bool is_heard = false;  // false: granted without a heartbeat
+    raft::ReplicaId relay = raft::kNoReplica;
+    Time granted_at{};  // when that replica was lost
     Time next_fence{};
     Time exempt_at{};  // when it was last seen paused, or empty in maintenance
   };
 
   bool IsFencingPaused(const ClusterState& state) const;
+  void ExtendLeasesOfLostRelays(Time now);
   bool IsSilent(const stored::Record& node, Time now);
 
   const PlacementPlanner& planner_;
@@ -74,6 +85,7 @@ class LifecycleDriver {
   Time last_poll_;
   Time next_scan_;
   absl::flat_hash_map<NodeId, Lease> leases_;
+  std::map<raft::ReplicaId, Time> relays_;  // when each last called
 };
 
 }  // namespace blixard::scheduler

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -19,6 +21,36 @@ TEST(EndpointsTest, TriesOneAfterTheOtherAndAroundAgain) {
   EXPECT_EQ(endpoints.Leader()->address, "b:1");
   endpoints.TryNext(endpoints.Leader());
   EXPECT_EQ(endpoints.Leader()->address, "a:1");
+}
+
+TEST(EndpointsTest, SeededClientsSpreadEvenlyAndMoveOnlyToANewMember) {
+  const std::vector<std::string> three = {"a:1", "b:1", "c:1"};
+  const std::vector<std::string> four = {"a:1", "b:1", "c:1", "d:1"};
+  std::map<std::string, int> first, after_loss_of_a, with_d;
+  for (uint64_t seed = 0; seed < 600; ++seed) {
+    Endpoints endpoints(three, {}, seed);
+    const std::string home = endpoints.Leader()->address;
+    ++first[home];
+    endpoints.TryNext(endpoints.Leader());
+    if (home == "a:1") ++after_loss_of_a[endpoints.Leader()->address];
+    endpoints.FollowMembers(four);
+    endpoints.PreferAmong(four);
+    ++with_d[endpoints.Leader()->address];
+    EXPECT_TRUE(endpoints.Leader()->address == home || endpoints.Leader()->address == "d:1");
+  }
+  // Each bound is more than six standard deviations below the mean.
+  for (const std::string& address : three) EXPECT_GT(first[address], 125) << address;
+  for (const char* address : {"b:1", "c:1"}) EXPECT_GT(after_loss_of_a[address], 40) << address;
+  EXPECT_GT(with_d["d:1"], 80);
+}
+
+TEST(EndpointsTest, SeededClientStaysBehindItsLoadBalancer) {
+  for (uint64_t seed = 0; seed < 20; ++seed) {
+    Endpoints endpoints({"balancer:1"}, {}, seed);
+    endpoints.FollowMembers({"a:1", "b:1"});
+    endpoints.PreferAmong({"a:1", "b:1"});
+    EXPECT_EQ(endpoints.Leader()->address, "balancer:1");
+  }
 }
 
 // Many calls fail at once when a leader dies; only the first of them may move on.

@@ -85,7 +85,9 @@ ClientOptions OperationsCluster::With(const TlsFiles& tls) const {
 }
 
 void OperationsCluster::StartAgent(const std::string& node) {
-  agents_.try_emplace(node, As("node:" + node), node, guests_);
+  ClientOptions options = As("node:" + node);
+  options.routing = Routing::kAnyReplica;
+  agents_.try_emplace(node, options, node, guests_);
 }
 
 void OperationsCluster::AddOwnedNode(const std::string& node) {

@@ -76,6 +76,12 @@ TEST(AccessTest, EveryMethodIsForSomebodyAndForNobodyElse) {
   }
 }
 
+TEST(AccessTest, OnlyReplicasRelayHeartbeats) {
+  for (const Role role :
+       {Role::kNone, Role::kNode, Role::kTenant, Role::kViewer, Role::kOperator, Role::kReplica})
+    EXPECT_EQ(MayCall(role, "/blixard.v1.PeerHeartbeats/Relay"), role == Role::kReplica);
+}
+
 std::string TenantOf(std::vector<std::string> uris) {
   return std::string(Access("").Identify({.uris = std::move(uris)}, "")->tenant);
 }
