@@ -17,7 +17,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "bench/operations/cpu_time.h"
+#include "bench/cpu_time.h"
 #include "bench/result.h"
 #include "memory_optimization/buffer_pool.h"
 #include "memory_optimization/split_mix.h"

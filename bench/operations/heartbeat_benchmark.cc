@@ -29,6 +29,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "bench/cpu_time.h"
 #include "bench/result.h"
 #include "rpc/client/membership_client.h"
 #include "rpc/client/operations_client.h"
@@ -187,18 +188,12 @@ class Fleet {
   int errors_ = 0;
 };
 
-absl::Duration CpuTimeOf(pid_t process) {
-  clockid_t clock{};
-  timespec time{};
-  CHECK(clock_getcpuclockid(process, &clock) == 0 && clock_gettime(clock, &time) == 0);
-  return absl::DurationFromTimespec(time);
-}
-
 // Divides by the planned time, so that a load that falls behind cannot improve the result.
 double CoresDuring(pid_t process, Clock::duration planned, absl::FunctionRef<void()> load) {
-  const absl::Duration before = CpuTimeOf(process);
+  const double before = bench::CpuSecondsOfProcess(process);
   load();
-  return absl::FDivDuration(CpuTimeOf(process) - before, absl::FromChrono(planned));
+  return (bench::CpuSecondsOfProcess(process) - before) /
+         std::chrono::duration<double>(planned).count();
 }
 
 std::vector<bench::Result> Run(const DevClusterOptions& options, size_t nodes, int rounds) {

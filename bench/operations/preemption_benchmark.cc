@@ -12,7 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
-#include "bench/operations/cpu_time.h"
+#include "bench/cpu_time.h"
 #include "bench/rows.h"
 #include "benchmark/benchmark.h"
 #include "memory_optimization/split_mix.h"

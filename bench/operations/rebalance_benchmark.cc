@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "bench/operations/cpu_time.h"
+#include "bench/cpu_time.h"
 #include "bench/operations/states.h"
 #include "bench/rows.h"
 #include "benchmark/benchmark.h"
