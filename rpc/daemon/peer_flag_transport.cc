@@ -34,7 +34,7 @@ void PeerFlagTransport::LogConflict(const raft::MemberAddress& stored,
     LOG(WARNING) << "ignoring --peer " << stored.id << "=" << flag
                  << " because the membership stores the address " << stored.address
                  << "; if the replica has moved, use blixardctl cluster add, or "
-                    "--force-peer-addresses if there is no leader";
+                    "--force-peer-addresses if this replica cannot reach a leader";
   }
 }
 

@@ -129,6 +129,8 @@ await grep "ignoring --peer 4=10.0.1.4:7000" "$disk/log1"
 start_moved --force-peer-addresses
 BLIXARD_ENDPOINTS=10.0.1.1:7000 follow "New addresses" "blixardctl cluster health"
 moved=(1 3 4)
+start_moved --force-peer-addresses
+for id in "${moved[@]}"; do await grep "now matches its --peer flag" "$disk/log$id"; done
 start_moved
 BLIXARD_ENDPOINTS=10.0.1.1:7000 is_well
 
