@@ -193,7 +193,8 @@ TEST_P(RequestIdsTest, ARepeatedRequestIsKnownToTheNextLeader) {
 TEST_P(RequestIdsTest, WhatNobodyMayRepeatAnyMoreIsForgotten) {
   Raise();
   // Above level 1, a request without a retry window is retained for longer.
-  const Asked create = {.sequence = 1, .terms = Terms(0, HasRecords(GetParam()) ? 120 : 0)};
+  const Asked create = {
+      .sequence = 1, .terms = Terms(0, HasRecords(GetParam()) ? 120 - raft::kLateCopySeconds : 0)};
   ASSERT_EQ(Ask(create).code, OutcomeCode::kOk);
   ASSERT_EQ(Ask({.op = RequestOp::kDeleteVm, .sequence = 2}).code, OutcomeCode::kOk);
   Pass(121);
