@@ -1,5 +1,7 @@
 #include "rpc/cli/command_line.h"
 
+#include <openssl/crypto.h>
+
 #include <cerrno>
 #include <cstdio>
 #include <iostream>
@@ -49,6 +51,8 @@ void AddCommonFlags(CLI::App& app) {
 }
 
 int Run(CLI::App& app, const Arguments& arguments, const int& command_exit_code) {
+  // gRPC's threads may still be inside OpenSSL when the process exits.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   const int exit_code = Parse(app, arguments, command_exit_code);
   const absl::Status written = FlushOutput();
   if (written.ok()) return exit_code;
