@@ -28,12 +28,15 @@ using lifecycle::Guest;
 // Plays the nodes' part in the guest's current step.
 void CompleteStep(Editor& editor, Guest guest) {
   const stored::Migration migration = guest.record.migration();
-  if (migration.phase() == stored::Migration::PREPARE) {
+  const bool is_target_lost = guest.record.has_migration() &&
+                              IsUnavailable(editor.table().node(NodeId{migration.target()}));
+  if (migration.phase() == stored::Migration::PREPARE && !is_target_lost) {
     return lifecycle::ReportMigration(editor, std::move(guest), NodeId{migration.target()},
                                       stored::VM_MIGRATING);
   }
   stored::LifecycleRequest::Confirm confirm;
   confirm.set_force(true);
+  confirm.set_failed(is_target_lost);
   lifecycle::Confirm(editor, std::move(guest), confirm);
 }
 

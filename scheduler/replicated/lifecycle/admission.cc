@@ -222,6 +222,11 @@ Result ReplacePendingVm(Editor& editor, uint64_t id, const NewVm& changed) {
     return Refuse(OutcomeCode::kBadArgument, "a pending request may have at most ",
                   kMaxSubmissionBytes, " encoded bytes");
   }
+  // It would lose its nomination, and could not wait for another.
+  if (needs_other_capacity && !request.wait()) {
+    return Refuse(OutcomeCode::kUnsuitable, "VM \"", changed.name,
+                  "\" is waiting for its victims to stop; retry once it is placed");
+  }
   Result valid = ResolvedGang(editor, request).status();
   if (valid.ok() && needs_other_capacity) valid = CheckWholeQuota(editor, request);
   if (valid.ok() && bytes > before.batch().size())

@@ -37,8 +37,10 @@ void RestartFailedVm(Editor& editor, uint64_t id) {
   Guest guest = editor.GuestWithRecord(id);
   const stored::VmRecord& record = guest.record;
   editor.WaitFor(guest);
-  if (record.restart_at() > editor.now()) return editor.agenda().WaitUntil(record.restart_at());
   const NodeId stray = FindStrayCopy(table, id);
+  // Following a guest that runs elsewhere starts nothing, so it needs no backoff.
+  if (stray == kNoNode && record.restart_at() > editor.now())
+    return editor.agenda().WaitUntil(record.restart_at());
   if (table.is_restoring() || stray != kNoNode) editor.agenda().WaitFor(kUnknownGuestTopic);
   if (table.is_restoring() || IsMigrating(record)) return;
   if (stray != kNoNode) {

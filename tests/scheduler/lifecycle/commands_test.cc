@@ -68,6 +68,16 @@ TEST_F(CommandsTest, ResizedPreemptorSparesItsVictims) {
   EXPECT_EQ(Status("job").observed, stored::VM_STARTING);
 }
 
+TEST_F(CommandsTest, PreemptorThatCannotWaitKeepsItsSize) {
+  AddNodes("a");
+  Do(Submit("job", {.vcpus = 4, .priority = -1, .preemptible = true}));
+  Do(Submit("db", {.vcpus = 8, .preempt = true}));
+  ExpectRefused(Resize("db", Size(9)), kUnsuitable, "waiting for its victims");
+  Do(Relabel("db"));
+  Wait(1);
+  EXPECT_EQ(Status("db").observed, stored::VM_PENDING);
+}
+
 TEST_F(CommandsTest, BurstOfOperationsStaysInTheHistoryForAWhile) {
   AddNodes("a");
   const uint64_t first = Do(Drain("a"));

@@ -227,6 +227,29 @@ TEST_F(OperationsTest, DryRunPredictsADrainAndItsBlocker) {
     ExpectRunsOnlyOn(effect.vm.c_str(), effect.target);
 }
 
+TEST_F(OperationsTest, DryRunCompletesNoMigrationToAFencedNode) {
+  AddHosts("abc");
+  Boot("v", {.node = "a"});
+  Do(Migrate("v", "b"));
+  while (Status("v").observed != stored::VM_MIGRATING) Wait(1);
+  hosts["a"].is_connected = false;
+  Wait(1);
+  const Prediction prediction = DryRun(Fence("b", Node("b").incarnation()));
+  for (const Prediction::Effect& effect : prediction.effects) EXPECT_NE(effect.target, "b");
+  EXPECT_EQ(prediction.operations.at(0).state(), Operation::SUCCEEDED);
+}
+
+TEST_F(OperationsTest, RestoreFollowsAMovedGuestWithoutBackoff) {
+  AddHosts("ab");
+  Boot("moved", {.node = "a"});
+  const std::string backup = Snapshot();
+  Do(Migrate("moved", "b"));
+  Wait(10);
+  RestoreBackup(backup);
+  Wait(4);
+  EXPECT_EQ(NodeOf("moved"), "b");
+}
+
 TEST_F(OperationsTest, RestoreStartsNothingUntilAllReportAndFollowsMovedGuests) {
   AddHosts("abc");
   Boot("moved", {.node = "a"});
