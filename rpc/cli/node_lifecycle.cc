@@ -87,6 +87,11 @@ absl::StatusOr<bool> IsSilent(const std::string& name, std::chrono::steady_clock
     PrintWarning("the cluster is too old to tell whether the node still sends heartbeats");
     return true;
   }
+  if (absl::IsAborted(heartbeat.status())) {
+    return absl::FailedPreconditionError(
+        fmt::format("cannot fence node \"{}\" yet: {}; try again later, or add --force", name,
+                    std::string(heartbeat.status().message())));
+  }
   if (!heartbeat.ok()) return heartbeat.status();
   // The age is rounded down.
   const auto pause =

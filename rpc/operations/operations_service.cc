@@ -43,7 +43,7 @@ template <>
 void OperationsService::Read(ServerCall& call, const v1::GetHeartbeatRequest& request,
                              v1::GetHeartbeatResponse& response) {
   if (FinishOnError(call, gate_.Admit(call.context(), request))) return;
-  if (!parts_.forwarder.IsLeader() &&
+  if (parts_.forwarder.ShouldForward(call.context()) &&
       FinishOnError(call, gate_.CheckLevel(scheduler::kAutomationLevel)))
     return;
   reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, &request, &response] {

@@ -60,6 +60,7 @@ void LifecycleDriver::ExtendLeasesOfLostRelays(Time now) {
 void LifecycleDriver::ExtendLeases(Time now) {
   const std::lock_guard lock(mutex_);
   granted_at_ = std::max(granted_at_, now);
+  extended_at_ = now;
 }
 
 absl::StatusOr<std::optional<LifecycleDriver::Time>> LifecycleDriver::FindLastHeartbeat(
@@ -71,6 +72,11 @@ absl::StatusOr<std::optional<LifecycleDriver::Time>> LifecycleDriver::FindLastHe
         if (id == kNoNode)
           return absl::NotFoundError(
               absl::StrCat("node \"", node.substr(0, kMaxNameBytes), "\" not found"));
+        // Agents that were turned away need a heartbeat interval and a reconnect to be heard.
+        if (extended_at_ && last_poll_ - *extended_at_ < length_ / 2) {
+          return absl::AbortedError(
+              "a replica is overloaded or was a moment ago, so heartbeats may not be arriving");
+        }
         const auto lease = leases_.find(id);
         const bool is_heard = lease != leases_.end() && lease->second.is_heard &&
                               lease->second.incarnation == state.lifecycle().node(id).incarnation();

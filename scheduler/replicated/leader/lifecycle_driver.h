@@ -43,7 +43,8 @@ class LifecycleDriver {
   // A silent node stays silent, but is not fenced for two more leases.
   void ExtendLeases(Time now);
 
-  // When the node's current agent last sent one to this leader, if ever. Errors: kNotFound.
+  // When the node's current agent last sent one to this leader, if ever. Errors: kNotFound;
+  // kAborted for half a lease after ExtendLeases.
   absl::StatusOr<std::optional<Time>> FindLastHeartbeat(absl::string_view node);
 
   // Returns the body of a RequestOp::kLifecycle to propose, if there is work. Call it again only
@@ -84,6 +85,7 @@ class LifecycleDriver {
   raft::LogTime log_time_;  // as of the last poll
   Time last_poll_;
   Time next_scan_;
+  std::optional<Time> extended_at_;
   absl::flat_hash_map<NodeId, Lease> leases_;
   std::map<raft::ReplicaId, Time> relays_;  // when each last called
 };

@@ -73,6 +73,13 @@ TEST_F(HeartbeatRelayTest, LeaderCountsEachHeartbeatOrSaysWhyNot) {
   EXPECT_FALSE(operator_->Do<v1::GetHeartbeatRequest>("node: 'b'").has_age_ms());
 }
 
+TEST_F(HeartbeatRelayTest, FollowerRedirectsGetHeartbeatAtAnyLevel) {
+  options_.replica.holds_level = true;
+  Start();
+  TextClient client({.endpoints = {ports_[follower()].address()}});
+  EXPECT_EQ(client.Code<v1::GetHeartbeatRequest>("node: 'absent'"), absl::StatusCode::kNotFound);
+}
+
 TEST_F(HeartbeatRelayTest, LongPollSeesEveryEarlierWriteAndOutlastsALeaderChange) {
   StartEmpty();
   const std::string a = Join("a");

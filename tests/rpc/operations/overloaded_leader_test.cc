@@ -36,6 +36,8 @@ TEST_F(OverloadedLeaderTest, FencesNoNodeUntilItStopsRejectingConnections) {
     agents_.erase("a");
     absl::SleepFor(absl::Seconds(7));  // more than two leases
     EXPECT_EQ(NodeOf("a").status().state(), v1::NodeStatus::READY);
+    EXPECT_EQ(operator_->Try<v1::GetHeartbeatRequest>("node: 'a'").status().code(),
+              absl::StatusCode::kAborted);
   }
   EXPECT_TRUE(Reaches("a", v1::NodeStatus::FENCED));
 }
