@@ -5,6 +5,7 @@
 #include <nghttp2/nghttp2.h>
 #include <openssl/err.h>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -65,6 +66,15 @@ nghttp2_session* NewSession() {
               true;
           return 0;
         });
+    nghttp2_session_callbacks_set_on_header_callback(
+        made, [](nghttp2_session*, const nghttp2_frame*, const uint8_t* name, size_t,
+                 const uint8_t* value, size_t, uint8_t, void*) {
+          // nghttp2 terminates both strings.
+          if (absl::string_view(reinterpret_cast<const char*>(name)) == "grpc-message") {
+            LOG_EVERY_T(WARNING, 5) << "a call failed: " << value;
+          }
+          return 0;
+        });
     return made;
   }();
   nghttp2_session* session = nullptr;
@@ -112,6 +122,7 @@ class AgentFleet::Agent {
       order_.push_back(i);
       std::swap(order_.back(), order_[fleet.random_.Below(order_.size())]);
     }
+    PrepareHello();
   }
 
   Clock::time_point heard_at() const { return heard_at_.load(); }
@@ -120,11 +131,20 @@ class AgentFleet::Agent {
     if (!socket_.is_open()) return now >= due_ ? Connect(now) : void();
     const auto is_late = [&](const Call& call) { return call.is_open && now >= call.deadline; };
     if (http_ == nullptr ? now >= due_ : is_late(call_) || is_late(poll_)) return Move();
-    if (http_ != nullptr && !call_.is_open && now >= next_heartbeat_) OnSocket();
+    if (http_ != nullptr && !call_.is_open && now >= next_heartbeat_) Serve();
   }
 
-  void OnSocket() {
-    if (!socket_.is_open()) return;
+  void OnEvents(uint32_t events) {
+    if (http_ != nullptr) return Serve();
+    if ((events & (EPOLLERR | EPOLLRDHUP)) != 0) return Move();
+    if (!std::exchange(has_sent_hello_, true) &&
+        send(socket_.fd(), hello_.data(), hello_.size(), MSG_NOSIGNAL) < 0)
+      return Move();
+    if ((events & EPOLLIN) != 0) fleet_.answered_.push_back(this);
+  }
+
+  void Serve() {
+    if (!has_sent_hello_) return;
     ERR_clear_error();
     if (!Handshake()) return Move();
     if (http_ != nullptr && !(Receive() && Advance() && Send())) Move();
@@ -133,18 +153,31 @@ class AgentFleet::Agent {
  private:
   enum class Step : uint8_t { kRegister, kJoin, kReport, kHeartbeat };
 
+  void PrepareHello() {
+    tls_.reset(SSL_new(fleet_.tls_.get()));
+    BIO* const output = BIO_new(BIO_s_mem());
+    SSL_set_bio(tls_.get(), BIO_new(BIO_s_mem()), output);
+    CHECK(WouldBlock(SSL_connect(tls_.get())));
+    hello_.resize(BIO_ctrl_pending(output));
+    CHECK_GT(BIO_read(output, hello_.data(), static_cast<int>(hello_.size())), 0);
+  }
+
   void Connect(Clock::time_point now) {
+    if (tls_ == nullptr) PrepareHello();
     absl::StatusOr<TcpSocket> socket = TcpSocket::Connect(fleet_.replicas_[order_.front()]);
     if (!socket.ok()) return Move();
     socket_ = *std::move(socket);
     due_ = now + kAttemptTimeout;
-    epoll_event event = {.events = EPOLLIN | EPOLLOUT | EPOLLET, .data = {.ptr = this}};
+    epoll_event event = {.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET,
+                         .data = {.ptr = this}};
     PCHECK(epoll_ctl(fleet_.epoll_, EPOLL_CTL_ADD, socket_.fd(), &event) == 0);
   }
 
   void Move() {
     http_.reset();
-    tls_.reset();
+    // A hello whose answer was never read can be sent again.
+    if (hello_.empty()) tls_.reset();
+    has_sent_hello_ = false;
     socket_.Close();
     call_ = poll_ = {};
     std::ranges::rotate(order_, order_.begin() + 1);
@@ -154,10 +187,7 @@ class AgentFleet::Agent {
   // These return false if the connection or a call has failed.
   bool Handshake() {
     if (http_ != nullptr) return true;
-    if (tls_ == nullptr) {
-      tls_.reset(SSL_new(fleet_.tls_.get()));
-      SSL_set_fd(tls_.get(), socket_.fd());
-    }
+    if (!std::exchange(hello_, {}).empty()) SSL_set_fd(tls_.get(), socket_.fd());
     const int result = SSL_connect(tls_.get());
     if (result <= 0) return WouldBlock(result);
     http_.reset(NewSession());
@@ -262,6 +292,8 @@ class AgentFleet::Agent {
   Call call_;  // of the current step
   Call poll_;
   TcpSocket socket_;
+  std::string hello_;  // the ClientHello of tls_, until it has read from a socket
+  bool has_sent_hello_ = false;
   std::unique_ptr<SSL, decltype(&SSL_free)> tls_{nullptr, SSL_free};
   std::unique_ptr<nghttp2_session, decltype(&nghttp2_session_del)> http_{nullptr,
                                                                          nghttp2_session_del};
@@ -271,6 +303,7 @@ AgentFleet::AgentFleet(const std::vector<std::string>& replicas, const TlsFiles&
     : tls_(SSL_CTX_new(TLS_client_method()), SSL_CTX_free), epoll_(epoll_create1(EPOLL_CLOEXEC)) {
   CHECK(SSL_CTX_use_certificate_chain_file(tls_.get(), tls.certificate.c_str()) == 1 &&
         SSL_CTX_use_PrivateKey_file(tls_.get(), tls.key.c_str(), SSL_FILETYPE_PEM) == 1);
+  CHECK_EQ(SSL_CTX_set1_groups_list(tls_.get(), "P-256"), 1);  // as gRPC does in the agent
   constexpr std::array<uint8_t, 3> kProtocols = {2, 'h', '2'};
   SSL_CTX_set_alpn_protos(tls_.get(), kProtocols.data(), kProtocols.size());
   for (const std::string& address : replicas)
@@ -294,8 +327,17 @@ void AgentFleet::Run(const std::stop_token& stop) {
   std::array<epoll_event, 256> events;
   Clock::time_point next_scan;
   while (!stop.stop_requested()) {
-    const int ready = epoll_wait(epoll_, events.data(), events.size(), kScanMilliseconds);
-    for (int i = 0; i < ready; ++i) static_cast<Agent*>(events[i].data.ptr)->OnSocket();
+    const int ready =
+        epoll_wait(epoll_, events.data(), events.size(), answered_.empty() ? kScanMilliseconds : 0);
+    for (int i = 0; i < ready; ++i)
+      static_cast<Agent*>(events[i].data.ptr)->OnEvents(events[i].events);
+    // Real agents do not wait for each other's handshakes. So only one runs between the calls, and
+    // it is the newest, which is furthest from its deadline.
+    if (!answered_.empty()) {
+      Agent* const newest = answered_.back();
+      answered_.pop_back();
+      newest->Serve();
+    }
     const Clock::time_point now = Clock::now();
     if (now < next_scan) continue;
     for (const auto& agent : agents_) agent->OnTime(now);

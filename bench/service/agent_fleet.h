@@ -3,7 +3,8 @@
 // They call as blixard-agent does: register, join and report, then a heartbeat four times per lease
 // and a long poll of 20 s. An attempt may take 3 s. After any failure, an agent pauses for 0.2 to 2
 // s and connects to the next replica in its own random order. They use nghttp2 directly, because
-// 10,000 gRPC channels would leave the replicas no CPU time.
+// 10,000 gRPC channels would leave the replicas no CPU time. Their first TLS messages are computed
+// beforehand, so that they arrive at once.
 #ifndef BLIXARD_BENCH_SERVICE_AGENT_FLEET_H_
 #define BLIXARD_BENCH_SERVICE_AGENT_FLEET_H_
 
@@ -47,6 +48,7 @@ class AgentFleet {
   const int epoll_;
   memory::SplitMix random_{1};
   std::vector<std::unique_ptr<Agent>> agents_;
+  std::vector<Agent*> answered_;  // with an unread handshake message, the newest last
   std::atomic<uint64_t> connections_{0};
   std::jthread thread_;
 };

@@ -136,12 +136,18 @@ absl::StatusOr<std::vector<Result>> MeasureAll(const Options& options,
   absl::StatusOr<std::vector<Server>> servers = StartServers(options, program);
   if (!servers.ok()) return servers.status();
   std::vector<Result> results;
-  for (const int outstanding : {64, 512}) {
+  for (const int outstanding : {1, 64, 512}) {
     const absl::Status measured =
         Measure(*servers, outstanding, options.quick ? 3 : options.rounds);
     if (!measured.ok()) return measured;
     const std::string what = fmt::format("CreateVm, {} in flight", outstanding);
     const Server& ours = servers->front();
+    if (outstanding == 1) {
+      results.push_back(Compare(what, ours, (*servers)[2], &Measured::calls_per_second, 0));
+      results.push_back(Compare(what + ", through a follower", (*servers)[3], ours,
+                                &Measured::calls_per_second, 0));
+      continue;
+    }
     results.push_back(Compare(what + ", scraped every second, p99", (*servers)[1], ours,
                               &Measured::p99_us, 0.95));
     results.push_back(Compare(what, ours, (*servers)[2], &Measured::calls_per_second,
