@@ -21,7 +21,8 @@ std::string Cannot(const char* action, absl::string_view name, const std::string
 std::string QuotaCause(const Ledger& ledger, absl::string_view name, const VmSpec& vm,
                        const VmSpec* before) {
   const TenantTable::Tenant* const tenant = ledger.tenants().Find(name);
-  const auto excess = tenant ? TenantTable::FindExcess(*tenant, vm, before) : std::nullopt;
+  if (tenant == nullptr) return "";
+  const auto excess = TenantTable::FindExcess(*tenant, vm, before);
   if (!excess) return "";
   return absl::StrCat(ExcessStatus(tenant->name, *excess).message(),
                       "; delete VMs or raise the limit with blixardctl tenant set");
