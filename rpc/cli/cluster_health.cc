@@ -103,8 +103,9 @@ void AddStalls(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth
 void AddOverloads(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
   for (const v1::ReplicaStatus& replica : replicas) {
     if (replica.overload().empty()) continue;
-    // A follower that knows the leader tells it.
-    const bool pauses = replica.leader_id() != 0;
+    // A follower that knows the leader tells it, from feature level 5.
+    const bool pauses = replica.leader_id() == replica.replica_id() ||
+                        (replica.leader_id() != 0 && replica.state_machine_level() >= 5);
     health.add_troubles(fmt::format("replica {}: overloaded{}: {}", replica.replica_id(),
                                     pauses ? ", so automatic fencing is paused" : "",
                                     replica.overload()));

@@ -84,8 +84,10 @@ absl::StatusOr<bool> IsSilent(const std::string& name, std::chrono::steady_clock
   request.set_node(name);
   const auto heartbeat = OperationCalls{context}.Ask(request);
   if (absl::IsUnimplemented(heartbeat.status()) || absl::IsFailedPrecondition(heartbeat.status())) {
-    PrintWarning("the cluster is too old to tell whether the node still sends heartbeats");
-    return true;
+    return absl::FailedPreconditionError(fmt::format(
+        "cannot fence node \"{}\" yet: a replica is too old to tell whether its agent still sends "
+        "heartbeats; wait until the node is silent, or add --force",
+        name));
   }
   if (absl::IsAborted(heartbeat.status())) {
     return absl::FailedPreconditionError(

@@ -14,6 +14,9 @@ const char* DescribeOverload(LoadMeter::Overload cause) {
       return "TLS handshakes are arriving faster than they complete";
     case LoadMeter::Overload::kMemory:
       return "the memory budget for calls is exhausted; rejecting new calls";
+    case LoadMeter::Overload::kAgentLimit:
+      return "a client limit is rejecting node agents (see --client-calls and "
+             "--client-calls-per-second)";
   }
   return "overloaded";
 }

@@ -25,7 +25,7 @@ class LoadMeter {
  public:
   using Clock = std::chrono::steady_clock;
 
-  enum class Overload : uint8_t { kConnections, kHandshakes, kMemory };
+  enum class Overload : uint8_t { kConnections, kHandshakes, kMemory, kAgentLimit };
   // An overload is reported for this long after its last sign. Agents retry more often than that.
   static constexpr std::chrono::seconds kOverloadHold{5};
 

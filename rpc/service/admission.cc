@@ -11,6 +11,8 @@
 namespace blixard::rpc {
 namespace {
 
+bool IsAgentMethod(absl::string_view path) { return absl::StartsWith(path, "/blixard.v1.Nodes/"); }
+
 grpc::Status RefusedStatus(absl::string_view client, const ClientLimits::Decision& decision) {
   const bool is_fast = decision.answer == ClientLimits::Answer::kTooFast;
   return BusyStatus(
@@ -49,8 +51,9 @@ grpc::Status Admission::Admit(CallContext& call) {
                                                    : ClientLimits::Cost::kNewCall;
   ClientLimits& limits = absl::StartsWith(call.head().path(), "/grpc.") ? probe_limits_ : limits_;
   const ClientLimits::Decision decision = limits.Admit(client, call.place, cost);
-  return decision.answer == ClientLimits::Answer::kAdmitted ? grpc::Status::OK
-                                                            : RefusedStatus(client, decision);
+  if (decision.answer == ClientLimits::Answer::kAdmitted) return grpc::Status::OK;
+  if (IsAgentMethod(call.head().path())) load_.ReportOverload(LoadMeter::Overload::kAgentLimit);
+  return RefusedStatus(client, decision);
 }
 
 grpc::Status Admission::Recheck(const CallContext& call) const {
@@ -66,7 +69,7 @@ grpc::Status Admission::Recheck(const CallContext& call) const {
 
 ConnectionClass Admission::Classify(const CallOrigin& origin, const RequestHead& head) const {
   const std::string& path = head.path();
-  if (absl::StartsWith(path, "/blixard.v1.Nodes/") || MayCall(Role::kNone, path)) {
+  if (IsAgentMethod(path) || MayCall(Role::kNone, path)) {
     return ConnectionClass::kClient;
   }
   Role role = MayCall(Role::kOperator, path) ? Role::kOperator : Role::kReplica;

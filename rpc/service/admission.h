@@ -40,7 +40,7 @@ class Admission {
   // the method alone decides.
   ConnectionClass Classify(const CallOrigin& origin, const RequestHead& head) const;
 
-  // What the replica's server has rejected before admission.
+  // What the replica's server has rejected before admission, and whether limits reject agents.
   LoadMeter& load() { return load_; }
 
  private:

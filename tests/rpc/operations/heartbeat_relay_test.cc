@@ -75,8 +75,11 @@ TEST_F(HeartbeatRelayTest, LeaderCountsEachHeartbeatOrSaysWhyNot) {
 
 TEST_F(HeartbeatRelayTest, FollowerRedirectsGetHeartbeatAtAnyLevel) {
   options_.replica.holds_level = true;
+  Secure();
   Start();
-  TextClient client({.endpoints = {ports_[follower()].address()}});
+  ClientOptions options = As("operator");
+  options.endpoints = {ports_[follower()].address()};
+  TextClient client(options);
   EXPECT_EQ(client.Code<v1::GetHeartbeatRequest>("node: 'absent'"), absl::StatusCode::kNotFound);
 }
 

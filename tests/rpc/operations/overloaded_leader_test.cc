@@ -42,5 +42,18 @@ TEST_F(OverloadedLeaderTest, FencesNoNodeUntilItStopsRejectingConnections) {
   EXPECT_TRUE(Reaches("a", v1::NodeStatus::FENCED));
 }
 
+TEST_F(OverloadedLeaderTest, FencesNoNodeWhoseAgentIsOverItsClientLimit) {
+  options_.fence.program = "/bin/true";
+  StartEmpty();
+  operator_->Do<v1::UpdateSettingsRequest>(
+      "settings { lease_seconds: 3 mass_failure_percent: 100 }");
+  StartAgent("a");
+  ASSERT_TRUE(Reaches("a", v1::NodeStatus::READY));
+  for (const auto& server : servers_) server->Change(ClientLimit{.calls = 1});  // the long poll
+  absl::SleepFor(absl::Seconds(7));  // more than two leases
+  EXPECT_EQ(NodeOf("a").status().state(), v1::NodeStatus::READY);
+  EXPECT_EQ(operator_->Code<v1::GetHeartbeatRequest>("node: 'a'"), absl::StatusCode::kAborted);
+}
+
 }  // namespace
 }  // namespace blixard::rpc
