@@ -16,6 +16,7 @@
 #include "agent/libvirt/libvirt_hypervisor.h"
 #include "agent/libvirt/migration_uri.h"
 #include "agent/reconcile/node_agent.h"
+#include "agent/template_directory.h"
 #include "rpc/cli/command_line.h"
 #include "rpc/client/placement_client.h"
 #include "rpc/daemon/config_file.h"
@@ -37,12 +38,16 @@ struct Flags {
   std::vector<std::string> cells{};
   std::vector<std::string> gpus{};
   uint32_t stop_timeout_s = 60;
+  uint32_t program_timeout_s = 300;
+  uint32_t stall_timeout_s = 15;
+  std::string migration_transport = "tunnel";
 };
 
 void AddClusterFlags(CLI::App& app, Flags& flags) {
   app.add_option("--config", flags.config, "File of NAME = VALUE settings; flags take precedence")
       ->configurable(false);
-  app.add_flag("--check-config", flags.check_config, "Validate the settings and exit")
+  app.add_flag("--check-config", flags.check_config,
+               "Validate the settings and templates, and exit")
       ->configurable(false);
   app.add_option("--node", flags.node, "Name of this node, unique in the cluster. Required");
   app.add_option("--endpoints", flags.client.endpoints, "Replicas as HOST:PORT,... Required")
@@ -58,7 +63,8 @@ void AddHardwareFlags(CLI::App& app, Flags& flags) {
   app.add_option("--vcpu", flags.vcpus, "vCPU capacity. Default: the host's CPU threads")
       ->check(CLI::Range(1, 1 << 16));
   app.add_option("--memory-mib", flags.libvirt.host.memory_mib,
-                 "Memory capacity in MiB. Default: the host's memory")
+                 "Memory capacity in MiB. Default: the host's memory, of which a new node reserves "
+                 "512 MiB and 1/64")
       ->check(CLI::Range(1, 1 << 29));
   app.add_option("--numa", flags.libvirt.host.numa,
                  "Register NUMA cells: true or false. Default: true");
@@ -72,7 +78,8 @@ void AddGuestFlags(CLI::App& app, Flags& flags) {
   app.add_option("--libvirt-uri", flags.libvirt.uri, "URI of this host's libvirt")
       ->capture_default_str();
   app.add_option("--template-dir", flags.libvirt.template_directory,
-                 "Directory of the domain templates, NAME.xml")
+                 "Directory of the domain templates, NAME.xml, and their programs, NAME.prepare "
+                 "and NAME.release")
       ->capture_default_str();
   app.add_option("--migration-uri", flags.libvirt.migration_uri,
                  "URI at which other hosts reach this libvirt, e.g. qemu+tls://HOST/system. "
@@ -80,6 +87,19 @@ void AddGuestFlags(CLI::App& app, Flags& flags) {
   app.add_option("--migration-bandwidth-mib", flags.libvirt.migration_bandwidth_mib,
                  "Limit of each outgoing migration in MiB/s. Default: unlimited")
       ->check(CLI::Range(1, 1 << 20));
+  app.add_option("--migration-transport", flags.migration_transport,
+                 "How outgoing migrations carry memory: tunnel, through the migration URI, or tls, "
+                 "directly from QEMU to QEMU")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"tunnel", "tls"}));
+  app.add_option("--migration-stall-timeout-s", flags.stall_timeout_s,
+                 "Seconds without any data after which an outgoing migration is aborted")
+      ->capture_default_str()
+      ->check(CLI::Range(1, 86400));
+  app.add_option("--program-timeout-s", flags.program_timeout_s,
+                 "Seconds after which a prepare or release program is killed")
+      ->capture_default_str()
+      ->check(CLI::Range(1, 86400));
   app.add_option("--stop-timeout-s", flags.stop_timeout_s,
                  "Seconds that a guest gets to shut down before it is killed")
       ->capture_default_str()
@@ -119,12 +139,23 @@ absl::Status Resolve(CLI::App& app, Flags& flags) {
     const auto scheme = ParseMigrationScheme(libvirt.migration_uri);
     if (!scheme.ok()) return scheme.status();
   }
+  flags.libvirt.migrates_directly = flags.migration_transport == "tls";
   return ResolveHardware(flags);
 }
 
 int FailUsage(const absl::Status& status) {
   std::cerr << "blixard-agent: " << rpc::EscapeText(status.message()) << "\n";
   return kUsageError;
+}
+
+int CheckTemplates(Templates& templates) {
+  int exit_code = 0;
+  for (const TemplateStatus& each : templates.List()) {
+    if (each.problem.empty()) continue;
+    exit_code = FailUsage(
+        absl::InvalidArgumentError(absl::StrCat("template \"", each.name, "\": ", each.problem)));
+  }
+  return exit_code;
 }
 
 int Serve(CLI::App& app, Flags& flags) {
@@ -136,14 +167,18 @@ int Serve(CLI::App& app, Flags& flags) {
   flags.client.call_timeout = absl::Seconds(10);
   const auto client = rpc::PlacementClient::Create(flags.client);
   if (!client.ok()) return FailUsage(client.status());
-  if (flags.check_config) return 0;
 
   GrpcControlPlane control_plane(
       **client, {.name = flags.node, .migration_address = flags.libvirt.migration_uri});
+  TemplateDirectory templates(
+      {.path = std::filesystem::absolute(flags.libvirt.template_directory),
+       .timeout = absl::Seconds(flags.program_timeout_s),
+       .fetch_user_data = [&](VmId vm) { return control_plane.FetchUserData(vm); }});
+  if (flags.check_config) return CheckTemplates(templates);
   LibvirtHypervisor hypervisor(flags.libvirt);
-  const NodeAgent agent(
-      control_plane, hypervisor,
-      {.reconciler = {.stop_timeout = std::chrono::seconds(flags.stop_timeout_s)}});
+  const GuestOptions guests = {.stop_timeout = std::chrono::seconds(flags.stop_timeout_s),
+                               .stall_timeout = std::chrono::seconds(flags.stall_timeout_s)};
+  const NodeAgent agent(control_plane, hypervisor, templates, {.reconciler = {.guest = guests}});
   while (!rpc::AwaitTermination(absl::Hours(1))) {
   }
   // There is no state to save, and destructors would wait for libvirt calls that may never return.

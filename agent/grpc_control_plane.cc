@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include "rpc/client/operations_client.h"
+#include "rpc/net/mac_address.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/status/valid_text.h"
@@ -12,7 +13,9 @@ namespace {
 
 // Also limits how long a replica that has gone silent can hide a change.
 constexpr uint32_t kLongPollSeconds = 20;
-constexpr int kMaxUnknownVms = 2048;  // the API's limit
+// The API's limits.
+constexpr int kMaxUnknownVms = 2048;
+constexpr int kMaxTemplates = 256;
 
 Action FromProto(v1::Assignment::Action action) {
   switch (action) {
@@ -33,6 +36,12 @@ Action FromProto(v1::Assignment::Action action) {
   }
 }
 
+Removal FromProto(v1::Assignment::Removal removal) {
+  if (removal == v1::Assignment::SUPERSEDED) return Removal::kSuperseded;
+  if (removal == v1::Assignment::DELETED) return Removal::kDeleted;
+  return removal == v1::Assignment::RELEASE ? Removal::kRelease : Removal::kUnspecified;
+}
+
 Assignment FromProto(const v1::Assignment& assignment) {
   const v1::Vm& vm = assignment.vm();
   return {.vm = VmId{vm.vm_id()},
@@ -43,10 +52,19 @@ Assignment FromProto(const v1::Assignment& assignment) {
           .template_name = assignment.template_name(),
           .vcpu_milli = vm.resources().vcpu_milli(),
           .memory_mib = vm.resources().memory_mib(),
+          .disk_gib = vm.resources().disk_gib(),
           .cells = {vm.cells().begin(), vm.cells().end()},
           .gpus = {vm.gpus().begin(), vm.gpus().end()},
           .shares_gpu = vm.needs().gpus().share_milli() % 1000 != 0,
           .was_running = vm.status().observed() == v1::VM_STATE_RUNNING,
+          .mac_address = rpc::MacAddressOfVm(vm.vm_id(), assignment.mac_prefix()),
+          .mac_prefix = assignment.mac_prefix(),
+          .removal = FromProto(assignment.removal()),
+          .has_user_data = assignment.has_user_data(),
+          .never_ran = assignment.never_ran(),
+          .resume = assignment.resume(),
+          .unblocked = assignment.unblocked(),
+          .is_migrating = !assignment.peer().empty(),
           .peer_address = assignment.peer_address(),
           .peer_cells = {assignment.peer_cells().begin(), assignment.peer_cells().end()}};
 }
@@ -69,12 +87,52 @@ v1::VmState ToProto(ReportedState state) {
   return v1::VM_STATE_UNSPECIFIED;
 }
 
+std::string ToMessage(const std::string& text) {
+  return rpc::TruncateMessage(rpc::EscapeText(text));
+}
+
+// Pause and Exit have the numbers of the API.
+v1::GuestStatus ToProto(const GuestStatus& guest) {
+  v1::GuestStatus status;
+  status.set_pause(static_cast<v1::GuestStatus::Pause>(guest.pause));
+  status.set_mac_address(guest.mac_address);
+  status.mutable_ip_addresses()->Add(guest.ip_addresses.begin(), guest.ip_addresses.end());
+  status.set_changed_disks(ToMessage(guest.changed_disks));
+  status.set_departure(guest.departure);
+  status.set_local_state(guest.local_state);
+  if (guest.migration_percent) status.set_migration_percent(*guest.migration_percent);
+  return status;
+}
+
+v1::HostStatus ToProto(const HostStatus& host) {
+  v1::HostStatus status;
+  status.set_problem(ToMessage(host.problem));
+  for (const auto capability :
+       {v1::HostStatus::PROGRAMS, v1::HostStatus::MAC_PREFIX, v1::HostStatus::RESTART_POLICY})
+    status.add_capabilities(capability);
+  status.set_more_templates(!host.templates || host.templates->size() > kMaxTemplates);
+  for (const TemplateStatus& each : host.templates.value_or(std::vector<TemplateStatus>())) {
+    if (status.templates_size() == kMaxTemplates) break;
+    v1::HostStatus::Template& added = *status.add_templates();
+    added.set_name(each.name);
+    added.set_prepares(each.prepares);
+    added.set_releases(each.releases);
+    added.set_problem(ToMessage(each.problem));
+  }
+  return status;
+}
+
 v1::GuestReport ToProto(const GuestReport& guest) {
   v1::GuestReport report;
   report.set_vm_id(Number(guest.vm));
   report.set_generation(guest.generation);
   report.set_state(ToProto(guest.state));
-  report.set_message(rpc::TruncateMessage(rpc::EscapeText(guest.message)));
+  report.set_message(ToMessage(guest.message));
+  if (guest.status) *report.mutable_status() = ToProto(*guest.status);
+  report.set_exit(static_cast<v1::GuestReport::Exit>(guest.exit));
+  report.set_prepared(guest.prepared);
+  report.set_released(guest.released);
+  report.set_mac_prefix(guest.mac_prefix);
   return report;
 }
 
@@ -96,6 +154,10 @@ class GrpcSession final : public Session {
     auto response = client_.Ask(request);
     while (response.ok() && response->unchanged()) response = client_.Ask(request);
     if (!response.ok()) return response.status();
+    // The next incarnation reports everything again.
+    const bool recorded_status = std::exchange(records_status_, response->records_status());
+    if (version_ != 0 && records_status_ && !recorded_status)
+      return absl::FailedPreconditionError("the feature level has risen; joining again");
     version_ = response->version();
     std::vector<Assignment> assignments;
     for (const auto& listed : response->assignments()) assignments.push_back(FromProto(listed));
@@ -106,6 +168,7 @@ class GrpcSession final : public Session {
     auto request = NewRequest<v1::ReportGuestsRequest>();
     request.set_sequence(++sequence_);
     for (const GuestReport& guest : report.guests) *request.add_guests() = ToProto(guest);
+    if (report.host) *request.mutable_host() = ToProto(*report.host);
     request.set_complete(report.unknown.has_value());
     for (const VmId vm : report.unknown.value_or(std::vector<VmId>())) {
       if (request.unknown_vms_size() < kMaxUnknownVms) request.add_unknown_vms(Number(vm));
@@ -137,6 +200,7 @@ class GrpcSession final : public Session {
   const uint64_t incarnation_;
   uint64_t version_ = 0;
   uint64_t sequence_ = 0;
+  bool records_status_ = false;
 };
 
 }  // namespace
@@ -146,6 +210,8 @@ absl::Status GrpcControlPlane::Register(const Host& host) {
   request.set_node(node_.name);
   request.mutable_capacity()->set_vcpu_milli(host.vcpu_milli);
   request.mutable_capacity()->set_memory_mib(host.memory_mib);
+  if (host.reserved_memory_mib > 0)
+    request.mutable_default_reserved()->set_memory_mib(host.reserved_memory_mib);
   for (const HostCell& cell : host.cells) {
     v1::NumaCell& added = *request.add_cells();
     added.set_vcpu_milli(cell.vcpu_milli);
@@ -160,14 +226,24 @@ absl::Status GrpcControlPlane::Register(const Host& host) {
   return rpc::OperationsClient(client_).Ask(request).status();
 }
 
-absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join() {
+absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus& host) {
   v1::JoinNodeRequest request;
   request.set_node(node_.name);
   request.set_migration_address(node_.migration_address);
+  *request.mutable_host() = ToProto(host);
   const auto response = rpc::OperationsClient(client_).Ask(request);
   if (!response.ok()) return response.status();
   LOG(INFO) << "joined as node " << node_.name << ", incarnation " << response->incarnation();
   return std::make_unique<GrpcSession>(client_, node_.name, response->incarnation());
+}
+
+absl::StatusOr<std::string> GrpcControlPlane::FetchUserData(VmId vm) {
+  v1::GetUserDataRequest request;
+  request.set_node(node_.name);
+  request.set_vm_id(Number(vm));
+  const auto response = rpc::OperationsClient(client_).Ask(request);
+  if (!response.ok()) return response.status();
+  return response->user_data();
 }
 
 }  // namespace blixard::agent

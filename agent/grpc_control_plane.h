@@ -23,7 +23,9 @@ class GrpcControlPlane final : public ControlPlane {
       : client_(client), node_(std::move(node)) {}
 
   absl::Status Register(const Host& host) override;
-  absl::StatusOr<std::unique_ptr<Session>> Join() override;
+  absl::StatusOr<std::unique_ptr<Session>> Join(const HostStatus& host) override;
+
+  absl::StatusOr<std::string> FetchUserData(VmId vm);
 
  private:
   rpc::PlacementClient& client_;

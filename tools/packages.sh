@@ -84,6 +84,11 @@ libvirt-daemon-driver-qemu -                         libvirt's QEMU driver
 libvirt-clients          program:virsh               inspecting emulated hosts
 qemu-system-x86          program:qemu-system-x86_64  guests
 python3                  program:python3             tools/vm_lab
+qemu-utils               program:qemu-img            disks of the Linux guest
+genisoimage              program:genisoimage         its cloud-init seed
+busybox-static           program:busybox             its initramfs
+iproute2                 program:ip                  the network between its hosts
+openssl                  program:openssl             certificates for its migration
 LIST
 }
 

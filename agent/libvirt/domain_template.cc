@@ -7,20 +7,13 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 
 namespace blixard::agent {
 namespace {
 
 constexpr size_t kMaxTemplateBytes = 1 << 20;
-
-// Tenants choose the name, so it must not lead out of the directory.
-bool IsValidName(const std::string& name) {
-  return !name.empty() && name.front() != '.' && std::all_of(name.begin(), name.end(), [](char c) {
-    return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.';
-  });
-}
+constexpr char kTenants[] = "metadata/blixard:template/blixard:tenant";
 
 absl::StatusOr<std::string> ReadFile(const std::string& path) {
   std::error_code error;
@@ -35,28 +28,18 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
 }
 
 bool AllowsTenant(const XmlNode& domain, const std::string& tenant) {
-  const std::vector<XmlNode> listed = domain.Select("metadata/blixard:template/blixard:tenant");
+  const std::vector<XmlNode> listed = domain.Select(kTenants);
   return std::any_of(listed.begin(), listed.end(), [&tenant](const XmlNode& entry) {
     const std::string name(absl::StripAsciiWhitespace(entry.Text()));
     return name == "*" || name == tenant;
   });
 }
 
-// A locally administered address with 40 bits of the ID. The higher bits, which a restore changes,
-// select a distant offset.
-std::string MacAddress(VmId vm) {
-  const uint64_t bits = Number(vm) + (Number(vm) >> 40) * 0x9e3779b97f;
-  std::string address = "52";
-  for (int shift = 32; shift >= 0; shift -= 8) {
-    absl::StrAppendFormat(&address, ":%02x", (bits >> shift) & 0xff);
-  }
-  return address;
-}
-
-absl::Status ExpandVariables(const XmlNode& domain, VmId vm) {
+absl::Status ExpandVariables(const XmlNode& domain, const Assignment& assignment) {
   for (const XmlNode& node : domain.Select("(//@* | //text())[contains(., '${')]")) {
     const std::string text = absl::StrReplaceAll(
-        node.Text(), {{"${id}", absl::StrCat(Number(vm))}, {"${mac}", MacAddress(vm)}});
+        node.Text(),
+        {{"${id}", absl::StrCat(Number(assignment.vm))}, {"${mac}", assignment.mac_address}});
     if (absl::StrContains(text, "${")) {
       return absl::InvalidArgumentError(absl::StrCat("unknown variable in \"", node.Text(),
                                                      "\"; valid variables: ${id}, ${mac}"));
@@ -68,10 +51,8 @@ absl::Status ExpandVariables(const XmlNode& domain, VmId vm) {
 
 absl::Status Instantiate(const XmlNode& domain, const Assignment& assignment) {
   if (!domain.Has("/domain")) return absl::InvalidArgumentError("the root must be <domain>");
-  if (!AllowsTenant(domain, assignment.tenant)) {
-    return absl::PermissionDeniedError(
-        absl::StrCat("tenant \"", assignment.tenant, "\" may not use it"));
-  }
+  if (!domain.Has(kTenants))
+    return absl::InvalidArgumentError("it lists no tenant, so VMs may not use it");
   const std::vector<XmlNode> shared = domain.Select(
       "devices/disk[source and not(readonly or shareable or transient or @device = 'cdrom' or "
       "source/@*[contains(., '${id}')])]");
@@ -80,12 +61,17 @@ absl::Status Instantiate(const XmlNode& domain, const Assignment& assignment) {
                                                    shared.front().Text("target/@dev"),
                                                    "\" must contain ${id}"));
   }
-  domain.Remove("metadata/blixard:*");
-  return ExpandVariables(domain, assignment.vm);
+  if (domain.Has("(os/nvram[normalize-space() or source] | os/loader[@readonly = 'no'] | "
+                 "devices/tpm/backend[@type = 'emulator']/source)"
+                 "[not(contains(., '${id}') or descendant-or-self::*/@*[contains(., '${id}')])]")) {
+    return absl::InvalidArgumentError(
+        "the path of firmware variables or TPM state must contain ${id}");
+  }
+  return ExpandVariables(domain, assignment);
 }
 
 absl::StatusOr<XmlDocument> Load(const std::string& directory, const Assignment& assignment) {
-  if (!IsValidName(assignment.template_name)) {
+  if (!IsValidTemplateName(assignment.template_name)) {
     return absl::InvalidArgumentError("names use A-Z a-z 0-9 . _ - and do not start with a dot");
   }
   const absl::StatusOr<std::string> text =
@@ -102,10 +88,25 @@ absl::StatusOr<XmlDocument> Load(const std::string& directory, const Assignment&
 absl::StatusOr<XmlDocument> LoadTemplate(const std::string& directory,
                                          const Assignment& assignment) {
   absl::StatusOr<XmlDocument> document = Load(directory, assignment);
-  if (document.ok()) return document;
-  return absl::Status(
-      document.status().code(),
-      absl::StrCat("template \"", assignment.template_name, "\": ", document.status().message()));
+  absl::Status status = document.status();
+  if (status.ok() && !AllowsTenant(document->root(), assignment.tenant))
+    status = absl::PermissionDeniedError(
+        absl::StrCat("tenant \"", assignment.tenant, "\" may not use it"));
+  if (!status.ok()) {
+    return absl::Status(status.code(), absl::StrCat("template \"", assignment.template_name,
+                                                    "\": ", status.message()));
+  }
+  return document;
+}
+
+absl::Status CheckTemplate(const std::string& directory, const std::string& name) {
+  return Load(directory, {.template_name = name}).status();
+}
+
+bool IsValidTemplateName(const std::string& name) {
+  return !name.empty() && name.front() != '.' && std::all_of(name.begin(), name.end(), [](char c) {
+    return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.';
+  });
 }
 
 }  // namespace blixard::agent

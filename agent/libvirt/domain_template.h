@@ -10,11 +10,18 @@
 
 namespace blixard::agent {
 
-// Reads DIRECTORY/NAME.xml (up to 1 MiB) and expands its variables, which derive only from the VM
-// ID. Errors: kNotFound; kPermissionDenied if it does not list the VM's tenant; kInvalidArgument,
-// including for a writable disk that all VMs of the template would share.
+// Reads DIRECTORY/NAME.xml (up to 1 MiB) and expands its variables, which no tenant
+// chooses. Errors: kNotFound; kPermissionDenied if it does not list the VM's tenant;
+// kInvalidArgument, including for a writable disk or firmware store that all VMs of the template
+// would share.
 absl::StatusOr<XmlDocument> LoadTemplate(const std::string& directory,
                                          const Assignment& assignment);
+
+// Says why no VM could use the template. Only libvirt can tell whether it accepts the result.
+absl::Status CheckTemplate(const std::string& directory, const std::string& name);
+
+// Tenants choose the name, so it must not lead out of the directory.
+bool IsValidTemplateName(const std::string& name);
 
 }  // namespace blixard::agent
 

@@ -1,8 +1,11 @@
 #include "agent/libvirt/domain_xml.h"
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "agent/libvirt/guest_topology.h"
+#include "agent/libvirt/host_state.h"
 
 namespace blixard::agent {
 namespace {
@@ -14,9 +17,28 @@ uint64_t Vcpus(const Assignment& assignment) {
 }
 
 // A custom (version 8) UUID, which is the same on every host and at every start.
-std::string DomainUuid(VmId vm) {
-  return absl::StrFormat("b11a4d00-%04x-8000-8000-%012x", Number(vm) >> 48,
+std::string DomainUuid(VmId vm, uint32_t mac_prefix) {
+  return absl::StrFormat("%08x-%04x-8000-8000-%012x",
+                         mac_prefix == 0 ? 0xb11a4d00 : 0xb11b0000 | mac_prefix, Number(vm) >> 48,
                          Number(vm) & 0xffffffffffff);
+}
+
+// A guest that sleeps looks dead, and one that hibernates looks powered off. libvirt has these
+// settings only for the PC machine types.
+void DisableSleep(const XmlNode& domain) {
+#ifdef __x86_64__
+  const bool is_native = !domain.Has("os/type/@arch");
+#else
+  const bool is_native = false;
+#endif
+  if (!domain.Has("features/acpi") ||
+      domain.Has("os/type[@machine = 'microvm' or @machine = 'isapc']") ||
+      !(is_native || domain.Has("os/type[@arch = 'x86_64' or @arch = 'i686']")))
+    return;
+  const XmlNode power = domain.FindOrAppend("pm");
+  for (const char* const state : {"suspend-to-mem", "suspend-to-disk"}) {
+    if (!power.Has(state)) power.Append(state, {{"enabled", "no"}});
+  }
 }
 
 std::string Hex(uint32_t value) { return absl::StrFormat("0x%x", value); }
@@ -59,6 +81,11 @@ absl::Status AddCells(const XmlNode& domain, const Assignment& assignment, const
 
 std::string DomainName(VmId vm) { return absl::StrCat("blixard-", Number(vm)); }
 
+uint32_t MacPrefixOf(const std::string& uuid) {
+  uint32_t prefix = 0;
+  return uuid.starts_with("b11b") && absl::SimpleHexAtoi(uuid.substr(4, 4), &prefix) ? prefix : 0;
+}
+
 std::optional<Ownership> FindOwnership(const XmlNode& metadata, const std::string& domain_name) {
   const std::optional<uint64_t> id = metadata.Integer("@id");
   if (!id || DomainName(VmId{*id}) != domain_name) return std::nullopt;
@@ -70,16 +97,23 @@ absl::Status ApplyAssignment(const XmlNode& domain, const Assignment& assignment
   // Without on_poweroff and on_crash the guest ends, and only the control plane restarts it.
   domain.Remove("name | uuid | title | memory | currentMemory | vcpu | on_poweroff | on_crash");
   domain.Append("name").SetText(DomainName(assignment.vm));
-  domain.Append("uuid").SetText(DomainUuid(assignment.vm));
+  domain.Append("uuid").SetText(DomainUuid(assignment.vm, assignment.mac_prefix));
   domain.Append("title").SetText(absl::StrCat(assignment.tenant, "/", assignment.name));
   domain.Append("memory", {{"unit", "MiB"}}).SetText(absl::StrCat(assignment.memory_mib));
   domain.Append("vcpu").SetText(absl::StrCat(Vcpus(assignment)));
-  domain.FindOrAppend("metadata")
-      .Append("vm", {{"id", absl::StrCat(Number(assignment.vm))},
-                     {"generation", absl::StrCat(assignment.generation)},
-                     {"memory_mib", absl::StrCat(assignment.memory_mib)},
-                     {"gpus", absl::StrJoin(assignment.gpus, ",")}})
-      .SetBlixardNamespace();
+  domain.Remove(kMetadata);
+  const XmlNode metadata = domain.FindOrAppend("metadata")
+                               .Append("vm", {{"id", absl::StrCat(Number(assignment.vm))},
+                                              {"generation", absl::StrCat(assignment.generation)},
+                                              {"memory_mib", absl::StrCat(assignment.memory_mib)},
+                                              {"gpus", absl::StrJoin(assignment.gpus, ",")}});
+  metadata.SetBlixardNamespace();
+  RecordBaseline(domain, metadata);
+  domain.Remove("metadata/blixard:*[not(self::blixard:vm)]");
+  DisableSleep(domain);
+  if (absl::Status status = FitGuestTopology(domain, Vcpus(assignment), assignment.memory_mib);
+      !status.ok())
+    return status;
   if (absl::Status status = AddCells(domain, assignment, host); !status.ok()) return status;
   return AddGpus(domain, assignment, host);
 }
@@ -125,7 +159,7 @@ absl::Status CheckUnchanged(const XmlNode& domain, const Assignment& assignment)
   if (changed.empty()) return absl::OkStatus();
   return absl::UnimplementedError(absl::StrCat("cannot change the ",
                                                absl::StrJoin(changed, " and "),
-                                               " of a running guest; stop and start the VM"));
+                                               " of a running guest; restart the VM"));
 }
 
 }  // namespace blixard::agent

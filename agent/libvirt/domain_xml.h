@@ -17,6 +17,9 @@ namespace blixard::agent {
 
 std::string DomainName(VmId vm);
 
+// The prefix that a UUID of the agent's was made with, or 0.
+uint32_t MacPrefixOf(const std::string& uuid);
+
 struct Ownership {
   VmId vm{};
   uint64_t generation = 0;

@@ -130,6 +130,9 @@ absl::StatusOr<Host> ComputeHost(const Host& totals, const std::string& capabili
   host.memory_mib = Scale(host.cells, &HostCell::memory_mib, overrides.memory_mib);
   if (host.vcpu_milli == 0) host.vcpu_milli = totals.vcpu_milli;
   if (host.memory_mib == 0) host.memory_mib = totals.memory_mib;
+  // For the host's own processes, and for what QEMU needs beyond the guests' memory.
+  if (overrides.memory_mib == 0 && overrides.cells.empty())
+    host.reserved_memory_mib = std::min(512 + host.memory_mib / 64, host.memory_mib / 4);
   return host;
 }
 

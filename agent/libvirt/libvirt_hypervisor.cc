@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <set>
 #include <vector>
 
@@ -11,16 +12,26 @@
 #include "agent/libvirt/domain_state.h"
 #include "agent/libvirt/domain_template.h"
 #include "agent/libvirt/domain_xml.h"
+#include "agent/libvirt/host_state.h"
+#include "agent/libvirt/ip_addresses.h"
 #include "agent/libvirt/migration_uri.h"
 
 namespace blixard::agent {
 namespace {
 
-// libvirtd drives a peer-to-peer migration, so it survives the agent. The tunnel gives guest memory
-// the encryption of the migration URI. The source keeps its definition until it is told to delete.
+// libvirtd drives a peer-to-peer migration, so it survives the agent. The source keeps its
+// definition until it is told to delete. A guest that pauses for an I/O error stays where it is.
 constexpr unsigned kMigrationFlags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER |
-                                     VIR_MIGRATE_TUNNELLED | VIR_MIGRATE_PERSIST_DEST |
-                                     VIR_MIGRATE_AUTO_CONVERGE;
+                                     VIR_MIGRATE_PERSIST_DEST | VIR_MIGRATE_AUTO_CONVERGE |
+                                     VIR_MIGRATE_ABORT_ON_ERROR;
+
+absl::Status ResumeDomain(virDomain* domain) {
+  const absl::StatusOr<Guest> guest = ReadGuestState(domain);
+  if (!guest.ok() || guest->status.pause == Pause::kNone) return guest.status();
+  return guest->status.pause == Pause::kSuspended
+             ? ToStatus(virDomainPMWakeup(domain, 0), "wake the domain")
+             : ToStatus(virDomainResume(domain), "resume the domain");
+}
 
 // Defining or receiving a domain would replace one of the same name and UUID.
 absl::Status CheckNameIsOurs(virConnect* connection, VmId vm) {
@@ -74,9 +85,9 @@ absl::StatusOr<ActiveGuests> LibvirtHypervisor::ListActive() {
   return active;
 }
 
-// Two calls for any number of guests, plus one for each domain that is new.
+// Two calls for any number of guests, plus one for each domain that is new, and the samples.
 absl::StatusOr<ActiveGuests> LibvirtHypervisor::Scan() {
-  const auto domains = ListDomains(scan_connection_.get(), VIR_CONNECT_LIST_DOMAINS_ACTIVE);
+  const auto domains = ListDomains(scan_connection_.get(), 0);
   if (!domains.ok()) return domains.status();
   const auto halted = ListDomains(scan_connection_.get(),
                                   VIR_CONNECT_LIST_DOMAINS_PAUSED | VIR_CONNECT_LIST_DOMAINS_OTHER);
@@ -88,7 +99,7 @@ absl::StatusOr<ActiveGuests> LibvirtHypervisor::Scan() {
   const auto known = std::exchange(owners_, {});
   for (const Domain& domain : *domains) {
     const unsigned id = virDomainGetID(domain.get());
-    if (id == static_cast<unsigned>(-1)) continue;  // it ended during the listing
+    if (id == static_cast<unsigned>(-1)) continue;  // it is inactive
     std::optional<VmId>& vm = owners_[id];
     if (const auto found = known.find(id); found != known.end()) {
       vm = found->second;
@@ -99,7 +110,13 @@ absl::StatusOr<ActiveGuests> LibvirtHypervisor::Scan() {
     }
     if (vm) active[*vm] = halted_ids.contains(id) ? -int64_t{id} : int64_t{id};
   }
+  sampler_.Sample(*domains, Clock::now());
   return active;
+}
+
+std::vector<VmId> LibvirtHypervisor::TakeChanged() {
+  const std::lock_guard lock(scan_mutex_);
+  return sampler_.TakeChanged();
 }
 
 absl::Status LibvirtHypervisor::WithDomain(
@@ -112,19 +129,46 @@ absl::Status LibvirtHypervisor::WithDomain(
   return owned.ok() ? use(domain.get()) : owned;
 }
 
-absl::StatusOr<Guest> LibvirtHypervisor::Inspect(VmId vm) {
+absl::StatusOr<Guest> LibvirtHypervisor::Inspect(const Assignment& assignment) {
   Guest guest;
-  const absl::Status status = WithDomain(vm, [&guest](virDomain* domain) {
+  const absl::Status status = WithDomain(assignment.vm, [&](virDomain* domain) {
     const absl::StatusOr<Guest> state = ReadGuestState(domain);
     if (!state.ok()) return state.status();
     const absl::StatusOr<Ownership> owner = ReadOwnership(domain);
     if (!owner.ok()) return owner.status();
     guest = *state;
     guest.start_generation = owner->generation;
-    return absl::OkStatus();
+    return ReadDefinition(domain, assignment, guest);
   });
-  if (!status.ok() && !absl::IsNotFound(status)) return status;
+  if (absl::IsNotFound(status)) return Guest();
+  if (!status.ok()) return status;
   return guest;
+}
+
+absl::Status LibvirtHypervisor::ReadDefinition(virDomain* domain, const Assignment& assignment,
+                                               Guest& guest) const {
+  const absl::StatusOr<XmlDocument> xml = ReadXml(domain, VIR_DOMAIN_XML_INACTIVE);
+  if (!xml.ok()) return xml.status();
+  const XmlNode root = xml->root();
+  GuestStatus& status = guest.status;
+  guest.mac_prefix = MacPrefixOf(root.Text("uuid"));
+  status.local_state = DescribeLocalState(root);
+  status.changed_disks = FindChangedDisk(root);
+  // The operator may have changed the template to match, and agents of 0.2.0 recorded no disks.
+  if (!status.changed_disks.empty()) {
+    if (const auto instance = LoadTemplate(options_.template_directory, assignment);
+        instance.ok()) {
+      const XmlNode current = instance->root();
+      status.changed_disks = FindChangedDisk(root, &current);
+    }
+  }
+  const std::vector<XmlNode> macs = root.Select("devices/interface/mac/@address");
+  if (macs.empty()) return absl::OkStatus();
+  if (std::ranges::none_of(
+          macs, [&](const XmlNode& mac) { return mac.Text() == assignment.mac_address; }))
+    status.mac_address = macs.front().Text();
+  if (guest.state == GuestState::kRunning) status.ip_addresses = ReadIpAddresses(domain, root);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> LibvirtHypervisor::BuildXml(const Assignment& assignment) const {
@@ -180,9 +224,15 @@ absl::Status LibvirtHypervisor::PinVcpus(virDomain* domain, const Assignment& as
   return absl::OkStatus();
 }
 
+absl::Status LibvirtHypervisor::Resume(VmId vm) {
+  LOG(INFO) << "resuming " << DomainName(vm);
+  return WithDomain(vm, ResumeDomain);
+}
+
 absl::Status LibvirtHypervisor::Shutdown(VmId vm) {
   LOG(INFO) << "shutting down " << DomainName(vm);
   return WithDomain(vm, [](virDomain* domain) {
+    if (absl::Status resumed = ResumeDomain(domain); !resumed.ok()) return resumed;
     return ToStatus(virDomainShutdown(domain), "shut down the domain");
   });
 }
@@ -193,16 +243,23 @@ absl::Status LibvirtHypervisor::Kill(VmId vm) {
       vm, [](virDomain* domain) { return ToStatus(virDomainDestroy(domain), "kill the domain"); });
 }
 
-absl::Status LibvirtHypervisor::Remove(VmId vm) {
-  return WithDomain(vm, [](virDomain* domain) {
+absl::Status LibvirtHypervisor::Remove(const Assignment& assignment) {
+  return WithDomain(assignment.vm, [&](virDomain* domain) {
     constexpr unsigned kDiscard =
         VIR_DOMAIN_UNDEFINE_MANAGED_SAVE | VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA;
-    // Like disks, these may be on shared storage and in use on another host.
-    constexpr unsigned kKeep = VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM;
-    constexpr unsigned kQemuOnly = kKeep | VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA;
+    const absl::StatusOr<XmlDocument> xml = ReadXml(domain, VIR_DOMAIN_XML_INACTIVE);
+    if (!xml.ok()) return xml.status();
+    // Even the default directories may be on shared storage, and in use by the VM on another host.
+    const bool is_deleted = assignment.removal == Removal::kDeleted;
+    const unsigned qemu_only =
+        VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA |
+        (is_deleted && HasLocalFirmware(xml->root()) ? VIR_DOMAIN_UNDEFINE_NVRAM
+                                                     : VIR_DOMAIN_UNDEFINE_KEEP_NVRAM) |
+        (is_deleted && HasLocalTpm(xml->root()) ? VIR_DOMAIN_UNDEFINE_TPM
+                                                : VIR_DOMAIN_UNDEFINE_KEEP_TPM);
     const char* const driver = virConnectGetType(virDomainGetConnect(domain));
     if (driver == nullptr) return LastError("query the driver");
-    const unsigned flags = absl::string_view(driver) == "QEMU" ? kDiscard | kQemuOnly : kDiscard;
+    const unsigned flags = absl::string_view(driver) == "QEMU" ? kDiscard | qemu_only : kDiscard;
     return ToStatus(virDomainUndefineFlags(domain, flags), "remove the domain");
   });
 }
@@ -240,9 +297,15 @@ absl::Status LibvirtHypervisor::Send(const Assignment& assignment) {
     if (xml->root().Has("metadata/blixard:vm/@cells") || !assignment.peer_cells.empty()) {
       BindToCells(xml->root(), assignment.peer_cells);
     }
-    return ToStatus(virDomainMigrateToURI2(domain, assignment.peer_address.c_str(), nullptr,
-                                           xml->Serialize().c_str(), kMigrationFlags, nullptr,
-                                           options_.migration_bandwidth_mib),
+    // The tunnel has the encryption of the migration URI. For a direct transfer, the target would
+    // offer its own host name, which others may not resolve.
+    const std::string host = MigrationHostOf(assignment.peer_address);
+    const std::string direct = options_.migrates_directly && !host.empty() ? "tcp://" + host : "";
+    const unsigned transport = options_.migrates_directly ? VIR_MIGRATE_TLS : VIR_MIGRATE_TUNNELLED;
+    return ToStatus(virDomainMigrateToURI2(domain, assignment.peer_address.c_str(),
+                                           direct.empty() ? nullptr : direct.c_str(),
+                                           xml->Serialize().c_str(), kMigrationFlags | transport,
+                                           nullptr, options_.migration_bandwidth_mib),
                     "migrate the domain");
   });
 }

@@ -9,10 +9,12 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "agent/libvirt/connection.h"
+#include "agent/libvirt/domain_sampler.h"
 #include "agent/libvirt/host_topology.h"
 #include "agent/reconcile/host.h"
 #include "agent/reconcile/hypervisor.h"
@@ -25,6 +27,7 @@ struct LibvirtOptions {
   HostOverrides host{};
   std::string migration_uri{};           // of this host; empty: no migration in either direction
   uint32_t migration_bandwidth_mib = 0;  // per second and migration; 0: unlimited
+  bool migrates_directly = false;        // from QEMU to QEMU over TLS, instead of through libvirtd
 };
 
 // Each operation on a guest opens its own connection. libvirtd serves only five calls per
@@ -35,12 +38,14 @@ class LibvirtHypervisor final : public Hypervisor {
 
   absl::StatusOr<Host> ReadHost() const override;
   absl::StatusOr<ActiveGuests> ListActive() override;
-  absl::StatusOr<Guest> Inspect(VmId vm) override;
+  std::vector<VmId> TakeChanged() override;
+  absl::StatusOr<Guest> Inspect(const Assignment& assignment) override;
   absl::Status Start(const Assignment& assignment) override;
   absl::Status Adjust(const Assignment& assignment) override;
+  absl::Status Resume(VmId vm) override;
   absl::Status Shutdown(VmId vm) override;
   absl::Status Kill(VmId vm) override;
-  absl::Status Remove(VmId vm) override;
+  absl::Status Remove(const Assignment& assignment) override;
   absl::Status CheckReceive(const Assignment& assignment) override;
   absl::Status Send(const Assignment& assignment) override;
   absl::Status CancelSend(VmId vm) override;
@@ -49,6 +54,7 @@ class LibvirtHypervisor final : public Hypervisor {
   // Calls `use` only for the agent's own domain, and otherwise returns kNotFound.
   absl::Status WithDomain(VmId vm, const std::function<absl::Status(virDomain*)>& use) const;
   absl::StatusOr<std::string> BuildXml(const Assignment& assignment) const;
+  absl::Status ReadDefinition(virDomain* domain, const Assignment& assignment, Guest& guest) const;
   absl::Status PinVcpus(virDomain* domain, const Assignment& assignment) const;
   absl::Status CheckMigratable(const Assignment& assignment) const;
   absl::StatusOr<ActiveGuests> Scan();
@@ -59,6 +65,7 @@ class LibvirtHypervisor final : public Hypervisor {
   Connection scan_connection_;
   // By the ID of an active domain, which libvirtd does not reuse while it runs.
   std::map<unsigned, std::optional<VmId>> owners_;
+  DomainSampler sampler_;
 };
 
 }  // namespace blixard::agent

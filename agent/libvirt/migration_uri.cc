@@ -41,4 +41,11 @@ absl::StatusOr<std::string> ParseMigrationScheme(const std::string& uri) {
                    "\"; use qemu+tls://HOST/system (or qemu+ssh or qemu+tcp) without parameters"));
 }
 
+std::string MigrationHostOf(const std::string& uri) {
+  std::string host = uri.substr(uri.find("://") + 3);
+  host = host.substr(0, host.find('/'));
+  host = host.substr(host.find('@') + 1);
+  return host.substr(0, host.starts_with('[') ? host.find(']') + 1 : host.find(':'));
+}
+
 }  // namespace blixard::agent

@@ -15,6 +15,9 @@ namespace blixard::agent {
 // qemu+unix:///session?socket=PATH. Errors: kInvalidArgument.
 absl::StatusOr<std::string> ParseMigrationScheme(const std::string& uri);
 
+// The HOST of a valid URI, with brackets if it has them. Empty for qemu+unix.
+std::string MigrationHostOf(const std::string& uri);
+
 }  // namespace blixard::agent
 
 #endif  // BLIXARD_AGENT_LIBVIRT_MIGRATION_URI_H_

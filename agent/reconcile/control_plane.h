@@ -32,7 +32,7 @@ class ControlPlane {
   virtual ~ControlPlane() = default;
 
   virtual absl::Status Register(const Host& host) = 0;
-  virtual absl::StatusOr<std::unique_ptr<Session>> Join() = 0;
+  virtual absl::StatusOr<std::unique_ptr<Session>> Join(const HostStatus& host) = 0;
 };
 
 }  // namespace blixard::agent

@@ -1,13 +1,29 @@
 #include "agent/reconcile/guest_reconciler.h"
 
+#include <glog/logging.h>
+
 #include <utility>
+
+#include "absl/strings/str_cat.h"
 
 namespace blixard::agent {
 namespace {
 
+// A guest that is still booting misses a shutdown request, and storage can recover.
+constexpr std::chrono::seconds kRepeatInterval(10);
+constexpr std::chrono::seconds kPercentInterval(2);  // each report is a log entry
+
 constexpr char kNoTemplate[] = "the VM has no template, so the agent does not manage it";
 
 std::string MessageOf(const absl::Status& status) { return std::string(status.message()); }
+
+int64_t Seconds(Clock::duration duration) {
+  return std::chrono::duration_cast<std::chrono::seconds>(duration).count();
+}
+
+std::string DescribeChange(const Guest& guest) {
+  return absl::StrCat("its disks were changed on the host (", guest.status.changed_disks, ")");
+}
 
 bool HasProcess(const Guest& guest) {
   return guest.state != GuestState::kAbsent && guest.state != GuestState::kStopped;
@@ -19,6 +35,7 @@ GuestReconciler::Result GuestReconciler::Step(const Assignment& assignment, Cloc
                                               const std::function<bool()>& is_current) {
   if (assignment.generation != assignment_.generation || assignment.action != assignment_.action) {
     progress_ = {};
+    caller_.request_stop();
   }
   assignment_ = assignment;
   CollectCall();  // first, so that the inspection sees the call's effects
@@ -26,55 +43,133 @@ GuestReconciler::Result GuestReconciler::Step(const Assignment& assignment, Cloc
   if (call_.valid() && progress_.owns_call && progress_.kill_at && !progress_.killed) {
     return Stop({.state = GuestState::kBusy}, now);
   }
-  const absl::StatusOr<Guest> guest = hypervisor_.Inspect(assignment.vm);
+  if (call_.valid() && progress_.owns_call && progress_.runs_program)
+    return Ongoing(ReportedState::kUnknown, "running its template's program");
+  const absl::StatusOr<Guest> guest = hypervisor_.Inspect(assignment);
   if (!guest.ok()) {
     Result result = Ongoing(ReportedState::kUnknown, MessageOf(guest.status()));
     result.inspected = false;
     return result;
   }
   if (!is_current()) return {};
-
   // An adopted VM may well be running, in a domain that the agent does not recognize.
   if (assignment.template_name.empty() && assignment.action != Action::kDelete) {
     const bool migrates =
         assignment.action == Action::kReceive || assignment.action == Action::kSend;
     return Settled(migrates ? ReportedState::kFailed : ReportedState::kUnknown, kNoTemplate);
   }
-  switch (assignment.action) {
+  NoteDeparture(*guest);
+  Result result = Act(*guest, now);
+  if (result.report) AddStatus(*guest, *result.report);
+  return result;
+}
+
+GuestReconciler::Result GuestReconciler::Act(const Guest& guest, Clock::time_point now) {
+  switch (assignment_.action) {
     case Action::kRun:
-      return Run(*guest);
+      return Run(guest, now);
     case Action::kStop:
+      return Stop(guest, now);
     case Action::kDelete:
-      return Stop(*guest, now);
+      return assignment_.removal == Removal::kRelease ? Release(guest) : Stop(guest, now);
     case Action::kObserve:
-      return Observe(*guest);
+      return Observe(guest);
     case Action::kReceive:
-      return Receive(*guest);
+      return Receive(guest);
     case Action::kSend:
-      return Send(*guest);
+      return Send(guest, now);
     case Action::kUnsupported:
       break;
   }
   return Settled(ReportedState::kUnknown, "unsupported action; upgrade the agent");
 }
 
-GuestReconciler::Result GuestReconciler::Run(const Guest& guest) {
+// The control plane asks both ends about a migration that it has ordered. After any other, the
+// guest may run on a host that nobody hears from. Such a migration can also remove the definition.
+void GuestReconciler::NoteDeparture(const Guest& guest) {
+  const bool runs = guest.state == GuestState::kRunning;
+  was_told_to_migrate_ = assignment_.is_migrating || (was_told_to_migrate_ && !runs);
+  if (runs) {
+    progress_.departure.clear();
+  } else if (guest.has_migrated && !was_told_to_migrate_) {
+    progress_.departure = "the guest was migrated away without an order";
+  } else if (guest.state == GuestState::kAbsent && assignment_.action == Action::kRun &&
+             assignment_.was_running && progress_.departure.empty()) {
+    progress_.departure = "the guest has disappeared from its host";
+  }
+}
+
+void GuestReconciler::AddStatus(const Guest& guest, GuestReport& report) const {
+  report.exit = progress_.exit;
+  report.prepared = progress_.prepared;
+  report.mac_prefix = guest.mac_prefix;
+  // Without a definition, nothing says that earlier changes no longer matter.
+  if (guest.state == GuestState::kAbsent && progress_.departure.empty()) return;
+  report.status = guest.status;
+  report.status->departure = progress_.departure;
+  report.status->migration_percent = progress_.percent;
+}
+
+GuestReconciler::Result GuestReconciler::Run(const Guest& guest, Clock::time_point now) {
   if (!IsIdle(guest)) return AwaitIdle(guest);
   if (guest.state == GuestState::kDefunct) return Kill();
-  if (guest.state == GuestState::kRunning) {
-    progress_ = {.attempted = true};
-    const absl::Status adjusted = hypervisor_.Adjust(assignment_);
-    return Settled(ReportedState::kRunning, adjusted.ok() ? guest.detail : MessageOf(adjusted));
-  }
+  if (guest.state == GuestState::kRunning) return KeepRunning(guest, now);
+  // These are no failures, since a control plane that ignores the status would start it elsewhere.
+  if (!assignment_.unblocked && !progress_.departure.empty())
+    return Settled(ReportedState::kUnknown, progress_.departure);
   const bool started_before =
       guest.state == GuestState::kStopped &&
       (guest.start_generation >= assignment_.generation || assignment_.was_running);
   if (progress_.attempted || started_before) {
     progress_.attempted = true;
+    if (progress_.error.ok())
+      progress_.exit = guest.has_powered_off ? Exit::kPoweredOff : Exit::kAborted;
     return Settled(ReportedState::kFailed,
                    ErrorOr(guest.detail.empty() ? "the guest has ended" : guest.detail));
   }
-  progress_ = {.attempted = true, .error = hypervisor_.Start(assignment_)};
+  if (!assignment_.unblocked && !guest.status.changed_disks.empty())
+    return Settled(ReportedState::kUnknown, "not started, because " + DescribeChange(guest));
+  return Start();
+}
+
+GuestReconciler::Result GuestReconciler::KeepRunning(const Guest& guest, Clock::time_point now) {
+  progress_.attempted = true;
+  progress_.killed = false;
+  progress_.error = absl::OkStatus();
+  const bool has_io_error = guest.status.pause == Pause::kIoError;
+  if (has_io_error) {
+    progress_.repeat_at = progress_.repeat_at.value_or(now + kRepeatInterval);
+  } else {
+    progress_.repeat_at.reset();
+  }
+  const bool is_asked = assignment_.resume && !std::exchange(progress_.resumed, true);
+  absl::Status status;
+  if (guest.status.pause != Pause::kNone &&
+      (is_asked || (has_io_error && now >= progress_.repeat_at))) {
+    progress_.repeat_at.reset();
+    status = hypervisor_.Resume(assignment_.vm);
+    if (status.ok()) return {};  // not at once, since it may pause again
+  }
+  status.Update(hypervisor_.Adjust(assignment_));
+  Result result = Settled(ReportedState::kRunning, status.ok() ? guest.detail : MessageOf(status));
+  if (has_io_error) result.next = Next::kLater;
+  return result;
+}
+
+GuestReconciler::Result GuestReconciler::Start() {
+  if (!progress_.runs_program &&
+      (assignment_.has_user_data || templates_.HasPrepare(assignment_))) {
+    progress_.runs_program = true;
+    CallInBackground([this, assignment = assignment_](const std::stop_token& stop) {
+      return templates_.Prepare(assignment, stop);
+    });
+    return {};
+  }
+  progress_.prepared = progress_.runs_program && progress_.error.ok();
+  // The control plane must know first that the disks may hold data from now on.
+  if (progress_.prepared && assignment_.never_ran) return Settled(ReportedState::kUnknown);
+  progress_.attempted = true;
+  if (progress_.error.ok()) progress_.error = hypervisor_.Start(assignment_);
   return {.next = Next::kNow};
 }
 
@@ -83,34 +178,62 @@ GuestReconciler::Result GuestReconciler::Stop(const Guest& guest, Clock::time_po
     if (call_.valid()) return {};
     if (assignment_.action == Action::kDelete && guest.state != GuestState::kAbsent)
       return Remove();
-    return Settled(ReportedState::kStopped);
+    return Settled(ReportedState::kStopped, progress_.outcome);
   }
-  if (!progress_.kill_at) progress_.kill_at = now + stop_timeout_;
-  if (now >= *progress_.kill_at || guest.state == GuestState::kDefunct) return Kill();
-  if (!progress_.attempted) {
+  // A shutdown would write its stale caches to the disks of the other copy.
+  if (assignment_.removal == Removal::kSuperseded) {
+    if (guest.state == GuestState::kRunning) progress_.exit = Exit::kAborted;
+    return Kill();
+  }
+  if (guest.state == GuestState::kDefunct) return Kill();
+  if (!progress_.kill_at) progress_.kill_at = now + options_.stop_timeout;
+  if (now >= *progress_.kill_at) {
+    return Kill(absl::StrCat("the guest was killed, because it did not shut down within ",
+                             Seconds(options_.stop_timeout), " s"));
+  }
+  if (!progress_.repeat_at || (!call_.valid() && now >= progress_.repeat_at)) {
     if (!IsIdle(guest)) return AwaitIdle(guest);
-    progress_.attempted = true;
-    CallInBackground([this, vm = assignment_.vm] { return hypervisor_.Shutdown(vm); });
+    progress_.repeat_at = now + kRepeatInterval;
+    CallInBackground(
+        [this, vm = assignment_.vm](const std::stop_token&) { return hypervisor_.Shutdown(vm); });
   }
   return Ongoing(ReportedState::kStopping, ErrorOr(""));
 }
 
 GuestReconciler::Result GuestReconciler::Remove() {
-  const absl::Status removed = hypervisor_.Remove(assignment_.vm);
+  const absl::Status removed = hypervisor_.Remove(assignment_);
   if (!removed.ok()) return Ongoing(ReportedState::kStopping, MessageOf(removed));
   return {.next = Next::kNow};
 }
 
-GuestReconciler::Result GuestReconciler::Kill() {
+GuestReconciler::Result GuestReconciler::Release(const Guest& guest) {
+  if (call_.valid()) return {};
+  if (progress_.runs_program) {
+    Result result = Settled(progress_.error.ok() ? ReportedState::kStopped : ReportedState::kFailed,
+                            ErrorOr(""));
+    if (result.report) result.report->released = progress_.error.ok();
+    return result;
+  }
+  if (HasProcess(guest)) return Settled(ReportedState::kFailed, "a copy of the guest still runs");
+  progress_.runs_program = true;
+  CallInBackground([this, assignment = assignment_](const std::stop_token& stop) {
+    return templates_.Release(assignment, stop);
+  });
+  return {};
+}
+
+GuestReconciler::Result GuestReconciler::Kill(std::string outcome) {
   const absl::Status killed = hypervisor_.Kill(assignment_.vm);
   if (!killed.ok()) return Ongoing(ReportedState::kUnknown, MessageOf(killed));
+  progress_.outcome = std::move(outcome);
   return {.next = std::exchange(progress_.killed, true) ? Next::kPoll : Next::kNow};
 }
 
 GuestReconciler::Result GuestReconciler::Observe(const Guest& guest) {
   if (!IsIdle(guest)) return AwaitIdle(guest);
   const bool runs = guest.state == GuestState::kRunning;
-  return Settled(runs ? ReportedState::kRunning : ReportedState::kStopped);
+  return Settled(runs ? ReportedState::kRunning : ReportedState::kStopped,
+                 runs ? guest.detail : "");
 }
 
 GuestReconciler::Result GuestReconciler::Receive(const Guest& guest) {
@@ -127,25 +250,52 @@ GuestReconciler::Result GuestReconciler::Receive(const Guest& guest) {
                  ErrorOr(""));
 }
 
-GuestReconciler::Result GuestReconciler::Send(const Guest& guest) {
+GuestReconciler::Result GuestReconciler::Send(const Guest& guest, Clock::time_point now) {
   if (call_.valid() && !progress_.owns_call) return AwaitIdle(guest);
   if (call_.valid() || guest.state == GuestState::kSending) {
     progress_.attempted = true;  // possibly by an earlier agent process
-    return Ongoing(ReportedState::kMigrating);
+    if (guest.state == GuestState::kSending) FollowTransfer(guest, now);
+    return Ongoing(ReportedState::kMigrating, progress_.outcome);
   }
   if (!IsIdle(guest)) return {};
   if (guest.state == GuestState::kRunning && !progress_.attempted) {
+    if (!assignment_.unblocked && !guest.status.changed_disks.empty())
+      return Settled(ReportedState::kFailed, DescribeChange(guest));
     progress_.attempted = true;
-    CallInBackground([this, assignment = assignment_] { return hypervisor_.Send(assignment); });
+    CallInBackground([this, assignment = assignment_](const std::stop_token&) {
+      return hypervisor_.Send(assignment);
+    });
     return {};
   }
   if (!HasProcess(guest) && progress_.error.ok()) return Settled(ReportedState::kStopped);
-  return Settled(ReportedState::kFailed, ErrorOr("the migration was interrupted"));
+  return Settled(ReportedState::kFailed, progress_.outcome.empty()
+                                             ? ErrorOr("the migration was interrupted")
+                                             : progress_.outcome);
+}
+
+// The time before the first byte does not count, since the target may take long to allocate memory.
+void GuestReconciler::FollowTransfer(const Guest& guest, Clock::time_point now) {
+  if (!progress_.repeat_at || now >= progress_.repeat_at) {
+    progress_.percent = guest.status.migration_percent;
+    if (progress_.percent) progress_.repeat_at = now + kPercentInterval;
+  }
+  if (guest.sent_bytes == 0 || guest.sent_bytes != progress_.sent_bytes) {
+    progress_.sent_bytes = guest.sent_bytes;
+    progress_.sent_at = now;
+  } else if (now - progress_.sent_at >= options_.stall_timeout) {
+    progress_.outcome =
+        absl::StrCat("the transfer has stalled for ", Seconds(options_.stall_timeout), " s");
+    hypervisor_.CancelSend(assignment_.vm).IgnoreError();
+  }
 }
 
 // Cancels on every step, because a request that precedes the start of the transfer has no effect.
 GuestReconciler::Result GuestReconciler::AwaitIdle(const Guest& guest) {
-  if (guest.state == GuestState::kSending) hypervisor_.CancelSend(assignment_.vm).IgnoreError();
+  if (guest.state == GuestState::kSending) {
+    LOG(WARNING) << "aborting the migration of VM " << Number(assignment_.vm)
+                 << ", for which there is no order";
+    hypervisor_.CancelSend(assignment_.vm).IgnoreError();
+  }
   if (guest.state != GuestState::kBusy) return {};
   return Ongoing(ReportedState::kUnknown, "waiting for another operation on the guest to end");
 }
@@ -159,14 +309,17 @@ bool GuestReconciler::HasBackgroundCall() const {
   return call_.valid() && call_.wait_for(Clock::duration::zero()) != std::future_status::ready;
 }
 
-void GuestReconciler::CallInBackground(std::function<absl::Status()> call) {
+void GuestReconciler::CallInBackground(std::function<absl::Status(const std::stop_token&)> call) {
   progress_.owns_call = true;
-  call_ = std::async(std::launch::async, std::move(call));
+  std::packaged_task<absl::Status(const std::stop_token&)> task(std::move(call));
+  call_ = task.get_future();
+  caller_ = std::jthread(std::move(task));
 }
 
 void GuestReconciler::CollectCall() {
   if (!call_.valid() || HasBackgroundCall()) return;
   absl::Status status = call_.get();
+  caller_.join();
   if (progress_.owns_call) progress_.error = std::move(status);
 }
 

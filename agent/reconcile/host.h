@@ -32,8 +32,9 @@ struct HostGpu {
 struct Host {
   uint32_t vcpu_milli = 0;
   uint32_t memory_mib = 0;
-  std::vector<HostCell> cells{};  // cell i is NUMA node i; empty, or they sum to the capacity
-  std::vector<HostGpu> gpus{};    // those of one model are adjacent
+  uint32_t reserved_memory_mib = 0;  // for the host itself, if its node is new
+  std::vector<HostCell> cells{};     // cell i is NUMA node i; empty, or they sum to the capacity
+  std::vector<HostGpu> gpus{};       // those of one model are adjacent
 };
 
 }  // namespace blixard::agent

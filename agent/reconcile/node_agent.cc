@@ -48,12 +48,12 @@ class RetryLog {
 
 }  // namespace
 
-NodeAgent::NodeAgent(ControlPlane& control_plane, Hypervisor& hypervisor,
+NodeAgent::NodeAgent(ControlPlane& control_plane, Hypervisor& hypervisor, Templates& templates,
                      const NodeAgentOptions& options)
     : control_plane_(control_plane),
       hypervisor_(hypervisor),
       retry_interval_(options.retry_interval),
-      reconciler_(hypervisor, options.reconciler),
+      reconciler_(hypervisor, templates, options.reconciler),
       registration_([this](const std::stop_token& stop) { Register(stop); }),
       sessions_([this](const std::stop_token& stop) { KeepJoined(stop); }) {}
 
@@ -72,7 +72,8 @@ void NodeAgent::KeepJoined(const std::stop_token& stop) {
   RetryLog log("joining the cluster");
   int backoff = 1;
   do {
-    const absl::StatusOr<std::unique_ptr<Session>> session = control_plane_.Join();
+    const absl::StatusOr<std::unique_ptr<Session>> session =
+        control_plane_.Join(reconciler_.AwaitHostStatus(retry_interval_));
     if (log.Record(session.status())) Serve(**session, stop);
     reconciler_.Reset();
     backoff = EndsSession(session.status()) ? std::min(backoff * 2, kMaxJoinBackoff) : 1;

@@ -21,7 +21,8 @@ struct NodeAgentOptions {
 // The destructor waits for calls in progress and leaves the guests running.
 class NodeAgent {
  public:
-  NodeAgent(ControlPlane& control_plane, Hypervisor& hypervisor, const NodeAgentOptions& options);
+  NodeAgent(ControlPlane& control_plane, Hypervisor& hypervisor, Templates& templates,
+            const NodeAgentOptions& options);
 
  private:
   void Register(const std::stop_token& stop);

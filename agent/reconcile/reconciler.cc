@@ -9,6 +9,16 @@
 namespace blixard::agent {
 namespace {
 
+constexpr int kPollsPerLater = 10;
+
+// Catches a change that came and went between two scans, but after the last inspection.
+bool Contradicts(const ActiveGuests& active, const GuestReport& report) {
+  if (report.state != ReportedState::kRunning) return false;
+  const auto found = active.find(report.vm);
+  const bool is_paused = report.status && report.status->pause != Pause::kNone;
+  return found == active.end() || (found->second < 0) != is_paused;
+}
+
 std::optional<int64_t> Find(const ActiveGuests& active, VmId vm) {
   const auto found = active.find(vm);
   return found == active.end() ? std::nullopt : std::optional(found->second);
@@ -16,8 +26,9 @@ std::optional<int64_t> Find(const ActiveGuests& active, VmId vm) {
 
 }  // namespace
 
-Reconciler::Reconciler(Hypervisor& hypervisor, const ReconcilerOptions& options)
-    : hypervisor_(hypervisor), options_(options) {
+Reconciler::Reconciler(Hypervisor& hypervisor, Templates& templates,
+                       const ReconcilerOptions& options)
+    : hypervisor_(hypervisor), templates_(templates), options_(options) {
   threads_.emplace_back([this] { Scan(); });
   for (size_t i = 0; i < options.workers; ++i) threads_.emplace_back([this] { Work(); });
 }
@@ -45,7 +56,7 @@ void Reconciler::Assign(const std::vector<Assignment>& assignments) {
   std::set<VmId> listed;
   for (const Assignment& assignment : assignments) {
     listed.insert(assignment.vm);
-    Slot fresh{.guest = GuestReconciler(hypervisor_, options_.stop_timeout)};
+    Slot fresh{.guest = GuestReconciler(hypervisor_, templates_, options_.guest)};
     Slot& slot = slots_.try_emplace(assignment.vm, std::move(fresh)).first->second;
     if (assignment.generation < slot.assignment.generation) continue;
     if (slot.assigned && assignment == slot.assignment) continue;
@@ -75,6 +86,7 @@ void Reconciler::Reset() {
   lease_ = {};
   unknown_.reset();
   acknowledged_unknown_.reset();
+  acknowledged_host_.reset();
 }
 
 void Reconciler::Work() {
@@ -118,6 +130,9 @@ void Reconciler::Step(Slot& slot, std::unique_lock<std::mutex>& lock) {
   if (result.next == GuestReconciler::Next::kPoll) {
     slot.due = std::min(slot.due, Clock::now() + options_.poll_interval);
   }
+  if (result.next == GuestReconciler::Next::kLater) {
+    slot.due = std::min(slot.due, Clock::now() + kPollsPerLater * options_.poll_interval);
+  }
   slot.examined |= result.inspected && result.report.has_value();
   slot.report = std::move(result.report);
   report_ready_.notify_all();
@@ -131,21 +146,28 @@ void Reconciler::Scan() {
       const Slot& slot = entry.second;
       return has_listing_ && !slot.assigned && !slot.in_step && !slot.guest.HasBackgroundCall();
     });
+    scan_started_ = Clock::now();
     lock.unlock();
+    std::vector<TemplateStatus> templates = templates_.List();
     const absl::StatusOr<ActiveGuests> active = hypervisor_.ListActive();
+    const std::vector<VmId> changed = hypervisor_.TakeChanged();
     lock.lock();
-    RecordScan(active);
+    scan_started_.reset();
+    has_scanned_ = true;
+    host_ = {.problem = std::string(active.status().message()), .templates = std::move(templates)};
+    if (host_ != acknowledged_host_) report_ready_.notify_all();
+    RecordScan(active, changed);
   } while (!stopped_.wait_for(lock, options_.scan_interval, [this] { return stopping_; }));
 }
 
-void Reconciler::RecordScan(const absl::StatusOr<ActiveGuests>& active) {
+void Reconciler::RecordScan(const absl::StatusOr<ActiveGuests>& active,
+                            const std::vector<VmId>& modified) {
   for (auto& [vm, slot] : slots_) {
     bool changed = active.ok() != active_.has_value();
     if (active.ok() && active_) {
-      // The second condition catches a guest that started and ended between two scans.
-      const bool reported_running = slot.report && slot.report->state == ReportedState::kRunning;
-      changed =
-          Find(*active, vm) != Find(*active_, vm) || (reported_running && !active->contains(vm));
+      changed = Find(*active, vm) != Find(*active_, vm) ||
+                (slot.report && Contradicts(*active, *slot.report)) ||
+                std::ranges::count(modified, vm) > 0;
     }
     if (!changed) continue;
     slot.due = std::min(slot.due, Clock::now());
@@ -168,8 +190,24 @@ void Reconciler::RecordScan(const absl::StatusOr<ActiveGuests>& active) {
   if (unknown_ != acknowledged_unknown_) report_ready_.notify_all();
 }
 
+HostStatus Reconciler::ComputeHostStatus() const {
+  HostStatus host = host_;
+  if (scan_started_ && Clock::now() - *scan_started_ >= options_.scan_timeout)
+    host.problem = "libvirt or the template directory does not respond";
+  return host;
+}
+
+HostStatus Reconciler::AwaitHostStatus(Clock::duration timeout) {
+  std::unique_lock lock(mutex_);
+  report_ready_.wait_for(lock, timeout, [this] { return has_scanned_; });
+  return ComputeHostStatus();
+}
+
 NodeReport Reconciler::ComputeReport() const {
   NodeReport report;
+  // Only the listing tells whether the control plane records it.
+  if (HostStatus host = ComputeHostStatus(); has_listing_ && host != acknowledged_host_)
+    report.host = std::move(host);
   bool complete = true;
   for (const auto& [vm, slot] : slots_) {
     complete &= slot.examined && (slot.report || slot.acknowledged);
@@ -191,6 +229,7 @@ NodeReport Reconciler::AwaitReport(Clock::duration timeout) {
   // If its outcome stays unknown, the control plane may have either this report or the last one.
   for (const GuestReport& guest : report.guests) slots_.at(guest.vm).acknowledged.reset();
   if (report.unknown) acknowledged_unknown_.reset();
+  if (report.host) acknowledged_host_.reset();
   return report;
 }
 
@@ -201,6 +240,7 @@ void Reconciler::Acknowledge(const NodeReport& report) {
     if (slot != slots_.end() && slot->second.assigned) slot->second.acknowledged = guest;
   }
   if (report.unknown) acknowledged_unknown_ = report.unknown;
+  if (report.host) acknowledged_host_ = report.host;
 }
 
 }  // namespace blixard::agent

@@ -18,11 +18,12 @@
 namespace blixard::agent {
 
 struct ReconcilerOptions {
-  Clock::duration stop_timeout = std::chrono::seconds(60);         // before a guest is killed
+  GuestOptions guest{};
   Clock::duration scan_interval = std::chrono::seconds(1);         // detects guests that have ended
   Clock::duration poll_interval = std::chrono::milliseconds(500);  // of work in progress
   // Inspects even unchanged guests, in case a change came and went between two scans.
   Clock::duration resync_interval = std::chrono::minutes(5);
+  Clock::duration scan_timeout = std::chrono::seconds(20);  // after which the host is unhealthy
   size_t workers = 8;
 };
 
@@ -32,7 +33,7 @@ class Reconciler {
  public:
   static constexpr size_t kMaxGuestsPerReport = 32;
 
-  Reconciler(Hypervisor& hypervisor, const ReconcilerOptions& options);
+  Reconciler(Hypervisor& hypervisor, Templates& templates, const ReconcilerOptions& options);
   ~Reconciler();
 
   // Replaces all assignments, except where it has seen a newer generation.
@@ -42,6 +43,8 @@ class Reconciler {
   // Drops the listing and the lease. The next incarnation reports everything again.
   void Reset();
 
+  // Waits for the first scan, for at most `timeout`.
+  HostStatus AwaitHostStatus(Clock::duration timeout);
   // Waits for changes since the last acknowledged report. Empty after `timeout`.
   NodeReport AwaitReport(Clock::duration timeout);
   void Acknowledge(const NodeReport& report);
@@ -65,10 +68,12 @@ class Reconciler {
   Slot* FindNextDue();
   void Step(Slot& slot, std::unique_lock<std::mutex>& lock);
   void Scan();
-  void RecordScan(const absl::StatusOr<ActiveGuests>& active);
+  void RecordScan(const absl::StatusOr<ActiveGuests>& active, const std::vector<VmId>& modified);
+  HostStatus ComputeHostStatus() const;
   NodeReport ComputeReport() const;
 
   Hypervisor& hypervisor_;
+  Templates& templates_;
   const ReconcilerOptions options_;
 
   std::mutex mutex_;
@@ -82,6 +87,10 @@ class Reconciler {
   std::optional<ActiveGuests> active_;  // unset if the last scan failed
   std::optional<std::vector<VmId>> unknown_;
   std::optional<std::vector<VmId>> acknowledged_unknown_;
+  HostStatus host_;
+  std::optional<HostStatus> acknowledged_host_;
+  std::optional<Clock::time_point> scan_started_;  // of the one in progress
+  bool has_scanned_ = false;
   std::vector<std::thread> threads_;
 };
 

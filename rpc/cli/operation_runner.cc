@@ -11,6 +11,7 @@
 #include <tuple>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
@@ -95,7 +96,7 @@ absl::Status ConfirmAll(const CommandContext& context, const v1::OperationRespon
   return absl::OkStatus();
 }
 
-// A bar or a line per tenth, and each blocker once.
+// A bar or a line per tenth, and each blocker or step of a transfer once.
 class OperationProgress {
  public:
   ~OperationProgress() { EndLine(); }
@@ -110,7 +111,9 @@ class OperationProgress {
       bar_.emplace("progress", Progress::IsTerminal());
     }
     const std::string blocker =
-        operation.blocked() ? operation.blocked_vm() + operation.reason() : "";
+        operation.blocked() || absl::StrContains(operation.reason(), "% copied)")
+            ? operation.blocked_vm() + operation.reason()
+            : "";
     if (std::exchange(blocker_, blocker) != blocker && !blocker.empty()) {
       EndLine();
       std::cerr << EscapeText(DescribeProgress(operation)) << "\n";

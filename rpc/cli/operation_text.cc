@@ -19,13 +19,40 @@ std::string EnumWords(const std::string& name) {
   return absl::AsciiStrToLower(absl::StrReplaceAll(name, {{"VM_STATE_", ""}, {"_", " "}}));
 }
 
-std::string DescribeOptions(const v1::VmOptions& options) {
+std::string DescribeOptions(const v1::VmStatus& status) {
+  const v1::VmOptions& options = status.options();
   std::vector<std::string> parts;
   if (options.priority() != 0) parts.push_back(absl::StrCat("priority ", options.priority()));
   if (options.preemptible()) parts.emplace_back("preemptible");
   if (options.pinned()) parts.emplace_back("pinned");
   if (options.restart_without_fence()) parts.emplace_back("restarts without a fence");
+  if (status.guest_options().keep_disks()) parts.emplace_back("keeps its disks");
+  if (status.has_user_data()) parts.emplace_back("has user data");
+  if (status.unblocked()) parts.emplace_back("unblocked");
   return absl::StrJoin(parts, ", ");
+}
+
+std::string DescribeTemplate(const v1::HostStatus::Template& each) {
+  std::vector<std::string> notes;
+  if (each.prepares()) notes.emplace_back("prepare");
+  if (each.releases()) notes.emplace_back("release");
+  if (!each.problem().empty()) notes.push_back("unusable: " + each.problem());
+  return notes.empty() ? each.name()
+                       : absl::StrCat(each.name(), " (", absl::StrJoin(notes, ", "), ")");
+}
+
+void PrintHost(const v1::HostStatus& host) {
+  PrintField("problem", host.problem());
+  std::vector<std::string> lines;
+  for (const v1::HostStatus::Template& each : host.templates())
+    lines.push_back(DescribeTemplate(each));
+  if (host.more_templates()) lines.emplace_back("and more");
+  PrintField("templates", lines.empty() ? std::vector<std::string>{"none"} : lines);
+  lines.clear();
+  for (const int each : host.capabilities())
+    lines.push_back(
+        EnumWords(v1::HostStatus::Capability_Name(static_cast<v1::HostStatus::Capability>(each))));
+  PrintField("capabilities", absl::StrJoin(lines, ", "));
 }
 
 }  // namespace
@@ -74,9 +101,18 @@ std::string DescribeStep(const v1::Step& step) {
 std::string DescribeState(const v1::Vm& vm) {
   if (!vm.has_status()) return "";
   std::string text = EnumWords(v1::VmState_Name(vm.status().observed()));
+  const v1::GuestStatus& guest = vm.status().guest();
+  if (guest.pause() != v1::GuestStatus::NOT_PAUSED &&
+      vm.status().observed() == v1::VM_STATE_RUNNING)
+    text = guest.pause() == v1::GuestStatus::SUSPENDED ? "suspended" : "paused";
+  if (!vm.status().unblocked() && !(guest.changed_disks().empty() && guest.departure().empty()))
+    text += ", blocked";
   if (vm.status().target().empty()) return text;
   const bool has_begun = vm.status().observed() == v1::VM_STATE_MIGRATING;
-  return absl::StrCat(text, has_begun ? " to " : ", will migrate to ", vm.status().target());
+  return absl::StrCat(text, has_begun ? " to " : ", will migrate to ", vm.status().target(),
+                      guest.has_migration_percent()
+                          ? absl::StrCat(", ", guest.migration_percent(), " % copied")
+                          : "");
 }
 
 std::string DescribeState(const v1::Node& node) {
@@ -93,8 +129,14 @@ void PrintStatus(const v1::Vm& vm) {
   PrintField("message", status.message());
   if (status.failures() > 0) PrintField("failures", absl::StrCat(status.failures()));
   if (status.operation() != 0) PrintField("operation", absl::StrCat(status.operation()));
-  PrintField("options", DescribeOptions(status.options()));
+  PrintField("options", DescribeOptions(status));
   PrintField("template", status.options().template_name());
+  if (const auto policy = status.guest_options().restart_policy();
+      policy != v1::GuestOptions::ALWAYS)
+    PrintField("restart", policy == v1::GuestOptions::NEVER ? "never" : "on-failure");
+  PrintField("MAC address", status.guest().mac_address());
+  PrintField("IP address", absl::StrJoin(status.guest().ip_addresses(), ", "));
+  PrintField("on its host", status.guest().local_state());
 }
 
 void PrintStatus(const v1::Node& node) {
@@ -107,6 +149,7 @@ void PrintStatus(const v1::Node& node) {
   PrintField("operations", absl::StrJoin(status.operations(), ", "));
   if (status.holds() > 0) PrintField("holds", absl::StrCat(status.holds()));
   PrintField("unknown VMs", absl::StrJoin(status.unknown_vms(), ", "));
+  if (status.has_host()) PrintHost(status.host());
 }
 
 }  // namespace blixard::rpc

@@ -15,10 +15,13 @@
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/operation_runner.h"
 #include "rpc/cli/text_output.h"
+#include "rpc/net/mac_address.h"
 #include "rpc/proto/operations.pb.h"
 
 namespace blixard::rpc {
 namespace {
+
+constexpr uint32_t kMacPrefixLevel = 5;
 
 struct PolicyFlags {
   v1::ClusterSettings settings;
@@ -62,6 +65,8 @@ void PrintSettings(const v1::GetSettingsResponse& response) {
         "{:<26} {}", setting.name,
         v1::ClusterSettings::GetReflection()->GetUInt32(response.settings(), setting.field())));
   }
+  PrintLine(
+      fmt::format("{:<26} {}", "mac-prefix", FormatMacPrefix(response.settings().mac_prefix())));
   if (response.mass_failure())
     PrintWarning("mass failure: automatic fencing and recovery are paused");
   if (response.fencing_paused() || !response.fencing_paused_nodes().empty())
@@ -77,6 +82,14 @@ absl::Status Settings(const PolicyFlags& flags, const CommandContext& context) {
   if (flags.settings.ByteSizeLong() == 0) {
     return PrintResponse(context, OperationCalls{context}.Ask(v1::GetSettingsRequest()),
                          PrintSettings);
+  }
+  if (flags.settings.has_mac_prefix()) {
+    // An older replica would accept the request and ignore the setting.
+    const auto level = context.Ask(v1::GetFeatureLevelRequest());
+    if (!level.ok()) return level.status();
+    if (level->feature_level() < kMacPrefixLevel)
+      return absl::FailedPreconditionError(
+          "--mac-prefix needs feature level 5; upgrade every replica");
   }
   v1::UpdateSettingsRequest request;
   *request.mutable_settings() = flags.settings;
@@ -180,6 +193,17 @@ void AddClusterSettings(CLI::App& cluster, CommandContext& context) {
     };
     command.add_option_function<uint32_t>(absl::StrCat("--", setting.name), set, setting.help);
   }
+  command
+      .add_option_function<std::string>(
+          "--mac-prefix",
+          [flags](const std::string& text) {
+            flags->settings.set_mac_prefix(ParseMacPrefix(text).value_or(0));
+          },
+          "First two bytes of the MAC addresses of new VMs, e.g. 0a:1b, or none; also marks their "
+          "UUIDs. Give each cluster on a network its own")
+      ->check([](const std::string& text) {
+        return ParseMacPrefix(text) ? "" : "want two bytes, e.g. 0a:1b, or none";
+      });
   flags->run.AddDryRun(command);
   command.footer(
       "Omitted settings keep their values.\n\nExamples:\n"

@@ -1,13 +1,104 @@
 #include "rpc/cli/submit_flags.h"
 
+#include <fstream>
+#include <iostream>
+#include <map>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "rpc/cli/operation_runner.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/proto/operations.pb.h"
 
 namespace blixard::rpc {
+namespace {
+
+constexpr size_t kUserDataLimit = 16 << 10;
+
+// Reads no more than it takes to tell that the file is too large.
+absl::StatusOr<std::string> ReadUserData(const std::string& path) {
+  std::ifstream file;
+  if (path != "-") file.open(path, std::ios::binary);
+  std::istream& in = path == "-" ? std::cin : file;
+  std::string data(kUserDataLimit + 1, '\0');
+  in.read(data.data(), static_cast<std::streamsize>(data.size()));
+  data.resize(static_cast<size_t>(in.gcount()));
+  if (data.size() > kUserDataLimit)
+    return absl::InvalidArgumentError("--user-data: the file is larger than 16 KiB");
+  // The value is not shown, in case it is the secret itself.
+  if (!in.eof())
+    return absl::InvalidArgumentError(
+        "--user-data: cannot read the file; give a path, or - for standard input");
+  if (data.empty()) return absl::InvalidArgumentError("--user-data: the file is empty");
+  return data;
+}
+
+// Agents look for new templates once a second, so one that was just installed gets a moment.
+template <class Request>
+absl::StatusOr<v1::OperationResponse> SendSubmission(const CommandContext& context,
+                                                     const SubmitFlags& flags,
+                                                     const v1::PlaceVmsRequest& batch,
+                                                     Request request) {
+  constexpr int kAttempts = 7;
+  request.set_tenant(batch.tenant());
+  *request.mutable_vms() = batch.vms();
+  if (batch.has_like()) *request.mutable_like() = batch.like();
+  *request.mutable_options() = flags.options;
+  request.set_stopped(flags.stopped);
+  request.set_wait(flags.wait);
+  request.set_wait_seconds(flags.wait_seconds);
+  request.set_preempt(flags.preempt);
+  for (int attempt = 1;; ++attempt) {
+    auto response = OperationCalls{context}.Ask(request);
+    if (!response.ok() || attempt == kAttempts ||
+        !absl::StrContains(response->no_fit(), " template \""))
+      return response;
+    absl::SleepFor(absl::Milliseconds(500));
+  }
+}
+
+absl::StatusOr<v1::OperationResponse> SubmitGang(const CommandContext& context,
+                                                 const SubmitFlags& flags,
+                                                 const v1::PlaceVmsRequest& batch, bool dry_run) {
+  if (!flags.has_guest_options()) {
+    v1::SubmitVmsRequest request;
+    request.set_dry_run(dry_run);
+    return SendSubmission(context, flags, batch, request);
+  }
+  v1::SubmitGuestsRequest request;
+  request.set_dry_run(dry_run);
+  *request.mutable_guest_options() = flags.guest;
+  if (!flags.user_data_file.empty()) {
+    const absl::StatusOr<std::string> data = ReadUserData(flags.user_data_file);
+    if (!data.ok()) return data.status();
+    request.set_user_data(*data);
+  }
+  return SendSubmission(context, flags, batch, request);
+}
+
+}  // namespace
+
+void SubmitFlags::AddGuestOptions(CLI::App& command) {
+  const std::map<std::string, v1::GuestOptions::RestartPolicy> policies = {
+      {"always", v1::GuestOptions::ALWAYS},
+      {"on-failure", v1::GuestOptions::ON_FAILURE},
+      {"never", v1::GuestOptions::NEVER}};
+  command
+      .add_option_function<std::string>(
+          "--restart-policy",
+          [this, policies](const std::string& name) {
+            guest.set_restart_policy(policies.at(name));
+          },
+          "When to start a guest again that has ended; on-failure lets it power itself off. A new "
+          "VM has always")
+      ->check(CLI::IsMember({"always", "on-failure", "never"}));
+  command.add_flag_function(
+      "--keep-disks", [this](int64_t count) { guest.set_keep_disks(count > 0); },
+      "Do not run the template's release program when the VM is deleted; --keep-disks=false turns "
+      "it off");
+}
 
 void SubmitFlags::AddOptions(CLI::App& command) {
   command.add_option_function<int32_t>(
@@ -52,6 +143,14 @@ void SubmitFlags::AddForPlacement(CLI::App& command) {
   command.add_option_function<std::string>(
       "--template", [this](const std::string& name) { options.set_template_name(name); },
       "Name of the template from which the node's agent builds the guest");
+  AddGuestOptions(command);
+  command
+      .add_option("--user-data", user_data_file,
+                  "File of up to 16 KiB for the template's prepare program, e.g. a cloud-init "
+                  "configuration; - reads standard input. It is never shown again")
+      ->check([](const std::string& path) { return path.empty() ? "the path is empty" : ""; })
+      ->needs("--template");
+  await.AddTo(command, "the guest runs");
   CLI::Option* const waits = command.add_flag(
       "--wait", wait,
       "If no node fits, join the pending queue and exit with code 0; see blixardctl vm pending");
@@ -79,23 +178,19 @@ absl::Status SubmitVms(const CommandContext& context, const SubmitFlags& flags,
     return RunWrite(context, {.dry_run = dry_run}, adoption,
                     "VM " + VmName(batch.tenant(), batch.vms(0).name()) + " adopted");
   }
-  v1::SubmitVmsRequest request;
-  request.set_dry_run(dry_run);
-  request.set_tenant(batch.tenant());
-  *request.mutable_vms() = batch.vms();
-  if (batch.has_like()) *request.mutable_like() = batch.like();
-  *request.mutable_options() = flags.options;
-  request.set_stopped(flags.stopped);
-  request.set_wait(flags.wait);
-  request.set_wait_seconds(flags.wait_seconds);
-  request.set_preempt(flags.preempt);
-  const auto response = OperationCalls{context}.Ask(request);
+  const auto response = SubmitGang(context, flags, batch, dry_run);
   if (!response.ok()) return response.status();
   const std::string vms = batch.vms_size() == 1
                               ? "VM " + VmName(batch.tenant(), batch.vms(0).name())
                               : absl::StrCat(batch.vms_size(), " VMs");
-  return FinishWrite(context, {.dry_run = dry_run}, RunFlags::Until::kStarted,
-                     vms + (response->steps().empty() ? " pending" : " placed"), response);
+  absl::Status status =
+      FinishWrite(context, {.dry_run = dry_run}, RunFlags::Until::kStarted,
+                  vms + (response->steps().empty() ? " pending" : " placed"), response);
+  if (!status.ok() || !flags.await.is_wanted || dry_run) return status;
+  AwaitedVms awaited = {.tenant = batch.tenant(),
+                        .state = flags.stopped ? v1::VM_STATE_STOPPED : v1::VM_STATE_RUNNING};
+  for (const v1::NewVm& vm : batch.vms()) awaited.names.push_back(vm.name());
+  return AwaitVms(context, flags.await, awaited);
 }
 
 }  // namespace blixard::rpc

@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "rpc/cli/command_context.h"
+#include "rpc/cli/vm_await.h"
 #include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
@@ -14,19 +15,25 @@ namespace blixard::rpc {
 // A command must not outlive the flags that were added to it.
 struct SubmitFlags {
   v1::VmOptions options;
+  v1::GuestOptions guest;
+  std::string user_data_file;
+  AwaitFlags await;
   bool stopped = false;
   bool wait = false;
   uint32_t wait_seconds = 0;
   bool preempt = false;
   uint64_t guest_id = 0;  // of an unknown guest to adopt
 
-  void AddOptions(CLI::App& command);  // those that vm options can change
+  void AddOptions(CLI::App& command);       // those that vm options can change
+  void AddGuestOptions(CLI::App& command);  // likewise
   void AddForAdoption(CLI::App& command);
   void AddForUnknownGuest(CLI::App& command);
   void AddForPlacement(CLI::App& command);
 
+  bool has_guest_options() const { return guest.ByteSizeLong() > 0 || !user_data_file.empty(); }
   bool any() const {
-    return options.ByteSizeLong() > 0 || stopped || wait || preempt || guest_id != 0;
+    return options.ByteSizeLong() > 0 || has_guest_options() || await.is_wanted || stopped ||
+           wait || preempt || guest_id != 0;
   }
 };
 

@@ -1,18 +1,16 @@
 #include "rpc/cli/vm_command.h"
 
-#include <fmt/format.h>
-
 #include <memory>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "rpc/cli/ask.h"
 #include "rpc/cli/import_command.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
+#include "rpc/cli/vm_delete.h"
 #include "rpc/cli/vm_flags.h"
 #include "rpc/cli/vm_lifecycle.h"
 #include "rpc/cli/vm_place.h"
@@ -22,28 +20,6 @@
 #include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
-namespace {
-
-absl::Status ConfirmDelete(const VmFlags& flags, const CommandContext& context) {
-  if (!flags.confirmation.IsWanted()) return absl::OkStatus();
-  const auto found = FindVm(flags, context);
-  if (!found.ok()) return found.status();
-  return flags.confirmation.Ask(fmt::format(
-      "VM {} of cluster {} will be deleted: {}, on node {}", VmName(flags.tenant, flags.name),
-      context.cluster(), Describe(found->vm().resources()), found->vm().node_name()));
-}
-
-absl::Status Delete(const VmFlags& flags, const CommandContext& context) {
-  if (absl::Status wanted = ConfirmDelete(flags, context); !wanted.ok()) return wanted;
-  v1::DeleteVmRequest request;
-  request.set_name(flags.name);
-  request.set_tenant(flags.tenant);
-  return AskAndPrint(context, request, [&](const v1::DeleteVmResponse&) {
-    return fmt::format("VM {} deleted\n", VmName(flags.tenant, flags.name));
-  });
-}
-
-}  // namespace
 
 void AddVmCommand(CLI::App& app, CommandContext& context) {
   auto flags = std::make_shared<VmFlags>();
@@ -66,16 +42,24 @@ void AddVmCommand(CLI::App& app, CommandContext& context) {
   create->add_option(
       "--node", flags->node,
       "Place on this node and fail if the VM does not fit. Default: the scheduler chooses");
-  flags->submit.AddForPlacement(*create);
   create->add_flag("--dry-run", flags->dry_run, "Show the result without changing anything");
+  flags->submit.AddForPlacement(*create);
   create->footer(
       "Examples:\n"
       "  blixardctl vm create web-1 --vcpu 2 --memory-gib 512M\n"
+      "  blixardctl vm create web-2 --vcpu 2 --memory-gib 4 --template debian --user-data web.yaml "
+      "--await\n"
       "  blixardctl vm create db-1 --vcpu 8 --memory-gib 32 --numa-cells 1 --require zone=north "
       "--group db\n\n"
       "Exits with code 1 if no node fits.");
-  CLI::App* const remove = named("delete", "Delete a VM and release its resources", Delete);
-  remove->footer("Example:\n  blixardctl vm delete web-1 --yes");
+  CLI::App* const remove = named("delete", "Delete a VM and release its resources", DeleteVm);
+  remove->footer(
+      "If the VM's template has a release program, that destroys its disks.\n\n"
+      "Example:\n  blixardctl vm delete web-1 --yes");
+  remove->add_flag_callback(
+      "--keep-disks", [flags] { flags->submit.guest.set_keep_disks(true); },
+      "Do not run the template's release program");
+  flags->submit.await.AddTo(*remove, "the guest is removed and its disks are released");
   flags->AddTenant(*remove);
   flags->confirmation.AddTo(*remove);
   CLI::App* const get = named("get", "Show a VM, with its placement and constraints", GetVm);

@@ -30,6 +30,7 @@ struct LifecycleFlags {
   bool force = false;
   uint64_t generation = 0;
   std::string message;
+  std::string template_name;
 
   template <class Request>
   Request Named() const {
@@ -59,12 +60,44 @@ absl::Status ChangeState(const LifecycleFlags& flags, const CommandContext& cont
                      std::move(response));
 }
 
+template <class Request>
+absl::Status ChangeAndAwait(const LifecycleFlags& flags, const CommandContext& context,
+                            const Request& request, v1::VmState state) {
+  absl::Status status = RunWrite(context, flags.run, request, "");
+  if (!status.ok()) return status;
+  return AwaitVms(context, flags.vm.submit.await,
+                  {.tenant = flags.vm.tenant, .names = {flags.vm.name}, .state = state});
+}
+
 template <v1::VmState kDesired>
 absl::Status SetState(const LifecycleFlags& flags, const CommandContext& context) {
   auto request = flags.Named<v1::SetVmStateRequest>();
   request.set_desired(kDesired);
+  if (flags.vm.submit.await.is_wanted) return ChangeAndAwait(flags, context, request, kDesired);
   return ChangeState(flags, context, request,
                      kDesired == v1::VM_STATE_RUNNING ? "will start" : "will stop");
+}
+
+absl::Status Restart(const LifecycleFlags& flags, const CommandContext& context) {
+  const auto request = flags.Named<v1::RestartVmRequest>();
+  return flags.vm.submit.await.is_wanted
+             ? ChangeAndAwait(flags, context, request, v1::VM_STATE_RUNNING)
+             : ChangeState(flags, context, request, "will restart");
+}
+
+absl::Status SetTemplate(const LifecycleFlags& flags, const CommandContext& context) {
+  auto request = flags.Named<v1::SetVmTemplateRequest>();
+  request.set_template_name(flags.template_name);
+  return RunWrite(context, flags.run, request, flags.Say("has template " + flags.template_name));
+}
+
+absl::Status Unblock(const LifecycleFlags& flags, const CommandContext& context) {
+  if (flags.vm.confirmation.IsWanted() && !flags.run.dry_run) {
+    absl::Status wanted = flags.vm.confirmation.Ask(flags.Say(
+        "may then start without the disk changes, firmware variables and TPM state on its host"));
+    if (!wanted.ok()) return wanted;
+  }
+  return RunWrite(context, flags.run, flags.Named<v1::UnblockVmRequest>(), flags.Say("unblocked"));
 }
 
 template <bool kFailed>
@@ -86,6 +119,14 @@ absl::Status Pin(const LifecycleFlags& flags, const CommandContext& context) {
 
 absl::Status SetOptions(const LifecycleFlags& flags, const CommandContext& context) {
   if (!flags.vm.submit.any()) return NothingToChangeError();
+  if (flags.vm.submit.has_guest_options()) {
+    auto guest = flags.Named<v1::SetGuestOptionsRequest>();
+    *guest.mutable_guest_options() = flags.vm.submit.guest;
+    if (flags.vm.submit.options.ByteSizeLong() == 0)
+      return RunWrite(context, flags.run, guest, flags.Say("updated"));
+    guest.set_dry_run(flags.run.dry_run);
+    if (const auto sent = OperationCalls{context}.Ask(guest); !sent.ok()) return sent.status();
+  }
   auto request = flags.Named<v1::SetVmOptionsRequest>();
   *request.mutable_options() = flags.vm.submit.options;
   return RunWrite(context, flags.run, request, flags.Say("updated"));
@@ -165,8 +206,16 @@ void AddVmLifecycle(CLI::App& vm, CommandContext& context) {
   constexpr char kByOwner[] =
       "Sets the desired state and returns. On a node without an agent, carry out the step and then "
       "run vm confirm.\n\n";
-  add("start", "Start a stopped or failed VM", kByOwner, SetState<v1::VM_STATE_RUNNING>);
-  add("stop", "Stop a VM and keep its resources", kByOwner, SetState<v1::VM_STATE_STOPPED>);
+  AwaitFlags& await = flags->vm.submit.await;
+  await.AddTo(add("start", "Start a stopped or failed VM, or resume a paused one", kByOwner,
+                  SetState<v1::VM_STATE_RUNNING>),
+              "the guest runs");
+  await.AddTo(
+      add("stop", "Stop a VM and keep its resources", kByOwner, SetState<v1::VM_STATE_STOPPED>),
+      "the guest has stopped");
+  await.AddTo(
+      add("restart", "Stop a VM and start it again, e.g. to apply a new size", kByOwner, Restart),
+      "the guest runs again");
   AddMigrate(vm, flags, context);
   AddReportFlags(add("confirm", "Report that a VM's start, stop or migration has succeeded",
                      "For nodes without an agent.\n\n", Confirm<false>),
@@ -179,8 +228,17 @@ void AddVmLifecycle(CLI::App& vm, CommandContext& context) {
   add("pin", "Keep a VM on its node",
       "A pinned VM is never migrated, preempted or restarted elsewhere.\n\n", Pin<true>);
   add("unpin", "Allow a pinned VM to move again", "", Pin<false>);
+  flags->vm.confirmation.AddTo(add(
+      "unblock", "Let a VM start and move without the state that only its host has",
+      "This can lose data, or make the VM run twice; vm get says what is at stake.\n\n", Unblock));
+  CLI::App& set_template =
+      add("set-template", "Give a template to a stopped VM that has none", "", SetTemplate);
+  set_template.add_option("template", flags->template_name, "Name of the template")->required();
+  set_template.footer("Example:\n  blixardctl vm set-template old-1 cloud-image");
   CLI::App& options =
-      add("options", "Change a VM's priority, preemption and recovery options", "", SetOptions);
+      add("options", "Change a VM's priority, preemption, restart and recovery options", "",
+          SetOptions);
+  flags->vm.submit.AddGuestOptions(options);
   flags->vm.submit.AddOptions(options);
   options.footer("Example:\n  blixardctl vm options web-1 --priority -10 --preemptible");
 

@@ -37,6 +37,7 @@ BLIXARD_METHOD(Nodes, JoinNode, JoinNodeResponse, false)
 BLIXARD_METHOD(Nodes, Heartbeat, HeartbeatResponse, false)
 BLIXARD_METHOD(Nodes, ListAssignments, ListAssignmentsResponse, false)
 BLIXARD_METHOD(Nodes, ReportGuests, ReportGuestsResponse, false)
+BLIXARD_METHOD(Nodes, GetUserData, GetUserDataResponse, false)
 #undef BLIXARD_PLAN
 #undef BLIXARD_READ
 #undef BLIXARD_WRITE

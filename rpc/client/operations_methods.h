@@ -12,6 +12,11 @@
   row(SetVmState, true)               \
   row(SetVmOptions, true)             \
   row(CancelOperation, true)          \
+  row(SubmitGuests, true)             \
+  row(SetGuestOptions, true)          \
+  row(RestartVm, true)                \
+  row(SetVmTemplate, false)           \
+  row(UnblockVm, false)               \
   row(MigrateVm, false)               \
   row(ConfirmStep, false)             \
   row(DrainNode, false)               \

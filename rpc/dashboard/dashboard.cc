@@ -76,6 +76,9 @@ void AddProblems(const rpc::OperationCounts& counts, Overview& overview) {
   if (counts.is_fencing_paused) overview.add_problems("An operator has paused automatic fencing.");
   add("Silent nodes", counts.silent_nodes);
   add("Fenced nodes", counts.fenced_nodes);
+  add("Unhealthy nodes", counts.unhealthy_nodes);
+  add("Blocked VMs", counts.blocked_vms);
+  add("VMs of which two copies have run", counts.duplicated_vms);
   add("Nodes that have not reported since the restore", counts.unreported_nodes);
   add("Blocked operations", std::reduce(counts.blocked.begin(), counts.blocked.end()));
 }

@@ -20,7 +20,11 @@ struct OperationCounts {
   uint64_t pending_vms = 0;
   uint64_t preempted_vms = 0;
   uint64_t restarting_vms = 0;
+  uint64_t paused_vms = 0;
+  uint64_t blocked_vms = 0;
+  uint64_t duplicated_vms = 0;
   uint64_t agents = 0;
+  uint64_t unhealthy_nodes = 0;
   uint64_t silent_nodes = 0;
   uint64_t fenced_nodes = 0;
   uint64_t unreported_nodes = 0;

@@ -170,6 +170,10 @@ void AddOperations(const OperationCounts& counts, MetricFamilies& all) {
   gauge({"blixard_pending_vms", "VMs in the pending queue"}, counts.pending_vms);
   gauge({"blixard_preempted_vms", "VMs that are stopping for a preemptor"}, counts.preempted_vms);
   gauge({"blixard_restarting_vms", "Failed VMs that wait for a restart"}, counts.restarting_vms);
+  gauge({"blixard_paused_vms", "VMs whose guests are paused or suspended"}, counts.paused_vms);
+  gauge({"blixard_blocked_vms", "VMs that cannot start or move without an operator"},
+        counts.blocked_vms);
+  gauge({"blixard_duplicated_vms", "VMs of which two copies have run"}, counts.duplicated_vms);
   gauge({"blixard_node_agents", "Nodes that have an agent"}, counts.agents);
   gauge({"blixard_mass_failure", "1 while a mass failure pauses automatic fencing and recovery"},
         counts.has_mass_failure);
@@ -179,6 +183,7 @@ void AddOperations(const OperationCounts& counts, MetricFamilies& all) {
       GaugeOf({"blixard_unready_nodes", "Nodes that are not ready, by state"},
               Samples{{{{"state", "silent"}}, Number(counts.silent_nodes)},
                       {{{"state", "fenced"}}, Number(counts.fenced_nodes)},
+                      {{{"state", "unhealthy"}}, Number(counts.unhealthy_nodes)},
                       {{{"state", "awaiting_report"}}, Number(counts.unreported_nodes)}}));
   all.push_back(CounterOf({"blixard_heartbeats_total", "Node leases renewed by this replica"},
                           Number(counts.heartbeats)));

@@ -18,6 +18,7 @@
 #include "rpc/service/specs.h"
 #include "rpc/status/error_status.h"
 #include "rpc/status/valid_text.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/state_digest.h"
 #include "scheduler/replicated/lifecycle/views.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
@@ -55,6 +56,12 @@ v1::Assignment Describe(const scheduler::ClusterState& state,
   message.set_action(static_cast<v1::Assignment::Action>(assignment.action));
   if (message.action() == v1::Assignment::REMOVE) message.mutable_vm()->clear_status();
   message.set_template_name(assignment.template_name);
+  message.set_removal(static_cast<v1::Assignment::Removal>(assignment.removal));
+  message.set_mac_prefix(assignment.config.mac_prefix());
+  message.set_has_user_data(assignment.config.user_data() != 0);
+  message.set_never_ran(assignment.config.never_ran());
+  message.set_resume(assignment.resumes);
+  message.set_unblocked(assignment.is_unblocked);
   message.set_peer(assignment.peer);
   message.set_peer_address(ValidText(assignment.peer_address));
   AppendIndexes(assignment.peer_holding.cells, message.mutable_peer_cells());
@@ -78,6 +85,8 @@ absl::Status List(const scheduler::ClusterState& state, const v1::ListAssignment
     digest.Add(message.SerializeAsString());
     assignments.Add(std::move(message));
   }
+  response.set_records_status(state.level() >= scheduler::kAutomationLevel);
+  if (response.records_status()) digest.Add("records_status");
   response.set_version(std::max<uint64_t>(digest.low, 1));
   response.set_unchanged(response.version() == request.known_version());
   if (!response.unchanged()) *response.mutable_assignments() = std::move(assignments);

@@ -1,207 +1,29 @@
 #include "rpc/operations/fence_command.h"
 
-#include <fcntl.h>
-#include <glog/logging.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <array>
-#include <cerrno>
-#include <chrono>
-#include <csignal>
-#include <cstddef>
+#include <cstdint>
 #include <filesystem>
-#include <fstream>
-#include <vector>
+#include <string>
+#include <system_error>
 
-#include "absl/status/statusor.h"
-#include "absl/strings/escaping.h"
-#include "absl/strings/match.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
-#include "absl/time/clock.h"
-#include "rpc/status/valid_text.h"
+#include "rpc/program/run_program.h"
 
 namespace blixard::rpc {
-namespace {
-
-constexpr size_t kMaxOutputBytes = 512;
-constexpr absl::Duration kExitPollInterval = absl::Milliseconds(10);
-
-// Without the variables that systemd addresses to the replica's own process: with them, the command
-// could report readiness or feed the watchdog in its name.
-std::vector<char*> FenceEnvironment() {
-  constexpr std::array<absl::string_view, 4> kPrivate = {"NOTIFY_SOCKET=", "WATCHDOG_", "LISTEN_",
-                                                         "JOURNAL_STREAM="};
-  std::vector<char*> variables;
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    const auto matches = [&](absl::string_view start) {
-      return absl::StartsWith(*variable, start);
-    };
-    if (std::ranges::none_of(kPrivate, matches)) variables.push_back(*variable);
-  }
-  variables.push_back(nullptr);
-  return variables;
-}
-
-// -1 stands for /dev/null.
-struct ChildStreams {
-  int input = -1;
-  int output = -1;
-};
-
-// Starts a process in a new process group. Unlike fork, posix_spawn does not copy the replica's
-// page tables, which would pause it.
-absl::StatusOr<pid_t> Spawn(std::vector<std::string> words, ChildStreams streams) {
-  posix_spawn_file_actions_t files;
-  posix_spawn_file_actions_init(&files);
-  for (const int stream : {STDOUT_FILENO, STDERR_FILENO, STDIN_FILENO}) {
-    const int source = stream == STDIN_FILENO ? streams.input : streams.output;
-    if (source >= 0) {
-      posix_spawn_file_actions_adddup2(&files, source, stream);
-    } else {
-      posix_spawn_file_actions_addopen(&files, stream, "/dev/null", O_RDWR, 0);
-    }
-  }
-#if __GLIBC_PREREQ(2, 34)
-  posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-#endif
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  sigset_t signals;
-  sigemptyset(&signals);
-  posix_spawnattr_setsigmask(&attributes, &signals);
-  sigfillset(&signals);
-  posix_spawnattr_setsigdefault(&attributes, &signals);
-  posix_spawnattr_setflags(&attributes,
-                           POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  std::vector<char*> arguments(words.size() + 1, nullptr);
-  std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
-  pid_t pid = 0;
-  const int error = posix_spawn(&pid, words[0].c_str(), &files, &attributes, arguments.data(),
-                                FenceEnvironment().data());
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&files);
-  if (error != 0) return absl::ErrnoToStatus(error, absl::StrCat("cannot run ", words[0]));
-  return pid;
-}
-
-// Kills a process group if this process dies first. A shell waits for the end of a pipe that only
-// this process can write to. PR_SET_PDEATHSIG would need fork, and would miss the grandchildren.
-class OrphanGuard {
- public:
-  explicit OrphanGuard(pid_t group) {
-    std::array<int, 2> pipe = {};
-    if (pipe2(pipe.data(), O_CLOEXEC) != 0) {
-      shell_ = absl::ErrnoToStatus(errno, "cannot create a pipe");
-      return;
-    }
-    lifeline_ = pipe[1];
-    shell_ = Spawn({"/bin/sh", "-c", absl::StrCat("read line; kill -s KILL -- -", group)},
-                   {.input = pipe[0]});
-    close(pipe[0]);
-  }
-  OrphanGuard(const OrphanGuard&) = delete;
-  OrphanGuard& operator=(const OrphanGuard&) = delete;
-
-  ~OrphanGuard() {
-    if (shell_.ok()) {
-      kill(*shell_, SIGKILL);
-      while (waitpid(*shell_, nullptr, 0) < 0 && errno == EINTR) {
-      }
-    }
-    if (lifeline_ >= 0) close(lifeline_);
-  }
-
-  const absl::Status& status() const { return shell_.status(); }
-
- private:
-  absl::StatusOr<pid_t> shell_;
-  int lifeline_ = -1;
-};
-
-bool IsExecutableFile(const std::string& path) {
-  std::error_code ignored;
-  return std::filesystem::is_regular_file(path, ignored) && access(path.c_str(), X_OK) == 0;
-}
-
-// Returns why execve would reject the file's format, or nothing. A binary may be unreadable.
-std::string FindFormatError(const std::string& program) {
-  std::ifstream file(program, std::ios::binary);
-  if (!file.is_open()) return "";
-  std::array<char, 256> bytes;  // as much as Linux reads
-  file.read(bytes.data(), bytes.size());
-  absl::string_view start(bytes.data(), static_cast<size_t>(file.gcount()));
-  if (absl::StartsWith(start, "\177ELF")) return "";
-  if (!absl::ConsumePrefix(&start, "#!")) {
-    return "is neither a binary nor a script whose first line starts with #!";
-  }
-  start.remove_prefix(std::min(start.find_first_not_of(" \t"), start.size()));
-  const std::string interpreter(start.substr(0, start.find_first_of(" \t\n")));
-  if (IsExecutableFile(interpreter)) return "";
-  return absl::StrCat("needs the interpreter \"", absl::CHexEscape(interpreter),
-                      "\", which is not an executable file");
-}
-
-// Leaves the child a zombie, so that the ID of its process group cannot be reused yet.
-bool HasExited(pid_t pid) {
-  siginfo_t info = {};
-  return waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
-         info.si_pid != 0;
-}
-
-void ReadOutput(int pipe, std::string& output) {
-  std::array<char, 65'536> buffer;
-  const ssize_t size = read(pipe, buffer.data(), buffer.size());
-  if (size <= 0) return;
-  output.append(buffer.data(),
-                std::min(static_cast<size_t>(size), kMaxOutputBytes - output.size()));
-}
-
-absl::Status Await(pid_t pid, int pipe, absl::Duration timeout,
-                   absl::FunctionRef<bool()> is_cancelled) {
-  const OrphanGuard guard(pid);
-  LOG_IF(WARNING, !guard.status().ok())
-      << "the fence command would outlive a crash of this replica: " << guard.status().message();
-  const auto start = std::chrono::steady_clock::now();
-  std::string output;
-  std::string failure;
-  while (failure.empty() && !HasExited(pid)) {
-    ReadOutput(pipe, output);
-    absl::SleepFor(kExitPollInterval);
-    if (is_cancelled()) failure = "was cancelled";
-    if (absl::FromChrono(std::chrono::steady_clock::now() - start) > timeout) {
-      failure = absl::StrCat("timed out after ", absl::FormatDuration(timeout));
-    }
-  }
-  kill(-pid, SIGKILL);
-  int status = 0;
-  while (waitpid(pid, &status, 0) < 0) {
-    if (errno != EINTR) return absl::ErrnoToStatus(errno, "cannot get the command's exit code");
-  }
-  if (failure.empty() && status == 0) return absl::OkStatus();
-  if (failure.empty()) {
-    failure = WIFEXITED(status) ? absl::StrCat("exited with code ", WEXITSTATUS(status))
-                                : absl::StrCat("was killed by signal ", WTERMSIG(status));
-  }
-  ReadOutput(pipe, output);
-  return absl::AbortedError(
-      absl::StrCat("the command ", failure, output.empty() ? "" : ": ", EscapeText(output)));
-}
-
-}  // namespace
 
 absl::Status FenceCommand::Validate() const {
   if (program.empty()) return absl::OkStatus();
-  if (program.front() != '/' || !IsExecutableFile(program)) {
+  std::error_code ignored;
+  if (program.front() != '/' || !std::filesystem::is_regular_file(program, ignored) ||
+      access(program.c_str(), X_OK) != 0) {
     return absl::InvalidArgumentError(
         absl::StrCat("--fence-command \"", program,
                      "\" is not the absolute path of an executable file; it takes no arguments"));
   }
-  const std::string error = FindFormatError(program);
+  const std::string error = FindProgramError(program);
   if (error.empty()) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat("--fence-command \"", program, "\" ", error));
 }
@@ -212,15 +34,10 @@ absl::Status FenceCommand::Run(const std::string& node, uint64_t incarnation,
   if (node.starts_with('-')) {
     return absl::InvalidArgumentError("the command would take the node's name for an option");
   }
-  std::array<int, 2> pipe = {};
-  if (pipe2(pipe.data(), O_CLOEXEC) != 0) return absl::ErrnoToStatus(errno, "cannot create a pipe");
-  fcntl(pipe[0], F_SETFL, O_NONBLOCK);
-  const absl::StatusOr<pid_t> pid =
-      Spawn({program, node, absl::StrCat(incarnation)}, {.output = pipe[1]});
-  close(pipe[1]);
-  absl::Status status = pid.ok() ? Await(*pid, pipe[0], timeout, is_cancelled) : pid.status();
-  close(pipe[0]);
-  return status;
+  const absl::Status status = RunProgram(
+      {.words = {program, node, absl::StrCat(incarnation)}, .timeout = timeout}, is_cancelled);
+  return status.ok() ? status
+                     : absl::Status(status.code(), absl::StrCat("the command ", status.message()));
 }
 
 }  // namespace blixard::rpc

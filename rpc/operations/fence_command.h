@@ -18,10 +18,7 @@ struct FenceCommand {
   // kInvalidArgument unless the program is a binary, or a script whose interpreter exists.
   absl::Status Validate() const;
 
-  // Runs `program NODE INCARNATION` without a shell, and returns OK only if it exits with 0 in
-  // time. Its process group is killed when it ends, times out or `is_cancelled` returns true, and
-  // when this process dies. It inherits the environment without systemd's notification variables,
-  // and no descriptors. An error includes the start of its output.
+  // Runs `program NODE INCARNATION` by the rules of RunProgram.
   absl::Status Run(const std::string& node, uint64_t incarnation,
                    absl::FunctionRef<bool()> is_cancelled) const;
 };

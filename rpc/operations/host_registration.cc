@@ -27,6 +27,8 @@ v1::RegisterNodeRequest ToRegistration(const v1::RegisterHostRequest& host) {
   request.set_name(host.node());
   *request.mutable_capacity() = host.capacity();
   *request.mutable_traits() = WithHardware({}, host);
+  if (!host.has_reserved() && host.has_default_reserved())
+    *request.mutable_traits()->mutable_reserved() = host.default_reserved();
   request.mutable_traits()->set_disk_unknown(host.capacity().disk_gib() == 0);
   return request;
 }

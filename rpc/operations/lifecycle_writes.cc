@@ -38,16 +38,8 @@ std::string Truncated(const std::string& message) {
   return message.substr(0, scheduler::kMaxStatusMessageBytes);
 }
 
-}  // namespace
-
-absl::StatusOr<absl::string_view> NameOfGoal(v1::RebalanceGoal goal) {
-  constexpr std::array<absl::string_view, v1::RebalanceGoal_ARRAYSIZE> kNames = {
-      "consolidate", "defragment", "balance"};
-  if (v1::RebalanceGoal_IsValid(goal)) return kNames[goal];
-  return absl::InvalidArgumentError(absl::StrCat("goal: unknown value ", static_cast<int>(goal)));
-}
-
-absl::Status Translate(const v1::SubmitVmsRequest& message, LifecycleWrite& write) {
+template <class Message>
+absl::Status TranslateSubmission(const Message& message, LifecycleWrite& write) {
   if (message.vms().empty() ||
       static_cast<size_t>(message.vms_size()) > scheduler::kMaxSubmittedVms) {
     return absl::InvalidArgumentError(
@@ -65,6 +57,58 @@ absl::Status Translate(const v1::SubmitVmsRequest& message, LifecycleWrite& writ
   *batch.mutable_vms() = message.vms();
   if (message.has_like()) *batch.mutable_like() = message.like();
   return EncodeBatch(batch, *submit.mutable_batch());
+}
+
+absl::Status TranslateGuestOptions(const v1::GuestOptions& options, stored::GuestConfig& config) {
+  CopyGuestOptions(options, config);
+  if (v1::GuestOptions::RestartPolicy_IsValid(options.restart_policy())) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("restart_policy: unknown value ", static_cast<int>(options.restart_policy())));
+}
+
+}  // namespace
+
+absl::StatusOr<absl::string_view> NameOfGoal(v1::RebalanceGoal goal) {
+  constexpr std::array<absl::string_view, v1::RebalanceGoal_ARRAYSIZE> kNames = {
+      "consolidate", "defragment", "balance"};
+  if (v1::RebalanceGoal_IsValid(goal)) return kNames[goal];
+  return absl::InvalidArgumentError(absl::StrCat("goal: unknown value ", static_cast<int>(goal)));
+}
+
+absl::Status Translate(const v1::SubmitVmsRequest& message, LifecycleWrite& write) {
+  return TranslateSubmission(message, write);
+}
+
+absl::Status Translate(const v1::SubmitGuestsRequest& message, LifecycleWrite& write) {
+  if (message.user_data().size() > scheduler::kMaxUserDataBytes) {
+    return absl::InvalidArgumentError(absl::StrCat("user_data: want at most ",
+                                                   scheduler::kMaxUserDataBytes, " bytes, got ",
+                                                   message.user_data().size()));
+  }
+  write.command.set_user_data(message.user_data());
+  const absl::Status valid = TranslateGuestOptions(
+      message.guest_options(), *write.command.mutable_submit()->mutable_config());
+  return valid.ok() ? TranslateSubmission(message, write) : valid;
+}
+
+absl::Status Translate(const v1::SetGuestOptionsRequest& message, LifecycleWrite& write) {
+  return TranslateGuestOptions(message.guest_options(),
+                               *CommandForVm(message, write).mutable_set_guest_options());
+}
+
+absl::Status Translate(const v1::RestartVmRequest& message, LifecycleWrite& write) {
+  CommandForVm(message, write).set_restart(true);
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::SetVmTemplateRequest& message, LifecycleWrite& write) {
+  CommandForVm(message, write).set_set_template(message.template_name());
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::UnblockVmRequest& message, LifecycleWrite& write) {
+  CommandForVm(message, write).set_unblock(true);
+  return absl::OkStatus();
 }
 
 absl::Status Translate(const v1::SetVmStateRequest& message, LifecycleWrite& write) {
@@ -214,29 +258,6 @@ absl::Status Translate(const v1::AdoptGuestRequest& message, LifecycleWrite& wri
   *batch.add_vms() = message.vm();
   batch.mutable_vms(0)->set_runs(true);
   return EncodeBatch(batch, *adopt.mutable_batch());
-}
-
-absl::Status Translate(const v1::JoinNodeRequest& message, LifecycleWrite& write) {
-  write.name = message.node();
-  write.command.set_join(message.migration_address());
-  return absl::OkStatus();
-}
-
-absl::Status Translate(const v1::ReportGuestsRequest& message, LifecycleWrite& write) {
-  write.name = message.node();
-  auto& report = *write.command.mutable_report();
-  report.set_incarnation(message.incarnation());
-  report.set_sequence(message.sequence());
-  report.set_complete(message.complete());
-  *report.mutable_unknown_vms() = message.unknown_vms();
-  for (const v1::GuestReport& reported : message.guests()) {
-    auto& guest = *report.add_guests();
-    guest.set_vm(reported.vm_id());
-    guest.set_generation(reported.generation());
-    guest.set_state(static_cast<stored::VmState>(reported.state()));
-    guest.set_message(Truncated(reported.message()));
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace blixard::rpc

@@ -21,6 +21,7 @@
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/commands/host_registration.h"
 #include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/lifecycle/views.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
@@ -79,6 +80,7 @@ ServiceMethods NodeService::Methods() {
   methods.Add("ListAssignments", *this, &Self::ListAssignments);
   methods.Add("ReportGuests", *this,
               &Self::Write<v1::ReportGuestsRequest, v1::ReportGuestsResponse>);
+  methods.Add("GetUserData", *this, &Self::GetUserData);
   return methods;
 }
 
@@ -190,6 +192,20 @@ void NodeService::ListAssignments(ServerCall& call, const v1::ListAssignmentsReq
   if (request.wait_seconds() > 0) return polls_.ConfirmAndStart(call, request, response);
   reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE,
                [this, &call, &request, &response] { polls_.Start(call, request, response); });
+}
+
+void NodeService::GetUserData(ServerCall& call, const v1::GetUserDataRequest& request,
+                              v1::GetUserDataResponse& response) {
+  if (!Admit(call, request.node())) return;
+  reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, &request, &response] {
+    const auto read = [&](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
+      return scheduler::lifecycle::FindUserData(
+          state.lifecycle(), state.ledger().fleet().Find(request.node()), request.vm_id());
+    };
+    absl::StatusOr<std::string> found = parts_.planner.applied().Read(read);
+    if (found.ok()) response.set_user_data(*found);
+    call.Finish(ToGrpcStatus(found.status()));
+  });
 }
 
 }  // namespace blixard::rpc

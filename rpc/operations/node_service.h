@@ -36,6 +36,8 @@ class NodeService {
   void Heartbeat(ServerCall& call, const v1::HeartbeatRequest& request,
                  v1::HeartbeatResponse& response);
   void Relay(ServerCall& call, const v1::RelayRequest& request, v1::RelayResponse& response);
+  void GetUserData(ServerCall& call, const v1::GetUserDataRequest& request,
+                   v1::GetUserDataResponse& response);
   void ListAssignments(ServerCall& call, const v1::ListAssignmentsRequest& request,
                        v1::ListAssignmentsResponse& response);
   template <class Request, class Response>

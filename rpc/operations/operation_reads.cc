@@ -116,7 +116,9 @@ v1::Operation DescribeOperation(uint64_t id, const stored::Operation& operation,
   message.set_total(operation.total());
   message.set_done(operation.done());
   message.set_failed(operation.failed());
-  message.set_reason(ValidText(operation.reason()));
+  const bool has_both = !operation.reason().empty() && !operation.warning().empty();
+  message.set_reason(
+      ValidText(absl::StrCat(operation.reason(), has_both ? "; " : "", operation.warning())));
   message.set_blocked(operation.blocked());
   message.set_blocked_vm(operation.blocked_vm());
   message.set_blocked_tenant(operation.blocked_tenant());

@@ -42,6 +42,7 @@ constexpr std::array kOperationMethods = {
            .is_audited = false},
     Method{
         .path = "/blixard.v1.Nodes/RegisterHost", .least = Role::kOperator, .is_for_nodes = true},
+    Method{.path = "/blixard.v1.Nodes/GetUserData", .least = Role::kOperator, .is_for_nodes = true},
     Method{.path = "/blixard.v1.Nodes/JoinNode", .least = Role::kOperator, .is_for_nodes = true},
     Method{
         .path = "/blixard.v1.Nodes/ReportGuests", .least = Role::kOperator, .is_for_nodes = true},

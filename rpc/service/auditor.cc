@@ -27,6 +27,14 @@ namespace {
 constexpr size_t kMaxRejectedRequestBytes = 2048;
 
 std::string ToJson(const google::protobuf::Message& message) {
+  // User data is a secret, in requests and in responses.
+  const auto* const secret = message.GetDescriptor()->FindFieldByName("user_data");
+  if (secret != nullptr && message.GetReflection()->HasField(message, secret)) {
+    const std::unique_ptr<google::protobuf::Message> redacted(message.New());
+    redacted->CopyFrom(message);
+    redacted->GetReflection()->ClearField(redacted.get(), secret);
+    return ToJson(*redacted);
+  }
   google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
   std::string json;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "rpc/net/mac_address.h"
 #include "rpc/status/valid_text.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
@@ -14,6 +15,27 @@ namespace {
 
 // Keeps a page of nodes within the message size that clients accept.
 constexpr int kMaxShownUnknownVms = 16;
+
+void AddGuest(const scheduler::lifecycle::VmStatus& found, uint64_t id, v1::VmStatus& status) {
+  const scheduler::stored::GuestConfig& config = found.config;
+  if (config.has_restart_policy() || config.has_keep_disks())
+    CopyGuestOptions(config, *status.mutable_guest_options());
+  if (config.user_data() != 0) status.set_has_user_data(true);
+  if (found.is_unblocked) status.set_unblocked(true);
+  if (found.options.template_name().empty() || id == 0) return;
+  v1::GuestStatus& guest = *status.mutable_guest();
+  CopyGuestStatus(found.guest, guest, ValidText);
+  if (guest.mac_address().empty()) guest.set_mac_address(MacAddressOfVm(id, config.mac_prefix()));
+}
+
+void AddHost(const scheduler::stored::HostRecord& record, const std::string& problem,
+             v1::HostStatus& host) {
+  host.set_problem(ValidText(problem));
+  for (int capability = 1; capability <= v1::HostStatus::Capability_MAX; ++capability) {
+    if ((record.capabilities() >> capability & 1) != 0)
+      host.add_capabilities(static_cast<v1::HostStatus::Capability>(capability));
+  }
+}
 
 }  // namespace
 
@@ -30,6 +52,7 @@ void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm) {
   if (found->options.ByteSizeLong() > 0) CopyVmOptions(found->options, *status.mutable_options());
   if (!found->message.empty()) status.set_message(ValidText(found->message));
   if (!found->target.empty()) status.set_target(found->target);
+  AddGuest(*found, vm.vm_id(), status);
 }
 
 void AddStatus(const scheduler::ClusterState& state, v1::Node& node) {
@@ -47,6 +70,22 @@ void AddStatus(const scheduler::ClusterState& state, v1::Node& node) {
   const auto& unknown = record.unknown_vms();
   status.mutable_unknown_vms()->Add(
       unknown.begin(), unknown.begin() + std::min(unknown.size(), kMaxShownUnknownVms));
+  if (table.Has(scheduler::RecordKind::kHost, static_cast<uint32_t>(id)))
+    AddHost(table.host(id), record.problem(), *status.mutable_host());
+}
+
+void AddTemplates(const scheduler::ClusterState& state, v1::Node& node) {
+  if (!node.status().has_host()) return;
+  const auto& record = state.lifecycle().host(state.ledger().fleet().Find(node.name()));
+  v1::HostStatus& host = *node.mutable_status()->mutable_host();
+  host.set_more_templates(record.more_templates());
+  for (const auto& stored : record.templates()) {
+    v1::HostStatus::Template& added = *host.add_templates();
+    added.set_name(ValidText(stored.name()));
+    added.set_prepares(stored.prepares());
+    added.set_releases(stored.releases());
+    added.set_problem(ValidText(stored.problem()));
+  }
 }
 
 }  // namespace blixard::rpc

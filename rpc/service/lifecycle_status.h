@@ -2,8 +2,12 @@
 #ifndef BLIXARD_RPC_SERVICE_LIFECYCLE_STATUS_H_
 #define BLIXARD_RPC_SERVICE_LIFECYCLE_STATUS_H_
 
+#include <algorithm>
+#include <string>
+
 #include "absl/strings/string_view.h"
 #include "rpc/proto/placement.pb.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/store/change_feed.h"
 #include "scheduler/replicated/store/cluster_state.h"
 
@@ -16,6 +20,29 @@ void CopyVmOptions(const auto& from, auto& to) {
   if (from.has_pinned()) to.set_pinned(from.pinned());
   if (from.has_restart_without_fence()) to.set_restart_without_fence(from.restart_without_fence());
   if (!from.template_name().empty()) to.set_template_name(from.template_name());
+}
+
+// Between v1::GuestOptions and stored::GuestConfig, in either direction.
+void CopyGuestOptions(const auto& from, auto& to) {
+  if (from.has_restart_policy())
+    to.set_restart_policy(static_cast<decltype(to.restart_policy())>(from.restart_policy()));
+  if (from.has_keep_disks()) to.set_keep_disks(from.keep_disks());
+}
+
+// Between v1::GuestStatus and stored::GuestStatus, in either direction. `text` converts each
+// string.
+void CopyGuestStatus(const auto& from, auto& to, const auto& text) {
+  to.set_pause(static_cast<decltype(to.pause())>(from.pause()));
+  to.set_mac_address(text(from.mac_address()));
+  for (const std::string& address : from.ip_addresses()) {
+    if (to.ip_addresses_size() < int{scheduler::kMaxIpAddresses})
+      to.add_ip_addresses(text(address));
+  }
+  to.set_changed_disks(text(from.changed_disks()));
+  to.set_departure(text(from.departure()));
+  to.set_local_state(text(from.local_state()));
+  if (from.has_migration_percent())
+    to.set_migration_percent(std::min(from.migration_percent(), 100U));
 }
 
 inline bool IsOfVm(const scheduler::StateChange& change) {
@@ -32,6 +59,8 @@ inline absl::string_view NodeNameOf(const scheduler::StateChange& change) {
 // Set `status` of the VM or node that the message names. They do nothing below feature level 4.
 void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm);
 void AddStatus(const scheduler::ClusterState& state, v1::Node& node);
+// Listings leave these out, since they could exceed the size of a page.
+void AddTemplates(const scheduler::ClusterState& state, v1::Node& node);
 
 }  // namespace blixard::rpc
 

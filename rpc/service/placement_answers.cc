@@ -238,6 +238,7 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
     if (!node) return;
     FillIn(*node, response->mutable_node());
     AddStatus(now, *response->mutable_node());
+    AddTemplates(now, *response->mutable_node());
   });
   if (!response->has_node()) {
     return ToGrpcStatus(

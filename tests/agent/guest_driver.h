@@ -10,6 +10,7 @@
 #include "agent/reconcile/assignment.h"
 #include "agent/reconcile/guest_reconciler.h"
 #include "agent/reconcile/hypervisor.h"
+#include "tests/agent/scripted_hypervisor.h"
 
 namespace blixard::agent {
 
@@ -24,7 +25,8 @@ inline Assignment Order(Action action, uint64_t generation, VmId vm = kVm) {
           .tenant = "blue",
           .template_name = "small",
           .vcpu_milli = 2000,
-          .memory_mib = 64};
+          .memory_mib = 64,
+          .mac_address = "52:00:00:00:00:01"};
 }
 
 // The timeout only keeps a failing test from hanging.
@@ -48,9 +50,16 @@ inline std::string Describe(const std::optional<GuestReport>& report) {
 
 class GuestDriver {
  public:
-  explicit GuestDriver(Hypervisor& hypervisor) : hypervisor_(hypervisor) { RestartAgent(); }
+  explicit GuestDriver(Hypervisor& hypervisor) : hypervisor_(hypervisor), templates_(no_programs_) {
+    RestartAgent();
+  }
+  explicit GuestDriver(ScriptedHypervisor& host) : hypervisor_(host), templates_(host) {
+    RestartAgent();
+  }
 
-  void RestartAgent() { guest_.emplace(hypervisor_, kStopTimeout); }
+  void RestartAgent() {
+    guest_.emplace(hypervisor_, templates_, GuestOptions{.stop_timeout = kStopTimeout});
+  }
   void Advance(Clock::duration duration) { now_ += duration; }
 
   // Steps until the reconciler has to wait, and describes its report.
@@ -70,8 +79,13 @@ class GuestDriver {
     return (settled ? "" : "still ") + Describe(last_.report);
   }
 
+  GuestReport report() const { return last_.report.value_or(GuestReport()); }
+  GuestStatus status() const { return report().status.value_or(GuestStatus()); }
+
  private:
+  ScriptedHypervisor no_programs_;
   Hypervisor& hypervisor_;
+  Templates& templates_;
   std::optional<GuestReconciler> guest_;
   GuestReconciler::Result last_;
   Clock::time_point now_;

@@ -38,14 +38,18 @@ TEST_F(GuestTest, MigratedGuestThatEndedWhileTheAgentWasDownHasFailed) {
   EXPECT_EQ(host_.count("Start 1"), 0);
 }
 
-TEST_F(GuestTest, StopIsGracefulThenForced) {
+TEST_F(GuestTest, StopRepeatsItsRequestAndReportsAKill) {
   host_.Set(kVm, GuestState::kRunning);
   EXPECT_EQ(guest_.Step(Order(kStop, 2)), "stopping");
+  AwaitCall("Shutdown 1");
   guest_.Advance(kStopTimeout - std::chrono::seconds(1));
-  EXPECT_EQ(guest_.Step(Order(kStop, 2)), "stopping");
+  EXPECT_TRUE(Eventually([&] {
+    return guest_.Step(Order(kStop, 2)) == "stopping" && host_.count("Shutdown 1") == 2;
+  }));
   guest_.Advance(std::chrono::seconds(1));
-  EXPECT_EQ(guest_.Settle(Order(kStop, 2)), "stopped");
-  EXPECT_EQ(host_.count("Shutdown 1"), 1);
+  EXPECT_EQ(guest_.Settle(Order(kStop, 2)),
+            "stopped: the guest was killed, because it did not shut down within 60 s");
+  EXPECT_EQ(host_.count("Shutdown 1"), 2);
   EXPECT_EQ(host_.state(kVm), GuestState::kStopped);
 }
 
@@ -191,6 +195,34 @@ TEST_F(MigrationTest, TargetRefusesWithAReason) {
   EXPECT_EQ(target_.Step(Order(kReceive, 2)), "failed: no template");
   target_host_.Set(kVm, GuestState::kRunning);
   EXPECT_THAT(target_.Step(Order(kReceive, 3)), StartsWith("failed: the guest is already active"));
+}
+
+TEST_F(MigrationTest, TransferShowsItsProgressAndIsAbortedOnceItStalls) {
+  BeginTransfer();
+  const auto pass = [&](int seconds, uint64_t bytes) {
+    host_.Change(kVm, [&](Guest& guest) {
+      guest.sent_bytes = bytes;
+      guest.status.migration_percent = bytes;
+    });
+    guest_.Advance(std::chrono::seconds(seconds));
+    return guest_.Step(Order(kSend, 2));
+  };
+  EXPECT_EQ(pass(100, 0), "migrating");
+  EXPECT_EQ(pass(100, 40), "migrating");
+  EXPECT_EQ(guest_.status().migration_percent, 40);
+  EXPECT_EQ(pass(14, 40), "migrating");
+  EXPECT_EQ(host_.count("CancelSend 1"), 0);
+  pass(1, 40);
+  EXPECT_EQ(guest_.Settle(Order(kSend, 2)), "failed: the transfer has stalled for 15 s");
+}
+
+TEST_F(MigrationTest, GuestThatWasLostInAnOrderedMigrationRestarts) {
+  Assignment observe = Order(kObserve, 3);
+  observe.is_migrating = true;
+  host_.Change(kVm,
+               [](Guest& guest) { guest = {.state = GuestState::kStopped, .has_migrated = true}; });
+  EXPECT_EQ(guest_.Step(observe), "stopped");
+  EXPECT_EQ(guest_.Step(Order(kRun, 5)), "running");
 }
 
 }  // namespace

@@ -8,8 +8,11 @@
 #include <fstream>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "agent/libvirt/connection.h"
 #include "agent/libvirt/domain_state.h"
+#include "agent/libvirt/host_state.h"
+#include "agent/libvirt/migration_uri.h"
 #include "tests/agent/guest_driver.h"
 
 namespace blixard::agent {
@@ -187,6 +190,8 @@ TEST_F(LibvirtTest, InvalidTemplatesFailWithAReason) {
       {"unknown variable", Template("<emulator>/${name}</emulator>")},
       {"\"vda\" must contain ${id}",
        Template("<disk><source file='/a'/><target dev='vda'/></disk>")},
+      {"TPM state must contain ${id}",
+       absl::StrReplaceAll(Template(), {{"</os>", "<nvram>/vars.fd</nvram></os>"}})},
       {"cannot define the domain", Template("<interface type='pigeon'/>")}};
   uint64_t generation = 0;
   for (const auto& [reason, xml] : cases) {
@@ -236,6 +241,86 @@ TEST_F(LibvirtTest, TargetChecksTransportTemplateAndGpus) {
   receive.gpus = {0};
   EXPECT_THAT(refusal(), HasSubstr("GPUs cannot migrate"));
   EXPECT_EQ(Find(), nullptr);
+}
+
+TEST_F(LibvirtTest, DiskThatWasChangedOnTheHostBlocksAStartUntilTheTemplateHasIt) {
+  const auto disk = [](const char* file) {
+    return Template(absl::StrCat("<disk><source file='/", file, "'/><target dev='vda'/></disk>"));
+  };
+  Install(disk("${id}.img"));
+  ASSERT_EQ(guest_.Step(Order(kRun, 1)), "running");
+  ASSERT_EQ(guest_.Settle(Order(kStop, 2)), "stopped");
+  Install(disk("moved/${id}.img"));
+  ASSERT_EQ(guest_.Step(Order(kRun, 3)), "running");  // a new template is no change on the host
+  ASSERT_EQ(guest_.Settle(Order(kStop, 4)), "stopped");
+
+  const XmlDocument xml = ReadXml(Find().get(), 0).value();
+  xml.root().Select("devices/disk/source")[0].SetAttribute("file", "/1.nightly");
+  ASSERT_NE(Domain(virDomainDefineXML(connection_.get(), xml.Serialize().c_str())), nullptr);
+  EXPECT_THAT(guest_.Step(Order(kRun, 5)), HasSubstr("changed on the host (vda: /1.nightly)"));
+  EXPECT_EQ(virDomainIsActive(Find().get()), 0);
+  Install(disk("${id}.nightly"));
+  EXPECT_EQ(guest_.Step(Order(kRun, 5)), "running");
+}
+
+TEST_F(LibvirtTest, SamplerNoticesAChangedDefinition) {
+  ASSERT_EQ(guest_.Step(Order(kRun, 1)), "running");
+  DomainSampler sampler;
+  Clock::time_point now;
+  const auto sample = [&] {
+    sampler.Sample(ListDomains(connection_.get(), 0).value(), now += std::chrono::minutes(1));
+    return sampler.TakeChanged();
+  };
+  sample();
+  sample();
+  EXPECT_THAT(sample(), IsEmpty());
+  virDomainSetMetadata(Find().get(), VIR_DOMAIN_METADATA_TITLE, "x", nullptr, nullptr,
+                       VIR_DOMAIN_AFFECT_CONFIG);
+  EXPECT_THAT(sample(), ElementsAre(kVm));
+}
+
+TEST_F(LibvirtTest, GuestTopologyFollowsTheSize) {
+  Install(absl::StrReplaceAll(
+      Template(), {{"<os>",
+                    "<cpu><topology sockets='2' cores='4' threads='2'/><numa>"
+                    "<cell id='0' cpus='0-7' memory='1' unit='GiB'/>"
+                    "<cell id='1' cpus='8-15' memory='1' unit='GiB'/></numa></cpu><os>"}}));
+  ASSERT_EQ(guest_.Step(Order(kRun, 1)), "running");
+  EXPECT_EQ(Xml("memory"), "65536");
+  EXPECT_EQ(Xml("cpu/numa/cell[2]/@cpus"), "1");
+  EXPECT_EQ(Xml("cpu/topology[@sockets=1 and @cores=1]/@threads"), "2");
+}
+
+TEST_F(LibvirtTest, PrefixMarksTheUuidAndIsReadBack) {
+  Assignment run = Order(kRun, 1);
+  run.mac_prefix = 0x0a1b;
+  ASSERT_EQ(guest_.Step(run), "running");
+  EXPECT_EQ(Xml("uuid"), "b11b0a1b-0000-8000-8000-000000000001");
+  EXPECT_EQ(guest_.report().mac_prefix, 0x0a1b);
+}
+
+TEST(HostStateTest, OnlyLibvirtsDefaultLocationsAreLocal) {
+  const std::vector<std::pair<std::string, std::string>> cases = {
+      {"<os/>", ""},
+      {"<os firmware='efi'/>", "firmware variables"},
+      {"<os firmware='efi'><loader stateless='yes'/></os>", ""},
+      {"<os><nvram>/var/lib/libvirt/qemu/nvram/blixard-1_VARS.fd</nvram></os>",
+       "firmware variables"},
+      {"<os><nvram>/srv/vms/1.fd</nvram></os>", ""},
+      {"<devices><tpm><backend type='emulator'/></tpm></devices>", "TPM keys"},
+      {"<os firmware='efi'/><metadata><vm xmlns='urn:blixard:agent:1' portable='yes'/></metadata>",
+       ""}};
+  for (const auto& [elements, state] : cases) {
+    const XmlDocument xml =
+        XmlDocument::Parse("<domain><name>blixard-1</name>" + elements + "</domain>").value();
+    EXPECT_EQ(DescribeLocalState(xml.root()), state) << elements;
+  }
+}
+
+TEST(MigrationHostTest, IsTheUrisHostAlone) {
+  EXPECT_EQ(MigrationHostOf("qemu+ssh://root@a.example:22/system"), "a.example");
+  EXPECT_EQ(MigrationHostOf("qemu+tls://[fd00::1]:16514/system"), "[fd00::1]");
+  EXPECT_EQ(MigrationHostOf("qemu+unix:///session?socket=/run/a"), "");
 }
 
 }  // namespace

@@ -23,11 +23,12 @@ class NodeAgentTest : public ::testing::Test {
   void TearDown() override { host_.ReleaseAll(); }
 
   void Start() {
-    agent_.emplace(
-        plane_, host_,
-        NodeAgentOptions{
-            .reconciler = {.stop_timeout = kTick, .scan_interval = kTick, .poll_interval = kTick},
-            .retry_interval = kTick});
+    agent_.emplace(plane_, host_, host_,
+                   NodeAgentOptions{.reconciler = {.guest = {.stop_timeout = kTick},
+                                                   .scan_interval = kTick,
+                                                   .poll_interval = kTick,
+                                                   .scan_timeout = 100 * kTick},
+                                    .retry_interval = kTick});
   }
 
   void Assign(const std::vector<Assignment>& assignments) {
@@ -94,7 +95,7 @@ TEST_F(NodeAgentTest, StopIsNotConfirmedWhileAStartIsInProgress) {
   ASSERT_TRUE(Reports("running", kOther));
   EXPECT_EQ(plane_.state().reports.size(), 1u);
   host_.ReleaseAll();
-  ASSERT_TRUE(Reports("stopped"));
+  ASSERT_TRUE(Reports("stopped: the guest was killed, because it did not shut down within 0 s"));
   EXPECT_EQ(host_.state(kVm), GuestState::kStopped);
 }
 
@@ -188,6 +189,32 @@ TEST_F(NodeAgentTest, ReportWithUnknownOutcomeIsCorrected) {
   ASSERT_TRUE(Reports("unknown: down"));
   for (const char* call : {"Inspect 1", "ListActive"}) host_.Fail(call, absl::OkStatus());
   EXPECT_TRUE(Reports("running"));
+}
+
+TEST_F(NodeAgentTest, ReportsAHypervisorThatIsDownOrHangs) {
+  const auto becomes = [&](const std::string& problem) {
+    return Eventually(
+        [&] { return plane_.state().host.templates && plane_.state().host.problem == problem; });
+  };
+  Start();
+  Assign({});
+  ASSERT_TRUE(becomes(""));
+  host_.Fail("ListActive", absl::UnavailableError("down"));
+  EXPECT_TRUE(becomes("down"));
+  host_.Fail("ListActive", absl::OkStatus());
+  host_.Hold("ListActive");
+  EXPECT_TRUE(becomes("libvirt or the template directory does not respond"));
+  host_.ReleaseAll();
+  EXPECT_TRUE(becomes(""));
+}
+
+TEST_F(NodeAgentTest, ReportsAChangedDefinition) {
+  Start();
+  Assign({Order(kRun, 1)});
+  ASSERT_TRUE(Reports("running"));
+  host_.Change(kVm, [](Guest& guest) { guest.status.changed_disks = "vda: overlay"; });
+  EXPECT_TRUE(Eventually(
+      [&] { return plane_.state().reports.back().status->changed_disks == "vda: overlay"; }));
 }
 
 }  // namespace

@@ -42,6 +42,10 @@ expect 2 "missing.pem" "${check[@]}" --tls-ca missing.pem --tls-cert missing.pem
 echo 'nodes = "n1"' >typo.conf
 expect 2 "typo.conf:1" "${agent[@]}" --config typo.conf
 
+mkdir invalid
+echo '<domain>' >invalid/broken.xml
+expect 2 'template "broken": invalid XML' "${check[0]}" --check-config --config agent.conf --template-dir invalid
+
 expect 0 "" "$ctl" cluster settings --restart-backoff-seconds 1
 "${agent[@]}" --config agent.conf &
 await '"incarnation":[1-9]' json node get n1
@@ -63,6 +67,53 @@ await '"observed":"VM_STATE_RUNNING"' json vm get web
 for vm in web shared; do expect 0 "" "$ctl" vm delete "$vm"; done
 expect 0 "" "$ctl" vm delete foreign --tenant red
 await '"used":\{"vcpu_milli":0,"memory_mib":0,"disk' json node get n1
+
+# Programs, user data and waiting. The template is used at once, before the agent has reported it.
+cp small.xml made.xml
+cat >made.prepare <<'SH'
+#!/bin/sh
+[ ! -e "$BLIXARD_VM_NAME.fails" ] || { cat; echo "no space"; exit 3; }
+[ "$BLIXARD_VM_NAME" != slow ] || sleep 60
+cat >"$BLIXARD_VM_NAME.disk"
+echo "$BLIXARD_HAS_RUN $BLIXARD_TENANT $BLIXARD_VCPUS $BLIXARD_MEMORY_MIB $BLIXARD_MAC_ADDRESS" >>"$BLIXARD_VM_NAME.log"
+SH
+cat >made.release <<'SH'
+#!/bin/sh
+rm "$BLIXARD_VM_NAME.disk"
+SH
+chmod +x made.prepare made.release
+echo 'password: hunter2' >secret
+touch full.fails
+made=(--vcpu 1 --memory-gib 1 --template made --user-data secret --await)
+expect 2 "two bytes" "$ctl" cluster settings --mac-prefix 0a1b
+expect 2 "first byte" "$ctl" cluster settings --mac-prefix 01:00
+expect 0 "" "$ctl" cluster settings --mac-prefix 0a:1b
+expect 0 "is running" "$ctl" vm create one "${made[@]}"
+expect 0 "hunter2" cat one.disk
+expect 0 "MAC address:   0a:1b:00:00:00:" "$ctl" vm get one
+expect 0 "made (prepare, release)" "$ctl" node get n1
+expect 0 "is running" "$ctl" vm restart one --await
+expect 0 "false default 1 1024 0a:1b:" sed -n 1p one.log
+expect 0 "true default" sed -n 2p one.log
+expect 0 "is stopped" "$ctl" vm stop one --await
+expect 0 "is running" "$ctl" vm start one --await
+expect 0 "its disks were released" "$ctl" vm delete one --await
+expect 1 "" test -e one.disk
+expect 0 "is running" "$ctl" vm create kept "${made[@]}"
+expect 0 "its disks were kept" "$ctl" vm delete kept --keep-disks --await
+expect 0 "" test -e kept.disk
+expect 1 'made.prepare exited with code 3: [hidden]\nno space' "$ctl" vm create full "${made[@]}"
+expect 1 'max-seconds has passed' "$ctl" vm create slow "${made[@]}" --max-seconds 1
+expect 0 "is stopped" "$ctl" vm stop slow --await --max-seconds 30
+for vm in full slow; do expect 0 "" "$ctl" vm delete "$vm" --keep-disks --await; done
+expect 1 'lacks template "maid"' "$ctl" vm create typo --vcpu 1 --memory-gib 1 --template maid
+expect 1 'lacks a prepare program' "$ctl" vm create plain --vcpu 1 --memory-gib 1 --template small --user-data secret
+head -c 16385 /dev/zero >large
+expect 2 "larger than 16 KiB" "$ctl" vm create large --vcpu 1 --memory-gib 1 --template made --user-data large
+expect 0 "" "$ctl" vm adopt old --node n1 --vcpu 1 --memory-gib 1 --stopped
+expect 0 "" "$ctl" vm set-template old small
+expect 0 "is running" "$ctl" vm start old --await
+expect 0 "" "$ctl" vm delete old --await
 
 # Registering again changes only the hardware.
 expect 0 "" "$ctl" node update n1 --label rack=r7 --taint owner=db

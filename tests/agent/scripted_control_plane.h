@@ -28,6 +28,7 @@ class ScriptedControlPlane final : public ControlPlane {
     int listings = 0;
     std::vector<GuestReport> reports{};
     std::vector<std::vector<VmId>> unknown{};
+    HostStatus host{};
   };
 
   State state() {
@@ -46,7 +47,7 @@ class ScriptedControlPlane final : public ControlPlane {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<std::unique_ptr<Session>> Join() override {
+  absl::StatusOr<std::unique_ptr<Session>> Join(const HostStatus& /*host*/) override {
     const std::lock_guard lock(mutex_);
     return std::make_unique<ScriptedSession>(*this, ++state_.incarnation);
   }
@@ -80,6 +81,7 @@ class ScriptedControlPlane final : public ControlPlane {
       if (!Check().ok()) return Check();
       state_.reports.insert(state_.reports.end(), report.guests.begin(), report.guests.end());
       if (report.unknown) state_.unknown.push_back(*report.unknown);
+      if (report.host) state_.host = *report.host;
       return state_.loses_responses ? absl::DeadlineExceededError("lost") : absl::OkStatus();
     }
 

@@ -1,5 +1,7 @@
 #include "tests/agent/scripted_hypervisor.h"
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 
 namespace blixard::agent {
@@ -64,14 +66,42 @@ absl::StatusOr<ActiveGuests> ScriptedHypervisor::ListActive() {
   ActiveGuests active;
   const absl::Status status = Call("ListActive", [&] {
     for (const auto& [vm, guest] : guests_) {
-      if (guest.state != GuestState::kAbsent && guest.state != GuestState::kStopped) active[vm] = 1;
+      if (guest.state != GuestState::kAbsent && guest.state != GuestState::kStopped)
+        active[vm] = guest.status.pause == Pause::kNone ? 1 : -1;
     }
   });
   if (!status.ok()) return status;
   return active;
 }
 
-absl::StatusOr<Guest> ScriptedHypervisor::Inspect(VmId vm) {
+void ScriptedHypervisor::Change(VmId vm, const std::function<void(Guest&)>& change) {
+  const std::lock_guard lock(mutex_);
+  change(guests_[vm]);
+  changed_.push_back(vm);
+}
+
+std::vector<VmId> ScriptedHypervisor::TakeChanged() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(changed_, {});
+}
+
+absl::Status ScriptedHypervisor::Resume(VmId vm) {
+  return Call(Name("Resume", vm), [&] { guests_[vm].status.pause = Pause::kNone; });
+}
+
+absl::Status ScriptedHypervisor::Prepare(const Assignment& assignment,
+                                         const std::stop_token& stop) {
+  const std::stop_callback cancel(stop, [&] { Release(Name("Prepare", assignment.vm)); });
+  return Call(Name("Prepare", assignment.vm));
+}
+
+absl::Status ScriptedHypervisor::Release(const Assignment& assignment,
+                                         const std::stop_token& /*stop*/) {
+  return Call(Name("Release", assignment.vm));
+}
+
+absl::StatusOr<Guest> ScriptedHypervisor::Inspect(const Assignment& assignment) {
+  const VmId vm = assignment.vm;
   Guest guest;
   const absl::Status status = Call(Name("Inspect", vm), [&] { guest = guests_[vm]; });
   if (!status.ok()) return status;
@@ -95,7 +125,8 @@ absl::Status ScriptedHypervisor::Kill(VmId vm) {
   return Call(Name("Kill", vm), [&] { guests_[vm].state = GuestState::kStopped; });
 }
 
-absl::Status ScriptedHypervisor::Remove(VmId vm) {
+absl::Status ScriptedHypervisor::Remove(const Assignment& assignment) {
+  const VmId vm = assignment.vm;
   return Call(Name("Remove", vm), [&] { guests_.erase(vm); });
 }
 

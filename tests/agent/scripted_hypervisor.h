@@ -2,21 +2,27 @@
 #ifndef BLIXARD_TESTS_AGENT_SCRIPTED_HYPERVISOR_H_
 #define BLIXARD_TESTS_AGENT_SCRIPTED_HYPERVISOR_H_
 
+#include <atomic>
 #include <condition_variable>
 #include <functional>
 #include <map>
 #include <mutex>
 #include <set>
+#include <stop_token>
 #include <string>
+#include <vector>
 
 #include "agent/reconcile/hypervisor.h"
+#include "agent/reconcile/templates.h"
 
 namespace blixard::agent {
 
 // Calls are named by method and VM ID, e.g. "Start 1", or "ListActive". Guests ignore Shutdown.
-class ScriptedHypervisor final : public Hypervisor {
+class ScriptedHypervisor final : public Hypervisor, public Templates {
  public:
   void Set(VmId vm, GuestState state);
+  void Change(VmId vm, const std::function<void(Guest&)>& change);  // which TakeChanged reports
+  void AddPrograms() { has_programs_ = true; }
   GuestState state(VmId vm) const;
   int count(const std::string& call) const;
 
@@ -28,15 +34,24 @@ class ScriptedHypervisor final : public Hypervisor {
 
   absl::StatusOr<Host> ReadHost() const override;
   absl::StatusOr<ActiveGuests> ListActive() override;
-  absl::StatusOr<Guest> Inspect(VmId vm) override;
+  std::vector<VmId> TakeChanged() override;
+  absl::StatusOr<Guest> Inspect(const Assignment& assignment) override;
+  absl::Status Resume(VmId vm) override;
   absl::Status Start(const Assignment& assignment) override;
   absl::Status Adjust(const Assignment& assignment) override;
   absl::Status Shutdown(VmId vm) override;
   absl::Status Kill(VmId vm) override;
-  absl::Status Remove(VmId vm) override;
+  absl::Status Remove(const Assignment& assignment) override;
   absl::Status CheckReceive(const Assignment& assignment) override;
   absl::Status Send(const Assignment& assignment) override;
   absl::Status CancelSend(VmId vm) override;
+
+  std::vector<TemplateStatus> List() override {
+    return {{.name = "small", .prepares = has_programs_}};
+  }
+  bool HasPrepare(const Assignment& /*assignment*/) const override { return has_programs_; }
+  absl::Status Prepare(const Assignment& assignment, const std::stop_token& stop) override;
+  absl::Status Release(const Assignment& assignment, const std::stop_token& stop) override;
 
  private:
   absl::Status Call(const std::string& call, const std::function<void()>& effect = [] {}) const;
@@ -47,6 +62,8 @@ class ScriptedHypervisor final : public Hypervisor {
   mutable std::map<std::string, absl::Status> failures_;
   mutable std::map<VmId, Guest> guests_;
   std::set<std::string> held_;
+  std::vector<VmId> changed_;
+  std::atomic<bool> has_programs_ = false;
 };
 
 }  // namespace blixard::agent

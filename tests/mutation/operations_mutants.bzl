@@ -27,7 +27,7 @@ OPERATIONS_MUTANTS = [
     _mutant(
         "kM3AcceptsStaleReport",
         "a report for an earlier generation counts",
-        "lifecycle:nodes.cc",
+        "lifecycle:reports.cc",
         "if (reported.generation() != GenerationOf(editor.table(), guest.record)) return;",
         "if (!BUG && reported.generation() != GenerationOf(editor.table(), guest.record)) return;",
     ),
@@ -65,6 +65,13 @@ OPERATIONS_MUTANTS = [
         "leader:sandbox.cc",
         "if (group.ok() && lifecycle::",
         "if (!BUG && group.ok() && lifecycle::",
+    ),
+    _mutant(
+        "kM9ReleasesEarly",
+        "disks are released although an unresponsive node may run the guest",
+        "lifecycle:deletion.cc",
+        "if (!responds && !IsBooked(hold)) {",
+        "if (!responds && (BUG || !IsBooked(hold))) {",
     ),
     _mutant(
         "kF1RecoversWithoutFence",

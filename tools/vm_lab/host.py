@@ -36,14 +36,14 @@ class Daemon:
 
 
 class Host:
-    def __init__(self, directory: Path, agent_command: Sequence[str | Path]) -> None:
+    def __init__(self, directory: Path, agent_command: Sequence[str | Path], migration_uri: str = "") -> None:
         self.name = directory.name
         self.directory = directory
         self.uri = f"qemu+unix:///session?socket={directory}/run/libvirt/libvirt-sock"
         self.configure_libvirtd()
         self.libvirtd = self.start_libvirtd()
         self.agent = Daemon(
-            [*agent_command, "--node", self.name, "--libvirt-uri", self.uri, "--migration-uri", self.uri],
+            [*agent_command, "--node", self.name, "--libvirt-uri", self.uri, "--migration-uri", migration_uri or self.uri],
             directory.with_suffix(".agent.log"))
 
     def configure_libvirtd(self) -> None:
@@ -64,8 +64,12 @@ class Host:
                  "LIBVIRT_DRIVER_DIR": "drivers"}
         environment = {name: str(self.directory / path) for name, path in paths.items()}
         environment.update(PATH=os.environ["PATH"] + ":/usr/sbin", LIBVIRT_AUTOSTART="0")
-        user = {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.getuid() == 0 else {}
-        return Daemon(["libvirtd"], self.directory.with_suffix(".libvirtd.log"), env=environment, cwd="/", **user)
+        command, user = self.libvirtd_command()
+        return Daemon(command, self.directory.with_suffix(".libvirtd.log"), env=environment, cwd="/", **user)
+
+    def libvirtd_command(self) -> tuple[list[str], dict[str, Any]]:
+        """Also returns the options of Popen that drop the privileges."""
+        return ["libvirtd"], {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.getuid() == 0 else {}
 
     def virsh(self, *arguments: str) -> str:
         """Returns the standard output, which is empty after an error."""

@@ -4,7 +4,8 @@ import {
   bar, columns, enumText, facts, gib, lines, link, mib, milli, nodeLink, number, pager, section, table, vmLink,
 } from './widgets.js';
 
-const vmState = (vm) => enumText(vm.status?.observed ?? 'VM_STATE_RUNNING');
+const PAUSES = { PAUSED: 'paused', IO_ERROR: 'paused by an I/O error', SUSPENDED: 'suspended' };
+const vmState = (vm) => PAUSES[vm.status?.guest?.pause] ?? enumText(vm.status?.observed ?? 'VM_STATE_RUNNING');
 const nodeState = (node) => enumText(node.status?.state ?? 'READY') + (node.traits?.cordoned ? ', cordoned' : '');
 const labels = (map = {}) => lines(Object.entries(map).map(([key, value]) => `${key}=${value}`).sort());
 const cpuBar = ({ used, allocatable }) => bar(used?.vcpuMilli, allocatable?.vcpuMilli, milli);
@@ -28,6 +29,7 @@ function nodeFacts(node) {
   return facts({
     ID: node.nodeId,
     State: nodeState(node),
+    Problem: status.host?.problem,
     'Managed by': status.incarnation ? `an agent (incarnation ${status.incarnation})` : 'its owner',
     Hardware: `${milli(node.capacity.vcpuMilli)} vCPUs, ${mib(node.capacity.memoryMib)}`,
     Labels: labels(traits.labels),
@@ -87,6 +89,8 @@ function vmStatus(vm) {
     Priority: options.priority,
     Options: ['preemptible', 'pinned', 'restartWithoutFence'].filter((option) => options[option]).join(', '),
     Template: options.templateName,
+    'MAC address': status.guest?.macAddress,
+    'IP addresses': status.guest?.ipAddresses?.join(', '),
   });
 }
 

@@ -29,6 +29,10 @@ constexpr std::array kTable = {
     Row{.body = Body::kSetOptions, .run = SetVmOptions},
     Row{.body = Body::kMigrate, .run = MigrateVm},
     Row{.body = Body::kConfirm, .run = ConfirmStep},
+    Row{.body = Body::kSetGuestOptions, .run = SetGuestOptions, .level = 5},
+    Row{.body = Body::kRestart, .run = RestartVm, .level = 5},
+    Row{.body = Body::kSetTemplate, .run = SetVmTemplate, .level = 5},
+    Row{.body = Body::kUnblock, .run = UnblockVm, .level = 5},
 
     Row{.op = RequestOp::kRegisterNode, .run = AddNode},
     Row{.op = RequestOp::kAddNode, .run = AddNode},

@@ -24,6 +24,7 @@ using Command = Result(Editor& editor);
 Command AddNode, UpdateNode, PatchNode, RemoveNode, DrainNodes, FenceNodes, PauseFencing;
 Command CreateVm, PlaceVms, SubmitVms, AdoptGuest, UpdateVm, PatchVm, DeleteVm;
 Command SetVmState, SetVmOptions, MigrateVm, ConfirmStep;
+Command SetGuestOptions, RestartVm, SetVmTemplate, UnblockVm;
 Command SetGroup, CreateGroup, DeleteGroup, PatchGroup;
 Command SetQuota, PatchTenant, SetPolicy, ReserveCapacity;
 Command ApplyPlan, CancelOperation, UpdateSettings, ReleaseRestoredRequests, Reconcile;

@@ -130,6 +130,7 @@ Result RemoveNode(Editor& editor) {
   for (const uint64_t hold : holds) editor.Erase(RecordKind::kHold, hold);
   for (const uint64_t operation : IdsOf(editor.index().operations_by_node, id))
     lifecycle::CancelOperation(editor, operation);
+  editor.Erase(RecordKind::kHost, static_cast<uint32_t>(id));
   editor.Erase(RecordKind::kNode, static_cast<uint32_t>(id));
   return {};
 }

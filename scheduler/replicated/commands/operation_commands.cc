@@ -11,6 +11,17 @@
 
 namespace blixard::scheduler::commands {
 
+namespace {
+
+// Locally administered unicast addresses. VMs without a prefix use 52, and libvirt's tap devices
+// fe.
+bool IsValidMacPrefix(uint32_t prefix) {
+  const uint32_t first = prefix >> 8;
+  return prefix == 0 || (first < 0xfe && first != 0x52 && (first & 3) == 2);
+}
+
+}  // namespace
+
 Result ApplyPlan(Editor& editor) {
   return lifecycle::StartPlan(editor, editor.command().apply_plan());
 }
@@ -54,6 +65,10 @@ Result UpdateSettings(Editor& editor) {
   for (const auto& [name, value, min, max] : ranges) {
     if (value < min || value > max)
       return Refuse(OutcomeCode::kBadArgument, name, ": want ", min, " to ", max, ", got ", value);
+  }
+  if (!IsValidMacPrefix(all.mac_prefix())) {
+    return Refuse(OutcomeCode::kBadArgument,
+                  "the first byte of mac_prefix must end in 2, 6, a or e, and not be 52 or fe");
   }
   stored::ClusterRecord cluster = editor.table().cluster();
   cluster.mutable_settings()->MergeFrom(changes);

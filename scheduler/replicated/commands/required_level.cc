@@ -72,6 +72,7 @@ uint32_t RequiredLevel(const Request& request, SpecCache& specs, VmBatchReader& 
   if (request.op == RequestOp::kLifecycle &&
       !body.ParseFromArray(request.body.data(), static_cast<int>(request.body.size())))
     body.Clear();
+  if (body.submit().has_config() || body.set_settings().has_mac_prefix()) return kAutomationLevel;
   const commands::Row* command = commands::Find(request.op, body.command_case());
   return command == nullptr ? kNewestLevel + 1 : command->level;
 }

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/lifecycle/admission.h"
+#include "scheduler/replicated/lifecycle/host_fit.h"
 #include "scheduler/replicated/lifecycle/migration.h"
 #include "scheduler/replicated/lifecycle/nodes.h"
 #include "scheduler/replicated/lifecycle/pending_requests.h"
@@ -49,6 +50,47 @@ Result ChangePendingVm(Editor& editor, absl::FunctionRef<void(stored::Submission
   return {};
 }
 
+Result CheckUnblocked(const stored::VmRecord& vm) {
+  if (!IsBlocked(vm)) return {};
+  return Refuse(OutcomeCode::kUnsuitable, "cannot start VM \"", vm.name(),
+                "\": ", lifecycle::ExplainBlock(vm));
+}
+
+// Issues the order for a desired state that a client has asked for.
+void Reorder(Editor& editor, Guest& guest) {
+  stored::VmRecord& record = guest.record;
+  record.clear_warning();
+  if (!IsMigrating(record) && record.preempted_by() == 0) {
+    record.clear_failures();
+    record.clear_message();
+    lifecycle::Reassign(
+        lifecycle::IsDown(editor.table(), record) ? Presently::kDown : Presently::kUnknown, record);
+  }
+  editor.Put(guest);
+}
+
+// For a start of a VM that should run already.
+Result KeepRunning(Editor& editor, Guest& guest) {
+  stored::VmRecord& record = guest.record;
+  if (!record.status().departure().empty()) {
+    if (Result allowed = CheckUnblocked(record); !allowed.ok()) return allowed;
+  }
+  const bool resumes = IsPaused(record) && !IsMigrating(record);
+  if (!resumes && record.warning().empty()) return {};
+  record.clear_warning();
+  if (resumes) lifecycle::Reassign(Presently::kRunning, record);
+  record.set_resumes(resumes);
+  editor.Put(guest);
+  return {};
+}
+
+Result CheckHost(const Editor& editor, const Guest& changed, const lifecycle::HostNeeds& needs) {
+  const std::string lack = lifecycle::FindLack(editor.table(), changed.vm.node, needs);
+  if (lack.empty()) return {};
+  return Refuse(OutcomeCode::kUnsuitable, "VM \"", changed.record.name(), "\" is on ",
+                editor.Describe(changed.vm.node), ", which ", lack);
+}
+
 Result RecordMigration(Editor& editor, Guest guest, NodeId target) {
   const std::string failure = absl::StrCat("cannot record VM \"", guest.record.name(), "\" on ",
                                            editor.Describe(target), ": ");
@@ -84,18 +126,91 @@ Result SetVmState(Editor& editor) {
   }
   stored::VmRecord& record = guest->record;
   // Starting a failed VM skips its backoff.
-  if (record.stopped() == stops && record.observed() != stored::VM_FAILED) return {};
+  if (record.stopped() == stops && record.observed() != stored::VM_FAILED)
+    return stops ? Result{} : KeepRunning(editor, *guest);
+  if (Result allowed = stops ? Result{} : CheckUnblocked(record); !allowed.ok()) return allowed;
   // An agent cancels a transfer quickly. Aborting one member would split an affinity group.
   if (stops && IsMigrating(record) && !record.migration().follows_unit() &&
       HasAgent(editor.table().node(guest->vm.node)))
     AbortMigration(editor, *guest, "the VM was stopped");
   record.set_stopped(stops);
-  if (!IsMigrating(record) && record.preempted_by() == 0) {
-    record.clear_failures();
-    record.clear_message();
-    lifecycle::Reassign(
-        lifecycle::IsDown(editor.table(), record) ? Presently::kDown : Presently::kUnknown, record);
+  // The guest has been asked to shut down, which cannot be taken back, so the start waits for that.
+  record.set_restarting(!stops && record.observed() == stored::VM_STOPPING &&
+                        !IsMigrating(record) && record.preempted_by() == 0 &&
+                        editor.table().Has(RecordKind::kHost, record.node()));
+  Reorder(editor, *guest);
+  return {};
+}
+
+Result RestartVm(Editor& editor) {
+  std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
+  if (!guest) return RefuseUnplacedVm(editor);
+  stored::VmRecord& record = guest->record;
+  if (IsMigrating(record) || record.preempted_by() != 0) {
+    return Refuse(OutcomeCode::kUnsuitable, "cannot restart VM \"", record.name(),
+                  "\" while it is being migrated or preempted");
   }
+  if (Result allowed = CheckUnblocked(record); !allowed.ok()) return allowed;
+  if (HasAgent(editor.table().node(guest->vm.node)) && record.options().template_name().empty())
+    return Refuse(OutcomeCode::kUnsuitable, "VM \"", record.name(),
+                  "\" has no template, so its node's agent does not manage it");
+  if (Result fits = CheckHost(editor, *guest, lifecycle::NeedsToStart(record)); !fits.ok())
+    return fits;
+  if (record.restarting()) return {};
+  record.clear_stopped();
+  record.set_restarting(true);
+  Reorder(editor, *guest);
+  return {};
+}
+
+Result SetGuestOptions(Editor& editor) {
+  const stored::GuestConfig& options = editor.command().set_guest_options();
+  std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
+  if (!guest) {
+    return ChangePendingVm(
+        editor, [&](stored::Submission& request) { request.mutable_config()->MergeFrom(options); });
+  }
+  if (options.restart_policy() != stored::GuestConfig::ALWAYS) {
+    Result fits = CheckHost(editor, *guest, {.capabilities = stored::HostRecord::RESTART_POLICY});
+    if (!fits.ok()) return fits;
+  }
+  guest->record.mutable_config()->MergeFrom(options);
+  editor.Put(*guest);
+  return {};
+}
+
+Result SetVmTemplate(Editor& editor) {
+  const std::string& name = editor.command().set_template();
+  if (!IsValidName(name))
+    return Refuse(OutcomeCode::kBadArgument,
+                  ValidateName({.field = "template", .value = name}).message());
+  std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
+  if (!guest) return RefuseUnplacedVm(editor);
+  stored::VmRecord& record = guest->record;
+  if (record.options().template_name() == name) return {};
+  if (!record.options().template_name().empty())
+    return Refuse(OutcomeCode::kUnsuitable, "VM \"", record.name(), "\" has a template already");
+  if (!record.stopped() || record.observed() != stored::VM_STOPPED || record.has_migration()) {
+    return Refuse(
+        OutcomeCode::kUnsuitable, "VM \"", record.name(),
+        "\" is not stopped; run vm stop, shut its guest down, and run vm confirm --force");
+  }
+  record.mutable_options()->set_template_name(name);
+  if (Result fits = CheckHost(editor, *guest, lifecycle::NeedsOf(editor.table(), record));
+      !fits.ok())
+    return fits;
+  record.clear_message();
+  lifecycle::Reassign(Presently::kDown, record);
+  editor.Put(*guest);
+  return {};
+}
+
+Result UnblockVm(Editor& editor) {
+  std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
+  if (!guest) return RefuseUnplacedVm(editor);
+  if (!guest->record.unblocked() && !IsTiedToNode(guest->record))
+    return Refuse(OutcomeCode::kUnsuitable, "nothing blocks VM \"", guest->record.name(), "\"");
+  guest->record.set_unblocked(true);
   editor.Put(*guest);
   return {};
 }
@@ -144,6 +259,11 @@ Result MigrateVm(Editor& editor) {
                   editor.Describe(target));
   }
   if (Result limit = CheckOperationLimit(editor); !limit.ok()) return limit;
+  const std::string obstacle = lifecycle::FindObstacle(editor.table(), guest.vm.node, {});
+  if (!obstacle.empty() && !lifecycle::IsDown(editor.table(), guest.record)) {
+    return Refuse(OutcomeCode::kUnsuitable, "cannot migrate VM \"", guest.record.name(),
+                  "\": ", editor.Describe(guest.vm.node), " ", obstacle);
+  }
   Unit unit = PlanMove(editor, guest, target);
   if (const std::optional<Blocker>& why = unit.blocker) {
     return Refuse(OutcomeCode::kUnsuitable, "cannot migrate VM \"", why->vm, "\"",

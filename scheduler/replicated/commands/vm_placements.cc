@@ -183,6 +183,8 @@ Result AdoptGuest(Editor& editor) {
   return lifecycle::AdoptGuest(editor, editor.command().adopt_guest());
 }
 
-Result SubmitVms(Editor& editor) { return lifecycle::Submit(editor, editor.command().submit()); }
+Result SubmitVms(Editor& editor) {
+  return lifecycle::Submit(editor, editor.command().submit(), editor.command().user_data());
+}
 
 }  // namespace blixard::scheduler::commands

@@ -20,9 +20,11 @@
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
 #include "scheduler/replicated/lifecycle/admission.h"
+#include "scheduler/replicated/lifecycle/deletion.h"
 #include "scheduler/replicated/lifecycle/holds.h"
 #include "scheduler/replicated/lifecycle/migration.h"
 #include "scheduler/replicated/lifecycle/operations.h"
+#include "scheduler/replicated/lifecycle/user_data.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
 #include "scheduler/replicated/planned/group_binding.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
@@ -148,6 +150,8 @@ Result DeletePendingVm(Editor& editor) {
   if (editor.table().operation(operation).total() > 1)
     return Refuse(OutcomeCode::kUnsuitable, "it is part of a pending gang; cancel operation ",
                   operation);
+  if (const stored::Submission& request = editor.table().submission(operation); request.vm() != 0)
+    lifecycle::StartDeletion(editor, request);
   lifecycle::CancelOperation(editor, operation);
   return {};
 }
@@ -208,6 +212,7 @@ Result PatchVm(Editor& editor) {
 }
 
 Result DeleteVm(Editor& editor) {
+  if (Result limit = lifecycle::CheckDeletionLimit(editor); !limit.ok()) return limit;
   const std::optional<KnownVm> vm = editor.state().FindVm(KeyOf(editor));
   if (!vm) return DeletePendingVm(editor);
   std::optional<Guest> guest = FindManagedGuest(editor, *vm);
@@ -216,10 +221,14 @@ Result DeleteVm(Editor& editor) {
     lifecycle::AbortMigration(editor, *guest, "the VM was deleted");
   if (guest) {
     const bool is_down = lifecycle::IsDown(editor.table(), guest->record);
-    lifecycle::Terminate(editor, *guest, vm->holding(),
-                         is_down ? lifecycle::Copy::kDown : lifecycle::Copy::kMayRun);
+    lifecycle::Terminate(
+        editor, *guest, vm->holding(), is_down ? lifecycle::Copy::kDown : lifecycle::Copy::kMayRun,
+        {.reason = guest->record.config().keep_disks() ? stored::Hold::REMOVAL_UNSPECIFIED
+                                                       : stored::Hold::DELETED});
+    lifecycle::StartDeletion(editor, *guest);
   }
   editor.DeleteVm(*vm);
+  if (guest) lifecycle::ReleaseUserData(editor, guest->record.config().user_data());
   return {};
 }
 

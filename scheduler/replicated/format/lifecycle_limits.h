@@ -32,6 +32,14 @@ inline constexpr size_t kMaxUnknownVms = 2048;     // on one node
 inline constexpr size_t kMaxAddressBytes = 1024;
 inline constexpr size_t kMaxStatusMessageBytes = 256;  // longer messages are truncated
 inline constexpr size_t kMaxActiveOperations = 4096;   // migrations, drains and reservations
+inline constexpr size_t kMaxDeletions = 100'000;       // unfinished ones
+inline constexpr size_t kMaxTemplates = 256;           // of one node
+inline constexpr size_t kMaxTemplateProblems = 16;   // of one node; further ones are not explained
+inline constexpr size_t kMaxGuestStatusBytes = 128;  // of each text
+inline constexpr size_t kMaxIpAddresses = 8;
+inline constexpr size_t kMaxUserDataBytes = size_t{16} << 10;
+inline constexpr size_t kMaxTotalUserDataBytes = size_t{1} << 30;
+inline constexpr size_t kMaxTenantUserDataBytes = kMaxTotalUserDataBytes / 16;  // of a named tenant
 // Finished operations. Recent ones stay beyond the first limit, so that their clients see them end.
 inline constexpr size_t kKeptOperations = 1000;
 inline constexpr size_t kMaxKeptOperations = 100'000;

@@ -113,14 +113,16 @@ std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
     const bool is_shrunk = !IdsOf(parts_->state.lifecycle().index().shrinks_by_vm, id).empty();
     const bool is_busy = is_shrunk || record.has_migration() || record.preempted_by() != 0 ||
                          is_held_by_budget || ledger.fleet().is_unavailable(placement.node);
-    residents.push_back(
-        {.id = id,
-         .claim = claim,
-         .holding = placement.holding(),
-         .priority = record.options().priority(),
-         .is_movable = !record.options().pinned() && (purpose == Purpose::kFailover || !is_busy),
-         .previous_node = NodeId{record.rebalanced_from()},
-         .is_stopped = !lifecycle::ShouldRun(record)});
+    const bool is_live = purpose == Purpose::kRebalance && !lifecycle::IsAtRest(record);
+    const bool stays =
+        record.options().pinned() || (is_live ? IsBlocked(record) : IsTiedToNode(record));
+    residents.push_back({.id = id,
+                         .claim = claim,
+                         .holding = placement.holding(),
+                         .priority = record.options().priority(),
+                         .is_movable = !stays && (purpose == Purpose::kFailover || !is_busy),
+                         .previous_node = NodeId{record.rebalanced_from()},
+                         .is_stopped = !lifecycle::ShouldRun(record)});
   }
   return residents;
 }

@@ -11,10 +11,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/lifecycle/attempt.h"
 #include "scheduler/replicated/lifecycle/pending_requests.h"
 #include "scheduler/replicated/lifecycle/preemption.h"
 #include "scheduler/replicated/lifecycle/restarts.h"
+#include "scheduler/replicated/lifecycle/user_data.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -25,6 +27,12 @@ Result Validate(const Editor& editor, const stored::Submission& request) {
   if (!template_name.empty() && !IsValidName(template_name)) {
     return Refuse(OutcomeCode::kBadArgument,
                   ValidateName({.field = "template", .value = template_name}).message());
+  }
+  const stored::GuestConfig& config = request.config();
+  if (template_name.empty() &&
+      (config.user_data() != 0 || config.has_restart_policy() || config.has_keep_disks())) {
+    return Refuse(OutcomeCode::kBadArgument,
+                  "user data, a restart policy and keeping disks need a template");
   }
   if (request.preempt() && vms.size() > kMaxPreemptors) {
     return Refuse(OutcomeCode::kBadArgument, "a gang that preempts may have at most ",
@@ -142,9 +150,7 @@ void AwaitReports(Editor& editor, uint64_t id) {
                      .is_blocked = IdsOf(editor.index().holds_by_operation, id).empty()});
 }
 
-}  // namespace
-
-Result Submit(Editor& editor, stored::Submission request) {
+Result PlaceOrEnqueue(Editor& editor, stored::Submission request) {
   if (Result bound = BindRequest(editor, request); !bound.ok()) return bound;
   if (Result valid = Validate(editor, request); !valid.ok()) return valid;
   if (Result possible = request.wait() ? CheckWholeQuota(editor, request) : Result{};
@@ -171,6 +177,28 @@ Result Submit(Editor& editor, stored::Submission request) {
   return {.id = id};
 }
 
+}  // namespace
+
+Result Submit(Editor& editor, stored::Submission request, absl::string_view user_data) {
+  if (editor.state().level() >= kAutomationLevel) {
+    stored::GuestConfig& config = *request.mutable_config();
+    config.set_never_ran(true);
+    if (!request.options().template_name().empty())
+      config.set_mac_prefix(editor.table().settings().mac_prefix());
+  }
+  if (user_data.empty()) return PlaceOrEnqueue(editor, std::move(request));
+  if (Result fits = CheckUserData(editor, user_data.size()); !fits.ok()) return fits;
+  const uint64_t id = FindFreeUserDataId(editor);
+  request.mutable_config()->set_user_data(id);
+  Result result = PlaceOrEnqueue(editor, std::move(request));
+  if (!editor.index().user_data_references.contains(id)) return result;
+  stored::UserData secret;
+  secret.set_tenant(std::string(editor.request().tenant));
+  secret.set_data(std::string(user_data));
+  editor.Put(id, secret);
+  return result;
+}
+
 Result AdoptGuest(Editor& editor, stored::Submission request) {
   const uint64_t id = request.vm();
   if (Result bound = BindRequest(editor, request); !bound.ok()) return bound;
@@ -189,6 +217,10 @@ Result AdoptGuest(Editor& editor, stored::Submission request) {
   if (editor.table().FindPending({request.tenant(), vms[0].name}) != 0) {
     return Refuse(OutcomeCode::kAlreadyExists, "VM \"", vms[0].name,
                   "\" is pending; if the guest is that VM, delete the pending VM first");
+  }
+  if (const auto deletions = IdsOf(editor.index().deletions_by_vm, id); !deletions.empty()) {
+    return Refuse(OutcomeCode::kUnsuitable, "VM ID ", id, " is being deleted; cancel operation ",
+                  deletions[0], " first");
   }
   if (IsVmIdInUse(editor, id)) {
     return Refuse(

@@ -9,7 +9,7 @@
 namespace blixard::scheduler::lifecycle {
 
 // Returns an operation's ID if the VMs wait or preempt, and 0 if they were placed.
-Result Submit(Editor& editor, stored::Submission request);
+Result Submit(Editor& editor, stored::Submission request, absl::string_view user_data);
 
 // Makes an unknown guest a VM under the guest's own ID, so that its agent recognizes it. O(VMs).
 Result AdoptGuest(Editor& editor, stored::Submission request);

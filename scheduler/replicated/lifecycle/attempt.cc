@@ -27,8 +27,9 @@ Result ForSubmission(Result result) {
   return result;
 }
 
-Attempt ExplainNoFit(Engine& engine, const VmToPlace& vm, Misfit on_its_node) {
-  const Refusal refusal = CountReasons(engine, vm.claim, Nearest::kSkip);
+Attempt ExplainNoFit(const Editor& editor, const HostNeeds& needs, const VmToPlace& vm,
+                     Misfit on_its_node) {
+  const Refusal refusal = CountReasons(editor.state().engine(), vm.claim, Nearest::kSkip);
   // What the selected nodes lack says more than how many others there are.
   Refusal selected = refusal;
   for (const Misfit reason :
@@ -36,20 +37,24 @@ Attempt ExplainNoFit(Engine& engine, const VmToPlace& vm, Misfit on_its_node) {
     selected.nodes -= std::exchange(selected.reasons[static_cast<size_t>(reason)], 0);
   const auto count = [&](Misfit reason) { return refusal.reasons[static_cast<size_t>(reason)]; };
   WakeOn wake_on = selected.nodes == 0 ? WakeOn::kConfiguration : WakeOn::kCapacity;
-  if (count(Misfit::kGroup) + count(Misfit::kFilter) > 0 || vm.claim.excluded_rows)
+  // Unfit nodes stay so until a node changes, but other exclusions can end at any time.
+  const bool excludes_more =
+      vm.claim.excluded_rows && vm.claim.excluded_rows != editor.FindUnfitRows(needs).get();
+  if (count(Misfit::kGroup) + count(Misfit::kFilter) > 0 || excludes_more)
     wake_on = WakeOn::kAnyChange;
   const bool has_node = vm.node != kNoNode;
   const Misfit reason = MostCommonReason(selected.nodes > 0 ? selected : refusal);
   return {
       .result = Refuse(OutcomeCode::kNoFit, has_node ? "its node does not fit: " : "no node fits: ",
-                       DescribeMisfit(has_node ? on_its_node : reason)),
+                       ExplainMisfit(editor, has_node ? on_its_node : reason, needs, vm.node)),
       .wake_on = wake_on};
 }
 
-Attempt Explain(Engine& engine, const VmToPlace& vm, const Decision& decision) {
+Attempt Explain(const Editor& editor, const HostNeeds& needs, const VmToPlace& vm,
+                const Decision& decision) {
   if (decision.verdict == Decision::Verdict::kOverQuota) {
     const absl::Status excess =
-        ExcessStatus(engine.ledger.tenants().at(vm.claim.tenant).name, decision.excess);
+        ExcessStatus(editor.state().ledger().tenants().at(vm.claim.tenant).name, decision.excess);
     return {.result = Refuse(OutcomeCode::kQuota, excess.message()), .wake_on = WakeOn::kQuota};
   }
   if (decision.verdict == Decision::Verdict::kUnsuitable) {
@@ -60,7 +65,7 @@ Attempt Explain(Engine& engine, const VmToPlace& vm, const Decision& decision) {
     return {.result = Refuse(OutcomeCode::kConflict, "earlier requests go first; try again"),
             .wake_on = WakeOn::kAnyChange};
   }
-  return ExplainNoFit(engine, vm, decision.misfit);
+  return ExplainNoFit(editor, needs, vm, decision.misfit);
 }
 
 class SubmittedGang final : public VmBatch {
@@ -68,7 +73,8 @@ class SubmittedGang final : public VmBatch {
   SubmittedGang(Editor& editor, const stored::Submission& request, Turn turn,
                 absl::Span<const NewVm> vms)
       : VmBatch(editor, request.tenant(),
-                turn == Turn::kNew ? std::optional(request.options().priority()) : std::nullopt),
+                turn == Turn::kNew ? std::optional(request.options().priority()) : std::nullopt,
+                NeedsOf(editor.table(), request)),
         vms_(vms) {}
 
   Attempt attempt;
@@ -84,7 +90,7 @@ class SubmittedGang final : public VmBatch {
   }
   void OnInvalid(Result why) override { attempt = {.result = ForSubmission(std::move(why))}; }
   void OnRefused(const VmToPlace& vm, const Decision& decision) override {
-    attempt = Explain(editor_.state().engine(), vm, decision);
+    attempt = Explain(editor_, needs(), vm, decision);
     attempt.vm = std::string(current().name);
     // Only a single VM is sure to need GPUs on the node that gets it unstuck.
     if (vms_.size() == 1) attempt.smallest = AmountsOf(vm.claim.demand);
@@ -116,6 +122,8 @@ void AddGuest(Editor& editor, const stored::Submission& request, const NewVm& vm
   const bool needs_start = HasAgent(editor.table().node(placement.node)) || request.vm() != 0 ||
                            !request.options().template_name().empty();
   const bool runs = (vm.runs || !needs_start) && !request.stopped();
+  if (request.has_config()) *guest.record.mutable_config() = request.config();
+  if (request.has_config() && (runs || vm.runs)) guest.record.mutable_config()->clear_never_ran();
   Reassign(runs ? Presently::kRunning : Presently::kDown, guest.record);
   editor.Put(guest);
   RecoverIfFenced(editor, placement.node);
@@ -129,6 +137,7 @@ ResolvedGang::ResolvedGang(const Editor& editor, const stored::Submission& reque
     status_ = ForSubmission(ResolveVm(editor, transaction_, request.tenant(), vm,
                                       specs_.emplace_back(), vms_.emplace_back()));
     if (!status_.ok()) return;
+    AvoidUnfitNodes(editor, NeedsOf(editor.table(), request), vms_.back().claim, exclusions_);
     FollowMovingGroups(editor, vms_.back().claim, exclusions_);
   }
 }

@@ -19,7 +19,8 @@ using Disruptions = DisruptionCounts::Count;
 Disruptions CountOf(const Editor& editor, const Guest& guest) {
   const stored::VmRecord& record = guest.record;
   if (record.stopped()) return {};
-  if (!ShouldRun(record) || IsAtRest(record) || IsUnavailable(editor.table().node(guest.vm.node)))
+  if (record.preempted_by() != 0 || IsAtRest(record) || IsPaused(record) ||
+      IsUnavailable(editor.table().node(guest.vm.node)))
     return {.lasting = 1};
   return {.in_progress = IsMigrating(record) || record.observed() != stored::VM_RUNNING};
 }
@@ -95,7 +96,7 @@ bool IsBudgetExhausted(const Editor& editor, GroupTable::GroupId group) {
 
 std::optional<Blocker> CheckBudgets(const Editor& editor, const Guest& guest) {
   std::optional<Blocker> worst;
-  if (guest.record.observed() != stored::VM_RUNNING) return worst;
+  if (guest.record.observed() != stored::VM_RUNNING || IsPaused(guest.record)) return worst;
   for (const std::string& name : GroupNamesOf(guest.vm)) {
     const stored::Policy& budget = BudgetOf(editor, name);
     if (!budget.has_max_unavailable()) continue;

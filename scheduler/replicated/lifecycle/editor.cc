@@ -113,6 +113,12 @@ void Editor::Put(NodeId id, const stored::NodeRecord& node) {
   Store(static_cast<uint32_t>(id), &stored::Record::mutable_node, node);
 }
 
+void Editor::Put(NodeId id, const stored::HostRecord& host) {
+  Store(static_cast<uint32_t>(id), &stored::Record::mutable_host, host);
+}
+void Editor::Put(uint64_t id, const stored::UserData& user_data) {
+  Store(id, &stored::Record::mutable_user_data, user_data);
+}
 void Editor::Put(uint64_t id, const stored::Hold& hold) {
   Store(id, &stored::Record::mutable_hold, hold);
 }
@@ -230,7 +236,7 @@ void Editor::IndexGuest(const Guest& guest) const {
   if (!preemptible) return;
   const stored::VmRecord& record = guest.record;
   if (!record.options().preemptible() || record.options().pinned() || record.has_migration() ||
-      record.preempted_by() != 0) {
+      record.preempted_by() != 0 || IsTiedToNode(record)) {
     return preemptible->Remove(guest.id());
   }
   const DecodedVm decoded(guest.vm.resources, guest.vm.needs);

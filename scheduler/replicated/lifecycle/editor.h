@@ -87,6 +87,10 @@ class Editor {
 
   // E.g. `node "a"`, for messages.
   std::string Describe(NodeId node) const;
+  UnfitRows::Rows FindUnfitRows(const HostNeeds& needs) const {
+    return caches().unfit_rows.Find(table(), fleet(), needs);
+  }
+
   std::optional<Guest> FindGuest(const VmKey& key) const;
   Guest GuestWithRecord(uint64_t id) const;
   std::vector<Guest> GuestsOn(NodeId node) const;  // by ID
@@ -134,6 +138,8 @@ class Editor {
   // The steps of operations. Storing an unchanged record logs nothing.
   void Put(const Guest& guest);
   void Put(NodeId id, const stored::NodeRecord& node);
+  void Put(NodeId id, const stored::HostRecord& host);
+  void Put(uint64_t id, const stored::UserData& user_data);
   void Put(uint64_t id, const stored::Hold& hold);  // also books it
   void Put(uint64_t id, const stored::Operation& operation);
   void Put(uint64_t id, const stored::PlannedMove& move);

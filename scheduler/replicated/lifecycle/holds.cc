@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "scheduler/operations/ties.h"
+#include "scheduler/replicated/lifecycle/progress.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
 #include "scheduler/replicated/store/record_fields.h"
 
@@ -45,8 +47,11 @@ stored::Hold MakeHold(const Editor& editor, stored::Hold::Kind kind, const Guest
   return hold;
 }
 
-void Terminate(Editor& editor, const Guest& guest, const Holding& from, Copy copy) {
+void Terminate(Editor& editor, const Guest& guest, const Holding& from, Copy copy,
+               Removal removal) {
   stored::Hold hold = MakeHold(editor, stored::Hold::TERMINATING, guest, from);
+  hold.set_removal(removal.reason);
+  hold.set_moved_by(removal.moved_by);
   if (copy == Copy::kDown) hold.clear_vcpu_milli();
   hold.set_generation(GenerationOf(editor.table(), guest.record) + 1);
   for (const uint64_t id : IdsOf(editor.index().shrinks_by_vm, guest.id())) {
@@ -56,18 +61,17 @@ void Terminate(Editor& editor, const Guest& guest, const Holding& from, Copy cop
 }
 
 uint64_t FindTermination(const Editor& editor, uint64_t vm, NodeId node) {
-  for (const uint64_t id : IdsOf(editor.index().holds_by_node, node)) {
-    const stored::Hold& hold = editor.table().hold(id);
-    if (hold.kind() == stored::Hold::TERMINATING && hold.vm() == vm) return id;
+  for (const uint64_t id : IdsOf(editor.index().terminations_by_vm, vm)) {
+    if (NodeId{editor.table().hold(id).node()} == node) return id;
   }
   return 0;
 }
 
-void Rehome(Editor& editor, Guest& guest, const Holding& to, Copy old_copy) {
+void Rehome(Editor& editor, Guest& guest, const Holding& to, Copy old_copy, uint64_t operation) {
   const Holding from = guest.vm.holding();
   editor.Erase(RecordKind::kHold, FindTermination(editor, guest.id(), to.node));
   editor.MoveVm(guest, to);
-  Terminate(editor, guest, from, old_copy);
+  Terminate(editor, guest, from, old_copy, {.moved_by = operation});
   stored::VmRecord& record = guest.record;
   record.clear_message();
   record.clear_rebalanced_from();
@@ -77,6 +81,20 @@ void Rehome(Editor& editor, Guest& guest, const Holding& to, Copy old_copy) {
   record.clear_migrate_after();
   record.clear_failed_nodes();
   record.clear_failed_starts();
+  record.clear_status();
+  record.clear_unblocked();
+}
+
+void WarnOfTwoCopies(Editor& editor, NodeId node, uint64_t operation, stored::VmRecord& vm) {
+  const std::string why = absl::StrCat(" ran at once, because ", editor.Describe(node),
+                                       " still ran the guest after its move; check its disks");
+  vm.set_warning("two copies" + why);
+  if (!editor.table().Has(RecordKind::kOperation, operation)) return;
+  Update(editor, operation, [&](stored::Operation& record) {
+    const bool is_foreign = HasTenant(record) && record.tenant() != vm.tenant();
+    record.set_warning(absl::StrCat(
+        "two copies of ", is_foreign ? "another tenant's VM" : "VM \"" + vm.name() + "\"", why));
+  });
 }
 
 Resources RunningSizeOf(const Editor& editor, const Guest& guest) {

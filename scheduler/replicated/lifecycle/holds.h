@@ -17,14 +17,21 @@ stored::Hold MakeHold(const Editor& editor, stored::Hold::Kind kind, const Guest
 // Orders the agent of `from`, if there is one, to remove its copy of the guest. A copy that may be
 // running keeps its capacity until the node reports or is fenced.
 enum class Copy : uint8_t { kDown, kMayRun };
-void Terminate(Editor& editor, const Guest& guest, const Holding& from, Copy copy);
+struct Removal {
+  stored::Hold::Removal reason = stored::Hold::SUPERSEDED;
+  uint64_t moved_by = 0;  // the operation, if any
+};
+void Terminate(Editor& editor, const Guest& guest, const Holding& from, Copy copy,
+               Removal removal = {});
 
 // Returns the ID of the TERMINATING hold for the VM on the node, or 0.
 uint64_t FindTermination(const Editor& editor, uint64_t vm, NodeId node);
 
 // Gives the VM a new node without a migration, and terminates the old copy. The caller then
 // reassigns the VM and stores its record.
-void Rehome(Editor& editor, Guest& guest, const Holding& to, Copy old_copy);
+void Rehome(Editor& editor, Guest& guest, const Holding& to, Copy old_copy, uint64_t operation = 0);
+// Records on the VM and the operation that the guest ran on `node` as well. The caller stores `vm`.
+void WarnOfTwoCopies(Editor& editor, NodeId node, uint64_t operation, stored::VmRecord& vm);
 
 // What the guest's host runs: more than the VM's size after a shrink, until the guest has stopped.
 Resources RunningSizeOf(const Editor& editor, const Guest& guest);

@@ -17,7 +17,7 @@ constexpr uint64_t kAgentStartSeconds = 10;
 
 auto AvailabilityOf(const stored::NodeRecord& node) {
   return std::tuple(node.incarnation(), node.silent(), node.fenced(), node.fenced_automatically(),
-                    node.fenced_incarnation());
+                    node.fenced_incarnation(), node.problem());
 }
 
 Tier TierOf(stored::Operation::Kind kind) {
@@ -50,6 +50,7 @@ void LeaderCaches::OnRelease(NodeId node) {
 
 void LeaderCaches::OnNodeChange(NodeId node) {
   has_mass_failure_.reset();
+  unfit_rows.Clear();
   queue.OnConfigurationChange();
   indexes.disruptions.Invalidate(node);
   agenda.Notify(NodeTopic(node));
@@ -99,6 +100,7 @@ void LeaderCaches::OnVmRecordChange(uint64_t id, const stored::VmRecord& before,
 void LeaderCaches::OnHoldChange(const stored::Hold& hold) {
   agenda.Notify(GuestsTopic(NodeId{hold.node()}));
   if (hold.kind() == stored::Hold::RESERVATION) WakeOperation(hold.operation());
+  if (hold.kind() == stored::Hold::TERMINATING) agenda.Notify(VmTopic(hold.vm()));
   queue.OnPlacement();
   if (const SharedNeeds needs = state_.specs().Find(hold.needs())) {
     for (const std::string& group : needs->groups) OnGroupChange(group);
@@ -139,7 +141,10 @@ void LeaderCaches::OnRecordChange(const stored::Record& before, const stored::Re
         return;
       has_mass_failure_.reset();
       return agenda.WakeAll();
+    case RecordKind::kHost:
+      return OnNodeChange(NodeId{static_cast<uint32_t>(id)});
     case RecordKind::kMove:
+    case RecordKind::kUserData:
     case RecordKind::VALUE_NOT_SET:
       return;
   }

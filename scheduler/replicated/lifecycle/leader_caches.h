@@ -19,6 +19,7 @@
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/lifecycle/agenda.h"
 #include "scheduler/replicated/lifecycle/blocker.h"
+#include "scheduler/replicated/lifecycle/host_fit.h"
 #include "scheduler/replicated/lifecycle/pending_queue.h"
 #include "scheduler/replicated/planned/planned_state.h"
 
@@ -111,6 +112,7 @@ class LeaderCaches {
   PendingQueue queue;
   ReleasedCapacity released;
   VmIndexes indexes;
+  UnfitRows unfit_rows;
   std::map<uint64_t, Evacuation> evacuations;  // by operation
   raft::Term term;                             // in which leases count
   std::set<uint64_t> only_operations;          // in a dry run, which advances no others

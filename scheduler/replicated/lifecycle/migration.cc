@@ -38,6 +38,7 @@ Holding EndMigration(Editor& editor, Guest& guest) {
   const Holding target = HoldingOf(editor.table().hold(hold));
   editor.Erase(RecordKind::kHold, hold);
   guest.record.clear_migration();
+  if (guest.record.has_status()) guest.record.mutable_status()->clear_migration_percent();
   return target;
 }
 
@@ -46,8 +47,13 @@ void Complete(Editor& editor, Guest& guest) {
   const uint32_t source = guest.record.node();
   const bool is_cold = IsAtRest(guest.record) || !IsMigrating(guest.record);
   const Resources running = RunningSizeOf(editor, guest);
+  const std::string local_state = guest.record.status().local_state();
   Rehome(editor, guest, EndMigration(editor, guest),
-         migration.runs_at_source() ? Copy::kMayRun : Copy::kDown);
+         migration.runs_at_source() ? Copy::kMayRun : Copy::kDown, migration.operation());
+  // A live migration carries it along.
+  if (!is_cold && !local_state.empty()) guest.record.mutable_status()->set_local_state(local_state);
+  if (migration.runs_at_source())
+    WarnOfTwoCopies(editor, NodeId{source}, migration.operation(), guest.record);
   if (const auto hold = MakeShrinkHold(guest, running); hold && !is_cold)
     editor.Put(editor.NextId(), *hold);
   Reassign(is_cold ? Presently::kDown : Presently::kRunning, guest.record);
@@ -70,14 +76,14 @@ void RollBack(Editor& editor, Guest& guest) {
     if (migration.runs_at_source()) {
       Reassign(IsAtRest(record) ? Presently::kDown : Presently::kRunning, record);
     } else {
-      MarkFailed(editor.table(), editor.now(), record);
+      MarkFailed(editor.table(), editor.now(), kUnknownExit, record);
     }
   }
   if (record.failed_operation() != migration.operation()) {
     record.clear_failed_migrations();
     record.clear_failed_nodes();
   }
-  RememberFailure(target.node, record);
+  RememberFailure(target.node, *record.mutable_failed_nodes());
   record.set_migrate_after(editor.now() +
                            BackoffSeconds(editor.table(), record.failed_migrations()));
   record.set_failed_migrations(record.failed_migrations() + 1);
@@ -155,9 +161,17 @@ std::optional<std::string> FindReasonToAbort(const Editor& editor, const Guest& 
     return "the migration timed out";
   if (IsUnavailable(editor.table().node(target)))
     return editor.Describe(target) + " became unavailable";
+  // A transfer needs only libvirt, so a template that is being edited does not abort it.
+  const HostNeeds needs =
+      IsMigrating(guest.record) ? HostNeeds{} : NeedsOf(editor.table(), guest.record);
+  if (const std::string obstacle = FindObstacle(editor.table(), target, needs); !obstacle.empty())
+    return absl::StrCat(editor.Describe(target), " ", obstacle);
   if (IsMigrating(guest.record)) {
     if (editor.table().node(guest.vm.node).fenced())
       return editor.Describe(guest.vm.node) + " was fenced";
+  } else if (IsDown(editor.table(), guest.record) ? IsTiedToNode(guest.record)
+                                                  : IsBlocked(guest.record)) {
+    return ExplainTie(guest.record);
   } else if (editor.fleet().room(Fleet::RowOf(target)).cordoned) {
     return editor.Describe(target) +
            (editor.fleet().is_cordoned(target) ? " was cordoned" : " runs an unknown guest");
@@ -181,7 +195,16 @@ Blocker DescribeWait(const Editor& editor, const Guest& guest) {
     return BlockedBy(guest.record, editor.Describe(end),
                      " is silent; the migration's outcome needs its report or a fence");
   }
-  return WaitingFor(guest.record, "the migration to ", editor.Describe(TargetOf(guest)));
+  if (!node.problem().empty()) {
+    return BlockedBy(guest.record, "the migration's outcome needs a report or a fence of ",
+                     editor.Describe(end), ", which is unhealthy: ", node.problem());
+  }
+  const stored::GuestStatus& status = guest.record.status();
+  return WaitingFor(guest.record, "the migration to ", editor.Describe(TargetOf(guest)),
+                    status.has_migration_percent()
+                        ? absl::StrCat(" (", status.migration_percent(), " % copied)")
+                        : "",
+                    guest.record.message().empty() ? "" : ": ", guest.record.message());
 }
 
 }  // namespace
@@ -271,6 +294,8 @@ std::optional<Blocker> CheckStart(const Editor& editor, const Guest& guest, Node
     return BlockedBy(record, editor.Describe(guest.vm.node),
                      " is silent; fence it to restart its VMs elsewhere");
   }
+  if (const std::string obstacle = FindObstacle(table, guest.vm.node, {}); !obstacle.empty())
+    return BlockedBy(record, editor.Describe(guest.vm.node), " ", obstacle);
   if (record.observed() != stored::VM_RUNNING && !IsDown(table, record)) {
     if (record.message().empty() || record.failures() > 0)
       return WaitingFor(record, "its start or stop to be confirmed");

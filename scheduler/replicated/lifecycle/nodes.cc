@@ -11,14 +11,13 @@
 #include "scheduler/replicated/lifecycle/holds.h"
 #include "scheduler/replicated/lifecycle/migration.h"
 #include "scheduler/replicated/lifecycle/recovery.h"
+#include "scheduler/replicated/lifecycle/reports.h"
 #include "scheduler/replicated/lifecycle/views.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
 #include "scheduler/replicated/store/node_failures.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
-
-using Reported = stored::LifecycleRequest::Report::Guest;
 
 // The VMs for which the node has an assignment, other than to delete them.
 std::map<uint64_t, Guest> FindAssigned(const Editor& editor, NodeId node) {
@@ -29,32 +28,13 @@ std::map<uint64_t, Guest> FindAssigned(const Editor& editor, NodeId node) {
   return assigned;
 }
 
-void ReportGuest(Editor& editor, NodeId node, Guest guest, const Reported& reported) {
-  if (reported.generation() != GenerationOf(editor.table(), guest.record)) return;
-  if (editor.table().node(node).fenced() && reported.state() != stored::VM_STOPPED) return;
-  const bool has_started =
-      reported.state() == stored::VM_RUNNING && guest.record.observed() != stored::VM_RUNNING;
-  if (has_started || !reported.message().empty()) SetMessage(reported.message(), guest.record);
-  if (IsMigrating(guest.record))
-    return ReportMigration(editor, std::move(guest), node, reported.state());
-  ApplyReport(editor.table(), editor.now(), reported.state(), guest.record);
-  editor.Put(guest);
-}
-
-void ReportTermination(Editor& editor, NodeId node, const Reported& reported) {
-  const uint64_t hold = FindTermination(editor, reported.vm(), node);
-  if (reported.state() == stored::VM_STOPPED &&
-      reported.generation() == editor.table().hold(hold).generation()) {
-    editor.Erase(RecordKind::kHold, hold);
-  }
-}
-
 // Returns whether the node has confirmed that none of its guests runs.
 bool MarkDown(Editor& editor, NodeId node) {
   bool is_reconciled = IdsOf(editor.index().transfers_by_node, node).empty();
   for (Guest& guest : editor.GuestsOn(node)) {
     if (editor.IsFull()) return false;
     if (!IsAtRest(guest.record) && !IsMigrating(guest.record)) {
+      ApplyRestartPolicy(kUnknownExit, guest.record);
       Reassign(Presently::kDown, guest.record);
       if (ShouldRun(guest.record)) guest.record.set_observed(stored::VM_FAILED);
       SetMessage(editor.Describe(node) + " was fenced", guest.record);
@@ -93,6 +73,7 @@ Result Join(Editor& editor, NodeId node, absl::string_view migration_address) {
   record.set_migration_address(std::string(migration_address));
   record.clear_report_sequence();
   record.clear_silent();
+  ReportHost(editor, node, record);
   editor.Put(node, record);
   return {.id = record.incarnation()};
 }
@@ -110,6 +91,7 @@ Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Repor
   stored::NodeRecord record = editor.table().node(node);
   if (report.sequence() <= record.report_sequence()) return {};  // a later report overtook it
   record.set_report_sequence(report.sequence());
+  ReportHost(editor, node, record);
   std::map<uint64_t, Guest> assigned = FindAssigned(editor, node);
   if (report.complete()) {
     std::set<uint64_t> unknown(report.unknown_vms().begin(), report.unknown_vms().end());
@@ -123,8 +105,9 @@ Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Repor
     record.mutable_unknown_vms()->Assign(unknown.begin(), unknown.end());
   }
   for (const Reported& reported : report.guests()) {
-    if (auto guest = assigned.extract(reported.vm())) {
-      ReportGuest(editor, node, std::move(guest.mapped()), reported);
+    if (const auto guest = assigned.extract(reported.vm())) {
+      // The report of one guest can change the record of another.
+      ReportGuest(editor, node, editor.FindGuest(guest.mapped().key()).value(), reported);
     } else {
       ReportTermination(editor, node, reported);
     }
@@ -157,7 +140,8 @@ Result Confirm(Editor& editor, Guest guest, const stored::LifecycleRequest::Conf
   }
   const stored::VmState reached = is_starting ? stored::VM_RUNNING : stored::VM_STOPPED;
   SetMessage(confirm.message(), record);
-  ApplyReport(editor.table(), editor.now(), confirm.failed() ? stored::VM_FAILED : reached, record);
+  ApplyReport(editor.table(), editor.now(), confirm.failed() ? stored::VM_FAILED : reached,
+              kUnknownExit, record);
   editor.Put(guest);
   return {};
 }

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/replicated/lifecycle/deletion.h"
 #include "scheduler/replicated/lifecycle/drain.h"
 #include "scheduler/replicated/lifecycle/evacuation.h"
 #include "scheduler/replicated/lifecycle/migration.h"
@@ -54,6 +55,8 @@ void AdvanceOperation(Editor& editor, const Task& task) {
       return AdvanceRecovery(editor, id);
     case Operation::RESERVE:
       return AdvanceReservation(editor, id);
+    case Operation::DELETE:
+      return AdvanceDeletion(editor, id);
     default:
       return AwaitMigrations(editor, id);
   }

@@ -27,7 +27,10 @@ bool MayUseLess(const TenantTable::Tenant& now, const TenantTable::Tenant& befor
 
 // The hash differs between processes, but no decision depends on the order of hashes.
 uint64_t HashShape(const stored::Submission& request, uint64_t state) {
-  uint64_t shape = absl::HashOf(state, request.preempt());
+  const stored::GuestConfig& config = request.config();
+  uint64_t shape = absl::HashOf(state, request.preempt(), request.options().template_name(),
+                                config.user_data() != 0, config.mac_prefix() != 0,
+                                config.restart_policy(), config.never_ran());
   for (const NewVm& vm : ReadBatch(request.batch())) {
     shape = absl::HashOf(shape, vm.needs, vm.node, vm.resources.vcpu_milli, vm.resources.memory_mib,
                          vm.resources.disk_gib);

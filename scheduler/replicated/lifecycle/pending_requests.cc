@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "scheduler/replicated/lifecycle/holds.h"
+#include "scheduler/replicated/lifecycle/user_data.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -55,7 +56,9 @@ void EndNomination(Editor& editor, uint64_t hold) {
 
 void EndRequest(Editor& editor, uint64_t id, stored::Operation::State state, std::string reason) {
   EndPreemption(editor, id);
+  const uint64_t user_data = editor.table().submission(id).config().user_data();
   editor.Erase(RecordKind::kSubmission, id);
+  ReleaseUserData(editor, user_data);
   if (state == stored::Operation::SUCCEEDED &&
       editor.table().operation(id).kind() == stored::Operation::PLACE) {
     Update(editor, id, [](stored::Operation& operation) { operation.set_done(operation.total()); });

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "scheduler/operations/trial.h"
 #include "scheduler/replicated/lifecycle/controllers.h"
 #include "scheduler/replicated/lifecycle/disruption.h"
+#include "scheduler/replicated/lifecycle/progress.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -42,6 +44,31 @@ Result ResolveVm(const Editor& editor, Transaction& transaction, absl::string_vi
   return {};
 }
 
+void AvoidUnfitNodes(const Editor& editor, const HostNeeds& needs, Claim& claim,
+                     Exclusions& exclusions) {
+  UnfitRows::Rows unfit = editor.FindUnfitRows(needs);
+  if (unfit == nullptr) return;
+  if (const std::vector<uint64_t>* const others = claim.excluded_rows) {
+    const auto both = std::make_shared<std::vector<uint64_t>>(*unfit);
+    both->resize(std::max(both->size(), others->size()));
+    for (size_t word = 0; word < others->size(); ++word) (*both)[word] |= (*others)[word];
+    unfit = both;
+  }
+  claim.excluded_rows = exclusions.emplace_back(std::move(unfit)).get();
+}
+
+std::string ExplainMisfit(const Editor& editor, Misfit misfit, const HostNeeds& needs,
+                          NodeId node) {
+  std::string why;
+  if (misfit == Misfit::kCordoned && node == kNoNode) {
+    why = ExplainObstacle(editor.table(), editor.fleet(), needs);
+  } else if (misfit == Misfit::kCordoned) {
+    why = FindObstacle(editor.table(), node, needs);
+    if (!why.empty()) why.insert(0, "it ");
+  }
+  return why.empty() ? std::string(DescribeMisfit(misfit)) : why;
+}
+
 void FollowMovingGroups(const Editor& editor, Claim& claim, Exclusions& exclusions) {
   const std::set<uint64_t>& moving = editor.index().tied_migrations;
   if (moving.empty()) return;
@@ -52,19 +79,22 @@ void FollowMovingGroups(const Editor& editor, Claim& claim, Exclusions& exclusio
     });
     if (member == moving.end()) continue;
     const size_t target = Fleet::RowOf(NodeId{editor.table().vm(*member).migration().target()});
-    std::vector<uint64_t>& excluded = exclusions.emplace_back();
+    std::vector<uint64_t> excluded;
     if (claim.excluded_rows) excluded = *claim.excluded_rows;
     const Claim in_group = {.group_count = 1, .groups = {group}};
     for (size_t row = 0; row < editor.fleet().rows(); ++row) {
       if (!ShareAffinityDomains(groups, in_group, row, target)) Exclude(excluded, row);
     }
-    claim.excluded_rows = &excluded;
+    claim.excluded_rows =
+        exclusions.emplace_back(std::make_shared<std::vector<uint64_t>>(std::move(excluded))).get();
   }
 }
 
-VmBatch::VmBatch(Editor& editor, absl::string_view tenant, std::optional<int32_t> priority)
+VmBatch::VmBatch(Editor& editor, absl::string_view tenant, std::optional<int32_t> priority,
+                 HostNeeds needs)
     : editor_(editor),
       tenant_(tenant),
+      needs_(std::move(needs)),
       withheld_(priority ? FindWithheldRows(editor.caches(), *priority) : nullptr),
       loan_(editor, tenant) {}
 
@@ -85,6 +115,7 @@ std::optional<VmToPlace> VmBatch::Next(Transaction& transaction) {
     return std::nullopt;
   }
   vm.claim.excluded_rows = withheld_;
+  AvoidUnfitNodes(editor_, needs_, vm.claim, exclusions_);
   FollowMovingGroups(editor_, vm.claim, exclusions_);
   loan_.Lend(transaction, position, vm);
   return vm;
@@ -120,6 +151,7 @@ bool VmBatch::FitsWithheldCapacity(VmToPlace vm) const {
   if (withheld_ == nullptr) return false;
   vm.claim.excluded_rows = nullptr;
   Exclusions exclusions;
+  AvoidUnfitNodes(editor_, needs_, vm.claim, exclusions);
   FollowMovingGroups(editor_, vm.claim, exclusions);
   Transaction trial(editor_.state().engine().journal);
   return PlanPlacement(editor_.state().engine(), trial, vm).is_placed();

@@ -4,8 +4,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <list>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -20,10 +20,17 @@ namespace blixard::scheduler::lifecycle {
 Result ResolveVm(const Editor& editor, Transaction& transaction, absl::string_view tenant,
                  const NewVm& vm, std::optional<DecodedVm>& spec, VmToPlace& resolved);
 
+// Owns the bitmaps that claims point to.
+using Exclusions = std::vector<UnfitRows::Rows>;
+// Keeps the claim off the nodes whose agents could not run the VM.
+void AvoidUnfitNodes(const Editor& editor, const HostNeeds& needs, Claim& claim,
+                     Exclusions& exclusions);
+// DescribeMisfit, or the real reason if such nodes, or `node`, were counted as cordoned.
+std::string ExplainMisfit(const Editor& editor, Misfit misfit, const HostNeeds& needs,
+                          NodeId node = kNoNode);
 // An affinity group that is migrating counts in two domains, but a new member at the source would
 // stay behind. This keeps the claim to the target's domain, with a bitmap that it adds to
 // `exclusions`.
-using Exclusions = std::list<std::vector<uint64_t>>;
 void FollowMovingGroups(const Editor& editor, Claim& claim, Exclusions& exclusions);
 
 // A subclass supplies the VMs and takes the results. This class adds the rules that hold for every
@@ -33,7 +40,8 @@ class VmBatch : private Batch {
  public:
   // With a `priority`, the VMs go after the work that outranks it, and are deferred if they fit
   // only capacity on offer to that work. The pending queue has waited its turn, and gives none.
-  VmBatch(Editor& editor, absl::string_view tenant, std::optional<int32_t> priority);
+  VmBatch(Editor& editor, absl::string_view tenant, std::optional<int32_t> priority,
+          HostNeeds needs = {});
 
   // Books the VMs that fit, or none if those are fewer than `size.at_least`. Call it once.
   BatchEnd Place(const BatchSize& size);
@@ -49,6 +57,7 @@ class VmBatch : private Batch {
   virtual void OnPlaced(Transaction& transaction, const KnownVm& placed) = 0;  // it has no ID
 
   const NewVm& current() const { return vm_; }
+  const HostNeeds& needs() const { return needs_; }
   bool has_deferred() const { return has_deferred_; }
 
   Editor& editor_;
@@ -62,6 +71,7 @@ class VmBatch : private Batch {
   bool FitsWithheldCapacity(VmToPlace vm) const;
 
   const absl::string_view tenant_;
+  const HostNeeds needs_;
   const std::vector<uint64_t>* const withheld_;
   ReservationLoan loan_;
   Exclusions exclusions_;

@@ -16,6 +16,7 @@
 #include "scheduler/replicated/lifecycle/disruption.h"
 #include "scheduler/replicated/lifecycle/holds.h"
 #include "scheduler/replicated/lifecycle/pending_requests.h"
+#include "scheduler/replicated/lifecycle/placement.h"
 #include "scheduler/replicated/lifecycle/progress.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
@@ -90,6 +91,7 @@ void Evict(Editor& editor, const Guest& victim) {
             .labels = editor.state().LabelsOf(victim.key(), victim.vm.id),
             .node = is_manual ? editor.fleet().name(victim.vm.node) : ""});
   *request.mutable_options() = victim.record.options();
+  if (victim.record.has_config()) *request.mutable_config() = victim.record.config();
   request.set_stopped(victim.record.stopped());
   request.set_wait(true);
   request.set_tenant(victim.record.tenant());
@@ -189,7 +191,10 @@ void AdvancePreemption(Editor& editor, uint64_t id) {
   for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id)) {
     const NodeId node{holds.emplace_back(editor.table().hold(hold)).node()};
     nodes.emplace_back(editor.fleet().name(node));
-    is_usable &= !editor.fleet().room(Fleet::RowOf(node)).cordoned;
+    is_usable &=
+        !editor.fleet().room(Fleet::RowOf(node)).cordoned &&
+        FindLack(editor.table(), node, NeedsOf(editor.table(), editor.table().submission(id)))
+            .empty();
   }
   std::optional<Blocker> waiting;
   for (const stored::Hold& hold : holds) {
@@ -218,6 +223,13 @@ void AdvancePreemption(Editor& editor, uint64_t id) {
   editor.caches().queue.Wake(id);
 }
 
+void AbandonPreemption(Editor& editor, uint64_t id) {
+  EndPreemption(editor, id);
+  if (!editor.table().Has(RecordKind::kSubmission, id)) return;
+  editor.caches().Requeue(id);
+  editor.caches().queue.Wake(id);
+}
+
 void WatchNomination(Editor& editor, uint64_t id) {
   const std::vector<uint64_t> holds = IdsOf(editor.index().holds_by_operation, id);
   if (holds.empty()) return;
@@ -230,8 +242,10 @@ bool PreemptForRecovery(Editor& editor, uint64_t id, const Guest& guest) {
   {
     const DecodedVm spec(guest.vm.resources, guest.vm.needs);
     Transaction trial(editor.state().engine().journal);
-    const Claim claim = trial.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
+    Claim claim = trial.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
     trial.Release(claim, guest.vm.holding());
+    Exclusions exclusions;
+    AvoidUnfitNodes(editor, NeedsOf(editor.table(), guest.record), claim, exclusions);
     nomination = Nominate(
         editor, {{.claim = WithoutQuota(claim), .priority = guest.record.options().priority()}});
   }

@@ -27,6 +27,8 @@ void StartPreemption(Editor& editor, uint64_t id, Nomination nomination);
 // For a pending request with a nomination. It takes any capacity that has appeared meanwhile, and
 // other victims if an agent fails to stop these.
 void AdvancePreemption(Editor& editor, uint64_t id);
+// Spares all victims of a request or recovery, which then looks for others.
+void AbandonPreemption(Editor& editor, uint64_t id);
 // The task that gives such a request another turn once its victims are overdue.
 void WatchNomination(Editor& editor, uint64_t id);
 

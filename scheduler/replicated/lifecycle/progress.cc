@@ -23,7 +23,8 @@ stored::Operation NewOperation(const Editor& editor, stored::Operation::Kind kin
 }
 
 Result CheckOperationLimit(const Editor& editor, size_t added) {
-  if (added == 0 || editor.index().active.size() + added <= kMaxActiveOperations) return {};
+  const size_t active = editor.index().active.size() - editor.index().deletions_by_vm.size();
+  if (added == 0 || active + added <= kMaxActiveOperations) return {};
   return Refuse(OutcomeCode::kLimitReached, "the limit of ", kMaxActiveOperations,
                 " unfinished operations is reached");
 }
@@ -63,6 +64,7 @@ void Finish(Editor& editor, uint64_t id, stored::Operation::State state, std::st
     operation.clear_blocked_tenant();
     operation.clear_blocked_vm();
     operation.clear_blocked();
+    operation.clear_deletion();
   });
   // Dropping more than was added lets the history shrink again after a burst.
   for (int dropped = 0; dropped < kDroppedPerFinish && history.size() > kKeptOperations;

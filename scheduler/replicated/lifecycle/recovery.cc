@@ -14,6 +14,7 @@
 #include "scheduler/replicated/lifecycle/holds.h"
 #include "scheduler/replicated/lifecycle/migration.h"
 #include "scheduler/replicated/lifecycle/pending_requests.h"
+#include "scheduler/replicated/lifecycle/placement.h"
 #include "scheduler/replicated/lifecycle/preemption.h"
 #include "scheduler/replicated/lifecycle/progress.h"
 #include "scheduler/replicated/lifecycle/reservation_loan.h"
@@ -88,19 +89,21 @@ Unit PlanRestart(const Editor& editor, std::vector<Mover> lost) {
   Transaction transaction(engine.journal);
   std::vector<DecodedVm> specs;
   std::vector<VmToPlace> gang;
+  Exclusions exclusions;
   for (const auto& [guest, target] : lost) {
     const DecodedVm& spec = specs.emplace_back(guest.vm.resources, guest.vm.needs);
     const Claim claim =
         transaction.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
     transaction.Release(claim, guest.vm.holding());
     gang.push_back({.claim = WithoutQuota(claim)});
+    AvoidUnfitNodes(editor, NeedsOf(editor.table(), guest.record), gang.back().claim, exclusions);
   }
   std::vector<Decision> decisions =
       gang.size() > 1 ? PlaceAll(engine, gang) : std::vector<Decision>();
   if (decisions.empty() || !decisions.back().is_placed())
     decisions = {PlanPlacement(engine, transaction, gang[0])};
   if (!decisions[0].is_placed())
-    return NoNodeFits(lost[0].guest, FindMainReason(engine, gang[0].claim));
+    return NoNodeFits(editor, lost[0].guest, FindMainReason(engine, gang[0].claim));
   lost.resize(std::min(decisions.size(), kMaxUnitVms));
   for (size_t i = 0; i < lost.size(); ++i) lost[i].target = decisions[i].holding;
   return {.movers = std::move(lost)};
@@ -110,6 +113,8 @@ Unit PlanRestart(const Editor& editor, std::vector<Mover> lost) {
 Unit PlanWithStoppedVms(const Editor& editor, const Guest& guest) {
   Unit unit = PlanMove(editor, guest, kNoNode);
   for (const auto& [member, target] : unit.movers) {
+    if (std::optional<Blocker> blocker = CheckRestartable(member.record))
+      return {.blocker = std::move(blocker), .misfit = Misfit::kGroup};
     if (MayRestartElsewhere(editor, member) || IsDown(editor.table(), member.record)) continue;
     return {.blocker = BlockedBy(guest.record, "no node fits its affinity to VM \"",
                                  member.record.name(), "\", which may be running"),
@@ -121,7 +126,7 @@ Unit PlanWithStoppedVms(const Editor& editor, const Guest& guest) {
 Unit PlanRecovery(const Editor& editor, const Guest& guest) {
   std::vector<Mover> lost = FindClosure(editor, guest, SIZE_MAX);
   const size_t others = std::erase_if(lost, [&](const Mover& each) {
-    return !MayRestartElsewhere(editor, each.guest) || CheckMovable(each.guest.record);
+    return !MayRestartElsewhere(editor, each.guest) || CheckRestartable(each.guest.record);
   });
   Unit unit = PlanRestart(editor, std::move(lost));
   if (unit.blocker && others > 0) unit = PlanWithStoppedVms(editor, guest);
@@ -135,7 +140,7 @@ Unit PlanRecovery(const Editor& editor, const Guest& guest) {
 void Restart(Editor& editor, uint64_t id, Unit& unit, uint64_t counted_vm) {
   for (auto& [member, target] : unit.movers) {
     Rehome(editor, member, target,
-           IsDown(editor.table(), member.record) ? Copy::kDown : Copy::kMayRun);
+           IsDown(editor.table(), member.record) ? Copy::kDown : Copy::kMayRun, id);
     Reassign(Presently::kDown, member.record);
     editor.Put(member);
     if (ShouldRun(member.record) && member.id() != counted_vm) CountRecovery(editor);
@@ -176,7 +181,10 @@ uint64_t FindNomination(const Editor& editor, uint64_t id, uint64_t vm) {
 std::optional<Blocker> AwaitNomination(Editor& editor, uint64_t id, const Guest& guest,
                                        uint64_t nomination) {
   const stored::Hold hold = editor.table().hold(nomination);
-  if (editor.fleet().room(Fleet::RowOf(NodeId{hold.node()})).cordoned) return std::nullopt;
+  const NodeId node{hold.node()};
+  if (editor.fleet().room(Fleet::RowOf(node)).cordoned ||
+      !FindLack(editor.table(), node, NeedsOf(editor.table(), guest.record)).empty())
+    return std::nullopt;
   std::optional<Blocker> waiting = AwaitVictims(editor, id, hold);
   if (!waiting) return std::nullopt;
   Transaction trial(editor.state().engine().journal);
@@ -192,7 +200,7 @@ void PruneNominations(Editor& editor, uint64_t id) {
   for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id)) {
     const auto vm = vms.find(editor.table().hold(hold).vm());
     const bool is_needed = vm != vms.end() && vm->second.task.tier == Tier::kRecovery &&
-                           !CheckMovable(editor.table().vm(vm->first));
+                           !CheckRestartable(editor.table().vm(vm->first));
     if (!is_needed) EndNomination(editor, hold);
   }
 }
@@ -243,7 +251,7 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const Guest& guest
     editor.caches().WakeOperation(id);
     return paused;
   }
-  if (std::optional<Blocker> blocker = CheckMovable(guest.record)) return blocker;
+  if (std::optional<Blocker> blocker = CheckRestartable(guest.record)) return blocker;
   // A VM that preempts has counted toward the rate limit since then.
   const uint64_t nomination = FindNomination(editor, id, guest.id());
   if (std::optional<Blocker> waiting = nomination != 0

@@ -14,14 +14,16 @@ constexpr uint32_t kStartsPerNode = 3;
 
 // An owner may keep the VM's disks on its node, so only guests of agents move by themselves.
 bool ShouldMove(const Editor& editor, const Guest& guest) {
-  return guest.record.failed_starts() >= kStartsPerNode &&
+  const bool cannot_start =
+      !FindObstacle(editor.table(), guest.vm.node, NeedsOf(editor.table(), guest.record)).empty();
+  return (cannot_start || guest.record.failed_starts() >= kStartsPerNode) &&
          HasAgent(editor.table().node(guest.vm.node)) &&
          IsConfirmedDown(editor.table(), guest.record);
 }
 
 void MoveAway(Editor& editor, Guest& guest) {
   Guest avoiding = guest;
-  RememberFailure(guest.vm.node, avoiding.record);
+  RememberFailure(guest.vm.node, *avoiding.record.mutable_failed_nodes());
   const Unit unit = PlanAvoidingFailures(editor, avoiding);
   // The VMs that affinity ties to it may be healthy.
   if (unit.movers.size() != 1) return;
@@ -50,8 +52,14 @@ void RestartFailedVm(Editor& editor, uint64_t id) {
       FollowGuest(editor, guest, stray, Presently::kRunning);
     return;
   }
-  if (IsUnavailable(table.node(guest.vm.node))) return;
+  if (IsUnavailable(table.node(guest.vm.node)) || IsBlocked(record)) return;
   if (ShouldMove(editor, guest)) MoveAway(editor, guest);
+  // With an order to run, the VM could no longer leave a node that does not report.
+  if (!table.node(guest.vm.node).problem().empty()) {
+    if (IsConfirmedDown(table, record))
+      editor.agenda().WaitUntil(editor.now() + BackoffSeconds(table, record.failures()));
+    return;
+  }
   Reassign(Presently::kDown, guest.record);
   editor.Put(guest);
 }

@@ -28,8 +28,10 @@ bool Adapt(const LifecycleRecords& all, stored::Record& record) {
     record.mutable_vm()->clear_preempted_by();
     Reassign(Presently::kUnknown, *record.mutable_vm());
   }
-  if (record.operation().kind() <= stored::Operation::RECOVER && record.has_operation() &&
-      !IsFinished(record.operation())) {
+  // The terminations that a deletion waits for are gone, so it keeps the disks.
+  const bool needs_nodes = record.operation().kind() <= stored::Operation::RECOVER ||
+                           record.operation().kind() == stored::Operation::DELETE;
+  if (needs_nodes && record.has_operation() && !IsFinished(record.operation())) {
     stored::Operation& operation = *record.mutable_operation();
     operation.set_state(stored::Operation::CANCELLED);
     operation.set_reason("the cluster was restored from a backup");

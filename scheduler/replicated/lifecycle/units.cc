@@ -15,6 +15,7 @@
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/disruption.h"
 #include "scheduler/replicated/lifecycle/holds.h"
+#include "scheduler/replicated/lifecycle/placement.h"
 #include "scheduler/replicated/lifecycle/progress.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
@@ -59,18 +60,27 @@ std::optional<Blocker> CheckMovable(const stored::VmRecord& vm) {
   if (vm.preempted_by() != 0)
     return WaitingFor(vm, "its preemption by operation ", vm.preempted_by());
   if (vm.options().pinned()) return BlockedBy(vm, "the VM is pinned");
+  if (IsAtRest(vm) ? IsTiedToNode(vm) : IsBlocked(vm)) return BlockedBy(vm, ExplainTie(vm));
   return std::nullopt;
 }
 
-Unit NoNodeFits(const Guest& guest, Misfit misfit) {
-  return {.blocker = BlockedBy(guest.record, "no other node fits: ", DescribeMisfit(misfit)),
-          .misfit = misfit};
+std::optional<Blocker> CheckRestartable(const stored::VmRecord& vm) {
+  std::optional<Blocker> blocker = CheckMovable(vm);
+  return !blocker && IsTiedToNode(vm) ? BlockedBy(vm, ExplainTie(vm)) : blocker;
+}
+
+Unit NoNodeFits(const Editor& editor, const Guest& guest, Misfit misfit) {
+  return {
+      .blocker = BlockedBy(guest.record, "no other node fits: ",
+                           ExplainMisfit(editor, misfit, NeedsOf(editor.table(), guest.record))),
+      .misfit = misfit};
 }
 
 Unit PlanUnit(const Editor& editor, std::vector<Mover> movers,
               const std::vector<uint64_t>* excluded) {
   std::vector<DecodedVm> specs;
   std::vector<VmToMove> unit;
+  Exclusions exclusions;
   Transaction transaction(editor.state().engine().journal);
   for (const auto& [guest, target] : movers) {
     if (std::optional<Blocker> blocker = CheckMovable(guest.record))
@@ -78,6 +88,7 @@ Unit PlanUnit(const Editor& editor, std::vector<Mover> movers,
     const DecodedVm& spec = specs.emplace_back(RunningSizeOf(editor, guest), guest.vm.needs);
     Claim claim = BookRunningSize(editor, transaction, guest, spec);
     claim.excluded_rows = excluded;
+    AvoidUnfitNodes(editor, NeedsOf(editor.table(), guest.record), claim, exclusions);
     unit.push_back({.vm = {.id = unit.size(), .claim = claim, .holding = guest.vm.holding()},
                     .target = target});
   }
@@ -85,9 +96,10 @@ Unit PlanUnit(const Editor& editor, std::vector<Mover> movers,
   if (relocation.blocked) {
     const auto& [guest, target] = movers[relocation.blocked->vm];
     const Misfit misfit = relocation.blocked->misfit;
-    if (target.node == kNoNode) return NoNodeFits(guest, misfit);
-    return {.blocker = BlockedBy(guest.record, editor.Describe(target.node),
-                                 " does not fit: ", DescribeMisfit(misfit)),
+    if (target.node == kNoNode) return NoNodeFits(editor, guest, misfit);
+    return {.blocker = BlockedBy(
+                guest.record, editor.Describe(target.node), " does not fit: ",
+                ExplainMisfit(editor, misfit, NeedsOf(editor.table(), guest.record), target.node)),
             .misfit = misfit};
   }
   for (const Move& move : relocation.moves) movers[move.vm].target = move.to;
@@ -121,8 +133,7 @@ Unit PlanAvoidingFailures(const Editor& editor, const Guest& guest) {
   return PlanMove(editor, guest, kNoNode);
 }
 
-void RememberFailure(NodeId node, stored::VmRecord& vm) {
-  auto& nodes = *vm.mutable_failed_nodes();
+void RememberFailure(NodeId node, google::protobuf::RepeatedField<uint32_t>& nodes) {
   nodes.erase(std::remove(nodes.begin(), nodes.end(), static_cast<uint32_t>(node)), nodes.end());
   if (nodes.size() >= int{kMaxFailedNodes}) nodes.erase(nodes.begin());
   nodes.Add(static_cast<uint32_t>(node));
@@ -136,8 +147,10 @@ void WaitForNode(const Editor& editor, const Guest& guest, const Unit& unit, Pre
   std::string needs;
   EncodeNeedsOf(spec.config(), needs);
   const Amounts size = AmountsOf(editor.fleet().Count(spec.config().spec));
+  const HostNeeds host = NeedsOf(editor.table(), guest.record);
   Shape shape = {.topic = absl::HashOf(needs, size.of, guest.record.tenant(), preempts,
-                                       guest.record.options().priority()),
+                                       guest.record.options().priority(), host.template_name,
+                                       host.capabilities),
                  .size = size,
                  .may_preempt = preempts == Preempts::kYes};
   // What group rules allow depends on where the VM is, and on the VMs that move with it.

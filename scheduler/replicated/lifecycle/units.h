@@ -34,14 +34,17 @@ Unit PlanMove(const Editor& editor, const Guest& guest, NodeId target,
 // Avoids the nodes on which the VM has failed. If no other fits, it takes the one whose failure is
 // longest ago, roughly.
 Unit PlanAvoidingFailures(const Editor& editor, const Guest& guest);
-void RememberFailure(NodeId node, stored::VmRecord& vm);
+// Moves or adds the node to the end of a bounded list.
+void RememberFailure(NodeId node, google::protobuf::RepeatedField<uint32_t>& nodes);
 
 // The guest, and then the VMs tied to it. Stops once there are more than `limit`.
 std::vector<Mover> FindClosure(const Editor& editor, const Guest& guest, size_t limit);
 
 // Says why the VM cannot be part of a new move.
 std::optional<Blocker> CheckMovable(const stored::VmRecord& vm);
-Unit NoNodeFits(const Guest& guest, Misfit misfit);
+// The same for a restart on another node, which carries no state along.
+std::optional<Blocker> CheckRestartable(const stored::VmRecord& vm);
+Unit NoNodeFits(const Editor& editor, const Guest& guest, Misfit misfit);
 
 // Makes the running task wait for what could give the guest a node that `unit` did not find.
 enum class Preempts : uint8_t { kNo, kYes };

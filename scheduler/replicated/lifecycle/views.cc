@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/lifecycle/host_fit.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/record_fields.h"
 #include "scheduler/replicated/store/shown_node.h"
@@ -32,7 +33,10 @@ void AddAssignment(const ClusterState& state, const VmKey& key, NodeId node,
       Assignment{.vm = DescribeVm(state, key).value(),
                  .generation = GenerationOf(table, record),
                  .action = ActionFor(table, static_cast<uint64_t>(vm->id), record, node),
-                 .template_name = record.options().template_name()});
+                 .template_name = record.options().template_name(),
+                 .config = record.config(),
+                 .resumes = record.resumes(),
+                 .is_unblocked = record.unblocked()});
   if (!IsMigrating(record)) return;
   Holding own = vm->holding();
   assignment.peer_holding = HoldingOf(table.hold(record.migration().hold()));
@@ -43,18 +47,35 @@ void AddAssignment(const ClusterState& state, const VmKey& key, NodeId node,
   assignment.peer_address = table.node(assignment.peer_holding.node).migration_address();
 }
 
+Assignment DescribeRemoval(const LifecycleTable& table, const stored::Hold& hold) {
+  const stored::Deletion& deletion = table.operation(hold.operation()).deletion();
+  return {.vm = {.id = VmId{hold.vm()},
+                 .name = NameOf(hold.name()),
+                 .resources = ResourcesOf(deletion),
+                 .tenant = NameOf(hold.tenant())},
+          .generation = hold.generation(),
+          .action = Action::kDelete,
+          .template_name = deletion.template_name(),
+          .removal = hold.removal(),
+          .config = deletion.config()};
+}
+
 std::string ExplainState(const ClusterState& state, uint64_t id, const stored::VmRecord& vm) {
   const LifecycleTable& table = state.lifecycle();
   if (const NodeId stray = FindStrayCopy(table, id); stray != kNoNode) {
     return absl::StrCat("node \"", NodeName(state, stray), "\" runs a copy without an assignment");
   }
   if (table.is_restoring() && ShouldRun(vm) && vm.observed() != stored::VM_RUNNING) {
-    const NodeId node{static_cast<uint32_t>(*table.index().awaiting_report.begin())};
-    return absl::StrCat("waiting for node \"", NodeName(state, node),
+    const NodeId late{static_cast<uint32_t>(*table.index().awaiting_report.begin())};
+    return absl::StrCat("waiting for node \"", NodeName(state, late),
                         "\" to report or be fenced after the restore");
   }
   if (table.index().silent.contains(vm.node()))
     return "its node is silent, so this state may be outdated";
+  if (IsBlocked(vm)) return ExplainBlock(vm);
+  const NodeId node{vm.node()};
+  if (const std::string why = FindObstacle(table, node, NeedsToStart(vm)); !why.empty())
+    return "its node " + why;
   const auto shrink = table.index().shrinks_by_vm.lower_bound({id, 0});
   if (vm.message().empty() && shrink != table.index().shrinks_by_vm.end() && shrink->first == id)
     return "its former size stays booked until it stops";
@@ -75,15 +96,20 @@ std::vector<Assignment> ListAssignments(const ClusterState& state, NodeId node) 
     const stored::Hold& hold = state.lifecycle().hold(id);
     if (hold.kind() == stored::Hold::MIGRATION)
       AddAssignment(state, {hold.tenant(), hold.name()}, node, assignments);
-    if (hold.kind() != stored::Hold::TERMINATING) continue;
-    assignments.push_back({.vm = {.id = VmId{hold.vm()},
-                                  .name = NameOf(hold.name()),
-                                  .tenant = NameOf(hold.tenant())},
-                           .generation = hold.generation(),
-                           .action = Action::kDelete});
+    if (hold.kind() == stored::Hold::TERMINATING)
+      assignments.push_back(DescribeRemoval(state.lifecycle(), hold));
   }
   std::ranges::sort(assignments, {}, [](const Assignment& each) { return each.vm.id; });
   return assignments;
+}
+
+absl::StatusOr<std::string> FindUserData(const LifecycleTable& table, NodeId node, uint64_t vm) {
+  const stored::VmRecord& record = table.vm(vm);
+  if (record.config().user_data() == 0 || NodeId{record.node()} != node ||
+      ActionFor(table, vm, record, node) != Action::kRun)
+    return absl::NotFoundError(
+        absl::StrCat("the node has no order to run VM ID ", vm, " with user data"));
+  return table.user_data(record.config().user_data()).data();
 }
 
 absl::Status CheckIncarnation(const LifecycleTable& table, NodeId node, uint64_t incarnation) {
@@ -151,7 +177,8 @@ std::optional<VmStatus> FindVmStatus(const ClusterState& state, const VmKey& key
                     .observed = stored::VM_PENDING,
                     .options = request.options(),
                     .message = table.operation(operation).reason(),
-                    .operation = operation};
+                    .operation = operation,
+                    .config = request.config()};
   }
   const std::optional<VmPlacement> vm = state.FindVm(key);
   if (!vm) return std::nullopt;
@@ -161,7 +188,7 @@ std::optional<VmStatus> FindVmStatus(const ClusterState& state, const VmKey& key
   implicit.set_observed(ImplicitState(table, vm->node));
   const stored::Record* own = table.records().Find(RecordKind::kVm, static_cast<uint64_t>(vm->id));
   const stored::VmRecord& record = own ? own->vm() : implicit;
-  return VmStatus{
+  VmStatus status = {
       .desired = desired(record),
       .observed = ObservedState(record),
       .generation = GenerationOf(table, record),
@@ -170,7 +197,16 @@ std::optional<VmStatus> FindVmStatus(const ClusterState& state, const VmKey& key
       .failures = record.failures(),
       .operation = record.has_migration() ? record.migration().operation() : record.preempted_by(),
       .target = NodeName(state, NodeId{record.migration().target()}),
-      .target_holding = HoldingOf(table.hold(record.migration().hold()))};
+      .target_holding = HoldingOf(table.hold(record.migration().hold())),
+      .config = record.config(),
+      .guest = record.status(),
+      .is_unblocked = record.unblocked()};
+  if (!IsPaused(record)) status.guest.clear_pause();
+  if (IsAtRest(record) && !IsMigrating(record)) status.guest.clear_ip_addresses();
+  if (!record.warning().empty())
+    status.message =
+        absl::StrCat(record.warning(), status.message.empty() ? "" : "; ", status.message);
+  return status;
 }
 
 std::vector<VmDetails> ListPendingVms(const ClusterState& state, uint64_t operation) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
@@ -18,7 +19,8 @@
 namespace blixard::scheduler::lifecycle {
 
 struct Assignment {
-  VmDetails vm{};  // with this node's cells and GPUs; for kDelete only the ID, name and tenant
+  VmDetails vm{};  // with this node's cells and GPUs; for kDelete only the ID, name and tenant, and
+                   // the size for a release
   uint64_t generation = 0;  // never falls for a VM; a node ignores an older one than it has seen
   Action action = Action::kObserve;
   std::string template_name{};
@@ -26,11 +28,18 @@ struct Assignment {
   std::string peer{};
   std::string peer_address{};
   Holding peer_holding{};
+  stored::Hold::Removal removal = stored::Hold::REMOVAL_UNSPECIFIED;  // of kDelete
+  stored::GuestConfig config{};
+  bool resumes = false;
+  bool is_unblocked = false;
 };
 
 // Every assignment of the node, by VM ID. It can change with any StateChange of that node, and with
 // a StateChange::Kind::kNodeStatus that names no node.
 std::vector<Assignment> ListAssignments(const ClusterState& state, NodeId node);
+
+// kNotFound unless the node has an order to run the VM, and the VM has user data.
+absl::StatusOr<std::string> FindUserData(const LifecycleTable& table, NodeId node, uint64_t vm);
 
 // kFailedPrecondition if the incarnation was superseded or fenced, or predates a restore. The agent
 // must then join again. Give assignments only to an agent that passes this check.
@@ -56,6 +65,9 @@ struct VmStatus {
   uint64_t operation = 0;  // that migrates, preempts or queues it
   std::string target{};    // of its migration
   Holding target_holding{};
+  stored::GuestConfig config{};
+  stored::GuestStatus guest{};
+  bool is_unblocked = false;
 };
 
 // Of a placed or pending VM.

@@ -4,7 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/lifecycle/host_fit.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -59,6 +61,9 @@ Action ActionFor(const LifecycleTable& table, uint64_t id, const stored::VmRecor
   if (table.node(node).awaits_report()) return Action::kObserve;
   if (IsMigrating(vm)) return MigrationAction(vm, node);
   if (!ShouldRun(vm) || vm.observed() == stored::VM_FAILED) return Action::kStop;
+  if (IsBlocked(vm) && vm.observed() != stored::VM_RUNNING) return Action::kObserve;
+  // An older agent would ignore the fields that it does not know.
+  if (!FindLack(table, node, NeedsToStart(vm)).empty()) return Action::kObserve;
   return table.is_restoring() || FindStrayCopy(table, id) != kNoNode ? Action::kObserve
                                                                      : Action::kRun;
 }
@@ -66,6 +71,8 @@ Action ActionFor(const LifecycleTable& table, uint64_t id, const stored::VmRecor
 void Reassign(Presently guest, stored::VmRecord& vm) {
   vm.set_generation(vm.generation() + 1);
   vm.clear_restart_at();
+  vm.clear_resumes();
+  if (guest == Presently::kDown) vm.clear_restarting();
   if (ShouldRun(vm)) {
     vm.set_observed(guest == Presently::kRunning ? stored::VM_RUNNING : stored::VM_STARTING);
   } else {
@@ -77,7 +84,17 @@ uint64_t BackoffSeconds(const LifecycleTable& table, uint32_t failures) {
   return uint64_t{table.settings().restart_backoff_seconds()} << std::min(failures, kMaxDoublings);
 }
 
-void MarkFailed(const LifecycleTable& table, uint64_t now, stored::VmRecord& vm) {
+void ApplyRestartPolicy(Exit exit, stored::VmRecord& vm) {
+  const stored::GuestConfig::RestartPolicy policy = vm.config().restart_policy();
+  if (policy == stored::GuestConfig::ALWAYS || !ShouldRun(vm)) return;
+  const bool has_booted = exit != kUnknownExit || vm.observed() == stored::VM_RUNNING;
+  vm.set_stopped(policy == stored::GuestConfig::NEVER
+                     ? has_booted
+                     : exit == stored::LifecycleRequest::Report::Guest::POWERED_OFF);
+}
+
+void MarkFailed(const LifecycleTable& table, uint64_t now, Exit exit, stored::VmRecord& vm) {
+  ApplyRestartPolicy(exit, vm);
   if (vm.observed() == stored::VM_RUNNING && now >= vm.running_since() + kStableSeconds)
     vm.clear_failures();
   vm.set_failed_starts(vm.observed() == stored::VM_STARTING ? vm.failed_starts() + 1 : 0);
@@ -88,9 +105,11 @@ void MarkFailed(const LifecycleTable& table, uint64_t now, stored::VmRecord& vm)
   vm.set_failures(vm.failures() + 1);
 }
 
-void ApplyReport(const LifecycleTable& table, uint64_t now, stored::VmState reported,
+void ApplyReport(const LifecycleTable& table, uint64_t now, stored::VmState reported, Exit exit,
                  stored::VmRecord& vm) {
   const bool is_ordered_to_run = ShouldRun(vm) && vm.observed() != stored::VM_FAILED;
+  if (vm.config().never_ran() && (reported == stored::VM_RUNNING || exit != kUnknownExit))
+    vm.mutable_config()->clear_never_ran();
   if (reported == stored::VM_RUNNING) {
     if (vm.observed() != stored::VM_RUNNING) vm.set_running_since(now);
     if (vm.observed() == stored::VM_STARTING && vm.failed_operation() == 0) vm.clear_failed_nodes();
@@ -99,14 +118,36 @@ void ApplyReport(const LifecycleTable& table, uint64_t now, stored::VmState repo
     if (IsAtRest(vm)) return Reassign(Presently::kRunning, vm);
     if (is_ordered_to_run) vm.set_observed(stored::VM_RUNNING);
   } else if (is_ordered_to_run) {
-    if (reported == stored::VM_STOPPED || reported == stored::VM_FAILED) MarkFailed(table, now, vm);
+    if (reported == stored::VM_STOPPED || reported == stored::VM_FAILED)
+      MarkFailed(table, now, exit, vm);
   } else if (reported == stored::VM_STOPPED) {
+    if (vm.restarting()) return Reassign(Presently::kDown, vm);
     vm.set_down_generation(GenerationOf(table, vm));
     if (!ShouldRun(vm)) vm.set_observed(stored::VM_STOPPED);
   }
 }
 
+std::string ExplainBlock(const stored::VmRecord& vm) {
+  if (!IsBlocked(vm)) return "";
+  if (!vm.status().departure().empty()) {
+    return absl::StrCat(vm.status().departure(),
+                        " and may run elsewhere; record its node with vm migrate --already-done, "
+                        "or run vm unblock if it runs nowhere");
+  }
+  return absl::StrCat("its disks were changed on the host (", vm.status().changed_disks(),
+                      "); change them back, e.g. with virsh blockcommit, or run vm unblock to "
+                      "discard the change");
+}
+
+std::string ExplainTie(const stored::VmRecord& vm) {
+  if (IsBlocked(vm) || !IsTiedToNode(vm)) return ExplainBlock(vm);
+  return absl::StrCat("its ", vm.status().local_state(),
+                      " would stay on its node; migrate it while it runs, or run vm unblock to "
+                      "move it without them");
+}
+
 void SetMessage(absl::string_view message, stored::VmRecord& vm) {
+  vm.clear_message_node();
   vm.set_message(std::string(message.substr(0, kMaxStatusMessageBytes)));
 }
 

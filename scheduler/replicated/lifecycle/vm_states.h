@@ -7,6 +7,7 @@
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_VM_STATES_H_
 
 #include <cstdint>
+#include <string>
 
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
@@ -47,7 +48,7 @@ inline bool IsAtRest(const stored::VmRecord& vm) {
   return vm.observed() == stored::VM_STOPPED || vm.observed() == stored::VM_FAILED;
 }
 inline bool ShouldRun(const stored::VmRecord& vm) {
-  return !vm.stopped() && vm.preempted_by() == 0;
+  return !vm.stopped() && vm.preempted_by() == 0 && !vm.restarting();
 }
 
 // Whether the VM's node has confirmed that the guest is not running and will not start it.
@@ -65,13 +66,21 @@ Action ActionFor(const LifecycleTable& table, uint64_t id, const stored::VmRecor
 enum class Presently : uint8_t { kRunning, kDown, kUnknown };
 void Reassign(Presently guest, stored::VmRecord& vm);
 
-// Marks a VM that should run as failed, and schedules its restart with exponential backoff.
-void MarkFailed(const LifecycleTable& table, uint64_t now, stored::VmRecord& vm);
+// Makes the VM stopped if its restart policy says so. For a guest that has ended without an order.
+using Exit = stored::LifecycleRequest::Report::Guest::Exit;
+inline constexpr Exit kUnknownExit = stored::LifecycleRequest::Report::Guest::EXIT_UNSPECIFIED;
+void ApplyRestartPolicy(Exit exit, stored::VmRecord& vm);
+// The same; a VM that should still run is marked as failed, and restarts with exponential backoff.
+void MarkFailed(const LifecycleTable& table, uint64_t now, Exit exit, stored::VmRecord& vm);
 uint64_t BackoffSeconds(const LifecycleTable& table, uint32_t failures);
 
 // Applies a report of the VM's node for the current generation, outside a migration.
-void ApplyReport(const LifecycleTable& table, uint64_t now, stored::VmState reported,
+void ApplyReport(const LifecycleTable& table, uint64_t now, stored::VmState reported, Exit exit,
                  stored::VmRecord& vm);
+
+// Say why a VM may not start, or not on another node, and what to do. Empty if it may.
+std::string ExplainBlock(const stored::VmRecord& vm);
+std::string ExplainTie(const stored::VmRecord& vm);
 
 void SetMessage(absl::string_view message, stored::VmRecord& vm);
 

@@ -52,7 +52,7 @@ bool ClusterState::PutRecord(absl::string_view bytes) {
 }
 
 void ClusterState::EraseRecord(uint32_t kind, uint64_t id) {
-  if (kind <= RecordKind::kPolicy) CHECK(ReplaceRecord(kind, id, nullptr));
+  if (kind <= RecordKind::kUserData) CHECK(ReplaceRecord(kind, id, nullptr));
 }
 
 bool ClusterState::ReplaceRecord(uint32_t kind, uint64_t id, const SharedRecord& record) {
@@ -97,6 +97,8 @@ void ClusterState::PublishRecord(const stored::Record& before, const stored::Rec
                 .is_stopped = after.vm().stopped()});
     }
     publish_node(after.vm().migration().target());
+  } else if (after.has_host()) {
+    publish_node(after.id());
   } else if (before.has_hold() || after.has_hold()) {
     publish_node(std::max(before.hold().node(), after.hold().node()));
   } else if (VisiblePart(before.node()) != VisiblePart(after.node())) {

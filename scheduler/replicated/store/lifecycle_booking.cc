@@ -37,7 +37,7 @@ std::optional<Claim> ResolveHold(const stored::Hold& hold, SpecCache& specs,
 
 // The size of an unknown guest is not booked, so nothing says how much its node has left.
 bool TakesNoVms(const stored::NodeRecord& node) {
-  return IsUnavailable(node) || !node.unknown_vms().empty();
+  return !IsHealthy(node) || !node.unknown_vms().empty();
 }
 
 }  // namespace

@@ -52,7 +52,26 @@ struct Indexer {
     if ((counts[key] += sign * amount) == 0) counts.erase(key);
   }
 
+  void Visit(const stored::GuestConfig& config) const {
+    const uint64_t data = config.user_data();
+    if (data != 0 && (index.user_data_references[data] += sign) == 0)
+      index.user_data_references.erase(data);
+  }
+  void Visit(const stored::UserData& secret) const {
+    const auto bytes = static_cast<int64_t>(secret.data().size());
+    List(index.user_data);
+    index.user_data_bytes += sign * bytes;
+    Count(index.user_data_bytes_by_tenant, secret.tenant(), bytes);
+  }
+  void Visit(const stored::HostRecord& host) const {
+    index.hosts += sign;
+    for (const stored::HostRecord::Template& each : host.templates()) {
+      if (each.prepares()) Count(index.preparing_hosts, each.name());
+      if (each.releases()) List(index.releasing_hosts, each.name());
+    }
+  }
   void Visit(const stored::NodeRecord& node) const {
+    if (StateOf(node) == NodeState::kUnhealthy) List(index.unhealthy);
     if (HasAgent(node) && !node.fenced()) index.agents += sign;
     if (node.silent() && !node.fenced()) List(index.silent);
     if (node.fenced()) List(index.fenced);
@@ -61,6 +80,10 @@ struct Indexer {
   }
 
   void Visit(const stored::VmRecord& vm) const {
+    Visit(vm.config());
+    if (IsPaused(vm)) index.paused_vms += sign;
+    if (IsBlocked(vm)) index.blocked_vms += sign;
+    if (!vm.warning().empty()) index.warned_vms += sign;
     if (vm.has_migration()) List(index.migrations_by_operation, vm.migration().operation());
     if (IsMigrating(vm)) {
       List(index.transfers_by_node, NodeId{vm.node()});
@@ -75,12 +98,14 @@ struct Indexer {
     List(index.holds_by_node, NodeId{hold.node()});
     if (hold.operation() != 0) List(index.holds_by_operation, hold.operation());
     if (hold.kind() == stored::Hold::SHRINK) List(index.shrinks_by_vm, hold.vm());
+    if (hold.kind() == stored::Hold::TERMINATING) List(index.terminations_by_vm, hold.vm());
   }
 
   void Visit(const stored::Operation& operation) const {
     if (IsFinished(operation)) return List(index.history, operation.ended());
     if (operation.kind() != stored::Operation::PLACE) List(index.active);
     if (operation.node() != 0) List(index.operations_by_node, NodeId{operation.node()});
+    if (operation.has_deletion()) List(index.deletions_by_vm, operation.deletion().vm());
     if (operation.deadline() != 0) List(index.deadlines, operation.deadline());
     if (operation.kind() != stored::Operation::RESERVE) return;
     List(index.reservations_by_tenant, operation.tenant());
@@ -89,6 +114,7 @@ struct Indexer {
 
   // A reservation keeps the constraints of its slots in a submission that does not wait.
   void Visit(const stored::Submission& submission) const {
+    Visit(submission.config());
     if (!submission.wait() && !submission.preempt()) return;
     const auto bytes = static_cast<int64_t>(submission.batch().size());
     index.pending_bytes += sign * bytes;
@@ -117,6 +143,8 @@ struct Indexer {
     if (record.has_operation()) Visit(record.operation());
     if (record.has_submission()) Visit(record.submission());
     if (record.has_policy()) Visit(record.policy());
+    if (record.has_host()) Visit(record.host());
+    if (record.has_user_data()) Visit(record.user_data());
   }
 };
 

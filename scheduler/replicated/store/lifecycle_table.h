@@ -38,22 +38,36 @@ struct LifecycleIndexes {
   std::set<uint64_t> silent{};  // and not fenced
   std::set<uint64_t> fenced{};
   std::set<uint64_t> awaiting_report{};
+  std::set<uint64_t> unhealthy{};
   IdIndex<uint64_t> nodes_by_unknown_vm{};
+  int64_t hosts = 0;
+  Counts preparing_hosts{};                // by template
+  IdIndex<std::string> releasing_hosts{};  // likewise
   // VMs.
   IdIndex<uint64_t> migrations_by_operation{};
   IdIndex<NodeId> transfers_by_node{};   // started migrations, at both ends
   std::set<uint64_t> tied_migrations{};  // of VMs that affinity makes move together
   std::set<uint64_t> failed_vms{};
   IdIndex<uint64_t> victims_by_operation{};
+  int64_t paused_vms = 0;
+  int64_t blocked_vms = 0;  // that cannot start again
+  int64_t warned_vms = 0;
+  // User data.
+  std::set<uint64_t> user_data{};
+  absl::flat_hash_map<uint64_t, int64_t> user_data_references{};
+  int64_t user_data_bytes = 0;
+  Counts user_data_bytes_by_tenant{};
   // Holds.
   IdIndex<NodeId> holds_by_node{};
   IdIndex<uint64_t> holds_by_operation{};  // reservations and nominations
   IdIndex<uint64_t> shrinks_by_vm{};
+  IdIndex<uint64_t> terminations_by_vm{};
   // Unfinished operations, except for the history.
   std::set<uint64_t> active{};  // all but pending requests
   IdIndex<NodeId> operations_by_node{};
   IdIndex<std::string> reservations_by_tenant{};
   Counts reservation_counts{};  // the same, for lookups that must not allocate
+  IdIndex<uint64_t> deletions_by_vm{};
   IdIndex<uint64_t> deadlines{};
   IdIndex<uint64_t> history{};  // finished operations, oldest first
   // The pending queue.
@@ -83,6 +97,12 @@ class LifecycleTable {
   const stored::ClusterRecord& cluster() const { return At(RecordKind::kCluster, 0).cluster(); }
   const stored::NodeRecord& node(NodeId id) const {
     return At(RecordKind::kNode, static_cast<uint32_t>(id)).node();
+  }
+  const stored::HostRecord& host(NodeId id) const {
+    return At(RecordKind::kHost, static_cast<uint32_t>(id)).host();
+  }
+  const stored::UserData& user_data(uint64_t id) const {
+    return At(RecordKind::kUserData, id).user_data();
   }
   const stored::VmRecord& vm(uint64_t id) const { return At(RecordKind::kVm, id).vm(); }
   const stored::Hold& hold(uint64_t id) const { return At(RecordKind::kHold, id).hold(); }
@@ -126,7 +146,8 @@ inline bool IsFinished(const stored::Operation& operation) {
 inline bool HasTenant(const stored::Operation& operation) {
   return operation.kind() == stored::Operation::MIGRATE ||
          operation.kind() == stored::Operation::PLACE ||
-         operation.kind() == stored::Operation::RESERVE;
+         operation.kind() == stored::Operation::RESERVE ||
+         operation.kind() == stored::Operation::DELETE;
 }
 inline bool IsBooked(const stored::Hold& hold) {
   return hold.vcpu_milli() > 0 || hold.kind() == stored::Hold::SHRINK;
@@ -134,19 +155,36 @@ inline bool IsBooked(const stored::Hold& hold) {
 inline bool IsMigrating(const stored::VmRecord& vm) {
   return vm.migration().phase() != stored::Migration::QUEUED;
 }
+inline bool IsPaused(const stored::VmRecord& vm) {
+  return vm.status().pause() != 0 && vm.observed() == stored::VM_RUNNING;
+}
+// Whether any start or move would lose data, or could make the VM run twice.
+inline bool IsBlocked(const stored::VmRecord& vm) {
+  return !vm.unblocked() &&
+         !(vm.status().changed_disks().empty() && vm.status().departure().empty());
+}
+// Whether a start on another node would.
+inline bool IsTiedToNode(const stored::VmRecord& vm) {
+  return IsBlocked(vm) || (!vm.unblocked() && !vm.status().local_state().empty());
+}
 inline bool HasAgent(const stored::NodeRecord& node) { return node.incarnation() != 0; }
 inline stored::VmState ObservedState(const stored::VmRecord& vm) {
   return IsMigrating(vm) ? stored::VM_MIGRATING : vm.observed();
 }
 
 // The values are those of NodeStatus.State in the API.
-enum class NodeState : uint8_t { kReady, kSilent, kFenced, kAwaitingReport };
+enum class NodeState : uint8_t { kReady, kSilent, kFenced, kAwaitingReport, kUnhealthy };
 inline NodeState StateOf(const stored::NodeRecord& node) {
   if (node.fenced()) return NodeState::kFenced;
   if (node.silent()) return NodeState::kSilent;
+  if (!node.problem().empty()) return NodeState::kUnhealthy;
   return node.awaits_report() ? NodeState::kAwaitingReport : NodeState::kReady;
 }
 inline bool IsUnavailable(const stored::NodeRecord& node) { return node.silent() || node.fenced(); }
+// Whether its agent, if any, can carry out orders now.
+inline bool IsHealthy(const stored::NodeRecord& node) {
+  return !IsUnavailable(node) && node.problem().empty();
+}
 
 }  // namespace blixard::scheduler
 

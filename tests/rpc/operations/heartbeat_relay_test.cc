@@ -75,12 +75,18 @@ TEST_F(HeartbeatRelayTest, LeaderCountsEachHeartbeatOrSaysWhyNot) {
 
 TEST_F(HeartbeatRelayTest, FollowerRedirectsGetHeartbeatAtAnyLevel) {
   options_.replica.holds_level = true;
-  Secure();
-  Start();
-  ClientOptions options = As("operator");
-  options.endpoints = {ports_[follower()].address()};
-  TextClient client(options);
-  EXPECT_EQ(client.Code<v1::GetHeartbeatRequest>("node: 'absent'"), absl::StatusCode::kNotFound);
+  options_.reuse_port = true;
+  for (size_t i = 0; i < 3; ++i) options_.peers[raft::ReplicaId{i + 1}] = ports_[i].address();
+  for (size_t i = 0; i < 3; ++i) {
+    options_.replica.id = raft::ReplicaId{i + 1};
+    options_.listen = ports_[i].address();
+    options_.data_directory = absl::StrCat(directory_.path(), "/", i);
+    servers_[i] = ReplicaServer::Start(options_, nullptr).value();
+  }
+  for (size_t i = 0; i < 3; ++i) {
+    TextClient client({.endpoints = {ports_[i].address()}});
+    EXPECT_EQ(client.Code<v1::GetHeartbeatRequest>("node: 'absent'"), absl::StatusCode::kNotFound);
+  }
 }
 
 TEST_F(HeartbeatRelayTest, LongPollSeesEveryEarlierWriteAndOutlastsALeaderChange) {

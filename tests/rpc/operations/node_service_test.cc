@@ -141,6 +141,58 @@ TEST_F(NodeServiceTest, FollowersForwardAndHeartbeatsStayOutOfTheLogs) {
   EXPECT_NE(drains[0].forwarded_by(), "");
 }
 
+TEST_F(NodeServiceTest, UserDataReachesOnlyTheNodeThatStartsTheVm) {
+  StartEmpty();
+  AddOwnedNode("a");
+  const auto joined = operator_->Do<v1::JoinNodeRequest>(
+      "node: 'a' host { capabilities: PROGRAMS templates { name: 't' prepares: true } }");
+  Join("b");
+  TextClient tenant(As("tenant:blue"));
+  const std::string submit =
+      "tenant: 'blue' vms { name: 'web' resources { vcpu_milli: 1 memory_mib: 1 } } "
+      "options { template_name: 't' } user_data: ";
+  EXPECT_EQ(tenant.Code<v1::SubmitGuestsRequest>(submit + "'" + std::string(16385, 'x') + "'"),
+            Code::kInvalidArgument);
+  const std::string vm = absl::StrCat(
+      " vm_id: ", tenant.Do<v1::SubmitGuestsRequest>(submit + "'hunter2'").steps(0).vm_id());
+
+  TextClient a(As("node:a"));
+  TextClient b(As("node:b"));
+  EXPECT_EQ(a.Do<v1::GetUserDataRequest>("node: 'a'" + vm).user_data(), "hunter2");
+  EXPECT_EQ(b.Code<v1::GetUserDataRequest>("node: 'b'" + vm), Code::kNotFound);
+  EXPECT_EQ(b.Code<v1::GetUserDataRequest>("node: 'a'" + vm), Code::kPermissionDenied);
+  EXPECT_EQ(tenant.Code<v1::GetUserDataRequest>("node: 'a'" + vm), Code::kPermissionDenied);
+  EXPECT_EQ(TextClient(As("viewer")).Code<v1::GetUserDataRequest>("node: 'a'" + vm),
+            Code::kPermissionDenied);
+
+  const std::string named = "tenant: 'blue' name: 'web'";
+  EXPECT_EQ(tenant.Code<v1::UnblockVmRequest>(named), Code::kPermissionDenied);
+  EXPECT_EQ(tenant.Code<v1::SetVmTemplateRequest>(named), Code::kPermissionDenied);
+  const std::string shown = tenant.Do<v1::GetVmRequest>(named).DebugString() +
+                            a.Do<v1::ListAssignmentsRequest>(
+                                 absl::StrCat("node: 'a' incarnation: ", joined.incarnation()))
+                                .DebugString();
+  EXPECT_THAT(shown, ::testing::HasSubstr("has_user_data: true"));
+  EXPECT_THAT(shown, ::testing::Not(::testing::HasSubstr("hunter2")));
+  for (const char* const method : {"SubmitGuests", "GetUserData"}) {
+    const auto records = StopAndReadAudit(method);
+    EXPECT_FALSE(records.empty()) << method;
+    for (const auto& record : records)
+      EXPECT_THAT(record.DebugString(), ::testing::Not(::testing::HasSubstr("\"user_data\"")));
+  }
+}
+
+TEST_F(NodeServiceTest, DefaultReservationAppliesOnlyToANewNode) {
+  StartEmpty();
+  AddOwnedNode("old");
+  for (const std::string node : {"old", "new"}) {
+    operator_->Do<v1::RegisterHostRequest>(
+        "node: '" + node +
+        "' capacity { vcpu_milli: 1000 memory_mib: 4096 } default_reserved { memory_mib: 512 }");
+    EXPECT_EQ(NodeOf(node).traits().reserved().memory_mib(), node == "new" ? 512 : 0);
+  }
+}
+
 TEST_F(NodeServiceTest, LongPollEndsOnTimeoutCancellationOrANewIncarnation) {
   StartEmpty();
   const std::string a = Join("a");

@@ -131,6 +131,9 @@ Call SubmitGang(const std::vector<std::string>& vms, const Wish& wish) {
   options.set_preemptible(wish.preemptible);
   options.set_pinned(wish.pinned);
   options.set_restart_without_fence(wish.accepts_risk);
+  options.set_template_name(wish.template_name);
+  body.set_user_data(wish.user_data);
+  if (wish.restart_policy) request.mutable_config()->set_restart_policy(*wish.restart_policy);
   return {.name = vms[0], .tenant = wish.tenant, .body = body.SerializeAsString()};
 }
 
@@ -144,6 +147,14 @@ Call Reserve(uint32_t count, const Wish& wish) {
 
 Call Start(const std::string& vm) {
   return Lifecycle(vm, [](Body& body) { body.set_set_stopped(false); });
+}
+
+Call Restart(const std::string& vm) {
+  return Lifecycle(vm, [](Body& body) { body.set_restart(true); });
+}
+
+Call Unblock(const std::string& vm) {
+  return Lifecycle(vm, [](Body& body) { body.set_unblock(true); });
 }
 
 Call Stop(const std::string& vm) {

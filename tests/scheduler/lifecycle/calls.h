@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,9 @@ struct Wish {
   bool preemptible = false;
   bool pinned = false;
   bool accepts_risk = false;
+  std::string template_name{};
+  std::string user_data{};
+  std::optional<stored::GuestConfig::RestartPolicy> restart_policy{};
 };
 
 namespace calls {
@@ -69,6 +73,8 @@ Call Submit(const std::string& vm, const Wish& wish = {});
 Call SubmitGang(const std::vector<std::string>& vms, const Wish& wish);
 Call Reserve(uint32_t count, const Wish& wish);  // for `wait_seconds`
 Call Start(const std::string& vm);
+Call Restart(const std::string& vm);
+Call Unblock(const std::string& vm);
 Call Stop(const std::string& vm);
 Call Migrate(const std::string& vm, const std::string& target = "");
 Call Confirm(const std::string& vm);

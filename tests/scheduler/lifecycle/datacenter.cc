@@ -21,6 +21,8 @@ constexpr std::array kGroups = {"", "", "", "apart", "together", "budgeted"};
 
 Datacenter::Datacenter(uint64_t seed) : random_(seed), hosts_(random_.Next()) {
   for (int i = 0; i < kHosts; ++i) hosts_[absl::StrCat("h", i)] = {};
+  for (int i = 1; i < kHosts; ++i)
+    hosts_.Install(absl::StrCat("h", i), "t");  // h0 has an old agent
 }
 
 std::string Datacenter::AnyHost() { return absl::StrCat("h", random_.Below(kHosts)); }
@@ -40,7 +42,8 @@ Wish Datacenter::AnyWish(const std::string& vm) {
           .preempt = OneIn(2),
           .preemptible = OneIn(2),
           .pinned = OneIn(20),
-          .accepts_risk = vm.starts_with("risky")};
+          .accepts_risk = vm.starts_with("risky"),
+          .template_name = OneIn(4) ? "" : "t"};
 }
 
 std::vector<Call> Datacenter::SetUp() {
@@ -96,7 +99,7 @@ Call Datacenter::Operate(const ClusterState& state) {
     case 0:
       return calls::Stop(vm);
     case 1:
-      return calls::Start(vm);
+      return OneIn(3) ? calls::Restart(vm) : calls::Start(vm);
     case 2:
       return OneIn(4) ? calls::DrainNodes({host, AnyHost()}) : calls::Drain(host);
     case 3:
@@ -162,6 +165,12 @@ void Datacenter::InjectFault(const ClusterState& state) {
       if (host.running.empty() &&
           state.ledger().fleet().is_cordoned(state.ledger().fleet().Find(name)))
         host.PowerOff();
+      return;
+    case 13:
+      host.problem = "the hypervisor is down";
+      return;
+    case 14:
+      host.fails_releases = true;
       return;
     default:
       host.Repair();

@@ -20,6 +20,9 @@ void CheckOwner(const LifecycleTable& table, uint64_t id, const stored::Hold& ho
         << "capacity stays booked for VM " << hold.name();
   } else if (hold.kind() == stored::Hold::SHRINK) {
     CHECK(!table.Has(RecordKind::kVm, hold.vm()) || table.vm(hold.vm()).node() == hold.node());
+  } else if (hold.removal() == stored::Hold::RELEASE) {
+    CHECK_EQ(table.operation(hold.operation()).deletion().vm(), hold.vm());
+    CHECK(!table.Has(RecordKind::kVm, hold.vm()));
   } else if (hold.kind() != stored::Hold::TERMINATING) {
     const stored::Operation& operation = table.operation(hold.operation());
     CHECK(hold.vm() != 0 ? operation.kind() == stored::Operation::RECOVER
@@ -70,6 +73,7 @@ void CheckNoNodeIsOverfull(const ClusterState& state) {
 void CheckInvariants(const ClusterState& state) {
   CheckCapacity(state);
   const LifecycleTable& table = state.lifecycle();
+  CHECK_EQ(table.index().user_data.size(), table.index().user_data_references.size());
   std::map<uint32_t, uint32_t> transfers;
   uint32_t total = 0;
   table.records().Scan(RecordKind::kVm, 0, [&](const stored::Record& record) {

@@ -1,6 +1,7 @@
 #include "tests/scheduler/lifecycle/simulated_hosts.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "glog/logging.h"
 #include "scheduler/replicated/format/entry_codec.h"
@@ -23,7 +24,9 @@ void SimulatedHosts::Transfer(Host& host) {
     Host& target = hosts_.at(transfer.second);
     if (!target.has_joined || target.fails_transfers || !host.running.contains(transfer.first))
       return true;
-    Run(target, transfer.first, host.running.extract(transfer.first).mapped());
+    const std::string name = host.running.extract(transfer.first).mapped();
+    Run(target, transfer.first, name);
+    if (host.keeps_sent_guests) host.running[transfer.first] = name;
     target.sizes[transfer.first] = host.sizes[transfer.first];
     ++transfers_;
     return true;
@@ -44,19 +47,48 @@ void SimulatedHosts::List(const std::string& name, Host::Agent& agent,
   });
 }
 
-stored::VmState SimulatedHosts::Execute(Host& host, const Assignment& assignment) {
+void SimulatedHosts::Install(const std::string& host, const std::string& name, bool prepares) {
+  using Record = stored::HostRecord;
+  installed_[host].set_capabilities(Record::PROGRAMS | Record::MAC_PREFIX | Record::RESTART_POLICY);
+  Record::Template& added = *installed_[host].add_templates();
+  added.set_name(name);
+  added.set_prepares(prepares);
+  added.set_releases(true);
+}
+
+void SimulatedHosts::AddStatus(const std::string& name, calls::Body& body) {
+  if (!installed_.contains(name)) return;
+  *body.mutable_host() = installed_[name];
+  body.set_host_problem(hosts_[name].problem);
+}
+
+stored::VmState SimulatedHosts::Execute(const std::string& name, Host& host,
+                                        const Assignment& assignment) {
   const auto vm = static_cast<uint64_t>(assignment.vm.id);
   const auto is_first_attempt = [&] {
     return std::exchange(host.attempted[vm], assignment.generation) != assignment.generation;
   };
+  const std::string vm_name(assignment.vm.name.view());
   if (assignment.action != Action::kSend) host.sending.erase(vm);
+  if (assignment.removal == stored::Hold::RELEASE && installed_.contains(name)) {
+    for (const auto& [other_name, other] : hosts_)
+      CHECK(!other.running.contains(vm))
+          << "releasing " << vm_name << ", which runs on " << other_name;
+    if (is_first_attempt()) {
+      host.details[vm].set_released(!host.fails_releases);
+      if (!host.fails_releases) releases_[vm_name].push_back(name);
+    }
+    return host.details[vm].released() ? stored::VM_STOPPED : stored::VM_FAILED;
+  }
+  if (assignment.removal == stored::Hold::SUPERSEDED && installed_.contains(name) &&
+      host.running.erase(vm) > 0)
+    host.details[vm].set_exit(calls::Body::Report::Guest::ABORTED);
   switch (assignment.action) {
     case Action::kRun:
       if (is_first_attempt() && !host.running.contains(vm)) {
-        const std::string name(assignment.vm.name.view());
-        ++starts_[name];
+        ++starts_[vm_name];
         host.sizes[vm] = assignment.vm.resources;
-        if (!host.fails_starts) Run(host, vm, name);
+        if (!host.fails_starts) Run(host, vm, vm_name);
       }
       return host.running.contains(vm) ? stored::VM_RUNNING : stored::VM_FAILED;
     case Action::kSend:
@@ -80,11 +112,21 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
   Host::Agent& agent = host.agent;
   const bool may_send = --agent.timeout <= 0 && host.is_connected;
   if (agent.incarnation == 0 && may_send)
-    return calls::Lifecycle(name, [](calls::Body& body) { body.set_join(""); });
+    return calls::Lifecycle(name, [&](calls::Body& body) {
+      body.set_join("");
+      AddStatus(name, body);
+    });
   if (!agent.assignments) return std::nullopt;
   Host::Agent::Reports states = {{0, {}}};
-  for (const Assignment& each : *agent.assignments)
-    states[static_cast<uint64_t>(each.vm.id)] = {each.generation, Execute(host, each)};
+  const bool is_healthy = host.problem.empty() || !installed_.contains(name);
+  for (const Assignment& each : *agent.assignments) {
+    states[static_cast<uint64_t>(each.vm.id)] = {
+        each.generation, is_healthy ? Execute(name, host, each) : stored::VM_UNSPECIFIED};
+  }
+  calls::Body status;
+  AddStatus(name, status);
+  for (const auto& [vm, details] : host.details) *status.mutable_report()->add_guests() = details;
+  states[0].first = std::hash<std::string>()(status.SerializeAsString());
   std::vector<uint64_t> unknown;
   std::map<uint64_t, std::string> seen = host.running;
   seen.emplace(host.claimed_vm, "");
@@ -100,11 +142,15 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
     calls::Body::Report& report = *body.mutable_report();
     report.set_incarnation(agent.incarnation);
     report.set_sequence(sequence_ + 1);
-    report.set_complete(true);
+    report.set_complete(is_healthy);
+    AddStatus(name, body);
     report.mutable_unknown_vms()->Add(unknown.begin(), unknown.end());
     for (const auto& [vm, state] : states) {
-      if (vm == 0 || (agent.request == 0 && agent.acknowledged[vm] == state)) continue;
+      if (vm == 0 ||
+          (agent.request == 0 && agent.acknowledged[vm] == state && !host.details.contains(vm)))
+        continue;
       calls::Body::Report::Guest& guest = *report.add_guests();
+      if (host.details.contains(vm)) guest = host.details[vm];
       guest.set_vm(vm);
       guest.set_generation(state.first);
       guest.set_state(state.second);

@@ -44,12 +44,18 @@ struct Host {
   uint64_t claimed_vm = 0;                    // reported as unknown, although it does not run here
   std::map<uint64_t, std::string> sending{};  // targets by VM ID
   std::map<uint64_t, uint64_t> attempted{};   // the generation of the last start or transfer
+  bool fails_releases = false;
+  bool keeps_sent_guests = false;  // as when the link breaks at the end of a transfer
+  std::string problem{};           // its agent then neither acts nor reports on guests
+  std::map<uint64_t, calls::Body::Report::Guest> details{};  // by VM ID; added to each report
   Agent agent{};
 
   void PowerOff() { *this = {.is_on = false}; }
   void Repair() {
     is_on = is_connected = true;
     claimed_vm = 0;
+    problem.clear();
+    fails_releases = false;
     fails_starts = stalls_stops = fails_transfers = stalls_transfers = false;
   }
 };
@@ -64,6 +70,15 @@ class SimulatedHosts {
 
   std::map<std::string, Host>& all() { return hosts_; }
   Host& operator[](const std::string& name) { return hosts_[name]; }
+
+  // Makes the host's agent one that reports its status, with this template and every capability.
+  void Install(const std::string& host, const std::string& name, bool prepares = false);
+  void Downgrade(const std::string& host) {
+    installed_.erase(host);
+    hosts_[host].agent = {};
+  }
+  // The hosts that have released the VM's disks. They CHECK that it runs nowhere.
+  const std::vector<std::string>& releases(const std::string& vm) { return releases_[vm]; }
 
   // Lets each host work for a second, against a replica that may be behind. Returns their requests.
   std::vector<std::string> Step(const PlacementStateMachine& replica, LifecycleDriver& driver,
@@ -83,12 +98,15 @@ class SimulatedHosts {
   void Run(Host& host, uint64_t vm, const std::string& name);
   void Transfer(Host& host);
   void List(const std::string& name, Host::Agent& agent, const PlacementStateMachine& replica);
-  stored::VmState Execute(Host& host, const Assignment& assignment);
+  stored::VmState Execute(const std::string& name, Host& host, const Assignment& assignment);
+  void AddStatus(const std::string& name, calls::Body& body);
   std::optional<Call> Reconcile(const std::string& name, Host& host);
 
   const bool is_slow_;
   memory::SplitMix random_;
   std::map<std::string, Host> hosts_;
+  std::map<std::string, stored::HostRecord> installed_;
+  std::map<std::string, std::vector<std::string>> releases_;
   std::map<std::string, int> starts_;
   uint64_t transfers_ = 0;
   uint64_t sequence_ = 0;

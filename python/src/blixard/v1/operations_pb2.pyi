@@ -31,25 +31,37 @@ class ApplyPlanRequest(_message.Message):
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., goal: _Optional[_Union[RebalanceGoal, str]] = ..., plan: _Optional[bytes] = ...) -> None: ...
 
 class Assignment(_message.Message):
-    __slots__ = ["action", "generation", "peer", "peer_address", "peer_cells", "peer_gpus", "template_name", "vm"]
+    __slots__ = ["action", "generation", "has_user_data", "mac_prefix", "never_ran", "peer", "peer_address", "peer_cells", "peer_gpus", "removal", "resume", "template_name", "unblocked", "vm"]
     class Action(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
+    class Removal(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
     ACTION_UNSPECIFIED: Assignment.Action
+    DELETED: Assignment.Removal
     OBSERVE: Assignment.Action
     RECEIVE: Assignment.Action
+    RELEASE: Assignment.Removal
+    REMOVAL_UNSPECIFIED: Assignment.Removal
     REMOVE: Assignment.Action
     RUN: Assignment.Action
     SEND: Assignment.Action
     STOP: Assignment.Action
+    SUPERSEDED: Assignment.Removal
     action: Assignment.Action
     generation: int
+    has_user_data: bool
+    mac_prefix: int
+    never_ran: bool
     peer: str
     peer_address: str
     peer_cells: _containers.RepeatedScalarFieldContainer[int]
     peer_gpus: _containers.RepeatedScalarFieldContainer[int]
+    removal: Assignment.Removal
+    resume: bool
     template_name: str
+    unblocked: bool
     vm: _placement_pb2.Vm
-    def __init__(self, *, vm: _Optional[_Union[_placement_pb2.Vm, _Mapping]] = ..., generation: _Optional[int] = ..., action: _Optional[_Union[Assignment.Action, str]] = ..., template_name: _Optional[str] = ..., peer: _Optional[str] = ..., peer_address: _Optional[str] = ..., peer_cells: _Optional[_Iterable[int]] = ..., peer_gpus: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, *, vm: _Optional[_Union[_placement_pb2.Vm, _Mapping]] = ..., generation: _Optional[int] = ..., action: _Optional[_Union[Assignment.Action, str]] = ..., template_name: _Optional[str] = ..., peer: _Optional[str] = ..., peer_address: _Optional[str] = ..., peer_cells: _Optional[_Iterable[int]] = ..., peer_gpus: _Optional[_Iterable[int]] = ..., removal: _Optional[_Union[Assignment.Removal, str]] = ..., mac_prefix: _Optional[int] = ..., has_user_data: bool = ..., never_ran: bool = ..., resume: bool = ..., unblocked: bool = ...) -> None: ...
 
 class CancelOperationRequest(_message.Message):
     __slots__ = ["dry_run", "id", "request_id", "tenant"]
@@ -88,8 +100,9 @@ class CheckCapacityResponse(_message.Message):
     def __init__(self, *, applied_index: _Optional[int] = ..., domains: _Optional[int] = ..., absorbed: _Optional[int] = ..., losses: _Optional[_Iterable[_Union[CheckCapacityResponse.Loss, _Mapping]]] = ...) -> None: ...
 
 class ClusterSettings(_message.Message):
-    __slots__ = ["lease_seconds", "mass_failure_percent", "max_pending", "migration_timeout_seconds", "migrations_per_cluster", "migrations_per_node", "recoveries_per_minute", "restart_backoff_seconds"]
+    __slots__ = ["lease_seconds", "mac_prefix", "mass_failure_percent", "max_pending", "migration_timeout_seconds", "migrations_per_cluster", "migrations_per_node", "recoveries_per_minute", "restart_backoff_seconds"]
     lease_seconds: int
+    mac_prefix: int
     mass_failure_percent: int
     max_pending: int
     migration_timeout_seconds: int
@@ -97,7 +110,7 @@ class ClusterSettings(_message.Message):
     migrations_per_node: int
     recoveries_per_minute: int
     restart_backoff_seconds: int
-    def __init__(self, *, lease_seconds: _Optional[int] = ..., migrations_per_node: _Optional[int] = ..., migrations_per_cluster: _Optional[int] = ..., migration_timeout_seconds: _Optional[int] = ..., recoveries_per_minute: _Optional[int] = ..., mass_failure_percent: _Optional[int] = ..., restart_backoff_seconds: _Optional[int] = ..., max_pending: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, lease_seconds: _Optional[int] = ..., migrations_per_node: _Optional[int] = ..., migrations_per_cluster: _Optional[int] = ..., migration_timeout_seconds: _Optional[int] = ..., recoveries_per_minute: _Optional[int] = ..., mass_failure_percent: _Optional[int] = ..., restart_backoff_seconds: _Optional[int] = ..., max_pending: _Optional[int] = ..., mac_prefix: _Optional[int] = ...) -> None: ...
 
 class ConfirmStepRequest(_message.Message):
     __slots__ = ["dry_run", "failed", "force", "generation", "message", "name", "request_id", "tenant"]
@@ -190,13 +203,34 @@ class GetSettingsResponse(_message.Message):
     settings: ClusterSettings
     def __init__(self, *, applied_index: _Optional[int] = ..., settings: _Optional[_Union[ClusterSettings, _Mapping]] = ..., mass_failure: bool = ..., nodes_awaiting_report: _Optional[int] = ..., fencing_paused: bool = ..., fencing_paused_nodes: _Optional[_Iterable[str]] = ...) -> None: ...
 
-class GuestReport(_message.Message):
-    __slots__ = ["generation", "message", "state", "vm_id"]
-    generation: int
-    message: str
-    state: _placement_pb2.VmState
+class GetUserDataRequest(_message.Message):
+    __slots__ = ["node", "vm_id"]
+    node: str
     vm_id: int
-    def __init__(self, *, vm_id: _Optional[int] = ..., generation: _Optional[int] = ..., state: _Optional[_Union[_placement_pb2.VmState, str]] = ..., message: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, node: _Optional[str] = ..., vm_id: _Optional[int] = ...) -> None: ...
+
+class GetUserDataResponse(_message.Message):
+    __slots__ = ["user_data"]
+    user_data: bytes
+    def __init__(self, *, user_data: _Optional[bytes] = ...) -> None: ...
+
+class GuestReport(_message.Message):
+    __slots__ = ["exit", "generation", "mac_prefix", "message", "prepared", "released", "state", "status", "vm_id"]
+    class Exit(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    ABORTED: GuestReport.Exit
+    EXIT_UNSPECIFIED: GuestReport.Exit
+    POWERED_OFF: GuestReport.Exit
+    exit: GuestReport.Exit
+    generation: int
+    mac_prefix: int
+    message: str
+    prepared: bool
+    released: bool
+    state: _placement_pb2.VmState
+    status: _placement_pb2.GuestStatus
+    vm_id: int
+    def __init__(self, *, vm_id: _Optional[int] = ..., generation: _Optional[int] = ..., state: _Optional[_Union[_placement_pb2.VmState, str]] = ..., message: _Optional[str] = ..., status: _Optional[_Union[_placement_pb2.GuestStatus, _Mapping]] = ..., exit: _Optional[_Union[GuestReport.Exit, str]] = ..., prepared: bool = ..., released: bool = ..., mac_prefix: _Optional[int] = ...) -> None: ...
 
 class HeartbeatRequest(_message.Message):
     __slots__ = ["incarnation", "node"]
@@ -210,11 +244,12 @@ class HeartbeatResponse(_message.Message):
     def __init__(self, *, lease_seconds: _Optional[int] = ...) -> None: ...
 
 class JoinNodeRequest(_message.Message):
-    __slots__ = ["migration_address", "node", "request_id"]
+    __slots__ = ["host", "migration_address", "node", "request_id"]
+    host: _placement_pb2.HostStatus
     migration_address: str
     node: str
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., migration_address: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., migration_address: _Optional[str] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ...) -> None: ...
 
 class JoinNodeResponse(_message.Message):
     __slots__ = ["incarnation", "lease_seconds"]
@@ -231,12 +266,13 @@ class ListAssignmentsRequest(_message.Message):
     def __init__(self, *, node: _Optional[str] = ..., incarnation: _Optional[int] = ..., known_version: _Optional[int] = ..., wait_seconds: _Optional[int] = ...) -> None: ...
 
 class ListAssignmentsResponse(_message.Message):
-    __slots__ = ["applied_index", "assignments", "unchanged", "version"]
+    __slots__ = ["applied_index", "assignments", "records_status", "unchanged", "version"]
     applied_index: int
     assignments: _containers.RepeatedCompositeFieldContainer[Assignment]
+    records_status: bool
     unchanged: bool
     version: int
-    def __init__(self, *, applied_index: _Optional[int] = ..., version: _Optional[int] = ..., unchanged: bool = ..., assignments: _Optional[_Iterable[_Union[Assignment, _Mapping]]] = ...) -> None: ...
+    def __init__(self, *, applied_index: _Optional[int] = ..., version: _Optional[int] = ..., unchanged: bool = ..., assignments: _Optional[_Iterable[_Union[Assignment, _Mapping]]] = ..., records_status: bool = ...) -> None: ...
 
 class ListOperationsRequest(_message.Message):
     __slots__ = ["consistency", "include_finished", "kind", "page_token", "tenant"]
@@ -315,6 +351,7 @@ class Operation(_message.Message):
         __slots__ = []
     CANCELLED: Operation.State
     CANCELLING: Operation.State
+    DELETE: Operation.Kind
     DRAIN: Operation.Kind
     FAILED: Operation.State
     MIGRATE: Operation.Kind
@@ -380,13 +417,14 @@ class PlanRebalanceResponse(_message.Message):
     def __init__(self, *, applied_index: _Optional[int] = ..., steps: _Optional[_Iterable[_Union[Step, _Mapping]]] = ..., plan: _Optional[bytes] = ..., repair_moves: _Optional[int] = ..., before: _Optional[float] = ..., after: _Optional[float] = ..., violations_before: _Optional[int] = ..., violations_after: _Optional[int] = ..., large_vm: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., truncated: bool = ...) -> None: ...
 
 class RegisterHostRequest(_message.Message):
-    __slots__ = ["capacity", "cells", "gpus", "node", "reserved"]
+    __slots__ = ["capacity", "cells", "default_reserved", "gpus", "node", "reserved"]
     capacity: _placement_pb2.Resources
     cells: _containers.RepeatedCompositeFieldContainer[_placement_pb2.NumaCell]
+    default_reserved: _placement_pb2.Resources
     gpus: _containers.RepeatedCompositeFieldContainer[_placement_pb2.Gpus]
     node: str
     reserved: _placement_pb2.Resources
-    def __init__(self, *, node: _Optional[str] = ..., capacity: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., cells: _Optional[_Iterable[_Union[_placement_pb2.NumaCell, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[_placement_pb2.Gpus, _Mapping]]] = ..., reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, node: _Optional[str] = ..., capacity: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., cells: _Optional[_Iterable[_Union[_placement_pb2.NumaCell, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[_placement_pb2.Gpus, _Mapping]]] = ..., reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., default_reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ...) -> None: ...
 
 class RegisterHostResponse(_message.Message):
     __slots__ = []
@@ -399,15 +437,16 @@ class ReleaseRestoredRequestsRequest(_message.Message):
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ...) -> None: ...
 
 class ReportGuestsRequest(_message.Message):
-    __slots__ = ["complete", "guests", "incarnation", "node", "request_id", "sequence", "unknown_vms"]
+    __slots__ = ["complete", "guests", "host", "incarnation", "node", "request_id", "sequence", "unknown_vms"]
     complete: bool
     guests: _containers.RepeatedCompositeFieldContainer[GuestReport]
+    host: _placement_pb2.HostStatus
     incarnation: int
     node: str
     request_id: _placement_pb2.RequestId
     sequence: int
     unknown_vms: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., incarnation: _Optional[int] = ..., sequence: _Optional[int] = ..., guests: _Optional[_Iterable[_Union[GuestReport, _Mapping]]] = ..., complete: bool = ..., unknown_vms: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., incarnation: _Optional[int] = ..., sequence: _Optional[int] = ..., guests: _Optional[_Iterable[_Union[GuestReport, _Mapping]]] = ..., complete: bool = ..., unknown_vms: _Optional[_Iterable[int]] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ...) -> None: ...
 
 class ReportGuestsResponse(_message.Message):
     __slots__ = []
@@ -423,12 +462,29 @@ class ReserveCapacityRequest(_message.Message):
     tenant: str
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., slot: _Optional[_Union[_placement_pb2.NewVm, _Mapping]] = ..., count: _Optional[int] = ..., seconds: _Optional[int] = ...) -> None: ...
 
+class RestartVmRequest(_message.Message):
+    __slots__ = ["dry_run", "name", "request_id", "tenant"]
+    dry_run: bool
+    name: str
+    request_id: _placement_pb2.RequestId
+    tenant: str
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ...) -> None: ...
+
 class SetDisruptionBudgetRequest(_message.Message):
     __slots__ = ["budget", "dry_run", "request_id"]
     budget: DisruptionBudget
     dry_run: bool
     request_id: _placement_pb2.RequestId
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., budget: _Optional[_Union[DisruptionBudget, _Mapping]] = ...) -> None: ...
+
+class SetGuestOptionsRequest(_message.Message):
+    __slots__ = ["dry_run", "guest_options", "name", "request_id", "tenant"]
+    dry_run: bool
+    guest_options: _placement_pb2.GuestOptions
+    name: str
+    request_id: _placement_pb2.RequestId
+    tenant: str
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., guest_options: _Optional[_Union[_placement_pb2.GuestOptions, _Mapping]] = ...) -> None: ...
 
 class SetTenantLimitsRequest(_message.Message):
     __slots__ = ["dry_run", "limits", "request_id"]
@@ -455,6 +511,15 @@ class SetVmStateRequest(_message.Message):
     tenant: str
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., desired: _Optional[_Union[_placement_pb2.VmState, str]] = ...) -> None: ...
 
+class SetVmTemplateRequest(_message.Message):
+    __slots__ = ["dry_run", "name", "request_id", "template_name", "tenant"]
+    dry_run: bool
+    name: str
+    request_id: _placement_pb2.RequestId
+    template_name: str
+    tenant: str
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., template_name: _Optional[str] = ...) -> None: ...
+
 class Step(_message.Message):
     __slots__ = ["awaits_owner", "cells", "generation", "gpus", "kind", "operation", "queued", "source", "target", "tenant", "vm", "vm_id", "with_previous"]
     class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
@@ -480,6 +545,22 @@ class Step(_message.Message):
     with_previous: bool
     def __init__(self, *, kind: _Optional[_Union[Step.Kind, str]] = ..., tenant: _Optional[str] = ..., vm: _Optional[str] = ..., source: _Optional[str] = ..., target: _Optional[str] = ..., cells: _Optional[_Iterable[int]] = ..., gpus: _Optional[_Iterable[int]] = ..., vm_id: _Optional[int] = ..., with_previous: bool = ..., operation: _Optional[int] = ..., generation: _Optional[int] = ..., queued: bool = ..., awaits_owner: bool = ...) -> None: ...
 
+class SubmitGuestsRequest(_message.Message):
+    __slots__ = ["dry_run", "guest_options", "like", "options", "preempt", "request_id", "stopped", "tenant", "user_data", "vms", "wait", "wait_seconds"]
+    dry_run: bool
+    guest_options: _placement_pb2.GuestOptions
+    like: _placement_pb2.NewVm
+    options: _placement_pb2.VmOptions
+    preempt: bool
+    request_id: _placement_pb2.RequestId
+    stopped: bool
+    tenant: str
+    user_data: bytes
+    vms: _containers.RepeatedCompositeFieldContainer[_placement_pb2.NewVm]
+    wait: bool
+    wait_seconds: int
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., vms: _Optional[_Iterable[_Union[_placement_pb2.NewVm, _Mapping]]] = ..., like: _Optional[_Union[_placement_pb2.NewVm, _Mapping]] = ..., options: _Optional[_Union[_placement_pb2.VmOptions, _Mapping]] = ..., stopped: bool = ..., wait: bool = ..., wait_seconds: _Optional[int] = ..., preempt: bool = ..., guest_options: _Optional[_Union[_placement_pb2.GuestOptions, _Mapping]] = ..., user_data: _Optional[bytes] = ...) -> None: ...
+
 class SubmitVmsRequest(_message.Message):
     __slots__ = ["dry_run", "like", "options", "preempt", "request_id", "stopped", "tenant", "vms", "wait", "wait_seconds"]
     dry_run: bool
@@ -500,6 +581,14 @@ class TenantLimits(_message.Message):
     max_priority: int
     tenant: str
     def __init__(self, *, tenant: _Optional[str] = ..., max_priority: _Optional[int] = ..., max_pending: _Optional[int] = ...) -> None: ...
+
+class UnblockVmRequest(_message.Message):
+    __slots__ = ["dry_run", "name", "request_id", "tenant"]
+    dry_run: bool
+    name: str
+    request_id: _placement_pb2.RequestId
+    tenant: str
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ...) -> None: ...
 
 class UnfenceNodeRequest(_message.Message):
     __slots__ = ["dry_run", "name", "request_id"]

@@ -296,6 +296,55 @@ class GroupRule(_message.Message):
     preferred: bool
     def __init__(self, *, kind: _Optional[_Union[GroupRule.Kind, str]] = ..., key: _Optional[str] = ..., max_skew: _Optional[int] = ..., preferred: bool = ...) -> None: ...
 
+class GuestOptions(_message.Message):
+    __slots__ = ["keep_disks", "restart_policy"]
+    class RestartPolicy(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    ALWAYS: GuestOptions.RestartPolicy
+    NEVER: GuestOptions.RestartPolicy
+    ON_FAILURE: GuestOptions.RestartPolicy
+    keep_disks: bool
+    restart_policy: GuestOptions.RestartPolicy
+    def __init__(self, *, restart_policy: _Optional[_Union[GuestOptions.RestartPolicy, str]] = ..., keep_disks: bool = ...) -> None: ...
+
+class GuestStatus(_message.Message):
+    __slots__ = ["changed_disks", "departure", "ip_addresses", "local_state", "mac_address", "migration_percent", "pause"]
+    class Pause(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    IO_ERROR: GuestStatus.Pause
+    NOT_PAUSED: GuestStatus.Pause
+    PAUSED: GuestStatus.Pause
+    SUSPENDED: GuestStatus.Pause
+    changed_disks: str
+    departure: str
+    ip_addresses: _containers.RepeatedScalarFieldContainer[str]
+    local_state: str
+    mac_address: str
+    migration_percent: int
+    pause: GuestStatus.Pause
+    def __init__(self, *, pause: _Optional[_Union[GuestStatus.Pause, str]] = ..., mac_address: _Optional[str] = ..., ip_addresses: _Optional[_Iterable[str]] = ..., changed_disks: _Optional[str] = ..., departure: _Optional[str] = ..., local_state: _Optional[str] = ..., migration_percent: _Optional[int] = ...) -> None: ...
+
+class HostStatus(_message.Message):
+    __slots__ = ["capabilities", "more_templates", "problem", "templates"]
+    class Capability(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    class Template(_message.Message):
+        __slots__ = ["name", "prepares", "problem", "releases"]
+        name: str
+        prepares: bool
+        problem: str
+        releases: bool
+        def __init__(self, *, name: _Optional[str] = ..., prepares: bool = ..., releases: bool = ..., problem: _Optional[str] = ...) -> None: ...
+    CAPABILITY_UNSPECIFIED: HostStatus.Capability
+    MAC_PREFIX: HostStatus.Capability
+    PROGRAMS: HostStatus.Capability
+    RESTART_POLICY: HostStatus.Capability
+    capabilities: _containers.RepeatedScalarFieldContainer[HostStatus.Capability]
+    more_templates: bool
+    problem: str
+    templates: _containers.RepeatedCompositeFieldContainer[HostStatus.Template]
+    def __init__(self, *, problem: _Optional[str] = ..., capabilities: _Optional[_Iterable[_Union[HostStatus.Capability, str]]] = ..., templates: _Optional[_Iterable[_Union[HostStatus.Template, _Mapping]]] = ..., more_templates: bool = ...) -> None: ...
+
 class LabelExpression(_message.Message):
     __slots__ = ["key", "op", "values"]
     class Operator(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
@@ -465,19 +514,21 @@ class Node(_message.Message):
     def __init__(self, *, node_id: _Optional[int] = ..., name: _Optional[str] = ..., capacity: _Optional[_Union[Resources, _Mapping]] = ..., used: _Optional[_Union[Resources, _Mapping]] = ..., vms: _Optional[int] = ..., traits: _Optional[_Union[NodeTraits, _Mapping]] = ..., version: _Optional[int] = ..., allocatable: _Optional[_Union[Resources, _Mapping]] = ..., cells: _Optional[_Iterable[_Union[CellUsage, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[GpuUsage, _Mapping]]] = ..., others: _Optional[_Iterable[_Union[ResourceUsage, _Mapping]]] = ..., status: _Optional[_Union[NodeStatus, _Mapping]] = ...) -> None: ...
 
 class NodeStatus(_message.Message):
-    __slots__ = ["holds", "incarnation", "operations", "state", "unknown_vms"]
+    __slots__ = ["holds", "host", "incarnation", "operations", "state", "unknown_vms"]
     class State(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     AWAITING_REPORT: NodeStatus.State
     FENCED: NodeStatus.State
     READY: NodeStatus.State
     SILENT: NodeStatus.State
+    UNHEALTHY: NodeStatus.State
     holds: int
+    host: HostStatus
     incarnation: int
     operations: _containers.RepeatedScalarFieldContainer[int]
     state: NodeStatus.State
     unknown_vms: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, *, state: _Optional[_Union[NodeStatus.State, str]] = ..., incarnation: _Optional[int] = ..., operations: _Optional[_Iterable[int]] = ..., holds: _Optional[int] = ..., unknown_vms: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, *, state: _Optional[_Union[NodeStatus.State, str]] = ..., incarnation: _Optional[int] = ..., operations: _Optional[_Iterable[int]] = ..., holds: _Optional[int] = ..., unknown_vms: _Optional[_Iterable[int]] = ..., host: _Optional[_Union[HostStatus, _Mapping]] = ...) -> None: ...
 
 class NodeTraits(_message.Message):
     __slots__ = ["cells", "cordoned", "disk_unknown", "failed_gpus", "gpus", "labels", "others", "overcommit", "reserved", "taints", "tenants"]
@@ -912,16 +963,20 @@ class VmResult(_message.Message):
     def __init__(self, *, outcome: _Optional[_Union[VmOutcome, str]] = ..., vm_id: _Optional[int] = ..., node_id: _Optional[int] = ..., reason: _Optional[_Union[Reason, str]] = ..., node_name: _Optional[str] = ..., cells: _Optional[_Iterable[int]] = ..., gpus: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class VmStatus(_message.Message):
-    __slots__ = ["desired", "failures", "generation", "message", "observed", "operation", "options", "target"]
+    __slots__ = ["desired", "failures", "generation", "guest", "guest_options", "has_user_data", "message", "observed", "operation", "options", "target", "unblocked"]
     desired: VmState
     failures: int
     generation: int
+    guest: GuestStatus
+    guest_options: GuestOptions
+    has_user_data: bool
     message: str
     observed: VmState
     operation: int
     options: VmOptions
     target: str
-    def __init__(self, *, desired: _Optional[_Union[VmState, str]] = ..., observed: _Optional[_Union[VmState, str]] = ..., generation: _Optional[int] = ..., options: _Optional[_Union[VmOptions, _Mapping]] = ..., message: _Optional[str] = ..., failures: _Optional[int] = ..., operation: _Optional[int] = ..., target: _Optional[str] = ...) -> None: ...
+    unblocked: bool
+    def __init__(self, *, desired: _Optional[_Union[VmState, str]] = ..., observed: _Optional[_Union[VmState, str]] = ..., generation: _Optional[int] = ..., options: _Optional[_Union[VmOptions, _Mapping]] = ..., message: _Optional[str] = ..., failures: _Optional[int] = ..., operation: _Optional[int] = ..., target: _Optional[str] = ..., guest_options: _Optional[_Union[GuestOptions, _Mapping]] = ..., guest: _Optional[_Union[GuestStatus, _Mapping]] = ..., has_user_data: bool = ..., unblocked: bool = ...) -> None: ...
 
 class WatchRequest(_message.Message):
     __slots__ = ["after_index", "include_status", "node", "tenant"]

@@ -1,0 +1,40 @@
+// Notices changes of definitions and addresses, for which libvirt has no events.
+#ifndef BLIXARD_AGENT_LIBVIRT_DOMAIN_SAMPLER_H_
+#define BLIXARD_AGENT_LIBVIRT_DOMAIN_SAMPLER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "agent/libvirt/connection.h"
+#include "agent/reconcile/assignment.h"
+
+namespace blixard::agent {
+
+// Reads each domain about once a minute, and more often soon after its start, when it gets its
+// address. Not thread-safe.
+class DomainSampler {
+ public:
+  // Reads a few of those that are due.
+  void Sample(const std::vector<Domain>& domains, Clock::time_point now);
+  std::vector<VmId> TakeChanged() { return std::exchange(changed_, {}); }
+
+ private:
+  struct Entry {
+    unsigned id = 0;  // libvirt's, which changes at each start and stop
+    Clock::time_point since{};
+    Clock::time_point due{};
+    size_t hash = 0;
+    uint64_t round = 0;  // in which it was last listed
+  };
+
+  std::map<VmId, Entry> entries_;
+  std::vector<VmId> changed_;
+  uint64_t round_ = 0;
+};
+
+}  // namespace blixard::agent
+
+#endif  // BLIXARD_AGENT_LIBVIRT_DOMAIN_SAMPLER_H_

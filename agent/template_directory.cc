@@ -1,0 +1,135 @@
+#include "agent/template_directory.h"
+
+#include <glog/logging.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "absl/hash/hash.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "agent/libvirt/domain_template.h"
+#include "rpc/program/run_program.h"
+#include "rpc/status/valid_text.h"
+
+namespace blixard::agent {
+namespace {
+
+// A dangling link counts, so that a program is never skipped silently.
+bool IsPresent(const std::string& path) {
+  struct stat file = {};
+  return lstat(path.c_str(), &file) == 0 || errno != ENOENT;
+}
+
+size_t HashAttributes(const std::string& path) {
+  struct stat file = {};
+  if (lstat(path.c_str(), &file) != 0) return 0;
+  if (S_ISLNK(file.st_mode)) stat(path.c_str(), &file);
+  return absl::HashOf(file.st_ino, file.st_size, file.st_ctim.tv_sec, file.st_ctim.tv_nsec);
+}
+
+std::vector<std::string> EnvironmentOf(const Assignment& assignment) {
+  return {absl::StrCat("BLIXARD_VM_ID=", Number(assignment.vm)),
+          absl::StrCat("BLIXARD_VM_NAME=", assignment.name),
+          absl::StrCat("BLIXARD_TENANT=", assignment.tenant),
+          absl::StrCat("BLIXARD_TEMPLATE=", assignment.template_name),
+          absl::StrCat("BLIXARD_VCPUS=", (uint64_t{assignment.vcpu_milli} + 999) / 1000),
+          absl::StrCat("BLIXARD_MEMORY_MIB=", assignment.memory_mib),
+          absl::StrCat("BLIXARD_DISK_GIB=", assignment.disk_gib),
+          absl::StrCat("BLIXARD_MAC_ADDRESS=", assignment.mac_address),
+          absl::StrCat("BLIXARD_HAS_RUN=", assignment.never_ran ? "false" : "true")};
+}
+
+}  // namespace
+
+std::string TemplateDirectory::PathOf(const std::string& name, const char* extension) const {
+  return absl::StrCat(options_.path, "/", name, ".", extension);
+}
+
+TemplateStatus TemplateDirectory::Check(const std::string& name) const {
+  TemplateStatus status = {.name = name,
+                           .prepares = IsPresent(PathOf(name, "prepare")),
+                           .releases = IsPresent(PathOf(name, "release")),
+                           .problem = std::string(CheckTemplate(options_.path, name).message())};
+  for (const char* const kind : {"prepare", "release"}) {
+    if (!status.problem.empty() || !IsPresent(PathOf(name, kind))) continue;
+    const std::string error = rpc::FindProgramError(PathOf(name, kind));
+    if (!error.empty()) status.problem = absl::StrCat(name, ".", kind, " ", error);
+  }
+  return status;
+}
+
+std::vector<TemplateStatus> TemplateDirectory::List() {
+  const std::lock_guard lock(mutex_);
+  std::map<std::string, Checked> earlier = std::exchange(checked_, {});
+  std::error_code error;
+  for (std::filesystem::directory_iterator file(options_.path, error), end; !error && file != end;
+       file.increment(error)) {
+    const std::string name = file->path().stem();
+    if (file->path().extension() != ".xml" || !IsValidTemplateName(name)) continue;
+    const size_t files =
+        absl::HashOf(HashAttributes(file->path()), HashAttributes(PathOf(name, "prepare")),
+                     HashAttributes(PathOf(name, "release")));
+    Checked& checked = checked_[name] = std::move(earlier[name]);
+    // The cause of a problem can lie elsewhere, such as a missing interpreter.
+    if (checked.files != files || !checked.status.problem.empty())
+      checked = {.files = files, .status = Check(name)};
+  }
+  std::vector<TemplateStatus> templates;
+  templates.reserve(checked_.size());
+  for (const auto& [name, checked] : checked_) templates.push_back(checked.status);
+  return templates;
+}
+
+bool TemplateDirectory::HasPrepare(const Assignment& assignment) const {
+  return IsValidTemplateName(assignment.template_name) &&
+         IsPresent(PathOf(assignment.template_name, "prepare"));
+}
+
+absl::Status TemplateDirectory::Prepare(const Assignment& assignment, const std::stop_token& stop) {
+  // This also checks that the tenant may use the template.
+  if (absl::Status usable = LoadTemplate(options_.path, assignment).status(); !usable.ok())
+    return usable;
+  if (!assignment.has_user_data) return Run("prepare", assignment, "", stop);
+  const absl::StatusOr<std::string> user_data = options_.fetch_user_data(assignment.vm);
+  if (user_data.ok()) return Run("prepare", assignment, *user_data, stop);
+  return absl::UnavailableError(
+      absl::StrCat("cannot get the user data: ", user_data.status().message()));
+}
+
+absl::Status TemplateDirectory::Release(const Assignment& assignment, const std::stop_token& stop) {
+  if (!IsValidTemplateName(assignment.template_name))
+    return absl::InvalidArgumentError("the name of the template is invalid");
+  return Run("release", assignment, "", stop);
+}
+
+absl::Status TemplateDirectory::Run(const char* kind, const Assignment& assignment,
+                                    absl::string_view input, const std::stop_token& stop) {
+  while (!free_slots_.try_acquire_for(std::chrono::milliseconds(100))) {
+    if (stop.stop_requested()) return absl::CancelledError();
+  }
+  const std::string name = absl::StrCat(assignment.template_name, ".", kind);
+  LOG(INFO) << "running " << name << " for VM " << Number(assignment.vm) << ", "
+            << rpc::EscapeText(assignment.tenant + "/" + assignment.name);
+  const absl::Status status = rpc::RunProgram({.words = {PathOf(assignment.template_name, kind)},
+                                               .environment = EnvironmentOf(assignment),
+                                               .input = input,
+                                               .timeout = options_.timeout},
+                                              [&] { return stop.stop_requested(); });
+  free_slots_.release();
+  return status.ok() ? status
+                     : absl::Status(status.code(), absl::StrCat(name, " ", status.message()));
+}
+
+}  // namespace blixard::agent

@@ -1,0 +1,85 @@
+// Converts the writes of the Nodes service. They bound everything that a node can store.
+
+#include <cstddef>
+#include <set>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "rpc/operations/lifecycle_writes.h"
+#include "rpc/service/lifecycle_status.h"
+#include "scheduler/model/names.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
+
+namespace blixard::rpc {
+namespace {
+
+std::string CutMessage(const std::string& message) {
+  return message.substr(0, scheduler::kMaxStatusMessageBytes);
+}
+
+// A template that no VM could name is left out.
+void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleRequest& command) {
+  command.set_host_problem(CutMessage(host.problem()));
+  scheduler::stored::HostRecord& record = *command.mutable_host();
+  for (const int capability : host.capabilities()) {
+    if (v1::HostStatus::Capability_IsValid(capability))
+      record.set_capabilities(record.capabilities() | 1U << capability);
+  }
+  record.set_more_templates(host.more_templates() ||
+                            host.templates_size() > int{scheduler::kMaxTemplates});
+  const bool runs_programs = (record.capabilities() & scheduler::stored::HostRecord::PROGRAMS) != 0;
+  std::set<absl::string_view> names;
+  size_t problems = 0;
+  for (const v1::HostStatus::Template& each : host.templates()) {
+    if (names.size() == scheduler::kMaxTemplates) break;
+    if (!scheduler::IsValidName(each.name()) || !names.insert(each.name()).second) continue;
+    auto& added = *record.add_templates();
+    added.set_name(each.name());
+    added.set_prepares(runs_programs && each.prepares());
+    added.set_releases(runs_programs && each.releases());
+    if (each.problem().empty()) continue;
+    added.set_problem(++problems <= scheduler::kMaxTemplateProblems ? CutMessage(each.problem())
+                                                                    : "it is invalid");
+  }
+}
+
+void TranslateGuest(const v1::GuestReport& reported,
+                    scheduler::stored::LifecycleRequest::Report::Guest& guest) {
+  guest.set_vm(reported.vm_id());
+  guest.set_generation(reported.generation());
+  guest.set_state(static_cast<scheduler::stored::VmState>(reported.state()));
+  guest.set_message(CutMessage(reported.message()));
+  guest.set_exit(static_cast<decltype(guest.exit())>(reported.exit()));
+  guest.set_prepared(reported.prepared());
+  guest.set_released(reported.released());
+  guest.set_mac_prefix(reported.mac_prefix() & 0xffff);
+  if (!reported.has_status()) return;
+  CopyGuestStatus(reported.status(), *guest.mutable_status(), [](const std::string& text) {
+    return text.substr(0, scheduler::kMaxGuestStatusBytes);
+  });
+}
+
+}  // namespace
+
+absl::Status Translate(const v1::JoinNodeRequest& message, LifecycleWrite& write) {
+  write.name = message.node();
+  write.command.set_join(message.migration_address());
+  if (message.has_host()) TranslateHost(message.host(), write.command);
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::ReportGuestsRequest& message, LifecycleWrite& write) {
+  write.name = message.node();
+  auto& report = *write.command.mutable_report();
+  report.set_incarnation(message.incarnation());
+  report.set_sequence(message.sequence());
+  report.set_complete(message.complete());
+  *report.mutable_unknown_vms() = message.unknown_vms();
+  for (const v1::GuestReport& reported : message.guests())
+    TranslateGuest(reported, *report.add_guests());
+  if (message.has_host()) TranslateHost(message.host(), write.command);
+  return absl::OkStatus();
+}
+
+}  // namespace blixard::rpc
