@@ -15,6 +15,7 @@
 #include "agent/libvirt/host_topology.h"
 #include "agent/libvirt/libvirt_hypervisor.h"
 #include "agent/libvirt/migration_uri.h"
+#include "agent/libvirt/termination_log.h"
 #include "agent/reconcile/node_agent.h"
 #include "agent/template_directory.h"
 #include "rpc/cli/command_line.h"
@@ -175,6 +176,7 @@ int Serve(CLI::App& app, Flags& flags) {
        .timeout = absl::Seconds(flags.program_timeout_s),
        .fetch_user_data = [&](VmId vm) { return control_plane.FetchUserData(vm); }});
   if (flags.check_config) return CheckTemplates(templates);
+  StartEventLoop();
   LibvirtHypervisor hypervisor(flags.libvirt);
   const GuestOptions guests = {.stop_timeout = std::chrono::seconds(flags.stop_timeout_s),
                                .stall_timeout = std::chrono::seconds(flags.stall_timeout_s)};

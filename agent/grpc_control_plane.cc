@@ -64,6 +64,7 @@ Assignment FromProto(const v1::Assignment& assignment) {
           .never_ran = assignment.never_ran(),
           .resume = assignment.resume(),
           .unblocked = assignment.unblocked(),
+          .expects_guest = assignment.expects_guest(),
           .is_migrating = !assignment.peer().empty(),
           .peer_address = assignment.peer_address(),
           .peer_cells = {assignment.peer_cells().begin(), assignment.peer_cells().end()}};

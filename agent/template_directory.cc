@@ -111,6 +111,10 @@ absl::Status TemplateDirectory::Prepare(const Assignment& assignment, const std:
 absl::Status TemplateDirectory::Release(const Assignment& assignment, const std::stop_token& stop) {
   if (!IsValidTemplateName(assignment.template_name))
     return absl::InvalidArgumentError("the name of the template is invalid");
+  // It can have no disks from this template.
+  if (assignment.never_ran &&
+      absl::IsPermissionDenied(LoadTemplate(options_.path, assignment).status()))
+    return absl::OkStatus();
   return Run("release", assignment, "", stop);
 }
 

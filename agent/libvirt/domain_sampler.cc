@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "agent/libvirt/host_state.h"
 #include "agent/libvirt/ip_addresses.h"
 
 namespace blixard::agent {
@@ -21,14 +22,7 @@ constexpr size_t kSamplesPerScan = 8;
 constexpr Clock::duration kMinSampleInterval = std::chrono::seconds(2);
 constexpr Clock::duration kMaxSampleInterval = std::chrono::seconds(60);
 
-size_t HashDomain(virDomain* domain, bool is_active) {
-  const std::string xml =
-      TakeString(virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE), "read the domain")
-          .value_or("");
-  if (!is_active || xml.find("<interface") == std::string::npos) return absl::HashOf(xml);
-  const absl::StatusOr<XmlDocument> parsed = XmlDocument::Parse(xml);
-  return parsed.ok() ? absl::HashOf(xml, ReadIpAddresses(domain, parsed->root())) : 0;
-}
+constexpr auto kInactiveId = static_cast<unsigned>(-1);
 
 }  // namespace
 
@@ -41,20 +35,40 @@ void DomainSampler::Sample(const std::vector<Domain>& domains, Clock::time_point
     if (!absl::ConsumePrefix(&name, "blixard-") || !absl::SimpleAtoi(name, &number)) continue;
     Entry& entry = entries_[VmId{number}];
     const unsigned id = virDomainGetID(domain.get());
-    if (entry.round == 0 || entry.id != id)
+    if (entry.round == 0 || entry.id != id) {
       entry = {.id = id, .since = now, .due = now + kMinSampleInterval};
+      if (id == kInactiveId) Read(VmId{number}, domain.get(), now);
+    }
     entry.round = round_;
     if (entry.due <= now) due.emplace_back(entry.due, VmId{number}, domain.get());
   }
   std::erase_if(entries_, [this](const auto& entry) { return entry.second.round != round_; });
   std::ranges::sort(due);
   due.resize(std::min(due.size(), kSamplesPerScan));
-  for (const auto& [time, vm, domain] : due) {
-    Entry& entry = entries_[vm];
-    entry.due = now + std::clamp((now - entry.since) / 2, kMinSampleInterval, kMaxSampleInterval);
-    const size_t hash = HashDomain(domain, entry.id != static_cast<unsigned>(-1));
-    if (std::exchange(entry.hash, hash) != hash) changed_.push_back(vm);
+  for (const auto& [time, vm, domain] : due) Read(vm, domain, now);
+}
+
+void DomainSampler::Read(VmId vm, virDomain* domain, Clock::time_point now) {
+  Entry& entry = entries_[vm];
+  entry.due = now + std::clamp((now - entry.since) / 2, kMinSampleInterval, kMaxSampleInterval);
+  const absl::StatusOr<XmlDocument> xml = ReadXml(domain, VIR_DOMAIN_XML_INACTIVE);
+  if (!xml.ok()) return;
+  const XmlNode root = xml->root();
+  const bool is_stopped = entry.id == kInactiveId;
+  const std::string changed_disk = FindChangedDisk(root);
+  entry.is_stopped_with_changed_disks =
+      is_stopped && !changed_disk.empty() && root.Has("metadata/blixard:vm");
+  const size_t hash = absl::HashOf(
+      xml->Serialize(), is_stopped ? std::vector<std::string>() : ReadIpAddresses(domain, root));
+  if (std::exchange(entry.hash, hash) != hash) changed_.push_back(vm);
+}
+
+std::vector<VmId> DomainSampler::ListStoppedWithChangedDisks() const {
+  std::vector<VmId> vms;
+  for (const auto& [vm, entry] : entries_) {
+    if (entry.is_stopped_with_changed_disks) vms.push_back(vm);
   }
+  return vms;
 }
 
 }  // namespace blixard::agent

@@ -17,9 +17,10 @@ namespace blixard::agent {
 // address. Not thread-safe.
 class DomainSampler {
  public:
-  // Reads a few of those that are due.
+  // Reads those that are new and stopped, and a few of those that are due.
   void Sample(const std::vector<Domain>& domains, Clock::time_point now);
   std::vector<VmId> TakeChanged() { return std::exchange(changed_, {}); }
+  std::vector<VmId> ListStoppedWithChangedDisks() const;
 
  private:
   struct Entry {
@@ -27,8 +28,11 @@ class DomainSampler {
     Clock::time_point since{};
     Clock::time_point due{};
     size_t hash = 0;
+    bool is_stopped_with_changed_disks = false;
     uint64_t round = 0;  // in which it was last listed
   };
+
+  void Read(VmId vm, virDomain* domain, Clock::time_point now);
 
   std::map<VmId, Entry> entries_;
   std::vector<VmId> changed_;

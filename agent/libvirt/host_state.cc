@@ -31,6 +31,7 @@ bool IsPortable(const XmlNode& domain) { return domain.Has("metadata/blixard:vm/
 }  // namespace
 
 void RecordBaseline(const XmlNode& domain, const XmlNode& metadata) {
+  metadata.SetAttribute("disks", "recorded");
   if (domain.Has("metadata/blixard:template/blixard:portable"))
     metadata.SetAttribute("portable", "yes");
   for (const XmlNode& disk : domain.Select(kWritableDisks))
@@ -44,8 +45,9 @@ std::string FindChangedDisk(const XmlNode& domain, const XmlNode* instance) {
   if (instance != nullptr) {
     for (const XmlNode& disk : instance->Select(kWritableDisks)) known.insert(SourceOf(disk));
   }
+  const bool has_baseline = instance != nullptr || domain.Has("metadata/blixard:vm/@disks");
   for (const XmlNode& disk : domain.Select(kWritableDisks)) {
-    if (!known.contains(SourceOf(disk)))
+    if (!known.contains(SourceOf(disk)) && (has_baseline || disk.Has("backingStore/source")))
       return absl::StrCat(disk.Text("target/@dev"), ": ", SourceOf(disk));
   }
   return "";

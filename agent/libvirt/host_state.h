@@ -13,7 +13,8 @@ namespace blixard::agent {
 void RecordBaseline(const XmlNode& domain, const XmlNode& metadata);
 
 // Names a writable disk of the definition that the agent did not give it, as "vda: SOURCE". It is
-// empty if there is none. Disks that `instance`, the current template, has do not count.
+// empty if there is none. Disks that `instance`, the current template, has do not count. Agents
+// of 0.2.0 recorded no disks, so without either, only an overlay counts.
 std::string FindChangedDisk(const XmlNode& domain, const XmlNode* instance = nullptr);
 
 // Whether libvirt keeps this state in its default directory, and the template did not declare that

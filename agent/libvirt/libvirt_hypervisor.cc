@@ -78,10 +78,13 @@ absl::StatusOr<ActiveGuests> LibvirtHypervisor::ListActive() {
     absl::StatusOr<Connection> connection = Connect(options_.uri);
     if (!connection.ok()) return connection.status();
     scan_connection_ = *std::move(connection);
+    terminations_.Subscribe(scan_connection_.get());
     owners_.clear();
   }
   absl::StatusOr<ActiveGuests> active = Scan();
-  if (!active.ok()) scan_connection_.reset();
+  if (active.ok()) return active;
+  terminations_.Unsubscribe();
+  scan_connection_.reset();
   return active;
 }
 
@@ -111,6 +114,7 @@ absl::StatusOr<ActiveGuests> LibvirtHypervisor::Scan() {
     if (vm) active[*vm] = halted_ids.contains(id) ? -int64_t{id} : int64_t{id};
   }
   sampler_.Sample(*domains, Clock::now());
+  for (const VmId vm : sampler_.ListStoppedWithChangedDisks()) active.emplace(vm, INT64_MIN);
   return active;
 }
 
@@ -138,6 +142,10 @@ absl::StatusOr<Guest> LibvirtHypervisor::Inspect(const Assignment& assignment) {
     if (!owner.ok()) return owner.status();
     guest = *state;
     guest.start_generation = owner->generation;
+    if (guest.has_powered_off && terminations_.Contains(DomainName(assignment.vm))) {
+      guest.has_powered_off = false;
+      guest.detail = "the guest's process was terminated";
+    }
     return ReadDefinition(domain, assignment, guest);
   });
   if (absl::IsNotFound(status)) return Guest();
@@ -155,7 +163,7 @@ absl::Status LibvirtHypervisor::ReadDefinition(virDomain* domain, const Assignme
   status.local_state = DescribeLocalState(root);
   status.changed_disks = FindChangedDisk(root);
   // The operator may have changed the template to match, and agents of 0.2.0 recorded no disks.
-  if (!status.changed_disks.empty()) {
+  if (!status.changed_disks.empty() || !root.Has("metadata/blixard:vm/@disks")) {
     if (const auto instance = LoadTemplate(options_.template_directory, assignment);
         instance.ok()) {
       const XmlNode current = instance->root();

@@ -16,6 +16,7 @@
 #include "agent/libvirt/connection.h"
 #include "agent/libvirt/domain_sampler.h"
 #include "agent/libvirt/host_topology.h"
+#include "agent/libvirt/termination_log.h"
 #include "agent/reconcile/host.h"
 #include "agent/reconcile/hypervisor.h"
 
@@ -63,6 +64,7 @@ class LibvirtHypervisor final : public Hypervisor {
 
   std::mutex scan_mutex_;
   Connection scan_connection_;
+  TerminationLog terminations_;  // on that connection
   // By the ID of an active domain, which libvirtd does not reuse while it runs.
   std::map<unsigned, std::optional<VmId>> owners_;
   DomainSampler sampler_;

@@ -42,6 +42,7 @@ struct Assignment {
   bool never_ran = false;
   bool resume = false;
   bool unblocked = false;
+  bool expects_guest = false;
   // The other end of a migration.
   bool is_migrating = false;
   std::string peer_address{};

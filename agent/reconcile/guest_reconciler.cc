@@ -88,13 +88,17 @@ GuestReconciler::Result GuestReconciler::Act(const Guest& guest, Clock::time_poi
 // guest may run on a host that nobody hears from. Such a migration can also remove the definition.
 void GuestReconciler::NoteDeparture(const Guest& guest) {
   const bool runs = guest.state == GuestState::kRunning;
+  // After a restore, the control plane's expectations are out of date until it has observed.
+  const bool is_expected = assignment_.action == Action::kRun
+                               ? assignment_.was_running
+                               : assignment_.expects_guest &&
+                                     assignment_.action != Action::kObserve && !progress_.removed;
   was_told_to_migrate_ = assignment_.is_migrating || (was_told_to_migrate_ && !runs);
   if (runs) {
     progress_.departure.clear();
   } else if (guest.has_migrated && !was_told_to_migrate_) {
     progress_.departure = "the guest was migrated away without an order";
-  } else if (guest.state == GuestState::kAbsent && assignment_.action == Action::kRun &&
-             assignment_.was_running && progress_.departure.empty()) {
+  } else if (guest.state == GuestState::kAbsent && is_expected && progress_.departure.empty()) {
     progress_.departure = "the guest has disappeared from its host";
   }
 }
@@ -201,6 +205,7 @@ GuestReconciler::Result GuestReconciler::Stop(const Guest& guest, Clock::time_po
 }
 
 GuestReconciler::Result GuestReconciler::Remove() {
+  progress_.removed = true;
   const absl::Status removed = hypervisor_.Remove(assignment_);
   if (!removed.ok()) return Ongoing(ReportedState::kStopping, MessageOf(removed));
   return {.next = Next::kNow};

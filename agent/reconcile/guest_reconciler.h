@@ -52,6 +52,7 @@ class GuestReconciler {
     bool prepared = false;
     bool resumed = false;
     bool killed = false;
+    bool removed = false;
     Exit exit = Exit::kNone;
     std::string outcome{};  // why the agent has killed the guest or aborted its transfer
     std::string departure{};

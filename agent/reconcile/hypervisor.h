@@ -37,7 +37,9 @@ struct Guest {
   GuestStatus status{};  // without a departure
 };
 
-// Each value changes when the guest is restarted, and is negative while it does not execute.
+// Each value changes when the guest is restarted, and is negative while it does not execute. A
+// stopped guest is listed too if its disks were changed, so that a restored cluster cannot overlook
+// them.
 using ActiveGuests = std::map<VmId, int64_t>;
 
 // Sees and changes only guests that an agent created. Thread-safe. Any call may block indefinitely,

@@ -37,8 +37,15 @@ std::optional<absl::Status> FindResult(const v1::Vm& vm, v1::VmState wanted) {
   };
   if (wanted == v1::VM_STATE_STOPPED) {
     if (status.desired() != wanted) return error("; it was started again");
-    return status.observed() == wanted ? std::optional(absl::OkStatus()) : std::nullopt;
+    if (status.observed() == wanted || status.observed() == v1::VM_STATE_PENDING)
+      return absl::OkStatus();
   }
+  // Only an agent, which does not manage such a VM, says something about a start or stop.
+  const bool is_changing =
+      status.observed() == v1::VM_STATE_STARTING || status.observed() == v1::VM_STATE_STOPPING;
+  if (is_changing && status.options().template_name().empty() && !status.message().empty())
+    return error("");
+  if (wanted == v1::VM_STATE_STOPPED) return std::nullopt;
   const bool is_paused = status.guest().pause() != v1::GuestStatus::NOT_PAUSED;
   if (status.observed() == wanted && !is_paused) return absl::OkStatus();
   // Under a restart policy, a short job can end before anyone has seen it run.

@@ -60,6 +60,7 @@ v1::Assignment Describe(const scheduler::ClusterState& state,
   message.set_mac_prefix(assignment.config.mac_prefix());
   message.set_has_user_data(assignment.config.user_data() != 0);
   message.set_never_ran(assignment.config.never_ran());
+  message.set_expects_guest(assignment.expects_guest);
   message.set_resume(assignment.resumes);
   message.set_unblocked(assignment.is_unblocked);
   message.set_peer(assignment.peer);

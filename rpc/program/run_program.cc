@@ -182,21 +182,33 @@ absl::StatusOr<int> OpenInput(absl::string_view input) {
   return error;
 }
 
+std::vector<absl::string_view> WordsOf(absl::string_view text) {
+  std::vector<absl::string_view> words;
+  for (size_t start = 0, end = 0; start < text.size(); start = end + 1) {
+    for (end = start; end < text.size() && absl::ascii_isalnum(text[end]);) ++end;
+    words.push_back(text.substr(start, end - start));
+  }
+  return words;
+}
+
 // A program may quote its input when it fails, or trace its commands. This hides each line of the
-// output that shares a run of characters with the input.
-std::string HideInput(absl::string_view output, absl::string_view input) {
+// output that shares a run of characters with the input. If the program has read the input, it may
+// also have extracted or encoded values, so a shared word or a very long one is enough.
+std::string HideInput(absl::string_view output, absl::string_view input, bool was_read) {
   constexpr size_t kRunBytes = 12;
-  input = absl::StripAsciiWhitespace(input);
+  constexpr size_t kSharedWordBytes = 4;
+  constexpr size_t kEncodedWordBytes = 16;
   if (input.empty()) return std::string(output);
+  const auto may_be_derived = [&](absl::string_view word) {
+    return word.size() >= kEncodedWordBytes ||
+           (word.size() >= kSharedWordBytes && absl::StrContains(input, word));
+  };
   const auto quotes = [&](absl::string_view line) {
-    for (const absl::string_view each : absl::StrSplit(input, '\n', absl::SkipWhitespace())) {
-      if (absl::StrContains(line, absl::StripAsciiWhitespace(each))) return true;
-    }
     const size_t run = std::min(kRunBytes, line.size());
     for (size_t start = 0; start + run <= line.size(); ++start) {
       if (absl::StrContains(input, line.substr(start, run))) return true;
     }
-    return false;
+    return was_read && std::ranges::any_of(WordsOf(line), may_be_derived);
   };
   std::string shown;
   for (const absl::string_view line : absl::StrSplit(output, '\n', absl::SkipEmpty()))
@@ -204,7 +216,7 @@ std::string HideInput(absl::string_view output, absl::string_view input) {
   return shown;
 }
 
-absl::Status Await(pid_t pid, int pipe, const Program& program,
+absl::Status Await(pid_t pid, ChildStreams streams, const Program& program,
                    absl::FunctionRef<bool()> is_cancelled) {
   const OrphanGuard guard(pid);
   LOG_IF(WARNING, !guard.status().ok())
@@ -213,7 +225,7 @@ absl::Status Await(pid_t pid, int pipe, const Program& program,
   std::string output;
   std::string failure;
   while (failure.empty() && !HasExited(pid)) {
-    ReadOutput(pipe, output);
+    ReadOutput(streams.output, output);
     absl::SleepFor(kExitPollInterval);
     if (is_cancelled()) failure = "was cancelled";
     if (absl::FromChrono(std::chrono::steady_clock::now() - start) > program.timeout) {
@@ -230,8 +242,9 @@ absl::Status Await(pid_t pid, int pipe, const Program& program,
     failure = WIFEXITED(status) ? absl::StrCat("exited with code ", WEXITSTATUS(status))
                                 : absl::StrCat("was killed by signal ", WTERMSIG(status));
   }
-  ReadOutput(pipe, output);
-  output = HideInput(absl::StripTrailingAsciiWhitespace(output), program.input);
+  ReadOutput(streams.output, output);
+  output = HideInput(absl::StripTrailingAsciiWhitespace(output), program.input,
+                     lseek(streams.input, 0, SEEK_CUR) != 0);
   return absl::AbortedError(absl::StrCat(failure, output.empty() ? "" : ": ", EscapeText(output)));
 }
 
@@ -251,7 +264,9 @@ absl::Status RunProgram(const Program& program, absl::FunctionRef<bool()> is_can
   const absl::StatusOr<pid_t> pid =
       Spawn(program.words, program.environment, {.input = *input, .output = pipe[1]});
   close(pipe[1]);
-  absl::Status status = pid.ok() ? Await(*pid, pipe[0], program, is_cancelled) : pid.status();
+  absl::Status status =
+      pid.ok() ? Await(*pid, {.input = *input, .output = pipe[0]}, program, is_cancelled)
+               : pid.status();
   close(pipe[0]);
   return status;
 }

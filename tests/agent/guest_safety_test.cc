@@ -148,5 +148,18 @@ TEST_F(GuestSafetyTest, OnlyAReleaseOrderReleasesAndNeverUnderARunningGuest) {
   EXPECT_FALSE(guest_.report().released);
 }
 
+TEST_F(GuestSafetyTest, GuestThatHasVanishedIsReportedAlsoUnderAStopOrDeletion) {
+  uint64_t generation = 0;
+  for (Assignment order : {Order(Action::kStop, 0), Removing(Removal::kDeleted)}) {
+    order.expects_guest = true;
+    for (const GuestState state : {GuestState::kStopped, GuestState::kAbsent}) {
+      host_.Set(kVm, state);
+      order.generation = ++generation;
+      EXPECT_EQ(guest_.Step(order), "stopped");
+      EXPECT_EQ(guest_.status().departure.empty(), state == GuestState::kStopped);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace blixard::agent

@@ -259,6 +259,7 @@ TEST_F(LibvirtTest, DiskThatWasChangedOnTheHostBlocksAStartUntilTheTemplateHasIt
   ASSERT_NE(Domain(virDomainDefineXML(connection_.get(), xml.Serialize().c_str())), nullptr);
   EXPECT_THAT(guest_.Step(Order(kRun, 5)), HasSubstr("changed on the host (vda: /1.nightly)"));
   EXPECT_EQ(virDomainIsActive(Find().get()), 0);
+  EXPECT_THAT(host_.ListActive().value(), ElementsAre(Key(kVm)));  // unknown after a restore
   Install(disk("${id}.nightly"));
   EXPECT_EQ(guest_.Step(Order(kRun, 5)), "running");
 }
@@ -315,6 +316,16 @@ TEST(HostStateTest, OnlyLibvirtsDefaultLocationsAreLocal) {
         XmlDocument::Parse("<domain><name>blixard-1</name>" + elements + "</domain>").value();
     EXPECT_EQ(DescribeLocalState(xml.root()), state) << elements;
   }
+}
+
+TEST(HostStateTest, DomainOfTheReleasedAgentWithoutItsTemplateHasChangedOnlyWithAnOverlay) {
+  const auto changed = [](const std::string& more) {
+    const std::string disk = "<disk><source file='/a'/><target dev='vda'/>" + more + "</disk>";
+    return FindChangedDisk(
+        XmlDocument::Parse("<domain><devices>" + disk + "</devices></domain>")->root());
+  };
+  EXPECT_EQ(changed(""), "");
+  EXPECT_EQ(changed("<backingStore><source file='/b'/></backingStore>"), "vda: /a");
 }
 
 TEST(MigrationHostTest, IsTheUrisHostAlone) {

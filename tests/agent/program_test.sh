@@ -72,7 +72,7 @@ await '"used":\{"vcpu_milli":0,"memory_mib":0,"disk' json node get n1
 cp small.xml made.xml
 cat >made.prepare <<'SH'
 #!/bin/sh
-[ ! -e "$BLIXARD_VM_NAME.fails" ] || { cat; echo "no space"; exit 3; }
+[ ! -e "$BLIXARD_VM_NAME.fails" ] || { sed 's/.* /bad value /'; echo "no space"; exit 3; }
 [ "$BLIXARD_VM_NAME" != slow ] || sleep 60
 cat >"$BLIXARD_VM_NAME.disk"
 echo "$BLIXARD_HAS_RUN $BLIXARD_TENANT $BLIXARD_VCPUS $BLIXARD_MEMORY_MIB $BLIXARD_MAC_ADDRESS" >>"$BLIXARD_VM_NAME.log"

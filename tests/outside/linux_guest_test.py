@@ -5,6 +5,7 @@ Each host has a network namespace on a bridge, where the replica and qemu-nbd li
 import json
 import os
 import shutil
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -210,11 +211,15 @@ class Scenario:
         wait_for("the job to end", lambda: "powered off" in self.ctl("vm get job"))
         expect(json.loads(self.ctl("vm get job --output=json"))["vm"]["status"]["desired"] == "VM_STATE_STOPPED",
                "the job will restart")
+        say("terminating its process instead")
+        self.ctl("vm options web --restart-policy=on-failure")
+        self.ctl("vm start web --await")
+        os.kill(self.first.guest_pids()["blixard-1"], signal.SIGTERM)
+        wait_for("the restart", lambda: "failures" in self.ctl("vm get web"), 60)
 
     def delete(self):
         say("deleting both")
-        self.ctl("vm start web --await")
-        wait_for("the second boot", lambda: self.read("1.console").count(SECRET) == 2)
+        wait_for("the second boot", lambda: self.read("1.console").count(SECRET) >= 2)
         shown = self.ctl("vm get web --output=json") + self.ctl("vm list --output=json")
         for name in "web", "job":
             expect("released" in self.ctl(f"vm delete {name} --await --max-seconds=120"), f"{name} kept its disks")

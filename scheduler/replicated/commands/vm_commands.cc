@@ -154,8 +154,10 @@ Result RestartVm(Editor& editor) {
   if (HasAgent(editor.table().node(guest->vm.node)) && record.options().template_name().empty())
     return Refuse(OutcomeCode::kUnsuitable, "VM \"", record.name(),
                   "\" has no template, so its node's agent does not manage it");
-  if (Result fits = CheckHost(editor, *guest, lifecycle::NeedsToStart(record)); !fits.ok())
-    return fits;
+  // A healthy guest must not be stopped for a start that would fail.
+  lifecycle::HostNeeds needs = lifecycle::NeedsToStart(record);
+  needs.template_name = record.options().template_name();
+  if (Result fits = CheckHost(editor, *guest, needs); !fits.ok()) return fits;
   if (record.restarting()) return {};
   record.clear_stopped();
   record.set_restarting(true);

@@ -227,7 +227,13 @@ Result AdoptGuest(Editor& editor, stored::Submission request) {
         OutcomeCode::kUnsuitable, "VM ID ", id,
         " belongs to an existing VM; record its move with blixardctl vm migrate --already-done");
   }
+  const std::string& template_name = request.options().template_name();
+  // Its options were lost, so nothing says that its disks may go.
+  if (!template_name.empty()) request.mutable_config()->set_keep_disks(true);
   if (Result valid = Validate(editor, request); !valid.ok()) return valid;
+  if (const std::string lack = FindLack(editor.table(), node, {.template_name = template_name});
+      !lack.empty())
+    return Refuse(OutcomeCode::kUnsuitable, editor.Describe(node), " ", lack);
   const Attempt attempt = TryPlace(editor, request, Turn::kNew);
   if (attempt.result.ok()) ForgetUnknownGuest(editor, node, id);
   return attempt.result;

@@ -32,6 +32,16 @@ void StoreDeletion(Editor& editor, const VmKey& key, stored::Deletion deletion) 
   editor.Put(editor.NextId(), operation);
 }
 
+void WarnOfChangedDisks(Editor& editor, uint64_t vm, const stored::GuestStatus& status) {
+  if (status.changed_disks().empty()) return;
+  for (const uint64_t id : IdsOf(editor.index().deletions_by_vm, vm)) {
+    Update(editor, id, [&](Operation& operation) {
+      operation.set_warning(
+          absl::StrCat("its template does not know the disk ", status.changed_disks()));
+    });
+  }
+}
+
 void ShowWait(Editor& editor, uint64_t id, std::string reason, bool is_blocked) {
   const Operation& operation = editor.table().operation(id);
   SetBlocker(editor, id,
@@ -70,7 +80,8 @@ bool AwaitNodes(Editor& editor, uint64_t id, uint64_t vm) {
   const NodeId stray = FindStrayCopy(table, vm);
   if (stray == kNoNode) return false;
   editor.agenda().WaitFor(kUnknownGuestTopic);
-  ShowWait(editor, id, editor.Describe(stray) + " runs a copy without an assignment", true);
+  ShowWait(editor, id,
+           editor.Describe(stray) + " runs a copy without an assignment; remove it there", true);
   return true;
 }
 
@@ -156,6 +167,7 @@ void StartDeletion(Editor& editor, const Guest& guest) {
   deletion.set_may_run_elsewhere(!record.status().departure().empty() && !record.unblocked());
   deletion.set_unblocked(record.unblocked());
   StoreDeletion(editor, guest.key(), std::move(deletion));
+  WarnOfChangedDisks(editor, guest.id(), record.status());
 }
 
 void StartDeletion(Editor& editor, const stored::Submission& preempted) {
@@ -206,6 +218,7 @@ void ReportDeletion(Editor& editor, const stored::Hold& hold,
     return reported.released() ? Succeed(editor, hold.operation(), "its disks were released")
                                : RecordFailedRelease(editor, hold, reported.message());
   }
+  WarnOfChangedDisks(editor, hold.vm(), reported.status());
   if (reported.status().departure().empty() || hold.removal() != stored::Hold::DELETED) return;
   for (const uint64_t id : IdsOf(editor.index().deletions_by_vm, hold.vm())) {
     Update(editor, id, [](Operation& operation) {

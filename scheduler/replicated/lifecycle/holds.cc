@@ -51,6 +51,7 @@ void Terminate(Editor& editor, const Guest& guest, const Holding& from, Copy cop
                Removal removal) {
   stored::Hold hold = MakeHold(editor, stored::Hold::TERMINATING, guest, from);
   hold.set_removal(removal.reason);
+  hold.set_expects_guest(ExpectsGuest(guest.record));
   hold.set_moved_by(removal.moved_by);
   if (copy == Copy::kDown) hold.clear_vcpu_milli();
   hold.set_generation(GenerationOf(editor.table(), guest.record) + 1);

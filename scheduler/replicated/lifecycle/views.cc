@@ -35,6 +35,7 @@ void AddAssignment(const ClusterState& state, const VmKey& key, NodeId node,
                  .action = ActionFor(table, static_cast<uint64_t>(vm->id), record, node),
                  .template_name = record.options().template_name(),
                  .config = record.config(),
+                 .expects_guest = ExpectsGuest(record),
                  .resumes = record.resumes(),
                  .is_unblocked = record.unblocked()});
   if (!IsMigrating(record)) return;
@@ -57,13 +58,16 @@ Assignment DescribeRemoval(const LifecycleTable& table, const stored::Hold& hold
           .action = Action::kDelete,
           .template_name = deletion.template_name(),
           .removal = hold.removal(),
-          .config = deletion.config()};
+          .config = deletion.config(),
+          .expects_guest = hold.expects_guest()};
 }
 
 std::string ExplainState(const ClusterState& state, uint64_t id, const stored::VmRecord& vm) {
   const LifecycleTable& table = state.lifecycle();
   if (const NodeId stray = FindStrayCopy(table, id); stray != kNoNode) {
-    return absl::StrCat("node \"", NodeName(state, stray), "\" runs a copy without an assignment");
+    return absl::StrCat("node \"", NodeName(state, stray),
+                        "\" runs a copy without an assignment; remove it there, or record the move "
+                        "with vm migrate --already-done");
   }
   if (table.is_restoring() && ShouldRun(vm) && vm.observed() != stored::VM_RUNNING) {
     const NodeId late{static_cast<uint32_t>(*table.index().awaiting_report.begin())};

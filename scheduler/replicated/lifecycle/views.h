@@ -30,6 +30,7 @@ struct Assignment {
   Holding peer_holding{};
   stored::Hold::Removal removal = stored::Hold::REMOVAL_UNSPECIFIED;  // of kDelete
   stored::GuestConfig config{};
+  bool expects_guest = false;
   bool resumes = false;
   bool is_unblocked = false;
 };

@@ -51,6 +51,11 @@ inline bool ShouldRun(const stored::VmRecord& vm) {
   return !vm.stopped() && vm.preempted_by() == 0 && !vm.restarting();
 }
 
+// Whether the VM's node has reported the guest, and not yet that it is down.
+inline bool ExpectsGuest(const stored::VmRecord& vm) {
+  return vm.has_status() && !vm.unblocked() && !IsMigrating(vm) &&
+         (vm.observed() == stored::VM_RUNNING || vm.observed() == stored::VM_STOPPING);
+}
 // Whether the VM's node has confirmed that the guest is not running and will not start it.
 bool IsConfirmedDown(const LifecycleTable& table, const stored::VmRecord& vm);
 // The same, or the node is fenced. Such a VM can change nodes without a migration.

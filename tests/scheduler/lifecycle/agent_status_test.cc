@@ -329,5 +329,14 @@ TEST_F(AgentStatusTest, GangSharesItsUserData) {
                 "need a template");
 }
 
+TEST_F(AgentStatusTest, RestartLeavesAGuestAloneThatCouldNotStartAgain) {
+  AddNewHosts("a");
+  BootOn("web", "a");
+  hosts.Downgrade("a");
+  hosts.Install("a", "other");
+  Wait(5);
+  ExpectRefused(calls::Restart("web"), OutcomeCode::kUnsuitable, "lacks template");
+}
+
 }  // namespace
 }  // namespace blixard::scheduler::lifecycle

@@ -31,7 +31,7 @@ class ApplyPlanRequest(_message.Message):
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., goal: _Optional[_Union[RebalanceGoal, str]] = ..., plan: _Optional[bytes] = ...) -> None: ...
 
 class Assignment(_message.Message):
-    __slots__ = ["action", "generation", "has_user_data", "mac_prefix", "never_ran", "peer", "peer_address", "peer_cells", "peer_gpus", "removal", "resume", "template_name", "unblocked", "vm"]
+    __slots__ = ["action", "expects_guest", "generation", "has_user_data", "mac_prefix", "never_ran", "peer", "peer_address", "peer_cells", "peer_gpus", "removal", "resume", "template_name", "unblocked", "vm"]
     class Action(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class Removal(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
@@ -48,6 +48,7 @@ class Assignment(_message.Message):
     STOP: Assignment.Action
     SUPERSEDED: Assignment.Removal
     action: Assignment.Action
+    expects_guest: bool
     generation: int
     has_user_data: bool
     mac_prefix: int
@@ -61,7 +62,7 @@ class Assignment(_message.Message):
     template_name: str
     unblocked: bool
     vm: _placement_pb2.Vm
-    def __init__(self, *, vm: _Optional[_Union[_placement_pb2.Vm, _Mapping]] = ..., generation: _Optional[int] = ..., action: _Optional[_Union[Assignment.Action, str]] = ..., template_name: _Optional[str] = ..., peer: _Optional[str] = ..., peer_address: _Optional[str] = ..., peer_cells: _Optional[_Iterable[int]] = ..., peer_gpus: _Optional[_Iterable[int]] = ..., removal: _Optional[_Union[Assignment.Removal, str]] = ..., mac_prefix: _Optional[int] = ..., has_user_data: bool = ..., never_ran: bool = ..., resume: bool = ..., unblocked: bool = ...) -> None: ...
+    def __init__(self, *, vm: _Optional[_Union[_placement_pb2.Vm, _Mapping]] = ..., generation: _Optional[int] = ..., action: _Optional[_Union[Assignment.Action, str]] = ..., template_name: _Optional[str] = ..., peer: _Optional[str] = ..., peer_address: _Optional[str] = ..., peer_cells: _Optional[_Iterable[int]] = ..., peer_gpus: _Optional[_Iterable[int]] = ..., removal: _Optional[_Union[Assignment.Removal, str]] = ..., mac_prefix: _Optional[int] = ..., has_user_data: bool = ..., never_ran: bool = ..., resume: bool = ..., unblocked: bool = ..., expects_guest: bool = ...) -> None: ...
 
 class CancelOperationRequest(_message.Message):
     __slots__ = ["dry_run", "id", "request_id", "tenant"]
