@@ -43,7 +43,8 @@ class Host:
         self.configure_libvirtd()
         self.libvirtd = self.start_libvirtd()
         self.agent = Daemon(
-            [*agent_command, "--node", self.name, "--libvirt-uri", self.uri, "--migration-uri", migration_uri or self.uri],
+            [*agent_command, "--node", self.name, "--libvirt-uri", self.uri,
+             "--migration-uri", migration_uri or self.uri],
             directory.with_suffix(".agent.log"))
 
     def configure_libvirtd(self) -> None:
