@@ -167,6 +167,10 @@ class BufferPool final : public PoolStatsSource {
 
  private:
   friend struct internal::BufferSizeClass;
+  friend class BufferReserve;
+
+  void ChangeReserve(ptrdiff_t bytes);
+  void FreeReserveFor(size_t bytes);
 
   internal::BufferSizeClass& ClassFor(size_t size_bytes);
   internal::SharedBlock* Build(internal::BufferSizeClass& home);
@@ -177,8 +181,29 @@ class BufferPool final : public PoolStatsSource {
   const BufferPoolOptions options_;
   std::atomic<size_t> bytes_ = 0;  // of all blocks in existence; changed when blocks come and go
   std::atomic<size_t> peak_bytes_ = 0;
+  std::atomic<size_t> reserve_bytes_ = 0;  // of all BufferReserves
   std::vector<std::unique_ptr<internal::BufferSizeClass>> classes_;
   PoolRegistration registration_{this};  // last: see PoolRegistration
+};
+
+// For a holder that collects many buffers and releases them at once, such as a log between
+// snapshots. While this lives, the pool keeps idle blocks beyond max_retained_bytes. Before the
+// pool would grow beyond the sum of its reserves, it frees those blocks, so they do not raise a
+// higher peak.
+class BufferReserve {
+ public:
+  // Allocates nothing. `pool` must outlive this object.
+  BufferReserve(BufferPool& pool, size_t bytes)
+      : pool_(pool), bytes_(static_cast<ptrdiff_t>(bytes)) {
+    pool_.ChangeReserve(bytes_);
+  }
+  ~BufferReserve() { pool_.ChangeReserve(-bytes_); }
+  BufferReserve(const BufferReserve&) = delete;
+  BufferReserve& operator=(const BufferReserve&) = delete;
+
+ private:
+  BufferPool& pool_;
+  const ptrdiff_t bytes_;
 };
 
 }  // namespace blixard::memory

@@ -4,11 +4,13 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_POOL_BUDGET_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_POOL_BUDGET_H_
 
+#include <atomic>
 #include <cstddef>
 #include <span>
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "memory_optimization/pool_config.h"
 
 namespace blixard::memory {
@@ -35,6 +37,31 @@ struct PoolBudget {
   // `config` with the total as max_size. CHECKs that there is room for min_size.
   PoolConfig Configure(PoolConfig config = {}) const;
 };
+
+namespace internal {
+
+// The size of a process-wide pool, which a program may set until the pool is built. Thread-safe.
+class SettablePoolSize {
+ public:
+  explicit constexpr SettablePoolSize(const PoolBudget& budget)
+      : pool_(budget.pool), state_(budget.Total()) {}
+
+  // kInvalidArgument: out of range. kFailedPrecondition: the pool was built with another size.
+  absl::Status Set(size_t objects);
+  size_t objects() const { return state_.load(std::memory_order_relaxed) & ~kIsFinal; }
+
+  // Makes the size final, and returns the configuration of the pool.
+  PoolConfig Finalize(size_t min_size);
+
+ private:
+  static constexpr size_t kMaxObjects = size_t{1} << 30;
+  static constexpr size_t kIsFinal = size_t{1} << 31;
+
+  const std::string_view pool_;
+  std::atomic<size_t> state_;
+};
+
+}  // namespace internal
 
 // A table, one pool after the other:
 //   raft_proposal

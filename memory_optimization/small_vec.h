@@ -11,7 +11,7 @@ namespace blixard::memory {
 // Up to `kInline` elements need no heap; more move all of them there. Moving a short one moves its
 // elements, so keep kInline * sizeof(T) to a cache line or two. With a bound that is never passed
 // use ArrayVec.
-template <class T, size_t kInline>
+template <class T, size_t kInline = 8>
 using SmallVec = absl::InlinedVector<T, kInline>;
 
 }  // namespace blixard::memory

@@ -37,7 +37,8 @@ class StringPool {
   StringPool(const StringPool&) = delete;
   StringPool& operator=(const StringPool&) = delete;
 
-  // The pool of the process, with default options; never destroyed.
+  // The pool of the process, with default options; never destroyed. It has adopted the constants of
+  // intern.h.
   static StringPool& Default();
 
   // The handle of `text`, which is copied on its first appearance. Errors: kInvalidArgument when it

@@ -138,8 +138,30 @@ BufferSizeClass& BufferPool::ClassFor(size_t size_bytes) {
   return *classes_[std::bit_width(steps)];
 }
 
+// Of concurrent calls, the one that ends last has stored the final sum.
+void BufferPool::ChangeReserve(ptrdiff_t bytes) {
+  reserve_bytes_ += static_cast<size_t>(bytes);
+  for (size_t stored = SIZE_MAX; stored != reserve_bytes_;) {
+    stored = reserve_bytes_;
+    for (const std::unique_ptr<BufferSizeClass>& size_class : classes_) {
+      size_class->depot.SetExtraIdle(stored / size_class->block_bytes);
+    }
+  }
+}
+
+void BufferPool::FreeReserveFor(size_t bytes) {
+  const size_t reserve = reserve_bytes_.load(std::memory_order_relaxed);
+  if (reserve == 0) return;
+  for (const std::unique_ptr<BufferSizeClass>& size_class : classes_) {
+    while (bytes_.load(std::memory_order_relaxed) + bytes > reserve &&
+           size_class->depot.ShrinkExtra()) {
+    }
+  }
+}
+
 // Null when max_live_bytes or the heap forbids it; the leave to build is returned then.
 SharedBlock* BufferPool::Build(BufferSizeClass& home) {
+  FreeReserveFor(home.block_bytes);
   void* memory = nullptr;
   if (ReserveBytes(home.block_bytes)) {
     memory = ::operator new(sizeof(SharedBlock) + home.block_bytes, std::nothrow);

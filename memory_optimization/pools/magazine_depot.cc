@@ -138,6 +138,28 @@ size_t MagazineDepot::Trim(size_t min_items) {
   return items > min_items ? Shrink(items - min_items) : 0;
 }
 
+void MagazineDepot::SetExtraIdle(size_t items) {
+  {
+    const auto lock = Lock();
+    extra_idle_ = items;
+  }
+  while (DisposeAbove(items)) {
+  }
+}
+
+bool MagazineDepot::DisposeAbove(size_t extra_idle) {
+  void* item = nullptr;
+  {
+    const auto lock = Lock();
+    if (idle_.size() <= options_.max_idle - reserved_ + extra_idle) return false;
+    NotePeak();
+    item = PopIdle();
+    --items_;
+  }
+  options_.dispose(item, options_.context);
+  return true;
+}
+
 PoolStats MagazineDepot::Stats() const {
   const auto lock = Lock();
   PoolStats stats{.idle = idle_.size(),
@@ -184,8 +206,8 @@ Magazine* MagazineDepot::Register() {
   magazine->quota = static_cast<uint32_t>(quota);
   reserved_ += quota;
   magazine->slots.SetCapacity(magazine->quota - 1);  // and the hot slot
-  const size_t depot_limit = options_.max_idle - reserved_;
-  while (idle_.size() > depot_limit) magazine->slots.Push(PopIdle());
+  const size_t depot_limit = options_.max_idle - reserved_ + extra_idle_;
+  for (size_t i = 0; i < quota && idle_.size() > depot_limit; ++i) magazine->slots.Push(PopIdle());
   LeaveOwn(magazine);
   magazine->thread.store(internal::ThisThread(), std::memory_order_relaxed);
   return magazine;
@@ -261,7 +283,7 @@ void MagazineDepot::LeaveOwn(Magazine* own) {
 }
 
 size_t MagazineDepot::DepotRoom() const {
-  const size_t limit = options_.max_idle - reserved_;
+  const size_t limit = options_.max_idle - reserved_ + extra_idle_;
   return limit > idle_.size() ? limit - idle_.size() : 0;
 }
 

@@ -105,6 +105,11 @@ class MagazineDepot {
   // Disposes of idle items until only `min_items` exist; returns how many.
   size_t Trim(size_t min_items);
 
+  // Keeps this many idle items beyond `max_idle`. Disposes of those beyond a lower number.
+  void SetExtraIdle(size_t items);
+  // Disposes of one item that only that allowance keeps. False: there is none.
+  bool ShrinkExtra() { return DisposeAbove(0); }
+
   // From now on, until Seal(false), leave to build aborts naming the call site.
   void Seal(bool sealed) { seal_.Set(sealed); }
   // For items built without leave (AddIdle).
@@ -129,6 +134,7 @@ class MagazineDepot {
 
   void PutFromElsewhereIntoDepot(void* item);
 
+  bool DisposeAbove(size_t extra_idle);
   std::unique_lock<std::mutex> Lock() const;
   // Below: mutex_ is held; `own` is the calling thread's magazine, settled, or null.
   Grant TryGrant(Magazine* own, CallSite site);
@@ -167,7 +173,8 @@ class MagazineDepot {
   Magazine* magazines_ = nullptr;  // every one ever made, owned
   size_t items_ = 0;               // in existence: live, in magazines, in the depot
   size_t reserved_ = 0;            // sum of the magazines' quotas
-  size_t waiters_ = 0;             // OnExhausted::kWait
+  size_t extra_idle_ = 0;
+  size_t waiters_ = 0;  // OnExhausted::kWait
   uint64_t peak_ = 0;
   uint64_t taken_ = 0;  // under the mutex
   uint64_t built_ = 0;  // leave to build for callers

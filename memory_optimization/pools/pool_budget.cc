@@ -2,8 +2,11 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <iomanip>
 #include <sstream>
+
+#include "absl/strings/str_cat.h"
 
 namespace blixard::memory {
 namespace {
@@ -22,6 +25,26 @@ PoolConfig PoolBudget::Configure(PoolConfig config) const {
   CHECK_LE(config.min_size, total) << "pool budget \"" << pool << "\": min_size";
   config.max_size = total;
   return config;
+}
+
+absl::Status internal::SettablePoolSize::Set(size_t objects) {
+  if (objects == 0 || objects > kMaxObjects) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "size of pool \"", std::string(pool_), "\": want 1 to ", kMaxObjects, ", got ", objects));
+  }
+  size_t before = state_.load();
+  while ((before & kIsFinal) == 0) {
+    if (state_.compare_exchange_weak(before, objects)) return absl::OkStatus();
+  }
+  if (objects == this->objects()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("pool \"", std::string(pool_), "\" is already in use with size ",
+                   this->objects(), "; set its size before the first use"));
+}
+
+PoolConfig internal::SettablePoolSize::Finalize(size_t min_size) {
+  const size_t objects = state_.fetch_or(kIsFinal) & ~kIsFinal;
+  return {.min_size = std::min(min_size, objects), .max_size = objects};
 }
 
 std::string PrintPoolBudgets(std::span<const PoolBudget> budgets) {

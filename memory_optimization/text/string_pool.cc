@@ -2,13 +2,24 @@
 
 #include <utility>
 
+#include "memory_optimization/intern.h"
+
 namespace blixard::memory {
 
 StringPool::StringPool(const StringPoolOptions& options) : table_(options, {}) {}
 
 StringPool& StringPool::Default() {
-  static StringPool& pool = *new StringPool;
+  static StringPool& pool = []() -> StringPool& {
+    auto* const made = new StringPool;
+    // A pool that has no memory for these has none for any other text, and Intern reports that.
+    made->Adopt(vm_status::kAll).IgnoreError();
+    return *made;
+  }();
   return pool;
+}
+
+absl::StatusOr<InternedString> Intern(absl::string_view text) {
+  return StringPool::Default().Intern(text);
 }
 
 absl::StatusOr<InternedString> StringPool::InternUnusual(absl::string_view text) {

@@ -3,11 +3,11 @@
 // profiler must not keep a program from running.
 //
 // BLIXARD_TRACK_ALLOCATION_SITES   off | counts | sampled[:MEAN_BYTES] | all[:FRAMES]
-//     what is tracked from the start (allocation_switch.h); without it: counts
+//     what is tracked from the start (allocation_switch.h); without it: counts. 0 is off, 1 all
 // BLIXARD_PRINT_ALLOCATIONS        FORMAT[:PATH][,FORMAT[:PATH]]...
 //     reports written when the program ends by exit() or by returning from main, to PATH or to
 //     standard error; FORMAT: text, json, folded, pprof, svg (allocation_report.h). %p in PATH: the
-//     process id.
+//     process id. 0 prints nothing, and 1 is text.
 #include <unistd.h>
 
 #include <cstdio>
@@ -52,11 +52,12 @@ absl::Status Track(absl::string_view setting) {
   if (name == "all" && !number.empty() && !absl::SimpleAtoi(number, &options.max_frames)) {
     return absl::InvalidArgumentError("want a number of frames after all:");
   }
-  if (name == "off") return SetAllocationTracking(AllocationTracking::kOff);
+  if (name == "off" || setting == "0") return SetAllocationTracking(AllocationTracking::kOff);
   if (name == "counts") return SetAllocationTracking(AllocationTracking::kCounts);
   if (name == "sampled") return SetAllocationTracking(AllocationTracking::kSampledSites, options);
-  if (name == "all") return SetAllocationTracking(AllocationTracking::kAllSites, options);
-  return absl::InvalidArgumentError("want off, counts, sampled or all");
+  if (name == "all" || setting == "1")
+    return SetAllocationTracking(AllocationTracking::kAllSites, options);
+  return absl::InvalidArgumentError("want 0, 1, off, counts, sampled or all");
 }
 
 std::string ProgramName() {
@@ -104,6 +105,8 @@ void PrintReports() {
 }
 
 void Remember(absl::string_view setting) {
+  if (setting == "0") return;
+  if (setting == "1") setting = "text";
   requests = new std::vector<Request>();
   for (const absl::string_view part : absl::StrSplit(setting, ',')) {
     const auto [format, path] = SplitAtColon(part);

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <map>
+#include <new>
 #include <numeric>
 #include <utility>
 
 #include "memory_optimization/allocation_switch.h"
+#include "memory_optimization/tracker/allocation_pages.h"
 #include "memory_optimization/tracker/allocation_sites.h"
 #include "memory_optimization/tracker/allocation_threads.h"
 
@@ -26,20 +28,49 @@ void Add(const internal::SiteCounts& counts, AllocationSite& site) {
   }
 }
 
-// All books added up, twins in the table of sites joined by their frames.
+// The books of all threads added up, by site. The sums are in mapped pages and complete before the
+// report allocates anything, so it does not list itself.
+class SiteSums {
+ public:
+  SiteSums() {
+    if (sums_ == nullptr) throw std::bad_alloc();
+    internal::ForEachRecord([this](const internal::ThreadRecord& record) {
+      const auto* book = record.published_sites.load(std::memory_order_acquire);
+      for (uint32_t i = 0; book != nullptr && i < internal::kMaxSites; ++i)
+        Add(book->counts[i], sums_[i]);
+    });
+  }
+  ~SiteSums() { internal::UnmapPages(sums_, kBytes); }
+  SiteSums(const SiteSums&) = delete;
+  SiteSums& operator=(const SiteSums&) = delete;
+
+  const internal::SiteCounts& at(uint32_t site) const { return sums_[site]; }
+
+ private:
+  static constexpr size_t kBytes = internal::kMaxSites * sizeof(internal::SiteCounts);
+
+  static void Add(const internal::SiteCounts& counts, internal::SiteCounts& sum) {
+    const auto is_zero = [](const auto& count) { return Read(count) == 0; };
+    if (is_zero(counts.allocations) && std::ranges::all_of(counts.lifetimes, is_zero)) return;
+    internal::Bump(sum.allocations, Read(counts.allocations));
+    internal::Bump(sum.bytes, Read(counts.bytes));
+    internal::Bump(sum.freed_bytes, Read(counts.freed_bytes));
+    for (int i = 0; i < kLifetimeClasses; ++i)
+      internal::Bump(sum.lifetimes[i], Read(counts.lifetimes[i]));
+  }
+
+  internal::SiteCounts* const sums_ =
+      static_cast<internal::SiteCounts*>(internal::MapZeroedPages(kBytes));
+};
+
+// Twins in the table of sites are joined by their frames.
 std::vector<AllocationSite> CollectSites(const internal::Sites& table) {
+  const SiteSums sums;
   std::map<std::vector<uintptr_t>, AllocationSite> by_frames;
-  std::vector<const internal::SiteBook*> books;
-  internal::ForEachRecord([&books](const internal::ThreadRecord& record) {
-    const auto* book = record.published_sites.load(std::memory_order_acquire);
-    if (book != nullptr) books.push_back(book);
-  });
   for (uint32_t i = 0; i < internal::kMaxSites; ++i) {
     std::vector<uintptr_t> frames;
     const bool known = table.Visit(i, [&frames](uintptr_t frame) { frames.push_back(frame); });
-    if (!known && i != internal::kNoSite) continue;
-    AllocationSite& site = by_frames[frames];
-    for (const internal::SiteBook* book : books) Add(book->counts[i], site);
+    if (known || i == internal::kNoSite) Add(sums.at(i), by_frames[frames]);
   }
   std::vector<AllocationSite> sites;
   for (auto& [frames, site] : by_frames) {

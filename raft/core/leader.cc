@@ -199,6 +199,7 @@ void Leader::SendTimeoutNow(const Member& to) {
 
 std::vector<PeerStatus> Leader::PeerStatuses() const {
   std::vector<PeerStatus> peers;
+  peers.reserve(members_.size());
   for (const Member& member : members_) {
     if (&member != self_) peers.push_back(StatusOf(member));
   }

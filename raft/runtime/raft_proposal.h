@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/status/status.h"
 #include "memory_optimization/object_pool.h"
 #include "raft/runtime/pool_budgets.h"
 #include "raft/runtime/replica/proposal_share.h"
@@ -39,6 +40,10 @@ struct RaftProposal {
 
   void Reset();  // gives the share back
 
+  // Reserves room in an empty `request`. The buffers of up to 128 requests of 4 to 32 KiB are
+  // reused too.
+  void ReserveRequest(size_t bytes);
+
   // Counts it as one of `from`, which outlives it, until it returns to its pool. False: there is
   // none left.
   bool TakeFrom(ProposalShare& from);
@@ -50,9 +55,15 @@ inline void EndProposal(const RaftProposal& proposal, ProposalEnd end) {
   if (proposal.listener != nullptr) proposal.listener->OnProposalEnd(proposal, end);
 }
 
-// From the process-wide pool; empty when `kMaxLiveProposals` are out, which is how overload shows.
+// The default size of the process-wide pool.
 inline constexpr size_t kMaxLiveProposals = kProposalBudget.Total();
+
+// From that pool; empty when all of its proposals are out, which is how overload shows.
 memory::Pooled<RaftProposal> AcquireRaftProposal();
+
+// Replaces the pool's default size. Thread-safe. kInvalidArgument: not 1 to 2^30.
+// kFailedPrecondition: after the first AcquireRaftProposal.
+absl::Status SetProposalPoolSize(size_t proposals);
 
 }  // namespace blixard::raft
 

@@ -38,6 +38,20 @@ TEST(AllocationEnvironmentTest, TheReportIsPrintedAtTheEnd) {
   EXPECT_TRUE(Has(RunWith("counts", "text").text, "(tracking: counts)"));
 }
 
+TEST(AllocationEnvironmentTest, OneEnablesAndZeroDisables) {
+  const std::string on = RunWith("1", "1").text;
+  EXPECT_TRUE(Has(on, "(tracking: all)") && Has(on, "::Load::")) << on;
+  EXPECT_FALSE(Has(on, "allocation tracker: ")) << on;
+  EXPECT_TRUE(Has(RunWith("0", "1").text, "(tracking: off)"));
+  EXPECT_EQ(RunWith("1", "0").text, RunWith("", "").text);
+}
+
+TEST(AllocationEnvironmentTest, TheReportDoesNotListItself) {
+  const std::string stacks = RunWith("all:16", "folded").text;
+  EXPECT_TRUE(Has(stacks, "::Run();")) << stacks;
+  EXPECT_FALSE(Has(stacks, "CollectAllocationReport")) << stacks;
+}
+
 TEST(AllocationEnvironmentTest, EveryFormatGoesToItsFile) {
   const std::string base = TempDir() + "/report.";
   const ProgramOutput output =
@@ -71,7 +85,7 @@ TEST(AllocationEnvironmentTest, WrongValuesAreNamedAndIgnored) {
   const ProgramOutput sites = RunWith("everything", "");
   EXPECT_EQ(sites.status, 0);
   EXPECT_TRUE(Has(sites.text,
-                  "BLIXARD_TRACK_ALLOCATION_SITES: want off, counts, sampled or all, "
+                  "BLIXARD_TRACK_ALLOCATION_SITES: want 0, 1, off, counts, sampled or all, "
                   "got \"everything\""))
       << sites.text;
   EXPECT_TRUE(Has(RunWith("all:99", "").text, "max_frames: want 0 to 30, got 99"));

@@ -256,6 +256,25 @@ TEST(BufferPoolThreadsTest, SharesMayBeDroppedByAnyThread) {
   EXPECT_LE(pool.Stats().idle_bytes, 6 * 16384u);
 }
 
+TEST(BufferReserveTest, KeepsIdleBlocksWithoutRaisingThePeak) {
+  constexpr size_t kBytes = size_t{4} << 20;
+  BufferPool pool({.max_retained_bytes = 16384});
+  const auto fill_and_release = [&](size_t block_bytes) {
+    std::vector<Buffer> log;
+    while (log.size() < kBytes / block_bytes) log.push_back(pool.Acquire(block_bytes).value());
+  };
+  {
+    const BufferReserve reserve(pool, kBytes);
+    fill_and_release(1024);
+    EXPECT_EQ(pool.Stats().idle_bytes, kBytes);
+    fill_and_release(4096);
+    EXPECT_GE(pool.Stats().idle_bytes, kBytes);
+    EXPECT_LE(pool.Stats().idle_bytes, kBytes * 9 / 8) << "the idle blocks of 1 KiB make room";
+  }
+  fill_and_release(4096);
+  EXPECT_LE(pool.Stats().idle_bytes, kBytes / 8);
+}
+
 using BufferPoolDeathTest = testing::Test;
 
 TEST(BufferPoolDeathTest, WritingToASharedBufferIsFound) {

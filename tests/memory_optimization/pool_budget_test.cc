@@ -36,5 +36,18 @@ TEST(PoolBudgetDeathTest, LimitsAreDeclaredAndHoldTheMinimum) {
   EXPECT_DEATH(kBudget.Configure({.min_size = 124}), "pool budget \"proposals\": min_size");
 }
 
+TEST(PoolBudgetTest, SizeCanBeSetUntilThePoolIsBuilt) {
+  internal::SettablePoolSize size(kBudget);
+  EXPECT_TRUE(absl::IsInvalidArgument(size.Set(0)));
+  EXPECT_TRUE(absl::IsInvalidArgument(size.Set(~size_t{0})));
+  EXPECT_EQ(size.objects(), 123u);
+  EXPECT_TRUE(size.Set(3).ok());
+  const PoolConfig config = size.Finalize(/*min_size=*/5);
+  EXPECT_EQ(config.max_size, 3u);
+  EXPECT_EQ(config.min_size, 3u);
+  EXPECT_TRUE(size.Set(3).ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(size.Set(4)));
+}
+
 }  // namespace
 }  // namespace blixard::memory

@@ -10,17 +10,21 @@
 
 namespace blixard::raft {
 
+inline constinit memory::internal::SettablePoolSize proposal_pool_size(kProposalBudget);
+
 // Every replica has kOwnProposals for itself. What it holds beyond them comes from a part that all
 // replicas share, first come, first served. Thread-safe and lock-free.
 class ProposalShare {
  public:
   static constexpr size_t kOwnProposals = 256;
-  static constexpr ptrdiff_t kCommonProposals = kProposalBudget.Total() / 2;
+  static ptrdiff_t CommonProposals() {
+    return static_cast<ptrdiff_t>(proposal_pool_size.objects() / 2);
+  }
 
   // False when neither part has one left.
   bool Take() {
     if (held_.fetch_add(1, std::memory_order_relaxed) < kOwnProposals) return true;
-    if (common_.fetch_add(1, std::memory_order_relaxed) < kCommonProposals) return true;
+    if (common_.fetch_add(1, std::memory_order_relaxed) < CommonProposals()) return true;
     GiveBack();
     return false;
   }

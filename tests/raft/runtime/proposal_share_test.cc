@@ -25,14 +25,14 @@ TEST(ProposalShareTest, EveryReplicaHasSomeHoweverManyOthersAreStuck) {
   std::deque<ProposalShare> stuck(kMaxLiveProposals / 2 / ProposalShare::kOwnProposals - 1);
   size_t taken = 0;
   for (ProposalShare& share : stuck) taken += TakeAll(share);
-  EXPECT_EQ(stuck[0].held(), ProposalShare::kOwnProposals + ProposalShare::kCommonProposals);
+  EXPECT_EQ(stuck[0].held(), ProposalShare::kOwnProposals + ProposalShare::CommonProposals());
   EXPECT_EQ(stuck[1].held(), ProposalShare::kOwnProposals);
   ProposalShare healthy;
   EXPECT_EQ(TakeAll(healthy), ProposalShare::kOwnProposals);
   EXPECT_LE(taken + healthy.held(), kMaxLiveProposals) << "the pool has them all";
   GiveBack(healthy, healthy.held());
   for (ProposalShare& share : stuck) GiveBack(share, share.held());
-  EXPECT_EQ(TakeAll(healthy), ProposalShare::kOwnProposals + ProposalShare::kCommonProposals);
+  EXPECT_EQ(TakeAll(healthy), ProposalShare::kOwnProposals + ProposalShare::CommonProposals());
   GiveBack(healthy, healthy.held());
 }
 
@@ -50,7 +50,7 @@ TEST(ProposalShareTest, ThreadsLoseNone) {
   }
   for (std::thread& thread : threads) thread.join();
   EXPECT_EQ(share.held(), 0u);
-  EXPECT_EQ(TakeAll(share), ProposalShare::kOwnProposals + ProposalShare::kCommonProposals);
+  EXPECT_EQ(TakeAll(share), ProposalShare::kOwnProposals + ProposalShare::CommonProposals());
   GiveBack(share, share.held());
 }
 
