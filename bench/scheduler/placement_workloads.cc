@@ -99,6 +99,7 @@ class BusyFleet {
     for (size_t i = 0; workload.Has(kOldestLeaves) && i < vms_.size(); ++i) {
       std::swap(vms_[i], vms_[generator_.Below(i + 1)]);
     }
+    if (workload.Has(kCachedPlugin)) AddCachedPlugin();
     if (!workload.Has(kCustomScore)) return;
     scheduler_.AddScore(
         [](const scheduler::Fleet&, scheduler::NodeId node, const scheduler::VmSpec&) {
@@ -125,6 +126,18 @@ class BusyFleet {
 
  private:
   scheduler::NodeId AddNode() { return scheduler_.AddNode(generator_.Node(nodes_++)).value(); }
+
+  void AddCachedPlugin() {
+    const auto score = [this](const scheduler::PluginRequest&, const scheduler::PluginNode& node) {
+      const auto id = static_cast<uint32_t>(node.id());
+      if (!workload_.Has(kDistinctScores)) return static_cast<float>(id % 10);
+      return static_cast<float>(memory::SplitMix(id).Below(10'000'000)) / 1e6F;
+    };
+    const auto key = [](const scheduler::PluginRequest& request) {
+      return std::string(request.tenant);
+    };
+    CHECK(scheduler_.AddPlugin({.name = "cost", .score = score, .cache_key = key}).ok());
+  }
 
   const Workload& workload_;
   WorkloadGenerator generator_;

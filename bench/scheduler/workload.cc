@@ -69,6 +69,8 @@ std::vector<Workload> AllWorkloads() {
           {"any_memory", kHosts | kAnyMemory},
           {"one_zone", kAzureSizes | kOneZone},
           {"custom_score", kCustomScore},
+          {"cached_plugin", kCachedPlugin},
+          {"cached_plugin_distinct", kCachedPlugin | kDistinctScores},
           {.name = "spread_node_cordons", .features = kCordons | kOneGroup, .rule = {{kSpread}}},
           {.name = "spread_rack_cordons",
            .features = kCordons | kOneGroup | kRacks,

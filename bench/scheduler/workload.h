@@ -27,13 +27,15 @@ enum Feature : uint32_t {
   kTaints = 1 << 9,  // five values, of which each VM tolerates one
   kGpuShares = 1 << 10,
   kNumaCells = 1 << 11,
-  kAnyMemory = 1 << 12,    // sizes in MiB steps
-  kOneZone = 1 << 13,      // all VMs select the same zone, which is interleaved with the others
-  kCustomScore = 1 << 14,  // penalizes nine nodes in ten
-  kCordons = 1 << 15,      // one rack in fifty is cordoned
-  kOneGroup = 1 << 16,     // all new VMs join the same group
-  kOvercommit = 1 << 17,   // every other node has a quarter of the cores, overcommitted four times
-  kFewMembers = 1 << 18,   // only one VM in 50 is in a group
+  kAnyMemory = 1 << 12,     // sizes in MiB steps
+  kOneZone = 1 << 13,       // all VMs select the same zone, which is interleaved with the others
+  kCustomScore = 1 << 14,   // penalizes nine nodes in ten
+  kCordons = 1 << 15,       // one rack in fifty is cordoned
+  kOneGroup = 1 << 16,      // all new VMs join the same group
+  kOvercommit = 1 << 17,    // every other node has a quarter of the cores, overcommitted four times
+  kFewMembers = 1 << 18,    // only one VM in 50 is in a group
+  kCachedPlugin = 1 << 19,  // the same score as kCustomScore, from a plug-in with a cache key
+  kDistinctScores = 1 << 20,  // that plug-in gives each node a score of its own
 };
 
 struct Workload {

@@ -26,7 +26,7 @@ class Scheduler::Parts::Placer final : public Batch {
   }
 
   std::optional<VmToPlace> Next(Transaction& transaction) override {
-    const auto resolved = parts_.ResolveWithNode(transaction, requests_[next_++].view());
+    const auto resolved = parts_.ResolveNew(transaction, requests_[next_++]);
     if (!resolved.ok()) {
       results.emplace_back(resolved.status());
       return std::nullopt;
@@ -37,7 +37,7 @@ class Scheduler::Parts::Placer final : public Batch {
 
   void OnDecision(Transaction& transaction, const VmToPlace& vm,
                   const Decision& decision) override {
-    results.push_back(parts_.Record(transaction, vm, shape_, decision));
+    results.push_back(parts_.Record(transaction, requests_[next_ - 1], vm, shape_, decision));
   }
 
   bool Restart() override {
@@ -64,10 +64,17 @@ std::string Describe(const Refusal& refusal, const Fleet& fleet) {
   if (refusal.nodes == 0) return "no nodes are registered";
   std::string text = absl::StrCat("0 of ", refusal.nodes, " nodes fit: ");
   absl::string_view separator;
+  const auto add = [&](absl::string_view reason, uint32_t nodes) {
+    if (nodes > 0) absl::StrAppend(&text, std::exchange(separator, ", "), reason, " (", nodes, ")");
+    return nodes;
+  };
   for (size_t i = 1; i < kMisfits; ++i) {
-    if (refusal.reasons[i] == 0) continue;
-    absl::StrAppend(&text, std::exchange(separator, ", "), MisfitName(static_cast<Misfit>(i)), " (",
-                    refusal.reasons[i], ")");
+    uint32_t nodes = refusal.reasons[i];
+    if (static_cast<Misfit>(i) == Misfit::kFilter) {
+      for (const FilterCount& filter : refusal.filters)
+        nodes -= add(DescribeFilter(filter.name), filter.nodes);
+    }
+    add(MisfitName(static_cast<Misfit>(i)), nodes);
   }
   if (refusal.nearest != kNoNode) {
     absl::StrAppend(&text, "; closest to fitting: ", fleet.name(refusal.nearest));
@@ -80,6 +87,16 @@ Scheduler::Scheduler(Ledger ledger, uint64_t seed)
 
 Scheduler::Scheduler(const SchedulerOptions& options, Ledger ledger)
     : ledger_(std::move(ledger)), parts_(std::make_unique<Parts>(ledger_, options)) {}
+
+Scheduler::Scheduler(const Scheduler& other)
+    : ledger_(other.ledger_), parts_(std::make_unique<Parts>(ledger_, *other.parts_)) {}
+
+Scheduler& Scheduler::operator=(const Scheduler& other) {
+  if (this == &other) return *this;
+  ledger_ = other.ledger_;
+  parts_ = std::make_unique<Parts>(ledger_, *other.parts_);
+  return *this;
+}
 
 Scheduler::~Scheduler() = default;
 
@@ -124,16 +141,20 @@ absl::StatusOr<std::vector<absl::StatusOr<Holding>>> Scheduler::DryRun(
   return holdings;
 }
 
-void Scheduler::Remove(const PlacedVm& vm) {
-  parts_->engine.index.Prefetch(Fleet::RowOf(vm.node()));
-  const Claim claim = parts_->ClaimOf(vm, vm.shape);
-  const PlacedVm& current = parts_->Current(vm);
+absl::Status Scheduler::TryRemove(const PlacedVm& vm) {
+  if (Fleet::RowOf(vm.node()) < fleet().rows())
+    parts_->engine.index.Prefetch(Fleet::RowOf(vm.node()));
+  if (!parts_->IsLive(vm)) return Parts::StaleError(vm.slot);
+  const PlacedVm& current = parts_->vms[vm.slot];
+  const Claim claim = parts_->ClaimOf(current, current.shape);
   parts_->Forget(current);
   ledger_.Leave(claim, current.holding);
+  return absl::OkStatus();
 }
 
 absl::Status Scheduler::Change(PlacedVm& vm, const VmSpec& to) {
-  vm = parts_->Current(vm);
+  if (!parts_->IsLive(vm)) return Parts::StaleError(vm.slot);
+  vm = parts_->vms[vm.slot];
   const absl::StatusOr<ShapeId> shape = parts_->specs.Acquire(to);
   if (!shape.ok()) return shape.status();
   return parts_->Change(vm, *shape, parts_->ClaimOf(vm, *shape), NewConstraints::kIgnore);
@@ -141,7 +162,8 @@ absl::Status Scheduler::Change(PlacedVm& vm, const VmSpec& to) {
 
 absl::Status Scheduler::Update(PlacedVm& vm, const VmSpec& to,
                                absl::Span<const std::string> groups) {
-  vm = parts_->Current(vm);
+  if (!parts_->IsLive(vm)) return Parts::StaleError(vm.slot);
+  vm = parts_->vms[vm.slot];
   Transaction transaction(parts_->engine.journal);
   const auto resolved = parts_->Resolve(transaction, {.vm = to,
                                                       .tenant = tenants().at(vm.tenant).name,
@@ -162,11 +184,21 @@ std::vector<PlacedVm> Scheduler::VmsOn(NodeId node) const {
   return vms;
 }
 
+std::optional<PlacedVm> Scheduler::FindById(uint64_t id) const {
+  const auto found = parts_->slot_by_id.find(id);
+  return found == parts_->slot_by_id.end() ? std::nullopt : FindBySlot(found->second);
+}
+
+std::optional<PlacedVm> Scheduler::FindBySlot(uint64_t slot) const {
+  return parts_->IsTaken(slot) ? std::optional(parts_->vms[slot]) : std::nullopt;
+}
+
 absl::StatusOr<Scheduler::Choice> Scheduler::Find(const VmRequest& request) {
   if (absl::Status valid = ValidateVm(request.vm); !valid.ok()) return valid;
   Transaction transaction(parts_->engine.journal);
-  const absl::StatusOr<Claim> claim = transaction.Resolve(request);
+  absl::StatusOr<Claim> claim = transaction.Resolve(request);
   if (!claim.ok()) return claim.status();
+  parts_->Identify(transaction, request.name, request.labels, *claim);
   return Find(*claim, request.node);
 }
 
@@ -178,6 +210,8 @@ absl::StatusOr<Scheduler::Choice> Scheduler::Find(const Claim& claim, absl::stri
   counted.demand = fleet().Count(*claim.vm);
   Engine& engine = parts_->engine;
   Transaction transaction(engine.journal);
+  if (counted.identity == nullptr) parts_->Identify(transaction, "", {}, counted);
+  const PluginWatch plugins(engine.plugins);
   Choice choice;
   if (node.empty()) {
     choice.node = SelectNode(engine, transaction, counted);
@@ -186,6 +220,7 @@ absl::StatusOr<Scheduler::Choice> Scheduler::Find(const Claim& claim, absl::stri
              CheckNode(engine, counted, id, CheckFor::kPlacement) == Misfit::kNone) {
     choice.node = id;
   }
+  if (plugins.has_failed()) return plugins.status();
   if (choice.node == kNoNode) choice.refusal = CountReasons(engine, counted);
   transaction.Commit();
   return choice;
@@ -232,11 +267,23 @@ absl::StatusOr<size_t> Scheduler::CountThatFit(const PlaceRequest& request, size
   return CountPlacements(parts_->engine, resolved->vm, at_most, [] { return false; });
 }
 
-void Scheduler::AddScore(CustomScore score) {
-  parts_->engine.custom_scores.push_back(std::move(score));
+absl::Status Scheduler::AddPlugin(Plugin plugin) {
+  std::vector<Plugin>& named = parts_->engine.plugins.named;
+  named.push_back(std::move(plugin));
+  absl::Status valid = ValidatePlugins(named);
+  if (!valid.ok()) named.pop_back();
+  return valid;
 }
 
-const VmSpec& Scheduler::spec(const PlacedVm& vm) const { return parts_->specs.at(vm.shape); }
+void Scheduler::RefreshPlugins() { parts_->engine.plugins.Refresh(); }
+
+void Scheduler::AddScore(CustomScore score) {
+  parts_->engine.plugins.unnamed.push_back(std::move(score));
+}
+
+const VmSpec& Scheduler::spec(const PlacedVm& vm) const {
+  return parts_->specs.at(parts_->IsLive(vm) ? parts_->vms[vm.slot].shape : vm.shape);
+}
 
 size_t Scheduler::ComputeCacheBytes() const {
   return parts_->engine.index.bytes() + parts_->engine.sets.ComputeBytes();

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,6 +23,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "scheduler/core/plugin.h"
 #include "scheduler/legacy/chooser.h"    // as in release 0.1.0
 #include "scheduler/legacy/inventory.h"  // as in release 0.1.0
 #include "scheduler/model/custom_score.h"
@@ -54,15 +56,26 @@ struct PlaceRequest {
   // For Adopt: the GPUs and NUMA cells that the VM has, as in Holding. 0: the scheduler chooses.
   uint16_t devices = 0;
   uint8_t cells = 0;
+  uint64_t id = 0;  // the caller's ID of the VM, unique among the placed VMs; 0: none
+  // For plug-ins only.
+  std::string name{};
+  std::vector<Label> labels{};
 
   VmRequest view() const {
-    return {.vm = vm, .tenant = tenant, .groups = groups, .node = node, .until = until};
+    return {.vm = vm,
+            .tenant = tenant,
+            .groups = groups,
+            .node = node,
+            .until = until,
+            .name = name,
+            .labels = labels};
   }
 
   friend bool operator==(const PlaceRequest&, const PlaceRequest&) = default;
 };
 
-// A VM that has its place. Whoever placed it keeps this, 48 bytes, to remove it later.
+// The handle of a placed VM, 64 bytes. It names the VM until that is removed, and is stale from
+// then on. The other fields are a snapshot: the scheduler goes by its own record.
 struct PlacedVm {
   Holding holding{};
   ShapeId shape{};
@@ -70,25 +83,36 @@ struct PlacedVm {
   uint32_t until = 0;
   uint32_t group_count = 0;
   std::array<GroupTable::GroupId, kMaxGroupsOfAVm + 1> groups{};
-  uint32_t slot = 0;  // unique among the placed VMs; reused
+  uint32_t slot = 0;        // unique among the placed VMs; reused
+  uint64_t generation = 0;  // never reused
+  uint64_t id = 0;          // PlaceRequest::id
 
   NodeId node() const { return holding.node; }
 };
+
+// In a BlockedVm: a booking that was made in the ledger, and that the scheduler therefore cannot
+// move.
+inline constexpr uint64_t kUnknownVm = UINT64_MAX;
 
 // "0 of 2 nodes fit: insufficient vCPU (2); closest to fitting: rack1-a"
 std::string Describe(const Refusal& refusal, const Fleet& fleet);
 absl::string_view MisfitName(Misfit misfit);
 
-// Not thread-safe.
+// Every method that takes a stale handle or move changes nothing, and returns kNotFound if it
+// returns a status. Not thread-safe.
 class Scheduler {
  public:
-  // These two set no work budget. The second continues from existing allocations.
+  // These two set no work budget. The second continues from existing allocations, but does not
+  // know their VMs: see kUnknownVm.
   explicit Scheduler(uint64_t seed = 1) : Scheduler(Ledger(), seed) {}
   explicit Scheduler(Ledger ledger, uint64_t seed = 1);
   explicit Scheduler(const SchedulerOptions& options, Ledger ledger = {});
   ~Scheduler();
-  Scheduler(const Scheduler&) = delete;
-  Scheduler& operator=(const Scheduler&) = delete;
+
+  // A copy has the same VMs and plug-ins, and makes the same decisions. The handles and plans that
+  // exist so far are valid in both, and later ones only where they were made. O(nodes + VMs).
+  Scheduler(const Scheduler& other);
+  Scheduler& operator=(const Scheduler& other);
 
   // As Fleet's.
   absl::StatusOr<NodeId> AddNode(const NodeSpec& node) { return ledger_.AddNode(node); }
@@ -111,6 +135,7 @@ class Scheduler {
     return ledger_.SetQuota(tenant, std::move(quota));
   }
 
+  // kAlreadyExists (the ID); kFailedPrecondition (a plug-in failed);
   // kInvalidArgument, kNotFound (a group or node), kResourceExhausted: the tenant's quota, or no
   // node will do; the message counts the reasons, and Explain gives them as numbers.
   absl::StatusOr<PlacedVm> Place(const PlaceRequest& request);
@@ -125,7 +150,8 @@ class Scheduler {
   // A VM that runs on `request.node` already, whether there is room or not.
   absl::StatusOr<PlacedVm> Adopt(const PlaceRequest& request);
 
-  void Remove(const PlacedVm& vm);
+  absl::Status TryRemove(const PlacedVm& vm);
+  void Remove(const PlacedVm& vm) { TryRemove(vm).IgnoreError(); }
 
   // The VM becomes another, on its node. kResourceExhausted, with everything as before, when there
   // is no room or quota for the amounts that grow. It keeps its NUMA cells and GPUs where it can.
@@ -136,6 +162,9 @@ class Scheduler {
 
   // The VMs that this object placed on the node. Does not scan the others.
   std::vector<PlacedVm> VmsOn(NodeId node) const;
+  // The current handle of a VM, by its PlaceRequest::id, or by the slot that a plan names. O(1).
+  std::optional<PlacedVm> FindById(uint64_t id) const;
+  std::optional<PlacedVm> FindBySlot(uint64_t slot) const;
 
   // Queries. They change neither the state nor any later decision.
   //
@@ -164,6 +193,7 @@ class Scheduler {
   absl::StatusOr<size_t> CountThatFit(const PlaceRequest& request, size_t at_most);
 
   // Operations. Plans identify a VM by its PlacedVm::slot, which is reused after Remove.
+  // A move also has the VM's generation.
   struct VmOptions {
     int32_t priority = 0;
     bool is_preemptible = false;
@@ -199,7 +229,22 @@ class Scheduler {
   absl::StatusOr<Preempted> Preempt(absl::Span<const PlaceRequest> gang, int32_t priority,
                                     const std::map<std::string, uint32_t>& allowances = {});
 
+  // What Preempt would do now. Changes nothing.
+  struct PreemptionPlan {
+    std::vector<Holding> holdings{};  // one per VM of the gang
+    std::vector<PlacedVm> victims{};
+  };
+  absl::StatusOr<PreemptionPlan> PlanPreemption(
+      absl::Span<const PlaceRequest> gang, int32_t priority,
+      const std::map<std::string, uint32_t>& allowances = {});
+
+  // kInvalidArgument: see Plugin and kMaxPlugins.
+  absl::Status AddPlugin(Plugin plugin);
+  // Drops the cached results of all plug-ins. Call it when other data that they read has changed.
+  void RefreshPlugins();
+  // An unnamed score. Its exceptions pass through the call, which then has changed nothing.
   void AddScore(CustomScore score);
+
   // The memory of the index and the caches; see SchedulerOptions.
   size_t ComputeCacheBytes() const;
 
@@ -214,7 +259,7 @@ class Scheduler {
   struct Parts;
 
   Ledger ledger_;
-  const std::unique_ptr<Parts> parts_;
+  std::unique_ptr<Parts> parts_;
 };
 
 // How many nodes like this one `count` such VMs need, if they have them to themselves.

@@ -27,15 +27,28 @@ namespace {
 
 constexpr auto kNotCancelled = [] { return false; };
 
-absl::Status BlockedError(const BlockedVm& blocked) {
-  const std::string text = absl::StrCat("cannot move the VM in slot ", blocked.vm, ": ");
-  if (blocked.misfit == Misfit::kNone) {
-    return absl::FailedPreconditionError(text + "it is pinned or already moving");
+// The planners need unique IDs, which no slot reaches.
+constexpr uint64_t kFirstUnknownBooking = uint64_t{1} << 32;
+
+void NameUnknownBookings(std::vector<BlockedVm>& blocked) {
+  for (BlockedVm& each : blocked) {
+    if (each.vm >= kFirstUnknownBooking) each.vm = kUnknownVm;
   }
-  return absl::ResourceExhaustedError(absl::StrCat(text, MisfitName(blocked.misfit)));
 }
 
 }  // namespace
+
+absl::Status Scheduler::Parts::BlockedError(const BlockedVm& blocked,
+                                            const PluginWatch& plugins) const {
+  if (plugins.has_failed()) return plugins.status();
+  const uint64_t id = vms[blocked.vm].id;
+  const std::string text = absl::StrCat("cannot move the VM ", id == 0 ? "in slot " : "with ID ",
+                                        id == 0 ? blocked.vm : id, ": ");
+  if (blocked.misfit == Misfit::kNone) {
+    return absl::FailedPreconditionError(text + "it is pinned or already moving");
+  }
+  return absl::ResourceExhaustedError(text + Explain(blocked));
+}
 
 ResidentVm Scheduler::Parts::Resident(uint32_t slot) const {
   const PlacedVm& vm = vms[slot];
@@ -49,12 +62,49 @@ ResidentVm Scheduler::Parts::Resident(uint32_t slot) const {
           .previous_node = state.previous_node};
 }
 
-std::vector<ResidentVm> Scheduler::Parts::Residents() const {
+ResidentVm Scheduler::Parts::Resident(Transaction& transaction, uint32_t slot,
+                                      PlacementReason reason) const {
+  ResidentVm vm = Resident(slot);
+  vm.claim.source = vm.holding.node;
+  vm.claim.reason = reason;
+  if (const auto found = metadata.find(slot); found != metadata.end()) {
+    Identify(transaction, found->second.name, found->second.labels, vm.claim);
+  } else {
+    Identify(transaction, "", {}, vm.claim);
+  }
+  return vm;
+}
+
+std::vector<ResidentVm> Scheduler::Parts::Residents(Transaction& transaction,
+                                                    PlacementReason reason) const {
   std::vector<ResidentVm> residents;
   for (uint32_t slot = 0; slot < vms.size(); ++slot) {
-    if (slots.Contains(slot)) residents.push_back(Resident(slot));
+    if (slots.Contains(slot)) residents.push_back(Resident(transaction, slot, reason));
   }
   return residents;
+}
+
+// Adds a pinned VM for each booking that is neither a resident nor the target of a move.
+void Scheduler::Parts::AddUnknownBookings(std::vector<ResidentVm>& residents) const {
+  std::vector<uint32_t> known(fleet().rows());
+  for (const ResidentVm& vm : residents) ++known[Fleet::RowOf(vm.holding.node)];
+  for (const auto& [slot, state] : mobility) {
+    if (state.is_moving()) ++known[Fleet::RowOf(state.target.node)];
+  }
+  for (size_t row = 0; row < known.size(); ++row) {
+    for (uint32_t booking = known[row]; booking < fleet().room(row).vms; ++booking) {
+      residents.push_back({.id = kFirstUnknownBooking + residents.size(),
+                           .holding = {.node = Fleet::IdOfRow(row)},
+                           .is_movable = false});
+    }
+  }
+}
+
+void Scheduler::Parts::Stamp(std::vector<Move>& moves, PlacementReason reason) const {
+  for (Move& move : moves) {
+    move.generation = vms[move.vm].generation;
+    move.reason = reason;
+  }
 }
 
 void Scheduler::Parts::Reindex(uint32_t slot) {
@@ -67,13 +117,14 @@ void Scheduler::Parts::Reindex(uint32_t slot) {
   }
 }
 
-absl::Status Scheduler::Parts::CheckSlot(uint64_t slot) const {
-  if (slot < vms.size() && slots.Contains(static_cast<uint32_t>(slot))) return absl::OkStatus();
-  return absl::NotFoundError(absl::StrCat("no VM is in slot ", slot));
+absl::Status Scheduler::Parts::CheckLive(const Move& move) const {
+  const bool is_live =
+      IsTaken(move.vm) && (move.generation == 0 || move.generation == vms[move.vm].generation);
+  return is_live ? absl::OkStatus() : StaleError(move.vm);
 }
 
 absl::Status Scheduler::Parts::CheckMoving(const Move& move) const {
-  if (absl::Status found = CheckSlot(move.vm); !found.ok()) return found;
+  if (absl::Status found = CheckLive(move); !found.ok()) return found;
   const auto found = mobility.find(static_cast<uint32_t>(move.vm));
   if (found != mobility.end() && found->second.is_moving() && found->second.target == move.to) {
     return absl::OkStatus();
@@ -89,59 +140,83 @@ void Scheduler::Parts::ReleaseTarget(uint32_t slot) {
 }
 
 absl::Status Scheduler::SetOptions(const PlacedVm& vm, const VmOptions& options) {
-  if (absl::Status found = parts_->CheckSlot(vm.slot); !found.ok()) return found;
+  if (absl::Status found = parts_->CheckLive(vm); !found.ok()) return found;
   parts_->mobility[vm.slot].options = options;
   parts_->Reindex(vm.slot);
   return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<Move>> Scheduler::PlanMigration(const PlacedVm& vm, NodeId to) {
-  absl::Status valid = parts_->CheckSlot(vm.slot);
+  absl::Status valid = parts_->CheckLive(vm);
   if (to != kNoNode) valid.Update(parts_->CheckExists(to));
   if (!valid.ok()) return valid;
   if (parts_->vms[vm.slot].node() == to) {
     return absl::FailedPreconditionError(
         absl::StrCat("the VM is already on node \"", fleet().name(to), "\""));
   }
-  const std::vector<ResidentVm> vms = parts_->Residents();
+  Transaction scope(parts_->engine.journal);
+  const PluginWatch plugins(parts_->engine.plugins);
+  const std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kMigrate);
   const auto position =
       static_cast<size_t>(std::ranges::find(vms, vm.slot, &ResidentVm::id) - vms.begin());
   Relocation step = scheduler::PlanMigration(parts_->engine, vms, position, to);
-  if (step.blocked) return BlockedError(*step.blocked);
+  if (step.blocked) return parts_->BlockedError(*step.blocked, plugins);
+  parts_->Stamp(step.moves, PlacementReason::kMigrate);
   return std::move(step.moves);
 }
 
 absl::StatusOr<DrainPlan> Scheduler::PlanDrain(NodeId node) {
   if (absl::Status found = parts_->CheckExists(node); !found.ok()) return found;
-  return scheduler::PlanDrain(parts_->engine, parts_->Residents(), node);
+  Transaction scope(parts_->engine.journal);
+  std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kDrain);
+  parts_->AddUnknownBookings(vms);
+  DrainPlan plan = scheduler::PlanDrain(parts_->engine, vms, node);
+  parts_->Stamp(plan.moves, PlacementReason::kDrain);
+  NameUnknownBookings(plan.blocked);
+  return plan;
 }
 
 absl::StatusOr<RebalancePlan> Scheduler::PlanRebalance(const RebalanceOptions& options) {
-  return scheduler::PlanRebalance(parts_->engine, parts_->Residents(), options, kNotCancelled);
+  Transaction scope(parts_->engine.journal);
+  absl::StatusOr<RebalancePlan> plan = scheduler::PlanRebalance(
+      parts_->engine, parts_->Residents(scope, PlacementReason::kRebalance), options,
+      kNotCancelled);
+  if (plan.ok()) parts_->Stamp(plan->moves, PlacementReason::kRebalance);
+  return plan;
 }
 
 std::vector<DomainLoss> Scheduler::PlanFailover(absl::string_view label) {
-  return *scheduler::PlanFailover(parts_->engine, parts_->Residents(), label, kNotCancelled);
+  Transaction scope(parts_->engine.journal);
+  std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kRecovery);
+  parts_->AddUnknownBookings(vms);
+  std::vector<DomainLoss> losses =
+      *scheduler::PlanFailover(parts_->engine, vms, label, kNotCancelled);
+  for (DomainLoss& loss : losses) NameUnknownBookings(loss.left_over);
+  return losses;
 }
 
 absl::StatusOr<std::vector<Move>> Scheduler::BeginMoves(absl::Span<const Move> step) {
+  Transaction scope(parts_->engine.journal);
+  const PluginWatch plugins(parts_->engine.plugins);
   std::vector<VmToMove> unit;
   std::set<uint64_t> seen;
   for (const Move& move : step) {
-    absl::Status valid = parts_->CheckSlot(move.vm);
+    absl::Status valid = parts_->CheckLive(move);
     valid.Update(parts_->CheckExists(move.to.node));
     if (!valid.ok()) return valid;
     if (!seen.insert(move.vm).second) {
       return absl::InvalidArgumentError(absl::StrCat("step: duplicate slot ", move.vm));
     }
-    unit.push_back({.vm = parts_->Resident(static_cast<uint32_t>(move.vm)), .target = move.to});
+    unit.push_back({.vm = parts_->Resident(scope, static_cast<uint32_t>(move.vm), move.reason),
+                    .target = move.to});
     if (unit.back().vm.holding.node != move.from.node) {
       return absl::FailedPreconditionError(absl::StrCat(
           "the VM in slot ", move.vm, " is not on the move's source node; plan again"));
     }
   }
   Relocation checked = PlanRelocation(parts_->engine, unit);
-  if (checked.blocked) return BlockedError(*checked.blocked);
+  if (checked.blocked) return parts_->BlockedError(*checked.blocked, plugins);
+  if (!step.empty()) parts_->Stamp(checked.moves, step[0].reason);
   for (size_t i = 0; i < unit.size(); ++i) {
     const auto slot = static_cast<uint32_t>(unit[i].vm.id);
     ledger_.Restore(WithoutQuota(unit[i].vm.claim), checked.moves[i].to);
@@ -172,49 +247,72 @@ absl::Status Scheduler::AbortMove(const Move& move) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<Scheduler::Preempted> Scheduler::Preempt(
-    absl::Span<const PlaceRequest> gang, int32_t priority,
-    const std::map<std::string, uint32_t>& allowances) {
+absl::StatusOr<Preemption> Scheduler::Parts::MakeRoom(
+    Transaction& transaction, absl::Span<const PlaceRequest> gang, int32_t priority,
+    const std::map<std::string, uint32_t>& allowances, std::vector<Preemptor>& preemptors) {
   if (gang.size() > kMaxBatch) {
     return absl::InvalidArgumentError(
         absl::StrCat("gang: want at most ", kMaxBatch, " VMs, got ", gang.size()));
   }
+  const GroupTable& groups = engine.ledger.groups();
   for (const auto& [name, allowed] : allowances) {
-    if (const auto group = ledger_.groups().Find(name); !group.ok()) return group.status();
+    if (const auto group = groups.Find(name); !group.ok()) return group.status();
   }
   const auto allowance = [&](GroupTable::GroupId group) {
-    const auto found = allowances.find(std::string(ledger_.groups().name(group)));
+    const auto found = allowances.find(std::string(groups.name(group)));
     return found == allowances.end() ? UINT32_MAX : found->second;
   };
-  Transaction transaction(parts_->engine.journal);
-  std::vector<Preemptor> preemptors;
+  std::set<uint64_t> ids;
   for (const PlaceRequest& request : gang) {
-    const auto resolved = parts_->ResolveWithNode(transaction, request.view());
+    if (request.id != 0 && !ids.insert(request.id).second) return DuplicateIdError(request.id);
+    const auto resolved = ResolveNew(transaction, request);
     if (!resolved.ok()) return resolved.status();
     preemptors.push_back(
         {.claim = resolved->vm.claim, .priority = priority, .node = resolved->vm.node});
   }
-  const Preemption plan =
-      PlanPreemption(parts_->engine, transaction, parts_->preemptible, preemptors, allowance);
-  if (plan.verdict == Decision::Verdict::kDeferred) return BudgetExhaustedError();
-  if (plan.verdict == Decision::Verdict::kOverQuota) {
+  Preemption plan =
+      scheduler::PlanPreemption(engine, transaction, preemptible, preemptors, allowance);
+  if (plan.ok()) return plan;
+  if (plan.verdict == Verdict::kOverQuota) {
     return absl::ResourceExhaustedError("the VMs exceed their tenant's quota");
   }
-  if (!plan.ok()) {
-    return absl::ResourceExhaustedError(absl::StrCat(
-        "the VMs do not fit, even by evicting preemptible VMs below priority ", priority));
-  }
+  if (plan.verdict != Verdict::kNoFit) return ToStatus({}, {.verdict = plan.verdict});
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "the VMs do not fit, even by evicting preemptible VMs below priority ", priority));
+}
+
+absl::StatusOr<Scheduler::PreemptionPlan> Scheduler::PlanPreemption(
+    absl::Span<const PlaceRequest> gang, int32_t priority,
+    const std::map<std::string, uint32_t>& allowances) {
+  Transaction trial(parts_->engine.journal);
+  std::vector<Preemptor> preemptors;
+  absl::StatusOr<Preemption> found =
+      parts_->MakeRoom(trial, gang, priority, allowances, preemptors);
+  if (!found.ok()) return found.status();
+  PreemptionPlan plan = {.holdings = std::move(found->holdings)};
+  for (const uint64_t slot : found->victims) plan.victims.push_back(parts_->vms[slot]);
+  return plan;
+}
+
+absl::StatusOr<Scheduler::Preempted> Scheduler::Preempt(
+    absl::Span<const PlaceRequest> gang, int32_t priority,
+    const std::map<std::string, uint32_t>& allowances) {
+  Transaction transaction(parts_->engine.journal);
+  std::vector<Preemptor> preemptors;
+  const absl::StatusOr<Preemption> plan =
+      parts_->MakeRoom(transaction, gang, priority, allowances, preemptors);
+  if (!plan.ok()) return plan.status();
 
   Preempted result;
   for (size_t i = 0; i < gang.size(); ++i) {
     const ShapeId shape = *parts_->specs.Acquire(gang[i].vm);
-    const Decision decision = {.verdict = plan.verdict, .holding = plan.holdings[i]};
+    const Decision decision = {.verdict = plan->verdict, .holding = plan->holdings[i]};
     result.placed.push_back(
-        *parts_->Record(transaction, {.claim = preemptors[i].claim}, shape, decision));
+        *parts_->Record(transaction, gang[i], {.claim = preemptors[i].claim}, shape, decision));
     parts_->specs.Release(shape);
     parts_->mobility[result.placed.back().slot].options.priority = priority;
   }
-  for (const uint64_t slot : plan.victims) {
+  for (const uint64_t slot : plan->victims) {
     parts_->Forget(result.victims.emplace_back(parts_->vms[slot]));
   }
   transaction.Commit();

@@ -3,8 +3,11 @@
 #define BLIXARD_SCHEDULER_CORE_SCHEDULER_PARTS_H_
 
 #include <cstdint>
+#include <map>
+#include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -13,6 +16,8 @@
 #include "scheduler/core/scheduler.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/operations/preemptible_index.h"
+#include "scheduler/operations/preemption.h"
+#include "scheduler/operations/trial.h"
 #include "scheduler/planners/batch.h"
 #include "scheduler/planners/explain.h"
 #include "scheduler/planners/place.h"
@@ -23,12 +28,50 @@
 
 namespace blixard::scheduler {
 
+namespace internal {
+
+// What a scheduler knows of its VMs. Copyable.
+struct VmRecords {
+  // Kept only for VMs that have options or have begun a move.
+  struct Mobility {
+    Scheduler::VmOptions options{};
+    Holding target{};
+    NodeId previous_node = kNoNode;
+
+    bool is_moving() const { return target.node != kNoNode; }
+  };
+
+  // Kept only for VMs that have either.
+  struct Metadata {
+    std::string name;
+    std::vector<Label> labels;
+  };
+
+  SpecTable specs;
+  SlotSet slots;
+  std::vector<PlacedVm> vms;  // by slot
+  uint64_t last_generation = 0;
+  VmsByNode by_node;
+  memory::FlatMap<uint64_t, uint32_t> slot_by_id;
+  memory::FlatMap<uint32_t, Mobility> mobility;  // by slot
+  memory::FlatMap<uint32_t, Metadata> metadata;  // by slot
+  PreemptibleIndex preemptible;
+};
+
+}  // namespace internal
+
 // Translates between the caller's names and handles and the planners' claims.
-struct Scheduler::Parts {
+struct Scheduler::Parts : internal::VmRecords {
   class Placer;
   using Verdict = Decision::Verdict;
 
-  Parts(Ledger& ledger, const SchedulerOptions& options) : engine(ledger, options) {}
+  Parts(Ledger& ledger, const SchedulerOptions& options)
+      : options(options), engine(ledger, options) {}
+  // `ledger` is a copy of that of `other`.
+  Parts(Ledger& ledger, const Parts& other)
+      : VmRecords(other), options(other.options), engine(ledger, options, other.engine.plugins) {
+    engine.policy_state = other.engine.policy_state;
+  }
 
   const Fleet& fleet() const { return engine.ledger.fleet(); }
 
@@ -44,8 +87,12 @@ struct Scheduler::Parts {
     const absl::StatusOr<ShapeId> shape = specs.Acquire(request.vm);
     if (!shape.ok()) return shape.status();
     specs.Release(*shape);  // stays valid until the next Acquire
-    const absl::StatusOr<Claim> claim = transaction.Resolve(request);
+    if (!request.labels.empty()) {
+      if (absl::Status valid = ValidateLabels("labels", request.labels); !valid.ok()) return valid;
+    }
+    absl::StatusOr<Claim> claim = transaction.Resolve(request);
     if (!claim.ok()) return claim.status();
+    Identify(transaction, request.name, request.labels, *claim);
     const NodeId node = request.node.empty() ? kNoNode : fleet().Find(request.node);
     return Resolved{.vm = {.claim = *claim, .node = node}, .shape = *shape};
   }
@@ -57,18 +104,44 @@ struct Scheduler::Parts {
     return absl::NotFoundError(absl::StrCat("node \"", request.node, "\" not found"));
   }
 
+  // As ResolveWithNode, for a VM that is to be placed.
+  absl::StatusOr<Resolved> ResolveNew(Transaction& transaction, const PlaceRequest& request) {
+    if (request.id != 0 && slot_by_id.contains(request.id)) return DuplicateIdError(request.id);
+    return ResolveWithNode(transaction, request.view());
+  }
+
+  static absl::Status DuplicateIdError(uint64_t id) {
+    return absl::AlreadyExistsError(absl::StrCat("a VM with ID ", id, " already exists"));
+  }
+
+  // Gives the claim its identity, if a plug-in can see it.
+  void Identify(Transaction& transaction, absl::string_view name, absl::Span<const Label> labels,
+                Claim& claim) const {
+    if (engine.plugins.named.empty()) return;
+    absl::InlinedVector<LabelView, kMaxLabels> views;
+    for (const Label& label : labels) views.push_back({label.key, label.value});
+    claim.identity = MakeIdentity(transaction.arena(), engine.ledger, claim, name, views);
+  }
+
   // Runs `answer(claim)` and rolls back.
   template <class Result>
   absl::StatusOr<Result> Ask(const VmRequest& request, const auto& answer) {
     Transaction transaction(engine.journal);
     const absl::StatusOr<Resolved> resolved = Resolve(transaction, request);
     if (!resolved.ok()) return resolved.status();
-    return answer(resolved->vm.claim);
+    const PluginWatch plugins(engine.plugins);
+    Result result = answer(resolved->vm.claim);
+    if (plugins.has_failed()) return plugins.status();
+    return result;
   }
 
   absl::Status CheckExists(NodeId node) const {
     if (fleet().Contains(node)) return absl::OkStatus();
     return absl::NotFoundError(absl::StrCat("node ID ", static_cast<uint32_t>(node), " not found"));
+  }
+
+  static std::string Explain(const BlockedVm& blocked) {
+    return blocked.message.empty() ? std::string(MisfitName(blocked.misfit)) : blocked.message;
   }
 
   absl::Status ToStatus(const VmToPlace& vm, const Decision& decision) {
@@ -79,6 +152,8 @@ struct Scheduler::Parts {
         return ExcessStatus(engine.ledger.tenants().at(vm.claim.tenant).name, decision.excess);
       case Verdict::kDeferred:
         return BudgetExhaustedError();
+      case Verdict::kPluginFailed:
+        return absl::FailedPreconditionError(engine.plugins.failure());
       case Verdict::kUnsuitable:
         return absl::FailedPreconditionError(
             absl::StrCat("cannot adopt the VM: node \"", fleet().name(vm.node),
@@ -91,14 +166,14 @@ struct Scheduler::Parts {
     if (vm.node == kNoNode) {
       return absl::ResourceExhaustedError(Describe(CountReasons(engine, vm.claim), fleet()));
     }
-    return absl::ResourceExhaustedError(absl::StrCat("the VM does not fit on node \"",
-                                                     fleet().name(vm.node),
-                                                     "\": ", MisfitName(decision.misfit)));
+    return absl::ResourceExhaustedError(
+        absl::StrCat("the VM does not fit on node \"", fleet().name(vm.node),
+                     "\": ", Explain(ExplainCheck(engine, 0, decision.misfit))));
   }
 
   // Returns the handle of a placed VM, or why it was not placed.
-  absl::StatusOr<PlacedVm> Record(Transaction& transaction, const VmToPlace& vm, ShapeId shape,
-                                  const Decision& decision) {
+  absl::StatusOr<PlacedVm> Record(Transaction& transaction, const PlaceRequest& request,
+                                  const VmToPlace& vm, ShapeId shape, const Decision& decision) {
     if (!decision.is_placed()) return ToStatus(vm, decision);
     const uint32_t slot = slots.TakeLowest();
     if (slot >= vms.size()) vms.emplace_back();
@@ -108,7 +183,12 @@ struct Scheduler::Parts {
                  .until = vm.claim.until,
                  .group_count = vm.claim.group_count,
                  .groups = vm.claim.groups,
-                 .slot = slot};
+                 .slot = slot,
+                 .generation = ++last_generation,
+                 .id = request.id};
+    if (request.id != 0) slot_by_id[request.id] = slot;
+    if (!request.name.empty() || !request.labels.empty())
+      metadata[slot] = {request.name, request.labels};
     specs.AddReferences(shape, 1);
     by_node.Insert(decision.holding.node, slot);
     transaction.OnRollback([this, slot] { Forget(vms[slot]); });
@@ -121,6 +201,8 @@ struct Scheduler::Parts {
       mobility.erase(vm.slot);
       preemptible.Remove(vm.slot);
     }
+    if (vm.id != 0) slot_by_id.erase(vm.id);
+    if (!metadata.empty()) metadata.erase(vm.slot);
     slots.Release(vm.slot);
     by_node.Erase(vm.node(), vm.slot);
     specs.Release(vm.shape);
@@ -138,13 +220,14 @@ struct Scheduler::Parts {
   enum class Mode : uint8_t { kPlace, kAdopt };
   absl::StatusOr<PlacedVm> PlaceOne(const PlaceRequest& request, Mode mode) {
     Transaction transaction(engine.journal);
-    absl::StatusOr<Resolved> resolved = ResolveWithNode(transaction, request.view());
+    absl::StatusOr<Resolved> resolved = ResolveNew(transaction, request);
     if (!resolved.ok()) return resolved.status();
     resolved->vm.is_running = mode == Mode::kAdopt;
     resolved->vm.devices = request.devices;
     resolved->vm.cells = request.cells;
     const Decision decision = PlanPlacement(engine, transaction, resolved->vm);
-    absl::StatusOr<PlacedVm> vm = Record(transaction, resolved->vm, resolved->shape, decision);
+    absl::StatusOr<PlacedVm> vm =
+        Record(transaction, request, resolved->vm, resolved->shape, decision);
     transaction.Commit();  // a refused request also counts towards the workload model
     return vm;
   }
@@ -174,35 +257,45 @@ struct Scheduler::Parts {
     return absl::OkStatus();
   }
 
-  // Kept only for VMs that have options or have begun a move.
-  struct Mobility {
-    VmOptions options{};
-    Holding target{};
-    NodeId previous_node = kNoNode;
-
-    bool is_moving() const { return target.node != kNoNode; }
-  };
   bool HasMobility(uint32_t slot) const { return !mobility.empty() && mobility.contains(slot); }
-  // The caller's handle may predate a move.
-  const PlacedVm& Current(const PlacedVm& vm) const {
-    return HasMobility(vm.slot) ? vms[vm.slot] : vm;
+  bool IsTaken(uint64_t slot) const {
+    return slot < vms.size() && slots.Contains(static_cast<uint32_t>(slot));
+  }
+
+  // A program that was written before generations may rebuild a handle from the older fields.
+  bool IsLive(const PlacedVm& vm) const {
+    if (!IsTaken(vm.slot)) return false;
+    const PlacedVm& own = vms[vm.slot];
+    if (vm.generation != 0) return vm.generation == own.generation;
+    return vm.node() == own.node() && vm.shape == own.shape && vm.tenant == own.tenant;
+  }
+  absl::Status CheckLive(const PlacedVm& vm) const {
+    return IsLive(vm) ? absl::OkStatus() : StaleError(vm.slot);
+  }
+  static absl::Status StaleError(uint64_t slot) {
+    return absl::NotFoundError(absl::StrCat("the VM that was in slot ", slot, " has been removed"));
   }
 
   // Defined in scheduler_operations.cc.
   ResidentVm Resident(uint32_t slot) const;
-  std::vector<ResidentVm> Residents() const;
+  // With what plug-ins need, which is valid within `transaction`.
+  ResidentVm Resident(Transaction& transaction, uint32_t slot, PlacementReason reason) const;
+  std::vector<ResidentVm> Residents(Transaction& transaction, PlacementReason reason) const;
+  void AddUnknownBookings(std::vector<ResidentVm>& residents) const;
+  void Stamp(std::vector<Move>& moves, PlacementReason reason) const;
+  absl::Status BlockedError(const BlockedVm& blocked, const PluginWatch& plugins) const;
   void Reindex(uint32_t slot);
-  absl::Status CheckSlot(uint64_t slot) const;
+  absl::Status CheckLive(const Move& move) const;
   absl::Status CheckMoving(const Move& move) const;
   void ReleaseTarget(uint32_t slot);
+  // Releases the victims and books the gang within `transaction`, and fills in `preemptors`.
+  absl::StatusOr<Preemption> MakeRoom(Transaction& transaction, absl::Span<const PlaceRequest> gang,
+                                      int32_t priority,
+                                      const std::map<std::string, uint32_t>& allowances,
+                                      std::vector<Preemptor>& preemptors);
 
+  const SchedulerOptions options;
   Engine engine;
-  SpecTable specs;
-  SlotSet slots;
-  std::vector<PlacedVm> vms;  // by slot
-  VmsByNode by_node;
-  memory::FlatMap<uint32_t, Mobility> mobility;  // by slot
-  PreemptibleIndex preemptible;
 };
 
 }  // namespace blixard::scheduler

@@ -13,11 +13,11 @@
 #include "absl/types/span.h"
 #include "memory_optimization/arena.h"
 #include "memory_optimization/arena_resource.h"
+#include "scheduler/filter/plugins.h"
 #include "scheduler/index/node_bounds.h"
 #include "scheduler/index/node_index.h"
 #include "scheduler/index/node_set.h"
 #include "scheduler/index/set_cache.h"
-#include "scheduler/model/custom_score.h"
 #include "scheduler/model/demand.h"
 #include "scheduler/state/ledger.h"
 
@@ -29,7 +29,7 @@ struct FilterContext {
   const NodeIndex& index;
   SetCache& sets;
   memory::Arena& arena;
-  absl::Span<const CustomScore> custom_scores;
+  PluginCalls& plugins;
   const Claim& claim;
   uint64_t& work;  // see WorkBudget
 
@@ -60,6 +60,9 @@ class Constraint {
 
   // The amounts behind a violation, for explanations.
   virtual Shortfall Measure(size_t /*row*/) const { return {}; }
+  // Of a named plug-in, for explanations.
+  virtual absl::string_view name() const { return {}; }
+
   // Of a soft constraint. Must be 0 without violations, and must not fall as they rise.
   virtual float Penalty(uint32_t violations) const { return static_cast<float>(violations); }
 

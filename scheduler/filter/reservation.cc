@@ -16,7 +16,7 @@ class Admitted final : public Constraint {
   using Constraint::Constraint;
 
   uint32_t Violations(size_t row) const override {
-    return !internal::AdmitsTenant(context_.fleet().profile(row), tenant());
+    return !context_.fleet().attributes(row).AdmitsTenant(tenant());
   }
   Stage stage() const override { return Stage::kPrefilter; }
   NodeSet Keep(const NodeSet& set, uint32_t /*limit*/) const override {

@@ -17,7 +17,7 @@ class Selector final : public Constraint {
       : Constraint(context), expression_(expression), penalty_(penalty) {}
 
   uint32_t Violations(size_t row) const override {
-    return !Matches(context_.fleet().profile(row).labels, expression_);
+    return !context_.fleet().attributes(row).Matches(expression_);
   }
   float Penalty(uint32_t violations) const override { return violations > 0 ? penalty_ : 0; }
   Stage stage() const override { return Stage::kPrefilter; }
@@ -35,7 +35,7 @@ class Alternatives final : public Constraint {
   using Constraint::Constraint;
 
   uint32_t Violations(size_t row) const override {
-    return !MatchesAlternatives(context_.fleet().profile(row).labels, *context_.claim.vm);
+    return !context_.fleet().attributes(row).MatchesAlternatives(*context_.claim.vm);
   }
   Stage stage() const override { return Stage::kPrefilter; }
   NodeSet Keep(const NodeSet& set, uint32_t /*limit*/) const override {

@@ -18,7 +18,7 @@ class Tolerated final : public Constraint {
       : Constraint(context), tolerations_(context.claim.vm->tolerations), effect_(effect) {}
 
   uint32_t Violations(size_t row) const override {
-    return internal::CountUntolerated(context_.fleet().profile(row), tolerations_, effect_);
+    return context_.fleet().attributes(row).CountUntolerated(tolerations_, effect_);
   }
   float Penalty(uint32_t violations) const override {
     return kPreferencePenalty * static_cast<float>(violations);

@@ -12,9 +12,9 @@ namespace blixard::scheduler {
 namespace {
 
 float ParseCost(const Fleet& fleet, size_t row) {
-  const std::string* label = FindLabel(fleet.profile(row).labels, kCostLabel);
+  const auto label = fleet.attributes(row).FindLabel(kCostLabel);
   float cost = 0;
-  return label != nullptr && absl::SimpleAtof(*label, &cost) && std::isfinite(cost) ? cost : 0;
+  return label && absl::SimpleAtof(*label, &cost) && std::isfinite(cost) ? cost : 0;
 }
 
 }  // namespace

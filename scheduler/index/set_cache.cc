@@ -32,25 +32,25 @@ void AppendText(absl::string_view text, std::string& key) {
   key.append(text.data(), text.size());
 }
 
-// The value of a label or pseudo-label, or null. It may live in `buffer`.
-const std::string* FindValue(const Fleet& fleet, size_t row, absl::string_view label,
-                             std::string& buffer) {
-  const Profile& node = fleet.profile(row);
-  if (!IsPseudoLabel(label)) return FindLabel(node.labels, label);
+// The value of a label or pseudo-label. It may live in `buffer`.
+std::optional<absl::string_view> FindValue(const Fleet& fleet, size_t row, absl::string_view label,
+                                           std::string& buffer) {
+  const ProfileView node = fleet.attributes(row);
+  if (!IsPseudoLabel(label)) return node.FindLabel(label);
   buffer.clear();
   if (label == kTaints) {
-    for (const Taint& taint : node.taints) {
+    for (const Taint& taint : node.taints()) {
       AppendText(taint.key, buffer);
       AppendText(taint.value, buffer);
       buffer.push_back(static_cast<char>(taint.effect));
     }
   } else if (label == kTenants) {
-    for (const std::string& tenant : node.tenants) AppendText(tenant, buffer);
+    for (const std::string& tenant : node.tenants()) AppendText(tenant, buffer);
   } else {
     const auto dimension = std::ranges::find(kPhysicalLimits, label) - kPhysicalLimits.begin();
     absl::StrAppend(&buffer, fleet.physical_limit(row, static_cast<size_t>(dimension)));
   }
-  return buffer.empty() ? nullptr : &buffer;
+  return buffer.empty() ? std::nullopt : std::optional<absl::string_view>(buffer);
 }
 
 uint32_t FewestByDomain(const GroupTable::RuleView& rule, const NodeSet& nodes) {
@@ -95,14 +95,14 @@ Bitmap SetCache::Matching(const LabelExpression& expression) {
     listed = expression.values;
   }
   return Select(expression.key, listed,
-                [&](const Profile& node, size_t) { return Matches(node.labels, expression); });
+                [&](const ProfileView& node, size_t) { return node.Matches(expression); });
 }
 
 Bitmap SetCache::WithLabel(absl::string_view key) {
   key_.assign(1, 'l');
   AppendText(key, key_);
-  return Select(
-      key, {}, [&](const Profile& node, size_t) { return FindLabel(node.labels, key) != nullptr; });
+  return Select(key, {},
+                [&](const ProfileView& node, size_t) { return node.FindLabel(key).has_value(); });
 }
 
 Bitmap SetCache::Tolerated(absl::Span<const Toleration> tolerations, TaintEffect effect,
@@ -114,8 +114,8 @@ Bitmap SetCache::Tolerated(absl::Span<const Toleration> tolerations, TaintEffect
     AppendText(toleration.value, key_);
     key_.push_back(static_cast<char>(toleration.any_value));
   }
-  return Select(kTaints, {}, [&](const Profile& node, size_t) {
-    return internal::CountUntolerated(node, tolerations, effect) <= limit;
+  return Select(kTaints, {}, [&](const ProfileView& node, size_t) {
+    return node.CountUntolerated(tolerations, effect) <= limit;
   });
 }
 
@@ -123,13 +123,13 @@ Bitmap SetCache::Admitting(absl::string_view tenant) {
   key_.assign(1, 'a');
   AppendText(tenant, key_);
   return Select(kTenants, {},
-                [&](const Profile& node, size_t) { return internal::AdmitsTenant(node, tenant); });
+                [&](const ProfileView& node, size_t) { return node.AdmitsTenant(tenant); });
 }
 
 Bitmap SetCache::LargeEnough(size_t dimension, uint32_t amount) {
   key_ = {'s', static_cast<char>(dimension)};
   memory::AppendLittleEndian(amount, key_);
-  return Select(kPhysicalLimits[dimension], {}, [&](const Profile&, size_t row) {
+  return Select(kPhysicalLimits[dimension], {}, [&](const ProfileView&, size_t row) {
     return row == kNoRow || ledger_.fleet().physical_limit(row, dimension) >= amount;
   });
 }
@@ -185,6 +185,21 @@ absl::Span<const DomainCapacity::Amounts> SetCache::FreeByDomain(const GroupTabl
   return current_->capacity.free();
 }
 
+std::shared_ptr<const PluginResults> SetCache::ResultsOf(
+    absl::string_view plugin, absl::string_view key, uint64_t version,
+    absl::FunctionRef<PluginResults::Result(size_t row)> evaluate) {
+  key_.assign(1, 'x');
+  AppendText(plugin, key_);
+  key_.append(key.data(), key.size());
+  size_t bytes_before = 0;
+  const std::shared_ptr<Entry> entry = Get(key_, [&](Entry& stale) {
+    bytes_before = stale.plugin.ComputeBytes();
+    work_ += stale.plugin.Sync(ledger_.fleet(), words_, version, evaluate);
+  });
+  if (bytes_before != 0 && bytes_before != entry->plugin.ComputeBytes()) cache_->Put(key_, entry);
+  return {entry, &entry->plugin};
+}
+
 std::shared_ptr<SetCache::Entry> SetCache::Get(absl::string_view key,
                                                absl::FunctionRef<void(Entry&)> refresh) {
   if (!cache_ || words_ != index_.words()) {
@@ -195,7 +210,8 @@ std::shared_ptr<SetCache::Entry> SetCache::Get(absl::string_view key,
         .max_weight = std::max({left, budget_bytes_ / 4, size_t{1}}),
         .weigher = [](absl::string_view name, const std::shared_ptr<Entry>& entry) {
           return 2 * sizeof(Entry) + name.size() + entry->words.size() * sizeof(uint64_t) +
-                 entry->partition.ComputeBytes() + entry->capacity.ComputeBytes();
+                 entry->partition.ComputeBytes() + entry->capacity.ComputeBytes() +
+                 entry->plugin.ComputeBytes();
         }});
   }
   if (const auto hit = cache_->Find(key)) {
@@ -224,11 +240,11 @@ Bitmap SetCache::Select(absl::string_view label, absl::Span<const std::string> v
   const Fleet& fleet = ledger_.fleet();
   const auto test = [&](size_t row) {
     work_ += kWorkPerLabelLookup;
-    return holds(fleet.profile(row), row);
+    return holds(fleet.attributes(row), row);
   };
   // Tests one node of each domain.
   const auto build = [&](const NodePartition& partition, std::vector<uint64_t>& words) {
-    words.assign(words_, holds(Profile{}, kNoRow) ? ~uint64_t{0} : 0);
+    words.assign(words_, holds(ProfileView(), kNoRow) ? ~uint64_t{0} : 0);
     const auto visit = [&](uint32_t domain) {
       if (domain == NodePartition::kNoDomain || partition.words(domain).empty()) return;
       SetRows(partition.words(domain), test(partition.FirstRow(domain)), absl::MakeSpan(words));

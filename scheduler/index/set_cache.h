@@ -20,6 +20,7 @@
 #include "scheduler/index/domain_capacity.h"
 #include "scheduler/index/node_index.h"
 #include "scheduler/index/node_set.h"
+#include "scheduler/index/plugin_results.h"
 #include "scheduler/model/labels.h"
 #include "scheduler/state/ledger.h"
 #include "scheduler/state/node_partition.h"
@@ -56,21 +57,29 @@ class SetCache {
   // The free capacity of each domain of a rule with a label. Valid until the next call.
   absl::Span<const DomainCapacity::Amounts> FreeByDomain(const GroupTable::RuleView& rule);
 
+  // The cached results of a plug-in, as in PluginResults::Sync. Other calls do not invalidate them.
+  std::shared_ptr<const PluginResults> ResultsOf(
+      absl::string_view plugin, absl::string_view key, uint64_t version,
+      absl::FunctionRef<PluginResults::Result(size_t row)> evaluate);
+
+  size_t words() const { return index_.words(); }  // of every bitmap
   size_t ComputeBytes() const { return cache_ ? cache_->Stats().weight : 0; }
   // The total cost of misses and catching up, in the units of WorkBudget.
   uint64_t work() const { return work_; }
 
  private:
-  // A bitmap, a partition that bitmaps are built from, or the capacities of its domains.
+  // A bitmap, a partition that bitmaps are built from, the capacities of its domains, or a
+  // plug-in's results.
   struct Entry {
     std::vector<uint64_t> words;
     NodePartition partition;
     DomainCapacity capacity;
+    PluginResults plugin;
     uint64_t spec_changes_seen = 0;
     uint64_t member_changes_seen = 0;  // of Crowded
     uint32_t limit = 0;                // of Crowded; the latest result of FewestMembers
   };
-  using Predicate = absl::FunctionRef<bool(const Profile&, size_t row)>;
+  using Predicate = absl::FunctionRef<bool(const ProfileView&, size_t row)>;
 
   // Returns the entry of `key`, after `refresh` has brought it up to date.
   std::shared_ptr<Entry> Get(absl::string_view key, absl::FunctionRef<void(Entry&)> refresh);

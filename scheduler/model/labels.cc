@@ -55,7 +55,7 @@ absl::Status InElement(absl::string_view field, size_t index, const absl::Status
   return {error.code(), absl::StrCat(field, "[", index, "]", error.message())};
 }
 
-bool Compares(const std::string& have, const LabelExpression& expression) {
+bool Compares(absl::string_view have, const LabelExpression& expression) {
   int64_t left = 0;
   int64_t right = 0;
   if (!absl::SimpleAtoi(have, &left) || !absl::SimpleAtoi(expression.values.front(), &right)) {
@@ -119,22 +119,28 @@ const std::string* FindLabel(absl::Span<const Label> labels, absl::string_view k
 
 bool Matches(absl::Span<const Label> labels, const LabelExpression& expression) {
   const std::string* value = FindLabel(labels, expression.key);
+  return internal::MatchesValue(value ? std::optional<absl::string_view>(*value) : std::nullopt,
+                                expression);
+}
+
+bool internal::MatchesValue(std::optional<absl::string_view> value,
+                            const LabelExpression& expression) {
   const auto is_listed = [&] {
     return std::find(expression.values.begin(), expression.values.end(), *value) !=
            expression.values.end();
   };
   switch (expression.op) {
     case LabelOperator::kIn:
-      return value != nullptr && is_listed();
+      return value.has_value() && is_listed();
     case LabelOperator::kNotIn:
-      return value == nullptr || !is_listed();
+      return !value.has_value() || !is_listed();
     case LabelOperator::kExists:
-      return value != nullptr;
+      return value.has_value();
     case LabelOperator::kDoesNotExist:
-      return value == nullptr;
+      return !value.has_value();
     case LabelOperator::kGreater:
     case LabelOperator::kLess:
-      return value != nullptr && Compares(*value, expression);
+      return value.has_value() && Compares(*value, expression);
   }
   return false;
 }

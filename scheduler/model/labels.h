@@ -32,6 +32,12 @@ struct Label {
   friend auto operator<=>(const Label&, const Label&) = default;
 };
 
+// A label whose text belongs to somebody else.
+struct LabelView {
+  absl::string_view key;
+  absl::string_view value;
+};
+
 enum class LabelOperator : uint8_t {
   kIn = 1,            // the label has one of the values
   kNotIn = 2,         // it has none of them, or is not there
@@ -75,6 +81,11 @@ struct Toleration {
 const std::string* FindLabel(absl::Span<const Label> labels, absl::string_view key);
 
 bool Matches(absl::Span<const Label> labels, const LabelExpression& expression);
+namespace internal {
+// `value` is that of the expression's key.
+bool MatchesValue(std::optional<absl::string_view> value, const LabelExpression& expression);
+}  // namespace internal
+
 bool Tolerates(absl::Span<const Toleration> tolerations, const Taint& taint);
 
 // Extended resources are named like label keys, e.g. "nvidia.com/gpu". Never allocates.

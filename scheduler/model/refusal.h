@@ -4,11 +4,21 @@
 
 #include <array>
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "scheduler/model/demand.h"
 #include "scheduler/model/types.h"
 
 namespace blixard::scheduler {
+
+// The nodes that one named filter has rejected.
+struct FilterCount {
+  std::string name{};
+  uint32_t nodes = 0;
+
+  friend bool operator==(const FilterCount&, const FilterCount&) = default;
+};
 
 // Why no node took a VM: each node counts once, under the first reason that applies.
 struct Refusal {
@@ -16,6 +26,7 @@ struct Refusal {
   std::array<uint32_t, kMisfits> reasons{};  // by Misfit
   NodeId nearest = kNoNode;  // the node that lacks least of an amount, where that is all it lacks
   double lacks = 0;          // as a share of what is wanted
+  std::vector<FilterCount> filters{};  // the named part of Misfit::kFilter, most nodes first
 };
 
 // What one node lacks for a VM. Wanted and available are those of an amount: thousandths of vCPUs,
@@ -25,6 +36,7 @@ struct NodeVerdict {
   Misfit misfit = Misfit::kNone;
   int64_t wanted = 0;
   int64_t available = 0;
+  std::string filter{};  // with Misfit::kFilter, unless it has no name
 };
 
 }  // namespace blixard::scheduler

@@ -1,6 +1,11 @@
 #include "scheduler/model/vm_config.h"
 
 namespace blixard::scheduler {
+namespace {
+
+constinit memory::internal::SettablePoolSize vm_config_pool_size(kVmConfigBudget);
+
+}  // namespace
 
 void VmConfig::SetSpec(const VmSpec& from) {
   // Once all vectors have the right sizes, copy assignment reuses every element.
@@ -43,10 +48,12 @@ memory::Pooled<VmConfig> internal::AcquireScratchVmConfig() {
   return pool.Acquire();
 }
 
+absl::Status SetVmConfigPoolSize(size_t objects) { return vm_config_pool_size.Set(objects); }
+
 memory::Pooled<VmConfig> AcquireVmConfig() {
   // Never destroyed: static objects of other files may hold some until the end.
   static auto& pool = *new memory::ObjectPool<VmConfig>(
-      kVmConfigBudget.pool, kVmConfigBudget.Configure({.min_size = 64}));
+      kVmConfigBudget.pool, vm_config_pool_size.Finalize(/*min_size=*/64));
   return pool.Acquire();
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "memory_optimization/object_pool.h"
 #include "memory_optimization/pool_budget.h"
 #include "scheduler/model/labels.h"
@@ -70,8 +71,12 @@ inline constexpr std::array kVmConfigLimits = {
     memory::PoolLimit{.holder = "asked for, not answered yet", .objects = 16'384}};
 inline constexpr memory::PoolBudget kVmConfigBudget{.pool = "vm_config", .limits = kVmConfigLimits};
 
-// From the process-wide pool; empty when kVmConfigBudget is used up. Thread-safe.
+// From the process-wide pool; empty when all of its objects are in use. Thread-safe.
 memory::Pooled<VmConfig> AcquireVmConfig();
+
+// Replaces the pool's default size, kVmConfigBudget.Total(). Thread-safe. kInvalidArgument: not 1
+// to 2^30. kFailedPrecondition: after the first AcquireVmConfig.
+absl::Status SetVmConfigPoolSize(size_t objects);
 
 namespace internal {
 

@@ -5,20 +5,19 @@
 
 #include <array>
 
+#include "memory_optimization/intern.h"
 #include "memory_optimization/interned_constant.h"
 #include "memory_optimization/interned_string.h"
 
 namespace blixard::scheduler::vm_status {
 
-inline constexpr memory::InternedString kCreating = memory::kInterned<"creating">;
-inline constexpr memory::InternedString kStarting = memory::kInterned<"starting">;
-inline constexpr memory::InternedString kRunning = memory::kInterned<"running">;
-inline constexpr memory::InternedString kStopping = memory::kInterned<"stopping">;
-inline constexpr memory::InternedString kStopped = memory::kInterned<"stopped">;
-inline constexpr memory::InternedString kFailed = memory::kInterned<"failed">;
-
-// For StringPool::Adopt: the pool then gives these very handles for their texts.
-inline constexpr std::array kAll = {kCreating, kStarting, kRunning, kStopping, kStopped, kFailed};
+using memory::vm_status::kAll;
+using memory::vm_status::kCreating;
+using memory::vm_status::kFailed;
+using memory::vm_status::kRunning;
+using memory::vm_status::kStarting;
+using memory::vm_status::kStopped;
+using memory::vm_status::kStopping;
 
 }  // namespace blixard::scheduler::vm_status
 

@@ -30,13 +30,13 @@ constexpr uint64_t kWorkPerPoll = 100'000;
 Draft::Draft(const Engine& engine, absl::Span<const ResidentVm> vms,
              absl::FunctionRef<bool()> is_cancelled)
     : ledger_(engine.ledger),
-      engine_(ledger_, {}),
+      engine_(ledger_, {}, engine.plugins),
+      plugins_(engine_.plugins),
       vms_(vms),
       is_cancelled_(is_cancelled),
       ties_(ledger_.groups(), vms),
       nodes_(fleet().rows()),
       has_moved_(vms.size()) {
-  engine_.custom_scores = engine.custom_scores;
   for (uint32_t row = 0; row < nodes_.size(); ++row) {
     std::ranges::copy(fleet().room(row).per_unit, nodes_[row].per_unit.begin());
     const uint32_t gpus = fleet().parts(row).device_count * kWholeDevice;
@@ -57,8 +57,8 @@ void Draft::ClassifyVms() {
   for (uint32_t vm = 0; vm < vms_.size(); ++vm) {
     const Claim& claim = vms_[vm].claim;
     const absl::StatusOr<ShapeId> spec = specs.Acquire(*claim.vm);
-    // Where a group member may go depends on where it is.
-    const bool is_unique = !spec.ok() || claim.group_count > 0;
+    // Where a group member may go depends on where it is. A named plug-in can tell all VMs apart.
+    const bool is_unique = !spec.ok() || claim.group_count > 0 || claim.identity != nullptr;
     const std::tuple key(spec.value_or(ShapeId{}), claim.tenant,
                          is_unique ? 0 : Penalty(claim, source(vm)), is_unique ? vm : kNoIndex);
     const uint32_t shape = shapes.try_emplace(key, shapes.size()).first->second;
@@ -78,6 +78,7 @@ void Draft::AddGuest(uint32_t vm) {
 }
 
 float Draft::Penalty(const Claim& claim, size_t row) {
+  if (plugins_.has_failed()) return kInfeasible;
   return ComputePenalty(engine_, claim, Fleet::IdOfRow(row));
 }
 
@@ -118,7 +119,8 @@ bool Draft::AcceptsReleased(uint32_t vm, const Claim& claim, size_t row) {
   if (CheckNode(engine_, claim, node, CheckFor::kPlacement) != Misfit::kNone) return false;
   if (repairing_ != kNoIndex) return true;
   const float penalty = Penalty(claim, row);
-  return penalty == 0 || penalty <= Penalty(claim, source(vm));
+  const bool is_least = penalty == 0 && engine_.plugins.unnamed.empty();  // those may be negative
+  return is_least || (penalty < kInfeasible && penalty <= Penalty(claim, source(vm)));
 }
 
 RuleExcess Draft::Excess(uint32_t vm) {
@@ -224,7 +226,7 @@ bool Draft::MustStop() {
     next_poll_ = work_ + kWorkPerPoll;
     was_cancelled_ = is_cancelled_();
   }
-  return was_cancelled_ || work_ >= work_limit_;
+  return was_cancelled_ || work_ >= work_limit_ || plugins_.has_failed();
 }
 
 }  // namespace blixard::scheduler

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "scheduler/operations/amounts.h"
 #include "scheduler/operations/resident_vm.h"
@@ -104,6 +105,7 @@ class Draft {
   void SetWorkLimit(uint64_t limit) { work_limit_ = limit; }
   bool MustStop();
   bool was_cancelled() const { return was_cancelled_; }
+  absl::Status plugin_status() const { return plugins_.status(); }
 
  private:
   void ClassifyVms();
@@ -115,6 +117,7 @@ class Draft {
 
   Ledger ledger_;
   Engine engine_;
+  const PluginWatch plugins_;
   const absl::Span<const ResidentVm> vms_;
   const absl::FunctionRef<bool()> is_cancelled_;
   const Ties ties_;

@@ -37,10 +37,9 @@ std::map<std::string, Domain> FindDomains(const Fleet& fleet, absl::Span<const R
   for (size_t row = 0; row < fleet.rows(); ++row) {
     const NodeId node = Fleet::IdOfRow(row);
     if (!fleet.Contains(node)) continue;
-    const std::string name(fleet.name(node));
-    const std::string* value = label.empty() ? &name : FindLabel(fleet.profile(row).labels, label);
-    if (value == nullptr) continue;
-    by_row[row] = &domains[*value];
+    const auto value = label.empty() ? fleet.name(node) : fleet.attributes(row).FindLabel(label);
+    if (!value) continue;
+    by_row[row] = &domains[std::string(*value)];
     by_row[row]->nodes.push_back(node);
   }
   for (const ResidentVm& vm : vms) {
@@ -56,8 +55,9 @@ void Restart(Engine& engine, Transaction& transaction, absl::Span<const Resident
   for (const uint32_t i : unit) gang.push_back({.claim = WithoutQuota(vms[i].claim)});
   if (gang.size() > 1 && PlaceAll(engine, gang).back().is_placed()) return;
   for (size_t i = 0; i < gang.size(); ++i) {
-    if (PlanPlacement(engine, transaction, gang[i]).is_placed()) continue;
-    loss.left_over.push_back({vms[unit[i]].id, FindMainReason(engine, gang[i].claim)});
+    const Decision decision = PlanPlacement(engine, transaction, gang[i]);
+    if (decision.is_placed()) continue;
+    loss.left_over.push_back(ExplainSearch(engine, vms[unit[i]].id, gang[i].claim, decision));
   }
 }
 

@@ -74,7 +74,7 @@ class Attempt {
         return IsInAny(vm->claim, GroupsOf(member.claim));
       };
       // A custom filter may have been the reason for the eviction.
-      const bool is_spared = engine_.custom_scores.empty() &&
+      const bool is_spared = !engine_.plugins.reads_usage() &&
                              FitsAsGiven(fleet, vm->claim.demand, vm->holding) &&
                              std::ranges::none_of(gang, shares_group);
       // Victims have kept their quota so far, so that the gang could not use it.
@@ -228,11 +228,8 @@ class GangPreemption {
   GroupIds tying_;
 };
 
-}  // namespace
-
-// The attempts are nested transactions, which commit into the caller's.
-Preemption PlanPreemption(Engine& engine, Transaction& /*transaction*/, PreemptibleIndex& index,
-                          absl::Span<const Preemptor> gang, DisruptionAllowance allowance) {
+Preemption PlaceOrEvict(Engine& engine, PreemptibleIndex& index, absl::Span<const Preemptor> gang,
+                        DisruptionAllowance allowance) {
   if (gang.size() > 1) {
     std::vector<VmToPlace> vms;
     for (const Preemptor& vm : gang) vms.push_back({.claim = vm.claim, .node = vm.node});
@@ -244,6 +241,20 @@ Preemption PlanPreemption(Engine& engine, Transaction& /*transaction*/, Preempti
     if (result.ok()) return result;
   }
   return GangPreemption(engine, gang).Run(index, allowance);
+}
+
+}  // namespace
+
+// The attempts are nested transactions, which commit into the caller's.
+Preemption PlanPreemption(Engine& engine, Transaction& /*transaction*/, PreemptibleIndex& index,
+                          absl::Span<const Preemptor> gang, DisruptionAllowance allowance) {
+  const PluginWatch plugins(engine.plugins);
+  Transaction attempts(engine.journal);
+  Preemption plan = PlaceOrEvict(engine, index, gang, allowance);
+  // The node on which it failed may have needed fewer victims, or none.
+  if (plugins.has_failed()) return {.verdict = Verdict::kPluginFailed};
+  attempts.Commit();
+  return plan;
 }
 
 }  // namespace blixard::scheduler

@@ -25,7 +25,7 @@ struct Preemptor {
 using DisruptionAllowance = absl::FunctionRef<uint32_t(GroupTable::GroupId)>;
 
 struct Preemption {
-  Decision::Verdict verdict = Decision::Verdict::kNoFit;  // or kPlaced, kOverQuota, kDeferred
+  Decision::Verdict verdict = Decision::Verdict::kNoFit;  // any but kUnsuitable
   std::vector<uint64_t> victims{};                        // empty if free capacity is enough
   std::vector<Holding> holdings{};                        // one per preemptor
 

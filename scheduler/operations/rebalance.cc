@@ -138,6 +138,7 @@ absl::StatusOr<RebalancePlan> PlanRebalance(const Engine& engine, absl::Span<con
   plan.violations_before = CountViolations(draft);
   Search(draft, options, plan);
   if (draft.was_cancelled()) return absl::CancelledError("rebalancing was cancelled");
+  if (absl::Status called = draft.plugin_status(); !called.ok()) return called;
   plan.violations_after = CountViolations(draft);
   for (const auto& [vm, to, with_previous] : draft.moves()) {
     plan.moves.push_back(

@@ -11,6 +11,7 @@
 #include "scheduler/operations/trial.h"
 #include "scheduler/planners/place.h"
 #include "scheduler/search/query.h"
+#include "scheduler/search/select_node.h"
 #include "scheduler/state/node_parts.h"
 #include "scheduler/state/transaction.h"
 
@@ -58,13 +59,10 @@ class Relocator {
     if (!fleet.Contains(target.node)) return Misfit::kCordoned;
     const Misfit misfit = CheckNode(engine_, claims_[i], target.node, CheckFor::kPlacement);
     if (misfit != Misfit::kNone) return misfit;
-    if (FitsAsGiven(fleet, claims_[i].demand, target)) {
-      transaction.Allocate(claims_[i], target);
-      moves_[i].to = target;
-    } else {
-      moves_[i].to =
-          PlanPlacement(engine_, transaction, {.claim = claims_[i], .node = target.node}).holding;
-    }
+    moves_[i].to = FitsAsGiven(fleet, claims_[i].demand, target)
+                       ? target
+                       : SelectParts(engine_, claims_[i], target.node);
+    transaction.Allocate(claims_[i], moves_[i].to);
     return Misfit::kNone;
   }
 
@@ -79,7 +77,7 @@ class Relocator {
       for (const size_t i : waiting) {
         const Misfit misfit = BookGivenTarget(transaction, i);
         if (misfit == Misfit::kNone) continue;
-        if (misfit != Misfit::kGroup) return BlockedVm{moves_[i].vm, misfit};
+        if (misfit != Misfit::kGroup) return ExplainCheck(engine_, moves_[i].vm, misfit);
         rejected.push_back(i);
       }
       if (rejected == waiting) return BlockedVm{moves_[rejected[0]].vm, Misfit::kGroup};
@@ -102,7 +100,7 @@ class Relocator {
     if (decisions.back().is_placed()) return std::nullopt;
     const size_t last = decisions.size() - 1;
     for (size_t i = 0; i < last; ++i) transaction.Allocate(vms[i].claim, decisions[i].holding);
-    return BlockedVm{moves_[positions[last]].vm, FindMainReason(engine_, vms[last].claim)};
+    return ExplainSearch(engine_, moves_[positions[last]].vm, vms[last].claim, decisions[last]);
   }
 
   // Returns the first VM with a rule that held and no longer does, because the step has thinned out

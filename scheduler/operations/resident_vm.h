@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
 #include "absl/types/span.h"
 #include "scheduler/model/demand.h"
@@ -30,8 +31,13 @@ struct Move {
   Holding from{};
   Holding to{};
   bool with_previous = false;  // in the same step as the previous move
+  // Set by Scheduler, and not compared. A generation of 0 stands for whichever VM is in the slot.
+  uint64_t generation = 0;
+  PlacementReason reason = PlacementReason::kMigrate;
 
-  friend bool operator==(const Move&, const Move&) = default;
+  friend bool operator==(const Move& a, const Move& b) {
+    return a.vm == b.vm && a.from == b.from && a.to == b.to && a.with_previous == b.with_previous;
+  }
 };
 
 // The moves of the first step of `plan`.
@@ -46,6 +52,8 @@ struct BlockedVm {
   uint64_t vm = 0;
   // Why its target rejects it, or the most common reason among the nodes. kNone: the VM is pinned.
   Misfit misfit = Misfit::kNone;
+  std::string
+      message{};  // with kFilter: which named filter rejects it, or how a plug-in has failed
 
   friend bool operator==(const BlockedVm&, const BlockedVm&) = default;
 };

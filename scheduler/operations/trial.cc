@@ -43,12 +43,19 @@ std::vector<Decision> PlaceAll(Engine& engine, absl::Span<const VmToPlace> vms) 
   return std::move(batch.decisions);
 }
 
-Misfit FindMainReason(Engine& engine, const Claim& claim) {
+BlockedVm ExplainSearch(Engine& engine, uint64_t vm, const Claim& claim, const Decision& decision) {
+  if (decision.verdict == Decision::Verdict::kPluginFailed)
+    return {vm, Misfit::kFilter, engine.plugins.failure()};
   Refusal refusal = CountReasons(engine, claim, Nearest::kSkip);
   refusal.reasons[static_cast<size_t>(Misfit::kNone)] = 0;
   refusal.reasons[static_cast<size_t>(Misfit::kCordoned)] = 0;
   const Misfit reason = MostCommonReason(refusal);
-  return reason == Misfit::kNone ? Misfit::kCordoned : reason;
+  if (reason == Misfit::kFilter) return {vm, reason, DescribeMainFilter(refusal)};
+  return {vm, reason == Misfit::kNone ? Misfit::kCordoned : reason};
+}
+
+BlockedVm ExplainCheck(const Engine& engine, uint64_t vm, Misfit misfit) {
+  return {vm, misfit, misfit == Misfit::kFilter ? engine.plugins.DescribeRejection() : ""};
 }
 
 void Exclude(std::vector<uint64_t>& rows, size_t row) {

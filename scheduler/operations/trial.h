@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "scheduler/operations/resident_vm.h"
 #include "scheduler/planners/place.h"
 #include "scheduler/search/engine.h"
 #include "scheduler/state/node_parts.h"
@@ -17,8 +18,12 @@ namespace blixard::scheduler {
 // order, and the last one is not kPlaced.
 std::vector<Decision> PlaceAll(Engine& engine, absl::Span<const VmToPlace> vms);
 
-// The most common reason among the nodes that take VMs, or kCordoned if there are none.
-Misfit FindMainReason(Engine& engine, const Claim& claim);
+// Says why the search that has just returned `decision` found no node: the most common reason among
+// the nodes that take VMs, or kCordoned if there are none.
+BlockedVm ExplainSearch(Engine& engine, uint64_t vm, const Claim& claim, const Decision& decision);
+
+// The same for the check of one node that has just returned `misfit`.
+BlockedVm ExplainCheck(const Engine& engine, uint64_t vm, Misfit misfit);
 
 // Adds a row to a bitmap for Claim::excluded_rows.
 void Exclude(std::vector<uint64_t>& rows, size_t row);

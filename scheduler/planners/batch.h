@@ -54,7 +54,7 @@ BatchEnd PlanBatch(Engine& engine, const BatchSize& size, Batch& batch);
 
 // How many copies of `vm` can be placed, up to `at_most`, in the best domain if the VM starts an
 // affinity group. Changes nothing. Every thousand copies have one work budget. Errors: kAborted if
-// that runs out; kCancelled.
+// that runs out; kCancelled; kFailedPrecondition if a plug-in fails.
 absl::StatusOr<size_t> CountPlacements(Engine& engine, const VmToPlace& vm, size_t at_most,
                                        absl::FunctionRef<bool()> is_cancelled);
 

@@ -29,6 +29,8 @@ absl::StatusOr<Count> CountGreedily(Engine& engine, const VmToPlace& vm, size_t 
       if (budget.IsExhausted()) return BudgetExhaustedError();
       const Decision decision = PlanPlacement(engine, transaction, vm);
       if (decision.is_placed()) continue;
+      if (decision.verdict == Decision::Verdict::kPluginFailed)
+        return absl::FailedPreconditionError(engine.plugins.failure());
       return Count{.copies = count, .lacks_room = decision.verdict == Decision::Verdict::kNoFit};
     }
   }

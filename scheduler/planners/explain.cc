@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
+#include <string>
 #include <tuple>
 
 #include "scheduler/index/set_kernels.h"
@@ -35,6 +37,22 @@ void FindNearest(Engine& engine, NodeSet too_full, const Resources& want, Refusa
   }
 }
 
+// A plug-in's cache lets a node pass if its call has failed. The failure must still be reported.
+void RepeatFailedPluginCalls(const Query& query, const NodeSet& fitting) {
+  for (const auto& hard : query.constraints().hard()) {
+    const Constraint& filter = *hard.constraint;
+    if (hard.reason != Misfit::kFilter || filter.stage() != Constraint::Stage::kPrefilter) continue;
+    fitting.ForEach([&](size_t row) { filter.Violations(row); });
+  }
+}
+
+void CountFilter(absl::string_view name, size_t nodes, Refusal& refusal) {
+  if (name.empty() || nodes == 0) return;
+  const auto place =
+      std::ranges::upper_bound(refusal.filters, nodes, std::greater(), &FilterCount::nodes);
+  refusal.filters.insert(place, {.name = std::string(name), .nodes = static_cast<uint32_t>(nodes)});
+}
+
 }  // namespace
 
 Refusal CountReasons(Engine& engine, const Claim& claim, Nearest nearest) {
@@ -51,12 +69,15 @@ Refusal CountReasons(Engine& engine, const Claim& claim, Nearest nearest) {
     if (left.count == 0) break;
     const NodeSet kept = constraint->Keep(left, 0);
     count(reason, left.count - kept.count);
+    if (reason == Misfit::kFilter)
+      CountFilter(constraint->name(), left.count - kept.count, refusal);
     if (IsCapacity(reason) && before_capacity.count == 0) before_capacity = left;
     if (IsCapacity(reason)) after_capacity = kept;
     left = kept;
     engine.work += left.words.size() / 32;
   }
   count(Misfit::kNone, left.count);
+  RepeatFailedPluginCalls(query, left);
   if (nearest == Nearest::kFind && after_capacity.count < before_capacity.count) {
     FindNearest(engine, Subtract(before_capacity, after_capacity.words, engine.scratch),
                 claim.demand.resources, refusal);
@@ -67,6 +88,10 @@ Refusal CountReasons(Engine& engine, const Claim& claim, Nearest nearest) {
 
 Misfit MostCommonReason(const Refusal& refusal) {
   return static_cast<Misfit>(std::ranges::max_element(refusal.reasons) - refusal.reasons.begin());
+}
+
+std::string DescribeMainFilter(const Refusal& refusal) {
+  return refusal.filters.empty() ? "" : DescribeFilter(refusal.filters[0].name);
 }
 
 Explanation::Explanation(Engine& engine, const Claim& claim, NodeId node)

@@ -3,6 +3,7 @@
 #define BLIXARD_SCHEDULER_PLANNERS_EXPLAIN_H_
 
 #include <cstddef>
+#include <string>
 #include <vector>
 
 #include "scheduler/model/custom_score.h"
@@ -19,6 +20,9 @@ enum class Nearest : uint8_t { kFind, kSkip };
 Refusal CountReasons(Engine& engine, const Claim& claim, Nearest nearest = Nearest::kFind);
 
 Misfit MostCommonReason(const Refusal& refusal);
+
+// DescribeFilter of the named filter that rejects the most nodes. Empty if there is none.
+std::string DescribeMainFilter(const Refusal& refusal);
 
 struct RankedNode {
   NodeId node = kNoNode;

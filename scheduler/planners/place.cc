@@ -36,15 +36,20 @@ Decision PlanPlacement(Engine& engine, Transaction& transaction, const VmToPlace
       excess && claim.counts_for_tenant) {
     return {.verdict = Verdict::kOverQuota, .excess = *excess};
   }
+  const PluginWatch plugins(engine.plugins);
+  const auto refuse = [&](Misfit misfit) {
+    return Decision{.verdict = plugins.has_failed() ? Verdict::kPluginFailed : Verdict::kNoFit,
+                    .misfit = misfit};
+  };
   NodeId node = vm.node;
   if (node == kNoNode) {
     node = SelectNode(engine, transaction, claim);
-    if (node == kNoNode) return {.verdict = Verdict::kNoFit};
+    if (node == kNoNode) return refuse(Misfit::kNone);
     // Replicas book decisions unchecked, so a fault in the index must not get further.
     CHECK(engine.ledger.fleet().HasRoom(node, claim.demand)) << "node " << node;
   } else if (const Misfit misfit = CheckNode(engine, claim, node, CheckFor::kPlacement);
              misfit != Misfit::kNone) {
-    return {.verdict = Verdict::kNoFit, .misfit = misfit};
+    return refuse(misfit);
   }
   return Book(transaction, claim, SelectParts(engine, claim, node));
 }

@@ -26,8 +26,9 @@ struct Decision {
     kPlaced,
     kNoFit,
     kOverQuota,
-    kUnsuitable,  // the node of a running VM lacks its NUMA cells, GPUs or extended resources
-    kDeferred,    // the work budget ran out; the VM may well fit
+    kUnsuitable,    // the node of a running VM lacks its NUMA cells, GPUs or extended resources
+    kDeferred,      // the work budget ran out; the VM may well fit
+    kPluginFailed,  // Plugins::failure says how
   };
 
   Verdict verdict = Verdict::kNoFit;

@@ -32,24 +32,24 @@ Demand GrowingAmounts(const Demand& from, const Demand& to) {
   return growing;
 }
 
-Misfit CheckNewNodeConstraints(const Profile& node, const VmSpec& from, const VmSpec& to) {
+Misfit CheckNewNodeConstraints(const ProfileView& node, const VmSpec& from, const VmSpec& to) {
   for (const LabelExpression& expression : to.required) {
     const bool is_new = std::ranges::count(from.required, expression) == 0;
-    if (is_new && !Matches(node.labels, expression)) return Misfit::kLabels;
+    if (is_new && !node.Matches(expression)) return Misfit::kLabels;
   }
-  if (to.alternatives != from.alternatives && !MatchesAlternatives(node.labels, to)) {
+  if (to.alternatives != from.alternatives && !node.MatchesAlternatives(to)) {
     return Misfit::kLabels;
   }
   const auto is_newly_untolerated = [&](const Taint& taint) {
     return taint.effect == TaintEffect::kNoSchedule && Tolerates(from.tolerations, taint) &&
            !Tolerates(to.tolerations, taint);
   };
-  return std::ranges::any_of(node.taints, is_newly_untolerated) ? Misfit::kTaint : Misfit::kNone;
+  return std::ranges::any_of(node.taints(), is_newly_untolerated) ? Misfit::kTaint : Misfit::kNone;
 }
 
 Misfit CheckNewConstraints(Engine& engine, const Claim& from, size_t row, const Claim& to) {
   const Misfit misfit =
-      CheckNewNodeConstraints(engine.ledger.fleet().profile(row), *from.vm, *to.vm);
+      CheckNewNodeConstraints(engine.ledger.fleet().attributes(row), *from.vm, *to.vm);
   Claim joining = to;
   joining.group_count = 0;
   const auto had = absl::MakeSpan(from.groups).first(from.group_count);

@@ -4,13 +4,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "memory_optimization/arena.h"
 #include "memory_optimization/split_mix.h"
+#include "scheduler/filter/plugins.h"
 #include "scheduler/index/node_index.h"
 #include "scheduler/index/set_cache.h"
-#include "scheduler/model/custom_score.h"
 #include "scheduler/model/scheduler_options.h"
 #include "scheduler/score/workload_model.h"
 #include "scheduler/state/ledger.h"
@@ -29,10 +30,11 @@ struct PolicyState {
 // Not thread-safe.
 struct Engine {
   // `state` must outlive the engine.
-  Engine(Ledger& state, const SchedulerOptions& options)
+  Engine(Ledger& state, const SchedulerOptions& options, Plugins custom = {})
       : ledger(state),
         journal(state),
         policy_state{.random = memory::SplitMix(options.seed)},
+        plugins(std::move(custom)),
         work_per_request(options.work_per_request),
         index(state.fleet()),
         sets(state, index, options.cache_bytes) {}
@@ -40,7 +42,7 @@ struct Engine {
   Ledger& ledger;
   Journal journal;
   PolicyState policy_state;
-  std::vector<CustomScore> custom_scores;
+  Plugins plugins;
   const uint64_t work_per_request;
 
   NodeIndex index;

@@ -1,5 +1,7 @@
 #include "scheduler/search/query.h"
 
+#include <string>
+
 #include "absl/strings/string_view.h"
 #include "scheduler/filter/filters.h"
 #include "scheduler/score/lifetime.h"
@@ -8,12 +10,12 @@
 namespace blixard::scheduler {
 namespace {
 
-FilterContext ContextOf(Engine& engine, const Claim& claim) {
+FilterContext ContextOf(Engine& engine, const Claim& claim, PluginCalls& plugins) {
   return {.ledger = engine.ledger,
           .index = engine.index,
           .sets = engine.sets,
           .arena = engine.scratch,
-          .custom_scores = engine.custom_scores,
+          .plugins = plugins,
           .claim = claim,
           .work = engine.work};
 }
@@ -45,7 +47,8 @@ Query::Query(Engine& engine, const Claim& claim)
     : engine_(engine),
       scope_(engine.scratch),
       policy_(*FindPolicy(claim.vm->policy)),
-      constraints_(ContextOf(engine, claim)) {
+      plugins_(engine.plugins, engine.ledger, claim, &engine.sets),
+      constraints_(ContextOf(engine, claim, plugins_)) {
   engine.index.Sync();
   input_ = InputOf(engine, claim, policy_);
   for (const Filter* filter : kFilters) filter->add(constraints_);
@@ -61,15 +64,11 @@ NodeVerdict Query::Check(NodeId node) const {
   const Constraints::Hard* violated = constraints_.FindViolated(Fleet::RowOf(node));
   if (violated == nullptr) return {.node = node};
   const auto [wanted, available] = violated->constraint->Measure(Fleet::RowOf(node));
-  return {.node = node, .misfit = violated->reason, .wanted = wanted, .available = available};
-}
-
-float Query::Custom(size_t row) const {
-  float sum = 0;
-  for (const CustomScore& score : engine_.custom_scores) {
-    sum += score(engine_.ledger.fleet(), Fleet::IdOfRow(row), *constraints_.claim().vm);
-  }
-  return sum;
+  return {.node = node,
+          .misfit = violated->reason,
+          .wanted = wanted,
+          .available = available,
+          .filter = std::string(violated->constraint->name())};
 }
 
 float Query::Fragmentation(size_t row) const {
@@ -118,17 +117,25 @@ std::vector<ScorePiece> Query::ScorePieces(size_t row) const {
   BaseScore::ForEach(input_, [&]<class Term>(Term) {
     add(Term::kName, Term::Of(input_, engine_.index.tree().node(row)));
   });
-  add("custom score", Custom(row));
+  for (size_t plugin = 0; plugin < plugins_.size(); ++plugin) {
+    const absl::string_view name = plugins_.name(plugin);
+    add(name.empty() ? "custom score" : name, plugins_.Score(plugin, row));
+  }
   add("fragmentation", Fragmentation(row));
   add("lifetime slack", Slack(row));
-  add("soft constraints", constraints_.Penalty(row));
+  float penalty = 0;
+  for (const Constraint* soft : constraints_.soft()) {
+    if (soft->name().empty()) penalty += soft->Penalty(soft->Violations(row));
+  }
+  add("soft constraints", penalty);
   return pieces;
 }
 
 Misfit CheckNode(Engine& engine, const Claim& claim, NodeId node, CheckFor purpose) {
   if (claim.group_count > 0) engine.index.Sync();
   const memory::ArenaScope scope(engine.scratch);
-  Constraints constraints(ContextOf(engine, claim));
+  PluginCalls plugins(engine.plugins, engine.ledger, claim, /*cache=*/nullptr);
+  Constraints constraints(ContextOf(engine, claim, plugins));
   for (const Filter* filter : kFilters) {
     if (purpose == CheckFor::kPlacement || filter->limits_resize) filter->add(constraints);
   }
@@ -140,9 +147,10 @@ Misfit CheckNode(Engine& engine, const Claim& claim, NodeId node, CheckFor purpo
 float ComputePenalty(Engine& engine, const Claim& claim, NodeId node) {
   if (claim.group_count > 0) engine.index.Sync();
   const memory::ArenaScope scope(engine.scratch);
-  Constraints constraints(ContextOf(engine, claim));
+  PluginCalls plugins(engine.plugins, engine.ledger, claim, /*cache=*/nullptr);
+  Constraints constraints(ContextOf(engine, claim, plugins));
   for (const Filter* filter : kFilters) filter->add(constraints);
-  return constraints.Penalty(Fleet::RowOf(node));
+  return constraints.Penalty(Fleet::RowOf(node)) + plugins.SumAboveFloors(Fleet::RowOf(node));
 }
 
 }  // namespace blixard::scheduler

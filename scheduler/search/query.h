@@ -30,7 +30,7 @@ class Query {
 
   // A node's score is base + custom + fragmentation + slack + penalty, always added in this order.
   float Base(const NodeBounds& bounds) const { return BaseScore::Sum(input_, bounds); }
-  float Custom(size_t row) const;
+  float Custom(size_t row) const { return plugins_.size() == 0 ? 0 : plugins_.SumAboveFloors(row); }
   float Fragmentation(size_t row) const;
   // The same, but faster if the bounds of the node or its identical peers are at hand.
   float Fragmentation(size_t row, const NodeBounds& node) const;
@@ -52,6 +52,7 @@ class Query {
   Engine& engine_;
   const memory::ArenaScope scope_;
   const Policy& policy_;
+  mutable PluginCalls plugins_;
   Constraints constraints_;
   absl::InlinedVector<const Constraint*, 8> per_node_;
   Thresholds thresholds_;
@@ -63,7 +64,7 @@ enum class CheckFor : uint8_t { kPlacement, kResize };
 // Checks one node. Uses the index only to find the domains of spread rules.
 Misfit CheckNode(Engine& engine, const Claim& claim, NodeId node, CheckFor purpose);
 
-// The penalty of the request's soft constraints on one node, without the scheduler's own packing
+// The request's soft constraints and custom scores on one node, without the scheduler's own packing
 // preferences.
 float ComputePenalty(Engine& engine, const Claim& claim, NodeId node);
 

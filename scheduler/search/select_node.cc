@@ -161,8 +161,9 @@ size_t FindRow(const Query& query, Transaction& transaction) {
 
 NodeId SelectNode(Engine& engine, Transaction& transaction, const Claim& claim) {
   engine.policy_state.workload.Observe(claim.demand, engine.ledger.fleet(), transaction);
+  const PluginWatch plugins(engine.plugins);
   const size_t row = FindRow(Query(engine, claim), transaction);
-  if (row == kNoRow) return kNoNode;
+  if (row == kNoRow || plugins.has_failed()) return kNoNode;
   engine.index.Prefetch(row);
   return Fleet::IdOfRow(row);
 }

@@ -9,8 +9,8 @@
 
 namespace blixard::scheduler {
 
-// Returns the node that the VM's policy prefers, or kNoNode if and only if no node fits. Books
-// nothing, but advances the engine's PolicyState within `transaction`.
+// Returns the node that the VM's policy prefers, or kNoNode if and only if no node fits or a
+// plug-in fails. Books nothing, but advances the engine's PolicyState within `transaction`.
 NodeId SelectNode(Engine& engine, Transaction& transaction, const Claim& claim);
 
 // Returns the NUMA cells and GPUs that the VM's policy prefers on `node`, where it must fit.

@@ -197,6 +197,10 @@ class Fleet {
   bool has_parts() const { return part_slots_.size() > 0; }  // some node
   const ProfileTable& profiles() const { return profiles_; }
   // The labels and taints of a row; none if it has no node.
+  ProfileView attributes(size_t row) const {
+    return rooms_[row].is_node() ? profiles_.view(rooms_[row].profile) : ProfileView();
+  }
+  // The same as strings, which cost memory from the first call on: see ProfileTable::at.
   const Profile& profile(size_t row) const;
   const ChangeLog& log() const { return log_; }            // of rows
   const ChangeLog& spec_log() const { return spec_log_; }  // rows added, updated or removed

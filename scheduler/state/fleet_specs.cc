@@ -180,17 +180,17 @@ NodeSpec Fleet::spec(NodeId node) const {
   CHECK(Contains(node)) << "node " << node;
   const size_t row = RowOf(node);
   const Origin& origin = origins_[row];
-  const Profile& profile = profiles_.at(rooms_[row].profile);
+  Profile profile = attributes(row).Copy();
   NodeSpec spec = {.name = std::string(origin.name.view()),
                    .capacity = origin.capacity,
                    .overcommit = origin.overcommit,
-                   .labels = profile.labels,
-                   .taints = profile.taints,
+                   .labels = std::move(profile.labels),
+                   .taints = std::move(profile.taints),
                    .cordoned = origin.cordoned,
                    .reserved = origin.reserved,
                    .failed_devices = origin.failed_devices,
                    .disk_unknown = origin.disk_unknown,
-                   .tenants = profile.tenants};
+                   .tenants = std::move(profile.tenants)};
   const NodeParts& has = parts(row);
   for (size_t i = 0; i < has.other_count; ++i) {
     spec.others.push_back({.name = std::string(others_.name(has.others[i].kind)),

@@ -222,7 +222,7 @@ void GroupTable::RemoveNode(NodeId node) {
   node_log_.Add(Fleet::RowOf(node));
   CountNode(Fleet::RowOf(node), -1);
   for (Topology& topology : topologies_) {
-    AssignDomain(Fleet::RowOf(node), nullptr, topology);
+    AssignDomain(Fleet::RowOf(node), std::nullopt, topology);
   }
 }
 
@@ -267,13 +267,14 @@ size_t GroupTable::UseTopology(const Fleet& fleet, absl::string_view key) {
 }
 
 void GroupTable::EnterNode(const Fleet& fleet, size_t row, Topology& topology) {
-  AssignDomain(row, FindLabel(fleet.profile(row).labels, topology.key.view()), topology);
+  AssignDomain(row, fleet.attributes(row).FindLabel(topology.key.view()), topology);
 }
 
 // The row either enters or leaves a domain, which shifts the claims of the groups there.
-void GroupTable::AssignDomain(size_t row, const std::string* value, Topology& topology) {
+void GroupTable::AssignDomain(size_t row, std::optional<absl::string_view> value,
+                              Topology& topology) {
   NodePartition& domains = topology.domains;
-  const uint32_t domain = value == nullptr ? domains.DomainOf(row) : domains.Find(*value);
+  const uint32_t domain = value ? domains.Find(*value) : domains.DomainOf(row);
   const uint32_t groups = domain == kNoDomain ? 0 : topology.affinity_groups[domain];
   if (groups > 0) headroom_.ClaimInDomain(domains.words(domain), {.count = groups}, -1);
   domains.Assign(row, value);

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -168,7 +169,7 @@ class GroupTable {
   void Erase(GroupId group);
   size_t UseTopology(const Fleet& fleet, absl::string_view key);
   void EnterNode(const Fleet& fleet, size_t row, Topology& topology);
-  void AssignDomain(size_t row, const std::string* value, Topology& topology);
+  void AssignDomain(size_t row, std::optional<absl::string_view> value, Topology& topology);
   void CountAffinityGroup(const Rule& rule, uint32_t domain, int32_t sign);
   uint32_t DomainOf(const Rule& rule, size_t row) const;
   uint32_t Fewest(const Rule& rule) const;

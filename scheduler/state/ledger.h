@@ -18,6 +18,7 @@
 #include "scheduler/model/demand.h"
 #include "scheduler/model/node_spec.h"
 #include "scheduler/model/policies.h"
+#include "scheduler/model/vm_identity.h"
 #include "scheduler/model/vm_spec.h"
 #include "scheduler/state/fleet.h"
 #include "scheduler/state/groups.h"
@@ -34,6 +35,9 @@ struct VmRequest {
   absl::Span<const std::string> groups{};  // of which it becomes a member
   absl::string_view node{};                // empty: any; else this one, if it will do
   uint32_t until = 0;  // when it is expected to end, in seconds of the caller's clock; 0: not known
+  // For plug-ins only.
+  absl::string_view name{};
+  absl::Span<const Label> labels{};
 };
 
 // What a VM counts for, by number. `vm` points to the spec of the request.
@@ -52,6 +56,10 @@ struct Claim {
   // A bitmap of the rows that a search must skip; null for none. Unlike cordoned nodes, they still
   // count as domains of spread rules. Not owned.
   const std::vector<uint64_t>* excluded_rows = nullptr;
+  // For named plug-ins only. The identity is not owned, and is null while there are none.
+  const VmIdentity* identity = nullptr;
+  NodeId source = kNoNode;
+  PlacementReason reason = PlacementReason::kCreate;
 };
 
 // Copyable. Not thread-safe.

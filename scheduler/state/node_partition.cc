@@ -4,9 +4,9 @@
 
 namespace blixard::scheduler {
 
-void NodePartition::Assign(size_t row, const std::string* value) {
+void NodePartition::Assign(size_t row, std::optional<absl::string_view> value) {
   const uint32_t before = DomainOf(row);
-  const uint32_t after = value == nullptr ? kNoDomain : FindOrAdd(*value);
+  const uint32_t after = value ? FindOrAdd(*value) : kNoDomain;
   if (before == after) return;
   if (row >= domain_of_row_.size()) domain_of_row_.resize(row + 1, kNoDomain);
   domain_of_row_[row] = after;

@@ -5,6 +5,7 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,8 +29,8 @@ class NodePartition {
     uint64_t bits = 0;
   };
 
-  // Moves `row` to the domain of `value`, or out of all domains if `value` is null.
-  void Assign(size_t row, const std::string* value);
+  // Moves `row` to the domain of `value`, or out of all domains without one.
+  void Assign(size_t row, std::optional<absl::string_view> value);
 
   uint32_t DomainOf(size_t row) const {
     return row < domain_of_row_.size() ? domain_of_row_[row] : kNoDomain;

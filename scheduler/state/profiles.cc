@@ -11,62 +11,88 @@
 namespace blixard::scheduler {
 namespace {
 
-// Of all texts with their lengths, so that no two sets look alike.
-uint32_t HashOf(const Profile& profile) {
-  std::string bytes;
+// Of the label numbers, and of all other texts with their lengths.
+uint32_t HashOf(absl::Span<const uint32_t> labels, const Profile& others) {
+  std::string bytes(reinterpret_cast<const char*>(labels.data()), labels.size() * sizeof(uint32_t));
   const auto add = [&](const std::string& text) {
     bytes.append(std::to_string(text.size())).append(":").append(text);
   };
-  for (const Label& label : profile.labels) {
-    add(label.key);
-    add(label.value);
-  }
-  for (const Taint& taint : profile.taints) {
+  for (const Taint& taint : others.taints) {
     bytes.push_back(static_cast<char>(taint.effect));
     add(taint.key);
     add(taint.value);
   }
-  for (const std::string& tenant : profile.tenants) add(tenant);
+  for (const std::string& tenant : others.tenants) add(tenant);
   return HashName(bytes);
 }
 
 }  // namespace
 
-uint32_t internal::CountUntolerated(const Profile& node, absl::Span<const Toleration> tolerations,
-                                    TaintEffect effect) {
-  return static_cast<uint32_t>(std::ranges::count_if(node.taints, [&](const Taint& taint) {
+std::optional<absl::string_view> ProfileView::FindLabel(absl::string_view key) const {
+  const auto key_of = [this](uint32_t label) { return table_->key(label); };
+  const auto* const found = std::ranges::lower_bound(labels_, key, {}, key_of);
+  if (found == labels_.end() || key_of(*found) != key) return std::nullopt;
+  return table_->value(*found);
+}
+
+Profile ProfileView::Copy() const {
+  Profile profile = others_ ? *others_ : Profile();
+  profile.labels.reserve(labels_.size());
+  for (const uint32_t label : labels_) {
+    profile.labels.push_back({std::string(table_->key(label)), std::string(table_->value(label))});
+  }
+  return profile;
+}
+
+bool ProfileView::MatchesAll(absl::Span<const LabelExpression> expressions) const {
+  return std::ranges::all_of(expressions, [this](const auto& each) { return Matches(each); });
+}
+
+bool ProfileView::MatchesAlternatives(const VmSpec& vm) const {
+  return vm.alternatives.empty() || std::ranges::any_of(vm.alternatives, [this](const auto& each) {
+           return MatchesAll(each);
+         });
+}
+
+uint32_t ProfileView::CountUntolerated(absl::Span<const Toleration> tolerations,
+                                       TaintEffect effect) const {
+  return static_cast<uint32_t>(std::ranges::count_if(taints(), [&](const Taint& taint) {
     return taint.effect == effect && !Tolerates(tolerations, taint);
   }));
 }
 
-bool internal::AdmitsTenant(const Profile& node, absl::string_view tenant) {
-  return node.tenants.empty() ||
-         std::binary_search(node.tenants.begin(), node.tenants.end(), tenant);
+bool ProfileView::AdmitsTenant(absl::string_view tenant) const {
+  return tenants().empty() || std::binary_search(tenants().begin(), tenants().end(), tenant);
 }
 
 uint32_t ProfileTable::Hold(Profile profile) {
   std::sort(profile.labels.begin(), profile.labels.end());
   std::sort(profile.taints.begin(), profile.taints.end());
   std::sort(profile.tenants.begin(), profile.tenants.end());
-  const uint32_t hash = HashOf(profile);
-  uint32_t number =
-      by_content_.Find(hash, [&](uint32_t other) { return *rows_[other].profile == profile; });
-  if (number == PositionIndex::kNotFound) {
-    number = numbers_.TakeLowest();
-    reserved_ += !profile.tenants.empty();
-    tainted_ += !profile.taints.empty();
-    for (const Label& label : profile.labels) {
-      const PooledName key(label.key);
-      ++keys_.try_emplace(key.view(), KeyUse{.key = key}).first->second.sets;
-    }
-    if (number >= rows_.size()) rows_.resize(number + 1);
-    rows_[number] = {.profile = std::make_shared<const Profile>(std::move(profile)),
-                     .version = ++changes_,
-                     .nodes = 0,
-                     .hash = hash};
-    by_content_.Insert({.hash = hash, .position = number});
+  std::vector<uint32_t> labels;
+  labels.reserve(profile.labels.size());
+  for (const Label& label : std::exchange(profile.labels, {}))
+    labels.push_back(labels_.Hold(label));
+  const bool has_others = profile != Profile();
+  const uint32_t hash = HashOf(labels, profile);
+  uint32_t number = by_content_.Find(hash, [&](uint32_t other) {
+    const Set& set = *rows_[other].set;
+    return set.labels == labels && (set.others ? *set.others == profile : !has_others);
+  });
+  if (number != PositionIndex::kNotFound) {
+    for (const uint32_t label : labels) labels_.Release(label);
+    ++rows_[number].nodes;
+    return number;
   }
-  ++rows_[number].nodes;
+  number = numbers_.TakeLowest();
+  reserved_ += !profile.tenants.empty();
+  tainted_ += !profile.taints.empty();
+  const auto set = std::make_shared<Set>();
+  set->labels = std::move(labels);
+  if (has_others) set->others = std::make_unique<Profile>(std::move(profile));
+  if (number >= rows_.size()) rows_.resize(number + 1);
+  rows_[number] = {.set = set, .version = ++changes_, .nodes = 1, .hash = hash};
+  by_content_.Insert({.hash = hash, .position = number});
   return number;
 }
 
@@ -75,14 +101,19 @@ void ProfileTable::Release(uint32_t number) {
   if (--rows_[number].nodes > 0) return;
   by_content_.Erase({.hash = rows_[number].hash, .position = number});
   numbers_.Release(number);
-  reserved_ -= !at(number).tenants.empty();
-  tainted_ -= !at(number).taints.empty();
-  for (const Label& label : at(number).labels) {
-    const auto use = keys_.find(label.key);
-    if (--use->second.sets == 0) keys_.erase(use);
-  }
+  reserved_ -= !view(number).tenants().empty();
+  tainted_ -= !view(number).taints().empty();
+  for (const uint32_t label : rows_[number].set->labels) labels_.Release(label);
   ++changes_;
-  rows_[number].profile = nullptr;
+  rows_[number].set = nullptr;
+}
+
+const Profile& ProfileTable::at(uint32_t number) const {
+  std::atomic<const Profile*>& copy = rows_[number].set->copy;
+  const Profile* first = copy.load(std::memory_order_acquire);
+  if (first != nullptr) return *first;
+  auto made = std::make_unique<const Profile>(view(number).Copy());
+  return copy.compare_exchange_strong(first, made.get()) ? *made.release() : *first;
 }
 
 }  // namespace blixard::scheduler

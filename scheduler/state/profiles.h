@@ -3,17 +3,19 @@
 #ifndef BLIXARD_SCHEDULER_STATE_PROFILES_H_
 #define BLIXARD_SCHEDULER_STATE_PROFILES_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "memory_optimization/flat_map.h"
 #include "scheduler/model/labels.h"
-#include "scheduler/state/pooled_name.h"
+#include "scheduler/model/vm_spec.h"
+#include "scheduler/state/label_table.h"
 #include "scheduler/state/position_index.h"
 #include "scheduler/state/slot_set.h"
 
@@ -27,13 +29,36 @@ struct Profile {
   friend bool operator==(const Profile&, const Profile&) = default;
 };
 
-namespace internal {
+// A set as the table stores it. Valid until the table changes. The default is the empty set.
+class ProfileView {
+ public:
+  ProfileView() = default;
+  // `others` has the taints and tenants, and may be null.
+  ProfileView(const LabelTable& table, absl::Span<const uint32_t> labels, const Profile* others)
+      : table_(&table), labels_(labels), others_(others) {}
 
-uint32_t CountUntolerated(const Profile& node, absl::Span<const Toleration> tolerations,
-                          TaintEffect effect);
-bool AdmitsTenant(const Profile& node, absl::string_view tenant);
+  std::optional<absl::string_view> FindLabel(absl::string_view key) const;
+  absl::Span<const Taint> taints() const {
+    return others_ ? others_->taints : absl::Span<const Taint>();
+  }
+  absl::Span<const std::string> tenants() const {
+    return others_ ? others_->tenants : absl::Span<const std::string>();
+  }
+  Profile Copy() const;
 
-}  // namespace internal
+  bool Matches(const LabelExpression& expression) const {
+    return internal::MatchesValue(FindLabel(expression.key), expression);
+  }
+  bool MatchesAll(absl::Span<const LabelExpression> expressions) const;
+  bool MatchesAlternatives(const VmSpec& vm) const;
+  uint32_t CountUntolerated(absl::Span<const Toleration> tolerations, TaintEffect effect) const;
+  bool AdmitsTenant(absl::string_view tenant) const;
+
+ private:
+  const LabelTable* table_ = nullptr;
+  absl::Span<const uint32_t> labels_;  // sorted by key
+  const Profile* others_ = nullptr;
+};
 
 // Numbers are this object's own; one is given again once no node has it. Copies share the sets. Not
 // thread-safe.
@@ -43,7 +68,13 @@ class ProfileTable {
   uint32_t Hold(Profile profile);
   void Release(uint32_t number);
 
-  const Profile& at(uint32_t number) const { return *rows_[number].profile; }
+  ProfileView view(uint32_t number) const {
+    const Set& set = *rows_[number].set;
+    return {labels_, set.labels, set.others.get()};
+  }
+  // Copies the set's strings at the first call, and keeps them for as long as the set exists.
+  // Concurrent readers may call it. view() is cheaper.
+  const Profile& at(uint32_t number) const;
 
   bool Contains(uint32_t number) const { return numbers_.Contains(number); }
   size_t end() const { return rows_.size(); }  // above every number
@@ -54,11 +85,19 @@ class ProfileTable {
 
   bool has_taints() const { return tainted_ > 0; }                            // any set
   bool has_reservations() const { return reserved_ > 0; }                     // any set
-  bool HasLabel(absl::string_view key) const { return keys_.contains(key); }  // any set
+  bool HasLabel(absl::string_view key) const { return labels_.HasKey(key); }  // any set
 
  private:
+  // Immutable, apart from `copy`. Every table that shares it has the same numbers for its labels.
+  struct Set {
+    ~Set() { delete copy.load(); }
+
+    std::vector<uint32_t> labels;
+    std::unique_ptr<const Profile> others;  // taints and tenants; null without any
+    mutable std::atomic<const Profile*> copy{nullptr};
+  };
   struct Row {
-    std::shared_ptr<const Profile> profile{};
+    std::shared_ptr<const Set> set{};
     uint64_t version = 0;
     uint32_t nodes = 0;
     uint32_t hash = 0;
@@ -70,11 +109,7 @@ class ProfileTable {
   uint64_t changes_ = 0;
   size_t tainted_ = 0;
   size_t reserved_ = 0;
-  struct KeyUse {
-    PooledName key;
-    size_t sets = 0;
-  };
-  memory::FlatMap<absl::string_view, KeyUse> keys_;  // keys point to KeyUse::key
+  LabelTable labels_;
 };
 
 }  // namespace blixard::scheduler

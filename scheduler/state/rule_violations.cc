@@ -28,10 +28,9 @@ bool IsKnownUsable(const Ledger& ledger, GroupId group, size_t row) {
     if (rule.rule.kind == GroupRuleKind::kTogether && rule.counts.at(domain) == 0) return false;
   }
   if (groups.members_by_row(group).contains(static_cast<uint32_t>(row))) return true;
-  const Profile& node = ledger.fleet().profile(row);
-  return !groups.has_selectors(group) &&
-         internal::CountUntolerated(node, {}, TaintEffect::kNoSchedule) == 0 &&
-         internal::AdmitsTenant(node, SplitGroupName(groups.name(group)).tenant);
+  const ProfileView node = ledger.fleet().attributes(row);
+  return !groups.has_selectors(group) && node.CountUntolerated({}, TaintEffect::kNoSchedule) == 0 &&
+         node.AdmitsTenant(SplitGroupName(groups.name(group)).tenant);
 }
 
 uint32_t SpreadLimit(const Ledger& ledger, GroupId group, const RuleView& rule) {
@@ -55,7 +54,8 @@ std::string NodeName(const Fleet& fleet, size_t row) {
 
 std::string DomainName(const Fleet& fleet, const RuleView& rule, uint32_t domain) {
   if (rule.topology == nullptr) return NodeName(fleet, domain);
-  return *FindLabel(fleet.profile(rule.topology->FirstRow(domain)).labels, rule.rule.key);
+  return std::string(
+      fleet.attributes(rule.topology->FirstRow(domain)).FindLabel(rule.rule.key).value_or(""));
 }
 
 // Leaves `group` and `rule` of the results empty.

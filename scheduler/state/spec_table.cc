@@ -71,7 +71,7 @@ uint32_t SpecTable::TakeEntry() {
     by_content_.Erase({.hash = entry.hash, .position = number});
     return number;
   }
-  entries_.push_back(std::make_unique<Entry>());
+  entries_.emplace_back();
   return static_cast<uint32_t>(entries_.size() - 1);
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -16,7 +17,7 @@ namespace blixard::scheduler {
 
 enum class ShapeId : uint32_t {};
 
-// Not thread-safe.
+// Copyable. Not thread-safe.
 class SpecTable {
  public:
   // Up to this many unreferenced specs are kept, so that a recurring one does not allocate.
@@ -39,10 +40,28 @@ class SpecTable {
     bool is_queued = false;
   };
 
+  // Keeps an entry at one address, and copies it.
+  class Box {
+   public:
+    Box() = default;
+    Box(const Box& other) : entry_(std::make_unique<Entry>(*other.entry_)) {}
+    Box(Box&&) = default;
+    Box& operator=(Box other) noexcept {
+      entry_ = std::move(other.entry_);
+      return *this;
+    }
+
+    Entry* operator->() const { return entry_.get(); }
+    Entry& operator*() const { return *entry_; }
+
+   private:
+    std::unique_ptr<Entry> entry_ = std::make_unique<Entry>();
+  };
+
   static uint32_t Index(ShapeId id) { return static_cast<uint32_t>(id); }
   uint32_t TakeEntry();
 
-  std::vector<std::unique_ptr<Entry>> entries_;
+  std::vector<Box> entries_;
   PositionIndex by_content_;
   std::deque<uint32_t> idle_;  // oldest first; an entry may have been referenced again
 };

@@ -61,6 +61,9 @@ class Transaction {
 
   const Ledger& ledger() const { return journal_.ledger_; }
 
+  // For data that must live until the outermost transaction ends.
+  memory::Arena& arena() { return journal_.arena_; }
+
   // Keeps the changes made so far.
   void Commit() { mark_ = journal_.undo_; }
 

@@ -166,7 +166,7 @@ TEST(SearchPropertyTest, CustomScoresAndFiltersAreExact) {
       const uint32_t kind = (static_cast<uint32_t>(node) + vm.resources.memory_mib) % 97;
       return kind % 2 == 1 ? kInfeasible : static_cast<float>(kind) * 1000;
     };
-    engine.custom_scores = {custom};
+    engine.plugins.unnamed = {custom};
     const auto custom_of = [&](NodeId node) {
       return custom(engine.ledger.fleet(), node, *claim.vm);
     };

@@ -109,6 +109,9 @@ const Row* Find(RequestOp op, Body::CommandCase body) {
 
 Result Run(const lifecycle::CommandContext& context, size_t max_bytes) {
   Result result = RunRow(context, max_bytes);
+  if (result.code == OutcomeCode::kPluginFailed && context.state.level() < kAutomationLevel) {
+    result.code = OutcomeCode::kUnsuitable;  // older replicas reject an entry with an unknown code
+  }
   stored::Decision& decision = context.decision;
   decision.set_code(static_cast<uint32_t>(result.code));
   if (result.id != 0) decision.set_vm_id(result.id);

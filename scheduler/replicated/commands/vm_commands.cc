@@ -7,6 +7,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "scheduler/filter/plugins.h"
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/lifecycle/admission.h"
 #include "scheduler/replicated/lifecycle/host_fit.h"
@@ -266,7 +267,9 @@ Result MigrateVm(Editor& editor) {
     return Refuse(OutcomeCode::kUnsuitable, "cannot migrate VM \"", guest.record.name(),
                   "\": ", editor.Describe(guest.vm.node), " ", obstacle);
   }
-  Unit unit = PlanMove(editor, guest, target);
+  const PluginWatch plugins(editor.state().engine().plugins);
+  Unit unit = PlanMove(editor, PlacementReason::kMigrate, guest, target);
+  if (plugins.has_failed()) return Refuse(OutcomeCode::kPluginFailed, plugins.status().message());
   if (const std::optional<Blocker>& why = unit.blocker) {
     return Refuse(OutcomeCode::kUnsuitable, "cannot migrate VM \"", why->vm, "\"",
                   why->vm == guest.record.name() ? "" : ", which affinity ties to it", ": ",

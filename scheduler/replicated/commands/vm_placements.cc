@@ -10,6 +10,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "memory_optimization/scratch.h"
 #include "scheduler/planners/explain.h"
@@ -36,7 +37,7 @@ class LoggedBatch final : public lifecycle::VmBatch {
 
   using VmBatch::has_deferred;
 
-  // Only a response about a single VM has room for a message.
+  // About a single VM, or about the first failure of a plug-in.
   std::string TakeMessage() { return std::move(message_); }
 
  private:
@@ -55,6 +56,8 @@ class LoggedBatch final : public lifecycle::VmBatch {
     decision_.clear_refusals();
     decision_.clear_nodes_by_reason();
     decision_.clear_nearest_node();
+    decision_.clear_filters();
+    message_.clear();
     return editor_.context().batch.Open(body_);
   }
 
@@ -71,6 +74,10 @@ class LoggedBatch final : public lifecycle::VmBatch {
       if (reason == Misfit::kNone) reason = MostCommonReason(refusal);
     }
     Reject(lifecycle::CodeOf(decision.verdict), reason);
+    if (decision.verdict == Decision::Verdict::kPluginFailed && message_.empty()) {
+      message_ = absl::StrCat("cannot create VM \"", current().name,
+                              "\": ", editor_.state().engine().plugins.failure());
+    }
     if (body_.empty() || editor_.context().batch.size() == 1) Explain(*vm.claim.vm, decision);
   }
 
@@ -174,7 +181,8 @@ Result PlaceVms(Editor& editor) {
   for (const stored::Vm& vm : decision.added_vms()) {
     if (vm.adopted()) lifecycle::RecoverIfFenced(editor, NodeId{vm.node()});
   }
-  if (end == BatchEnd::kGaveUp) return {.batch_stop = BatchStop::kGaveUp};
+  if (end == BatchEnd::kGaveUp)
+    return {.message = batch.TakeMessage(), .batch_stop = BatchStop::kGaveUp};
   return {.message = batch.TakeMessage(),
           .batch_stop = batch.has_deferred() ? BatchStop::kDeferred : BatchStop::kNone};
 }

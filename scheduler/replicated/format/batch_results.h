@@ -1,6 +1,7 @@
 // What came of each VM of a batch: follows the outcome of the batch. For each VM code (1), what
 // kept it from most nodes (1), node and VM id (12); then NodeReasons of the first that found no
-// node, the leader's message about a single VM, and the size of that message (2).
+// node, with the size of its filters (2); the leader's message, and the size of that (2). Never
+// stored.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_FORMAT_BATCH_RESULTS_H_
 #define BLIXARD_SCHEDULER_REPLICATED_FORMAT_BATCH_RESULTS_H_
 

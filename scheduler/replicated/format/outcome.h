@@ -37,8 +37,10 @@ enum class OutcomeCode : uint8_t {
   // From feature level 3 on.
   kStaleVersion = 15,  // the precondition of a patch failed
   kBadArgument = 16,   // the request is invalid for the current state, e.g. a patch's result
+  // From feature level 5 on.
+  kPluginFailed = 17,  // a filter or score of the embedding program; nothing changed
 };
-inline constexpr OutcomeCode kLastOutcomeCode = OutcomeCode::kBadArgument;
+inline constexpr OutcomeCode kLastOutcomeCode = OutcomeCode::kPluginFailed;
 absl::string_view OutcomeCodeName(OutcomeCode code);
 OutcomeCode CodeOf(const absl::Status& status);
 

@@ -161,6 +161,16 @@ absl::StatusOr<std::vector<Label>> DecodeLabels(absl::string_view bytes) {
   return labels;
 }
 
+absl::InlinedVector<LabelView, kMaxLabels> ViewLabels(absl::string_view bytes) {
+  memory::ByteReader in(bytes);
+  absl::InlinedVector<LabelView, kMaxLabels> labels(bytes.empty() ? 0 : in.Get<uint8_t>());
+  for (LabelView& label : labels) {
+    label.key = in.GetText();
+    label.value = in.GetText();
+  }
+  return labels;
+}
+
 void EncodeRules(const std::vector<GroupRule>& rules, std::string& out) {
   Writer writer(out);
   writer(rules);

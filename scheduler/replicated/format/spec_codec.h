@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -55,6 +56,8 @@ VmNeeds StoredNeeds(const Resources& resources, absl::string_view bytes);
 // Sorted by key.
 void EncodeLabels(const std::vector<Label>& labels, std::string& out);
 absl::StatusOr<std::vector<Label>> DecodeLabels(absl::string_view bytes);
+// Points into `bytes`, which are valid or empty. Does not allocate.
+absl::InlinedVector<LabelView, kMaxLabels> ViewLabels(absl::string_view bytes);
 
 void EncodeRules(const std::vector<GroupRule>& rules, std::string& out);
 absl::StatusOr<std::vector<GroupRule>> DecodeRules(absl::string_view bytes);

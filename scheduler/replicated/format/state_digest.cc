@@ -38,9 +38,15 @@ StateDigest DigestParts::Sum() const {
   return sum += requests;
 }
 
+void AppendDigest(const StateDigest& digest, std::string& text) {
+  absl::StrAppend(&text, absl::Hex(digest.high, absl::kZeroPad16),
+                  absl::Hex(digest.low, absl::kZeroPad16));
+}
+
 std::string FormatDigest(const StateDigest& digest) {
-  return absl::StrCat(absl::Hex(digest.high, absl::kZeroPad16),
-                      absl::Hex(digest.low, absl::kZeroPad16));
+  std::string text;
+  AppendDigest(digest, text);
+  return text;
 }
 
 std::ostream& operator<<(std::ostream& out, const StateDigest& digest) {

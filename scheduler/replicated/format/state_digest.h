@@ -36,6 +36,7 @@ struct DigestParts {
 };
 
 std::string FormatDigest(const StateDigest& digest);  // 32 hex digits
+void AppendDigest(const StateDigest& digest, std::string& text);
 std::ostream& operator<<(std::ostream& out, const StateDigest& digest);
 
 }  // namespace blixard::scheduler

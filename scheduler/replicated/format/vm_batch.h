@@ -26,6 +26,7 @@
 #include "scheduler/model/demand.h"
 #include "scheduler/model/no_fit.h"
 #include "scheduler/model/node_view.h"
+#include "scheduler/model/refusal.h"
 #include "scheduler/model/resources.h"
 #include "scheduler/model/types.h"
 
@@ -103,11 +104,14 @@ struct VmDecision {
   Misfit misfit = Misfit::kNone;  // without a node: what keeps it from most
 };
 
+inline constexpr size_t kMaxLoggedFilters = 4;
+
 // Why no node took a VM.
 struct NodeReasons {
   uint32_t nodes = 0;
   std::array<uint32_t, kMisfits> reasons{};  // by Misfit
   NodeId nearest = kNoNode;  // as users know it: lacks least of an amount, and nothing else
+  std::vector<FilterCount> filters{};  // as in Refusal; entries of level 1 have none
 
   friend bool operator==(const NodeReasons&, const NodeReasons&) = default;
 };

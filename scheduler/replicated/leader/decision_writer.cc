@@ -16,7 +16,8 @@ namespace blixard::scheduler {
 namespace {
 
 // Upper bounds on what the records of a decision add to the size of its request.
-constexpr size_t kMaxDecisionOverhead = 384 + kMaxMessageBytes;
+constexpr size_t kMaxDecisionOverhead =
+    384 + kMaxMessageBytes + kMaxLoggedFilters * (kMaxNameBytes + 12);
 constexpr size_t kMaxVmOverhead = 96;
 
 void LogRequest(const Command& request, stored::Decision& decision) {
@@ -102,10 +103,8 @@ RequestId DecisionWriter::EffectiveId(const Request& request, uint64_t fingerpri
 // Runs after the command, so that a rolled-back VM leaves no labels under an ID that is reused.
 void DecisionWriter::TrackLabels() {
   const stored::Decision& decision = buffers_->decision;
-  for (const auto* vms : {&decision.added_vms(), &decision.changed_vms()}) {
-    for (const stored::Vm& vm : *vms) {
-      if (vm.has_labels()) state_.SetLabels(VmId{vm.id()}, TextOf(decision, vm.labels()));
-    }
+  for (const stored::Vm& vm : decision.added_vms()) {
+    if (vm.has_labels()) state_.SetLabels(VmId{vm.id()}, TextOf(decision, vm.labels()));
   }
 }
 

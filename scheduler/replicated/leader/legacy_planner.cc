@@ -60,9 +60,9 @@ Command LegacyPlanner::Decide(absl::string_view bytes, size_t max_remembered) {
   } else if (command.op == CommandOp::kCreateVm) {
     const VmSpec vm = {.resources = command.resources};
     const Claim claim = Resolve({.vm = vm}).value();
-    command.node = Choose(claim, "");
+    command.node = Choose(claim, {.name = command.name});
     if (command.node == kNoNode) {
-      command.no_fit = ToNoFit(Explain(claim));
+      command.no_fit = ToNoFit(Explain(claim, {.name = command.name}));
     } else {
       command.registration = ledger().fleet().registration(command.node);
     }
@@ -70,20 +70,23 @@ Command LegacyPlanner::Decide(absl::string_view bytes, size_t max_remembered) {
   return command;
 }
 
-NodeId LegacyPlanner::Choose(const Claim& claim, absl::string_view node) {
-  if (!node.empty()) {
-    const NodeId id = ledger().fleet().Find(node);
+NodeId LegacyPlanner::Choose(Claim claim, const NewVm& vm) {
+  Transaction transaction(engine().journal);
+  Identify(transaction.arena(), vm.name, vm.labels, claim);
+  if (!vm.node.empty()) {
+    const NodeId id = ledger().fleet().Find(vm.node);
     return CheckNode(engine(), WithLegacyRules(claim), id, CheckFor::kPlacement) == Misfit::kNone
                ? id
                : kNoNode;
   }
-  Transaction transaction(engine().journal);
   const NodeId id = SelectNode(engine(), transaction, WithLegacyRules(claim));
   transaction.Commit();
   return id;
 }
 
-NodeReasons LegacyPlanner::Explain(const Claim& claim) {
+NodeReasons LegacyPlanner::Explain(Claim claim, const NewVm& vm) {
+  Transaction scope(engine().journal);
+  Identify(scope.arena(), vm.name, vm.labels, claim);
   const Refusal refusal = CountReasons(engine(), WithLegacyRules(claim));
   return {.nodes = refusal.nodes,
           .reasons = refusal.reasons,
@@ -95,11 +98,11 @@ VmDecision LegacyPlanner::DecisionOn(const Command& command, size_t position, co
   const Fleet& fleet = ledger().fleet();
   VmDecision decision = kDeferred;
   if (vm.runs || work_->used() == 0 || !(work_->IsExhausted() || time_->IsExhausted())) {
-    decision.node = vm.runs ? fleet.Find(vm.node) : Choose(claim, vm.node);
+    decision.node = vm.runs ? fleet.Find(vm.node) : Choose(claim, vm);
     if (decision.node != kNoNode) decision.registration = fleet.registration(decision.node);
   }
   if (decision.node == kNoNode) {
-    const NodeReasons reasons = Explain(claim);
+    const NodeReasons reasons = Explain(claim, vm);
     decision.misfit = MostCommonReason({.reasons = reasons.reasons});
     if (ReasonsOf(command).nodes == 0) VmDecisions::SetReasons(reasons, decisions_);
   }

@@ -65,8 +65,8 @@ class LegacyPlanner : public PlannedState {
 
  private:
   Command Decide(absl::string_view bytes, size_t max_remembered);
-  NodeId Choose(const Claim& claim, absl::string_view node);
-  NodeReasons Explain(const Claim& claim);
+  NodeId Choose(Claim claim, const NewVm& vm);
+  NodeReasons Explain(Claim claim, const NewVm& vm);
 
   BodyScratch scratch_;
   // Of the current batch.

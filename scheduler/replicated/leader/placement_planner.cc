@@ -13,7 +13,9 @@ PlacementPlanner::PlacementPlanner(const PlacementStateMachine& applied, Planner
     : max_remembered_(options.max_remembered),
       budget_(options.clock, options.time_limit),
       clock_(std::move(options.clock)),
-      planned_(applied, {.scheduler = options.scheduler, .scores = std::move(options.scores)}),
+      planned_(applied, {.scheduler = options.scheduler,
+                         .scores = std::move(options.scores),
+                         .plugins = std::move(options.plugins)}),
       controllers_(std::make_unique<lifecycle::Controllers>(planned_)),
       decisions_(planned_, *controllers_, budget_, max_remembered_) {}
 
@@ -44,6 +46,7 @@ size_t PlacementPlanner::Plan(raft::LogIndex index, absl::Span<const absl::strin
   CHECK(!requests.empty());
   budget_.BeginEntry();
   planned_.BeginEntry(index);
+  TakeRefresh();
   if (planned_.raised()) {
     if (!clock_.runs()) clock_.Start(planned_.time());
     planned_.AdvanceTo(clock_.Now());
@@ -55,13 +58,18 @@ size_t PlacementPlanner::Plan(raft::LogIndex index, absl::Span<const absl::strin
   return taken;
 }
 
+void PlacementPlanner::TakeRefresh() const {
+  if (must_refresh_.exchange(false)) controllers_->RefreshPlugins();
+}
+
 PlacementPlanner::ControllerStatus PlacementPlanner::GetControllerStatus() const {
   const std::lock_guard lock(mutex_);
   const raft::LogTime now = clock_.runs() ? clock_.Now() : planned_.time();
-  return {.term = term_,
-          .has_work = controllers_->HasWork(now),
-          .has_backlog = controllers_->HasBacklog(now),
-          .now = now};
+  return {
+      .term = term_,
+      .has_work = controllers_->HasWork(now) || (must_refresh_.load() && !controllers_->IsIdle()),
+      .has_backlog = controllers_->HasBacklog(now),
+      .now = now};
 }
 
 std::optional<Prediction> PlacementPlanner::DryRun(const Request& request,
@@ -71,6 +79,7 @@ std::optional<Prediction> PlacementPlanner::DryRun(const Request& request,
   PlannedState& state = controllers_->state();
   budget_.BeginEntry();
   state.CatchUp();
+  TakeRefresh();
   if (clock_.runs()) state.AdvanceTo(clock_.Now());
   return Predict(state, controllers_->caches().indexes, request,
                  [&] { return is_cancelled() || budget_.IsExhausted(); });

@@ -3,6 +3,7 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LEADER_PLACEMENT_PLANNER_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LEADER_PLACEMENT_PLANNER_H_
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <mutex>
@@ -16,6 +17,7 @@
 #include "raft/core/types.h"
 #include "raft/runtime/log_clock.h"
 #include "raft/runtime/planner.h"
+#include "scheduler/filter/plugin.h"
 #include "scheduler/replicated/format/command.h"
 #include "scheduler/replicated/leader/decision_writer.h"
 #include "scheduler/replicated/leader/legacy_planner.h"
@@ -44,7 +46,8 @@ struct PlannerOptions {
   // `clock`; zero means no limit. The VMs of a batch that are not reached in time get
   // OutcomeCode::kConflict. The search for one VM is never interrupted.
   std::chrono::nanoseconds time_limit{0};
-  SchedulerOptions scheduler{};  // its seed is not used
+  SchedulerOptions scheduler{};   // its seed is not used
+  std::vector<Plugin> plugins{};  // called like `scores`
 };
 
 // Thread-safety as raft::Planner demands: one thread plans while another applies.
@@ -83,6 +86,10 @@ class PlacementPlanner : public raft::Planner {
   std::optional<Prediction> DryRun(const Request& request,
                                    absl::FunctionRef<bool()> is_cancelled) const;
 
+  // Makes the next plan drop the plug-ins' cached results and retry everything that waits.
+  // Thread-safe. Takes no lock, since a running plug-in may be waiting for one of the caller's.
+  void RefreshPlugins() { must_refresh_.store(true); }
+
   // For LifecycleDriver. Thread-safe; waits for a running Plan.
   struct ControllerStatus {
     raft::Term term{};  // 0: not leading
@@ -93,6 +100,9 @@ class PlacementPlanner : public raft::Planner {
   ControllerStatus GetControllerStatus() const;
 
  private:
+  void TakeRefresh() const;
+
+  mutable std::atomic<bool> must_refresh_{false};
   mutable std::mutex mutex_;  // held while the members below change
 
   const size_t max_remembered_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <deque>
 #include <map>
 #include <set>
 #include <tuple>
@@ -13,6 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "glog/logging.h"
+#include "memory_optimization/arena.h"
 #include "scheduler/operations/ties.h"
 #include "scheduler/replicated/lifecycle/disruption.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
@@ -46,6 +48,23 @@ struct Sandbox::Parts {
   explicit Parts(const PlacementPlanner& planner)
       : state(planner.applied(), planner.planned().options()) {}
 
+  // VMs with the same constraints and labels share all but the name.
+  void Identify(const Vm& vm, Purpose purpose, Claim& claim) {
+    claim.source = vm.placement.node;
+    claim.reason =
+        purpose == Purpose::kRebalance ? PlacementReason::kRebalance : PlacementReason::kRecovery;
+    if (!state.has_plugins()) return;
+    const VmIdentity*& like = shared[{vm.texts.needs, vm.texts.labels}];
+    if (like == nullptr) {
+      std::string labels;
+      frozen->texts.Read(vm.texts.labels, labels);
+      state.Identify(arena, "", labels, claim);
+      like = claim.identity;
+    }
+    claim.identity =
+        &identities.emplace_back(VmIdentity{vm.name.view(), like->labels, like->groups});
+  }
+
   PlannedState state;
   const PlannedState::FrozenVms* frozen = nullptr;
   raft::LogIndex applied_index;
@@ -53,6 +72,9 @@ struct Sandbox::Parts {
   std::map<std::tuple<TextNumber, uint32_t, uint32_t, uint32_t>, VmNeeds> specs;
   std::map<TextNumber, std::string> tenants;
   absl::flat_hash_map<uint64_t, uint32_t> slots;  // by VM ID
+  memory::Arena arena{{.name = "identities"}};
+  std::map<std::pair<TextNumber, TextNumber>, const VmIdentity*> shared;  // by needs and labels
+  std::deque<VmIdentity> identities;
 };
 
 Sandbox::Sandbox(const PlacementPlanner& planner) : parts_(std::make_unique<Parts>(planner)) {
@@ -100,12 +122,13 @@ std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
     if (is_first) all_texts.Read(texts.tenant, tenant->second);
     parts_->slots[id] = slot;
     const stored::VmRecord& record = parts_->state.lifecycle().vm(id);
-    const Claim claim = ledger
-                            .Resolve({.vm = spec->second.vm,
-                                      .tenant = tenant->second,
-                                      .groups = spec->second.groups,
-                                      .until = placement.until})
-                            .value();
+    Claim claim = ledger
+                      .Resolve({.vm = spec->second.vm,
+                                .tenant = tenant->second,
+                                .groups = spec->second.groups,
+                                .until = placement.until})
+                      .value();
+    parts_->Identify(vms.at(slot), purpose, claim);
     const bool is_held_by_budget =
         !lifecycle::IsAtRest(record) &&
         std::ranges::any_of(GroupsOf(claim), [&](auto group) { return exhausted.contains(group); });

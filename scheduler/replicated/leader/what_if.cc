@@ -1,5 +1,7 @@
 #include "scheduler/replicated/leader/what_if.h"
 
+#include <algorithm>
+
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/format/records.pb.h"
 #include "scheduler/replicated/lifecycle/reservation_loan.h"
@@ -45,6 +47,8 @@ WhatIf::BatchResult WhatIf::PlaceVms(const Request& request,
                              : VmResult{.code = static_cast<OutcomeCode>(refusal->code()),
                                         .misfit = static_cast<Misfit>(refusal->reason())});
   });
+  if (std::ranges::count(result.vms, OutcomeCode::kPluginFailed, &VmResult::code) > 0)
+    result.plugin_error = ran.message;
   return result;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "memory_optimization/arena.h"
 #include "scheduler/replicated/format/batch_results.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/leader/placement_planner.h"
@@ -31,6 +32,11 @@ class WhatIf {
   // once, and not with PlaceVms, which does that itself.
   void UseReservationsOf(absl::string_view tenant);
 
+  // As PlannedState::Identify, for as long as this object lives.
+  void Identify(absl::string_view name, absl::string_view labels, Claim& claim) {
+    state_.Identify(identities_, name, labels, claim);
+  }
+
   struct BatchResult {
     std::vector<VmResult> vms;  // their nodes are IDs of the fleet
     NodeReasons reasons;
@@ -38,12 +44,14 @@ class WhatIf {
     bool search_gave_up = false;
     std::string error{};  // why the whole batch is refused
     OutcomeCode code = OutcomeCode::kOk;
+    std::string plugin_error{};  // of the first VM with kPluginFailed
   };
   // `request` is a valid kPlaceVms.
   BatchResult PlaceVms(const Request& request, absl::FunctionRef<bool()> is_cancelled);
 
  private:
   PlannedState state_;
+  memory::Arena identities_{{.name = "identities"}};
   std::optional<VmDetails> left_out_;
   raft::LogIndex applied_index_;
 };

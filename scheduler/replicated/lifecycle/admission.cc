@@ -105,6 +105,7 @@ void Park(Editor& editor, uint64_t id, const Attempt& failed) {
   const stored::Submission& request = editor.table().submission(id);
   if (!request.wait())
     return EndRequest(editor, id, stored::Operation::FAILED, failed.result.message);
+  if (failed.is_specific) editor.caches().queue.Add(id, request, /*state=*/id << 1);
   editor.caches().queue.Sleep(id, failed.wake_on, failed.smallest, editor.state().ledger());
   editor.caches().OnUnmetDemand(failed.smallest);
   SetBlocker(editor, id,
@@ -166,7 +167,7 @@ Result PlaceOrEnqueue(Editor& editor, stored::Submission request) {
   const Attempt attempt = TryPlace(editor, request, Turn::kNew);
   if (attempt.result.ok()) return {};
   std::optional<Nomination> nomination = TryPreempt(editor, request, attempt);
-  if (!nomination && !request.wait()) {
+  if (!nomination && (!request.wait() || attempt.result.code == OutcomeCode::kPluginFailed)) {
     return attempt.vm.empty() ? attempt.result
                               : Refuse(attempt.result.code, "cannot place VM \"", attempt.vm,
                                        "\": ", attempt.result.message);

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/types/span.h"
+#include "scheduler/operations/trial.h"
 #include "scheduler/planners/explain.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/holds.h"
@@ -27,9 +28,15 @@ Result ForSubmission(Result result) {
   return result;
 }
 
+PlacementReason ReasonOf(const stored::Submission& request) {
+  return request.vm() != 0 ? PlacementReason::kPreempted : PlacementReason::kCreate;
+}
+
 Attempt ExplainNoFit(const Editor& editor, const HostNeeds& needs, const VmToPlace& vm,
                      Misfit on_its_node) {
-  const Refusal refusal = CountReasons(editor.state().engine(), vm.claim, Nearest::kSkip);
+  Engine& engine = editor.state().engine();
+  const BlockedVm checked = ExplainCheck(engine, 0, on_its_node);
+  const Refusal refusal = CountReasons(engine, vm.claim, Nearest::kSkip);
   // What the selected nodes lack says more than how many others there are.
   Refusal selected = refusal;
   for (const Misfit reason :
@@ -40,14 +47,18 @@ Attempt ExplainNoFit(const Editor& editor, const HostNeeds& needs, const VmToPla
   // Unfit nodes stay so until a node changes, but other exclusions can end at any time.
   const bool excludes_more =
       vm.claim.excluded_rows && vm.claim.excluded_rows != editor.FindUnfitRows(needs).get();
-  if (count(Misfit::kGroup) + count(Misfit::kFilter) > 0 || excludes_more)
+  const bool is_filtered = count(Misfit::kFilter) > 0;
+  if (count(Misfit::kGroup) > 0 || (is_filtered && engine.plugins.reads_usage()) || excludes_more)
     wake_on = WakeOn::kAnyChange;
   const bool has_node = vm.node != kNoNode;
   const Misfit reason = MostCommonReason(selected.nodes > 0 ? selected : refusal);
+  const BlockedVm searched = {
+      .misfit = reason, .message = reason == Misfit::kFilter ? DescribeMainFilter(refusal) : ""};
   return {
       .result = Refuse(OutcomeCode::kNoFit, has_node ? "its node does not fit: " : "no node fits: ",
-                       ExplainMisfit(editor, has_node ? on_its_node : reason, needs, vm.node)),
-      .wake_on = wake_on};
+                       ExplainMisfit(editor, has_node ? checked : searched, needs, vm.node)),
+      .wake_on = wake_on,
+      .is_specific = is_filtered};
 }
 
 Attempt Explain(const Editor& editor, const HostNeeds& needs, const VmToPlace& vm,
@@ -60,6 +71,11 @@ Attempt Explain(const Editor& editor, const HostNeeds& needs, const VmToPlace& v
   if (decision.verdict == Decision::Verdict::kUnsuitable) {
     return {.result = Refuse(OutcomeCode::kUnsuitable,
                              "the node lacks the VM's NUMA cells, GPUs or extended resources")};
+  }
+  if (decision.verdict == Decision::Verdict::kPluginFailed) {
+    return {.result = Refuse(OutcomeCode::kPluginFailed, editor.state().engine().plugins.failure()),
+            .wake_on = WakeOn::kAnyChange,
+            .is_specific = true};
   }
   if (decision.verdict == Decision::Verdict::kDeferred) {
     return {.result = Refuse(OutcomeCode::kConflict, "earlier requests go first; try again"),
@@ -74,7 +90,7 @@ class SubmittedGang final : public VmBatch {
                 absl::Span<const NewVm> vms)
       : VmBatch(editor, request.tenant(),
                 turn == Turn::kNew ? std::optional(request.options().priority()) : std::nullopt,
-                NeedsOf(editor.table(), request)),
+                NeedsOf(editor.table(), request), ReasonOf(request)),
         vms_(vms) {}
 
   Attempt attempt;
@@ -137,6 +153,7 @@ ResolvedGang::ResolvedGang(const Editor& editor, const stored::Submission& reque
     status_ = ForSubmission(ResolveVm(editor, transaction_, request.tenant(), vm,
                                       specs_.emplace_back(), vms_.emplace_back()));
     if (!status_.ok()) return;
+    vms_.back().claim.reason = ReasonOf(request);
     AvoidUnfitNodes(editor, NeedsOf(editor.table(), request), vms_.back().claim, exclusions_);
     FollowMovingGroups(editor, vms_.back().claim, exclusions_);
   }
@@ -160,6 +177,9 @@ Attempt TryPlace(Editor& editor, const stored::Submission& request, Turn turn,
   if (end == BatchEnd::kGaveUp)
     attempt.result.message += " (the search for another arrangement gave up)";
   attempt.smallest = Max(attempt.smallest, SmallestOf(vms));
+  // A gang or a preemptor also fails because of nodes that its last search did not count.
+  attempt.is_specific =
+      editor.state().has_plugins() && (attempt.is_specific || vms.size() > 1 || request.preempt());
   // The queue sees only free capacity, not what these requests can borrow or take.
   const bool can_use_more =
       request.preempt() || editor.index().reservation_counts.contains(request.tenant());

@@ -39,7 +39,8 @@ struct Attempt {
   // After a failure.
   std::string vm{};
   WakeOn wake_on = WakeOn::kConfiguration;
-  Amounts smallest{};  // of the VMs that were tried, in each dimension
+  Amounts smallest{};        // of the VMs that were tried, in each dimension
+  bool is_specific = false;  // a plug-in may treat another request of the same shape differently
 };
 
 // A new request goes after the work that outranks it.

@@ -16,11 +16,6 @@ namespace {
 constexpr int kMaxTasksPerPass = 2048;
 constexpr uint32_t kMaxFailedSearches = 256;  // per pass, and per second within clients' requests
 
-bool IsIdle(const LifecycleIndexes& index) {
-  return index.active.empty() && index.pending_names.empty() && index.fenced.empty() &&
-         index.failed_vms.empty();
-}
-
 void WakeEverything(const LifecycleTable& table, LeaderCaches& caches) {
   table.records().Scan(RecordKind::kSubmission, 0, [&](const stored::Record& record) {
     if (table.operation(record.id()).kind() == stored::Operation::PLACE)
@@ -90,16 +85,28 @@ LeaderCaches& Controllers::caches() {
   return *caches_;
 }
 
+void Controllers::RefreshPlugins() {
+  state_.engine().plugins.Refresh();
+  if (!has_caches()) return;
+  caches_->agenda.WakeAll();
+  caches_->queue.WakeAll();
+}
+
+bool Controllers::IsIdle() const {
+  const LifecycleIndexes& index = state_.lifecycle().index();
+  return index.active.empty() && index.pending_names.empty() && index.fenced.empty() &&
+         index.failed_vms.empty();
+}
+
 bool Controllers::HasWork(raft::LogTime now) const {
   return HasBacklog(now) || (has_caches() && caches_->HasEvents());
 }
 
 bool Controllers::HasBacklog(raft::LogTime now) const {
   const LifecycleIndexes& index = state_.lifecycle().index();
-  if (!has_caches()) return !IsIdle(index);
+  if (!has_caches()) return !IsIdle();
   return caches_->agenda.HasWork(now.value) || caches_->queue.HasAwake() ||
-         HasExpiredRequest(index, now.value) ||
-         (!IsIdle(index) && caches_->HasOverdueAgent(now.value));
+         HasExpiredRequest(index, now.value) || (!IsIdle() && caches_->HasOverdueAgent(now.value));
 }
 
 void Reconcile(Editor& editor, Tier last) {

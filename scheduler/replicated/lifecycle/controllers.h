@@ -27,6 +27,11 @@ class Controllers {
   // Rebuilds them if the planned state was copied again.
   LeaderCaches& caches();
 
+  // Drops the plug-ins' cached results, and wakes everything that waits.
+  void RefreshPlugins();
+
+  // Whether nothing is waiting or in progress.
+  bool IsIdle() const;
   // Whether Reconcile could change anything at that log time.
   bool HasWork(raft::LogTime now) const;
   // The same, except for events that would only begin another round.

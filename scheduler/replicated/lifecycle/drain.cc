@@ -61,7 +61,8 @@ std::optional<Blocker> DrainVm(Editor& editor, uint64_t id, const Guest& guest) 
   }
   if (std::optional<Blocker> blocker = CheckStart(editor, guest, kNoNode)) return blocker;
   if (std::optional<Blocker> blocker = CheckBudgets(editor, guest)) return blocker;
-  Unit unit = has_failed ? PlanAvoidingFailures(editor, guest) : PlanMove(editor, guest, kNoNode);
+  Unit unit = has_failed ? PlanAvoidingFailures(editor, PlacementReason::kDrain, guest)
+                         : PlanMove(editor, PlacementReason::kDrain, guest, kNoNode);
   WaitForNode(editor, guest, unit, Preempts::kNo);
   if (unit.blocker) return unit.blocker;
   // One member that cannot follow would leave the group split.

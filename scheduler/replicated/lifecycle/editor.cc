@@ -33,6 +33,8 @@ OutcomeCode CodeOf(Decision::Verdict verdict) {
       return OutcomeCode::kQuota;
     case Decision::Verdict::kUnsuitable:
       return OutcomeCode::kUnsuitable;
+    case Decision::Verdict::kPluginFailed:
+      return OutcomeCode::kPluginFailed;
     case Decision::Verdict::kDeferred:
       break;
   }

@@ -27,6 +27,11 @@ void Editor::LogReasons(const Refusal& refusal) {
   stored::Decision& decision = context_.decision;
   if (!decision.nodes_by_reason().empty()) return;
   for (const uint32_t nodes : refusal.reasons) decision.add_nodes_by_reason(nodes);
+  for (const FilterCount& filter : absl::MakeSpan(refusal.filters).subspan(0, kMaxLoggedFilters)) {
+    stored::FilterCount& logged = *decision.add_filters();
+    logged.set_name(filter.name);
+    logged.set_nodes(filter.nodes);
+  }
   decision.set_nearest_node(static_cast<uint32_t>(ShownNode(state(), refusal.nearest)));
 }
 
@@ -150,7 +155,11 @@ void Editor::UpdateVm(const KnownVm& vm, const NewTexts& texts) {
     record.set_replaces_needs(true);
     record.set_needs(AddText(*texts.needs));
   }
-  if (texts.labels) record.set_labels(AddText(*texts.labels));
+  if (texts.labels) {
+    record.set_labels(AddText(*texts.labels));
+    state().SetLabels(vm.id, *texts.labels);
+    if (state().has_plugins()) caches().OnVmChange(vm);
+  }
   if (VmPlacement(before) == VmPlacement(vm) && before.needs == vm.needs) return;
   caches().OnVmChange(before);
   caches().OnVmChange(vm);

@@ -103,6 +103,13 @@ void PendingQueue::WakeTenant(absl::string_view tenant) {
   }
 }
 
+void PendingQueue::WakeAll() {
+  for (auto at = classes_.begin(); at != classes_.end(); ++at) {
+    SetWakeOn(at->second, WakeOn::kConfiguration);
+    Wake(at);
+  }
+}
+
 std::optional<Amounts> PendingQueue::BeginRound(const Ledger& ledger,
                                                 const ReleasedCapacity& released) {
   std::optional<Amounts> least;

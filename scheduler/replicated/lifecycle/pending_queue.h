@@ -55,6 +55,7 @@ class PendingQueue {
   // For capacity that only this tenant can use. O(classes).
   void WakeTenant(absl::string_view tenant);
 
+  void WakeAll();  // O(classes)
   bool has_events() const { return has_events_; }
   bool HasAwake(int32_t min_priority = INT32_MIN) const {
     return !awake_.empty() && -awake_.begin()->first.rank >= min_priority;

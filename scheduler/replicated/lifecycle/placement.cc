@@ -36,6 +36,7 @@ Result ResolveVm(const Editor& editor, Transaction& transaction, absl::string_vi
                   claim.status().message());
   }
   claim->legacy_rules = !HasRecords(state.level());  // a dry run predicts the legacy planner
+  state.Identify(transaction.arena(), vm.name, vm.labels, *claim);
   resolved = {.claim = *claim,
               .node = node,
               .is_running = vm.runs,
@@ -57,9 +58,20 @@ void AvoidUnfitNodes(const Editor& editor, const HostNeeds& needs, Claim& claim,
   claim.excluded_rows = exclusions.emplace_back(std::move(unfit)).get();
 }
 
-std::string ExplainMisfit(const Editor& editor, Misfit misfit, const HostNeeds& needs,
+void IdentifyMove(const Editor& editor, Transaction& transaction, const Guest& guest,
+                  PlacementReason reason, Claim& claim) {
+  const PlannedState& state = editor.state();
+  if (!state.has_plugins()) return;
+  state.Identify(transaction.arena(), guest.record.name(), state.LabelsOf(guest.key(), guest.vm.id),
+                 claim);
+  claim.source = guest.vm.node;
+  claim.reason = reason;
+}
+
+std::string ExplainMisfit(const Editor& editor, const BlockedVm& blocked, const HostNeeds& needs,
                           NodeId node) {
-  std::string why;
+  const Misfit misfit = blocked.misfit;
+  std::string why = blocked.message;
   if (misfit == Misfit::kCordoned && node == kNoNode) {
     why = ExplainObstacle(editor.table(), editor.fleet(), needs);
   } else if (misfit == Misfit::kCordoned) {
@@ -91,10 +103,11 @@ void FollowMovingGroups(const Editor& editor, Claim& claim, Exclusions& exclusio
 }
 
 VmBatch::VmBatch(Editor& editor, absl::string_view tenant, std::optional<int32_t> priority,
-                 HostNeeds needs)
+                 HostNeeds needs, PlacementReason reason)
     : editor_(editor),
       tenant_(tenant),
       needs_(std::move(needs)),
+      reason_(reason),
       withheld_(priority ? FindWithheldRows(editor.caches(), *priority) : nullptr),
       loan_(editor, tenant) {}
 
@@ -114,6 +127,7 @@ std::optional<VmToPlace> VmBatch::Next(Transaction& transaction) {
     OnInvalid(std::move(resolved));
     return std::nullopt;
   }
+  vm.claim.reason = reason_;
   vm.claim.excluded_rows = withheld_;
   AvoidUnfitNodes(editor_, needs_, vm.claim, exclusions_);
   FollowMovingGroups(editor_, vm.claim, exclusions_);

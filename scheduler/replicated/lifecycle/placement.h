@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "scheduler/operations/resident_vm.h"
 #include "scheduler/planners/batch.h"
 #include "scheduler/replicated/lifecycle/editor.h"
 #include "scheduler/replicated/lifecycle/reservation_loan.h"
@@ -25,9 +26,15 @@ using Exclusions = std::vector<UnfitRows::Rows>;
 // Keeps the claim off the nodes whose agents could not run the VM.
 void AvoidUnfitNodes(const Editor& editor, const HostNeeds& needs, Claim& claim,
                      Exclusions& exclusions);
-// DescribeMisfit, or the real reason if such nodes, or `node`, were counted as cordoned.
-std::string ExplainMisfit(const Editor& editor, Misfit misfit, const HostNeeds& needs,
+// Tells plug-ins which VM is moving, and why. Valid within `transaction`.
+void IdentifyMove(const Editor& editor, Transaction& transaction, const Guest& guest,
+                  PlacementReason reason, Claim& claim);
+
+// The message or DescribeMisfit, or the real reason if unfit nodes, or `node`, were counted as
+// cordoned.
+std::string ExplainMisfit(const Editor& editor, const BlockedVm& blocked, const HostNeeds& needs,
                           NodeId node = kNoNode);
+
 // An affinity group that is migrating counts in two domains, but a new member at the source would
 // stay behind. This keeps the claim to the target's domain, with a bitmap that it adds to
 // `exclusions`.
@@ -41,7 +48,7 @@ class VmBatch : private Batch {
   // With a `priority`, the VMs go after the work that outranks it, and are deferred if they fit
   // only capacity on offer to that work. The pending queue has waited its turn, and gives none.
   VmBatch(Editor& editor, absl::string_view tenant, std::optional<int32_t> priority,
-          HostNeeds needs = {});
+          HostNeeds needs = {}, PlacementReason reason = PlacementReason::kCreate);
 
   // Books the VMs that fit, or none if those are fewer than `size.at_least`. Call it once.
   BatchEnd Place(const BatchSize& size);
@@ -72,6 +79,7 @@ class VmBatch : private Batch {
 
   const absl::string_view tenant_;
   const HostNeeds needs_;
+  const PlacementReason reason_;
   const std::vector<uint64_t>* const withheld_;
   ReservationLoan loan_;
   Exclusions exclusions_;

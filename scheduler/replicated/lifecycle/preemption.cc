@@ -244,6 +244,7 @@ bool PreemptForRecovery(Editor& editor, uint64_t id, const Guest& guest) {
     Transaction trial(editor.state().engine().journal);
     Claim claim = trial.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
     trial.Release(claim, guest.vm.holding());
+    IdentifyMove(editor, trial, guest, PlacementReason::kRecovery, claim);
     Exclusions exclusions;
     AvoidUnfitNodes(editor, NeedsOf(editor.table(), guest.record), claim, exclusions);
     nomination = Nominate(

@@ -96,6 +96,7 @@ Unit PlanRestart(const Editor& editor, std::vector<Mover> lost) {
         transaction.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
     transaction.Release(claim, guest.vm.holding());
     gang.push_back({.claim = WithoutQuota(claim)});
+    IdentifyMove(editor, transaction, guest, PlacementReason::kRecovery, gang.back().claim);
     AvoidUnfitNodes(editor, NeedsOf(editor.table(), guest.record), gang.back().claim, exclusions);
   }
   std::vector<Decision> decisions =
@@ -103,7 +104,7 @@ Unit PlanRestart(const Editor& editor, std::vector<Mover> lost) {
   if (decisions.empty() || !decisions.back().is_placed())
     decisions = {PlanPlacement(engine, transaction, gang[0])};
   if (!decisions[0].is_placed())
-    return NoNodeFits(editor, lost[0].guest, FindMainReason(engine, gang[0].claim));
+    return NoNodeFits(editor, lost[0].guest, ExplainSearch(engine, 0, gang[0].claim, decisions[0]));
   lost.resize(std::min(decisions.size(), kMaxUnitVms));
   for (size_t i = 0; i < lost.size(); ++i) lost[i].target = decisions[i].holding;
   return {.movers = std::move(lost)};
@@ -111,7 +112,7 @@ Unit PlanRestart(const Editor& editor, std::vector<Mover> lost) {
 
 // Stopped VMs on healthy nodes can follow the guest, if it fits nowhere near them.
 Unit PlanWithStoppedVms(const Editor& editor, const Guest& guest) {
-  Unit unit = PlanMove(editor, guest, kNoNode);
+  Unit unit = PlanMove(editor, PlacementReason::kRecovery, guest, kNoNode);
   for (const auto& [member, target] : unit.movers) {
     if (std::optional<Blocker> blocker = CheckRestartable(member.record))
       return {.blocker = std::move(blocker), .misfit = Misfit::kGroup};

@@ -7,6 +7,7 @@
 #include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
+#include "scheduler/filter/plugins.h"
 #include "scheduler/replicated/lifecycle/attempt.h"
 #include "scheduler/replicated/lifecycle/holds.h"
 #include "scheduler/replicated/lifecycle/progress.h"
@@ -24,7 +25,8 @@ std::vector<stored::Hold> PlanSlots(const Editor& editor, const stored::Submissi
   Engine& engine = editor.state().engine();
   ResolvedGang gang(editor, shape);
   while (gang.status().ok() && slots.size() < count && !editor.context().is_cancelled()) {
-    const VmToPlace& vm = gang.vms()[0];
+    VmToPlace& vm = gang.vms()[0];
+    vm.claim.reason = PlacementReason::kReserve;
     const NodeId node =
         vm.node != kNoNode ? vm.node : SelectNode(engine, gang.transaction(), vm.claim);
     if (node == kNoNode || CheckNode(engine, vm.claim, node, CheckFor::kPlacement) != Misfit::kNone)
@@ -70,7 +72,9 @@ Result Reserve(Editor& editor, const stored::LifecycleRequest::Reserve& request)
   stored::Submission shape;
   shape.set_batch(request.batch());
   if (Result valid = BindRequest(editor, shape); !valid.ok()) return valid;
+  const PluginWatch plugins(editor.state().engine().plugins);
   std::vector<stored::Hold> slots = PlanSlots(editor, shape, request.count());
+  if (plugins.has_failed()) return Refuse(OutcomeCode::kPluginFailed, plugins.status().message());
   if (slots.size() < request.count()) {
     return Refuse(OutcomeCode::kUnsuitable, "cannot reserve capacity: only ", slots.size(), " of ",
                   request.count(), " slots fit");

@@ -69,14 +69,14 @@ std::optional<Blocker> CheckRestartable(const stored::VmRecord& vm) {
   return !blocker && IsTiedToNode(vm) ? BlockedBy(vm, ExplainTie(vm)) : blocker;
 }
 
-Unit NoNodeFits(const Editor& editor, const Guest& guest, Misfit misfit) {
+Unit NoNodeFits(const Editor& editor, const Guest& guest, const BlockedVm& blocked) {
   return {
       .blocker = BlockedBy(guest.record, "no other node fits: ",
-                           ExplainMisfit(editor, misfit, NeedsOf(editor.table(), guest.record))),
-      .misfit = misfit};
+                           ExplainMisfit(editor, blocked, NeedsOf(editor.table(), guest.record))),
+      .misfit = blocked.misfit};
 }
 
-Unit PlanUnit(const Editor& editor, std::vector<Mover> movers,
+Unit PlanUnit(const Editor& editor, PlacementReason reason, std::vector<Mover> movers,
               const std::vector<uint64_t>* excluded) {
   std::vector<DecodedVm> specs;
   std::vector<VmToMove> unit;
@@ -87,6 +87,7 @@ Unit PlanUnit(const Editor& editor, std::vector<Mover> movers,
       return {.blocker = std::move(blocker)};
     const DecodedVm& spec = specs.emplace_back(RunningSizeOf(editor, guest), guest.vm.needs);
     Claim claim = BookRunningSize(editor, transaction, guest, spec);
+    IdentifyMove(editor, transaction, guest, reason, claim);
     claim.excluded_rows = excluded;
     AvoidUnfitNodes(editor, NeedsOf(editor.table(), guest.record), claim, exclusions);
     unit.push_back({.vm = {.id = unit.size(), .claim = claim, .holding = guest.vm.holding()},
@@ -95,26 +96,26 @@ Unit PlanUnit(const Editor& editor, std::vector<Mover> movers,
   const Relocation relocation = PlanRelocation(editor.state().engine(), unit);
   if (relocation.blocked) {
     const auto& [guest, target] = movers[relocation.blocked->vm];
-    const Misfit misfit = relocation.blocked->misfit;
-    if (target.node == kNoNode) return NoNodeFits(editor, guest, misfit);
+    const BlockedVm& blocked = *relocation.blocked;
+    if (target.node == kNoNode) return NoNodeFits(editor, guest, blocked);
     return {.blocker = BlockedBy(
                 guest.record, editor.Describe(target.node), " does not fit: ",
-                ExplainMisfit(editor, misfit, NeedsOf(editor.table(), guest.record), target.node)),
-            .misfit = misfit};
+                ExplainMisfit(editor, blocked, NeedsOf(editor.table(), guest.record), target.node)),
+            .misfit = blocked.misfit};
   }
   for (const Move& move : relocation.moves) movers[move.vm].target = move.to;
   return {.movers = std::move(movers)};
 }
 
-Unit PlanMove(const Editor& editor, const Guest& guest, NodeId target,
+Unit PlanMove(const Editor& editor, PlacementReason reason, const Guest& guest, NodeId target,
               const std::vector<uint64_t>* excluded) {
-  Unit alone = PlanUnit(editor, {{.guest = guest, .target = {.node = target}}}, excluded);
+  Unit alone = PlanUnit(editor, reason, {{.guest = guest, .target = {.node = target}}}, excluded);
   if (!alone.misfit) return alone;
   std::vector<Mover> closure = FindClosure(editor, guest, kMaxUnitVms);
   if (closure.size() == 1) return alone;
   closure[0].target.node = target;
   Unit all = closure.size() <= kMaxUnitVms
-                 ? PlanUnit(editor, std::move(closure), excluded)
+                 ? PlanUnit(editor, reason, std::move(closure), excluded)
                  : Unit{.blocker = BlockedBy(guest.record, "affinity ties it to more than ",
                                              kMaxUnitVms, " VMs, which cannot move at once")};
   if (all.blocker && !all.misfit) all.misfit = alone.misfit;  // capacity might let it move alone
@@ -122,15 +123,15 @@ Unit PlanMove(const Editor& editor, const Guest& guest, NodeId target,
 }
 
 // Halving the list needs only a few plans, and still lets the failed nodes take turns.
-Unit PlanAvoidingFailures(const Editor& editor, const Guest& guest) {
+Unit PlanAvoidingFailures(const Editor& editor, PlacementReason reason, const Guest& guest) {
   for (auto avoided = absl::MakeConstSpan(guest.record.failed_nodes()); !avoided.empty();
        avoided = avoided.last(avoided.size() / 2)) {
     std::vector<uint64_t> excluded;
     for (const uint32_t node : avoided) Exclude(excluded, Fleet::RowOf(NodeId{node}));
-    Unit unit = PlanMove(editor, guest, kNoNode, &excluded);
+    Unit unit = PlanMove(editor, reason, guest, kNoNode, &excluded);
     if (!unit.blocker) return unit;
   }
-  return PlanMove(editor, guest, kNoNode);
+  return PlanMove(editor, reason, guest, kNoNode);
 }
 
 void RememberFailure(NodeId node, google::protobuf::RepeatedField<uint32_t>& nodes) {
@@ -153,6 +154,7 @@ void WaitForNode(const Editor& editor, const Guest& guest, const Unit& unit, Pre
                                        host.capabilities),
                  .size = size,
                  .may_preempt = preempts == Preempts::kYes};
+  if (editor.state().has_plugins()) shape.topic = absl::HashOf(shape.topic, guest.id());
   // What group rules allow depends on where the VM is, and on the VMs that move with it.
   if (!GroupNamesOf(guest.vm).empty()) {
     shape.topic = absl::HashOf(shape.topic, guest.vm.node);

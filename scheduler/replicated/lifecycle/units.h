@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "scheduler/operations/resident_vm.h"
 #include "scheduler/replicated/lifecycle/blocker.h"
 #include "scheduler/replicated/lifecycle/editor.h"
 
@@ -26,14 +27,14 @@ struct Unit {
 
 // The planners change nothing.
 // Finds or checks the destinations of exactly these VMs, other than the `excluded` rows.
-Unit PlanUnit(const Editor& editor, std::vector<Mover> movers,
+Unit PlanUnit(const Editor& editor, PlacementReason reason, std::vector<Mover> movers,
               const std::vector<uint64_t>* excluded = nullptr);
 // Tries the VM alone, and then with everything tied to it. `target` may be kNoNode.
-Unit PlanMove(const Editor& editor, const Guest& guest, NodeId target,
+Unit PlanMove(const Editor& editor, PlacementReason reason, const Guest& guest, NodeId target,
               const std::vector<uint64_t>* excluded = nullptr);
 // Avoids the nodes on which the VM has failed. If no other fits, it takes the one whose failure is
 // longest ago, roughly.
-Unit PlanAvoidingFailures(const Editor& editor, const Guest& guest);
+Unit PlanAvoidingFailures(const Editor& editor, PlacementReason reason, const Guest& guest);
 // Moves or adds the node to the end of a bounded list.
 void RememberFailure(NodeId node, google::protobuf::RepeatedField<uint32_t>& nodes);
 
@@ -44,7 +45,7 @@ std::vector<Mover> FindClosure(const Editor& editor, const Guest& guest, size_t 
 std::optional<Blocker> CheckMovable(const stored::VmRecord& vm);
 // The same for a restart on another node, which carries no state along.
 std::optional<Blocker> CheckRestartable(const stored::VmRecord& vm);
-Unit NoNodeFits(const Editor& editor, const Guest& guest, Misfit misfit);
+Unit NoNodeFits(const Editor& editor, const Guest& guest, const BlockedVm& blocked);
 
 // Makes the running task wait for what could give the guest a node that `unit` did not find.
 enum class Preempts : uint8_t { kNo, kYes };

@@ -162,8 +162,18 @@ void PlacementStateMachine::Apply(raft::EntryId id, absl::string_view payload,
     outcomes.Set(position, reply_);
     begin = end;
   }
-  AppliedListener* const listener = on_applied_.load(std::memory_order_acquire);
-  if (listener != nullptr) listener->OnApplied();
+  const std::lock_guard lock(listeners_mutex_);
+  for (AppliedListener* listener : listeners_) listener->OnApplied();
+}
+
+void PlacementStateMachine::AddListener(AppliedListener& listener) const {
+  const std::lock_guard lock(listeners_mutex_);
+  listeners_.push_back(&listener);
+}
+
+void PlacementStateMachine::RemoveListener(AppliedListener& listener) const {
+  const std::lock_guard lock(listeners_mutex_);
+  std::erase(listeners_, &listener);
 }
 
 void PlacementStateMachine::SetLevel(const raft::FeatureLevel& level) {
@@ -290,8 +300,7 @@ PageEnd PlacementStateMachine::ListNodes(const PageRequest& page,
   NodeId id = fleet.FirstNodeAtOrAfter(NodeId{StartOf(page)});
   PageBound bound(page);
   for (; bound.HasRoom() && id != kNoNode; bound.Look()) {
-    const uint32_t profile = fleet.room(Fleet::RowOf(id)).profile;
-    if (labels.empty() || MatchesAll(fleet.profiles().at(profile).labels, labels)) {
+    if (fleet.attributes(Fleet::RowOf(id)).MatchesAll(labels)) {
       const NodeDetails node = DetailsOf(fleet.view(id), *state_);
       visit(node);
       bound.Show(node.traits.size() + node.usage.devices.size() * kMaxNameBytes);

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <shared_mutex>
 #include <string>
@@ -162,11 +163,9 @@ class PlacementStateMachine : public raft::StateMachine {
   // how far the state is. Nothing: some are forgotten.
   std::optional<raft::LogIndex> ReadChanges(
       raft::LogIndex after, absl::FunctionRef<bool(const StateChange&)> visit) const;
-  // One at a time, which is no part of the state; null: none. Whoever takes his back makes sure
-  // that nothing is being applied.
-  void SetAppliedListener(AppliedListener* listener) const {
-    on_applied_.store(listener, std::memory_order_release);
-  }
+  // Listeners are no part of the state. One that has been removed is not called any more.
+  void AddListener(AppliedListener& listener) const;
+  void RemoveListener(AppliedListener& listener) const;
 
   StateSummary Summary() const;
   raft::LogIndex applied_index() const;
@@ -208,7 +207,8 @@ class PlacementStateMachine : public raft::StateMachine {
   EntryApplier applier_;
   BodyScratch scratch_;
   std::string reply_;  // keeps its room
-  mutable std::atomic<AppliedListener*> on_applied_{nullptr};
+  mutable std::mutex listeners_mutex_;
+  mutable std::vector<AppliedListener*> listeners_;
 };
 
 }  // namespace blixard::scheduler

@@ -30,6 +30,13 @@ static_assert(kBlockBytes + 2 * kMaxSpecBytes + 8 * kMaxRecordOverhead <= kSnaps
 static_assert(kBlockBytes + kMaxLifecycleRecordBytes + 8 * kMaxRecordOverhead <=
               kSnapshotBlockBytes);
 
+// Its hundreds of strings and records are reused by the thread's next snapshot.
+stored::SnapshotBlock& EmptyBlock() {
+  thread_local stored::SnapshotBlock block;
+  block.Clear();
+  return block;
+}
+
 class RecordWriter {
  public:
   RecordWriter(const StateImage& image, BufferedSink& out)
@@ -147,7 +154,7 @@ class RecordWriter {
   const ClusterImage& cluster_;
   BufferedSink& out_;
   absl::Status status_;  // the first error
-  stored::SnapshotBlock block_;
+  stored::SnapshotBlock& block_ = EmptyBlock();
   size_t block_bytes_ = 0;
   std::vector<uint32_t> numbers_;  // by TextNumber; 0: not written yet
   uint32_t texts_ = 0;

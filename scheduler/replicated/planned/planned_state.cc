@@ -30,7 +30,14 @@ void PlannedState::StartEngine(uint64_t seed) {
   options.seed = seed;
   options.cache_bytes -= 2 * SpecCacheBytes(options.cache_bytes);
   engine_ = std::make_unique<Engine>(ledger_, options);
-  engine_->custom_scores = options_.scores;
+  engine_->plugins.named = options_.plugins;
+  engine_->plugins.unnamed = options_.scores;
+  engine_->plugins.catches_unnamed = true;
+}
+
+void PlannedState::Identify(memory::Arena& arena, absl::string_view name, absl::string_view labels,
+                            Claim& claim) const {
+  if (has_plugins()) claim.identity = MakeIdentity(arena, ledger_, claim, name, ViewLabels(labels));
 }
 
 void PlannedState::CopyApplied() {
@@ -225,7 +232,7 @@ std::string PlannedState::LabelsOf(const VmKey& key, VmId vm) const {
 }
 
 void PlannedState::SetLabels(VmId vm, absl::string_view labels) {
-  if (savepoint_ != nullptr) return;  // no decision depends on them
+  if (savepoint_ != nullptr) return;  // a dry run does not move a VM that it has changed
   if (const TextNumber* before = FindInflightLabels(vm)) label_texts_.Release(*before);
   labels_.Set(index_, HashOf(vm), vm, label_texts_.Hold(labels));
 }

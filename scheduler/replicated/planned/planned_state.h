@@ -21,9 +21,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "memory_optimization/arena.h"
 #include "raft/core/types.h"
 #include "raft/runtime/log_clock.h"
 #include "raft/runtime/repeat_terms.h"
+#include "scheduler/filter/plugins.h"
 #include "scheduler/model/names.h"
 #include "scheduler/model/resources.h"
 #include "scheduler/model/types.h"
@@ -61,6 +63,7 @@ struct KnownVm : VmPlacement {
 struct EngineOptions {
   SchedulerOptions scheduler{};  // its seed is replaced in each term
   std::vector<CustomScore> scores{};
+  std::vector<Plugin> plugins{};
 };
 
 class Savepoint;
@@ -144,6 +147,11 @@ class PlannedState {
   SpecCache& specs() const { return specs_; }
   const OwnedGroups& owned_groups() const { return owned_groups_; }
   OwnedGroups& owned_groups() { return owned_groups_; }
+
+  // Gives the claim its identity, in `arena`, if a plug-in can see it. Labels as in EncodeLabels.
+  void Identify(memory::Arena& arena, absl::string_view name, absl::string_view labels,
+                Claim& claim) const;
+  bool has_plugins() const { return !options_.plugins.empty(); }
 
   // Adds a VM that the ledger has booked. It has the next ID, unless it was preempted earlier.
   void AddVm(const VmKey& key, const KnownVm& vm);

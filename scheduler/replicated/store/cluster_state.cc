@@ -147,8 +147,14 @@ void ClusterState::ShowNode(NodeId id) {
   digests_.nodes.Add(NodeElement(fleet, id).bytes());
   const NodeView node = fleet.view(id);
   text_.clear();
-  EncodeTraits(fleet.spec(id), text_);
-  const TextNumber traits = texts_.Hold(text_);
+  const NodeSpec spec = fleet.spec(id);
+  EncodeTraits(spec, text_);
+  // Nodes share most labels, but one like the hostname makes the whole text unique.
+  std::vector<size_t> cuts;
+  cuts.reserve(spec.labels.size());
+  for (const Label& label : spec.labels)
+    cuts.push_back(text_.find(label.key, cuts.empty() ? 0 : cuts.back() + 1));
+  const TextNumber traits = texts_.HoldInParts(text_, cuts);
   nodes_.Mutable(Fleet::RowOf(id)) = {.id = id,
                                       .traits = traits,
                                       .registration = node.registration,

@@ -63,6 +63,8 @@ inline NodeReasons ReasonsOf(const stored::Decision& decision) {
   const auto& counts = decision.nodes_by_reason();
   std::copy_n(counts.begin(), std::min<size_t>(counts.size(), kMisfits), reasons.reasons.begin());
   reasons.nodes = std::accumulate(counts.begin(), counts.end(), 0U);
+  for (const stored::FilterCount& filter : decision.filters())
+    reasons.filters.push_back({filter.name(), filter.nodes()});
   return reasons;
 }
 

@@ -5,16 +5,25 @@
 
 #include <algorithm>
 
+#include "absl/functional/function_ref.h"
+#include "absl/strings/strip.h"
+#include "memory_optimization/byte_reader.h"
+#include "memory_optimization/byte_writer.h"
+
 namespace blixard::scheduler {
 namespace {
 
 using internal::TextPiece;
 using internal::TextRow;
 
-// Calls `visit` with each part of the text until it returns false.
-template <class Visit>
-bool ForEachPart(const raft::SharedPages<TextPiece>& pieces, const TextRow& row,
-                 const Visit& visit) {
+using Rows = raft::SharedPages<TextRow>;
+using Pieces = raft::SharedPages<TextPiece>;
+
+static_assert(sizeof(TextRow::front) % sizeof(TextNumber) == 0 &&
+              sizeof(TextPiece::bytes) % sizeof(TextNumber) == 0);
+
+// Calls `visit` with each run of the row's own bytes until it returns false.
+bool ForEachRun(const Pieces& pieces, const TextRow& row, const auto& visit) {
   const size_t in_front = std::min<size_t>(row.size, row.front.size());
   if (!visit(absl::string_view(row.front.data(), in_front))) return false;
   uint32_t next = row.rest;
@@ -28,11 +37,28 @@ bool ForEachPart(const raft::SharedPages<TextPiece>& pieces, const TextRow& row,
   return true;
 }
 
-void ReadFrom(const raft::SharedPages<TextRow>& rows, const raft::SharedPages<TextPiece>& pieces,
-              TextNumber number, std::string& text) {
+// Requires row.is_list.
+bool ForEachNumber(const Pieces& pieces, const TextRow& row, const auto& visit) {
+  return ForEachRun(pieces, row, [&](absl::string_view run) {
+    for (memory::ByteReader numbers(run); numbers.remaining() > 0;) {
+      if (!visit(numbers.Get<TextNumber>())) return false;
+    }
+    return true;
+  });
+}
+
+// Calls `visit` with each run of the text until it returns false.
+bool ForEachPart(const Rows& rows, const Pieces& pieces, TextNumber number,
+                 absl::FunctionRef<bool(absl::string_view)> visit) {
+  if (number == 0) return true;
+  if (!rows[number].is_list) return ForEachRun(pieces, rows[number], visit);
+  return ForEachNumber(pieces, rows[number],
+                       [&](TextNumber part) { return ForEachPart(rows, pieces, part, visit); });
+}
+
+void ReadFrom(const Rows& rows, const Pieces& pieces, TextNumber number, std::string& text) {
   text.clear();
-  if (number == 0) return;
-  ForEachPart(pieces, rows[number], [&](absl::string_view part) {
+  ForEachPart(rows, pieces, number, [&](absl::string_view part) {
     text.append(part.data(), part.size());
     return true;
   });
@@ -49,12 +75,8 @@ void SharedTexts::Read(TextNumber number, std::string& text) const {
 }
 
 bool SharedTexts::Equals(TextNumber number, absl::string_view text) const {
-  const TextRow& row = rows_.rows[number];
-  return row.size == text.size() && ForEachPart(pieces_.rows, row, [&](absl::string_view part) {
-           const bool same = text.substr(0, part.size()) == part;
-           text.remove_prefix(part.size());
-           return same;
-         });
+  const auto consume = [&](absl::string_view part) { return absl::ConsumePrefix(&text, part); };
+  return ForEachPart(rows_.rows, pieces_.rows, number, consume) && text.empty();
 }
 
 TextNumber SharedTexts::Find(absl::string_view text) const {
@@ -64,21 +86,43 @@ TextNumber SharedTexts::Find(absl::string_view text) const {
                           [&](uint32_t number) { return Equals(number, text); });
 }
 
-TextNumber SharedTexts::Hold(absl::string_view text) {
-  if (text.empty()) return 0;
+std::optional<TextNumber> SharedTexts::HoldAgain(absl::string_view text) {
   const TextNumber known = Find(text);
-  if (known != kNone) {
-    ++rows_.rows.Mutable(known).holders;
-    return known;
+  if (known == kNone) return std::nullopt;
+  if (known != 0) ++rows_.rows.Mutable(known).holders;
+  return known;
+}
+
+TextNumber SharedTexts::Hold(absl::string_view text) {
+  const std::optional<TextNumber> known = HoldAgain(text);
+  return known ? *known : Add(text, text);
+}
+
+TextNumber SharedTexts::HoldInParts(absl::string_view text, absl::Span<const size_t> cuts) {
+  if (const std::optional<TextNumber> known = HoldAgain(text)) return *known;
+  std::string list;
+  size_t begin = 0;
+  for (const size_t cut : cuts) {
+    if (cut <= begin || cut >= text.size()) continue;
+    memory::AppendLittleEndian(Hold(text.substr(begin, cut - begin)), list);
+    begin = cut;
   }
+  if (begin == 0) return Add(text, text);
+  memory::AppendLittleEndian(Hold(text.substr(begin)), list);
+  const TextNumber number = Add(text, list);
+  rows_.rows.Mutable(number).is_list = 1;
+  return number;
+}
+
+TextNumber SharedTexts::Add(absl::string_view text, absl::string_view stored) {
   const TextNumber number = rows_.Take();
   const XXH128_hash_t hash = XXH3_128bits(text.data(), text.size());
   TextRow row = {.hash_high = hash.high64,
                  .hash_low = hash.low64,
                  .holders = 1,
-                 .size = static_cast<uint32_t>(text.size()),
+                 .size = static_cast<uint32_t>(stored.size()),
                  .front = {}};
-  absl::string_view left = text.substr(text.copy(row.front.data(), row.front.size()));
+  absl::string_view left = stored.substr(stored.copy(row.front.data(), row.front.size()));
   uint32_t* link = &row.rest;
   while (!left.empty()) {
     *link = pieces_.Take();
@@ -97,6 +141,12 @@ void SharedTexts::Release(TextNumber number) {
   TextRow& row = rows_.rows.Mutable(number);
   CHECK_GT(row.holders, 0u) << "text " << number;
   if (--row.holders > 0) return;
+  if (row.is_list) {
+    ForEachNumber(pieces_.rows, row, [this](TextNumber part) {
+      Release(part);
+      return true;
+    });
+  }
   by_content_.Erase({.hash = static_cast<uint32_t>(row.hash_low), .position = number});
   uint32_t next = row.rest;
   for (size_t left = row.size - std::min<size_t>(row.size, row.front.size()); left > 0;) {

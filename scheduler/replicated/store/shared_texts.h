@@ -6,9 +6,11 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "raft/runtime/sessions/reused_rows.h"
 #include "raft/runtime/sessions/shared_pages.h"
 #include "scheduler/state/position_index.h"
@@ -29,8 +31,9 @@ struct TextRow {
   uint64_t hash_high = 0;
   uint64_t hash_low = 0;
   uint32_t holders = 0;
-  uint32_t size = 0;
-  uint32_t rest = 0;  // where `front` is too short: the first TextPiece
+  uint32_t size : 31 = 0;    // of what `front` and the pieces hold
+  uint32_t is_list : 1 = 0;  // they hold the TextNumbers of the text's parts
+  uint32_t rest = 0;         // where `front` is too short: the first TextPiece
   std::array<char, 36> front;
 };
 static_assert(sizeof(TextRow) == 64);
@@ -65,6 +68,8 @@ class SharedTexts {
 
   // The number of an equal text; each call is undone by one of Release.
   TextNumber Hold(absl::string_view text);
+  // Like Hold, but cuts the text at these ascending offsets, and shares each part with other texts.
+  TextNumber HoldInParts(absl::string_view text, absl::Span<const size_t> cuts);
   void Release(TextNumber number);
 
   TextNumber Find(absl::string_view text) const;  // kNone: nobody holds it
@@ -79,6 +84,8 @@ class SharedTexts {
 
  private:
   bool Equals(TextNumber number, absl::string_view text) const;
+  std::optional<TextNumber> HoldAgain(absl::string_view text);
+  TextNumber Add(absl::string_view text, absl::string_view stored);
 
   raft::ReusedRows<internal::TextRow> rows_;
   raft::ReusedRows<internal::TextPiece> pieces_;

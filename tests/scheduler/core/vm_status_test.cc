@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "memory_optimization/intern.h"
 #include "memory_optimization/interned_string.h"
 #include "memory_optimization/string_pool.h"
 
@@ -27,6 +28,12 @@ TEST(VmStatusTest, AreWhatAPoolThatKnowsThemAnswers) {
   EXPECT_NE(pool.Intern("stopped").value(), vm_status::kRunning);
   EXPECT_EQ(pool.Find("failed"), vm_status::kFailed);
   EXPECT_FALSE(pool.Find("paused").has_value());
+}
+
+TEST(VmStatusTest, AreWhatInternReturnsWithoutAdopt) {
+  for (const memory::InternedString status : vm_status::kAll)
+    EXPECT_EQ(memory::Intern(std::string(status.view())).value(), status);
+  EXPECT_EQ(memory::Intern("paused").value(), memory::Intern("paused").value());
 }
 
 }  // namespace

@@ -86,8 +86,9 @@ bool PlanChecker::Admits(const Node& node, const Claim& claim) const {
     return false;
   }
   return !node.spec.cordoned && MatchesSelector(node.spec.labels, vm) &&
-         internal::CountUntolerated({.taints = node.spec.taints}, vm.tolerations,
-                                    TaintEffect::kNoSchedule) == 0;
+         std::ranges::all_of(node.spec.taints, [&](const Taint& taint) {
+           return taint.effect != TaintEffect::kNoSchedule || Tolerates(vm.tolerations, taint);
+         });
 }
 
 void PlanChecker::Book(const VmSpec& vm, const Holding& holding, int64_t sign) {

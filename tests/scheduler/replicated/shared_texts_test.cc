@@ -5,6 +5,8 @@
 #include <map>
 #include <random>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 
@@ -73,6 +75,35 @@ TEST(SharedTextsTest, RandomTextsAreFoundAgain) {
       ASSERT_EQ(ReadText(image, where.number), each);
     }
   }
+}
+
+TEST(SharedTextsTest, TextsInPartsEqualWholeOnesAndReleaseTheirParts) {
+  std::mt19937 random(1);
+  SharedTexts texts;
+  SharedTexts whole;
+  std::vector<std::pair<std::string, TextNumber>> held;
+  for (int step = 0; step < 3000; ++step) {
+    std::string text;
+    std::vector<size_t> cuts;
+    for (size_t parts = random() % 2 == 0 ? random() % 4 : random() % 50; parts > 0; --parts) {
+      cuts.push_back(text.size());
+      text.append(random() % 3 * 40, static_cast<char>('a' + random() % 2));
+    }
+    const TextNumber number = texts.HoldInParts(text, cuts);
+    ASSERT_EQ(texts.hash(number).low, whole.hash(whole.Hold(text)).low);
+    held.emplace_back(text, number);
+    std::swap(held[random() % held.size()], held.back());
+    if (random() % 3 > 0) continue;
+    texts.Release(held.back().second);
+    held.pop_back();
+  }
+  const SharedTextsImage image = texts.Freeze();
+  for (const auto& [text, number] : held) {
+    ASSERT_EQ(texts.Find(text), number);
+    texts.Release(number);
+    ASSERT_EQ(ReadText(image, number), text);
+  }
+  EXPECT_EQ(texts.size(), 0u);
 }
 
 }  // namespace
