@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "rpc/status/valid_text.h"
 #include "scheduler/core/demand.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/core/tenants.h"
+#include "scheduler/filter/plugins.h"
 
 namespace blixard::rpc {
 
@@ -31,6 +33,8 @@ std::string Words(v1::VmOutcome outcome) {
       return "node lacks the required NUMA cells, GPUs or extended resources";
     case v1::VM_OUTCOME_LIMIT_REACHED:
       return "cluster VM limit reached";
+    case v1::VM_OUTCOME_PLUGIN_FAILED:
+      return "a plug-in failed";
     case v1::VM_OUTCOME_ASK_AGAIN:
       return "not decided (conflict or search limit), retry";
     default:
@@ -38,10 +42,20 @@ std::string Words(v1::VmOutcome outcome) {
   }
 }
 
+std::string DescribeFilter(const std::string& name) {
+  return name.empty() ? Words(v1::REASON_FILTER) : scheduler::DescribeFilter(EscapeText(name));
+}
+
 std::string DescribeReasons(const v1::NoFit& no_fit) {
   std::vector<std::string> reasons;
   for (const v1::NodesByReason& counted : no_fit.reasons()) {
-    reasons.push_back(absl::StrCat(Words(counted.reason()), " (", counted.nodes(), ")"));
+    int64_t nodes = counted.nodes();
+    for (const v1::NodesByFilter& filter : no_fit.filters()) {
+      if (counted.reason() != v1::REASON_FILTER) break;
+      reasons.push_back(absl::StrCat(DescribeFilter(filter.name()), " (", filter.nodes(), ")"));
+      nodes -= filter.nodes();
+    }
+    if (nodes > 0) reasons.push_back(absl::StrCat(Words(counted.reason()), " (", nodes, ")"));
   }
   return absl::StrJoin(reasons, ", ");
 }

@@ -15,8 +15,9 @@
 
 namespace blixard::rpc {
 
-std::string Words(v1::Reason reason);      // "too little vCPU"
-std::string Words(v1::VmOutcome outcome);  // "placed"
+std::string Words(v1::Reason reason);                 // "too little vCPU"
+std::string Words(v1::VmOutcome outcome);             // "placed"
+std::string DescribeFilter(const std::string& name);  // the name may be empty
 
 // "cordoned 1, too little vCPU 2"; empty: none was counted.
 std::string DescribeReasons(const v1::NoFit& no_fit);

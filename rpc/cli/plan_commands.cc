@@ -130,8 +130,9 @@ void PrintLosses(const std::string& kind, const v1::CheckCapacityResponse& check
     PrintLine(fmt::format("losing {} {} leaves {} of its {} VMs without a node:", kind,
                           loss.domain(), loss.left_over(), loss.vms()));
     for (const auto& vm : loss.left_over_vms()) {
+      const std::string reason = vm.reason() == v1::REASON_NONE ? "pinned" : Words(vm.reason());
       PrintLine(fmt::format("  {:<24} {}", VmName(vm.tenant(), vm.name()),
-                            vm.reason() == v1::REASON_NONE ? "pinned" : Words(vm.reason())));
+                            vm.message().empty() ? reason : vm.message()));
     }
   }
   if (checked.losses().empty()) {

@@ -23,6 +23,7 @@
 #include "rpc/cli/submit_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/proto/placement.pb.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
 namespace {
@@ -125,6 +126,7 @@ template <class Response, class Result>
 std::string Summarize(const Response& response, const Repeated<Result>& results) {
   std::string text = fmt::format("{} of {} VMs", CountPlaced(results), results.size());
   if (response.has_no_fit()) text += "; " + DescribeNoFit(response.no_fit());
+  if (!response.plugin_error().empty()) text += "; " + EscapeText(response.plugin_error());
   if (response.search_gave_up()) {
     text +=
         "; the search gave up, so a placement may exist: try a smaller gang or narrow it with "

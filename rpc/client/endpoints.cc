@@ -38,13 +38,17 @@ const Endpoints::Endpoint* Endpoints::Leader() {
 
 Endpoints::Meaning Endpoints::Learn(const Endpoint* asked, const grpc::Status& error) {
   SetCannotConnect(asked, error);
+  const Meaning meaning = Classify(error);
+  if (meaning == Meaning::kRedirected) {
+    FollowHint(asked, FindNotLeader(error).value_or(v1::NotLeader()).leader_address());
+  }
+  if (meaning == Meaning::kNotLeading || meaning == Meaning::kUnclear) TryNext(asked);
+  return meaning;
+}
+
+Endpoints::Meaning Endpoints::Classify(const grpc::Status& error) {
   if (const std::optional<v1::NotLeader> not_leader = FindNotLeader(error)) {
-    if (not_leader->leader_address().empty()) {
-      TryNext(asked);
-      return Meaning::kNotLeading;
-    }
-    FollowHint(asked, not_leader->leader_address());
-    return Meaning::kRedirected;
+    return not_leader->leader_address().empty() ? Meaning::kNotLeading : Meaning::kRedirected;
   }
   switch (error.error_code()) {
     case grpc::StatusCode::RESOURCE_EXHAUSTED:
@@ -53,7 +57,6 @@ Endpoints::Meaning Endpoints::Learn(const Endpoint* asked, const grpc::Status& e
     case grpc::StatusCode::DEADLINE_EXCEEDED:
     case grpc::StatusCode::CANCELLED:  // a server that shuts down
     case grpc::StatusCode::UNKNOWN:    // a connection that broke in the middle
-      TryNext(asked);
       return Meaning::kUnclear;
     default:
       return Meaning::kFinal;

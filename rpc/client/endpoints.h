@@ -53,6 +53,8 @@ class Endpoints {
     kNotLeading,  // nothing was done; nobody knows who leads
     kUnclear      // whether anything was done is not known
   };
+  static Meaning Classify(const grpc::Status& error);
+
   // `asked` ended an attempt with `error`. Unless that is final, Leader() is whom to ask next.
   Meaning Learn(const Endpoint* asked, const grpc::Status& error);
 

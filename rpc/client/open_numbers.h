@@ -4,8 +4,9 @@
 
 #include <glog/logging.h>
 
+#include <cstddef>
 #include <cstdint>
-#include <deque>
+#include <vector>
 
 namespace blixard::rpc {
 
@@ -15,22 +16,27 @@ class OpenNumbers {
   // The next number, which is open from now on.
   uint64_t Open() {
     ended_.push_back(false);
-    return ended_through_ + ended_.size();
+    return base_ + ended_.size();
   }
 
   // CHECKs that the number is open.
   void End(uint64_t number) {
-    CHECK(number > ended_through_ && number <= ended_through_ + ended_.size()) << number;
-    CHECK(!ended_[number - ended_through_ - 1]) << number;
-    ended_[number - ended_through_ - 1] = true;
-    for (; !ended_.empty() && ended_.front(); ++ended_through_) ended_.pop_front();
+    CHECK(number > ended_through_ && number <= base_ + ended_.size()) << number;
+    CHECK(!ended_[number - base_ - 1]) << number;
+    ended_[number - base_ - 1] = true;
+    while (ended_through_ < base_ + ended_.size() && ended_[ended_through_ - base_])
+      ++ended_through_;
+    if (ended_through_ - base_ <= ended_.size() / 2) return;
+    ended_.erase(ended_.begin(), ended_.begin() + static_cast<ptrdiff_t>(ended_through_ - base_));
+    base_ = ended_through_;
   }
 
   // 0: the first one is open, or was never opened.
   uint64_t ended_through() const { return ended_through_; }
 
  private:
-  std::deque<bool> ended_;  // of the numbers above ended_through_
+  std::vector<bool> ended_;  // of the numbers above base_; it keeps its capacity
+  uint64_t base_ = 0;
   uint64_t ended_through_ = 0;
 };
 

@@ -9,7 +9,10 @@ OperationsClient::OperationsClient(PlacementClient& client)
 
 OperationsClient::~OperationsClient() = default;
 
-void OperationsClient::Cancel() { canceller_->Cancel(); }
+void OperationsClient::Cancel() {
+  canceller_->Cancel();
+  client_.OnCancel();
+}
 
 absl::Status OperationsClient::Invoke(const char* path, const google::protobuf::Message& request,
                                       v1::RequestId* id, absl::Duration extra_time,

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <condition_variable>
 #include <future>
 #include <mutex>
 #include <optional>
@@ -14,12 +13,14 @@
 
 #include "absl/random/random.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "rpc/client/endpoints.h"
 #include "rpc/client/last_answer.h"
 #include "rpc/client/level3_fields.h"
 #include "rpc/client/limited_context.h"
-#include "rpc/client/open_numbers.h"
+#include "rpc/client/local_client.h"
+#include "rpc/client/open_calls.h"
 #include "rpc/client/steady_timer.h"
 #include "rpc/client/untyped_call.h"
 #include "rpc/client/write_outcome.h"
@@ -83,8 +84,11 @@ absl::Duration ExtraTime([[maybe_unused]] const Request& request) {
   return absl::ZeroDuration();
 }
 
-uint32_t RoundedUpSeconds(absl::Duration duration) {
-  return static_cast<uint32_t>(1 + absl::ToInt64Seconds(duration));
+template <class Request>
+absl::string_view PathOf() {
+  static const std::string& path = *new std::string(absl::StrCat(
+      "/blixard.v1.Placement/", absl::StripSuffix(Request::descriptor()->name(), "Request")));
+  return path;
 }
 
 constexpr absl::Duration kLearnMembersEvery = absl::Seconds(5);
@@ -137,29 +141,14 @@ class PlacementClient::Impl {
   explicit Impl(const ClientOptions& options)
       : options_(options),
         endpoints_(options.endpoints, options.tls, SeedFor(options.routing)),
-        client_id_(options.client_id) {
-    absl::BitGen random;
-    while (client_id_ == 0) client_id_ = absl::Uniform<uint64_t>(random);
-  }
+        open_(options.client_id, options.call_timeout) {}
 
-  ~Impl() {
-    std::unique_lock lock(mutex_);
-    all_done_.wait(lock, [this] { return calls_ == 0; });
-  }
+  ~Impl() { open_.AwaitIdle(); }
 
   template <class Request, class Response>
   void Start(Request request, Callback<Response> done) {
-    {
-      std::lock_guard lock(mutex_);
-      ++calls_;
-      if constexpr (kIsChange<Request>) {
-        v1::RequestId& id = *request.mutable_request_id();
-        id.set_client_id(client_id_);
-        id.set_sequence(changes_.Open());
-        id.set_answered_through(changes_.ended_through());
-        id.set_repeat_seconds(RoundedUpSeconds(LimitOf<Request>()));
-      }
-    }
+    open_.BeginCall();
+    if constexpr (kIsChange<Request>) open_.BeginWrite(*request.mutable_request_id());
     (new Call<Request, Response>(*this, std::move(request), std::move(done)))->Attempt();
   }
 
@@ -220,7 +209,8 @@ class PlacementClient::Impl {
         : client_(client),
           request_(std::move(request)),
           done_(std::move(done)),
-          limit_(client.LimitOf<Request>() + ExtraTime(request_)),
+          limit_((kIsChange<Request> ? client.open_.write_timeout() : client.open_.read_timeout()) +
+                 ExtraTime(request_)),
           give_up_at_(After(limit_)) {}
 
     void Attempt() {
@@ -303,9 +293,7 @@ class PlacementClient::Impl {
       if (!tls.ok() && attempts_ > 1 && !outcome_.may_be_applied()) return End(tls);
       const absl::Duration pause = std::max(PauseAfter(meaning), FindRetryDelay(status));
       if (!outcome_.HasTimeToRetry(TimeUntil(give_up_at_) - pause, limit_)) {
-        return End(absl::DeadlineExceededError(
-            absl::StrCat("timed out after ", absl::FormatDuration(limit_), " and ", attempts_,
-                         " attempts, so ", Outcome())));
+        return End(TimeoutError(limit_, attempts_, Outcome()));
       }
       if (pause == absl::ZeroDuration()) return Attempt();
       SteadyTimer::Shared().Set(After(pause), [this] { Attempt(); });
@@ -327,11 +315,11 @@ class PlacementClient::Impl {
     }
 
     void End(const absl::StatusOr<Response>& result) {
-      if constexpr (kIsChange<Request>) client_.EndChange(request_.request_id().sequence());
+      if constexpr (kIsChange<Request>) client_.open_.EndWrite(request_.request_id().sequence());
       done_(result);
       Impl& client = client_;
       delete this;
-      client.EndCall();
+      client.open_.EndCall();
     }
 
     Impl& client_;
@@ -354,8 +342,8 @@ class PlacementClient::Impl {
       std::lock_guard lock(mutex_);
       if (TimeUntil(learn_at_) > absl::ZeroDuration()) return;
       learn_at_ = After(seeks_leader() ? interval : kSpreadEvery / 2 + RandomUpTo(kSpreadEvery));
-      ++calls_;
     }
+    open_.BeginCall();
     auto* const listing = new Listing(options_.attempt_timeout);
     if (seeks_leader()) listing->context.get()->AddMetadata(kNoForwardHeader, "1");
     endpoint.membership->async()->ListMembers(
@@ -365,42 +353,20 @@ class PlacementClient::Impl {
           if (status.ok() && !seeks_leader())
             endpoints_.PreferAmong(ActiveAddressesOf(listing->response));
           delete listing;
-          EndCall();
+          open_.EndCall();
         });
-  }
-
-  // Over all attempts. The cluster remembers a change for an hour at most, which is less than that
-  // in whole seconds, rounded up.
-  template <class Request>
-  absl::Duration LimitOf() const {
-    constexpr absl::Duration kLongest = absl::Seconds(3600 - 1);
-    const absl::Duration limit = std::max(options_.call_timeout, absl::ZeroDuration());
-    return kIsChange<Request> ? std::min(limit, kLongest) : limit;
   }
 
   bool seeks_leader() const { return options_.routing == Routing::kLeader; }
 
-  void EndChange(uint64_t sequence) {
-    std::lock_guard lock(mutex_);
-    changes_.End(sequence);
-  }
-
-  void EndCall() {
-    std::lock_guard lock(mutex_);
-    if (--calls_ == 0) all_done_.notify_all();
-  }
-
   const ClientOptions options_;
   Endpoints endpoints_;
-  uint64_t client_id_;
+  internal::OpenCalls open_;
   std::atomic<bool> has_level3_{false};
   std::atomic<uint64_t> attempts_{0};
   std::atomic<uint64_t> retries_{0};
   std::atomic<uint64_t> redirects_{0};
   std::mutex mutex_;
-  std::condition_variable all_done_;
-  size_t calls_ = 0;       // guarded by mutex_
-  OpenNumbers changes_;    // guarded by mutex_
   SteadyTime learn_at_{};  // guarded by mutex_
 };
 
@@ -416,14 +382,33 @@ absl::StatusOr<std::unique_ptr<PlacementClient>> PlacementClient::Create(
   return std::unique_ptr<PlacementClient>(new PlacementClient(std::make_unique<Impl>(options)));
 }
 
+std::unique_ptr<PlacementClient> internal::LocalClient::Create(
+    std::shared_ptr<LocalChannel> channel, const ClientOptions& options) {
+  std::unique_ptr<PlacementClient> client(new PlacementClient(nullptr));
+  client->local_ = std::make_unique<LocalClient>(std::move(channel), options);
+  return client;
+}
+
 PlacementClient::PlacementClient(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 PlacementClient::~PlacementClient() = default;
 
 template <class Request>
 void PlacementClient::Ask(Request request, Callback<ResponseTo<Request>> done) {
+  if (local_ != nullptr) return AskWithoutCopy(request, std::move(done));
   impl_->Start<Request, ResponseTo<Request>>(std::move(request), std::move(done));
 }
+
+template <class Request>
+void PlacementClient::AskWithoutCopy(const Request& request, Callback<ResponseTo<Request>> done) {
+  if (local_ == nullptr) return Ask(request, std::move(done));
+  local_->Start<ResponseTo<Request>>(PathOf<Request>(), request, std::move(done));
+}
+
+template void PlacementClient::AskWithoutCopy(const v1::CreateVmRequest&,
+                                              Callback<v1::CreateVmResponse>);
+template void PlacementClient::AskWithoutCopy(const v1::DeleteVmRequest&,
+                                              Callback<v1::DeleteVmResponse>);
 
 template <class Request>
 absl::StatusOr<PlacementClient::ResponseTo<Request>> PlacementClient::Ask(Request request) {
@@ -434,7 +419,12 @@ absl::StatusOr<PlacementClient::ResponseTo<Request>> PlacementClient::Ask(Reques
   return promise.get_future().get();
 }
 
+void PlacementClient::OnCancel() {
+  if (local_ != nullptr) local_->Wake();
+}
+
 absl::Status PlacementClient::Invoke(const internal::UntypedCall& call) {
+  if (local_ != nullptr) return local_->Invoke(call);
   const auto promise = std::make_shared<std::promise<absl::Status>>();
   std::future<absl::Status> result = promise->get_future();
   const Callback<internal::NoResponse> done = [promise](const auto& ended) {
@@ -450,10 +440,13 @@ absl::Status PlacementClient::Invoke(const internal::UntypedCall& call) {
 
 absl::Status PlacementClient::Watch(v1::WatchRequest request,
                                     const std::function<bool(const v1::WatchResponse&)>& visit) {
+  if (local_ != nullptr) return local_->Watch(std::move(request), visit);
   return impl_->Watch(std::move(request), visit);
 }
 
-ClientCounters PlacementClient::counters() const { return impl_->counters(); }
+ClientCounters PlacementClient::counters() const {
+  return local_ != nullptr ? local_->counters() : impl_->counters();
+}
 
 #define BLIXARD_PLACEMENT_CALL(name)                                                   \
   template void PlacementClient::Ask(v1::name##Request, Callback<v1::name##Response>); \

@@ -28,6 +28,7 @@ namespace blixard::rpc {
 
 namespace internal {
 
+class LocalClient;
 struct UntypedCall;
 
 // Which response a request has.
@@ -52,8 +53,8 @@ enum class Routing : uint8_t {
 };
 
 struct ClientOptions {
-  std::vector<std::string> endpoints;  // host:port of some replicas, better all
-  uint64_t client_id = 0;              // 0 = random
+  std::vector<std::string> endpoints{};  // host:port of some replicas, better all
+  uint64_t client_id = 0;                // 0 = random
   absl::Duration attempt_timeout = absl::Seconds(3);
   absl::Duration call_timeout =
       absl::Seconds(30);  // over all attempts; for a change 1 hour at most
@@ -101,11 +102,17 @@ class PlacementClient {
   void RemoveNode(v1::RemoveNodeRequest request, Callback<v1::RemoveNodeResponse> done) {
     Ask(std::move(request), std::move(done));
   }
-  void CreateVm(v1::CreateVmRequest request, Callback<v1::CreateVmResponse> done) {
+  void CreateVm(v1::CreateVmRequest&& request, Callback<v1::CreateVmResponse> done) {
     Ask(std::move(request), std::move(done));
   }
-  void DeleteVm(v1::DeleteVmRequest request, Callback<v1::DeleteVmResponse> done) {
+  void CreateVm(const v1::CreateVmRequest& request, Callback<v1::CreateVmResponse> done) {
+    AskWithoutCopy(request, std::move(done));
+  }
+  void DeleteVm(v1::DeleteVmRequest&& request, Callback<v1::DeleteVmResponse> done) {
     Ask(std::move(request), std::move(done));
+  }
+  void DeleteVm(const v1::DeleteVmRequest& request, Callback<v1::DeleteVmResponse> done) {
+    AskWithoutCopy(request, std::move(done));
   }
   void GetVm(v1::GetVmRequest request, Callback<v1::GetVmResponse> done) {
     Ask(std::move(request), std::move(done));
@@ -149,11 +156,17 @@ class PlacementClient {
 
  private:
   friend class OperationsClient;
+  friend class internal::LocalClient;
   absl::Status Invoke(const internal::UntypedCall& call);
+  void OnCancel();
+  template <class Request>
+  void AskWithoutCopy(const Request& request, Callback<ResponseTo<Request>> done);
 
   class Impl;
   explicit PlacementClient(std::unique_ptr<Impl> impl);
+  // Exactly one is set.
   std::unique_ptr<Impl> impl_;
+  std::unique_ptr<internal::LocalClient> local_;
 };
 
 }  // namespace blixard::rpc

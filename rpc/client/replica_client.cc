@@ -25,21 +25,26 @@ struct ReplicaClient::Stubs {
 
   enum class IfNobodyListens { kWait, kFail };
 
-  // Calls `call(context, &response)` with a deadline.
   template <class Response, class Call>
   static absl::StatusOr<Response> Ask(absl::Duration timeout, Call call,
                                       IfNobodyListens then = IfNobodyListens::kWait) {
+    Response response;
+    if (absl::Status status = AskInto(response, timeout, call, then); !status.ok()) return status;
+    return response;
+  }
+
+  // Calls `call(context, &response)` with a deadline.
+  static absl::Status AskInto(auto& response, absl::Duration timeout, auto call,
+                              IfNobodyListens then) {
     const LimitedContext context(timeout);
     context.get()->set_wait_for_ready(then == IfNobodyListens::kWait);
-    Response response;
     const grpc::Status status = context.Explain(call(context.get(), &response));
     if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED) {
       // It may be far away, or busy: that is all there is to say of it.
       return absl::DeadlineExceededError(
           absl::StrCat("no response within ", absl::FormatDuration(timeout)));
     }
-    if (!status.ok()) return FromGrpcStatus(status);
-    return response;
+    return status.ok() ? absl::OkStatus() : FromGrpcStatus(status);
   }
 
   // Asks for page after page until one names no next.
@@ -60,13 +65,10 @@ struct ReplicaClient::Stubs {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<v1::ReplicaStatus> AskStatus(absl::Duration timeout, IfNobodyListens then) {
-    return Ask<v1::ReplicaStatus>(
-        timeout,
-        [&](grpc::ClientContext* context, v1::ReplicaStatus* response) {
-          return cluster->GetStatus(context, v1::GetStatusRequest(), response);
-        },
-        then);
+  auto StatusCall() const {
+    return [this](grpc::ClientContext* context, v1::ReplicaStatus* response) {
+      return cluster->GetStatus(context, v1::GetStatusRequest(), response);
+    };
   }
 
   const std::unique_ptr<v1::Placement::Stub> placement;
@@ -83,11 +85,16 @@ ReplicaClient::ReplicaClient(const std::string& address, absl::Duration timeout,
 ReplicaClient::~ReplicaClient() = default;
 
 absl::StatusOr<v1::ReplicaStatus> ReplicaClient::GetStatus() {
-  return stubs_->AskStatus(timeout_, Stubs::IfNobodyListens::kWait);
+  return Stubs::Ask<v1::ReplicaStatus>(timeout_, stubs_->StatusCall());
 }
 
 absl::StatusOr<v1::ReplicaStatus> ReplicaClient::GetStatusNow() {
-  return stubs_->AskStatus(timeout_, Stubs::IfNobodyListens::kFail);
+  return Stubs::Ask<v1::ReplicaStatus>(timeout_, stubs_->StatusCall(),
+                                       Stubs::IfNobodyListens::kFail);
+}
+
+absl::Status ReplicaClient::GetStatusNow(v1::ReplicaStatus& status) {
+  return Stubs::AskInto(status, timeout_, stubs_->StatusCall(), Stubs::IfNobodyListens::kFail);
 }
 
 absl::StatusOr<v1::ListMembersResponse> ReplicaClient::ListMembers() {

@@ -36,6 +36,10 @@ class ReplicaClient {
   absl::Status ListNodes(const std::function<void(const v1::Node&)>& visit);
 
  private:
+  friend class StateWatch;
+  // Reuses the memory of `status`.
+  absl::Status GetStatusNow(v1::ReplicaStatus& status);
+
   struct Stubs;
   const std::string address_;
   const absl::Duration timeout_;

@@ -85,6 +85,24 @@ std::vector<std::string> PartsThatDiffer(const std::vector<Side>& sides) {
   return parts;
 }
 
+bool Agree(const v1::ReplicaStatus& a, const v1::ReplicaStatus& b) {
+  return std::ranges::all_of(a.checkpoints(), [&](const v1::StateCheckpoint& mine) {
+    return std::ranges::all_of(b.checkpoints(), [&](const v1::StateCheckpoint& theirs) {
+      return mine.index() != theirs.index() || mine.digest() == theirs.digest();
+    });
+  });
+}
+
+// The usual case, which needs no allocation.
+bool AllAgree(absl::Span<const v1::ReplicaStatus> replicas) {
+  for (size_t i = 0; i < replicas.size(); ++i) {
+    for (size_t j = 0; j < i; ++j) {
+      if (!Agree(replicas[i], replicas[j])) return false;
+    }
+  }
+  return true;
+}
+
 StateDifference Between(uint64_t index, std::vector<Side> sides) {
   StateDifference difference{.index = index, .parts = PartsThatDiffer(sides)};
   for (Side& side : sides) difference.sides.push_back(std::move(side.replicas));
@@ -95,6 +113,7 @@ StateDifference Between(uint64_t index, std::vector<Side> sides) {
 
 std::vector<StateDifference> FindStateDifferences(const v1::ReplicaStatus& informed,
                                                   absl::Span<const v1::ReplicaStatus> replicas) {
+  if (AllAgree(replicas)) return {};
   const auto sorted = SortByEntry(informed, replicas);
   std::vector<StateDifference> differences;
   std::set<uint64_t> judged, odd;

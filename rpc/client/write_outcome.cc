@@ -52,6 +52,11 @@ void EnsureConnected(const std::shared_ptr<grpc::Channel>& channel, absl::Durati
       });
 }
 
+absl::Status TimeoutError(absl::Duration limit, int attempts, absl::string_view outcome) {
+  return absl::DeadlineExceededError(absl::StrCat("timed out after ", absl::FormatDuration(limit),
+                                                  " and ", attempts, " attempts, so ", outcome));
+}
+
 void WriteOutcome::RecordAttempt(const grpc::Status& error) {
   was_sent_ = true;
   if (!IsRejection(error)) may_be_applied_ = true;

@@ -23,6 +23,9 @@ namespace blixard::rpc {
 void EnsureConnected(const std::shared_ptr<grpc::Channel>& channel, absl::Duration timeout,
                      std::function<void(const grpc::Status&)> done);
 
+// The error of a call that has no time left for another attempt.
+absl::Status TimeoutError(absl::Duration limit, int attempts, absl::string_view outcome);
+
 // Covers all attempts of one write. Not thread-safe.
 class WriteOutcome {
  public:

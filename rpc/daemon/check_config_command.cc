@@ -17,7 +17,7 @@ absl::Status Check(const std::string& path) {
   ServeFlags flags;
   flags.AddTo(settings);
   if (absl::Status read = ReadConfigFile(path, settings); !read.ok()) return read;
-  const absl::StatusOr<ReplicaServerOptions> options = flags.Parse();
+  const absl::StatusOr<EmbeddedServiceOptions> options = flags.Parse();
   if (!options.ok()) {
     return absl::InvalidArgumentError(path + ": " + std::string(options.status().message()));
   }

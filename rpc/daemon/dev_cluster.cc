@@ -33,7 +33,7 @@ absl::StatusOr<std::unique_ptr<DevCluster>> DevCluster::Start(
   while (cluster->replicas_.size() < options.replicas) {
     const absl::StatusOr<Replica*> replica = cluster->AddReplica();
     if (!replica.ok()) return replica.status();
-    peers[(*replica)->options.replica.id] = (*replica)->options.listen;
+    peers[(*replica)->options.id] = (*replica)->options.listen;
   }
   for (Replica& replica : cluster->replicas_) {
     replica.options.peers = peers;
@@ -51,8 +51,9 @@ absl::StatusOr<DevCluster::Replica*> DevCluster::AddReplica() {
   Replica& replica = replicas_.emplace_back();
   replica.options = {.listen = port->address(),
                      .data_directory = absl::StrCat(data_directory_, "/replica-", id),
-                     .reuse_port = true};
-  replica.options.replica.id = raft::ReplicaId{id};
+                     .reuse_port = true,
+                     .hand_over_ms = 0};
+  replica.options.id = raft::ReplicaId{id};
   replica.port = *std::move(port);
   if (!has_http_) return &replica;
   absl::StatusOr<ReservedPort> http_port = ReservedPort::Take();
@@ -65,12 +66,12 @@ absl::StatusOr<DevCluster::Replica*> DevCluster::AddReplica() {
 absl::StatusOr<uint64_t> DevCluster::Join() {
   const absl::StatusOr<Replica*> added = AddReplica();
   if (!added.ok()) return added.status();
-  ReplicaServerOptions& options = (*added)->options;
+  EmbeddedServiceOptions& options = (*added)->options;
   options.join = true;
   options.peers = replicas_.front().options.peers;
-  options.peers[options.replica.id] = options.listen;
+  options.peers[options.id] = options.listen;
   if (absl::Status started = StartReplica(**added); !started.ok()) return started;
-  return static_cast<uint64_t>(options.replica.id);
+  return static_cast<uint64_t>(options.id);
 }
 
 absl::Status DevCluster::StartReplica(Replica& replica) {
@@ -83,7 +84,7 @@ absl::Status DevCluster::StartReplica(Replica& replica) {
 }
 
 absl::Status DevCluster::StartProcess(Replica& replica, const std::vector<std::string>& flags) {
-  const ReplicaServerOptions& options = replica.options;
+  const EmbeddedServiceOptions& options = replica.options;
   raft::PosixFileSystem files;
   // Here, because the process's messages go into it. What the process finds it takes to be synced.
   if (absl::Status made = raft::MakeDirectories(files, options.data_directory); !made.ok()) {
@@ -94,7 +95,7 @@ absl::Status DevCluster::StartProcess(Replica& replica, const std::vector<std::s
                                       "serve",
                                       "--reuse-port",
                                       "--id",
-                                      absl::StrCat(static_cast<uint64_t>(options.replica.id)),
+                                      absl::StrCat(static_cast<uint64_t>(options.id)),
                                       "--data-dir",
                                       options.data_directory};
   if (options.join) command.push_back("--join");
@@ -114,7 +115,7 @@ absl::Status DevCluster::StartProcess(Replica& replica, const std::vector<std::s
 std::vector<DevCluster::Member> DevCluster::members() const {
   std::vector<Member> members;
   for (const Replica& replica : replicas_) {
-    members.push_back({.id = static_cast<uint64_t>(replica.options.replica.id),
+    members.push_back({.id = static_cast<uint64_t>(replica.options.id),
                        .address = replica.options.listen,
                        .http = replica.options.http,
                        .data_directory = replica.options.data_directory,

@@ -59,7 +59,7 @@ class DevCluster {
 
  private:
   struct Replica {
-    ReplicaServerOptions options;
+    EmbeddedServiceOptions options;
     std::optional<ReservedPort> port;
     std::optional<ReservedPort> http_port;
     std::unique_ptr<ReplicaServer> server;  // in this process

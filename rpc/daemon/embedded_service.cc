@@ -1,49 +1,62 @@
 #include "rpc/daemon/embedded_service.h"
 
-#include <cstdint>
+#include <memory>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
-#include "absl/time/time.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "rpc/daemon/callback_thread.h"
+#include "rpc/daemon/option_rules.h"
+#include "rpc/daemon/process_log.h"
 #include "rpc/daemon/replica_server.h"
 
 namespace blixard::rpc {
+namespace {
+
+void ConfigureLog(const EmbeddedServiceOptions& options) {
+  if (!options.log_level.empty()) SetLogLevel(options.log_level);
+  if (!options.log_format.empty()) SetLogFormat(options.log_format);
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<EmbeddedService>> EmbeddedService::Start(
     const EmbeddedServiceOptions& options, std::function<void(const absl::Status&)> on_failure) {
-  const auto self = options.peers.find(options.id);
-  if (self == options.peers.end()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("peers must list every replica, including this one (id ",
-                     static_cast<uint64_t>(options.id), ")"));
-  }
-  if (options.data_directory.empty()) {
-    return absl::InvalidArgumentError("data_directory is required");
-  }
-  ReplicaServerOptions all = {.listen = options.listen.empty() ? self->second : options.listen,
-                              .peers = options.peers,
-                              .join = options.join,
-                              .data_directory = options.data_directory,
-                              .tls = options.tls,
-                              .audit_log = options.audit_log,
-                              .http = options.http,
-                              .hand_over_limit = absl::Seconds(5),
-                              .scores = options.scores,
-                              .scheduler_cache_bytes = options.scheduler_cache_bytes,
-                              .fence = {.program = options.fence_command}};
-  all.replica.cluster = options.cluster;
-  all.replica.id = options.id;
+  if (absl::Status valid = options.Validate(); !valid.ok()) return valid;
+  ConfigureLog(options);
+  std::unique_ptr<EmbeddedService> service(new EmbeddedService(options));
   absl::StatusOr<std::unique_ptr<ReplicaServer>> server =
-      ReplicaServer::Start(all, std::move(on_failure));
+      ReplicaServer::Start(options, std::move(on_failure), service->callbacks_.get());
   if (!server.ok()) return server.status();
-  return std::unique_ptr<EmbeddedService>(new EmbeddedService(*std::move(server)));
+  service->server_ = *std::move(server);
+  service->callbacks_->Start(*service, service->server_->state());
+  return service;
 }
 
-EmbeddedService::EmbeddedService(std::unique_ptr<ReplicaServer> server)
-    : server_(std::move(server)) {}
+EmbeddedService::EmbeddedService(const EmbeddedServiceOptions& options)
+    : callbacks_(std::make_unique<CallbackThread>(options)) {}
 
-EmbeddedService::~EmbeddedService() = default;
+// The server stops first, which ends any call that a callback waits for.
+EmbeddedService::~EmbeddedService() {
+  if (server_ != nullptr) server_->Stop();
+  callbacks_->Stop();
+}
 
-bool EmbeddedService::HasLeader() const { return server_->HasLeader(); }
+std::unique_ptr<PlacementClient> EmbeddedService::NewClient(const ClientOptions& options) const {
+  return server_->NewClient(options);
+}
+
+raft::ReplicaId EmbeddedService::leader() const { return server_->leader(); }
+
+bool EmbeddedService::IsLive() const { return server_->IsLive(); }
+
+void EmbeddedService::RefreshPlugins() { server_->RefreshPlugins(); }
+
+absl::Status EmbeddedService::Reconfigure(const EmbeddedServiceOptions& options) {
+  if (absl::Status valid = CheckValues(options); !valid.ok()) return valid;
+  ConfigureLog(options);
+  server_->Change(ClientLimitOf(options));
+  return absl::OkStatus();
+}
 
 }  // namespace blixard::rpc

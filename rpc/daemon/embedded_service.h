@@ -2,41 +2,19 @@
 #ifndef BLIXARD_RPC_DAEMON_EMBEDDED_SERVICE_H_
 #define BLIXARD_RPC_DAEMON_EMBEDDED_SERVICE_H_
 
-#include <cstddef>
 #include <functional>
-#include <map>
 #include <memory>
-#include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "raft/core/types.h"
-#include "rpc/net/tls.h"
-#include "scheduler/core/node_scores.h"
+#include "rpc/client/placement_client.h"
+#include "rpc/daemon/service_options.h"  // IWYU pragma: export
 
 namespace blixard::rpc {
 
+class CallbackThread;
 class ReplicaServer;
-
-// Settings of `blixardd serve` that are not listed here have their defaults.
-struct EmbeddedServiceOptions {
-  raft::ClusterId cluster{1};
-  raft::ReplicaId id = raft::kNoReplica;
-  std::map<raft::ReplicaId, std::string> peers = {};  // host:port of every replica, including `id`
-  std::string listen = {};  // host:port; empty: this replica's address in `peers`
-  bool join = false;        // wait to be added to a running cluster instead of bootstrapping
-  std::string data_directory = {};  // created if missing
-  ServerTls tls = {};
-  std::string http = {};       // host:port for probes and metrics; empty: disabled
-  std::string audit_log = {};  // path; empty: disabled
-
-  // Added to the policy's score of each feasible node; lower is better. They run on the service's
-  // threads, so they must be thread-safe and must not block. Use the same ones on all replicas.
-  std::vector<scheduler::CustomScore> scores = {};
-  size_t scheduler_cache_bytes = size_t{64} << 20;  // budget of the scheduler's indexes and caches
-  std::string fence_command = {};  // as blixardd serve --fence-command; empty: disabled
-};
 
 // Serves the API of blixardd on its own threads until it is destroyed. Thread-safe.
 class EmbeddedService {
@@ -51,16 +29,38 @@ class EmbeddedService {
   static absl::StatusOr<std::unique_ptr<EmbeddedService>> Start(
       const EmbeddedServiceOptions& options, std::function<void(const absl::Status&)> on_failure);
 
-  // Waits up to 5 s for a leadership transfer, then ends open calls and closes all connections.
+  // Waits up to hand_over_ms for a leadership transfer, ends open calls, closes all connections and
+  // waits for a running callback. Not from a callback.
   ~EmbeddedService();
 
-  // Whether this replica knows of a leader.
-  bool HasLeader() const;
+  // Returns a client of this replica that has the role operator and uses no socket. It also serves
+  // an OperationsClient. Writes are forwarded while another replica leads. Only the ID, the
+  // timeouts and the pause of `options` count. Once the service is destroyed, calls fail with
+  // kUnavailable.
+  //
+  // The callbacks of all such clients share one thread, and must not block.
+  std::unique_ptr<PlacementClient> NewClient(const ClientOptions& options = {}) const;
+
+  // As far as this replica knows.
+  raft::ReplicaId leader() const;
+  bool HasLeader() const { return leader() != raft::kNoReplica; }
+
+  // False while the replica is stalled, e.g. for a watchdog. Waits for its protocol thread.
+  bool IsLive() const;
+
+  // Call it after other data that a plug-in reads has changed. The leader then drops the cached
+  // results, and retries pending VMs and blocked operations. Never blocks.
+  void RefreshPlugins();
+
+  // Applies log_level, log_format, client_calls and client_calls_per_second. The other settings
+  // need a restart. kInvalidArgument changes nothing.
+  absl::Status Reconfigure(const EmbeddedServiceOptions& options);
 
  private:
-  explicit EmbeddedService(std::unique_ptr<ReplicaServer> server);
+  explicit EmbeddedService(const EmbeddedServiceOptions& options);
 
-  const std::unique_ptr<ReplicaServer> server_;
+  const std::unique_ptr<CallbackThread> callbacks_;
+  std::unique_ptr<ReplicaServer> server_;  // null only if Start fails
 };
 
 }  // namespace blixard::rpc

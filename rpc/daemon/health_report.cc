@@ -1,8 +1,9 @@
 #include "rpc/daemon/health_report.h"
 
 #include <array>
-#include <chrono>
 #include <utility>
+
+#include "rpc/monitoring/health.h"
 
 namespace blixard::rpc {
 namespace {
@@ -11,8 +12,8 @@ namespace {
 constexpr std::array kLivenessNames = {"", "blixard.v1.Backup", "blixard.v1.Cluster",
                                        "blixard.v1.Membership", "blixard.v1.Placement"};
 
-std::map<std::string, bool> BeginWithout(GrpcServer& server) {
-  std::map<std::string, bool> serving = {
+std::map<std::string, bool, std::less<>> BeginWithout(GrpcServer& server) {
+  std::map<std::string, bool, std::less<>> serving = {
       {"reads", false}, {"writes", false}, {"connections", true}};
   for (const char* name : kLivenessNames) serving[name] = true;
   for (const auto& [name, is_serving] : serving) server.SetServing(name, is_serving);
@@ -21,17 +22,11 @@ std::map<std::string, bool> BeginWithout(GrpcServer& server) {
 
 }  // namespace
 
-HealthReport::HealthReport(GrpcServer& server, const LoadMeter& load,
-                           std::function<raft::ReplicaStatus()> get_status)
-    : server_(server),
-      load_(load),
-      told_(BeginWithout(server)),
-      thread_(std::chrono::seconds(1),
-              [this, get = std::move(get_status)] { Tell(HealthOf(get())); }) {}
+HealthReport::HealthReport(GrpcServer& server, const LoadMeter& load)
+    : server_(server), load_(load), told_(BeginWithout(server)) {}
 
-HealthReport::~HealthReport() { server_.StopServing(); }
-
-void HealthReport::Tell(const Health& health) {
+void HealthReport::Update(const raft::ReplicaStatus& status) {
+  const Health health = HealthOf(status);
   for (const char* name : kLivenessNames) Tell(name, health.runs.ok());
   Tell("reads", health.reads.ok());
   Tell("writes", health.writes.ok());
@@ -39,8 +34,9 @@ void HealthReport::Tell(const Health& health) {
 }
 
 // gRPC would tell who watches each time, whether anything has changed or not.
-void HealthReport::Tell(const std::string& name, bool is_serving) {
-  if (std::exchange(told_[name], is_serving) != is_serving) server_.SetServing(name, is_serving);
+void HealthReport::Tell(std::string_view name, bool is_serving) {
+  auto& [key, told] = *told_.find(name);
+  if (std::exchange(told, is_serving) != is_serving) server_.SetServing(key, is_serving);
 }
 
 }  // namespace blixard::rpc

@@ -5,34 +5,29 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "raft/runtime/replica_status.h"
-#include "rpc/monitoring/health.h"
-#include "rpc/monitoring/repeating_thread.h"
 #include "rpc/server/grpc_server.h"
 #include "rpc/server/load_meter.h"
 
 namespace blixard::rpc {
 
-// Looks at the replica once a second, in a thread of its own. Health::runs is asked for with an
-// empty name or a full service name, the others as "reads" and "writes". "connections" is served
-// unless the server is overloaded.
+// Health::runs is asked for with an empty name or a full service name, the others as "reads" and
+// "writes". "connections" is served unless the server is overloaded. Not thread-safe.
 class HealthReport {
  public:
-  // `server` and `load` outlive this; `get_status` is called from that thread until the destructor
-  // returns.
-  HealthReport(GrpcServer& server, const LoadMeter& load,
-               std::function<raft::ReplicaStatus()> get_status);
-  ~HealthReport();  // says that nothing is served any more
+  // `server` and `load` outlive this.
+  HealthReport(GrpcServer& server, const LoadMeter& load);
+
+  void Update(const raft::ReplicaStatus& status);
 
  private:
-  void Tell(const Health& health);
-  void Tell(const std::string& name, bool is_serving);
+  void Tell(std::string_view name, bool is_serving);
 
   GrpcServer& server_;
   const LoadMeter& load_;
-  std::map<std::string, bool> told_;  // of the thread
-  RepeatingThread thread_;            // after what it uses
+  std::map<std::string, bool, std::less<>> told_;
 };
 
 }  // namespace blixard::rpc

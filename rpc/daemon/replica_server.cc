@@ -8,21 +8,23 @@
 #include <chrono>
 #include <functional>
 #include <optional>
-#include <random>
 #include <system_error>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "memory_optimization/buffer_pool.h"
 #include "raft/core/node_status.h"
 #include "raft/runtime/replica.h"
 #include "raft/runtime/replica_on_disk.h"
 #include "raft/storage/directory_path.h"
 #include "raft/storage/posix_file.h"
 #include "raft/storage/wal_options.h"
+#include "rpc/client/local_client.h"
 #include "rpc/client/state_differences.h"
 #include "rpc/daemon/health_report.h"
+#include "rpc/daemon/option_rules.h"
 #include "rpc/daemon/peer_flag_transport.h"
 #include "rpc/daemon/state_watch.h"
 #include "rpc/daemon/status_log.h"
@@ -30,6 +32,7 @@
 #include "rpc/monitoring/change_counts.h"
 #include "rpc/monitoring/monitoring_port.h"
 #include "rpc/monitoring/reading.h"
+#include "rpc/monitoring/repeating_thread.h"
 #include "rpc/net/host_port.h"
 #include "rpc/net/listening.h"
 #include "rpc/net/tcp_socket.h"
@@ -52,30 +55,14 @@
 #include "rpc/transport/peer_addresses.h"
 #include "rpc/transport/peer_service.h"
 #include "rpc/transport/peer_transport.h"
-#include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/leader/placement_planner.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
 namespace {
 
-// A body and what stands around it.
-constexpr size_t kLargestRequestBytes = scheduler::kMaxBodyBytes + (size_t{16} << 10);
 constexpr auto kShutdownGrace = std::chrono::milliseconds(500);
 constexpr size_t kMaxRaftConnections = 256;  // one per peer
-
-raft::ReplicaConfig RaftConfig(const ReplicaServerOptions& options) {
-  raft::ReplicaConfig config = options.replica;
-  config.seed = std::random_device()();
-  config.async_planning = true;
-  config.async_tasks = true;
-  config.max_request_bytes = std::max(config.max_request_bytes, kLargestRequestBytes);
-  config.max_batch_bytes = std::max(config.max_batch_bytes, 2 * kLargestRequestBytes);
-  config.max_append_bytes = std::max(config.max_append_bytes, 2 * kLargestRequestBytes);
-  if (options.join) return config;  // it waits for a leader
-  for (const auto& [id, address] : options.peers) config.voters.push_back(id);
-  return config;
-}
 
 // Long enough for a failover with a split vote, so that watches survive an ordinary election.
 std::chrono::nanoseconds WatchTimeout(const raft::ReplicaConfig& config) {
@@ -84,11 +71,12 @@ std::chrono::nanoseconds WatchTimeout(const raft::ReplicaConfig& config) {
 
 // A plan that reached the stall timeout would depose every leader at which it is retried. The
 // default limit, 2 s, also ends before the client's attempt timeout.
-scheduler::PlannerOptions PlannerOptionsOf(const ReplicaServerOptions& options) {
+scheduler::PlannerOptions PlannerOptionsOf(const EmbeddedServiceOptions& options) {
   return {.clock = std::chrono::steady_clock::now,
           .scores = options.scores,
-          .time_limit = absl::ToChronoNanoseconds(options.replica.stall_timeout / 5),
-          .scheduler = {.cache_bytes = options.scheduler_cache_bytes}};
+          .time_limit = absl::ToChronoNanoseconds(absl::Seconds(options.stall_timeout_s) / 5),
+          .scheduler = {.cache_bytes = options.scheduler_cache_bytes},
+          .plugins = options.plugins};
 }
 
 absl::Status MakeDataDirectory(const std::string& path) {
@@ -99,34 +87,14 @@ absl::Status MakeDataDirectory(const std::string& path) {
       absl::StrCat("cannot create --data-dir ", path, ": ", made.message()));
 }
 
-absl::Status CheckHttp(const ReplicaServerOptions& options) {
-  if (options.http.empty()) return absl::OkStatus();
-  if (absl::Status valid = CheckHostPort("http", options.http); !valid.ok()) return valid;
-  if (!AreOnePlace(options.http, options.listen)) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      "http: ", options.http, " uses the port of the gRPC service; choose another port"));
-}
-
-// Empty without a separate listener for Raft traffic.
-std::string RaftListenOf(const ReplicaServerOptions& options) {
-  const auto own = options.raft_addresses.find(options.replica.id);
-  const bool is_default = options.raft_listen.empty() && own != options.raft_addresses.end();
-  return is_default ? own->second : options.raft_listen;
-}
-
-absl::Status CheckRaftAddresses(const ReplicaServerOptions& options) {
-  if (absl::Status valid = CheckAddresses(options.raft_addresses); !valid.ok()) {
-    return absl::InvalidArgumentError(absl::StrCat("raft-address: ", valid.message()));
-  }
-  const std::string listen = RaftListenOf(options);
-  if (listen.empty()) return absl::OkStatus();
-  if (absl::Status valid = CheckHostPort("raft-listen", listen); !valid.ok()) return valid;
-  if (!AreOnePlace(listen, options.listen) &&
-      (options.http.empty() || !AreOnePlace(listen, options.http))) {
-    return absl::OkStatus();
-  }
-  return absl::InvalidArgumentError(absl::StrCat(
-      "raft-listen: ", listen, " uses the port of the gRPC or HTTP service; choose another port"));
+// An operator, also to the leader that a call is forwarded to.
+CallOrigin LocalOrigin(const EmbeddedServiceOptions& options) {
+  const std::string name = absl::StrCat("in-process/", static_cast<uint64_t>(options.id));
+  return {.address = name,
+          .host = name,
+          .is_secured = options.tls.ToPeers().IsSet(),
+          .certificate = {.name = name, .uris = {"blixard:operator"}},
+          .is_local = true};
 }
 
 bool IsWrite(const RequestHead& head) {
@@ -150,39 +118,14 @@ absl::Status WrongState(const StateDifference& difference, const std::string& da
 
 }  // namespace
 
-absl::Status ReplicaServerOptions::Validate() const {
-  if (absl::Status valid = CheckAddresses(peers); !valid.ok()) return valid;
-  if (absl::Status valid = CheckHostPort("listen", listen); !valid.ok()) return valid;
-  if (absl::Status valid = tls.Validate(); !valid.ok()) return valid;
-  if (absl::Status valid = CheckHttp(*this); !valid.ok()) return valid;
-  if (absl::Status valid = CheckRaftAddresses(*this); !valid.ok()) return valid;
-  if (absl::Status valid = fence.Validate(); !valid.ok()) return valid;
-  if (!tls.tokens.empty()) {
-    if (absl::Status valid = AccessTokens::Open(tls.tokens).status(); !valid.ok()) return valid;
-  }
-  if (data_directory.empty()) {
-    return absl::InvalidArgumentError("--data-dir is required");
-  }
-  for (size_t i = 0; i < scores.size(); ++i) {
-    if (!scores[i]) return absl::InvalidArgumentError(absl::StrCat("scores[", i, "] is null"));
-  }
-  return RaftConfig(*this).Validate();
-}
-
 // In the order in which they are built; each uses only what stands above it, but for the transport,
 // which tells the replica of broken connections.
 struct ReplicaServer::Parts {
-  Parts(const ReplicaServerOptions& options, std::function<void(const absl::Status&)> on_failure)
+  Parts(const EmbeddedServiceOptions& options, std::function<void(const absl::Status&)> on_failure)
       : options(options), on_failure(std::move(on_failure)) {}
 
   void Fail(const absl::Status& failure) {
     if (!failed.exchange(true) && on_failure) on_failure(failure);
-  }
-
-  v1::ReplicaStatus Describe() const {
-    v1::ReplicaStatus status;
-    cluster_service->Describe(on_disk->replica().Status(), &status);
-    return status;
   }
 
   grpc::Status Admit(CallContext& call) {
@@ -231,8 +174,8 @@ struct ReplicaServer::Parts {
 
   // Shares no thread, connection slot or memory budget with the clients' server.
   absl::Status OpenRaftListener() {
-    if (RaftListenOf(options).empty()) return absl::OkStatus();
-    const std::string listen = WhereToListen(RaftListenOf(options), options.raft_addresses);
+    if (options.raft_listen.empty()) return absl::OkStatus();
+    const std::string listen = WhereToListen(options.raft_listen, options.raft_addresses);
     LOG_IF(WARNING, options.tls.mode != TlsMode::kOnly && !IsOnLoopbackOnly(listen))
         << "the listener at " << listen << " allows unauthenticated Raft messages; see --tls";
     GrpcServerOptions server_options = ServerOptions(listen);
@@ -257,10 +200,10 @@ struct ReplicaServer::Parts {
       }
       access = std::make_unique<Access>(options.tls.peer_authority, std::move(tokens));
     }
-    admission.emplace(access.get(), options.client_limit);
+    admission.emplace(access.get(), ClientLimitOf(options));
     if (audit_log == nullptr) return absl::OkStatus();
     auditor.emplace(
-        *audit_log, static_cast<uint64_t>(options.replica.id),
+        *audit_log, static_cast<uint64_t>(options.id),
         [this] { return state_machine.applied_index().value; }, access.get());
     return absl::OkStatus();
   }
@@ -295,7 +238,7 @@ struct ReplicaServer::Parts {
     const bool relies_on_loopback =
         options.tls.mode == TlsMode::kOff && IsOnLoopbackOnly(options.http);
     site.emplace(state_machine,
-                 dashboard::DashboardOptions{.replica = options.replica.id,
+                 dashboard::DashboardOptions{.replica = options.id,
                                              .rejects_host_names = relies_on_loopback});
   }
 
@@ -317,8 +260,14 @@ struct ReplicaServer::Parts {
     return absl::OkStatus();
   }
 
-  const ReplicaServerOptions options;
+  const EmbeddedServiceOptions options;
   const std::function<void(const absl::Status&)> on_failure;
+  const raft::ReplicaConfig raft_config = RaftConfigOf(options);
+  // The log's buffers are reused after a snapshot. Each is up to twice as large as its entry.
+  const memory::BufferReserve log_buffers{
+      memory::BufferPool::Default(),
+      2 * (raft_config.snapshot_bytes + raft_config.max_retained_bytes)};
+  bool has_stopped = false;
   std::atomic<bool> failed{false};
   scheduler::PlacementStateMachine state_machine{{.cache_bytes = options.scheduler_cache_bytes}};
   scheduler::PlacementPlanner planner{state_machine, PlannerOptionsOf(options)};
@@ -338,17 +287,20 @@ struct ReplicaServer::Parts {
   std::optional<Auditor> auditor;
   std::optional<LifecycleServices> lifecycle;
   std::unique_ptr<GrpcServer> server;
+  std::shared_ptr<LocalChannel> local_channel;
   std::unique_ptr<GrpcServer> raft_server;  // only with a separate Raft address
   std::optional<HealthReport> health;
   std::optional<StatusLog> log;
-  std::optional<dashboard::Dashboard> site;  // only with an HTTP port
+  std::optional<RepeatingThread> status_poller;  // updates these two
+  std::optional<dashboard::Dashboard> site;      // only with an HTTP port
   std::optional<StateWatch> watch;
   std::unique_ptr<MonitoringPort> monitoring;
 };
 
 absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
-    const ReplicaServerOptions& options, std::function<void(const absl::Status&)> on_failure) {
-  if (absl::Status valid = options.Validate(); !valid.ok()) return valid;
+    const EmbeddedServiceOptions& given, std::function<void(const absl::Status&)> on_failure,
+    raft::LeadershipListener* leadership) {
+  const EmbeddedServiceOptions options = WithAddresses(given);
   if (absl::Status made = MakeDataDirectory(options.data_directory); !made.ok()) return made;
   auto parts = std::make_unique<Parts>(options, std::move(on_failure));
   Parts* const all = parts.get();
@@ -359,7 +311,7 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
   }
   if (absl::Status ready = parts->SetUpAccess(); !ready.ok()) return ready;
   parts->transport = std::make_unique<PeerTransport>(
-      options.replica.cluster, options.replica.id, options.peers,
+      options.cluster, options.id, options.peers,
       [all](raft::ReplicaId peer) {
         raft::Replica* const running = all->running_replica.load(std::memory_order_acquire);
         if (running != nullptr) running->ReportUnreachable(peer);
@@ -369,9 +321,12 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
       *parts->transport, options.peers,
       options.force_peer_addresses ? AddressPrecedence::kFlags : AddressPrecedence::kLog);
   absl::StatusOr<std::unique_ptr<raft::ReplicaOnDisk>> on_disk = raft::ReplicaOnDisk::Start(
-      RaftConfig(options),
-      {.directory = options.data_directory, .reserve_bytes = options.disk_reserve_bytes},
-      {.transport = transport, .state_machine = parts->state_machine, .planner = &parts->planner},
+      parts->raft_config,
+      {.directory = options.data_directory, .reserve_bytes = options.disk_reserve_mib * kMib},
+      {.transport = transport,
+       .state_machine = parts->state_machine,
+       .planner = &parts->planner,
+       .leadership = leadership},
       [all](const absl::Status& failure) { all->Fail(failure); });
   if (!on_disk.ok()) return on_disk.status();
   parts->on_disk = *std::move(on_disk);
@@ -384,22 +339,22 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
   LOG_IF(WARNING, is_open) << "the listener at " << listen
                            << " allows unauthenticated read and write access; see --tls";
   const auto find_address = [all](raft::ReplicaId id) { return all->transport->AddressOf(id); };
-  all->forwarder.emplace(ForwarderOptions{.cluster = options.replica.cluster,
-                                          .self = options.replica.id,
-                                          .is_enabled = options.forward_writes,
+  all->forwarder.emplace(ForwarderOptions{.cluster = options.cluster,
+                                          .self = options.id,
+                                          .is_enabled = !options.no_forwarding,
                                           .tls = options.tls.ToPeers(),
                                           .leader = [&replica] { return replica.leader(); },
                                           .find_address = find_address});
   const auto find_leader = [all] { return all->forwarder->FindLeader(); };
   all->placement_service.emplace(replica, all->planner, *all->admission, *all->forwarder,
-                                 WatchTimeout(options.replica));
+                                 WatchTimeout(all->raft_config));
   all->cluster_service.emplace(replica, all->state_machine, find_leader,
                                raft::WalOptions().segment_bytes, is_open, *all->admission,
                                [all] { return all->transport->ConnectionErrors(); });
   all->membership_service.emplace(replica, *all->forwarder, find_address, *all->admission);
   all->backup_service.emplace(replica, all->state_machine, *all->admission);
   all->peer_service.emplace(
-      options.replica.cluster, options.replica.id, replica,
+      options.cluster, options.id, replica,
       [all](raft::ReplicaId peer, absl::string_view address) {
         all->transport->Learn(peer, address);
       },
@@ -412,28 +367,35 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
                          all->membership_service->Methods(), all->backup_service->Methods(),
                          all->lifecycle->OperationMethods(), all->lifecycle->NodeMethods(),
                          all->lifecycle->RelayMethods(), all->peer_service->Methods(),
-                         ForwardingMethods(options.replica.cluster, options.replica.id)});
+                         ForwardingMethods(options.cluster, options.id)});
   if (!listening.ok()) return listening.status();
   all->server = *std::move(listening);
+  all->local_channel = all->server->OpenLocalChannel(LocalOrigin(options));
   if (absl::Status opened = all->OpenRaftListener(); !opened.ok()) return opened;
-  all->lifecycle->StartControllers(options.fence, all->auditor ? &*all->auditor : nullptr);
-  all->health.emplace(*all->server, all->admission->load(),
-                      [&replica] { return replica.Status(); });
-  all->log.emplace([&replica] { return replica.Status(); },
-                   [all](raft::ReplicaId id) { return all->transport->AddressOf(id); });
+  all->lifecycle->StartControllers(FenceOf(options), all->auditor ? &*all->auditor : nullptr);
+  all->health.emplace(*all->server, all->admission->load());
+  all->log.emplace(find_address);
+  all->status_poller.emplace(std::chrono::seconds(1), [all, &replica] {
+    raft::ReplicaStatus status = replica.Status();
+    all->health->Update(status);
+    all->log->Update(std::move(status));
+  });
   all->CreateDashboard();
-  all->watch.emplace([all] { return all->Describe(); },
-                     [all](raft::ReplicaId id) { return all->transport->AddressOf(id); },
-                     [all](const StateDifference& difference) {
-                       all->Fail(WrongState(difference, all->options.data_directory));
-                     },
-                     [&replica](raft::ReplicaId to) {
-                       replica.Request({.kind = raft::ReplicaRequest::Kind::kTransfer, .to = to});
-                     },
-                     options.slow_disk_patience, options.tls.ToPeers(),
-                     [all](const v1::ReplicaStatus& self, const auto& peers) {
-                       if (all->site.has_value()) all->site->Observe(self, peers);
-                     });
+  all->watch.emplace(
+      [all, &replica](v1::ReplicaStatus& status) {
+        all->cluster_service->Describe(replica.Status(), &status);
+      },
+      [all](raft::ReplicaId id) { return all->transport->AddressOf(id); },
+      [all](const StateDifference& difference) {
+        all->Fail(WrongState(difference, all->options.data_directory));
+      },
+      [&replica](raft::ReplicaId to) {
+        replica.Request({.kind = raft::ReplicaRequest::Kind::kTransfer, .to = to});
+      },
+      absl::Seconds(options.slow_disk_s), options.tls.ToPeers(),
+      [all](const v1::ReplicaStatus& self, const auto& peers) {
+        if (all->site.has_value()) all->site->Observe(self, peers);
+      });
   if (absl::Status opened = all->OpenMonitoring(); !opened.ok()) return opened;
   return server;
 }
@@ -443,17 +405,18 @@ ReplicaServer::ReplicaServer(std::unique_ptr<Parts> parts) : parts_(std::move(pa
 ReplicaServer::~ReplicaServer() { Stop(); }
 
 void ReplicaServer::Stop() {
+  if (std::exchange(parts_->has_stopped, true)) return;
   // Before the leadership goes, so that nobody new comes.
-  parts_->health.reset();
+  if (parts_->server != nullptr) parts_->server->StopServing();
   if (parts_->monitoring != nullptr) parts_->monitoring->BeginStop();
-  const absl::Duration limit = parts_->options.hand_over_limit;
+  const absl::Duration limit = absl::Milliseconds(parts_->options.hand_over_ms);
   raft::Replica& replica = parts_->on_disk->replica();
   if (parts_->server != nullptr && limit > absl::ZeroDuration() && !replica.HandOver(limit) &&
       HasOtherVoters(replica.Status().node)) {
     LOG(WARNING) << "leadership transfer failed; shutting down as the leader";
   }
   parts_->watch.reset();
-  parts_->log.reset();
+  parts_->status_poller.reset();
   parts_->monitoring.reset();
   // The replica ends the open calls, so that the server has nothing left to wait for.
   replica.Stop();
@@ -471,8 +434,16 @@ void ReplicaServer::Change(const ClientLimit& limit) { parts_->admission->Change
 
 bool ReplicaServer::IsLive() { return parts_->on_disk->replica().Status().stall.empty(); }
 
-bool ReplicaServer::HasLeader() const {
-  return parts_->on_disk->replica().leader() != raft::kNoReplica;
+raft::ReplicaId ReplicaServer::leader() const { return parts_->on_disk->replica().leader(); }
+
+std::unique_ptr<PlacementClient> ReplicaServer::NewClient(const ClientOptions& options) const {
+  return internal::LocalClient::Create(parts_->local_channel, options);
+}
+
+void ReplicaServer::RefreshPlugins() { parts_->planner.RefreshPlugins(); }
+
+const scheduler::PlacementStateMachine& ReplicaServer::state() const {
+  return parts_->state_machine;
 }
 
 raft::LogIndex ReplicaServer::applied_index() const {

@@ -11,9 +11,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "rpc/daemon/embedded_service.h"
 #include "rpc/daemon/process_log.h"
 #include "rpc/daemon/reload.h"
-#include "rpc/daemon/replica_server.h"
 #include "rpc/daemon/serve_flags.h"
 #include "rpc/daemon/service_manager.h"
 #include "rpc/daemon/settings.h"
@@ -27,23 +27,14 @@ int Usage(const absl::Status& wrong) {
   return 2;
 }
 
-std::vector<ReloadStep> StepsFor(const ReplicaServerOptions& options, ReplicaServer& server) {
-  const auto limit_clients = [&server](const ServeFlags& flags) {
-    server.Change({.calls = flags.client_calls, .calls_per_second = flags.client_calls_per_second});
-    return absl::OkStatus();
+std::vector<ReloadStep> StepsFor(const EmbeddedServiceOptions& options, EmbeddedService& service) {
+  const auto reconfigure = [&service](const ServeFlags& flags) {
+    return service.Reconfigure(flags.service);
   };
-  return {{"log-level",
-           [](const ServeFlags& flags) {
-             SetLogLevel(flags.log_level);
-             return absl::OkStatus();
-           }},
-          {"log-format",
-           [](const ServeFlags& flags) {
-             SetLogFormat(flags.log_format);
-             return absl::OkStatus();
-           }},
-          {"client-calls", limit_clients},
-          {"client-calls-per-second", limit_clients},
+  return {{"log-level", reconfigure},
+          {"log-format", reconfigure},
+          {"client-calls", reconfigure},
+          {"client-calls-per-second", reconfigure},
           // Read within five seconds of their change, whether a signal comes or not: this says
           // whether they can be used.
           {"certificates", [&options](const ServeFlags&) { return options.tls.Validate(); }}};
@@ -52,16 +43,14 @@ std::vector<ReloadStep> StepsFor(const ReplicaServerOptions& options, ReplicaSer
 int Serve(const SettingsSource& source) {
   absl::StatusOr<Settings> settings = source.Read();
   if (!settings.ok()) return Usage(settings.status());
-  const absl::StatusOr<ReplicaServerOptions> options = settings->flags.Parse();
+  const absl::StatusOr<EmbeddedServiceOptions> options = settings->flags.Parse();
   if (!options.ok()) return Usage(options.status());
-  SetLogLevel(settings->flags.log_level);
-  SetLogFormat(settings->flags.log_format);
   LogAllocationFailures();
   HoldTermination();
   HoldReload();
   std::atomic<bool> failed{false};
-  absl::StatusOr<std::unique_ptr<ReplicaServer>> server =
-      ReplicaServer::Start(*options, [&failed](const absl::Status& failure) {
+  absl::StatusOr<std::unique_ptr<EmbeddedService>> server =
+      EmbeddedService::Start(*options, [&failed](const absl::Status& failure) {
         LOG(ERROR) << "fatal error, stopping the replica: " << failure;
         failed.store(true);
         RequestTermination();
@@ -70,7 +59,7 @@ int Serve(const SettingsSource& source) {
     std::cerr << "blixardd serve: " << server.status().message() << "\n";
     return 1;
   }
-  LOG(INFO) << "replica " << options->replica.id << " is listening on " << options->listen;
+  LOG(INFO) << "replica " << options->id << " is listening on " << options->listen;
   TellServiceManager("READY=1");
   Reload reload(source, *std::move(settings), StepsFor(*options, **server));
   const absl::Duration interval = std::min(WatchdogInterval(), absl::Hours(1));
@@ -80,7 +69,7 @@ int Serve(const SettingsSource& source) {
     if ((*server)->IsLive()) TellServiceManager("WATCHDOG=1");
   }
   TellServiceManager("STOPPING=1");
-  (*server)->Stop();
+  server->reset();
   return failed.load() ? 1 : 0;
 }
 

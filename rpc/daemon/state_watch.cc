@@ -6,9 +6,11 @@
 #include <optional>
 #include <utility>
 
-#include "absl/status/statusor.h"
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "rpc/daemon/better_leader.h"
+#include "scheduler/replicated/format/state_digest.h"
+#include "scheduler/replicated/store/checkpoint_ring.h"
 
 namespace blixard::rpc {
 namespace {
@@ -18,9 +20,24 @@ constexpr auto kInterval = std::chrono::seconds(3);
 // Whoever stops this replica may have to wait so long.
 constexpr absl::Duration kPatience = absl::Seconds(2);
 
+// A status that is empty, but has the memory for all checkpoints. A replica gains them one by one.
+v1::ReplicaStatus MakeRoomyStatus() {
+  const std::string digest = scheduler::FormatDigest({});
+  v1::ReplicaStatus status;
+  for (size_t i = 0; i <= scheduler::CheckpointRing::kKept; ++i) {
+    v1::StateCheckpoint& checkpoint = *status.add_checkpoints();
+    checkpoint.set_digest(digest);
+    checkpoint.set_nodes_digest(digest);
+    checkpoint.set_vms_digest(digest);
+    checkpoint.set_requests_digest(digest);
+  }
+  status.Clear();
+  return status;
+}
+
 }  // namespace
 
-StateWatch::StateWatch(std::function<v1::ReplicaStatus()> get_status,
+StateWatch::StateWatch(std::function<void(v1::ReplicaStatus&)> get_status,
                        std::function<std::string(raft::ReplicaId)> address_of,
                        std::function<void(const StateDifference&)> on_odd,
                        std::function<void(raft::ReplicaId)> hand_over,
@@ -31,21 +48,26 @@ StateWatch::StateWatch(std::function<v1::ReplicaStatus()> get_status,
       hand_over_(std::move(hand_over)),
       tls_(tls),
       on_polled_(std::move(on_polled)),
+      self_(MakeRoomyStatus()),
       slow_disk_(slow_disk_patience),
       thread_(kInterval, [this] { Look(); }) {}
 
 void StateWatch::Look() {
-  const v1::ReplicaStatus self = get_status_();
-  std::vector<v1::ReplicaStatus> replicas = AskPeers(self);
-  if (!thread_.stopping()) on_polled_(self, replicas);
-  LookForLeader(self, replicas);
-  replicas.push_back(self);
-  for (const StateDifference& difference :
-       differences_.Take(FindStateDifferences(self, replicas))) {
-    if (difference.odd == self.replica_id()) {
+  self_.Clear();
+  get_status_(self_);
+  AskPeers(self_);
+  if (!thread_.stopping()) on_polled_(self_, peers_);
+  LookForLeader(self_, peers_);
+
+  peers_.emplace_back().Swap(&self_);
+  std::vector<StateDifference> found = FindStateDifferences(peers_.back(), peers_);
+  self_.Swap(&peers_.back());
+  peers_.pop_back();
+  for (const StateDifference& difference : differences_.Take(std::move(found))) {
+    if (difference.odd == self_.replica_id()) {
       on_odd_(difference);
     } else {
-      LOG(WARNING) << "replica " << self.replica_id() << ": " << ToString(difference);
+      LOG(WARNING) << "replica " << self_.replica_id() << ": " << ToString(difference);
     }
   }
 }
@@ -69,9 +91,9 @@ void StateWatch::LookForLeader(const v1::ReplicaStatus& self,
   }
 }
 
-std::vector<v1::ReplicaStatus> StateWatch::AskPeers(const v1::ReplicaStatus& self) {
+void StateWatch::AskPeers(const v1::ReplicaStatus& self) {
   if (tls_watch_.HasChanged()) clients_.clear();
-  std::vector<v1::ReplicaStatus> answers;
+  size_t answers = 0;
   std::map<std::string, std::unique_ptr<ReplicaClient>> clients;
   const v1::MemberIds& members = self.members();
   for (const auto* ids : {&members.voters(), &members.outgoing_voters(), &members.learners()}) {
@@ -82,19 +104,19 @@ std::vector<v1::ReplicaStatus> StateWatch::AskPeers(const v1::ReplicaStatus& sel
       client = std::move(clients_[address]);
       if (client == nullptr) client = std::make_unique<ReplicaClient>(address, kPatience, tls_);
       if (thread_.stopping()) continue;
-      absl::StatusOr<v1::ReplicaStatus> answer = client->GetStatusNow();
-      if (answer.ok()) {
-        answers.push_back(*std::move(answer));
-      } else if (absl::IsPermissionDenied(answer.status()) ||
-                 absl::IsUnauthenticated(answer.status())) {
+      if (answers == peers_.size()) peers_.push_back(MakeRoomyStatus());
+      const absl::Status asked = client->GetStatusNow(peers_[answers]);
+      if (asked.ok()) {
+        ++answers;
+      } else if (absl::IsPermissionDenied(asked) || absl::IsUnauthenticated(asked)) {
         LOG_EVERY_T(WARNING, 60) << "cannot compare state digests with replica " << id << ": "
-                                 << answer.status().message();
+                                 << asked.message();
         client.reset();  // only a new handshake can change that
       }
     }
   }
   clients_ = std::move(clients);
-  return answers;
+  peers_.resize(answers);
 }
 
 }  // namespace blixard::rpc

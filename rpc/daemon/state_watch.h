@@ -30,12 +30,12 @@ class StateWatch {
   using OnPolled = std::function<void(const v1::ReplicaStatus& self,
                                       const std::vector<v1::ReplicaStatus>& peers)>;
 
-  // All are called from that thread until the destructor returns. `get_status` gives what this
-  // replica tells of itself, `address_of` says where a member is reached (empty = not known).
-  // `on_odd` is told how this replica differs from a majority, `hand_over` who should lead in its
-  // place (better_leader.h, slow_disk.h); neither may wait for this object. `on_polled` gets the
-  // statuses of each round.
-  StateWatch(std::function<v1::ReplicaStatus()> get_status,
+  // All are called from that thread until the destructor returns. `get_status` fills an empty
+  // message with the status of this replica, `address_of` says where a member is reached (empty =
+  // not known). `on_odd` is told how this replica differs from a majority, `hand_over` who should
+  // lead in its place (better_leader.h, slow_disk.h); neither may wait for this object. `on_polled`
+  // gets the statuses of each round.
+  StateWatch(std::function<void(v1::ReplicaStatus&)> get_status,
              std::function<std::string(raft::ReplicaId)> address_of,
              std::function<void(const StateDifference&)> on_odd,
              std::function<void(raft::ReplicaId)> hand_over, absl::Duration slow_disk_patience,
@@ -44,9 +44,9 @@ class StateWatch {
  private:
   void Look();
   void LookForLeader(const v1::ReplicaStatus& self, const std::vector<v1::ReplicaStatus>& replicas);
-  std::vector<v1::ReplicaStatus> AskPeers(const v1::ReplicaStatus& self);
+  void AskPeers(const v1::ReplicaStatus& self);
 
-  const std::function<v1::ReplicaStatus()> get_status_;
+  const std::function<void(v1::ReplicaStatus&)> get_status_;
   const std::function<std::string(raft::ReplicaId)> address_of_;
   const std::function<void(const StateDifference&)> on_odd_;
   const std::function<void(raft::ReplicaId)> hand_over_;
@@ -54,6 +54,9 @@ class StateWatch {
   TlsFilesWatch tls_watch_{tls_};
   const OnPolled on_polled_;
   std::map<std::string, std::unique_ptr<ReplicaClient>> clients_;  // of members, by address
+  // Kept from round to round for their memory: a status has hundreds of strings.
+  v1::ReplicaStatus self_;
+  std::vector<v1::ReplicaStatus> peers_;
   ConfirmedDifferences differences_;
   SlowDisk slow_disk_;
   RepeatingThread thread_;  // after what it uses

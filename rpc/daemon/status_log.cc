@@ -2,7 +2,6 @@
 
 #include <glog/logging.h>
 
-#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,14 +9,7 @@
 
 namespace blixard::rpc {
 
-StatusLog::StatusLog(std::function<raft::ReplicaStatus()> get_status,
-                     std::function<std::string(raft::ReplicaId)> address_of)
-    : get_status_(std::move(get_status)),
-      address_of_(std::move(address_of)),
-      thread_(std::chrono::seconds(1), [this] { Look(); }) {}
-
-void StatusLog::Look() {
-  raft::ReplicaStatus now = get_status_();
+void StatusLog::Update(raft::ReplicaStatus now) {
   for (const StatusChange& change : FindStatusChanges(last_, now, address_of_)) {
     const std::string line =
         absl::StrCat("replica ", static_cast<uint64_t>(now.node.id), ": ", change.text);

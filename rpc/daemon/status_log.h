@@ -4,27 +4,25 @@
 
 #include <functional>
 #include <string>
+#include <utility>
 
 #include "raft/core/types.h"
 #include "raft/runtime/replica_status.h"
-#include "rpc/monitoring/repeating_thread.h"
 
 namespace blixard::rpc {
 
-// Looks at the replica once a second, in a thread of its own.
+// Not thread-safe.
 class StatusLog {
  public:
-  // Both functions are called from that thread until the destructor returns.
-  StatusLog(std::function<raft::ReplicaStatus()> get_status,
-            std::function<std::string(raft::ReplicaId)> address_of);
+  explicit StatusLog(std::function<std::string(raft::ReplicaId)> address_of)
+      : address_of_(std::move(address_of)) {}
+
+  // Logs how `now` differs from the status of the last call.
+  void Update(raft::ReplicaStatus now);
 
  private:
-  void Look();
-
-  const std::function<raft::ReplicaStatus()> get_status_;
   const std::function<std::string(raft::ReplicaId)> address_of_;
   raft::ReplicaStatus last_;
-  RepeatingThread thread_;  // after what it uses
 };
 
 }  // namespace blixard::rpc

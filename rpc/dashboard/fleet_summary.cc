@@ -34,13 +34,9 @@ void CopyAmount(const Totals::Amount& from, Amount& to) {
   to.set_allocatable(static_cast<double>(from.allocatable));
 }
 
-void ReadLabel(const scheduler::Profile& profile, absl::string_view key, std::string& value) {
-  const std::string* const found = scheduler::FindLabel(profile.labels, key);
-  if (found == nullptr) {
-    value.clear();
-  } else {
-    value = *found;
-  }
+void ReadLabel(const scheduler::ProfileView& node, absl::string_view key, std::string& value) {
+  const absl::string_view found = node.FindLabel(key).value_or("");
+  value.assign(found.data(), found.size());
 }
 
 // Returns the node to continue with, or kNoNode at the end.
@@ -50,8 +46,8 @@ NodeId AddSomeNodes(const Fleet& fleet, NodeId from, FleetSummary& summary) {
   NodeId node = fleet.FirstNodeAtOrAfter(from);
   for (size_t i = 0; i < kNodesPerLock && node != scheduler::kNoNode; ++i) {
     const size_t row = Fleet::RowOf(node);
-    ReadLabel(fleet.profile(row), scheduler::kZoneLabel, key.first);
-    ReadLabel(fleet.profile(row), scheduler::kRackLabel, key.second);
+    ReadLabel(fleet.attributes(row), scheduler::kZoneLabel, key.first);
+    ReadLabel(fleet.attributes(row), scheduler::kRackLabel, key.second);
     // The nodes of a rack are usually registered one after the other.
     if (rack == summary.racks.end() || rack->first != key) {
       rack = summary.racks.try_emplace(key).first;

@@ -51,7 +51,7 @@ ControllerThreads::ControllerThreads(const ServiceParts& parts, scheduler::Lifec
       fence_(std::move(fence)),
       auditor_(auditor),
       reconciler_(kPollInterval, [this] { Reconcile(); }) {
-  if (!fence_.program.empty()) fencer_.emplace(kPollInterval, [this] { FenceNext(); });
+  if (fence_.is_enabled()) fencer_.emplace(kPollInterval, [this] { FenceNext(); });
 }
 
 absl::Status ControllerThreads::Propose(absl::string_view name, absl::string_view body) {
@@ -85,7 +85,8 @@ void ControllerThreads::FenceNext() {
   ExtendLeasesIfOverloaded();
   const auto target = driver_.NextToFence(std::chrono::steady_clock::now());
   if (!target.has_value()) return;
-  LOG(WARNING) << "node " << target->node << " is silent; running " << fence_.program;
+  LOG(WARNING) << "node " << target->node << " is silent; running "
+               << (fence_.callback ? "the fence callback" : fence_.program);
   absl::Status fenced = fence_.Run(target->node, target->incarnation, is_cancelled);
   if (fenced.ok()) {
     scheduler::stored::LifecycleRequest command;

@@ -10,6 +10,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "rpc/client/steady_timer.h"
 #include "rpc/program/run_program.h"
 
 namespace blixard::rpc {
@@ -30,6 +31,11 @@ absl::Status FenceCommand::Validate() const {
 
 absl::Status FenceCommand::Run(const std::string& node, uint64_t incarnation,
                                absl::FunctionRef<bool()> is_cancelled) const {
+  if (callback) {
+    const SteadyTime deadline = After(timeout);
+    return callback(node, incarnation,
+                    [&] { return is_cancelled() || TimeUntil(deadline) <= absl::ZeroDuration(); });
+  }
   // A node named "--help" would make many programs exit with 0.
   if (node.starts_with('-')) {
     return absl::InvalidArgumentError("the command would take the node's name for an option");

@@ -1,8 +1,9 @@
-// Runs the operator's program that powers a node off.
+// Runs the operator's program, or the embedder's function, that powers a node off.
 #ifndef BLIXARD_RPC_OPERATIONS_FENCE_COMMAND_H_
 #define BLIXARD_RPC_OPERATIONS_FENCE_COMMAND_H_
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -12,8 +13,14 @@
 namespace blixard::rpc {
 
 struct FenceCommand {
-  std::string program{};  // an absolute path; empty: no automatic fencing
+  std::string program{};  // an absolute path
   absl::Duration timeout = absl::Seconds(60);
+  // Instead of the program. Its last argument also turns true after the timeout.
+  std::function<absl::Status(const std::string& node, uint64_t incarnation,
+                             const std::function<bool()>& is_cancelled)>
+      callback{};
+
+  bool is_enabled() const { return !program.empty() || callback; }
 
   // kInvalidArgument unless the program is a binary, or a script whose interpreter exists.
   absl::Status Validate() const;

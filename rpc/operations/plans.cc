@@ -114,6 +114,7 @@ void AddLosses(const Sandbox& sandbox, std::vector<scheduler::DomainLoss> losses
       vm.set_tenant(std::string(key.tenant));
       vm.set_name(std::string(key.name));
       vm.set_reason(static_cast<v1::Reason>(blocked.misfit));
+      vm.set_message(blocked.message);
     }
   }
 }

@@ -131,7 +131,7 @@ void Call::Execute(const CallOps& ops) {
 void Call::QueueOutput() {
   is_writing_ = true;
   const bool is_large = written_.size() > kSmallCallBytes;
-  was_large_ = was_large_ || is_large;
+  was_large_ = was_large_ || (is_large && written_.size() > kept_bytes_ / 2);
   account_->Recharge(written_charged_bytes_, 0);
   if (is_aborted()) return ClearBuffer(written_, spare_bytes());
   std::swap(sending_, written_);
@@ -177,7 +177,7 @@ bool Call::TakeMessage(google::protobuf::Message& message) {
     return false;
   }
   request_bytes_ = input_.parsed_bytes();
-  input_.Shrink(spare_bytes());
+  input_.Shrink(std::max(spare_bytes(), kept_bytes_ / 2));
   EnforceBudget();
   if (is_aborted()) return false;
   has_delivered_ = true;
@@ -215,7 +215,7 @@ void Call::UpdateCharge() {
   const size_t bytes = head_.bytes() + ChargeFor(input_.buffered_bytes(), input_.capacity_bytes()) +
                        request_bytes_ + ChargeFor(output_bytes, sending_.capacity()) +
                        ChargeFor(0, written_spare_bytes_);
-  was_large_ = was_large_ || bytes > kSmallCallBytes;
+  was_large_ = was_large_ || bytes > kept_bytes_;
   account_->Recharge(charged_bytes_, std::max(bytes, kSmallCallBytes));
 }
 
@@ -273,7 +273,7 @@ void Call::Leave() {
   request_bytes_ = 0;
   was_large_ = false;
   input_.Clear();
-  input_.Shrink(kSmallCallBytes);
+  input_.Shrink(std::max(kSmallCallBytes, kept_bytes_ / 2));
   withheld_window_ = 0;
   has_all_input_ = false;
   has_delivered_ = false;

@@ -90,7 +90,8 @@ class Call : public ServerStream {
   CallKind kind() const { return kind_; }
   int32_t stream() const { return stream_; }
   bool has_output() const { return sent_ < sending_.size(); }
-  size_t TakeOutput(uint8_t* to, size_t size);  // returns the bytes copied
+  size_t output_bytes() const { return sending_.size() - sent_; }  // of one message
+  size_t TakeOutput(uint8_t* to, size_t size);                     // returns the bytes copied
   // The status is final. It is sent after the remaining output.
   bool has_ended() const { return is_finished_ || failure_.has_value(); }
   const grpc::Status& status() const { return failure_.has_value() ? *failure_ : status_; }
@@ -124,10 +125,12 @@ class Call : public ServerStream {
   bool is_closed() const { return wire_ == nullptr; }
   bool is_aborted() const { return failure_.has_value(); }
   bool is_finished() const { return is_finished_; }  // by the handler
-  bool was_large() const { return was_large_; }      // it exceeded kSmallCallBytes at some time
+  bool was_large() const { return was_large_; }      // it exceeded kept_bytes_ at some time
+  size_t parsed_bytes() const { return input_.parsed_bytes(); }
 
   google::protobuf::Message* reading_ = nullptr;
   bool is_writing_ = false;
+  size_t kept_bytes_ = kSmallCallBytes;  // of a request, from one call to the next
 
  private:
   enum class Turn : uint8_t { kNone, kAwaited, kGranted };

@@ -22,6 +22,7 @@ struct CallOrigin {
   ShownCertificate certificate = {};  // of a secured connection
   std::string forwarded_by = {};      // address of the forwarding replica; empty for a direct call
   bool continues_stream = false;      // a forwarded message that is not the first of its stream
+  bool is_local = false;              // it comes from this process
 };
 
 class CallContext {

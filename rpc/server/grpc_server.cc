@@ -16,6 +16,7 @@
 #include "rpc/server/call_rules.h"
 #include "rpc/server/handshake_thread.h"
 #include "rpc/server/health_service.h"
+#include "rpc/server/local_server.h"
 #include "rpc/server/new_connection.h"
 #include "rpc/server/reflection_service.h"
 #include "rpc/server/server_thread.h"
@@ -90,6 +91,7 @@ struct GrpcServer::Parts {
       handshake_threads;  // with TLS, one per client thread
   size_t next = 0;        // of client_threads
   std::optional<AcceptLoop> loop;
+  std::shared_ptr<LocalServer> local;
 };
 
 absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(
@@ -132,11 +134,17 @@ void GrpcServer::SetServing(const std::string& name, bool is_serving) {
 
 void GrpcServer::StopServing() { parts_->health.StopServing(); }
 
+std::shared_ptr<LocalChannel> GrpcServer::OpenLocalChannel(CallOrigin origin) {
+  parts_->local = std::make_shared<LocalServer>(parts_->rules, std::move(origin));
+  return parts_->local;
+}
+
 void GrpcServer::Stop(std::chrono::milliseconds grace) {
   parts_->loop.reset();
   parts_->handshake_threads.clear();
   for (const auto& thread : parts_->client_threads) thread->BeginStop(grace);
   if (parts_->peer_thread != nullptr) parts_->peer_thread->BeginStop(grace);
+  if (parts_->local != nullptr) parts_->local->Stop();
   parts_->client_threads.clear();
   parts_->peer_thread.reset();
 }

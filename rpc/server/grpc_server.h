@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "rpc/net/local_channel.h"
 #include "rpc/net/tcp_socket.h"
 #include "rpc/net/tls.h"
 #include "rpc/server/call_hooks.h"
@@ -50,6 +51,10 @@ class GrpcServer {
   // served from the start. Thread-safe.
   void SetServing(const std::string& name, bool is_serving);
   void StopServing();  // none, for good: who balances load goes elsewhere before Stop
+
+  // For calls from this process, which come from `origin`. Stop ends them, and the channel then
+  // refuses further ones. Call it at most once.
+  std::shared_ptr<LocalChannel> OpenLocalChannel(CallOrigin origin);
 
   // Takes no connection any more, gives the calls under way `grace` to end, cancels those that are
   // left, and waits for them. Not from a call. Again: does nothing.

@@ -26,6 +26,11 @@ inline constexpr MemoryLimits kAnonymousMemoryLimits = {.server_bytes = size_t{1
 
 // Every call is charged at least this much, and pooled calls keep buffers up to this size.
 inline constexpr size_t kSmallCallBytes = size_t{4} << 10;
+// So many calls of a method at once come from a second pool, which keeps larger buffers and
+// messages.
+inline constexpr size_t kMaxRoomyCalls = 128;
+inline constexpr size_t kRoomyCallBytes = size_t{48} << 10;
+
 // Each connection has this much outside the budget, so that an agent's heartbeat always fits.
 inline constexpr size_t kConnectionAllowanceBytes = 4 * kSmallCallBytes;
 

@@ -32,6 +32,9 @@ class ReusedMessage {
     return *on_heap_;
   }
 
+  // Includes the capacity that Clear has kept. Takes time in proportion to it.
+  size_t ComputeHeapBytes() const { return on_heap_ != nullptr ? on_heap_->SpaceUsedLong() : 0; }
+
   // Keeps the capacity.
   void Clear() {
     if (on_heap_ != nullptr) on_heap_->Clear();

@@ -20,10 +20,7 @@ void ServiceMethods::AddUnary(absl::string_view name, UnaryMethod method,
                               absl::string_view pool_name) {
   std::shared_ptr<UnaryCall::Pool> pool;
   if (!pool_name.empty()) {
-    pool = std::make_shared<UnaryCall::Pool>(
-        std::string_view(pool_name.data(), pool_name.size()),
-        memory::PoolConfig{
-            .min_size = 16, .max_size = 4096, .on_exhausted = memory::OnExhausted::kHeap});
+    pool = std::make_shared<UnaryCall::Pool>(std::string_view(pool_name.data(), pool_name.size()));
   }
   AddPath(name).make_call = [method = std::move(method), pool] {
     return UnaryCall::Acquire(method, pool.get());

@@ -1,11 +1,26 @@
 #include "rpc/server/unary_call.h"
 
+#include <string>
 #include <utility>
 
 namespace blixard::rpc {
 
+UnaryCall::Pool::Pool(std::string_view name)
+    : small(name, {.min_size = 16, .max_size = 4096, .on_exhausted = memory::OnExhausted::kHeap}),
+      roomy(std::string(name) + "_roomy",
+            {.max_size = 2 * kMaxRoomyCalls, .on_exhausted = memory::OnExhausted::kHeap}) {}
+
 UnaryCall* UnaryCall::Acquire(const UnaryMethod& method, Pool* pool) {
-  UnaryCall* const call = pool == nullptr ? new UnaryCall() : pool->Acquire().Detach();
+  UnaryCall* call = nullptr;
+  if (pool == nullptr) {
+    call = new UnaryCall();
+  } else if (pool->roomy_calls++ < kMaxRoomyCalls) {
+    call = pool->roomy.Acquire().Detach();
+    call->kept_bytes_ = kRoomyCallBytes;
+  } else {
+    --pool->roomy_calls;
+    call = pool->small.Acquire().Detach();
+  }
   call->method_ = &method;
   call->pool_ = pool;
   return call;
@@ -30,6 +45,14 @@ void UnaryCall::React() {
   if (is_closed()) Leave();
 }
 
+// A message keeps the capacity of each field, so requests that fill different fields add up.
+void UnaryCall::LimitKeptRequest() {
+  unmeasured_bytes_ += parsed_bytes();
+  if (unmeasured_bytes_ < kRoomyCallBytes) return;
+  unmeasured_bytes_ = 0;
+  if (request_.ComputeHeapBytes() > kRoomyCallBytes) request_.Free();
+}
+
 void UnaryCall::Reset() {
   has_started_ = false;
   request_.Clear();
@@ -39,9 +62,11 @@ void UnaryCall::Reset() {
 void UnaryCall::Release() {
   if (pool_ == nullptr) {
     delete this;
-  } else {
-    pool_->Attach(this).Reset();
+    return;
   }
+  LimitKeptRequest();
+  if (is_roomy()) --pool_->roomy_calls;
+  (is_roomy() ? pool_->roomy : pool_->small).Attach(this).Reset();
 }
 
 }  // namespace blixard::rpc

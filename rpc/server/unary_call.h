@@ -2,6 +2,10 @@
 #ifndef BLIXARD_RPC_SERVER_UNARY_CALL_H_
 #define BLIXARD_RPC_SERVER_UNARY_CALL_H_
 
+#include <atomic>
+#include <cstddef>
+#include <string_view>
+
 #include "memory_optimization/object_pool.h"
 #include "rpc/server/call.h"
 #include "rpc/server/method.h"
@@ -12,11 +16,19 @@ namespace blixard::rpc {
 // Runs the handler once the whole request has arrived.
 class UnaryCall final : public Call {
  public:
-  using Pool = memory::ObjectPool<UnaryCall>;
+  // Serves one method. The size of a request is not known when its call begins, so a call is roomy
+  // whenever fewer than kMaxRoomyCalls others are.
+  struct Pool {
+    explicit Pool(std::string_view name);
+
+    memory::ObjectPool<UnaryCall> small;
+    memory::ObjectPool<UnaryCall> roomy;
+    std::atomic<size_t> roomy_calls{0};
+  };
 
   UnaryCall() : Call(CallKind::kUnary) {}
 
-  // `method` and `pool` outlive the call. A pool serves one method; null: the heap.
+  // `method` and `pool` outlive the call. Without a pool, it comes from the heap.
   static UnaryCall* Acquire(const UnaryMethod& method, Pool* pool);
 
   void Finish(grpc::Status status) override;
@@ -27,9 +39,13 @@ class UnaryCall final : public Call {
   void React() override;
   void Release() override;
 
+  bool is_roomy() const { return kept_bytes_ > kSmallCallBytes; }
+  void LimitKeptRequest();
+
   const UnaryMethod* method_ = nullptr;
   Pool* pool_ = nullptr;
-  bool has_started_ = false;  // the handler has been called
+  bool has_started_ = false;     // the handler has been called
+  size_t unmeasured_bytes_ = 0;  // parsed into request_ since its size was checked
   ReusedMessage request_;
   ReusedMessage response_;
 };

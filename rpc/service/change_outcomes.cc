@@ -129,6 +129,8 @@ absl::string_view ReasonOf(OutcomeCode code) {
       return "VERSION_MISMATCH";
     case OutcomeCode::kBadArgument:
       return "INVALID";
+    case OutcomeCode::kPluginFailed:
+      return "PLUGIN_FAILED";
   }
   return "UNKNOWN";
 }
@@ -181,6 +183,9 @@ grpc::Status Describe(OutcomeCode code, const Request& request) {
     case OutcomeCode::kBadArgument:
       return {grpc::StatusCode::INVALID_ARGUMENT,
               Cannot(request, "the result would be invalid; nothing was changed")};
+    case OutcomeCode::kPluginFailed:
+      return {grpc::StatusCode::FAILED_PRECONDITION,
+              Cannot(request, "a plug-in has failed; nothing was changed")};
     case OutcomeCode::kNoGroup:
       return {grpc::StatusCode::NOT_FOUND, "placement group not found; see blixardctl group list"};
     case OutcomeCode::kIdReused:

@@ -8,20 +8,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "raft/core/types.h"
-#include "rpc/service/lifecycle_status.h"
-#include "rpc/service/specs.h"
+#include "rpc/service/change_messages.h"
 #include "rpc/status/error_status.h"
 #include "scheduler/core/tenants.h"
-#include "scheduler/replicated/format/lifecycle.pb.h"
-#include "scheduler/replicated/store/change_feed.h"
 
 namespace blixard::rpc {
 namespace {
 
-using scheduler::StateChange;
-
-// A response has more only where one entry has.
-constexpr int kEnoughChanges = 1000;
 // Replicas apply tens of thousands of entries a second: what came meanwhile is told at once.
 constexpr auto kPause = std::chrono::milliseconds(1);
 // How far the state is, for those whom no change concerned.
@@ -30,71 +23,6 @@ constexpr auto kTellProgressEvery = std::chrono::seconds(1);
 constexpr auto kIdleProgressInterval = std::chrono::seconds(5);
 // Shorter than the interval of the probe, so that a poll can find it with no read in flight.
 constexpr auto kPollInterval = std::chrono::milliseconds(250);
-
-v1::Change::Kind KindOf(const StateChange& change) {
-  switch (change.kind) {
-    case StateChange::Kind::kNode:
-      return v1::Change::NODE;
-    case StateChange::Kind::kNodeGone:
-      return v1::Change::NODE_GONE;
-    case StateChange::Kind::kVm:
-      return v1::Change::VM;
-    case StateChange::Kind::kVmGone:
-    case StateChange::Kind::kVmLeft:
-      return v1::Change::VM_GONE;
-    case StateChange::Kind::kVmStatus:
-      return v1::Change::VM_STATUS;
-    case StateChange::Kind::kNodeStatus:
-      return v1::Change::NODE_STATUS;
-    case StateChange::Kind::kOperation:
-      break;
-  }
-  return v1::Change::OPERATION;
-}
-
-void AddEventStatus(const StateChange& change, v1::Change& message) {
-  using scheduler::stored::Operation;
-  const StateChange::Status& status = change.status;
-  if (change.kind == StateChange::Kind::kVmStatus) {
-    message.mutable_vm_status()->set_observed(static_cast<v1::VmState>(status.state));
-    message.mutable_vm_status()->set_desired(status.is_stopped ? v1::VM_STATE_STOPPED
-                                                               : v1::VM_STATE_RUNNING);
-  } else if (change.kind == StateChange::Kind::kNodeStatus && change.node != scheduler::kNoNode) {
-    message.mutable_node_status()->set_state(static_cast<v1::NodeStatus::State>(status.state));
-  } else if (change.kind == StateChange::Kind::kOperation) {
-    v1::Change::OperationStatus& operation = *message.mutable_operation_status();
-    operation.set_kind(Operation::Kind_Name(static_cast<Operation::Kind>(status.operation_kind)));
-    operation.set_state(Operation::State_Name(static_cast<Operation::State>(status.state)));
-    operation.set_subject(std::string(change.name.view()));
-    operation.set_total(status.total);
-    operation.set_done(status.done);
-    operation.set_blocked(status.is_blocked);
-  }
-}
-
-void FillIn(const StateChange& change, v1::Change* message) {
-  AddEventStatus(change, *message);
-  message->set_kind(KindOf(change));
-  message->set_index(change.index.value);
-  if (change.kind == StateChange::Kind::kOperation) {
-    message->set_operation(static_cast<uint64_t>(change.vm));
-    message->set_tenant(std::string(change.tenant.view()));
-    return;
-  }
-  message->set_node_id(static_cast<uint32_t>(change.node));
-  const auto text = [](const scheduler::InlineName& name) { return std::string(name.view()); };
-  message->set_node_name(std::string(NodeNameOf(change)));
-  ToMessage(change.resources, message->mutable_resources());
-  for (int detail = 1; detail <= v1::Change::Detail_MAX; ++detail) {
-    if ((change.details >> detail & 1) == 0) continue;
-    message->add_details(static_cast<v1::Change::Detail>(detail));
-  }
-  if (!IsOfVm(change)) return;
-  SetCellsAndGpus(change, *message);
-  message->set_vm_id(static_cast<uint64_t>(change.vm));
-  message->set_vm_name(text(change.name));
-  message->set_tenant(text(change.tenant));
-}
 
 grpc::Status Stopping() {
   return {grpc::StatusCode::UNAVAILABLE,
@@ -163,23 +91,14 @@ class ChangeWatches::Watch : public StreamHandler {
     if (freshness.is_cut_off) return EndSoon(CutOff());
     if (is_writing_ || has_finished_) return;
     response_.Clear();
-    raft::LogIndex last = told_;
-    bool is_full = false;
-    const std::optional<raft::LogIndex> applied =
-        state.ReadChanges(told_, [&](const StateChange& change) {
-          is_full = response_.changes_size() >= kEnoughChanges && change.index != last;
-          if (is_full) return false;
-          last = change.index;
-          if (Concerns(change)) FillIn(change, response_.add_changes());
-          return true;
-        });
-    if (!applied) return End(Forgotten());
-    if (told_ > std::max(*applied, freshness.committed)) {
+    const std::optional<ChangesRead> read = ReadChanges(state, request_, told_, response_);
+    if (!read) return End(Forgotten());
+    if (told_ > std::max(read->applied, freshness.committed)) {
       // Either this replica lags, or the position is not from this cluster's history.
       if (freshness.confirmed_at > started_at_) End(AheadOfCluster(freshness.committed));
       return;
     }
-    told_ = is_full ? last : std::max(told_, *applied);
+    told_ = read->through;
     const auto time = std::chrono::steady_clock::now();
     const bool is_due =
         time >= written_at_ + (told_ > written_ ? kTellProgressEvery : kIdleProgressInterval);
@@ -192,19 +111,6 @@ class ChangeWatches::Watch : public StreamHandler {
   }
 
  private:
-  bool Concerns(const StateChange& change) const {
-    if (KindOf(change) > v1::Change::VM_GONE && !request_.include_status()) return false;
-    // To other watchers a move is one update of the VM, which follows.
-    if (change.kind == StateChange::Kind::kVmLeft && request_.node().empty()) return false;
-    const bool has_tenant = IsOfVm(change) || (change.kind == StateChange::Kind::kOperation &&
-                                               (change.details & StateChange::kNoTenant) == 0);
-    if (request_.has_tenant() &&
-        (!has_tenant || change.tenant.view() != absl::string_view(request_.tenant()))) {
-      return false;
-    }
-    return request_.node().empty() || NodeNameOf(change) == absl::string_view(request_.node());
-  }
-
   grpc::Status Forgotten() const {
     return {grpc::StatusCode::OUT_OF_RANGE,
             absl::StrCat("after_index ", told_.value,
@@ -237,7 +143,7 @@ class ChangeWatches::Watch : public StreamHandler {
 ChangeWatches::ChangeWatches(const scheduler::PlacementStateMachine& state,
                              FreshnessProbe::Read read, std::chrono::nanoseconds cut_off_timeout)
     : state_(state), probe_(std::move(read), cut_off_timeout), thread_([this] { Run(); }) {
-  state_.SetAppliedListener(this);
+  state_.AddListener(*this);
 }
 
 ChangeWatches::~ChangeWatches() { Stop(); }
@@ -303,7 +209,7 @@ void ChangeWatches::Stop() {
   {
     const std::lock_guard lock(mutex_);
     if (std::exchange(stops_, true)) return;
-    state_.SetAppliedListener(nullptr);
+    state_.RemoveListener(*this);
     Wake();
   }
   thread_.join();

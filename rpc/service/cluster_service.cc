@@ -112,25 +112,26 @@ void FillIn(const raft::ReplicaCounters& counters, v1::ReplicaCounters* response
 
 void FillIn(const scheduler::StateSummary& summary, v1::ReplicaStatus* response) {
   response->set_state_index(summary.applied_index.value);
-  response->set_state_digest(scheduler::FormatDigest(summary.digest));
+  scheduler::AppendDigest(summary.digest, *response->mutable_state_digest());
   response->set_nodes(summary.nodes);
   response->set_vms(summary.vms);
 }
 
+// Peers poll 65 of these every few seconds, so it reuses the capacity of a cleared message.
 void FillIn(const scheduler::DetailedCheckpoint& known, v1::StateCheckpoint* checkpoint) {
   checkpoint->set_index(known.index.value);
-  checkpoint->set_digest(scheduler::FormatDigest(known.digest));
+  scheduler::AppendDigest(known.digest, *checkpoint->mutable_digest());
   if (!known.parts.has_value()) return;
-  checkpoint->set_nodes_digest(scheduler::FormatDigest(known.parts->nodes));
-  checkpoint->set_vms_digest(scheduler::FormatDigest(known.parts->vms));
-  checkpoint->set_requests_digest(scheduler::FormatDigest(known.parts->requests));
+  scheduler::AppendDigest(known.parts->nodes, *checkpoint->mutable_nodes_digest());
+  scheduler::AppendDigest(known.parts->vms, *checkpoint->mutable_vms_digest());
+  scheduler::AppendDigest(known.parts->requests, *checkpoint->mutable_requests_digest());
 }
 
 void FillInPools(v1::ReplicaStatus* response) {
   memory::PoolRegistry::Global().ForEach(
       [response](std::string_view name, const memory::PoolStats& stats) {
         v1::PoolStatus& pool = *response->add_pools();
-        pool.set_name(std::string(name));
+        pool.mutable_name()->assign(name);
         pool.set_live(stats.live);
         pool.set_idle(stats.idle);
         pool.set_peak(stats.peak);
@@ -141,7 +142,7 @@ void FillInPools(v1::ReplicaStatus* response) {
 
 ServiceMethods ClusterService::Methods() {
   ServiceMethods methods("blixard.v1.Cluster");
-  methods.Add("GetStatus", *this, &ClusterService::GetStatus);
+  methods.Add("GetStatus", *this, &ClusterService::GetStatus, "get_status_messages");
   return methods;
 }
 

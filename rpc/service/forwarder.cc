@@ -101,7 +101,7 @@ Forwarder::Forwarder(ForwarderOptions options)
       }) {}
 
 bool Forwarder::MayForward(const CallContext& call) const {
-  return options_.is_enabled && call.origin().forwarded_by.empty() &&
+  return (options_.is_enabled || call.origin().is_local) && call.origin().forwarded_by.empty() &&
          call.head().Find(kNoForwardHeader).empty() &&
          (!call.origin().is_secured || options_.tls.IsSet());
 }

@@ -149,6 +149,7 @@ void PlacementCalls::Propose(scheduler::Request& request, const Reply& reply) {
     counts_.CountRefusal(ChangeRefusal::kOverloaded);
     return call.Finish(OverloadedStatus("requests"));
   }
+  proposal->ReserveRequest(scheduler::EncodedRequestBytes(request));
   scheduler::EncodeRequest(request, &proposal->request);
   memory::Pooled<Pending> pending = Pending::Pool().Acquire();
   const size_t body = request.body.size();

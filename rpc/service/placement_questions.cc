@@ -20,6 +20,7 @@
 #include "scheduler/core/policies.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/core/tenants.h"
+#include "scheduler/filter/plugins.h"
 #include "scheduler/planners/batch.h"
 #include "scheduler/planners/explain.h"
 #include "scheduler/replicated/format/spec_codec.h"
@@ -51,7 +52,22 @@ absl::Status CheckTenant(const std::string& tenant) {
 }
 
 absl::Status CheckNeeds(const v1::NewVm& vm) {
-  return scheduler::ValidateNeeds(ToNeeds(vm.resources(), vm.needs()));
+  absl::Status status = scheduler::ValidateNeeds(ToNeeds(vm.resources(), vm.needs()));
+  status.Update(scheduler::ValidateLabels("labels", ToLabels(vm.labels())));
+  return status;
+}
+
+// Those of the request, if it describes the VM and has any.
+std::string LabelsOf(const v1::NewVm& vm, const std::string& stored = "") {
+  if (!vm.has_resources() || vm.labels().empty()) return stored;
+  std::string labels;
+  scheduler::EncodeLabels(ToLabels(vm.labels()), labels);
+  return labels;
+}
+
+grpc::Status PluginStatus(const scheduler::PluginWatch& plugins) {
+  if (!plugins.has_failed()) return grpc::Status::OK;
+  return WithReason(ToGrpcStatus(plugins.status()), "PLUGIN_FAILED");
 }
 
 scheduler::NodeSpec ToNode(const v1::NewNode& node) {
@@ -96,6 +112,7 @@ scheduler::VmNeeds NeedsOf(const scheduler::PlannedState& state, absl::string_vi
 struct PendingVm {
   scheduler::VmNeeds needs;
   std::string node;
+  std::string labels;
 };
 
 std::optional<PendingVm> FindPendingVm(const scheduler::PlannedState& state,
@@ -106,7 +123,7 @@ std::optional<PendingVm> FindPendingVm(const scheduler::PlannedState& state,
   for (const scheduler::NewVm& vm : scheduler::ReadBatch(table.submission(id).batch())) {
     if (vm.name == request.vm().name())
       return PendingVm{scheduler::StoredNeeds(scheduler::SizeOf(vm), vm.needs),
-                       std::string(vm.node)};
+                       std::string(vm.node), std::string(vm.labels)};
   }
   return std::nullopt;
 }
@@ -116,7 +133,8 @@ void ExplainRefusals(const scheduler::Refusal& refusal, const scheduler::Planned
   response->set_suitable(refusal.reasons[0]);
   FillIn(scheduler::NodeReasons{.nodes = refusal.nodes - refusal.reasons[0],
                                 .reasons = refusal.reasons,
-                                .nearest = ShownNode(tried, refusal.nearest)},
+                                .nearest = ShownNode(tried, refusal.nearest),
+                                .filters = refusal.filters},
          response->mutable_others());
   if (refusal.nearest == scheduler::kNoNode) return;
   response->set_nearest_node(std::string(tried.ledger().fleet().name(refusal.nearest)));
@@ -149,6 +167,7 @@ void ExplainNodes(const scheduler::Query& query, const v1::ExplainVmRequest& req
     added.set_reason(static_cast<v1::Reason>(verdict.misfit));
     added.set_wanted(verdict.wanted);
     added.set_available(verdict.available);
+    added.set_filter(verdict.filter);
     node = fleet.FirstNodeAtOrAfter(NodeId{static_cast<uint32_t>(node) + 1});
   }
   if (request.page_size() > 0) response->set_next_page_token(static_cast<uint32_t>(node));
@@ -241,10 +260,14 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
   const scheduler::VmNeeds needs =
       pending ? pending->needs : NeedsOf(state, request.tenant(), request.vm(), tried.left_out());
   const std::string& wanted_node = pending ? pending->node : request.vm().node();
-  const auto vm =
+  auto vm =
       Resolve(state, request.tenant(), needs,
               tried.left_out() ? std::string(tried.left_out()->node_name.view()) : wanted_node);
   if (!vm.ok()) return ToGrpcStatus(vm.status());
+  const std::string labels =
+      pending ? pending->labels : tried.left_out().value_or(scheduler::VmDetails()).labels;
+  tried.Identify(request.vm().name(), LabelsOf(request.vm(), labels), vm->claim);
+  const scheduler::PluginWatch plugins(state.engine().plugins);
   ExplainRefusals(CountReasons(state.engine(), vm->claim), state, response);
   const absl::Status quota = state.ledger().tenants().Check(vm->claim.tenant, needs.vm);
   response->set_over_quota(std::string(quota.message()));
@@ -252,7 +275,7 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
   response->set_consistency(request.consistency());
   if (!call.tenant.empty()) {
     RedactForTenant(*response);
-    return grpc::Status();
+    return PluginStatus(plugins);
   }
   if (call.is_cancelled()) return grpc::Status::CANCELLED;
   const scheduler::Explanation explanation(state.engine(), vm->claim,
@@ -260,7 +283,7 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
   ExplainBest(explanation, request.best(), state, response);
   if (call.is_cancelled()) return grpc::Status::CANCELLED;
   ExplainNodes(explanation.query(), request, state, response);
-  return grpc::Status();
+  return PluginStatus(plugins);
 }
 
 // By the planner's own rules, in a plan that never becomes an entry.
@@ -277,13 +300,14 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
   if (absl::Status valid = Convert(request.batch(), body, batch); !valid.ok()) {
     return ToGrpcStatus(valid);
   }
-  const auto [results, reasons, holdings, search_gave_up, error, code] =
+  const auto [results, reasons, holdings, search_gave_up, error, code, plugin_error] =
       tried.PlaceVms(batch, [&] { return call.is_cancelled(); });
   if (call.is_cancelled()) return grpc::Status::CANCELLED;
   if (code == scheduler::OutcomeCode::kQuota)
     return WithReason({grpc::StatusCode::FAILED_PRECONDITION, error}, "QUOTA");
   if (!error.empty()) return ToGrpcStatus(absl::InvalidArgumentError(error));
   response->set_search_gave_up(search_gave_up);
+  response->set_plugin_error(plugin_error);
   for (size_t i = 0; i < results.size(); ++i) {
     const scheduler::VmResult& result = results[i];
     v1::TriedVm& vm = *response->add_vms();
@@ -305,14 +329,17 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
   const uint32_t at_most = request.at_most() == 0 ? kUsual : request.at_most();
   const scheduler::VmNeeds needs =
       NeedsOf(tried.state(), request.tenant(), request.vm(), std::nullopt);
-  const auto vm = Resolve(tried.state(), request.tenant(), needs, request.vm().node());
+  auto vm = Resolve(tried.state(), request.tenant(), needs, request.vm().node());
   if (!vm.ok()) return ToGrpcStatus(vm.status());
   if (vm->node == scheduler::kNoNode && !request.vm().node().empty()) {
     return ToGrpcStatus(
         absl::NotFoundError(absl::StrCat("node \"", request.vm().node(), "\" not found")));
   }
+  tried.Identify(request.vm().name(), LabelsOf(request.vm()), vm->claim);
+  const scheduler::PluginWatch plugins(tried.state().engine().plugins);
   const absl::StatusOr<size_t> fit =
       CountPlacements(tried.state().engine(), *vm, at_most, [&] { return call.is_cancelled(); });
+  if (plugins.has_failed()) return PluginStatus(plugins);
   if (!fit.ok()) return ToGrpcStatus(fit.status());
   response->set_vms(static_cast<uint32_t>(*fit));
   if (request.has_on_nodes_like()) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "rpc/service/change_requests.h"
+#include "rpc/status/valid_text.h"
 #include "scheduler/replicated/format/batch_results.h"
 
 namespace blixard::rpc {
@@ -140,6 +141,8 @@ OutcomeCode FillResponse(const AppliedWrite& write, v1::PlaceVmsResponse& respon
     result.set_vm_id(static_cast<uint64_t>(vm.vm));
     result.set_node_id(static_cast<uint32_t>(vm.node));
     result.set_reason(static_cast<v1::Reason>(vm.misfit));
+    if (vm.code == OutcomeCode::kPluginFailed)
+      response.set_plugin_error(ValidText(results.message()));
   }
   const scheduler::NodeReasons reasons = results.reasons();
   if (reasons != scheduler::NodeReasons{}) FillIn(reasons, response.mutable_no_fit());
@@ -157,6 +160,11 @@ void FillIn(const scheduler::NodeReasons& reasons, v1::NoFit* message) {
     if (added.reason() == v1::REASON_VCPU) message->set_lack_vcpu(nodes);
     if (added.reason() == v1::REASON_MEMORY) message->set_lack_memory(nodes);
     if (added.reason() == v1::REASON_DISK) message->set_lack_disk(nodes);
+  }
+  for (const scheduler::FilterCount& filter : reasons.filters) {
+    v1::NodesByFilter& added = *message->add_filters();
+    added.set_name(filter.name);
+    added.set_nodes(filter.nodes);
   }
   message->set_nearest_node_id(static_cast<uint32_t>(reasons.nearest));
 }
@@ -177,6 +185,8 @@ v1::VmOutcome ToVmOutcome(OutcomeCode code) {
       return v1::VM_OUTCOME_NODE_UNSUITABLE;
     case OutcomeCode::kLimitReached:
       return v1::VM_OUTCOME_LIMIT_REACHED;
+    case OutcomeCode::kPluginFailed:
+      return v1::VM_OUTCOME_PLUGIN_FAILED;
     case OutcomeCode::kConflict:
       return v1::VM_OUTCOME_ASK_AGAIN;
     default:

@@ -74,11 +74,11 @@ TEST_F(HeartbeatRelayTest, LeaderCountsEachHeartbeatOrSaysWhyNot) {
 }
 
 TEST_F(HeartbeatRelayTest, FollowerRedirectsGetHeartbeatAtAnyLevel) {
-  options_.replica.holds_level = true;
+  options_.hold_level = true;
   options_.reuse_port = true;
   for (size_t i = 0; i < 3; ++i) options_.peers[raft::ReplicaId{i + 1}] = ports_[i].address();
   for (size_t i = 0; i < 3; ++i) {
-    options_.replica.id = raft::ReplicaId{i + 1};
+    options_.id = raft::ReplicaId{i + 1};
     options_.listen = ports_[i].address();
     options_.data_directory = absl::StrCat(directory_.path(), "/", i);
     servers_[i] = ReplicaServer::Start(options_, nullptr).value();
@@ -125,7 +125,7 @@ TEST_F(HeartbeatRelayTest, ReplicaThatIsCutOffSendsItsAgentsAway) {
 }
 
 TEST_F(HeartbeatRelayTest, NoNodeIsFencedWhileAFollowerRejectsConnections) {
-  options_.fence.program = "/bin/true";
+  options_.fence_command = "/bin/true";
   options_.max_connections = 16;
   StartEmpty();
   {

@@ -66,7 +66,7 @@ class NodeServiceTest : public OperationsCluster {
     ASSERT_TRUE(writer->Commit().ok());
     servers_ = {};
     ASSERT_EQ(RestoreCluster(files, restore).status(), absl::OkStatus());
-    options_.replica.id = raft::ReplicaId{1};
+    options_.id = raft::ReplicaId{1};
     options_.listen = ports_[0].address();
     options_.peers = restore.voters;
     options_.data_directory = restore.directory;
@@ -249,7 +249,7 @@ TEST_F(NodeServiceTest, VmsRestartOnlyAfterTheFenceCommandSucceeds) {
   std::ofstream(program)
       << "#!/bin/sh\ntest -e \"$0.works\" && exit\necho \"$@\" >>\"$0.calls\"\nexit 1\n";
   std::filesystem::permissions(program, std::filesystem::perms::owner_all);
-  options_.fence.program = program;
+  options_.fence_command = program;
   StartEmpty();
   StartAgent("a");
   StartAgent("b");

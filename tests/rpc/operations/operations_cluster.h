@@ -13,6 +13,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "rpc/client/operations_client.h"
@@ -35,6 +36,7 @@ class TextClient {
  public:
   explicit TextClient(const ClientOptions& options)
       : placement_(PlacementClient::Create(options).value()) {}
+  explicit TextClient(std::unique_ptr<PlacementClient> client) : placement_(std::move(client)) {}
 
   template <class Request>
   auto Try(const std::string& text) {

@@ -170,11 +170,11 @@ TEST_F(OperationsServiceTest, BadInputIsRejectedWithAndWithoutDryRun) {
 }
 
 TEST_F(OperationsCluster, WritesNeedFeatureLevel4) {
-  options_.replica.id = raft::ReplicaId{1};
-  options_.replica.holds_level = true;
+  options_.id = raft::ReplicaId{1};
+  options_.hold_level = true;
   options_.reuse_port = true;
   options_.listen = ports_[0].address();
-  options_.peers = {{options_.replica.id, options_.listen}};
+  options_.peers = {{options_.id, options_.listen}};
   options_.data_directory = directory_.path();
   servers_[0] = ReplicaServer::Start(options_, nullptr).value();
   operator_.emplace(ClientOptions{.endpoints = {options_.listen}});

@@ -18,7 +18,7 @@ namespace {
 using OverloadedLeaderTest = OperationsCluster;
 
 TEST_F(OverloadedLeaderTest, FencesNoNodeUntilItStopsRejectingConnections) {
-  options_.fence.program = "/bin/true";
+  options_.fence_command = "/bin/true";
   options_.max_connections = 16;
   StartEmpty();
   operator_->Do<v1::UpdateSettingsRequest>(
@@ -43,7 +43,7 @@ TEST_F(OverloadedLeaderTest, FencesNoNodeUntilItStopsRejectingConnections) {
 }
 
 TEST_F(OverloadedLeaderTest, FencesNoNodeWhoseAgentIsOverItsClientLimit) {
-  options_.fence.program = "/bin/true";
+  options_.fence_command = "/bin/true";
   StartEmpty();
   operator_->Do<v1::UpdateSettingsRequest>(
       "settings { lease_seconds: 3 mass_failure_percent: 100 }");

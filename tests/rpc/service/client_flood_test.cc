@@ -23,7 +23,7 @@ namespace {
 class ClientFloodTest : public ServiceCluster {
  protected:
   void Restart(size_t replica) {
-    options_.replica.id = raft::ReplicaId{replica + 1};
+    options_.id = raft::ReplicaId{replica + 1};
     options_.listen = ports_[replica].address();
     options_.data_directory = absl::StrCat(directory_.path(), "/", replica);
     servers_[replica] = ReplicaServer::Start(options_, nullptr).value();
@@ -70,7 +70,7 @@ TEST_F(ClientFloodTest, TlsPeersAndOperatorsConnectToAFullReplicaButTenantsDoNot
 }
 
 TEST_F(ClientFloodTest, HealthWatchesHaveALimitOfTheirOwn) {
-  options_.client_limit.calls = 10;
+  options_.client_calls = 10;
   Start();
   RawClient probe(ports_[leader_].address());
   probe.SendPreface();

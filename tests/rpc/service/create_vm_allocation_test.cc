@@ -113,10 +113,9 @@ class CreateVmAllocationTest : public ServiceCluster {
   }
 
   void StartWithNodes(const TlsFiles& tls) {
-    // The log holds a buffer per entry until a snapshot, and the pool keeps only 4 MiB of each
-    // size. With the default of 64 MiB, most entries would allocate their buffer.
-    options_.replica.snapshot_bytes = uint64_t{1} << 20;
-    options_.replica.max_retained_bytes = uint64_t{1} << 20;
+    // Frequent snapshots end the growth of the log during the warm-up.
+    options_.snapshot_log_mib = 1;
+    options_.retained_log_mib = 1;
     Start();
     PreparedClient client(ports_[leader_].address(), tls);
     for (uint64_t i = 0; i < 12; ++i) {

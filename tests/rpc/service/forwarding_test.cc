@@ -74,7 +74,7 @@ TEST_F(ForwardingTest, StreamKeepsItsOrderAcrossLeaderChanges) {
 }
 
 TEST_F(ForwardingTest, DisabledForwardingRespondsNotLeader) {
-  options_.forward_writes = false;
+  options_.no_forwarding = true;
   Start();
   EXPECT_EQ(
       FindNotLeader(Create(follower(), VmNamed("a"))).value_or(v1::NotLeader()).leader_address(),

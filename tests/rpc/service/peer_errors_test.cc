@@ -31,10 +31,10 @@ TEST_F(PeerErrorsTest, StatusSaysWhyAPeerIsUnreachable) {
 }
 
 // Replica `index` as ServiceCluster::Start would configure it.
-std::unique_ptr<ReplicaServer> StartAlone(ReplicaServerOptions options, size_t index,
+std::unique_ptr<ReplicaServer> StartAlone(EmbeddedServiceOptions options, size_t index,
                                           const std::string& directory) {
-  options.replica.id = raft::ReplicaId{index + 1};
-  options.listen = options.peers.at(options.replica.id);
+  options.id = raft::ReplicaId{index + 1};
+  options.listen = options.peers.at(options.id);
   options.data_directory = absl::StrCat(directory, "/", index);
   return ReplicaServer::Start(options, nullptr).value();
 }
@@ -54,8 +54,8 @@ v1::ReplicaStatus StatusAt(const std::shared_ptr<grpc::Channel>& channel) {
 }
 
 TEST_F(PeerErrorsTest, LeaderSaysWhyAFollowerCannotCatchUp) {
-  options_.replica.snapshot_entries = 5;
-  options_.replica.max_retained_bytes = 0;
+  options_.snapshot_entries = 5;
+  options_.retained_log_mib = 0;
   Start();
   servers_[follower()].reset();
   const uint64_t missed = StatusAt(Channel(leader_)).last_index() + 1;
@@ -64,7 +64,7 @@ TEST_F(PeerErrorsTest, LeaderSaysWhyAFollowerCannotCatchUp) {
     return Create(leader_, VmNamed(absl::StrCat("vm", ++vms))).ok() &&
            StatusAt(Channel(leader_)).first_index() > missed;
   }));
-  options_.disk_reserve_bytes = uint64_t{1} << 60;  // so it refuses snapshots
+  options_.disk_reserve_mib = uint64_t{1} << 40;  // so it refuses snapshots
   servers_[follower()] = StartAlone(options_, follower(), directory_.path());
   const auto has_error = [&](const auto& peer) {
     return peer.replica_id() == follower() + 1 && !peer.snapshot_error().empty();
@@ -79,10 +79,10 @@ TEST_F(PeerErrorsTest, LeaderSaysWhyAFollowerCannotCatchUp) {
 
 TEST_F(PeerErrorsTest, LeaderNamesTheMembersThatHoldTheLevelBack) {
   options_.reuse_port = true;
-  options_.replica.election_ticks = 30;
+  options_.election_ticks = 30;
   for (size_t i = 0; i < 3; ++i) options_.peers[raft::ReplicaId{i + 1}] = ports_[i].address();
   servers_[0] = StartAlone(options_, 0, directory_.path());
-  options_.replica.holds_level = true;
+  options_.hold_level = true;
   servers_[1] = StartAlone(options_, 1, directory_.path());
   const auto names_two_and_three = ::testing::AllOf(
       ::testing::Not(::testing::HasSubstr("replica 1")),

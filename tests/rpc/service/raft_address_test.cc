@@ -59,12 +59,12 @@ TEST_F(RaftAddressTest, PeersConnectOnlyToTheRaftAddress) {
   UseRaftPorts(3);
   Start();
   servers_[follower()].reset();
-  options_.replica.id = raft::ReplicaId{follower() + 1};
+  options_.id = raft::ReplicaId{follower() + 1};
   options_.data_directory = directory_.path() + "/" + std::to_string(follower());
   const ReservedPort unknown_to_peers = ReservedPort::Take().value();
   options_.listen = unknown_to_peers.address();
   servers_[follower()] = ReplicaServer::Start(options_, nullptr).value();
-  EXPECT_TRUE(Eventually([this] { return servers_[follower()]->HasLeader(); }));
+  EXPECT_TRUE(Eventually([this] { return servers_[follower()]->leader() != raft::kNoReplica; }));
 
   options_.raft_listen = options_.listen;
   EXPECT_THAT(std::string(options_.Validate().message()), ::testing::HasSubstr("raft-listen"));

@@ -74,10 +74,10 @@ TlsFiles ServiceCluster::WithCertificate(const std::string& name, const std::str
 
 void ServiceCluster::Start() {
   options_.reuse_port = true;
-  options_.replica.election_ticks = 30;  // the leader stays on a busy machine
+  options_.election_ticks = 30;  // the leader stays on a busy machine
   for (size_t i = 0; i < 3; ++i) options_.peers[raft::ReplicaId{i + 1}] = ports_[i].address();
   for (size_t i = 0; i < 3; ++i) {
-    options_.replica.id = raft::ReplicaId{i + 1};
+    options_.id = raft::ReplicaId{i + 1};
     options_.listen = ports_[i].address();
     options_.data_directory = absl::StrCat(directory_.path(), "/", i);
     servers_[i] = ReplicaServer::Start(options_, nullptr).value();

@@ -53,7 +53,7 @@ class ServiceCluster : public ::testing::Test {
   const VolatileDirectory directory_;
   const std::array<ReservedPort, 3> ports_ = {
       ReservedPort::Take().value(), ReservedPort::Take().value(), ReservedPort::Take().value()};
-  ReplicaServerOptions options_;  // shared by all replicas
+  EmbeddedServiceOptions options_ = {.hand_over_ms = 0};  // shared by all replicas
   std::array<std::unique_ptr<ReplicaServer>, 3> servers_;
   size_t leader_ = 0;
 

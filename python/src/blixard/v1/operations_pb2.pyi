@@ -81,11 +81,12 @@ class CheckCapacityRequest(_message.Message):
 class CheckCapacityResponse(_message.Message):
     __slots__ = ["absorbed", "applied_index", "domains", "losses"]
     class LeftOverVm(_message.Message):
-        __slots__ = ["name", "reason", "tenant"]
+        __slots__ = ["message", "name", "reason", "tenant"]
+        message: str
         name: str
         reason: _placement_pb2.Reason
         tenant: str
-        def __init__(self, *, tenant: _Optional[str] = ..., name: _Optional[str] = ..., reason: _Optional[_Union[_placement_pb2.Reason, str]] = ...) -> None: ...
+        def __init__(self, *, tenant: _Optional[str] = ..., name: _Optional[str] = ..., reason: _Optional[_Union[_placement_pb2.Reason, str]] = ..., message: _Optional[str] = ...) -> None: ...
     class Loss(_message.Message):
         __slots__ = ["domain", "left_over", "left_over_vms", "nodes", "vms"]
         domain: str

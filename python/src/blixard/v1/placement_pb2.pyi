@@ -31,6 +31,7 @@ VM_OUTCOME_NO_SUCH_GROUP: VmOutcome
 VM_OUTCOME_NO_SUCH_NODE: VmOutcome
 VM_OUTCOME_OVER_QUOTA: VmOutcome
 VM_OUTCOME_PLACED: VmOutcome
+VM_OUTCOME_PLUGIN_FAILED: VmOutcome
 VM_STATE_FAILED: VmState
 VM_STATE_MIGRATING: VmState
 VM_STATE_PENDING: VmState
@@ -488,14 +489,15 @@ class NewVm(_message.Message):
     def __init__(self, *, name: _Optional[str] = ..., resources: _Optional[_Union[Resources, _Mapping]] = ..., needs: _Optional[_Union[VmNeeds, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., node: _Optional[str] = ..., runs: bool = ..., cells: _Optional[_Iterable[int]] = ..., gpus: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class NoFit(_message.Message):
-    __slots__ = ["lack_disk", "lack_memory", "lack_vcpu", "nearest_node_id", "nodes", "reasons"]
+    __slots__ = ["filters", "lack_disk", "lack_memory", "lack_vcpu", "nearest_node_id", "nodes", "reasons"]
+    filters: _containers.RepeatedCompositeFieldContainer[NodesByFilter]
     lack_disk: int
     lack_memory: int
     lack_vcpu: int
     nearest_node_id: int
     nodes: int
     reasons: _containers.RepeatedCompositeFieldContainer[NodesByReason]
-    def __init__(self, *, nodes: _Optional[int] = ..., lack_vcpu: _Optional[int] = ..., lack_memory: _Optional[int] = ..., lack_disk: _Optional[int] = ..., reasons: _Optional[_Iterable[_Union[NodesByReason, _Mapping]]] = ..., nearest_node_id: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, nodes: _Optional[int] = ..., lack_vcpu: _Optional[int] = ..., lack_memory: _Optional[int] = ..., lack_disk: _Optional[int] = ..., reasons: _Optional[_Iterable[_Union[NodesByReason, _Mapping]]] = ..., nearest_node_id: _Optional[int] = ..., filters: _Optional[_Iterable[_Union[NodesByFilter, _Mapping]]] = ...) -> None: ...
 
 class Node(_message.Message):
     __slots__ = ["allocatable", "capacity", "cells", "gpus", "name", "node_id", "others", "status", "traits", "used", "version", "vms"]
@@ -551,13 +553,20 @@ class NodeTraits(_message.Message):
     def __init__(self, *, overcommit: _Optional[_Union[Overcommit, _Mapping]] = ..., others: _Optional[_Iterable[_Union[NamedAmount, _Mapping]]] = ..., cells: _Optional[_Iterable[_Union[NumaCell, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[Gpus, _Mapping]]] = ..., labels: _Optional[_Mapping[str, str]] = ..., taints: _Optional[_Iterable[_Union[Taint, _Mapping]]] = ..., cordoned: bool = ..., reserved: _Optional[_Union[Resources, _Mapping]] = ..., failed_gpus: _Optional[_Iterable[int]] = ..., disk_unknown: bool = ..., tenants: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class NodeVerdict(_message.Message):
-    __slots__ = ["available", "node_id", "node_name", "reason", "wanted"]
+    __slots__ = ["available", "filter", "node_id", "node_name", "reason", "wanted"]
     available: int
+    filter: str
     node_id: int
     node_name: str
     reason: Reason
     wanted: int
-    def __init__(self, *, node_id: _Optional[int] = ..., node_name: _Optional[str] = ..., reason: _Optional[_Union[Reason, str]] = ..., wanted: _Optional[int] = ..., available: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, node_id: _Optional[int] = ..., node_name: _Optional[str] = ..., reason: _Optional[_Union[Reason, str]] = ..., wanted: _Optional[int] = ..., available: _Optional[int] = ..., filter: _Optional[str] = ...) -> None: ...
+
+class NodesByFilter(_message.Message):
+    __slots__ = ["name", "nodes"]
+    name: str
+    nodes: int
+    def __init__(self, *, name: _Optional[str] = ..., nodes: _Optional[int] = ...) -> None: ...
 
 class NodesByReason(_message.Message):
     __slots__ = ["nodes", "reason"]
@@ -692,12 +701,13 @@ class PlaceVmsRequest(_message.Message):
     def __init__(self, *, request_id: _Optional[_Union[RequestId, _Mapping]] = ..., tenant: _Optional[str] = ..., vms: _Optional[_Iterable[_Union[NewVm, _Mapping]]] = ..., at_least: _Optional[int] = ..., like: _Optional[_Union[NewVm, _Mapping]] = ...) -> None: ...
 
 class PlaceVmsResponse(_message.Message):
-    __slots__ = ["no_fit", "results", "search_gave_up", "sequence"]
+    __slots__ = ["no_fit", "plugin_error", "results", "search_gave_up", "sequence"]
     no_fit: NoFit
+    plugin_error: str
     results: _containers.RepeatedCompositeFieldContainer[VmResult]
     search_gave_up: bool
     sequence: int
-    def __init__(self, *, sequence: _Optional[int] = ..., results: _Optional[_Iterable[_Union[VmResult, _Mapping]]] = ..., no_fit: _Optional[_Union[NoFit, _Mapping]] = ..., search_gave_up: bool = ...) -> None: ...
+    def __init__(self, *, sequence: _Optional[int] = ..., results: _Optional[_Iterable[_Union[VmResult, _Mapping]]] = ..., no_fit: _Optional[_Union[NoFit, _Mapping]] = ..., search_gave_up: bool = ..., plugin_error: _Optional[str] = ...) -> None: ...
 
 class Preference(_message.Message):
     __slots__ = ["expression", "weight"]
@@ -854,13 +864,14 @@ class TryVmsRequest(_message.Message):
     def __init__(self, *, batch: _Optional[_Union[PlaceVmsRequest, _Mapping]] = ..., with_nodes: _Optional[_Iterable[_Union[NewNode, _Mapping]]] = ..., without_nodes: _Optional[_Iterable[str]] = ..., consistency: _Optional[_Union[Consistency, str]] = ...) -> None: ...
 
 class TryVmsResponse(_message.Message):
-    __slots__ = ["applied_index", "consistency", "no_fit", "search_gave_up", "vms"]
+    __slots__ = ["applied_index", "consistency", "no_fit", "plugin_error", "search_gave_up", "vms"]
     applied_index: int
     consistency: Consistency
     no_fit: NoFit
+    plugin_error: str
     search_gave_up: bool
     vms: _containers.RepeatedCompositeFieldContainer[TriedVm]
-    def __init__(self, *, vms: _Optional[_Iterable[_Union[TriedVm, _Mapping]]] = ..., no_fit: _Optional[_Union[NoFit, _Mapping]] = ..., applied_index: _Optional[int] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., search_gave_up: bool = ...) -> None: ...
+    def __init__(self, *, vms: _Optional[_Iterable[_Union[TriedVm, _Mapping]]] = ..., no_fit: _Optional[_Union[NoFit, _Mapping]] = ..., applied_index: _Optional[int] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., search_gave_up: bool = ..., plugin_error: _Optional[str] = ...) -> None: ...
 
 class UpdateNodeRequest(_message.Message):
     __slots__ = ["capacity", "cordoned", "name", "request_id", "traits"]

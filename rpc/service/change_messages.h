@@ -1,0 +1,26 @@
+// Reads a replica's applied changes as messages of the API, for watches and callbacks.
+#ifndef BLIXARD_RPC_SERVICE_CHANGE_MESSAGES_H_
+#define BLIXARD_RPC_SERVICE_CHANGE_MESSAGES_H_
+
+#include <optional>
+
+#include "raft/core/types.h"
+#include "rpc/proto/placement.pb.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
+
+namespace blixard::rpc {
+
+struct ChangesRead {
+  raft::LogIndex through{};  // the next call continues after this entry
+  raft::LogIndex applied{};
+};
+
+// Adds about 1,000 changes at most, of whole entries after `after`, that match the filters of
+// `watch`. Its tenant must be a TenantKey. Returns nullopt if some are no longer known.
+std::optional<ChangesRead> ReadChanges(const scheduler::PlacementStateMachine& state,
+                                       const v1::WatchRequest& watch, raft::LogIndex after,
+                                       v1::WatchResponse& response);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_SERVICE_CHANGE_MESSAGES_H_
