@@ -11,14 +11,14 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "agent/grpc_control_plane.h"
+#include "agent/embedded_agent.h"
 #include "agent/libvirt/host_topology.h"
 #include "agent/libvirt/libvirt_hypervisor.h"
 #include "agent/libvirt/migration_uri.h"
 #include "agent/libvirt/termination_log.h"
-#include "agent/reconcile/node_agent.h"
 #include "agent/template_directory.h"
 #include "rpc/cli/command_line.h"
+#include "rpc/client/operations_client.h"
 #include "rpc/client/placement_client.h"
 #include "rpc/daemon/config_file.h"
 #include "rpc/daemon/termination.h"
@@ -159,6 +159,16 @@ int CheckTemplates(Templates& templates) {
   return exit_code;
 }
 
+absl::StatusOr<std::string> FetchUserData(rpc::PlacementClient& client, const std::string& node,
+                                          VmId vm) {
+  v1::GetUserDataRequest request;
+  request.set_node(node);
+  request.set_vm_id(Number(vm));
+  const auto response = rpc::OperationsClient(client).Ask(request);
+  if (!response.ok()) return response.status();
+  return response->user_data();
+}
+
 int Serve(CLI::App& app, Flags& flags) {
   if (const absl::Status status = Resolve(app, flags); !status.ok()) return FailUsage(status);
   rpc::HoldTermination();
@@ -169,18 +179,20 @@ int Serve(CLI::App& app, Flags& flags) {
   const auto client = rpc::PlacementClient::Create(flags.client);
   if (!client.ok()) return FailUsage(client.status());
 
-  GrpcControlPlane control_plane(
-      **client, {.name = flags.node, .migration_address = flags.libvirt.migration_uri});
   TemplateDirectory templates(
       {.path = std::filesystem::absolute(flags.libvirt.template_directory),
        .timeout = absl::Seconds(flags.program_timeout_s),
-       .fetch_user_data = [&](VmId vm) { return control_plane.FetchUserData(vm); }});
+       .fetch_user_data = [&](VmId vm) { return FetchUserData(**client, flags.node, vm); }});
   if (flags.check_config) return CheckTemplates(templates);
   StartEventLoop();
   LibvirtHypervisor hypervisor(flags.libvirt);
-  const GuestOptions guests = {.stop_timeout = std::chrono::seconds(flags.stop_timeout_s),
-                               .stall_timeout = std::chrono::seconds(flags.stall_timeout_s)};
-  const NodeAgent agent(control_plane, hypervisor, templates, {.reconciler = {.guest = guests}});
+  const auto agent = EmbeddedAgent::Start(**client, hypervisor,
+                                          {.node = flags.node,
+                                           .migration_address = flags.libvirt.migration_uri,
+                                           .templates = &templates,
+                                           .stop_timeout = absl::Seconds(flags.stop_timeout_s),
+                                           .stall_timeout = absl::Seconds(flags.stall_timeout_s)});
+  if (!agent.ok()) return FailUsage(agent.status());
   while (!rpc::AwaitTermination(absl::Hours(1))) {
   }
   // There is no state to save, and destructors would wait for libvirt calls that may never return.

@@ -105,13 +105,14 @@ v1::GuestStatus ToProto(const GuestStatus& guest) {
   return status;
 }
 
-v1::HostStatus ToProto(const HostStatus& host) {
+v1::HostStatus ToProto(const HostStatus& host, const NodeIdentity& node) {
   v1::HostStatus status;
   status.set_problem(ToMessage(host.problem));
-  for (const auto capability :
-       {v1::HostStatus::PROGRAMS, v1::HostStatus::MAC_PREFIX, v1::HostStatus::RESTART_POLICY})
-    status.add_capabilities(capability);
-  status.set_more_templates(!host.templates || host.templates->size() > kMaxTemplates);
+  if (node.knows_templates) status.add_capabilities(v1::HostStatus::PROGRAMS);
+  status.add_capabilities(v1::HostStatus::MAC_PREFIX);
+  status.add_capabilities(v1::HostStatus::RESTART_POLICY);
+  status.set_more_templates(!node.knows_templates || !host.templates ||
+                            host.templates->size() > kMaxTemplates);
   for (const TemplateStatus& each : host.templates.value_or(std::vector<TemplateStatus>())) {
     if (status.templates_size() == kMaxTemplates) break;
     v1::HostStatus::Template& added = *status.add_templates();
@@ -139,7 +140,7 @@ v1::GuestReport ToProto(const GuestReport& guest) {
 
 class GrpcSession final : public Session {
  public:
-  GrpcSession(rpc::PlacementClient& client, std::string node, uint64_t incarnation)
+  GrpcSession(rpc::PlacementClient& client, NodeIdentity node, uint64_t incarnation)
       : client_(client), node_(std::move(node)), incarnation_(incarnation) {}
 
   absl::StatusOr<Clock::duration> Heartbeat() override {
@@ -169,7 +170,7 @@ class GrpcSession final : public Session {
     auto request = NewRequest<v1::ReportGuestsRequest>();
     request.set_sequence(++sequence_);
     for (const GuestReport& guest : report.guests) *request.add_guests() = ToProto(guest);
-    if (report.host) *request.mutable_host() = ToProto(*report.host);
+    if (report.host) *request.mutable_host() = ToProto(*report.host, node_);
     request.set_complete(report.unknown.has_value());
     for (const VmId vm : report.unknown.value_or(std::vector<VmId>())) {
       if (request.unknown_vms_size() < kMaxUnknownVms) request.add_unknown_vms(Number(vm));
@@ -191,13 +192,13 @@ class GrpcSession final : public Session {
   template <class Request>
   Request NewRequest() const {
     Request request;
-    request.set_node(node_);
+    request.set_node(node_.name);
     request.set_incarnation(incarnation_);
     return request;
   }
 
   rpc::OperationsClient client_;
-  const std::string node_;
+  const NodeIdentity node_;
   const uint64_t incarnation_;
   uint64_t version_ = 0;
   uint64_t sequence_ = 0;
@@ -224,27 +225,18 @@ absl::Status GrpcControlPlane::Register(const Host& host) {
     group->set_model(gpu.model);
     group->set_count(group->count() + 1);
   }
-  return rpc::OperationsClient(client_).Ask(request).status();
+  return calls_.Ask(request).status();
 }
 
 absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus& host) {
   v1::JoinNodeRequest request;
   request.set_node(node_.name);
   request.set_migration_address(node_.migration_address);
-  *request.mutable_host() = ToProto(host);
-  const auto response = rpc::OperationsClient(client_).Ask(request);
+  *request.mutable_host() = ToProto(host, node_);
+  const auto response = calls_.Ask(request);
   if (!response.ok()) return response.status();
   LOG(INFO) << "joined as node " << node_.name << ", incarnation " << response->incarnation();
-  return std::make_unique<GrpcSession>(client_, node_.name, response->incarnation());
-}
-
-absl::StatusOr<std::string> GrpcControlPlane::FetchUserData(VmId vm) {
-  v1::GetUserDataRequest request;
-  request.set_node(node_.name);
-  request.set_vm_id(Number(vm));
-  const auto response = rpc::OperationsClient(client_).Ask(request);
-  if (!response.ok()) return response.status();
-  return response->user_data();
+  return std::make_unique<GrpcSession>(client_, node_, response->incarnation());
 }
 
 }  // namespace blixard::agent

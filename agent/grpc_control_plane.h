@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "agent/reconcile/control_plane.h"
+#include "rpc/client/operations_client.h"
 #include "rpc/client/placement_client.h"
 
 namespace blixard::agent {
@@ -14,21 +15,24 @@ namespace blixard::agent {
 struct NodeIdentity {
   std::string name{};
   std::string migration_address{};
+  bool knows_templates = true;  // otherwise it accepts any, and runs no programs
 };
 
 class GrpcControlPlane final : public ControlPlane {
  public:
   // `client` must outlive this object and its sessions.
   GrpcControlPlane(rpc::PlacementClient& client, NodeIdentity node)
-      : client_(client), node_(std::move(node)) {}
+      : client_(client), calls_(client), node_(std::move(node)) {}
 
   absl::Status Register(const Host& host) override;
   absl::StatusOr<std::unique_ptr<Session>> Join(const HostStatus& host) override;
 
-  absl::StatusOr<std::string> FetchUserData(VmId vm);
+  // Ends current and future calls of Register and Join.
+  void Cancel() { calls_.Cancel(); }
 
  private:
   rpc::PlacementClient& client_;
+  rpc::OperationsClient calls_;
   const NodeIdentity node_;
 };
 

@@ -10,6 +10,7 @@
 
 #include "agent/libvirt/connection.h"
 #include "agent/reconcile/assignment.h"
+#include "agent/reconcile/report.h"
 
 namespace blixard::agent {
 

@@ -1,17 +1,13 @@
-// What the control plane asks of a node, and what the node reports. These mirror the node API in
-// rpc/proto/operations.proto, which defines the actions.
+// What the control plane asks of a node. It mirrors Assignment in rpc/proto/operations.proto, which
+// defines the actions. Later releases may add fields.
 #ifndef BLIXARD_AGENT_RECONCILE_ASSIGNMENT_H_
 #define BLIXARD_AGENT_RECONCILE_ASSIGNMENT_H_
 
-#include <chrono>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
 namespace blixard::agent {
-
-using Clock = std::chrono::steady_clock;
 
 enum class VmId : uint64_t {};
 
@@ -31,7 +27,7 @@ struct Assignment {
   uint32_t vcpu_milli = 0;
   uint32_t memory_mib = 0;
   uint32_t disk_gib = 0;
-  std::vector<uint32_t> cells{};
+  std::vector<uint32_t> cells{};  // indexes into those of the Host
   std::vector<uint32_t> gpus{};
   bool shares_gpu = false;
   bool was_running = false;  // according to the control plane
@@ -49,63 +45,6 @@ struct Assignment {
   std::vector<uint32_t> peer_cells{};
 
   bool operator==(const Assignment&) const = default;
-};
-
-// kUnknown updates only the message.
-enum class ReportedState { kUnknown, kRunning, kStopping, kStopped, kMigrating, kFailed };
-
-enum class Pause { kNone, kPaused, kIoError, kSuspended };
-enum class Exit { kNone, kPoweredOff, kAborted };
-
-struct GuestStatus {
-  Pause pause = Pause::kNone;
-  std::string mac_address{};  // only if it is not the assigned one
-  std::vector<std::string> ip_addresses{};
-  std::string changed_disks{};
-  std::string departure{};
-  std::string local_state{};
-  std::optional<uint32_t> migration_percent{};
-
-  bool operator==(const GuestStatus&) const = default;
-};
-
-struct GuestReport {
-  VmId vm{};
-  uint64_t generation = 0;
-  ReportedState state = ReportedState::kUnknown;
-  std::string message{};
-  std::optional<GuestStatus> status{};  // unset: unchanged
-  Exit exit = Exit::kNone;
-  bool prepared = false;
-  bool released = false;
-  uint32_t mac_prefix = 0;
-
-  bool operator==(const GuestReport&) const = default;
-};
-
-struct TemplateStatus {
-  std::string name{};
-  bool prepares = false;
-  bool releases = false;
-  std::string problem{};
-
-  bool operator==(const TemplateStatus&) const = default;
-};
-
-struct HostStatus {
-  std::string problem{};
-  std::optional<std::vector<TemplateStatus>> templates{};  // unset until they have been listed
-
-  bool operator==(const HostStatus&) const = default;
-};
-
-struct NodeReport {
-  std::vector<GuestReport> guests{};
-  // Active guests without an assignment. Setting it also says that every guest has been examined.
-  std::optional<std::vector<VmId>> unknown{};
-  std::optional<HostStatus> host{};
-
-  bool empty() const { return guests.empty() && !unknown && !host; }
 };
 
 }  // namespace blixard::agent

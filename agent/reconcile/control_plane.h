@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "agent/reconcile/assignment.h"
 #include "agent/reconcile/host.h"
+#include "agent/reconcile/report.h"
 
 namespace blixard::agent {
 

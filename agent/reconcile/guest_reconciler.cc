@@ -205,10 +205,11 @@ GuestReconciler::Result GuestReconciler::Stop(const Guest& guest, Clock::time_po
 }
 
 GuestReconciler::Result GuestReconciler::Remove() {
-  progress_.removed = true;
+  const bool is_repeated = std::exchange(progress_.removed, true);
   const absl::Status removed = hypervisor_.Remove(assignment_);
+  if (absl::IsUnimplemented(removed)) return Settled(ReportedState::kStopped, progress_.outcome);
   if (!removed.ok()) return Ongoing(ReportedState::kStopping, MessageOf(removed));
-  return {.next = Next::kNow};
+  return {.next = is_repeated ? Next::kPoll : Next::kNow};
 }
 
 GuestReconciler::Result GuestReconciler::Release(const Guest& guest) {

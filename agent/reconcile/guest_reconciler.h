@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "agent/reconcile/assignment.h"
 #include "agent/reconcile/hypervisor.h"
+#include "agent/reconcile/report.h"
 #include "agent/reconcile/templates.h"
 
 namespace blixard::agent {

@@ -1,9 +1,10 @@
-// The operations that reconciliation needs from a hypervisor.
+// The operations that reconciliation needs from a hypervisor (docs/embedding_agent.md).
 #ifndef BLIXARD_AGENT_RECONCILE_HYPERVISOR_H_
 #define BLIXARD_AGENT_RECONCILE_HYPERVISOR_H_
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,8 +16,8 @@
 namespace blixard::agent {
 
 enum class GuestState {
-  kAbsent,
-  kStopped,
+  kAbsent,   // it has no definition on this host
+  kStopped,  // it has no process
   // It has a process but must never execute again: it crashed, or a migration ended without
   // resuming it, in which case the other end may have written to its disks.
   kDefunct,
@@ -26,6 +27,22 @@ enum class GuestState {
   kBusy,  // another operation is in progress, possibly one of an earlier agent process
 };
 
+enum class Pause { kNone, kPaused, kIoError, kSuspended };
+
+// Mirrors GuestStatus in rpc/proto/placement.proto.
+struct GuestStatus {
+  Pause pause = Pause::kNone;
+  std::string mac_address{};  // only if it is not the assigned one
+  std::vector<std::string> ip_addresses{};
+  std::string changed_disks{};
+  std::string departure{};
+  std::string local_state{};
+  std::optional<uint32_t> migration_percent{};
+
+  bool operator==(const GuestStatus&) const = default;
+};
+
+// Only `state` is required.
 struct Guest {
   GuestState state = GuestState::kAbsent;
   uint64_t start_generation = 0;  // of the last attempt to start it
@@ -42,37 +59,46 @@ struct Guest {
 // them.
 using ActiveGuests = std::map<VmId, int64_t>;
 
-// Sees and changes only guests that an agent created. Thread-safe. Any call may block indefinitely,
-// and one that failed may still take effect, so only Inspect tells the outcome.
+// Sees and changes only guests that an agent created. Thread-safe, and throws nothing. Any call may
+// block indefinitely, and one that failed may still take effect, so only Inspect tells the outcome.
+//
+// Later releases add only methods that have a default.
 class Hypervisor {
  public:
   virtual ~Hypervisor() = default;
 
   virtual absl::StatusOr<Host> ReadHost() const = 0;
-  // Cheap enough to poll.
+  // Called every second. While it fails, the node is unhealthy and gets no VMs.
   virtual absl::StatusOr<ActiveGuests> ListActive() = 0;
-  // Guests whose disks or addresses the calls of ListActive have found changed since the last call.
-  virtual std::vector<VmId> TakeChanged() = 0;
   virtual absl::StatusOr<Guest> Inspect(const Assignment& assignment) = 0;
-
-  // Durably records the generation, then boots the guest.
+  // Boots the guest. If it keeps definitions, it first stores the generation durably.
   virtual absl::Status Start(const Assignment& assignment) = 0;
-  // Applies the assignment to a running guest. The error says what it could not apply.
-  virtual absl::Status Adjust(const Assignment& assignment) = 0;
-  // Resumes a paused guest, or wakes a suspended one.
-  virtual absl::Status Resume(VmId vm) = 0;
   // Resumes it if necessary, and asks it to power off.
   virtual absl::Status Shutdown(VmId vm) = 0;
   virtual absl::Status Kill(VmId vm) = 0;
+
   // Removes the definition of a stopped guest and keeps its disks. Removal::kDeleted also removes
-  // firmware and TPM state that is local to the host.
-  virtual absl::Status Remove(const Assignment& assignment) = 0;
+  // firmware and TPM state that is local to the host. The default suits a hypervisor that keeps no
+  // definitions, whose Inspect never returns kAbsent.
+  virtual absl::Status Remove(const Assignment&) { return Unsupported("definitions"); }
+  // Guests whose disks or addresses the calls of ListActive have found changed since the last call.
+  virtual std::vector<VmId> TakeChanged() { return {}; }
+  // Applies the assignment to a running guest. The error says what it could not apply. By default,
+  // a resize takes effect at the next start.
+  virtual absl::Status Adjust(const Assignment&) { return absl::OkStatus(); }
+  // Resumes a paused guest, or wakes a suspended one.
+  virtual absl::Status Resume(VmId) { return Unsupported("resuming"); }
 
   // Says why this host cannot accept the guest by live migration.
-  virtual absl::Status CheckReceive(const Assignment& assignment) = 0;
-  // Returns when the live migration has ended.
-  virtual absl::Status Send(const Assignment& assignment) = 0;
-  virtual absl::Status CancelSend(VmId vm) = 0;
+  virtual absl::Status CheckReceive(const Assignment&) { return Unsupported("migration"); }
+  // Returns when the live migration to `peer_address` has ended.
+  virtual absl::Status Send(const Assignment&) { return Unsupported("migration"); }
+  virtual absl::Status CancelSend(VmId) { return Unsupported("cancelling a migration"); }
+
+ private:
+  static absl::Status Unsupported(const std::string& what) {
+    return absl::UnimplementedError("the hypervisor does not support " + what);
+  }
 };
 
 }  // namespace blixard::agent

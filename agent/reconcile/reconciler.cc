@@ -193,7 +193,7 @@ void Reconciler::RecordScan(const absl::StatusOr<ActiveGuests>& active,
 HostStatus Reconciler::ComputeHostStatus() const {
   HostStatus host = host_;
   if (scan_started_ && Clock::now() - *scan_started_ >= options_.scan_timeout)
-    host.problem = "libvirt or the template directory does not respond";
+    host.problem = "the hypervisor or the template directory does not respond";
   return host;
 }
 

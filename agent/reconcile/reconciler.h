@@ -14,6 +14,7 @@
 #include "agent/reconcile/assignment.h"
 #include "agent/reconcile/guest_reconciler.h"
 #include "agent/reconcile/hypervisor.h"
+#include "agent/reconcile/report.h"
 
 namespace blixard::agent {
 

@@ -3,6 +3,7 @@
 #define BLIXARD_AGENT_RECONCILE_TEMPLATES_H_
 
 #include <stop_token>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -10,13 +11,23 @@
 
 namespace blixard::agent {
 
+struct TemplateStatus {
+  std::string name{};
+  bool prepares = false;
+  bool releases = false;
+  std::string problem{};
+
+  bool operator==(const TemplateStatus&) const = default;
+};
+
 // Thread-safe.
 class Templates {
  public:
   virtual ~Templates() = default;
 
-  // By name. Cheap enough to poll.
+  // Sorted by name. Called every second. The node gets only VMs of these templates.
   virtual std::vector<TemplateStatus> List() = 0;
+  // Whether Prepare runs before each start. It always does for a VM with user data.
   virtual bool HasPrepare(const Assignment& assignment) const = 0;
   // Both block until the program has ended, has timed out or was killed on request of `stop`.
   virtual absl::Status Prepare(const Assignment& assignment, const std::stop_token& stop) = 0;

@@ -21,3 +21,6 @@ embedding_test(embedded_service_test blixard::service)
 
 add_executable(place_vm ../place_vm/place_vm.cc)
 target_link_libraries(place_vm PRIVATE blixard::client)
+
+add_executable(service_embed ../service_embed/service_embed.cc)
+target_link_libraries(service_embed PRIVATE blixard::service blixard::agent)

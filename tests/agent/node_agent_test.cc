@@ -203,7 +203,7 @@ TEST_F(NodeAgentTest, ReportsAHypervisorThatIsDownOrHangs) {
   EXPECT_TRUE(becomes("down"));
   host_.Fail("ListActive", absl::OkStatus());
   host_.Hold("ListActive");
-  EXPECT_TRUE(becomes("libvirt or the template directory does not respond"));
+  EXPECT_TRUE(becomes("the hypervisor or the template directory does not respond"));
   host_.ReleaseAll();
   EXPECT_TRUE(becomes(""));
 }

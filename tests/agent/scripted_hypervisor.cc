@@ -54,7 +54,8 @@ absl::Status ScriptedHypervisor::Call(const std::string& call,
   ++counts_[call];
   released_.wait(lock, [&] { return !held_.contains(call); });
   if (failures_[call].ok()) effect();
-  return failures_[call];
+  // A new status, because TSan cannot see the reference count of a shared one in Abseil's library.
+  return {failures_[call].code(), failures_[call].message()};
 }
 
 absl::StatusOr<Host> ScriptedHypervisor::ReadHost() const {

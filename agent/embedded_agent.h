@@ -1,0 +1,48 @@
+// The node agent inside your own process, over your own hypervisor (docs/embedding_agent.md).
+#ifndef BLIXARD_AGENT_EMBEDDED_AGENT_H_
+#define BLIXARD_AGENT_EMBEDDED_AGENT_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "agent/reconcile/hypervisor.h"
+#include "agent/reconcile/templates.h"
+#include "rpc/client/placement_client.h"
+
+namespace blixard::agent {
+
+struct EmbeddedAgentOptions {
+  std::string node{};  // unique in the cluster
+  // Given to the Send of other hosts as `peer_address`. Empty: no live migration to this host.
+  std::string migration_address{};
+  // Null: the node accepts any template, but no VM with user data.
+  Templates* templates = nullptr;
+  absl::Duration stop_timeout = absl::Seconds(60);   // before a guest is killed
+  absl::Duration stall_timeout = absl::Seconds(15);  // before a stalled migration is cancelled
+};
+
+// Registers the host, keeps its lease, and drives its guests towards their assignments, on threads
+// of its own. It retries while the cluster or the hypervisor is down.
+class EmbeddedAgent {
+ public:
+  // Does not wait for the cluster. `client` needs the role of the node or of an operator. It, the
+  // hypervisor and the templates must outlive the agent. kInvalidArgument names the option.
+  static absl::StatusOr<std::unique_ptr<EmbeddedAgent>> Start(rpc::PlacementClient& client,
+                                                              Hypervisor& hypervisor,
+                                                              const EmbeddedAgentOptions& options);
+
+  // Waits for calls of the hypervisor that are in progress, and leaves the guests running.
+  ~EmbeddedAgent();
+
+ private:
+  class Parts;
+  explicit EmbeddedAgent(std::unique_ptr<Parts> parts);
+
+  const std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace blixard::agent
+
+#endif  // BLIXARD_AGENT_EMBEDDED_AGENT_H_
