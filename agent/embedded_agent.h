@@ -28,7 +28,8 @@ struct EmbeddedAgentOptions {
 class EmbeddedAgent {
  public:
   // Does not wait for the cluster. `client` needs the role of the node or of an operator. It, the
-  // hypervisor and the templates must outlive the agent. kInvalidArgument names the option.
+  // hypervisor and the templates must outlive the agent. kInvalidArgument: no node, or a timeout
+  // over a day. What the cluster refuses, such as an invalid name, is logged and retried.
   static absl::StatusOr<std::unique_ptr<EmbeddedAgent>> Start(rpc::PlacementClient& client,
                                                               Hypervisor& hypervisor,
                                                               const EmbeddedAgentOptions& options);

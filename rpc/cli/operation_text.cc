@@ -46,7 +46,7 @@ void PrintHost(const v1::HostStatus& host) {
   std::vector<std::string> lines;
   for (const v1::HostStatus::Template& each : host.templates())
     lines.push_back(DescribeTemplate(each));
-  if (host.more_templates()) lines.emplace_back("and more");
+  if (host.more_templates()) lines.emplace_back(lines.empty() ? "any" : "and more");
   PrintField("templates", lines.empty() ? std::vector<std::string>{"none"} : lines);
   lines.clear();
   for (const int each : host.capabilities())

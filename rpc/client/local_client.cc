@@ -175,7 +175,7 @@ void LocalClient::RetriedCall::Begin(LocalClient& client, absl::string_view meth
   attempts_ = 0;
   outcome_ = {};
   last_answer_ = {};
-  Attempt(absl::ZeroDuration());
+  if (!terms.needs_slot || client.TakeSlot(*this)) Attempt(absl::ZeroDuration());
 }
 
 void LocalClient::RetriedCall::Serialize(const Message& message) {
@@ -196,15 +196,22 @@ void LocalClient::RetriedCall::Serialize(const Message& message) {
 }
 
 void LocalClient::RetriedCall::Attempt(absl::Duration pause) {
+  if (absl::Status started = TryAttempt(pause); !started.ok()) End(std::move(started));
+}
+
+absl::Status LocalClient::RetriedCall::TryAttempt(absl::Duration pause) {
+  if (attempts_ == 0 && TimeUntil(give_up_at_) <= absl::ZeroDuration())
+    return absl::DeadlineExceededError(
+        "the call timed out in the client's queue; nothing was done");
   ++client_->attempts_;
   if (attempts_++ > 0) ++client_->retries_;
   has_response_ = false;
   not_before = After(pause);
   deadline =
       std::min(give_up_at_, After(pause + client_->options_.attempt_timeout + terms_.extra_time));
-  if (client_->channel_->Start(*this)) return;
-  End(absl::UnavailableError(absl::StrCat(
-      kStopped, outcome_.may_be_applied() ? "; the outcome is unknown" : "; nothing was done")));
+  if (client_->channel_->Start(*this)) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(
+      kStopped, outcome_.may_be_applied() ? "; the outcome is unknown" : "; nothing was done"));
 }
 
 void LocalClient::RetriedCall::OnResponse(absl::string_view message) {
@@ -230,11 +237,38 @@ void LocalClient::RetriedCall::OnEnd(const grpc::Status& status) {
                                    : "nothing was read; " + last_answer_.ToString()));
 }
 
-void LocalClient::RetriedCall::End(const absl::Status& status) {
-  OpenCalls& open = client_->open_;
-  if (terms_.is_write) open.EndWrite(sequence_);
-  Finish(status);
-  open.EndCall();
+// Also ends the queued calls that cannot start. As long as one is open, the client is alive.
+void LocalClient::RetriedCall::End(absl::Status status) {
+  LocalClient& client = *client_;
+  for (RetriedCall* call = this; call != nullptr;) {
+    RetriedCall* const next = call->terms_.needs_slot ? client.PassSlot() : nullptr;
+    if (call->terms_.is_write) client.open_.EndWrite(call->sequence_);
+    call->Finish(status);
+    client.open_.EndCall();
+    if (next != nullptr) status = next->TryAttempt(absl::ZeroDuration());
+    call = status.ok() ? nullptr : next;
+  }
+}
+
+bool LocalClient::TakeSlot(RetriedCall& call) {
+  const std::lock_guard lock(mutex_);
+  if (active_calls_ == kMaxActiveCalls) {
+    queued_.push_back(&call);
+    return false;
+  }
+  ++active_calls_;
+  return true;
+}
+
+LocalClient::RetriedCall* LocalClient::PassSlot() {
+  const std::lock_guard lock(mutex_);
+  if (queued_.empty()) {
+    --active_calls_;
+    return nullptr;
+  }
+  RetriedCall* const next = queued_.front();
+  queued_.pop_front();
+  return next;
 }
 
 }  // namespace blixard::rpc::internal

@@ -8,8 +8,10 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -44,7 +46,8 @@ class LocalClient {
              PlacementClient::Callback<Response> done) {
     CallbackCall<Response>* const call = CallbackCall<Response>::Pool().Acquire().Detach();
     call->done = std::move(done);
-    call->Begin(*this, path, request, {.is_write = FindIdField(request) != nullptr});
+    call->Begin(*this, path, request,
+                {.is_write = FindIdField(request) != nullptr, .needs_slot = true});
   }
   absl::Status Invoke(const UntypedCall& call);
   absl::Status Watch(v1::WatchRequest request,
@@ -67,6 +70,7 @@ class LocalClient {
    public:
     struct Terms {
       bool is_write = false;
+      bool needs_slot = false;  // one of kMaxActiveCalls
       absl::Duration extra_time{};
       const Canceller* canceller = nullptr;
     };
@@ -90,7 +94,8 @@ class LocalClient {
 
     void Serialize(const google::protobuf::Message& message);
     void Attempt(absl::Duration pause);
-    void End(const absl::Status& status);
+    absl::Status TryAttempt(absl::Duration pause);
+    void End(absl::Status status);
 
     LocalClient* client_ = nullptr;
     Terms terms_;
@@ -143,12 +148,21 @@ class LocalClient {
     absl::StatusOr<Response> result_;
   };
 
+  // False: the call is queued, and gets the slot of one that ends.
+  bool TakeSlot(RetriedCall& call);
+  RetriedCall* PassSlot();
+
+  // Further calls with a callback wait in the client, because their retries would swamp the server.
+  static constexpr size_t kMaxActiveCalls = 1024;
   static constexpr size_t kMaxIdleCalls = 256;
   static constexpr size_t kKeptBytes = size_t{32} << 10;
 
   const std::shared_ptr<LocalChannel> channel_;
   const ClientOptions options_;
   OpenCalls open_;
+  std::mutex mutex_;
+  size_t active_calls_ = 0;          // guarded by mutex_
+  std::deque<RetriedCall*> queued_;  // guarded by mutex_
   std::atomic<uint64_t> attempts_{0};
   std::atomic<uint64_t> retries_{0};
 };

@@ -2,6 +2,7 @@
 #ifndef BLIXARD_SCHEDULER_CORE_SCHEDULER_PARTS_H_
 #define BLIXARD_SCHEDULER_CORE_SCHEDULER_PARTS_H_
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -50,7 +51,6 @@ struct VmRecords {
   SpecTable specs;
   SlotSet slots;
   std::vector<PlacedVm> vms;  // by slot
-  uint64_t last_generation = 0;
   VmsByNode by_node;
   memory::FlatMap<uint64_t, uint32_t> slot_by_id;
   memory::FlatMap<uint32_t, Mobility> mobility;  // by slot
@@ -184,7 +184,7 @@ struct Scheduler::Parts : internal::VmRecords {
                  .group_count = vm.claim.group_count,
                  .groups = vm.claim.groups,
                  .slot = slot,
-                 .generation = ++last_generation,
+                 .generation = NextGeneration(),
                  .id = request.id};
     if (request.id != 0) slot_by_id[request.id] = slot;
     if (!request.name.empty() || !request.labels.empty())
@@ -260,6 +260,12 @@ struct Scheduler::Parts : internal::VmRecords {
   bool HasMobility(uint32_t slot) const { return !mobility.empty() && mobility.contains(slot); }
   bool IsTaken(uint64_t slot) const {
     return slot < vms.size() && slots.Contains(static_cast<uint32_t>(slot));
+  }
+
+  // Unique in the process, so that a handle from a copy names no other VM. It affects no decision.
+  static uint64_t NextGeneration() {
+    static constinit std::atomic<uint64_t> last{0};
+    return last.fetch_add(1, std::memory_order_relaxed) + 1;
   }
 
   // A program that was written before generations may rebuild a handle from the older fields.

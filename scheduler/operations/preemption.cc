@@ -103,6 +103,7 @@ class Attempt {
     const auto keep = [&](NodeSet set, bool of_groups) {
       for (const auto& [constraint, reason] : query.constraints().hard()) {
         if (set.count == 0 || constraint->stage() != Constraint::Stage::kPrefilter) continue;
+        if (reason == Misfit::kFilter) continue;  // a cached plug-in may depend on the node's VMs
         if ((reason == Misfit::kGroup) == of_groups) set = constraint->Keep(set, 0);
       }
       return set;

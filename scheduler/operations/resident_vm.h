@@ -52,8 +52,7 @@ struct BlockedVm {
   uint64_t vm = 0;
   // Why its target rejects it, or the most common reason among the nodes. kNone: the VM is pinned.
   Misfit misfit = Misfit::kNone;
-  std::string
-      message{};  // with kFilter: which named filter rejects it, or how a plug-in has failed
+  std::string message{};  // says more than `misfit` if a named filter is involved
 
   friend bool operator==(const BlockedVm&, const BlockedVm&) = default;
 };

@@ -50,8 +50,8 @@ BlockedVm ExplainSearch(Engine& engine, uint64_t vm, const Claim& claim, const D
   refusal.reasons[static_cast<size_t>(Misfit::kNone)] = 0;
   refusal.reasons[static_cast<size_t>(Misfit::kCordoned)] = 0;
   const Misfit reason = MostCommonReason(refusal);
-  if (reason == Misfit::kFilter) return {vm, reason, DescribeMainFilter(refusal)};
-  return {vm, reason == Misfit::kNone ? Misfit::kCordoned : reason};
+  return {vm, reason == Misfit::kNone ? Misfit::kCordoned : reason,
+          DescribeMainFilter(refusal, reason)};
 }
 
 BlockedVm ExplainCheck(const Engine& engine, uint64_t vm, Misfit misfit) {

@@ -6,6 +6,8 @@
 #include <string>
 #include <tuple>
 
+#include "absl/strings/str_cat.h"
+#include "scheduler/filter/filters.h"
 #include "scheduler/index/set_kernels.h"
 #include "scheduler/search/select_node.h"
 
@@ -90,8 +92,12 @@ Misfit MostCommonReason(const Refusal& refusal) {
   return static_cast<Misfit>(std::ranges::max_element(refusal.reasons) - refusal.reasons.begin());
 }
 
-std::string DescribeMainFilter(const Refusal& refusal) {
-  return refusal.filters.empty() ? "" : DescribeFilter(refusal.filters[0].name);
+std::string DescribeMainFilter(const Refusal& refusal, Misfit reason) {
+  if (refusal.filters.empty()) return "";
+  const std::string filter = DescribeFilter(refusal.filters[0].name);
+  const auto* const other = std::ranges::find(kFilters, reason, &Filter::reason);
+  if (reason == Misfit::kFilter || other == kFilters.end()) return filter;
+  return absl::StrCat((*other)->message, ", or ", filter);
 }
 
 Explanation::Explanation(Engine& engine, const Claim& claim, NodeId node)

@@ -21,8 +21,9 @@ Refusal CountReasons(Engine& engine, const Claim& claim, Nearest nearest = Neare
 
 Misfit MostCommonReason(const Refusal& refusal);
 
-// DescribeFilter of the named filter that rejects the most nodes. Empty if there is none.
-std::string DescribeMainFilter(const Refusal& refusal);
+// Empty unless a named filter has rejected a node. It is then named even beside another `reason`,
+// because its nodes would otherwise have fit.
+std::string DescribeMainFilter(const Refusal& refusal, Misfit reason);
 
 struct RankedNode {
   NodeId node = kNoNode;

@@ -130,6 +130,18 @@ TEST_F(HandlesTest, CopyAnswersWhatIfWithoutTouchingTheOriginal) {
   EXPECT_TRUE(copy.FindById(9).has_value());
 }
 
+TEST_F(HandlesTest, LaterHandlesAreStaleInCopies) {
+  const Scheduler saved = scheduler_;
+  Scheduler copy = scheduler_;
+  const PlacedVm of_copy = copy.Place({.vm = {Size(2)}}).value();
+  const PlacedVm undone = Place(2);
+  scheduler_ = saved;
+  Place(2);
+  EXPECT_TRUE(absl::IsNotFound(scheduler_.TryRemove(of_copy)));
+  EXPECT_TRUE(absl::IsNotFound(scheduler_.TryRemove(undone)));
+  EXPECT_EQ(UsedVcpus(a_), 2U);
+}
+
 TEST_F(HandlesTest, BookingsOfALedgerBlockInsteadOfBeingOverlooked) {
   Place(16);
   Add({.name = "b", .capacity = Size(16, 64)});

@@ -121,6 +121,28 @@ TEST_P(PluginsTest, FilterMayReadTheUsageOfItsNode) {
   EXPECT_FALSE(scheduler_.Place({.vm = {Size(1)}}).ok());
 }
 
+TEST_P(PluginsTest, PreemptionEvictsForAFilterThatReadsUsage) {
+  AddPlugin({.name = "alone", .filter = [](const PluginRequest&, const PluginNode& node) {
+               return node.fleet().view(node.id()).used.vcpu_milli == 0;
+             }});
+  Fill("a", 1);
+  ASSERT_TRUE(
+      scheduler_
+          .SetOptions(Adopt({.vm = {Size(1)}, .node = "b", .id = 7}), {.is_preemptible = true})
+          .ok());
+  EXPECT_EQ(scheduler_.Preempt({{.vm = {Size(1)}}}, 1).value().victims.at(0).id, 7U);
+}
+
+TEST_P(PluginsTest, BlockedMoveNamesTheFilterBesideTheMostCommonReason) {
+  for (const char* name : {"c", "d"}) AddInZone(name, "east", 1);
+  AddPlugin({.name = "calendar", .filter = [](const PluginRequest&, const PluginNode& node) {
+               return node.name() != "b";
+             }});
+  Fill("a", 1);
+  EXPECT_EQ(scheduler_.PlanDrain(a_).value().blocked.at(0).message,
+            "insufficient vCPU, or rejected by filter \"calendar\"");
+}
+
 TEST_P(PluginsTest, RebalancingRespectsNamedScores) {
   Fill("b", 6);
   ASSERT_FALSE(scheduler_.PlanRebalance({.goal = RebalanceGoal::kBalance}).value().moves.empty());

@@ -52,8 +52,7 @@ Attempt ExplainNoFit(const Editor& editor, const HostNeeds& needs, const VmToPla
     wake_on = WakeOn::kAnyChange;
   const bool has_node = vm.node != kNoNode;
   const Misfit reason = MostCommonReason(selected.nodes > 0 ? selected : refusal);
-  const BlockedVm searched = {
-      .misfit = reason, .message = reason == Misfit::kFilter ? DescribeMainFilter(refusal) : ""};
+  const BlockedVm searched = {.misfit = reason, .message = DescribeMainFilter(refusal, reason)};
   return {
       .result = Refuse(OutcomeCode::kNoFit, has_node ? "its node does not fit: " : "no node fits: ",
                        ExplainMisfit(editor, has_node ? checked : searched, needs, vm.node)),

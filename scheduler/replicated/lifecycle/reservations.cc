@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "scheduler/filter/plugins.h"
+#include "scheduler/planners/explain.h"
 #include "scheduler/replicated/lifecycle/attempt.h"
 #include "scheduler/replicated/lifecycle/holds.h"
 #include "scheduler/replicated/lifecycle/progress.h"
@@ -18,9 +19,10 @@
 namespace blixard::scheduler::lifecycle {
 namespace {
 
-// Returns as many of `count` slots as fit. Changes nothing.
+// Returns as many of `count` slots as fit. Changes nothing. `filter` gets the named filter that
+// keeps further slots off a node, if any.
 std::vector<stored::Hold> PlanSlots(const Editor& editor, const stored::Submission& shape,
-                                    size_t count) {
+                                    size_t count, std::string* filter = nullptr) {
   std::vector<stored::Hold> slots;
   Engine& engine = editor.state().engine();
   ResolvedGang gang(editor, shape);
@@ -29,8 +31,13 @@ std::vector<stored::Hold> PlanSlots(const Editor& editor, const stored::Submissi
     vm.claim.reason = PlacementReason::kReserve;
     const NodeId node =
         vm.node != kNoNode ? vm.node : SelectNode(engine, gang.transaction(), vm.claim);
-    if (node == kNoNode || CheckNode(engine, vm.claim, node, CheckFor::kPlacement) != Misfit::kNone)
+    if (node == kNoNode ||
+        CheckNode(engine, vm.claim, node, CheckFor::kPlacement) != Misfit::kNone) {
+      if (filter != nullptr && !engine.plugins.named.empty())
+        *filter =
+            DescribeMainFilter(CountReasons(engine, vm.claim, Nearest::kSkip), Misfit::kFilter);
       break;
+    }
     Holding holding = PickParts(editor.fleet().parts(Fleet::RowOf(node)), vm.claim.demand);
     holding.node = node;
     gang.transaction().Allocate(vm.claim, holding);
@@ -73,11 +80,13 @@ Result Reserve(Editor& editor, const stored::LifecycleRequest::Reserve& request)
   shape.set_batch(request.batch());
   if (Result valid = BindRequest(editor, shape); !valid.ok()) return valid;
   const PluginWatch plugins(editor.state().engine().plugins);
-  std::vector<stored::Hold> slots = PlanSlots(editor, shape, request.count());
+  std::string filter;
+  std::vector<stored::Hold> slots = PlanSlots(editor, shape, request.count(), &filter);
   if (plugins.has_failed()) return Refuse(OutcomeCode::kPluginFailed, plugins.status().message());
   if (slots.size() < request.count()) {
     return Refuse(OutcomeCode::kUnsuitable, "cannot reserve capacity: only ", slots.size(), " of ",
-                  request.count(), " slots fit");
+                  request.count(), " slots fit", filter.empty() ? "" : "; nodes with room are ",
+                  filter);
   }
   if (Result limit = CheckLimits(editor, slots); !limit.ok()) return limit;
   stored::Operation operation =

@@ -192,6 +192,9 @@ TEST_F(EmbeddedClusterTest, PluginsSeeTheRequestAndAreNamed) {
 
   const v1::NoFit refusal = client_->Do<v1::CreateVmRequest>(web + "tenant: 'red'").no_fit();
   EXPECT_EQ(refusal.filters().at(0).name(), "licence");
+  const std::string slot = "tenant: 'red' count: 1 seconds: 9 slot {" + Vm("slot") + "}";
+  EXPECT_THAT(client_->Try<v1::ReserveCapacityRequest>(slot).status().ToString(),
+              HasSubstr("licence"));
   EXPECT_EQ(client_->Do<v1::ExplainVmRequest>("tenant: 'red' page_size: 1 vm {" + web + "}")
                 .nodes()
                 .at(0)

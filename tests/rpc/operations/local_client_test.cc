@@ -75,6 +75,27 @@ TEST_F(LocalClientTest, WritesRunOnceAcrossALeaderChange) {
   EXPECT_EQ(NodeOf("a").used().vcpu_milli(), kVms);
 }
 
+TEST_F(LocalClientTest, BurstWaitsInTheClientAndEndsWithTheReplica) {
+  constexpr int kBurst = 12'000;  // about three times the limit of calls per client
+  const std::unique_ptr<PlacementClient> client = servers_[leader_]->NewClient(
+      {.attempt_timeout = absl::Minutes(1), .call_timeout = absl::Minutes(1)});
+  for (const bool stops : {false, true}) {
+    absl::Notification is_sent;
+    absl::BlockingCounter open(kBurst);
+    for (int i = 0; i < kBurst; ++i) {
+      client->CreateVm(VmNamed(absl::StrCat("v", stops, i)), [&](const auto& response) {
+        is_sent.WaitForNotification();
+        EXPECT_TRUE(response.ok() || (stops && absl::IsUnavailable(response.status())));
+        open.DecrementCount();
+      });
+    }
+    is_sent.Notify();
+    if (stops) servers_[leader_].reset();
+    open.Wait();
+    EXPECT_TRUE(stops || client->counters().retries == 0);
+  }
+}
+
 TEST_F(LocalClientTest, WatchReportsChangesAndEndsWithTheReplica) {
   const std::unique_ptr<PlacementClient> client =
       servers_[follower()]->NewClient({.call_timeout = absl::Seconds(2)});
