@@ -164,7 +164,7 @@ void PluginCalls::Fail(size_t plugin, absl::string_view where, absl::string_view
 // A failure on a node is cached as an unknown result. As without a cache, it then fails only the
 // requests that consider that node.
 const PluginResults& PluginCalls::results(size_t plugin) {
-  results_.resize(size_);
+  if (results_.empty()) results_.resize(size_);
   if (results_[plugin] != nullptr) return *results_[plugin];
   std::string key;
   if (const auto error =
@@ -202,7 +202,8 @@ float PluginCalls::SumAboveFloors(size_t row) {
   float sum = 0;
   for (size_t plugin = 0; plugin < size_ && sum < kInfeasible; ++plugin) {
     const float score = Score(plugin, row);
-    sum += has_tiers(plugin) ? score - results(plugin).floor(results(plugin).TierOf(row)) : score;
+    const PluginResults* const tiers = has_tiers(plugin) ? &results(plugin) : nullptr;
+    sum += tiers != nullptr ? score - tiers->floor(tiers->TierOf(row)) : score;
   }
   return sum;
 }

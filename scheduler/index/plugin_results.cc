@@ -38,6 +38,13 @@ std::vector<float> ChooseFloors(absl::Span<const float> scores) {
   return {floors.begin(), floors.end()};
 }
 
+// Without branches, since the scores of neighbouring rows are unrelated. NaN is in the first tier.
+uint32_t FindTier(absl::Span<const float> floors, float score) {
+  uint32_t tier = 0;
+  for (const float floor : floors.subspan(1)) tier += floor <= score;
+  return tier;
+}
+
 }  // namespace
 
 size_t PluginResults::Sync(const Fleet& fleet, size_t words, uint64_t version,
@@ -87,8 +94,7 @@ void PluginResults::Store(size_t row, float score) {
 
 // Puts the row into its tier. Returns whether the tier alone tells its score.
 bool PluginResults::Mark(size_t row, float score) {
-  size_t own = 0;
-  while (own < last_tier() && floors_[own + 1] <= score) ++own;
+  const uint32_t own = FindTier(floors_, score);
   for (size_t tier = 0; tier < tiers_.size(); ++tier) {
     SetBit(absl::MakeSpan(tiers_[tier]), row, tier >= own && score != kInfeasible);
   }
@@ -96,6 +102,7 @@ bool PluginResults::Mark(size_t row, float score) {
 }
 
 uint32_t PluginResults::TierOf(size_t row) const {
+  if (!scores_.empty()) return FindTier(floors_, scores_[row]) + (scores_[row] == kInfeasible);
   uint32_t tier = 0;
   while (tier <= last_tier() && !NodeSet{.words = tiers_[tier]}.Contains(row)) ++tier;
   return tier;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "absl/types/span.h"
 #include "scheduler/index/set_kernels.h"
@@ -50,6 +51,7 @@ class TierSearch {
     if (constraint.is_best_effort() && depth + 1 == soft_.size()) {
       return SearchBestEffort(set, thresholds, penalty);
     }
+    bool has_dropped_full_nodes = false;
     for (uint32_t level = 0;;) {
       if (++splits_ > kMaxSplits) return ScoreEach(set);
       engine_.work += set.words.size() / 16;
@@ -60,7 +62,13 @@ class TierSearch {
       if (tier.count == set.count) return;
       level = constraint.NextLevel(level);
       if (least_score_ + (penalty + constraint.Penalty(level)) > best_.score) return;
-      if (tier.count > 0) set = Subtract(set, tier.words, engine_.scratch);
+      if (tier.count == 0) continue;
+      set = Subtract(set, tier.words, engine_.scratch);
+      // Preferred tiers fill up first. One pass is cheaper than a failed search in each of them.
+      if (best_.row == kNoRow && level > 1 && !std::exchange(has_dropped_full_nodes, true)) {
+        engine_.work += set.words.size() / 8;
+        set = KeepMeeting(set, engine_.index.columns(), thresholds, engine_.scratch);
+      }
     }
   }
 
