@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "memory_optimization/flat_map.h"
+#include "memory_optimization/split_mix.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/operations/preemptible_index.h"
@@ -51,6 +52,7 @@ struct VmRecords {
   SpecTable specs;
   SlotSet slots;
   std::vector<PlacedVm> vms;  // by slot
+  uint64_t last_generation = 0;
   VmsByNode by_node;
   memory::FlatMap<uint64_t, uint32_t> slot_by_id;
   memory::FlatMap<uint32_t, Mobility> mobility;  // by slot
@@ -71,6 +73,9 @@ struct Scheduler::Parts : internal::VmRecords {
   Parts(Ledger& ledger, const Parts& other)
       : VmRecords(other), options(other.options), engine(ledger, options, other.engine.plugins) {
     engine.policy_state = other.engine.policy_state;
+    // Each copy continues at a pseudo-random generation, so that its handles name no VM elsewhere.
+    const uint64_t seed = memory::SplitMix(last_generation).Next() + ++other.copies;
+    last_generation = memory::SplitMix(seed).Next() / 2;
   }
 
   const Fleet& fleet() const { return engine.ledger.fleet(); }
@@ -184,7 +189,7 @@ struct Scheduler::Parts : internal::VmRecords {
                  .group_count = vm.claim.group_count,
                  .groups = vm.claim.groups,
                  .slot = slot,
-                 .generation = NextGeneration(),
+                 .generation = ++last_generation,
                  .id = request.id};
     if (request.id != 0) slot_by_id[request.id] = slot;
     if (!request.name.empty() || !request.labels.empty())
@@ -262,12 +267,6 @@ struct Scheduler::Parts : internal::VmRecords {
     return slot < vms.size() && slots.Contains(static_cast<uint32_t>(slot));
   }
 
-  // Unique in the process, so that a handle from a copy names no other VM. It affects no decision.
-  static uint64_t NextGeneration() {
-    static constinit std::atomic<uint64_t> last{0};
-    return last.fetch_add(1, std::memory_order_relaxed) + 1;
-  }
-
   // A program that was written before generations may rebuild a handle from the older fields.
   bool IsLive(const PlacedVm& vm) const {
     if (!IsTaken(vm.slot)) return false;
@@ -300,6 +299,7 @@ struct Scheduler::Parts : internal::VmRecords {
                                       const std::map<std::string, uint32_t>& allowances,
                                       std::vector<Preemptor>& preemptors);
 
+  mutable std::atomic<uint64_t> copies{0};
   const SchedulerOptions options;
   Engine engine;
 };

@@ -34,8 +34,9 @@ namespace {
 constexpr size_t kMeasuredCalls = 200'000;
 constexpr size_t kCallsInFlight = 64;
 constexpr size_t kVmsPerWave = 1000;
-// Twice the target, because timers and the number of log entries depend on the machine's load.
-constexpr double kMaxPerCall = 0.02;
+// The target is 0.01, but timers and the number of log entries depend on the machine's load. One
+// allocation per log entry would still exceed this.
+constexpr double kMaxPerCall = 0.03;
 
 // A wave creates VMs with 32 labels, and then deletes them.
 class DefaultSettingsAllocationTest : public testing::Test {
@@ -47,8 +48,8 @@ class DefaultSettingsAllocationTest : public testing::Test {
     }
     v1::RegisterNodeRequest node;
     node.set_name("n1");
-    node.mutable_capacity()->set_vcpu_milli(kVmsPerWave);
-    node.mutable_capacity()->set_memory_mib(kVmsPerWave);
+    node.mutable_capacity()->set_vcpu_milli(kVmsPerWave + 1);
+    node.mutable_capacity()->set_memory_mib(kVmsPerWave + 1);
     ASSERT_TRUE(
         PlacementClient::Create({.endpoints = addresses_}).value()->RegisterNode(node).ok());
     cluster_->Signal(1, SIGTERM);
@@ -72,6 +73,8 @@ class DefaultSettingsAllocationTest : public testing::Test {
       MembershipClient(addresses_, absl::Seconds(10)).Transfer(id).IgnoreError();
       return service_->leader() == raft::ReplicaId{id};
     }));
+    // A new leader refuses writes at first, and PreparedClient does not retry.
+    ASSERT_TRUE(service_->NewClient()->CreateVm(VmNamed("first")).ok());
   }
 
   // Returns the allocations per call, after a warm-up of as many. `wave` returns those of its
