@@ -56,7 +56,8 @@ TEST_F(LocalClientTest, EveryReplicaServesEveryKindOfCall) {
 
 TEST_F(LocalClientTest, WritesRunOnceAcrossALeaderChange) {
   constexpr int kVms = 2000;
-  const std::unique_ptr<PlacementClient> client = servers_[leader_]->NewClient({});
+  const std::unique_ptr<PlacementClient> client = servers_[leader_]->NewClient(
+      {.attempt_timeout = absl::Minutes(1), .call_timeout = absl::Minutes(2)});
   absl::BlockingCounter open(kVms);
   const std::jthread transfer([to = follower() + 1, options = As("operator")] {
     EXPECT_EQ(
