@@ -52,7 +52,7 @@ std::vector<Workload> Cases() {
       {.name = "together_rack", .rule = {{kTogether, "rack"}}},
   };
   for (const Workload& workload : AllWorkloads()) {
-    if (!workload.policy.empty()) cases.push_back(workload);
+    if (workload.policy == workload.name) cases.push_back(workload);
   }
   return cases;
 }

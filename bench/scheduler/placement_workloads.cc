@@ -17,6 +17,7 @@
 #include "bench/result.h"
 #include "bench/scheduler/workload.h"
 #include "scheduler/core/scheduler.h"
+#include "scheduler/model/cpu_features.h"
 
 namespace blixard::bench {
 namespace {
@@ -91,7 +92,11 @@ class BusyFleet {
  public:
   BusyFleet(const Workload& workload, const Options& options)
       : workload_(workload), generator_(workload, options.nodes, memory::SplitMix(options.seed)) {
+    for (const scheduler::PoolSpec& pool : generator_.Pools()) CHECK(scheduler_.SetPool(pool).ok());
     while (nodes_ < options.nodes) AddNode();
+    for (size_t group = 0; workload.Has(kNodeUpdates) && group < options.nodes / 2; ++group) {
+      CHECK(scheduler_.DefineGroup(absl::StrCat(group), {{}}).ok());
+    }
     for (size_t group = 0; workload.rule && 3 * group < (kRounds + 1) * options.steps; ++group) {
       CHECK(scheduler_.DefineGroup(absl::StrCat(group), {*workload.rule}).ok());
     }
@@ -112,6 +117,8 @@ class BusyFleet {
       scheduler_.RemoveNode(spare_).IgnoreError();  // it may have received VMs
       spare_ = AddNode();
     }
+    if (workload_.Has(kNodeUpdates) && step_ % 10 == 0) UpdateNode();
+    if (workload_.Has(kCpuModels)) return Migrate();
     scheduler::PlacedVm& vm =
         vms_[workload_.Has(kOldestLeaves) ? step_ % vms_.size() : generator_.Below(vms_.size())];
     if (vm.node() != scheduler::kNoNode) scheduler_.Remove(vm);
@@ -120,12 +127,47 @@ class BusyFleet {
       scheduler_.Place({.vm = {.resources = {32'000, 256 << 10}}}).IgnoreError();
   }
 
+  // Changes a label, so that the node's group members are counted again.
+  void UpdateNode() {
+    scheduler::NodeSpec node =
+        scheduler_.fleet().spec(scheduler::Fleet::IdOfRow(generator_.Below(nodes_)));
+    node.labels = {{"zone", absl::StrCat(generator_.Below(3))}};
+    CHECK(scheduler_.UpdateNode(node).ok());
+  }
+
   double ComputeCacheMib() const {
     return static_cast<double>(scheduler_.ComputeCacheBytes()) / (1 << 20);
   }
 
  private:
-  scheduler::NodeId AddNode() { return scheduler_.AddNode(generator_.Node(nodes_++)).value(); }
+  scheduler::NodeId AddNode() {
+    const scheduler::NodeId node = scheduler_.AddNode(generator_.Node(nodes_)).value();
+    if (workload_.Has(kCpuModels))
+      scheduler_.ledger().SetCpuFeatures(node, cpus_[generator_.GenerationOf(nodes_)]);
+    ++nodes_;
+    return node;
+  }
+
+  // Moves a guest that has the CPU features of its host. Unlike PlanMigration, this lists no VMs.
+  void Migrate() {
+    scheduler::PlacedVm& vm = vms_[generator_.Below(vms_.size())];
+    const scheduler::VmSpec spec = scheduler_.spec(vm);
+    const scheduler::Claim claim = {
+        .vm = &spec,
+        .cpu_features = scheduler_.fleet().cpu_features(scheduler::Fleet::RowOf(vm.node()))};
+    const scheduler::NodeId target = scheduler_.Find(claim, "").value().node;
+    if (target == scheduler::kNoNode) return;
+    scheduler_.Remove(vm);
+    vm = scheduler_.Place({.vm = spec, .node = std::string(scheduler_.fleet().name(target))})
+             .value();
+  }
+
+  static std::vector<std::string> ListCpus() {
+    std::vector<std::string> cpus(5);
+    for (uint32_t i = 0; i < cpus.size(); ++i)
+      cpus[i] = scheduler::JoinCpuFeatures(WorkloadGenerator::CpuFeatures(i)).value();
+    return cpus;
+  }
 
   void AddCachedPlugin() {
     const auto score = [this](const scheduler::PluginRequest&, const scheduler::PluginNode& node) {
@@ -140,6 +182,7 @@ class BusyFleet {
   }
 
   const Workload& workload_;
+  const std::vector<std::string> cpus_ = ListCpus();
   WorkloadGenerator generator_;
   scheduler::Scheduler scheduler_;
   std::vector<scheduler::PlacedVm> vms_;
@@ -187,6 +230,23 @@ Measurement Measure(const Workload& workload, const Options& options) {
           .cache_mib = fleet.ComputeCacheMib()};
 }
 
+Result MeasureNodeUpdates(const Options& options) {
+  const Workload workload = {.name = "", .features = kGenerations | kNodeUpdates};
+  struct {
+    void Step() { fleet.UpdateNode(); }
+    BusyFleet fleet;
+  } updates = {BusyFleet(workload, options)};
+  std::vector<double> means(kRounds);
+  for (double& mean : means) mean = Mean(Time(options.steps / 10, updates));
+  return {.group = "scheduler",
+          .subject = fmt::format("node update, {} groups", options.nodes / 2),
+          .value = Mean(means),
+          .range = RangeOf(means),
+          .unit = "us",
+          .target = "<= 50 us",
+          .reached = Mean(means) <= 50};
+}
+
 std::vector<Result> MeasureAll(const Options& options) {
   Options tenth = options;
   tenth.nodes /= 10;
@@ -200,6 +260,7 @@ std::vector<Result> MeasureAll(const Options& options) {
     large.time_growth = large.mean.value / small.mean.value;
     large.memory_growth = large.cache_mib / small.cache_mib;
     results.push_back(large.mean);
+    if (workload.Has(kNodeUpdates)) results.push_back(MeasureNodeUpdates(options));
   }
   const auto add_worst = [&](const char* subject, double Measurement::* field, double limit,
                              const char* unit) {

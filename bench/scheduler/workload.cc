@@ -1,5 +1,7 @@
 #include "bench/scheduler/workload.h"
 
+#include <algorithm>
+#include <array>
 #include <cmath>
 #include <utility>
 
@@ -29,11 +31,18 @@ constexpr uint32_t kAzureHistogram[][3] = {
     {32000, 224, 700},  {32000, 256, 47},  {32000, 448, 759}, {32000, 512, 207}, {32000, 704, 1},
     {40000, 560, 47},   {48000, 384, 3},   {48000, 672, 158}, {48000, 768, 3}};
 
+constexpr std::array kGpuModelNames = {"T4", "A10", "A100", "H100"};
+constexpr std::array<uint32_t, 16> kDoublings = {0, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3, 3, 4, 4, 4, 5};
+constexpr size_t kNodesPerPool = 1000;
+constexpr size_t kNetworks = 100;
+
+bool HasGpus(size_t node) { return node / 40 % 4 == 0; }
+
 }  // namespace
 
 std::vector<Workload> AllWorkloads() {
   using enum scheduler::GroupRuleKind;
-  constexpr uint32_t kHosts = kMixedNodes | kHostnames;
+  constexpr uint64_t kHosts = kMixedNodes | kHostnames;
   std::vector<Workload> all = {
       {"sizes15"},
       {"azure", kAzureSizes},
@@ -76,12 +85,32 @@ std::vector<Workload> AllWorkloads() {
            .features = kCordons | kOneGroup | kRacks,
            .rule = {{kSpread, "rack"}}},
           {"overcommit", kOvercommit},
+          {"extended", kGenerations | kExtended},
+          {"numeric", kGenerations | kNumericLabel},
+          {"reserved", kGenerations | kReserved},
+          {"tenant_taints", kGenerations | kTenantTaints},
+          {"updates", kGenerations | kNodeUpdates},
+          {"gpus", kGenerations | kNumaCells | kGpuModels},
+          {.name = "storage_pools", .features = kGenerations | kStoragePools, .disk_sizes = 67},
+          {"cpu_models", kGenerations | kCpuModels},
+          {"cell_resources", kGenerations | kNumaCells | kCellResources},
+          {"local_gpus", kGenerations | kNumaCells | kGpuModels | kLocalGpus},
+          {.name = "one_zone_best_fit",
+           .features = kHosts | kAzureSizes | kOneZone,
+           .policy = "least_available"},
+          {.name = "one_zone_worst_fit",
+           .features = kHosts | kAzureSizes | kOneZone,
+           .policy = "most_available"},
+          {.name = "hosts_cost", .features = kHosts | kRacks, .policy = "cost_optimized"},
+          {.name = "hosts_spread",
+           .features = kHosts | kRacks,
+           .policy = "spread_across_failure_domains"},
       });
   for (const scheduler::Policy& policy : scheduler::kPolicies) {
     if (policy.name == scheduler::kManualPolicy) continue;
     Workload& workload = all.emplace_back();
     workload.name = workload.policy = std::string(policy.name);
-    workload.features = kRacks | (policy.by_lifetime ? uint32_t{kLifetimes} : 0);
+    workload.features = kRacks | (policy.by_lifetime ? uint64_t{kLifetimes} : 0);
   }
   return all;
 }
@@ -94,13 +123,21 @@ WorkloadGenerator::WorkloadGenerator(Workload workload, size_t nodes, memory::Sp
   } else {
     sizes_.resize(1024);
     for (scheduler::Resources& size : sizes_) {
-      const uint32_t doublings = Below(1 + Below(5));  // small VMs are more common
+      // Small VMs are more common.
+      const uint32_t doublings =
+          workload_.Has(kGenerations) ? kDoublings[Below(kDoublings.size())] : Below(1 + Below(5));
       size = {.vcpu_milli = 1000U << doublings, .memory_mib = 2048U << (doublings + Below(3))};
     }
   }
   request_.vm.policy = workload_.policy;
   if (workload_.Has(kZoneSelector) || workload_.Has(kOneZone))
     request_.vm.required.push_back({.key = "zone", .values = {"0"}});
+  if (workload_.Has(kNumericLabel))
+    request_.vm.required = {{"booted", scheduler::LabelOperator::kLess, {"0"}}};
+  if (workload_.Has(kTenantTaints)) {
+    request_.vm.tolerations = {{.key = "tenant"}};
+    filler_.vm.tolerations = {{.any_value = true}};
+  }
   if (workload_.pools > 0) request_.vm.required.push_back({.key = "pool", .values = {"0"}});
   if (workload_.Has(kTaints)) {
     request_.vm.tolerations = {{.key = "owner"}};
@@ -116,6 +153,10 @@ scheduler::NodeSpec WorkloadGenerator::Node(size_t number) {
       .vcpu_milli = cores * 1000,
       .memory_mib = (cores << (workload_.Has(kAzureSizes) ? 14 : 13)) - Below(is_mixed ? 64 : 1),
       .disk_gib = workload_.disk_sizes > 0 ? 16'000U : 0};
+  if (workload_.Has(kGenerations)) {
+    const uint32_t size = std::array{32U, 48U, 64U, 96U, 128U}[GenerationOf(number)];
+    node.capacity = {size * 1000, size * 6144 - 4 * Below(64)};
+  }
   const auto label = [&](const char* key, const auto& value) {
     node.labels.push_back({key, absl::StrCat(value)});
   };
@@ -125,15 +166,69 @@ scheduler::NodeSpec WorkloadGenerator::Node(size_t number) {
   if (workload_.pools > 0) label("pool", number % workload_.pools);
   if (!workload_.policy.empty()) label("cost", number / 40 % 4);
   if (workload_.Has(kTaints)) node.taints = {{"owner", absl::StrCat(number % 5)}};
-  if (workload_.Has(kGpuShares)) node.devices = {{"A100", 4}};
-  if (workload_.Has(kNumaCells))
-    node.cells.assign(2, {node.capacity.vcpu_milli / 2, node.capacity.memory_mib / 2});
+  if (workload_.Has(kNumericLabel)) label("booted", Below(10'000'000));
+  if (workload_.Has(kStoragePools)) {
+    label("storage", number / kNodesPerPool);
+    label("network", number / 40 % kNetworks);
+  }
+  if (workload_.Has(kReserved) && number % 20 < 10) node.tenants = {absl::StrCat(number / 20)};
+  if (workload_.Has(kTenantTaints) && number % 20 < 10)
+    node.taints = {{"tenant", absl::StrCat(number / 20)}};
+  AddHardware(number, node);
   node.cordoned = workload_.Has(kCordons) && number / 40 % 50 == 0;
   if (workload_.Has(kOvercommit) && number % 2 == 0) {
     node.capacity.vcpu_milli /= 4;
     node.overcommit.vcpu = 4000;
   }
   return node;
+}
+
+void WorkloadGenerator::AddHardware(size_t number, scheduler::NodeSpec& node) const {
+  const uint32_t cores = node.capacity.vcpu_milli / 1000;
+  if (workload_.Has(kGpuShares)) node.devices = {{"A100", 4}};
+  if (workload_.Has(kNumaCells))
+    node.cells.assign(2, {node.capacity.vcpu_milli / 2, node.capacity.memory_mib / 2});
+  if (workload_.Has(kExtended)) node.others = {{"bandwidth", 100'000}, {"hugepages", cores * 3}};
+  if (workload_.Has(kCellResources))
+    node.cell_resources = {{"hugepages", {cores * 3 / 2, cores * 3 / 2}}};
+  if (!workload_.Has(kGpuModels) || !HasGpus(number)) return;
+  const uint32_t gpus = GenerationOf(number) < 2 ? 4 : 8;
+  node.devices = {{kGpuModelNames[std::min(GenerationOf(number), 3U)], gpus}};
+  for (uint32_t i = 0; workload_.Has(kLocalGpus) && i < gpus; ++i)
+    node.device_cells.push_back(2 * i / gpus);
+}
+
+std::vector<scheduler::PoolSpec> WorkloadGenerator::Pools() const {
+  std::vector<scheduler::PoolSpec> pools;
+  if (!workload_.Has(kStoragePools)) return pools;
+  for (size_t i = 0; i <= nodes_ / kNodesPerPool; ++i) {
+    pools.push_back({.name = absl::StrCat("storage-", i),
+                     .selector = {{.key = "storage", .values = {absl::StrCat(i)}}},
+                     .capacity = kNodesPerPool * 600,
+                     .is_default_storage = true});
+  }
+  for (size_t i = 0; i < kNetworks; ++i) {  // each reaches a tenth of the racks
+    scheduler::LabelExpression racks = {.key = "network"};
+    for (size_t j = 0; j < kNetworks / 10; ++j)
+      racks.values.push_back(absl::StrCat((i + j) % kNetworks));
+    pools.push_back({.name = absl::StrCat("network-", i), .selector = {racks}, .capacity = 65'000});
+  }
+  return pools;
+}
+
+std::vector<std::string> WorkloadGenerator::CpuFeatures(uint32_t generation) {
+  std::vector<std::string> features;
+  for (uint32_t i = generation / 3; i < 100 + 15 * generation; ++i)
+    features.push_back(absl::StrCat("feature-", i));
+  return features;
+}
+
+void WorkloadGenerator::DrawGpus(scheduler::VmSpec& vm) {
+  const uint32_t cores = vm.resources.vcpu_milli / 1000;
+  vm.devices = cores < 8 ? scheduler::DeviceWish{1, 125 * cores} : scheduler::DeviceWish{cores / 8};
+  if (!workload_.Has(kLocalGpus)) return;
+  vm.device_locality =
+      Below(2) == 0 ? scheduler::DeviceLocality::kRequired : scheduler::DeviceLocality::kPreferred;
 }
 
 void WorkloadGenerator::DrawSize(size_t step, scheduler::PlaceRequest& request) {
@@ -143,6 +238,13 @@ void WorkloadGenerator::DrawSize(size_t step, scheduler::PlaceRequest& request) 
   if (workload_.Has(kAnyMemory)) vm.resources.memory_mib += Below(2048);
   if (workload_.Has(kGpuShares)) vm.devices = {.count = 1, .share = 125U << Below(3)};
   if (workload_.Has(kNumaCells)) vm.cells = vm.resources.vcpu_milli > 8000 ? 2 : 1;
+  if (workload_.Has(kExtended))
+    vm.others = {{"bandwidth", 1000}, {"hugepages", vm.resources.memory_mib / 1024}};
+  if (workload_.Has(kCellResources)) vm.others = {{"hugepages", vm.resources.memory_mib / 1024}};
+  if (workload_.Has(kGpuModels)) {
+    vm.devices = {};
+    vm.device_locality = scheduler::DeviceLocality::kAny;
+  }
   if (workload_.Has(kLifetimes)) {  // log-uniform from a minute to 45 days; 100 steps per second
     request.until = static_cast<uint32_t>(step / 100) +
                     static_cast<uint32_t>(60 * std::exp2(16 * random_.NextUnit()));
@@ -152,6 +254,9 @@ void WorkloadGenerator::DrawSize(size_t step, scheduler::PlaceRequest& request) 
 const scheduler::PlaceRequest& WorkloadGenerator::Filler(size_t node) {
   filler_.node = absl::StrCat("node-", node);
   DrawSize(0, filler_);
+  if (workload_.Has(kNodeUpdates)) filler_.groups = {absl::StrCat(Below(nodes_ / 2))};
+  if (workload_.Has(kGpuModels) && HasGpus(node)) DrawGpus(filler_.vm);
+  if (workload_.Has(kReserved)) filler_.tenant = absl::StrCat(node / 20);
   return filler_;
 }
 
@@ -159,6 +264,18 @@ const scheduler::PlaceRequest& WorkloadGenerator::Request(size_t step) {
   DrawSize(step, request_);
   if (workload_.Has(kZoneSelector)) request_.vm.required.front().values[0] = absl::StrCat(Below(3));
   if (workload_.Has(kTaints)) request_.vm.tolerations[0].value = absl::StrCat(Below(5));
+  if (workload_.Has(kNumericLabel))
+    request_.vm.required[0].values[0] = absl::StrCat(9'000'000 + step / 20);
+  if (workload_.Has(kReserved)) request_.tenant = absl::StrCat(Below(nodes_ / 20));
+  if (workload_.Has(kTenantTaints))
+    request_.vm.tolerations[0].value = absl::StrCat(Below(nodes_ / 20));
+  if (workload_.Has(kStoragePools))
+    request_.vm.pools = {{absl::StrCat("network-", Below(kNetworks)), 1}};
+  if (workload_.Has(kNodeUpdates)) request_.groups = {absl::StrCat(Below(nodes_ / 2))};
+  if (workload_.Has(kGpuModels) && Below(4) == 0) {
+    DrawGpus(request_.vm);
+    if (Below(2) == 0) request_.vm.devices.models = {kGpuModelNames[Below(kGpuModelNames.size())]};
+  }
   if (workload_.rule) {
     const bool is_member = !workload_.Has(kFewMembers) || step / 3 % 50 == 0;
     request_.groups.assign(is_member ? 1 : 0,

@@ -14,7 +14,7 @@
 namespace blixard::bench {
 
 // Without features: identical nodes in three zones, and 15 VM sizes.
-enum Feature : uint32_t {
+enum Feature : uint64_t {
   kAzureSizes = 1 << 0,
   kZoneSelector = 1 << 1,
   kMixedNodes = 1 << 2,  // four models, whose memory also differs by a few MiB
@@ -36,11 +36,24 @@ enum Feature : uint32_t {
   kFewMembers = 1 << 18,    // only one VM in 50 is in a group
   kCachedPlugin = 1 << 19,  // the same score as kCustomScore, from a plug-in with a cache key
   kDistinctScores = 1 << 20,  // that plug-in gives each node a score of its own
+  kGenerations = 1 << 21,     // five node sizes, from 32 to 128 cores, in the order of their age
+  kExtended = 1 << 22,        // plentiful bandwidth and scarce huge pages
+  kNumericLabel = 1 << 23,    // VMs select `booted < T`, with a new T every 20 requests
+  kReserved = 1 << 24,        // half of the nodes are reserved, ten for each tenant
+  kTenantTaints = 1 << 25,    // the same with a taint for each tenant
+  kNodeUpdates = 1 << 26,     // one per ten placements, beside 50,000 groups
+  kGpuModels =
+      1 << 27,  // every fourth rack has GPUs, of four models; a quarter of the VMs want some
+  kStoragePools =
+      1 << 28,           // a default pool per 1,000 nodes, of which some fill up, and 100 networks
+  kCpuModels = 1 << 29,  // a set of CPU features per generation; steps find a migration's target
+  kCellResources = 1 << 30,        // huge pages per NUMA cell
+  kLocalGpus = uint64_t{1} << 31,  // VMs require or prefer GPUs on their cells
 };
 
 struct Workload {
   std::string name;
-  uint32_t features = 0;
+  uint64_t features = 0;
   uint32_t disk_sizes = 0;
   uint32_t pools = 0;                          // tenants that each select their own nodes
   std::optional<scheduler::GroupRule> rule{};  // of groups of three VMs
@@ -65,8 +78,17 @@ class WorkloadGenerator {
   const scheduler::PlaceRequest& Filler(size_t node);
   const scheduler::PlaceRequest& Request(size_t step);
 
+  std::vector<scheduler::PoolSpec> Pools() const;
+  // 0 to 4. Newer generations have more features, but also lack one.
+  uint32_t GenerationOf(size_t node) const {
+    return static_cast<uint32_t>(node % nodes_ * 5 / nodes_);
+  }
+  static std::vector<std::string> CpuFeatures(uint32_t generation);
+
  private:
+  void AddHardware(size_t number, scheduler::NodeSpec& node) const;
   void DrawSize(size_t step, scheduler::PlaceRequest& request);
+  void DrawGpus(scheduler::VmSpec& vm);
 
   const Workload workload_;
   const size_t nodes_;

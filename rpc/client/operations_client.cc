@@ -15,7 +15,7 @@ void OperationsClient::Cancel() {
 }
 
 absl::Status OperationsClient::Invoke(const char* path, const google::protobuf::Message& request,
-                                      v1::RequestId* id, absl::Duration extra_time,
+                                      v1::RequestId* id, absl::Duration extra_time, uint32_t level,
                                       google::protobuf::Message& response) {
   const std::string method = path;  // gRPC may keep a pointer to it
   absl::Status status = client_.Invoke({.path = method,
@@ -23,7 +23,8 @@ absl::Status OperationsClient::Invoke(const char* path, const google::protobuf::
                                         .id = id,
                                         .response = &response,
                                         .extra_time = extra_time,
-                                        .canceller = canceller_.get()});
+                                        .canceller = canceller_.get(),
+                                        .level = level});
   if (!absl::IsUnimplemented(status)) return status;
   return absl::UnimplementedError(
       "the replica does not support this method of cluster operations; upgrade every replica");

@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "rpc/client/field_levels.h"
 #include "rpc/client/operations_methods.h"
 #include "rpc/client/placement_client.h"
 #include "rpc/proto/operations.pb.h"
@@ -70,7 +71,9 @@ class OperationsClient {
     if constexpr (requires { request.request_id(); })
       id = plans ? nullptr : request.mutable_request_id();
     ResponseTo<Request> response;
-    const absl::Status status = Invoke(Method::kPath, request, id, extra_time, response);
+    // A server that knows these methods knows the fields of level 3.
+    const uint32_t level = LevelOfFields(request) > 3 ? LevelOfFields(request) : 0;
+    const absl::Status status = Invoke(Method::kPath, request, id, extra_time, level, response);
     if (!status.ok()) return status;
     return response;
   }
@@ -81,7 +84,8 @@ class OperationsClient {
 
  private:
   absl::Status Invoke(const char* path, const google::protobuf::Message& request, v1::RequestId* id,
-                      absl::Duration extra_time, google::protobuf::Message& response);
+                      absl::Duration extra_time, uint32_t level,
+                      google::protobuf::Message& response);
 
   PlacementClient& client_;
   const std::unique_ptr<internal::Canceller> canceller_;

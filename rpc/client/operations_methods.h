@@ -31,7 +31,10 @@
   row(FenceNodes, false)              \
   row(PauseFencing, false)            \
   row(ReleaseRestoredRequests, false) \
-  row(AdoptGuest, false)
+  row(AdoptGuest, false)              \
+  row(SetPool, false)                 \
+  row(DeletePool, false)              \
+  row(SetCpuFeatures, false)
 
 #define BLIXARD_OPERATION_READS(row) \
   row(GetOperation, true)            \
@@ -40,7 +43,8 @@
   row(ListSteps, false)              \
   row(GetSettings, false)            \
   row(GetHeartbeat, false)           \
-  row(ListPolicies, false)
+  row(ListPolicies, false)           \
+  row(ListPools, false)
 
 // Reads that plan on a copy of the state.
 #define BLIXARD_OPERATION_PLANS(row) \

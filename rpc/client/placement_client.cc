@@ -16,8 +16,8 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "rpc/client/endpoints.h"
+#include "rpc/client/field_levels.h"
 #include "rpc/client/last_answer.h"
-#include "rpc/client/level3_fields.h"
 #include "rpc/client/limited_context.h"
 #include "rpc/client/local_client.h"
 #include "rpc/client/open_calls.h"
@@ -218,7 +218,7 @@ class PlacementClient::Impl {
       client_.attempts_.fetch_add(1, std::memory_order_relaxed);
       if (attempts_++ > 0) client_.retries_.fetch_add(1, std::memory_order_relaxed);
       endpoint_ = client_.endpoints_.Leader();
-      if (!client_.has_level3_.load() && HasLevel3Fields(request_)) return CheckServer();
+      if (client_.known_level_.load() < NeededLevel()) return CheckServer();
       if (!kIsChange<Request>) return SendRequest();
       EnsureConnected(endpoint_->channel, AttemptTimeout(), [this](const grpc::Status& connected) {
         if (connected.ok()) return SendRequest();
@@ -232,6 +232,14 @@ class PlacementClient::Impl {
       return false;
     }
 
+    uint32_t NeededLevel() const {
+      if constexpr (kIsUntyped<Request>) {
+        return request_.level;
+      } else {
+        return LevelOfFields(request_);
+      }
+    }
+
     absl::Duration AttemptTimeout() const {
       return std::min(TimeUntil(give_up_at_),
                       client_.options_.attempt_timeout + ExtraTime(request_));
@@ -242,16 +250,22 @@ class PlacementClient::Impl {
       const auto probe = std::make_shared<LevelProbe>(AttemptTimeout());
       Send(*endpoint_->stub->async(), probe->context.get(), probe->request, &probe->response,
            [this, probe](const grpc::Status& status) {
-             if (probe->response.feature_level() >= 3) client_.has_level3_.store(true);
-             status.ok() ? SendRequest() : OnFailedCheck(probe->context.Explain(status));
+             if (!status.ok()) return OnFailedCheck(probe->context.Explain(status));
+             const uint32_t level = probe->response.feature_level();
+             if (level > client_.known_level_.load()) client_.known_level_.store(level);
+             // A replica that has answered knows the fields of level 3, and refuses them itself.
+             if (level >= NeededLevel() || NeededLevel() == 3) return SendRequest();
+             End(outcome_.Qualify(absl::FailedPreconditionError(absl::StrCat(
+                 "the request needs feature level ", NeededLevel(), " and the cluster is at level ",
+                 level, "; see blixardctl cluster members"))));
            });
     }
 
     void OnFailedCheck(const grpc::Status& status) {
       if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-        return End(outcome_.Qualify(absl::FailedPreconditionError(
-            absl::StrCat("the request needs feature level 3, which the replica at ",
-                         endpoint_->address, " does not support; upgrade every replica"))));
+        return End(outcome_.Qualify(absl::FailedPreconditionError(absl::StrCat(
+            "the request needs feature level ", NeededLevel(), ", which the replica at ",
+            endpoint_->address, " does not support; upgrade every replica"))));
       }
       const Endpoints::Meaning meaning = client_.endpoints_.Learn(endpoint_, status);
       if (meaning != Endpoints::Meaning::kFinal) return Retry(status, meaning);
@@ -362,7 +376,7 @@ class PlacementClient::Impl {
   const ClientOptions options_;
   Endpoints endpoints_;
   internal::OpenCalls open_;
-  std::atomic<bool> has_level3_{false};
+  std::atomic<uint32_t> known_level_{0};
   std::atomic<uint64_t> attempts_{0};
   std::atomic<uint64_t> retries_{0};
   std::atomic<uint64_t> redirects_{0};

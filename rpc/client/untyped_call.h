@@ -40,6 +40,7 @@ struct UntypedCall {
   google::protobuf::Message* response;
   absl::Duration extra_time;  // added to the attempt and call timeouts
   Canceller* canceller;
+  uint32_t level = 0;  // see field_levels.h
 
   void Send(const std::shared_ptr<grpc::Channel>& channel,
             const std::shared_ptr<grpc::ClientContext>& context,

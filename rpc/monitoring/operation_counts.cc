@@ -14,6 +14,7 @@ OperationCounts CountOperations(const scheduler::ClusterState& state) {
                             .paused_vms = static_cast<uint64_t>(index.paused_vms),
                             .blocked_vms = static_cast<uint64_t>(index.blocked_vms),
                             .duplicated_vms = static_cast<uint64_t>(index.warned_vms),
+                            .parked_vms = index.parked_by_node.size(),
                             .agents = static_cast<uint64_t>(index.agents),
                             .unhealthy_nodes = index.unhealthy.size(),
                             .silent_nodes = index.silent.size(),
@@ -25,6 +26,11 @@ OperationCounts CountOperations(const scheduler::ClusterState& state) {
     const scheduler::stored::Operation& operation = table.operation(id);
     if (!scheduler::stored::Operation::Kind_IsValid(operation.kind())) continue;
     ++(operation.blocked() ? counts.blocked : counts.running)[operation.kind()];
+  }
+  const scheduler::PoolTable& pools = state.ledger().fleet().pools();
+  for (const scheduler::PoolId id : pools.List()) {
+    const scheduler::PoolTable::Pool& pool = pools.at(id);
+    counts.pools.push_back({pool.spec.name, pool.used, AllocatableOf(pool.spec)});
   }
   return counts;
 }

@@ -4,6 +4,9 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "scheduler/replicated/format/lifecycle.pb.h"
 #include "scheduler/replicated/store/cluster_state.h"
@@ -23,6 +26,7 @@ struct OperationCounts {
   uint64_t paused_vms = 0;
   uint64_t blocked_vms = 0;
   uint64_t duplicated_vms = 0;
+  uint64_t parked_vms = 0;
   uint64_t agents = 0;
   uint64_t unhealthy_nodes = 0;
   uint64_t silent_nodes = 0;
@@ -30,6 +34,13 @@ struct OperationCounts {
   uint64_t unreported_nodes = 0;
   bool has_mass_failure = false;
   bool is_fencing_paused = false;  // for the whole cluster
+  struct Pool {
+    std::string name;
+    uint64_t used = 0;
+    std::optional<uint64_t> allocatable;
+  };
+  std::vector<Pool> pools{};
+
   // Of this process.
   uint64_t heartbeats = 0;
   uint64_t fences_succeeded = 0;

@@ -174,6 +174,19 @@ void AddOperations(const OperationCounts& counts, MetricFamilies& all) {
   gauge({"blixard_blocked_vms", "VMs that cannot start or move without an operator"},
         counts.blocked_vms);
   gauge({"blixard_duplicated_vms", "VMs of which two copies have run"}, counts.duplicated_vms);
+  gauge({"blixard_drain_stopped_vms", "VMs that a drain keeps stopped"}, counts.parked_vms);
+  Samples used;
+  Samples allocatable;
+  for (const OperationCounts::Pool& pool : counts.pools) {
+    used.push_back({{{"pool", pool.name}}, Number(pool.used)});
+    if (pool.allocatable) allocatable.push_back({{{"pool", pool.name}}, Number(*pool.allocatable)});
+  }
+  all.push_back(GaugeOf(
+      {"blixard_shared_pool_used", "What VMs have booked of a storage, network or licence pool"},
+      used));
+  all.push_back(
+      GaugeOf({"blixard_shared_pool_allocatable", "The capacity of such a pool, with overcommit"},
+              allocatable));
   gauge({"blixard_node_agents", "Nodes that have an agent"}, counts.agents);
   gauge({"blixard_mass_failure", "1 while a mass failure pauses automatic fencing and recovery"},
         counts.has_mass_failure);

@@ -1,13 +1,16 @@
 // Converts the writes of the Nodes service. They bound everything that a node can store.
 
+#include <algorithm>
 #include <cstddef>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "rpc/operations/lifecycle_writes.h"
 #include "rpc/service/lifecycle_status.h"
+#include "scheduler/model/cpu_features.h"
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 
@@ -18,6 +21,23 @@ std::string CutMessage(const std::string& message) {
   return message.substr(0, scheduler::kMaxStatusMessageBytes);
 }
 
+// A set that is invalid counts as unknown, since refusing it would lose the rest of the report.
+std::string JoinReported(const google::protobuf::RepeatedPtrField<std::string>& features) {
+  return scheduler::JoinCpuFeatures(std::vector(features.begin(), features.end())).value_or("");
+}
+
+// Returns the set's number, or 0. The guests of a host have few distinct sets.
+uint32_t AddCpu(std::string features, scheduler::stored::LifecycleRequest::Report& report) {
+  constexpr size_t kMaxBytes = size_t{128} << 10;
+  size_t bytes = features.size();
+  for (int i = 0; i < report.cpus_size(); bytes += report.cpus(i++).size()) {
+    if (report.cpus(i) == features) return i + 1;
+  }
+  if (features.empty() || bytes > kMaxBytes) return 0;
+  report.add_cpus(std::move(features));
+  return report.cpus_size();
+}
+
 // A template that no VM could name is left out.
 void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleRequest& command) {
   command.set_host_problem(CutMessage(host.problem()));
@@ -26,6 +46,7 @@ void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleReque
     if (v1::HostStatus::Capability_IsValid(capability))
       record.set_capabilities(record.capabilities() | 1U << capability);
   }
+  record.set_cpu_features(JoinReported(host.cpu_features()));
   record.set_more_templates(host.more_templates() ||
                             host.templates_size() > int{scheduler::kMaxTemplates});
   const bool runs_programs = (record.capabilities() & scheduler::stored::HostRecord::PROGRAMS) != 0;
@@ -76,8 +97,11 @@ absl::Status Translate(const v1::ReportGuestsRequest& message, LifecycleWrite& w
   report.set_sequence(message.sequence());
   report.set_complete(message.complete());
   *report.mutable_unknown_vms() = message.unknown_vms();
-  for (const v1::GuestReport& reported : message.guests())
-    TranslateGuest(reported, *report.add_guests());
+  for (const v1::GuestReport& reported : message.guests()) {
+    auto& guest = *report.add_guests();
+    TranslateGuest(reported, guest);
+    guest.set_cpu(AddCpu(JoinReported(reported.cpu_features()), report));
+  }
   if (message.has_host()) TranslateHost(message.host(), write.command);
   return absl::OkStatus();
 }

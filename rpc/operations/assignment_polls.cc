@@ -42,6 +42,7 @@ void AddVm(const scheduler::ClusterState& state, scheduler::VmDetails details, v
   vm.clear_version();
   const v1::VmNeeds needs = std::exchange(*vm.mutable_needs(), {});
   vm.mutable_needs()->set_cells(needs.cells());
+  vm.mutable_needs()->set_huge_page_mib(needs.huge_page_mib());
   if (needs.has_gpus()) *vm.mutable_needs()->mutable_gpus() = needs.gpus();
   *vm.mutable_needs()->mutable_others() = needs.others();
   const auto status = scheduler::lifecycle::FindVmStatus(state, {vm.tenant(), vm.name()});

@@ -4,11 +4,16 @@
 
 #include <optional>
 
+#include "absl/status/status.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
 
+// kInvalidArgument if the huge pages do not match the cells or the memory.
+absl::Status CheckHugePages(const v1::RegisterHostRequest& host);
+
+// These need a host that passes that check.
 v1::RegisterNodeRequest ToRegistration(const v1::RegisterHostRequest& host);
 
 // The patch is conditional on the version of `node`. Returns nullopt if the hardware is unchanged.

@@ -4,10 +4,12 @@
 
 #include <array>
 #include <cstddef>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "rpc/service/change_requests.h"
 #include "rpc/service/lifecycle_status.h"
+#include "scheduler/model/cpu_features.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 
@@ -38,6 +40,22 @@ std::string Truncated(const std::string& message) {
   return message.substr(0, scheduler::kMaxStatusMessageBytes);
 }
 
+absl::Status CheckEviction(absl::string_view field, v1::EvictionStrategy strategy) {
+  if (v1::EvictionStrategy_IsValid(strategy)) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat(field, ": unknown value ", static_cast<int>(strategy)));
+}
+
+absl::Status TranslateOptions(const v1::VmOptions& options, stored::VmOptions& stored) {
+  CopyVmOptions(options, stored);
+  return CheckEviction("eviction", options.eviction());
+}
+
+absl::Status TranslateFallback(v1::EvictionStrategy fallback, LifecycleWrite& write) {
+  write.command.set_drain_fallback(static_cast<stored::Eviction>(fallback));
+  return CheckEviction("fallback", fallback);
+}
+
 template <class Message>
 absl::Status TranslateSubmission(const Message& message, LifecycleWrite& write) {
   if (message.vms().empty() ||
@@ -48,7 +66,9 @@ absl::Status TranslateSubmission(const Message& message, LifecycleWrite& write) 
   write.name = message.vms(0).name();
   write.tenant = message.tenant();
   stored::Submission& submit = *write.command.mutable_submit();
-  CopyVmOptions(message.options(), *submit.mutable_options());
+  if (absl::Status valid = TranslateOptions(message.options(), *submit.mutable_options());
+      !valid.ok())
+    return valid;
   submit.set_stopped(message.stopped());
   submit.set_wait(message.wait());
   submit.set_wait_seconds(message.wait_seconds());
@@ -119,14 +139,14 @@ absl::Status Translate(const v1::SetVmStateRequest& message, LifecycleWrite& wri
 }
 
 absl::Status Translate(const v1::SetVmOptionsRequest& message, LifecycleWrite& write) {
-  CopyVmOptions(message.options(), *CommandForVm(message, write).mutable_set_options());
-  return absl::OkStatus();
+  return TranslateOptions(message.options(), *CommandForVm(message, write).mutable_set_options());
 }
 
 absl::Status Translate(const v1::MigrateVmRequest& message, LifecycleWrite& write) {
   auto& migrate = *CommandForVm(message, write).mutable_migrate();
   migrate.set_target(message.target());
   migrate.set_already_done(message.already_done());
+  migrate.set_disks_moved(message.disks_moved());
   return absl::OkStatus();
 }
 
@@ -142,7 +162,7 @@ absl::Status Translate(const v1::ConfirmStepRequest& message, LifecycleWrite& wr
 absl::Status Translate(const v1::DrainNodeRequest& message, LifecycleWrite& write) {
   write.name = message.name();
   write.command.set_drain(true);
-  return absl::OkStatus();
+  return TranslateFallback(message.fallback(), write);
 }
 
 absl::Status Translate(const v1::FenceNodeRequest& message, LifecycleWrite& write) {
@@ -155,7 +175,7 @@ absl::Status Translate(const v1::DrainNodesRequest& message, LifecycleWrite& wri
   if (absl::Status valid = CheckNodeCount(message.names_size()); !valid.ok()) return valid;
   for (const std::string& name : message.names())
     write.command.mutable_drain_nodes()->add_nodes()->set_name(name);
-  return absl::OkStatus();
+  return TranslateFallback(message.fallback(), write);
 }
 
 absl::Status Translate(const v1::FenceNodesRequest& message, LifecycleWrite& write) {
@@ -248,12 +268,27 @@ absl::Status Translate(const v1::ReleaseRestoredRequestsRequest& /*message*/,
   return absl::OkStatus();
 }
 
+absl::Status Translate(const v1::SetCpuFeaturesRequest& message, LifecycleWrite& write) {
+  if (message.subject_case() == v1::SetCpuFeaturesRequest::SUBJECT_NOT_SET)
+    return absl::InvalidArgumentError("node or vm: one is required");
+  const absl::StatusOr<std::string> joined =
+      scheduler::JoinCpuFeatures(std::vector(message.features().begin(), message.features().end()));
+  if (!joined.ok()) return joined.status();
+  write.name = message.has_node() ? message.node() : message.vm();
+  write.tenant = message.tenant();
+  *(message.has_node() ? write.command.mutable_set_node_cpu()
+                       : write.command.mutable_set_vm_cpu()) = *joined;
+  return absl::OkStatus();
+}
+
 absl::Status Translate(const v1::AdoptGuestRequest& message, LifecycleWrite& write) {
   write.name = message.vm().name();
   write.tenant = message.tenant();
   stored::Submission& adopt = *write.command.mutable_adopt_guest();
   adopt.set_vm(message.vm_id());
-  CopyVmOptions(message.options(), *adopt.mutable_options());
+  if (absl::Status valid = TranslateOptions(message.options(), *adopt.mutable_options());
+      !valid.ok())
+    return valid;
   v1::PlaceVmsRequest batch;
   *batch.add_vms() = message.vm();
   batch.mutable_vms(0)->set_runs(true);

@@ -125,12 +125,18 @@ void NodeService::ProposeHardware(ServerCall& call, const v1::RegisterHostReques
       converted.tenant = scheduler::kRegisteredByAgent;
     parts_.calls.Propose(converted, {.call = &call, .answer = AnswerRegistration});
   };
+  v1::RegisterHostRequest host = request;
+  if (!gate_.CheckLevel(scheduler::kAutomationLevel).ok()) {
+    host.clear_gpu_cells();
+    host.clear_huge_pages();
+  }
+  if (const absl::Status valid = CheckHugePages(host); !valid.ok())
+    return parts_.calls.RejectInvalid(call, valid);
   v1::GetNodeRequest get;
   get.set_name(request.node());
   v1::GetNodeResponse found;
-  if (!AnswerRead(parts_.planner.applied(), get, &found).ok())
-    return propose(ToRegistration(request));
-  const std::optional<v1::PatchNodeRequest> patch = ToHardwarePatch(request, found.node());
+  if (!AnswerRead(parts_.planner.applied(), get, &found).ok()) return propose(ToRegistration(host));
+  const std::optional<v1::PatchNodeRequest> patch = ToHardwarePatch(host, found.node());
   patch.has_value() ? propose(*patch) : call.Finish(grpc::Status::OK);
 }
 

@@ -116,6 +116,7 @@ v1::Operation DescribeOperation(uint64_t id, const stored::Operation& operation,
   message.set_total(operation.total());
   message.set_done(operation.done());
   message.set_failed(operation.failed());
+  if (operation.stopped() > 0) message.set_stopped(operation.stopped());
   const bool has_both = !operation.reason().empty() && !operation.warning().empty();
   message.set_reason(
       ValidText(absl::StrCat(operation.reason(), has_both ? "; " : "", operation.warning())));

@@ -123,6 +123,8 @@ absl::string_view ReasonOf(OutcomeCode code) {
       return "QUOTA";
     case OutcomeCode::kNoGroup:
       return "NO_GROUP";
+    case OutcomeCode::kNoPool:
+      return "NO_POOL";
     case OutcomeCode::kUnsuitable:
       return "UNSUITABLE";
     case OutcomeCode::kStaleVersion:
@@ -188,6 +190,8 @@ grpc::Status Describe(OutcomeCode code, const Request& request) {
               Cannot(request, "a plug-in has failed; nothing was changed")};
     case OutcomeCode::kNoGroup:
       return {grpc::StatusCode::NOT_FOUND, "placement group not found; see blixardctl group list"};
+    case OutcomeCode::kNoPool:
+      return {grpc::StatusCode::NOT_FOUND, "pool not found; see blixardctl pool list"};
     case OutcomeCode::kIdReused:
     case OutcomeCode::kIdAnswered:
       break;  // told with what they name

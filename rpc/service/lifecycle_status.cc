@@ -5,6 +5,7 @@
 
 #include "rpc/net/mac_address.h"
 #include "rpc/status/valid_text.h"
+#include "scheduler/model/cpu_features.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/lifecycle/views.h"
@@ -22,6 +23,7 @@ void AddGuest(const scheduler::lifecycle::VmStatus& found, uint64_t id, v1::VmSt
     CopyGuestOptions(config, *status.mutable_guest_options());
   if (config.user_data() != 0) status.set_has_user_data(true);
   if (found.is_unblocked) status.set_unblocked(true);
+  if (found.is_parked) status.set_stopped_by_drain(true);
   if (found.options.template_name().empty() || id == 0) return;
   v1::GuestStatus& guest = *status.mutable_guest();
   CopyGuestStatus(found.guest, guest, ValidText);
@@ -70,13 +72,26 @@ void AddStatus(const scheduler::ClusterState& state, v1::Node& node) {
   const auto& unknown = record.unknown_vms();
   status.mutable_unknown_vms()->Add(
       unknown.begin(), unknown.begin() + std::min(unknown.size(), kMaxShownUnknownVms));
-  if (table.Has(scheduler::RecordKind::kHost, static_cast<uint32_t>(id)))
+  const scheduler::PoolTable& pools = state.ledger().fleet().pools();
+  if (const scheduler::PoolId pool = pools.DefaultOf(scheduler::Fleet::RowOf(id));
+      pool != scheduler::kNoPool)
+    node.set_default_storage_pool(pools.at(pool).spec.name);
+  if (scheduler::HasHostStatus(table, id))
     AddHost(table.host(id), record.problem(), *status.mutable_host());
 }
 
-void AddTemplates(const scheduler::ClusterState& state, v1::Node& node) {
-  if (!node.status().has_host()) return;
+void AddDetails(const scheduler::ClusterState& state, v1::Vm& vm) {
+  const scheduler::LifecycleTable& table = state.lifecycle();
+  for (const std::string& feature :
+       scheduler::SplitCpuFeatures(table.cpu_features(table.vm(vm.vm_id()))))
+    vm.mutable_status()->add_cpu_features(ValidText(feature));
+}
+
+void AddDetails(const scheduler::ClusterState& state, v1::Node& node) {
   const auto& record = state.lifecycle().host(state.ledger().fleet().Find(node.name()));
+  for (const std::string& feature : scheduler::SplitCpuFeatures(record.cpu_features()))
+    node.mutable_status()->add_cpu_features(ValidText(feature));
+  if (!node.status().has_host()) return;
   v1::HostStatus& host = *node.mutable_status()->mutable_host();
   host.set_more_templates(record.more_templates());
   for (const auto& stored : record.templates()) {

@@ -19,6 +19,7 @@ void CopyVmOptions(const auto& from, auto& to) {
   if (from.has_preemptible()) to.set_preemptible(from.preemptible());
   if (from.has_pinned()) to.set_pinned(from.pinned());
   if (from.has_restart_without_fence()) to.set_restart_without_fence(from.restart_without_fence());
+  if (from.has_eviction()) to.set_eviction(static_cast<decltype(to.eviction())>(from.eviction()));
   if (!from.template_name().empty()) to.set_template_name(from.template_name());
 }
 
@@ -41,6 +42,7 @@ void CopyGuestStatus(const auto& from, auto& to, const auto& text) {
   to.set_changed_disks(text(from.changed_disks()));
   to.set_departure(text(from.departure()));
   to.set_local_state(text(from.local_state()));
+  to.set_migration_blocker(text(from.migration_blocker()));
   if (from.has_migration_percent())
     to.set_migration_percent(std::min(from.migration_percent(), 100U));
 }
@@ -59,8 +61,10 @@ inline absl::string_view NodeNameOf(const scheduler::StateChange& change) {
 // Set `status` of the VM or node that the message names. They do nothing below feature level 4.
 void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm);
 void AddStatus(const scheduler::ClusterState& state, v1::Node& node);
-// Listings leave these out, since they could exceed the size of a page.
-void AddTemplates(const scheduler::ClusterState& state, v1::Node& node);
+// Add templates and CPU features. Listings leave these out, since they could exceed the size of a
+// page.
+void AddDetails(const scheduler::ClusterState& state, v1::Vm& vm);
+void AddDetails(const scheduler::ClusterState& state, v1::Node& node);
 
 }  // namespace blixard::rpc
 

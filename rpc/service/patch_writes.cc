@@ -49,6 +49,8 @@ scheduler::NodePatch ToPatch(const v1::PatchNodeRequest& message) {
   *traits.mutable_cells() = message.cells();
   *traits.mutable_gpus() = message.gpus();
   *traits.mutable_tenants() = message.tenants();
+  *traits.mutable_cell_resources() = message.cell_resources();
+  *traits.mutable_gpu_cells() = message.gpu_cells();
   const scheduler::NodeSpec set = ToSpec(traits);
   return {.if_version = message.if_version(),
           .capacity = ToPatch(message.capacity()),
@@ -65,7 +67,10 @@ scheduler::NodePatch ToPatch(const v1::PatchNodeRequest& message) {
           .fail_devices = ToMask(message.failed_gpus()),
           .repair_devices = ToMask(message.remove_failed_gpus()),
           .tenants = ToListPatch(set.tenants, message.remove_tenants()),
-          .replace_traits = If(message.has_replace_traits(), ToSpec(message.replace_traits()))};
+          .replace_traits = If(message.has_replace_traits(), ToSpec(message.replace_traits())),
+          .cell_resources = set.cell_resources,
+          .device_cells =
+              If(message.remove_gpu_cells() || !set.device_cells.empty(), set.device_cells)};
 }
 
 scheduler::VmPatch ToPatch(const v1::PatchVmRequest& message) {
@@ -77,6 +82,8 @@ scheduler::VmPatch ToPatch(const v1::PatchVmRequest& message) {
   *needs.mutable_preferred() = message.preferred();
   *needs.mutable_tolerations() = message.tolerations();
   *needs.mutable_alternatives() = message.alternatives();
+  *needs.mutable_pools() = message.pools();
+  needs.set_gpu_locality(message.gpu_locality());
   const scheduler::VmNeeds set = ToNeeds({}, needs);
   scheduler::VmPatch patch = {
       .if_version = message.if_version(),
@@ -92,7 +99,12 @@ scheduler::VmPatch ToPatch(const v1::PatchVmRequest& message) {
       .alternatives =
           If(message.remove_alternatives() || !message.alternatives().empty(), set.vm.alternatives),
       .policy = If(message.has_policy(), message.policy()),
-      .lifetime_s = If(message.has_lifetime_s(), message.lifetime_s())};
+      .lifetime_s = If(message.has_lifetime_s(), message.lifetime_s()),
+      .pools = ToListPatch(set.vm.pools, message.remove_pools()),
+      .storage_pool = If(message.has_storage_pool(), message.storage_pool()),
+      .local_disks = If(message.has_local_disks(), message.local_disks()),
+      .device_locality = If(message.has_gpu_locality(), set.vm.device_locality),
+      .huge_page_mib = If(message.has_huge_page_mib(), message.huge_page_mib())};
   patch.labels.remove_all = message.remove_all_labels();
   return patch;
 }

@@ -48,12 +48,14 @@ void FillIn(const scheduler::NodeUsage& usage, v1::Node* message) {
     added.set_model(device.model);
     added.set_used_milli(device.used);
     added.set_failed(device.failed);
+    if (device.cell) added.set_cell(*device.cell);
   }
   for (const auto& other : usage.others) {
     v1::ResourceUsage& added = *message->add_others();
     added.set_name(other.name);
     added.set_allocatable(other.allocatable);
     added.set_used(other.used);
+    added.mutable_used_by_cell()->Add(other.used_by_cell.begin(), other.used_by_cell.end());
   }
 }
 
@@ -200,6 +202,7 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
     if (!vm.has_value()) return false;
     FillIn(*vm, response->mutable_vm());
     AddStatus(now, *response->mutable_vm());
+    AddDetails(now, *response->mutable_vm());
     response->set_applied_index(applied.value);
     return true;
   });
@@ -238,7 +241,7 @@ grpc::Status AnswerRead(const scheduler::PlacementStateMachine& state,
     if (!node) return;
     FillIn(*node, response->mutable_node());
     AddStatus(now, *response->mutable_node());
-    AddTemplates(now, *response->mutable_node());
+    AddDetails(now, *response->mutable_node());
   });
   if (!response->has_node()) {
     return ToGrpcStatus(

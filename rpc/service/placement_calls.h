@@ -15,7 +15,7 @@
 #include "memory_optimization/scratch.h"
 #include "raft/runtime/raft_proposal.h"
 #include "raft/runtime/replica.h"
-#include "rpc/client/level3_fields.h"
+#include "rpc/client/field_levels.h"
 #include "rpc/monitoring/change_counts.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/server/handler.h"
@@ -53,7 +53,8 @@ class PlacementCalls {
   template <class Request>
   grpc::Status CheckLevel(const Request& message) const {
     const uint32_t level = state_.level();
-    return level < 3 && HasLevel3Fields(message) ? LevelTooLowStatus(3, level) : grpc::Status();
+    const uint32_t needed = level >= scheduler::kNewestLevel ? 0 : LevelOfFields(message);
+    return level < needed ? LevelTooLowStatus(needed, level) : grpc::Status();
   }
 
   // The destination of an outcome, with the type of the response erased.

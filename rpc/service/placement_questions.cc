@@ -91,6 +91,7 @@ absl::StatusOr<scheduler::VmToPlace> Resolve(scheduler::PlannedState& state,
                               .until = scheduler::ExpectedEnd(state.time(), needs.lifetime_s)});
   if (!claim.ok()) return claim.status();
   claim->legacy_rules = !scheduler::HasRecords(state.level());
+  state.ledger().fleet().DeferDisk(needs.vm, claim->demand);
   return scheduler::VmToPlace{.claim = *claim, .node = state.ledger().fleet().Find(node)};
 }
 

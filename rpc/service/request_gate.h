@@ -56,6 +56,13 @@ grpc::Status CheckScope(absl::string_view tenant, const Request& request) {
           "pinning or unpinning a VM requires the role operator; the caller has the role tenant"};
     }
   }
+  if constexpr (std::is_same_v<Request, v1::PatchVmRequest>) {
+    if (request.has_storage_pool() || request.has_local_disks()) {
+      return {grpc::StatusCode::PERMISSION_DENIED,
+              "changing where a VM's disks are requires the role operator; the caller has the role "
+              "tenant"};
+    }
+  }
   return AdoptsVm(request) ? TakesOverStatus() : CheckTenant(tenant, TenantIn(request));
 }
 

@@ -89,12 +89,6 @@ void AssignSorted(std::vector<LabelView>& labels, VmConfig& config) {
   AssignEach(labels, config.labels, config);
 }
 
-void ToMessage(const scheduler::LabelExpression& expression, v1::LabelExpression* message) {
-  message->set_key(expression.key);
-  message->set_op(static_cast<v1::LabelExpression::Operator>(ToNumber(expression.op)));
-  for (const std::string& value : expression.values) message->add_values(value);
-}
-
 std::vector<scheduler::NamedAmount> ToOthers(
     const google::protobuf::RepeatedPtrField<v1::NamedAmount>& others) {
   std::vector<scheduler::NamedAmount> amounts;
@@ -215,6 +209,10 @@ void TakeTraits(const v1::NodeTraits& traits, scheduler::NodeSpec& node) {
   node.disk_unknown = traits.disk_unknown();
   node.tenants.assign(traits.tenants().begin(), traits.tenants().end());
   std::sort(node.tenants.begin(), node.tenants.end());
+  for (const v1::CellResource& each : traits.cell_resources()) {
+    node.cell_resources.push_back({each.name(), {each.amounts().begin(), each.amounts().end()}});
+  }
+  node.device_cells.assign(traits.gpu_cells().begin(), traits.gpu_cells().end());
 }
 
 scheduler::VmNeeds ToNeeds(const v1::Resources& resources, const v1::VmNeeds& needs) {
@@ -241,6 +239,13 @@ void AssignNeeds(const v1::Resources& resources, const v1::VmNeeds& needs, VmCon
     AssignEach(needs.alternatives(i).expressions(), spec.alternatives[i], config);
   }
   spec.policy = needs.policy();
+  AssignEach(needs.pools(), spec.pools, config);
+  spec.storage_pool = needs.storage_pool();
+  spec.local_disks = needs.local_disks();
+  spec.device_locality = static_cast<scheduler::DeviceLocality>(
+      v1::GpuLocality_IsValid(needs.gpu_locality()) ? needs.gpu_locality()
+                                                    : v1::GpuLocality_ARRAYSIZE);
+  spec.huge_page_mib = needs.huge_page_mib();
   config.Assign(config.groups, needs.groups());
   config.lifetime_s = needs.lifetime_s();
 }
@@ -265,6 +270,12 @@ void ToMessage(const scheduler::Resources& resources, v1::Resources* message) {
 
 void ToMessage(const std::vector<scheduler::Label>& labels, LabelMap* message) {
   for (const scheduler::Label& label : labels) (*message)[label.key] = label.value;
+}
+
+void ToMessage(const scheduler::LabelExpression& expression, v1::LabelExpression* message) {
+  message->set_key(expression.key);
+  message->set_op(static_cast<v1::LabelExpression::Operator>(ToNumber(expression.op)));
+  for (const std::string& value : expression.values) message->add_values(value);
 }
 
 void ToMessage(const scheduler::NodeSpec& node, v1::NodeTraits* message) {
@@ -297,6 +308,12 @@ void ToMessage(const scheduler::NodeSpec& node, v1::NodeTraits* message) {
   AppendIndexes(node.failed_devices, message->mutable_failed_gpus());
   message->set_disk_unknown(node.disk_unknown);
   for (const std::string& tenant : node.tenants) message->add_tenants(tenant);
+  for (const auto& [name, amounts] : node.cell_resources) {
+    v1::CellResource& added = *message->add_cell_resources();
+    added.set_name(name);
+    added.mutable_amounts()->Add(amounts.begin(), amounts.end());
+  }
+  message->mutable_gpu_cells()->Add(node.device_cells.begin(), node.device_cells.end());
 }
 
 void ToMessage(const scheduler::VmNeeds& needs, v1::VmNeeds* message) {
@@ -330,6 +347,11 @@ void ToMessage(const scheduler::VmNeeds& needs, v1::VmNeeds* message) {
     for (const auto& expression : alternative) ToMessage(expression, added.add_expressions());
   }
   message->set_policy(vm.policy);
+  ToMessage(vm.pools, message->mutable_pools());
+  message->set_storage_pool(vm.storage_pool);
+  message->set_local_disks(vm.local_disks);
+  message->set_gpu_locality(static_cast<v1::GpuLocality>(vm.device_locality));
+  message->set_huge_page_mib(vm.huge_page_mib);
   for (const std::string& group : needs.groups) {
     message->add_groups(std::string(scheduler::SplitGroupName(group).name));
   }

@@ -63,6 +63,7 @@ void AssignLabels(const LabelEntries& labels, scheduler::VmConfig& config);
 // Into messages that are empty.
 void ToMessage(const scheduler::Resources& resources, v1::Resources* message);
 void ToMessage(const std::vector<scheduler::Label>& labels, LabelMap* message);
+void ToMessage(const scheduler::LabelExpression& expression, v1::LabelExpression* message);
 void ToMessage(const scheduler::NodeSpec& node, v1::NodeTraits* message);
 void ToMessage(const scheduler::VmNeeds& needs, v1::VmNeeds* message);
 void ToMessage(const scheduler::GroupRule& rule, v1::GroupRule* message);

@@ -165,6 +165,7 @@ void FillIn(const scheduler::NodeReasons& reasons, v1::NoFit* message) {
     v1::NodesByFilter& added = *message->add_filters();
     added.set_name(filter.name);
     added.set_nodes(filter.nodes);
+    added.set_reason(static_cast<v1::Reason>(filter.reason));
   }
   message->set_nearest_node_id(static_cast<uint32_t>(reasons.nearest));
 }
@@ -179,6 +180,8 @@ v1::VmOutcome ToVmOutcome(OutcomeCode code) {
       return v1::VM_OUTCOME_NO_SUCH_NODE;
     case OutcomeCode::kNoGroup:
       return v1::VM_OUTCOME_NO_SUCH_GROUP;
+    case OutcomeCode::kNoPool:
+      return v1::VM_OUTCOME_NO_SUCH_POOL;
     case OutcomeCode::kQuota:
       return v1::VM_OUTCOME_OVER_QUOTA;
     case OutcomeCode::kUnsuitable:

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "scheduler/core/scheduler_parts.h"
 #include "scheduler/filter/filters.h"
+#include "scheduler/model/cpu_features.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/planners/batch.h"
 #include "scheduler/planners/explain.h"
@@ -70,9 +71,9 @@ std::string Describe(const Refusal& refusal, const Fleet& fleet) {
   };
   for (size_t i = 1; i < kMisfits; ++i) {
     uint32_t nodes = refusal.reasons[i];
-    if (static_cast<Misfit>(i) == Misfit::kFilter) {
-      for (const FilterCount& filter : refusal.filters)
-        nodes -= add(DescribeFilter(filter.name), filter.nodes);
+    for (const FilterCount& filter : refusal.filters) {
+      if (filter.reason == static_cast<Misfit>(i))
+        nodes -= add(DescribeReason(filter.reason, filter.name), filter.nodes);
     }
     add(MisfitName(static_cast<Misfit>(i)), nodes);
   }
@@ -99,6 +100,13 @@ Scheduler& Scheduler::operator=(const Scheduler& other) {
 }
 
 Scheduler::~Scheduler() = default;
+
+absl::Status Scheduler::SetCpuFeatures(NodeId node, absl::Span<const std::string> features) {
+  if (absl::Status found = parts_->CheckExists(node); !found.ok()) return found;
+  const absl::StatusOr<std::string> joined = JoinCpuFeatures(features);
+  if (joined.ok()) ledger_.SetCpuFeatures(node, *joined);
+  return joined.status();
+}
 
 absl::StatusOr<PlacedVm> Scheduler::Place(const PlaceRequest& request) {
   return parts_->PlaceOne(request, Parts::Mode::kPlace);
@@ -155,7 +163,8 @@ absl::Status Scheduler::TryRemove(const PlacedVm& vm) {
 absl::Status Scheduler::Change(PlacedVm& vm, const VmSpec& to) {
   if (!parts_->IsLive(vm)) return Parts::StaleError(vm.slot);
   vm = parts_->vms[vm.slot];
-  const absl::StatusOr<ShapeId> shape = parts_->specs.Acquire(to);
+  if (absl::Status found = fleet().CheckPoolsExist(to); !found.ok()) return found;
+  const absl::StatusOr<ShapeId> shape = parts_->specs.Acquire(parts_->KeepingPool(vm, to));
   if (!shape.ok()) return shape.status();
   return parts_->Change(vm, *shape, parts_->ClaimOf(vm, *shape), NewConstraints::kIgnore);
 }
@@ -165,12 +174,13 @@ absl::Status Scheduler::Update(PlacedVm& vm, const VmSpec& to,
   if (!parts_->IsLive(vm)) return Parts::StaleError(vm.slot);
   vm = parts_->vms[vm.slot];
   Transaction transaction(parts_->engine.journal);
-  const auto resolved = parts_->Resolve(transaction, {.vm = to,
-                                                      .tenant = tenants().at(vm.tenant).name,
-                                                      .groups = groups,
-                                                      .node = fleet().name(vm.node()),
-                                                      .until = vm.until});
+  auto resolved = parts_->Resolve(transaction, {.vm = parts_->KeepingPool(vm, to),
+                                                .tenant = tenants().at(vm.tenant).name,
+                                                .groups = groups,
+                                                .node = fleet().name(vm.node()),
+                                                .until = vm.until});
   if (!resolved.ok()) return resolved.status();
+  resolved->vm.claim.demand = fleet().Count(*resolved->vm.claim.vm);  // its disk is not new
   parts_->specs.AddReferences(resolved->shape, 1);
   absl::Status status =
       parts_->Change(vm, resolved->shape, resolved->vm.claim, NewConstraints::kEnforce);
@@ -198,6 +208,7 @@ absl::StatusOr<Scheduler::Choice> Scheduler::Find(const VmRequest& request) {
   Transaction transaction(parts_->engine.journal);
   absl::StatusOr<Claim> claim = transaction.Resolve(request);
   if (!claim.ok()) return claim.status();
+  fleet().DeferDisk(request.vm, claim->demand);
   parts_->Identify(transaction, request.name, request.labels, *claim);
   return Find(*claim, request.node);
 }
@@ -208,6 +219,7 @@ absl::StatusOr<Scheduler::Choice> Scheduler::Find(const Claim& claim, absl::stri
   parts_->specs.Release(*valid);
   Claim counted = claim;
   counted.demand = fleet().Count(*claim.vm);
+  if (claim.demand.storage_pool == kNodesDefaultPool) fleet().DeferDisk(*claim.vm, counted.demand);
   Engine& engine = parts_->engine;
   Transaction transaction(engine.journal);
   if (counted.identity == nullptr) parts_->Identify(transaction, "", {}, counted);
@@ -292,7 +304,10 @@ size_t Scheduler::ComputeCacheBytes() const {
 absl::StatusOr<size_t> CountNodesFor(const NodeSpec& node, const VmSpec& vm, size_t count) {
   Scheduler alone;
   if (absl::Status status = alone.AddNode(node).status(); !status.ok()) return status;
-  const absl::StatusOr<size_t> each = alone.CountThatFit({.vm = vm}, count);
+  PlaceRequest request = {.vm = vm};
+  request.vm.pools.clear();
+  if (!std::exchange(request.vm.storage_pool, "").empty()) request.vm.resources.disk_gib = 0;
+  const absl::StatusOr<size_t> each = alone.CountThatFit(request, count);
   if (!each.ok() || count == 0) return each;
   if (*each > 0) return (count + *each - 1) / *each;
   return absl::ResourceExhaustedError(

@@ -121,6 +121,14 @@ class Scheduler {
   void SetCordoned(NodeId node, bool cordoned) { ledger_.SetCordoned(node, cordoned); }
   absl::Status RemoveNode(NodeId node) { return ledger_.RemoveNode(node); }
 
+  // What the host's CPU offers, e.g. {"avx2", "aes"}. None means unknown, which restricts nothing.
+  // kNotFound; kInvalidArgument.
+  absl::Status SetCpuFeatures(NodeId node, absl::Span<const std::string> features);
+
+  // As Fleet's. fleet().pools() shows their use.
+  absl::Status SetPool(const PoolSpec& pool) { return ledger_.SetPool(pool); }
+  absl::Status RemovePool(absl::string_view name) { return ledger_.RemovePool(name); }
+
   // A group named "tenant:name" admits only the VMs of that tenant. Other groups are shared.
   absl::Status DefineGroup(absl::string_view name, std::vector<GroupRule> rules) {
     return ledger_.DefineGroup(name, std::move(rules));
@@ -136,8 +144,8 @@ class Scheduler {
   }
 
   // kAlreadyExists (the ID); kFailedPrecondition (a plug-in failed);
-  // kInvalidArgument, kNotFound (a group or node), kResourceExhausted: the tenant's quota, or no
-  // node will do; the message counts the reasons, and Explain gives them as numbers.
+  // kInvalidArgument, kNotFound (a group, pool or node), kResourceExhausted: the tenant's quota, or
+  // no node will do; the message counts the reasons, and Explain gives them as numbers.
   absl::StatusOr<PlacedVm> Place(const PlaceRequest& request);
 
   // At most kMaxBatch at once, in their order, each with its own result. None of them when fewer
@@ -154,7 +162,8 @@ class Scheduler {
   void Remove(const PlacedVm& vm) { TryRemove(vm).IgnoreError(); }
 
   // The VM becomes another, on its node. kResourceExhausted, with everything as before, when there
-  // is no room or quota for the amounts that grow. It keeps its NUMA cells and GPUs where it can.
+  // is no room or quota for the amounts that grow. It keeps its NUMA cells and GPUs where it can,
+  // and its storage pool unless `to` names another or has local disks.
   absl::Status Change(PlacedVm& vm, const VmSpec& to);
   // Like Change, but also replaces the VM's groups. The node must satisfy the groups that it joins
   // and the constraints that it gains.
@@ -198,6 +207,13 @@ class Scheduler {
     int32_t priority = 0;
     bool is_preemptible = false;
     bool is_pinned = false;
+    EvictionStrategy eviction = EvictionStrategy::kMigrate;  // rebalancing moves only kMigrate
+    bool is_stopped = false;                                 // it moves without a live migration
+    bool can_migrate_live = true;
+    // Those that the running guest was started with. It migrates only to nodes that have them all.
+    std::vector<std::string> cpu_features{};
+    // Lets PlanMigration and BeginMoves move a VM with local disks. Confirming the move clears it.
+    bool disks_moved = false;
   };
   absl::Status SetOptions(const PlacedVm& vm, const VmOptions& options);
 
@@ -208,6 +224,8 @@ class Scheduler {
   absl::StatusOr<std::vector<Move>> PlanMigration(const PlacedVm& vm, NodeId to = kNoNode);
   // Cordon the node before running the plan.
   absl::StatusOr<DrainPlan> PlanDrain(NodeId node);
+  // A VM that cannot leave by its own strategy gets `fallback`.
+  absl::StatusOr<DrainPlan> PlanDrain(NodeId node, EvictionStrategy fallback);
   absl::StatusOr<RebalancePlan> PlanRebalance(const RebalanceOptions& options);
   // Plans the loss of each value of a node label, or of each node if `label` is empty.
   std::vector<DomainLoss> PlanFailover(absl::string_view label);
@@ -262,7 +280,8 @@ class Scheduler {
   std::unique_ptr<Parts> parts_;
 };
 
-// How many nodes like this one `count` such VMs need, if they have them to themselves.
+// How many nodes like this one `count` such VMs need, if they have them to themselves. Pools are
+// ignored.
 absl::StatusOr<size_t> CountNodesFor(const NodeSpec& node, const VmSpec& vm, size_t count);
 
 }  // namespace blixard::scheduler

@@ -15,6 +15,7 @@
 #include "absl/types/span.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/core/scheduler_parts.h"
+#include "scheduler/model/cpu_features.h"
 #include "scheduler/operations/drain.h"
 #include "scheduler/operations/failover.h"
 #include "scheduler/operations/preemption.h"
@@ -45,7 +46,8 @@ absl::Status Scheduler::Parts::BlockedError(const BlockedVm& blocked,
   const std::string text = absl::StrCat("cannot move the VM ", id == 0 ? "in slot " : "with ID ",
                                         id == 0 ? blocked.vm : id, ": ");
   if (blocked.misfit == Misfit::kNone) {
-    return absl::FailedPreconditionError(text + "it is pinned or already moving");
+    return absl::FailedPreconditionError(
+        text + (blocked.message.empty() ? "it is pinned or already moving" : blocked.message));
   }
   return absl::ResourceExhaustedError(text + Explain(blocked));
 }
@@ -53,13 +55,21 @@ absl::Status Scheduler::Parts::BlockedError(const BlockedVm& blocked,
 ResidentVm Scheduler::Parts::Resident(uint32_t slot) const {
   const PlacedVm& vm = vms[slot];
   const auto found = mobility.find(slot);
-  const Mobility state = found == mobility.end() ? Mobility{} : found->second;
-  return {.id = slot,
-          .claim = ClaimOf(vm, vm.shape),
-          .holding = vm.holding,
-          .priority = state.options.priority,
-          .is_movable = !state.options.is_pinned && !state.is_moving(),
-          .previous_node = state.previous_node};
+  static const Mobility& none = *new Mobility;
+  const Mobility& state = found == mobility.end() ? none : found->second;
+  const VmOptions& own = state.options;
+  ResidentVm resident = {.id = slot,
+                         .claim = ClaimOf(vm, vm.shape),
+                         .holding = vm.holding,
+                         .priority = own.priority,
+                         .is_movable = !own.is_pinned && !state.is_moving(),
+                         .previous_node = state.previous_node,
+                         .is_stopped = own.is_stopped,
+                         .eviction = own.eviction,
+                         .can_migrate_live = own.can_migrate_live,
+                         .can_stop = !state.is_moving()};
+  if (!own.is_stopped) resident.claim.cpu_features = state.cpu_features.view();
+  return resident;
 }
 
 ResidentVm Scheduler::Parts::Resident(Transaction& transaction, uint32_t slot,
@@ -67,6 +77,10 @@ ResidentVm Scheduler::Parts::Resident(Transaction& transaction, uint32_t slot,
   ResidentVm vm = Resident(slot);
   vm.claim.source = vm.holding.node;
   vm.claim.reason = reason;
+  if (vm.claim.vm->local_disks) {
+    vm.is_movable &= reason == PlacementReason::kMigrate && HasMobility(slot) &&
+                     mobility.find(slot)->second.options.disks_moved;
+  }
   if (const auto found = metadata.find(slot); found != metadata.end()) {
     Identify(transaction, found->second.name, found->second.labels, vm.claim);
   } else {
@@ -95,7 +109,8 @@ void Scheduler::Parts::AddUnknownBookings(std::vector<ResidentVm>& residents) co
     for (uint32_t booking = known[row]; booking < fleet().room(row).vms; ++booking) {
       residents.push_back({.id = kFirstUnknownBooking + residents.size(),
                            .holding = {.node = Fleet::IdOfRow(row)},
-                           .is_movable = false});
+                           .is_movable = false,
+                           .can_stop = false});
     }
   }
 }
@@ -141,7 +156,14 @@ void Scheduler::Parts::ReleaseTarget(uint32_t slot) {
 
 absl::Status Scheduler::SetOptions(const PlacedVm& vm, const VmOptions& options) {
   if (absl::Status found = parts_->CheckLive(vm); !found.ok()) return found;
-  parts_->mobility[vm.slot].options = options;
+  if (options.eviction > EvictionStrategy::kStop)
+    return absl::InvalidArgumentError("eviction: unknown strategy");
+  const absl::StatusOr<std::string> features = JoinCpuFeatures(options.cpu_features);
+  if (!features.ok()) return features.status();
+  Parts::Mobility& state = parts_->mobility[vm.slot];
+  state.options = options;
+  state.options.cpu_features = std::vector<std::string>();
+  state.cpu_features = features->empty() ? PooledName() : PooledName(*features);
   parts_->Reindex(vm.slot);
   return absl::OkStatus();
 }
@@ -166,11 +188,15 @@ absl::StatusOr<std::vector<Move>> Scheduler::PlanMigration(const PlacedVm& vm, N
 }
 
 absl::StatusOr<DrainPlan> Scheduler::PlanDrain(NodeId node) {
+  return PlanDrain(node, EvictionStrategy::kMigrate);
+}
+
+absl::StatusOr<DrainPlan> Scheduler::PlanDrain(NodeId node, EvictionStrategy fallback) {
   if (absl::Status found = parts_->CheckExists(node); !found.ok()) return found;
   Transaction scope(parts_->engine.journal);
   std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kDrain);
   parts_->AddUnknownBookings(vms);
-  DrainPlan plan = scheduler::PlanDrain(parts_->engine, vms, node);
+  DrainPlan plan = scheduler::PlanDrain(parts_->engine, vms, node, fallback);
   parts_->Stamp(plan.moves, PlacementReason::kDrain);
   NameUnknownBookings(plan.blocked);
   return plan;
@@ -208,7 +234,8 @@ absl::StatusOr<std::vector<Move>> Scheduler::BeginMoves(absl::Span<const Move> s
       return absl::InvalidArgumentError(absl::StrCat("step: duplicate slot ", move.vm));
     }
     unit.push_back({.vm = parts_->Resident(scope, static_cast<uint32_t>(move.vm), move.reason),
-                    .target = move.to});
+                    .target = move.to,
+                    .restarts = move.restarts});
     if (unit.back().vm.holding.node != move.from.node) {
       return absl::FailedPreconditionError(absl::StrCat(
           "the VM in slot ", move.vm, " is not on the move's source node; plan again"));
@@ -234,6 +261,8 @@ absl::StatusOr<PlacedVm> Scheduler::ConfirmMove(const Move& move) {
   // Quota is not counted by node, so the two ends can swap roles.
   Parts::Mobility& state = parts_->mobility[vm.slot];
   state.previous_node = vm.node();
+  state.options.disks_moved = false;
+  if (move.restarts) state.cpu_features = {};
   std::swap(vm.holding, state.target);
   parts_->ReleaseTarget(vm.slot);
   parts_->Reindex(vm.slot);

@@ -36,7 +36,8 @@ namespace internal {
 struct VmRecords {
   // Kept only for VMs that have options or have begun a move.
   struct Mobility {
-    Scheduler::VmOptions options{};
+    Scheduler::VmOptions options{};  // without CPU features
+    PooledName cpu_features{};
     Holding target{};
     NodeId previous_node = kNoNode;
 
@@ -97,6 +98,7 @@ struct Scheduler::Parts : internal::VmRecords {
     }
     absl::StatusOr<Claim> claim = transaction.Resolve(request);
     if (!claim.ok()) return claim.status();
+    fleet().DeferDisk(request.vm, claim->demand);
     Identify(transaction, request.name, request.labels, *claim);
     const NodeId node = request.node.empty() ? kNoNode : fleet().Find(request.node);
     return Resolved{.vm = {.claim = *claim, .node = node}, .shape = *shape};
@@ -171,15 +173,21 @@ struct Scheduler::Parts : internal::VmRecords {
     if (vm.node == kNoNode) {
       return absl::ResourceExhaustedError(Describe(CountReasons(engine, vm.claim), fleet()));
     }
-    return absl::ResourceExhaustedError(
-        absl::StrCat("the VM does not fit on node \"", fleet().name(vm.node),
-                     "\": ", Explain(ExplainCheck(engine, 0, decision.misfit))));
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "the VM does not fit on node \"", fleet().name(vm.node),
+        "\": ", Explain(ExplainCheck(engine, 0, vm.claim, {vm.node, decision.misfit}))));
   }
 
   // Returns the handle of a placed VM, or why it was not placed.
   absl::StatusOr<PlacedVm> Record(Transaction& transaction, const PlaceRequest& request,
                                   const VmToPlace& vm, ShapeId shape, const Decision& decision) {
     if (!decision.is_placed()) return ToStatus(vm, decision);
+    specs.AddReferences(shape, 1);
+    if (const absl::string_view pool =
+            fleet().FindJoinedPool(vm.claim.demand, decision.holding.node);
+        !pool.empty()) {
+      specs.Release(std::exchange(shape, *specs.Acquire(InPool(request.vm, pool))));
+    }
     const uint32_t slot = slots.TakeLowest();
     if (slot >= vms.size()) vms.emplace_back();
     vms[slot] = {.holding = decision.holding,
@@ -194,10 +202,22 @@ struct Scheduler::Parts : internal::VmRecords {
     if (request.id != 0) slot_by_id[request.id] = slot;
     if (!request.name.empty() || !request.labels.empty())
       metadata[slot] = {request.name, request.labels};
-    specs.AddReferences(shape, 1);
     by_node.Insert(decision.holding.node, slot);
     transaction.OnRollback([this, slot] { Forget(vms[slot]); });
     return vms[slot];
+  }
+
+  // Valid until the next call.
+  const VmSpec& InPool(const VmSpec& vm, absl::string_view pool) {
+    pooled_spec = vm;
+    pooled_spec.storage_pool.assign(pool.data(), pool.size());
+    return pooled_spec;
+  }
+
+  // What `vm` becomes if its caller asks for `to`.
+  const VmSpec& KeepingPool(const PlacedVm& vm, const VmSpec& to) {
+    const std::string& pool = specs.at(vm.shape).storage_pool;
+    return pool.empty() || !to.storage_pool.empty() || to.local_disks ? to : InPool(to, pool);
   }
 
   void Forget(const PlacedVm& vm) {
@@ -300,6 +320,7 @@ struct Scheduler::Parts : internal::VmRecords {
                                       std::vector<Preemptor>& preemptors);
 
   mutable std::atomic<uint64_t> copies{0};
+  VmSpec pooled_spec;  // reused buffer
   const SchedulerOptions options;
   Engine engine;
 };

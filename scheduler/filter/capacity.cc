@@ -1,5 +1,6 @@
 // A node must have enough free vCPU, memory and disk, and be physically as large as the VM.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -55,10 +56,49 @@ class PhysicalSize final : public Constraint {
   const uint32_t wanted_;
 };
 
+// For a new VM whose disk is on the node only if that has no default storage pool.
+class DiskWithoutPool final : public Constraint {
+ public:
+  using Constraint::Constraint;
+
+  uint32_t Violations(size_t row) const override {
+    return pools_.DefaultOf(row) == kNoPool && Measure(row).available < wanted_;
+  }
+  Shortfall Measure(size_t row) const override {
+    const Fleet& fleet = context_.fleet();
+    return {.wanted = wanted_,
+            .available =
+                std::min<int64_t>(fleet.room(row).free[kDisk], fleet.physical_limit(row, kDisk))};
+  }
+  Stage stage() const override { return Stage::kPrefilter; }
+  NodeSet Keep(const NodeSet& set, uint32_t /*limit*/) const override {
+    memory::Arena& arena = context_.arena;
+    const NodeSet unpooled =
+        Subtract(set, PadBitmap(pools_.rows_with_default(), set.words.size(), arena), arena);
+    if (unpooled.count == 0) return set;
+    context_.work += set.words.size() / 4;
+    NodeSet roomy = KeepMeeting(unpooled, context_.index.columns(),
+                                Thresholds().AtLeast(Most::kDisk, wanted_), arena);
+    if (wanted_ > context_.fleet().least_physical_limit(kDisk)) {
+      roomy = Intersect(roomy, context_.sets.LargeEnough(kDisk, wanted_), arena);
+    }
+    return Subtract(set, Subtract(unpooled, roomy.words, arena).words, arena);
+  }
+
+ private:
+  static constexpr auto kDisk = static_cast<size_t>(Most::kDisk);
+
+  const PoolTable& pools_ = context_.fleet().pools();
+  const uint32_t wanted_ = context_.claim.demand.pooled_disk_gib;
+};
+
 template <Misfit kReason, Most kFeature>
 void AddCapacityConstraints(Constraints& constraints) {
   constexpr auto kDimension = static_cast<size_t>(kFeature);
   const uint32_t wanted = constraints.claim().demand.resources.*kDimensions[kDimension].amount;
+  if (kFeature == Most::kDisk && constraints.claim().demand.storage_pool == kNodesDefaultPool) {
+    return constraints.AddHard<DiskWithoutPool>(kReason);
+  }
   if (wanted == 0 && !constraints.claim().legacy_rules) return;
   constraints.AddHard<Capacity>(kReason, kFeature);
   if (wanted > constraints.context().fleet().least_physical_limit(kDimension)) {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory_resource>
+#include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -60,8 +61,10 @@ class Constraint {
 
   // The amounts behind a violation, for explanations.
   virtual Shortfall Measure(size_t /*row*/) const { return {}; }
-  // Of a named plug-in, for explanations.
+  // Of a named plug-in or a pool, for explanations.
   virtual absl::string_view name() const { return {}; }
+  // The same for a node that violates the constraint.
+  virtual absl::string_view NameAt(size_t /*row*/) const { return name(); }
 
   // Of a soft constraint. Must be 0 without violations, and must not fall as they rise.
   virtual float Penalty(uint32_t violations) const { return static_cast<float>(violations); }
@@ -76,6 +79,9 @@ class Constraint {
   virtual uint32_t NextLevel(uint32_t violations) const { return violations + 1; }
   // Of a soft constraint. Adds necessary conditions for having at most `limit` violations.
   virtual void RequireWithin(uint32_t /*limit*/, Thresholds& /*thresholds*/) const {}
+  // Of a soft constraint with at most one violation. True makes searches check each candidate
+  // instead of calling Keep.
+  virtual bool is_checked_per_node() const { return false; }
   // Of the last soft constraint. True accepts a violation rather than scanning a large fleet.
   virtual bool is_best_effort() const { return false; }
 
@@ -143,6 +149,7 @@ struct Filter {
   absl::string_view message;
   void (*add)(Constraints& constraints);  // adds nothing if the request does not use the kind
   bool limits_resize = true;              // false: checked only when a VM is placed
+  std::string (*describe)(absl::string_view name) = nullptr;  // `message` with Constraint::NameAt
 };
 
 }  // namespace blixard::scheduler

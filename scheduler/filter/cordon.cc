@@ -32,10 +32,7 @@ class NotExcluded final : public Constraint {
   }
   Stage stage() const override { return Stage::kPrefilter; }
   NodeSet Keep(const NodeSet& set, uint32_t /*limit*/) const override {
-    const absl::Span<uint64_t> padded = AllocateArray<uint64_t>(context_.arena, set.words.size());
-    const Bitmap given = excluded_.subspan(0, padded.size());
-    std::fill(std::copy(given.begin(), given.end(), padded.begin()), padded.end(), 0);
-    return Subtract(set, padded, context_.arena);
+    return Subtract(set, PadBitmap(excluded_, set.words.size(), context_.arena), context_.arena);
   }
 
  private:

@@ -65,6 +65,7 @@ void AddCustomConstraints(Constraints& constraints) {
 constinit const Filter kCustomFilter = {.reason = Misfit::kFilter,
                                         .message = "rejected by a custom filter",
                                         .add = AddCustomConstraints,
-                                        .limits_resize = false};
+                                        .limits_resize = false,
+                                        .describe = DescribeFilter};
 
 }  // namespace blixard::scheduler

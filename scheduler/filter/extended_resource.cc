@@ -26,7 +26,9 @@ class ExtendedResources final : public Constraint {
       const auto [kind, amount] = demand.others[i];
       const bool exists = kind != Demand::kUnknownKind;
       largest = std::max(largest, exists ? amount : kMaxAmount);
-      if (exists) thresholds.all_extended |= FoldBits(uint64_t{1} << kind);
+      if (!exists) continue;
+      thresholds.all_extended |= FoldBits(uint64_t{1} << kind);
+      thresholds.AtLeast(ExtendedLane(kind), amount);
     }
     thresholds.AtLeast(Most::kExtended, largest);
   }

@@ -2,7 +2,9 @@
 #ifndef BLIXARD_SCHEDULER_FILTER_FILTERS_H_
 #define BLIXARD_SCHEDULER_FILTER_FILTERS_H_
 
+#include <algorithm>
 #include <array>
+#include <string>
 
 #include "scheduler/filter/constraint.h"
 #include "scheduler/model/demand.h"
@@ -11,15 +13,38 @@ namespace blixard::scheduler {
 
 extern const Filter kCordonFilter, kSelectorFilter, kTaintFilter, kReservationFilter, kVcpuFilter,
     kMemoryFilter, kDiskFilter, kExtendedResourceFilter, kNumaFilter, kGpuFilter, kCustomFilter,
-    kGroupFilter;
+    kGroupFilter, kPoolReachFilter, kPoolCapacityFilter, kCellResourceFilter, kGpuLocalityFilter,
+    kCpuFilter;
 
 // A rejected node is reported under the first reason that applies.
 inline constexpr std::array kFilters = {
-    &kCordonFilter, &kSelectorFilter, &kTaintFilter,  &kReservationFilter,
-    &kVcpuFilter,   &kMemoryFilter,   &kDiskFilter,   &kExtendedResourceFilter,
-    &kNumaFilter,   &kGpuFilter,      &kCustomFilter, &kGroupFilter,
+    &kCordonFilter,
+    &kSelectorFilter,
+    &kTaintFilter,
+    &kReservationFilter,
+    &kPoolReachFilter,
+    &kCpuFilter,
+    &kPoolCapacityFilter,
+    &kVcpuFilter,
+    &kMemoryFilter,
+    &kDiskFilter,
+    &kExtendedResourceFilter,
+    &kNumaFilter,
+    &kGpuFilter,
+    &kCellResourceFilter,
+    &kGpuLocalityFilter,
+    &kCustomFilter,
+    &kGroupFilter,
 };
 static_assert(kFilters.size() + 1 == kMisfits);
+
+// The filter's message, with the name of the plug-in, pool or CPU feature if that is not empty.
+inline std::string DescribeReason(Misfit reason, absl::string_view name) {
+  const auto* const filter = std::ranges::find(kFilters, reason, &Filter::reason);
+  if (filter == kFilters.end()) return "fits";
+  return name.empty() || (*filter)->describe == nullptr ? std::string((*filter)->message)
+                                                        : (*filter)->describe(name);
+}
 
 // The penalty for missing all preferred labels, or for one PreferNoSchedule taint. It outweighs the
 // packing scores.

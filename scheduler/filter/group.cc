@@ -90,7 +90,7 @@ class MemberLimit final : public RuleConstraint {
 };
 
 // The domains that a VM may use: those with a node that passes its cordon, selector, taint,
-// reservation and affinity constraints. As in Kubernetes, a domain that is merely full still
+// reservation, pool and affinity constraints. As in Kubernetes, a domain that is merely full still
 // counts.
 class UsableDomains {
  public:
@@ -121,7 +121,7 @@ class UsableDomains {
     NodeSet nodes = context_.index.schedulable();
     for (const auto& [constraint, reason] : constraints_.hard().first(end_)) {
       if (reason == Misfit::kLabels || reason == Misfit::kTaint || reason == Misfit::kReserved ||
-          reason == Misfit::kGroup) {
+          reason == Misfit::kPoolReach || reason == Misfit::kGroup) {
         nodes = constraint->Keep(nodes, 0);
         context_.work += nodes.words.size() / 32;
       }

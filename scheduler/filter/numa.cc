@@ -28,12 +28,10 @@ class NumaCells final : public Constraint {
   void Require(Thresholds& thresholds) const override {
     const Demand& demand = context_.claim.demand;
     const auto share = [&](uint32_t amount) { return (amount + demand.cells - 1) / demand.cells; };
-    const bool is_single = demand.cells == 1;
-    thresholds
-        .AtLeast(is_single ? Most::kCellVcpu : Most::kSecondCellVcpu,
-                 share(demand.resources.vcpu_milli))
-        .AtLeast(is_single ? Most::kCellMemory : Most::kSecondCellMemory,
-                 share(demand.resources.memory_mib));
+    const Lane first = demand.cells == 1 ? Lane::kCell : Lane::kSecondCell;
+    const CellSizes sizes =
+        SizesOfCell(share(demand.resources.vcpu_milli), share(demand.resources.memory_mib));
+    for (size_t i = 0; i < sizes.size(); ++i) thresholds.AtLeast(first + i, sizes[i]);
   }
 };
 

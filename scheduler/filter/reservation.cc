@@ -20,7 +20,7 @@ class Admitted final : public Constraint {
   }
   Stage stage() const override { return Stage::kPrefilter; }
   NodeSet Keep(const NodeSet& set, uint32_t /*limit*/) const override {
-    return Intersect(set, context_.sets.Admitting(tenant()), context_.arena);
+    return Intersect(set, context_.sets.Admitting(tenant(), context_.arena), context_.arena);
   }
 
  private:

@@ -25,7 +25,8 @@ class Tolerated final : public Constraint {
   }
   Stage stage() const override { return Stage::kPrefilter; }
   NodeSet Keep(const NodeSet& set, uint32_t limit) const override {
-    return Intersect(set, context_.sets.Tolerated(tolerations_, effect_, limit), context_.arena);
+    return Intersect(set, context_.sets.Tolerated(tolerations_, effect_, limit, context_.arena),
+                     context_.arena);
   }
 
  private:

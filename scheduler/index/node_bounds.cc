@@ -1,5 +1,6 @@
 #include "scheduler/index/node_bounds.h"
 
+#include "scheduler/state/cell_locality.h"
 #include "scheduler/state/node_parts.h"
 
 namespace blixard::scheduler {
@@ -11,17 +12,37 @@ float& At(NodeBounds& node, Least feature, size_t dimension = 0) {
   return node.minima[static_cast<size_t>(feature) + dimension];
 }
 
-void AddCells(const NodeParts& parts, NodeBounds& node) {
-  if (parts.cell_count == 0) {  // one cell, limited only by the node's totals
-    At(node, Most::kCellVcpu) = At(node, Most::kCellMemory) = INT32_MAX;
+uint8_t& At(NodeBounds& node, Lane lane) { return node.lanes[static_cast<size_t>(lane)]; }
+
+void Raise(NodeBounds& node, Lane lane, int64_t amount) {
+  At(node, lane) = std::max(At(node, lane), EncodeAmount(amount));
+}
+
+void AddCellGpus(const NodeParts& parts, size_t cell, NodeBounds& node) {
+  int32_t free = 0;
+  for (size_t i = 0; i < parts.device_count; ++i) {
+    if ((parts.device_cells[i] >> cell & 1) != 0) free += std::max(parts.devices[i].free, 0);
   }
-  const auto rank = [&](int32_t free, Most first, Most second) {
-    At(node, second) = std::max(At(node, second), std::min(At(node, first), free));
-    At(node, first) = std::max(At(node, first), free);
-  };
-  for (size_t i = 0; i < parts.cell_count; ++i) {
-    rank(parts.cells[i].free_vcpu_milli, Most::kCellVcpu, Most::kSecondCellVcpu);
-    rank(parts.cells[i].free_memory_mib, Most::kCellMemory, Most::kSecondCellMemory);
+  if (free == 0) return;
+  Raise(node, Lane::kCellGpus, free);
+  Raise(node, Lane::kGpuCellVcpu, ScaleVcpu(parts.cells[cell].free_vcpu_milli));
+  Raise(node, Lane::kGpuCellMemory, parts.cells[cell].free_memory_mib);
+}
+
+void AddCells(const NodeParts& parts, NodeBounds& node) {
+  if (parts.cell_count == 0) {
+    std::fill(&At(node, Lane::kCell), &At(node, Lane::kSecondCell), kUnlimitedCode);
+    std::fill(&At(node, Lane::kGpuCellVcpu), &At(node, Lane::kExtended), kUnlimitedCode);
+  }
+  for (size_t cell = 0; cell < parts.cell_count; ++cell) {
+    const CellSizes sizes =
+        SizesOfCell(parts.cells[cell].free_vcpu_milli, parts.cells[cell].free_memory_mib);
+    for (size_t i = 0; i < sizes.size(); ++i) {
+      uint8_t& second = At(node, Lane::kSecondCell + i);
+      second = std::max(second, std::min(At(node, Lane::kCell + i), EncodeAmount(sizes[i])));
+      Raise(node, Lane::kCell + i, sizes[i]);
+    }
+    AddCellGpus(parts, cell, node);
   }
 }
 
@@ -45,6 +66,10 @@ void AddExtendedResources(const NodeParts& parts, NodeBounds& node) {
   for (size_t i = 0; i < parts.other_count; ++i) {
     const NodeParts::Other& resource = parts.others[i];
     At(node, Most::kExtended) = std::max(At(node, Most::kExtended), resource.free);
+    Raise(node, ExtendedLane(resource.kind), resource.free);
+    const NodeParts::CellResource* split = FindCellResource(parts, resource.kind);
+    Raise(node, CellResourceLane(resource.kind),
+          split == nullptr ? resource.free : std::ranges::max(split->free));
     if (resource.free > 0) node.extended_bits |= FoldBits(uint64_t{1} << resource.kind);
   }
 }

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "scheduler/index/lanes.h"
 #include "scheduler/state/fleet.h"
 
 namespace blixard::scheduler {
@@ -17,10 +18,6 @@ enum class Most : uint8_t {
   kMemory,
   kDisk,
   kExtended,  // of any one extended resource
-  kCellVcpu,  // of any one NUMA cell
-  kCellMemory,
-  kSecondCellVcpu,  // the second highest
-  kSecondCellMemory,
   kGpuShare,  // of any one GPU
   kWholeGpus,
   kCrowd,      // NodeRoom::crowd
@@ -37,7 +34,8 @@ enum class Least : uint8_t {
   kNegatedPerGpu,       // -1 / number of GPUs
 };
 
-inline constexpr size_t kFeatures = 12;  // of each kind
+inline constexpr size_t kMaxima = 8;
+inline constexpr size_t kMinima = 12;
 
 // Order-preserving.
 constexpr int32_t ToSignedTime(uint32_t seconds) {
@@ -56,8 +54,16 @@ struct Thresholds {
     amounts[static_cast<size_t>(feature)] = static_cast<int32_t>(amount);
     return *this;
   }
+  Thresholds& AtLeast(Lane lane, int64_t amount) {
+    uint8_t& code = lanes[static_cast<size_t>(lane)];
+    code = std::max(code, EncodeAmount(amount));
+    has_lanes = true;
+    return *this;
+  }
 
-  std::array<int32_t, kFeatures> amounts;
+  std::array<int32_t, kMaxima> amounts;
+  Lanes lanes{};
+  bool has_lanes = false;
   uint32_t any_gpu_model = 0;  // 0: no condition
   uint32_t all_extended = 0;
 };
@@ -68,8 +74,9 @@ struct NodeBounds {
 
   static NodeBounds Union(const NodeBounds& a, const NodeBounds& b) {
     NodeBounds both;
-    for (size_t i = 0; i < kFeatures; ++i) both.maxima[i] = std::max(a.maxima[i], b.maxima[i]);
-    for (size_t i = 0; i < kFeatures; ++i) both.minima[i] = std::min(a.minima[i], b.minima[i]);
+    for (size_t i = 0; i < kMaxima; ++i) both.maxima[i] = std::max(a.maxima[i], b.maxima[i]);
+    for (size_t i = 0; i < kLanes; ++i) both.lanes[i] = std::max(a.lanes[i], b.lanes[i]);
+    for (size_t i = 0; i < kMinima; ++i) both.minima[i] = std::min(a.minima[i], b.minima[i]);
     both.model_bits = a.model_bits | b.model_bits;
     both.extended_bits = a.extended_bits | b.extended_bits;
     both.first_row = std::min(a.first_row, b.first_row);
@@ -80,13 +87,19 @@ struct NodeBounds {
   // False only if no node within the bounds meets the thresholds.
   bool MayMeet(const Thresholds& thresholds) const {
     int32_t lacks = 0;
-    for (size_t i = 0; i < kFeatures; ++i) lacks |= -int32_t{maxima[i] < thresholds.amounts[i]};
+    for (size_t i = 0; i < kMaxima; ++i) lacks |= -int32_t{maxima[i] < thresholds.amounts[i]};
+    if (thresholds.has_lanes) {
+      uint8_t deficit = 0;
+      for (size_t i = 0; i < kLanes; ++i)
+        deficit |= std::max(lanes[i], thresholds.lanes[i]) ^ lanes[i];
+      lacks |= deficit;
+    }
     return lacks == 0 && (thresholds.all_extended & ~extended_bits) == 0 &&
            (thresholds.any_gpu_model == 0 || (thresholds.any_gpu_model & model_bits) != 0);
   }
 
   // Whether every node within the bounds has NUMA cells.
-  bool has_cells() const { return most(Most::kCellVcpu) != INT32_MAX; }
+  bool has_cells() const { return lanes[static_cast<size_t>(Lane::kCell)] != kUnlimitedCode; }
 
   // What scores read. ColumnRow has the same interface.
   int32_t most(Most feature, size_t dimension = 0) const {
@@ -97,8 +110,9 @@ struct NodeBounds {
   }
   uint32_t gpu_models() const { return model_bits; }
 
-  std::array<int32_t, kFeatures> maxima{};
-  std::array<float, kFeatures> minima{};
+  std::array<int32_t, kMaxima> maxima{};
+  std::array<float, kMinima> minima{};
+  Lanes lanes{};  // maxima too
   uint32_t model_bits = 0;
   uint32_t extended_bits = 0;  // resources with a free amount
   uint32_t first_row = 0;

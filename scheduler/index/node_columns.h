@@ -14,17 +14,25 @@ namespace blixard::scheduler {
 // The rows of one bitmap word.
 inline constexpr size_t kBlockRows = 64;
 
+constexpr uint8_t EncodeFree(size_t dimension, int32_t amount) {
+  return EncodeAmount(dimension == 0 ? ScaleVcpu(amount) : amount);
+}
+
 struct FeatureColumns {
   // The features before this one are derived from other columns.
   static constexpr size_t kFirstStored = static_cast<size_t>(Least::kPerUnit);
-  static constexpr size_t kBytesPerRow = 4 * (2 * kFeatures - kFirstStored + 2) + 1;
+  static constexpr size_t kBytesPerRow =
+      4 * (kMaxima + kMinima - kFirstStored + 2) + kLanes + 3 + 1;
 
   void Grow(size_t rows);  // a multiple of kBlockRows; new rows hold zeros
   // Writes only what differs from `before`, because each column is another cache line.
   void Update(size_t row, const NodeBounds& before, const NodeBounds& after);
 
-  std::array<std::vector<int32_t>, kFeatures> maxima;
-  std::array<std::vector<float>, kFeatures> minima;
+  std::array<std::vector<int32_t>, kMaxima> maxima;
+  std::array<std::vector<float>, kMinima> minima;
+  std::array<std::vector<uint8_t>, kLanes> lanes;
+  // The free vCPU, memory and disk once more, by EncodeFree, for a first pass that reads less.
+  std::array<std::vector<uint8_t>, 3> free_codes;
   std::vector<uint32_t> model_bits;
   std::vector<uint32_t> extended_bits;
   // The highest free vCPU, memory and disk of each block.

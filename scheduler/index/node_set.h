@@ -11,6 +11,7 @@
 
 #include "absl/types/span.h"
 #include "memory_optimization/arena.h"
+#include "scheduler/state/node_partition.h"
 
 namespace blixard::scheduler {
 
@@ -52,12 +53,26 @@ inline void SetBit(absl::Span<uint64_t> words, size_t row, bool value) {
   word = (word & ~(uint64_t{1} << row % 64)) | uint64_t{value} << row % 64;
 }
 
+inline void SetRows(absl::Span<const NodePartition::Word> rows, bool value,
+                    absl::Span<uint64_t> words) {
+  for (const auto& [index, bits] : rows)
+    words[index] = value ? words[index] | bits : words[index] & ~bits;
+}
+
 // Uninitialized.
 template <class T>
 absl::Span<T> AllocateArray(memory::Arena& arena, size_t size) {
   void* const memory = arena.TryAllocate(size * sizeof(T), 64);
   CHECK(memory != nullptr) << "out of memory";
   return {static_cast<T*>(memory), size};
+}
+
+// A copy of `bitmap` that is cut or filled with zeros to `words` words.
+inline absl::Span<uint64_t> PadBitmap(Bitmap bitmap, size_t words, memory::Arena& arena) {
+  const absl::Span<uint64_t> padded = AllocateArray<uint64_t>(arena, words);
+  const Bitmap given = bitmap.subspan(0, words);
+  std::fill(std::copy(given.begin(), given.end(), padded.begin()), padded.end(), 0);
+  return padded;
 }
 
 }  // namespace blixard::scheduler

@@ -36,6 +36,7 @@ uint64_t HashState(const NodeRoom& room, const NodeParts& parts) {
   for (size_t i = 0; i < parts.cell_count; ++i) {
     add(parts.cells[i].free_vcpu_milli, parts.cells[i].free_memory_mib);
   }
+  for (size_t i = 0; i < parts.other_count; ++i) add(parts.others[i].kind, parts.others[i].free);
   // The order of the GPUs does not matter to scores.
   for (size_t i = 0; i < parts.device_count; ++i) {
     const NodeParts::Device& gpu = parts.devices[i];
@@ -226,7 +227,8 @@ bool NodeTree::Refit(uint32_t branch) {
   using Words = std::array<uint64_t, sizeof(NodeBounds) / 8>;
   const auto [left, right] = links(branch);
   AlignedBounds& vertex = bounds_[branch];
-  vertex.children = {left, right};
+  vertex.left = left;
+  vertex.right = right;
   // Comparing the free amounts keeps feasibility exact even if two states have the same hash.
   const auto& free = bounds(left).maxima;
   const bool is_uniform =
@@ -234,7 +236,7 @@ bool NodeTree::Refit(uint32_t branch) {
       IsUniform(right) &&
       std::equal(free.begin(), free.begin() + kDimensions.size(), bounds(right).maxima.begin());
   const NodeBounds both = NodeBounds::Union(bounds(left), bounds(right));
-  uint64_t changes = vertex.is_uniform != is_uniform;
+  uint64_t changes = IsUniform(branch) != is_uniform;
   const auto before = std::bit_cast<Words>(vertex.bounds);
   const auto after = std::bit_cast<Words>(both);
   for (size_t i = 0; i < before.size(); ++i) changes |= before[i] ^ after[i];

@@ -43,11 +43,11 @@ class NodeTree {
   const NodeBounds& node(size_t row) const { return bounds(LeafOf(row)); }
 
   static bool IsLeaf(uint32_t vertex) { return vertex % 2 == 0; }
-  const std::array<uint32_t, 2>& children(uint32_t branch) const {
-    return bounds_[branch].children;
+  std::array<uint32_t, 2> children(uint32_t branch) const {
+    return {bounds_[branch].left, bounds_[branch].right};
   }
   // Whether the nodes below are identical, apart from their labels and end times.
-  bool IsUniform(uint32_t vertex) const { return bounds_[vertex].is_uniform; }
+  bool IsUniform(uint32_t vertex) const { return bounds_[vertex].is_uniform != 0; }
 
   // The lowest row of a uniform subtree that is at least `from`. There must be one.
   size_t FindRow(uint32_t vertex, size_t from) const;
@@ -77,8 +77,9 @@ class NodeTree {
   struct alignas(128) AlignedBounds {
     NodeBounds bounds;
     // Copied from the Branch by Refit, which saves searches a cache miss.
-    std::array<uint32_t, 2> children{};
-    bool is_uniform = true;
+    uint32_t left = 0;
+    uint32_t right : 31 = 0;
+    uint32_t is_uniform : 1 = 1;
   };
   static_assert(kBytesPerRow == 2 * sizeof(AlignedBounds) + sizeof(Branch) + sizeof(Leaf));
 

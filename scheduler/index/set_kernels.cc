@@ -4,6 +4,7 @@
 #include <bit>
 #include <cstdint>
 #include <cstring>
+#include <utility>
 
 #include "absl/types/span.h"
 
@@ -49,6 +50,43 @@ HWY_INLINE uint64_t BitsBelow(const int32_t* values, int32_t threshold) {
   return bits;
 }
 
+// Returns the number of rows left.
+size_t ClearCodesBelow(const uint8_t* codes, uint8_t code, Bitmap set, uint64_t* out) {
+  const hn::CappedTag<uint8_t, kBlockRows> lanes;
+  size_t count = 0;
+  for (size_t i = 0; i < set.size(); ++i, codes += kBlockRows) {
+    uint64_t below = 0;
+    for (size_t row = 0; row < kBlockRows; row += hn::Lanes(lanes)) {
+      uint64_t mask = 0;
+      hn::StoreMaskBits(lanes, hn::Lt(hn::LoadU(lanes, codes + row), hn::Set(lanes, code)),
+                        reinterpret_cast<uint8_t*>(&mask));
+      below |= mask << row;
+    }
+    out[i] = set[i] & ~below;
+    count += hwy::PopCount(out[i]);
+  }
+  return count;
+}
+
+void CompareBlocks(const int64_t* values, LabelOperator op, int64_t bound,
+                   absl::Span<uint64_t> words) {
+  const hn::CappedTag<int64_t, 8> lanes;
+  // Inverting all bits reverses the order.
+  const auto flip = hn::Set(lanes, op == LabelOperator::kGreater ? -1 : 0);
+  const auto limit = hn::Xor(hn::Set(lanes, bound), flip);
+  for (uint64_t& word : words) {
+    uint64_t bits = 0;
+    for (size_t row = 0; row < kBlockRows; row += hn::Lanes(lanes)) {
+      const auto value = hn::LoadU(lanes, values + row);
+      uint8_t mask[8] = {};
+      hn::StoreMaskBits(lanes, hn::Lt(hn::Xor(value, flip), limit), mask);
+      bits |= uint64_t{mask[0]} << row;
+    }
+    word = bits;
+    values += kBlockRows;
+  }
+}
+
 void ClearBelow(const FeatureColumns& columns, size_t feature, int32_t threshold,
                 absl::Span<uint64_t> words) {
   if (feature < columns.block_maxima.size()) {
@@ -80,7 +118,11 @@ void ClearWithout(const uint32_t* values, uint32_t wanted, absl::Span<uint64_t> 
 
 size_t ClearUnmet(const FeatureColumns& columns, const Thresholds& thresholds,
                   absl::Span<uint64_t> words) {
-  for (size_t i = 0; i < kFeatures; ++i) {
+  for (size_t i = 0; thresholds.has_lanes && i < kLanes; ++i) {
+    const uint8_t code = thresholds.lanes[i];
+    if (code > 0) ClearCodesBelow(columns.lanes[i].data(), code, words, words.data());
+  }
+  for (size_t i = 0; i < kMaxima; ++i) {
     const int32_t amount = thresholds.amounts[i];
     if (amount != Thresholds::kAny) ClearBelow(columns, i, amount, words);
   }
@@ -142,7 +184,9 @@ HWY_AFTER_NAMESPACE();
 namespace blixard::scheduler {
 
 HWY_EXPORT(AndWords);
+HWY_EXPORT(ClearCodesBelow);
 HWY_EXPORT(ClearUnmet);
+HWY_EXPORT(CompareBlocks);
 HWY_EXPORT(SmallestShortfall);
 
 NodeSet Intersect(const NodeSet& set, Bitmap other, memory::Arena& arena) {
@@ -160,6 +204,28 @@ NodeSet KeepMeeting(const NodeSet& set, const FeatureColumns& columns, const Thr
   const absl::Span<uint64_t> out = AllocateArray<uint64_t>(arena, set.words.size());
   std::copy(set.words.begin(), set.words.end(), out.begin());
   return {out, HWY_DYNAMIC_DISPATCH(ClearUnmet)(columns, thresholds, out)};
+}
+
+NodeSet KeepRoughlyMeeting(const NodeSet& set, const FeatureColumns& columns,
+                           const Thresholds& thresholds, memory::Arena& arena) {
+  NodeSet kept = set;
+  Thresholds others = thresholds;
+  for (size_t i = 0; i < columns.free_codes.size(); ++i) {
+    const uint8_t code = EncodeFree(i, std::exchange(others.amounts[i], Thresholds::kAny));
+    if (code > 0) kept = KeepAtLeast(kept, columns.free_codes[i], code, arena);
+  }
+  return KeepMeeting(kept, columns, others, arena);
+}
+
+NodeSet KeepAtLeast(const NodeSet& set, absl::Span<const uint8_t> column, uint8_t code,
+                    memory::Arena& arena) {
+  const absl::Span<uint64_t> out = AllocateArray<uint64_t>(arena, set.words.size());
+  return {out, HWY_DYNAMIC_DISPATCH(ClearCodesBelow)(column.data(), code, set.words, out.data())};
+}
+
+void CompareAll(absl::Span<const int64_t> values, LabelOperator op, int64_t bound,
+                absl::Span<uint64_t> words) {
+  HWY_DYNAMIC_DISPATCH(CompareBlocks)(values.data(), op, bound, words);
 }
 
 size_t FindSmallestShortfall(const NodeSet& set, const FeatureColumns& columns,

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "scheduler/model/node_spec.h"
+#include "scheduler/model/pool_spec.h"
 #include "scheduler/model/resources.h"
 #include "scheduler/model/types.h"
 #include "scheduler/model/vm_spec.h"
@@ -13,6 +14,11 @@
 namespace blixard::scheduler {
 
 inline constexpr uint64_t kAnyModel = ~uint64_t{0};
+
+// The number of a pool in the PoolTable, or one of the values below.
+using PoolId = uint16_t;
+inline constexpr PoolId kNoPool = 0xffff;
+inline constexpr PoolId kNodesDefaultPool = 0xfffe;  // see Fleet::BindDisk
 
 // Made by Fleet::Count from a VmSpec, whose names it gives numbers.
 struct Demand {
@@ -30,8 +36,17 @@ struct Demand {
   uint8_t devices = 0;
   uint16_t device_share = kWholeDevice;
   uint64_t device_models = 0;  // bit i: model i will do
-  bool has_selector = false;   // the VM has required expressions or alternatives
+  bool has_selector = false;   // the VM has required expressions, alternatives or pools
+  DeviceLocality device_locality = DeviceLocality::kAny;
+  uint8_t pool_count = 0;
+  PoolId storage_pool = kNoPool;
+  uint32_t pooled_disk_gib = 0;  // on `storage_pool`, and not part of `resources`
+  uint32_t huge_memory_mib =
+      0;  // not part of `resources` either; its pages are the last of `others`
+  std::array<PoolId, kMaxPoolsOfAVm> pools{};
+  std::array<uint32_t, kMaxPoolsOfAVm> pool_amounts{};
 
+  bool uses_pools() const { return pool_count > 0 || storage_pool != kNoPool; }
   bool needs_parts() const { return other_count > 0 || cells > 0 || devices > 0; }
 };
 
@@ -44,7 +59,7 @@ struct Holding {
   friend bool operator==(const Holding&, const Holding&) = default;
 };
 
-// Why a node does not take a VM: the first that applies, in this order.
+// Why a node does not take a VM: the first that applies, in the order of kFilters.
 enum class Misfit : uint8_t {
   kNone = 0,
   kCordoned = 1,
@@ -53,14 +68,19 @@ enum class Misfit : uint8_t {
   kVcpu = 4,
   kMemory = 5,
   kDisk = 6,
-  kOther = 7,      // a named resource
-  kCells = 8,      // no NUMA cell has that much left, or too few have
-  kDevices = 9,    // no GPU of a model that will do has that much left, or too few have
-  kGroup = 10,     // a rule of one of the VM's groups
-  kFilter = 11,    // a filter of the embedding program
-  kReserved = 12,  // the node is reserved for other tenants; checked after kTaint
+  kOther = 7,            // a named resource
+  kCells = 8,            // no NUMA cell has that much left, or too few have
+  kDevices = 9,          // no GPU of a model that will do has that much left, or too few have
+  kGroup = 10,           // a rule of one of the VM's groups
+  kFilter = 11,          // a filter of the embedding program
+  kReserved = 12,        // the node is reserved for other tenants; checked after kTaint
+  kPoolReach = 13,       // one of the VM's pools does not select the node
+  kPoolCapacity = 14,    // one of them is too full
+  kCellResource = 15,    // the NUMA cells that fit lack an extended resource
+  kDeviceLocality = 16,  // no GPU with room is attached to NUMA cells that fit
+  kCpu = 17,             // the node lacks a CPU feature of the running guest
 };
-inline constexpr size_t kMisfits = 13;
+inline constexpr size_t kMisfits = 18;
 
 }  // namespace blixard::scheduler
 

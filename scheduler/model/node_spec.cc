@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <numeric>
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/model/names.h"
@@ -64,6 +65,43 @@ absl::Status CheckDevices(const NodeSpec& node) {
   return absl::InvalidArgumentError(
       absl::StrCat("cannot mark GPU ", std::bit_width(uint32_t{node.failed_devices}) - 1,
                    " as failed: the node has ", count, " GPUs, numbered from 0"));
+}
+
+absl::Status CheckDeviceCells(const NodeSpec& node) {
+  if (node.device_cells.empty()) return absl::OkStatus();
+  uint64_t devices = 0;
+  for (const DeviceSpec& each : node.devices) devices += each.count;
+  if (node.device_cells.size() != devices) {
+    return absl::InvalidArgumentError(absl::StrCat("gpu_cells: want one cell for each of the ",
+                                                   devices, " GPUs, got ",
+                                                   node.device_cells.size()));
+  }
+  const uint32_t highest = std::ranges::max(node.device_cells);
+  if (highest < node.cells.size()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("gpu_cells: there is no cell ", highest,
+                                                 "; the node has ", node.cells.size(),
+                                                 " NUMA cells, numbered from 0"));
+}
+
+absl::Status CheckCellResources(const NodeSpec& node) {
+  if (node.cell_resources.empty()) return absl::OkStatus();
+  if (node.cell_resources.size() > kMaxCellResources) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "cell_resources: want at most ", kMaxCellResources, ", got ", node.cell_resources.size()));
+  }
+  for (const auto& [name, amounts] : node.cell_resources) {
+    if (!IsValidResourceName(name)) return ValidateResourceName("cell_resources.name", name);
+    if (amounts.size() != node.cells.size()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("cell resource \"", name, "\": want one amount for each of the ",
+                       node.cells.size(), " NUMA cells, got ", amounts.size()));
+    }
+    const uint64_t total = std::accumulate(amounts.begin(), amounts.end(), uint64_t{0});
+    if (total > 0 && total <= kMaxAmount) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "cell resource \"", name, "\": want a total of 1 to ", kMaxAmount, ", got ", total));
+  }
+  return ValidateOthers("node-wide and cell resources", ListOthers(node));
 }
 
 absl::Status CheckAllocatable(const NodeSpec& node) {
@@ -143,10 +181,20 @@ absl::Status ValidateNode(const NodeSpec& node) {
   status.Update(ValidateOthers("others", node.others));
   status.Update(CheckCells(node));
   status.Update(CheckDevices(node));
+  status.Update(CheckDeviceCells(node));
+  status.Update(CheckCellResources(node));
   status.Update(ValidateNodeLabels("labels", node.labels));
   status.Update(ValidateTaints("taints", node.taints));
   status.Update(CheckTenants(node.tenants));
   return status;
+}
+
+std::vector<NamedAmount> ListOthers(const NodeSpec& node) {
+  std::vector<NamedAmount> all = node.others;
+  for (const auto& [name, amounts] : node.cell_resources) {
+    all.push_back({name, std::accumulate(amounts.begin(), amounts.end(), 0U)});
+  }
+  return all;
 }
 
 std::vector<CellSpec> ScaleCells(std::vector<CellSpec> cells, const Resources& total) {

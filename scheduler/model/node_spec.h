@@ -30,6 +30,14 @@ struct CellSpec {
   friend bool operator==(const CellSpec&, const CellSpec&) = default;
 };
 
+// An extended resource that belongs to NUMA cells, such as huge pages or SR-IOV functions.
+struct CellResource {
+  std::string name;
+  std::vector<uint32_t> amounts{};  // one for each cell
+
+  friend bool operator==(const CellResource&, const CellResource&) = default;
+};
+
 struct DeviceSpec {
   std::string model;
   uint32_t count = 1;
@@ -65,6 +73,11 @@ struct NodeSpec {
   bool disk_unknown = false;
   // If not empty, only VMs of these tenants are placed here.
   std::vector<std::string> tenants{};
+  // VMs ask for these like for `others`. Both lists together have at most kMaxOthers distinct
+  // names.
+  std::vector<CellResource> cell_resources{};
+  // The NUMA cell of each GPU; empty if unknown.
+  std::vector<uint32_t> device_cells{};
 
   friend bool operator==(const NodeSpec&, const NodeSpec&) = default;
 };
@@ -72,6 +85,7 @@ struct NodeSpec {
 inline constexpr size_t kMaxCells = 8;
 inline constexpr size_t kMaxDevices = 16;
 inline constexpr size_t kMaxOthers = 8;  // of a node, and of a VM
+inline constexpr size_t kMaxCellResources = 4;
 inline constexpr size_t kMaxNodeTenants = 64;
 inline constexpr uint32_t kMinOvercommit = 1;
 inline constexpr uint32_t kMaxOvercommit = 100'000;
@@ -79,6 +93,9 @@ inline constexpr uint32_t kMaxOvercommit = 100'000;
 // kInvalidArgument naming field, expectation and value.
 absl::Status ValidateNode(const NodeSpec& node);
 absl::Status ValidateOthers(absl::string_view field, const std::vector<NamedAmount>& others);
+
+// `others`, and then the totals of `cell_resources`.
+std::vector<NamedAmount> ListOthers(const NodeSpec& node);
 
 // Divides the vCPU and memory of `total` in proportion to `cells`. The parts add up exactly.
 std::vector<CellSpec> ScaleCells(std::vector<CellSpec> cells, const Resources& total);

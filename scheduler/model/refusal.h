@@ -12,10 +12,11 @@
 
 namespace blixard::scheduler {
 
-// The nodes that one named filter has rejected.
+// The nodes that were rejected by one named filter, or because of one pool.
 struct FilterCount {
   std::string name{};
   uint32_t nodes = 0;
+  Misfit reason = Misfit::kFilter;
 
   friend bool operator==(const FilterCount&, const FilterCount&) = default;
 };
@@ -26,7 +27,7 @@ struct Refusal {
   std::array<uint32_t, kMisfits> reasons{};  // by Misfit
   NodeId nearest = kNoNode;  // the node that lacks least of an amount, where that is all it lacks
   double lacks = 0;          // as a share of what is wanted
-  std::vector<FilterCount> filters{};  // the named part of Misfit::kFilter, most nodes first
+  std::vector<FilterCount> filters{};  // the named part of `reasons`, most nodes first
 };
 
 // What one node lacks for a VM. Wanted and available are those of an amount: thousandths of vCPUs,
@@ -36,7 +37,7 @@ struct NodeVerdict {
   Misfit misfit = Misfit::kNone;
   int64_t wanted = 0;
   int64_t available = 0;
-  std::string filter{};  // with Misfit::kFilter, unless it has no name
+  std::string filter{};  // the named filter, the pool or the missing CPU feature, if any
 };
 
 }  // namespace blixard::scheduler

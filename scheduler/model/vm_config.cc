@@ -10,6 +10,7 @@ constinit memory::internal::SettablePoolSize vm_config_pool_size(kVmConfigBudget
 void VmConfig::SetSpec(const VmSpec& from) {
   // Once all vectors have the right sizes, copy assignment reuses every element.
   Resize(spec.others, from.others.size());
+  Resize(spec.pools, from.pools.size());
   Resize(spec.devices.models, from.devices.models.size());
   const auto resize_expressions = [&](auto& expressions, const auto& like) {
     Resize(expressions, like.size());

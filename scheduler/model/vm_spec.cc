@@ -1,9 +1,11 @@
 #include "scheduler/model/vm_spec.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/model/names.h"
+#include "scheduler/model/pool_spec.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -75,11 +77,70 @@ absl::Status CheckAlternatives(const VmSpec& vm) {
                                                  " expressions in total, got ", total));
 }
 
+absl::Status CheckPools(const VmSpec& vm) {
+  if (vm.pools.size() > kMaxPoolsOfAVm) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("pools: want at most ", kMaxPoolsOfAVm, ", got ", vm.pools.size()));
+  }
+  for (const auto& [name, amount] : vm.pools) {
+    if (!IsValidName(name)) return ValidateName({.field = "pools.name", .value = name});
+    if (amount > kMaxAmount) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("pools.amount: want at most ", kMaxAmount, ", got ", amount));
+    }
+    if (std::ranges::count(vm.pools, name, &NamedAmount::name) > 1) {
+      return absl::InvalidArgumentError(absl::StrCat("pools: duplicate pool \"", name, "\""));
+    }
+  }
+  if (vm.storage_pool.empty()) return absl::OkStatus();
+  if (vm.local_disks) {
+    return absl::InvalidArgumentError("a VM cannot have both local disks and a storage pool");
+  }
+  return ValidateName({.field = "storage_pool", .value = vm.storage_pool});
+}
+
+absl::Status CheckDeviceLocality(const VmSpec& vm) {
+  if (vm.device_locality > DeviceLocality::kRequired) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("gpu_locality: unknown value ", static_cast<int>(vm.device_locality)));
+  }
+  if (vm.device_locality == DeviceLocality::kAny || (vm.cells > 0 && vm.devices.count > 0))
+    return absl::OkStatus();
+  return absl::InvalidArgumentError("gpu_locality: the VM must ask for NUMA cells and GPUs");
+}
+
+absl::Status CheckHugePages(const VmSpec& vm) {
+  constexpr uint32_t kMaxPageMib = 16 << 10;
+  if (vm.huge_page_mib == 0) return absl::OkStatus();
+  if (!std::has_single_bit(vm.huge_page_mib) || vm.huge_page_mib > kMaxPageMib) {
+    return absl::InvalidArgumentError(absl::StrCat("huge_page_mib: want a power of two up to ",
+                                                   kMaxPageMib, ", got ", vm.huge_page_mib));
+  }
+  const std::string name = HugePagesName(vm.huge_page_mib);
+  if (vm.others.size() < kMaxOthers && std::ranges::count(vm.others, name, &NamedAmount::name) == 0)
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("others: a VM with huge pages may have up to ",
+                                                 kMaxOthers - 1, " extended resources, and not \"",
+                                                 name, "\""));
+}
+
 bool MatchesAll(absl::Span<const Label> labels, absl::Span<const LabelExpression> expressions) {
   return std::ranges::all_of(expressions, [&](const auto& each) { return Matches(labels, each); });
 }
 
 }  // namespace
+
+std::string HugePagesName(uint32_t page_mib) {
+  return page_mib < 1024 ? absl::StrCat(kHugePagesPrefix, page_mib, "Mi")
+                         : absl::StrCat(kHugePagesPrefix, page_mib / 1024, "Gi");
+}
+
+uint32_t CountHugePages(const VmSpec& vm) {
+  const uint64_t cells = std::max(vm.cells, 1U);
+  const uint64_t stripe_mib = cells * vm.huge_page_mib;
+  return static_cast<uint32_t>(std::min<uint64_t>(
+      (vm.resources.memory_mib + stripe_mib - 1) / stripe_mib * cells, kMaxAmount));
+}
 
 absl::Status ValidateVm(const VmSpec& vm) {
   absl::Status status = ValidateResources("resources", vm.resources);
@@ -89,6 +150,9 @@ absl::Status ValidateVm(const VmSpec& vm) {
         absl::StrCat("cells: want at most ", kMaxCells, ", got ", vm.cells)));
   }
   status.Update(CheckDevices(vm.devices));
+  status.Update(CheckDeviceLocality(vm));
+  status.Update(CheckHugePages(vm));
+  status.Update(CheckPools(vm));
   status.Update(CheckExpressions(vm));
   status.Update(CheckAlternatives(vm));
   status.Update(ValidateTolerations("tolerations", vm.tolerations));

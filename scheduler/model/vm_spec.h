@@ -26,6 +26,9 @@ struct DeviceWish {
   friend auto operator<=>(const DeviceWish&, const DeviceWish&) = default;
 };
 
+// Whether a VM's GPUs must be attached to its own NUMA cells.
+enum class DeviceLocality : uint8_t { kAny = 0, kPreferred = 1, kRequired = 2 };
+
 // A node where the expression holds is preferred over one where it does not.
 struct Preference {
   LabelExpression expression;
@@ -48,9 +51,25 @@ struct VmSpec {
   // If not empty, a node must match `required` and all expressions of at least one alternative.
   // No alternative may be empty, and together they have at most kMaxLabels expressions.
   std::vector<std::vector<LabelExpression>> alternatives{};
+  // The node must reach each of these pools. An amount may be 0.
+  std::vector<NamedAmount> pools{};
+  // The pool that has the VM's disks, on which `resources.disk_gib` is booked. If it is empty, a
+  // new VM gets its node's default storage pool, or else the node's own disk.
+  std::string storage_pool{};
+  // The disks are on the node itself, so the VM cannot leave it.
+  bool local_disks = false;
+  DeviceLocality device_locality = DeviceLocality::kAny;  // needs `cells` and `devices`
+  // If not 0, the memory is taken from huge pages of this size instead of the node's ordinary
+  // memory, of which the VM then books 1 MiB. It is rounded up to whole pages on each of its cells.
+  uint32_t huge_page_mib = 0;
 
   friend bool operator==(const VmSpec&, const VmSpec&) = default;
 };
+
+// The extended resource that counts a node's pages of one size, e.g. "hugepages-2Mi".
+inline constexpr absl::string_view kHugePagesPrefix = "hugepages-";
+std::string HugePagesName(uint32_t page_mib);
+uint32_t CountHugePages(const VmSpec& vm);  // `huge_page_mib` must not be 0
 
 // kInvalidArgument naming field, expectation and value.
 absl::Status ValidateVm(const VmSpec& vm);

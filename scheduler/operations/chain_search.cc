@@ -93,7 +93,8 @@ ChainSearch::Chain ChainSearch::FindChain(uint32_t vm, size_t max_cost,
   const Draft::Guest& arriving = draft_.guest(vm);
   const Claim& claim = draft_.vms()[vm].claim;
   // A VM that is at least as large is no easier to place, unless constraints are the obstacle.
-  const bool is_constrained = claim.group_count > 0 || claim.demand.has_selector;
+  const bool is_constrained =
+      claim.group_count > 0 || claim.demand.has_selector || !claim.cpu_features.empty();
   const auto cost_of = [&](const Draft::Guest& guest) {
     const bool is_futile =
         is_constrained ? guest.shape == arriving.shape : guest.size.Covers(arriving.size);

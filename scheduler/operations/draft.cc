@@ -53,14 +53,16 @@ Draft::Draft(const Engine& engine, absl::Span<const ResidentVm> vms,
 
 void Draft::ClassifyVms() {
   SpecTable specs;
-  std::map<std::tuple<ShapeId, TenantTable::TenantId, float, uint32_t>, uint32_t> shapes;
+  std::map<std::tuple<ShapeId, TenantTable::TenantId, float, uint32_t, absl::string_view>, uint32_t>
+      shapes;
   for (uint32_t vm = 0; vm < vms_.size(); ++vm) {
     const Claim& claim = vms_[vm].claim;
     const absl::StatusOr<ShapeId> spec = specs.Acquire(*claim.vm);
     // Where a group member may go depends on where it is. A named plug-in can tell all VMs apart.
     const bool is_unique = !spec.ok() || claim.group_count > 0 || claim.identity != nullptr;
     const std::tuple key(spec.value_or(ShapeId{}), claim.tenant,
-                         is_unique ? 0 : Penalty(claim, source(vm)), is_unique ? vm : kNoIndex);
+                         is_unique ? 0 : Penalty(claim, source(vm)), is_unique ? vm : kNoIndex,
+                         claim.cpu_features);
     const uint32_t shape = shapes.try_emplace(key, shapes.size()).first->second;
     guests_.push_back({.size = AmountsOf(claim.demand), .vm = vm, .shape = shape});
     if (CanMove(vm)) AddGuest(vm);
@@ -84,7 +86,9 @@ float Draft::Penalty(const Claim& claim, size_t row) {
 
 bool Draft::RulesAccept(uint32_t vm, size_t row) {
   Claim weightless = vms_[vm].claim;
-  weightless.demand = {};
+  Demand& demand = weightless.demand;
+  demand = {
+      .pool_count = demand.pool_count, .storage_pool = demand.storage_pool, .pools = demand.pools};
   return AcceptsClaim(vm, weightless, row);
 }
 
@@ -116,7 +120,10 @@ bool Draft::AcceptsReleased(uint32_t vm, const Claim& claim, size_t row) {
   const NodeId node = Fleet::IdOfRow(row);
   if (row == source(vm) || (vm != repairing_ && node == vms_[vm].previous_node)) return false;
   if (claim.demand.needs_parts() && !PartsHold(row, fleet().parts(row), claim.demand)) return false;
-  if (CheckNode(engine_, claim, node, CheckFor::kPlacement) != Misfit::kNone) return false;
+  // A VM that is still booked has its pool amounts already.
+  const Misfit misfit = CheckNode(engine_, claim.demand.uses_pools() ? WithoutQuota(claim) : claim,
+                                  node, CheckFor::kPlacement);
+  if (misfit != Misfit::kNone) return false;
   if (repairing_ != kNoIndex) return true;
   const float penalty = Penalty(claim, row);
   const bool is_least = penalty == 0 && engine_.plugins.unnamed.empty();  // those may be negative

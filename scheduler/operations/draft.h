@@ -68,7 +68,7 @@ class Draft {
   const Guest& guest(uint32_t vm) const { return guests_[vm]; }
   size_t source(uint32_t vm) const { return Fleet::RowOf(vms_[vm].holding.node); }
   size_t shape_count() const { return shape_count_; }
-  bool CanMove(uint32_t vm) const { return vms_[vm].is_movable && !has_moved_[vm]; }
+  bool CanMove(uint32_t vm) const { return vms_[vm].can_move_unnoticed() && !has_moved_[vm]; }
 
   // Whether the VM may move to the row on its own, now.
   bool Accepts(uint32_t vm, size_t row) { return AcceptsClaim(vm, vms_[vm].claim, row); }

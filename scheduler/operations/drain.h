@@ -17,8 +17,10 @@ namespace blixard::scheduler {
 Relocation PlanMigration(Engine& engine, absl::Span<const ResidentVm> vms, size_t vm,
                          NodeId target);
 
-// Moves the node's VMs, largest first, as if it were cordoned.
-DrainPlan PlanDrain(Engine& engine, absl::Span<const ResidentVm> vms, NodeId node);
+// Moves or stops the node's VMs, largest first, as if it were cordoned. A VM that cannot leave by
+// its own strategy gets `fallback`.
+DrainPlan PlanDrain(Engine& engine, absl::Span<const ResidentVm> vms, NodeId node,
+                    EvictionStrategy fallback = EvictionStrategy::kMigrate);
 
 }  // namespace blixard::scheduler
 

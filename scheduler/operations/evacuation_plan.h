@@ -13,6 +13,7 @@ namespace blixard::scheduler {
 struct DrainPlan {
   std::vector<Move> moves{};
   std::vector<BlockedVm> blocked{};  // one per VM or set of tied VMs that must stay
+  std::vector<uint64_t> stops{};  // VMs that stay, and must be stopped until the maintenance ends
 };
 
 struct DomainLoss {

@@ -73,8 +73,9 @@ std::optional<DomainLoss> PlanLoss(Engine& engine, const Domain& domain,
     if (vm->is_movable) {
       transaction.Release(vm->claim, vm->holding);
       vms.push_back(*vm);
+      vms.back().claim.cpu_features = {};  // it boots again
     } else {
-      loss.left_over.push_back({.vm = vm->id});
+      loss.left_over.push_back(ExplainImmovable(*vm));
     }
   }
   std::ranges::sort(vms, std::greater(), [](const ResidentVm& vm) {

@@ -50,7 +50,9 @@ class Defragmentation final : public PackingGoal {
   // A node is eligible if the large VM passes its filters once the movable VMs are gone.
   Defragmentation(Draft& draft, const VmSpec& large_vm)
       : draft_(draft), is_eligible_(draft.nodes().size()) {
-    const Claim claim = {.vm = &large_vm, .demand = draft.fleet().Count(large_vm)};
+    Claim claim = {
+        .vm = &large_vm, .demand = draft.fleet().Count(large_vm), .counts_for_pools = false};
+    draft.fleet().DeferDisk(large_vm, claim.demand);
     draft.SetLargeVm(claim.demand);
     for (const uint32_t row : draft.schedulable_rows()) {
       Transaction trial(draft.engine().journal);

@@ -103,7 +103,8 @@ class Attempt {
     const auto keep = [&](NodeSet set, bool of_groups) {
       for (const auto& [constraint, reason] : query.constraints().hard()) {
         if (set.count == 0 || constraint->stage() != Constraint::Stage::kPrefilter) continue;
-        if (reason == Misfit::kFilter) continue;  // a cached plug-in may depend on the node's VMs
+        // A cached plug-in may depend on the node's VMs too.
+        if (reason == Misfit::kFilter || reason == Misfit::kDisk) continue;
         if ((reason == Misfit::kGroup) == of_groups) set = constraint->Keep(set, 0);
       }
       return set;

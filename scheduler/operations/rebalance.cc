@@ -31,7 +31,11 @@ VmSpec FindLargestVm(absl::Span<const ResidentVm> vms) {
   const VmSpec& largest = *std::ranges::max_element(vms, {}, [](const ResidentVm& vm) {
                              return SizeRank(AmountsOf(vm.claim.demand));
                            })->claim.vm;
-  return {.resources = largest.resources, .cells = largest.cells, .devices = largest.devices};
+  return {.resources = largest.resources,
+          .cells = largest.cells,
+          .devices = largest.devices,
+          .storage_pool = largest.storage_pool,
+          .huge_page_mib = largest.huge_page_mib};
 }
 
 std::map<GroupTable::GroupId, uint32_t> MeasureGroups(Draft& draft) {
@@ -130,6 +134,7 @@ absl::StatusOr<RebalancePlan> PlanRebalance(const Engine& engine, absl::Span<con
   if (const std::optional<VmSpec>& vm = options.large_vm) {
     if (absl::Status valid = ValidateVm(*vm); !valid.ok()) return valid;
     if (FindPolicy(vm->policy) == nullptr) return UnknownPolicyError(vm->policy);
+    if (absl::Status found = engine.ledger.fleet().CheckPoolsExist(*vm); !found.ok()) return found;
   }
   if (options.goal == RebalanceGoal::kDefragment) {
     plan.large_vm = options.large_vm ? *options.large_vm : FindLargestVm(vms);

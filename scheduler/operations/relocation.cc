@@ -28,17 +28,23 @@ class Relocator {
       Exclude(excluded_[i], Fleet::RowOf(vm.holding.node));
       Claim& claim = claims_.emplace_back(WithoutQuota(vm.claim));
       claim.excluded_rows = &excluded_[i];
+      if (unit[i].restarts || vm.is_stopped) claim.cpu_features = {};
       excess_before_.push_back(MeasureExcess(engine.ledger, vm));
-      moves_.push_back({.vm = vm.id, .from = vm.holding, .with_previous = i > 0});
+      moves_.push_back({.vm = vm.id,
+                        .from = vm.holding,
+                        .with_previous = i > 0,
+                        .restarts = unit[i].restarts && !vm.is_stopped});
     }
   }
 
   Relocation Run() {
     // The VMs leave their groups at the sources, but keep the capacity there.
     Transaction sources(engine_.journal);
-    for (const auto& [vm, target] : unit_) {
+    for (const auto& [vm, target, restarts] : unit_) {
       sources.Release(vm.claim, vm.holding);
-      sources.Allocate({.demand = vm.claim.demand, .counts_for_tenant = false}, vm.holding);
+      sources.Allocate(
+          {.demand = vm.claim.demand, .counts_for_tenant = false, .counts_for_pools = false},
+          vm.holding);
     }
     for (bool is_confined = false;; is_confined = true) {
       Transaction targets(engine_.journal);
@@ -77,7 +83,9 @@ class Relocator {
       for (const size_t i : waiting) {
         const Misfit misfit = BookGivenTarget(transaction, i);
         if (misfit == Misfit::kNone) continue;
-        if (misfit != Misfit::kGroup) return ExplainCheck(engine_, moves_[i].vm, misfit);
+        if (misfit != Misfit::kGroup) {
+          return ExplainCheck(engine_, moves_[i].vm, claims_[i], {unit_[i].target.node, misfit});
+        }
         rejected.push_back(i);
       }
       if (rejected == waiting) return BlockedVm{moves_[rejected[0]].vm, Misfit::kGroup};
@@ -139,8 +147,11 @@ class Relocator {
 }  // namespace
 
 Relocation PlanRelocation(Engine& engine, absl::Span<const VmToMove> unit) {
-  for (const VmToMove& member : unit) {
-    if (!member.vm.is_movable) return {.blocked = BlockedVm{.vm = member.vm.id}};
+  for (const auto& [vm, target, restarts] : unit) {
+    if (!vm.is_movable) return {.blocked = ExplainImmovable(vm)};
+    if (!vm.can_migrate_live && !vm.is_stopped && !restarts) {
+      return {.blocked = BlockedVm{.vm = vm.id, .message = "it cannot migrate live"}};
+    }
   }
   return Relocator(engine, unit).Run();
 }

@@ -16,6 +16,7 @@ struct VmToMove {
   // If `node` is set, the only node to consider. The cells and GPUs are used if they are suitable
   // and free; otherwise others are chosen.
   Holding target{};
+  bool restarts = false;  // it is stopped first, so it needs no live migration
 };
 
 struct Relocation {

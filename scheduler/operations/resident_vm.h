@@ -8,6 +8,7 @@
 
 #include "absl/types/span.h"
 #include "scheduler/model/demand.h"
+#include "scheduler/model/eviction.h"
 #include "scheduler/model/types.h"
 #include "scheduler/state/ledger.h"
 
@@ -23,6 +24,16 @@ struct ResidentVm {
   bool is_movable = true;
   NodeId previous_node = kNoNode;  // the source of its last move; no rebalancing goal sends it back
   bool is_stopped = false;         // after a failure, it is placed after all running VMs
+  // These two and `claim.cpu_features` concern only a running guest.
+  EvictionStrategy eviction = EvictionStrategy::kMigrate;
+  bool can_migrate_live = true;
+  bool can_stop = true;  // false: not even a drain's fallback may stop it
+
+  // Whether it may be moved without a request that allows stopping it.
+  bool can_move_unnoticed() const {
+    return is_movable &&
+           (is_stopped || (can_migrate_live && eviction == EvictionStrategy::kMigrate));
+  }
 };
 
 // A plan is a sequence of steps, and each step may rely on all earlier ones having finished.
@@ -34,9 +45,11 @@ struct Move {
   // Set by Scheduler, and not compared. A generation of 0 stands for whichever VM is in the slot.
   uint64_t generation = 0;
   PlacementReason reason = PlacementReason::kMigrate;
+  bool restarts = false;  // stop the guest first, and start it at the target
 
   friend bool operator==(const Move& a, const Move& b) {
-    return a.vm == b.vm && a.from == b.from && a.to == b.to && a.with_previous == b.with_previous;
+    return a.vm == b.vm && a.from == b.from && a.to == b.to && a.with_previous == b.with_previous &&
+           a.restarts == b.restarts;
   }
 };
 
@@ -50,9 +63,10 @@ inline absl::Span<const Move> FirstStep(absl::Span<const Move> plan) {
 // A VM that has nowhere to go.
 struct BlockedVm {
   uint64_t vm = 0;
-  // Why its target rejects it, or the most common reason among the nodes. kNone: the VM is pinned.
+  // Why its target rejects it, or the most common reason among the nodes. kNone: the VM itself
+  // cannot move, e.g. because it is pinned.
   Misfit misfit = Misfit::kNone;
-  std::string message{};  // says more than `misfit` if a named filter is involved
+  std::string message{};  // says more than `misfit` if there is more to say
 
   friend bool operator==(const BlockedVm&, const BlockedVm&) = default;
 };

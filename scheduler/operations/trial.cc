@@ -9,9 +9,11 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "scheduler/filter/filters.h"
 #include "scheduler/index/node_set.h"
 #include "scheduler/planners/batch.h"
 #include "scheduler/planners/explain.h"
+#include "scheduler/state/cell_locality.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -58,6 +60,20 @@ BlockedVm ExplainCheck(const Engine& engine, uint64_t vm, Misfit misfit) {
   return {vm, misfit, misfit == Misfit::kFilter ? engine.plugins.DescribeRejection() : ""};
 }
 
+BlockedVm ExplainCheck(Engine& engine, uint64_t vm, const Claim& claim,
+                       const NodeVerdict& verdict) {
+  const Misfit misfit = verdict.misfit;
+  if (misfit != Misfit::kPoolReach && misfit != Misfit::kPoolCapacity && misfit != Misfit::kCpu) {
+    return ExplainCheck(engine, vm, misfit);
+  }
+  return {vm, misfit, DescribeReason(misfit, Query(engine, claim).Check(verdict.node).filter)};
+}
+
+BlockedVm ExplainImmovable(const ResidentVm& vm) {
+  const bool has_local_disks = vm.claim.vm != nullptr && vm.claim.vm->local_disks;
+  return {.vm = vm.id, .message = has_local_disks ? "it has local disks" : ""};
+}
+
 void Exclude(std::vector<uint64_t>& rows, size_t row) {
   rows.resize(std::max(rows.size(), row / 64 + 1));
   SetBit(absl::MakeSpan(rows), row, true);
@@ -71,7 +87,8 @@ bool FitsAsGiven(const Fleet& fleet, const Demand& demand, const Holding& holdin
       return false;
     }
   }
-  return holding.cells == 0 || (holding.cells & ~CellsThatFit(parts, demand)) == 0;
+  return FitsLocally(parts, demand, holding) &&
+         (demand.cells == 0 || (holding.cells & ~CellsThatFit(parts, demand)) == 0);
 }
 
 bool PartsFit(const NodeParts& parts, const Demand& demand) {

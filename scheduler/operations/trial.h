@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "scheduler/model/refusal.h"
 #include "scheduler/operations/resident_vm.h"
 #include "scheduler/planners/place.h"
 #include "scheduler/search/engine.h"
@@ -25,11 +26,17 @@ BlockedVm ExplainSearch(Engine& engine, uint64_t vm, const Claim& claim, const D
 // The same for the check of one node that has just returned `misfit`.
 BlockedVm ExplainCheck(const Engine& engine, uint64_t vm, Misfit misfit);
 
+// The same, but also names a pool or CPU feature.
+BlockedVm ExplainCheck(Engine& engine, uint64_t vm, const Claim& claim, const NodeVerdict& verdict);
+// For a VM that is not movable.
+BlockedVm ExplainImmovable(const ResidentVm& vm);
+
 // Adds a row to a bitmap for Claim::excluded_rows.
 void Exclude(std::vector<uint64_t>& rows, size_t row);
 
+// Also without the amounts of its pools.
 inline Claim WithoutQuota(Claim claim) {
-  claim.counts_for_tenant = false;
+  claim.counts_for_tenant = claim.counts_for_pools = false;
   return claim;
 }
 

@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "absl/types/span.h"
+#include "scheduler/operations/trial.h"
 #include "scheduler/search/query.h"
 #include "scheduler/state/node_parts.h"
 #include "scheduler/state/transaction.h"
@@ -114,7 +115,7 @@ bool VictimSearch::FitsWithout(const Victims& victims) {
   // Weighted so that the work budget also bounds the memory of the caller's undo log.
   engine_.work += 64 * victims.size();
   Transaction trial(engine_.journal);
-  for (const ResidentVm* vm : victims) trial.Release(vm->claim, vm->holding);
+  for (const ResidentVm* vm : victims) trial.Release(WithoutQuota(vm->claim), vm->holding);
   return CheckNode(engine_, claim_, Fleet::IdOfRow(row_), CheckFor::kPlacement) == Misfit::kNone;
 }
 

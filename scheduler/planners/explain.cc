@@ -48,11 +48,16 @@ void RepeatFailedPluginCalls(const Query& query, const NodeSet& fitting) {
   }
 }
 
-void CountFilter(absl::string_view name, size_t nodes, Refusal& refusal) {
-  if (name.empty() || nodes == 0) return;
+bool CanBeNamed(Misfit reason) {
+  return (*std::ranges::find(kFilters, reason, &Filter::reason))->describe != nullptr;
+}
+
+void CountFilter(Misfit reason, absl::string_view name, size_t nodes, Refusal& refusal) {
+  if (name.empty()) return;
   const auto place =
       std::ranges::upper_bound(refusal.filters, nodes, std::greater(), &FilterCount::nodes);
-  refusal.filters.insert(place, {.name = std::string(name), .nodes = static_cast<uint32_t>(nodes)});
+  refusal.filters.insert(
+      place, {.name = std::string(name), .nodes = static_cast<uint32_t>(nodes), .reason = reason});
 }
 
 }  // namespace
@@ -71,8 +76,10 @@ Refusal CountReasons(Engine& engine, const Claim& claim, Nearest nearest) {
     if (left.count == 0) break;
     const NodeSet kept = constraint->Keep(left, 0);
     count(reason, left.count - kept.count);
-    if (reason == Misfit::kFilter)
-      CountFilter(constraint->name(), left.count - kept.count, refusal);
+    if (kept.count < left.count && CanBeNamed(reason)) {
+      const size_t rejected = Subtract(left, kept.words, engine.scratch).FindFirst(0);
+      CountFilter(reason, constraint->NameAt(rejected), left.count - kept.count, refusal);
+    }
     if (IsCapacity(reason) && before_capacity.count == 0) before_capacity = left;
     if (IsCapacity(reason)) after_capacity = kept;
     left = kept;
@@ -93,11 +100,13 @@ Misfit MostCommonReason(const Refusal& refusal) {
 }
 
 std::string DescribeMainFilter(const Refusal& refusal, Misfit reason) {
-  if (refusal.filters.empty()) return "";
-  const std::string filter = DescribeFilter(refusal.filters[0].name);
-  const auto* const other = std::ranges::find(kFilters, reason, &Filter::reason);
-  if (reason == Misfit::kFilter || other == kFilters.end()) return filter;
-  return absl::StrCat((*other)->message, ", or ", filter);
+  const auto own = std::ranges::find(refusal.filters, reason, &FilterCount::reason);
+  const auto plugin = std::ranges::find(refusal.filters, Misfit::kFilter, &FilterCount::reason);
+  std::string text = DescribeReason(reason, own == refusal.filters.end() ? "" : own->name);
+  if (plugin == refusal.filters.end()) return own == refusal.filters.end() ? "" : text;
+  const std::string filter = DescribeFilter(plugin->name);
+  return reason == Misfit::kFilter || reason == Misfit::kNone ? filter
+                                                              : absl::StrCat(text, ", or ", filter);
 }
 
 Explanation::Explanation(Engine& engine, const Claim& claim, NodeId node)

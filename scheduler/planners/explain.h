@@ -21,8 +21,8 @@ Refusal CountReasons(Engine& engine, const Claim& claim, Nearest nearest = Neare
 
 Misfit MostCommonReason(const Refusal& refusal);
 
-// Empty unless a named filter has rejected a node. It is then named even beside another `reason`,
-// because its nodes would otherwise have fit.
+// Empty unless `reason` concerns a pool or CPU feature, or a named filter has rejected a node. That
+// is named even beside another `reason`, because its nodes would otherwise have fit.
 std::string DescribeMainFilter(const Refusal& refusal, Misfit reason);
 
 struct RankedNode {

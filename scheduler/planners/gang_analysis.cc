@@ -83,7 +83,7 @@ bool AreInterchangeable(const VmToPlace& a, const VmToPlace& b) {
     const Claim& claim = vm.claim;
     return std::tie(vm.node, vm.is_running, vm.cells, vm.devices, claim.tenant, claim.group_count,
                     claim.groups, claim.counts_for_tenant, claim.excluded_rows, claim.identity,
-                    *claim.vm);
+                    claim.cpu_features, claim.counts_for_pools, *claim.vm);
   };
   return key(a) == key(b);
 }
@@ -125,9 +125,11 @@ Proof FindProof(const Ledger& ledger, GangMembers members) {
     const Demand& demand = vm->claim.demand;
     const bool gpus_differ = demand.devices > 0 && (demand.device_share < kWholeDevice ||
                                                     demand.device_models != kAnyModel);
-    if (demand.cells > 1 || spreads > 1) return Proof::kNone;
+    const bool picks_cells = demand.other_count > 0 && ledger.fleet().has_cell_resources();
+    if (demand.cells > 1 || picks_cells || spreads > 1) return Proof::kNone;
     if (!is_uniform && (demand.cells > 0 || gpus_differ || spreads > 0)) return Proof::kNone;
-    is_greedy_optimal &= affinities <= 1 && limits <= 1;
+    is_greedy_optimal &=
+        affinities <= 1 && limits + (demand.storage_pool == kNodesDefaultPool) <= 1;
   }
   return is_greedy_optimal ? Proof::kDomains : Proof::kNodes;
 }

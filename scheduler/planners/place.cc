@@ -18,7 +18,8 @@ Decision Book(Transaction& transaction, const Claim& claim, const Holding& holdi
 
 Decision Adopt(const Engine& engine, Transaction& transaction, const VmToPlace& vm) {
   const Fleet& fleet = engine.ledger.fleet();
-  if (!fleet.CanAdopt(vm.node, vm.claim.demand)) return {.verdict = Verdict::kUnsuitable};
+  if (!fleet.CanAdopt(vm.node, fleet.BindDisk(vm.claim.demand, vm.node)))
+    return {.verdict = Verdict::kUnsuitable};
   Holding holding = PickFittingParts(fleet.parts(Fleet::RowOf(vm.node)), vm.claim.demand);
   holding.node = vm.node;
   if (vm.devices != 0) holding.devices = vm.devices;

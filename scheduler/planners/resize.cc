@@ -65,6 +65,21 @@ Misfit CheckNewConstraints(Engine& engine, const Claim& from, size_t row, const 
   return Misfit::kNone;
 }
 
+// The VM must not be booked. It is checked against the pools that it joins or takes more of.
+Misfit CheckPools(const Fleet& fleet, const Demand& from, size_t row, const Demand& to) {
+  Misfit misfit = Misfit::kNone;
+  PoolTable::ForEachClaim(to, [&](PoolId id, uint64_t wanted) {
+    std::optional<uint64_t> had;
+    PoolTable::ForEachClaim(from, [&](PoolId old, uint64_t amount) {
+      if (old == id) had = amount;
+    });
+    const PoolTable::Pool& pool = fleet.pools().at(id);
+    if (wanted > had && !pool.HasRoom(wanted)) misfit = Misfit::kPoolCapacity;
+    if (!had && !fleet.attributes(row).MatchesAll(pool.spec.selector)) misfit = Misfit::kPoolReach;
+  });
+  return misfit;
+}
+
 std::optional<QuotaExcess> FindExcess(const Ledger& ledger, const Claim& from, const Claim& to) {
   if (!to.counts_for_tenant) return std::nullopt;
   const bool was_counted = from.counts_for_tenant && from.tenant == to.tenant;
@@ -87,7 +102,10 @@ Decision PlanResize(Engine& engine, const Claim& from, const Holding& holding, c
   const ResizedParts parts =
       ResizeParts(engine.ledger.fleet().parts(row), from.demand, holding, to.demand);
   Misfit misfit = CheckNode(engine, growth, holding.node, CheckFor::kResize);
-  if (misfit == Misfit::kNone) misfit = parts.misfit;
+  // The VM's cell resources were checked without its cells.
+  if (misfit == Misfit::kNone || misfit == Misfit::kCellResource) misfit = parts.misfit;
+  if (misfit == Misfit::kNone)
+    misfit = CheckPools(engine.ledger.fleet(), from.demand, row, to.demand);
   if (misfit == Misfit::kNone && constraints == NewConstraints::kEnforce) {
     misfit = CheckNewConstraints(engine, from, row, to);
   }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "scheduler/state/cell_locality.h"
+
 namespace blixard::scheduler {
 namespace {
 
@@ -116,7 +118,9 @@ RequestMix::CellChoice RequestMix::ChooseCells(const Demand& demand, const NodeR
     return CellChoice{.cells = holding.cells, .unusable = Unusable(FreeAfter(demand, room), after)};
   };
   CellChoice best = evaluate();
-  uint32_t untried = wants_cells_ ? CellsThatFit(parts, demand) & ~uint32_t{holding.cells} : 0;
+  uint32_t untried = wants_cells_ && !NeedsLocalParts(parts, demand)
+                         ? CellsThatFit(parts, demand) & ~uint32_t{holding.cells}
+                         : 0;
   while (untried != 0) {
     const uint32_t next = FullestCell(parts, untried);
     untried ^= next;

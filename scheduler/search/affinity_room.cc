@@ -19,12 +19,6 @@ using RuleView = GroupTable::RuleView;
 // but not unneeded hardware or a preferred group rule.
 float NoRoomPenalty(const Claim& claim) { return claim.demand.devices > 0 ? 0.8F : 0.08F; }
 
-absl::Span<uint64_t> NewBitmap(const FilterContext& context) {
-  const absl::Span<uint64_t> words = AllocateArray<uint64_t>(context.arena, context.index.words());
-  std::ranges::fill(words, 0);
-  return words;
-}
-
 // For the first member of a group that shares a label domain.
 class InRoomiestDomain final : public Constraint {
  public:
@@ -37,7 +31,7 @@ class InRoomiestDomain final : public Constraint {
   }
   NodeSet Keep(const NodeSet& set, uint32_t limit) const override {
     if (limit > 0) return set;
-    const absl::Span<uint64_t> words = NewBitmap(context_);
+    const absl::Span<uint64_t> words = PadBitmap({}, set.words.size(), context_.arena);
     if (Roomiest() != NodePartition::kNoDomain) {
       for (const auto& [index, bits] : rule_.topology->words(Roomiest())) words[index] = bits;
     }
@@ -135,9 +129,8 @@ class OutsideHeadroom final : public Constraint {
   }
   NodeSet Keep(const NodeSet& set, uint32_t limit) const override {
     if (limit > 0) return set;
-    const absl::Span<uint64_t> words = NewBitmap(context_);
-    std::ranges::copy(headroom().words(), words.begin());
-    return Subtract(set, words, context_.arena);
+    return Subtract(set, PadBitmap(headroom().words(), set.words.size(), context_.arena),
+                    context_.arena);
   }
   bool is_best_effort() const override { return true; }
 

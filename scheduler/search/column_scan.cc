@@ -6,6 +6,7 @@
 #include "absl/types/span.h"
 #include "scheduler/index/set_kernels.h"
 #include "scheduler/score/score_scan.h"
+#include "scheduler/search/tree_search.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -48,30 +49,86 @@ class Shortlist {
   size_t size_ = 0;
 };
 
+// Every member must meet the thresholds, at least roughly.
+Candidate ScoreMembers(const Query& query, const NodeSet& set) {
+  Engine& engine = query.engine();
+  const FeatureColumns& columns = engine.index.columns();
+  const absl::Span<Candidate> scored = AllocateArray<Candidate>(engine.scratch, set.count);
+  size_t size = 0;
+  set.ForEach([&](size_t row) { scored[size++].row = row; });
+  // Scoring first lets the cache misses overlap.
+  for (auto& [base, row] : scored) {
+    bool fits = true;
+    for (size_t i = 0; i < kDimensions.size(); ++i) {
+      const int32_t wanted = query.thresholds().amounts[i];
+      if (wanted != Thresholds::kAny) fits &= columns.maxima[i][row] >= wanted;
+    }
+    const float score = BaseScore::Sum(query.input(), ColumnRow{columns, row});
+    base = fits ? score : kInfeasible;
+  }
+  Shortlist shortlist(query);
+  for (const auto& [base, row] : scored) shortlist.Offer(row, base);
+  return shortlist.FindBest();
+}
+
+// The members with at least a certain code of free vCPU.
+struct Roomier {
+  NodeSet set;
+  uint8_t code = 0;
+};
+
+// Bisects for the highest code that leaves out at most `limit` members.
+Roomier SplitOffTightest(Engine& engine, Roomier roomier, size_t limit) {
+  const NodeTree& tree = engine.index.tree();
+  const size_t least_kept = roomier.set.count - limit;
+  for (int too_high = EncodeFree(0, tree.bounds(tree.root()).most(Most::kVcpu)) + 1;
+       roomier.code + 1 < too_high;) {
+    const auto code = static_cast<uint8_t>((roomier.code + too_high) / 2);
+    const NodeSet kept =
+        KeepAtLeast(roomier.set, engine.index.columns().free_codes[0], code, engine.scratch);
+    engine.work += kept.words.size() / 32;
+    if (kept.count >= least_kept) {
+      roomier = {kept, code};
+    } else {
+      too_high = code;
+    }
+  }
+  return roomier;
+}
+
 }  // namespace
 
 Candidate ScanColumns(const Query& query, const NodeSet& set) {
   Engine& engine = query.engine();
   const FeatureColumns& columns = engine.index.columns();
-  Shortlist shortlist(query);
   const NodeSet fitting = KeepMeeting(set, columns, query.thresholds(), engine.scratch);
   engine.work += set.words.size() / 8 + std::min(set.count, set.words.size());
   // Scoring a whole block does not pay for one member.
-  if (fitting.count <= fitting.words.size()) {
-    // Scoring first lets the cache misses overlap.
-    const absl::Span<Candidate> scored = AllocateArray<Candidate>(engine.scratch, fitting.count);
-    size_t size = 0;
-    fitting.ForEach([&](size_t row) { scored[size++].row = row; });
-    for (Candidate& each : scored)
-      each.score = BaseScore::Sum(query.input(), ColumnRow{columns, each.row});
-    for (const auto& [base, row] : scored) shortlist.Offer(row, base);
-  } else {
-    ScanBaseScores(fitting, columns, query.input(), [&](size_t row, float base) {
-      shortlist.Offer(row, base);
-      return shortlist.cutoff();
-    });
-  }
+  if (fitting.count <= fitting.words.size()) return ScoreMembers(query, fitting);
+  Shortlist shortlist(query);
+  ScanBaseScores(fitting, columns, query.input(), [&](size_t row, float base) {
+    shortlist.Offer(row, base);
+    return shortlist.cutoff();
+  });
   return shortlist.FindBest();
+}
+
+Candidate ScanTightFits(const Query& query, const NodeSet& set, const Thresholds& thresholds) {
+  constexpr size_t kTightFits = 128;
+  Engine& engine = query.engine();
+  const NodeSet fitting =
+      KeepRoughlyMeeting(set, engine.index.columns(), thresholds, engine.scratch);
+  engine.work += set.words.size() / 8;
+  if (fitting.count <= 3 * kTightFits) return ScoreMembers(query, fitting);
+  const uint8_t lowest = EncodeFree(0, thresholds.amounts[0]);
+  const Roomier roomier = SplitOffTightest(engine, {fitting, lowest}, kTightFits);
+  Candidate best = ScoreMembers(query, Subtract(fitting, roomier.set.words, engine.scratch));
+  Thresholds stricter = thresholds;
+  stricter.amounts[0] =
+      std::max(stricter.amounts[0], static_cast<int32_t>(DecodeAmount(roomier.code) * 125 / 128));
+  const std::optional<Candidate> found = SearchTree(query, roomier.set, {.thresholds = &stricter});
+  best.KeepBetter(found ? *found : ScanColumns(query, roomier.set));
+  return best;
 }
 
 }  // namespace blixard::scheduler

@@ -68,7 +68,7 @@ NodeVerdict Query::Check(NodeId node) const {
           .misfit = violated->reason,
           .wanted = wanted,
           .available = available,
-          .filter = std::string(violated->constraint->name())};
+          .filter = std::string(violated->constraint->NameAt(Fleet::RowOf(node)))};
 }
 
 float Query::Fragmentation(size_t row) const {

@@ -41,6 +41,20 @@ class Query {
   // The terms of Score that are not 0.
   std::vector<ScorePiece> ScorePieces(size_t row) const;
 
+  // Makes searches treat a soft constraint as a hard one for as long as it lives.
+  class Enforcement {
+   public:
+    Enforcement(const Query& query, const Constraint& constraint) : query_(query) {
+      query.per_node_.push_back(&constraint);
+    }
+    Enforcement(const Enforcement&) = delete;
+    Enforcement& operator=(const Enforcement&) = delete;
+    ~Enforcement() { query_.per_node_.pop_back(); }
+
+   private:
+    const Query& query_;
+  };
+
   Engine& engine() const { return engine_; }
   const Policy& policy() const { return policy_; }
   const Constraints& constraints() const { return constraints_; }
@@ -54,7 +68,7 @@ class Query {
   const Policy& policy_;
   mutable PluginCalls plugins_;
   Constraints constraints_;
-  absl::InlinedVector<const Constraint*, 8> per_node_;
+  mutable absl::InlinedVector<const Constraint*, 8> per_node_;
   Thresholds thresholds_;
   ScoreInput input_;
 };

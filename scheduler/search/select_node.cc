@@ -41,6 +41,8 @@ class TierSearch {
   static constexpr size_t kSparse = 128;
   // Scanning this many nodes costs about as much as a search of the tree.
   static constexpr size_t kCheapScan = 4096;
+  // Rejecting this many nodes in the tree costs about as much as ScanTightFits.
+  static constexpr size_t kMaxMisses = 32;
 
   // All of `set` has `penalty` from the soft constraints before `depth`.
   void Descend(NodeSet set, const Thresholds& thresholds, size_t depth, float penalty) {
@@ -48,6 +50,7 @@ class TierSearch {
     if (set.count <= kFewNodes) return ScoreEach(set);
     if (depth == soft_.size()) return Offer(Search(set, thresholds), penalty);
     const Constraint& constraint = *soft_[depth];
+    if (constraint.is_checked_per_node()) return DescendPerNode(set, thresholds, depth, penalty);
     if (constraint.is_best_effort() && depth + 1 == soft_.size()) {
       return SearchBestEffort(set, thresholds, penalty);
     }
@@ -72,6 +75,21 @@ class TierSearch {
     }
   }
 
+  // Searches for a node that complies, and then for any. The second search overrates those that
+  // comply, but the first has found their best.
+  void DescendPerNode(const NodeSet& set, const Thresholds& thresholds, size_t depth,
+                      float penalty) {
+    const Constraint& constraint = *soft_[depth];
+    {
+      Thresholds stricter = thresholds;
+      constraint.RequireWithin(0, stricter);
+      const Query::Enforcement enforcement(query_, constraint);
+      Descend(set, stricter, depth + 1, penalty);
+    }
+    penalty += constraint.Penalty(1);
+    if (least_score_ + penalty <= best_.score) Descend(set, thresholds, depth + 1, penalty);
+  }
+
   // Ignores the last constraint at first, and looks again only if the result violates it.
   void SearchBestEffort(const NodeSet& set, const Thresholds& thresholds, float penalty) {
     const Constraint& constraint = *soft_.back();
@@ -89,10 +107,12 @@ class TierSearch {
   }
 
   Candidate Search(const NodeSet& set, const Thresholds& thresholds) const {
-    if (set.count * kSparse >= engine_.index.schedulable().count) {
-      if (const auto found = SearchTree(query_, set, {.thresholds = &thresholds})) return *found;
-    }
-    return ScanColumns(query_, set);
+    if (set.count * kSparse < engine_.index.schedulable().count) return ScanColumns(query_, set);
+    const bool seeks_tight_fit = set.count > kCheapScan && query_.input().weights.left > 0;
+    const TreeSearchOptions options = {.thresholds = &thresholds,
+                                       .max_misses = seeks_tight_fit ? kMaxMisses : SIZE_MAX};
+    if (const auto found = SearchTree(query_, set, options)) return *found;
+    return seeks_tight_fit ? ScanTightFits(query_, set, thresholds) : ScanColumns(query_, set);
   }
 
   void Offer(const Candidate& found, float penalty) {

@@ -71,6 +71,7 @@ class TreeSearch {
         set_(set),
         thresholds_(options.thresholds != nullptr ? *options.thresholds : query.thresholds()),
         gives_up_early_(options.gives_up_early),
+        max_misses_(options.max_misses),
         merges_identical_(!VariesAmongIdenticalNodes(query.input())),
         shortlist_size_(ShortlistSize(query.input())) {
     // Zones and racks tend to be contiguous, so the range of the set rules out many subtrees.
@@ -100,7 +101,8 @@ class TreeSearch {
       if (!at_best.IsBetterThan(best_)) break;
       const bool has_enough = ranked_ >= (visits_ < enough_visits ? shortlist_size_ : 1);
       if (has_enough && !is_exact) break;
-      if (++visits_ >= max_visits_) break;
+      ++visits_;
+      if (IsExhausted()) break;
       if (NodeTree::IsLeaf(vertex) || (merges_identical_ && tree_.IsUniform(vertex))) {
         RankIdentical(vertex, next.bound);
         next = queue_.Exchange({});
@@ -109,7 +111,7 @@ class TreeSearch {
       }
     }
     query_.engine().work += 2 * visits_;
-    if (visits_ >= max_visits_ && (is_exact || ranked_ == 0)) return std::nullopt;
+    if (IsExhausted() && (is_exact || ranked_ == 0)) return std::nullopt;
     return best_;
   }
 
@@ -117,14 +119,19 @@ class TreeSearch {
   static constexpr size_t kVisitsPerCandidate = 6;
   static constexpr float kFitTolerance = 0.05F;  // as a fraction of a node
 
-  [[gnu::always_inline]] Entry Bound(uint32_t vertex) const {
+  bool IsExhausted() const {
+    return visits_ >= max_visits_ ||
+           (misses_ >= max_misses_ && (ranked_ == 0 || shortlist_size_ == 1));
+  }
+
+  [[gnu::always_inline]] Entry Bound(uint32_t vertex) {
     const NodeBounds& bounds = tree_.bounds(vertex);
-    if (!bounds.MayMeet(thresholds_) || bounds.last_row < first_row_ ||
-        bounds.first_row >= end_row_ ||
+    if (!bounds.MayMeet(thresholds_)) return {};
+    if (bounds.last_row < first_row_ || bounds.first_row >= end_row_ ||
         (bounds.first_row == bounds.last_row && !set_.Contains(bounds.first_row))) {
+      ++misses_;
       return {};
     }
-
     const float bound = BaseScore::Sum(input_, bounds);
     const auto bits = std::bit_cast<uint32_t>(bound);
     const uint64_t ordered = bound < 0 ? ~bits : bits | 0x8000'0000;
@@ -144,7 +151,7 @@ class TreeSearch {
   // row can be better. A node with a custom penalty does not use up the shortlist.
   void RankIdentical(uint32_t vertex, float base) {
     const NodeBounds& bounds = tree_.bounds(vertex);
-    for (size_t row = bounds.first_row; visits_ < max_visits_; visits_ += 2) {
+    for (size_t row = bounds.first_row; !IsExhausted(); visits_ += 2) {
       size_t from =
           set_.FindFirst(std::max(row, first_row_), std::min<size_t>(bounds.last_row, end_row_));
       if (from == row && PassesPerNodeChecks(query_, row)) {
@@ -154,6 +161,7 @@ class TreeSearch {
         ranked_ += custom == 0;
         if (custom == 0) return;
       }
+      ++misses_;
       from += from == row;
       if (from > bounds.last_row) return;
       row = tree_.FindRow(vertex, from);
@@ -166,6 +174,7 @@ class TreeSearch {
   const NodeSet& set_;
   const Thresholds& thresholds_;
   const bool gives_up_early_;
+  const size_t max_misses_;
   size_t first_row_ = 0;
   size_t end_row_ = 0;
   const bool merges_identical_;
@@ -182,6 +191,7 @@ class TreeSearch {
   // Each visit adds at most one entry.
   Queue queue_{AllocateArray<Entry>(query_.engine().scratch, max_visits_ + 2)};
   size_t visits_ = 0;
+  size_t misses_ = 0;
   size_t ranked_ = 0;
   Candidate best_;
 };

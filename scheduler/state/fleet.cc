@@ -52,6 +52,12 @@ void Fleet::SetUnavailable(NodeId node, bool unavailable) {
   SetCordoned(node, is_cordoned(node));
 }
 
+void Fleet::SetCpuFeatures(NodeId node, absl::string_view features) {
+  CHECK(Contains(node)) << "node " << node;
+  origins_[RowOf(node)].cpu_features = features.empty() ? PooledName() : PooledName(features);
+  spec_log_.Add(RowOf(node));
+}
+
 absl::Status Fleet::RemoveNode(NodeId node) {
   if (!Contains(node)) {
     return absl::NotFoundError(absl::StrCat("node ID ", static_cast<uint32_t>(node), " not found"));
@@ -66,7 +72,8 @@ absl::Status Fleet::RemoveNode(NodeId node) {
   profiles_.Release(room.profile);
   SetParts(row, NodeParts{});
   room = NodeRoom{.version = room.version};
-  origins_[row].unavailable = false;
+  origins_[row] = {};
+  AssignDefaultPool(row);
   rows_.Release(static_cast<uint32_t>(row));
   spec_log_.Add(row);
   NoteChange(row);
@@ -107,16 +114,22 @@ NodeId Fleet::FirstNodeAtOrAfter(NodeId node) const {
 
 Demand Fleet::Count(const VmSpec& vm) const {
   Demand demand = {.resources = vm.resources,
-                   .other_count = static_cast<uint8_t>(vm.others.size()),
                    .cells = static_cast<uint8_t>(vm.cells),
                    .devices = static_cast<uint8_t>(vm.devices.count),
                    .device_share = static_cast<uint16_t>(vm.devices.share),
-                   .has_selector = !vm.required.empty() || !vm.alternatives.empty()};
-  for (size_t i = 0; i < vm.others.size(); ++i) {
-    const uint32_t kind = others_.Find(vm.others[i].name);
-    demand.others[i] = {
+                   .has_selector = !vm.required.empty() || !vm.alternatives.empty(),
+                   .device_locality = vm.device_locality};
+  if (!vm.pools.empty() || !vm.storage_pool.empty()) CountPools(vm, demand);
+  const auto add_other = [&](absl::string_view name, uint32_t amount) {
+    const uint32_t kind = others_.Find(name);
+    demand.others[demand.other_count++] = {
         .kind = kind == NameNumbers::kNone ? Demand::kUnknownKind : static_cast<uint16_t>(kind),
-        .amount = vm.others[i].amount};
+        .amount = amount};
+  };
+  for (const auto& [name, amount] : vm.others) add_other(name, amount);
+  if (vm.huge_page_mib > 0) {
+    add_other(HugePagesName(vm.huge_page_mib), CountHugePages(vm));
+    demand.huge_memory_mib = std::exchange(demand.resources.memory_mib, 1);
   }
   if (vm.devices.models.empty()) demand.device_models = kAnyModel;
   for (const std::string& model : vm.devices.models) {
@@ -177,7 +190,7 @@ inline void Fleet::TakeJust(const Demand& demand, const Holding& holding) {
   NodeRoom& room = rooms_[row];
   Add(room, demand.resources, -1);
   ++room.vms;
-  if (demand.cells > 0) ++numa_vms_[row];
+  if (demand.cells > 0 || holding.cells != 0) ++numa_vms_[row];
   if (room.parts != 0 && demand.needs_parts()) TakeParts(parts_[room.parts], demand, holding);
   NoteChange(row);
 }
@@ -193,7 +206,7 @@ void Fleet::Release(const Demand& demand, const Holding& holding) {
   NodeRoom& room = rooms_[row];
   CHECK_GT(room.vms, 0u) << "node " << holding.node << " has no VM";
   Add(room, demand.resources, 1);
-  if (demand.cells > 0) --numa_vms_[row];
+  if (demand.cells > 0 || holding.cells != 0) --numa_vms_[row];
   if (--room.vms == 0) busy_until_[row] = 0;
   if (room.parts != 0 && demand.needs_parts()) ReturnParts(parts_[room.parts], demand, holding);
   NoteChange(row);
@@ -204,7 +217,7 @@ absl::Status Fleet::LearnNames(const NodeSpec& node) {
   for (const DeviceSpec& device : node.devices) {
     status.Update(models_.Learn("GPU models", device.model));
   }
-  for (const NamedAmount& other : node.others) {
+  for (const NamedAmount& other : ListOthers(node)) {
     status.Update(others_.Learn("extended resources", other.name));
   }
   if (!status.ok()) DropUnusedNames();

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,8 @@
 #include "scheduler/state/change_log.h"
 #include "scheduler/state/name_numbers.h"
 #include "scheduler/state/node_parts.h"
+#include "scheduler/state/pooled_name.h"
+#include "scheduler/state/pools.h"
 #include "scheduler/state/position_index.h"
 #include "scheduler/state/profiles.h"
 #include "scheduler/state/slot_set.h"
@@ -71,11 +74,13 @@ struct NodeUsage {
     std::string model{};
     uint32_t used = 0;  // thousandths
     bool failed = false;
+    std::optional<uint32_t> cell{};
   };
   struct Other {
     std::string name{};
     uint32_t allocatable = 0;
     uint32_t used = 0;
+    std::vector<uint32_t> used_by_cell{};  // of a CellResource
   };
 
   Resources allocatable{};  // an unknown disk size is 0
@@ -111,6 +116,25 @@ class Fleet {
   bool is_unavailable(NodeId node) const { return origins_[RowOf(node)].unavailable; }
   bool is_cordoned(NodeId node) const { return origins_[RowOf(node)].cordoned; }
 
+  // From JoinCpuFeatures. Like the mark above, they are not part of the spec and survive updates.
+  void SetCpuFeatures(NodeId node, absl::string_view features);
+  absl::string_view cpu_features(size_t row) const { return origins_[row].cpu_features.view(); }
+
+  // Creates or replaces a pool. Its VMs stay, even if it no longer selects their nodes or has room
+  // for them. O(nodes) if the selection changes. kInvalidArgument; kResourceExhausted.
+  absl::Status SetPool(const PoolSpec& pool);
+  // kNotFound; kFailedPrecondition while it has claims.
+  absl::Status RemovePool(absl::string_view name);
+  const PoolTable& pools() const { return pools_; }
+  absl::Status CheckPoolsExist(const VmSpec& vm) const;  // kNotFound
+
+  // Where a new VM's disk is booked depends on the node that it gets. DeferDisk marks its demand
+  // as such, and BindDisk returns the demand on one node; transactions call it. Whoever stores the
+  // VM must set VmSpec::storage_pool to the result of FindJoinedPool, unless that is empty.
+  void DeferDisk(const VmSpec& vm, Demand& demand) const;
+  Demand BindDisk(Demand demand, NodeId node) const;
+  absl::string_view FindJoinedPool(const Demand& demand, NodeId node) const;
+
   // kFailedPrecondition while VMs are on it.
   absl::Status RemoveNode(NodeId node);
 
@@ -143,7 +167,7 @@ class Fleet {
   Demand Count(const VmSpec& vm) const;
   uint64_t names_version() const { return models_.version() + others_.version(); }
 
-  // What a node lacks for a VM of that size: kNone, or kVcpu to kDevices. O(1).
+  // What a node lacks for a VM of that size: kNone, kVcpu to kDevices, or as CheckParts. O(1).
   // These are the rules of feature level 1, which replicas replay: an overfull disk rejects even a
   // VM without one, and physical sizes do not count.
   Misfit Check(NodeId node, const Demand& demand) const { return CheckRow(RowOf(node), demand); }
@@ -194,7 +218,8 @@ class Fleet {
   size_t rows() const { return rooms_.size(); }
   const NodeRoom& room(size_t row) const { return rooms_[row]; }
   const NodeParts& parts(size_t row) const { return parts_[rooms_[row].parts]; }
-  bool has_parts() const { return part_slots_.size() > 0; }  // some node
+  bool has_parts() const { return part_slots_.size() > 0; }             // some node
+  bool has_cell_resources() const { return cell_resource_nodes_ > 0; }  // likewise
   const ProfileTable& profiles() const { return profiles_; }
   // The labels and taints of a row; none if it has no node.
   ProfileView attributes(size_t row) const {
@@ -222,12 +247,15 @@ class Fleet {
     bool disk_unknown = false;
     bool cordoned = false;
     bool unavailable = false;
+    PooledName cpu_features{};
   };
 
   enum class UpdateRules : uint8_t { kKeepAllParts, kKeepUsedParts };
   absl::Status Update(const NodeSpec& node, UpdateRules rules);
   absl::Status CheckKeepsAllParts(size_t row, const NodeParts& after) const;
   absl::Status CheckKeepsUsedParts(size_t row, const NodeParts& after) const;
+  void AssignDefaultPool(size_t row);
+  void CountPools(const VmSpec& vm, Demand& demand) const;
   absl::Status LearnNames(const NodeSpec& node);
   void CountNames(const NodeParts& parts, bool in_use);
   void DropUnusedNames();
@@ -247,10 +275,12 @@ class Fleet {
   SlotSet part_slots_;
   std::vector<NodeParts> parts_ = {NodeParts{}};  // the first is that of nodes without
   ProfileTable profiles_;
+  PoolTable pools_;
   NameNumbers models_;
   NameNumbers others_;
   std::vector<uint32_t> busy_until_;
-  std::vector<uint32_t> numa_vms_;  // by row: the VMs that ask for cells
+  std::vector<uint32_t> numa_vms_;  // by row: the VMs that ask for cells or have some
+  size_t cell_resource_nodes_ = 0;
   std::array<uint32_t, 3> least_limits_ = {kMaxAmount, kMaxAmount, kMaxAmount};
   RegistrationId last_registration_ = kNoRegistration;
   ChangeLog log_;

@@ -3,9 +3,11 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/state/cell_locality.h"
 #include "scheduler/state/fleet.h"
 
 namespace blixard::scheduler {
@@ -46,6 +48,12 @@ bool KeepsOther(const NodeParts& before, size_t i, const NodeParts& after) {
                      [&](const auto& other) { return other.kind == before.others[i].kind; });
 }
 
+// How a VM's amount is split over its cells depends on which of them have the resource.
+bool KeepsCellsOfOther(const NodeParts& before, size_t i, const NodeParts& after) {
+  return CellsWithResource(before, before.others[i].kind) ==
+         CellsWithResource(after, before.others[i].kind);
+}
+
 // Books `usage` on the unused `parts` of `node`.
 void CarryOver(const NodeUsage& usage, const NodeSpec& node, NodeParts& parts) {
   const auto take = [](int32_t& free, int64_t used) { free = static_cast<int32_t>(free - used); };
@@ -56,9 +64,14 @@ void CarryOver(const NodeUsage& usage, const NodeSpec& node, NodeParts& parts) {
   for (size_t i = 0; i < usage.devices.size(); ++i) {
     take(parts.devices[i].free, usage.devices[i].used);
   }
-  for (size_t i = 0; i < node.others.size(); ++i) {
-    const auto old = std::ranges::find(usage.others, node.others[i].name, &NodeUsage::Other::name);
-    if (old != usage.others.end()) take(parts.others[i].free, old->used);
+  const std::vector<NamedAmount> others = ListOthers(node);
+  for (size_t i = 0; i < others.size(); ++i) {
+    const auto old = std::ranges::find(usage.others, others[i].name, &NodeUsage::Other::name);
+    if (old == usage.others.end()) continue;
+    take(parts.others[i].free, old->used);
+    for (size_t cell = 0; i >= node.others.size() && cell < old->used_by_cell.size(); ++cell) {
+      take(parts.cell_resources[i - node.others.size()].free[cell], old->used_by_cell[cell]);
+    }
   }
 }
 
@@ -102,7 +115,9 @@ absl::Status Fleet::CheckKeepsAllParts(size_t row, const NodeParts& after) const
   const NodeParts& before = parts(row);
   bool keeps = before.cell_count == after.cell_count && before.device_count == after.device_count;
   for (size_t i = 0; i < before.device_count; ++i) keeps &= KeepsDevice(before, i, after);
-  for (size_t i = 0; i < before.other_count; ++i) keeps &= KeepsOther(before, i, after);
+  for (size_t i = 0; i < before.other_count; ++i) {
+    keeps &= KeepsOther(before, i, after) && KeepsCellsOfOther(before, i, after);
+  }
   if (keeps) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
       "cannot change the NUMA cell count or GPUs of node \"", name(IdOfRow(row)),
@@ -125,8 +140,10 @@ absl::Status Fleet::CheckKeepsUsedParts(size_t row, const NodeParts& after) cons
                   "a VM uses it; to take a GPU out of service, mark it as failed");
   }
   for (size_t i = 0; i < before.other_count; ++i) {
-    if (usage.others[i].used == 0 || KeepsOther(before, i, after)) continue;
-    return refuse(absl::StrCat("remove the resource \"", usage.others[i].name, "\""),
+    const bool stays = KeepsOther(before, i, after);
+    if (usage.others[i].used == 0 || (stays && KeepsCellsOfOther(before, i, after))) continue;
+    return refuse(absl::StrCat(stays ? "change which NUMA cells have" : "remove",
+                               " the resource \"", usage.others[i].name, "\""),
                   "a VM uses it");
   }
   return absl::OkStatus();
@@ -152,12 +169,17 @@ NodeUsage Fleet::ComputeUsage(NodeId node) const {
     usage.devices.push_back({.model = std::string(models_.name(has.devices[i].model)),
                              .used = Used(failed ? 0 : kWholeDevice, has.devices[i].free),
                              .failed = failed});
+    if (has.device_cells[i] != 0) usage.devices.back().cell = std::countr_zero(has.device_cells[i]);
   }
   for (size_t i = 0; i < has.other_count; ++i) {
     const NodeParts::Other& other = has.others[i];
     usage.others.push_back({.name = std::string(others_.name(other.kind)),
                             .allocatable = static_cast<uint32_t>(other.promised),
                             .used = Used(other.promised, other.free)});
+    const NodeParts::CellResource* split = FindCellResource(has, other.kind);
+    for (size_t cell = 0; split != nullptr && cell < has.cell_count; ++cell) {
+      usage.others.back().used_by_cell.push_back(Used(split->promised[cell], split->free[cell]));
+    }
   }
   return usage;
 }
@@ -193,13 +215,20 @@ NodeSpec Fleet::spec(NodeId node) const {
                    .tenants = std::move(profile.tenants)};
   const NodeParts& has = parts(row);
   for (size_t i = 0; i < has.other_count; ++i) {
-    spec.others.push_back({.name = std::string(others_.name(has.others[i].kind)),
-                           .amount = static_cast<uint32_t>(has.others[i].promised)});
+    std::string name(others_.name(has.others[i].kind));
+    if (const NodeParts::CellResource* split = FindCellResource(has, has.others[i].kind)) {
+      spec.cell_resources.push_back(
+          {std::move(name), {split->promised.begin(), split->promised.begin() + has.cell_count}});
+    } else {
+      spec.others.push_back({std::move(name), static_cast<uint32_t>(has.others[i].promised)});
+    }
   }
   for (size_t i = 0; i < has.cell_count; ++i) {
     spec.cells.push_back(has.cells[i].capacity);
   }
   for (size_t i = 0; i < has.device_count; ++i) {
+    if (has.device_cells[i] != 0)
+      spec.device_cells.push_back(std::countr_zero(has.device_cells[i]));
     const std::string model(models_.name(has.devices[i].model));
     if (!spec.devices.empty() && spec.devices.back().model == model) {
       ++spec.devices.back().count;
@@ -212,11 +241,19 @@ NodeSpec Fleet::spec(NodeId node) const {
 
 NodeParts Fleet::MakeParts(const NodeSpec& node) const {
   NodeParts parts;
-  for (const NamedAmount& other : node.others) {
+  for (const NamedAmount& other : ListOthers(node)) {
     const int32_t amount = static_cast<int32_t>(other.amount);
     parts.others[parts.other_count++] = {
         .kind = others_.Find(other.name), .promised = amount, .free = amount};
   }
+  for (const auto& [name, amounts] : node.cell_resources) {
+    NodeParts::CellResource& split = parts.cell_resources[parts.cell_resource_count++];
+    split.kind = others_.Find(name);
+    std::ranges::copy(amounts, split.promised.begin());
+    split.free = split.promised;
+  }
+  for (size_t i = 0; i < node.device_cells.size(); ++i)
+    parts.device_cells[i] = 1 << node.device_cells[i];
   for (const CellSpec& reserved : ScaleCells(node.cells, node.reserved)) {
     NodeParts::Cell& cell = parts.cells[parts.cell_count];
     cell.capacity = node.cells[parts.cell_count++];
@@ -255,7 +292,9 @@ void Fleet::Describe(size_t row, const NodeSpec& node) {
                    .failed_devices = node.failed_devices,
                    .disk_unknown = node.disk_unknown,
                    .cordoned = node.cordoned,
-                   .unavailable = unavailable};
+                   .unavailable = unavailable,
+                   .cpu_features = std::move(origins_[row].cpu_features)};
+  AssignDefaultPool(row);
   for (size_t i = 0; i < least_limits_.size(); ++i) {
     least_limits_[i] = std::min(least_limits_[i], physical_limit(row, i));
   }
@@ -266,6 +305,8 @@ void Fleet::Describe(size_t row, const NodeSpec& node) {
 void Fleet::SetParts(size_t row, const NodeParts& parts) {
   uint32_t& slot = rooms_[row].parts;
   if (!HasParts(parts) && slot == 0) return;
+  cell_resource_nodes_ += parts.cell_resource_count > 0;
+  cell_resource_nodes_ -= parts_[slot].cell_resource_count > 0;
   CountNames(parts, true);
   CountNames(parts_[slot], false);
   DropUnusedNames();

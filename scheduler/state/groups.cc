@@ -131,13 +131,12 @@ absl::StatusOr<GroupTable::GroupId> GroupTable::Find(absl::string_view name) con
 
 std::vector<GroupTable::GroupId> GroupTable::List(NodeId node) const {
   std::vector<GroupId> ids;
-  const auto row = static_cast<uint32_t>(Fleet::RowOf(node));
-  if (node != kNoNode && (row >= members_on_row_.size() || members_on_row_[row] == 0)) return ids;
-  for (uint32_t index = 0; index < groups_.size(); ++index) {
-    const Group& group = groups_[index];
-    if (group.name.empty() || group.is_own) continue;
-    if (node == kNoNode || group.nodes.contains(row)) ids.push_back(GroupId{index});
+  if (node == kNoNode) {
+    for (const auto& [name, index] : by_name_) ids.push_back(GroupId{index});
+  } else if (const size_t row = Fleet::RowOf(node); row < groups_on_row_.size()) {
+    ids.assign(groups_on_row_[row].begin(), groups_on_row_[row].end());
   }
+  std::erase_if(ids, [&](GroupId id) { return groups_[Index(id)].is_own; });
   std::ranges::sort(ids, {}, [&](GroupId id) { return name(id); });
   return ids;
 }
@@ -191,9 +190,9 @@ GroupTable::RuleView GroupTable::rule(GroupId group, size_t position) const {
 void GroupTable::AddMember(GroupId id, NodeId node) {
   Group& group = groups_[Index(id)];
   ++group.members;
-  members_on_row_.resize(std::max(members_on_row_.size(), Fleet::RowOf(node) + 1));
-  ++members_on_row_[Fleet::RowOf(node)];
-  ++group.nodes[static_cast<uint32_t>(Fleet::RowOf(node))];
+  groups_on_row_.resize(std::max(groups_on_row_.size(), Fleet::RowOf(node) + 1));
+  if (++group.nodes[static_cast<uint32_t>(Fleet::RowOf(node))] == 1)
+    groups_on_row_[Fleet::RowOf(node)].push_back(id);
   CountInDomains(group, Fleet::RowOf(node), 1);
 }
 
@@ -202,15 +201,18 @@ void GroupTable::RemoveMember(GroupId id, NodeId node) {
   const auto here = group.nodes.find(static_cast<uint32_t>(Fleet::RowOf(node)));
   CHECK(here != group.nodes.end()) << "group " << group.name << " has no member on node " << node;
   --group.members;
-  --members_on_row_[Fleet::RowOf(node)];
-  if (--here->second == 0) group.nodes.erase(here);
+  if (--here->second == 0) {
+    group.nodes.erase(here);
+    auto& present = groups_on_row_[Fleet::RowOf(node)];
+    present.erase(std::ranges::find(present, id));
+  }
   CountInDomains(group, Fleet::RowOf(node), -1);
 }
 
 void GroupTable::AddNode(const Fleet& fleet, NodeId node) {
   ++nodes_;
   node_log_.Add(Fleet::RowOf(node));
-  members_on_row_.resize(std::max(members_on_row_.size(), fleet.rows()));
+  groups_on_row_.resize(std::max(groups_on_row_.size(), fleet.rows()));
   for (Topology& topology : topologies_) {
     if (!topology.key.view().empty()) EnterNode(fleet, Fleet::RowOf(node), topology);
   }
@@ -227,11 +229,12 @@ void GroupTable::RemoveNode(NodeId node) {
 }
 
 void GroupTable::CountNode(size_t row, int32_t sign) {
-  if (row >= members_on_row_.size() || members_on_row_[row] == 0) return;
-  for (Group& group : groups_) {
-    const auto here = group.nodes.find(static_cast<uint32_t>(row));
-    if (here == group.nodes.end()) continue;
-    CountInDomains(group, row, sign * static_cast<int32_t>(here->second));
+  if (row >= groups_on_row_.size()) return;
+  for (const GroupId id : groups_on_row_[row]) {
+    Group& group = groups_[Index(id)];
+    CountInDomains(
+        group, row,
+        sign * static_cast<int32_t>(group.nodes.find(static_cast<uint32_t>(row))->second));
   }
 }
 

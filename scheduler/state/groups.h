@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -182,7 +183,7 @@ class GroupTable {
   SlotSet numbers_;
   memory::FlatMap<std::string, uint32_t> by_name_;
   uint32_t nodes_ = 0;
-  std::vector<uint32_t> members_on_row_;  // of all groups
+  std::vector<absl::InlinedVector<GroupId, 4>> groups_on_row_;  // those with a member there
   uint64_t last_serial_ = 0;
   MemberLog member_log_;
   ChangeLog node_log_;

@@ -36,8 +36,13 @@ template <class Update>
 absl::Status Ledger::Regroup(absl::string_view node, const Update& update) {
   const NodeId id = fleet_.Find(node);
   if (id == kNoNode) return update();
-  groups_.RemoveNode(id);
+  const auto labels = [&] {
+    return fleet_.profiles().version(fleet_.room(Fleet::RowOf(id)).profile);
+  };
+  const uint64_t before = labels();
   absl::Status status = update();
+  if (labels() == before) return status;
+  groups_.RemoveNode(id);
   groups_.AddNode(fleet_, id);
   return status;
 }
@@ -85,6 +90,9 @@ absl::StatusOr<Claim> Ledger::ResolveNames(const VmRequest& request) {
   const Policy* policy = FindPolicy(request.vm.policy);
   if (policy == nullptr) {
     return UnknownPolicyError(request.vm.policy);
+  }
+  if (!request.vm.pools.empty() || !request.vm.storage_pool.empty()) {
+    if (absl::Status found = fleet_.CheckPoolsExist(request.vm); !found.ok()) return found;
   }
   Claim claim = {.vm = &request.vm, .until = request.until};
   for (const std::string& name : request.groups) {
@@ -151,15 +159,23 @@ void Ledger::CountForTenant(const Claim& claim, int64_t times) {
       claim.tenant,
       TenantAmounts{.vms = 1,
                     .vcpu_milli = demand.resources.vcpu_milli,
-                    .memory_mib = demand.resources.memory_mib,
-                    .disk_gib = demand.resources.disk_gib,
+                    .memory_mib = std::max(demand.resources.memory_mib, demand.huge_memory_mib),
+                    .disk_gib = demand.resources.disk_gib + demand.pooled_disk_gib,
                     .device_thousandths = uint64_t{demand.devices} * demand.device_share},
       times);
-  for (size_t i = 0; i < demand.other_count; ++i) {
+  for (size_t i = 0; i + (demand.huge_memory_mib > 0) < demand.other_count; ++i) {
     const Demand::Other& other = demand.others[i];
     if (other.kind == Demand::kUnknownKind) continue;
     tenants_.CountOther(claim.tenant, fleet_.others_.name(other.kind), other.amount * times);
   }
+}
+
+void Ledger::CountPools(const Claim& claim, int32_t sign) {
+  PoolTable::ForEachClaim(claim.demand, [&](PoolId id, uint64_t amount) {
+    PoolTable::Pool& pool = fleet_.pools_.pools_[id];
+    pool.claims += sign;
+    if (claim.counts_for_pools) pool.used += sign * static_cast<int64_t>(amount);
+  });
 }
 
 void Ledger::Count(const Claim& claim, const Holding& holding) {
@@ -173,6 +189,7 @@ void Ledger::Uncount(const Claim& claim, const Holding& holding) {
     if (claim.demand.has_selector) groups_.CountSelectors(claim.groups[i], -1);
   }
   CountForTenant(claim, -1);
+  if (claim.demand.uses_pools()) CountPools(claim, -1);
   fleet_.Release(claim.demand, holding);
 }
 

@@ -60,6 +60,11 @@ struct Claim {
   const VmIdentity* identity = nullptr;
   NodeId source = kNoNode;
   PlacementReason reason = PlacementReason::kCreate;
+  // Like `counts_for_tenant`, for the amounts of its pools. The node must reach them in either
+  // case.
+  bool counts_for_pools = true;
+  // Those of the running guest if it is to migrate live; see cpu_features.h. Not owned.
+  absl::string_view cpu_features{};
 };
 
 // Copyable. Not thread-safe.
@@ -72,6 +77,11 @@ class Ledger {
   void SetCordoned(NodeId node, bool cordoned) { fleet_.SetCordoned(node, cordoned); }
   // Also allowed within a Transaction, but only Transaction::SetUnavailable is rolled back.
   void SetUnavailable(NodeId node, bool unavailable) { fleet_.SetUnavailable(node, unavailable); }
+  void SetCpuFeatures(NodeId node, absl::string_view features) {
+    fleet_.SetCpuFeatures(node, features);
+  }
+  absl::Status SetPool(const PoolSpec& pool) { return fleet_.SetPool(pool); }
+  absl::Status RemovePool(absl::string_view name) { return fleet_.RemovePool(name); }
   absl::Status RemoveNode(NodeId node);
   absl::Status RestoreNode(const NodeSpec& node, const Fleet::Place& place);
   void RestoreLastRegistration(RegistrationId last) { fleet_.RestoreLastRegistration(last); }
@@ -85,9 +95,9 @@ class Ledger {
   absl::Status RemoveGroup(absl::string_view name) { return groups_.Remove(name); }
   absl::Status SetQuota(absl::string_view tenant, TenantQuota quota);
 
-  // Looks names up. kInvalidArgument; kNotFound: a group; kResourceExhausted: there are as many
-  // tenants as may be. Whoever does not Enter it calls Drop. Group names are matched exactly, and
-  // the groups of other tenants are not found.
+  // Looks names up. kInvalidArgument; kNotFound: a group or pool; kResourceExhausted: there are as
+  // many tenants as may be. Whoever does not Enter it calls Drop. Group names are matched exactly,
+  // and the groups of other tenants are not found.
   absl::StatusOr<Claim> Resolve(const VmRequest& request);
   // The same without `demand`, for those who know it.
   absl::StatusOr<Claim> ResolveNames(const VmRequest& request);
@@ -150,9 +160,11 @@ class Ledger {
   template <class Update>
   absl::Status Regroup(absl::string_view node, const Update& update);
   void CountForTenant(const Claim& claim, int64_t times);
+  void CountPools(const Claim& claim, int32_t sign);
   void AddPolicyGroup(const Policy& policy, Claim& claim);
   void Count(const Claim& claim, const Holding& holding);
   void NoteOnNode(const Claim& claim, NodeId node) {
+    if (claim.demand.uses_pools()) CountPools(claim, 1);
     if (claim.until > 0) fleet_.KeepBusy(node, claim.until);
     for (size_t i = 0; i < claim.group_count; ++i) {
       groups_.AddMember(claim.groups[i], node);

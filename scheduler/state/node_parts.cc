@@ -6,6 +6,8 @@
 #include <limits>
 #include <optional>
 
+#include "scheduler/state/cell_locality.h"
+
 namespace blixard::scheduler {
 namespace {
 
@@ -98,6 +100,33 @@ std::optional<uint32_t> ResizeDevices(const NodeParts& parts, const Demand& from
                 [&](size_t i) { return parts.devices[i].free; });
 }
 
+// What the VM holds counts as free for it, even on an overfull node. So do the cells of its GPUs,
+// unless it newly requires them.
+ResizedParts ResizeLocalParts(NodeParts parts, const Demand& from, const Holding& held,
+                              const Demand& to) {
+  TakeParts(parts, from, held);
+  for (size_t i = 0; i < kMaxCells; ++i) {
+    NodeParts::Cell& cell = parts.cells[i];
+    cell.free_vcpu_milli = std::max(cell.free_vcpu_milli, 0);
+    cell.free_memory_mib = std::max(cell.free_memory_mib, 0);
+    for (auto& resource : parts.cell_resources) resource.free[i] = std::max(resource.free[i], 0);
+    if ((held.cells >> i & 1) == 0 || from.cells == 0) continue;
+    cell.capacity.vcpu_milli =
+        std::max(cell.capacity.vcpu_milli, cell.reserved.vcpu_milli + ShareOf(from).vcpu_milli);
+    cell.capacity.memory_mib =
+        std::max(cell.capacity.memory_mib, cell.reserved.memory_mib + ShareOf(from).memory_mib);
+  }
+  for (size_t i = 0; i < parts.device_count; ++i) {
+    parts.devices[i].free = std::max(parts.devices[i].free, 0);
+    if ((held.devices >> i & 1) != 0 && to.device_locality <= from.device_locality)
+      parts.device_cells[i] |= held.cells;
+  }
+  ReturnParts(parts, from, held);
+  if (const std::optional<Holding> found = FindLocalParts(parts, to, held))
+    return {.holding = *found};
+  return {.misfit = CheckLocalParts(parts, to, DeviceLocality::kAny)};
+}
+
 NodeParts::Other* FindOther(NodeParts& parts, uint32_t kind) {
   const auto end = parts.others.begin() + parts.other_count;
   const auto found = std::find_if(
@@ -118,7 +147,8 @@ void AddOthers(NodeParts& parts, const Demand& demand, int32_t sign) {
 }
 
 void AddCells(NodeParts& parts, const Demand& demand, const Holding& holding, int32_t sign) {
-  if (holding.cells == 0) return;
+  AddCellResources(parts, demand, holding, sign);
+  if (holding.cells == 0 || demand.cells == 0) return;
   const CellShare share = ShareOf(demand);
   for (size_t i = 0; i < parts.cell_count; ++i) {
     if ((holding.cells >> i & 1) == 0) continue;
@@ -164,7 +194,9 @@ size_t CountDevicesWithRoom(const NodeParts& parts, const Demand& demand) {
 Misfit CheckParts(const NodeParts& parts, const Demand& demand) {
   if (FindLackingOther(parts, demand).wanted > 0) return Misfit::kOther;
   if (demand.cells > 0 && CountCellsWithRoom(parts, demand) < demand.cells) return Misfit::kCells;
-  return CountDevicesWithRoom(parts, demand) < demand.devices ? Misfit::kDevices : Misfit::kNone;
+  if (CountDevicesWithRoom(parts, demand) < demand.devices) return Misfit::kDevices;
+  return NeedsLocalParts(parts, demand) ? CheckLocalParts(parts, demand, DeviceLocality::kAny)
+                                        : Misfit::kNone;
 }
 
 bool CanHold(const NodeParts& parts, const Demand& demand) {
@@ -190,12 +222,21 @@ bool CanHave(const NodeParts& parts, const Demand& demand, const Holding& holdin
   for (size_t i = 0; i < parts.device_count; ++i) {
     if ((holding.devices >> i & 1) != 0 && !Suits(parts.devices[i], demand)) return false;
   }
-  return std::popcount(holding.cells) == (parts.cell_count > 0 ? demand.cells : 0) &&
-         std::popcount(holding.devices) == demand.devices;
+  const bool has_cells =
+      demand.cells == 0 && UsesCellResources(parts, demand)
+          ? holding.cells != 0
+          : std::popcount(holding.cells) == (parts.cell_count > 0 ? demand.cells : 0);
+  return has_cells && std::popcount(holding.devices) == demand.devices;
 }
 
 Holding PickParts(const NodeParts& parts, const Demand& demand) {
   Holding holding;
+  if (NeedsLocalParts(parts, demand)) {
+    const std::optional<Holding> local = FindLocalParts(parts, demand);
+    if (local && std::popcount(local->devices) == demand.devices) return *local;
+    for (size_t i = 0; i < demand.other_count; ++i)
+      holding.cells |= CellsWithResource(parts, demand.others[i].kind);
+  }
   if (demand.cells > 0 && parts.cell_count > 0) {
     const CellShare share = ShareOf(demand);
     holding.cells = static_cast<uint8_t>(PickTightest(
@@ -226,7 +267,7 @@ uint8_t CellsThatFit(const NodeParts& parts, const Demand& demand) {
 
 Holding PickFittingParts(const NodeParts& parts, const Demand& demand) {
   Holding holding = PickParts(parts, demand);
-  if ((holding.cells & ~CellsThatFit(parts, demand)) != 0) {
+  if (demand.cells > 0 && (holding.cells & ~CellsThatFit(parts, demand)) != 0) {
     holding.cells = static_cast<uint8_t>(ResizeCells(parts, {}, 0, demand).value_or(holding.cells));
   }
   return holding;
@@ -238,6 +279,7 @@ ResizedParts ResizeParts(const NodeParts& parts, const Demand& from, const Holdi
   if (!cells) return {.misfit = Misfit::kCells};
   const std::optional<uint32_t> devices = ResizeDevices(parts, from, held.devices, to);
   if (!devices) return {.misfit = Misfit::kDevices};
+  if (NeedsLocalParts(parts, to)) return ResizeLocalParts(parts, from, held, to);
   return {.holding = {.node = held.node,
                       .devices = static_cast<uint16_t>(*devices),
                       .cells = static_cast<uint8_t>(*cells)}};

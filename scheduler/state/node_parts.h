@@ -43,20 +43,31 @@ struct NodeParts {
     friend bool operator==(const Other&, const Other&) = default;
   };
 
+  // How one of the others is divided among the cells.
+  struct CellResource {
+    uint32_t kind = 0;
+    std::array<int32_t, kMaxCells> promised{};
+    std::array<int32_t, kMaxCells> free{};
+
+    friend bool operator==(const CellResource&, const CellResource&) = default;
+  };
+
   uint8_t cell_count = 0;
   uint8_t device_count = 0;
   uint8_t other_count = 0;
-  uint8_t unused = 0;
+  uint8_t cell_resource_count = 0;
   std::array<Cell, kMaxCells> cells{};
   std::array<Device, kMaxDevices> devices{};
   std::array<Other, kMaxOthers> others{};
+  std::array<uint8_t, kMaxDevices> device_cells{};  // as in Holding::cells; 0: unknown
+  std::array<CellResource, kMaxCellResources> cell_resources{};
 
   friend bool operator==(const NodeParts&, const NodeParts&) = default;
 };
 static_assert(std::has_unique_object_representations_v<NodeParts>, "its bytes are hashed");
 
-// kNone, kOther, kCells or kDevices. A node without cells is one cell itself, hence not asked here
-// for one.
+// kNone, kOther, kCells, kDevices, kCellResource or kDeviceLocality. A node without cells is one
+// cell itself, hence not asked here for one.
 Misfit CheckParts(const NodeParts& parts, const Demand& demand);
 
 // What of it is there, where CheckParts says that something lacks.
@@ -89,7 +100,7 @@ Holding PickFittingParts(const NodeParts& parts, const Demand& demand);
 // The cells and GPUs of a VM that changes from `from` to `to`. It keeps those of `held` on which it
 // does not grow or still fits. `parts` must not count the VM.
 struct ResizedParts {
-  Misfit misfit = Misfit::kNone;  // or kCells or kDevices
+  Misfit misfit = Misfit::kNone;  // or what the cells or GPUs lack
   Holding holding{};
 };
 ResizedParts ResizeParts(const NodeParts& parts, const Demand& from, const Holding& held,

@@ -28,6 +28,8 @@ uint32_t HashOf(const VmSpec& vm) {
   if (!vm.policy.empty()) add(HashName(vm.policy), 0);
   for (const std::string& model : vm.devices.models) add(HashName(model), 0);
   for (const NamedAmount& other : vm.others) add(HashName(other.name), other.amount);
+  for (const NamedAmount& pool : vm.pools) add(HashName(pool.name), pool.amount);
+  if (!vm.storage_pool.empty()) add(HashName(vm.storage_pool), 0);
   for (const LabelExpression& expression : vm.required) add_expression(expression, 0);
   for (const auto& alternative : vm.alternatives) {
     for (const LabelExpression& expression : alternative) add_expression(expression, 0);

@@ -20,6 +20,8 @@ absl::StatusOr<Claim> Transaction::Resolve(const VmRequest& request) {
 }
 
 void Transaction::Allocate(const Claim& claim, const Holding& holding) {
+  if (claim.demand.storage_pool == kNodesDefaultPool)
+    return Allocate(BindDisk(claim, holding.node), holding);
   Ledger& ledger = journal_.ledger_;
   if (claim.until > 0) SaveBusyUntil(holding.node);
   ledger.Restore(claim, holding);
@@ -27,11 +29,39 @@ void Transaction::Allocate(const Claim& claim, const Holding& holding) {
 }
 
 void Transaction::Release(const Claim& claim, const Holding& holding) {
+  if (claim.demand.storage_pool == kNodesDefaultPool)
+    return Release(BindDisk(claim, holding.node), holding);
   Ledger& ledger = journal_.ledger_;
   SaveBusyUntil(holding.node);
   ledger.Uncount(claim, holding);
   OnRollback([&ledger, claim, holding] { ledger.Restore(claim, holding); });
   DropAtEnd(claim);
+}
+
+absl::string_view Transaction::Copy(absl::string_view text) {
+  char* const copy = static_cast<char*>(arena().TryAllocate(text.size() + 1, 1));
+  CHECK(copy != nullptr) << "out of memory";
+  return {copy, text.copy(copy, text.size())};
+}
+
+Claim Transaction::BindDisk(Claim claim, NodeId node) const {
+  claim.demand = ledger().fleet().BindDisk(claim.demand, node);
+  return claim;
+}
+
+void Transaction::BookPools(const Claim& claim, int32_t sign) {
+  Ledger& ledger = journal_.ledger_;
+  ledger.CountPools(claim, sign);
+  OnRollback([&ledger, claim, sign] { ledger.CountPools(claim, -sign); });
+}
+
+void Transaction::SetCpuFeatures(NodeId node, absl::string_view features) {
+  Ledger& ledger = journal_.ledger_;
+  const absl::string_view current = ledger.fleet().cpu_features(Fleet::RowOf(node));
+  if (current == features) return;
+  const absl::string_view before = Copy(current);
+  ledger.SetCpuFeatures(node, features);
+  OnRollback([&ledger, node, before] { ledger.SetCpuFeatures(node, before); });
 }
 
 void Transaction::SetUnavailable(NodeId node, bool unavailable) {

@@ -48,8 +48,8 @@ class Journal {
 };
 
 // Changes take effect at once, and a rollback restores the ledger exactly. Transactions nest:
-// rolling one back also undoes those committed within it. Nodes, groups and quotas must not change
-// while one is open. Not thread-safe.
+// rolling one back also undoes those committed within it. Nodes, groups, pools and quotas must not
+// change while one is open. Not thread-safe.
 class Transaction {
  public:
   explicit Transaction(Journal& journal) : journal_(journal), mark_(journal.undo_) {
@@ -64,6 +64,8 @@ class Transaction {
   // For data that must live until the outermost transaction ends.
   memory::Arena& arena() { return journal_.arena_; }
 
+  absl::string_view Copy(absl::string_view text);  // into that arena
+
   // Keeps the changes made so far.
   void Commit() { mark_ = journal_.undo_; }
 
@@ -74,7 +76,11 @@ class Transaction {
   void Allocate(const Claim& claim, const Holding& holding);
   void Release(const Claim& claim, const Holding& holding);
 
-  // As Ledger::SetUnavailable.
+  // Books or, if `sign` is -1, frees only the pools, for a VM that has no node at present.
+  void BookPools(const Claim& claim, int32_t sign);
+
+  // As Ledger's.
+  void SetCpuFeatures(NodeId node, absl::string_view features);
   void SetUnavailable(NodeId node, bool unavailable);
 
   // Extend the transaction to state outside the ledger. `undo` must be trivially destructible.
@@ -89,6 +95,7 @@ class Transaction {
   }
 
  private:
+  Claim BindDisk(Claim claim, NodeId node) const;
   void DropAtEnd(const Claim& claim);
   void SaveBusyUntil(NodeId node);
 

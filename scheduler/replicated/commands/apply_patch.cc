@@ -57,12 +57,13 @@ void AppendDevices(const DeviceSpec& added, std::vector<DeviceSpec>& devices) {
 }
 
 // Keeps the first GPUs of each model and appends new ones, so that as few indexes as possible
-// change. A failure mark moves with its GPU.
+// change. A failure mark and a NUMA cell move with their GPU.
 absl::Status PatchDevices(const ListPatch<DeviceSpec>& patch, uint16_t used, NodeSpec& node) {
   std::map<std::string, uint32_t> wanted;
   for (const std::string& model : patch.remove) wanted[model] = 0;
   for (const DeviceSpec& devices : patch.set) wanted[devices.model] += devices.count;
   const uint16_t failed = std::exchange(node.failed_devices, 0);
+  const std::vector<uint32_t> cells = std::exchange(node.device_cells, {});
   uint32_t index = 0;
   uint32_t kept = 0;
   for (const DeviceSpec& devices : std::exchange(node.devices, {})) {
@@ -77,6 +78,7 @@ absl::Status PatchDevices(const ListPatch<DeviceSpec>& patch, uint16_t used, Nod
       if (!stays) continue;
       if (left != wanted.end()) --left->second;
       node.failed_devices |= (failed >> index & 1) << kept++;
+      if (index < cells.size()) node.device_cells.push_back(cells[index]);
       AppendDevices({.model = devices.model}, node.devices);
     }
   }
@@ -97,13 +99,26 @@ absl::Status CheckDeviceCount(const std::vector<DeviceSpec>& devices) {
   return CheckCount("gpus", count, kMaxDevices);
 }
 
+void PatchResources(const NodePatch& patch, NodeSpec& node) {
+  std::erase_if(node.cell_resources, [&](const CellResource& each) {
+    return std::ranges::count(patch.others.remove, each.name) +
+               std::ranges::count(patch.others.set, each.name, &NamedAmount::name) >
+           0;
+  });
+  std::erase_if(node.others, [&](const NamedAmount& each) {
+    return std::ranges::count(patch.cell_resources, each.name, &CellResource::name) > 0;
+  });
+  Patch(patch.others, &NamedAmount::name, node.others);
+  Upsert(patch.cell_resources, &CellResource::name, node.cell_resources);
+}
+
 absl::Status PatchHardware(const NodePatch& patch, uint16_t used_devices, NodeSpec& node) {
   if (patch.disk_unknown.value_or(false)) node.capacity.disk_gib = node.reserved.disk_gib = 0;
   node.disk_unknown = patch.disk_unknown.value_or(node.disk_unknown && !patch.capacity[2]);
   Patch(patch.capacity, node.capacity);
   Patch(patch.reserved, node.reserved);
   Patch(patch.overcommit, node.overcommit);
-  Patch(patch.others, &NamedAmount::name, node.others);
+  PatchResources(patch, node);
 
   absl::Status status = ValidateResources("capacity", node.capacity);
   status.Update(CheckCount("even_cells", patch.even_cells.value_or(0), kMaxCells));
@@ -117,6 +132,7 @@ absl::Status PatchHardware(const NodePatch& patch, uint16_t used_devices, NodeSp
   if (!patch.devices.set.empty() || !patch.devices.remove.empty()) {
     status = PatchDevices(patch.devices, used_devices, node);
   }
+  node.device_cells = patch.device_cells.value_or(node.device_cells);
   node.failed_devices = (node.failed_devices & ~patch.repair_devices) | patch.fail_devices;
   return status;
 }
@@ -160,6 +176,14 @@ void ApplyPatch(const VmPatch& patch, VmNeeds& needs, std::vector<Label>& labels
   vm.devices = patch.devices.value_or(vm.devices);
   vm.alternatives = patch.alternatives.value_or(vm.alternatives);
   vm.policy = patch.policy.value_or(vm.policy);
+  if (vm.cells == 0 || vm.devices.count == 0) vm.device_locality = DeviceLocality::kAny;
+  vm.device_locality = patch.device_locality.value_or(vm.device_locality);
+  vm.huge_page_mib = patch.huge_page_mib.value_or(vm.huge_page_mib);
+  Patch(patch.pools, &NamedAmount::name, vm.pools);
+  // The disks are in one place or the other.
+  if (patch.local_disks.value_or(false)) vm.storage_pool.clear();
+  vm.storage_pool = patch.storage_pool.value_or(vm.storage_pool);
+  vm.local_disks = patch.local_disks.value_or(vm.local_disks && vm.storage_pool.empty());
 }
 
 void ApplyPatch(const TenantPatch& patch, TenantQuota& quota) {

@@ -33,6 +33,7 @@ constexpr std::array kTable = {
     Row{.body = Body::kRestart, .run = RestartVm, .level = 5},
     Row{.body = Body::kSetTemplate, .run = SetVmTemplate, .level = 5},
     Row{.body = Body::kUnblock, .run = UnblockVm, .level = 5},
+    Row{.body = Body::kSetVmCpu, .run = SetVmCpu, .level = 5},
 
     Row{.op = RequestOp::kRegisterNode, .run = AddNode},
     Row{.op = RequestOp::kAddNode, .run = AddNode},
@@ -48,6 +49,10 @@ constexpr std::array kTable = {
     Row{.body = Body::kReport, .run = OnNode<ReportGuests>},
     Row{.body = Body::kPauseFencing, .run = PauseFencing, .level = 5},
     Row{.body = Body::kPauseNodeFencing, .run = OnNode<PauseNodeFencing>, .level = 5},
+    Row{.body = Body::kSetNodeCpu, .run = OnNode<SetNodeCpu>, .level = 5},
+
+    Row{.body = Body::kSetPool, .run = SetPool, .level = 5},
+    Row{.body = Body::kDeletePool, .run = DeletePool, .level = 5},
 
     Row{.op = RequestOp::kSetGroup, .run = SetGroup},
     Row{.op = RequestOp::kCreateGroup, .run = CreateGroup, .level = 3},

@@ -24,14 +24,15 @@ using Command = Result(Editor& editor);
 Command AddNode, UpdateNode, PatchNode, RemoveNode, DrainNodes, FenceNodes, PauseFencing;
 Command CreateVm, PlaceVms, SubmitVms, AdoptGuest, UpdateVm, PatchVm, DeleteVm;
 Command SetVmState, SetVmOptions, MigrateVm, ConfirmStep;
-Command SetGuestOptions, RestartVm, SetVmTemplate, UnblockVm;
+Command SetGuestOptions, RestartVm, SetVmTemplate, UnblockVm, SetVmCpu;
+Command SetPool, DeletePool;
 Command SetGroup, CreateGroup, DeleteGroup, PatchGroup;
 Command SetQuota, PatchTenant, SetPolicy, ReserveCapacity;
 Command ApplyPlan, CancelOperation, UpdateSettings, ReleaseRestoredRequests, Reconcile;
 
 // These get the node that the request names.
 using NodeCommand = Result(Editor& editor, NodeId node);
-NodeCommand DrainNode, FenceNode, UnfenceNode, PauseNodeFencing, JoinNode, ReportGuests;
+NodeCommand DrainNode, FenceNode, UnfenceNode, PauseNodeFencing, JoinNode, ReportGuests, SetNodeCpu;
 Result RunOnNode(Editor& editor, NodeCommand& command);
 template <NodeCommand& command>
 Result OnNode(Editor& editor) {

@@ -50,7 +50,7 @@ Result FindNodes(const Editor& editor, const Body::Nodes& request, std::vector<N
 }
 
 // All nodes are cordoned before any VM moves, so none moves to another of them. A node that is
-// being drained keeps its operation.
+// being drained keeps its operation, with the new fallback.
 Result Drain(Editor& editor, absl::Span<const NodeId> nodes) {
   const auto find = [&](NodeId node) {
     return lifecycle::FindOperation(editor, stored::Operation::DRAIN, node);
@@ -66,6 +66,9 @@ Result Drain(Editor& editor, absl::Span<const NodeId> nodes) {
       operation.set_node(static_cast<uint32_t>(node));
       editor.Put(editor.NextId(), operation);
     }
+    lifecycle::Update(editor, find(node), [&](stored::Operation& operation) {
+      operation.set_fallback(editor.command().drain_fallback());
+    });
     highest = std::max(highest, find(node));
   }
   return {.id = highest};
@@ -116,6 +119,18 @@ Result JoinNode(Editor& editor, NodeId node) {
 
 Result ReportGuests(Editor& editor, NodeId node) {
   return lifecycle::Report(editor, node, editor.command().report());
+}
+
+Result SetNodeCpu(Editor& editor, NodeId node) {
+  if (HasAgent(editor.table().node(node))) {
+    return Refuse(OutcomeCode::kUnsuitable, editor.Describe(node),
+                  " has an agent, which reports its CPU features");
+  }
+  stored::HostRecord host;
+  host.set_cpu_features(editor.command().set_node_cpu());
+  host.cpu_features().empty() ? editor.Erase(RecordKind::kHost, static_cast<uint32_t>(node))
+                              : editor.Put(node, host);
+  return {};
 }
 
 Result PauseNodeFencing(Editor& editor, NodeId node) {

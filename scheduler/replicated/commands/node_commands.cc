@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
@@ -63,6 +64,15 @@ void KeepNewerAttributes(const NodeSpec& before, NodeSpec& node) {
   for (const DeviceSpec& each : node.devices) devices += each.count;
   if (node.failed_devices == 0)
     node.failed_devices = before.failed_devices & ((1U << std::min(devices, kMaxDevices)) - 1);
+  if (node.cells.size() != before.cells.size()) return;
+  if (node.device_cells.empty() && node.devices == before.devices)
+    node.device_cells = before.device_cells;
+  const auto is_named = [&](const CellResource& each) {
+    return std::ranges::count(node.others, each.name, &NamedAmount::name) > 0;
+  };
+  if (node.cell_resources.empty())
+    std::ranges::remove_copy_if(before.cell_resources, std::back_inserter(node.cell_resources),
+                                is_named);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_archive.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
@@ -24,14 +25,16 @@ uint32_t LevelOfTraits(absl::string_view traits) {
   NodeSpec node;
   spec_archive::Reader reader(traits);
   reader(node);
+  if (spec_archive::HasLevel5Traits(node)) return kAutomationLevel;
   const bool is_new = spec_archive::HasLevel3Traits(node) || node.labels.size() > kMaxLabels ||
                       !HasPlainNames(node.others);
   return is_new ? 3 : 1;
 }
 
 uint32_t LevelOfVm(const NewVm& vm, SpecCache& specs) {
-  if (vm.cells != 0 || vm.devices != 0) return 3;
   const SharedNeeds needs = specs.Find(vm.needs);
+  if (needs != nullptr && spec_archive::HasLevel5Needs(needs->vm)) return kAutomationLevel;
+  if (vm.cells != 0 || vm.devices != 0) return 3;
   if (needs == nullptr) return 1;
   const auto has_effect = [](const Toleration& each) { return each.effect.has_value(); };
   const bool is_new = std::ranges::any_of(needs->vm.tolerations, has_effect) ||
@@ -49,6 +52,23 @@ uint32_t LevelOfBatch(absl::string_view body, SpecCache& specs, VmBatchReader& b
     level = std::max(level, LevelOfVm(*vm, specs));
   }
   return level;
+}
+
+bool HasLevel5Fields(const Request& request) {
+  if (request.op == RequestOp::kPatchVm)
+    return DecodePatch<VmPatch>(request.body).value_or(VmPatch{}).has_level5();
+  if (request.op != RequestOp::kPatchNode) return false;
+  const NodePatch patch = DecodePatch<NodePatch>(request.body).value_or(NodePatch{});
+  return patch.has_level5() ||
+         (patch.replace_traits && spec_archive::HasLevel5Traits(*patch.replace_traits));
+}
+
+bool HasLevel5Fields(const commands::Body& body, SpecCache& specs, VmBatchReader& batch) {
+  return body.submit().has_config() || body.set_settings().has_mac_prefix() ||
+         body.submit().options().has_eviction() || body.set_options().has_eviction() ||
+         body.drain_fallback() != stored::EVICTION_MIGRATE ||
+         LevelOfBatch(body.has_submit() ? body.submit().batch() : body.reserve().batch(), specs,
+                      batch) >= kAutomationLevel;
 }
 
 }  // namespace
@@ -72,7 +92,7 @@ uint32_t RequiredLevel(const Request& request, SpecCache& specs, VmBatchReader& 
   if (request.op == RequestOp::kLifecycle &&
       !body.ParseFromArray(request.body.data(), static_cast<int>(request.body.size())))
     body.Clear();
-  if (body.submit().has_config() || body.set_settings().has_mac_prefix()) return kAutomationLevel;
+  if (HasLevel5Fields(request) || HasLevel5Fields(body, specs, batch)) return kAutomationLevel;
   const commands::Row* command = commands::Find(request.op, body.command_case());
   return command == nullptr ? kNewestLevel + 1 : command->level;
 }

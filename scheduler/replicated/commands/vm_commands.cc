@@ -52,6 +52,10 @@ Result ChangePendingVm(Editor& editor, absl::FunctionRef<void(stored::Submission
 }
 
 Result CheckUnblocked(const stored::VmRecord& vm) {
+  if (vm.parked() && !vm.has_migration()) {
+    return Refuse(OutcomeCode::kUnsuitable, "cannot start VM \"", vm.name(),
+                  "\" while its node is in maintenance; uncordon the node, or migrate the VM");
+  }
   if (!IsBlocked(vm)) return {};
   return Refuse(OutcomeCode::kUnsuitable, "cannot start VM \"", vm.name(),
                 "\": ", lifecycle::ExplainBlock(vm));
@@ -73,7 +77,7 @@ void Reorder(Editor& editor, Guest& guest) {
 // For a start of a VM that should run already.
 Result KeepRunning(Editor& editor, Guest& guest) {
   stored::VmRecord& record = guest.record;
-  if (!record.status().departure().empty()) {
+  if (!record.status().departure().empty() || record.parked()) {
     if (Result allowed = CheckUnblocked(record); !allowed.ok()) return allowed;
   }
   const bool resumes = IsPaused(record) && !IsMigrating(record);
@@ -90,6 +94,23 @@ Result CheckHost(const Editor& editor, const Guest& changed, const lifecycle::Ho
   if (lack.empty()) return {};
   return Refuse(OutcomeCode::kUnsuitable, "VM \"", changed.record.name(), "\" is on ",
                 editor.Describe(changed.vm.node), ", which ", lack);
+}
+
+// An agent migrates only the memory of a running guest. An owner may copy its disks as well.
+Result CheckLocalDisks(const Editor& editor, const Guest& guest, NodeId target) {
+  const Body::Migrate& request = editor.command().migrate();
+  if (!guest.has_local_disks() || target == guest.vm.node) return {};
+  const auto refuse = [&](absl::string_view why) {
+    return Refuse(OutcomeCode::kUnsuitable, "cannot migrate VM \"", guest.record.name(),
+                  "\": it has local disks; ", why);
+  };
+  if (!request.disks_moved() || target == kNoNode)
+    return refuse("move them, and then name their node with --to and --disks-moved");
+  const bool has_agent =
+      HasAgent(editor.table().node(guest.vm.node)) || HasAgent(editor.table().node(target));
+  if (request.already_done() || !has_agent || lifecycle::IsDown(editor.table(), guest.record))
+    return {};
+  return refuse("stop it before they are moved");
 }
 
 Result RecordMigration(Editor& editor, Guest guest, NodeId target) {
@@ -138,7 +159,7 @@ Result SetVmState(Editor& editor) {
   // The guest has been asked to shut down, which cannot be taken back, so the start waits for that.
   record.set_restarting(!stops && record.observed() == stored::VM_STOPPING &&
                         !IsMigrating(record) && record.preempted_by() == 0 &&
-                        editor.table().Has(RecordKind::kHost, record.node()));
+                        HasHostStatus(editor.table(), guest->vm.node) && !record.parked());
   Reorder(editor, *guest);
   return {};
 }
@@ -147,7 +168,7 @@ Result RestartVm(Editor& editor) {
   std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
   if (!guest) return RefuseUnplacedVm(editor);
   stored::VmRecord& record = guest->record;
-  if (IsMigrating(record) || record.preempted_by() != 0) {
+  if (IsMigrating(record) || record.migration().restarts() || record.preempted_by() != 0) {
     return Refuse(OutcomeCode::kUnsuitable, "cannot restart VM \"", record.name(),
                   "\" while it is being migrated or preempted");
   }
@@ -218,6 +239,22 @@ Result UnblockVm(Editor& editor) {
   return {};
 }
 
+Result SetVmCpu(Editor& editor) {
+  std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
+  if (!guest) return RefuseUnplacedVm(editor);
+  if (HasAgent(editor.table().node(guest->vm.node))) {
+    return Refuse(OutcomeCode::kUnsuitable, editor.Describe(guest->vm.node),
+                  " has an agent, which reports the CPU features of its guests");
+  }
+  if (lifecycle::IsAtRest(guest->record)) {
+    return Refuse(OutcomeCode::kUnsuitable, "VM \"", guest->record.name(),
+                  "\" is not running, and gets its CPU features when it starts");
+  }
+  guest->record.set_cpu(editor.InternCpu(editor.command().set_vm_cpu()));
+  editor.Put(*guest);
+  return {};
+}
+
 Result SetVmOptions(Editor& editor) {
   const stored::VmOptions& options = editor.command().set_options();
   std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
@@ -255,6 +292,7 @@ Result MigrateVm(Editor& editor) {
     return Refuse(OutcomeCode::kNotFound, "node \"", request.target().substr(0, kMaxNameBytes),
                   "\" not found");
   }
+  if (Result allowed = CheckLocalDisks(editor, guest, target); !allowed.ok()) return allowed;
   if (request.already_done())
     return target == guest.vm.node ? Result{} : RecordMigration(editor, guest, target);
   if (target == guest.vm.node) {
@@ -268,7 +306,8 @@ Result MigrateVm(Editor& editor) {
                   "\": ", editor.Describe(guest.vm.node), " ", obstacle);
   }
   const PluginWatch plugins(editor.state().engine().plugins);
-  Unit unit = PlanMove(editor, PlacementReason::kMigrate, guest, target);
+  Unit unit =
+      PlanMove(editor, {.moved_disks = request.disks_moved() ? guest.id() : 0}, guest, target);
   if (plugins.has_failed()) return Refuse(OutcomeCode::kPluginFailed, plugins.status().message());
   if (const std::optional<Blocker>& why = unit.blocker) {
     return Refuse(OutcomeCode::kUnsuitable, "cannot migrate VM \"", why->vm, "\"",

@@ -61,7 +61,11 @@ class LoggedBatch final : public lifecycle::VmBatch {
     return editor_.context().batch.Open(body_);
   }
 
-  void OnInvalid(Result why) override { Reject(why.code); }
+  void OnInvalid(Result why) override {
+    Reject(why.code);
+    if (why.code == OutcomeCode::kNoPool && editor_.context().batch.size() == 1)
+      message_ = std::move(why.message);
+  }
 
   void OnRefused(const VmToPlace& vm, const Decision& decision) override {
     Misfit reason = decision.misfit;

@@ -53,6 +53,8 @@ Result Resize(Editor& editor, const DecodedVm& after, KnownVm& vm) {
   const DecodedVm before(vm.resources, vm.needs);
   const Claim from = transaction.Resolve(before.For(tenant, vm.until)).value();
   const absl::StatusOr<Claim> to = transaction.Resolve(after.For(tenant, vm.until));
+  if (const absl::Status found = editor.fleet().CheckPoolsExist(after.config().spec); !found.ok())
+    return Refuse(OutcomeCode::kNoPool, found.message());
   if (!to.ok()) {
     return Refuse(absl::IsNotFound(to.status()) ? OutcomeCode::kNoGroup : OutcomeCode::kBadArgument,
                   to.status().message());
@@ -80,11 +82,22 @@ Result Resize(Editor& editor, const DecodedVm& after, KnownVm& vm) {
   return {};
 }
 
+// A hold can keep only ordinary memory for a guest that still runs with its former size.
+bool GivesUpHugePages(const KnownVm& vm, const VmSpec& after) {
+  const uint32_t before = vm.needs == nullptr ? 0 : vm.needs->vm.huge_page_mib;
+  return before != after.huge_page_mib ||
+         (before != 0 && after.resources.memory_mib < vm.resources.memory_mib);
+}
+
 // Books `after` in place of the VM's size and constraints. A guest of an agent keeps its old size
 // until it stops, so that much stays booked.
 Result Rebook(Editor& editor, KnownVm vm, const DecodedVm& after, const Editor::NewTexts& texts) {
   std::optional<Guest> guest = FindManagedGuest(editor, vm);
   if (guest && guest->record.has_migration()) return RefuseMigrating(*guest);
+  if (guest && HasAgent(editor.table().node(vm.node)) && !lifecycle::IsAtRest(guest->record) &&
+      GivesUpHugePages(vm, after.config().spec))
+    return Refuse(OutcomeCode::kUnsuitable,
+                  "stop it before changing its page size or giving up huge pages");
   const Resources running = guest ? lifecycle::RunningSizeOf(editor, *guest) : vm.resources;
   if (Result resized = Resize(editor, after, vm); !resized.ok()) return resized;
   std::optional<stored::Hold> excess;

@@ -40,6 +40,7 @@ void AppendReasons(const NodeReasons& reasons, std::string& details, absl::strin
     memory::AppendLittleEndian(static_cast<uint8_t>(name.size()), details);
     details.append(name.data(), name.size());
     memory::AppendLittleEndian(filter.nodes, details);
+    memory::AppendLittleEndian(static_cast<uint8_t>(filter.reason), details);
   }
   memory::AppendLittleEndian(static_cast<uint16_t>(details.size() - filters_begin), details);
   message = message.substr(0, kMaxMessageBytes);
@@ -80,6 +81,7 @@ NodeReasons BatchResults::reasons() const {
     FilterCount& filter = reasons.filters.emplace_back();
     filter.name = std::string(filters.GetText());
     filter.nodes = filters.Get<uint32_t>();
+    filter.reason = static_cast<Misfit>(filters.Get<uint8_t>());
   }
   return reasons;
 }

@@ -12,7 +12,7 @@ namespace {
 constexpr std::array<absl::string_view, static_cast<size_t>(kLastOutcomeCode)> kCodeNames = {
     "ok",       "no fit",        "already exists", "not found",    "node not empty", "conflict",
     "invalid",  "limit reached", "busy",           "id reused",    "id answered",    "quota",
-    "no group", "unsuitable",    "stale version",  "bad argument", "plugin failed"};
+    "no group", "unsuitable",    "stale version",  "bad argument", "plugin failed",  "no pool"};
 
 }  // namespace
 

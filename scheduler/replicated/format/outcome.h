@@ -39,8 +39,9 @@ enum class OutcomeCode : uint8_t {
   kBadArgument = 16,   // the request is invalid for the current state, e.g. a patch's result
   // From feature level 5 on.
   kPluginFailed = 17,  // a filter or score of the embedding program; nothing changed
+  kNoPool = 18,        // no pool has the name
 };
-inline constexpr OutcomeCode kLastOutcomeCode = OutcomeCode::kPluginFailed;
+inline constexpr OutcomeCode kLastOutcomeCode = OutcomeCode::kNoPool;
 absl::string_view OutcomeCodeName(OutcomeCode code);
 OutcomeCode CodeOf(const absl::Status& status);
 

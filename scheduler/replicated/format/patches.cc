@@ -21,8 +21,10 @@ template <class Archive>
 void Fields(Archive& archive, typename Archive::template Of<NodePatch> patch) {
   Each(archive, patch.if_version, patch.capacity, patch.reserved, patch.overcommit,
        patch.disk_unknown, patch.cordoned, patch.labels, patch.taints, patch.others, patch.cells,
-       patch.even_cells, patch.devices, patch.fail_devices, patch.repair_devices, patch.tenants,
-       patch.replace_traits);
+       patch.even_cells, patch.devices, patch.fail_devices, patch.repair_devices, patch.tenants);
+  archive.TaggedExtension([&] { return patch.has_level5(); }, patch.cell_resources,
+                          patch.device_cells);
+  archive(patch.replace_traits);
 }
 
 template <class Archive>
@@ -30,6 +32,8 @@ void Fields(Archive& archive, typename Archive::template Of<VmPatch> patch) {
   Each(archive, patch.if_version, patch.resources, patch.labels, patch.groups, patch.others,
        patch.cells, patch.devices, patch.required, patch.preferred, patch.tolerations,
        patch.alternatives, patch.policy, patch.lifetime_s);
+  archive.Extension([&] { return patch.has_level5(); }, 0, patch.pools, patch.storage_pool,
+                    patch.local_disks, patch.device_locality, patch.huge_page_mib);
 }
 
 template <class Archive>

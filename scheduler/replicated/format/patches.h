@@ -45,6 +45,11 @@ struct NodePatch {
   uint16_t repair_devices = 0;
   ListPatch<std::string> tenants{};
   std::optional<NodeSpec> replace_traits{};  // without name and capacity
+  // From feature level 5 on. These and `others` replace a resource of either kind.
+  std::vector<CellResource> cell_resources{};
+  std::optional<std::vector<uint32_t>> device_cells{};
+
+  bool has_level5() const { return !cell_resources.empty() || device_cells; }
 };
 
 struct VmPatch {
@@ -61,6 +66,17 @@ struct VmPatch {
   std::optional<std::vector<std::vector<LabelExpression>>> alternatives{};
   std::optional<std::string> policy{};
   std::optional<uint32_t> lifetime_s{};
+  // From feature level 5 on.
+  ListPatch<NamedAmount> pools{};
+  std::optional<std::string> storage_pool{};
+  std::optional<bool> local_disks{};
+  std::optional<DeviceLocality> device_locality{};
+  std::optional<uint32_t> huge_page_mib{};
+
+  bool has_level5() const {
+    return !pools.set.empty() || !pools.remove.empty() || storage_pool || local_disks ||
+           device_locality || huge_page_mib;
+  }
 };
 
 struct TenantPatch {

@@ -25,6 +25,8 @@ namespace blixard::scheduler::spec_archive {
 
 void Each(auto& archive, auto&... fields) { (archive(fields), ...); }
 
+inline constexpr uint8_t kExtensionTag = 2;  // no flag has this value
+
 class Writer {
  public:
   template <class T>
@@ -65,6 +67,11 @@ class Writer {
   // `is_used()`, so older values keep their encoding.
   void Extension(const auto& is_used, size_t /*trailing_bytes*/, const auto&... fields) {
     if (is_used()) Each(*this, fields...);
+  }
+
+  // The same in front of a flag, where more bytes follow.
+  void TaggedExtension(const auto& is_used, const auto&... fields) {
+    if (is_used()) Each(*this, kExtensionTag, fields...);
   }
 
   bool ok() const { return ok_; }  // false if a length did not fit
@@ -116,6 +123,13 @@ class Reader {
   void Extension(const auto& is_used, size_t trailing_bytes, auto&... fields) {
     if (in_.remaining() <= trailing_bytes) return;
     Each(*this, fields...);
+    // A later extension, which implies this one, makes its own check.
+    is_bad_ = is_bad_ || (!is_used() && in_.remaining() <= trailing_bytes);
+  }
+  void TaggedExtension(const auto& is_used, auto&... fields) {
+    if (memory::ByteReader(in_).Get<uint8_t>() != kExtensionTag) return;
+    in_.Get<uint8_t>();
+    Each(*this, fields...);
     is_bad_ = is_bad_ || !is_used();
   }
 
@@ -131,6 +145,15 @@ class Reader {
   memory::ByteReader in_;
   bool is_bad_ = false;
 };
+
+inline bool HasLevel5Traits(const NodeSpec& node) {
+  return !node.cell_resources.empty() || !node.device_cells.empty();
+}
+
+inline bool HasLevel5Needs(const VmSpec& vm) {
+  return !vm.pools.empty() || !vm.storage_pool.empty() || vm.local_disks ||
+         vm.device_locality != DeviceLocality::kAny || vm.huge_page_mib != 0;
+}
 
 inline bool HasLevel3Traits(const NodeSpec& node) {
   return node.reserved != Resources{} || node.failed_devices != 0 || node.disk_unknown ||
@@ -178,6 +201,11 @@ template <class Archive>
 void Fields(Archive& archive, typename Archive::template Of<CellSpec> cell) {
   archive(cell.vcpu_milli);
   archive(cell.memory_mib);
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<CellResource> resource) {
+  Each(archive, resource.name, resource.amounts);
 }
 
 template <class Archive>
@@ -232,8 +260,10 @@ void Fields(Archive& archive, typename Archive::template Of<NodeSpec> node) {
   archive(node.labels);
   archive(node.taints);
   archive(node.cordoned);
-  archive.Extension([&] { return HasLevel3Traits(node); }, 0, node.reserved, node.failed_devices,
-                    node.disk_unknown, node.tenants);
+  archive.Extension([&] { return HasLevel3Traits(node) || HasLevel5Traits(node); }, 0,
+                    node.reserved, node.failed_devices, node.disk_unknown, node.tenants);
+  archive.Extension([&] { return HasLevel5Traits(node); }, 0, node.cell_resources,
+                    node.device_cells);
 }
 
 }  // namespace blixard::scheduler::spec_archive

@@ -43,8 +43,12 @@ void Fields(Archive& archive, Needs auto& needs) {
   archive(needs.vm.tolerations);
   archive(needs.vm.policy);
   archive(needs.groups);
-  archive.Extension([&] { return !needs.vm.alternatives.empty(); }, sizeof(needs.lifetime_s),
-                    needs.vm.alternatives);
+  auto& vm = needs.vm;
+  const auto has_level5 = [&] { return spec_archive::HasLevel5Needs(vm); };
+  archive.Extension([&] { return !vm.alternatives.empty() || has_level5(); },
+                    sizeof(needs.lifetime_s), vm.alternatives);
+  archive.Extension(has_level5, sizeof(needs.lifetime_s), vm.pools, vm.storage_pool, vm.local_disks,
+                    vm.device_locality, vm.huge_page_mib);
   archive(needs.lifetime_s);  // last, for SpecCache
 }
 
@@ -52,6 +56,12 @@ template <class Archive>
 void Fields(Archive& archive, typename Archive::template Of<TenantQuota> quota) {
   for (const TenantAmount& amount : kTenantAmounts) archive(quota.amounts.*amount.value);
   archive(quota.others);
+}
+
+template <class Archive>
+void Fields(Archive& archive, typename Archive::template Of<PoolSpec> pool) {
+  spec_archive::Each(archive, pool.selector, pool.capacity, pool.overcommit,
+                     pool.is_default_storage);
 }
 
 template <class Spec>
@@ -181,6 +191,16 @@ absl::StatusOr<std::vector<GroupRule>> DecodeRules(absl::string_view bytes) {
   if (absl::Status status = ReadWhole(bytes, rules); !status.ok()) return status;
   if (absl::Status valid = ValidateRules("rules", rules); !valid.ok()) return valid;
   return rules;
+}
+
+void EncodePool(const PoolSpec& pool, std::string& out) {
+  Writer writer(out);
+  Fields(writer, pool);
+}
+
+absl::Status DecodePool(absl::string_view bytes, PoolSpec& pool) {
+  absl::Status status = ReadWhole(bytes, pool);
+  return status.ok() ? ValidatePool(pool) : status;
 }
 
 void EncodeQuota(const TenantQuota& quota, std::string& out) {

@@ -37,6 +37,8 @@ absl::Status ValidateNeedsOf(const VmConfig& config);  // its spec, groups and l
 
 // Of one node or VM; the edge refuses more.
 inline constexpr size_t kMaxSpecBytes = size_t{16} << 10;
+// What a storage pool can add to a VM's needs.
+inline constexpr size_t kMaxStoragePoolBytes = kMaxNameBytes + 16;
 absl::Status CheckSpecSize(absl::string_view field, size_t bytes);
 
 // Each appends to `out`; the second of a pair gives kInvalidArgument for bytes that the first would
@@ -62,6 +64,9 @@ absl::InlinedVector<LabelView, kMaxLabels> ViewLabels(absl::string_view bytes);
 void EncodeRules(const std::vector<GroupRule>& rules, std::string& out);
 absl::StatusOr<std::vector<GroupRule>> DecodeRules(absl::string_view bytes);
 
+// All but the name, which must be there already when the rest is read. Never empty.
+void EncodePool(const PoolSpec& pool, std::string& out);
+absl::Status DecodePool(absl::string_view bytes, PoolSpec& pool);
 void EncodeQuota(const TenantQuota& quota, std::string& out);
 absl::StatusOr<TenantQuota> DecodeQuota(absl::string_view bytes);
 

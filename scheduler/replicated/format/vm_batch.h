@@ -45,6 +45,8 @@ struct NewVm {
   // Bit masks of the NUMA cells and GPUs that a running VM occupies; 0: the scheduler chooses.
   uint8_t cells = 0;
   uint16_t devices = 0;
+  // The default storage pool that placement has chosen, which `needs` lacks. Not in batches.
+  absl::string_view storage_pool{};
 
   friend bool operator==(const NewVm&, const NewVm&) = default;
 };

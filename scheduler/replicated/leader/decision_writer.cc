@@ -74,12 +74,13 @@ size_t DecisionWriter::MaxDecisionBytes(const Request& request) {
   const commands::Row* command = commands::Find(request.op);
   const bool is_batch = request.op == RequestOp::kPlaceVms && buffers_->batch.Open(request.body);
   const size_t per_vm =
-      kMaxVmOverhead + (state_.owned_groups().Count(request.tenant) > 0 ? kMaxBindingBytes : 0);
+      kMaxVmOverhead + (state_.owned_groups().Count(request.tenant) > 0 ? kMaxBindingBytes : 0) +
+      (state_.ledger().fleet().pools().defaults().empty() ? 0 : kMaxStoragePoolBytes);
   const bool has_side_effects =
       request.op != RequestOp::kLifecycle && !state_.lifecycle().records().empty();
   return EncodedRequestBytes(request) + kMaxDecisionOverhead +
          (command ? command->extra_bytes : 0) + (has_side_effects ? kMaxSideEffectBytes : 0) +
-         (is_batch ? buffers_->batch.size() * per_vm : 0);
+         (is_batch ? buffers_->batch.size() * per_vm : kMaxStoragePoolBytes);
 }
 
 bool DecisionWriter::IsAvailable(const Request& request) {

@@ -50,6 +50,11 @@ void CompleteSteps(Editor& editor, uint64_t id) {
   }
   for (const uint64_t vm : IdsOf(editor.index().victims_by_operation, id))
     CompleteStep(editor, editor.GuestWithRecord(vm));
+  for (const uint64_t vm :
+       IdsOf(editor.index().parked_by_node, NodeId{editor.table().operation(id).node()})) {
+    if (editor.table().vm(vm).observed() == stored::VM_STOPPING)
+      CompleteStep(editor, editor.GuestWithRecord(vm));
+  }
 }
 
 // These limits only delay an operation, and no time passes here.
@@ -139,8 +144,24 @@ class DryRun {
     for (const stored::Step& step : decision_.steps()) {
       if (step.has_add_vm()) add(Kind::kPlace, step.add_vm());
       if (step.has_move_vm()) add(Kind::kMove, step.move_vm());
+      if (!step.put().empty()) CollectStopOrStart(step.put());
       if (step.has_remove_vm()) add(Kind::kPreempt, step.remove_vm());
     }
+  }
+
+  // Of the VMs that a drain parks.
+  void CollectStopOrStart(const std::string& bytes) {
+    using Kind = Prediction::Effect::Kind;
+    stored::Record record;
+    CHECK(record.ParseFromString(bytes));
+    const stored::VmRecord& vm = record.vm();
+    const bool stops =
+        vm.parked() && vm.observed() == stored::VM_STOPPING && parked_.insert(record.id()).second;
+    const bool starts = vm.observed() == stored::VM_STARTING && parked_.erase(record.id()) > 0;
+    if (!stops && !starts) return;
+    Prediction::Effect& effect = prediction_.effects.emplace_back(Prediction::Effect{
+        .kind = stops ? Kind::kStop : Kind::kStart, .tenant = vm.tenant(), .vm = vm.name()});
+    (stops ? effect.source : effect.target) = NameOf(NodeId{vm.node()});
   }
 
   std::string NameOf(NodeId node) const {
@@ -153,6 +174,7 @@ class DryRun {
   const lifecycle::CommandContext context_;
   Prediction prediction_;
   size_t collected_ = 0;
+  std::set<uint64_t> parked_;
 };
 
 // Updates the indexes for VMs and nodes whose changes were rolled back.

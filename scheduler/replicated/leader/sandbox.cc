@@ -137,15 +137,19 @@ std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
     const bool is_busy = is_shrunk || record.has_migration() || record.preempted_by() != 0 ||
                          is_held_by_budget || ledger.fleet().is_unavailable(placement.node);
     const bool is_live = purpose == Purpose::kRebalance && !lifecycle::IsAtRest(record);
-    const bool stays =
-        record.options().pinned() || (is_live ? IsBlocked(record) : IsTiedToNode(record));
-    residents.push_back({.id = id,
-                         .claim = claim,
-                         .holding = placement.holding(),
-                         .priority = record.options().priority(),
-                         .is_movable = !stays && (purpose == Purpose::kFailover || !is_busy),
-                         .previous_node = NodeId{record.rebalanced_from()},
-                         .is_stopped = !lifecycle::ShouldRun(record)});
+    const bool stays = record.options().pinned() || claim.vm->local_disks ||
+                       (is_live ? IsBlocked(record) : IsTiedToNode(record));
+    if (is_live) claim.cpu_features = parts_->state.lifecycle().cpu_features(record);
+    residents.push_back(
+        {.id = id,
+         .claim = claim,
+         .holding = placement.holding(),
+         .priority = record.options().priority(),
+         .is_movable = !stays && (purpose == Purpose::kFailover || !is_busy),
+         .previous_node = NodeId{record.rebalanced_from()},
+         .is_stopped = !lifecycle::ShouldRun(record),
+         .eviction = static_cast<EvictionStrategy>(record.options().eviction()),
+         .can_migrate_live = !is_live || record.status().migration_blocker().empty()});
   }
   return residents;
 }

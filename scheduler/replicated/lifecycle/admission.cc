@@ -101,7 +101,7 @@ std::optional<Nomination> TryPreempt(const Editor& editor, const stored::Submiss
              : std::nullopt;
 }
 
-void Park(Editor& editor, uint64_t id, const Attempt& failed) {
+void WaitInQueue(Editor& editor, uint64_t id, const Attempt& failed) {
   const stored::Submission& request = editor.table().submission(id);
   if (!request.wait())
     return EndRequest(editor, id, stored::Operation::FAILED, failed.result.message);
@@ -174,7 +174,8 @@ Result PlaceOrEnqueue(Editor& editor, stored::Submission request) {
   }
   if (!has_room.ok()) return has_room;
   const uint64_t id = Enqueue(editor, request);
-  nomination ? StartPreemption(editor, id, *std::move(nomination)) : Park(editor, id, attempt);
+  nomination ? StartPreemption(editor, id, *std::move(nomination))
+             : WaitInQueue(editor, id, attempt);
   return {.id = id};
 }
 
@@ -266,6 +267,15 @@ Result ReplacePendingVm(Editor& editor, uint64_t id, const NewVm& changed) {
     return Refuse(OutcomeCode::kUnsuitable, "VM \"", changed.name,
                   "\" is waiting for its victims to stop; retry once it is placed");
   }
+  // Its pools are not checked again when it returns to a node.
+  const auto uses_pools = [](const NewVm& vm) {
+    const VmSpec spec = StoredNeeds(vm.resources, vm.needs).vm;
+    return !spec.pools.empty() || !spec.storage_pool.empty();
+  };
+  if (needs_other_capacity && request.vm() != 0 && (uses_pools(vms[0]) || uses_pools(changed))) {
+    return Refuse(OutcomeCode::kUnsuitable, "VM \"", changed.name,
+                  "\" is preempted and uses pools; retry once it is placed");
+  }
   Result valid = ResolvedGang(editor, request).status();
   if (valid.ok() && needs_other_capacity) valid = CheckWholeQuota(editor, request);
   if (valid.ok() && bytes > before.batch().size())
@@ -284,7 +294,8 @@ void AdvanceRequest(Editor& editor, uint64_t id) {
   const Attempt attempt = TryPlace(editor, request, Turn::kQueued);
   if (attempt.result.ok()) return EndRequest(editor, id, stored::Operation::SUCCEEDED);
   std::optional<Nomination> nomination = TryPreempt(editor, request, attempt);
-  nomination ? StartPreemption(editor, id, *std::move(nomination)) : Park(editor, id, attempt);
+  nomination ? StartPreemption(editor, id, *std::move(nomination))
+             : WaitInQueue(editor, id, attempt);
 }
 
 Result CheckPriority(const Editor& editor, int32_t priority) {

@@ -23,7 +23,8 @@ namespace {
 
 // The codes of a batch's single VMs differ from those of a whole submission.
 Result ForSubmission(Result result) {
-  if (result.code == OutcomeCode::kNoGroup) result.code = OutcomeCode::kNotFound;
+  if (result.code == OutcomeCode::kNoGroup || result.code == OutcomeCode::kNoPool)
+    result.code = OutcomeCode::kNotFound;
   if (result.code == OutcomeCode::kInvalid) result.code = OutcomeCode::kBadArgument;
   return result;
 }
@@ -35,12 +36,12 @@ PlacementReason ReasonOf(const stored::Submission& request) {
 Attempt ExplainNoFit(const Editor& editor, const HostNeeds& needs, const VmToPlace& vm,
                      Misfit on_its_node) {
   Engine& engine = editor.state().engine();
-  const BlockedVm checked = ExplainCheck(engine, 0, on_its_node);
+  const BlockedVm checked = ExplainCheck(engine, 0, vm.claim, {vm.node, on_its_node});
   const Refusal refusal = CountReasons(engine, vm.claim, Nearest::kSkip);
   // What the selected nodes lack says more than how many others there are.
   Refusal selected = refusal;
   for (const Misfit reason :
-       {Misfit::kCordoned, Misfit::kLabels, Misfit::kTaint, Misfit::kReserved})
+       {Misfit::kCordoned, Misfit::kLabels, Misfit::kTaint, Misfit::kReserved, Misfit::kPoolReach})
     selected.nodes -= std::exchange(selected.reasons[static_cast<size_t>(reason)], 0);
   const auto count = [&](Misfit reason) { return refusal.reasons[static_cast<size_t>(reason)]; };
   WakeOn wake_on = selected.nodes == 0 ? WakeOn::kConfiguration : WakeOn::kCapacity;
@@ -48,7 +49,8 @@ Attempt ExplainNoFit(const Editor& editor, const HostNeeds& needs, const VmToPla
   const bool excludes_more =
       vm.claim.excluded_rows && vm.claim.excluded_rows != editor.FindUnfitRows(needs).get();
   const bool is_filtered = count(Misfit::kFilter) > 0;
-  if (count(Misfit::kGroup) > 0 || (is_filtered && engine.plugins.reads_usage()) || excludes_more)
+  if (count(Misfit::kGroup) > 0 || count(Misfit::kPoolCapacity) > 0 ||
+      (is_filtered && engine.plugins.reads_usage()) || excludes_more)
     wake_on = WakeOn::kAnyChange;
   const bool has_node = vm.node != kNoNode;
   const Misfit reason = MostCommonReason(selected.nodes > 0 ? selected : refusal);
@@ -93,7 +95,7 @@ class SubmittedGang final : public VmBatch {
         vms_(vms) {}
 
   Attempt attempt;
-  std::vector<VmPlacement> placements;
+  std::vector<std::pair<NewVm, VmPlacement>> placements;
 
  private:
   std::optional<NewVm> Read() override { return vms_[next_++]; }
@@ -111,16 +113,16 @@ class SubmittedGang final : public VmBatch {
     if (vms_.size() == 1) attempt.smallest = AmountsOf(vm.claim.demand);
   }
   void OnPlaced(Transaction& /*transaction*/, const KnownVm& placed) override {
-    placements.push_back(placed);
+    placements.emplace_back(current(), placed);
   }
 
   const absl::Span<const NewVm> vms_;
   size_t next_ = 0;
 };
 
-Amounts SmallestOf(absl::Span<const NewVm> vms) {
-  Amounts smallest = AmountsOf({.resources = SizeOf(vms[0])});
-  for (const NewVm& vm : vms) smallest = Min(smallest, AmountsOf({.resources = SizeOf(vm)}));
+Amounts SmallestOf(const Editor& editor, absl::Span<const NewVm> vms) {
+  Amounts smallest = LeastOnNode(editor, vms[0]);
+  for (const NewVm& vm : vms) smallest = Min(smallest, LeastOnNode(editor, vm));
   return smallest;
 }
 
@@ -149,13 +151,20 @@ void AddGuest(Editor& editor, const stored::Submission& request, const NewVm& vm
 ResolvedGang::ResolvedGang(const Editor& editor, const stored::Submission& request)
     : transaction_(editor.state().engine().journal) {
   for (const NewVm& vm : ReadBatch(request.batch())) {
-    status_ = ForSubmission(ResolveVm(editor, transaction_, request.tenant(), vm,
+    status_ = ForSubmission(ResolveVm(editor, transaction_, request.tenant(), vm, ReasonOf(request),
                                       specs_.emplace_back(), vms_.emplace_back()));
     if (!status_.ok()) return;
-    vms_.back().claim.reason = ReasonOf(request);
     AvoidUnfitNodes(editor, NeedsOf(editor.table(), request), vms_.back().claim, exclusions_);
     FollowMovingGroups(editor, vms_.back().claim, exclusions_);
   }
+}
+
+Amounts LeastOnNode(const Editor& editor, const NewVm& vm) {
+  const std::optional<DecodedVm> spec = editor.state().specs().Decode(vm.resources, vm.needs);
+  if (!spec) return {};
+  Demand demand = editor.fleet().Count(spec->config().spec);
+  editor.fleet().DeferDisk(spec->config().spec, demand);
+  return AmountsOf({.resources = demand.resources});
 }
 
 Attempt TryPlace(Editor& editor, const stored::Submission& request, Turn turn,
@@ -169,13 +178,13 @@ Attempt TryPlace(Editor& editor, const stored::Submission& request, Turn turn,
   SubmittedGang gang(editor, request, turn, vms);
   const BatchEnd end = gang.Place({.vms = vms.size(), .at_least = vms.size(), .may_defer = false});
   if (end == BatchEnd::kCommitted) {
-    for (size_t i = 0; i < vms.size(); ++i) AddGuest(editor, request, vms[i], gang.placements[i]);
+    for (const auto& [vm, placement] : gang.placements) AddGuest(editor, request, vm, placement);
     return {};
   }
   Attempt attempt = std::move(gang.attempt);
   if (end == BatchEnd::kGaveUp)
     attempt.result.message += " (the search for another arrangement gave up)";
-  attempt.smallest = Max(attempt.smallest, SmallestOf(vms));
+  attempt.smallest = Max(attempt.smallest, SmallestOf(editor, vms));
   // A gang or a preemptor also fails because of nodes that its last search did not count.
   attempt.is_specific =
       editor.state().has_plugins() && (attempt.is_specific || vms.size() > 1 || request.preempt());

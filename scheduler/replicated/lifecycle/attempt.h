@@ -43,6 +43,9 @@ struct Attempt {
   bool is_specific = false;  // a plug-in may treat another request of the same shape differently
 };
 
+// The vCPU, memory and disk that any node must have free for the VM.
+Amounts LeastOnNode(const Editor& editor, const NewVm& vm);
+
 // A new request goes after the work that outranks it.
 enum class Turn : uint8_t { kNew, kQueued };
 

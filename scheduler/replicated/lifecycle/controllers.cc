@@ -8,6 +8,7 @@
 #include "scheduler/replicated/lifecycle/admission.h"
 #include "scheduler/replicated/lifecycle/nodes.h"
 #include "scheduler/replicated/lifecycle/operations.h"
+#include "scheduler/replicated/lifecycle/parking.h"
 #include "scheduler/replicated/lifecycle/restarts.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -26,6 +27,8 @@ void WakeEverything(const LifecycleTable& table, LeaderCaches& caches) {
   for (const uint64_t id : index.active) caches.WakeOperation(id);
   for (const uint64_t id : index.fenced) caches.agenda.Wake({.tier = Tier::kFence, .id = id});
   for (const uint64_t id : index.failed_vms) caches.agenda.Wake({.tier = Tier::kRestart, .id = id});
+  for (const auto& [node, id] : index.parked_by_node)
+    caches.agenda.Wake({.tier = Tier::kRestart, .id = id});
   caches.queue.OnConfigurationChange();
 }
 
@@ -33,7 +36,10 @@ void Advance(Editor& editor, const Task& task) {
   if (task.tier == Tier::kFence)
     return AdvanceFence(editor, NodeId{static_cast<uint32_t>(task.id)});
   if (!editor.caches().Advances(task.operation)) return;
-  if (task.tier == Tier::kRestart) return RestartFailedVm(editor, task.id);
+  if (task.tier == Tier::kRestart) {
+    return editor.table().vm(task.id).parked() ? ResumeParkedVm(editor, task.id)
+                                               : RestartFailedVm(editor, task.id);
+  }
   AdvanceOperation(editor, task);
 }
 
@@ -95,7 +101,7 @@ void Controllers::RefreshPlugins() {
 bool Controllers::IsIdle() const {
   const LifecycleIndexes& index = state_.lifecycle().index();
   return index.active.empty() && index.pending_names.empty() && index.fenced.empty() &&
-         index.failed_vms.empty();
+         index.failed_vms.empty() && index.parked_by_node.empty();
 }
 
 bool Controllers::HasWork(raft::LogTime now) const {

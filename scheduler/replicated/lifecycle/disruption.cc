@@ -19,7 +19,8 @@ using Disruptions = DisruptionCounts::Count;
 Disruptions CountOf(const Editor& editor, const Guest& guest) {
   const stored::VmRecord& record = guest.record;
   if (record.stopped()) return {};
-  if (record.preempted_by() != 0 || IsAtRest(record) || IsPaused(record) ||
+  if (record.parked() && record.has_migration()) return {.in_progress = 1};
+  if (record.preempted_by() != 0 || record.parked() || IsAtRest(record) || IsPaused(record) ||
       IsUnavailable(editor.table().node(guest.vm.node)))
     return {.lasting = 1};
   return {.in_progress = IsMigrating(record) || record.observed() != stored::VM_RUNNING};

@@ -9,6 +9,7 @@
 #include "scheduler/replicated/lifecycle/disruption.h"
 #include "scheduler/replicated/lifecycle/evacuation.h"
 #include "scheduler/replicated/lifecycle/migration.h"
+#include "scheduler/replicated/lifecycle/parking.h"
 #include "scheduler/replicated/lifecycle/progress.h"
 #include "scheduler/replicated/lifecycle/units.h"
 
@@ -37,6 +38,72 @@ std::optional<Blocker> FindOtherGuest(const Editor& editor, NodeId node) {
       .reason = absl::StrCat("the node runs an unknown guest with VM ID ", record.unknown_vms(0))};
 }
 
+// Why a VM has not left, and whether a drain's fallback may apply.
+struct Obstacle {
+  std::optional<Blocker> blocker{};
+  bool is_immovable = false;
+};
+
+Obstacle Immovable(std::optional<Blocker> blocker) {
+  const bool lasts = blocker->is_blocked;
+  return {.blocker = std::move(blocker), .is_immovable = lasts};
+}
+
+Obstacle MoveAway(Editor& editor, uint64_t id, const Guest& guest, const MoveRules& rules) {
+  const stored::VmRecord& record = guest.record;
+  if (std::optional<Blocker> blocker = CheckMovable(guest, rules))
+    return Immovable(std::move(blocker));
+  const bool has_failed = record.failed_operation() == id;
+  const bool keeps_failing = has_failed && record.failed_migrations() >= kFailuresUntilBlocked;
+  const bool has_fallback = editor.table().operation(id).fallback() != stored::EVICTION_MIGRATE;
+  if (has_failed && record.migrate_after() > editor.now()) {
+    editor.agenda().WaitUntil(record.migrate_after());
+    Blocker blocker = WaitingFor(record, "a retry after ", record.failed_migrations(),
+                                 " failed migration(s): ", record.message());
+    blocker.is_blocked = keeps_failing && !has_fallback;
+    return {blocker};
+  }
+  if (keeps_failing && has_fallback && rules.restarts_on == kNoNode)
+    return Immovable(BlockedBy(record, "its migrations keep failing: ", record.message()));
+  if (std::optional<Blocker> blocker = CheckStart(editor, guest, kNoNode)) return {blocker};
+  if (std::optional<Blocker> blocker = CheckBudgets(editor, guest)) return {blocker};
+  Unit unit = has_failed ? PlanAvoidingFailures(editor, rules, guest)
+                         : PlanMove(editor, rules, guest, kNoNode);
+  WaitForNode(editor, guest, unit, Preempts::kNo);
+  if (unit.blocker) return Immovable(unit.blocker);
+  // One member that cannot follow would leave the group split.
+  for (const Mover& mover : unit.movers) {
+    std::optional<Blocker> blocker = CheckStart(editor, mover.guest, kNoNode);
+    KeepWorst(blocker, CheckBudgets(editor, mover.guest));
+    if (!blocker || !blocker->is_blocked) continue;
+    // With more capacity, the VM might move without that member.
+    WaitForNode(editor, guest, {.misfit = Misfit::kGroup, .rules = rules}, Preempts::kNo);
+    return {blocker};
+  }
+  QueueMigrations(editor, id, std::move(unit));
+  return {};
+}
+
+std::optional<Blocker> StopInPlace(Editor& editor, uint64_t id, Guest guest) {
+  if (guest.record.has_migration() || guest.record.preempted_by() != 0)
+    return CheckMovable(guest, {});
+  std::optional<Blocker> blocker = CheckOnlyCopy(editor, guest);
+  if (!blocker && !IsDown(editor.table(), guest.record)) blocker = CheckSource(editor, guest);
+  if (!blocker) blocker = CheckStoppable(editor, guest);
+  if (!blocker) blocker = CheckBudgets(editor, guest);
+  if (blocker) return blocker;
+  const bool should_run = ShouldRun(guest.record);
+  Park(editor.table(), guest.record);
+  editor.Put(guest);
+  Update(editor, id, [&](stored::Operation& operation) {
+    operation.set_done(operation.done() + 1);
+    operation.set_stopped(operation.stopped() + should_run);
+  });
+  return WaitingFor(guest.record, "its guest to stop");
+}
+
+bool StaysParked(const stored::VmRecord& vm) { return vm.parked() && !vm.has_migration(); }
+
 }  // namespace
 
 void AdvanceDrain(Editor& editor, uint64_t id) {
@@ -50,32 +117,16 @@ std::optional<Blocker> DrainVm(Editor& editor, uint64_t id, const Guest& guest) 
   const stored::VmRecord& record = guest.record;
   if (record.migration().operation() == id && !IsMigrating(record))
     return AdvanceMigration(editor, guest);
-  if (std::optional<Blocker> blocker = CheckMovable(record)) return blocker;
-  const bool has_failed = record.failed_operation() == id;
-  if (has_failed && record.migrate_after() > editor.now()) {
-    editor.agenda().WaitUntil(record.migrate_after());
-    Blocker blocker = WaitingFor(record, "a retry after ", record.failed_migrations(),
-                                 " failed migration(s): ", record.message());
-    blocker.is_blocked = record.failed_migrations() >= kFailuresUntilBlocked;
-    return blocker;
-  }
-  if (std::optional<Blocker> blocker = CheckStart(editor, guest, kNoNode)) return blocker;
-  if (std::optional<Blocker> blocker = CheckBudgets(editor, guest)) return blocker;
-  Unit unit = has_failed ? PlanAvoidingFailures(editor, PlacementReason::kDrain, guest)
-                         : PlanMove(editor, PlacementReason::kDrain, guest, kNoNode);
-  WaitForNode(editor, guest, unit, Preempts::kNo);
-  if (unit.blocker) return unit.blocker;
-  // One member that cannot follow would leave the group split.
-  for (const Mover& mover : unit.movers) {
-    std::optional<Blocker> blocker = CheckStart(editor, mover.guest, kNoNode);
-    KeepWorst(blocker, CheckBudgets(editor, mover.guest));
-    if (!blocker || !blocker->is_blocked) continue;
-    // With more capacity, the VM might move without that member.
-    WaitForNode(editor, guest, {.misfit = Misfit::kGroup}, Preempts::kNo);
-    return blocker;
-  }
-  QueueMigrations(editor, id, std::move(unit));
-  return std::nullopt;
+  if (StaysParked(record))
+    return IsDown(editor.table(), record) ? std::nullopt : CheckSource(editor, guest);
+  if (record.options().eviction() == stored::EVICTION_STOP) return StopInPlace(editor, id, guest);
+  const Obstacle own = MoveAway(editor, id, guest, {PlacementReason::kDrain});
+  const stored::Eviction fallback = editor.table().operation(id).fallback();
+  if (!own.is_immovable || fallback == stored::EVICTION_MIGRATE) return own.blocker;
+  if (fallback == stored::EVICTION_STOP) return StopInPlace(editor, id, guest);
+  return MoveAway(editor, id, guest,
+                  {.reason = PlacementReason::kDrain, .restarts_on = guest.vm.node})
+      .blocker;
 }
 
 void SumUpDrain(Editor& editor, uint64_t id) {
@@ -87,7 +138,8 @@ void SumUpDrain(Editor& editor, uint64_t id) {
   if (evacuation.blocker) worst = evacuation.blocker;
   size_t left = CountMigrations(editor, id);
   for (const auto& [vm, listed] : evacuation.vms)
-    left += editor.table().vm(vm).migration().operation() != id;
+    left +=
+        editor.table().vm(vm).migration().operation() != id && !StaysParked(editor.table().vm(vm));
   Update(editor, id, [&](stored::Operation& operation) {
     operation.set_total(operation.done() + static_cast<uint32_t>(left));
   });

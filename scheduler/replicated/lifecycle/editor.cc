@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "glog/logging.h"
+#include "memory_optimization/scratch.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/record_fields.h"
@@ -140,6 +141,16 @@ void Editor::Put(const stored::ClusterRecord& cluster) {
   Store(0, &stored::Record::mutable_cluster, cluster);
 }
 
+uint64_t Editor::InternCpu(const std::string& features) {
+  if (features.empty()) return 0;
+  if (const auto known = index().cpus_by_features.find(features);
+      known != index().cpus_by_features.end())
+    return known->second;
+  const uint64_t id = NextId();
+  Store(id, &stored::Record::mutable_cpu_features, features);
+  return id;
+}
+
 void Editor::Erase(RecordKind kind, uint64_t id) {
   const stored::Record* before = table().records().Find(kind, id);
   if (before == nullptr) return;
@@ -173,6 +184,9 @@ void Editor::Log(RecordKind kind, uint64_t id, SharedRecord record) {
   const SharedRecord before = state().ReplaceRecord(kind, id, record);
   const stored::Record& none = stored::Record::default_instance();
   caches().OnRecordChange(before ? before->value : none, record ? record->value : none);
+  if (const uint64_t cpu = before ? before->value.vm().cpu() : 0;
+      cpu != 0 && !index().cpu_references.contains(cpu))
+    Erase(RecordKind::kCpuFeatures, cpu);
 }
 
 uint32_t Editor::NumberOf(absl::string_view text) {
@@ -192,11 +206,17 @@ void Editor::Log(const Guest& guest, stored::Vm& record) {
   caches().OnVmChange(guest.vm);
 }
 
+SharedNeeds Editor::NeedsInPool(const NewVm& vm) const {
+  if (vm.storage_pool.empty()) return state().specs().Find(vm.needs);
+  const memory::Scratch<std::string> needs;
+  CHECK(state().specs().EncodeInPool(vm.resources, vm, *needs));
+  return state().specs().Find(*needs);
+}
+
 Guest Editor::AddVm(absl::string_view tenant, const NewVm& vm, VmPlacement placement) {
   const VmKey key(tenant, vm.name);
   if (placement.id == kNoVm) placement.id = state().next_vm_id();
-  Guest guest = {.vm = {placement, state().specs().Find(vm.needs),
-                        vm.needs.empty() ? 0 : LifetimeOf(vm.needs)},
+  Guest guest = {.vm = {placement, NeedsInPool(vm), vm.needs.empty() ? 0 : LifetimeOf(vm.needs)},
                  .record = RecordOf(table(), key, placement)};
   state().AddVm(key, guest.vm);
   state().SetLabels(placement.id, vm.labels);
@@ -205,6 +225,8 @@ Guest Editor::AddVm(absl::string_view tenant, const NewVm& vm, VmPlacement place
   record.set_needs(NumberOf(vm.needs));
   record.set_labels(NumberOf(vm.labels));
   record.set_adopted(vm.runs);
+  SetText(vm.storage_pool, record.mutable_storage_pool());
+  bytes_ += vm.storage_pool.size();
   return guest;
 }
 
@@ -238,7 +260,7 @@ void Editor::IndexGuest(const Guest& guest) const {
   if (!preemptible) return;
   const stored::VmRecord& record = guest.record;
   if (!record.options().preemptible() || record.options().pinned() || record.has_migration() ||
-      record.preempted_by() != 0 || IsTiedToNode(record)) {
+      record.preempted_by() != 0 || IsTiedToNode(record) || guest.has_local_disks()) {
     return preemptible->Remove(guest.id());
   }
   const DecodedVm decoded(guest.vm.resources, guest.vm.needs);

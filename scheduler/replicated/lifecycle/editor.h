@@ -31,6 +31,7 @@ struct Guest {
   stored::VmRecord record{};
 
   uint64_t id() const { return static_cast<uint64_t>(vm.id); }
+  bool has_local_disks() const { return vm.needs != nullptr && vm.needs->vm.local_disks; }
   VmKey key() const { return {record.tenant(), record.name()}; }
 };
 
@@ -114,6 +115,9 @@ class Editor {
   absl::Status SetGroup(const std::string& name, absl::string_view rules);
   absl::Status ReplaceRules(const std::string& name, const std::vector<GroupRule>& rules);
   absl::Status SetQuota(absl::string_view tenant, absl::string_view quota);
+  // An empty `pool` deletes it. A dry run can roll this back.
+  absl::Status SetPool(absl::string_view name, absl::string_view pool);
+
   // Adds a VM that `transaction` has booked. The numbers are those of the decision's texts.
   struct VmTextNumbers {
     uint32_t tenant = 0;
@@ -146,6 +150,8 @@ class Editor {
   void Put(uint64_t id, const stored::Submission& submission);
   void Put(uint64_t id, const stored::Policy& policy);
   void Put(const stored::ClusterRecord& cluster);
+  // Returns the value for VmRecord::cpu. The caller must store a VM with it.
+  uint64_t InternCpu(const std::string& features);
   void Erase(RecordKind kind, uint64_t id);
   // Replaces or erases a hold that the caller has released from the ledger.
   void PutReleased(uint64_t id, const std::optional<stored::Hold>& hold);
@@ -155,6 +161,9 @@ class Editor {
   // The caller stores the guest's record afterwards.
   void MoveVm(Guest& guest, const Holding& to);
   void RemoveVm(const Guest& guest);
+
+  // The decoded needs of a new VM, with the storage pool that it joins.
+  SharedNeeds NeedsInPool(const NewVm& vm) const;
 
   // Updates the preemptible index, if there is one.
   void IndexGuest(const Guest& guest) const;

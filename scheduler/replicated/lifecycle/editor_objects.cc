@@ -27,10 +27,13 @@ void Editor::LogReasons(const Refusal& refusal) {
   stored::Decision& decision = context_.decision;
   if (!decision.nodes_by_reason().empty()) return;
   for (const uint32_t nodes : refusal.reasons) decision.add_nodes_by_reason(nodes);
+  if (state().level() < kAutomationLevel)
+    decision.mutable_nodes_by_reason()->Truncate(static_cast<int>(Misfit::kPoolReach));
   for (const FilterCount& filter : absl::MakeSpan(refusal.filters).subspan(0, kMaxLoggedFilters)) {
     stored::FilterCount& logged = *decision.add_filters();
     logged.set_name(filter.name);
     logged.set_nodes(filter.nodes);
+    logged.set_reason(static_cast<uint32_t>(filter.reason));
   }
   decision.set_nearest_node(static_cast<uint32_t>(ShownNode(state(), refusal.nearest)));
 }
@@ -130,6 +133,22 @@ absl::Status Editor::SetQuota(absl::string_view tenant, absl::string_view quota)
   return status;
 }
 
+absl::Status Editor::SetPool(absl::string_view name, absl::string_view pool) {
+  Ledger& ledger = state().ledger();
+  std::string undo(name);  // and then the pool as it was
+  if (const PoolId id = fleet().pools().Find(name); id != kNoPool)
+    EncodePool(fleet().pools().at(id).spec, undo);
+  if (absl::Status status = SetEncodedPool(ledger, name, pool); !status.ok()) return status;
+  Transaction transaction(state().engine().journal);
+  transaction.OnRollback([&ledger, saved = transaction.Copy(undo), size = name.size()] {
+    CHECK(SetEncodedPool(ledger, saved.substr(0, size), saved.substr(size)).ok());
+  });
+  transaction.Commit();
+  LogDefinition(stored::Definition::POOL, name, pool);
+  caches().agenda.WakeAll();
+  return absl::OkStatus();
+}
+
 void Editor::CreateVm(Transaction& transaction, const NewVm& vm, const KnownVm& placed,
                       const VmTextNumbers& texts) {
   const VmKey key(request().tenant, vm.name);
@@ -139,6 +158,7 @@ void Editor::CreateVm(Transaction& transaction, const NewVm& vm, const KnownVm& 
   LogObject(vm.name, placed, record);
   record.set_tenant(texts.tenant);
   record.set_adopted(vm.runs);
+  if (!vm.storage_pool.empty()) SetText(vm.storage_pool, record.mutable_storage_pool());
   record.set_needs(texts.needs);
   if (texts.labels != 0) record.set_labels(texts.labels);
   caches().OnVmChange(placed);

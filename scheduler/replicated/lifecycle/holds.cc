@@ -17,7 +17,13 @@ stored::Hold MakeHold(const Editor& editor, stored::Hold::Kind kind, const Claim
   VmNeeds needs = {.vm = {.resources = vm.resources,
                           .others = vm.others,
                           .cells = vm.cells,
-                          .devices = vm.devices}};
+                          .devices = vm.devices,
+                          .pools = vm.pools,
+                          .storage_pool = vm.storage_pool,
+                          .device_locality = vm.device_locality,
+                          .huge_page_mib = vm.huge_page_mib}};
+  if (vm.storage_pool.empty())
+    needs.vm.storage_pool = std::string(editor.fleet().FindJoinedPool(claim.demand, holding.node));
   if (kind == stored::Hold::MIGRATION || kind == stored::Hold::NOMINATION) {
     for (const GroupTable::GroupId group : GroupsOf(claim)) {
       // The implicit groups of policies have only soft rules.
@@ -84,6 +90,7 @@ void Rehome(Editor& editor, Guest& guest, const Holding& to, Copy old_copy, uint
   record.clear_failed_starts();
   record.clear_status();
   record.clear_unblocked();
+  record.clear_parked();
 }
 
 void WarnOfTwoCopies(Editor& editor, NodeId node, uint64_t operation, stored::VmRecord& vm) {
@@ -111,6 +118,7 @@ std::optional<stored::Hold> MakeShrinkHold(const Guest& guest, const Resources& 
     const uint32_t booked = guest.vm.resources.*each.amount;
     excess.*each.amount = std::max(running.*each.amount, booked) - booked;
   }
+  if (guest.vm.needs != nullptr && !guest.vm.needs->vm.storage_pool.empty()) excess.disk_gib = 0;
   if (excess == Resources{}) return std::nullopt;
   stored::Hold hold;
   hold.set_kind(stored::Hold::SHRINK);

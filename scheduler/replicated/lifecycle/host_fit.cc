@@ -61,6 +61,11 @@ HostNeeds NeedsToStart(const stored::VmRecord& vm) {
   return {.capabilities = CapabilitiesToStart(vm.config())};
 }
 
+HostNeeds WithNeedsOf(const VmSpec& vm, HostNeeds needs) {
+  if (vm.huge_page_mib != 0) needs.capabilities |= Host::HUGE_PAGES;
+  return needs;
+}
+
 std::string FindLack(const LifecycleTable& table, NodeId node, const HostNeeds& needs) {
   if (needs.empty()) return "";
   // An owner can read the MAC address and follow a restart policy, but gets no user data.
@@ -72,6 +77,7 @@ std::string FindLack(const LifecycleTable& table, NodeId node, const HostNeeds& 
     return absl::StrCat("needs a newer agent for ",
                         (lacking & Host::PROGRAMS) != 0     ? "prepare programs"
                         : (lacking & Host::MAC_PREFIX) != 0 ? "MAC prefixes"
+                        : (lacking & Host::HUGE_PAGES) != 0 ? "huge pages"
                                                             : "restart policies");
   }
   if (needs.template_name.empty() || !table.Has(RecordKind::kHost, static_cast<uint32_t>(node)))

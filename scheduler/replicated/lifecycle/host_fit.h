@@ -29,6 +29,9 @@ HostNeeds NeedsOf(const LifecycleTable& table, const stored::Submission& request
 // The capabilities without which an agent would build the wrong guest.
 HostNeeds NeedsToStart(const stored::VmRecord& vm);
 
+// Adds what follows from the VM's constraints instead of its record.
+HostNeeds WithNeedsOf(const VmSpec& vm, HostNeeds needs = {});
+
 // Says what the node lacks, e.g. `lacks template "web"`. Empty if it fits.
 std::string FindLack(const LifecycleTable& table, NodeId node, const HostNeeds& needs);
 // The same, or that the node is unhealthy.

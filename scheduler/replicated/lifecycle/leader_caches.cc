@@ -38,6 +38,7 @@ void LeaderCaches::OnVmChange(const KnownVm& vm) {
 
 void LeaderCaches::OnRelease(NodeId node) {
   queue.OnRelease();
+  OnPoolRelease();
   const Fleet& fleet = state_.ledger().fleet();
   const size_t row = Fleet::RowOf(node);
   if (!least_demand_ || !fleet.Contains(node) || fleet.room(row).cordoned) return;
@@ -46,6 +47,12 @@ void LeaderCaches::OnRelease(NodeId node) {
   if (!AvailableAmounts(fleet, row).Covers(*least_demand_)) return;
   released.Add(row);
   has_new_capacity_ = true;
+}
+
+void LeaderCaches::OnPoolRelease() {
+  if (state_.ledger().fleet().pools().size() == 0) return;
+  queue.OnRelease();
+  agenda.Notify(kPoolTopic);
 }
 
 void LeaderCaches::OnNodeChange(NodeId node) {
@@ -84,7 +91,8 @@ void LeaderCaches::OnNodeRecordChange(NodeId node, const stored::NodeRecord& bef
 
 void LeaderCaches::OnVmRecordChange(uint64_t id, const stored::VmRecord& before,
                                     const stored::VmRecord& after) {
-  if (after.observed() == stored::VM_FAILED) agenda.Wake({.tier = Tier::kRestart, .id = id});
+  if (after.observed() == stored::VM_FAILED || after.parked())
+    agenda.Wake({.tier = Tier::kRestart, .id = id});
   for (const stored::VmRecord* vm : {&before, &after}) {
     if (!vm->has_migration()) continue;
     WakeOperation(vm->migration().operation());
@@ -128,6 +136,7 @@ void LeaderCaches::OnRecordChange(const stored::Record& before, const stored::Re
     case RecordKind::kSubmission:
       for (const std::string& group : before.submission().groups()) OnGroupChange(group);
       if (!after.has_submission()) queue.Remove(id);
+      if (before.submission().vm() != 0) OnPoolRelease();
       return;
     case RecordKind::kPolicy:
       queue.OnConfigurationChange();
@@ -145,6 +154,7 @@ void LeaderCaches::OnRecordChange(const stored::Record& before, const stored::Re
       return OnNodeChange(NodeId{static_cast<uint32_t>(id)});
     case RecordKind::kMove:
     case RecordKind::kUserData:
+    case RecordKind::kCpuFeatures:
     case RecordKind::VALUE_NOT_SET:
       return;
   }

@@ -123,6 +123,7 @@ class LeaderCaches {
   void OnNodeRecordChange(NodeId node, const stored::NodeRecord& before,
                           const stored::NodeRecord& after);
   void OnVmRecordChange(uint64_t id, const stored::VmRecord& before, const stored::VmRecord& after);
+  void OnPoolRelease();  // perhaps
   void OnHoldChange(const stored::Hold& hold);
 
   const PlannedState& state_;

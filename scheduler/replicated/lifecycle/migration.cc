@@ -5,8 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "scheduler/filter/filters.h"
+#include "scheduler/model/cpu_features.h"
 #include "scheduler/replicated/lifecycle/disruption.h"
 #include "scheduler/replicated/lifecycle/holds.h"
+#include "scheduler/replicated/lifecycle/parking.h"
 #include "scheduler/replicated/lifecycle/progress.h"
 #include "scheduler/replicated/lifecycle/recovery.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
@@ -71,6 +74,7 @@ void RollBack(Editor& editor, Guest& guest) {
   const Migration migration = record.migration();
   const Holding target = EndMigration(editor, guest);
   if (record.message().empty()) SetMessage("the migration failed", record);
+  if (migration.restarts() && record.parked()) Unpark(editor.table(), record);
   if (migration.phase() != Migration::QUEUED) {
     Terminate(editor, guest, target, Copy::kDown);
     if (migration.runs_at_source()) {
@@ -128,6 +132,11 @@ std::optional<Blocker> Start(Editor& editor, Guest& guest) {
     blocker = CheckBudgets(editor, guest);
   }
   if (blocker) return blocker;
+  if (guest.record.migration().restarts() && !IsDown(table, guest.record)) {
+    Park(table, guest.record);
+    editor.Put(guest);
+    return WaitingFor(guest.record, "its guest to stop");
+  }
   if (MovesAtOnce(table, guest, target)) {
     Complete(editor, guest);
     return std::nullopt;
@@ -150,6 +159,22 @@ std::optional<Blocker> Start(Editor& editor, Guest& guest) {
 bool IsCancelled(const Editor& editor, const Migration& migration) {
   const stored::Operation& operation = editor.table().operation(migration.operation());
   return operation.state() == stored::Operation::CANCELLING && !migration.follows_unit();
+}
+
+// The guest may have started, or the hosts changed, since its migration was planned.
+std::optional<std::string> FindReasonNotToSend(const Editor& editor, const Guest& guest) {
+  const stored::VmRecord& vm = guest.record;
+  if (vm.migration().restarts() || vm.observed() != stored::VM_RUNNING) return std::nullopt;
+  if (guest.has_local_disks() && HasAgent(editor.table().node(guest.vm.node)))
+    return "it has local disks, and is running";
+  if (!vm.status().migration_blocker().empty())
+    return "it cannot migrate live: " + vm.status().migration_blocker();
+  const absl::string_view missing =
+      FindMissingCpuFeature({.guest = editor.table().cpu_features(vm),
+                             .host = editor.fleet().cpu_features(Fleet::RowOf(TargetOf(guest)))});
+  if (missing.empty()) return std::nullopt;
+  return absl::StrCat(editor.Describe(TargetOf(guest)), " has an ",
+                      DescribeReason(Misfit::kCpu, missing));
 }
 
 std::optional<std::string> FindReasonToAbort(const Editor& editor, const Guest& guest) {
@@ -175,6 +200,8 @@ std::optional<std::string> FindReasonToAbort(const Editor& editor, const Guest& 
   } else if (editor.fleet().room(Fleet::RowOf(target)).cordoned) {
     return editor.Describe(target) +
            (editor.fleet().is_cordoned(target) ? " was cordoned" : " runs an unknown guest");
+  } else {
+    return FindReasonNotToSend(editor, guest);
   }
   return std::nullopt;
 }
@@ -244,6 +271,7 @@ void QueueMigrations(Editor& editor, uint64_t operation, Unit unit) {
     migration.set_operation(operation);
     migration.set_hold(editor.NextId());
     migration.set_target(static_cast<uint32_t>(target.node));
+    migration.set_restarts(unit.rules.Restarts(guest.record));
     migration.set_follows_unit(unit.movers.size() > 1);
     editor.Put(migration.hold(), MakeHold(editor, stored::Hold::MIGRATION, guest, target));
     editor.Put(guest);
@@ -284,12 +312,9 @@ bool HasClusterSlot(const Editor& editor) {
   return used < limit;
 }
 
-std::optional<Blocker> CheckStart(const Editor& editor, const Guest& guest, NodeId target) {
+std::optional<Blocker> CheckSource(const Editor& editor, const Guest& guest) {
   const LifecycleTable& table = editor.table();
   const stored::VmRecord& record = guest.record;
-  editor.WaitFor(guest);
-  if (std::optional<Blocker> blocker = CheckOnlyCopy(editor, guest)) return blocker;
-  if (MovesAtOnce(table, guest, target)) return std::nullopt;
   if (table.node(guest.vm.node).silent()) {
     return BlockedBy(record, editor.Describe(guest.vm.node),
                      " is silent; fence it to restart its VMs elsewhere");
@@ -301,6 +326,16 @@ std::optional<Blocker> CheckStart(const Editor& editor, const Guest& guest, Node
       return WaitingFor(record, "its start or stop to be confirmed");
     return BlockedBy(record, "its start or stop is not confirmed: ", record.message());
   }
+  return std::nullopt;
+}
+
+std::optional<Blocker> CheckStart(const Editor& editor, const Guest& guest, NodeId target) {
+  const LifecycleTable& table = editor.table();
+  const stored::VmRecord& record = guest.record;
+  editor.WaitFor(guest);
+  if (std::optional<Blocker> blocker = CheckOnlyCopy(editor, guest)) return blocker;
+  if (MovesAtOnce(table, guest, target)) return std::nullopt;
+  if (std::optional<Blocker> blocker = CheckSource(editor, guest)) return blocker;
   if (!HasClusterSlot(editor)) {
     editor.agenda().WaitFor(kClusterSlotTopic);
     return WaitingFor(record, "a migration slot in the cluster");

@@ -5,7 +5,8 @@
 // Each phase has its own generation. The source settles before the target is asked, because until
 // then the guest could still arrive after the target has reported its absence. A fence counts as
 // the report that the guest is not running there. A timeout only aborts the transfer, and decides
-// nothing.
+// nothing. A migration that restarts its guest stops it while QUEUED, and then moves the stopped
+// VM.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_MIGRATION_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_MIGRATION_H_
 
@@ -33,6 +34,8 @@ size_t CountMigrations(const Editor& editor, uint64_t operation);
 // Says why a migration of the guest to `target`, which may be kNoNode, cannot start now.
 std::optional<Blocker> CheckStart(const Editor& editor, const Guest& guest, NodeId target);
 
+// The part of that which also holds back a stop.
+std::optional<Blocker> CheckSource(const Editor& editor, const Guest& guest);
 bool HasClusterSlot(const Editor& editor);
 // Says why some other node might run the guest too.
 std::optional<Blocker> CheckOnlyCopy(const Editor& editor, const Guest& guest);

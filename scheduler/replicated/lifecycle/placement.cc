@@ -20,7 +20,8 @@
 namespace blixard::scheduler::lifecycle {
 
 Result ResolveVm(const Editor& editor, Transaction& transaction, absl::string_view tenant,
-                 const NewVm& vm, std::optional<DecodedVm>& spec, VmToPlace& resolved) {
+                 const NewVm& vm, PlacementReason reason, std::optional<DecodedVm>& spec,
+                 VmToPlace& resolved) {
   const PlannedState& state = editor.state();
   const NodeId node = vm.node.empty() ? kNoNode : editor.fleet().Find(vm.node);
   if (node == kNoNode && !vm.node.empty())
@@ -29,6 +30,8 @@ Result ResolveVm(const Editor& editor, Transaction& transaction, absl::string_vi
   if (!spec) return Refuse(OutcomeCode::kInvalid, "VM \"", vm.name, "\" has invalid constraints");
   if (node == kNoNode && spec->config().spec.policy == kManualPolicy)
     return Refuse(OutcomeCode::kInvalid, "VM \"", vm.name, "\" has the manual policy but no node");
+  if (const absl::Status found = editor.fleet().CheckPoolsExist(spec->config().spec); !found.ok())
+    return Refuse(OutcomeCode::kNoPool, found.message());
   absl::StatusOr<Claim> claim =
       transaction.Resolve(spec->For(tenant, ExpectedEnd(state.time(), spec->config().lifetime_s)));
   if (!claim.ok()) {
@@ -36,6 +39,12 @@ Result ResolveVm(const Editor& editor, Transaction& transaction, absl::string_vi
                   claim.status().message());
   }
   claim->legacy_rules = !HasRecords(state.level());  // a dry run predicts the legacy planner
+  claim->reason = reason;
+  // A preempted VM has its disks already.
+  if (reason != PlacementReason::kPreempted) editor.fleet().DeferDisk(*claim->vm, claim->demand);
+  if (claim->demand.storage_pool == kNodesDefaultPool &&
+      vm.needs.size() + kMaxStoragePoolBytes > kMaxSpecBytes)
+    return Refuse(OutcomeCode::kInvalid, "the constraints of VM \"", vm.name, "\" are too large");
   state.Identify(transaction.arena(), vm.name, vm.labels, *claim);
   resolved = {.claim = *claim,
               .node = node,
@@ -47,7 +56,9 @@ Result ResolveVm(const Editor& editor, Transaction& transaction, absl::string_vi
 
 void AvoidUnfitNodes(const Editor& editor, const HostNeeds& needs, Claim& claim,
                      Exclusions& exclusions) {
-  UnfitRows::Rows unfit = editor.FindUnfitRows(needs);
+  UnfitRows::Rows unfit = claim.vm->huge_page_mib == 0
+                              ? editor.FindUnfitRows(needs)
+                              : editor.FindUnfitRows(WithNeedsOf(*claim.vm, needs));
   if (unfit == nullptr) return;
   if (const std::vector<uint64_t>* const others = claim.excluded_rows) {
     const auto both = std::make_shared<std::vector<uint64_t>>(*unfit);
@@ -123,11 +134,11 @@ std::optional<VmToPlace> VmBatch::Next(Transaction& transaction) {
   if (!read) return std::nullopt;
   vm_ = *read;
   VmToPlace vm;
-  if (Result resolved = ResolveVm(editor_, transaction, tenant_, vm_, spec_, vm); !resolved.ok()) {
+  if (Result resolved = ResolveVm(editor_, transaction, tenant_, vm_, reason_, spec_, vm);
+      !resolved.ok()) {
     OnInvalid(std::move(resolved));
     return std::nullopt;
   }
-  vm.claim.reason = reason_;
   vm.claim.excluded_rows = withheld_;
   AvoidUnfitNodes(editor_, needs_, vm.claim, exclusions_);
   FollowMovingGroups(editor_, vm.claim, exclusions_);
@@ -147,11 +158,14 @@ void VmBatch::OnDecision(Transaction& transaction, const VmToPlace& vm, const De
   const Holding& holding = decision.holding;
   loan_.OnPlaced(transaction, *vm.claim.vm, holding.node);
   const VmPlacement placement = {.node = holding.node,
-                                 .resources = vm.claim.demand.resources,
+                                 .resources = vm.claim.vm->resources,
                                  .until = vm.claim.until,
                                  .devices = holding.devices,
                                  .cells = holding.cells};
-  OnPlaced(transaction, {placement, spec_->needs(), spec_->config().lifetime_s});
+  vm_.storage_pool = editor_.fleet().FindJoinedPool(vm.claim.demand, holding.node);
+  OnPlaced(transaction,
+           {placement, vm_.storage_pool.empty() ? spec_->needs() : editor_.NeedsInPool(vm_),
+            spec_->config().lifetime_s});
 }
 
 bool VmBatch::Restart() {

@@ -17,9 +17,11 @@
 namespace blixard::scheduler::lifecycle {
 
 // Looks up the names of one VM. `spec` receives what the claim in `resolved` points to.
-// Errors: kNotFound for its node, kNoGroup, kInvalid for bad constraints, and the ledger's limits.
+// Errors: kNotFound for its node, kNoGroup, kNoPool, kInvalid for bad constraints, and the ledger's
+// limits.
 Result ResolveVm(const Editor& editor, Transaction& transaction, absl::string_view tenant,
-                 const NewVm& vm, std::optional<DecodedVm>& spec, VmToPlace& resolved);
+                 const NewVm& vm, PlacementReason reason, std::optional<DecodedVm>& spec,
+                 VmToPlace& resolved);
 
 // Owns the bitmaps that claims point to.
 using Exclusions = std::vector<UnfitRows::Rows>;
@@ -63,7 +65,7 @@ class VmBatch : private Batch {
   virtual void OnRefused(const VmToPlace& vm, const Decision& decision) = 0;
   virtual void OnPlaced(Transaction& transaction, const KnownVm& placed) = 0;  // it has no ID
 
-  const NewVm& current() const { return vm_; }
+  const NewVm& current() const { return vm_; }  // in OnPlaced, with the storage pool that it joins
   const HostNeeds& needs() const { return needs_; }
   bool has_deferred() const { return has_deferred_; }
 

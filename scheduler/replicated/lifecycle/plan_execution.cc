@@ -66,7 +66,7 @@ Unit CheckStep(const Editor& editor, uint64_t first, uint64_t end) {
                                  .devices = static_cast<uint16_t>(move.gpus()),
                                  .cells = static_cast<uint8_t>(move.cells())}});
   }
-  return PlanUnit(editor, PlacementReason::kRebalance, std::move(movers));
+  return PlanUnit(editor, {PlacementReason::kRebalance}, std::move(movers));
 }
 
 // The steps that a scan has left waiting.

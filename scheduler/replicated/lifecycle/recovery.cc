@@ -112,9 +112,9 @@ Unit PlanRestart(const Editor& editor, std::vector<Mover> lost) {
 
 // Stopped VMs on healthy nodes can follow the guest, if it fits nowhere near them.
 Unit PlanWithStoppedVms(const Editor& editor, const Guest& guest) {
-  Unit unit = PlanMove(editor, PlacementReason::kRecovery, guest, kNoNode);
+  Unit unit = PlanMove(editor, {PlacementReason::kRecovery}, guest, kNoNode);
   for (const auto& [member, target] : unit.movers) {
-    if (std::optional<Blocker> blocker = CheckRestartable(member.record))
+    if (std::optional<Blocker> blocker = CheckRestartable(member))
       return {.blocker = std::move(blocker), .misfit = Misfit::kGroup};
     if (MayRestartElsewhere(editor, member) || IsDown(editor.table(), member.record)) continue;
     return {.blocker = BlockedBy(guest.record, "no node fits its affinity to VM \"",
@@ -127,7 +127,7 @@ Unit PlanWithStoppedVms(const Editor& editor, const Guest& guest) {
 Unit PlanRecovery(const Editor& editor, const Guest& guest) {
   std::vector<Mover> lost = FindClosure(editor, guest, SIZE_MAX);
   const size_t others = std::erase_if(lost, [&](const Mover& each) {
-    return !MayRestartElsewhere(editor, each.guest) || CheckRestartable(each.guest.record);
+    return !MayRestartElsewhere(editor, each.guest) || CheckRestartable(each.guest);
   });
   Unit unit = PlanRestart(editor, std::move(lost));
   if (unit.blocker && others > 0) unit = PlanWithStoppedVms(editor, guest);
@@ -195,13 +195,15 @@ std::optional<Blocker> AwaitNomination(Editor& editor, uint64_t id, const Guest&
   return unit.blocker ? waiting : std::nullopt;
 }
 
+bool IsRestartable(const std::optional<Guest>& guest) { return guest && !CheckRestartable(*guest); }
+
 // Gives up the nominations of VMs that no longer need them.
 void PruneNominations(Editor& editor, uint64_t id) {
   const auto& vms = editor.caches().evacuations[id].vms;
   for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id)) {
     const auto vm = vms.find(editor.table().hold(hold).vm());
     const bool is_needed = vm != vms.end() && vm->second.task.tier == Tier::kRecovery &&
-                           !CheckRestartable(editor.table().vm(vm->first));
+                           IsRestartable(editor.FindGuest({vm->second.tenant, vm->second.name}));
     if (!is_needed) EndNomination(editor, hold);
   }
 }
@@ -252,7 +254,7 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const Guest& guest
     editor.caches().WakeOperation(id);
     return paused;
   }
-  if (std::optional<Blocker> blocker = CheckRestartable(guest.record)) return blocker;
+  if (std::optional<Blocker> blocker = CheckRestartable(guest)) return blocker;
   // A VM that preempts has counted toward the rate limit since then.
   const uint64_t nomination = FindNomination(editor, id, guest.id());
   if (std::optional<Blocker> waiting = nomination != 0

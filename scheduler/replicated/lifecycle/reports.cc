@@ -68,8 +68,13 @@ void ReportGuest(Editor& editor, NodeId node, Guest guest, const Reported& repor
   if (editor.table().node(node).fenced() && reported.state() != stored::VM_STOPPED) return;
   stored::VmRecord& record = guest.record;
   ApplyMessage(node, reported, record);
-  if (node == guest.vm.node && editor.state().level() >= kAutomationLevel)
+  if (node == guest.vm.node && editor.state().level() >= kAutomationLevel) {
     ApplyStatus(reported, record);
+    const auto& cpus = editor.command().report().cpus();
+    const auto cpu = static_cast<int>(reported.cpu());
+    if (reported.state() == stored::VM_RUNNING && cpu > 0 && cpu <= cpus.size())
+      record.set_cpu(editor.InternCpu(cpus[cpu - 1]));
+  }
   if (IsMigrating(record)) {
     editor.Put(guest);
     return ReportMigration(editor, std::move(guest), node, reported.state());

@@ -52,8 +52,9 @@ bool ReservationLoan::Matches(size_t slot, const VmSpec& vm) const {
     return std::ranges::find(vm.required, each) != vm.required.end();
   };
   return mark(slot) != kUsed && vm.resources == shape.resources && vm.others == shape.others &&
-         vm.cells == shape.cells && vm.devices.count == shape.devices.count &&
-         vm.devices.share == shape.devices.share &&
+         vm.pools == shape.pools && vm.storage_pool == shape.storage_pool &&
+         vm.huge_page_mib == shape.huge_page_mib && vm.cells == shape.cells &&
+         vm.devices.count == shape.devices.count && vm.devices.share == shape.devices.share &&
          std::ranges::all_of(shape.required, is_required) &&
          (shape.alternatives.empty() || vm.alternatives == shape.alternatives);
 }
@@ -118,11 +119,17 @@ std::optional<stored::Hold> ReservationLoan::Shrink(stored::Hold slot) const {
     return fleet.Count(DecodedVm(size, editor_.state().specs().Find(slot.needs())).config().spec);
   };
   Resources size = ResourcesOf(slot);
-  if (FitsAsGiven(fleet, demand_of(size), HoldingOf(slot))) return slot;
+  const Demand whole = demand_of(size);
+  bool has_pools = true;
+  PoolTable::ForEachClaim(whole, [&](PoolId pool, uint64_t amount) {
+    has_pools &= fleet.pools().at(pool).HasRoom(amount);
+  });
+  if (!has_pools) return std::nullopt;
+  if (FitsAsGiven(fleet, whole, HoldingOf(slot))) return slot;
   const size_t row = Fleet::RowOf(NodeId{slot.node()});
   for (size_t i = 0; i < kDimensions.size(); ++i) {
-    uint32_t& amount = size.*kDimensions[i].amount;
-    amount = std::min<uint32_t>(amount, std::max(fleet.room(row).free[i], 0));
+    const auto free = static_cast<uint32_t>(std::max(fleet.room(row).free[i], 0));
+    if (whole.resources.*kDimensions[i].amount > free) size.*kDimensions[i].amount = free;
   }
   const Demand demand = demand_of(size);
   if (!IsValidResources(size) || CheckParts(fleet.parts(row), demand) != Misfit::kNone)

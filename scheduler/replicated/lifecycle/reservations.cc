@@ -115,7 +115,8 @@ void AdvanceReservation(Editor& editor, uint64_t id) {
     return Finish(editor, id, stored::Operation::SUCCEEDED);
   }
   editor.agenda().WaitFor(kAnyNodeTopic);
-  const Resources size = SizeOf(ReadBatch(editor.table().submission(id).batch()).at(0));
+  const NewVm shape = ReadBatch(editor.table().submission(id).batch()).at(0);
+  const Resources size = SizeOf(shape);
   size_t shrunk = 0;
   for (const uint64_t slot : slots) {
     const NodeId node{editor.table().hold(slot).node()};
@@ -124,7 +125,8 @@ void AdvanceReservation(Editor& editor, uint64_t id) {
     std::vector<stored::Hold> moved = PlanSlots(editor, editor.table().submission(id), 1);
     if (editor.IsFull()) return;
     if (moved.empty()) {
-      const Amounts needed = AmountsOf({.resources = size});
+      const Amounts needed = LeastOnNode(editor, shape);
+      editor.agenda().WaitFor(kPoolTopic);
       editor.agenda().WaitFor(Shape{.topic = absl::HashOf('r', id), .size = needed});
       editor.caches().OnUnmetDemand(needed);
       return SetBlocker(

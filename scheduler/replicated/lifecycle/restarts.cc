@@ -24,7 +24,7 @@ bool ShouldMove(const Editor& editor, const Guest& guest) {
 void MoveAway(Editor& editor, Guest& guest) {
   Guest avoiding = guest;
   RememberFailure(guest.vm.node, *avoiding.record.mutable_failed_nodes());
-  const Unit unit = PlanAvoidingFailures(editor, PlacementReason::kRecovery, avoiding);
+  const Unit unit = PlanAvoidingFailures(editor, {PlacementReason::kRecovery}, avoiding);
   // The VMs that affinity ties to it may be healthy.
   if (unit.movers.size() != 1) return;
   Rehome(editor, guest, unit.movers[0].target, Copy::kDown);

@@ -15,6 +15,7 @@
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/disruption.h"
 #include "scheduler/replicated/lifecycle/holds.h"
+#include "scheduler/replicated/lifecycle/parking.h"
 #include "scheduler/replicated/lifecycle/placement.h"
 #include "scheduler/replicated/lifecycle/progress.h"
 #include "scheduler/replicated/lifecycle/vm_states.h"
@@ -38,6 +39,11 @@ Claim BookRunningSize(const Editor& editor, Transaction& transaction, const Gues
   return claim;
 }
 
+bool IsLive(const stored::VmRecord& vm, const MoveRules& rules) {
+  return vm.observed() == stored::VM_RUNNING && rules.reason != PlacementReason::kRecovery &&
+         !rules.Restarts(vm);
+}
+
 }  // namespace
 
 std::vector<Mover> FindClosure(const Editor& editor, const Guest& guest, size_t limit) {
@@ -54,18 +60,30 @@ std::vector<Mover> FindClosure(const Editor& editor, const Guest& guest, size_t 
   return closure;
 }
 
-std::optional<Blocker> CheckMovable(const stored::VmRecord& vm) {
+std::optional<Blocker> CheckMovable(const Guest& guest, const MoveRules& rules) {
+  const stored::VmRecord& vm = guest.record;
   if (vm.has_migration())
     return WaitingFor(vm, "its migration in operation ", vm.migration().operation());
   if (vm.preempted_by() != 0)
     return WaitingFor(vm, "its preemption by operation ", vm.preempted_by());
   if (vm.options().pinned()) return BlockedBy(vm, "the VM is pinned");
-  if (IsAtRest(vm) ? IsTiedToNode(vm) : IsBlocked(vm)) return BlockedBy(vm, ExplainTie(vm));
+  if (guest.has_local_disks() && guest.id() != rules.moved_disks) {
+    return BlockedBy(vm, "it has local disks; move them, and then run vm migrate --disks-moved");
+  }
+  if (IsAtRest(vm) || rules.Restarts(vm) ? IsTiedToNode(vm) : IsBlocked(vm))
+    return BlockedBy(vm, ExplainTie(vm));
+  if (!IsLive(vm, rules)) return std::nullopt;
+  if (!vm.status().migration_blocker().empty())
+    return BlockedBy(vm, "it cannot migrate live: ", vm.status().migration_blocker());
+  if (rules.reason != PlacementReason::kMigrate &&
+      vm.options().eviction() != stored::EVICTION_MIGRATE)
+    return BlockedBy(vm, "its eviction strategy is not to migrate");
   return std::nullopt;
 }
 
-std::optional<Blocker> CheckRestartable(const stored::VmRecord& vm) {
-  std::optional<Blocker> blocker = CheckMovable(vm);
+std::optional<Blocker> CheckRestartable(const Guest& guest) {
+  const stored::VmRecord& vm = guest.record;
+  std::optional<Blocker> blocker = CheckMovable(guest, {PlacementReason::kRecovery});
   return !blocker && IsTiedToNode(vm) ? BlockedBy(vm, ExplainTie(vm)) : blocker;
 }
 
@@ -76,18 +94,20 @@ Unit NoNodeFits(const Editor& editor, const Guest& guest, const BlockedVm& block
       .misfit = blocked.misfit};
 }
 
-Unit PlanUnit(const Editor& editor, PlacementReason reason, std::vector<Mover> movers,
+Unit PlanUnit(const Editor& editor, const MoveRules& rules, std::vector<Mover> movers,
               const std::vector<uint64_t>* excluded) {
   std::vector<DecodedVm> specs;
   std::vector<VmToMove> unit;
   Exclusions exclusions;
   Transaction transaction(editor.state().engine().journal);
   for (const auto& [guest, target] : movers) {
-    if (std::optional<Blocker> blocker = CheckMovable(guest.record))
-      return {.blocker = std::move(blocker)};
+    std::optional<Blocker> blocker = CheckMovable(guest, rules);
+    if (!blocker && rules.Restarts(guest.record)) blocker = CheckStoppable(editor, guest);
+    if (blocker) return {.blocker = std::move(blocker)};
     const DecodedVm& spec = specs.emplace_back(RunningSizeOf(editor, guest), guest.vm.needs);
     Claim claim = BookRunningSize(editor, transaction, guest, spec);
-    IdentifyMove(editor, transaction, guest, reason, claim);
+    IdentifyMove(editor, transaction, guest, rules.reason, claim);
+    if (IsLive(guest.record, rules)) claim.cpu_features = editor.table().cpu_features(guest.record);
     claim.excluded_rows = excluded;
     AvoidUnfitNodes(editor, NeedsOf(editor.table(), guest.record), claim, exclusions);
     unit.push_back({.vm = {.id = unit.size(), .claim = claim, .holding = guest.vm.holding()},
@@ -97,25 +117,29 @@ Unit PlanUnit(const Editor& editor, PlacementReason reason, std::vector<Mover> m
   if (relocation.blocked) {
     const auto& [guest, target] = movers[relocation.blocked->vm];
     const BlockedVm& blocked = *relocation.blocked;
-    if (target.node == kNoNode) return NoNodeFits(editor, guest, blocked);
+    if (target.node == kNoNode) {
+      Unit none = NoNodeFits(editor, guest, blocked);
+      none.rules = rules;
+      return none;
+    }
     return {.blocker = BlockedBy(
                 guest.record, editor.Describe(target.node), " does not fit: ",
                 ExplainMisfit(editor, blocked, NeedsOf(editor.table(), guest.record), target.node)),
             .misfit = blocked.misfit};
   }
   for (const Move& move : relocation.moves) movers[move.vm].target = move.to;
-  return {.movers = std::move(movers)};
+  return {.movers = std::move(movers), .rules = rules};
 }
 
-Unit PlanMove(const Editor& editor, PlacementReason reason, const Guest& guest, NodeId target,
+Unit PlanMove(const Editor& editor, const MoveRules& rules, const Guest& guest, NodeId target,
               const std::vector<uint64_t>* excluded) {
-  Unit alone = PlanUnit(editor, reason, {{.guest = guest, .target = {.node = target}}}, excluded);
+  Unit alone = PlanUnit(editor, rules, {{.guest = guest, .target = {.node = target}}}, excluded);
   if (!alone.misfit) return alone;
   std::vector<Mover> closure = FindClosure(editor, guest, kMaxUnitVms);
   if (closure.size() == 1) return alone;
   closure[0].target.node = target;
   Unit all = closure.size() <= kMaxUnitVms
-                 ? PlanUnit(editor, reason, std::move(closure), excluded)
+                 ? PlanUnit(editor, rules, std::move(closure), excluded)
                  : Unit{.blocker = BlockedBy(guest.record, "affinity ties it to more than ",
                                              kMaxUnitVms, " VMs, which cannot move at once")};
   if (all.blocker && !all.misfit) all.misfit = alone.misfit;  // capacity might let it move alone
@@ -123,15 +147,15 @@ Unit PlanMove(const Editor& editor, PlacementReason reason, const Guest& guest, 
 }
 
 // Halving the list needs only a few plans, and still lets the failed nodes take turns.
-Unit PlanAvoidingFailures(const Editor& editor, PlacementReason reason, const Guest& guest) {
+Unit PlanAvoidingFailures(const Editor& editor, const MoveRules& rules, const Guest& guest) {
   for (auto avoided = absl::MakeConstSpan(guest.record.failed_nodes()); !avoided.empty();
        avoided = avoided.last(avoided.size() / 2)) {
     std::vector<uint64_t> excluded;
     for (const uint32_t node : avoided) Exclude(excluded, Fleet::RowOf(NodeId{node}));
-    Unit unit = PlanMove(editor, reason, guest, kNoNode, &excluded);
+    Unit unit = PlanMove(editor, rules, guest, kNoNode, &excluded);
     if (!unit.blocker) return unit;
   }
-  return PlanMove(editor, reason, guest, kNoNode);
+  return PlanMove(editor, rules, guest, kNoNode);
 }
 
 void RememberFailure(NodeId node, google::protobuf::RepeatedField<uint32_t>& nodes) {
@@ -151,7 +175,9 @@ void WaitForNode(const Editor& editor, const Guest& guest, const Unit& unit, Pre
   const HostNeeds host = NeedsOf(editor.table(), guest.record);
   Shape shape = {.topic = absl::HashOf(needs, size.of, guest.record.tenant(), preempts,
                                        guest.record.options().priority(), host.template_name,
-                                       host.capabilities),
+                                       host.capabilities, guest.record.cpu(),
+                                       guest.record.options().eviction(), guest.record.observed(),
+                                       unit.rules.reason, unit.rules.restarts_on),
                  .size = size,
                  .may_preempt = preempts == Preempts::kYes};
   if (editor.state().has_plugins()) shape.topic = absl::HashOf(shape.topic, guest.id());

@@ -22,6 +22,18 @@ std::string NodeName(const ClusterState& state, NodeId node) {
   return fleet.Contains(node) ? std::string(fleet.name(node)) : "";
 }
 
+// An older agent would give the guest ordinary memory, which it has not booked.
+std::string FindLackingPages(const ClusterState& state, const VmKey& key, NodeId node) {
+  const LifecycleTable& table = state.lifecycle();
+  if (!HasAgent(table.node(node)) ||
+      (table.host(node).capabilities() & stored::HostRecord::HUGE_PAGES) != 0)
+    return "";
+  const VmDetails vm = DescribeVm(state, key).value();
+  return vm.needs.empty()
+             ? ""
+             : FindLack(table, node, WithNeedsOf(StoredNeeds(vm.resources, vm.needs).vm));
+}
+
 void AddAssignment(const ClusterState& state, const VmKey& key, NodeId node,
                    std::vector<Assignment>& assignments) {
   const LifecycleTable& table = state.lifecycle();
@@ -38,6 +50,8 @@ void AddAssignment(const ClusterState& state, const VmKey& key, NodeId node,
                  .expects_guest = ExpectsGuest(record),
                  .resumes = record.resumes(),
                  .is_unblocked = record.unblocked()});
+  if (assignment.action == Action::kRun && !FindLackingPages(state, key, node).empty())
+    assignment.action = Action::kObserve;
   if (!IsMigrating(record)) return;
   Holding own = vm->holding();
   assignment.peer_holding = HoldingOf(table.hold(record.migration().hold()));
@@ -73,6 +87,10 @@ std::string ExplainState(const ClusterState& state, uint64_t id, const stored::V
     const NodeId late{static_cast<uint32_t>(*table.index().awaiting_report.begin())};
     return absl::StrCat("waiting for node \"", NodeName(state, late),
                         "\" to report or be fenced after the restore");
+  }
+  if (vm.parked() && !vm.stopped() && vm.message().empty()) {
+    return vm.has_migration() ? "a drain stops it, to start it on another node"
+                              : "a drain keeps it stopped until its node is uncordoned";
   }
   if (table.index().silent.contains(vm.node()))
     return "its node is silent, so this state may be outdated";
@@ -204,7 +222,13 @@ std::optional<VmStatus> FindVmStatus(const ClusterState& state, const VmKey& key
       .target_holding = HoldingOf(table.hold(record.migration().hold())),
       .config = record.config(),
       .guest = record.status(),
-      .is_unblocked = record.unblocked()};
+      .is_unblocked = record.unblocked(),
+      .is_parked = record.parked()};
+  if (status.message.empty() && ShouldRun(record) && record.observed() != stored::VM_RUNNING) {
+    if (const std::string why = FindLackingPages(state, key, vm->node); !why.empty())
+      status.message = "its node " + why;
+  }
+  if (IsAtRest(record)) status.guest.clear_migration_blocker();
   if (!IsPaused(record)) status.guest.clear_pause();
   if (IsAtRest(record) && !IsMigrating(record)) status.guest.clear_ip_addresses();
   if (!record.warning().empty())

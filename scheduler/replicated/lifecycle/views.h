@@ -69,6 +69,7 @@ struct VmStatus {
   stored::GuestConfig config{};
   stored::GuestStatus guest{};
   bool is_unblocked = false;
+  bool is_parked = false;
 };
 
 // Of a placed or pending VM.

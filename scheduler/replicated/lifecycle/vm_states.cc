@@ -72,7 +72,10 @@ void Reassign(Presently guest, stored::VmRecord& vm) {
   vm.set_generation(vm.generation() + 1);
   vm.clear_restart_at();
   vm.clear_resumes();
-  if (guest == Presently::kDown) vm.clear_restarting();
+  if (guest == Presently::kDown) {
+    vm.clear_restarting();
+    vm.clear_cpu();
+  }
   if (ShouldRun(vm)) {
     vm.set_observed(guest == Presently::kRunning ? stored::VM_RUNNING : stored::VM_STARTING);
   } else {
@@ -122,6 +125,7 @@ void ApplyReport(const LifecycleTable& table, uint64_t now, stored::VmState repo
       MarkFailed(table, now, exit, vm);
   } else if (reported == stored::VM_STOPPED) {
     if (vm.restarting()) return Reassign(Presently::kDown, vm);
+    vm.clear_cpu();
     vm.set_down_generation(GenerationOf(table, vm));
     if (!ShouldRun(vm)) vm.set_observed(stored::VM_STOPPED);
   }

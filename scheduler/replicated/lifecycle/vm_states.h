@@ -40,15 +40,13 @@ inline stored::VmState ImplicitState(const LifecycleTable& table, NodeId node) {
 // The VM's record, or the one that it implicitly has.
 stored::VmRecord RecordOf(const LifecycleTable& table, const VmKey& key, const VmPlacement& vm);
 
-inline uint64_t GenerationOf(const LifecycleTable& table, const stored::VmRecord& vm) {
-  return table.cluster().generation_base() + vm.generation() + 1;
-}
+using scheduler::GenerationOf;
 
 inline bool IsAtRest(const stored::VmRecord& vm) {
   return vm.observed() == stored::VM_STOPPED || vm.observed() == stored::VM_FAILED;
 }
 inline bool ShouldRun(const stored::VmRecord& vm) {
-  return !vm.stopped() && vm.preempted_by() == 0 && !vm.restarting();
+  return !vm.stopped() && vm.preempted_by() == 0 && !vm.restarting() && !vm.parked();
 }
 
 // Whether the VM's node has reported the guest, and not yet that it is down.

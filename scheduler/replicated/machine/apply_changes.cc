@@ -108,7 +108,10 @@ class ChangeApplier {
   bool BookVm(const stored::Vm& vm, const VmPlacement& placement) {
     return IsWellFormed(vm) && state_.vm_count() < state_.limits().max_vms &&
            !state_.FindVm(KeyOf(vm)) &&
-           state_.BookVm(KeyOf(vm), {.needs = Text(vm.needs()), .labels = Text(vm.labels())},
+           state_.BookVm(KeyOf(vm),
+                         {.needs = Text(vm.needs()),
+                          .labels = Text(vm.labels()),
+                          .storage_pool = vm.storage_pool()},
                          placement);
   }
 
@@ -164,6 +167,8 @@ class ChangeApplier {
     if (record.replaces_rules()) return state_.SetGroupRules(record.name(), record.value()).ok();
     if (record.kind() == stored::Definition::GROUP)
       return state_.SetGroup(record.name(), record.value()).ok();
+    if (record.kind() == stored::Definition::POOL)
+      return state_.SetPool(record.name(), record.value()).ok();
     return record.kind() == stored::Definition::QUOTA &&
            state_.SetQuota(record.name(), record.value()).ok();
   }

@@ -235,6 +235,13 @@ absl::Status ClusterState::SetQuota(absl::string_view tenant, absl::string_view 
   return status;
 }
 
+absl::Status ClusterState::SetPool(absl::string_view name, absl::string_view pool) {
+  if (level_ < kAutomationLevel) return absl::FailedPreconditionError("pools need feature level 5");
+  absl::Status status = SetEncodedPool(ledger_, name, pool);
+  if (status.ok()) Define({.kind = DefinitionKind::kPool, .name = std::string(name)}, pool);
+  return status;
+}
+
 void ClusterState::Record(const Command& command, const Outcome& outcome,
                           absl::string_view details) {
   if (!raised()) return RecordOutcome(command.request_id, outcome);
@@ -304,6 +311,7 @@ void ClusterState::SkipNumbers() {
 
 absl::Status ClusterState::RestoreDefinition(const DefinitionKey& key,
                                              absl::string_view definition) {
+  if (key.kind == DefinitionKind::kPool) return SetPool(key.name, definition);
   return key.kind == DefinitionKind::kGroup ? SetGroup(key.name, definition)
                                             : SetQuota(key.name, definition);
 }

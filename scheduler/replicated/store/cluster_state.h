@@ -163,6 +163,7 @@ class ClusterState {
   absl::Status SetGroup(absl::string_view name, absl::string_view rules);  // none: it goes
   absl::Status SetGroupRules(absl::string_view name, absl::string_view rules);
   absl::Status SetQuota(absl::string_view tenant, absl::string_view quota);
+  absl::Status SetPool(absl::string_view name, absl::string_view pool);  // none: it goes
   void RemoveVm(const VmKey& key, const VmPlacement& placement);
   void RelabelVm(const VmKey& key, absl::string_view labels);
   void Record(const Command& command, const Outcome& outcome, absl::string_view details = {});

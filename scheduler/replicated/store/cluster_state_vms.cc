@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "memory_optimization/scratch.h"
 #include "scheduler/replicated/store/change_details.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/state_elements.h"
@@ -50,6 +51,11 @@ bool ClusterState::Book(const VmKey& key, const NewVm& texts, const VmPlacement&
 }
 
 bool ClusterState::BookVm(const VmKey& key, const NewVm& texts, const VmPlacement& placement) {
+  if (!texts.storage_pool.empty()) {
+    const memory::Scratch<std::string> needs;
+    return specs_.EncodeInPool(placement.resources, texts, *needs) &&
+           BookVm(key, {.needs = *needs, .labels = texts.labels}, placement);
+  }
   if (!Book(key, texts, placement)) return false;
   InsertVm(key, texts, placement);
   return true;

@@ -12,7 +12,8 @@ namespace blixard::scheduler {
 
 bool IsValidKey(const DefinitionKey& key) {
   if (key.kind == DefinitionKind::kGroup) return ValidateGroupName(key.name).ok();
-  return key.kind == DefinitionKind::kQuota && IsValidName(key.name);
+  return (key.kind == DefinitionKind::kQuota || key.kind == DefinitionKind::kPool) &&
+         IsValidName(key.name);
 }
 
 std::vector<GroupRule> RulesOf(const GroupTable& groups, GroupTable::GroupId group) {
@@ -25,6 +26,13 @@ absl::Status SetEncodedGroup(Ledger& ledger, absl::string_view name, absl::strin
   if (rules.empty()) return ledger.RemoveGroup(name);
   absl::StatusOr<std::vector<GroupRule>> decoded = DecodeRules(rules);
   return decoded.ok() ? ledger.DefineGroup(name, *std::move(decoded)) : decoded.status();
+}
+
+absl::Status SetEncodedPool(Ledger& ledger, absl::string_view name, absl::string_view pool) {
+  if (pool.empty()) return ledger.RemovePool(name);
+  PoolSpec spec = {.name = std::string(name)};
+  absl::Status status = DecodePool(pool, spec);
+  return status.ok() ? ledger.SetPool(spec) : status;
 }
 
 absl::Status SetEncodedQuota(Ledger& ledger, absl::string_view tenant, absl::string_view quota) {

@@ -1,4 +1,4 @@
-// Groups and quotas as the replicated state keeps them.
+// Groups, quotas and pools as the replicated state keeps them.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_STORE_DEFINITIONS_H_
 #define BLIXARD_SCHEDULER_REPLICATED_STORE_DEFINITIONS_H_
 
@@ -14,8 +14,8 @@
 
 namespace blixard::scheduler {
 
-// Groups and quotas as they were given (spec_codec.h), by kind and name.
-enum class DefinitionKind : uint8_t { kGroup = 1, kQuota = 2 };
+// Groups, quotas and pools as they were given (spec_codec.h), by kind and name.
+enum class DefinitionKind : uint8_t { kGroup = 1, kQuota = 2, kPool = 3 };
 struct DefinitionKey {
   DefinitionKind kind = DefinitionKind::kGroup;
   std::string name{};
@@ -28,9 +28,10 @@ bool IsValidKey(const DefinitionKey& key);
 
 std::vector<GroupRule> RulesOf(const GroupTable& groups, GroupTable::GroupId group);
 
-// Each decodes a definition and applies it to the ledger. An empty one removes the group or quota.
+// Each decodes a definition and applies it to the ledger. An empty one removes the object.
 absl::Status SetEncodedGroup(Ledger& ledger, absl::string_view name, absl::string_view rules);
 absl::Status SetEncodedQuota(Ledger& ledger, absl::string_view tenant, absl::string_view quota);
+absl::Status SetEncodedPool(Ledger& ledger, absl::string_view name, absl::string_view pool);
 
 }  // namespace blixard::scheduler
 

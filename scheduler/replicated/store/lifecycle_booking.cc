@@ -31,6 +31,7 @@ std::optional<Claim> ResolveHold(const stored::Hold& hold, SpecCache& specs,
   absl::StatusOr<Claim> claim = transaction.Resolve(decoded.For(owner));
   if (!claim.ok()) return std::nullopt;
   claim->counts_for_tenant = hold.counts_toward_quota();
+  claim->counts_for_pools = hold.counts_toward_quota() || hold.kind() == stored::Hold::RESERVATION;
   claim->vm = nullptr;
   return *claim;
 }
@@ -38,6 +39,19 @@ std::optional<Claim> ResolveHold(const stored::Hold& hold, SpecCache& specs,
 // The size of an unknown guest is not booked, so nothing says how much its node has left.
 bool TakesNoVms(const stored::NodeRecord& node) {
   return !IsHealthy(node) || !node.unknown_vms().empty();
+}
+
+// A preempted VM has no node while it waits, but its disks still fill their pool.
+bool BookPreempted(const stored::Record* record, int32_t sign, SpecCache& specs,
+                   Transaction& transaction) {
+  if (record == nullptr || record->submission().vm() == 0) return true;
+  const Fleet& fleet = transaction.ledger().fleet();
+  for (const NewVm& vm : ReadBatch(record->submission().batch())) {
+    const std::optional<DecodedVm> decoded = specs.Decode(vm.resources, vm.needs);
+    if (!decoded || !fleet.CheckPoolsExist(decoded->config().spec).ok()) return false;
+    transaction.BookPools({.demand = fleet.Count(decoded->config().spec)}, sign);
+  }
+  return true;
 }
 
 }  // namespace
@@ -68,6 +82,14 @@ bool BookRecord(const stored::Record* before, const stored::Record* after, SpecC
     const bool is_unavailable = after && TakesNoVms(after->node());
     if (fleet.is_unavailable(node) != is_unavailable)
       transaction.SetUnavailable(node, is_unavailable);
+  } else if (either.has_host()) {
+    const NodeId node{static_cast<uint32_t>(either.id())};
+    if (fleet.Contains(node))
+      transaction.SetCpuFeatures(node, after ? after->host().cpu_features() : "");
+  } else if (either.has_submission()) {
+    if (!BookPreempted(before, -1, specs, transaction) ||
+        !BookPreempted(after, 1, specs, transaction))
+      return false;
   } else if (either.has_hold()) {
     if (before && before->hold().node() != either.hold().node()) return false;
     if (before) ReleaseHold(before->hold(), specs, transaction);

@@ -81,6 +81,9 @@ struct Indexer {
 
   void Visit(const stored::VmRecord& vm) const {
     Visit(vm.config());
+    if (vm.cpu() != 0 && (index.cpu_references[vm.cpu()] += sign) == 0)
+      index.cpu_references.erase(vm.cpu());
+    if (vm.parked()) List(index.parked_by_node, NodeId{vm.node()});
     if (IsPaused(vm)) index.paused_vms += sign;
     if (IsBlocked(vm)) index.blocked_vms += sign;
     if (!vm.warning().empty()) index.warned_vms += sign;
@@ -145,6 +148,8 @@ struct Indexer {
     if (record.has_policy()) Visit(record.policy());
     if (record.has_host()) Visit(record.host());
     if (record.has_user_data()) Visit(record.user_data());
+    if (record.has_cpu_features() && sign > 0) index.cpus_by_features[record.cpu_features()] = id;
+    if (record.has_cpu_features() && sign < 0) index.cpus_by_features.erase(record.cpu_features());
   }
 };
 

@@ -49,6 +49,9 @@ struct LifecycleIndexes {
   std::set<uint64_t> tied_migrations{};  // of VMs that affinity makes move together
   std::set<uint64_t> failed_vms{};
   IdIndex<uint64_t> victims_by_operation{};
+  IdIndex<NodeId> parked_by_node{};
+  absl::flat_hash_map<std::string, uint64_t> cpus_by_features{};
+  absl::flat_hash_map<uint64_t, int64_t> cpu_references{};
   int64_t paused_vms = 0;
   int64_t blocked_vms = 0;  // that cannot start again
   int64_t warned_vms = 0;
@@ -104,6 +107,10 @@ class LifecycleTable {
   const stored::UserData& user_data(uint64_t id) const {
     return At(RecordKind::kUserData, id).user_data();
   }
+  // Those of the VM's running guest; empty if they are unknown.
+  const std::string& cpu_features(const stored::VmRecord& vm) const {
+    return At(RecordKind::kCpuFeatures, vm.cpu()).cpu_features();
+  }
   const stored::VmRecord& vm(uint64_t id) const { return At(RecordKind::kVm, id).vm(); }
   const stored::Hold& hold(uint64_t id) const { return At(RecordKind::kHold, id).hold(); }
   const stored::Operation& operation(uint64_t id) const {
@@ -152,6 +159,9 @@ inline bool HasTenant(const stored::Operation& operation) {
 inline bool IsBooked(const stored::Hold& hold) {
   return hold.vcpu_milli() > 0 || hold.kind() == stored::Hold::SHRINK;
 }
+inline uint64_t GenerationOf(const LifecycleTable& table, const stored::VmRecord& vm) {
+  return table.cluster().generation_base() + vm.generation() + 1;
+}
 inline bool IsMigrating(const stored::VmRecord& vm) {
   return vm.migration().phase() != stored::Migration::QUEUED;
 }
@@ -168,6 +178,10 @@ inline bool IsTiedToNode(const stored::VmRecord& vm) {
   return IsBlocked(vm) || (!vm.unblocked() && !vm.status().local_state().empty());
 }
 inline bool HasAgent(const stored::NodeRecord& node) { return node.incarnation() != 0; }
+// Whether the node has an agent that reports the status of its host and guests.
+inline bool HasHostStatus(const LifecycleTable& table, NodeId node) {
+  return HasAgent(table.node(node)) && table.Has(RecordKind::kHost, static_cast<uint32_t>(node));
+}
 inline stored::VmState ObservedState(const stored::VmRecord& vm) {
   return IsMigrating(vm) ? stored::VM_MIGRATING : vm.observed();
 }

@@ -6,8 +6,13 @@ namespace blixard::scheduler {
 
 bool IsEmptyInMaintenance(const Fleet& fleet, const LifecycleTable& table, NodeId node) {
   const stored::NodeRecord& record = table.node(node);
+  uint32_t down = 0;
+  for (const uint64_t id : IdsOf(table.index().parked_by_node, node)) {
+    const stored::VmRecord& vm = table.vm(id);
+    down += vm.observed() == stored::VM_STOPPED && vm.down_generation() == GenerationOf(table, vm);
+  }
   // The fleet counts booked holds among the VMs.
-  return fleet.is_cordoned(node) && fleet.room(Fleet::RowOf(node)).vms == 0 &&
+  return fleet.is_cordoned(node) && fleet.room(Fleet::RowOf(node)).vms == down &&
          record.unknown_vms().empty() && !record.awaits_report();
 }
 

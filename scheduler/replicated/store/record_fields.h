@@ -64,7 +64,8 @@ inline NodeReasons ReasonsOf(const stored::Decision& decision) {
   std::copy_n(counts.begin(), std::min<size_t>(counts.size(), kMisfits), reasons.reasons.begin());
   reasons.nodes = std::accumulate(counts.begin(), counts.end(), 0U);
   for (const stored::FilterCount& filter : decision.filters())
-    reasons.filters.push_back({filter.name(), filter.nodes()});
+    reasons.filters.push_back(
+        {filter.name(), filter.nodes(), static_cast<Misfit>(filter.reason())});
   return reasons;
 }
 

@@ -22,8 +22,8 @@ Resources ResourcesOf(absl::string_view encoded) {
 
 uint64_t EstimateBytes(absl::string_view key, const VmNeeds& needs) {
   const VmSpec& vm = needs.vm;
-  size_t strings = needs.groups.size() + vm.devices.models.size() + 2 * vm.others.size() +
-                   3 * vm.tolerations.size();
+  size_t strings = needs.groups.size() + vm.devices.models.size() +
+                   2 * (vm.others.size() + vm.pools.size()) + 3 * vm.tolerations.size();
   for (const LabelExpression& each : vm.required) strings += 2 + each.values.size();
   for (const Preference& each : vm.preferred) strings += 3 + each.expression.values.size();
   for (const auto& alternative : vm.alternatives) {
@@ -70,6 +70,14 @@ std::optional<DecodedVm> SpecCache::Decode(const Resources& resources, absl::str
   SharedNeeds needs = Find(encoded);
   if (needs == nullptr) return std::nullopt;
   return DecodedVm(ResourcesOf(encoded), std::move(needs), LifetimeOf(encoded));
+}
+
+bool SpecCache::EncodeInPool(const Resources& resources, const NewVm& vm, std::string& out) {
+  std::optional<DecodedVm> decoded = Decode(resources, vm.needs);
+  if (!decoded || !IsValidName(vm.storage_pool)) return false;
+  decoded->mutable_storage_pool().assign(vm.storage_pool.data(), vm.storage_pool.size());
+  EncodeNeedsOf(decoded->config(), out);
+  return out.size() <= kMaxSpecBytes;
 }
 
 uint32_t LifetimeOf(absl::string_view encoded) {

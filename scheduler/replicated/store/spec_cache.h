@@ -14,6 +14,7 @@
 #include "memory_optimization/object_pool.h"
 #include "scheduler/model/vm_config.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/format/vm_batch.h"
 #include "scheduler/state/ledger.h"
 
 namespace blixard::scheduler {
@@ -28,6 +29,7 @@ class DecodedVm {
 
   const VmConfig& config() const { return *config_; }
   std::vector<std::string>& mutable_groups() { return config_->groups; }  // not those of needs()
+  std::string& mutable_storage_pool() { return config_->spec.storage_pool; }  // likewise
   const SharedNeeds& needs() const { return needs_; }
 
   // Points into this object.
@@ -54,6 +56,9 @@ class SpecCache {
 
   // `resources` counts only if `encoded` is empty. Returns nullopt if it is invalid.
   std::optional<DecodedVm> Decode(const Resources& resources, absl::string_view encoded);
+
+  // Appends the needs of `vm` with its NewVm::storage_pool. Returns false if they are invalid.
+  bool EncodeInPool(const Resources& resources, const NewVm& vm, std::string& out);
 
  private:
   memory::ArcCache<std::string, VmNeeds> cache_;

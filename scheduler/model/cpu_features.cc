@@ -1,0 +1,59 @@
+#include "scheduler/model/cpu_features.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "scheduler/model/labels.h"
+
+namespace blixard::scheduler {
+namespace {
+
+absl::string_view TakeName(absl::string_view& joined) {
+  const absl::string_view name = joined.substr(0, joined.find(','));
+  joined.remove_prefix(std::min(joined.size(), name.size() + 1));
+  return name;
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> JoinCpuFeatures(absl::Span<const std::string> names) {
+  size_t bytes = 0;
+  for (const std::string& name : names) bytes += name.size() + 1;
+  if (bytes > kMaxCpuFeatureBytes) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("cpu_features: want at most ", kMaxCpuFeatureBytes, " bytes, got ", bytes));
+  }
+  std::string joined;
+  for (const absl::string_view name : std::set<absl::string_view>(names.begin(), names.end())) {
+    if (!IsValidResourceName(name)) return ValidateResourceName("cpu_features", name);
+    absl::StrAppend(&joined, joined.empty() ? "" : ",", name);
+  }
+  return joined;
+}
+
+std::vector<std::string> SplitCpuFeatures(absl::string_view joined) {
+  std::vector<std::string> names;
+  while (!joined.empty()) names.emplace_back(TakeName(joined));
+  return names;
+}
+
+absl::string_view FindMissingCpuFeature(const CpuPair& cpus) {
+  auto [guest, host] = cpus;
+  if (host.empty() || guest == host) return {};
+  absl::string_view offered;
+  while (!guest.empty()) {
+    const absl::string_view needed = TakeName(guest);
+    while (offered < needed && !host.empty()) offered = TakeName(host);
+    if (offered != needed) return needed;
+  }
+  return {};
+}
+
+}  // namespace blixard::scheduler
