@@ -10,12 +10,14 @@
 #include "rpc/cli/command_line.h"
 #include "rpc/cli/connection_flags.h"
 #include "rpc/cli/contexts_command.h"
+#include "rpc/cli/cpu_features_command.h"
 #include "rpc/cli/group_command.h"
 #include "rpc/cli/node_command.h"
 #include "rpc/cli/node_lifecycle.h"
 #include "rpc/cli/operation_command.h"
 #include "rpc/cli/plan_commands.h"
 #include "rpc/cli/policy_commands.h"
+#include "rpc/cli/pool_command.h"
 #include "rpc/cli/replay_command.h"
 #include "rpc/cli/tenant_command.h"
 #include "rpc/cli/vm_command.h"
@@ -61,12 +63,14 @@ int main(int argc, char** argv) {
   blixard::rpc::AddNodeCommand(app, context);
   blixard::rpc::AddNodeLifecycle(*app.get_subcommand("node"), context);
   blixard::rpc::AddOperationCommand(app, context);
+  blixard::rpc::AddPoolCommand(app, context);
   blixard::rpc::AddRebalanceCommand(app, context);
   blixard::rpc::AddReplayCommand(app, context);
   blixard::rpc::AddReservationCommand(app, context);
   blixard::rpc::AddTenantCommand(app, context);
   blixard::rpc::AddTenantLimits(*app.get_subcommand("tenant"), context);
   blixard::rpc::AddVmCommand(app, context);
+  blixard::rpc::AddCpuFeatures(app, context);
   blixard::rpc::AddWalCommand(app, context);
   blixard::rpc::AddWatchCommand(app, context);
   app.parse_complete_callback([&] { blixard::rpc::CompleteConnection(app, context); });

@@ -83,6 +83,24 @@ absl::StatusOr<v1::NamedAmount> ParseAmount(absl::string_view text) {
   return amount;
 }
 
+absl::StatusOr<v1::NamedAmount> ParsePool(const std::string& text) {
+  const auto amount = ParseAmount(text.find('=') == std::string::npos ? text + "=0" : text);
+  return amount.ok() ? amount : Want("NAME or NAME=AMOUNT (e.g. oracle=2)", text);
+}
+
+absl::StatusOr<v1::CellResource> ParseCellResource(absl::string_view text) {
+  const std::pair<std::string, std::string> parts = absl::StrSplit(text, absl::MaxSplits('=', 1));
+  v1::CellResource resource;
+  resource.set_name(parts.first);
+  for (const absl::string_view word : absl::StrSplit(parts.second, ',')) {
+    uint32_t amount = 0;
+    if (parts.first.empty() || !absl::SimpleAtoi(word, &amount))
+      return Want("a name and an amount for each cell (e.g. sriov=8,8)", text);
+    resource.add_amounts(amount);
+  }
+  return resource;
+}
+
 template <class Parse, class Add>
 absl::Status ParseEach(const std::vector<std::string>& words, const Parse& parse, const Add& add) {
   for (const std::string& word : words) {
@@ -175,6 +193,17 @@ absl::Status AddGpus(const std::vector<std::string>& words, Repeated<v1::Gpus>* 
 absl::Status AddAmounts(const std::vector<std::string>& words, Repeated<v1::NamedAmount>* amounts) {
   return ParseEach(words, ParseAmount,
                    [&](const v1::NamedAmount& parsed) { *amounts->Add() = parsed; });
+}
+
+absl::Status AddPools(const std::vector<std::string>& words, Repeated<v1::NamedAmount>* pools) {
+  return ParseEach(words, ParsePool,
+                   [&](const v1::NamedAmount& parsed) { *pools->Add() = parsed; });
+}
+
+absl::Status AddCellResources(const std::vector<std::string>& words,
+                              Repeated<v1::CellResource>* resources) {
+  return ParseEach(words, ParseCellResource,
+                   [&](const v1::CellResource& parsed) { *resources->Add() = parsed; });
 }
 
 absl::Status OfFlag(absl::string_view flag, const absl::Status& status) {

@@ -41,6 +41,12 @@ absl::Status AddGpus(const std::vector<std::string>& words, Repeated<v1::Gpus>* 
 // NAME=AMOUNT.
 absl::Status AddAmounts(const std::vector<std::string>& words, Repeated<v1::NamedAmount>* amounts);
 
+// NAME[=AMOUNT].
+absl::Status AddPools(const std::vector<std::string>& words, Repeated<v1::NamedAmount>* pools);
+// NAME=AMOUNT,AMOUNT...
+absl::Status AddCellResources(const std::vector<std::string>& words,
+                              Repeated<v1::CellResource>* resources);
+
 // Prefixes an error with the flag that caused it.
 absl::Status OfFlag(absl::string_view flag, const absl::Status& status);
 

@@ -111,7 +111,8 @@ void AddNodeCommand(CLI::App& app, CommandContext& context) {
       ->footer("Example:\n  blixardctl node cordon rack1-a");
   add("uncordon", "Mark a node as schedulable", Uncordon)
       ->footer(
-          "This cancels the node's drain and aborts its migrations.\n\nExample:\n  blixardctl node "
+          "This cancels the node's drain, aborts its migrations and starts the VMs that it has "
+          "stopped.\n\nExample:\n  blixardctl node "
           "uncordon rack1-a");
   CLI::App* const remove = add("remove", "Remove a node that hosts no VMs", RemoveNode);
   remove->footer("Example:\n  blixardctl node remove rack1-a --yes");

@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
+#include "rpc/cli/choice_flag.h"
 #include "rpc/cli/confirmation.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/node_show.h"
@@ -30,6 +31,7 @@ struct MaintenanceFlags {
   std::vector<std::string> names;  // of a drain or fence
   std::optional<uint64_t> incarnation;
   bool force = false;
+  v1::EvictionStrategy fallback = v1::EVICTION_STRATEGY_MIGRATE;
   Confirmation confirmation;
   RunFlags run;
 };
@@ -47,7 +49,9 @@ absl::Status Drain(const MaintenanceFlags& flags, const CommandContext& context)
   };
   v1::DrainNodeRequest one;
   one.set_name(flags.names[0]);
+  one.set_fallback(flags.fallback);
   v1::DrainNodesRequest several;
+  several.set_fallback(flags.fallback);
   several.mutable_names()->Assign(flags.names.begin(), flags.names.end());
   return flags.names.size() == 1 ? run(one) : run(several);
 }
@@ -230,12 +234,19 @@ void AddNodeLifecycle(CLI::App& node, CommandContext& context) {
     RunStep(command, flags, context, step);
     return command;
   };
-  flags->run.AddAll(
+  CLI::App& drain =
       add("drain", "Cordon nodes and migrate their VMs away",
           "Up to 500 nodes are planned together, so no VM moves to another of them. "
-          "Waits, and exits with code 0 once they are empty. If the drain is blocked or a step "
+          "Waits, and exits with code 0 once no VM runs on them. If the drain is blocked or a step "
           "awaits confirmation, names the VM and exits with code 1 while the drain stays active.",
-          Drain, flags->names));
+          Drain, flags->names);
+  AddChoice<v1::EvictionStrategy>(
+      drain, "--fallback",
+      {{"restart", v1::EVICTION_STRATEGY_RESTART}, {"stop", v1::EVICTION_STRATEGY_STOP}},
+      [flags](v1::EvictionStrategy fallback) { flags->fallback = fallback; },
+      "For VMs that cannot leave by their own eviction strategy: restart them elsewhere, or keep "
+      "them stopped until the uncordon. Default: they block the drain");
+  flags->run.AddAll(drain);
   CLI::App& fence =
       add("fence", "Declare nodes powered off and restart their VMs elsewhere",
           "Power the node off first: this command does not. If its agent is not "

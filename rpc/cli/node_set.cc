@@ -38,6 +38,7 @@ struct NodeSetFlags {
   std::vector<std::string> remove_tenants;
   std::vector<uint32_t> remove_failed_gpus;
   bool remove_cells = false;
+  bool remove_gpu_cells = false;
   bool remove_overcommit = false;
   bool remove_reserved = false;
 };
@@ -48,6 +49,7 @@ void AddRemovals(const NodeSetFlags& flags, v1::PatchNodeRequest* patch) {
   AppendTo(patch->mutable_remove_others(), flags.remove_resources);
   AppendTo(patch->mutable_remove_tenants(), flags.remove_tenants);
   AppendTo(patch->mutable_remove_failed_gpus(), flags.remove_failed_gpus);
+  patch->set_remove_gpu_cells(flags.remove_gpu_cells);
   if (flags.remove_cells) patch->set_even_cells(0);
   if (flags.remove_overcommit) {
     constexpr uint32_t kOneToOne = 1000;
@@ -147,6 +149,7 @@ void AddRemovalFlags(CLI::App& set, NodeSetFlags& flags) {
           "Return the GPU with this index to service. Repeatable")
       ->delimiter(',');
   set.add_flag("--remove-numa-cells", flags.remove_cells, "Remove the NUMA topology");
+  set.add_flag("--remove-gpu-cells", flags.remove_gpu_cells, "Forget the NUMA cells of the GPUs");
   set.add_flag("--remove-overcommit", flags.remove_overcommit, "Reset all overcommit ratios to 1");
   set.add_flag("--remove-reserved", flags.remove_reserved, "Reserve nothing for the host");
 }

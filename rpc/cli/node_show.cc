@@ -49,7 +49,8 @@ std::vector<std::string> DescribeCells(const v1::Node& node) {
 std::vector<std::string> DescribeGpus(const v1::Node& node) {
   std::vector<std::string> lines;
   for (const v1::GpuUsage& gpu : node.gpus()) {
-    lines.push_back(fmt::format("{}: {}, {}/1 used{}", lines.size(), gpu.model(),
+    lines.push_back(fmt::format("{}: {}{}, {}/1 used{}", lines.size(), gpu.model(),
+                                gpu.has_cell() ? absl::StrCat(" on NUMA cell ", gpu.cell()) : "",
                                 FormatMilli(gpu.used_milli()), gpu.failed() ? ", failed" : ""));
   }
   return lines;
@@ -62,6 +63,8 @@ std::vector<std::string> DescribeHardware(const v1::NodeTraits& traits) {
   for (const v1::NamedAmount& other : traits.others()) {
     parts.push_back(fmt::format("{} {}", other.amount(), other.name()));
   }
+  for (const v1::CellResource& each : traits.cell_resources())
+    parts.push_back(fmt::format("{} {}", absl::StrJoin(each.amounts(), "+"), each.name()));
   for (const v1::Gpus& gpus : traits.gpus())
     parts.push_back(fmt::format("{} x {}", gpus.count(), gpus.model()));
   return parts;
@@ -77,6 +80,12 @@ void PrintUsage(const v1::Node& node) {
   for (const v1::ResourceUsage& other : node.others()) {
     others.push_back(
         fmt::format("{}: {}/{} used", other.name(), other.used(), other.allocatable()));
+    for (const v1::CellResource& each : node.traits().cell_resources()) {
+      if (each.name() != other.name() || each.amounts_size() != other.used_by_cell_size()) continue;
+      for (int cell = 0; cell < each.amounts_size(); ++cell)
+        absl::StrAppend(&others.back(), cell == 0 ? "; by cell " : ", ", other.used_by_cell(cell),
+                        "/", each.amounts(cell));
+    }
   }
   PrintField("resources", others);
 }
@@ -101,6 +110,7 @@ void PrintNode(const v1::GetNodeResponse& response) {
   if (node.has_allocatable())
     PrintField("allocatable", DescribeCapacity(node.allocatable(), traits));
   PrintUsage(node);
+  PrintField("storage pool", node.default_storage_pool());
   PrintField("VMs", absl::StrCat(node.vms()));
 }
 
@@ -122,6 +132,7 @@ std::string SummarizeNode(const v1::Node& node) {
   if (!traits.taints().empty()) parts.emplace_back("tainted");
   add("reserved for ", absl::StrJoin(traits.tenants(), ","));
   if (traits.reserved().ByteSizeLong() > 0) add("host reserves ", Describe(traits.reserved()));
+  add("storage pool ", node.default_storage_pool());
   add("overcommit ", DescribeOvercommit(traits.overcommit()));
   add("", absl::StrJoin(DescribeHardware(traits), ", "));
   uint64_t gpu_milli = 0;

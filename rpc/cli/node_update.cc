@@ -1,5 +1,6 @@
 #include "rpc/cli/node_update.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -51,6 +52,13 @@ void CarryOver(const v1::NodeTraits& before, v1::NodeTraits* after) {
   *after->mutable_tenants() = before.tenants();
   const auto old_gpus = IdentifyGpus(before);
   const auto new_gpus = IdentifyGpus(*after);
+  if (before.cells_size() == after->cells_size()) {
+    for (const v1::CellResource& each : before.cell_resources()) {
+      if (std::ranges::count(after->others(), each.name(), &v1::NamedAmount::name) == 0)
+        *after->add_cell_resources() = each;
+    }
+    if (old_gpus == new_gpus) *after->mutable_gpu_cells() = before.gpu_cells();
+  }
   for (uint32_t index = 0; index < new_gpus.size(); ++index) {
     for (const uint32_t failed : before.failed_gpus()) {
       if (failed < old_gpus.size() && old_gpus[failed] == new_gpus[index])
@@ -73,6 +81,10 @@ std::map<std::string, std::string> ListAttributes(const v1::NodeTraits& traits) 
     attributes["resource " + other.name()] =
         absl::StrCat("resource ", other.name(), "=", other.amount());
   }
+  for (const v1::CellResource& each : traits.cell_resources())
+    attributes["resource " + each.name()] =
+        absl::StrCat("resource ", each.name(), "=", absl::StrJoin(each.amounts(), ","));
+  if (!traits.gpu_cells().empty()) attributes["gpu-cells"] = "the NUMA cells of the GPUs";
   if (!traits.cells().empty())
     attributes["cells"] = absl::StrCat(traits.cells().size(), " NUMA cells");
   return attributes;

@@ -25,6 +25,9 @@ std::string DescribeOptions(const v1::VmStatus& status) {
   if (options.priority() != 0) parts.push_back(absl::StrCat("priority ", options.priority()));
   if (options.preemptible()) parts.emplace_back("preemptible");
   if (options.pinned()) parts.emplace_back("pinned");
+  if (options.eviction() == v1::EVICTION_STRATEGY_RESTART)
+    parts.emplace_back("a drain restarts it elsewhere");
+  if (options.eviction() == v1::EVICTION_STRATEGY_STOP) parts.emplace_back("a drain stops it");
   if (options.restart_without_fence()) parts.emplace_back("restarts without a fence");
   if (status.guest_options().keep_disks()) parts.emplace_back("keeps its disks");
   if (status.has_user_data()) parts.emplace_back("has user data");
@@ -39,6 +42,11 @@ std::string DescribeTemplate(const v1::HostStatus::Template& each) {
   if (!each.problem().empty()) notes.push_back("unusable: " + each.problem());
   return notes.empty() ? each.name()
                        : absl::StrCat(each.name(), " (", absl::StrJoin(notes, ", "), ")");
+}
+
+void PrintCpu(int features, const char* object) {
+  if (features > 0)
+    PrintField("CPU features", fmt::format("{}; see blixardctl {} cpu-features", features, object));
 }
 
 void PrintHost(const v1::HostStatus& host) {
@@ -70,6 +78,8 @@ std::string DescribeProgress(const v1::Operation& operation) {
                   is_blocked ? "blocked" : EnumWords(v1::Operation::State_Name(operation.state())),
                   operation.done(), operation.total(),
                   operation.kind() == v1::Operation::RESERVE ? "used" : "done");
+  if (operation.stopped() > 0)
+    absl::StrAppend(&text, " (", operation.stopped(), " stopped until the uncordon)");
   if (operation.failed() > 0) absl::StrAppend(&text, ", ", operation.failed(), " failed");
   if (!operation.blocked_vm().empty()) {
     absl::StrAppend(&text, ": VM ", VmName(operation.blocked_tenant(), operation.blocked_vm()));
@@ -107,6 +117,7 @@ std::string DescribeState(const v1::Vm& vm) {
     text = guest.pause() == v1::GuestStatus::SUSPENDED ? "suspended" : "paused";
   if (!vm.status().unblocked() && !(guest.changed_disks().empty() && guest.departure().empty()))
     text += ", blocked";
+  if (vm.status().stopped_by_drain()) text += " for a drain";
   if (vm.status().target().empty()) return text;
   const bool has_begun = vm.status().observed() == v1::VM_STATE_MIGRATING;
   return absl::StrCat(text, has_begun ? " to " : ", will migrate to ", vm.status().target(),
@@ -137,6 +148,8 @@ void PrintStatus(const v1::Vm& vm) {
   PrintField("MAC address", status.guest().mac_address());
   PrintField("IP address", absl::StrJoin(status.guest().ip_addresses(), ", "));
   PrintField("on its host", status.guest().local_state());
+  PrintField("cannot migrate", status.guest().migration_blocker());
+  PrintCpu(status.cpu_features_size(), "vm");
 }
 
 void PrintStatus(const v1::Node& node) {
@@ -149,6 +162,7 @@ void PrintStatus(const v1::Node& node) {
   PrintField("operations", absl::StrJoin(status.operations(), ", "));
   if (status.holds() > 0) PrintField("holds", absl::StrCat(status.holds()));
   PrintField("unknown VMs", absl::StrJoin(status.unknown_vms(), ", "));
+  PrintCpu(status.cpu_features_size(), "node");
   if (status.has_host()) PrintHost(status.host());
 }
 

@@ -6,6 +6,7 @@
 #include "scheduler/core/demand.h"
 #include "scheduler/core/scheduler.h"
 #include "scheduler/core/tenants.h"
+#include "scheduler/filter/filters.h"
 #include "scheduler/filter/plugins.h"
 
 namespace blixard::rpc {
@@ -27,6 +28,8 @@ std::string Words(v1::VmOutcome outcome) {
       return "node not found";
     case v1::VM_OUTCOME_NO_SUCH_GROUP:
       return "group not found";
+    case v1::VM_OUTCOME_NO_SUCH_POOL:
+      return "pool not found";
     case v1::VM_OUTCOME_OVER_QUOTA:
       return "tenant quota exceeded";
     case v1::VM_OUTCOME_NODE_UNSUITABLE:
@@ -42,8 +45,9 @@ std::string Words(v1::VmOutcome outcome) {
   }
 }
 
-std::string DescribeFilter(const std::string& name) {
-  return name.empty() ? Words(v1::REASON_FILTER) : scheduler::DescribeFilter(EscapeText(name));
+std::string Words(v1::Reason reason, const std::string& name) {
+  if (name.empty() || !v1::Reason_IsValid(reason)) return Words(reason);
+  return scheduler::DescribeReason(static_cast<scheduler::Misfit>(reason), EscapeText(name));
 }
 
 std::string DescribeReasons(const v1::NoFit& no_fit) {
@@ -51,8 +55,9 @@ std::string DescribeReasons(const v1::NoFit& no_fit) {
   for (const v1::NodesByReason& counted : no_fit.reasons()) {
     int64_t nodes = counted.nodes();
     for (const v1::NodesByFilter& filter : no_fit.filters()) {
-      if (counted.reason() != v1::REASON_FILTER) break;
-      reasons.push_back(absl::StrCat(DescribeFilter(filter.name()), " (", filter.nodes(), ")"));
+      if (counted.reason() != filter.reason()) continue;
+      reasons.push_back(
+          absl::StrCat(Words(filter.reason(), filter.name()), " (", filter.nodes(), ")"));
       nodes -= filter.nodes();
     }
     if (nodes > 0) reasons.push_back(absl::StrCat(Words(counted.reason()), " (", nodes, ")"));

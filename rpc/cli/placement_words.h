@@ -15,9 +15,10 @@
 
 namespace blixard::rpc {
 
-std::string Words(v1::Reason reason);                 // "too little vCPU"
-std::string Words(v1::VmOutcome outcome);             // "placed"
-std::string DescribeFilter(const std::string& name);  // the name may be empty
+std::string Words(v1::Reason reason);      // "too little vCPU"
+std::string Words(v1::VmOutcome outcome);  // "placed"
+// With the name of the plug-in, pool or CPU feature, which may be empty.
+std::string Words(v1::Reason reason, const std::string& name);
 
 // "cordoned 1, too little vCPU 2"; empty: none was counted.
 std::string DescribeReasons(const v1::NoFit& no_fit);

@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "absl/strings/str_cat.h"
+#include "rpc/cli/choice_flag.h"
 #include "rpc/cli/label_words.h"
 #include "scheduler/core/policies.h"
 #include "scheduler/model/policy_names.h"
@@ -11,6 +12,38 @@ namespace blixard::rpc {
 namespace {
 
 uint32_t Thousandths(double times) { return static_cast<uint32_t>(std::lround(times * 1000)); }
+
+void AddPoolFlags(CLI::App& command, NeedFlags& flags) {
+  AddList(command, "--pool", flags.pools,
+          "Pool that the node must reach, as NAME, or NAME=AMOUNT to book some of it (see "
+          "blixardctl pool). Repeatable");
+  CLI::Option* const storage =
+      command
+          .add_option(
+              "--storage-pool", flags.storage_pool,
+              "Pool on which the disk is booked. Default: the node's default storage pool, if any")
+          ->check([](const std::string& name) { return name.empty() ? "the name is empty" : ""; });
+  command
+      .add_flag(
+          "--local-disks", flags.local_disks,
+          "The disks are on the node, so the VM never leaves it; --local-disks=false turns it off")
+      ->excludes(storage);
+}
+
+void AddCellFlags(CLI::App& command, NeedFlags& flags) {
+  AddChoice<v1::GpuLocality>(
+      command, "--gpu-locality",
+      {{"any", v1::GPU_LOCALITY_ANY},
+       {"preferred", v1::GPU_LOCALITY_PREFERRED},
+       {"required", v1::GPU_LOCALITY_REQUIRED}},
+      [&flags](v1::GpuLocality locality) { flags.gpu_locality = locality; },
+      "Whether the GPUs must be on the VM's own NUMA cells. Default: any");
+  AddChoice<uint32_t>(
+      command, "--huge-pages",
+      {{"none", 0}, {"2Mi", 2}, {"32Mi", 32}, {"512Mi", 512}, {"1Gi", 1024}},
+      [&flags](uint32_t mib) { flags.huge_page_mib = mib; },
+      "Back the memory with huge pages of this size. Default: none");
+}
 
 }  // namespace
 
@@ -75,6 +108,10 @@ void HostFlags::AddTo(CLI::App& command) {
   AddList(command, "--reserved-for", tenants,
           "Reserve the node for this tenant; tolerations do not override this. Repeatable")
       ->delimiter(',');
+  AddList(command, "--cell-resource", cell_resources,
+          "Extended resource with an amount for each NUMA cell, e.g. sriov=8,8 or "
+          "hugepages-1Gi=64,64. Repeatable");
+  AddList(command, "--gpu-cells", gpu_cells, "NUMA cell of each GPU, e.g. 0,0,1,1")->delimiter(',');
 }
 
 void NeedFlags::AddTo(CLI::App& command) {
@@ -104,6 +141,8 @@ void NeedFlags::AddTo(CLI::App& command) {
   command.add_option(
       "--lifetime-s", lifetime_s,
       "Expected lifetime of the VM in seconds, for the lifetime_aware policy. Default: unknown");
+  AddPoolFlags(command, *this);
+  AddCellFlags(command, *this);
 }
 
 absl::Status NeedFlags::FillIn(v1::VmNeeds* needs) const {
@@ -119,6 +158,11 @@ absl::Status NeedFlags::FillIn(v1::VmNeeds* needs) const {
   needs->set_cells(numa_cells);
   needs->set_policy(policy);
   needs->set_lifetime_s(lifetime_s);
+  status.Update(OfFlag("--pool", AddPools(pools, needs->mutable_pools())));
+  needs->set_storage_pool(storage_pool);
+  needs->set_local_disks(local_disks);
+  needs->set_gpu_locality(gpu_locality);
+  needs->set_huge_page_mib(huge_page_mib);
   const bool is_share = gpus >= 0.001 && gpus < 1;
   if (gpus < 0 || (!is_share && gpus != std::floor(gpus)) || gpus > 16) {
     status.Update(absl::InvalidArgumentError(absl::StrCat(

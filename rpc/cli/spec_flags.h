@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/proto/placement.pb.h"
@@ -34,17 +35,20 @@ struct TraitFlags {
   absl::Status FillIn(const v1::Resources& capacity, v1::NodeTraits* traits) const;
 };
 
-// The node attributes of feature level 3. `node update` predates them and leaves them alone.
+// The node attributes of feature levels 3 and 5. `node update` predates them and leaves them alone.
 struct HostFlags {
   ResourceFlags reserved = {.is_reservation = true};
   bool disk_unknown = false;
   std::vector<uint32_t> failed_gpus;
   std::vector<std::string> tenants;
+  std::vector<std::string> cell_resources;
+  std::vector<uint32_t> gpu_cells;
 
   // `command` must already have --disk-gib.
   void AddTo(CLI::App& command);
   bool any() const {
-    return reserved.any() || disk_unknown || !failed_gpus.empty() || !tenants.empty();
+    return reserved.any() || disk_unknown || !failed_gpus.empty() || !tenants.empty() ||
+           !cell_resources.empty() || !gpu_cells.empty();
   }
 
   // For v1::NodeTraits and v1::PatchNodeRequest.
@@ -53,7 +57,11 @@ struct HostFlags {
     if (disk_unknown) node->set_disk_unknown(true);
     AppendTo(node->mutable_failed_gpus(), failed_gpus);
     AppendTo(node->mutable_tenants(), tenants);
-    return reserved.any() ? reserved.FillIn(node->mutable_reserved()) : absl::OkStatus();
+    AppendTo(node->mutable_gpu_cells(), gpu_cells);
+    absl::Status status =
+        OfFlag("--cell-resource", AddCellResources(cell_resources, node->mutable_cell_resources()));
+    if (reserved.any()) status.Update(reserved.FillIn(node->mutable_reserved()));
+    return status;
   }
 };
 
@@ -68,6 +76,11 @@ struct NeedFlags {
   uint32_t numa_cells = 0;
   uint32_t lifetime_s = 0;
   std::string policy;
+  std::vector<std::string> pools;
+  std::string storage_pool;
+  bool local_disks = false;
+  v1::GpuLocality gpu_locality = v1::GPU_LOCALITY_ANY;
+  uint32_t huge_page_mib = 0;
 
   void AddTo(CLI::App& command);
   absl::Status FillIn(v1::VmNeeds* needs) const;

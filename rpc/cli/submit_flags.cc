@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "rpc/cli/choice_flag.h"
 #include "rpc/cli/operation_runner.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/proto/operations.pb.h"
@@ -81,19 +82,14 @@ absl::StatusOr<v1::OperationResponse> SubmitGang(const CommandContext& context,
 }  // namespace
 
 void SubmitFlags::AddGuestOptions(CLI::App& command) {
-  const std::map<std::string, v1::GuestOptions::RestartPolicy> policies = {
-      {"always", v1::GuestOptions::ALWAYS},
-      {"on-failure", v1::GuestOptions::ON_FAILURE},
-      {"never", v1::GuestOptions::NEVER}};
-  command
-      .add_option_function<std::string>(
-          "--restart-policy",
-          [this, policies](const std::string& name) {
-            guest.set_restart_policy(policies.at(name));
-          },
-          "When to start a guest again that has ended; on-failure lets it power itself off. A new "
-          "VM has always")
-      ->check(CLI::IsMember({"always", "on-failure", "never"}));
+  AddChoice<v1::GuestOptions::RestartPolicy>(
+      command, "--restart-policy",
+      {{"always", v1::GuestOptions::ALWAYS},
+       {"on-failure", v1::GuestOptions::ON_FAILURE},
+       {"never", v1::GuestOptions::NEVER}},
+      [this](v1::GuestOptions::RestartPolicy policy) { guest.set_restart_policy(policy); },
+      "When to start a guest again that has ended; on-failure lets it power itself off. A new VM "
+      "has always");
   command.add_flag_function(
       "--keep-disks", [this](int64_t count) { guest.set_keep_disks(count > 0); },
       "Do not run the template's release program when the VM is deleted; --keep-disks=false turns "
@@ -113,6 +109,14 @@ void SubmitFlags::AddOptions(CLI::App& command) {
       [this](int64_t count) { options.set_restart_without_fence(count > 0); },
       "Restart elsewhere as soon as the node is silent, at the risk of running twice; "
       "--restart-without-fence=false turns it off");
+  AddChoice<v1::EvictionStrategy>(
+      command, "--eviction",
+      {{"migrate", v1::EVICTION_STRATEGY_MIGRATE},
+       {"restart", v1::EVICTION_STRATEGY_RESTART},
+       {"stop", v1::EVICTION_STRATEGY_STOP}},
+      [this](v1::EvictionStrategy eviction) { options.set_eviction(eviction); },
+      "What a drain does with the running VM: migrate it live, restart it elsewhere, or stop it "
+      "until the uncordon. A new VM has migrate");
 }
 
 void SubmitFlags::AddForAdoption(CLI::App& command) {

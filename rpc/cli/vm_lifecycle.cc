@@ -27,6 +27,7 @@ struct LifecycleFlags {
   VmFlags vm;
   RunFlags run;
   bool already_done = false;
+  bool disks_moved = false;
   bool force = false;
   uint64_t generation = 0;
   std::string message;
@@ -136,6 +137,7 @@ absl::Status Migrate(const LifecycleFlags& flags, const CommandContext& context)
   auto request = flags.Named<v1::MigrateVmRequest>();
   request.set_target(flags.vm.node);
   request.set_already_done(flags.already_done);
+  request.set_disks_moved(flags.disks_moved);
   return RunWrite(context, flags.run, request,
                   flags.already_done ? flags.Say("recorded on " + flags.vm.node) : "",
                   RunFlags::Until::kHandedOver);
@@ -179,6 +181,10 @@ void AddMigrate(CLI::App& vm, const std::shared_ptr<LifecycleFlags>& flags,
   migrate
       .add_flag("--already-done", flags->already_done,
                 "Record a migration made elsewhere, regardless of capacity and group rules")
+      ->needs(to);
+  migrate
+      .add_flag("--disks-moved", flags->disks_moved,
+                "Let a VM with local disks move, because they are on the target now")
       ->needs(to);
   flags->run.AddAll(migrate);
   migrate.footer(
@@ -236,8 +242,8 @@ void AddVmLifecycle(CLI::App& vm, CommandContext& context) {
   set_template.add_option("template", flags->template_name, "Name of the template")->required();
   set_template.footer("Example:\n  blixardctl vm set-template old-1 cloud-image");
   CLI::App& options =
-      add("options", "Change a VM's priority, preemption, restart and recovery options", "",
-          SetOptions);
+      add("options", "Change a VM's priority, preemption, eviction, restart and recovery options",
+          "", SetOptions);
   flags->vm.submit.AddGuestOptions(options);
   flags->vm.submit.AddOptions(options);
   options.footer("Example:\n  blixardctl vm options web-1 --priority -10 --preemptible");

@@ -64,9 +64,8 @@ std::string WithUnit(v1::Reason reason, int64_t amount) {
 }
 
 std::string DescribeVerdict(const v1::NodeVerdict& node) {
-  std::string text = fmt::format(
-      "{:<24} {}", node.node_name(),
-      node.reason() == v1::REASON_FILTER ? DescribeFilter(node.filter()) : Words(node.reason()));
+  std::string text =
+      fmt::format("{:<24} {}", node.node_name(), Words(node.reason(), node.filter()));
   if (node.wanted() > 0) {
     text += fmt::format(": requested {}, available {}", WithUnit(node.reason(), node.wanted()),
                         WithUnit(node.reason(), node.available()));

@@ -29,11 +29,17 @@ std::vector<std::string> DescribeRequests(const v1::Vm& vm) {
   if (needs.cells() > 0) {
     lines.push_back(absl::StrCat(needs.cells(), needs.cells() == 1 ? " NUMA cell" : " NUMA cells"));
   }
+  if (needs.huge_page_mib() > 0)
+    lines.push_back(absl::StrCat("huge pages of ", needs.huge_page_mib(), " MiB"));
   if (const v1::GpuWish& gpus = needs.gpus(); gpus.count() > 0) {
     const uint64_t share_milli = gpus.share_milli() == 0 ? 1000 : gpus.share_milli();
     lines.push_back(absl::StrCat(
         FormatMilli(gpus.count() * share_milli), gpus.count() == 1 ? " GPU" : " GPUs",
         gpus.models().empty() ? "" : " of model ", absl::StrJoin(gpus.models(), " or ")));
+    if (needs.gpu_locality() != v1::GPU_LOCALITY_ANY)
+      absl::StrAppend(&lines.back(),
+                      needs.gpu_locality() == v1::GPU_LOCALITY_PREFERRED ? ", preferably" : ",",
+                      " on its own NUMA cells");
   }
   for (const v1::NamedAmount& other : needs.others())
     lines.push_back(absl::StrCat(other.name(), "=", other.amount()));
@@ -41,6 +47,14 @@ std::vector<std::string> DescribeRequests(const v1::Vm& vm) {
 }
 
 void PrintConstraints(const v1::VmNeeds& needs) {
+  PrintField("disks", needs.local_disks()            ? "local"
+                      : needs.storage_pool().empty() ? ""
+                                                     : "on pool " + needs.storage_pool());
+  std::vector<std::string> pools;
+  for (const v1::NamedAmount& pool : needs.pools())
+    pools.push_back(pool.amount() == 0 ? pool.name()
+                                       : absl::StrCat(pool.name(), "=", pool.amount()));
+  PrintField("pools", absl::StrJoin(pools, ", "));
   PrintField("groups", absl::StrJoin(needs.groups(), ", "));
   std::vector<std::string> required;
   for (const auto& expression : needs.required()) required.push_back(Format(expression));

@@ -34,6 +34,7 @@ struct VmSetFlags {
   std::vector<std::string> remove_labels;
   std::vector<std::string> remove_groups;
   std::vector<std::string> remove_resources;
+  std::vector<std::string> remove_pools;
   std::vector<std::string> remove_required;
   std::vector<std::string> remove_preferred;
   std::vector<std::string> remove_tolerations;
@@ -106,6 +107,8 @@ void AddRemovals(const VmSetFlags& flags, v1::PatchVmRequest* patch) {
   for (const std::string& key : flags.remove_tolerations)
     patch->add_remove_tolerations(key == "*" ? "" : key);
   patch->set_remove_alternatives(flags.has("--remove-alternatives"));
+  AppendTo(patch->mutable_remove_pools(), flags.remove_pools);
+  if (flags.has("--remove-storage-pool")) patch->set_storage_pool("");
   if (flags.has("--remove-gpus")) patch->mutable_gpus()->set_count(0);
   if (flags.has("--remove-numa-cells")) patch->set_cells(0);
 }
@@ -135,6 +138,11 @@ absl::StatusOr<v1::PatchVmRequest> MakePatch(const VmSetFlags& flags) {
   if (flags.has("--numa-cells")) patch.set_cells(needs.cells());
   if (flags.has("--policy")) patch.set_policy(needs.policy());
   if (flags.has("--lifetime-s")) patch.set_lifetime_s(needs.lifetime_s());
+  *patch.mutable_pools() = needs.pools();
+  if (flags.has("--storage-pool")) patch.set_storage_pool(needs.storage_pool());
+  if (flags.has("--local-disks")) patch.set_local_disks(needs.local_disks());
+  if (flags.has("--gpu-locality")) patch.set_gpu_locality(needs.gpu_locality());
+  if (flags.has("--huge-pages")) patch.set_huge_page_mib(needs.huge_page_mib());
   if (patch.ByteSizeLong() == 0 && !ChangesGpuModels(flags)) return NothingToChangeError();
   patch.set_name(flags.vm.name);
   patch.set_tenant(flags.vm.tenant);
@@ -184,6 +192,10 @@ void AddRemovalFlags(CLI::App& set, VmSetFlags& flags) {
   AddKeyList(set, "--remove-group", flags.remove_groups, "Leave this placement group");
   AddKeyList(set, "--remove-resource", flags.remove_resources,
              "Release the extended resource with this name");
+  AddKeyList(set, "--remove-pool", flags.remove_pools, "Give up the claim on this pool");
+  set.add_flag("--remove-storage-pool")
+      ->description("Book the disk on the node instead of a pool")
+      ->excludes("--storage-pool");
   AddKeyList(set, "--remove-require", flags.remove_required,
              "Remove the required expressions with this label key");
   set.add_flag("--remove-alternatives")

@@ -1,0 +1,16 @@
+// blixardctl pool: storage, networks and licences that several nodes share.
+#ifndef BLIXARD_RPC_CLI_POOL_COMMAND_H_
+#define BLIXARD_RPC_CLI_POOL_COMMAND_H_
+
+#include <CLI/CLI.hpp>
+
+#include "rpc/cli/command_context.h"
+
+namespace blixard::rpc {
+
+// `context` must outlive `app`.
+void AddPoolCommand(CLI::App& app, CommandContext& context);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_CLI_POOL_COMMAND_H_
