@@ -126,6 +126,13 @@ class ConfirmStepRequest(_message.Message):
     tenant: str
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., failed: bool = ..., generation: _Optional[int] = ..., message: _Optional[str] = ..., force: bool = ...) -> None: ...
 
+class DeletePoolRequest(_message.Message):
+    __slots__ = ["dry_run", "name", "request_id"]
+    dry_run: bool
+    name: str
+    request_id: _placement_pb2.RequestId
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ...) -> None: ...
+
 class DisruptionBudget(_message.Message):
     __slots__ = ["group", "max_unavailable", "tenant"]
     group: str
@@ -134,18 +141,20 @@ class DisruptionBudget(_message.Message):
     def __init__(self, *, group: _Optional[str] = ..., tenant: _Optional[str] = ..., max_unavailable: _Optional[int] = ...) -> None: ...
 
 class DrainNodeRequest(_message.Message):
-    __slots__ = ["dry_run", "name", "request_id"]
+    __slots__ = ["dry_run", "fallback", "name", "request_id"]
     dry_run: bool
+    fallback: _placement_pb2.EvictionStrategy
     name: str
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., fallback: _Optional[_Union[_placement_pb2.EvictionStrategy, str]] = ...) -> None: ...
 
 class DrainNodesRequest(_message.Message):
-    __slots__ = ["dry_run", "names", "request_id"]
+    __slots__ = ["dry_run", "fallback", "names", "request_id"]
     dry_run: bool
+    fallback: _placement_pb2.EvictionStrategy
     names: _containers.RepeatedScalarFieldContainer[str]
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., names: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., names: _Optional[_Iterable[str]] = ..., fallback: _Optional[_Union[_placement_pb2.EvictionStrategy, str]] = ...) -> None: ...
 
 class FenceNodeRequest(_message.Message):
     __slots__ = ["dry_run", "incarnation", "name", "request_id"]
@@ -217,12 +226,13 @@ class GetUserDataResponse(_message.Message):
     def __init__(self, *, user_data: _Optional[bytes] = ...) -> None: ...
 
 class GuestReport(_message.Message):
-    __slots__ = ["exit", "generation", "mac_prefix", "message", "prepared", "released", "state", "status", "vm_id"]
+    __slots__ = ["cpu_features", "exit", "generation", "mac_prefix", "message", "prepared", "released", "state", "status", "vm_id"]
     class Exit(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     ABORTED: GuestReport.Exit
     EXIT_UNSPECIFIED: GuestReport.Exit
     POWERED_OFF: GuestReport.Exit
+    cpu_features: _containers.RepeatedScalarFieldContainer[str]
     exit: GuestReport.Exit
     generation: int
     mac_prefix: int
@@ -232,7 +242,7 @@ class GuestReport(_message.Message):
     state: _placement_pb2.VmState
     status: _placement_pb2.GuestStatus
     vm_id: int
-    def __init__(self, *, vm_id: _Optional[int] = ..., generation: _Optional[int] = ..., state: _Optional[_Union[_placement_pb2.VmState, str]] = ..., message: _Optional[str] = ..., status: _Optional[_Union[_placement_pb2.GuestStatus, _Mapping]] = ..., exit: _Optional[_Union[GuestReport.Exit, str]] = ..., prepared: bool = ..., released: bool = ..., mac_prefix: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, vm_id: _Optional[int] = ..., generation: _Optional[int] = ..., state: _Optional[_Union[_placement_pb2.VmState, str]] = ..., message: _Optional[str] = ..., status: _Optional[_Union[_placement_pb2.GuestStatus, _Mapping]] = ..., exit: _Optional[_Union[GuestReport.Exit, str]] = ..., prepared: bool = ..., released: bool = ..., mac_prefix: _Optional[int] = ..., cpu_features: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class HeartbeatRequest(_message.Message):
     __slots__ = ["incarnation", "node"]
@@ -321,6 +331,20 @@ class ListPoliciesResponse(_message.Message):
     next_page_token: int
     def __init__(self, *, applied_index: _Optional[int] = ..., next_page_token: _Optional[int] = ..., budgets: _Optional[_Iterable[_Union[DisruptionBudget, _Mapping]]] = ..., limits: _Optional[_Iterable[_Union[TenantLimits, _Mapping]]] = ...) -> None: ...
 
+class ListPoolsRequest(_message.Message):
+    __slots__ = ["after", "consistency", "name"]
+    after: str
+    consistency: _placement_pb2.Consistency
+    name: str
+    def __init__(self, *, consistency: _Optional[_Union[_placement_pb2.Consistency, str]] = ..., after: _Optional[str] = ..., name: _Optional[str] = ...) -> None: ...
+
+class ListPoolsResponse(_message.Message):
+    __slots__ = ["applied_index", "next_after", "pools"]
+    applied_index: int
+    next_after: str
+    pools: _containers.RepeatedCompositeFieldContainer[Pool]
+    def __init__(self, *, applied_index: _Optional[int] = ..., next_after: _Optional[str] = ..., pools: _Optional[_Iterable[_Union[Pool, _Mapping]]] = ...) -> None: ...
+
 class ListStepsRequest(_message.Message):
     __slots__ = ["consistency", "operation", "page_token"]
     consistency: _placement_pb2.Consistency
@@ -336,17 +360,18 @@ class ListStepsResponse(_message.Message):
     def __init__(self, *, applied_index: _Optional[int] = ..., next_page_token: _Optional[int] = ..., steps: _Optional[_Iterable[_Union[Step, _Mapping]]] = ...) -> None: ...
 
 class MigrateVmRequest(_message.Message):
-    __slots__ = ["already_done", "dry_run", "name", "request_id", "target", "tenant"]
+    __slots__ = ["already_done", "disks_moved", "dry_run", "name", "request_id", "target", "tenant"]
     already_done: bool
+    disks_moved: bool
     dry_run: bool
     name: str
     request_id: _placement_pb2.RequestId
     target: str
     tenant: str
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., target: _Optional[str] = ..., already_done: bool = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., target: _Optional[str] = ..., already_done: bool = ..., disks_moved: bool = ...) -> None: ...
 
 class Operation(_message.Message):
-    __slots__ = ["age_seconds", "blocked", "blocked_tenant", "blocked_vm", "done", "failed", "id", "kind", "reason", "remaining_seconds", "state", "subject", "tenant", "total"]
+    __slots__ = ["age_seconds", "blocked", "blocked_tenant", "blocked_vm", "done", "failed", "id", "kind", "reason", "remaining_seconds", "state", "stopped", "subject", "tenant", "total"]
     class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class State(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
@@ -374,10 +399,11 @@ class Operation(_message.Message):
     reason: str
     remaining_seconds: int
     state: Operation.State
+    stopped: int
     subject: str
     tenant: str
     total: int
-    def __init__(self, *, id: _Optional[int] = ..., kind: _Optional[_Union[Operation.Kind, str]] = ..., state: _Optional[_Union[Operation.State, str]] = ..., subject: _Optional[str] = ..., tenant: _Optional[str] = ..., total: _Optional[int] = ..., done: _Optional[int] = ..., failed: _Optional[int] = ..., reason: _Optional[str] = ..., blocked: bool = ..., blocked_vm: _Optional[str] = ..., blocked_tenant: _Optional[str] = ..., age_seconds: _Optional[int] = ..., remaining_seconds: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, id: _Optional[int] = ..., kind: _Optional[_Union[Operation.Kind, str]] = ..., state: _Optional[_Union[Operation.State, str]] = ..., subject: _Optional[str] = ..., tenant: _Optional[str] = ..., total: _Optional[int] = ..., done: _Optional[int] = ..., failed: _Optional[int] = ..., reason: _Optional[str] = ..., blocked: bool = ..., blocked_vm: _Optional[str] = ..., blocked_tenant: _Optional[str] = ..., age_seconds: _Optional[int] = ..., remaining_seconds: _Optional[int] = ..., stopped: _Optional[int] = ...) -> None: ...
 
 class OperationResponse(_message.Message):
     __slots__ = ["no_fit", "omitted_steps", "operation", "operations", "steps"]
@@ -418,15 +444,39 @@ class PlanRebalanceResponse(_message.Message):
     violations_before: int
     def __init__(self, *, applied_index: _Optional[int] = ..., steps: _Optional[_Iterable[_Union[Step, _Mapping]]] = ..., plan: _Optional[bytes] = ..., repair_moves: _Optional[int] = ..., before: _Optional[float] = ..., after: _Optional[float] = ..., violations_before: _Optional[int] = ..., violations_after: _Optional[int] = ..., large_vm: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., truncated: bool = ...) -> None: ...
 
+class Pool(_message.Message):
+    __slots__ = ["allocatable", "capacity", "claims", "default_storage", "name", "nodes", "overcommit", "selector", "used"]
+    allocatable: int
+    capacity: int
+    claims: int
+    default_storage: bool
+    name: str
+    nodes: int
+    overcommit: int
+    selector: _containers.RepeatedCompositeFieldContainer[_placement_pb2.LabelExpression]
+    used: int
+    def __init__(self, *, name: _Optional[str] = ..., selector: _Optional[_Iterable[_Union[_placement_pb2.LabelExpression, _Mapping]]] = ..., capacity: _Optional[int] = ..., overcommit: _Optional[int] = ..., default_storage: bool = ..., allocatable: _Optional[int] = ..., used: _Optional[int] = ..., claims: _Optional[int] = ..., nodes: _Optional[int] = ...) -> None: ...
+
 class RegisterHostRequest(_message.Message):
-    __slots__ = ["capacity", "cells", "default_reserved", "gpus", "node", "reserved"]
+    __slots__ = ["capacity", "cells", "default_reserved", "gpu_cells", "gpus", "huge_pages", "node", "reserved"]
+    class HugePages(_message.Message):
+        __slots__ = ["sizes"]
+        class Size(_message.Message):
+            __slots__ = ["page_mib", "pages"]
+            page_mib: int
+            pages: _containers.RepeatedScalarFieldContainer[int]
+            def __init__(self, *, page_mib: _Optional[int] = ..., pages: _Optional[_Iterable[int]] = ...) -> None: ...
+        sizes: _containers.RepeatedCompositeFieldContainer[RegisterHostRequest.HugePages.Size]
+        def __init__(self, *, sizes: _Optional[_Iterable[_Union[RegisterHostRequest.HugePages.Size, _Mapping]]] = ...) -> None: ...
     capacity: _placement_pb2.Resources
     cells: _containers.RepeatedCompositeFieldContainer[_placement_pb2.NumaCell]
     default_reserved: _placement_pb2.Resources
+    gpu_cells: _containers.RepeatedScalarFieldContainer[int]
     gpus: _containers.RepeatedCompositeFieldContainer[_placement_pb2.Gpus]
+    huge_pages: RegisterHostRequest.HugePages
     node: str
     reserved: _placement_pb2.Resources
-    def __init__(self, *, node: _Optional[str] = ..., capacity: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., cells: _Optional[_Iterable[_Union[_placement_pb2.NumaCell, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[_placement_pb2.Gpus, _Mapping]]] = ..., reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., default_reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, node: _Optional[str] = ..., capacity: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., cells: _Optional[_Iterable[_Union[_placement_pb2.NumaCell, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[_placement_pb2.Gpus, _Mapping]]] = ..., reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., default_reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., gpu_cells: _Optional[_Iterable[int]] = ..., huge_pages: _Optional[_Union[RegisterHostRequest.HugePages, _Mapping]] = ...) -> None: ...
 
 class RegisterHostResponse(_message.Message):
     __slots__ = []
@@ -472,6 +522,16 @@ class RestartVmRequest(_message.Message):
     tenant: str
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ...) -> None: ...
 
+class SetCpuFeaturesRequest(_message.Message):
+    __slots__ = ["dry_run", "features", "node", "request_id", "tenant", "vm"]
+    dry_run: bool
+    features: _containers.RepeatedScalarFieldContainer[str]
+    node: str
+    request_id: _placement_pb2.RequestId
+    tenant: str
+    vm: str
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., node: _Optional[str] = ..., vm: _Optional[str] = ..., tenant: _Optional[str] = ..., features: _Optional[_Iterable[str]] = ...) -> None: ...
+
 class SetDisruptionBudgetRequest(_message.Message):
     __slots__ = ["budget", "dry_run", "request_id"]
     budget: DisruptionBudget
@@ -487,6 +547,18 @@ class SetGuestOptionsRequest(_message.Message):
     request_id: _placement_pb2.RequestId
     tenant: str
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., guest_options: _Optional[_Union[_placement_pb2.GuestOptions, _Mapping]] = ...) -> None: ...
+
+class SetPoolRequest(_message.Message):
+    __slots__ = ["capacity", "default_storage", "dry_run", "name", "overcommit", "request_id", "selector", "unlimited"]
+    capacity: int
+    default_storage: bool
+    dry_run: bool
+    name: str
+    overcommit: int
+    request_id: _placement_pb2.RequestId
+    selector: _placement_pb2.LabelSelector
+    unlimited: bool
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., selector: _Optional[_Union[_placement_pb2.LabelSelector, _Mapping]] = ..., capacity: _Optional[int] = ..., unlimited: bool = ..., overcommit: _Optional[int] = ..., default_storage: bool = ...) -> None: ...
 
 class SetTenantLimitsRequest(_message.Message):
     __slots__ = ["dry_run", "limits", "request_id"]

@@ -9,16 +9,27 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 CONSISTENCY_LINEARIZABLE: Consistency
 CONSISTENCY_STALE: Consistency
 DESCRIPTOR: _descriptor.FileDescriptor
+EVICTION_STRATEGY_MIGRATE: EvictionStrategy
+EVICTION_STRATEGY_RESTART: EvictionStrategy
+EVICTION_STRATEGY_STOP: EvictionStrategy
+GPU_LOCALITY_ANY: GpuLocality
+GPU_LOCALITY_PREFERRED: GpuLocality
+GPU_LOCALITY_REQUIRED: GpuLocality
+REASON_CELL_RESOURCE: Reason
 REASON_CORDONED: Reason
+REASON_CPU: Reason
 REASON_DISK: Reason
 REASON_FILTER: Reason
 REASON_GPUS: Reason
+REASON_GPU_LOCALITY: Reason
 REASON_GROUP: Reason
 REASON_LABELS: Reason
 REASON_MEMORY: Reason
 REASON_NAMED_RESOURCE: Reason
 REASON_NONE: Reason
 REASON_NUMA_CELLS: Reason
+REASON_POOL_CAPACITY: Reason
+REASON_POOL_REACH: Reason
 REASON_RESERVED: Reason
 REASON_TAINT: Reason
 REASON_VCPU: Reason
@@ -29,6 +40,7 @@ VM_OUTCOME_NODE_UNSUITABLE: VmOutcome
 VM_OUTCOME_NOT_PLACED: VmOutcome
 VM_OUTCOME_NO_SUCH_GROUP: VmOutcome
 VM_OUTCOME_NO_SUCH_NODE: VmOutcome
+VM_OUTCOME_NO_SUCH_POOL: VmOutcome
 VM_OUTCOME_OVER_QUOTA: VmOutcome
 VM_OUTCOME_PLACED: VmOutcome
 VM_OUTCOME_PLUGIN_FAILED: VmOutcome
@@ -40,6 +52,12 @@ VM_STATE_STARTING: VmState
 VM_STATE_STOPPED: VmState
 VM_STATE_STOPPING: VmState
 VM_STATE_UNSPECIFIED: VmState
+
+class CellResource(_message.Message):
+    __slots__ = ["amounts", "name"]
+    amounts: _containers.RepeatedScalarFieldContainer[int]
+    name: str
+    def __init__(self, *, name: _Optional[str] = ..., amounts: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class CellUsage(_message.Message):
     __slots__ = ["allocatable", "used"]
@@ -255,11 +273,12 @@ class GetVmResponse(_message.Message):
     def __init__(self, *, vm: _Optional[_Union[Vm, _Mapping]] = ..., applied_index: _Optional[int] = ..., consistency: _Optional[_Union[Consistency, str]] = ...) -> None: ...
 
 class GpuUsage(_message.Message):
-    __slots__ = ["failed", "model", "used_milli"]
+    __slots__ = ["cell", "failed", "model", "used_milli"]
+    cell: int
     failed: bool
     model: str
     used_milli: int
-    def __init__(self, *, model: _Optional[str] = ..., used_milli: _Optional[int] = ..., failed: bool = ...) -> None: ...
+    def __init__(self, *, model: _Optional[str] = ..., used_milli: _Optional[int] = ..., failed: bool = ..., cell: _Optional[int] = ...) -> None: ...
 
 class GpuWish(_message.Message):
     __slots__ = ["count", "models", "share_milli"]
@@ -309,7 +328,7 @@ class GuestOptions(_message.Message):
     def __init__(self, *, restart_policy: _Optional[_Union[GuestOptions.RestartPolicy, str]] = ..., keep_disks: bool = ...) -> None: ...
 
 class GuestStatus(_message.Message):
-    __slots__ = ["changed_disks", "departure", "ip_addresses", "local_state", "mac_address", "migration_percent", "pause"]
+    __slots__ = ["changed_disks", "departure", "ip_addresses", "local_state", "mac_address", "migration_blocker", "migration_percent", "pause"]
     class Pause(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     IO_ERROR: GuestStatus.Pause
@@ -321,12 +340,13 @@ class GuestStatus(_message.Message):
     ip_addresses: _containers.RepeatedScalarFieldContainer[str]
     local_state: str
     mac_address: str
+    migration_blocker: str
     migration_percent: int
     pause: GuestStatus.Pause
-    def __init__(self, *, pause: _Optional[_Union[GuestStatus.Pause, str]] = ..., mac_address: _Optional[str] = ..., ip_addresses: _Optional[_Iterable[str]] = ..., changed_disks: _Optional[str] = ..., departure: _Optional[str] = ..., local_state: _Optional[str] = ..., migration_percent: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, pause: _Optional[_Union[GuestStatus.Pause, str]] = ..., mac_address: _Optional[str] = ..., ip_addresses: _Optional[_Iterable[str]] = ..., changed_disks: _Optional[str] = ..., departure: _Optional[str] = ..., local_state: _Optional[str] = ..., migration_percent: _Optional[int] = ..., migration_blocker: _Optional[str] = ...) -> None: ...
 
 class HostStatus(_message.Message):
-    __slots__ = ["capabilities", "more_templates", "problem", "templates"]
+    __slots__ = ["capabilities", "cpu_features", "more_templates", "problem", "templates"]
     class Capability(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class Template(_message.Message):
@@ -337,14 +357,16 @@ class HostStatus(_message.Message):
         releases: bool
         def __init__(self, *, name: _Optional[str] = ..., prepares: bool = ..., releases: bool = ..., problem: _Optional[str] = ...) -> None: ...
     CAPABILITY_UNSPECIFIED: HostStatus.Capability
+    HUGE_PAGES: HostStatus.Capability
     MAC_PREFIX: HostStatus.Capability
     PROGRAMS: HostStatus.Capability
     RESTART_POLICY: HostStatus.Capability
     capabilities: _containers.RepeatedScalarFieldContainer[HostStatus.Capability]
+    cpu_features: _containers.RepeatedScalarFieldContainer[str]
     more_templates: bool
     problem: str
     templates: _containers.RepeatedCompositeFieldContainer[HostStatus.Template]
-    def __init__(self, *, problem: _Optional[str] = ..., capabilities: _Optional[_Iterable[_Union[HostStatus.Capability, str]]] = ..., templates: _Optional[_Iterable[_Union[HostStatus.Template, _Mapping]]] = ..., more_templates: bool = ...) -> None: ...
+    def __init__(self, *, problem: _Optional[str] = ..., capabilities: _Optional[_Iterable[_Union[HostStatus.Capability, str]]] = ..., templates: _Optional[_Iterable[_Union[HostStatus.Template, _Mapping]]] = ..., more_templates: bool = ..., cpu_features: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class LabelExpression(_message.Message):
     __slots__ = ["key", "op", "values"]
@@ -500,10 +522,11 @@ class NoFit(_message.Message):
     def __init__(self, *, nodes: _Optional[int] = ..., lack_vcpu: _Optional[int] = ..., lack_memory: _Optional[int] = ..., lack_disk: _Optional[int] = ..., reasons: _Optional[_Iterable[_Union[NodesByReason, _Mapping]]] = ..., nearest_node_id: _Optional[int] = ..., filters: _Optional[_Iterable[_Union[NodesByFilter, _Mapping]]] = ...) -> None: ...
 
 class Node(_message.Message):
-    __slots__ = ["allocatable", "capacity", "cells", "gpus", "name", "node_id", "others", "status", "traits", "used", "version", "vms"]
+    __slots__ = ["allocatable", "capacity", "cells", "default_storage_pool", "gpus", "name", "node_id", "others", "status", "traits", "used", "version", "vms"]
     allocatable: Resources
     capacity: Resources
     cells: _containers.RepeatedCompositeFieldContainer[CellUsage]
+    default_storage_pool: str
     gpus: _containers.RepeatedCompositeFieldContainer[GpuUsage]
     name: str
     node_id: int
@@ -513,10 +536,10 @@ class Node(_message.Message):
     used: Resources
     version: int
     vms: int
-    def __init__(self, *, node_id: _Optional[int] = ..., name: _Optional[str] = ..., capacity: _Optional[_Union[Resources, _Mapping]] = ..., used: _Optional[_Union[Resources, _Mapping]] = ..., vms: _Optional[int] = ..., traits: _Optional[_Union[NodeTraits, _Mapping]] = ..., version: _Optional[int] = ..., allocatable: _Optional[_Union[Resources, _Mapping]] = ..., cells: _Optional[_Iterable[_Union[CellUsage, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[GpuUsage, _Mapping]]] = ..., others: _Optional[_Iterable[_Union[ResourceUsage, _Mapping]]] = ..., status: _Optional[_Union[NodeStatus, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, node_id: _Optional[int] = ..., name: _Optional[str] = ..., capacity: _Optional[_Union[Resources, _Mapping]] = ..., used: _Optional[_Union[Resources, _Mapping]] = ..., vms: _Optional[int] = ..., traits: _Optional[_Union[NodeTraits, _Mapping]] = ..., version: _Optional[int] = ..., allocatable: _Optional[_Union[Resources, _Mapping]] = ..., cells: _Optional[_Iterable[_Union[CellUsage, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[GpuUsage, _Mapping]]] = ..., others: _Optional[_Iterable[_Union[ResourceUsage, _Mapping]]] = ..., status: _Optional[_Union[NodeStatus, _Mapping]] = ..., default_storage_pool: _Optional[str] = ...) -> None: ...
 
 class NodeStatus(_message.Message):
-    __slots__ = ["holds", "host", "incarnation", "operations", "state", "unknown_vms"]
+    __slots__ = ["cpu_features", "holds", "host", "incarnation", "operations", "state", "unknown_vms"]
     class State(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     AWAITING_REPORT: NodeStatus.State
@@ -524,25 +547,28 @@ class NodeStatus(_message.Message):
     READY: NodeStatus.State
     SILENT: NodeStatus.State
     UNHEALTHY: NodeStatus.State
+    cpu_features: _containers.RepeatedScalarFieldContainer[str]
     holds: int
     host: HostStatus
     incarnation: int
     operations: _containers.RepeatedScalarFieldContainer[int]
     state: NodeStatus.State
     unknown_vms: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, *, state: _Optional[_Union[NodeStatus.State, str]] = ..., incarnation: _Optional[int] = ..., operations: _Optional[_Iterable[int]] = ..., holds: _Optional[int] = ..., unknown_vms: _Optional[_Iterable[int]] = ..., host: _Optional[_Union[HostStatus, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, state: _Optional[_Union[NodeStatus.State, str]] = ..., incarnation: _Optional[int] = ..., operations: _Optional[_Iterable[int]] = ..., holds: _Optional[int] = ..., unknown_vms: _Optional[_Iterable[int]] = ..., host: _Optional[_Union[HostStatus, _Mapping]] = ..., cpu_features: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class NodeTraits(_message.Message):
-    __slots__ = ["cells", "cordoned", "disk_unknown", "failed_gpus", "gpus", "labels", "others", "overcommit", "reserved", "taints", "tenants"]
+    __slots__ = ["cell_resources", "cells", "cordoned", "disk_unknown", "failed_gpus", "gpu_cells", "gpus", "labels", "others", "overcommit", "reserved", "taints", "tenants"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         key: str
         value: str
         def __init__(self, *, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    cell_resources: _containers.RepeatedCompositeFieldContainer[CellResource]
     cells: _containers.RepeatedCompositeFieldContainer[NumaCell]
     cordoned: bool
     disk_unknown: bool
     failed_gpus: _containers.RepeatedScalarFieldContainer[int]
+    gpu_cells: _containers.RepeatedScalarFieldContainer[int]
     gpus: _containers.RepeatedCompositeFieldContainer[Gpus]
     labels: _containers.ScalarMap[str, str]
     others: _containers.RepeatedCompositeFieldContainer[NamedAmount]
@@ -550,7 +576,7 @@ class NodeTraits(_message.Message):
     reserved: Resources
     taints: _containers.RepeatedCompositeFieldContainer[Taint]
     tenants: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, *, overcommit: _Optional[_Union[Overcommit, _Mapping]] = ..., others: _Optional[_Iterable[_Union[NamedAmount, _Mapping]]] = ..., cells: _Optional[_Iterable[_Union[NumaCell, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[Gpus, _Mapping]]] = ..., labels: _Optional[_Mapping[str, str]] = ..., taints: _Optional[_Iterable[_Union[Taint, _Mapping]]] = ..., cordoned: bool = ..., reserved: _Optional[_Union[Resources, _Mapping]] = ..., failed_gpus: _Optional[_Iterable[int]] = ..., disk_unknown: bool = ..., tenants: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, *, overcommit: _Optional[_Union[Overcommit, _Mapping]] = ..., others: _Optional[_Iterable[_Union[NamedAmount, _Mapping]]] = ..., cells: _Optional[_Iterable[_Union[NumaCell, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[Gpus, _Mapping]]] = ..., labels: _Optional[_Mapping[str, str]] = ..., taints: _Optional[_Iterable[_Union[Taint, _Mapping]]] = ..., cordoned: bool = ..., reserved: _Optional[_Union[Resources, _Mapping]] = ..., failed_gpus: _Optional[_Iterable[int]] = ..., disk_unknown: bool = ..., tenants: _Optional[_Iterable[str]] = ..., cell_resources: _Optional[_Iterable[_Union[CellResource, _Mapping]]] = ..., gpu_cells: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class NodeVerdict(_message.Message):
     __slots__ = ["available", "filter", "node_id", "node_name", "reason", "wanted"]
@@ -563,10 +589,11 @@ class NodeVerdict(_message.Message):
     def __init__(self, *, node_id: _Optional[int] = ..., node_name: _Optional[str] = ..., reason: _Optional[_Union[Reason, str]] = ..., wanted: _Optional[int] = ..., available: _Optional[int] = ..., filter: _Optional[str] = ...) -> None: ...
 
 class NodesByFilter(_message.Message):
-    __slots__ = ["name", "nodes"]
+    __slots__ = ["name", "nodes", "reason"]
     name: str
     nodes: int
-    def __init__(self, *, name: _Optional[str] = ..., nodes: _Optional[int] = ...) -> None: ...
+    reason: Reason
+    def __init__(self, *, name: _Optional[str] = ..., nodes: _Optional[int] = ..., reason: _Optional[_Union[Reason, str]] = ...) -> None: ...
 
 class NodesByReason(_message.Message):
     __slots__ = ["nodes", "reason"]
@@ -603,18 +630,20 @@ class PatchGroupResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class PatchNodeRequest(_message.Message):
-    __slots__ = ["capacity", "cells", "cordoned", "disk_unknown", "even_cells", "failed_gpus", "gpus", "if_version", "labels", "name", "others", "overcommit", "remove_failed_gpus", "remove_gpus", "remove_labels", "remove_others", "remove_taints", "remove_tenants", "replace_traits", "request_id", "reserved", "taints", "tenants"]
+    __slots__ = ["capacity", "cell_resources", "cells", "cordoned", "disk_unknown", "even_cells", "failed_gpus", "gpu_cells", "gpus", "if_version", "labels", "name", "others", "overcommit", "remove_failed_gpus", "remove_gpu_cells", "remove_gpus", "remove_labels", "remove_others", "remove_taints", "remove_tenants", "replace_traits", "request_id", "reserved", "taints", "tenants"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         key: str
         value: str
         def __init__(self, *, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
     capacity: ResourcesPatch
+    cell_resources: _containers.RepeatedCompositeFieldContainer[CellResource]
     cells: _containers.RepeatedCompositeFieldContainer[NumaCell]
     cordoned: bool
     disk_unknown: bool
     even_cells: int
     failed_gpus: _containers.RepeatedScalarFieldContainer[int]
+    gpu_cells: _containers.RepeatedScalarFieldContainer[int]
     gpus: _containers.RepeatedCompositeFieldContainer[Gpus]
     if_version: int
     labels: _containers.ScalarMap[str, str]
@@ -622,6 +651,7 @@ class PatchNodeRequest(_message.Message):
     others: _containers.RepeatedCompositeFieldContainer[NamedAmount]
     overcommit: Overcommit
     remove_failed_gpus: _containers.RepeatedScalarFieldContainer[int]
+    remove_gpu_cells: bool
     remove_gpus: _containers.RepeatedScalarFieldContainer[str]
     remove_labels: _containers.RepeatedScalarFieldContainer[str]
     remove_others: _containers.RepeatedScalarFieldContainer[str]
@@ -632,7 +662,7 @@ class PatchNodeRequest(_message.Message):
     reserved: ResourcesPatch
     taints: _containers.RepeatedCompositeFieldContainer[Taint]
     tenants: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, *, request_id: _Optional[_Union[RequestId, _Mapping]] = ..., name: _Optional[str] = ..., if_version: _Optional[int] = ..., replace_traits: _Optional[_Union[NodeTraits, _Mapping]] = ..., capacity: _Optional[_Union[ResourcesPatch, _Mapping]] = ..., reserved: _Optional[_Union[ResourcesPatch, _Mapping]] = ..., overcommit: _Optional[_Union[Overcommit, _Mapping]] = ..., disk_unknown: bool = ..., cordoned: bool = ..., labels: _Optional[_Mapping[str, str]] = ..., remove_labels: _Optional[_Iterable[str]] = ..., taints: _Optional[_Iterable[_Union[Taint, _Mapping]]] = ..., remove_taints: _Optional[_Iterable[str]] = ..., others: _Optional[_Iterable[_Union[NamedAmount, _Mapping]]] = ..., remove_others: _Optional[_Iterable[str]] = ..., cells: _Optional[_Iterable[_Union[NumaCell, _Mapping]]] = ..., even_cells: _Optional[int] = ..., gpus: _Optional[_Iterable[_Union[Gpus, _Mapping]]] = ..., remove_gpus: _Optional[_Iterable[str]] = ..., failed_gpus: _Optional[_Iterable[int]] = ..., remove_failed_gpus: _Optional[_Iterable[int]] = ..., tenants: _Optional[_Iterable[str]] = ..., remove_tenants: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[RequestId, _Mapping]] = ..., name: _Optional[str] = ..., if_version: _Optional[int] = ..., replace_traits: _Optional[_Union[NodeTraits, _Mapping]] = ..., capacity: _Optional[_Union[ResourcesPatch, _Mapping]] = ..., reserved: _Optional[_Union[ResourcesPatch, _Mapping]] = ..., overcommit: _Optional[_Union[Overcommit, _Mapping]] = ..., disk_unknown: bool = ..., cordoned: bool = ..., labels: _Optional[_Mapping[str, str]] = ..., remove_labels: _Optional[_Iterable[str]] = ..., taints: _Optional[_Iterable[_Union[Taint, _Mapping]]] = ..., remove_taints: _Optional[_Iterable[str]] = ..., others: _Optional[_Iterable[_Union[NamedAmount, _Mapping]]] = ..., remove_others: _Optional[_Iterable[str]] = ..., cells: _Optional[_Iterable[_Union[NumaCell, _Mapping]]] = ..., even_cells: _Optional[int] = ..., gpus: _Optional[_Iterable[_Union[Gpus, _Mapping]]] = ..., remove_gpus: _Optional[_Iterable[str]] = ..., failed_gpus: _Optional[_Iterable[int]] = ..., remove_failed_gpus: _Optional[_Iterable[int]] = ..., tenants: _Optional[_Iterable[str]] = ..., remove_tenants: _Optional[_Iterable[str]] = ..., cell_resources: _Optional[_Iterable[_Union[CellResource, _Mapping]]] = ..., gpu_cells: _Optional[_Iterable[int]] = ..., remove_gpu_cells: bool = ...) -> None: ...
 
 class PatchNodeResponse(_message.Message):
     __slots__ = []
@@ -653,7 +683,7 @@ class PatchTenantResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class PatchVmRequest(_message.Message):
-    __slots__ = ["alternatives", "cells", "gpus", "groups", "if_version", "labels", "lifetime_s", "name", "others", "policy", "preferred", "remove_all_labels", "remove_alternatives", "remove_groups", "remove_labels", "remove_others", "remove_preferred", "remove_required", "remove_tolerations", "request_id", "required", "resources", "tenant", "tolerations"]
+    __slots__ = ["alternatives", "cells", "gpu_locality", "gpus", "groups", "huge_page_mib", "if_version", "labels", "lifetime_s", "local_disks", "name", "others", "policy", "pools", "preferred", "remove_all_labels", "remove_alternatives", "remove_groups", "remove_labels", "remove_others", "remove_pools", "remove_preferred", "remove_required", "remove_tolerations", "request_id", "required", "resources", "storage_pool", "tenant", "tolerations"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         key: str
@@ -661,29 +691,35 @@ class PatchVmRequest(_message.Message):
         def __init__(self, *, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
     alternatives: _containers.RepeatedCompositeFieldContainer[LabelSelector]
     cells: int
+    gpu_locality: GpuLocality
     gpus: GpuWish
     groups: _containers.RepeatedScalarFieldContainer[str]
+    huge_page_mib: int
     if_version: int
     labels: _containers.ScalarMap[str, str]
     lifetime_s: int
+    local_disks: bool
     name: str
     others: _containers.RepeatedCompositeFieldContainer[NamedAmount]
     policy: str
+    pools: _containers.RepeatedCompositeFieldContainer[NamedAmount]
     preferred: _containers.RepeatedCompositeFieldContainer[Preference]
     remove_all_labels: bool
     remove_alternatives: bool
     remove_groups: _containers.RepeatedScalarFieldContainer[str]
     remove_labels: _containers.RepeatedScalarFieldContainer[str]
     remove_others: _containers.RepeatedScalarFieldContainer[str]
+    remove_pools: _containers.RepeatedScalarFieldContainer[str]
     remove_preferred: _containers.RepeatedScalarFieldContainer[str]
     remove_required: _containers.RepeatedScalarFieldContainer[str]
     remove_tolerations: _containers.RepeatedScalarFieldContainer[str]
     request_id: RequestId
     required: _containers.RepeatedCompositeFieldContainer[LabelExpression]
     resources: ResourcesPatch
+    storage_pool: str
     tenant: str
     tolerations: _containers.RepeatedCompositeFieldContainer[Toleration]
-    def __init__(self, *, request_id: _Optional[_Union[RequestId, _Mapping]] = ..., name: _Optional[str] = ..., tenant: _Optional[str] = ..., if_version: _Optional[int] = ..., resources: _Optional[_Union[ResourcesPatch, _Mapping]] = ..., remove_all_labels: bool = ..., labels: _Optional[_Mapping[str, str]] = ..., remove_labels: _Optional[_Iterable[str]] = ..., groups: _Optional[_Iterable[str]] = ..., remove_groups: _Optional[_Iterable[str]] = ..., others: _Optional[_Iterable[_Union[NamedAmount, _Mapping]]] = ..., remove_others: _Optional[_Iterable[str]] = ..., cells: _Optional[int] = ..., gpus: _Optional[_Union[GpuWish, _Mapping]] = ..., required: _Optional[_Iterable[_Union[LabelExpression, _Mapping]]] = ..., remove_required: _Optional[_Iterable[str]] = ..., preferred: _Optional[_Iterable[_Union[Preference, _Mapping]]] = ..., remove_preferred: _Optional[_Iterable[str]] = ..., tolerations: _Optional[_Iterable[_Union[Toleration, _Mapping]]] = ..., remove_tolerations: _Optional[_Iterable[str]] = ..., alternatives: _Optional[_Iterable[_Union[LabelSelector, _Mapping]]] = ..., remove_alternatives: bool = ..., policy: _Optional[str] = ..., lifetime_s: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[RequestId, _Mapping]] = ..., name: _Optional[str] = ..., tenant: _Optional[str] = ..., if_version: _Optional[int] = ..., resources: _Optional[_Union[ResourcesPatch, _Mapping]] = ..., remove_all_labels: bool = ..., labels: _Optional[_Mapping[str, str]] = ..., remove_labels: _Optional[_Iterable[str]] = ..., groups: _Optional[_Iterable[str]] = ..., remove_groups: _Optional[_Iterable[str]] = ..., others: _Optional[_Iterable[_Union[NamedAmount, _Mapping]]] = ..., remove_others: _Optional[_Iterable[str]] = ..., cells: _Optional[int] = ..., gpus: _Optional[_Union[GpuWish, _Mapping]] = ..., required: _Optional[_Iterable[_Union[LabelExpression, _Mapping]]] = ..., remove_required: _Optional[_Iterable[str]] = ..., preferred: _Optional[_Iterable[_Union[Preference, _Mapping]]] = ..., remove_preferred: _Optional[_Iterable[str]] = ..., tolerations: _Optional[_Iterable[_Union[Toleration, _Mapping]]] = ..., remove_tolerations: _Optional[_Iterable[str]] = ..., alternatives: _Optional[_Iterable[_Union[LabelSelector, _Mapping]]] = ..., remove_alternatives: bool = ..., policy: _Optional[str] = ..., lifetime_s: _Optional[int] = ..., pools: _Optional[_Iterable[_Union[NamedAmount, _Mapping]]] = ..., remove_pools: _Optional[_Iterable[str]] = ..., storage_pool: _Optional[str] = ..., local_disks: bool = ..., gpu_locality: _Optional[_Union[GpuLocality, str]] = ..., huge_page_mib: _Optional[int] = ...) -> None: ...
 
 class PatchVmResponse(_message.Message):
     __slots__ = ["no_fit", "placement"]
@@ -747,11 +783,12 @@ class RequestId(_message.Message):
     def __init__(self, *, client_id: _Optional[int] = ..., sequence: _Optional[int] = ..., answered_through: _Optional[int] = ..., repeat_seconds: _Optional[int] = ...) -> None: ...
 
 class ResourceUsage(_message.Message):
-    __slots__ = ["allocatable", "name", "used"]
+    __slots__ = ["allocatable", "name", "used", "used_by_cell"]
     allocatable: int
     name: str
     used: int
-    def __init__(self, *, name: _Optional[str] = ..., allocatable: _Optional[int] = ..., used: _Optional[int] = ...) -> None: ...
+    used_by_cell: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, *, name: _Optional[str] = ..., allocatable: _Optional[int] = ..., used: _Optional[int] = ..., used_by_cell: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class Resources(_message.Message):
     __slots__ = ["disk_gib", "memory_mib", "vcpu_milli"]
@@ -931,27 +968,33 @@ class Vm(_message.Message):
     def __init__(self, *, vm_id: _Optional[int] = ..., name: _Optional[str] = ..., resources: _Optional[_Union[Resources, _Mapping]] = ..., node_id: _Optional[int] = ..., node_name: _Optional[str] = ..., tenant: _Optional[str] = ..., needs: _Optional[_Union[VmNeeds, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., cells: _Optional[_Iterable[int]] = ..., gpus: _Optional[_Iterable[int]] = ..., version: _Optional[int] = ..., status: _Optional[_Union[VmStatus, _Mapping]] = ...) -> None: ...
 
 class VmNeeds(_message.Message):
-    __slots__ = ["alternatives", "cells", "gpus", "groups", "lifetime_s", "others", "policy", "preferred", "required", "tolerations"]
+    __slots__ = ["alternatives", "cells", "gpu_locality", "gpus", "groups", "huge_page_mib", "lifetime_s", "local_disks", "others", "policy", "pools", "preferred", "required", "storage_pool", "tolerations"]
     alternatives: _containers.RepeatedCompositeFieldContainer[LabelSelector]
     cells: int
+    gpu_locality: GpuLocality
     gpus: GpuWish
     groups: _containers.RepeatedScalarFieldContainer[str]
+    huge_page_mib: int
     lifetime_s: int
+    local_disks: bool
     others: _containers.RepeatedCompositeFieldContainer[NamedAmount]
     policy: str
+    pools: _containers.RepeatedCompositeFieldContainer[NamedAmount]
     preferred: _containers.RepeatedCompositeFieldContainer[Preference]
     required: _containers.RepeatedCompositeFieldContainer[LabelExpression]
+    storage_pool: str
     tolerations: _containers.RepeatedCompositeFieldContainer[Toleration]
-    def __init__(self, *, others: _Optional[_Iterable[_Union[NamedAmount, _Mapping]]] = ..., cells: _Optional[int] = ..., gpus: _Optional[_Union[GpuWish, _Mapping]] = ..., required: _Optional[_Iterable[_Union[LabelExpression, _Mapping]]] = ..., preferred: _Optional[_Iterable[_Union[Preference, _Mapping]]] = ..., tolerations: _Optional[_Iterable[_Union[Toleration, _Mapping]]] = ..., policy: _Optional[str] = ..., groups: _Optional[_Iterable[str]] = ..., lifetime_s: _Optional[int] = ..., alternatives: _Optional[_Iterable[_Union[LabelSelector, _Mapping]]] = ...) -> None: ...
+    def __init__(self, *, others: _Optional[_Iterable[_Union[NamedAmount, _Mapping]]] = ..., cells: _Optional[int] = ..., gpus: _Optional[_Union[GpuWish, _Mapping]] = ..., required: _Optional[_Iterable[_Union[LabelExpression, _Mapping]]] = ..., preferred: _Optional[_Iterable[_Union[Preference, _Mapping]]] = ..., tolerations: _Optional[_Iterable[_Union[Toleration, _Mapping]]] = ..., policy: _Optional[str] = ..., groups: _Optional[_Iterable[str]] = ..., lifetime_s: _Optional[int] = ..., alternatives: _Optional[_Iterable[_Union[LabelSelector, _Mapping]]] = ..., pools: _Optional[_Iterable[_Union[NamedAmount, _Mapping]]] = ..., storage_pool: _Optional[str] = ..., local_disks: bool = ..., gpu_locality: _Optional[_Union[GpuLocality, str]] = ..., huge_page_mib: _Optional[int] = ...) -> None: ...
 
 class VmOptions(_message.Message):
-    __slots__ = ["pinned", "preemptible", "priority", "restart_without_fence", "template_name"]
+    __slots__ = ["eviction", "pinned", "preemptible", "priority", "restart_without_fence", "template_name"]
+    eviction: EvictionStrategy
     pinned: bool
     preemptible: bool
     priority: int
     restart_without_fence: bool
     template_name: str
-    def __init__(self, *, priority: _Optional[int] = ..., preemptible: bool = ..., pinned: bool = ..., restart_without_fence: bool = ..., template_name: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, priority: _Optional[int] = ..., preemptible: bool = ..., pinned: bool = ..., restart_without_fence: bool = ..., template_name: _Optional[str] = ..., eviction: _Optional[_Union[EvictionStrategy, str]] = ...) -> None: ...
 
 class VmPlacement(_message.Message):
     __slots__ = ["cells", "gpus", "node_id", "node_name", "vm_id"]
@@ -974,7 +1017,8 @@ class VmResult(_message.Message):
     def __init__(self, *, outcome: _Optional[_Union[VmOutcome, str]] = ..., vm_id: _Optional[int] = ..., node_id: _Optional[int] = ..., reason: _Optional[_Union[Reason, str]] = ..., node_name: _Optional[str] = ..., cells: _Optional[_Iterable[int]] = ..., gpus: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class VmStatus(_message.Message):
-    __slots__ = ["desired", "failures", "generation", "guest", "guest_options", "has_user_data", "message", "observed", "operation", "options", "target", "unblocked"]
+    __slots__ = ["cpu_features", "desired", "failures", "generation", "guest", "guest_options", "has_user_data", "message", "observed", "operation", "options", "stopped_by_drain", "target", "unblocked"]
+    cpu_features: _containers.RepeatedScalarFieldContainer[str]
     desired: VmState
     failures: int
     generation: int
@@ -985,9 +1029,10 @@ class VmStatus(_message.Message):
     observed: VmState
     operation: int
     options: VmOptions
+    stopped_by_drain: bool
     target: str
     unblocked: bool
-    def __init__(self, *, desired: _Optional[_Union[VmState, str]] = ..., observed: _Optional[_Union[VmState, str]] = ..., generation: _Optional[int] = ..., options: _Optional[_Union[VmOptions, _Mapping]] = ..., message: _Optional[str] = ..., failures: _Optional[int] = ..., operation: _Optional[int] = ..., target: _Optional[str] = ..., guest_options: _Optional[_Union[GuestOptions, _Mapping]] = ..., guest: _Optional[_Union[GuestStatus, _Mapping]] = ..., has_user_data: bool = ..., unblocked: bool = ...) -> None: ...
+    def __init__(self, *, desired: _Optional[_Union[VmState, str]] = ..., observed: _Optional[_Union[VmState, str]] = ..., generation: _Optional[int] = ..., options: _Optional[_Union[VmOptions, _Mapping]] = ..., message: _Optional[str] = ..., failures: _Optional[int] = ..., operation: _Optional[int] = ..., target: _Optional[str] = ..., guest_options: _Optional[_Union[GuestOptions, _Mapping]] = ..., guest: _Optional[_Union[GuestStatus, _Mapping]] = ..., has_user_data: bool = ..., unblocked: bool = ..., stopped_by_drain: bool = ..., cpu_features: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class WatchRequest(_message.Message):
     __slots__ = ["after_index", "include_status", "node", "tenant"]
@@ -1006,6 +1051,9 @@ class WatchResponse(_message.Message):
 class Consistency(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
+class GpuLocality(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
 class Reason(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
@@ -1013,4 +1061,7 @@ class VmOutcome(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class VmState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class EvictionStrategy(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
