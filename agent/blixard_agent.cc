@@ -71,6 +71,9 @@ void AddHardwareFlags(CLI::App& app, Flags& flags) {
                  "Register NUMA cells: true or false. Default: true");
   app.add_option("--numa-cell", flags.cells,
                  "Capacity of the next NUMA cell as VCPUS:MEMORY_MIB. Default: as detected");
+  app.add_option("--huge-pages", flags.libvirt.host.huge_pages,
+                 "Register the host's huge pages apart from its other memory: true or false. "
+                 "Default: true, unless the memory is set or a template has <hugepages>");
   app.add_option("--gpu", flags.gpus,
                  "A GPU as MODEL=PCI_ADDRESS[+PCI_ADDRESS...], e.g. T4=0000:3b:00.0; repeatable");
 }

@@ -2,6 +2,8 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
+
 #include "rpc/client/operations_client.h"
 #include "rpc/net/mac_address.h"
 #include "rpc/proto/operations.pb.h"
@@ -67,7 +69,8 @@ Assignment FromProto(const v1::Assignment& assignment) {
           .expects_guest = assignment.expects_guest(),
           .is_migrating = !assignment.peer().empty(),
           .peer_address = assignment.peer_address(),
-          .peer_cells = {assignment.peer_cells().begin(), assignment.peer_cells().end()}};
+          .peer_cells = {assignment.peer_cells().begin(), assignment.peer_cells().end()},
+          .huge_page_mib = vm.needs().huge_page_mib()};
 }
 
 v1::VmState ToProto(ReportedState state) {
@@ -101,6 +104,7 @@ v1::GuestStatus ToProto(const GuestStatus& guest) {
   status.set_changed_disks(ToMessage(guest.changed_disks));
   status.set_departure(guest.departure);
   status.set_local_state(guest.local_state);
+  status.set_migration_blocker(ToMessage(guest.migration_blocker));
   if (guest.migration_percent) status.set_migration_percent(*guest.migration_percent);
   return status;
 }
@@ -111,6 +115,8 @@ v1::HostStatus ToProto(const HostStatus& host, const NodeIdentity& node) {
   if (node.knows_templates) status.add_capabilities(v1::HostStatus::PROGRAMS);
   status.add_capabilities(v1::HostStatus::MAC_PREFIX);
   status.add_capabilities(v1::HostStatus::RESTART_POLICY);
+  if (host.features.backs_huge_pages) status.add_capabilities(v1::HostStatus::HUGE_PAGES);
+  status.mutable_cpu_features()->Add(host.features.cpu.begin(), host.features.cpu.end());
   status.set_more_templates(!node.knows_templates || !host.templates ||
                             host.templates->size() > kMaxTemplates);
   for (const TemplateStatus& each : host.templates.value_or(std::vector<TemplateStatus>())) {
@@ -130,7 +136,11 @@ v1::GuestReport ToProto(const GuestReport& guest) {
   report.set_generation(guest.generation);
   report.set_state(ToProto(guest.state));
   report.set_message(ToMessage(guest.message));
-  if (guest.status) *report.mutable_status() = ToProto(*guest.status);
+  if (guest.status) {
+    *report.mutable_status() = ToProto(*guest.status);
+    report.mutable_cpu_features()->Add(guest.status->cpu_features.begin(),
+                                       guest.status->cpu_features.end());
+  }
   report.set_exit(static_cast<v1::GuestReport::Exit>(guest.exit));
   report.set_prepared(guest.prepared);
   report.set_released(guest.released);
@@ -140,8 +150,12 @@ v1::GuestReport ToProto(const GuestReport& guest) {
 
 class GrpcSession final : public Session {
  public:
-  GrpcSession(rpc::PlacementClient& client, NodeIdentity node, uint64_t incarnation)
-      : client_(client), node_(std::move(node)), incarnation_(incarnation) {}
+  GrpcSession(rpc::PlacementClient& client, NodeIdentity node, uint64_t incarnation,
+              std::atomic<bool>& has_level_risen)
+      : client_(client),
+        node_(std::move(node)),
+        incarnation_(incarnation),
+        has_level_risen_(has_level_risen) {}
 
   absl::StatusOr<Clock::duration> Heartbeat() override {
     const auto response = client_.Ask(NewRequest<v1::HeartbeatRequest>());
@@ -158,8 +172,10 @@ class GrpcSession final : public Session {
     if (!response.ok()) return response.status();
     // The next incarnation reports everything again.
     const bool recorded_status = std::exchange(records_status_, response->records_status());
-    if (version_ != 0 && records_status_ && !recorded_status)
+    if (version_ != 0 && records_status_ && !recorded_status) {
+      has_level_risen_ = true;
       return absl::FailedPreconditionError("the feature level has risen; joining again");
+    }
     version_ = response->version();
     std::vector<Assignment> assignments;
     for (const auto& listed : response->assignments()) assignments.push_back(FromProto(listed));
@@ -200,6 +216,7 @@ class GrpcSession final : public Session {
   rpc::OperationsClient client_;
   const NodeIdentity node_;
   const uint64_t incarnation_;
+  std::atomic<bool>& has_level_risen_;
   uint64_t version_ = 0;
   uint64_t sequence_ = 0;
   bool records_status_ = false;
@@ -225,10 +242,35 @@ absl::Status GrpcControlPlane::Register(const Host& host) {
     group->set_model(gpu.model);
     group->set_count(group->count() + 1);
   }
+  if (!host.cells.empty() &&
+      std::ranges::all_of(host.gpus, [](const HostGpu& gpu) { return gpu.cell.has_value(); })) {
+    for (const HostGpu& gpu : host.gpus) request.add_gpu_cells(*gpu.cell);
+  }
+  if (host.huge_pages) {
+    auto& sizes = *request.mutable_huge_pages()->mutable_sizes();
+    for (const auto& [page_mib, counts] : *host.huge_pages) {
+      auto& added = *sizes.Add();
+      added.set_page_mib(page_mib);
+      added.mutable_pages()->Add(counts.begin(), counts.end());
+    }
+  }
+  const std::lock_guard lock(registration_mutex_);
+  registration_ = request;
   return calls_.Ask(request).status();
 }
 
+// A cluster below feature level 5 has ignored these fields.
+void GrpcControlPlane::RegisterAgain() {
+  const std::lock_guard lock(registration_mutex_);
+  if (registration_.gpu_cells().empty() && registration_.huge_pages().sizes().empty()) return;
+  const absl::Status status = calls_.Ask(registration_).status();
+  LOG_IF(WARNING, !status.ok()) << "registering huge pages and GPU cells failed: "
+                                << status.message();
+  if (!status.ok()) has_level_risen_ = true;
+}
+
 absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus& host) {
+  if (has_level_risen_.exchange(false)) RegisterAgain();
   v1::JoinNodeRequest request;
   request.set_node(node_.name);
   request.set_migration_address(node_.migration_address);
@@ -236,7 +278,7 @@ absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus
   const auto response = calls_.Ask(request);
   if (!response.ok()) return response.status();
   LOG(INFO) << "joined as node " << node_.name << ", incarnation " << response->incarnation();
-  return std::make_unique<GrpcSession>(client_, node_, response->incarnation());
+  return std::make_unique<GrpcSession>(client_, node_, response->incarnation(), has_level_risen_);
 }
 
 }  // namespace blixard::agent

@@ -2,7 +2,9 @@
 #ifndef BLIXARD_AGENT_GRPC_CONTROL_PLANE_H_
 #define BLIXARD_AGENT_GRPC_CONTROL_PLANE_H_
 
+#include <atomic>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <utility>
 
@@ -20,7 +22,7 @@ struct NodeIdentity {
 
 class GrpcControlPlane final : public ControlPlane {
  public:
-  // `client` must outlive this object and its sessions.
+  // `client` must outlive this object, and this object its sessions.
   GrpcControlPlane(rpc::PlacementClient& client, NodeIdentity node)
       : client_(client), calls_(client), node_(std::move(node)) {}
 
@@ -31,9 +33,14 @@ class GrpcControlPlane final : public ControlPlane {
   void Cancel() { calls_.Cancel(); }
 
  private:
+  void RegisterAgain();
+
   rpc::PlacementClient& client_;
   rpc::OperationsClient calls_;
   const NodeIdentity node_;
+  std::atomic<bool> has_level_risen_ = false;
+  std::mutex registration_mutex_;
+  v1::RegisterHostRequest registration_;  // the last one
 };
 
 }  // namespace blixard::agent

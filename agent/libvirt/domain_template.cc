@@ -103,6 +103,17 @@ absl::Status CheckTemplate(const std::string& directory, const std::string& name
   return Load(directory, {.template_name = name}).status();
 }
 
+bool AnyTemplateHasHugePages(const std::string& directory) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator file(directory, error), end; !error && file != end;
+       file.increment(error)) {
+    if (file->path().extension() != ".xml") continue;
+    const absl::StatusOr<XmlDocument> xml = Load(directory, {.template_name = file->path().stem()});
+    if (xml.ok() && xml->root().Has("memoryBacking/hugepages")) return true;
+  }
+  return false;
+}
+
 bool IsValidTemplateName(const std::string& name) {
   return !name.empty() && name.front() != '.' && std::all_of(name.begin(), name.end(), [](char c) {
     return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.';

@@ -20,6 +20,9 @@ absl::StatusOr<XmlDocument> LoadTemplate(const std::string& directory,
 // Says why no VM could use the template. Only libvirt can tell whether it accepts the result.
 absl::Status CheckTemplate(const std::string& directory, const std::string& name);
 
+// Whether any template backs its guests with huge pages on its own.
+bool AnyTemplateHasHugePages(const std::string& directory);
+
 // Tenants choose the name, so it must not lead out of the directory.
 bool IsValidTemplateName(const std::string& name);
 

@@ -1,5 +1,7 @@
 #include "agent/libvirt/domain_xml.h"
 
+#include <algorithm>
+
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -14,6 +16,23 @@ constexpr char kMetadata[] = "metadata/blixard:vm";
 
 uint64_t Vcpus(const Assignment& assignment) {
   return (uint64_t{assignment.vcpu_milli} + 999) / 1000;
+}
+
+uint64_t PageMib(const Assignment& assignment) { return std::max(assignment.huge_page_mib, 1U); }
+
+// As much as the scheduler has booked.
+uint64_t MemoryMib(const Assignment& assignment) {
+  if (assignment.huge_page_mib == 0) return assignment.memory_mib;
+  const uint64_t unit = PageMib(assignment) * std::max<size_t>(assignment.cells.size(), 1);
+  return (assignment.memory_mib + unit - 1) / unit * unit;
+}
+
+void AddHugePages(const XmlNode& domain, const XmlNode& metadata, uint32_t page_mib) {
+  metadata.SetAttribute("huge_page_mib", absl::StrCat(page_mib));
+  domain.Remove("memoryBacking/hugepages");
+  domain.FindOrAppend("memoryBacking")
+      .Append("hugepages")
+      .Append("page", {{"size", absl::StrCat(page_mib)}, {"unit", "MiB"}});
 }
 
 // A custom (version 8) UUID, which is the same on every host and at every start.
@@ -99,7 +118,7 @@ absl::Status ApplyAssignment(const XmlNode& domain, const Assignment& assignment
   domain.Append("name").SetText(DomainName(assignment.vm));
   domain.Append("uuid").SetText(DomainUuid(assignment.vm, assignment.mac_prefix));
   domain.Append("title").SetText(absl::StrCat(assignment.tenant, "/", assignment.name));
-  domain.Append("memory", {{"unit", "MiB"}}).SetText(absl::StrCat(assignment.memory_mib));
+  domain.Append("memory", {{"unit", "MiB"}}).SetText(absl::StrCat(MemoryMib(assignment)));
   domain.Append("vcpu").SetText(absl::StrCat(Vcpus(assignment)));
   domain.Remove(kMetadata);
   const XmlNode metadata = domain.FindOrAppend("metadata")
@@ -110,8 +129,10 @@ absl::Status ApplyAssignment(const XmlNode& domain, const Assignment& assignment
   metadata.SetBlixardNamespace();
   RecordBaseline(domain, metadata);
   domain.Remove("metadata/blixard:*[not(self::blixard:vm)]");
+  if (assignment.huge_page_mib != 0) AddHugePages(domain, metadata, assignment.huge_page_mib);
   DisableSleep(domain);
-  if (absl::Status status = FitGuestTopology(domain, Vcpus(assignment), assignment.memory_mib);
+  if (absl::Status status =
+          FitGuestTopology(domain, Vcpus(assignment), MemoryMib(assignment), PageMib(assignment));
       !status.ok())
     return status;
   if (absl::Status status = AddCells(domain, assignment, host); !status.ok()) return status;
@@ -149,6 +170,8 @@ absl::Status CheckUnchanged(const XmlNode& domain, const Assignment& assignment)
   if (domain.Integer("vcpu") != Vcpus(assignment)) changed.push_back("vCPUs");
   for (const XmlNode& metadata : domain.Select(kMetadata)) {
     if (metadata.Integer("@memory_mib") != assignment.memory_mib) changed.push_back("memory");
+    if (metadata.Integer("@huge_page_mib").value_or(0) != assignment.huge_page_mib)
+      changed.push_back("page size");
     if (metadata.Text("@cells") != absl::StrJoin(assignment.cells, ",")) {
       changed.push_back("NUMA cells");
     }

@@ -1,4 +1,5 @@
-// The parts of a domain's XML that the agent owns: identity, size, NUMA cells, GPUs and metadata.
+// The parts of a domain's XML that the agent owns: identity, size, huge pages, NUMA cells, GPUs and
+// metadata.
 #ifndef BLIXARD_AGENT_LIBVIRT_DOMAIN_XML_H_
 #define BLIXARD_AGENT_LIBVIRT_DOMAIN_XML_H_
 

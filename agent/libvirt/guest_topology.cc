@@ -64,32 +64,35 @@ void SplitCpus(const std::vector<XmlNode>& cells, uint64_t vcpus) {
   }
 }
 
-void SplitMemory(const std::vector<XmlNode>& cells, uint64_t memory_mib) {
-  const uint64_t share = memory_mib / cells.size();
+void SplitMemory(const std::vector<XmlNode>& cells, uint64_t memory_mib, uint64_t page_mib) {
+  const uint64_t share = memory_mib / page_mib / cells.size() * page_mib;
   for (const XmlNode& cell : cells) {
     const bool is_first = &cell == &cells.front();
-    cell.SetAttribute("memory", absl::StrCat(share + (is_first ? memory_mib % cells.size() : 0)));
+    cell.SetAttribute("memory",
+                      absl::StrCat(share + (is_first ? memory_mib - share * cells.size() : 0)));
     cell.SetAttribute("unit", "MiB");
   }
 }
 
 }  // namespace
 
-absl::Status FitGuestTopology(const XmlNode& domain, uint64_t vcpus, uint64_t memory_mib) {
+absl::Status FitGuestTopology(const XmlNode& domain, uint64_t vcpus, uint64_t memory_mib,
+                              uint64_t page_mib) {
   for (const XmlNode& topology : domain.Select("cpu/topology")) FitSockets(topology, vcpus);
   const std::vector<XmlNode> cells = domain.Select("cpu/numa/cell");
   if (cells.empty()) return absl::OkStatus();
   uint64_t in_devices = 0;
   for (const XmlNode& size : domain.Select("devices/memory/target/size"))
     in_devices += ToMib(size.Integer("."), size.Text("@unit"));
-  if (memory_mib < in_devices + cells.size()) {
+  if (memory_mib < in_devices + cells.size() * page_mib) {
     return absl::InvalidArgumentError(
         absl::StrCat("the template's NUMA cells and memory devices need at least ",
-                     in_devices + cells.size(), " MiB"));
+                     in_devices + cells.size() * page_mib, " MiB"));
   }
   uint64_t in_cells = 0;
   for (const XmlNode& cell : cells) in_cells += ToMib(cell.Integer("@memory"), cell.Text("@unit"));
-  if (in_cells + in_devices != memory_mib) SplitMemory(cells, memory_mib - in_devices);
+  if (in_cells + in_devices != memory_mib || page_mib > 1)
+    SplitMemory(cells, memory_mib - in_devices, page_mib);
   if (CountCpus(cells) != vcpus) SplitCpus(cells, vcpus);
   return absl::OkStatus();
 }

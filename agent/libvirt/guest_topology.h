@@ -11,7 +11,9 @@ namespace blixard::agent {
 
 // Changes nothing that agrees already. libvirt would refuse another number of vCPUs, and would take
 // the memory from the cells. Errors: kInvalidArgument if memory devices leave too little for those.
-absl::Status FitGuestTopology(const XmlNode& domain, uint64_t vcpus, uint64_t memory_mib);
+// Each cell gets whole pages.
+absl::Status FitGuestTopology(const XmlNode& domain, uint64_t vcpus, uint64_t memory_mib,
+                              uint64_t page_mib = 1);
 
 }  // namespace blixard::agent
 

@@ -68,6 +68,17 @@ bool HasLocalTpm(const XmlNode& domain) {
          domain.Has("devices/tpm/backend[@type = 'emulator' and not(source)]");
 }
 
+// Mediated devices, and PCI devices with a variant driver or a failover partner, may migrate.
+std::string FindUnmigratableDevice(const XmlNode& domain) {
+  if (domain.Has("metadata/blixard:vm[@gpus != '']")) return "it has GPUs";
+  if (domain.Has("devices/*[(self::hostdev[@type = 'pci'] or self::interface[@type = 'hostdev']) "
+                 "and not(teaming or driver/@model)]"))
+    return "it has a PCI device of its host";
+  return domain.Has("devices/hostdev[@type = 'scsi' or @type = 'scsi_host']")
+             ? "it has a SCSI device of its host"
+             : "";
+}
+
 std::string DescribeLocalState(const XmlNode& domain) {
   const bool has_firmware = HasLocalFirmware(domain);
   if (!HasLocalTpm(domain)) return has_firmware ? "firmware variables" : "";

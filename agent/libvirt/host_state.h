@@ -21,6 +21,9 @@ std::string FindChangedDisk(const XmlNode& domain, const XmlNode* instance = nul
 // to be shared.
 bool HasLocalFirmware(const XmlNode& domain);
 bool HasLocalTpm(const XmlNode& domain);
+// Names a device of the running domain that libvirt refuses to migrate, or is empty.
+std::string FindUnmigratableDevice(const XmlNode& domain);
+
 // E.g. "firmware variables", or empty.
 std::string DescribeLocalState(const XmlNode& domain);
 

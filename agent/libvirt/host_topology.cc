@@ -1,6 +1,8 @@
 #include "agent/libvirt/host_topology.h"
 
 #include <algorithm>
+#include <bit>
+#include <map>
 #include <optional>
 #include <set>
 
@@ -16,6 +18,7 @@ namespace {
 // The scheduler's limits.
 constexpr size_t kMaxCells = 8;
 constexpr size_t kMaxGpus = 16;
+constexpr size_t kMaxPageSizes = 4;
 // Keep the sums over all cells far from overflow.
 constexpr uint32_t kMaxCellVcpus = 1 << 16;
 constexpr uint32_t kMaxCellMemoryMib = 1 << 26;
@@ -46,6 +49,24 @@ std::vector<HostCell> DetectCells(const XmlNode& capabilities) {
                      .cpus = absl::StrJoin(cpus, ",")});
   }
   return cells;
+}
+
+// Without cells, the pages of all NUMA nodes are added up.
+std::vector<HostPages> DetectHugePages(const XmlNode& capabilities, size_t cells) {
+  std::map<uint32_t, std::vector<uint32_t>> counts;
+  for (const XmlNode& pages : capabilities.Select("host/topology/cells/cell/pages[. > 0]")) {
+    const uint64_t page_mib = pages.Integer("@size").value_or(0) / 1024;
+    const uint64_t cell = cells == 0 ? 0 : pages.Integer("../@id").value_or(cells);
+    if (!std::has_single_bit(page_mib) || cell >= std::max<size_t>(cells, 1)) continue;
+    std::vector<uint32_t>& of_size = counts[page_mib];
+    of_size.resize(std::max<size_t>(cells, 1));
+    of_size[cell] += pages.Integer(".").value_or(0);
+  }
+  std::vector<HostPages> sizes;
+  for (const auto& [page_mib, of_size] : counts) {
+    if (sizes.size() < kMaxPageSizes) sizes.push_back({.page_mib = page_mib, .counts = of_size});
+  }
+  return sizes;
 }
 
 // Scales the cells so that they sum to exactly `total`, unless that is 0. Returns their sum.
@@ -131,8 +152,11 @@ absl::StatusOr<Host> ComputeHost(const Host& totals, const std::string& capabili
   if (host.vcpu_milli == 0) host.vcpu_milli = totals.vcpu_milli;
   if (host.memory_mib == 0) host.memory_mib = totals.memory_mib;
   // For the host's own processes, and for what QEMU needs beyond the guests' memory.
-  if (overrides.memory_mib == 0 && overrides.cells.empty())
+  const bool is_detected = overrides.memory_mib == 0 && overrides.cells.empty();
+  if (is_detected)
     host.reserved_memory_mib = std::min(512 + host.memory_mib / 64, host.memory_mib / 4);
+  if (overrides.huge_pages.value_or(is_detected))
+    host.huge_pages = DetectHugePages(document->root(), host.cells.size());
   return host;
 }
 

@@ -3,6 +3,7 @@
 #define BLIXARD_AGENT_LIBVIRT_HOST_TOPOLOGY_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct HostOverrides {
   std::vector<HostCell> cells{};  // the sizes of the first NUMA nodes; they define the capacity
   bool numa = true;
   std::vector<HostGpu> gpus{};
+  std::optional<bool> huge_pages{};  // unset: only if the memory is as detected
 };
 
 // Parse flag values: VCPUS:MEMORY_MIB, and MODEL=ADDRESS[+ADDRESS...]. Errors: kInvalidArgument.

@@ -8,6 +8,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "agent/libvirt/domain_state.h"
 #include "agent/libvirt/domain_template.h"
@@ -46,6 +47,22 @@ absl::Status CheckNameIsOurs(virConnect* connection, VmId vm) {
       absl::StrCat("domain \"", DomainName(vm), "\" exists but does not belong to the agent"));
 }
 
+// A host with one cell may not say that its devices belong to it.
+std::optional<uint32_t> FindCell(virConnect* connection, const PciAddress& address, size_t cells) {
+  if (cells == 1) return 0;
+  const std::string name = absl::StrFormat("pci_%04x_%02x_%02x_%x", address.domain, address.bus,
+                                           address.slot, address.function);
+  virNodeDevice* const device = virNodeDeviceLookupByName(connection, name.c_str());
+  if (device == nullptr) return std::nullopt;
+  const absl::StatusOr<std::string> text =
+      TakeString(virNodeDeviceGetXMLDesc(device, 0), "query a GPU");
+  virNodeDeviceFree(device);
+  const absl::StatusOr<XmlDocument> xml = XmlDocument::Parse(text.value_or(""));
+  const uint64_t cell =
+      xml.ok() ? xml->root().Integer("capability/numa/@node").value_or(cells) : cells;
+  return cell < cells ? std::optional<uint32_t>(cell) : std::nullopt;
+}
+
 std::vector<unsigned char> CpuBitmap(const std::string& cpus) {
   std::vector<unsigned char> bitmap;
   for (const absl::string_view text : absl::StrSplit(cpus, ',')) {
@@ -67,9 +84,26 @@ absl::StatusOr<Host> LibvirtHypervisor::ReadHost() const {
   const absl::StatusOr<std::string> capabilities =
       TakeString(virConnectGetCapabilities(connection->get()), "query the host");
   if (!capabilities.ok()) return capabilities.status();
-  return ComputeHost(
+  // The guests of such a template are booked as ordinary memory.
+  HostOverrides overrides = options_.host;
+  if (!overrides.huge_pages && AnyTemplateHasHugePages(options_.template_directory))
+    overrides.huge_pages = false;
+  absl::StatusOr<Host> host = ComputeHost(
       {.vcpu_milli = node.cpus * 1000, .memory_mib = static_cast<uint32_t>(node.memory / 1024)},
-      *capabilities, options_.host);
+      *capabilities, overrides);
+  if (!host.ok()) return host;
+  for (HostGpu& gpu : host->gpus)
+    gpu.cell = FindCell(connection->get(), gpu.functions.front(), host->cells.size());
+  return host;
+}
+
+HostCpu LibvirtHypervisor::host_cpu() const {
+  const std::lock_guard lock(cpu_mutex_);
+  return cpu_;
+}
+
+HostFeatures LibvirtHypervisor::ReadFeatures() {
+  return {.cpu = host_cpu().features, .backs_huge_pages = true};
 }
 
 absl::StatusOr<ActiveGuests> LibvirtHypervisor::ListActive() {
@@ -80,6 +114,9 @@ absl::StatusOr<ActiveGuests> LibvirtHypervisor::ListActive() {
     scan_connection_ = *std::move(connection);
     terminations_.Subscribe(scan_connection_.get());
     owners_.clear();
+    HostCpu cpu = ReadHostCpu(scan_connection_.get());
+    const std::lock_guard cpu_lock(cpu_mutex_);
+    cpu_ = std::move(cpu);
   }
   absl::StatusOr<ActiveGuests> active = Scan();
   if (active.ok()) return active;
@@ -146,11 +183,23 @@ absl::StatusOr<Guest> LibvirtHypervisor::Inspect(const Assignment& assignment) {
       guest.has_powered_off = false;
       guest.detail = "the guest's process was terminated";
     }
+    if (guest.state == GuestState::kRunning) {
+      if (absl::Status read = ReadMigratability(domain, guest.status); !read.ok()) return read;
+    }
     return ReadDefinition(domain, assignment, guest);
   });
   if (absl::IsNotFound(status)) return Guest();
   if (!status.ok()) return status;
   return guest;
+}
+
+absl::Status LibvirtHypervisor::ReadMigratability(virDomain* domain, GuestStatus& status) const {
+  const absl::StatusOr<XmlDocument> xml = ReadXml(domain, 0);
+  if (!xml.ok()) return xml.status();
+  status.migration_blocker = options_.migration_uri.empty() ? "its agent has no migration-uri"
+                                                            : FindUnmigratableDevice(xml->root());
+  status.cpu_features = ReadGuestCpu(virDomainGetConnect(domain), xml->root(), host_cpu());
+  return absl::OkStatus();
 }
 
 absl::Status LibvirtHypervisor::ReadDefinition(virDomain* domain, const Assignment& assignment,

@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "agent/libvirt/connection.h"
+#include "agent/libvirt/cpu_features.h"
 #include "agent/libvirt/domain_sampler.h"
 #include "agent/libvirt/host_topology.h"
 #include "agent/libvirt/termination_log.h"
@@ -39,6 +40,7 @@ class LibvirtHypervisor final : public Hypervisor {
 
   absl::StatusOr<Host> ReadHost() const override;
   absl::StatusOr<ActiveGuests> ListActive() override;
+  HostFeatures ReadFeatures() override;
   std::vector<VmId> TakeChanged() override;
   absl::StatusOr<Guest> Inspect(const Assignment& assignment) override;
   absl::Status Start(const Assignment& assignment) override;
@@ -56,11 +58,16 @@ class LibvirtHypervisor final : public Hypervisor {
   absl::Status WithDomain(VmId vm, const std::function<absl::Status(virDomain*)>& use) const;
   absl::StatusOr<std::string> BuildXml(const Assignment& assignment) const;
   absl::Status ReadDefinition(virDomain* domain, const Assignment& assignment, Guest& guest) const;
+  absl::Status ReadMigratability(virDomain* domain, GuestStatus& status) const;
+  HostCpu host_cpu() const;
   absl::Status PinVcpus(virDomain* domain, const Assignment& assignment) const;
   absl::Status CheckMigratable(const Assignment& assignment) const;
   absl::StatusOr<ActiveGuests> Scan();
 
   const LibvirtOptions options_;
+
+  mutable std::mutex cpu_mutex_;
+  HostCpu cpu_;  // read whenever the scan connects
 
   std::mutex scan_mutex_;
   Connection scan_connection_;

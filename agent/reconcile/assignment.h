@@ -44,6 +44,9 @@ struct Assignment {
   std::string peer_address{};
   std::vector<uint32_t> peer_cells{};
 
+  // Not 0: back the memory with pages of this size, rounded up to whole pages on each cell.
+  uint32_t huge_page_mib = 0;
+
   bool operator==(const Assignment&) const = default;
 };
 

@@ -38,8 +38,17 @@ struct GuestStatus {
   std::string departure{};
   std::string local_state{};
   std::optional<uint32_t> migration_percent{};
+  std::string migration_blocker{};          // why the running guest cannot migrate live
+  std::vector<std::string> cpu_features{};  // of the running guest; empty: unknown
 
   bool operator==(const GuestStatus&) const = default;
+};
+
+struct HostFeatures {
+  std::vector<std::string> cpu{};  // all that a guest can have here; empty: unknown
+  bool backs_huge_pages = false;   // Start follows Assignment::huge_page_mib
+
+  bool operator==(const HostFeatures&) const = default;
 };
 
 // Only `state` is required.
@@ -81,6 +90,8 @@ class Hypervisor {
   // firmware and TPM state that is local to the host. The default suits a hypervisor that keeps no
   // definitions, whose Inspect never returns kAbsent.
   virtual absl::Status Remove(const Assignment&) { return Unsupported("definitions"); }
+  // Called after each ListActive.
+  virtual HostFeatures ReadFeatures() { return {}; }
   // Guests whose disks or addresses the calls of ListActive have found changed since the last call.
   virtual std::vector<VmId> TakeChanged() { return {}; }
   // Applies the assignment to a running guest. The error says what it could not apply. By default,

@@ -151,10 +151,13 @@ void Reconciler::Scan() {
     std::vector<TemplateStatus> templates = templates_.List();
     const absl::StatusOr<ActiveGuests> active = hypervisor_.ListActive();
     const std::vector<VmId> changed = hypervisor_.TakeChanged();
+    HostFeatures features = hypervisor_.ReadFeatures();
     lock.lock();
     scan_started_.reset();
     has_scanned_ = true;
-    host_ = {.problem = std::string(active.status().message()), .templates = std::move(templates)};
+    host_ = {.problem = std::string(active.status().message()),
+             .templates = std::move(templates),
+             .features = std::move(features)};
     if (host_ != acknowledged_host_) report_ready_.notify_all();
     RecordScan(active, changed);
   } while (!stopped_.wait_for(lock, options_.scan_interval, [this] { return stopping_; }));

@@ -38,6 +38,7 @@ struct GuestReport {
 struct HostStatus {
   std::string problem{};
   std::optional<std::vector<TemplateStatus>> templates{};  // unset until they have been listed
+  HostFeatures features{};
 
   bool operator==(const HostStatus&) const = default;
 };
