@@ -44,8 +44,35 @@ void BM_Huawei(benchmark::State& state, const std::string& sequence, const std::
   for (auto _ : state) placed = CountPlaced(hosts, vms, policy);
   state.counters["placed"] = static_cast<double>(placed);
 }
-#define HUAWEI(sequence)                                                \
-  BENCHMARK_CAPTURE(BM_Huawei, sequence, #sequence, "")->Iterations(1); \
+// Above 4,096 nodes the search changes. Each copy of the hosts has its own racks, and each request
+// is repeated with a group for each copy, so copies that were kept apart would refuse no more.
+void BM_HuaweiCopies(benchmark::State& state, const std::string& sequence) {
+  const auto copies = static_cast<size_t>(state.range(0));
+  const std::vector<NodeSpec> originals = ReadHuaweiHosts();
+  std::vector<NodeSpec> hosts;
+  for (size_t copy = 0; copy < copies; ++copy) {
+    for (NodeSpec host : originals) {
+      absl::StrAppend(&host.name, ".", copy);
+      absl::StrAppend(&std::ranges::find(host.labels, "rack", &scheduler::Label::key)->value, ".",
+                      copy);
+      hosts.push_back(std::move(host));
+    }
+  }
+  std::vector<PlaceRequest> vms;
+  for (const PlaceRequest& original : ReadHuaweiRequests(sequence)) {
+    for (size_t copy = 0; copy < copies; ++copy) {
+      for (std::string& group : vms.emplace_back(original).groups)
+        absl::StrAppend(&group, ".", copy);
+    }
+  }
+  size_t refused = 0;
+  while (state.KeepRunning()) refused = vms.size() - CountPlaced(hosts, vms, "");
+  state.counters["refused"] = static_cast<double>(refused) / static_cast<double>(copies);
+}
+
+#define HUAWEI(sequence)                                                           \
+  BENCHMARK_CAPTURE(BM_Huawei, sequence, #sequence, "")->Iterations(1);            \
+  BENCHMARK_CAPTURE(BM_HuaweiCopies, sequence, #sequence)->Arg(12)->Iterations(1); \
   BENCHMARK_CAPTURE(BM_Huawei, sequence##_first_fit, #sequence, "cost_optimized")->Iterations(1)
 HUAWEI(C1);
 HUAWEI(C2);
@@ -63,7 +90,16 @@ Row HuaweiRow(const std::string& sequence) {
                      .ratio = 1}}};
 }
 
-const bool rows = Promise({HuaweiRow("C1"), HuaweiRow("C2"), HuaweiRow("C4")});
+Row CopiesRow(const std::string& sequence) {
+  return {.subject = absl::StrCat("refusals per copy, 12 copies of Huawei ", sequence),
+          .benchmark = absl::StrCat("BM_HuaweiCopies/", sequence, "/12/iterations:1"),
+          .counter = "refused",
+          .unit = "",
+          .reach = 15};
+}
+
+const bool rows = Promise({HuaweiRow("C1"), HuaweiRow("C2"), HuaweiRow("C4"), CopiesRow("C1"),
+                           CopiesRow("C2"), CopiesRow("C4")});
 
 }  // namespace
 }  // namespace blixard::bench

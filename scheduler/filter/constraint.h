@@ -82,8 +82,9 @@ class Constraint {
   // Of a soft constraint with at most one violation. True makes searches check each candidate
   // instead of calling Keep.
   virtual bool is_checked_per_node() const { return false; }
-  // Of the last soft constraint. True accepts a violation rather than scanning a large fleet.
-  virtual bool is_best_effort() const { return false; }
+  // Of the last soft constraint. True says that most nodes comply, so the search checks only its
+  // result at first.
+  virtual bool is_rarely_violated() const { return false; }
 
  protected:
   ~Constraint() = default;

@@ -24,7 +24,11 @@ class CellResources final : public Constraint {
     const Demand& demand = context_.claim.demand;
     if (demand.cells == 0) return;
     for (const auto& [kind, amount] : absl::MakeSpan(demand.others).first(demand.other_count)) {
-      thresholds.AtLeast(CellResourceLane(kind), (amount + demand.cells - 1) / demand.cells);
+      const uint32_t share = (amount + demand.cells - 1) / demand.cells;
+      thresholds.AtLeast(CellResourceLane(kind), share)
+          .AtLeast(CellProductLane(kind),
+                   ProductOf(demand.resources.vcpu_milli / demand.cells, share));
+      if (demand.cells > 1) thresholds.AtLeast(SecondCellResourceLane(kind), amount / demand.cells);
     }
   }
 };

@@ -28,10 +28,13 @@ class NumaCells final : public Constraint {
   void Require(Thresholds& thresholds) const override {
     const Demand& demand = context_.claim.demand;
     const auto share = [&](uint32_t amount) { return (amount + demand.cells - 1) / demand.cells; };
-    const Lane first = demand.cells == 1 ? Lane::kCell : Lane::kSecondCell;
     const CellSizes sizes =
         SizesOfCell(share(demand.resources.vcpu_milli), share(demand.resources.memory_mib));
-    for (size_t i = 0; i < sizes.size(); ++i) thresholds.AtLeast(first + i, sizes[i]);
+    for (size_t i = 0; i < sizes.size(); ++i) {
+      thresholds.AtLeast(Lane::kCell + i, sizes[i]);
+      if (demand.cells > 1 && i < kSecondCellSizes)
+        thresholds.AtLeast(Lane::kSecondCell + i, sizes[i]);
+    }
   }
 };
 

@@ -39,14 +39,17 @@ constexpr CellSizes SizesOfCell(int64_t vcpu_milli, int64_t memory_mib) {
 }
 
 enum class Lane : uint8_t {
-  kCell = 0,          // CellSizes, of any one NUMA cell
-  kSecondCell = 5,    // the second highest of each
-  kGpuCellVcpu = 10,  // of any one cell with a GPU that is not full
+  kCell = 0,         // CellSizes, of any one NUMA cell
+  kSecondCell = 5,   // the second highest of the first kSecondCellSizes
+  kGpuCellVcpu = 7,  // of any one cell with a GPU that is not full
   kGpuCellMemory,
   kCellGpus,           // in thousandths, of any one cell
-  kExtended = 13,      // ExtendedLane
-  kCellResource = 20,  // CellResourceLane
+  kExtended = 10,      // ExtendedLane
+  kCellResource = 17,  // CellResourceLane
+  kSecondCellResource = 20,
+  kCellProduct = 22,  // ProductOf the vCPUs and a resource of any one cell
 };
+inline constexpr size_t kSecondCellSizes = 2;
 inline constexpr size_t kLanes = 24;
 using Lanes = std::array<uint8_t, kLanes>;
 // For a node that is one cell, and so limited only by its totals.
@@ -56,9 +59,19 @@ constexpr Lane operator+(Lane first, size_t offset) {
   return static_cast<Lane>(static_cast<size_t>(first) + offset);
 }
 
-// The amount on the node, and in any one of its cells. Further kinds share the lanes.
+// The amount on the node, in any one of its cells, and in each of two. Further kinds share the
+// lanes.
 constexpr Lane ExtendedLane(uint32_t kind) { return Lane::kExtended + kind % 7; }
-constexpr Lane CellResourceLane(uint32_t kind) { return Lane::kCellResource + kind % 4; }
+constexpr Lane CellResourceLane(uint32_t kind) { return Lane::kCellResource + kind % 3; }
+constexpr Lane SecondCellResourceLane(uint32_t kind) {
+  return Lane::kSecondCellResource + kind % 2;
+}
+constexpr Lane CellProductLane(uint32_t kind) { return Lane::kCellProduct + kind % 2; }
+
+// A geometric mean, which is low if one cell has the vCPUs and another the resource.
+constexpr int64_t ProductOf(int64_t vcpu_milli, int64_t amount) {
+  return DecodeAmount((EncodeAmount(ScaleVcpu(vcpu_milli)) + EncodeAmount(amount)) / 2);
+}
 
 }  // namespace blixard::scheduler
 

@@ -38,8 +38,9 @@ void AddCells(const NodeParts& parts, NodeBounds& node) {
     const CellSizes sizes =
         SizesOfCell(parts.cells[cell].free_vcpu_milli, parts.cells[cell].free_memory_mib);
     for (size_t i = 0; i < sizes.size(); ++i) {
-      uint8_t& second = At(node, Lane::kSecondCell + i);
-      second = std::max(second, std::min(At(node, Lane::kCell + i), EncodeAmount(sizes[i])));
+      if (i < kSecondCellSizes)
+        Raise(node, Lane::kSecondCell + i,
+              std::min(DecodeAmount(At(node, Lane::kCell + i)), sizes[i]));
       Raise(node, Lane::kCell + i, sizes[i]);
     }
     AddCellGpus(parts, cell, node);
@@ -68,8 +69,18 @@ void AddExtendedResources(const NodeParts& parts, NodeBounds& node) {
     At(node, Most::kExtended) = std::max(At(node, Most::kExtended), resource.free);
     Raise(node, ExtendedLane(resource.kind), resource.free);
     const NodeParts::CellResource* split = FindCellResource(parts, resource.kind);
-    Raise(node, CellResourceLane(resource.kind),
-          split == nullptr ? resource.free : std::ranges::max(split->free));
+    int64_t highest = split == nullptr ? resource.free : 0;
+    int64_t second = highest;
+    for (size_t cell = 0; split != nullptr && cell < parts.cell_count; ++cell) {
+      second = std::max(second, std::min<int64_t>(highest, split->free[cell]));
+      highest = std::max<int64_t>(highest, split->free[cell]);
+      Raise(node, CellProductLane(resource.kind),
+            ProductOf(parts.cells[cell].free_vcpu_milli, split->free[cell]));
+    }
+    if (split == nullptr)
+      Raise(node, CellProductLane(resource.kind), ProductOf(INT32_MAX, resource.free));
+    Raise(node, CellResourceLane(resource.kind), highest);
+    Raise(node, SecondCellResourceLane(resource.kind), second);
     if (resource.free > 0) node.extended_bits |= FoldBits(uint64_t{1} << resource.kind);
   }
 }

@@ -1,10 +1,10 @@
 // A bounding volume hierarchy over the nodes that may take a VM, for branch-and-bound searches.
 //
 // The tree is a crit-bit trie with one leaf per node. A key consists of the hardware class, the VM
-// count, the free amounts on a logarithmic Z-order curve, a hash of the exact state, and the row.
-// So similar nodes share a subtree, and identical nodes form one that is ordered by row. The shape
-// of a trie depends only on its keys, so a search visits the same vertices after a rollback or a
-// rebuild.
+// count, the free amounts on a logarithmic Z-order curve, the cost, a hash of the exact state, and
+// the row. So similar nodes share a subtree, and identical nodes form one that is ordered by row.
+// The shape of a trie depends only on its keys, so a search visits the same vertices after a
+// rollback or a rebuild.
 #ifndef BLIXARD_SCHEDULER_INDEX_NODE_TREE_H_
 #define BLIXARD_SCHEDULER_INDEX_NODE_TREE_H_
 

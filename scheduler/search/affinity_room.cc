@@ -132,7 +132,7 @@ class OutsideHeadroom final : public Constraint {
     return Subtract(set, PadBitmap(headroom().words(), set.words.size(), context_.arena),
                     context_.arena);
   }
-  bool is_best_effort() const override { return true; }
+  bool is_rarely_violated() const override { return true; }
 
  private:
   const Headroom& headroom() const { return context_.ledger.groups().headroom(); }

@@ -30,6 +30,11 @@ inline size_t ShortlistSize(const ScoreInput& input) {
   return input.fleet_has_gpus ? 32 : 8;
 }
 
+// What leaving a whole node more free adds to the base score, roughly.
+inline float FitWeight(const ScoreInput& in) {
+  return in.weights.left + in.weights.uneven / 16 + (in.gpus > 0 ? in.weights.starved : 0);
+}
+
 // Checks the hard constraints that the prefilters and the index leave open.
 inline bool PassesPerNodeChecks(const Query& query, size_t row) {
   return std::ranges::all_of(query.per_node_constraints(), [&](const Constraint* constraint) {

@@ -1,7 +1,9 @@
 #include "scheduler/search/column_scan.h"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
+#include <ranges>
 
 #include "absl/types/span.h"
 #include "scheduler/index/set_kernels.h"
@@ -10,6 +12,17 @@
 
 namespace blixard::scheduler {
 namespace {
+
+// The exact test for a row that KeepRoughlyMeeting has kept.
+bool HasAmounts(const Query& query, size_t row) {
+  const FeatureColumns& columns = query.engine().index.columns();
+  bool fits = true;
+  for (size_t i = 0; i < kDimensions.size(); ++i) {
+    const int32_t wanted = query.thresholds().amounts[i];
+    if (wanted != Thresholds::kAny) fits &= columns.maxima[i][row] >= wanted;
+  }
+  return fits;
+}
 
 // Keeps the nodes with the best base plus custom score, in a heap with the worst on top.
 class Shortlist {
@@ -58,76 +71,129 @@ Candidate ScoreMembers(const Query& query, const NodeSet& set) {
   set.ForEach([&](size_t row) { scored[size++].row = row; });
   // Scoring first lets the cache misses overlap.
   for (auto& [base, row] : scored) {
-    bool fits = true;
-    for (size_t i = 0; i < kDimensions.size(); ++i) {
-      const int32_t wanted = query.thresholds().amounts[i];
-      if (wanted != Thresholds::kAny) fits &= columns.maxima[i][row] >= wanted;
-    }
     const float score = BaseScore::Sum(query.input(), ColumnRow{columns, row});
-    base = fits ? score : kInfeasible;
+    base = HasAmounts(query, row) ? score : kInfeasible;
   }
   Shortlist shortlist(query);
   for (const auto& [base, row] : scored) shortlist.Offer(row, base);
   return shortlist.FindBest();
 }
 
-// The members with at least a certain code of free vCPU.
-struct Roomier {
-  NodeSet set;
-  uint8_t code = 0;
-};
+// The same for many members.
+Candidate ScoreBlocks(const Query& query, const NodeSet& set) {
+  Engine& engine = query.engine();
+  // Scoring a whole block does not pay for one member.
+  if (set.count <= set.words.size()) return ScoreMembers(query, set);
+  engine.work += set.words.size();
+  Shortlist shortlist(query);
+  ScanBaseScores(set, engine.index.columns(), query.input(), [&](size_t row, float base) {
+    if (HasAmounts(query, row)) shortlist.Offer(row, base);
+    return shortlist.cutoff();
+  });
+  return shortlist.FindBest();
+}
 
-// Bisects for the highest code that leaves out at most `limit` members.
-Roomier SplitOffTightest(Engine& engine, Roomier roomier, size_t limit) {
-  const NodeTree& tree = engine.index.tree();
-  const size_t least_kept = roomier.set.count - limit;
-  for (int too_high = EncodeFree(0, tree.bounds(tree.root()).most(Most::kVcpu)) + 1;
-       roomier.code + 1 < too_high;) {
-    const auto code = static_cast<uint8_t>((roomier.code + too_high) / 2);
-    const NodeSet kept =
-        KeepAtLeast(roomier.set, engine.index.columns().free_codes[0], code, engine.scratch);
-    engine.work += kept.words.size() / 32;
-    if (kept.count >= least_kept) {
-      roomier = {kept, code};
-    } else {
-      too_high = code;
-    }
+NodeSet KeepCodesFrom(Engine& engine, const NodeSet& set, size_t dimension, uint8_t code) {
+  engine.work += set.words.size() / 32;
+  return KeepAtLeast(set, engine.index.columns().free_codes[dimension], code, engine.scratch);
+}
+
+// Estimates from a sample the highest code of free vCPU that at most `limit` members are below.
+uint8_t FindQuantile(const FeatureColumns& columns, const NodeSet& set, size_t limit) {
+  constexpr size_t kSampleSize = 1024;
+  const size_t stride = set.count / kSampleSize | 1;
+  std::array<uint32_t, UINT8_MAX + 1> members{};
+  for (size_t word = 0; word < set.words.size(); word += stride) {
+    for (uint64_t bits = set.words[word]; bits != 0; bits &= bits - 1)
+      ++members[columns.free_codes[0][word * kBlockRows + std::countr_zero(bits)]];
   }
-  return roomier;
+  uint8_t code = 0;
+  for (size_t below = members[0]; below * stride <= limit && code < UINT8_MAX - 1;)
+    below += members[++code];
+  return code;
+}
+
+// The members below `code`, and as many of those with it as it takes to reach `count`.
+NodeSet TakeTightest(Engine& engine, const NodeSet& set, const NodeSet& from_code, uint8_t code,
+                     size_t count) {
+  const NodeSet below = Subtract(set, from_code.words, engine.scratch);
+  if (below.count >= count) return below;
+  const absl::Span<uint64_t> words = PadBitmap(below.words, below.words.size(), engine.scratch);
+  const NodeSet above = KeepCodesFrom(engine, from_code, 0, code + 1);
+  size_t taken = below.count;
+  for (size_t word = 0; word < words.size() && taken < count; ++word) {
+    const uint64_t bits = from_code.words[word] & ~above.words[word];
+    words[word] |= bits;
+    taken += std::popcount(bits);
+  }
+  return {words, taken};
+}
+
+int32_t LeastFreeWithCode(size_t dimension, uint8_t code) {
+  return static_cast<int32_t>(
+      std::min<int64_t>(DecodeAmount(code) * (dimension == 0 ? 125 : 128) / 128, INT32_MAX));
+}
+
+// Drops the members that have so much free vCPU or memory that their base score exceeds `cutoff`.
+NodeSet DropLooseFits(const Query& query, NodeSet set, float cutoff) {
+  Engine& engine = query.engine();
+  for (size_t dimension = 0; dimension < 2; ++dimension) {
+    NodeBounds bounds = engine.index.tree().bounds(engine.index.tree().root());
+    const auto codes = std::views::iota(0, int{EncodeFree(dimension, INT32_MAX)});
+    const auto too_loose = std::ranges::partition_point(codes, [&](int code) {
+      bounds.minima[static_cast<size_t>(Least::kFree) + dimension] =
+          static_cast<float>(LeastFreeWithCode(dimension, code));
+      return query.Base(bounds) <= cutoff;
+    });
+    if (too_loose != codes.end())
+      set = Subtract(set, KeepCodesFrom(engine, set, dimension, *too_loose).words, engine.scratch);
+  }
+  return set;
+}
+
+// Whether no node's base score is better by more than packing can account for.
+bool IsPackedWell(const Query& query, size_t row) {
+  const NodeTree& tree = query.engine().index.tree();
+  const float crowding = query.input().weights.few_vms * NodeRoom::kMostCrowded;
+  return query.Base(tree.node(row)) + query.Custom(row) <=
+         query.Base(tree.bounds(tree.root())) + FitWeight(query.input()) + crowding;
 }
 
 }  // namespace
 
 Candidate ScanColumns(const Query& query, const NodeSet& set) {
   Engine& engine = query.engine();
-  const FeatureColumns& columns = engine.index.columns();
-  const NodeSet fitting = KeepMeeting(set, columns, query.thresholds(), engine.scratch);
-  engine.work += set.words.size() / 8 + std::min(set.count, set.words.size());
-  // Scoring a whole block does not pay for one member.
-  if (fitting.count <= fitting.words.size()) return ScoreMembers(query, fitting);
-  Shortlist shortlist(query);
-  ScanBaseScores(fitting, columns, query.input(), [&](size_t row, float base) {
-    shortlist.Offer(row, base);
-    return shortlist.cutoff();
-  });
-  return shortlist.FindBest();
+  engine.work += set.words.size() / 8;
+  // The first pass reads a byte of every row, so it is slower for a few.
+  const auto keep = set.count * 16 < set.words.size() ? KeepMeeting : KeepRoughlyMeeting;
+  return ScoreBlocks(query, keep(set, engine.index.columns(), query.thresholds(), engine.scratch));
 }
 
 Candidate ScanTightFits(const Query& query, const NodeSet& set, const Thresholds& thresholds) {
-  constexpr size_t kTightFits = 128;
+  constexpr size_t kTightFits = 96;
+  constexpr size_t kFewMembers = 384;
+  constexpr size_t kMaxMisses = 96;
   Engine& engine = query.engine();
-  const NodeSet fitting =
-      KeepRoughlyMeeting(set, engine.index.columns(), thresholds, engine.scratch);
+  const FeatureColumns& columns = engine.index.columns();
+  const NodeSet fitting = KeepRoughlyMeeting(set, columns, thresholds, engine.scratch);
   engine.work += set.words.size() / 8;
-  if (fitting.count <= 3 * kTightFits) return ScoreMembers(query, fitting);
-  const uint8_t lowest = EncodeFree(0, thresholds.amounts[0]);
-  const Roomier roomier = SplitOffTightest(engine, {fitting, lowest}, kTightFits);
-  Candidate best = ScoreMembers(query, Subtract(fitting, roomier.set.words, engine.scratch));
+  if (fitting.count <= kFewMembers) return ScoreMembers(query, fitting);
+
+  const uint8_t code = FindQuantile(columns, fitting, kTightFits);
+  NodeSet roomier = KeepCodesFrom(engine, fitting, 0, code);
+  Candidate best = ScoreBlocks(query, TakeTightest(engine, fitting, roomier, code, kTightFits));
   Thresholds stricter = thresholds;
-  stricter.amounts[0] =
-      std::max(stricter.amounts[0], static_cast<int32_t>(DecodeAmount(roomier.code) * 125 / 128));
-  const std::optional<Candidate> found = SearchTree(query, roomier.set, {.thresholds = &stricter});
-  best.KeepBetter(found ? *found : ScanColumns(query, roomier.set));
+  stricter.amounts[0] = std::max(stricter.amounts[0], LeastFreeWithCode(0, code));
+  TreeSearchOptions options = {.thresholds = &stricter, .max_misses = kMaxMisses};
+  if (best.row != kNoRow && ShortlistSize(query.input()) == 1) {
+    options.cutoff = best.score;
+    roomier = DropLooseFits(query, roomier, best.score);
+  } else if (best.row != kNoRow && IsPackedWell(query, best.row)) {
+    return best;  // a search with a shortlist is not exact
+  }
+  const auto found =
+      roomier.count > kFewMembers ? SearchTree(query, roomier, options) : std::nullopt;
+  best.KeepBetter(found ? *found : ScoreBlocks(query, roomier));
   return best;
 }
 

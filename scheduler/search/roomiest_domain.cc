@@ -7,6 +7,7 @@
 #include <limits>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/types/span.h"
 #include "scheduler/score/copies.h"
 
@@ -14,6 +15,9 @@ namespace blixard::scheduler {
 namespace {
 
 constexpr size_t kShortlistSize = 8;
+// A large fleet has more domains whose estimates are too high.
+constexpr size_t kDomainsPerListed = 16;
+constexpr size_t kMaxShortlistSize = 64;
 // A domain with more eligible nodes keeps its estimate.
 constexpr int kMaxCountedNodes = 128;
 // Counting can only lower an estimate, so one that barely leads is not worth it.
@@ -38,7 +42,9 @@ class DomainSearch {
       : context_(context),
         topology_(context.ledger.groups().topology(rule)),
         free_(context.sets.FreeByDomain(rule)),
-        eligible_(eligible) {
+        eligible_(eligible),
+        shortlist_(
+            std::clamp(free_.size() / kDomainsPerListed, kShortlistSize, kMaxShortlistSize)) {
     context.ledger.ForEachRule(context.claim, [&](const GroupTable::RuleView& each) {
       if (each.rule.kind == GroupRuleKind::kApart && each.topology == nullptr) max_per_node_ = 1;
     });
@@ -92,9 +98,11 @@ class DomainSearch {
       domain.room *= eligible / static_cast<float>(nodes);
     domain.room = std::min(domain.room,
                            eligible * static_cast<float>(max_per_node_) / GroupsIn(domain.number));
-    for (Domain& listed : shortlist_) {
-      if (domain.IsBetterThan(listed)) std::swap(domain, listed);
-    }
+    if (!domain.IsBetterThan(shortlist_.back())) return;
+    auto* const place = std::ranges::partition_point(
+        shortlist_, [&](const Domain& listed) { return listed.IsBetterThan(domain); });
+    std::shift_right(place, shortlist_.end(), 1);
+    *place = domain;
   }
 
   float CountRoom(uint32_t domain) const {
@@ -116,7 +124,7 @@ class DomainSearch {
   const absl::Span<const DomainCapacity::Amounts> free_;
   const NodeSet& eligible_;
   uint32_t max_per_node_ = UINT32_MAX;
-  std::array<Domain, kShortlistSize> shortlist_{};  // the best first
+  absl::InlinedVector<Domain, kMaxShortlistSize> shortlist_;  // the best first
 };
 
 }  // namespace

@@ -51,8 +51,8 @@ class TierSearch {
     if (depth == soft_.size()) return Offer(Search(set, thresholds), penalty);
     const Constraint& constraint = *soft_[depth];
     if (constraint.is_checked_per_node()) return DescendPerNode(set, thresholds, depth, penalty);
-    if (constraint.is_best_effort() && depth + 1 == soft_.size()) {
-      return SearchBestEffort(set, thresholds, penalty);
+    if (constraint.is_rarely_violated() && depth + 1 == soft_.size()) {
+      return SearchOptimistically(set, thresholds, penalty);
     }
     bool has_dropped_full_nodes = false;
     for (uint32_t level = 0;;) {
@@ -70,7 +70,7 @@ class TierSearch {
       // Preferred tiers fill up first. One pass is cheaper than a failed search in each of them.
       if (best_.row == kNoRow && level > 1 && !std::exchange(has_dropped_full_nodes, true)) {
         engine_.work += set.words.size() / 8;
-        set = KeepMeeting(set, engine_.index.columns(), thresholds, engine_.scratch);
+        set = KeepRoughlyMeeting(set, engine_.index.columns(), thresholds, engine_.scratch);
       }
     }
   }
@@ -91,7 +91,7 @@ class TierSearch {
   }
 
   // Ignores the last constraint at first, and looks again only if the result violates it.
-  void SearchBestEffort(const NodeSet& set, const Thresholds& thresholds, float penalty) {
+  void SearchOptimistically(const NodeSet& set, const Thresholds& thresholds, float penalty) {
     const Constraint& constraint = *soft_.back();
     const Candidate first = Search(set, thresholds);
     if (first.row == kNoRow) return;
@@ -99,18 +99,14 @@ class TierSearch {
     Offer(first, penalty + constraint.Penalty(violations));
     if (violations == 0) return;
     engine_.work += set.words.size() / 16;
-    const NodeSet complying = constraint.Keep(set, 0);
-    if (set.count <= kCheapScan) return Offer(Search(complying, thresholds), penalty);
-    const auto second =
-        SearchTree(query_, complying, {.thresholds = &thresholds, .gives_up_early = true});
-    if (second) Offer(*second, penalty);
+    Offer(Search(constraint.Keep(set, 0), thresholds), penalty);
   }
 
   Candidate Search(const NodeSet& set, const Thresholds& thresholds) const {
     if (set.count * kSparse < engine_.index.schedulable().count) return ScanColumns(query_, set);
     const bool seeks_tight_fit = set.count > kCheapScan && query_.input().weights.left > 0;
-    const TreeSearchOptions options = {.thresholds = &thresholds,
-                                       .max_misses = seeks_tight_fit ? kMaxMisses : SIZE_MAX};
+    const TreeSearchOptions options = {
+        .thresholds = &thresholds, .max_misses = set.count > kCheapScan ? kMaxMisses : SIZE_MAX};
     if (const auto found = SearchTree(query_, set, options)) return *found;
     return seeks_tight_fit ? ScanTightFits(query_, set, thresholds) : ScanColumns(query_, set);
   }

@@ -12,11 +12,6 @@
 namespace blixard::scheduler {
 namespace {
 
-// What leaving a whole node more free adds to the base score, roughly.
-float FitWeight(const ScoreInput& in) {
-  return in.weights.left + in.weights.uneven / 16 + (in.gpus > 0 ? in.weights.starved : 0);
-}
-
 // A subtree in the queue. The default is the worst entry and stands for none.
 struct Entry {
   uint64_t order = UINT64_MAX;  // the bound as an ordered integer, then the first row
@@ -70,8 +65,8 @@ class TreeSearch {
         tree_(query.engine().index.tree()),
         set_(set),
         thresholds_(options.thresholds != nullptr ? *options.thresholds : query.thresholds()),
-        gives_up_early_(options.gives_up_early),
         max_misses_(options.max_misses),
+        cutoff_(options.cutoff),
         merges_identical_(!VariesAmongIdenticalNodes(query.input())),
         shortlist_size_(ShortlistSize(query.input())) {
     // Zones and racks tend to be contiguous, so the range of the set rules out many subtrees.
@@ -133,6 +128,7 @@ class TreeSearch {
       return {};
     }
     const float bound = BaseScore::Sum(input_, bounds);
+    if (bound > cutoff_) return {};
     const auto bits = std::bit_cast<uint32_t>(bound);
     const uint64_t ordered = bound < 0 ? ~bits : bits | 0x8000'0000;
     return {.order = ordered << 32 | bounds.first_row, .vertex = vertex, .bound = bound};
@@ -173,8 +169,8 @@ class TreeSearch {
   const NodeTree& tree_;
   const NodeSet& set_;
   const Thresholds& thresholds_;
-  const bool gives_up_early_;
   const size_t max_misses_;
+  const float cutoff_;
   size_t first_row_ = 0;
   size_t end_row_ = 0;
   const bool merges_identical_;
@@ -185,9 +181,8 @@ class TreeSearch {
   // About the cost of a scan. An exact search gets more, because it must also rule out all other
   // nodes.
   const size_t max_visits_ = kVisitsPerCandidate * shortlist_size_ +
-                             (gives_up_early_ ? 48
-                                              : (shortlist_size_ > 1 ? 128 : 512) +
-                                                    query_.engine().ledger.fleet().rows() / 256);
+                             (shortlist_size_ > 1 ? 128 : 512) +
+                             query_.engine().ledger.fleet().rows() / 256;
   // Each visit adds at most one entry.
   Queue queue_{AllocateArray<Entry>(query_.engine().scratch, max_visits_ + 2)};
   size_t visits_ = 0;

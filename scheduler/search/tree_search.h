@@ -13,8 +13,8 @@ namespace blixard::scheduler {
 struct TreeSearchOptions {
   // Stricter than the query's, and met by every member of the set that fits. Null: the query's.
   const Thresholds* thresholds = nullptr;
-  bool gives_up_early = false;   // after about twice the cost of a usual search
   size_t max_misses = SIZE_MAX;  // gives up after rejecting this many promising nodes
+  float cutoff = kInfeasible;    // ignores the nodes whose base score is above this
 };
 
 // Returns the best member of `set`, ignoring soft constraints; its row is kNoRow if none fits.
