@@ -1,6 +1,7 @@
 // The quality and cost of rebalancing plans. An independent checker replays and measures each plan.
 #include <sys/resource.h>
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstddef>
@@ -28,24 +29,27 @@ struct Case {
   scheduler::RebalanceGoal goal;
   State state;
   uint32_t max_moves;
-  double bound;  // from a linear program that was solved offline; see docs/rebalancing.md
-  std::optional<double> target{};
+  double bound;   // from a linear program that was solved offline; see docs/rebalancing.md
+  double target;  // at least the greedy baseline; for copies, that many times its result
 };
 
 constexpr Case kCases[] = {
-    {kConsolidate, kAzureFirstFit, 150, 337},
+    {kConsolidate, kAzureFirstFit, 150, 337, 329},
     {kConsolidate, kAzureFirstFit, 300, 344, 333},
-    {kConsolidate, kAzureWorstFit, 150, 75},
+    {kConsolidate, kAzureWorstFit, 150, 75, 58},
     {kConsolidate, kAzureWorstFit, 600, 237, 224},
-    {kConsolidate, kHuawei, 600, 1063, 1035},
+    {kConsolidate, kHuawei, 600, 1063, 1042},
     {kConsolidate, kAzureWorstFitTimes14, 8400, 3327, 2900},
-    {kDefragment, kAzureFirstFit, 150, 403},
+    {kDefragment, kAzureFirstFit, 150, 403, 402},
     {kDefragment, kAzureFirstFit, 600, 518, 503},
-    {kDefragment, kAzureWorstFit, 600, 471},
-    {kDefragment, kHuawei, 150, 938},
-    {kBalance, kAzureFirstFit, 600, 11.53},
-    {kBalance, kAzureWorstFit, 150, 11.28},
-    {kBalance, kAzureWorstFit, 600, 8.29, 8.9},
+    {kDefragment, kAzureWorstFit, 600, 471, 457},
+    {kDefragment, kHuawei, 150, 938, 920},
+    {kBalance, kAzureFirstFit, 600, 11.53, 13.125},
+    {kBalance, kAzureWorstFit, 150, 11.28, 11.425},
+    {kBalance, kAzureWorstFit, 600, 8.29, 8.805},
+    {kConsolidate, kAzureWorstFitTimes68, 10'000, 5000, 4900},
+    {kConsolidate, kAzureWorstFitTimes68, 40'800, 68 * 237, 68 * 187},
+    {kBalance, kAzureWorstFitTimes68, 40'800, 8.29, 8.805},
 };
 
 void BM_Rebalance(benchmark::State& state) {
@@ -78,7 +82,7 @@ BENCHMARK(BM_Rebalance)->DenseRange(0, std::size(kCases) - 1)->Iterations(1);
 
 std::vector<Row> MakeRows() {
   constexpr std::array kMeasures = {"empty nodes", "large VMs that fit", "load deviation"};
-  constexpr std::array kStates = {"F", "W", "H", "20,440 nodes"};
+  constexpr std::array kStates = {"F", "W", "H", "20,440 nodes", "99,280 nodes"};
   std::vector<Row> rows;
   for (const Case& test : kCases) {
     const std::string subject =
@@ -87,7 +91,8 @@ std::vector<Row> MakeRows() {
     const std::string name = absl::StrCat("BM_Rebalance/", &test - kCases, "/iterations:1");
     rows.push_back({subject, name, "measure", "", test.target, test.goal != kBalance});
     rows.push_back({absl::StrCat(subject, ": gap to ", test.bound), name, "gap", "%"});
-    rows.push_back({subject + ": CPU time", name, "cpu", "s", 10});
+    rows.push_back(
+        {subject + ": CPU time", name, "cpu", "s", 10 * std::max(1.0, test.max_moves / 1e4)});
     if (test.state == kAzureWorstFitTimes14) {
       rows.push_back({subject + ": peak RSS", name, "memory", "MiB", 1024});
     }

@@ -77,7 +77,9 @@ void BuildAzure(State state, TestCluster& cluster) {
   const auto vms =
       rpc::traces::ReadAzurePacking(TracePath("azure-packing/bernoulli_0.csv")).value();
   const std::vector<size_t> rows = ReplayAzure(vms, state);
-  const size_t nodes = (state == State::kAzureWorstFitTimes14 ? 14 : 1) * kAzureNodes;
+  size_t nodes = kAzureNodes;
+  if (state == State::kAzureWorstFitTimes14) nodes *= 14;
+  if (state == State::kAzureWorstFitTimes68) nodes *= 68;
   for (size_t row = 0; row < nodes; ++row) {
     CHECK(cluster.ledger.AddNode({.name = absl::StrCat("s", row), .capacity = kServer}).ok());
   }

@@ -9,7 +9,13 @@
 
 namespace blixard::bench {
 
-enum class State : uint8_t { kAzureFirstFit, kAzureWorstFit, kHuawei, kAzureWorstFitTimes14 };
+enum class State : uint8_t {
+  kAzureFirstFit,
+  kAzureWorstFit,
+  kHuawei,
+  kAzureWorstFitTimes14,
+  kAzureWorstFitTimes68
+};
 
 // CHECKs that the state is the one that the published bounds were computed for.
 void BuildState(State state, scheduler::TestCluster& cluster);

@@ -29,6 +29,9 @@ constexpr double kGoodEnough = 0.995;
 // The search for one VM ends after this many nodes that have room but bring no gain.
 constexpr size_t kMaxUselessTargets = 128;
 
+// Above this many nodes, building the queues would take most of the work, so rounds are longer.
+constexpr size_t kLargeCluster = 16'384;
+
 double LoadOf(const NodeRoom& room, double vcpu_milli, double memory_mib) {
   return (vcpu_milli / std::max(room.promised[0], 1) + memory_mib / std::max(room.promised[1], 1)) /
          2;
@@ -52,7 +55,8 @@ class Balancer {
   // Returns whether it moved anything.
   bool RunRound() {
     const size_t start = draft_.moves().size();
-    const size_t end = std::min(max_moves_, start + 4 + by_load_.size() / 128);
+    const size_t end = std::min(
+        max_moves_, start + 4 + by_load_.size() / (by_load_.size() > kLargeCluster ? 32 : 128));
     first_with_room_.clear();
     std::priority_queue<std::pair<double, uint32_t>> queue;
     for (const uint32_t row : draft_.schedulable_rows()) {

@@ -14,6 +14,8 @@ namespace {
 
 constexpr size_t kMaxChainMoves = 8;
 constexpr size_t kMaxChainsTried = 3;
+// Most searches for a chain fail, and must not cost more in a larger cluster.
+constexpr size_t kMaxChainNodes = 4096;
 constexpr uint32_t kImpossible = UINT32_MAX;
 
 }  // namespace
@@ -64,7 +66,8 @@ bool ChainSearch::MoveOne(uint32_t vm, size_t max_moves) {
     draft_.Append({.vm = vm, .to = draft_.PickHolding(vm, row)});
     return true;
   }
-  Learn(shape, 2);
+  Learn(shape, targets_.weights().uses_chains ? 2 : kImpossible);
+  if (!targets_.weights().uses_chains) return false;
   if (max_moves > 1 && MoveByChain(vm, std::min(max_moves, kMaxChainMoves))) return true;
   Learn(shape, max_moves >= kMaxChainMoves ? kImpossible : max_moves + 1);
   return false;
@@ -124,7 +127,7 @@ ChainSearch::Chain ChainSearch::FindChain(uint32_t vm, size_t max_cost,
   };
   EjectionSearch search(draft_, arriving.size, cost_of, visit);
   targets_.Scan([&](size_t row) { search.Run(row, best.ejection.cost); },
-                [&] { return best.row != kNoRow; });
+                [&] { return best.row != kNoRow; }, kMaxChainNodes);
   return best;
 }
 

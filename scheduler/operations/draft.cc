@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
@@ -24,6 +25,14 @@ namespace blixard::scheduler {
 namespace {
 
 constexpr uint64_t kWorkPerPoll = 100'000;
+
+uint32_t CountFits(const Amounts& free, const Amounts& slot) {
+  int32_t slots = free.Covers(slot) ? Draft::kMaxSlots : 0;
+  for (size_t i = 0; i < Amounts::kSize && slots > 0; ++i) {
+    if (slot.of[i] > 0) slots = std::min(slots, free.of[i] / slot.of[i]);
+  }
+  return static_cast<uint32_t>(slots);
+}
 
 }  // namespace
 
@@ -155,16 +164,26 @@ void Draft::Refresh(size_t row) {
 }
 
 uint32_t Draft::ProtectSlots(size_t row) {
-  const Amounts free = AvailableAmounts(fleet(), row);
-  const Amounts slot = AmountsOf(large_);
-  int32_t slots = free.Covers(slot) ? kMaxSlots : 0;
-  for (size_t i = 0; i < Amounts::kSize && slots > 0; ++i) {
-    if (slot.of[i] > 0) slots = std::min(slots, free.of[i] / slot.of[i]);
-  }
-  nodes_[row].protected_slots = CountSlots(fleet().parts(row), static_cast<uint32_t>(slots));
+  nodes_[row].protected_slots =
+      CountSlots(fleet().parts(row), CountFits(AvailableAmounts(fleet(), row), AmountsOf(large_)));
   Charge(kPartsWork * (1 + nodes_[row].protected_slots));
   Refresh(row);
   return nodes_[row].protected_slots;
+}
+
+bool Draft::SpoilsSlot(uint32_t vm, size_t row) {
+  const Amounts slot = AmountsOf(large_);
+  if (slot == Amounts{}) return false;
+  Amounts free = AvailableAmounts(fleet(), row);
+  absl::InlinedVector<uint32_t, 16> leaving;
+  for (const Guest& guest : nodes_[row].guests) {
+    free = free + guest.size;
+    leaving.push_back(guest.vm);
+  }
+  NodeParts parts = PartsWithout(row, leaving);
+  const uint32_t before = CountSlots(parts, CountFits(free, slot));
+  TakeParts(parts, vms_[vm].claim.demand, PickHolding(vm, row));
+  return CountSlots(parts, CountFits(free - guests_[vm].size, slot)) < before;
 }
 
 uint32_t Draft::CountSlots(NodeParts parts, uint32_t at_most) const {
@@ -183,16 +202,31 @@ NodeParts Draft::PartsWithout(size_t row, absl::Span<const uint32_t> leaving) {
   return parts;
 }
 
-bool Draft::PartsHold(size_t row, NodeParts parts, const Demand& demand) const {
-  if (!PartsFit(parts, demand)) return false;
+// The tightest cell may be the very one that limits the slots, so a VM on one cell tries all.
+std::optional<Holding> Draft::FindParts(size_t row, const NodeParts& parts,
+                                        const Demand& demand) const {
+  if (!PartsFit(parts, demand)) return std::nullopt;
   const uint32_t slots = nodes_[row].protected_slots;
-  if (slots == 0) return true;
-  TakeParts(parts, demand, PickFittingParts(parts, demand));
-  return CountSlots(parts, slots) == slots;
+  const auto keeps_slots = [&](const Holding& holding) {
+    NodeParts after = parts;
+    TakeParts(after, demand, holding);
+    return CountSlots(after, slots) == slots;
+  };
+  Holding holding = PickFittingParts(parts, demand);
+  if (slots == 0 || keeps_slots(holding)) return holding;
+  if (demand.cells != 1 || demand.device_locality != DeviceLocality::kAny) return std::nullopt;
+  for (uint32_t others = CellsThatFit(parts, demand) & ~holding.cells; others != 0;
+       others &= others - 1) {
+    holding.cells = static_cast<uint8_t>(others & -others);
+    if (keeps_slots(holding)) return holding;
+  }
+  return std::nullopt;
 }
 
 Holding Draft::PickHolding(uint32_t vm, size_t row) const {
-  Holding holding = PickFittingParts(fleet().parts(row), vms_[vm].claim.demand);
+  const Demand& demand = vms_[vm].claim.demand;
+  const std::optional<Holding> found = FindParts(row, fleet().parts(row), demand);
+  Holding holding = found ? *found : PickFittingParts(fleet().parts(row), demand);
   holding.node = Fleet::IdOfRow(row);
   return holding;
 }

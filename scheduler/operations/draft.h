@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -89,10 +90,15 @@ class Draft {
   const Demand& large_vm() const { return large_; }
   // Protects as many slots as the row has now, and returns their number.
   uint32_t ProtectSlots(size_t row);
+  // Whether the row could have fewer slots, even if all its guests left, once the VM is there. No
+  // VM moves twice, so that loss is final.
+  bool SpoilsSlot(uint32_t vm, size_t row);
   // The cells, GPUs and extended resources of the row after some guests have left.
   NodeParts PartsWithout(size_t row, absl::Span<const uint32_t> leaving);
   // Whether these parts of the row hold `demand` in addition to the protected slots.
-  bool PartsHold(size_t row, NodeParts parts, const Demand& demand) const;
+  bool PartsHold(size_t row, const NodeParts& parts, const Demand& demand) const {
+    return FindParts(row, parts, demand).has_value();
+  }
 
   const std::vector<Entry>& moves() const { return moves_; }
   Holding PickHolding(uint32_t vm, size_t row) const;
@@ -103,6 +109,7 @@ class Draft {
   void Charge(uint64_t work) { work_ += work; }
   uint64_t work() const { return work_; }
   void SetWorkLimit(uint64_t limit) { work_limit_ = limit; }
+  uint64_t work_limit() const { return work_limit_; }
   bool MustStop();
   bool was_cancelled() const { return was_cancelled_; }
   absl::Status plugin_status() const { return plugins_.status(); }
@@ -111,6 +118,7 @@ class Draft {
   void ClassifyVms();
   float Penalty(const Claim& claim, size_t row);
   bool AcceptsClaim(uint32_t vm, const Claim& claim, size_t row);
+  std::optional<Holding> FindParts(size_t row, const NodeParts& parts, const Demand& demand) const;
   uint32_t CountSlots(NodeParts parts, uint32_t at_most) const;
   void Rebook(uint32_t vm, const Holding& from, const Holding& to);
   void AddGuest(uint32_t vm);

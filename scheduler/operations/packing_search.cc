@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "memory_optimization/flat_map.h"
 #include "memory_optimization/split_mix.h"
 #include "scheduler/operations/chain_search.h"
@@ -20,6 +21,7 @@ namespace {
 // Below this size, one node's failure says little about the next, and retrying is cheap.
 constexpr size_t kSmallCluster = 64;
 constexpr uint32_t kMaxFailuresAlike = 2;
+constexpr size_t kMaxSetsTried = 16;  // of one node in a round
 constexpr size_t kMaxPassesWithoutGain = 32;
 
 struct Strategy {
@@ -66,7 +68,7 @@ class GreedyPass {
     return hash;
   }
 
-  std::optional<Gain> FindGain(size_t row, size_t max_cost) {
+  std::optional<Gain> FindGain(size_t row, size_t max_cost, absl::Span<const uint64_t> tried = {}) {
     std::optional<Gain> best;
     draft_.Charge(kGainWork);
     goal_.ForEachGain(row, chains_, max_cost, [&](const Ejection& ejection) {
@@ -75,7 +77,9 @@ class GreedyPass {
           ejection.cost, static_cast<float>(size.of[0]) / total_[0] +
                              strategy_.memory_weight * static_cast<float>(size.of[1]) / total_[1]);
       if (best && rank >= best->rank) return;
-      const auto failed = failures_.find(HashShapes(ejection.vms));
+      const uint64_t shapes = HashShapes(ejection.vms);
+      if (std::ranges::count(tried, shapes) > 0) return;
+      const auto failed = failures_.find(shapes);
       if (failed == failures_.end() || failed->second < kMaxFailuresAlike) {
         best = Gain{.vms = ejection.vms, .rank = rank};
       }
@@ -107,10 +111,11 @@ class GreedyPass {
 
   void TakeGain(size_t row, size_t max_cost) {
     const size_t start = draft_.moves().size();
-    for (size_t attempt = 0; attempt <= kMaxFailuresAlike; ++attempt) {
-      const std::optional<Gain> gain = FindGain(row, max_cost);
+    absl::InlinedVector<uint64_t, kMaxSetsTried> tried;
+    while (tried.size() < kMaxSetsTried) {
+      const std::optional<Gain> gain = FindGain(row, max_cost, tried);
       if (!gain || chains_.MoveAll(gain->vms, max_cost)) break;
-      ++failures_[HashShapes(gain->vms)];
+      ++failures_[tried.emplace_back(HashShapes(gain->vms))];
     }
     for (size_t i = start; i < draft_.moves().size(); ++i) {
       goal_.Protect(draft_.source(draft_.moves()[i].vm));
@@ -136,34 +141,76 @@ Strategy Vary(Strategy strategy, memory::SplitMix& random) {
   return strategy;
 }
 
-}  // namespace
-
 // Which weights pack best depends on the scarce resource and on the VM sizes. So the greedy pass is
 // repeated, hill climbing over its weights from a fixed seed, and the best plan wins.
-bool ImprovePacking(Draft& draft, PackingGoal& goal, size_t max_moves) {
-  const size_t start = draft.moves().size();
-  const size_t patience = std::min(kMaxPassesWithoutGain, 1 + draft.schedulable_rows().size() / 4);
-  memory::SplitMix random(1);
-  Strategy best_strategy;
-  std::vector<Draft::Entry> best = draft.moves();
-  uint64_t best_measure = ProtectAll(draft, goal);
-  bool is_complete = false;
-  for (size_t pass = 0, last_gain = 0; pass - last_gain < patience && !draft.MustStop(); ++pass) {
-    const Strategy strategy = pass == 0 ? best_strategy : Vary(best_strategy, random);
-    GreedyPass(draft, goal, strategy, max_moves).Run();
-    is_complete |= !draft.MustStop();
-    const uint64_t measure = ProtectAll(draft, goal);
-    if (measure > best_measure) last_gain = pass;
-    if (measure > best_measure ||
-        (measure == best_measure && draft.moves().size() <= best.size())) {
+class PassSearch {
+ public:
+  PassSearch(Draft& draft, PackingGoal& goal, size_t max_moves)
+      : draft_(draft),
+        goal_(goal),
+        max_moves_(max_moves),
+        start_(draft.moves().size()),
+        best_(draft.moves()),
+        best_measure_(ProtectAll(draft, goal)) {}
+
+  // Starts no further pass once the draft's work has reached `max_work`. Returns whether the first
+  // pass was complete.
+  bool Climb(Strategy best_strategy, uint64_t max_work) {
+    const size_t patience =
+        std::min(kMaxPassesWithoutGain, 1 + draft_.schedulable_rows().size() / 4);
+    memory::SplitMix random(1);
+    Rank best = Run(best_strategy);
+    const bool is_complete = !draft_.MustStop();
+    for (size_t passes = 1; passes < patience && !draft_.MustStop() && draft_.work() < max_work;
+         ++passes) {
+      const Strategy strategy = Vary(best_strategy, random);
+      const Rank rank = Run(strategy);
+      if (rank < best) continue;
+      if (rank.first > best.first) passes = 0;
+      best = rank;
       best_strategy = strategy;
-      best = draft.moves();
-      best_measure = measure;
     }
-    draft.Truncate(start);
-    ProtectAll(draft, goal);
+    return is_complete;
   }
-  for (size_t i = start; i < best.size(); ++i) draft.Append(best[i]);
+
+  void Finish() {
+    for (size_t i = start_; i < best_.size(); ++i) draft_.Append(best_[i]);
+  }
+
+ private:
+  using Rank = std::pair<uint64_t, size_t>;  // the measure, and the moves left
+
+  Rank Run(const Strategy& strategy) {
+    GreedyPass(draft_, goal_, strategy, max_moves_).Run();
+    const Rank rank(ProtectAll(draft_, goal_), max_moves_ - draft_.moves().size());
+    if (rank >= Rank(best_measure_, max_moves_ - best_.size())) {
+      best_ = draft_.moves();
+      best_measure_ = rank.first;
+    }
+    draft_.Truncate(start_);
+    ProtectAll(draft_, goal_);
+    return rank;
+  }
+
+  Draft& draft_;
+  PackingGoal& goal_;
+  const size_t max_moves_;
+  const size_t start_;
+  std::vector<Draft::Entry> best_;
+  uint64_t best_measure_;
+};
+
+}  // namespace
+
+// Chains can use up the work before they use the moves, so the passes without them go first. The
+// very first sends each VM to the fullest node, and no plan is worse than that.
+bool ImprovePacking(Draft& draft, PackingGoal& goal, size_t max_moves) {
+  PassSearch search(draft, goal, max_moves);
+  search.Climb({.targets = {.uneven = 0, .sparse = 0, .uses_chains = false}}, 0);
+  if (AmountsOf(draft.large_vm()) != Amounts{})
+    search.Climb({.targets = {.spoiled = 10, .uses_chains = false}}, draft.work_limit() / 3);
+  const bool is_complete = search.Climb({}, UINT64_MAX);
+  search.Finish();
   return is_complete;
 }
 

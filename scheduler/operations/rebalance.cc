@@ -98,6 +98,14 @@ void RepairRules(Draft& draft, const RebalanceOptions& options) {
   draft.SetRepairing(Draft::kNoIndex);
 }
 
+// A longer plan gets more work, so that it can use its moves.
+uint64_t ComputeWorkLimit(const RebalanceOptions& options, size_t vms) {
+  constexpr size_t kMovesPerLimit = 10'000;
+  const uint64_t times =
+      std::max<size_t>(std::min<size_t>(options.max_moves, vms) / kMovesPerLimit, 1);
+  return std::min(options.max_work, UINT64_MAX / times) * times;
+}
+
 // Repairs go first and may use any node, even if that makes the measure worse.
 void Search(Draft& draft, const RebalanceOptions& options, RebalancePlan& plan) {
   std::unique_ptr<PackingGoal> goal;
@@ -107,8 +115,9 @@ void Search(Draft& draft, const RebalanceOptions& options, RebalancePlan& plan) 
     return goal ? static_cast<double>(ProtectAll(draft, *goal)) : ComputeLoadDeviation(draft);
   };
 
+  const uint64_t max_work = ComputeWorkLimit(options, draft.vms().size());
   // Rules that cannot be repaired must not starve the goal.
-  draft.SetWorkLimit(options.max_work / 2);
+  draft.SetWorkLimit(max_work / 2);
   RepairRules(draft, options);
   plan.is_truncated = draft.MustStop();
   const std::vector<Draft::Entry> repairs = draft.moves();
@@ -119,7 +128,7 @@ void Search(Draft& draft, const RebalanceOptions& options, RebalancePlan& plan) 
   plan.before = measure();
   for (const Draft::Entry& move : repairs) draft.Append(move);
 
-  draft.SetWorkLimit(options.max_work);
+  draft.SetWorkLimit(max_work);
   plan.is_truncated |= !(goal ? ImprovePacking(draft, *goal, options.max_moves)
                               : ImproveBalance(draft, options.max_moves));
   plan.after = measure();

@@ -23,7 +23,7 @@ struct RebalanceOptions {
   uint32_t max_moves = 10;
   // For kDefragment. Default: the resources, cells and GPUs of the largest listed VM.
   std::optional<VmSpec> large_vm{};
-  // Bounds the search. The default is a few seconds of CPU time.
+  // Bounds the search, for each 10,000 moves. The default is a few seconds of CPU time.
   uint64_t max_work = 400'000'000;
 };
 

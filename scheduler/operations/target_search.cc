@@ -30,15 +30,18 @@ void ForEachTie(const GroupTable& groups, const Claim& claim, const auto& visit)
 
 }  // namespace
 
-size_t TargetSearch::FindBest(const Amounts& size, absl::FunctionRef<bool(size_t)> accepts) {
+size_t TargetSearch::FindBest(uint32_t vm, const Amounts& size,
+                              absl::FunctionRef<bool(size_t)> accepts) {
   size_t best = kNoRow;
   float best_score = std::numeric_limits<float>::infinity();
   const auto visit = [&](size_t row) {
     const Draft::Node& node = draft_.nodes()[row];
     if (!node.usable.Covers(size)) return;
     draft_.Charge(kScoreWork);
-    const float score = Score(node, node.usable - size);
+    float score = Score(node, node.usable - size);
     if (score >= best_score || !accepts(row)) return;
+    if (weights_.spoiled > 0 && draft_.SpoilsSlot(vm, row)) score += weights_.spoiled;
+    if (score >= best_score) return;
     best_score = score;
     best = row;
   };
@@ -47,7 +50,7 @@ size_t TargetSearch::FindBest(const Amounts& size, absl::FunctionRef<bool(size_t
 }
 
 size_t TargetSearch::FindTarget(uint32_t vm) {
-  return FindBest(draft_.guest(vm).size, [&](size_t row) { return draft_.Accepts(vm, row); });
+  return FindBest(vm, draft_.guest(vm).size, [&](size_t row) { return draft_.Accepts(vm, row); });
 }
 
 VmList TargetSearch::TiedInDomain(uint32_t vm, GroupTable::GroupId group,
@@ -123,7 +126,7 @@ std::vector<Draft::Entry> TargetSearch::TryUnit(const VmList& unit,
     for (const uint32_t vm : unit) {
       const bool is_first = step.empty();
       const size_t target =
-          FindBest(is_first ? SizeOnOneNode(unit) : draft_.guest(vm).size, [&](size_t row) {
+          FindBest(vm, is_first ? SizeOnOneNode(unit) : draft_.guest(vm).size, [&](size_t row) {
             return !(is_first && was_tried(row)) && draft_.AcceptsReleased(vm, vms[vm].claim, row);
           });
       if (target == kNoRow) break;

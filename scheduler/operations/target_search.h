@@ -28,6 +28,8 @@ struct TargetWeights {
   float uneven = 0.25F;     // the difference between the free shares of vCPU and memory
   float sparse = 0.25F;     // the node has few VMs, so it may be cheap to clear
   float displaced = 0.25F;  // the size of the VMs that must leave the target first
+  float spoiled = 0;        // see Draft::SpoilsSlot
+  bool uses_chains = true;  // otherwise no VM leaves a target
 };
 inline constexpr TargetWeights kLeastLoaded = {.left = {-1, -1, 0, 0}, .uneven = 0, .sparse = 0};
 
@@ -49,13 +51,16 @@ class TargetSearch {
   }
   const TargetWeights& weights() const { return weights_; }
 
-  // Calls `visit(row)` for the open nodes, one window at a time, until `has_result()`. Like
-  // kube-scheduler, it scores only part of a large cluster, and the next scan continues from there.
-  void Scan(const auto& visit, const auto& has_result) {
+  // Calls `visit(row)` for the open nodes, one window at a time, until `has_result()` or
+  // `max_nodes`. Like kube-scheduler, it scores only part of a large cluster, and the next scan
+  // continues from there.
+  void Scan(const auto& visit, const auto& has_result, size_t max_nodes = SIZE_MAX) {
     const absl::Span<const Draft::Node> nodes = draft_.nodes();
-    const size_t windows = (nodes.size() + kWindow - 1) / kWindow;
+    const size_t window = nodes.size() > kLargeCluster ? kWindow / 4 : kWindow;
+    const size_t windows = (nodes.size() + window - 1) / window;
     const size_t first = next_window_++;
-    for (size_t i = 0; i < windows && !has_result() && !draft_.MustStop(); ++i) {
+    for (size_t i = 0;
+         i < std::min(windows, max_nodes / window) && !has_result() && !draft_.MustStop(); ++i) {
       const size_t begin = (first + i) % windows * nodes.size() / windows;
       const size_t end = ((first + i) % windows + 1) * nodes.size() / windows;
       for (size_t row = begin; row < end; ++row) {
@@ -74,8 +79,10 @@ class TargetSearch {
 
  private:
   static constexpr size_t kWindow = 2048;
+  // Its plans are long, and the work must last for all of their moves.
+  static constexpr size_t kLargeCluster = 32'768;
 
-  size_t FindBest(const Amounts& size, absl::FunctionRef<bool(size_t)> accepts);
+  size_t FindBest(uint32_t vm, const Amounts& size, absl::FunctionRef<bool(size_t)> accepts);
   VmList TiedInDomain(uint32_t vm, GroupTable::GroupId group,
                       const GroupTable::RuleView& rule) const;
   bool MoveUnit(VmList unit);
