@@ -255,9 +255,12 @@ class PlacementClient::Impl {
              if (level > client_.known_level_.load()) client_.known_level_.store(level);
              // A replica that has answered knows the fields of level 3, and refuses them itself.
              if (level >= NeededLevel() || NeededLevel() == 3) return SendRequest();
-             End(outcome_.Qualify(absl::FailedPreconditionError(absl::StrCat(
-                 "the request needs feature level ", NeededLevel(), " and the cluster is at level ",
-                 level, "; see blixardctl cluster members"))));
+             // A new cluster is at level 0 for a moment, so that is worth a retry.
+             OnFailedCheck({level == 0 ? grpc::StatusCode::RESOURCE_EXHAUSTED
+                                       : grpc::StatusCode::FAILED_PRECONDITION,
+                            absl::StrCat("the request needs feature level ", NeededLevel(),
+                                         " and the cluster is at level ", level,
+                                         "; see blixardctl cluster members")});
            });
     }
 

@@ -2,6 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "agent/libvirt/domain_xml.h"
+#include "agent/libvirt/host_state.h"
 #include "agent/libvirt/host_topology.h"
 #include "agent/libvirt/migration_uri.h"
 
@@ -50,6 +52,53 @@ TEST(HostTopologyTest, OverridesKeepTheCellsSummingToTheCapacity) {
   EXPECT_EQ(Compute(TwoCells(), {.cells = ParseCells({"1:50"}).value()}), "1000:50 1000:50@0,2");
   EXPECT_EQ(Compute(TwoCells(), {.cells = ParseCells({"1:1", "1:1", "1:1"}).value()}),
             "3 NUMA cells are configured, but the host has 2");
+}
+
+TEST(HostTopologyTest, FindsHugePagesUnlessTheMemoryIsConfigured) {
+  const auto pages = [](const HostOverrides& overrides) {
+    return ComputeHost({}, R"(<capabilities><host><topology><cells>
+        <cell id='0'><memory>8388608</memory><cpus><cpu id='0'/></cpus><pages size='4'>99</pages>
+          <pages size='2048'>0</pages><pages size='1048576'>2</pages></cell>
+        <cell id='1'><memory>8388608</memory><cpus><cpu id='1'/></cpus><pages size='2048'>7</pages>
+          <pages size='32768'>0</pages><pages size='1048576'>3</pages></cell>
+        </cells></topology></host></capabilities>)",
+                       overrides)
+        ->huge_pages;
+  };
+  EXPECT_EQ(pages({}), (std::vector<HostPages>{{2, {0, 7}}, {1024, {2, 3}}}));
+  EXPECT_EQ(pages({.numa = false}), (std::vector<HostPages>{{2, {7}}, {1024, {5}}}));
+  EXPECT_EQ(pages({.memory_mib = 9000}), std::nullopt);
+  EXPECT_EQ(pages({.memory_mib = 9000, .huge_pages = true}), pages({}));
+  EXPECT_EQ(pages({.huge_pages = false}), std::nullopt);
+}
+
+TEST(DomainXmlTest, GuestGetsWholeHugePagesOnEachCell) {
+  const XmlDocument xml =
+      XmlDocument::Parse("<domain><cpu><numa><cell/><cell/><cell/></numa></cpu></domain>").value();
+  Assignment assignment = {
+      .vcpu_milli = 4000, .memory_mib = 2049, .cells = {0, 1}, .huge_page_mib = 1024};
+  ASSERT_TRUE(ApplyAssignment(xml.root(), assignment, {.cells = {{}, {}}}).ok());
+  EXPECT_EQ(xml.root().Integer("memory"), 4096U);
+  EXPECT_EQ(xml.root().Integer("memoryBacking/hugepages/page[@unit = 'MiB']/@size"), 1024U);
+  EXPECT_TRUE(xml.root().Has("cpu/numa[cell[1]/@memory = 2048 and cell[3]/@memory = 1024]"));
+  EXPECT_TRUE(CheckUnchanged(xml.root(), assignment).ok());
+  assignment.huge_page_mib = 2;
+  EXPECT_FALSE(CheckUnchanged(xml.root(), assignment).ok());
+}
+
+TEST(DomainXmlTest, OnlyDevicesThatNeverMigrateAreBlockers) {
+  const auto blocks = [](const std::string& device) {
+    return !FindUnmigratableDevice(
+                XmlDocument::Parse("<domain><devices>" + device + "</devices></domain>")->root())
+                .empty();
+  };
+  for (const char* device :
+       {"<hostdev type='pci'/>", "<interface type='hostdev'/>", "<hostdev type='scsi'/>"})
+    EXPECT_TRUE(blocks(device)) << device;
+  for (const char* device :
+       {"<hostdev type='usb'/>", "<hostdev type='mdev'/>", "<interface type='bridge'/>",
+        "<interface type='hostdev'><teaming/></interface>"})
+    EXPECT_FALSE(blocks(device)) << device;
 }
 
 TEST(HostTopologyTest, RejectsInvalidCellsAndGpus) {

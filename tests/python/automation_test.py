@@ -1,31 +1,11 @@
 """Fencing guards, restores and dry runs, through blixardctl and the Python client."""
-import os
-import shlex
-import subprocess
 import threading
-
-import grpc
 
 from blixard import errors, v1
 from cluster import LARGE, SMALL, TOKENS, ClusterTest
 
 
 class AutomationTest(ClusterTest):
-    def ctl(self, command, *texts, code=0):
-        done = subprocess.run([os.environ["BLIXARDCTL"], "--endpoints", ",".join(self.addresses),
-                               *shlex.split(command)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=120)
-        self.assertEqual(done.returncode, code, done.stdout)
-        for text in texts:
-            self.assertIn(text, done.stdout)
-
-    def call(self, address, method, request, response_type):
-        """One attempt, like a generated client's."""
-        with grpc.insecure_channel(address) as channel:
-            stub = channel.unary_unary(f"/blixard.v1.{method}", type(request).SerializeToString,
-                                       response_type.FromString)
-            return stub(request, timeout=60)
-
     def join(self, node):
         self.client.register_node(name=node, capacity=LARGE)
         return self.call(self.leader(), "Nodes/JoinNode", v1.JoinNodeRequest(node=node),

@@ -1,12 +1,15 @@
 """Real replicas on loopback. Tests run from the workspace root; BLIXARDD and BLIXARDCTL name the programs."""
 import hashlib
 import os
+import shlex
 import socket
 import subprocess
 import tempfile
 import time
 import unittest
 from pathlib import Path
+
+import grpc
 
 import blixard
 
@@ -67,6 +70,21 @@ class ClusterTest(unittest.TestCase):
     def connect(self, first=None, **options):
         """Returns a client that tries the address `first` before the replicas."""
         return self.enterContext(blixard.Client([first or self.addresses[0], *self.addresses], **options))
+
+    def ctl(self, command, *texts, code=0):
+        done = subprocess.run([os.environ["BLIXARDCTL"], "--endpoints", ",".join(self.addresses),
+                               *shlex.split(command)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True, timeout=120)
+        self.assertEqual(done.returncode, code, done.stdout)
+        for text in texts:
+            self.assertIn(text, done.stdout)
+
+    def call(self, address, method, request, response_type):
+        """One attempt, like a generated client's."""
+        with grpc.insecure_channel(address) as channel:
+            stub = channel.unary_unary(f"/blixard.v1.{method}", type(request).SerializeToString,
+                                       response_type.FromString)
+            return stub(request, timeout=60)
 
     def leader(self):
         return eventually(lambda: self.client.get_status().leader_address)

@@ -36,6 +36,15 @@ class SecurityTest(ClusterTest):
             client.wait(pending, timeout=60)
             self.assertEqual(client.get_vm(name="a").node_name, "n1")
 
+    def test_tenant_claims_pools_but_cannot_change_them(self):
+        shop = self.connect_with(TOKENS["tenant:shop"], tenant="shop")
+        self.client.set_pool(name="san", capacity=10)
+        shop.create_vm(name="a", resources=SMALL, needs={"storage_pool": "san"})
+        self.assertRaises(errors.PermissionDeniedError, shop.set_pool, name="san", unlimited=True)
+        self.assertRaises(errors.PermissionDeniedError, shop.delete_pool, name="san")
+        self.assertRaises(errors.PermissionDeniedError, shop.patch_vm, name="a", storage_pool="")
+        self.assertRaises(errors.PermissionDeniedError, shop.set_cpu_features, node="n1", features=["aes"])
+
     def test_rotated_token_applies_to_the_next_call(self):
         client = self.connect_with("d" * 64)
         self.assertRaises(errors.UnauthenticatedError, client.get_node, name="n1")

@@ -33,6 +33,9 @@ struct Cluster {
               .AddNode({.name = "other", .capacity = {99'000, 99'000}, .labels = {{"zone", "b"}}})
               .ok());
     CHECK(scheduler.DefineGroup("g", {rule}).ok());
+    CHECK(scheduler.SetPool({.name = "licences", .capacity = 2}).ok());
+    CHECK(
+        scheduler.SetPool({.name = "net-b", .selector = {{.key = "zone", .values = {"b"}}}}).ok());
     PlaceRequest member = {
         .vm = {.resources = kSmall}, .groups = {"g"}, .node = member_on, .until = 1000};
     CHECK(scheduler.Adopt(member).ok());
@@ -72,7 +75,24 @@ std::vector<FilterCase> FilterCases() {
   const NodeSpec ports = {.name = "", .others = {{"port", 2}}};
   const NodeSpec cells = {.name = "", .cells = {{5000, 4000}, {3000, 4000}}};
   const NodeSpec gpus = {.name = "", .devices = {{"T4", 2}, {"A100", 1}}};
+  const NodeSpec parts = {.name = "",
+                          .cells = cells.cells,
+                          .devices = {{"T4", 2}},
+                          .cell_resources = {{"sriov", {1, 4}}},
+                          .device_cells = {0, 1}};
+  constexpr DeviceLocality kLocal = DeviceLocality::kRequired;
   return {
+      {"pool with room", {.vm = {.pools = {{"licences", 2}}}}},
+      {"full pool", {.vm = {.pools = {{"licences", 3}}}}, Misfit::kPoolCapacity, 3, 2},
+      {"pool elsewhere", {.vm = {.pools = {{"net-b", 0}}}}, Misfit::kPoolReach},
+      {"resource of one cell", {parts, {.others = {{"sriov", 4}}, .cells = 1}}},
+      {"resource of no single cell",
+       {parts, {.others = {{"sriov", 5}}, .cells = 1}},
+       Misfit::kCellResource},
+      {"local GPU", {parts, {.cells = 1, .devices = {.count = 1}, .device_locality = kLocal}}},
+      {"GPUs of two cells",
+       {parts, {.cells = 1, .devices = {.count = 2}, .device_locality = kLocal}},
+       Misfit::kDeviceLocality},
       {"cordoned", {.node = {.name = "", .cordoned = true}}, Misfit::kCordoned},
       {"selector matches", {.vm = {.required = {{.key = "zone", .values = {"a"}}}}}},
       {"selector differs",
@@ -132,7 +152,21 @@ TEST(FiltersTest, EachGivesItsReasonInChecksCountsAndSearches) {
     EXPECT_EQ(scheduler.Place(request).ok(), c.misfit == Misfit::kNone);
     covered.insert(c.misfit);
   }
-  EXPECT_EQ(covered.size(), kMisfits);
+  EXPECT_EQ(covered.size(), kMisfits - 1);  // the next test has kCpu, which only a move can cause
+}
+
+TEST(FiltersTest, OnlyARunningGuestNeedsItsCpuFeatures) {
+  Cluster cluster({}, {}, "n");
+  Scheduler& scheduler = cluster.scheduler;
+  const PlacedVm vm = scheduler.VmsOn(kNode).at(0);
+  ASSERT_TRUE(scheduler.SetOptions(vm, {.cpu_features = {"avx2", "aes"}}).ok());
+  EXPECT_TRUE(scheduler.PlanMigration(vm).ok());  // the target's features are unknown
+  ASSERT_TRUE(scheduler.SetCpuFeatures(NodeId{2}, {"aes", "avx"}).ok());
+  const BlockedVm blocked = scheduler.PlanDrain(kNode)->blocked.at(0);
+  EXPECT_EQ(blocked.misfit, Misfit::kCpu);
+  EXPECT_NE(blocked.message.find("avx2"), std::string::npos) << blocked.message;
+  ASSERT_TRUE(scheduler.SetOptions(vm, {.is_stopped = true, .cpu_features = {"avx2"}}).ok());
+  EXPECT_TRUE(scheduler.PlanMigration(vm).ok());
 }
 
 struct ScoreCase {

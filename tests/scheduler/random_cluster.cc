@@ -13,6 +13,7 @@ namespace blixard::scheduler {
 namespace {
 
 constexpr size_t kGroups = 18;  // every kind, topology and strictness
+constexpr size_t kPools = 7;    // the first five are default storage pools
 
 }  // namespace
 
@@ -25,9 +26,54 @@ void RandomCluster::Populate(Scheduler& scheduler, size_t nodes) {
                             .required = i < kGroups / 2};
     CHECK(scheduler.DefineGroup(absl::StrCat("g", i), {rule}).ok());
   }
+  for (size_t i = 0; has_pools_ && i < kPools; ++i) SetPool(scheduler, i);
+  for (size_t row = 0; has_pools_ && row < nodes; ++row)
+    scheduler.ledger().SetCpuFeatures(Fleet::IdOfRow(row), CpuFeatures());
   TenantQuota quota;
   quota.amounts.vms = 20;
   CHECK(scheduler.SetQuota("t0", quota).ok());
+}
+
+void RandomCluster::SetPool(Scheduler& scheduler, size_t number) {
+  PoolSpec pool = {.name = absl::StrCat("p", number),
+                   .overcommit = 500 * (1 + Below(3)),
+                   .is_default_storage = number < 5};
+  pool.selector = {pool.is_default_storage
+                       ? LabelExpression{.key = "rack", .values = {absl::StrCat(Below(14)), "13"}}
+                       : Expression()};
+  if (!OneIn(4)) pool.capacity = Below(pool.is_default_storage ? 200 : 20);
+  CHECK_EQ(scheduler.SetPool(pool), absl::OkStatus());
+}
+
+absl::string_view RandomCluster::CpuFeatures() {
+  return std::array{
+      "", "", "aes", "aes,avx", "aes,avx,avx2", "avx2,mpx"}[has_pools_ ? Below(6) : 0];
+}
+
+void RandomCluster::AddCellParts(NodeSpec& node) {
+  if (node.cells.empty()) {
+    if (OneIn(6)) node.others.push_back({"sriov", 1 + Below(40)});
+    return;
+  }
+  if (!OneIn(4)) node.cell_resources.push_back({"sriov", {1 + Below(40), 1 + Below(40)}});
+  if (!OneIn(4)) node.cell_resources.push_back({"hugepages-1Gi", {1 + Below(8), 1 + Below(8)}});
+  if (node.devices.empty() && !OneIn(4)) node.devices = {{"T4", 4}};
+  if (OneIn(5)) return;
+  for (const DeviceSpec& gpus : node.devices) {
+    for (uint32_t i = 0; i < gpus.count; ++i) node.device_cells.push_back(Below(2));
+  }
+}
+
+void RandomCluster::AddPoolsAndLocality(VmSpec& vm) {
+  if (OneIn(4)) vm.pools = {{absl::StrCat("p", 4 + Below(kPools - 4)), Below(4)}};
+  if (OneIn(6)) vm.storage_pool = absl::StrCat("p", Below(kPools));
+  vm.local_disks = vm.storage_pool.empty() && OneIn(8);
+  if (OneIn(4)) vm.others.push_back({"sriov", 1 + Below(40)});
+  if (OneIn(8)) vm.huge_page_mib = 1024;
+  if (OneIn(5)) vm.devices = {.count = 1 + Below(3)};
+  if (vm.devices.count == 0 || OneIn(3)) return;
+  vm.cells = 1 + Below(2);
+  vm.device_locality = OneIn(3) ? DeviceLocality::kPreferred : DeviceLocality::kRequired;
 }
 
 NodeSpec RandomCluster::Node() {
@@ -54,6 +100,7 @@ NodeSpec RandomCluster::Node() {
   if (OneIn(8)) node.tenants = {absl::StrCat("t", Below(3))};
   node.failed_devices = !node.devices.empty() && OneIn(4);
   node.disk_unknown = node.capacity.disk_gib == 0 && OneIn(4);
+  if (has_pools_) AddCellParts(node);
   return node;
 }
 
@@ -85,6 +132,7 @@ PlaceRequest RandomCluster::Request() {
   while (OneIn(3)) vm.preferred.push_back({Expression(), 1 + Below(100)});
   if (OneIn(3)) vm.tolerations.push_back({.key = "owner", .value = "1"});
   if (OneIn(3)) vm.tolerations.push_back({.key = "old", .any_value = true});
+  if (has_pools_) AddPoolsAndLocality(vm);
   PlaceRequest request = {.vm = vm, .tenant = absl::StrCat("t", Below(OneIn(10) ? 1000 : 3))};
   const size_t group = Below(kGroups);
   if (OneIn(2)) request.groups.push_back(absl::StrCat("g", group));
@@ -109,6 +157,8 @@ void RandomCluster::Change(Scheduler& scheduler) {
   } else if (kind == 2) {
     scheduler.SetCordoned(node, OneIn(2));
     scheduler.ledger().SetUnavailable(node, OneIn(4));
+    if (has_pools_) scheduler.ledger().SetCpuFeatures(node, CpuFeatures());
+    if (has_pools_ && OneIn(4)) SetPool(scheduler, Below(kPools));
   } else if (kind == 3) {
     NodeSpec spec = scheduler.fleet().spec(node);
     const NodeSpec other = Node();

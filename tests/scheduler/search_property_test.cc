@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -51,9 +52,11 @@ Scan ScanNodes(const Ledger& ledger, const Claim& claim) {
 }
 
 // Calls `check(engine, claim)` after each change, within a transaction that is then committed.
-void ForRandomRequests(const auto& check) {
-  for (uint64_t seed = 1; seed <= 18; ++seed) {
-    RandomCluster random(seed);
+// The seeds above kPlainSeeds have pools, CPU features and cell resources.
+constexpr uint64_t kPlainSeeds = 18;
+void ForRandomRequests(const auto& check, uint64_t seeds = kPlainSeeds + 12) {
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
+    RandomCluster random(seed, seed > kPlainSeeds);
     Scheduler scheduler;
     random.Populate(scheduler, std::array{12, 150, 700}[seed % 3]);
     Engine engine(scheduler.ledger(), {});
@@ -62,7 +65,10 @@ void ForRandomRequests(const auto& check) {
       for (int i = 0; i < 4; ++i) random.Change(scheduler);
       const PlaceRequest request = random.Request();
       Transaction transaction(engine.journal);
-      check(engine, transaction, transaction.Resolve(request.view()).value());
+      Claim claim = transaction.Resolve(request.view()).value();
+      scheduler.fleet().DeferDisk(request.vm, claim.demand);
+      claim.cpu_features = random.CpuFeatures();
+      check(engine, transaction, claim);
       transaction.Commit();
       if (testing::Test::HasFailure()) return;
     }
@@ -91,39 +97,47 @@ TEST(SearchPropertyTest, FindsANodeWheneverOneFitsAndExactPoliciesFindTheBest) {
 
 TEST(SearchPropertyTest, LegacyRulesChooseOnlyWhatOldReplicasAccept) {
   size_t differences = 0;
-  ForRandomRequests([&](Engine& engine, Transaction& transaction, Claim claim) {
-    if (claim.group_count == 0) {  // a required spread over zones, where the rules differ most
-      claim.groups[claim.group_count++] = engine.ledger.groups().Find("g5").value();
-    }
-    const auto is_rejected = [&] {
-      const NodeId node = SelectNode(engine, transaction, claim);
-      return node != kNoNode && engine.ledger.Check(claim, node) != Misfit::kNone;
-    };
-    const VmSpec original = *claim.vm;
-    VmSpec vm;
-    claim.vm = &vm;
-    // Only the legacy rules count a zone that the VM excludes towards the skew.
-    for (const char* zone : {"none", "0", "1"}) {
-      vm = original;
-      vm.required.push_back({.key = "zone", .op = LabelOperator::kNotIn, .values = {zone}});
-      claim.legacy_rules = false;
-      differences += is_rejected();
-      claim.legacy_rules = true;
-      ASSERT_FALSE(is_rejected());
-    }
-  });
+  ForRandomRequests(
+      [&](Engine& engine, Transaction& transaction, Claim claim) {
+        if (claim.group_count == 0) {  // a required spread over zones, where the rules differ most
+          claim.groups[claim.group_count++] = engine.ledger.groups().Find("g5").value();
+        }
+        const auto is_rejected = [&] {
+          const NodeId node = SelectNode(engine, transaction, claim);
+          return node != kNoNode && engine.ledger.Check(claim, node) != Misfit::kNone;
+        };
+        const VmSpec original = *claim.vm;
+        VmSpec vm;
+        claim.vm = &vm;
+        // Only the legacy rules count a zone that the VM excludes towards the skew.
+        for (const char* zone : {"none", "0", "1"}) {
+          vm = original;
+          vm.required.push_back({.key = "zone", .op = LabelOperator::kNotIn, .values = {zone}});
+          claim.legacy_rules = false;
+          differences += is_rejected();
+          claim.legacy_rules = true;
+          ASSERT_FALSE(is_rejected());
+        }
+      },
+      kPlainSeeds);
   EXPECT_GT(differences, 20U);
 }
 
 TEST(SearchPropertyTest, RefusalCountsAreExact) {
-  ForRandomRequests([](Engine& engine, Transaction&, const Claim& claim) {
+  std::array<uint64_t, kMisfits> seen{};
+  ForRandomRequests([&](Engine& engine, Transaction&, const Claim& claim) {
     const Scan scan = ScanNodes(engine.ledger, claim);
+    for (size_t i = 0; i < kMisfits; ++i) seen[i] += scan.reasons[i];
     const Refusal refusal = CountReasons(engine, claim);
     ASSERT_EQ(refusal.reasons, scan.reasons);
+    // What a node lacks of a disk that might be pooled has no measure.
+    if (claim.demand.storage_pool == kNodesDefaultPool) return;
     ASSERT_EQ(refusal.nearest == kNoNode, scan.least_lack == kInfeasible);
     if (refusal.nearest == kNoNode) return;
     ASSERT_NEAR(refusal.lacks, scan.least_lack, 1e-4);
   });
+  for (size_t i = 0; i < kMisfits; ++i)
+    EXPECT_TRUE(seen[i] > 1000 || static_cast<Misfit>(i) == Misfit::kFilter) << i;
 }
 
 TEST(SearchPropertyTest, TreeAndColumnsAgreeOnScoreAndRow) {
@@ -206,6 +220,71 @@ TEST(SearchPropertyTest, FindsTheBestOfAnyRangeOfALargeFleet) {
     ASSERT_LT(std::pair(best.at(0).score, best[0].node), std::pair(best.at(1).score, best[1].node))
         << step;
     ASSERT_EQ(scheduler.Place(request)->node(), best[0].node) << step;
+  }
+}
+
+// Most tight fits are on nodes that the request cannot use, so the tree gives up. There are also
+// too many tenants and tolerations to cache a bitmap for each.
+TEST(SearchPropertyTest, FindsTheBestAmongGapsOfOtherTenants) {
+  RandomCluster random(1);
+  Scheduler scheduler;
+  for (uint32_t i = 0; i < 15'000; ++i) {
+    const std::string owner = absl::StrCat(i / 100);
+    NodeSpec node = {.name = absl::StrCat(i),
+                     .capacity = {(3 + random.Below(4)) * 16'000, 200'000 + random.Below(99'000)},
+                     .labels = {{"cost", absl::StrCat(random.Below(3))}}};
+    if (i % 3 == 0) node.tenants = {owner};
+    if (i % 3 == 1) node.taints = {{"owner", owner}};
+    ASSERT_TRUE(scheduler.AddNode(node).ok());
+    const uint32_t free_vcpus =
+        i % 3 == 2 ? 6 + random.Below(i % 2 == 0 ? 3 : 40) : random.Below(40);
+    const Resources used = {node.capacity.vcpu_milli - free_vcpus * 1000,
+                            1 + random.Below(200'000)};
+    ASSERT_TRUE(scheduler.Adopt({.vm = {.resources = used}, .node = node.name}).ok());
+  }
+  Engine engine(scheduler.ledger(), {});
+  for (int step = 0; step < 150; ++step) {
+    const PlaceRequest request = {
+        .vm = {.resources = {500 + random.Below(16'000), 1 + random.Below(99'000)},
+               .tolerations = {{.key = "owner", .value = absl::StrCat(random.Below(300))}},
+               .policy =
+                   std::array{"least_available", "cost_optimized", "most_available", ""}[step % 4]},
+        .tenant = absl::StrCat(random.Below(300))};
+    Transaction transaction(engine.journal);
+    const Claim claim = transaction.Resolve(request.view()).value();
+    const Scan scan = ScanNodes(engine.ledger, claim);
+    ASSERT_EQ(CountReasons(engine, claim).reasons, scan.reasons) << step;
+    const size_t chosen = Fleet::RowOf(SelectNode(engine, transaction, claim));
+    ASSERT_TRUE(std::ranges::binary_search(scan.fitting, chosen)) << step;
+    if (request.vm.policy.empty()) continue;
+    const Query query(engine, claim);
+    ASSERT_EQ(chosen, *std::ranges::min_element(scan.fitting, {},
+                                                [&](size_t row) { return query.Score(row); }))
+        << step;
+  }
+}
+
+TEST(SearchPropertyTest, PoolsAndCellsHaveBookedWhatTheirVmsUse) {
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    RandomCluster random(seed, /*has_pools=*/true);
+    Scheduler scheduler;
+    random.Populate(scheduler, 40);
+    for (int step = 0; step < 3000; ++step) random.Change(scheduler);
+    std::map<std::string, uint64_t> used;
+    for (const PlacedVm& vm : random.vms()) {
+      const VmSpec spec = scheduler.spec(vm);
+      used[spec.storage_pool] += spec.resources.disk_gib;
+      for (const auto& [name, amount] : spec.pools) used[name] += amount;
+    }
+    const Fleet& fleet = scheduler.fleet();
+    for (const PoolId id : fleet.pools().List())
+      EXPECT_EQ(fleet.pools().at(id).used, used[fleet.pools().at(id).spec.name]) << seed;
+    for (const PlacedVm& vm : random.vms()) scheduler.Remove(vm);
+    for (const PoolId id : fleet.pools().List()) EXPECT_EQ(fleet.pools().at(id).claims, 0U) << seed;
+    for (size_t row = 0; row < fleet.rows(); ++row) {
+      for (const auto& resource : fleet.parts(row).cell_resources)
+        EXPECT_EQ(resource.free, resource.promised) << seed;
+    }
   }
 }
 

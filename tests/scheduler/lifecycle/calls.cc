@@ -27,6 +27,10 @@ namespace {
 
 std::string BatchOf(const std::vector<std::string>& vms, const Wish& wish) {
   VmNeeds needs = {.vm = {.resources = Size(wish.vcpus), .devices = {.count = wish.gpus}}};
+  needs.vm.resources.disk_gib = wish.disk_gib;
+  needs.vm.local_disks = wish.local_disks;
+  needs.vm.huge_page_mib = wish.huge_page_mib;
+  if (!wish.pool.empty()) needs.vm.pools = {{wish.pool, 1}};
   if (!wish.group.empty()) needs.groups = {wish.group};
   std::string encoded, labels, batch;
   EncodeNeeds(needs, encoded);
@@ -65,6 +69,14 @@ Call AddGroup(const std::string& name, const GroupRule& rule) {
   Call call = {.op = RequestOp::kSetGroup, .name = name};
   EncodeRules({rule}, call.body);
   return call;
+}
+
+Call SetPool(const PoolSpec& pool) {
+  return Lifecycle(pool.name, [&](Body& body) {
+    EncodePool(pool, *body.mutable_set_pool()->mutable_selector());
+    if (pool.capacity) body.mutable_set_pool()->set_capacity(*pool.capacity);
+    body.mutable_set_pool()->set_is_default_storage(pool.is_default_storage);
+  });
 }
 
 Call Place(const std::string& vm, const Wish& wish) {
@@ -132,6 +144,7 @@ Call SubmitGang(const std::vector<std::string>& vms, const Wish& wish) {
   options.set_pinned(wish.pinned);
   options.set_restart_without_fence(wish.accepts_risk);
   options.set_template_name(wish.template_name);
+  if (wish.eviction != stored::EVICTION_MIGRATE) options.set_eviction(wish.eviction);
   body.set_user_data(wish.user_data);
   if (wish.restart_policy) request.mutable_config()->set_restart_policy(*wish.restart_policy);
   return {.name = vms[0], .tenant = wish.tenant, .body = body.SerializeAsString()};
@@ -173,8 +186,11 @@ Call Abort(const std::string& vm) {
   return Lifecycle(vm, [](Body& body) { body.mutable_confirm()->set_failed(true); });
 }
 
-Call Drain(const std::string& node) {
-  return Lifecycle(node, [](Body& body) { body.set_drain(true); });
+Call Drain(const std::string& node, stored::Eviction fallback) {
+  return Lifecycle(node, [&](Body& body) {
+    body.set_drain(true);
+    body.set_drain_fallback(fallback);
+  });
 }
 
 Call Fence(const std::string& node, uint64_t incarnation) {

@@ -49,6 +49,11 @@ struct Wish {
   std::string template_name{};
   std::string user_data{};
   std::optional<stored::GuestConfig::RestartPolicy> restart_policy{};
+  stored::Eviction eviction = stored::EVICTION_MIGRATE;
+  uint32_t disk_gib = 0;
+  bool local_disks = false;
+  std::string pool{};  // of which it claims 1
+  uint32_t huge_page_mib = 0;
 };
 
 namespace calls {
@@ -60,6 +65,7 @@ Call Lifecycle(const std::string& name, absl::FunctionRef<void(Body&)> fill);
 Call AddNode(const NodeSpec& node);
 Call SetCordoned(const std::string& node, bool cordoned);
 Call AddGroup(const std::string& name, const GroupRule& rule);
+Call SetPool(const PoolSpec& pool);
 Call Place(const std::string& vm, const Wish& wish = {});  // by PlaceVms
 Call Resize(const std::string& vm, const Resources& size);
 Call Relabel(const std::string& vm);
@@ -79,7 +85,7 @@ Call Stop(const std::string& vm);
 Call Migrate(const std::string& vm, const std::string& target = "");
 Call Confirm(const std::string& vm);
 Call Abort(const std::string& vm);
-Call Drain(const std::string& node);
+Call Drain(const std::string& node, stored::Eviction fallback = stored::EVICTION_MIGRATE);
 Call Fence(const std::string& node, uint64_t incarnation);
 Call AutoFence(const std::string& node, uint64_t incarnation);  // by the fence command
 Call DrainNodes(const std::vector<std::string>& nodes);

@@ -23,6 +23,9 @@ Datacenter::Datacenter(uint64_t seed) : random_(seed), hosts_(random_.Next()) {
   for (int i = 0; i < kHosts; ++i) hosts_[absl::StrCat("h", i)] = {};
   for (int i = 1; i < kHosts; ++i)
     hosts_.Install(absl::StrCat("h", i), "t");  // h0 has an old agent
+  // The generations do not nest.
+  constexpr std::array kCpus = {"", "base,mpx", "avx,base", "avx,base", "avx,avx2,base"};
+  for (int i = 1; i < kHosts; ++i) hosts_.SetCpu(absl::StrCat("h", i), kCpus[i]);
 }
 
 std::string Datacenter::AnyHost() { return absl::StrCat("h", random_.Below(kHosts)); }
@@ -32,7 +35,13 @@ std::string Datacenter::AnyVm() {
   return absl::StrCat(number < 2 ? "risky" : "vm", number);
 }
 
+stored::Eviction Datacenter::AnyEviction() {
+  if (!OneIn(3)) return stored::EVICTION_MIGRATE;
+  return OneIn(2) ? stored::EVICTION_RESTART : stored::EVICTION_STOP;
+}
+
 Wish Datacenter::AnyWish(const std::string& vm) {
+  const bool has_local_disks = OneIn(20);
   return {.vcpus = 1U << random_.Below(3),
           .group = kGroups[random_.Below(kGroups.size())],
           .gpus = OneIn(6),
@@ -43,7 +52,11 @@ Wish Datacenter::AnyWish(const std::string& vm) {
           .preemptible = OneIn(2),
           .pinned = OneIn(20),
           .accepts_risk = vm.starts_with("risky"),
-          .template_name = OneIn(4) ? "" : "t"};
+          .template_name = OneIn(4) ? "" : "t",
+          .eviction = AnyEviction(),
+          .disk_gib = has_local_disks ? 0 : static_cast<uint32_t>(random_.Below(3)),
+          .local_disks = has_local_disks,
+          .pool = OneIn(5) ? "licences" : ""};
 }
 
 std::vector<Call> Datacenter::SetUp() {
@@ -61,6 +74,9 @@ std::vector<Call> Datacenter::SetUp() {
                                     .devices = {{"T4", 2}},
                                     .labels = {{"rack", absl::StrCat(i / 2)}}}));
   }
+  setup.push_back(calls::SetPool({.name = "san", .capacity = 10, .is_default_storage = true}));
+  setup.push_back(calls::SetPool(
+      {.name = "licences", .selector = {{"rack", LabelOperator::kIn, {"0", "1"}}}, .capacity = 2}));
   setup.push_back(calls::AddGroup("apart", {.kind = GroupRuleKind::kApart}));
   setup.push_back(calls::AddGroup("together", {.kind = GroupRuleKind::kTogether}));
   setup.push_back(calls::AddGroup("budgeted", {.kind = GroupRuleKind::kSpread, .required = false}));
@@ -101,7 +117,7 @@ Call Datacenter::Operate(const ClusterState& state) {
     case 1:
       return OneIn(3) ? calls::Restart(vm) : calls::Start(vm);
     case 2:
-      return OneIn(4) ? calls::DrainNodes({host, AnyHost()}) : calls::Drain(host);
+      return OneIn(4) ? calls::DrainNodes({host, AnyHost()}) : calls::Drain(host, AnyEviction());
     case 3:
     case 4:
     case 5:

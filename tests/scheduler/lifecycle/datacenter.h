@@ -26,6 +26,7 @@ class Datacenter {
   bool OneIn(uint64_t n) { return random_.Below(n) == 0; }
   std::string AnyHost();
   std::string AnyVm();
+  stored::Eviction AnyEviction();
   Wish AnyWish(const std::string& vm);
   std::vector<Call> SetUp();
   Call AnyPlan(const ClusterState& state);

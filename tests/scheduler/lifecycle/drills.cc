@@ -42,8 +42,11 @@ void ExpectHostsMatch(const ClusterState& state, SimulatedHosts& hosts) {
       ASSERT_TRUE(each.action == Action::kRun || each.action == Action::kStop)
           << each.vm.name.view();
       const VmStatus status = FindVmStatus(state, each.vm.name.view()).value();
-      EXPECT_EQ(status.observed, status.desired) << each.vm.name.view() << ": " << status.message;
-      if (status.desired == stored::VM_RUNNING)
+      const stored::VmState wanted = status.is_parked ? stored::VM_STOPPED : status.desired;
+      EXPECT_TRUE(!status.is_parked ||
+                  state.ledger().fleet().is_cordoned(state.ledger().fleet().Find(name)));
+      EXPECT_EQ(status.observed, wanted) << each.vm.name.view() << ": " << status.message;
+      if (wanted == stored::VM_RUNNING)
         expected.emplace(static_cast<uint64_t>(each.vm.id), each.vm.name.view());
     }
     EXPECT_EQ(host.running, expected) << name;
@@ -93,12 +96,17 @@ std::vector<Drill::Vm> Drill::ListVms() const {
     const auto id = static_cast<uint64_t>(each.id);
     const VmNeeds needs = StoredNeeds(each.resources, each.needs);
     const VmStatus status = FindVmStatus(state, each.name.view()).value();
+    const absl::string_view cpu = state.lifecycle().cpu_features(state.lifecycle().vm(id));
+    const bool goes_anywhere = needs.vm.pools.empty() && !needs.vm.local_disks &&
+                               (cpu.empty() || cpu == "base") &&
+                               status.options.eviction() == stored::EVICTION_MIGRATE &&
+                               (!each.node_name.view().empty() || each.resources.disk_gib == 0);
     vms.push_back({.name = std::string(each.name.view()),
                    .id = id,
                    .node = std::string(each.node_name.view()),
                    .vcpus = each.resources.vcpu_milli / 1000,
-                   .is_plain = needs.groups.empty() && needs.vm.devices.count == 0 &&
-                               !status.options.pinned() &&
+                   .is_plain = goes_anywhere && needs.groups.empty() &&
+                               needs.vm.devices.count == 0 && !status.options.pinned() &&
                                IdsOf(state.lifecycle().index().shrinks_by_vm, id).empty(),
                    .has_group = !needs.groups.empty(),
                    .status = status});
@@ -201,8 +209,12 @@ void Drill::DrainNodes() {
   if (has_limits || std::ranges::count(predicted.operations, Operation::SUCCEEDED,
                                        &Operation::state) != std::ssize(nodes))
     return;
-  for (const Vm& vm : ListVms())
+  for (const Vm& vm : ListVms()) {
+    if (vm.status.options.eviction() == stored::EVICTION_STOP &&
+        vm.status.observed == stored::VM_STOPPED)
+      continue;
     EXPECT_THAT(nodes, testing::Not(testing::Contains(vm.node))) << vm.name << " was not drained";
+  }
 }
 
 void Drill::Compete() {

@@ -5,9 +5,12 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "glog/logging.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/machine/placement_state_machine.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/record_fields.h"
 
@@ -31,20 +34,64 @@ void CheckOwner(const LifecycleTable& table, uint64_t id, const stored::Hold& ho
   }
 }
 
+// What a VM takes from its node.
+Resources OnNode(Resources resources, absl::string_view needs) {
+  const VmSpec vm = StoredNeeds(resources, needs).vm;
+  if (!vm.storage_pool.empty()) resources.disk_gib = 0;
+  if (vm.huge_page_mib != 0) resources.memory_mib = 1;
+  return resources;
+}
+
+VmDetails DetailsAt(const ClusterState& state, uint32_t slot) {
+  std::string tenant;
+  state.texts().Read(state.vms().at(slot).texts.tenant, tenant);
+  return DescribeVm(state, {tenant, state.vms().at(slot).name.view()}).value();
+}
+
+// A VM is booked once, also while it moves. Only other holds and preempted VMs may add to that.
+void CheckPools(const ClusterState& state) {
+  const PoolTable& pools = state.ledger().fleet().pools();
+  if (pools.size() == 0) return;
+  std::map<std::string, uint64_t> used;
+  for (uint32_t slot = state.vms().NextTaken(0); slot != VmTable::kNoSlot;
+       slot = state.vms().NextTaken(slot + 1)) {
+    const VmDetails details = DetailsAt(state, slot);
+    const VmSpec vm = StoredNeeds(details.resources, details.needs).vm;
+    used[vm.storage_pool] += vm.resources.disk_gib;
+    for (const auto& [name, amount] : vm.pools) used[name] += amount;
+  }
+  bool has_others = false;
+  state.lifecycle().records().Scan(RecordKind::kHold, 0, [&](const stored::Record& record) {
+    has_others |= record.hold().kind() != stored::Hold::MIGRATION;
+    return true;
+  });
+  state.lifecycle().records().Scan(RecordKind::kSubmission, 0, [&](const stored::Record& record) {
+    has_others |= record.submission().vm() != 0;
+    return true;
+  });
+  for (const PoolId id : pools.List()) {
+    const PoolTable::Pool& pool = pools.at(id);
+    CHECK(has_others ? pool.used >= used[pool.spec.name] : pool.used == used[pool.spec.name])
+        << pool.spec.name << ": " << pool.used;
+    CHECK_LE(used[pool.spec.name], AllocatableOf(pool.spec).value_or(UINT64_MAX)) << pool.spec.name;
+  }
+}
+
 void CheckCapacity(const ClusterState& state) {
   const Fleet& fleet = state.ledger().fleet();
   std::vector<Resources> booked(fleet.rows()), nominated(fleet.rows());
   for (uint32_t slot = state.vms().NextTaken(0); slot != VmTable::kNoSlot;
        slot = state.vms().NextTaken(slot + 1)) {
     const VmPlacement& vm = state.vms().at(slot).placement;
-    booked[Fleet::RowOf(vm.node)] = booked[Fleet::RowOf(vm.node)] + vm.resources;
+    booked[Fleet::RowOf(vm.node)] =
+        booked[Fleet::RowOf(vm.node)] + OnNode(vm.resources, DetailsAt(state, slot).needs);
   }
   state.lifecycle().records().Scan(RecordKind::kHold, 0, [&](const stored::Record& record) {
     const stored::Hold& hold = record.hold();
     CheckOwner(state.lifecycle(), record.id(), hold);
     Resources& sum =
         (hold.kind() == stored::Hold::NOMINATION ? nominated : booked).at(hold.node() - 1);
-    if (IsBooked(hold)) sum = sum + ResourcesOf(hold);
+    if (IsBooked(hold)) sum = sum + OnNode(ResourcesOf(hold), hold.needs());
     return true;
   });
   for (size_t row = 0; row < fleet.rows(); ++row) {
@@ -72,6 +119,7 @@ void CheckNoNodeIsOverfull(const ClusterState& state) {
 
 void CheckInvariants(const ClusterState& state) {
   CheckCapacity(state);
+  CheckPools(state);
   const LifecycleTable& table = state.lifecycle();
   CHECK_EQ(table.index().user_data.size(), table.index().user_data_references.size());
   std::map<uint32_t, uint32_t> transfers;
@@ -84,6 +132,10 @@ void CheckInvariants(const ClusterState& state) {
     if (vm.preempted_by() != 0)
       CHECK(!IdsOf(table.index().holds_by_operation, vm.preempted_by()).empty()) << vm.name();
     if (!vm.has_migration()) return true;
+    CHECK(!StoredNeeds(placed->resources, DescribeVm(state, {vm.tenant(), vm.name()})->needs)
+               .vm.local_disks ||
+          vm.name() == "moved")
+        << vm.name();
     Resources running = placed->resources;
     for (const uint64_t hold : IdsOf(table.index().shrinks_by_vm, record.id()))
       running = running + ResourcesOf(table.hold(hold));

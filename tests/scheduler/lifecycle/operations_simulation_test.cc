@@ -177,6 +177,7 @@ TEST(OperationsSimulationTest, NoVmRunsTwiceAndEveryOperationEnds) {
                                   .old_level = {raft::kNewestRaftLevel, kNewestLevel}}});
     ASSERT_EQ(result.violation, "");
     Heal(shared, seed, coverage);
+    EXPECT_EQ(shared.datacenter.hosts().incompatible_transfers(), 0U);
     transfers += shared.datacenter.hosts().transfers();
   }
   std::cerr << transfers << " live migrations\n";

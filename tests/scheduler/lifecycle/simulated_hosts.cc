@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "glog/logging.h"
+#include "scheduler/model/cpu_features.h"
 #include "scheduler/replicated/format/entry_codec.h"
 #include "scheduler/replicated/format/records.pb.h"
 
@@ -17,6 +18,10 @@ void SimulatedHosts::Run(Host& host, uint64_t vm, const std::string& name) {
   host.running[vm] = name;
 }
 
+std::string SimulatedHosts::CpuOf(const std::string& host) const {
+  return installed_.contains(host) ? installed_.at(host).cpu_features() : "";
+}
+
 // The hypervisors finish a transfer without the agents.
 void SimulatedHosts::Transfer(Host& host) {
   std::erase_if(host.sending, [&](const auto& transfer) {
@@ -24,6 +29,12 @@ void SimulatedHosts::Transfer(Host& host) {
     Host& target = hosts_.at(transfer.second);
     if (!target.has_joined || target.fails_transfers || !host.running.contains(transfer.first))
       return true;
+    const std::string cpu = host.cpus[transfer.first];
+    if (!FindMissingCpuFeature({.guest = cpu, .host = CpuOf(transfer.second)}).empty()) {
+      incompatible_transfers_ += !host.running[transfer.first].starts_with("risky");
+      return true;
+    }
+    target.cpus[transfer.first] = cpu;
     const std::string name = host.running.extract(transfer.first).mapped();
     Run(target, transfer.first, name);
     if (host.keeps_sent_guests) host.running[transfer.first] = name;
@@ -88,6 +99,9 @@ stored::VmState SimulatedHosts::Execute(const std::string& name, Host& host,
       if (is_first_attempt() && !host.running.contains(vm)) {
         ++starts_[vm_name];
         host.sizes[vm] = assignment.vm.resources;
+        const bool is_baseline =
+            absl::string_view("13579").find(vm_name.back()) != std::string::npos;
+        host.cpus[vm] = is_baseline && !CpuOf(name).empty() ? "base" : CpuOf(name);
         if (!host.fails_starts) Run(host, vm, vm_name);
       }
       return host.running.contains(vm) ? stored::VM_RUNNING : stored::VM_FAILED;
@@ -154,6 +168,10 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
       guest.set_vm(vm);
       guest.set_generation(state.first);
       guest.set_state(state.second);
+      if (!installed_.contains(name) || !host.running.contains(vm) || host.cpus[vm].empty())
+        continue;
+      report.add_cpus(host.cpus[vm]);
+      guest.set_cpu(report.cpus_size());
     }
   });
 }

@@ -41,6 +41,7 @@ struct Host {
   bool stalls_transfers = false;              // outgoing ones
   std::map<uint64_t, std::string> running{};  // names by VM ID
   std::map<uint64_t, Resources> sizes{};      // by VM ID, as of each guest's start
+  std::map<uint64_t, std::string> cpus{};     // likewise
   uint64_t claimed_vm = 0;                    // reported as unknown, although it does not run here
   std::map<uint64_t, std::string> sending{};  // targets by VM ID
   std::map<uint64_t, uint64_t> attempted{};   // the generation of the last start or transfer
@@ -73,6 +74,11 @@ class SimulatedHosts {
 
   // Makes the host's agent one that reports its status, with this template and every capability.
   void Install(const std::string& host, const std::string& name, bool prepares = false);
+  // For a host with such an agent. A guest gets all of its host's features, unless its name ends in
+  // an odd digit; then it gets only "base".
+  void SetCpu(const std::string& host, const std::string& features) {
+    installed_.at(host).set_cpu_features(features);
+  }
   void Downgrade(const std::string& host) {
     installed_.erase(host);
     hosts_[host].agent = {};
@@ -92,10 +98,13 @@ class SimulatedHosts {
   std::vector<std::string> HostsOf(const std::string& vm) const;
   int starts(const std::string& vm) { return starts_[vm]; }
   uint64_t transfers() const { return transfers_; }
+  // Those that failed because the target lacks a CPU feature.
+  uint64_t incompatible_transfers() const { return incompatible_transfers_; }
 
  private:
   bool Delays() { return is_slow_ && random_.Below(4) == 0; }
   void Run(Host& host, uint64_t vm, const std::string& name);
+  std::string CpuOf(const std::string& host) const;
   void Transfer(Host& host);
   void List(const std::string& name, Host::Agent& agent, const PlacementStateMachine& replica);
   stored::VmState Execute(const std::string& name, Host& host, const Assignment& assignment);
@@ -109,6 +118,7 @@ class SimulatedHosts {
   std::map<std::string, std::vector<std::string>> releases_;
   std::map<std::string, int> starts_;
   uint64_t transfers_ = 0;
+  uint64_t incompatible_transfers_ = 0;
   uint64_t sequence_ = 0;
 };
 

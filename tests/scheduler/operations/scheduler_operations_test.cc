@@ -53,6 +53,54 @@ TEST_F(SchedulerOperationsTest, MoveHoldsBothEndsUntilItEnds) {
   EXPECT_TRUE(absl::IsFailedPrecondition(scheduler.BeginMoves({move}).status()));
 }
 
+TEST_F(SchedulerOperationsTest, PooledDiskIsBookedOnceThroughAMove) {
+  ASSERT_TRUE(
+      scheduler.SetPool({.name = "san", .capacity = 1000, .is_default_storage = true}).ok());
+  const auto used = [&] {
+    return scheduler.fleet().pools().at(scheduler.fleet().pools().Find("san")).used;
+  };
+  const PlaceRequest request = {.vm = {.resources = {1000, 1024, 600}}};
+  const PlacedVm vm = scheduler.Place(request).value();
+  EXPECT_EQ(scheduler.spec(vm).storage_pool, "san");
+  EXPECT_NE(scheduler.Place(request).status().message().find("pool \"san\""), std::string::npos);
+  EXPECT_TRUE(scheduler.PlanFailover("").at(0).is_absorbed());
+  const Move move = Begin(vm);
+  EXPECT_EQ(used(), 600U);
+  ASSERT_TRUE(scheduler.ConfirmMove(move).ok());
+  EXPECT_EQ(used(), 600U);
+  EXPECT_TRUE(absl::IsFailedPrecondition(scheduler.RemovePool("san")));
+  scheduler.Remove(vm);
+  EXPECT_TRUE(scheduler.RemovePool("san").ok());
+}
+
+TEST_F(SchedulerOperationsTest, LocalDisksMoveOnlyWhenTheCallerSaysSo) {
+  const PlacedVm vm =
+      scheduler.Place({.vm = {.resources = {1000, 1024}, .local_disks = true}, .node = "a"})
+          .value();
+  EXPECT_EQ(scheduler.PlanDrain(a, EvictionStrategy::kRestart)->blocked.size(), 1U);
+  EXPECT_FALSE(scheduler.PlanFailover("").at(0).is_absorbed());
+  EXPECT_TRUE(absl::IsFailedPrecondition(scheduler.PlanMigration(vm).status()));
+  ASSERT_TRUE(scheduler.SetOptions(vm, {.disks_moved = true}).ok());
+  ASSERT_TRUE(scheduler.ConfirmMove(Begin(vm)).ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(scheduler.PlanMigration(vm).status()));
+}
+
+TEST_F(SchedulerOperationsTest, DrainStopsOnlyTheVmsThatAllowIt) {
+  const PlacedVm stuck = Place(3, "a");
+  ASSERT_TRUE(scheduler.SetOptions(stuck, {.can_migrate_live = false}).ok());
+  ASSERT_TRUE(scheduler.SetOptions(Place(2, "a"), {.eviction = EvictionStrategy::kRestart}).ok());
+  ASSERT_TRUE(scheduler.SetOptions(Place(1, "a"), {.eviction = EvictionStrategy::kStop}).ok());
+  const DrainPlan plan = scheduler.PlanDrain(a).value();
+  EXPECT_EQ(plan.blocked.size(), 1U);
+  EXPECT_EQ(plan.stops.size(), 1U);
+  EXPECT_TRUE(plan.moves.size() == 1 && plan.moves[0].restarts);
+  EXPECT_EQ(scheduler.PlanDrain(a, EvictionStrategy::kStop)->stops.size(), 2U);
+  EXPECT_TRUE(scheduler.PlanRebalance({.goal = RebalanceGoal::kBalance})->moves.empty());
+  const DrainPlan restarts = scheduler.PlanDrain(a, EvictionStrategy::kRestart).value();
+  Execute(restarts.moves);
+  EXPECT_EQ(UsedVcpus(), "1 5");
+}
+
 TEST_F(SchedulerOperationsTest, OldHandlesStayValidAndRemovalFreesBothEnds) {
   PlacedVm vm = Place(4, "a");
   ASSERT_TRUE(scheduler.ConfirmMove(Begin(vm)).ok());
