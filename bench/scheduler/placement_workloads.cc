@@ -26,6 +26,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr size_t kColdSteps = 1000;
 constexpr size_t kRounds = 5;
+constexpr size_t kGangSize = 64;
 
 struct Options {
   size_t nodes = 100'000;
@@ -133,6 +134,12 @@ class BusyFleet {
         scheduler_.fleet().spec(scheduler::Fleet::IdOfRow(generator_.Below(nodes_)));
     node.labels = {{"zone", absl::StrCat(generator_.Below(3))}};
     CHECK(scheduler_.UpdateNode(node).ok());
+  }
+
+  // A rack has room for at most 40 of these.
+  void RefuseGang() {
+    const scheduler::PlaceRequest member = {.vm = {.resources = {32'000, 65'536}}, .groups = {"0"}};
+    CHECK(!scheduler_.PlaceMany(std::vector(kGangSize, member), kGangSize).ok());
   }
 
   double ComputeCacheMib() const {
@@ -247,6 +254,28 @@ Result MeasureNodeUpdates(const Options& options) {
           .reached = Mean(means) <= 50};
 }
 
+Result MeasureRefusedGang(const Workload& workload, const Options& options) {
+  struct {
+    void Step() { fleet.RefuseGang(); }
+    BusyFleet fleet;
+  } gangs = {BusyFleet(workload, options)};
+  Scan scan(options.nodes);
+  gangs.Step();  // builds the index
+  std::vector<double> means(kRounds);
+  for (double& mean : means) mean = Mean(Time(10, gangs)) / kGangSize;
+  const double baseline = Quantile(Time(100, scan), 0.5);
+  return {.group = "scheduler",
+          .subject = fmt::format("refused gang of {} in one rack, per VM", kGangSize),
+          .value = Mean(means),
+          .range = RangeOf(means),
+          .unit = "us",
+          .peer = "scan",
+          .peer_value = baseline,
+          .ratio = baseline / Mean(means),
+          .target = fmt::format(">= {} times", workload.target),
+          .reached = baseline / Mean(means) >= workload.target};
+}
+
 std::vector<Result> MeasureAll(const Options& options) {
   Options tenth = options;
   tenth.nodes /= 10;
@@ -261,6 +290,7 @@ std::vector<Result> MeasureAll(const Options& options) {
     large.memory_growth = large.cache_mib / small.cache_mib;
     results.push_back(large.mean);
     if (workload.Has(kNodeUpdates)) results.push_back(MeasureNodeUpdates(options));
+    if (workload.name == "together_rack") results.push_back(MeasureRefusedGang(workload, options));
   }
   const auto add_worst = [&](const char* subject, double Measurement::* field, double limit,
                              const char* unit) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/choice_flag.h"
@@ -53,7 +54,12 @@ absl::Status Drain(const MaintenanceFlags& flags, const CommandContext& context)
   v1::DrainNodesRequest several;
   several.set_fallback(flags.fallback);
   several.mutable_names()->Assign(flags.names.begin(), flags.names.end());
-  return flags.names.size() == 1 ? run(one) : run(several);
+  absl::Status status = flags.names.size() == 1 ? run(one) : run(several);
+  const bool is_blocked = absl::StrContains(status.message(), " is blocked") ||
+                          absl::EndsWith(status.message(), " would not succeed");
+  if (is_blocked && flags.fallback == v1::EVICTION_STRATEGY_MIGRATE && !context.json())
+    PrintWarning("--fallback lets a drain restart or stop the VMs that cannot migrate");
+  return status;
 }
 
 constexpr auto kListenTime = std::chrono::seconds(15);

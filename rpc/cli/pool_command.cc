@@ -105,7 +105,7 @@ absl::Status ListPools(const PoolFlags& flags, const CommandContext& context) {
   return PrintResponse(context, FindPools(flags, context), PrintPools);
 }
 
-// The selected VMs on the pool's nodes whose disks are neither local nor on a pool.
+// The selected VMs on the pool's nodes that have a disk which is neither local nor on a pool.
 absl::StatusOr<std::vector<v1::Vm>> FindJoiningVms(const PoolFlags& flags,
                                                    const CommandContext& context) {
   v1::ListVmsRequest list_vms;
@@ -127,8 +127,8 @@ absl::StatusOr<std::vector<v1::Vm>> FindJoiningVms(const PoolFlags& flags,
   for (const v1::Node& node : nodes->nodes()) reached.insert(node.name());
   std::vector<v1::Vm> joining;
   for (const v1::Vm& vm : vms->vms()) {
-    if (reached.contains(vm.node_name()) && vm.needs().storage_pool().empty() &&
-        !vm.needs().local_disks())
+    if (reached.contains(vm.node_name()) && vm.resources().disk_gib() > 0 &&
+        vm.needs().storage_pool().empty() && !vm.needs().local_disks())
       joining.push_back(vm);
   }
   return joining;
@@ -223,7 +223,8 @@ void AddPoolCommand(CLI::App& app, CommandContext& context) {
   AddSetFlags(set, flags);
   flags->run.AddDryRun(set);
   CLI::App& list =
-      add("list", "List pools with their usage", "Example:\n  blixardctl pool list", ListPools);
+      add("list", "List pools with their usage",
+          "Examples:\n  blixardctl pool list\n  blixardctl pool list ceph-a", ListPools);
   list.get_option("name")->required(false)->description("Show only this pool");
   flags->reads.AddTo(list);
   flags->run.AddDryRun(add("delete", "Delete a pool that no VM claims",

@@ -41,10 +41,13 @@ absl::Status SendCreate(v1::CreateVmRequest request, const VmFlags& flags,
                           created.placement().vm_id()));
   });
   if (!status.ok() || response->has_placement()) return status;
-  return absl::NotFoundError(
-      fmt::format("cannot place VM \"{}\": {}; see blixardctl vm explain for details, or add a "
-                  "node with blixardctl node register",
-                  name, DescribeNoFit(response->no_fit())));
+  const auto& reasons = response->no_fit().reasons();
+  const bool lacks_pool =
+      std::ranges::count(reasons, v1::REASON_POOL_CAPACITY, &v1::NodesByReason::reason) > 0;
+  return absl::NotFoundError(fmt::format(
+      "cannot place VM \"{}\": {}; see blixardctl vm explain for details, or {}", name,
+      DescribeNoFit(response->no_fit()),
+      lacks_pool ? "blixardctl pool list" : "add a node with blixardctl node register"));
 }
 
 absl::Status SubmitAdoption(v1::CreateVmRequest request, const VmFlags& flags,

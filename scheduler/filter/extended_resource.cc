@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "absl/strings/str_cat.h"
 #include "scheduler/filter/filters.h"
 #include "scheduler/state/node_parts.h"
 
@@ -18,6 +19,10 @@ class ExtendedResources final : public Constraint {
   Shortfall Measure(size_t row) const override {
     const LackingOther lack = FindLackingOther(context_.fleet().parts(row), context_.claim.demand);
     return {.wanted = lack.wanted, .available = lack.available};
+  }
+  absl::string_view name() const override {
+    const Claim& claim = context_.claim;
+    return claim.demand.huge_memory_mib != 0 && claim.demand.other_count == 1 ? "huge pages" : "";
   }
   void Require(Thresholds& thresholds) const override {
     const Demand& demand = context_.claim.demand;
@@ -41,8 +46,10 @@ void AddExtendedResourceConstraints(Constraints& constraints) {
 
 }  // namespace
 
-constinit const Filter kExtendedResourceFilter = {.reason = Misfit::kOther,
-                                                  .message = "insufficient extended resource",
-                                                  .add = AddExtendedResourceConstraints};
+constinit const Filter kExtendedResourceFilter = {
+    .reason = Misfit::kOther,
+    .message = "insufficient extended resource",
+    .add = AddExtendedResourceConstraints,
+    .describe = [](absl::string_view name) { return absl::StrCat("insufficient ", name); }};
 
 }  // namespace blixard::scheduler

@@ -19,6 +19,8 @@ struct Ejection {
   Amounts usable{};  // on the node afterwards
 };
 
+inline constexpr size_t kSpareSteps = 64;
+
 // A depth-first search with a step limit, in which the first descent is the greedy solution.
 // `cost_of(guest)` estimates the moves for one VM. `visit(row, ejection)` is called for sets that
 // cover `wanted`, and returns whether the set is enough; if not, the search extends it.
@@ -28,7 +30,7 @@ class EjectionSearch {
   EjectionSearch(Draft& draft, const Amounts& wanted, const CostOf& cost_of, const Visit& visit)
       : draft_(draft), wanted_(wanted), cost_of_(cost_of), visit_(visit) {}
 
-  void Run(size_t row, size_t max_cost) {
+  void Run(size_t row, size_t max_cost, size_t spare_steps = kSpareSteps) {
     const Draft::Node& node = draft_.nodes()[row];
     row_ = row;
     max_cost_ = std::min(max_cost, kMaxCost);
@@ -36,7 +38,7 @@ class EjectionSearch {
     for (const Draft::Guest& guest : node.guests) {
       if (cost_of_(guest) <= max_cost_) rest = rest + guest.size;
     }
-    const size_t steps = kSpareSteps + 2 * node.guests.size();
+    const size_t steps = spare_steps + 2 * node.guests.size();
     steps_left_ = steps;
     current_.usable = node.usable;
     Extend(node.guests, rest);
@@ -44,7 +46,6 @@ class EjectionSearch {
   }
 
  private:
-  static constexpr size_t kSpareSteps = 64;
   static constexpr size_t kMaxCost = 1024;  // bounds the recursion
 
   // `rest` is at least the sum of the affordable `guests`.

@@ -79,7 +79,9 @@ class Defragmentation final : public PackingGoal {
       visit(ejection);
       return true;
     };
-    EjectionSearch(draft_, AmountsOf(large), cost_of, is_enough).Run(row, max_cost);
+    // The largest guests, which the search tries first, may be on the wrong cells.
+    EjectionSearch(draft_, AmountsOf(large), cost_of, is_enough)
+        .Run(row, max_cost, kSpareSteps * (large.needs_parts() ? 16 : 1));
   }
 
  private:

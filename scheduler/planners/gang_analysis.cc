@@ -6,7 +6,9 @@
 #include <map>
 #include <numeric>
 #include <tuple>
+#include <utility>
 
+#include "scheduler/index/set_kernels.h"
 #include "scheduler/model/demand.h"
 #include "scheduler/planners/affinity_domains.h"
 
@@ -39,6 +41,21 @@ Totals LeastTotals(GangMembers members, size_t spare) {
 
 bool Covers(const Totals& free, const Totals& wanted) {
   return std::ranges::equal(free, wanted, std::greater_equal());
+}
+
+// The cached totals rule out most domains without a look at their nodes.
+NodeSet KeepLargeDomains(Engine& engine, const RuleView& rule, const Totals& wanted) {
+  const NodeSet all = engine.index.schedulable();
+  if (rule.topology == nullptr) return all;
+  const absl::Span<uint64_t> large = PadBitmap({}, all.words.size(), engine.scratch);
+  const absl::Span<const DomainCapacity::Amounts> free = engine.sets.FreeByDomain(rule);
+  for (uint32_t domain = 0; domain < free.size(); ++domain) {
+    if (std::equal(wanted.begin(), wanted.end(), free[domain].begin(),
+                   [](auto want, auto has) { return std::cmp_less_equal(want, has); }))
+      SetRows(rule.topology->words(domain), true, large);
+  }
+  engine.work += free.size() / 16;
+  return Intersect(all, large, engine.scratch);
 }
 
 bool AreAllInterchangeable(GangMembers members) {
@@ -157,9 +174,11 @@ void ExcludeSmallDomains(Engine& engine, const RuleView& rule, GangMembers membe
   if (bound.size() <= spare + 1) return;
   const Totals wanted = LeastTotals(bound, spare);
   engine.index.Sync();
-  engine.work += engine.index.schedulable().count;
+  const memory::ArenaScope scope(engine.scratch);
+  const NodeSet nodes = KeepLargeDomains(engine, rule, wanted);
+  engine.work += nodes.count;
   const std::vector<DomainBound> domains =
-      ComputeDomainBounds(engine.ledger, rule, engine.index.schedulable(), SmallestClaim(bound));
+      ComputeDomainBounds(engine.ledger, rule, nodes, SmallestClaim(bound));
   for (uint32_t i = 0; i < domains.size(); ++i) {
     if (domains[i].copies + spare >= bound.size() && Covers(domains[i].free, wanted)) continue;
     AddDomainRows(rule, i, rows);

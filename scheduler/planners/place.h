@@ -34,6 +34,7 @@ struct Decision {
   Verdict verdict = Verdict::kNoFit;
   Holding holding{};              // kPlaced
   Misfit misfit = Misfit::kNone;  // kNoFit on a given node
+  PoolId pool = kNoPool;          // that a resize does not fit
   QuotaExcess excess{};           // kOverQuota
 
   bool is_placed() const { return verdict == Verdict::kPlaced; }

@@ -66,18 +66,20 @@ Misfit CheckNewConstraints(Engine& engine, const Claim& from, size_t row, const 
 }
 
 // The VM must not be booked. It is checked against the pools that it joins or takes more of.
-Misfit CheckPools(const Fleet& fleet, const Demand& from, size_t row, const Demand& to) {
-  Misfit misfit = Misfit::kNone;
+Decision CheckPools(const Fleet& fleet, const Demand& from, size_t row, const Demand& to) {
+  Decision refusal;
   PoolTable::ForEachClaim(to, [&](PoolId id, uint64_t wanted) {
     std::optional<uint64_t> had;
     PoolTable::ForEachClaim(from, [&](PoolId old, uint64_t amount) {
       if (old == id) had = amount;
     });
     const PoolTable::Pool& pool = fleet.pools().at(id);
-    if (wanted > had && !pool.HasRoom(wanted)) misfit = Misfit::kPoolCapacity;
-    if (!had && !fleet.attributes(row).MatchesAll(pool.spec.selector)) misfit = Misfit::kPoolReach;
+    if (wanted > had && !pool.HasRoom(wanted))
+      refusal = {.misfit = Misfit::kPoolCapacity, .pool = id};
+    if (!had && !fleet.attributes(row).MatchesAll(pool.spec.selector))
+      refusal = {.misfit = Misfit::kPoolReach, .pool = id};
   });
-  return misfit;
+  return refusal;
 }
 
 std::optional<QuotaExcess> FindExcess(const Ledger& ledger, const Claim& from, const Claim& to) {
@@ -104,8 +106,8 @@ Decision PlanResize(Engine& engine, const Claim& from, const Holding& holding, c
   Misfit misfit = CheckNode(engine, growth, holding.node, CheckFor::kResize);
   // The VM's cell resources were checked without its cells.
   if (misfit == Misfit::kNone || misfit == Misfit::kCellResource) misfit = parts.misfit;
-  if (misfit == Misfit::kNone)
-    misfit = CheckPools(engine.ledger.fleet(), from.demand, row, to.demand);
+  const Decision by_pools = CheckPools(engine.ledger.fleet(), from.demand, row, to.demand);
+  if (misfit == Misfit::kNone && by_pools.misfit != Misfit::kNone) return by_pools;
   if (misfit == Misfit::kNone && constraints == NewConstraints::kEnforce) {
     misfit = CheckNewConstraints(engine, from, row, to);
   }

@@ -16,7 +16,8 @@ namespace {
 TenantAmounts AmountsOf(const VmSpec& vm) {
   return {.vms = 1,
           .vcpu_milli = vm.resources.vcpu_milli,
-          .memory_mib = vm.resources.memory_mib,
+          .memory_mib = vm.huge_page_mib == 0 ? vm.resources.memory_mib
+                                              : uint64_t{CountHugePages(vm)} * vm.huge_page_mib,
           .disk_gib = vm.resources.disk_gib,
           .device_thousandths = uint64_t{vm.devices.count} * vm.devices.share};
 }

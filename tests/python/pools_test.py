@@ -17,7 +17,7 @@ class PoolsTest(ClusterTest):
         self.ctl("pool join san --output json", '"joined":["old"]')
         self.ctl("vm create new --vcpu 1 --memory-gib 1 --disk-gib 600 --node a")
         self.ctl("vm create more --vcpu 1 --memory-gib 1 --disk-gib 101", 'capacity in pool "san" (3)', code=1)
-        self.ctl("vm set new --disk-gib 701", "pool", code=1)
+        self.ctl("vm set new --disk-gib 701", 'pool "san"', code=1)
         self.ctl("vm get new", "on pool san")
         self.ctl("node drain a --dry-run", "migrate new", "migrate old")
         self.ctl("cluster capacity", "local disks", code=1)
@@ -39,7 +39,7 @@ class PoolsTest(ClusterTest):
         for name in names:
             self.client.set_pool(name=name, selector={"expressions": [{"key": "rack", "values": ["1"]}]})
         self.assertEqual([pool.name for pool in self.client.list_pools()], names)
-        self.ctl("vm explain v --vcpu 1 --memory-gib 1 --pool p0", 'pool "p0" not reachable', code=1)
+        self.ctl("vm explain v --vcpu 1 --memory-gib 1 --pool p0", 'pool "p0" not reachable')
         self.client.delete_pool(name="p0")
         self.ctl("pool list p0", "not found", code=1)
 
@@ -51,7 +51,7 @@ class PoolsTest(ClusterTest):
         self.ctl("vm create v --vcpu 1 --memory-gib 1 --node a")
         self.client.set_cpu_features(vm="v", features=["avx2"])
         self.ctl("vm cpu-features v --output json", '["avx2"]')
-        self.ctl("node drain a --dry-run", "avx2", code=1)
+        self.ctl("node drain a --dry-run", "avx2", "--fallback", code=1)
         self.ctl("node drain a --dry-run --fallback restart", "stop v on a", "start v on b")
         self.ctl("vm options v --eviction stop")
         self.ctl("node drain a --auto-confirm", "1 stopped until the uncordon")
@@ -75,6 +75,9 @@ class PoolsTest(ClusterTest):
         self.ctl(f"{create} v --memory-gib 6 --gpus 1 --gpu-locality required", "NUMA cell 1")
         self.ctl(f"{create} w --memory-gib 6 --gpus 1 --gpu-locality required", "GPU", code=1)
         self.ctl(f"{create} w --memory-gib 6 --gpus 1 --gpu-locality preferred", "NUMA cell 0")
+        self.ctl(f"{create} huge --memory-gib 5", "insufficient huge pages", code=1)
+        self.ctl("tenant set blue --memory-gib 512M")
+        self.ctl(f"{create} tiny --memory-gib 1M --tenant blue", "quota", code=1)
         self.ctl("node set a --cell-resource sriov=2,0")
         self.ctl("node get a", "hugepages-1Gi: 12/16 used; by cell 6/8, 6/8", "T4 on NUMA cell 1", "0/2, 0/0")
 

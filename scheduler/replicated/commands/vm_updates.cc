@@ -28,6 +28,7 @@
 #include "scheduler/replicated/lifecycle/vm_states.h"
 #include "scheduler/replicated/planned/group_binding.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
+#include "scheduler/state/cell_locality.h"
 
 namespace blixard::scheduler::commands {
 namespace {
@@ -47,7 +48,23 @@ Result RefuseMigrating(const Guest& guest) {
                 guest.record.migration().operation(), " or abort the migration");
 }
 
-Result Resize(Editor& editor, const DecodedVm& after, KnownVm& vm) {
+// A guest keeps its pages, cells and GPUs until it stops, and a hold can keep none of them.
+Result CheckKeepsParts(const Fleet& fleet, const Claim& from, const Holding& held, const Claim& to,
+                       const Holding& holding) {
+  const VmSpec& before = *from.vm;
+  if (before.huge_page_mib != to.vm->huge_page_mib ||
+      (before.huge_page_mib != 0 && to.vm->resources.memory_mib < before.resources.memory_mib))
+    return Refuse(OutcomeCode::kUnsuitable,
+                  "stop it before changing its page size or giving up huge pages");
+  const NodeParts& parts = fleet.parts(Fleet::RowOf(held.node));
+  const bool is_local = NeedsLocalParts(parts, from.demand) || NeedsLocalParts(parts, to.demand);
+  if (is_local && ((held.cells & ~holding.cells) != 0 || (held.devices & ~holding.devices) != 0))
+    return Refuse(OutcomeCode::kUnsuitable,
+                  "it would give up NUMA cells or GPUs that its guest uses; stop it first");
+  return {};
+}
+
+Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownVm& vm) {
   Transaction transaction(editor.state().engine().journal);
   const absl::string_view tenant = editor.request().tenant;
   const DecodedVm before(vm.resources, vm.needs);
@@ -67,6 +84,10 @@ Result Resize(Editor& editor, const DecodedVm& after, KnownVm& vm) {
   if (decision.verdict == Decision::Verdict::kNoFit) {
     Refusal refusal = {.nodes = 1};
     refusal.reasons[static_cast<size_t>(decision.misfit)] = 1;
+    if (decision.pool != kNoPool)
+      refusal.filters = {{.name = editor.fleet().pools().at(decision.pool).spec.name,
+                          .nodes = 1,
+                          .reason = decision.misfit}};
     editor.LogReasons(refusal);
   }
   if (decision.verdict == Decision::Verdict::kOverQuota) {
@@ -74,6 +95,10 @@ Result Resize(Editor& editor, const DecodedVm& after, KnownVm& vm) {
                                                      before.config().spec, after.config().spec));
   }
   if (!decision.is_placed()) return {.code = lifecycle::CodeOf(decision.verdict)};
+  if (runs_on_agent) {
+    Result kept = CheckKeepsParts(editor.fleet(), from, vm.holding(), *to, decision.holding);
+    if (!kept.ok()) return kept;
+  }
   transaction.Commit();
   vm.resources = after.config().resources;
   vm.needs = after.needs();
@@ -82,27 +107,17 @@ Result Resize(Editor& editor, const DecodedVm& after, KnownVm& vm) {
   return {};
 }
 
-// A hold can keep only ordinary memory for a guest that still runs with its former size.
-bool GivesUpHugePages(const KnownVm& vm, const VmSpec& after) {
-  const uint32_t before = vm.needs == nullptr ? 0 : vm.needs->vm.huge_page_mib;
-  return before != after.huge_page_mib ||
-         (before != 0 && after.resources.memory_mib < vm.resources.memory_mib);
-}
-
 // Books `after` in place of the VM's size and constraints. A guest of an agent keeps its old size
 // until it stops, so that much stays booked.
 Result Rebook(Editor& editor, KnownVm vm, const DecodedVm& after, const Editor::NewTexts& texts) {
   std::optional<Guest> guest = FindManagedGuest(editor, vm);
   if (guest && guest->record.has_migration()) return RefuseMigrating(*guest);
-  if (guest && HasAgent(editor.table().node(vm.node)) && !lifecycle::IsAtRest(guest->record) &&
-      GivesUpHugePages(vm, after.config().spec))
-    return Refuse(OutcomeCode::kUnsuitable,
-                  "stop it before changing its page size or giving up huge pages");
+  const bool runs_on_agent =
+      guest && HasAgent(editor.table().node(vm.node)) && !lifecycle::IsAtRest(guest->record);
   const Resources running = guest ? lifecycle::RunningSizeOf(editor, *guest) : vm.resources;
-  if (Result resized = Resize(editor, after, vm); !resized.ok()) return resized;
+  if (Result resized = Resize(editor, after, runs_on_agent, vm); !resized.ok()) return resized;
   std::optional<stored::Hold> excess;
-  if (guest && HasAgent(editor.table().node(vm.node)) && !lifecycle::IsAtRest(guest->record) &&
-      editor.state().level() >= kAutomationLevel) {
+  if (runs_on_agent && editor.state().level() >= kAutomationLevel) {
     guest->vm = vm;
     excess = lifecycle::MakeShrinkHold(*guest, running);
   }

@@ -23,8 +23,7 @@ namespace {
 
 // The codes of a batch's single VMs differ from those of a whole submission.
 Result ForSubmission(Result result) {
-  if (result.code == OutcomeCode::kNoGroup || result.code == OutcomeCode::kNoPool)
-    result.code = OutcomeCode::kNotFound;
+  if (result.code == OutcomeCode::kNoGroup) result.code = OutcomeCode::kNotFound;
   if (result.code == OutcomeCode::kInvalid) result.code = OutcomeCode::kBadArgument;
   return result;
 }

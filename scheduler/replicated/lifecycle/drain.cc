@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/lifecycle/disruption.h"
@@ -102,6 +103,31 @@ std::optional<Blocker> StopInPlace(Editor& editor, uint64_t id, Guest guest) {
   return WaitingFor(guest.record, "its guest to stop");
 }
 
+// Otherwise a script that drains host after host would not notice that its VMs stay down.
+std::optional<Blocker> AwaitRestarts(Editor& editor, uint64_t id) {
+  std::optional<Blocker> worst;
+  std::vector<uint64_t> awaited;
+  for (const uint64_t vm : editor.table().operation(id).restarted()) {
+    if (!editor.table().Has(RecordKind::kVm, vm)) continue;
+    const Guest guest = editor.GuestWithRecord(vm);
+    const stored::VmRecord& record = guest.record;
+    if (!ShouldRun(record) ||
+        (record.observed() != stored::VM_STARTING && record.observed() != stored::VM_FAILED))
+      continue;
+    editor.WaitFor(guest);
+    awaited.push_back(vm);
+    const bool is_stuck =
+        record.failures() > 0 || IsUnavailable(editor.table().node(guest.vm.node));
+    KeepWorst(worst, is_stuck ? BlockedBy(record, "it has not started on ",
+                                          editor.Describe(guest.vm.node), "; see vm get")
+                              : WaitingFor(record, "its guest to start"));
+  }
+  Update(editor, id, [&](stored::Operation& operation) {
+    operation.mutable_restarted()->Assign(awaited.begin(), awaited.end());
+  });
+  return worst;
+}
+
 bool StaysParked(const stored::VmRecord& vm) { return vm.parked() && !vm.has_migration(); }
 
 }  // namespace
@@ -133,6 +159,7 @@ void SumUpDrain(Editor& editor, uint64_t id) {
   const NodeId node{editor.table().operation(id).node()};
   std::optional<Blocker> worst = FindWorstOfVms(editor, id);
   KeepWorst(worst, FindOtherGuest(editor, node));
+  KeepWorst(worst, AwaitRestarts(editor, id));
   const Evacuation& evacuation = editor.caches().evacuations[id];
   // The drain counts as blocked only once nothing else moves.
   if (evacuation.blocker) worst = evacuation.blocker;

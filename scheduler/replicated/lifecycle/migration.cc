@@ -62,6 +62,8 @@ void Complete(Editor& editor, Guest& guest) {
   Reassign(is_cold ? Presently::kDown : Presently::kRunning, guest.record);
   Update(editor, migration.operation(), [&](stored::Operation& operation) {
     operation.set_done(operation.done() + 1);
+    if (migration.restarts() && HasAgent(editor.table().node(guest.vm.node)))
+      operation.add_restarted(guest.id());
     if (operation.kind() == stored::Operation::REBALANCE) guest.record.set_rebalanced_from(source);
   });
   editor.Put(guest);

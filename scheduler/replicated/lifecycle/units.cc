@@ -68,7 +68,8 @@ std::optional<Blocker> CheckMovable(const Guest& guest, const MoveRules& rules) 
     return WaitingFor(vm, "its preemption by operation ", vm.preempted_by());
   if (vm.options().pinned()) return BlockedBy(vm, "the VM is pinned");
   if (guest.has_local_disks() && guest.id() != rules.moved_disks) {
-    return BlockedBy(vm, "it has local disks; move them, and then run vm migrate --disks-moved");
+    return BlockedBy(
+        vm, "it has local disks; stop it, copy them, and run vm migrate --to NODE --disks-moved");
   }
   if (IsAtRest(vm) || rules.Restarts(vm) ? IsTiedToNode(vm) : IsBlocked(vm))
     return BlockedBy(vm, ExplainTie(vm));

@@ -125,6 +125,39 @@ TEST_F(EvictionTest, FallbackRestartsOnlyWhatCannotMigrate) {
   EXPECT_EQ(table().cpu_features(table().vm(VmIdOf("v0"))), "base");
 }
 
+TEST_F(EvictionTest, DrainEndsOnlyOnceARestartedVmRuns) {
+  BootOnA("v", {.eviction = stored::EVICTION_RESTART});
+  hosts["b"].fails_starts = hosts["c"].fails_starts = true;
+  const uint64_t drain = Do(Drain("a"));
+  Wait(15);
+  Elect();
+  Wait(1);
+  ExpectBlocked(drain, "v", "has not started");
+  hosts["b"].Repair();
+  hosts["c"].Repair();
+  Wait(60);
+  EXPECT_EQ(Op(drain).state(), Operation::SUCCEEDED);
+}
+
+TEST_F(EvictionTest, GrowingGuestKeepsTheCellWithItsPages) {
+  const CellSpec cell = {.vcpu_milli = 4000, .memory_mib = 4096};
+  Do(AddNode({.name = "d",
+              .capacity = Size(8),
+              .cells = {cell, cell},
+              .cell_resources = {{"hugepages-1Gi", {2, 3}}}}));
+  hosts["d"] = {};
+  hosts.Install("d", "t");
+  Wait(4);
+  Boot("v", {.node = "d", .template_name = "t", .huge_page_mib = 1024});
+  ExpectRunsOnlyOn("v", "d");
+  Do(Resize("v", Size(2)));
+  ExpectRefused(Resize("v", Size(3)), kUnsuitable, "stop it first");
+  ExpectRefused(Resize("v", Size(1)), kUnsuitable, "giving up huge pages");
+  Do(Stop("v"));
+  Wait(4);
+  Do(Resize("v", Size(3)));
+}
+
 TEST_F(EvictionTest, ReportedBlockerBlocksTheDryRun) {
   BootOnA("v");
   hosts["a"].details[VmIdOf("v")].mutable_status()->set_migration_blocker("it has GPUs");
@@ -142,7 +175,7 @@ TEST_F(EvictionTest, ThreeAntiAffineVmsOnThreeHostsCanBeMaintained) {
     EXPECT_EQ(Op(drain).state(), Operation::SUCCEEDED);
     EXPECT_EQ(Op(drain).stopped(), 1U);
     EXPECT_TRUE(hosts[host].running.empty());
-    ExpectRefused(calls::Restart(host), kUnsuitable, "drain");
+    ExpectRefused(calls::Restart(host), kUnsuitable, "uncordon the node");
     hosts[host].PowerOff();
     Wait(3 * kLease);
     EXPECT_FALSE(NextToFence().has_value());

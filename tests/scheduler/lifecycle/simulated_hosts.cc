@@ -7,6 +7,7 @@
 #include "scheduler/model/cpu_features.h"
 #include "scheduler/replicated/format/entry_codec.h"
 #include "scheduler/replicated/format/records.pb.h"
+#include "scheduler/replicated/format/spec_codec.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -60,7 +61,8 @@ void SimulatedHosts::List(const std::string& name, Host::Agent& agent,
 
 void SimulatedHosts::Install(const std::string& host, const std::string& name, bool prepares) {
   using Record = stored::HostRecord;
-  installed_[host].set_capabilities(Record::PROGRAMS | Record::MAC_PREFIX | Record::RESTART_POLICY);
+  installed_[host].set_capabilities(Record::PROGRAMS | Record::MAC_PREFIX | Record::RESTART_POLICY |
+                                    Record::HUGE_PAGES);
   Record::Template& added = *installed_[host].add_templates();
   added.set_name(name);
   added.set_prepares(prepares);
@@ -99,6 +101,8 @@ stored::VmState SimulatedHosts::Execute(const std::string& name, Host& host,
       if (is_first_attempt() && !host.running.contains(vm)) {
         ++starts_[vm_name];
         host.sizes[vm] = assignment.vm.resources;
+        if (StoredNeeds(assignment.vm.resources, assignment.vm.needs).vm.huge_page_mib != 0)
+          host.sizes[vm].memory_mib = 1;
         const bool is_baseline =
             absl::string_view("13579").find(vm_name.back()) != std::string::npos;
         host.cpus[vm] = is_baseline && !CpuOf(name).empty() ? "base" : CpuOf(name);
