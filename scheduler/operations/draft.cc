@@ -102,6 +102,11 @@ bool Draft::RulesAccept(uint32_t vm, size_t row) {
 }
 
 bool Draft::AcceptsClaim(uint32_t vm, const Claim& claim, size_t row) {
+  // Most nodes with room in total lack it in a cell, and that is far cheaper to find out.
+  if (claim.demand.needs_parts() && !PartsHold(row, fleet().parts(row), claim.demand)) {
+    Charge(kPartsWork);
+    return false;
+  }
   if (claim.group_count == 0) return AcceptsReleased(vm, claim, row);
   // Affinity rejects nearly every node, which is worth knowing before the costly trial.
   bool leaves_group = false;

@@ -21,7 +21,9 @@ namespace {
 // Below this size, one node's failure says little about the next, and retrying is cheap.
 constexpr size_t kSmallCluster = 64;
 constexpr uint32_t kMaxFailuresAlike = 2;
-constexpr size_t kMaxSetsTried = 16;  // of one node in a round
+constexpr size_t kMaxSetsTried = 4;  // of one node in a round
+// A pass without chains ends after this, to leave work for the others.
+constexpr size_t kMaxFailedCosts = 3;
 constexpr size_t kMaxPassesWithoutGain = 32;
 
 struct Strategy {
@@ -47,9 +49,15 @@ class GreedyPass {
   }
 
   void Run() {
+    size_t failed_costs = 0;  // in a row, at which it tried in vain
     for (size_t cost = 1; MovesLeft() > 0 && !draft_.MustStop();) {
-      if (RunRound(cost)) continue;
-      if (cost >= MovesLeft()) break;
+      if (RunRound(cost)) {
+        failed_costs = 0;
+        continue;
+      }
+      failed_costs += !failures_.empty();
+      if (cost >= MovesLeft() || (!strategy_.targets.uses_chains && failed_costs > kMaxFailedCosts))
+        break;
       cost += cost < 8 ? 1 : cost < 64 ? cost / 2 : 4 * cost;
     }
   }
