@@ -72,6 +72,8 @@ void AddExtendedResources(const NodeParts& parts, NodeBounds& node) {
     int64_t highest = split == nullptr ? resource.free : 0;
     int64_t second = highest;
     for (size_t cell = 0; split != nullptr && cell < parts.cell_count; ++cell) {
+      // Only VMs with cells test these lanes, and they need vCPUs there.
+      if (parts.cells[cell].free_vcpu_milli <= 0) continue;
       second = std::max(second, std::min<int64_t>(highest, split->free[cell]));
       highest = std::max<int64_t>(highest, split->free[cell]);
       Raise(node, CellProductLane(resource.kind),

@@ -62,15 +62,14 @@ Key KeyOf(const Fleet& fleet, size_t row, const NodeBounds& node) {
   // The node's size matters less than its rough free amounts, and more than the exact ones.
   append(curve >> 27, 21);
   append(Logarithm(room.promised[0], 6), 6);
+  append(curve >> 12 & 0x7fff, 15);
   // In half doublings. Expensive nodes keep their gaps, and would hide that the cheap ones are
   // full.
-  append(
+  const uint64_t cost =
       EncodeAmount(static_cast<int64_t>(std::clamp(node.least(Least::kCost) * 256, 0.0F, 4e9F))) /
-          4,
-      6);
-  append(curve >> 18 & 0x1ff, 9);
+      4;
   const uint64_t hash = HashState(room, fleet.parts(row)) >> 38;
-  return {high, curve << 46 | hash << NodeTree::kRowBits | row};
+  return {high, cost << 58 | (curve & 0xfff) << 46 | hash << NodeTree::kRowBits | row};
 }
 
 uint32_t RowOf(const Key& key) {

@@ -145,14 +145,15 @@ HWY_INLINE void ComputeShortfalls(const Columns& free, size_t first, size_t coun
   float sums[kBlockRows] = {};
   for (size_t i = 0; i < kDimensions.size(); ++i) {
     const auto wanted = static_cast<float>(want.*kDimensions[i].amount);
-    const float scale = wanted > 0 ? 1 / wanted : 0;
+    if (wanted == 0) continue;
+    const float scale = 1 / wanted;
     const int32_t* values = free[i].data() + first;
     for (size_t row = 0; row < count; ++row) {
       const float lack = wanted - static_cast<float>(values[row]);
       sums[row] += (lack > 0 ? lack : 0) * scale;
     }
   }
-  std::memcpy(out, sums, sizeof(sums));
+  std::memcpy(out, sums, count * sizeof(float));
 }
 
 size_t SmallestShortfall(Bitmap set, const FeatureColumns& columns, const Resources& want) {
@@ -166,9 +167,13 @@ size_t SmallestShortfall(Bitmap set, const FeatureColumns& columns, const Resour
       ComputeShortfalls(columns.block_maxima, block, count, want, bounds);
     }
     if (bounds[block % kBlockRows] >= best || set[block] == 0) continue;
-    ComputeShortfalls(columns.maxima, block * kBlockRows, kBlockRows, want, rows);
-    for (uint64_t bits = set[block] & BitsBelow(rows, best); bits != 0; bits &= bits - 1) {
+    const bool is_sparse = hwy::PopCount(set[block]) <= 2;  // then fewer cache lines are read
+    if (!is_sparse) ComputeShortfalls(columns.maxima, block * kBlockRows, kBlockRows, want, rows);
+    for (uint64_t bits = is_sparse ? set[block] : set[block] & BitsBelow(rows, best); bits != 0;
+         bits &= bits - 1) {
       const auto row = static_cast<size_t>(std::countr_zero(bits));
+      if (is_sparse)
+        ComputeShortfalls(columns.maxima, block * kBlockRows + row, 1, want, rows + row);
       if (rows[row] >= best) continue;
       best = rows[row];
       best_row = block * kBlockRows + row;
@@ -228,8 +233,24 @@ void CompareAll(absl::Span<const int64_t> values, LabelOperator op, int64_t boun
   HWY_DYNAMIC_DISPATCH(CompareBlocks)(values.data(), op, bound, words);
 }
 
-size_t FindSmallestShortfall(const NodeSet& set, const FeatureColumns& columns,
-                             const Resources& want) {
+// The best of the first rows says how much of each resource a better one must have at least.
+size_t FindSmallestShortfall(NodeSet set, const FeatureColumns& columns, const Resources& want,
+                             memory::Arena& arena) {
+  constexpr size_t kSampleWords = 64;
+  const size_t end = std::min(set.FindFirst(0) / kBlockRows + kSampleWords, set.words.size());
+  const size_t sampled =
+      HWY_DYNAMIC_DISPATCH(SmallestShortfall)(set.words.first(end), columns, want);
+  if (end == set.words.size()) return sampled;
+  double lack = 1e-4;  // covers rounding
+  for (size_t i = 0; i < kDimensions.size(); ++i) {
+    const double wanted = want.*kDimensions[i].amount;
+    if (wanted > 0) lack += std::max(wanted - columns.maxima[i][sampled], 0.0) / wanted;
+  }
+  for (size_t i = 0; lack < 1 && i < kDimensions.size(); ++i) {
+    const uint8_t code =
+        EncodeFree(i, static_cast<int32_t>(want.*kDimensions[i].amount * (1 - lack)));
+    if (code > 0) set = KeepAtLeast(set, columns.free_codes[i], code, arena);
+  }
   return HWY_DYNAMIC_DISPATCH(SmallestShortfall)(set.words, columns, want);
 }
 

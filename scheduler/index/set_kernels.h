@@ -31,8 +31,8 @@ void CompareAll(absl::Span<const int64_t> values, LabelOperator op, int64_t boun
 
 // The member that lacks least of `want`, summed over the dimensions as fractions of `want`. The
 // lowest row wins a tie. Returns kNoRow for an empty set.
-size_t FindSmallestShortfall(const NodeSet& set, const FeatureColumns& columns,
-                             const Resources& want);
+size_t FindSmallestShortfall(NodeSet set, const FeatureColumns& columns, const Resources& want,
+                             memory::Arena& arena);
 
 }  // namespace blixard::scheduler
 

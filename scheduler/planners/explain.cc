@@ -30,7 +30,7 @@ void FindNearest(Engine& engine, NodeSet too_full, const Resources& want, Refusa
     too_full = Subtract(too_full, roomy.words, engine.scratch);
   }
   if (too_full.count == 0) return;
-  const size_t row = FindSmallestShortfall(too_full, engine.index.columns(), want);
+  const size_t row = FindSmallestShortfall(too_full, engine.index.columns(), want, engine.scratch);
   refusal.nearest = Fleet::IdOfRow(row);
   for (size_t i = 0; i < kDimensions.size(); ++i) {
     const double wanted = want.*kDimensions[i].amount;

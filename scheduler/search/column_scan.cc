@@ -123,6 +123,7 @@ NodeSet TakeTightest(Engine& engine, const NodeSet& set, const NodeSet& from_cod
   size_t taken = below.count;
   for (size_t word = 0; word < words.size() && taken < count; ++word) {
     const uint64_t bits = from_code.words[word] & ~above.words[word];
+    if (bits == 0) continue;
     words[word] |= bits;
     taken += std::popcount(bits);
   }

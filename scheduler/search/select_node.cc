@@ -39,7 +39,7 @@ class TierSearch {
   static constexpr size_t kMaxSplits = 512;
   // The tree would reject this many nodes for each one that it accepts.
   static constexpr size_t kSparse = 128;
-  // Scanning this many nodes costs about as much as a search of the tree.
+  // In a fleet up to this size, a scan costs about as much as a search of the tree.
   static constexpr size_t kCheapScan = 4096;
   // Rejecting this many nodes in the tree costs about as much as ScanTightFits.
   static constexpr size_t kMaxMisses = 32;
@@ -104,9 +104,10 @@ class TierSearch {
 
   Candidate Search(const NodeSet& set, const Thresholds& thresholds) const {
     if (set.count * kSparse < engine_.index.schedulable().count) return ScanColumns(query_, set);
-    const bool seeks_tight_fit = set.count > kCheapScan && query_.input().weights.left > 0;
-    const TreeSearchOptions options = {
-        .thresholds = &thresholds, .max_misses = set.count > kCheapScan ? kMaxMisses : SIZE_MAX};
+    const bool is_large = engine_.index.schedulable().count > kCheapScan;
+    const bool seeks_tight_fit = is_large && query_.input().weights.left > 0;
+    const TreeSearchOptions options = {.thresholds = &thresholds,
+                                       .max_misses = is_large ? kMaxMisses : SIZE_MAX};
     if (const auto found = SearchTree(query_, set, options)) return *found;
     return seeks_tight_fit ? ScanTightFits(query_, set, thresholds) : ScanColumns(query_, set);
   }

@@ -253,7 +253,9 @@ TEST(SearchPropertyTest, FindsTheBestAmongGapsOfOtherTenants) {
     Transaction transaction(engine.journal);
     const Claim claim = transaction.Resolve(request.view()).value();
     const Scan scan = ScanNodes(engine.ledger, claim);
-    ASSERT_EQ(CountReasons(engine, claim).reasons, scan.reasons) << step;
+    const Refusal refusal = CountReasons(engine, claim);
+    ASSERT_EQ(refusal.reasons, scan.reasons) << step;
+    ASSERT_NEAR(refusal.lacks, scan.least_lack == kInfeasible ? 0 : scan.least_lack, 1e-6) << step;
     const size_t chosen = Fleet::RowOf(SelectNode(engine, transaction, claim));
     ASSERT_TRUE(std::ranges::binary_search(scan.fitting, chosen)) << step;
     if (request.vm.policy.empty()) continue;
