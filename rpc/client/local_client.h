@@ -18,6 +18,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "memory_optimization/object_pool.h"
 #include "rpc/client/last_answer.h"
@@ -114,7 +115,7 @@ class LocalClient {
    public:
     static memory::ObjectPool<CallbackCall>& Pool() {
       static auto& pool = *new memory::ObjectPool<CallbackCall>(
-          "local_" + Response::descriptor()->name(),
+          absl::StrCat("local_", Response::descriptor()->name()),
           {.max_size = kMaxIdleCalls, .on_exhausted = memory::OnExhausted::kHeap});
       return pool;
     }
