@@ -46,6 +46,22 @@ constexpr std::array<absl::string_view, Problem::Kind_ARRAYSIZE> kSummaries = {
     "Less than the failover reserve is free",
     "An operator has paused automatic fencing"};
 
+std::string DescribeWait(const scheduler::stored::Operation& operation) {
+  return absl::StrCat(operation.blocked_vm().empty() ? "" : "VM " + operation.blocked_vm() + ": ",
+                      operation.reason());
+}
+
+// A recovery that only waits is not blocked, but its VMs are down until the wait ends.
+std::string DescribeRecovery(const scheduler::LifecycleTable& table, scheduler::NodeId node) {
+  for (const uint64_t id : scheduler::IdsOf(table.index().operations_by_node, node)) {
+    const scheduler::stored::Operation& operation = table.operation(id);
+    if (operation.kind() != scheduler::stored::Operation::RECOVER) continue;
+    return absl::StrCat("recovery operation ", id, " is unfinished",
+                        operation.reason().empty() ? "" : ": " + DescribeWait(operation));
+  }
+  return "";
+}
+
 class ProblemScan {
  public:
   v1::ListProblemsResponse Run(const scheduler::PlacementStateMachine& machine) {
@@ -111,7 +127,7 @@ class ProblemScan {
     const auto id = static_cast<uint64_t>(node);
     if (index.silent.contains(id) && !table.node(node).in_maintenance())
       Add(Problem::SILENT_NODE, name);
-    if (index.fenced.contains(id)) Add(Problem::FENCED_NODE, name);
+    if (index.fenced.contains(id)) Add(Problem::FENCED_NODE, name, DescribeRecovery(table, node));
     if (index.unhealthy.contains(id))
       Add(Problem::UNHEALTHY_NODE, name, table.node(node).problem());
     if (index.awaiting_report.contains(id)) Add(Problem::UNREPORTED_NODE, name);
@@ -207,9 +223,7 @@ class ProblemScan {
       Add(Problem::BLOCKED_OPERATION, absl::StrCat(*at),
           absl::StrCat(
               absl::AsciiStrToLower(scheduler::stored::Operation::Kind_Name(operation.kind())), " ",
-              operation.subject(), ": ",
-              operation.blocked_vm().empty() ? "" : "VM " + operation.blocked_vm() + ": ",
-              operation.reason()));
+              operation.subject(), ": ", DescribeWait(operation)));
     }
     return true;
   }

@@ -62,3 +62,10 @@ class ProblemsTest(ClusterTest):
         self.ctl("cluster settings --lease-seconds 2")
         self.call(self.addresses[0], "Nodes/JoinNode", v1.JoinNodeRequest(node="a"), v1.JoinNodeResponse)
         self.expect("SILENT_NODE", "\n  a\n")
+
+    def test_fenced_node_says_what_its_recovery_waits_for(self):
+        self.client.create_vm(name="v", resources=SMALL, node="a")
+        self.ctl("vm migrate v --to b", "awaits confirmation")
+        recovery = self.client.fence_node(name="a").operation
+        eventually(lambda: self.client.get_operation(id=recovery.id).reason)
+        self.expect("FENCED_NODE", f"a: recovery operation {recovery.id} is unfinished: VM v: waiting for")
