@@ -51,7 +51,8 @@ BlockedVm ExplainSearch(Engine& engine, uint64_t vm, const Claim& claim, const D
   Refusal refusal = CountReasons(engine, claim, Nearest::kSkip);
   refusal.reasons[static_cast<size_t>(Misfit::kNone)] = 0;
   refusal.reasons[static_cast<size_t>(Misfit::kCordoned)] = 0;
-  const Misfit reason = MostCommonReason(refusal);
+  Misfit reason = MostCommonReason(AmongEligibleNodes(refusal));
+  if (reason == Misfit::kNone) reason = MostCommonReason(refusal);
   return {vm, reason == Misfit::kNone ? Misfit::kCordoned : reason,
           DescribeMainFilter(refusal, reason)};
 }

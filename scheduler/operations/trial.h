@@ -20,7 +20,7 @@ namespace blixard::scheduler {
 std::vector<Decision> PlaceAll(Engine& engine, absl::Span<const VmToPlace> vms);
 
 // Says why the search that has just returned `decision` found no node: the most common reason among
-// the nodes that take VMs, or kCordoned if there are none.
+// the eligible nodes, or else among those that take VMs, or kCordoned if there are none.
 BlockedVm ExplainSearch(Engine& engine, uint64_t vm, const Claim& claim, const Decision& decision);
 
 // The same for the check of one node that has just returned `misfit`.

@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 #include <tuple>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/filter/filters.h"
@@ -92,6 +93,13 @@ Refusal CountReasons(Engine& engine, const Claim& claim, Nearest nearest) {
                 claim.demand.resources, refusal);
     engine.work += left.words.size() / 2;
   }
+  return refusal;
+}
+
+Refusal AmongEligibleNodes(Refusal refusal) {
+  for (const Misfit reason :
+       {Misfit::kCordoned, Misfit::kLabels, Misfit::kTaint, Misfit::kReserved, Misfit::kPoolReach})
+    refusal.nodes -= std::exchange(refusal.reasons[static_cast<size_t>(reason)], 0);
   return refusal;
 }
 

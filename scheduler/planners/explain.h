@@ -19,6 +19,10 @@ namespace blixard::scheduler {
 enum class Nearest : uint8_t { kFind, kSkip };
 Refusal CountReasons(Engine& engine, const Claim& claim, Nearest nearest = Nearest::kFind);
 
+// Without the nodes that the VM may not use however empty they are. What the rest lack says more
+// than how many others there are.
+Refusal AmongEligibleNodes(Refusal refusal);
+
 Misfit MostCommonReason(const Refusal& refusal);
 
 // Empty unless `reason` concerns a pool or CPU feature, or a named filter has rejected a node. That

@@ -37,11 +37,7 @@ Attempt ExplainNoFit(const Editor& editor, const HostNeeds& needs, const VmToPla
   Engine& engine = editor.state().engine();
   const BlockedVm checked = ExplainCheck(engine, 0, vm.claim, {vm.node, on_its_node});
   const Refusal refusal = CountReasons(engine, vm.claim, Nearest::kSkip);
-  // What the selected nodes lack says more than how many others there are.
-  Refusal selected = refusal;
-  for (const Misfit reason :
-       {Misfit::kCordoned, Misfit::kLabels, Misfit::kTaint, Misfit::kReserved, Misfit::kPoolReach})
-    selected.nodes -= std::exchange(selected.reasons[static_cast<size_t>(reason)], 0);
+  const Refusal selected = AmongEligibleNodes(refusal);
   const auto count = [&](Misfit reason) { return refusal.reasons[static_cast<size_t>(reason)]; };
   WakeOn wake_on = selected.nodes == 0 ? WakeOn::kConfiguration : WakeOn::kCapacity;
   // Unfit nodes stay so until a node changes, but other exclusions can end at any time.
