@@ -12,6 +12,7 @@ directory,poweredOn,False,4,16384,East,Core,core-1
 gateway,poweredOn,False,8,65536,East,Edge,edge-1
 mirror,poweredOn,False,8,65536,West,Core,west-1
 """
+RULES = "VM,CPUs,Memory,Datacenter,Cluster,Host,Cluster rule(s),Cluster rule name(s)\n"
 
 
 class ImportTest(ClusterTest):
@@ -32,6 +33,29 @@ class ImportTest(ClusterTest):
         self.ctl("vm import - --format rvtools --any-cluster", stdin=VMS)
         self.ctl("vm import - --format rvtools", "may move to another cluster", "cluster=Edge", stdin=VMS)
         self.assertFalse(self.client.get_vm(name="gateway").needs.required)
+
+    def test_vm_of_a_standalone_host_stays_out_of_clusters(self):
+        self.ctl("node import - --format rvtools", stdin=HOSTS + "lab,East,,False,16,262144\n")
+        text = VMS + "sandbox,poweredOn,False,1,1024,East,,lab\n"
+        self.ctl("vm import - --format rvtools", "4 created", stdin=text)
+        self.ctl("node drain lab --dry-run", "label selector mismatch", code=1)
+        self.assertNotIn("may move", self.ctl("vm import - --format rvtools", stdin=text))
+        self.ctl("vm set sandbox --remove-require cluster")
+        self.ctl("vm import - --format rvtools", "--require '!cluster'", stdin=text)
+
+    def test_rules_of_clusters_with_one_name_stay_separate(self):
+        self.ctl("node import - --format rvtools", stdin=HOSTS)
+        text = RULES + ("a,1,1024,East,Core,core-1,Affinity,pair\nb,1,1024,West,Core,west-1,Affinity,pair\n"
+                        "c,1,1024,East,Core,core-1,Affinity,own\n")
+        self.ctl("vm import - --format rvtools", "3 created", stdin=text)
+        self.assertEqual([group.name for group in self.client.list_groups()],
+                         ["Core.own", "East.Core.pair", "West.Core.pair"])
+
+    def test_blocked_drain_says_what_the_hosts_of_the_cluster_lack(self):
+        self.ctl("node import - --format rvtools", stdin=HOSTS)
+        self.ctl("vm import - --format rvtools",
+                 stdin=RULES + "".join(f"v{i},1,1024,East,Core,core-{i},Anti Affinity,apart\n" for i in (1, 2)))
+        self.ctl("node drain core-1 --dry-run", "group rule violation", code=1)
 
     def test_a_column_has_one_unit(self):
         self.ctl("node import -", "MiB", code=2, stdin="name,vcpu,memory\na,8,16384\nb,32,262144\n")

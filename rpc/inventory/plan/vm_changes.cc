@@ -190,11 +190,14 @@ class VmUpdate {
       const std::string& key = boundary.key();
       const auto found = std::ranges::find(vm_.needs().required(), key, &v1::LabelExpression::key);
       const bool is_missing = found == vm_.needs().required().end();
-      if (!is_missing && (found->op() != v1::LabelExpression::IN ||
-                          std::ranges::count(found->values(), boundary.values(0)) > 0))
+      const bool has_value = !boundary.values().empty();
+      if (!is_missing &&
+          (found->op() != v1::LabelExpression::IN ||
+           (has_value && std::ranges::count(found->values(), boundary.values(0)) > 0)))
         continue;
       item_.Warn(absl::StrCat(is_missing ? "may move to another " : "requires another ", key,
-                              "; use blixardctl vm set --require '", key, "=", boundary.values(0),
+                              "; use blixardctl vm set --require '",
+                              has_value ? key + "=" + boundary.values(0) : "!" + key,
                               "', or pass --any-cluster"));
     }
   }

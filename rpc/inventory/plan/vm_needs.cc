@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -92,6 +93,10 @@ std::vector<v1::LabelExpression> BoundariesOf(Item& item, const v1::Node* node) 
       selector.back().add_values(value);
     } else if (stated != item.labels.end()) {
       item.Warn(absl::StrCat("may move to another ", key, ", because the node has no such label"));
+    } else if (node != nullptr &&
+               !selector.empty()) {  // e.g. a host in a datacenter but no cluster
+      selector.emplace_back().set_key(key);
+      selector.back().set_op(v1::LabelExpression::DOES_NOT_EXIST);
     }
   }
   return selector;
@@ -104,6 +109,21 @@ bool CanHost(const v1::Node& node, const v1::VmNeeds& needs) {
          std::max<uint32_t>(node.traits().cells_size(), 1) >= needs.cells() &&
          std::all_of(needs.others().begin(), needs.others().end(),
                      [&](const auto& other) { return HasResource(node, other.name()); });
+}
+
+void QualifyAmbiguousRules(std::vector<Item>& items) {
+  std::map<std::string, std::set<std::string>> scopes;
+  for (const Item& item : items) {
+    for (const AffinityRule& rule : item.rules) {
+      if (!rule.scope.empty()) scopes[rule.name].insert(rule.scope);
+    }
+  }
+  for (Item& item : items) {
+    for (AffinityRule& rule : item.rules) {
+      if (!rule.scope.empty() && scopes.at(rule.name).size() > 1)
+        rule.name = absl::StrCat(rule.scope, ".", rule.name);
+    }
+  }
 }
 
 GroupPlanner::GroupPlanner(const ClusterView& cluster, Plan& plan)

@@ -24,6 +24,10 @@ std::vector<v1::LabelExpression> BoundariesOf(Item& item, const v1::Node* node);
 // Whether `node` has the GPUs, extended resources and NUMA cells to adopt such a VM, free or not.
 bool CanHost(const v1::Node& node, const v1::VmNeeds& needs);
 
+// Prefixes the names of rules with their scope where they would collide. Other names stay, so that
+// a repeated import finds its groups.
+void QualifyAmbiguousRules(std::vector<Item>& items);
+
 // Turns affinity rules into placement groups.
 class GroupPlanner {
  public:

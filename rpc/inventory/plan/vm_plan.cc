@@ -200,6 +200,7 @@ absl::StatusOr<Plan> PlanVms(Inventory inventory, const ClusterView& cluster,
                                                       "; finish upgrading all replicas first"));
   }
   Plan plan = {.warnings = std::move(inventory.warnings)};
+  QualifyAmbiguousRules(inventory.items);
   VmPlanner(cluster, options, plan).Run(inventory.items);
   return plan;
 }

@@ -28,6 +28,7 @@ enum class ItemState {
 struct AffinityRule {
   std::string name{};
   v1::GroupRule::Kind kind = v1::GroupRule::APART;
+  std::string scope{};  // rules of one name in different scopes are different rules
 };
 
 using LabelList = std::vector<std::pair<std::string, std::string>>;

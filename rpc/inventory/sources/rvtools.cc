@@ -57,7 +57,8 @@ void ReadRules(const Value& row, Item& item) {
     }
     const std::string& cluster = row.FirstOf({"Cluster", "vInfoCluster"}).text;
     item.rules.push_back({.name = absl::StrCat(cluster, cluster.empty() ? "" : ".", name),
-                          .kind = is_apart ? v1::GroupRule::APART : v1::GroupRule::TOGETHER});
+                          .kind = is_apart ? v1::GroupRule::APART : v1::GroupRule::TOGETHER,
+                          .scope = row.FirstOf({"Datacenter", "vInfoDataCenter"}).text});
   }
 }
 
