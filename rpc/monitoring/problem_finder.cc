@@ -23,6 +23,7 @@ using scheduler::ClusterState;
 using v1::Problem;
 
 constexpr int kMaxSubjects = 100;
+constexpr int kMaxGuestIds = 10;
 constexpr size_t kWorkPerLock = 1024;          // nodes, records or members
 constexpr size_t kMaxSpreadWork = 20'000'000;  // a spread rule may visit every node
 constexpr auto kAgePerWork = std::chrono::microseconds(5);
@@ -44,10 +45,13 @@ constexpr std::array<absl::string_view, Problem::Kind_ARRAYSIZE> kSummaries = {
     "Groups that violate a rule: ",
     "Blocked operations: ",
     "Less than the failover reserve is free",
-    "An operator has paused automatic fencing"};
+    "An operator has paused automatic fencing",
+    "Nodes that run unknown guests: "};
 
 std::string DescribeWait(const scheduler::stored::Operation& operation) {
-  return absl::StrCat(operation.blocked_vm().empty() ? "" : "VM " + operation.blocked_vm() + ": ",
+  if (operation.blocked_vm().empty()) return operation.reason();
+  const std::string& tenant = operation.blocked_tenant();
+  return absl::StrCat("VM ", tenant, tenant.empty() ? "" : "/", operation.blocked_vm(), ": ",
                       operation.reason());
 }
 
@@ -131,6 +135,12 @@ class ProblemScan {
     if (index.unhealthy.contains(id))
       Add(Problem::UNHEALTHY_NODE, name, table.node(node).problem());
     if (index.awaiting_report.contains(id)) Add(Problem::UNREPORTED_NODE, name);
+    if (const auto& unknown = table.node(node).unknown_vms(); !unknown.empty()) {
+      const auto end = unknown.begin() + std::min(unknown.size(), kMaxGuestIds);
+      Add(Problem::UNKNOWN_GUESTS, name,
+          absl::StrCat("VM IDs ", absl::StrJoin(unknown.begin(), end, ", "),
+                       end == unknown.end() ? "" : ", ..."));
+    }
   }
 
   bool CheckNodes(const ClusterState& state) {
@@ -140,7 +150,9 @@ class ProblemScan {
       const scheduler::NodeRoom& room = fleet.room(position_);
       const scheduler::NodeId node = scheduler::Fleet::IdOfRow(position_);
       if (!room.is_node()) continue;
-      if (room.cordoned) CheckState(state.lifecycle(), node, fleet.name(node));  // or unavailable
+      // Every other state makes a node unavailable, which counts as cordoned.
+      if (room.cordoned || state.lifecycle().is_restoring())
+        CheckState(state.lifecycle(), node, fleet.name(node));
       if (std::ranges::min(room.free) >= 0) continue;
       std::vector<std::string> excess;
       for (size_t i = 0; i < room.free.size(); ++i) {

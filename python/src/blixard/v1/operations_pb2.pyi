@@ -626,6 +626,7 @@ class Problem(_message.Message):
     PAUSED_VM: Problem.Kind
     SILENT_NODE: Problem.Kind
     UNHEALTHY_NODE: Problem.Kind
+    UNKNOWN_GUESTS: Problem.Kind
     UNREPORTED_NODE: Problem.Kind
     VIOLATED_GROUP: Problem.Kind
     count: int
