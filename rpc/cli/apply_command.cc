@@ -30,7 +30,6 @@ struct ApplyFlags {
   std::vector<std::string> files;
   manifest::ApplyOptions options;
   Confirmation confirmation;
-  bool dry_run = false;
   bool verbose = false;
 };
 
@@ -75,6 +74,7 @@ absl::Status FetchDefinitions(const CommandContext& context, LiveObjects& live) 
   for (const v1::TenantLimits& limits : policies->limits()) live.limits[limits.tenant()] = limits;
   for (const v1::DisruptionBudget& budget : policies->budgets())
     live.budgets[{budget.tenant(), budget.group()}] = budget.max_unavailable();
+  live.knows_budgets = true;
   const auto tenants = ListAllTenants(context);
   if (!tenants.ok()) return tenants.status();
   for (const v1::Tenant& tenant : tenants->tenants()) live.quotas[tenant.name()] = tenant.quota();
@@ -85,6 +85,14 @@ absl::Status FetchDefinitions(const CommandContext& context, LiveObjects& live) 
   return absl::OkStatus();
 }
 
+absl::Status FetchProblems(const CommandContext& context, LiveObjects& live) {
+  const auto problems = OperationCalls{context}.Ask(v1::ListProblemsRequest());
+  if (problems.ok()) live.problems = *problems;
+  const bool is_optional =
+      absl::IsUnimplemented(problems.status()) || absl::IsPermissionDenied(problems.status());
+  return is_optional ? absl::OkStatus() : problems.status();
+}
+
 // Reads what `scope` needs, or everything if that is null.
 absl::StatusOr<LiveObjects> Fetch(const CommandContext& context,
                                   const manifest::ApplyOptions& options,
@@ -93,14 +101,11 @@ absl::StatusOr<LiveObjects> Fetch(const CommandContext& context,
   const bool needs_all = scope == nullptr || options.prune;
   absl::Status status = FetchDefinitions(context, live);
   // The role tenant may not read these, and needs none for its groups and VMs.
-  const bool needs_definitions =
-      scope != nullptr &&
-      (scope->has_settings() || scope->tenants_size() + scope->pools_size() > 0);
-  if (absl::IsPermissionDenied(status) && !options.tenant.empty() && !needs_definitions)
-    status = absl::OkStatus();
-  if (status.ok() &&
-      ((needs_all && options.tenant.empty()) || (scope != nullptr && !scope->nodes().empty())))
+  if (absl::IsPermissionDenied(status) && !options.tenant.empty()) status = absl::OkStatus();
+  if (status.ok() && options.tenant.empty() && (needs_all || !scope->nodes().empty()))
     status = FetchNodes(context, live);
+  if (status.ok() && scope != nullptr && !scope->vms().empty())
+    status = FetchProblems(context, live);
   if (status.ok() && (needs_all || !scope->vms().empty()))
     status = FetchVms(context, options.tenant, live);
   if (!status.ok()) return status;
@@ -111,17 +116,18 @@ absl::StatusOr<LiveObjects> Fetch(const CommandContext& context,
   return live;
 }
 
-absl::StatusOr<manifest::ApplyPlan> PlanFiles(const ApplyFlags& flags,
+absl::StatusOr<manifest::ApplyPlan> PlanFiles(const std::vector<std::string>& files,
+                                              const manifest::ApplyOptions& options,
                                               const CommandContext& context) {
   manifest::ManifestReader reader;
-  for (const std::string& path : flags.files) {
+  for (const std::string& path : files) {
     absl::StatusOr<inventory::File> file = inventory::LoadFile(path);
     if (!file.ok()) return absl::InvalidArgumentError(file.status().message());
     if (absl::Status read = reader.Read(*std::move(file)); !read.ok()) return read;
   }
-  const absl::StatusOr<LiveObjects> live = Fetch(context, flags.options, &reader.manifest());
+  const absl::StatusOr<LiveObjects> live = Fetch(context, options, &reader.manifest());
   if (!live.ok()) return live.status();
-  absl::StatusOr<manifest::ApplyPlan> plan = manifest::PlanApply(reader, *live, flags.options);
+  absl::StatusOr<manifest::ApplyPlan> plan = manifest::PlanApply(reader, *live, options);
   if (!plan.ok() || (*plan)[manifest::kSettings].changes.empty()) return plan;
   // Only the cluster knows the valid settings.
   auto settings =
@@ -185,8 +191,9 @@ v1::ImportReport ExecutePhases(const manifest::ApplyPlan& plan, PlacementClient&
 
 template <bool kIsDiff>
 absl::Status Apply(const ApplyFlags& flags, const CommandContext& context) {
-  const bool dry_run = kIsDiff || flags.dry_run;
-  const absl::StatusOr<manifest::ApplyPlan> plan = PlanFiles(flags, context);
+  manifest::ApplyOptions options = flags.options;
+  const bool dry_run = options.dry_run = kIsDiff || options.dry_run;
+  const absl::StatusOr<manifest::ApplyPlan> plan = PlanFiles(flags.files, options, context);
   if (!plan.ok()) return plan.status();
   if (absl::Status confirmed = dry_run ? absl::OkStatus() : ConfirmPruning(*plan, flags, context);
       !confirmed.ok())
@@ -227,9 +234,8 @@ void AddApplyCommands(CLI::App& app, CommandContext& context) {
             "Manifest in YAML or JSON; - is standard input. Repeatable")
         ->required();
     command
-        .add_option(
-            "--tenant", flags->options.tenant,
-            "Tenant of the VMs; those of others are then left alone. Default: the context's tenant")
+        .add_option("--tenant", flags->options.tenant,
+                    "Allow only this tenant's VMs and groups. Default: the context's tenant")
         ->check(CheckName);
     command.add_flag("--prune", flags->options.prune,
                      "Also delete the nodes and VMs that a manifest of this name has created and "
@@ -242,7 +248,7 @@ void AddApplyCommands(CLI::App& app, CommandContext& context) {
   CLI::App& apply =
       add("apply", "Create and update nodes, pools, groups, tenants, settings and VMs from a file",
           Apply<false>);
-  apply.add_flag("--dry-run", flags->dry_run, "Show the changes without making them");
+  apply.add_flag("--dry-run", flags->options.dry_run, "Show the changes without making them");
   flags->confirmation.AddTo(apply);
   apply.footer(
       "Checks the whole file first, and removes the attributes that it omits. Leaves placement, "

@@ -1,6 +1,9 @@
 """The list of problems in the API, blixardctl, the metrics and the dashboard."""
 import json
+import os
 import re
+import subprocess
+import tempfile
 from urllib.request import ProxyHandler, build_opener
 
 from blixard import v1
@@ -50,6 +53,10 @@ class ProblemsTest(ClusterTest):
         self.ctl("vm create v --vcpu 1 --memory 1 --require zone=x")
         self.client.drain_node(name="a")
         self.expect("BLOCKED_OPERATION", "drain a: VM v")
+        self.ctl("vm create blue/w --vcpu 1 --memory 1 --require zone=y")
+        self.client.drain_node(name="b")
+        eventually(lambda: self.client.list_problems().problems[0].count == 2)
+        self.expect("BLOCKED_OPERATION", "drain b: VM blue/w")
 
     def test_exhausted_reserve(self):
         self.ctl("vm create v --vcpu 3 --memory 1 --node a")
@@ -69,3 +76,18 @@ class ProblemsTest(ClusterTest):
         recovery = self.client.fence_node(name="a").operation
         eventually(lambda: self.client.get_operation(id=recovery.id).reason)
         self.expect("FENCED_NODE", f"a: recovery operation {recovery.id} is unfinished: VM v: waiting for")
+
+    def test_node_that_has_not_reported_since_a_restore(self):
+        address = self.addresses[0]
+        self.ctl("cluster settings --lease-seconds 300")
+        self.call(address, "Nodes/JoinNode", v1.JoinNodeRequest(node="a"), v1.JoinNodeResponse)
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        self.ctl(f"backup save {directory}/backup")
+        self.kill(address)
+        self.ctl(f"backup restore {directory}/backup --to {directory}/data --peer 1={address}")
+        restored = self.enterContext(subprocess.Popen([
+            os.environ["BLIXARDD"], "serve", "--id=1", f"--data-dir={directory}/data", f"--peer=1={address}",
+            "--reuse-port", f"--http={self.http[address]}", "--log-level=error"]))
+        self.addCleanup(restored.kill)
+        self.expect("UNREPORTED_NODE", "\n  a\n")
+        self.ctl("apply -f -", "since the restore", code=1, stdin="vms: [{name: v, vcpu: 1, memory: 1}]")

@@ -1,6 +1,7 @@
 #include "rpc/cli/manifest/apply_plan.h"
 
 #include <set>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -63,11 +64,14 @@ class ApplyPlanner {
         manifest_(files.manifest()),
         live_(live),
         options_(options),
-        owner_(manifest_.has_name() ? manifest_.name() : "default") {}
+        name_(manifest_.has_name() ? manifest_.name() : "default"),
+        owner_(options.tenant.empty() ? name_ : absl::StrCat(options.tenant, "/", name_)) {}
 
   absl::StatusOr<ApplyPlan> Run() && {
-    if (const absl::Status valid = CheckName("name", owner_); !valid.ok())
+    if (const absl::Status valid = CheckName("name", name_); !valid.ok())
       return files_.ErrorAt(manifest_, valid.message());
+    if (manifest_.has_settings() && !options_.tenant.empty())
+      return files_.ErrorAt(manifest_.settings(), OutOfScopeError("settings").message());
     if (manifest_.has_settings()) PlanSettings();
     absl::Status status = PlanAll(manifest_.nodes());
     if (status.ok()) status = PlanAll(manifest_.tenants());
@@ -75,6 +79,8 @@ class ApplyPlanner {
     if (status.ok()) status = PlanAll(manifest_.pools());
     if (status.ok()) status = PlanAll(manifest_.vms());
     if (status.ok() && options_.prune) status = PlanPruning();
+    if (!status.ok()) return status;
+    status = CheckUnknownGuests();
     if (!status.ok()) return status;
     return std::move(plan_);
   }
@@ -85,18 +91,34 @@ class ApplyPlanner {
       absl::Status status = CheckName("name", object.name());
       if constexpr (requires { object.tenant(); }) {
         if (object.has_tenant()) status.Update(CheckName("tenant", object.tenant()));
-        if (object.has_tenant() && !options_.tenant.empty() && object.tenant() != options_.tenant)
-          status.Update(Invalid("tenant: ", object.tenant(),
-                                " contradicts the tenant of --tenant or the context, ",
-                                options_.tenant));
       }
       const std::string subject = SubjectOf(object);
+      if (!options_.tenant.empty()) status.Update(CheckScope(subject, object));
       if (status.ok() && !stated_.insert(subject).second)
         status = Invalid("name: ", subject, " is defined twice");
       if (status.ok()) status = Plan(subject, object);
       if (!status.ok()) return files_.ErrorAt(object, status.message());
     }
     return absl::OkStatus();
+  }
+
+  absl::Status OutOfScopeError(const std::string& subject) const {
+    return Invalid(
+        subject,
+        ": --tenant, the context or the credentials allow only the VMs and groups of tenant ",
+        options_.tenant);
+  }
+
+  template <class Object>
+  absl::Status CheckScope(const std::string& subject, const Object& object) const {
+    if constexpr (requires { object.tenant(); }) {
+      if (object.has_tenant() && object.tenant() != options_.tenant)
+        return Invalid("tenant: ", object.tenant(),
+                       " contradicts the tenant of --tenant or the context, ", options_.tenant);
+      if (object.has_tenant() || std::is_same_v<Object, Vm>) return absl::OkStatus();
+      return OutOfScopeError("shared " + subject);
+    }
+    return OutOfScopeError(subject);
   }
 
   std::string TenantOf(const Vm& vm) const {
@@ -228,6 +250,11 @@ class ApplyPlanner {
       if (stated.has_max_unavailable()) requests.emplace_back(set_budget);
       Create(kDefinitions, subject, wanted, std::move(requests));
     } else {
+      if (!live_.knows_budgets && wanted.has_max_unavailable()) {
+        wanted.clear_max_unavailable();
+        plan_[kDefinitions].warnings.Add("ignored max_unavailable, which the caller may not read",
+                                         subject);
+      }
       const Changes changes = Compare(live_.DescribeGroup(live->second), wanted);
       v1::PatchGroupRequest patch;
       patch.set_if_version(live->second.version());
@@ -309,6 +336,7 @@ class ApplyPlanner {
           "disks, then run blixardctl vm start",
           inventory::DisplayName(wanted));
     }
+    if (!shown.stopped()) starts_vms_ = true;
     Create(kVms, subject, shown, {CreateVm(wanted, stated, shown.stopped())});
   }
 
@@ -334,6 +362,23 @@ class ApplyPlanner {
     return absl::OkStatus();
   }
 
+  // After a restore, a VM that the cluster lacks may still run. Creating it would start a second
+  // copy.
+  absl::Status CheckUnknownGuests() {
+    for (const v1::Problem& problem : live_.problems.problems()) {
+      if (!starts_vms_ || (problem.kind() != v1::Problem::UNKNOWN_GUESTS &&
+                           problem.kind() != v1::Problem::UNREPORTED_NODE))
+        continue;
+      const std::string message =
+          absl::StrCat("the new VMs may run already. ", problem.summary(),
+                       " See blixardctl cluster problems, and use vm adopt for guests that run");
+      if (!options_.dry_run)
+        return absl::FailedPreconditionError(message + "; nothing was changed");
+      plan_[kVms].warnings.Add(message, "apply refuses until then");
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status PlanPruning() {
     if (!files_.completeness().ok())
       return Invalid("--prune refuses a file that may be incomplete: ",
@@ -352,9 +397,7 @@ class ApplyPlanner {
       plan_[kPruneVms].changes.push_back({Stage::kDelete, "delete " + NameVm(key), {request}});
     }
     for (const auto& [name, node] : live_.nodes) {
-      if (!options_.tenant.empty() || OwnerOf(node.traits().labels()) != owner_ ||
-          stated_.contains("node " + name))
-        continue;
+      if (OwnerOf(node.traits().labels()) != owner_ || stated_.contains("node " + name)) continue;
       v1::RemoveNodeRequest request;
       request.set_name(name);
       plan_[kPruneNodes].changes.push_back({Stage::kDelete, "delete node " + name, {request}});
@@ -366,8 +409,10 @@ class ApplyPlanner {
   const Manifest& manifest_;
   const LiveObjects& live_;
   const ApplyOptions& options_;
-  const std::string owner_;
+  const std::string name_;
+  const std::string owner_;       // tenants cannot see each other's names, so each has its own
   std::set<std::string> stated_;  // subjects
+  bool starts_vms_ = false;
   ApplyPlan plan_;
 };
 

@@ -14,8 +14,9 @@
 namespace blixard::rpc::manifest {
 
 struct ApplyOptions {
-  std::string tenant{};  // if set, the default for VMs, and the only tenant whose VMs are touched
+  std::string tenant{};  // if set, the default for VMs, and the owner of all that is touched
   bool prune = false;
+  bool dry_run = false;
 };
 
 // Each phase starts only if the earlier ones have succeeded. So no VM is placed by rules that
@@ -23,7 +24,8 @@ struct ApplyOptions {
 enum Phase : uint8_t { kSettings, kDefinitions, kPools, kVms, kPruneVms, kPruneNodes, kPhaseCount };
 using ApplyPlan = std::array<inventory::Plan, kPhaseCount>;
 
-// Checks the whole manifest. Errors are kInvalidArgument, with the file and line.
+// Checks the whole manifest. Errors are kInvalidArgument, with the file and line, or
+// kFailedPrecondition if a new VM may run already, which a dry run only warns about.
 absl::StatusOr<ApplyPlan> PlanApply(const ManifestReader& files, const LiveObjects& live,
                                     const ApplyOptions& options);
 

@@ -33,7 +33,10 @@ struct LiveObjects {
   std::map<std::string, v1::TenantLimits> limits{};
   std::map<Key, v1::Group> groups{};  // a shared one has an empty tenant
   std::map<Key, uint32_t> budgets{};
+  bool knows_budgets = false;   // a tenant may not list them
   std::map<Key, v1::Vm> vms{};  // placed or pending; the default tenant is "default"
+  v1::ListProblemsResponse
+      problems{};  // empty if the cluster is older, or the caller may not list them
 };
 
 v1::ClusterSettings DefaultSettings();
