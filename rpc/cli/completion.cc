@@ -102,7 +102,14 @@ WordList ListNames(CLI::App& app, const Position& position, const std::string& k
   } catch (const CLI::ParseError&) {
     return {};
   }
-  return absl::StrSplit(names.str(), '\n', absl::SkipEmpty());
+  WordList found = absl::StrSplit(names.str(), '\n', absl::SkipEmpty());
+  if (kind != "vm") return found;
+  // The VMs of the default tenant are typed without it.
+  const CLI::Option& tenant =
+      *app.get_subcommand(kind)->get_subcommand("list")->get_option("--tenant");
+  if (tenant.count() == 0) return found;
+  for (std::string& name : found) name.erase(0, name.find('/') + 1);
+  return found;
 }
 
 // CLI11 describes a set of values as "TEXT:{a,b}".

@@ -1,6 +1,7 @@
 #include "rpc/cli/connection_flags.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
@@ -42,18 +43,24 @@ absl::StatusOr<v1::Context> ReadContext(const std::string& name) {
   return FindContext(*contexts, chosen);
 }
 
+enum class TenantSource : uint8_t { kContext, kCredentials };
+
 // Null if the chosen command has no --tenant, or if it is already set. A group without the flag is
-// shared, whatever the default tenant.
-CLI::Option* FindUnsetTenant(CLI::App& app) {
-  if (app.got_subcommand("group")) return nullptr;
+// shared, whatever the default tenant; but a tenant's credentials can list only its own view.
+CLI::Option* FindUnsetTenant(CLI::App& app, TenantSource source) {
+  if (app.got_subcommand("group")) {
+    const CLI::App& group = *app.get_subcommand("group");
+    const bool lists = group.got_subcommand("list") || group.got_subcommand("violations");
+    if (source == TenantSource::kContext || !lists) return nullptr;
+  }
   CLI::App* command = &app;
   while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
   CLI::Option* const option = command->get_option_no_throw("--tenant");
   return option != nullptr && option->count() == 0 ? option : nullptr;
 }
 
-void SetTenant(CLI::App& app, const std::string& tenant) {
-  CLI::Option* const option = FindUnsetTenant(app);
+void SetTenant(CLI::App& app, const std::string& tenant, TenantSource source) {
+  CLI::Option* const option = FindUnsetTenant(app, source);
   if (tenant.empty() || option == nullptr) return;
   option->add_result(tenant);
   option->run_callback();
@@ -65,7 +72,8 @@ void SetTenant(CLI::App& app, const std::string& tenant) {
 void AddCallerTenant(CLI::App& app, CommandContext& context) {
   const bool has_credentials = !context.tls.token.empty() || !context.tls.certificate.empty();
   if (!has_credentials || !context.tenant.empty() ||
-      (FindUnsetTenant(app) == nullptr && !app.got_subcommand("tenant")))
+      (FindUnsetTenant(app, TenantSource::kCredentials) == nullptr &&
+       !app.got_subcommand("tenant")))
     return;
   v1::GetFeatureLevelRequest request;
   request.set_consistency(v1::CONSISTENCY_STALE);
@@ -75,7 +83,7 @@ void AddCallerTenant(CLI::App& app, CommandContext& context) {
     throw CLI::RuntimeError(context.exit_code);
   }
   if (response.ok()) context.tenant = response->caller_tenant();
-  SetTenant(app, context.tenant);
+  SetTenant(app, context.tenant, TenantSource::kCredentials);
 }
 
 // Endpoints that count more than a context mean another cluster, where its certificates and its
@@ -104,8 +112,11 @@ absl::Status AddContext(CLI::App& app, CommandContext& context) {
   add(kTlsCert, context.tls.certificate, chosen->tls_cert());
   add(kTlsKey, context.tls.key, chosen->tls_key());
   add(kTokenFile, context.tls.token, chosen->token_file());
+  if (!beats_environment && app.get_option(kTlsCert)->count() > 0 &&
+      app.get_option(kTokenFile)->count() == 0)
+    context.tls.token.clear();
   context.tenant = chosen->tenant();
-  SetTenant(app, context.tenant);
+  SetTenant(app, context.tenant, TenantSource::kContext);
   return absl::OkStatus();
 }
 
@@ -145,6 +156,8 @@ void CompleteConnection(CLI::App& app, CommandContext& context) {
           "blixardctl context use");
     }
   }
+  // A replica prefers a token to a certificate, so one of lower precedence must not be sent.
+  if (IsTyped(app, kTlsCert) && !IsTyped(app, kTokenFile)) context.tls.token.clear();
   const absl::Status valid = context.tls.Validate();
   if (valid.ok() && AsksCluster(app)) AddCallerTenant(app, context);
   if (valid.ok()) return;

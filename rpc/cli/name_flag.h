@@ -22,6 +22,13 @@ inline std::string CheckName(const std::string& text) {
   return absl::StrCat("want ", DescribeValidNames(), ", got \"", absl::CHexEscape(text), "\"");
 }
 
+// The same for NAME or TENANT/NAME.
+inline std::string CheckQualifiedName(const std::string& text) {
+  const size_t slash = text.find('/');
+  const std::string problem = slash == std::string::npos ? "" : CheckName(text.substr(0, slash));
+  return problem.empty() ? CheckName(text.substr(slash + 1)) : problem;
+}
+
 // `name` must outlive `command`.
 inline void AddName(CLI::App& command, std::string& name) {
   command.add_option("name", name, "Name, " + DescribeValidNames())->required()->check(CheckName);

@@ -171,14 +171,22 @@ absl::Status ShowBudgets(const PolicyFlags& flags, const CommandContext& context
   });
 }
 
-absl::Status Budget(const PolicyFlags& flags, const CommandContext& context) {
+absl::Status Budget(const PolicyFlags& typed, const CommandContext& context) {
+  PolicyFlags flags = typed;
+  if (const size_t slash = typed.name.find('/'); slash != std::string::npos) {
+    flags.tenant = typed.name.substr(0, slash);
+    flags.name = typed.name.substr(slash + 1);
+    if (!typed.tenant.empty() && typed.tenant != flags.tenant)
+      return absl::InvalidArgumentError(
+          absl::StrCat(typed.name, " contradicts --tenant ", typed.tenant));
+  }
   if (!flags.max_unavailable && !flags.remove) return ShowBudgets(flags, context);
   v1::SetDisruptionBudgetRequest request;
   request.mutable_budget()->set_group(flags.name);
   request.mutable_budget()->set_tenant(flags.tenant);
   if (flags.max_unavailable) request.mutable_budget()->set_max_unavailable(*flags.max_unavailable);
   return RunWrite(context, flags.run, request,
-                  fmt::format("disruption budget of group {} {}", flags.name,
+                  fmt::format("disruption budget of group {} {}", typed.name,
                               flags.remove ? "removed" : "set"));
 }
 
@@ -285,7 +293,9 @@ void AddClusterAutomation(CLI::App& cluster, CommandContext& context) {
 void AddGroupBudget(CLI::App& group, CommandContext& context) {
   const auto flags = std::make_shared<PolicyFlags>();
   CLI::App& command = *group.add_subcommand("budget", "Show or set disruption budgets");
-  CLI::Option* const name = AddOptionalName(command, flags->name);
+  CLI::Option* const name =
+      command.add_option("name", flags->name, "Name of the group, or TENANT/NAME")
+          ->check(CheckQualifiedName);
   command.add_option("--tenant", flags->tenant,
                      "Tenant that owns the group. Default: a shared group");
   CLI::Option* const limit =

@@ -37,12 +37,7 @@ class TargetRunner {
                                           has_tenants() ? ", or TENANT/NAME" : "");
     CLI::Option* const names = is_one ? command.add_option("name", words_.emplace_back(), help)
                                       : command.add_option("name", words_, help);
-    names->check([this](const std::string& word) {
-      const size_t slash = has_tenants() ? word.find('/') : std::string::npos;
-      const std::string problem =
-          slash == std::string::npos ? "" : CheckName(word.substr(0, slash));
-      return problem.empty() ? CheckName(word.substr(slash + 1)) : problem;
-    });
+    names->check(has_tenants() ? CheckQualifiedName : CheckName);
     if (!is_one && (targets.kind == ObjectKind::kNode || targets.kind == ObjectKind::kVm)) {
       AddSelector(command, selectors_,
                   has_tenants() ? "Instead of names, the tenant's placed VMs with these labels"

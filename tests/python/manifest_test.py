@@ -1,10 +1,13 @@
 """blixardctl apply, diff and export."""
 import json
+import os
 import re
+import subprocess
 from pathlib import Path
+from unittest import mock
 
 from blixard import v1
-from cluster import SMALL, TOKENS, ClusterTest
+from cluster import SMALL, TOKENS, ClusterTest, eventually
 
 NODES = "nodes: [{name: a, vcpu: 16, memory: 64}, {name: b, vcpu: 16, memory: 64}]\n"
 EVERY_KEY = """
@@ -74,7 +77,8 @@ class ManifestTest(ClusterTest):
     def join(self, node):
         host = {"capabilities": v1.HostStatus.Capability.values()[1:],
                 "templates": [{"name": "debian", "prepares": True}]}
-        self.call(self.addresses[0], "Nodes/JoinNode", v1.JoinNodeRequest(node=node, host=host), v1.JoinNodeResponse)
+        request = v1.JoinNodeRequest(node=node, host=host)
+        return self.call(self.addresses[0], "Nodes/JoinNode", request, v1.JoinNodeResponse).incarnation
 
     def position(self):
         return self.client.list_vms().applied_index
@@ -194,6 +198,36 @@ vms: [{name: v, tenant: shop, vcpu: 1, memory: 2, disk: 10, numa_cells: 1}]
         self.apply(NAMED + NODES + vms("kept"), "1 deleted", flags="--prune --yes")
         self.assertEqual(self.names(), ["foreign", "kept", "manual", "moved"])
 
+    def test_manifest_name_belongs_to_its_tenant(self):
+        self.apply(NODES)
+        self.apply("name: app\n" + vms("v"), flags="--tenant shop")
+        self.apply("name: app\n" + vms("w"), flags="--prune --yes")
+        self.assertEqual(sorted(self.names()), ["v", "w"])
+        self.apply("name: app\n" + vms("x"), "delete VM shop/v", flags="--tenant shop --prune --yes")
+
+    def test_tenant_restricts_the_manifest_to_its_own_objects(self):
+        position = self.position()
+        for text in (NODES, "settings: {lease_seconds: 41}", "pools: [{name: p}]", "tenants: [{name: shop}]",
+                     "groups: [{name: g, rules: {apart: node}}]"):
+            self.apply(text, ":1:", "tenant shop", flags="--tenant shop", code=2)
+        self.assertEqual(self.position(), position)
+
+    def test_no_vm_starts_while_it_may_run_as_an_unknown_guest(self):
+        self.apply(NODES + vms("lost"))
+        self.client.delete_vm(name="lost")
+        report = v1.ReportGuestsRequest(node="a", incarnation=self.join("a"), sequence=1, complete=True,
+                                        unknown_vms=[1])
+        self.call(self.addresses[0], "Nodes/ReportGuests", report, v1.ReportGuestsResponse)
+        self.ctl("cluster problems", "unknown guests", "a: VM IDs 1", code=1)
+        text = vms("lost", rest="template: debian")
+        self.apply(text, "unknown guests", "vm adopt", code=1)
+        self.apply(text, "create VM lost", "unknown guests", flags="--dry-run")
+        self.assertEqual(self.names(), [])
+        self.apply(vms("idle", rest="stopped: true"), "1 created")
+        self.ctl("vm adopt lost --node a --vcpu 1 --memory 1 --template debian --id 1")
+        eventually(lambda: not self.client.list_problems().problems)
+        self.apply(text + "  - {name: new, vcpu: 1, memory: 1}\n", "1 created")
+
     def test_exported_vm_with_a_template_is_created_stopped(self):
         self.apply(NODES)
         self.join("a")
@@ -229,6 +263,10 @@ class TenantManifestTest(ClusterTest):
         self.ctl(f"apply -f - --prune --yes {flags}", "1 deleted", stdin=group + vms("v", rest="groups: g"))
         self.assertNotIn("foreign", self.ctl(f"export {flags}", "name: v"))
         self.ctl(f"apply -f - {flags}", "contradicts", code=2, stdin=vms("x", rest="tenant: other"))
+        operator = f"--tls-ca {self.ca} --tls-cert {self.files}/client.pem --tls-key {self.files}/client.key"
+        self.ctl(f"{operator} group budget shop/g --max-unavailable 1")
+        exported = self.ctl(f"{operator} export --tenant shop", "max_unavailable: 1")
+        self.ctl(f"diff -f - {flags}", "may not read", stdin=exported)
 
     def test_tenant_of_the_credentials_is_the_default(self):
         self.start_with_tls()
@@ -241,8 +279,30 @@ class TenantManifestTest(ClusterTest):
         self.ctl(f"{shop} apply -f -", "1 created", stdin=vms("w"))
         self.assertEqual(self.ctl(f"{shop} vm list -o name"), "shop/v\nshop/w\n")
         self.ctl(f"{shop} tenant get", "shop")
+        self.ctl(f"{shop} group list", "shop/g")
+        self.ctl(f"{shop} group violations", "no rules")
+        completed = subprocess.check_output([os.environ["BLIXARDCTL"], "__complete", "--endpoints", self.addresses[0],
+                                             *shop.split(), "vm", "stop", "w"], text=True)
+        self.assertEqual(completed, "w\n")
+        client = self.connect(tls_ca=self.ca, token_file=self.files / "token")
+        self.assertEqual([vm.name for vm in client.list_vms()], ["v", "w"])
+        self.assertEqual([vm.name for vm in self.client.list_vms()], ["foreign", "v", "w"])
         self.ctl(f"{shop} vm get foreign --tenant default", "restricted to tenant", code=1)
         operator = f"--tls-ca {self.ca} --tls-cert {self.files}/client.pem --tls-key {self.files}/client.key"
         self.ctl(f"{operator} vm list -o name", "foreign", "shop/v")
         self.kill(self.addresses[0])
         self.assertEqual(self.ctl(f"{shop} --timeout 1 vm list", code=3).count("blixardctl: "), 1)
+
+    def test_certificate_overrides_a_token_of_lower_precedence(self):
+        self.start_with_tls()
+        self.client.register_node(name="a", capacity=SMALL)
+        token, certificate, key = (self.files / name for name in ("token", "client.pem", "client.key"))
+        token.write_text(TOKENS["tenant:shop"])
+        self.enterContext(mock.patch.dict(os.environ, XDG_CONFIG_HOME=str(self.files)))
+        self.ctl(f"context add shop --tls-ca {self.ca} --token-file {token}")
+        self.ctl("--context shop node list", code=1)
+        self.ctl(f"--context shop --tls-cert {certificate} --tls-key {key} node list")
+        self.connect(context="shop", tls_cert=certificate, tls_key=key).get_node(name="a")
+        os.environ["BLIXARD_TOKEN_FILE"] = str(token)
+        self.ctl(f"--tls-ca {self.ca} --tls-cert {certificate} --tls-key {key} node list")
+        self.connect(tls_ca=self.ca, tls_cert=certificate, tls_key=key).get_node(name="a")
