@@ -58,6 +58,9 @@ def _with_options(arguments):
     if repository.endswith("planted_bugs"):  # a copy of this workspace, which shares its precompiled headers
         home = "@blixard" + home
         repository = ""
+
+    # g++ 14 rejects a header of -O2 at -O1, because of -munroll-only-small-loops, and parses its text instead.
+    gcc_options = _GCC_OPTIONS + (["-Wno-invalid-pch"] if is_small_work else [])
     directory = "$(BINDIR)/%stools/cc/" % ("external/%s/" % repository if repository else "")
     return dict(
         arguments,
@@ -66,7 +69,7 @@ def _with_options(arguments):
             "//conditions:default": [],
         }) + select({
             _WITH_CLANG: ["-include-pch", directory + clang + ".pch"] + (["-O0"] if is_unoptimized else []),
-            _WITH_GCC: ["-include", directory + gcc + ".flat.h"] + _GCC_OPTIONS,
+            _WITH_GCC: ["-include", directory + gcc + ".flat.h"] + gcc_options,
             "//conditions:default": [],
         }),
         deps = deps + select({_WITH_CLANG: [home + clang], _WITH_GCC: [home + gcc], "//conditions:default": []}),
