@@ -148,7 +148,8 @@ class YamlParser {
       const Measured value = ReadValue(depth + 1);
       height = std::max(height, value.height);
       const bool is_merge = key.node->is_plain && key.node->text == "<<";
-      (is_merge ? merged : node.children.emplace_back()) = {key.node->text, at, value.node};
+      YamlNode::Child& child = is_merge ? merged : node.children.emplace_back();
+      child = YamlNode::Child{.key = key.node->text, .line = at, .value = value.node};
     }
     if (merged.value == nullptr) return height;
     const bool is_list = merged.value->kind == YamlNode::Kind::kSequence;

@@ -105,7 +105,8 @@ Unit PlanRestart(const Editor& editor, std::vector<Mover> lost) {
     decisions = {PlanPlacement(engine, transaction, gang[0])};
   if (!decisions[0].is_placed())
     return NoNodeFits(editor, lost[0].guest, ExplainSearch(engine, 0, gang[0].claim, decisions[0]));
-  lost.resize(std::min(decisions.size(), kMaxUnitVms));
+  // With resize, g++ 14 warns about the growth that never happens.
+  while (lost.size() > std::min(decisions.size(), kMaxUnitVms)) lost.pop_back();
   for (size_t i = 0; i < lost.size(); ++i) lost[i].target = decisions[i].holding;
   return {.movers = std::move(lost)};
 }
