@@ -8,7 +8,7 @@ import {
 } from './widgets.js';
 
 function subjectLink(kind, { name, tenant }) {
-  if (kind.endsWith('_NODE')) return nodeLink(name);
+  if (kind.endsWith('_NODE') || kind === 'UNKNOWN_GUESTS') return nodeLink(name);
   if (kind.endsWith('_VM')) return vmLink(name, tenant);
   if (kind.endsWith('_POOL')) return name;
   return link(tenant ? `${tenant}/${name}` : name, kind.endsWith('_GROUP') ? 'groups' : 'activity');
