@@ -31,6 +31,8 @@ class MemoryCapTest : public ::testing::Test {
   void StartWithHeadroom(size_t bytes, const std::string& log_format = "text") {
     const std::string program = absl::StrCat(std::getenv("TEST_SRCDIR"), "/",
                                              std::getenv("TEST_WORKSPACE"), "/rpc/daemon/blixardd");
+    // Newer versions of mimalloc map a GiB at startup, which would add to the headroom.
+    ASSERT_EQ(setenv("MIMALLOC_ARENA_RESERVE", "0", 1), 0);
     process_.emplace(
         ChildProcess::Start({program, "serve", "--id", "1", "--peer", "1=" + port_.address(),
                              "--reuse-port", "--data-dir", directory_.path() + "/data",
