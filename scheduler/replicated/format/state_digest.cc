@@ -4,7 +4,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -39,8 +39,8 @@ StateDigest DigestParts::Sum() const {
 }
 
 void AppendDigest(const StateDigest& digest, std::string& text) {
-  absl::StrAppend(&text, absl::Hex(digest.high, absl::kZeroPad16),
-                  absl::Hex(digest.low, absl::kZeroPad16));
+  // Each status calls this, and newer versions of absl::Hex allocate.
+  absl::StrAppendFormat(&text, "%016x%016x", digest.high, digest.low);
 }
 
 std::string FormatDigest(const StateDigest& digest) {
