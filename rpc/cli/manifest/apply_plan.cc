@@ -336,7 +336,7 @@ class ApplyPlanner {
           "disks, then run blixardctl vm start",
           inventory::DisplayName(wanted));
     }
-    if (!shown.stopped()) starts_vms_ = true;
+    if (!shown.stopped()) started_vms_.push_back(inventory::DisplayName(wanted));
     Create(kVms, subject, shown, {CreateVm(wanted, stated, shown.stopped())});
   }
 
@@ -366,15 +366,16 @@ class ApplyPlanner {
   // copy.
   absl::Status CheckUnknownGuests() {
     for (const v1::Problem& problem : live_.problems.problems()) {
-      if (!starts_vms_ || (problem.kind() != v1::Problem::UNKNOWN_GUESTS &&
-                           problem.kind() != v1::Problem::UNREPORTED_NODE))
+      if (started_vms_.empty() || (problem.kind() != v1::Problem::UNKNOWN_GUESTS &&
+                                   problem.kind() != v1::Problem::UNREPORTED_NODE))
         continue;
       const std::string message =
           absl::StrCat("the new VMs may run already. ", problem.summary(),
                        " See blixardctl cluster problems, and use vm adopt for guests that run");
       if (!options_.dry_run)
         return absl::FailedPreconditionError(message + "; nothing was changed");
-      plan_[kVms].warnings.Add(message, "apply refuses until then");
+      const std::string warning = "apply would refuse, because " + message;
+      for (const std::string& vm : started_vms_) plan_[kVms].warnings.Add(warning, vm);
     }
     return absl::OkStatus();
   }
@@ -412,7 +413,7 @@ class ApplyPlanner {
   const std::string name_;
   const std::string owner_;       // tenants cannot see each other's names, so each has its own
   std::set<std::string> stated_;  // subjects
-  bool starts_vms_ = false;
+  std::vector<std::string> started_vms_;
   ApplyPlan plan_;
 };
 
