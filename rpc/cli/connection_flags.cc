@@ -35,6 +35,16 @@ bool IsTyped(const CLI::App& app, const char* flag) {
   return std::find(typed.begin(), typed.end(), app.get_option(flag)) != typed.end();
 }
 
+// In ascending precedence.
+enum class Origin : uint8_t { kContext, kEnvironment, kFlag };
+
+// Where a connection setting comes from. --context disables the environment.
+Origin OriginOf(const CLI::App& app, const char* flag) {
+  if (IsTyped(app, flag)) return Origin::kFlag;
+  const bool in_environment = !IsTyped(app, kContext) && app.get_option(flag)->count() > 0;
+  return in_environment ? Origin::kEnvironment : Origin::kContext;
+}
+
 absl::StatusOr<v1::Context> ReadContext(const std::string& name) {
   const absl::StatusOr<v1::Contexts> contexts = ReadContexts(ContextsPath());
   if (!contexts.ok()) return contexts.status();
@@ -101,10 +111,8 @@ absl::Status AddContext(CLI::App& app, CommandContext& context) {
   const absl::StatusOr<v1::Context> chosen = ReadContext(context.name);
   if (!chosen.ok()) return chosen.status();
   context.name = chosen->name();
-  const bool beats_environment = IsTyped(app, kContext);
   const auto add = [&](const char* flag, auto& value, auto said) {
-    const bool is_said = beats_environment ? IsTyped(app, flag) : app.get_option(flag)->count() > 0;
-    if (!is_said) value = std::move(said);
+    if (OriginOf(app, flag) == Origin::kContext) value = std::move(said);
   };
   add(kEndpoints, context.endpoints,
       std::vector<std::string>(chosen->endpoints().begin(), chosen->endpoints().end()));
@@ -112,9 +120,6 @@ absl::Status AddContext(CLI::App& app, CommandContext& context) {
   add(kTlsCert, context.tls.certificate, chosen->tls_cert());
   add(kTlsKey, context.tls.key, chosen->tls_key());
   add(kTokenFile, context.tls.token, chosen->token_file());
-  if (!beats_environment && app.get_option(kTlsCert)->count() > 0 &&
-      app.get_option(kTokenFile)->count() == 0)
-    context.tls.token.clear();
   context.tenant = chosen->tenant();
   SetTenant(app, context.tenant, TenantSource::kContext);
   return absl::OkStatus();
@@ -157,7 +162,7 @@ void CompleteConnection(CLI::App& app, CommandContext& context) {
     }
   }
   // A replica prefers a token to a certificate, so one of lower precedence must not be sent.
-  if (IsTyped(app, kTlsCert) && !IsTyped(app, kTokenFile)) context.tls.token.clear();
+  if (OriginOf(app, kTlsCert) > OriginOf(app, kTokenFile)) context.tls.token.clear();
   const absl::Status valid = context.tls.Validate();
   if (valid.ok() && AsksCluster(app)) AddCallerTenant(app, context);
   if (valid.ok()) return;
