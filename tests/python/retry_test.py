@@ -1,6 +1,7 @@
 """Request IDs, retries and error mapping, against a scripted server."""
 import pickle
 import re
+import time
 import unittest
 from pathlib import Path
 
@@ -79,6 +80,21 @@ class RetryTest(unittest.TestCase):
             with self.assertRaisesRegex(errors.LevelTooLowError, "feature level 3"):
                 client.place_vms(vms=[{"needs": {"tolerations": [{"effect": "NO_SCHEDULE"}]}}])
             self.assertEqual(len(script.requests), 1)
+
+    def test_tenant_lookup_counts_against_the_timeout(self):
+        def slow_lookup(request, context):
+            time.sleep(0.5)
+            return v1.GetFeatureLevelResponse(caller_tenant="shop")
+
+        def get(request, context):
+            seen.append((request.tenant, context.time_remaining()))
+            return v1.GetVmResponse()
+        seen = []
+        client = self.serve(GetFeatureLevel=slow_lookup, GetVm=get).with_options(timeout=2.9)
+        client._connection._has_credentials = True  # the scripted server has no TLS
+        client.get_vm(name="a")
+        self.assertEqual(seen[0][0], "shop")
+        self.assertLess(seen[0][1], 2.6)
 
     def test_unknown_method_means_an_old_replica(self):
         self.assertRaisesRegex(errors.LevelTooLowError, "too old", self.serve().drain_node, name="n1")
