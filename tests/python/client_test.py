@@ -23,6 +23,20 @@ os.waitpid(child, 0)
 blixard.Client(sys.argv[1]).get_status()
 """
 
+# Prints how many of gRPC's threads are left at the fork. Hooks run in reverse order, so this one follows the package's.
+FORK_AFTER_DROP = """
+import os, sys, time
+os.register_at_fork(before=lambda: print(len(os.listdir("/proc/self/task")) - 1, flush=True))
+import blixard
+client = blixard.Client(sys.argv[1])
+client.get_status()
+time.sleep(2.1)
+del client
+if (child := os.fork()) == 0:
+    os._exit(0)
+os.waitpid(child, 0)
+"""
+
 
 class ClientTest(ClusterTest):
     def setUp(self):
@@ -33,6 +47,10 @@ class ClientTest(ClusterTest):
         for state, expected in (("open", "use the start method spawn"), ("closed", "True")):
             self.assertIn(expected, subprocess.check_output([sys.executable, "-c", FORK, self.addresses[0], state],
                                                             text=True, timeout=60))
+
+    def test_fork_waits_for_grpc_to_shut_down_after_a_client_is_garbage_collected(self):
+        self.assertEqual(subprocess.check_output([sys.executable, "-c", FORK_AFTER_DROP, self.addresses[0]],
+                                                 text=True, timeout=60), "0\n")
 
     def test_only_the_owner_closes_the_connections(self):
         with self.client.with_options(timeout=2) as other:
