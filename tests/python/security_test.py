@@ -27,6 +27,14 @@ class SecurityTest(ClusterTest):
             self.assertEqual(next(watch).tenant, "shop")
             self.assertRaises(errors.PermissionDeniedError, shop.get_vm, name="a", tenant="other")
 
+    def test_tenant_lists_the_violations_of_its_groups(self):
+        shop = self.connect_with(TOKENS["tenant:shop"])
+        shop.create_group(name="g", tenant="shop", rules=[{"kind": "APART"}])
+        for name in "ab":
+            shop.create_vm(name=name, resources=SMALL)
+            shop.patch_vm(name=name, groups=["g"])
+        self.assertEqual([violation.tenant for violation in shop.list_violations()], ["shop"])
+
     def test_tenant_waits_for_its_pending_vm(self):
         for tenant in ("shop", "default"):
             client = self.connect_with(TOKENS[f"tenant:{tenant}"], tenant=tenant)
