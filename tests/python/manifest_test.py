@@ -221,7 +221,8 @@ vms: [{name: v, tenant: shop, vcpu: 1, memory: 2, disk: 10, numa_cells: 1}]
         self.ctl("cluster problems", "unknown guests", "a: VM IDs 1", code=1)
         text = vms("lost", rest="template: debian")
         self.apply(text, "unknown guests", "vm adopt", code=1)
-        self.apply(text, "create VM lost", "would refuse", "unknown guests", "vm adopt", ": lost\n", flags="--dry-run")
+        self.apply(text, "create VM lost", "would refuse", "unknown guests", "vm adopt", ": lost\n", flags="--dry-run",
+                   code=1)
         self.assertEqual(self.names(), [])
         self.apply(vms("idle", rest="stopped: true"), "1 created")
         self.ctl("vm adopt lost --node a --vcpu 1 --memory 1 --template debian --id 1")

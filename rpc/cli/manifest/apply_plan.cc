@@ -376,6 +376,8 @@ class ApplyPlanner {
         return absl::FailedPreconditionError(message + "; nothing was changed");
       const std::string warning = "apply would refuse, because " + message;
       for (const std::string& vm : started_vms_) plan_[kVms].warnings.Add(warning, vm);
+      // In the last phase, so that the dry run still shows the changes of all phases.
+      plan_.back().failures = {"apply would change nothing while new VMs may run already"};
     }
     return absl::OkStatus();
   }

@@ -25,7 +25,7 @@ enum Phase : uint8_t { kSettings, kDefinitions, kPools, kVms, kPruneVms, kPruneN
 using ApplyPlan = std::array<inventory::Plan, kPhaseCount>;
 
 // Checks the whole manifest. Errors are kInvalidArgument, with the file and line, or
-// kFailedPrecondition if a new VM may run already, which a dry run only warns about.
+// kFailedPrecondition if a new VM may run already, which a dry run records in the plan instead.
 absl::StatusOr<ApplyPlan> PlanApply(const ManifestReader& files, const LiveObjects& live,
                                     const ApplyOptions& options);
 
