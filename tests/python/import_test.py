@@ -22,6 +22,16 @@ class ImportTest(ClusterTest):
     def nodes(self):
         return {node.name: node for node in self.client.list_nodes()}
 
+    def import_rules(self, rows, *expected):
+        """Each row is a VM's name, datacenter, kinds of rules and names of rules."""
+        hosts = {"East": "core-1", "West": "west-1"}
+        text = "".join(f"{vm},1,1024,{datacenter},Core,{hosts[datacenter]},{kinds},{names}\n"
+                       for vm, datacenter, kinds, names in rows)
+        return self.ctl("vm import - --format rvtools", *expected, stdin=RULES + text)
+
+    def groups_by_vm(self):
+        return {vm.name: list(vm.needs.groups) for vm in self.client.list_vms()}
+
     def test_vm_stays_in_its_vsphere_cluster(self):
         self.ctl("node import -", "detected --format rvtools", stdin=HOSTS)
         self.ctl("vm import - --format rvtools", "3 created", stdin=VMS)
@@ -50,6 +60,52 @@ class ImportTest(ClusterTest):
         self.ctl("vm import - --format rvtools", "3 created", stdin=text)
         self.assertEqual([group.name for group in self.client.list_groups()],
                          ["Core.own", "East.Core.pair", "West.Core.pair"])
+
+    def test_rules_of_separate_files_stay_separate(self):
+        self.ctl("node import - --format rvtools", stdin=HOSTS)
+        east = [("a", "East", "Anti Affinity", "pair"), ("b", "East", "Affinity", "same")]
+        west = [("c", "West", "Affinity", "pair"), ("d", "West", "Affinity", "same")]
+        self.import_rules(east)
+        self.import_rules(west)
+        self.import_rules(west + east, "4 unchanged")
+        self.import_rules([("e", "West", "Affinity", "same"), ("f", "East", "Affinity", "same")])
+        self.assertEqual(self.groups_by_vm(), {"a": ["Core.pair"], "b": ["Core.same"], "c": ["West.Core.pair"],
+                                               "d": ["West.Core.same"], "e": ["West.Core.same"], "f": ["Core.same"]})
+
+    def test_part_of_a_file_finds_the_groups_of_the_whole(self):
+        self.ctl("node import - --format rvtools", stdin=HOSTS)
+        rows = [("a", "East", "Affinity", "pair"), ("b", "West", "Affinity", "pair")]
+        self.import_rules(rows)
+        self.import_rules(rows[:1], "1 unchanged")
+        self.import_rules([("c", "East", "Affinity", "pair")])
+        self.assertEqual(self.groups_by_vm()["c"], ["East.Core.pair"])
+
+    def test_rules_whose_names_collide_stay_separate(self):
+        self.ctl("node import - --format rvtools", stdin=HOSTS)
+        rows = [("a", "East", "Affinity", "db rule"), ("b", "East", "Affinity", "db-rule"),
+                ("c", "East", "Affinity;Affinity", "db rule;db-rule")]
+        self.assertNotIn("another rule", self.import_rules(rows))
+        groups = self.groups_by_vm()
+        self.assertNotEqual(groups["a"], groups["b"])
+        self.assertCountEqual(groups["c"], groups["a"] + groups["b"])
+        self.import_rules(rows[::-1], "3 unchanged")
+        for row in rows:
+            self.import_rules([row], "1 unchanged")
+
+    def test_rule_does_not_join_a_group_of_the_opposite_kind(self):
+        self.ctl("node import - --format rvtools", stdin=HOSTS)
+        self.ctl("group add Core.pair --apart node")
+        self.import_rules([("a", "East", "Affinity", "pair"), ("b", "East", "Affinity", "pair")])
+        self.assertEqual(list(self.client.list_violations()), [])
+        self.assertRegex(self.groups_by_vm()["a"][0], r"^Core\.pair-[0-9a-f]{8}$")
+
+    def test_import_names_the_vms_that_an_earlier_one_put_in_the_wrong_group(self):
+        self.ctl("node import - --format rvtools", stdin=HOSTS)
+        self.import_rules([("a", "East", "Affinity", "pair"), ("b", "West", "", "")])
+        self.client.patch_vm(name="b", groups=["Core.pair"])
+        self.import_rules([("a", "East", "Affinity", "pair"), ("b", "West", "Affinity", "pair")],
+                          "1 updated", "group Core.pair, which belongs to another rule", ": b\n")
+        self.assertEqual(self.groups_by_vm(), {"a": ["Core.pair"], "b": ["Core.pair", "West.Core.pair"]})
 
     def test_blocked_drain_says_what_the_hosts_of_the_cluster_lack(self):
         self.ctl("node import - --format rvtools", stdin=HOSTS)

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "rpc/inventory/plan/group_planner.h"
 #include "rpc/inventory/plan/node_finder.h"
 #include "rpc/inventory/plan/plan.h"
 #include "rpc/inventory/plan/usage.h"

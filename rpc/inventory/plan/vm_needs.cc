@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <map>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -109,66 +109,6 @@ bool CanHost(const v1::Node& node, const v1::VmNeeds& needs) {
          std::max<uint32_t>(node.traits().cells_size(), 1) >= needs.cells() &&
          std::all_of(needs.others().begin(), needs.others().end(),
                      [&](const auto& other) { return HasResource(node, other.name()); });
-}
-
-void QualifyAmbiguousRules(std::vector<Item>& items) {
-  std::map<std::string, std::set<std::string>> scopes;
-  for (const Item& item : items) {
-    for (const AffinityRule& rule : item.rules) {
-      if (!rule.scope.empty()) scopes[rule.name].insert(rule.scope);
-    }
-  }
-  for (Item& item : items) {
-    for (AffinityRule& rule : item.rules) {
-      if (!rule.scope.empty() && scopes.at(rule.name).size() > 1)
-        rule.name = absl::StrCat(rule.scope, ".", rule.name);
-    }
-  }
-}
-
-GroupPlanner::GroupPlanner(const ClusterView& cluster, Plan& plan)
-    : level_(cluster.level), plan_(plan) {
-  for (const v1::Group& group : cluster.groups) groups_.emplace(group.tenant(), group.name());
-}
-
-std::vector<std::string> GroupPlanner::Join(Item& item, v1::Vm& vm) {
-  std::vector<std::string> joined;
-  for (const AffinityRule& rule : item.rules) {
-    const std::string name = DeriveName(rule.name);
-    const auto& groups = vm.needs().groups();
-    if (std::count(groups.begin(), groups.end(), name) > 0) continue;
-    if (groups.size() == scheduler::kMaxGroupsOfAVm) {
-      item.Warn(absl::StrCat("dropped rule ", name, " beyond the limit of ",
-                             scheduler::kMaxGroupsOfAVm, " groups"));
-    } else if (vm.vm_id() != 0 && level_ < kPatchLevel) {
-      item.Warn(
-          absl::StrCat("dropped rule ", name, "; joining a group later needs feature level 3"));
-    } else {
-      EnsureExists(TenantOrDefault(vm.tenant()), name, rule.kind);
-      vm.mutable_needs()->add_groups(name);
-      joined.push_back(name);
-    }
-  }
-  return joined;
-}
-
-void GroupPlanner::EnsureExists(const std::string& tenant, const std::string& name,
-                                v1::GroupRule::Kind kind) {
-  const std::string owner = level_ >= kPatchLevel ? tenant : "";
-  if (groups_.contains({"", name}) || !groups_.emplace(owner, name).second) return;
-  const auto with_rule = [&](auto request) -> Request {
-    request.set_name(name);
-    request.add_rules()->set_kind(kind);
-    return request;
-  };
-  v1::CreateGroupRequest owned;
-  owned.set_tenant(owner);
-  plan_.changes.push_back(
-      {.stage = Stage::kCreateGroup,
-       .text = absl::StrCat("create group ", name, ": ",
-                            kind == v1::GroupRule::APART ? "anti-affinity" : "affinity"),
-       .requests = {owner.empty() ? with_rule(v1::SetGroupRequest()) : with_rule(owned)}});
-  plan_.warnings.Add("assumed that rules are enabled and required, and made them groups", name);
 }
 
 }  // namespace blixard::rpc::inventory

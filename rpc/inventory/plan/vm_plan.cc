@@ -75,6 +75,9 @@ class VmPlanner {
            .node = item.node.empty() ? nullptr : context_.nodes.Find(item)});
     }
     MatchAll(entries);
+    for (const Entry& entry : entries)
+      context_.groups.AddRules(*entry.item, entry.tenant, entry.vm);
+    context_.groups.AssignGroups();
     // Free capacity before using it. Adoptions come last, because they need none.
     const auto new_vms = std::stable_partition(
         entries.begin(), entries.end(), [](const Entry& entry) { return entry.vm != nullptr; });
@@ -200,7 +203,6 @@ absl::StatusOr<Plan> PlanVms(Inventory inventory, const ClusterView& cluster,
                                                       "; finish upgrading all replicas first"));
   }
   Plan plan = {.warnings = std::move(inventory.warnings)};
-  QualifyAmbiguousRules(inventory.items);
   VmPlanner(cluster, options, plan).Run(inventory.items);
   return plan;
 }

@@ -24,6 +24,9 @@ enum class ItemState {
   kDeleted,
 };
 
+// The VM label that holds the scope of the VM's rules.
+inline constexpr char kRuleScopeLabel[] = "datacenter";
+
 // An affinity or anti-affinity rule between VMs, per node.
 struct AffinityRule {
   std::string name{};
