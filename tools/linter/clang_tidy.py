@@ -7,20 +7,16 @@ import os
 import re
 import subprocess
 import time
-from collections import defaultdict
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from functools import cache
 from pathlib import Path
 
+from header_tree import Layer, plan_layers
+
 TIDY = "clang-tidy-19"
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)[">]', re.MULTILINE)
-# Precompiling costs about as much as parsing the same headers for two files.
-MIN_FILES_TO_PRECOMPILE = 3
 # System headers that no macro of the including file configures: the standard library's, and those of these libraries.
-SELF_CONTAINED = re.compile(r"[a-z_]+|(absl|fmt|glog|gmock|gtest|google|grpcpp)/.*\.h|CLI/CLI\.hpp")
-# Files that agree on which of these they include share a precompiled header.
-EXPENSIVE = ("absl/status/statusor.h", "glog/logging.h", "gtest/gtest.h", "gmock/gmock.h", "grpcpp/grpcpp.h",
-             "CLI/CLI.hpp", "placement.pb.h", "operations.pb.h", "lifecycle.pb.h", "scheduler/state/ledger.h")
+SELF_CONTAINED = re.compile(r"[a-z_]+|(absl|fmt|glog|gmock|gtest|google|grpcpp)/.*\.h|(CLI|nlohmann)/.*\.hpp")
 CACHE_SECONDS = 30 * 24 * 3600
 
 
@@ -44,10 +40,10 @@ def digest_of(path: Path) -> bytes:
 
 
 def toolchain_digest() -> bytes:
-    """Covers the configuration, this script, clang-tidy and the packages that provide system headers."""
+    """Covers the configuration, these scripts, clang-tidy and the packages that provide system headers."""
     versions = subprocess.check_output([TIDY, "--version"])
     versions += subprocess.check_output(["dpkg-query", "--show", TIDY, "lib*-dev", "prometheus-cpp-dev"])
-    inputs = [Path(".clang-tidy"), Path(__file__)]
+    inputs = [Path(".clang-tidy"), Path(__file__), Path(__file__).with_name("header_tree.py")]
     return hashlib.sha256(versions + b"".join(map(digest_of, inputs))).digest()
 
 
@@ -58,7 +54,7 @@ class ClangTidy:
         self.deadline = deadline
         self.flags = ["-std=c++20", "-I.", "-isystem", str(scratch), "-isystem", "/usr/include/libxml2"]
         self.toolchain = toolchain_digest()
-        self.precompiled: dict[str, Path] = {}
+        self.precompiled: dict[Layer, Future[list[str]]] = {}
         self.passes = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "blixard-lint"
         self.passes.mkdir(parents=True, exist_ok=True)
 
@@ -69,9 +65,13 @@ class ClangTidy:
             subprocess.check_call(["protoc", f"--cpp_out={self.scratch}", f"--grpc_out={self.scratch}",
                                    "--plugin=protoc-gen-grpc=/usr/bin/grpc_cpp_plugin", proto])
         pending = [name for name in files if not self.cache_entry(name).exists()]
+        layers = plan_layers({name: self.shareable_headers(name) for name in pending})
+        deepest = {name: layer for layer in layers for name in layer.files}
+        # A task waits only for one that was submitted before it, so the pool cannot deadlock.
         with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-            list(pool.map(self.precompile, self.group(pending)))
-            failed = list(pool.map(self.analyze, pending)).count(False)
+            for number, layer in enumerate(layers):
+                self.precompiled[layer] = pool.submit(self.precompile, layer, self.scratch / f"layer{number}.h")
+            failed = list(pool.map(self.analyze, pending, map(deepest.get, pending))).count(False)
         print(f"clang-tidy: {len(files)} files, {len(files) - len(pending)} cached, {failed} failed")
         return failed == 0
 
@@ -100,30 +100,23 @@ class ClangTidy:
         system = {include for path in inputs for include in includes_of(path) if SELF_CONTAINED.fullmatch(include)}
         return system | {str(path) for path in inputs[1:] if path.suffix == ".h"}
 
-    def group(self, files: list[str]) -> list[list[str]]:
-        """Groups files that include the same expensive headers."""
-        groups = defaultdict(list)
-        for name in files:
-            headers = self.shareable_headers(name)
-            groups[tuple(any(header.endswith(marker) for header in headers) for marker in EXPENSIVE)].append(name)
-        return [group for group in groups.values() if len(group) >= MIN_FILES_TO_PRECOMPILE]
+    def flags_of(self, layer: Layer | None) -> list[str]:
+        """Waits until the layer is precompiled, and returns the compiler flags of its users."""
+        return self.precompiled[layer].result() if layer else self.flags
 
-    def precompile(self, files: list[str]) -> None:
-        """Precompiles only headers that all of the files include, so that it hides no missing #include."""
-        headers = set.intersection(*map(self.shareable_headers, files))
-        source = self.scratch / (hashlib.sha256(files[0].encode()).hexdigest() + ".h")
-        source.write_text("".join(f'#include "{header}"\n' for header in sorted(headers)))
-        pch = source.with_suffix(".pch")
-        command = ["clang++-19", *self.flags, "-w", "-fpch-instantiate-templates", "-xc++-header", str(source)]
+    def precompile(self, layer: Layer, source: Path) -> list[str]:
+        source.write_text("".join(f'#include "{header}"\n' for header in sorted(layer.headers)))
+        pch = str(source.with_suffix(".pch"))
+        inherited = self.flags_of(layer.parent)
+        command = ["clang++-19", *inherited, "-w", "-fpch-instantiate-templates", "-xc++-header", str(source)]
         # If a header is broken, the analysis of its users reports the error.
-        if subprocess.run([*command, "-o", pch], capture_output=True).returncode == 0:
-            self.precompiled.update(dict.fromkeys(files, pch))
+        if time.monotonic() >= self.deadline or subprocess.run([*command, "-o", pch], capture_output=True).returncode:
+            return inherited
+        return [*self.flags, "-include-pch", pch]
 
-    def analyze(self, name: str) -> bool:
+    def analyze(self, name: str, layer: Layer | None) -> bool:
         language = "-xc++-header" if name.endswith(".h") else "-xc++"
-        command = [TIDY, "--quiet", "--config-file=.clang-tidy", name, "--", language, *self.flags]
-        if name in self.precompiled:
-            command += ["-include-pch", str(self.precompiled[name])]
+        command = [TIDY, "--quiet", "--config-file=.clang-tidy", name, "--", language, *self.flags_of(layer)]
         try:
             result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace",
                                     timeout=max(0, self.deadline - time.monotonic()))
