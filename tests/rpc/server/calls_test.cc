@@ -3,6 +3,8 @@
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 #include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <nghttp2/nghttp2.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -10,6 +12,7 @@
 #include <array>
 #include <atomic>
 #include <chrono>
+#include <filesystem>
 #include <future>
 #include <memory>
 #include <string>
@@ -140,6 +143,21 @@ class CallsTest : public ::testing::Test {
     return client;
   }
 
+  // The server's descriptor of an accepted connection, or -1.
+  static int FindServerEnd(const TcpSocket& client) {
+    sockaddr_in own{};
+    socklen_t size = sizeof(own);
+    EXPECT_EQ(getsockname(client.fd(), reinterpret_cast<sockaddr*>(&own), &size), 0);
+    for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
+      const int fd = std::stoi(entry.path().filename().string());
+      sockaddr_in peer{};
+      size = sizeof(peer);
+      if (getpeername(fd, reinterpret_cast<sockaddr*>(&peer), &size) != 0) continue;
+      if (peer.sin_family == AF_INET && peer.sin_port == own.sin_port) return fd;
+    }
+    return -1;
+  }
+
   const ReservedPort port_ = ReservedPort::Take().value();
   Service service_;
   std::unique_ptr<GrpcServer> server_;
@@ -266,9 +284,15 @@ TEST_F(CallsTest, AStopWithoutGraceLeavesNoCallBehind) {
 TEST_F(CallsTest, WhoFloodsAndNeverReadsIsHeldBackAlone) {
   constexpr size_t kFarTooMuch = size_t{256} << 20;
   const TcpSocket client = ConnectSocket();
-  // A slow build must fill this buffer before the server's TCP_USER_TIMEOUT ends the connection.
+  ASSERT_TRUE(Create("accepted after it").ok());
+  // On a busy machine, TCP_USER_TIMEOUT would end the connection before the buffers are full.
+  const int server_end = FindServerEnd(client);
+  const int never = 0;
+  ASSERT_EQ(setsockopt(server_end, IPPROTO_TCP, TCP_USER_TIMEOUT, &never, sizeof(never)), 0);
   const int buffer_bytes = 128 << 10;
-  ASSERT_EQ(setsockopt(client.fd(), SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof(buffer_bytes)), 0);
+  for (const int fd : {client.fd(), server_end}) {
+    ASSERT_EQ(setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof(buffer_bytes)), 0);
+  }
   nghttp2_session_callbacks* callbacks = nullptr;
   ASSERT_EQ(nghttp2_session_callbacks_new(&callbacks), 0);
   nghttp2_option* option = nullptr;
