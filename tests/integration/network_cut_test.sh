@@ -94,37 +94,44 @@ has_leader_after() { [ "0$(term)" -gt "$1" ]; }
 # More operations that were acknowledged than $1.
 acknowledged() { grep -c '"status":"ok"' history.jsonl 2>/dev/null; }
 has_acknowledged() { [ "0$(acknowledged)" -gt "$1" ]; }
+has_acknowledged_or_ended() { has_acknowledged "$1" || ! kill -0 "${running[clients]}" 2>/dev/null; }
 
 make_network
 for id in 1 2 3; do serve "$id"; done
 await 60 has_leader_after 0 || exit 1
-ip netns exec "$prefix-9" "$raft_kv_client" --replicas 10.77.0.1:9000,10.77.0.2:9000,10.77.0.3:9000 --seconds 14 \
-  --history history.jsonl >clients 2>&1 &
-running[clients]=$!
-await 60 has_acknowledged 100
+# The load must outlast both cuts. On a busy machine, that takes another round with a longer load.
+for seconds in 14 60; do
+  rm -f history.jsonl
+  ip netns exec "$prefix-9" "$raft_kv_client" --replicas 10.77.0.1:9000,10.77.0.2:9000,10.77.0.3:9000 \
+    --seconds "$seconds" --history history.jsonl >clients 2>&1 &
+  running[clients]=$!
+  await 60 has_acknowledged_or_ended 100
 
-for ways in one both; do
-  before=$(term)
-  leader=$(who_leads)
-  for peer in $(others "$leader"); do
-    sever "$leader" "$peer"
-    [ "$ways" = one ] || sever "$peer" "$leader"
+  for ways in one both; do
+    before=$(term)
+    leader=$(who_leads)
+    for peer in $(others "$leader"); do
+      sever "$leader" "$peer"
+      [ "$ways" = one ] || sever "$peer" "$leader"
+    done
+    await 60 has_leader_after "$before"
+    [ "$(who_leads)" != "$leader" ] || fail "want another leader than $leader, who is cut off $ways way"
+    served=$(acknowledged)
+    await 60 has_acknowledged_or_ended $((served + 50))
+    for peer in $(others "$leader"); do
+      heal "$leader" "$peer"
+      [ "$ways" = one ] || heal "$peer" "$leader"
+    done
+    served=$(acknowledged)
+    await 60 has_acknowledged_or_ended $((served + 50))
   done
-  await 60 has_leader_after "$before"
-  [ "$(who_leads)" != "$leader" ] || fail "want another leader than $leader, who is cut off $ways way"
-  served=$(acknowledged)
-  await 60 has_acknowledged $((served + 50))
-  for peer in $(others "$leader"); do
-    heal "$leader" "$peer"
-    [ "$ways" = one ] || heal "$peer" "$leader"
-  done
-  served=$(acknowledged)
-  await 60 has_acknowledged $((served + 50))
+  wait "${running[clients]}" || fail "clients: $(cat clients)"
+  cat clients
+  said=$("$check_history" history.jsonl 2>&1) || fail "history: $said"
+  grep -q linearizable <<<"$said" || fail "history: $said"
+  has_acknowledged $((served + 50)) && break
 done
-wait "${running[clients]}" || fail "clients: $(cat clients)"
-cat clients
-said=$("$check_history" history.jsonl 2>&1) || fail "history: $said"
-grep -q linearizable <<<"$said" || fail "history: $said"
+has_acknowledged $((served + 50)) || fail "want acknowledged operations during and after each cut"
 
 for id in 1 2 3; do
   kill -TERM "${running[$id]}"

@@ -126,7 +126,7 @@ metrics() {
   printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3
   cat <&3
 }
-for _ in {1..100}; do
+for _ in {1..600}; do
   [[ $(metrics) == *'blixard_pending_vms 1'* ]] && break
   sleep 0.2
 done

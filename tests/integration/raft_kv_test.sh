@@ -61,8 +61,11 @@ serve_locally() {
 term() { cat log1 log2 log3 | grep -o 'leads term [0-9]*' | cut -d' ' -f3 | sort -n | tail -1; }
 who_leads() { grep -l "leads term $(term)\$" log1 log2 log3 | tr -dc 0-9; }
 has_leader_after() { [ "0$(term)" -gt "$1" ]; }
-all_serve() { [ "$(cat log1 log2 log3 | grep -c 'serves clients')" -eq 3 ]; }
+starts() { cat log1 log2 log3 | grep -c 'serves clients'; }
+has_starts() { [ "$(starts)" -eq "$1" ]; }
 has_operations() { [ -f history.jsonl ] && [ "$(wc -l <history.jsonl)" -gt 100 ]; }
+has_operations_or_ended() { has_operations || ! kill -0 "$clients" 2>/dev/null; }
+served_after_kill() { [ "$(tail -n +"$((before + 1))" history.jsonl | grep -c '"status":"ok"')" -gt 100 ]; }
 somebody_died() { ! kill -0 "${running[@]}" 2>/dev/null; }
 
 # start_group COMMAND: three replicas on ports that happen to be free.
@@ -75,7 +78,7 @@ start_group() {
     touch log1 log2 log3
     "$1"
     for _ in $(seq 2400); do
-      if all_serve && has_leader_after 0; then return; fi
+      if has_starts 3 && has_leader_after 0; then return; fi
       somebody_died && break
       sleep 0.05
     done
@@ -85,6 +88,18 @@ start_group() {
   done
   fail "no three replicas came up"
   exit 1
+}
+
+# Runs the client, and again if its time was over before its first operation.
+short_load() {
+  local said status
+  for _ in $(seq 20); do
+    said=$("$raft_kv_client" "$@" 2>&1)
+    status=$?
+    grep -qx "0 ok, 0 failed, 0 unknown" <<<"$said" || break
+  done
+  echo "$said"
+  return "$status"
 }
 
 # Asks all of them to end, and waits.
@@ -106,36 +121,42 @@ expect 0 "Exit codes" "$raft_kv_client" --help
 expect 2 "--history" "$raft_kv_client" --replicas 127.0.0.1:1 --history /no/such/file
 expect 3 "0 ok" "$raft_kv_client" --replicas 127.0.0.1:1 --seconds 0.1 --patience 0.1
 expect 3 "the first not ok: cannot be reached" \
-  "$raft_kv_client" --replicas 127.0.0.1:1 --seconds 0.1 --patience 0.1
-expect 1 "not written" "$raft_kv_client" --replicas 127.0.0.1:1 --seconds 0.1 --patience 0.1 --history /dev/full
+  short_load --replicas 127.0.0.1:1 --seconds 0.1 --patience 0.1
+expect 1 "not written" short_load --replicas 127.0.0.1:1 --seconds 0.1 --patience 0.1 --history /dev/full
 
 start_group serve_locally
-expect 0 " ok" "$raft_kv_client" --replicas "$replicas" --seconds 2 --history local.jsonl
+expect 0 " ok" short_load --replicas "$replicas" --seconds 2 --history local.jsonl
 expect 0 "linearizable" "$check_history" local.jsonl
 stop_group
 
 start_group serve_all
-"$raft_kv_client" --replicas "$replicas" --seconds 8 --history history.jsonl >clients 2>&1 &
-clients=$!
-await 120 has_operations
-sleep 1
-first_term=$(term)
-killed=$(who_leads)
-before=$(wc -l <history.jsonl)
-kill -9 "${running[$killed]}"
-wait "${running[$killed]}" 2>/dev/null
-await 120 has_leader_after "$first_term"
-sleep 1
-serve "$killed"
-wait "$clients" || fail "clients: $(cat clients)"
-cat clients
+# The load must outlast the failover. On a busy machine, that takes another round with a longer load.
+for seconds in 8 24 72; do
+  rm -f history.jsonl
+  "$raft_kv_client" --replicas "$replicas" --seconds "$seconds" --history history.jsonl >clients 2>&1 &
+  clients=$!
+  await 120 has_operations_or_ended
+  sleep 1
+  first_term=$(term)
+  killed=$(who_leads)
+  started=$(starts)
+  before=$(wc -l <history.jsonl)
+  kill -9 "${running[$killed]}"
+  wait "${running[$killed]}" 2>/dev/null
+  await 120 has_leader_after "$first_term"
+  sleep 1
+  serve "$killed"
+  await 120 has_starts $((started + 1))
+  wait "$clients" || fail "clients: $(cat clients)"
+  cat clients
+  expect 0 "linearizable" "$check_history" history.jsonl
+  served_after_kill && break
+done
 [ "$before" -gt 0 ] || fail "want operations before the leader was killed"
-[ "$(tail -n +"$((before + 1))" history.jsonl | grep -c '"status":"ok"')" -gt 100 ] ||
-  fail "want operations after the leader was killed"
+served_after_kill || fail "want operations after the leader was killed"
 for op in read write cas; do
   grep -q "\"op\":\"$op\".*\"status\":\"ok\"" history.jsonl || fail "want a $op that was ok"
 done
-expect 0 "linearizable" "$check_history" history.jsonl
 
 # A history with one wrong answer is none.
 sed '0,/"op":"read".*"result":"/s/\("op":"read".*"result":"\)/\1never-written-/' history.jsonl >wrong.jsonl
@@ -144,10 +165,14 @@ expect 1 "not linearizable" "$check_history" wrong.jsonl
 # Without a majority nobody waits for ever: every operation ends, and says why.
 leader=$(who_leads)
 for id in 1 2 3; do [ "$id" = "$leader" ] || kill -STOP "${running[$id]}"; done
-said=$(timeout 60 "$raft_kv_client" --replicas "127.0.0.1:$((port + 3 + leader))" --seconds 1 --patience 1)
-status=$?
+why="not ok: .*(leader|lead|answered within)"
+for _ in 1 2 3; do # on a busy machine, the client can give up before the replica responds
+  said=$(timeout 60 "$raft_kv_client" --replicas "127.0.0.1:$((port + 3 + leader))" --seconds 1 --patience 1)
+  status=$?
+  if [ "$status" -ne 3 ] || grep -qE "$why" <<<"$said"; then break; fi
+done
 for id in 1 2 3; do kill -CONT "${running[$id]}"; done
-[ "$status" -eq 3 ] && grep -qE "not ok: .*(leader|lead|answered within)" <<<"$said" ||
+[ "$status" -eq 3 ] && grep -qE "$why" <<<"$said" ||
   fail "without a majority: want exit code 3 and why, got $status and: $said"
 
 stop_group

@@ -16,6 +16,9 @@ namespace {
 
 class ReadsTest : public ClusterProcesses {
  protected:
+  // For reads that may get no response.
+  static constexpr absl::Duration kShortTimeout = absl::Milliseconds(3500);
+
   void SetUp() override {
     ClusterProcesses::SetUp();
     v1::RegisterNodeRequest node;
@@ -27,11 +30,11 @@ class ReadsTest : public ClusterProcesses {
   }
 
   // Asks one replica only, and once.
-  std::unique_ptr<PlacementClient> ClientOf(uint64_t id) {
+  std::unique_ptr<PlacementClient> ClientOf(uint64_t id, absl::Duration timeout) {
     auto client = PlacementClient::Create({.endpoints = {addresses()[id - 1]},
-                                           .attempt_timeout = absl::Seconds(5),
-                                           .call_timeout = absl::Milliseconds(3500),
-                                           .retry_pause = absl::Seconds(5)});
+                                           .attempt_timeout = 2 * timeout,
+                                           .call_timeout = timeout,
+                                           .retry_pause = 2 * timeout});
     EXPECT_TRUE(client.ok()) << client.status();
     return *std::move(client);
   }
@@ -44,8 +47,9 @@ class ReadsTest : public ClusterProcesses {
   }
 
   absl::StatusOr<v1::GetVmResponse> GetAt(uint64_t id, const std::string& name,
-                                          v1::Consistency consistency) {
-    return ClientOf(id)->GetVm(Request(name, consistency));
+                                          v1::Consistency consistency,
+                                          absl::Duration timeout = absl::Minutes(1)) {
+    return ClientOf(id, timeout)->GetVm(Request(name, consistency));
   }
 
   static void Create(PlacementClient& client, const std::string& name) {
@@ -76,7 +80,7 @@ TEST_F(ReadsTest, ALeaderWithoutItsMajorityAnswersStaleReadsOnly) {
   for (uint64_t id : {1, 2, 3}) {
     if (id != leader) Suspend(id);
   }
-  const auto refused = GetAt(leader, "before", v1::CONSISTENCY_LINEARIZABLE);
+  const auto refused = GetAt(leader, "before", v1::CONSISTENCY_LINEARIZABLE, kShortTimeout);
   EXPECT_TRUE(absl::IsDeadlineExceeded(refused.status())) << refused.status();
   const auto stale = GetAt(leader, "before", v1::CONSISTENCY_STALE);
   EXPECT_TRUE(stale.ok()) << stale.status();
@@ -94,7 +98,7 @@ TEST_F(ReadsTest, ALeaderThatOversleptItsOfficeNeverShowsWhatIsOlder) {
   for (int round = 0; round < 2; ++round) {
     const std::string name = absl::StrCat("vm-", round);
     const uint64_t old = AwaitLeader();
-    auto client = ClientOf(old);
+    auto client = ClientOf(old, kShortTimeout);
     client->GetVm(Request(name, v1::CONSISTENCY_STALE)).status().IgnoreError();  // connects
     Suspend(old);
     std::vector<std::string> others = addresses();

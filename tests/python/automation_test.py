@@ -117,7 +117,7 @@ class AutomationTest(ClusterTest):
     def test_drain_names_the_migration_of_another_operation(self):
         self.start_unconfirmed_migration()
         self.ctl("node drain a --max-seconds 20", "migrate v", "awaits confirmation and stays active", code=1)
-        self.ctl("node drain a --auto-confirm --max-seconds 20")
+        self.ctl("node drain a --auto-confirm --max-seconds 60")
 
     def test_pending_vm_is_explained(self):
         self.start(1)

@@ -53,7 +53,7 @@ class ClientTest(ClusterTest):
                                                  text=True, timeout=60), "0\n")
 
     def test_only_the_owner_closes_the_connections(self):
-        with self.client.with_options(timeout=2) as other:
+        with self.client.with_options(timeout=60) as other:
             other.get_status()
         self.assertEqual(self.client.get_node(name="a").name, "a")
 

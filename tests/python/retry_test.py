@@ -4,6 +4,7 @@ import re
 import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import blixard
 from blixard import errors, v1
@@ -15,6 +16,10 @@ BUSY_FOR_AN_HOUR = fail("RESOURCE_EXHAUSTED", v1.ErrorInfo(reason="BUSY"), v1.Re
 
 
 class RetryTest(unittest.TestCase):
+    def setUp(self):
+        # An attempt that expires on a busy machine would add a request that no script expects.
+        self.enterContext(mock.patch("blixard._retry._FIRST_ATTEMPT_TIMEOUT_S", 30.0))
+
     def serve(self, **handlers):
         return self.enterContext(blixard.Client(self.enterContext(fake_replica(**handlers))))
 
@@ -83,18 +88,18 @@ class RetryTest(unittest.TestCase):
 
     def test_tenant_lookup_counts_against_the_timeout(self):
         def slow_lookup(request, context):
-            time.sleep(0.5)
+            time.sleep(1)  # gRPC reuses the header of an earlier timeout that is only slightly longer
             return v1.GetFeatureLevelResponse(caller_tenant="shop")
 
         def get(request, context):
             seen.append((request.tenant, context.time_remaining()))
             return v1.GetVmResponse()
         seen = []
-        client = self.serve(GetFeatureLevel=slow_lookup, GetVm=get).with_options(timeout=2.9)
+        client = self.serve(GetFeatureLevel=slow_lookup, GetVm=get).with_options(timeout=19.9)
         client._connection._has_credentials = True  # the scripted server has no TLS
         client.get_vm(name="a")
         self.assertEqual(seen[0][0], "shop")
-        self.assertLess(seen[0][1], 2.6)
+        self.assertLess(seen[0][1], 19.1)
 
     def test_unknown_method_means_an_old_replica(self):
         self.assertRaisesRegex(errors.LevelTooLowError, "too old", self.serve().drain_node, name="n1")

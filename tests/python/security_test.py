@@ -4,7 +4,7 @@ import subprocess
 from unittest import mock
 
 from blixard import Client, errors
-from cluster import LARGE, SMALL, TOKENS, ClusterTest
+from cluster import LARGE, SMALL, TOKENS, ClusterTest, eventually
 
 
 class SecurityTest(ClusterTest):
@@ -67,4 +67,10 @@ class SecurityTest(ClusterTest):
 
     def test_replica_of_another_ca_is_not_trusted(self):
         client = self.connect(tls_ca=self.files / "client-ca.pem", timeout=3)
-        self.assertRaisesRegex(errors.DeadlineExceededError, "(?i)handshake", client.get_status)
+
+        def blames_the_handshake():
+            with self.assertRaises(errors.DeadlineExceededError) as raised:
+                client.get_status()
+            return "handshake" in str(raised.exception).lower()
+
+        eventually(blames_the_handshake)  # on a busy machine, the deadline can cut off the last attempt

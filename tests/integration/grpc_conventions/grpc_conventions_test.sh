@@ -19,8 +19,9 @@ count() {
   for replica in "${replicas[@]}"; do "$client" "$replica" health "$1"; done | grep -cx SERVING
 }
 
-for _ in $(seq 100); do # it is looked at once a second
-  [ "$(count reads)" -eq 3 ] && break
+end=$((SECONDS + 120))
+while [ "$SECONDS" -lt "$end" ]; do # it is looked at once a second
+  [ "$(count reads)" -eq 3 ] && [ "$(count writes)" -eq 1 ] && break
   sleep 0.1
 done
 say "replicas that run" 3 "$(count '')"

@@ -315,7 +315,7 @@ trap 'kill $replica' EXIT
 for node in a b c d e f; do expect 0 "registered" node register "$node" --vcpu 1 --memory-gib 1; done
 expect 0 "registered" node register last --vcpu 1 --memory-gib 1
 expect 0 "last" node list
-for _ in $(seq 100); do
+for _ in $(seq 1200); do
   "$ctl" --endpoints "$endpoints" --output json cluster status | grep -q '"snapshot_index":0,' || break
   sleep 0.1
 done

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "rpc/proto/placement.grpc.pb.h"
 #include "rpc/status/error_status.h"
 
@@ -78,10 +79,21 @@ class PlacementClientTest : public ::testing::Test {
  protected:
   std::unique_ptr<PlacementClient> Connect(absl::Duration call_timeout) {
     auto client = PlacementClient::Create({.endpoints = {first_.address(), second_.address()},
+                                           .attempt_timeout = absl::Minutes(1),
                                            .call_timeout = call_timeout,
                                            .retry_pause = absl::Milliseconds(1)});
     EXPECT_TRUE(client.ok()) << client.status();
     return *std::move(client);
+  }
+
+  // Runs `call` with a timeout that doubles until the second replica gets two of its attempts.
+  absl::Status TimeOut(const auto& call) {
+    for (absl::Duration timeout = absl::Milliseconds(200);; timeout *= 2) {
+      const size_t before = second_.asked().size();
+      absl::Status status = call(*Connect(timeout)).status();
+      if (second_.asked().size() > before + 1) return status;
+      if (timeout > absl::Seconds(10)) return absl::InternalError("too few attempts");
+    }
   }
 
   grpc::Status ToSecond() const {
@@ -146,13 +158,14 @@ TEST_F(PlacementClientTest, WhatIsRefusedForGoodIsNotRepeated) {
 TEST_F(PlacementClientTest, ACallEndsAtItsDeadlineAndSaysWhatIsKnown) {
   first_.Answer({kUnavailable});
   second_.Answer({kUnavailable});
-  const auto client = Connect(absl::Milliseconds(200));
-  const auto change = client->CreateVm(v1::CreateVmRequest());
-  EXPECT_TRUE(absl::IsDeadlineExceeded(change.status())) << change.status();
-  EXPECT_THAT(std::string(change.status().message()), HasSubstr("the outcome is unknown"));
-  EXPECT_THAT(std::string(change.status().message()), HasSubstr("an election"));
-  const auto read = client->GetVm(v1::GetVmRequest());
-  EXPECT_THAT(std::string(read.status().message()), HasSubstr("nothing was read"));
+  const absl::Status change =
+      TimeOut([](PlacementClient& client) { return client.CreateVm(v1::CreateVmRequest()); });
+  EXPECT_TRUE(absl::IsDeadlineExceeded(change)) << change;
+  EXPECT_THAT(std::string(change.message()), HasSubstr("the outcome is unknown"));
+  EXPECT_THAT(std::string(change.message()), HasSubstr("an election"));
+  const absl::Status read =
+      TimeOut([](PlacementClient& client) { return client.GetVm(v1::GetVmRequest()); });
+  EXPECT_THAT(std::string(read.message()), HasSubstr("nothing was read"));
   EXPECT_GT(first_.asked().size(), 1u);
   EXPECT_GT(second_.asked().size(), 1u) << "both are asked in turn";
 }
@@ -162,14 +175,22 @@ TEST_F(PlacementClientTest, AChangeThatWasRefusedEachTimeIsKnownNotToBeDone) {
       BusyStatus("too many requests; nothing was done", absl::Milliseconds(1));
   first_.Answer({ToSecond()});
   second_.Answer({full});
-  const auto refused = Connect(absl::Seconds(2))->CreateVm(v1::CreateVmRequest());
+  // A call that returns late was descheduled, so its deadline may have cut off an attempt.
+  absl::StatusOr<v1::CreateVmResponse> refused;
+  for (int run = 0; run < 5; ++run) {
+    const absl::Time late = absl::Now() + absl::Milliseconds(2050);
+    refused = Connect(absl::Seconds(2))->CreateVm(v1::CreateVmRequest());
+    if (absl::Now() < late) break;
+  }
   EXPECT_TRUE(absl::IsDeadlineExceeded(refused.status())) << refused.status();
   EXPECT_THAT(std::string(refused.status().message()), HasSubstr("so nothing was done"));
 
-  second_.Answer({kUnavailable, full});  // the first attempt may have been executed
-  const auto unknown = Connect(absl::Seconds(1))->CreateVm(v1::CreateVmRequest());
-  EXPECT_THAT(std::string(unknown.status().message()), HasSubstr("the outcome is unknown"));
-  EXPECT_THAT(unknown.status().ToString(), ::testing::Not(HasSubstr("nothing was done")));
+  const absl::Status unknown = TimeOut([&](PlacementClient& client) {
+    second_.Answer({kUnavailable, full});  // the first attempt may have been executed
+    return client.CreateVm(v1::CreateVmRequest());
+  });
+  EXPECT_THAT(std::string(unknown.message()), HasSubstr("the outcome is unknown"));
+  EXPECT_THAT(unknown.ToString(), ::testing::Not(HasSubstr("nothing was done")));
 }
 
 TEST_F(PlacementClientTest, AChangeThatReachedNobodyIsKnownNotToBeDone) {

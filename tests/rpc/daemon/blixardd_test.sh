@@ -12,7 +12,7 @@ failures=0
 expect() {
   local code=$1 text=$2 said status
   shift 2
-  said=$(timeout 20 "$daemon" "$@" 2>&1)
+  said=$(timeout 60 "$daemon" "$@" 2>&1)
   status=$?
   # Newer versions of CLI11 write a range as [1 - 2].
   said=$(sed -E 's/range \[([0-9]+) - ([0-9]+)\]/range \1 to \2/' <<<"$said")

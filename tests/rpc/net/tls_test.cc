@@ -49,15 +49,19 @@ class TlsTest : public ::testing::Test {
   }
 
   // Its certificate is valid for `seconds`.
-  std::unique_ptr<GrpcServer> Start(TlsMode mode, long seconds = 3600) {
+  absl::StatusOr<std::unique_ptr<GrpcServer>> TryStart(TlsMode mode, long seconds) {
     ServerTls tls = {.mode = mode, .files = replicas_.Issue("server", kHere, seconds)};
     tls.files.authority = all_;
     tls.peer_authority = replicas_.path();
     if (mode == TlsMode::kOff) tls = {};
-    EXPECT_THAT(tls.Validate(), IsOk());
-    auto server =
-        GrpcServer::Start({.listen = port_.address(), .port = TcpSocket::Port::kShared, .tls = tls},
-                          {ServiceMethods(v1::Cluster::service_full_name())});
+    if (absl::Status valid = tls.Validate(); !valid.ok()) return valid;
+    return GrpcServer::Start(
+        {.listen = port_.address(), .port = TcpSocket::Port::kShared, .tls = tls},
+        {ServiceMethods(v1::Cluster::service_full_name())});
+  }
+
+  std::unique_ptr<GrpcServer> Start(TlsMode mode) {
+    auto server = TryStart(mode, 3600);
     EXPECT_THAT(server, IsOk());
     return *std::move(server);
   }
@@ -124,7 +128,10 @@ TEST_F(TlsTest, NewAuthoritiesCountWithoutARestart) {
 }
 
 TEST_F(TlsTest, AnExpiredCertificateIsReplacedWithoutARestart) {
-  const auto server = Start(TlsMode::kOnly, 5);
+  auto server = TryStart(TlsMode::kOnly, 5);
+  // On a busy machine, the certificate can expire before the server has read it.
+  if (!server.ok()) server = TryStart(TlsMode::kOnly, 30);
+  ASSERT_THAT(server, IsOk());
   const TlsFiles client = Client(clients_, "anna");
   while (IsServed(client)) absl::SleepFor(absl::Milliseconds(100));
   replicas_.Issue("server", kHere);

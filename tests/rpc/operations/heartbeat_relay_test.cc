@@ -159,7 +159,9 @@ TEST(FrozenFollowerTest, ItsAgentMovesAndItsNodeIsNotFenced) {
   }
   TextClient admin({.endpoints = addresses});
   admin.Do<v1::UpdateSettingsRequest>("settings { lease_seconds: 3 }");
-  ASSERT_TRUE(MembershipClient(addresses, absl::Seconds(30)).Transfer(1).ok());
+  // The transfer is rejected until replica 1 has started and responds to the leader.
+  ASSERT_TRUE(
+      Eventually([&] { return MembershipClient(addresses, absl::Seconds(30)).Transfer(1).ok(); }));
   FakeGuests guests;
   // The address is no member's, so the agent stays there as behind a proxy.
   const std::string second = "localhost" + addresses[1].substr(addresses[1].rfind(':'));

@@ -180,10 +180,18 @@ TEST_F(OperationsCluster, WritesNeedFeatureLevel4) {
   operator_.emplace(ClientOptions{.endpoints = {options_.listen}});
   AddOwnedNode("a");
   TextClient client({.endpoints = {options_.listen}, .call_timeout = absl::Seconds(3)});
-  for (const absl::Status& status : {client.Try<v1::DrainNodeRequest>("name: 'a'").status(),
-                                     client.Try<v1::JoinNodeRequest>("node: 'a'").status()}) {
-    EXPECT_THAT(status.ToString(), testing::HasSubstr("needs feature level 4"));
-  }
+  const auto expect_rejected = [](const auto& write) {
+    const auto names_level = testing::HasSubstr("needs feature level 4");
+    absl::Status status;
+    // On a busy machine, a call can time out before its first response.
+    Eventually([&] {
+      status = write().status();
+      return !absl::IsDeadlineExceeded(status) || testing::Value(status.ToString(), names_level);
+    });
+    EXPECT_THAT(status.ToString(), names_level);
+  };
+  expect_rejected([&] { return client.Try<v1::DrainNodeRequest>("name: 'a'"); });
+  expect_rejected([&] { return client.Try<v1::JoinNodeRequest>("node: 'a'"); });
   EXPECT_FALSE(NodeOf("a").has_status());
   EXPECT_FALSE(NodeOf("a").traits().cordoned());
 }

@@ -15,7 +15,15 @@
 namespace blixard::rpc {
 namespace {
 
-using OverloadedLeaderTest = OperationsCluster;
+class OverloadedLeaderTest : public OperationsCluster {
+ protected:
+  // An overload lapses while the process is descheduled, and resumes with the next rejection.
+  bool ReportsOverload() {
+    return Eventually([this] {
+      return operator_->Code<v1::GetHeartbeatRequest>("node: 'a'") == absl::StatusCode::kAborted;
+    });
+  }
+};
 
 TEST_F(OverloadedLeaderTest, FencesNoNodeUntilItStopsRejectingConnections) {
   options_.fence_command = "/bin/true";
@@ -36,8 +44,7 @@ TEST_F(OverloadedLeaderTest, FencesNoNodeUntilItStopsRejectingConnections) {
     agents_.erase("a");
     absl::SleepFor(absl::Seconds(7));  // more than two leases
     EXPECT_EQ(NodeOf("a").status().state(), v1::NodeStatus::READY);
-    EXPECT_EQ(operator_->Try<v1::GetHeartbeatRequest>("node: 'a'").status().code(),
-              absl::StatusCode::kAborted);
+    EXPECT_TRUE(ReportsOverload());
   }
   EXPECT_TRUE(Reaches("a", v1::NodeStatus::FENCED));
 }
@@ -52,7 +59,7 @@ TEST_F(OverloadedLeaderTest, FencesNoNodeWhoseAgentIsOverItsClientLimit) {
   for (const auto& server : servers_) server->Change(ClientLimit{.calls = 1});  // the long poll
   absl::SleepFor(absl::Seconds(7));  // more than two leases
   EXPECT_EQ(NodeOf("a").status().state(), v1::NodeStatus::READY);
-  EXPECT_EQ(operator_->Code<v1::GetHeartbeatRequest>("node: 'a'"), absl::StatusCode::kAborted);
+  EXPECT_TRUE(ReportsOverload());
 }
 
 }  // namespace

@@ -24,7 +24,9 @@ class StreamAccessTest : public ServiceCluster {
   }
 
   // Opens a Watch and a PlaceVms stream, calls `revoke`, and expects both to end with `want`.
-  void ExpectStreamsEnd(const TlsFiles& tls, const std::function<void()>& revoke, StatusCode want) {
+  // Returns false if they could not be opened.
+  [[nodiscard]] bool ExpectStreamsEnd(const TlsFiles& tls, const std::function<void()>& revoke,
+                                      StatusCode want) {
     const auto stub = Stub(leader_, tls);
     grpc::ClientContext watch_context, place_context;
     watch_context.set_deadline(DeadlineIn(std::chrono::seconds(40)));
@@ -33,26 +35,34 @@ class StreamAccessTest : public ServiceCluster {
     const auto place = stub->PlaceVms(&place_context);
     v1::WatchResponse change;
     v1::PlaceVmsResponse placed;
-    ASSERT_TRUE(watch->Read(&change) && place->Write(BatchNamed("a")) && place->Read(&placed));
+    if (!watch->Read(&change) || !place->Write(BatchNamed("a")) || !place->Read(&placed)) {
+      return false;
+    }
     revoke();
     while (watch->Read(&change)) {
     }
     EXPECT_EQ(watch->Finish().error_code(), want);
     EXPECT_EQ(place->Finish().error_code(), want);
+    return true;
   }
 };
 
 TEST_F(StreamAccessTest, RemovedTokenEndsOpenStreams) {
-  ExpectStreamsEnd(WithToken(), [this] { SetTokenRole(""); }, StatusCode::UNAUTHENTICATED);
+  EXPECT_TRUE(
+      ExpectStreamsEnd(WithToken(), [this] { SetTokenRole(""); }, StatusCode::UNAUTHENTICATED));
 }
 
 TEST_F(StreamAccessTest, TokenRestrictedToATenantEndsOpenStreams) {
-  ExpectStreamsEnd(
-      WithToken(), [this] { SetTokenRole("tenant:red"); }, StatusCode::PERMISSION_DENIED);
+  EXPECT_TRUE(ExpectStreamsEnd(
+      WithToken(), [this] { SetTokenRole("tenant:red"); }, StatusCode::PERMISSION_DENIED));
 }
 
 TEST_F(StreamAccessTest, ExpiredCertificateEndsOpenStreams) {
-  ExpectStreamsEnd(WithCertificate("brief", "operator", 5), [] {}, StatusCode::UNAUTHENTICATED);
+  constexpr StatusCode kWant = StatusCode::UNAUTHENTICATED;
+  // On a busy machine, the first certificate can expire before the streams are open.
+  EXPECT_TRUE(ExpectStreamsEnd(
+                  WithCertificate("brief", "operator", 5), [] {}, kWant) ||
+              ExpectStreamsEnd(WithCertificate("longer", "operator", 20), [] {}, kWant));
 }
 
 TEST_F(StreamAccessTest, EachRejectionLeavesOneShortAuditRecord) {

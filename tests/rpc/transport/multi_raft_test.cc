@@ -314,6 +314,7 @@ TEST_F(MultiRaftTest, BlockedGroupsDoNotStopTheOthers) {
   StartHosts(3);
   AddEverywhere(4);
   for (uint64_t group = 1; group <= 4; ++group) ASSERT_TRUE(Commit(group, "first"));
+  ASSERT_TRUE(Eventually([&] { return Find(0, 1)->leader() != raft::kNoReplica; }));
   const raft::ReplicaId leader = Find(0, 1)->leader();
   EXPECT_FALSE(TryCommit(1, "block", absl::Milliseconds(50)));
   for (int i = 0; i < 6; ++i) TryCommit(2, "slow snapshot", absl::Milliseconds(50));
