@@ -139,8 +139,8 @@ std::string ExplainBlock(const stored::VmRecord& vm) {
                         "or run vm unblock if it runs nowhere");
   }
   return absl::StrCat("its disks were changed on the host (", vm.status().changed_disks(),
-                      "); merge them back, e.g. with virsh blockcommit, or run vm unblock to use "
-                      "the template's disks as they are");
+                      "); merge a snapshot with virsh blockcommit --base set to the VM's own disk, "
+                      "or run vm unblock to use the template's disks as they are");
 }
 
 std::string ExplainTie(const stored::VmRecord& vm) {

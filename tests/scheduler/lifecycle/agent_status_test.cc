@@ -151,6 +151,8 @@ TEST_F(AgentStatusTest, ChangedDisksBlockStartsAndMovesUntilUnblocked) {
   Wait(2);
   ExpectRefused(calls::Migrate("db", "b"), OutcomeCode::kUnsuitable, "vda: overlay");
   ExpectRefused(calls::Restart("db"), OutcomeCode::kUnsuitable, "vm unblock");
+  // Without a base, blockcommit overwrites the image that the template's VMs share.
+  ExpectRefused(calls::Restart("db"), OutcomeCode::kUnsuitable, "blockcommit --base");
   Crash("db", Report::ABORTED);
   ExpectRefused(calls::Start("db"), OutcomeCode::kUnsuitable, "vda: overlay");
   const uint64_t recovery = PowerOffAndFence("a");
