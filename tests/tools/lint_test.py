@@ -120,6 +120,17 @@ class LintTest(unittest.TestCase):
             self.write(f"{name}.cc", f'#include "shared.h"\nauto G() {{ return {use}; }}\n')
         self.expect(1, "8 files, 0 cached, 3 failed")
 
+    def test_nested_precompiled_headers_hide_no_fault(self):
+        self.write("buggy.h", "#pragma once\n#include <string>\n" + BUG)
+        self.write("incomplete.h", "#pragma once\n#include <string>\nabsl::Status Get();\n")
+        for name in "abcdefgh":
+            self.write(f"outer_{name}.cc", '#include "buggy.h"\n')
+        for name in "abc":
+            self.write(f"inner_{name}.cc", '#include "buggy.h"\n#include "absl/status/status.h"\n')
+        self.write("user.cc", '#include "absl/status/status.h"\n#include "buggy.h"\n#include "incomplete.h"\n')
+        self.expect(1, "14 files, 0 cached, 2 failed")
+        self.expect(1, "undeclared identifier 'absl'")
+
     def test_unreached_file_fails(self):
         self.write("new.cc", CLEAN)
         self.expect(1, "new.cc: not analyzed", "--seconds", "0")
