@@ -1,8 +1,8 @@
 #!/bin/bash
 # Every exit code of the program behind tools/mutate, with stand-ins for the test programs.
 set -u
-programs=$TEST_SRCDIR/planted_bugs/tests/mutation/programs
-mutate=$TEST_SRCDIR/planted_bugs/tests/mutation/tool/mutation_run
+programs=$PWD/tests/mutation/programs
+mutate=$PWD/tests/mutation/mutation_run
 cd "$TEST_TMPDIR" || exit 1
 failures=0
 

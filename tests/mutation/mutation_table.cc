@@ -15,14 +15,6 @@ constexpr MutationRow kTable[] = {
 
 absl::Span<const MutationRow> MutationTable() { return kTable; }
 
-std::vector<MutationRow> RaftMutants() {
-  std::vector<MutationRow> rows;
-  for (const MutationRow& row : kTable) {
-    if (row.part != MutatedPart::kReplicated) rows.push_back(row);
-  }
-  return rows;
-}
-
 int NumberOfBug(absl::string_view name) {
   for (const MutationRow& row : kTable) {
     if (row.name == name) return row.number;

@@ -26,9 +26,6 @@ struct MutationRow {
 
 absl::Span<const MutationRow> MutationTable();
 
-// Those whose test programs `tools/test` builds. The others would compile the scheduler a second
-// time.
-std::vector<MutationRow> RaftMutants();
 // The number of a switch; CHECKs that there is one of that name.
 int NumberOfBug(absl::string_view name);
 

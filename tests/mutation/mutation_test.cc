@@ -13,12 +13,12 @@
 namespace blixard::raft {
 namespace {
 
-constexpr char kPrograms[] = "../planted_bugs/tests/mutation/programs";
+constexpr char kPrograms[] = "tests/mutation/programs";
 
 // Tests that are known to hang with the bug get a few seconds. Any other that has not ended by the
 // later time is slow, which says nothing of the bug.
 constexpr uint32_t kSecondsToHang = 5;
-constexpr uint32_t kSecondsToFail = 60;
+constexpr uint32_t kSecondsToFail = 600;
 
 class MutationTest : public testing::TestWithParam<MutationRow> {};
 
@@ -37,18 +37,20 @@ TEST_P(MutationTest, FailsItsTests) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Switches, MutationTest, testing::ValuesIn(RaftMutants()),
+INSTANTIATE_TEST_SUITE_P(Switches, MutationTest, testing::ValuesIn(MutationTable()),
                          [](const auto& info) { return std::string(info.param.name); });
 
 // Else failing would mean nothing. The same programs, so that a test that is gone is missed, too.
 TEST(MutationTableTest, TestsPassWithoutABug) {
   std::map<std::string, std::set<std::string>> tests_of;
-  for (const MutationRow& row : RaftMutants()) {
+  for (const MutationRow& row : MutationTable()) {
     for (const std::string& test : TestsOf(row)) tests_of[ProgramOf(test)].insert(test);
   }
   for (const auto& [program, tests] : tests_of) {
-    const TestOutcome outcome =
-        RunTests({.folder = kPrograms, .tests = {tests.begin(), tests.end()}, .environment = {}});
+    const TestOutcome outcome = RunTests({.folder = kPrograms,
+                                          .tests = {tests.begin(), tests.end()},
+                                          .seconds = kSecondsToFail,
+                                          .environment = {}});
     EXPECT_TRUE(outcome.passed) << program << ": " << outcome.output;
   }
 }

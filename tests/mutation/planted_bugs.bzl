@@ -70,18 +70,3 @@ def _mutation_rows_impl(ctx):
 
 # The table as C++, for mutation_table.cc.
 mutation_rows = rule(implementation = _mutation_rows_impl, attrs = {"out": attr.output(mandatory = True)})
-
-def _folder_of_binaries_impl(ctx):
-    outputs = []
-    for binary in ctx.attr.binaries:
-        built = binary[DefaultInfo].files_to_run.executable
-        output = ctx.actions.declare_file(ctx.label.name + "/" + built.basename)
-        ctx.actions.symlink(output = output, target_file = built, is_executable = True)
-        outputs.append(output)
-    return [DefaultInfo(files = depset(outputs), runfiles = ctx.runfiles(files = outputs))]
-
-# `binaries` in one folder, which has the rule's name.
-folder_of_binaries = rule(
-    implementation = _folder_of_binaries_impl,
-    attrs = {"binaries": attr.label_list()},
-)

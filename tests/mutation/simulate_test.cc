@@ -33,9 +33,8 @@ struct Outcome {
 
 Outcome Simulate(absl::string_view flags, int bug = mutation::kNoBug,
                  absl::string_view preload = "") {
-  const std::string command =
-      absl::StrCat("LD_PRELOAD=", preload, " BLIXARD_MUTATION=", bug,
-                   " ../planted_bugs/tests/mutation/simulator/simulate ", flags, " 2>&1");
+  const std::string command = absl::StrCat("LD_PRELOAD=", preload, " BLIXARD_MUTATION=", bug,
+                                           " tests/mutation/simulate ", flags, " 2>&1");
   std::FILE* const program = popen(command.c_str(), "r");
   PCHECK(program != nullptr);
   Outcome outcome;

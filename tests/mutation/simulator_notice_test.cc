@@ -21,8 +21,7 @@ constexpr uint64_t kSeeds = 30;  // several times what the slowest of them takes
 
 bool Fails(int bug, uint64_t seed) {
   const std::string command = absl::StrCat(
-      "BLIXARD_MUTATION=", bug,
-      " ../planted_bugs/tests/mutation/simulator/simulate --history=/dev/null --seeds 1 --start ",
+      "BLIXARD_MUTATION=", bug, " tests/mutation/simulate --history=/dev/null --seeds 1 --start ",
       seed, " >/dev/null 2>&1");
   const int status = std::system(command.c_str());
   CHECK(WIFEXITED(status) && WEXITSTATUS(status) <= 1) << command;

@@ -16,5 +16,5 @@ check() {
 }
 
 check simulate tests/simulation/simulate
-check mutate ../planted_bugs/tests/mutation/tool/mutation_run
+check mutate tests/mutation/mutation_run
 exit $((failures > 0))

@@ -35,15 +35,27 @@ def directory_library(name, files = ["*"], exclude = [], units = [], public = []
             deps = [name],
         )
 
-def _test_program(name, tests, units, deps, **kwargs):
+def program_code(name, **kwargs):
+    """Declares the library NAME_code for the sources of a program, so that //tests/mutation can link them again."""
+    cc_library(
+        name = name + "_code",
+        testonly = True,
+        alwayslink = True,
+        tags = ["manual"],
+        visibility = ["//tests/mutation:__pkg__"],
+        **kwargs
+    )
+    return name + "_code"
+
+def _test_program(name, tests, units, deps, is_small_work, **kwargs):
     if tests:
+        srcs = unity_sources(name, [test + ".cc" for test in tests], units)
         cc_binary(
             name = name,
             testonly = True,
-            srcs = unity_sources(name, [test + ".cc" for test in tests], units),
             tags = ["manual"],  # built for the tests that a run selects
             visibility = ["//tests:__subpackages__"],
-            deps = deps + ["//tests:test_main"],
+            deps = [program_code(name, srcs = srcs, deps = deps + ["//tests:test_main"], is_small_work = is_small_work)],
             **kwargs
         )
 
@@ -101,8 +113,8 @@ def directory_tests(
         settings = dict({"size": "small"}, **defaults)
         settings.update(attributes.get(test, {}))
         if test in standalone:
-            settings["deps"] = deps + settings.get("deps", []) + ["//third_party/system:gtest_main"]
-            cc_test(name = test, srcs = [test + ".cc"], **settings)
+            libraries = deps + settings.pop("deps", []) + ["//third_party/system:gtest_main"]
+            cc_test(name = test, deps = [program_code(test, srcs = [test + ".cc"], deps = libraries)], **settings)
         else:
             native.sh_test(
                 name = test,

@@ -16,3 +16,4 @@ blixardd --version
 apt-get purge --yes blixard
 
 tools/test "$@"
+[[ $* == *//* ]] || tools/test --guards "$@"
