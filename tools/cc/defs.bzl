@@ -2,13 +2,14 @@
 
 They are Bazel's own rules, with two additions:
 
-- Under --config=opt and --config=quick they use a precompiled header of the system's libraries. Under the latter, most
+- Under --config=opt and --config=quick they use a precompiled header (header_sets.bzl). Under the latter, most
   tests are not optimized. Targets with their own `copts` are left alone, because the header needs matching flags.
 - `is_small_work = True` marks code that takes far longer to optimize than to run. It is compiled at -O1 instead of -O2,
   and at -O0 under --config=quick.
 """
 
 load("@rules_cc//cc:defs.bzl", _cc_binary = "cc_binary", _cc_library = "cc_library", _cc_test = "cc_test")
+load(":header_sets.bzl", "choose_header_sets")
 
 _WITH_CLANG = "//tools/cc:headers_are_precompiled"
 _WITH_GCC = "//tools/cc:headers_are_precompiled_by_gcc"
@@ -20,6 +21,15 @@ GCC_HEADER_OPTIONS = ["-DGLOG_USE_GLOG_EXPORT", "-Winvalid-pch"]
 # with the wrong instance's size.
 _GCC_OPTIONS = GCC_HEADER_OPTIONS + ["-fno-ipa-icf"]
 
+# The dependency file must list the sources of a precompiled header, by relative paths. Otherwise Bazel would not
+# compile its users again after one of them has changed.
+_CLANG_DEPENDENCIES = ["-Xclang", "-isysroot", "-Xclang", "."]
+_GCC_DEPENDENCIES = ["-fpch-deps"]
+
+# clang would reject a header that was precompiled at -O1, although it differs only in the macros __OPTIMIZE__ and
+# __NO_INLINE__. Bazel already ensures that the header is up to date.
+_UNOPTIMIZED = ["-O0", "-Xclang", "-fno-validate-pch"]
+
 _TEST_DIRECTORIES = ["bench", "examples", "tests"]
 
 # Tests that compute for longer than it takes to optimize them.
@@ -29,13 +39,6 @@ _OPTIMIZED_TESTS = (
     "tests/scheduler",
     "tests/simulation",
 )
-
-def _uses_grpc(package, deps):
-    """Whether a target probably includes gRPC or protobuf."""
-    directories = package.split("/")
-    if "rpc" not in directories and "integration" not in directories:
-        return False
-    return type(deps) != "list" or any(["grpc" in dep or "proto" in dep for dep in deps])
 
 def _with_options(arguments):
     """Returns a rule's arguments with the compiler options and dependencies that the configuration asks for."""
@@ -48,10 +51,9 @@ def _with_options(arguments):
     parses_flags = type(deps) == "list" and "//third_party/system:cli11" in deps  # slow to optimize
     is_unoptimized = is_small_work or parses_flags or (is_test and not package.startswith(_OPTIMIZED_TESTS))
 
-    # The targets in //tools/cc. g++'s files are too large to be worth variants for tests.
-    base = "grpc" if _uses_grpc(package, deps) else "system"
-    gcc = base + "_gcc"
-    clang = base + ("_tests" if is_test else "") + ("_unoptimized" if is_unoptimized else "")
+    sets = choose_header_sets(package, deps if type(deps) == "list" else [])
+    gcc = sets.gcc + "_gcc"
+    clang = sets.clang
 
     repository = native.repository_name()[1:]  # empty in this workspace
     home = "//tools/cc:"
@@ -60,7 +62,8 @@ def _with_options(arguments):
         repository = ""
 
     # g++ 14 rejects a header of -O2 at -O1, because of -munroll-only-small-loops, and parses its text instead.
-    gcc_options = _GCC_OPTIONS + (["-Wno-invalid-pch"] if is_small_work else [])
+    gcc_options = _GCC_OPTIONS + _GCC_DEPENDENCIES + (["-Wno-invalid-pch"] if is_small_work else [])
+    clang_options = _CLANG_DEPENDENCIES + (_UNOPTIMIZED if is_unoptimized else [])
     directory = "$(BINDIR)/%stools/cc/" % ("external/%s/" % repository if repository else "")
     return dict(
         arguments,
@@ -68,7 +71,7 @@ def _with_options(arguments):
             "//tools/cc:optimized": ["-O1"] if is_small_work else [],
             "//conditions:default": [],
         }) + select({
-            _WITH_CLANG: ["-include-pch", directory + clang + ".pch"] + (["-O0"] if is_unoptimized else []),
+            _WITH_CLANG: ["-include-pch", directory + clang + ".pch"] + clang_options,
             _WITH_GCC: ["-include", directory + gcc + ".flat.h"] + gcc_options,
             "//conditions:default": [],
         }),

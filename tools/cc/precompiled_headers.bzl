@@ -1,4 +1,4 @@
-"""System headers that are parsed once, with the flags of the build, for many files."""
+"""Headers that are parsed once, with the flags of the build, for many files."""
 
 load("@bazel_tools//tools/build_defs/cc:action_names.bzl", "CPP_COMPILE_ACTION_NAME")
 load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
@@ -11,9 +11,12 @@ def _precompiled_headers_impl(ctx):
         requested_features = ctx.features,
         unsupported_features = ctx.disabled_features,
     )
+    deps = ctx.attr.deps + ([ctx.attr.base] if ctx.attr.base else [])
+    included = cc_common.merge_cc_infos(cc_infos = [dep[CcInfo] for dep in deps]).compilation_context
     variables = cc_common.create_compile_variables(
         feature_configuration = features,
         cc_toolchain = toolchain,
+        quote_include_directories = included.quote_includes,
         user_compile_flags = ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts + ctx.attr.copts,
     )
     arguments = ctx.actions.args()
@@ -30,16 +33,19 @@ def _precompiled_headers_impl(ctx):
     header = ctx.actions.declare_file(ctx.label.name + ".flat.h")
     if ctx.attr.for_gcc:
         output = ctx.actions.declare_file(header.basename + ".gch")
+        arguments.add_all(["-MD", "-MF", "/dev/null"])  # records the included files for -fpch-deps
         arguments.add_all(["-xc++-header", header, "-o", output])
     else:
         # Templates are instantiated here rather than in each file. The output is reproducible, and has no path of this
-        # build because clang reads standard input.
+        # build: clang reads standard input, and records our headers relative to the working directory.
         output = ctx.actions.declare_file(ctx.label.name + ".pch")
         arguments.add_all(["-fpch-instantiate-templates", "-Xclang", "-fno-pch-timestamp"])
+        arguments.add_all(["-relocatable-pch", "-isysroot", "/proc/self/cwd"], before_each = "-Xclang")
+        arguments.add_all(ctx.files.base, before_each = "-include-pch")
         arguments.add_all(["-xc++-header", "-", "-o", output])
 
     # The libraries' versions are in their defines. As flags, g++ would demand them of every user of the output.
-    versions = [define for dep in ctx.attr.deps for define in dep[CcInfo].compilation_context.defines.to_list()]
+    versions = included.defines.to_list()
     ctx.actions.run_shell(
         command = 'cat {parts} >{header} && PWD=/proc/self/cwd "$@" <{header}  # {versions}'.format(
             header = header.path,
@@ -48,24 +54,26 @@ def _precompiled_headers_impl(ctx):
         ),
         arguments = [arguments],
         use_default_shell_env = True,
-        inputs = depset(ctx.files.headers, transitive = [toolchain.all_files]),
+        inputs = depset(ctx.files.headers, transitive = [included.headers, toolchain.all_files]),
         outputs = [header, output],
         mnemonic = "PrecompileHeaders",
     )
+    headers = depset([header, output], transitive = [included.headers])
     return [
         DefaultInfo(files = depset([output])),
-        CcInfo(compilation_context = cc_common.create_compilation_context(headers = depset([header, output]))),
+        CcInfo(compilation_context = cc_common.create_compilation_context(headers = headers)),
     ]
 
 precompiled_headers = rule(
     implementation = _precompiled_headers_impl,
     attrs = {
+        "base": attr.label(doc = "The precompiled header that this one extends. Only for clang."),
         "copts": attr.string_list(doc = "The options of the files that use the result."),
         "deps": attr.label_list(doc = "The libraries that the headers belong to.", providers = [CcInfo]),
         "for_gcc": attr.bool(),
         "headers": attr.label_list(
             allow_files = [".h"],
-            doc = "Files of #include lines, in order. They may name only system headers.",
+            doc = "Files of #include lines, in order.",
             mandatory = True,
         ),
         "_cc_toolchain": attr.label(default = "@bazel_tools//tools/cpp:current_cc_toolchain"),

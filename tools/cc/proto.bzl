@@ -3,7 +3,6 @@
 Bazel's cc_proto_library would use the embedding project's protobuf module, which need not match the system's gRPC.
 """
 
-load("@rules_cc//cc:defs.bzl", plain_cc_library = "cc_library")
 load("//tools/cc:defs.bzl", "cc_library")
 
 def _generate(name, proto, imports, suffix, generator):
@@ -25,7 +24,7 @@ def cc_message_library(name, proto, imports = [], deps = [], **kwargs):
     """The messages of `proto`. `imports` are the files that it imports, and `deps` their message libraries."""
     source, header = _generate(name, proto, imports, ".pb", "--cpp_out")
     deps = deps + ["//third_party/system:protobuf"]
-    plain_cc_library(name = name, srcs = [source], hdrs = [header], deps = deps, **kwargs)
+    cc_library(name = name, srcs = [source], hdrs = [header], deps = deps, **kwargs)
 
 def cc_grpc_library(name, proto, deps, imports = [], **kwargs):
     """The service stubs of `proto`. `deps` holds its message library."""

@@ -1,0 +1,2 @@
+// For code that parses flags.
+#include <CLI/CLI.hpp>
