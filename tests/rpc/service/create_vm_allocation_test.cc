@@ -4,7 +4,8 @@
 // Every thread of the process counts, except the client's. Timers, snapshots, segment rollover and
 // the growth of pools and tables do allocate, but not per request. Instead of exempting their call
 // sites, the test repeats rounds of kCalls consecutive calls until one has no allocation at all.
-// Code that allocates even once per kCalls calls therefore fails it.
+// Code that allocates even once per kCalls calls therefore fails it. Slow timers wait for the end
+// of a round, because on a busy machine no round would fit between two of them.
 #include <dlfcn.h>
 #include <gtest/gtest.h>
 
@@ -26,6 +27,7 @@
 #include "scheduler/replicated/store/change_feed.h"
 #include "tests/rpc/service/prepared_client.h"
 #include "tests/rpc/service/service_cluster.h"
+#include "tests/rpc/service/timer_hold.h"
 
 namespace blixard::rpc {
 namespace {
@@ -197,6 +199,7 @@ class CreateVmAllocationTest : public ServiceCluster {
   }
 
   Round Measure(PreparedClient& client, size_t in_flight) {
+    const TimerHold hold;
     CountsByStack before = CollectCounts();
     EXPECT_TRUE(
         SetAllocationTracking(memory::AllocationTracking::kAllSites, {.max_frames = 12}).ok());
