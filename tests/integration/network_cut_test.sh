@@ -96,6 +96,14 @@ acknowledged() { grep -c '"status":"ok"' history.jsonl 2>/dev/null; }
 has_acknowledged() { [ "0$(acknowledged)" -gt "$1" ]; }
 has_acknowledged_or_ended() { has_acknowledged "$1" || ! kill -0 "${running[clients]}" 2>/dev/null; }
 
+# The end of the load excuses a lack of progress only if less than half of it was left.
+await_progress() {
+  local begin=$SECONDS
+  served=$(acknowledged)
+  await 60 has_acknowledged_or_ended $((served + 50))
+  has_acknowledged $((served + 50)) || [ "$begin" -ge "$midpoint" ] || fail "the clients made no progress"
+}
+
 make_network
 for id in 1 2 3; do serve "$id"; done
 await 60 has_leader_after 0 || exit 1
@@ -105,6 +113,7 @@ for seconds in 14 60; do
   ip netns exec "$prefix-9" "$raft_kv_client" --replicas 10.77.0.1:9000,10.77.0.2:9000,10.77.0.3:9000 \
     --seconds "$seconds" --history history.jsonl >clients 2>&1 &
   running[clients]=$!
+  midpoint=$((SECONDS + seconds / 2))
   await 60 has_acknowledged_or_ended 100
 
   for ways in one both; do
@@ -116,20 +125,19 @@ for seconds in 14 60; do
     done
     await 60 has_leader_after "$before"
     [ "$(who_leads)" != "$leader" ] || fail "want another leader than $leader, who is cut off $ways way"
-    served=$(acknowledged)
-    await 60 has_acknowledged_or_ended $((served + 50))
+    await_progress
     for peer in $(others "$leader"); do
       heal "$leader" "$peer"
       [ "$ways" = one ] || heal "$peer" "$leader"
     done
-    served=$(acknowledged)
-    await 60 has_acknowledged_or_ended $((served + 50))
+    await_progress
   done
   wait "${running[clients]}" || fail "clients: $(cat clients)"
   cat clients
   said=$("$check_history" history.jsonl 2>&1) || fail "history: $said"
   grep -q linearizable <<<"$said" || fail "history: $said"
   has_acknowledged $((served + 50)) && break
+  echo "the cuts outlasted a load of $seconds s"
 done
 has_acknowledged $((served + 50)) || fail "want acknowledged operations during and after each cut"
 

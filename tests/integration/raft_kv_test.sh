@@ -135,6 +135,7 @@ for seconds in 8 24 72; do
   rm -f history.jsonl
   "$raft_kv_client" --replicas "$replicas" --seconds "$seconds" --history history.jsonl >clients 2>&1 &
   clients=$!
+  midpoint=$((SECONDS + seconds / 2))
   await 120 has_operations_or_ended
   sleep 1
   first_term=$(term)
@@ -144,13 +145,15 @@ for seconds in 8 24 72; do
   kill -9 "${running[$killed]}"
   wait "${running[$killed]}" 2>/dev/null
   await 120 has_leader_after "$first_term"
+  elected=$SECONDS
   sleep 1
   serve "$killed"
   await 120 has_starts $((started + 1))
   wait "$clients" || fail "clients: $(cat clients)"
   cat clients
   expect 0 "linearizable" "$check_history" history.jsonl
-  served_after_kill && break
+  if served_after_kill || [ "$elected" -lt "$midpoint" ]; then break; fi
+  echo "the election came too late for a load of $seconds s"
 done
 [ "$before" -gt 0 ] || fail "want operations before the leader was killed"
 served_after_kill || fail "want operations after the leader was killed"
