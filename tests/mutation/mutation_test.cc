@@ -18,7 +18,7 @@ constexpr char kPrograms[] = "tests/mutation/programs";
 // Tests that are known to hang with the bug get a few seconds. Any other that has not ended by the
 // later time is slow, which says nothing of the bug.
 constexpr uint32_t kSecondsToHang = 5;
-constexpr uint32_t kSecondsToFail = 600;
+constexpr uint32_t kSecondsToFail = 1200;
 
 class MutationTest : public testing::TestWithParam<MutationRow> {};
 

@@ -114,7 +114,9 @@ def directory_tests(
         settings.update(attributes.get(test, {}))
         if test in standalone:
             libraries = deps + settings.pop("deps", []) + ["//third_party/system:gtest_main"]
-            cc_test(name = test, deps = [program_code(test, srcs = [test + ".cc"], deps = libraries)], **settings)
+            options = {key: settings.pop(key) for key in ["copts", "defines", "local_defines"] if key in settings}
+            code = program_code(test, srcs = [test + ".cc"], deps = libraries, **options)
+            cc_test(name = test, deps = [code], **settings)
         else:
             native.sh_test(
                 name = test,

@@ -198,6 +198,7 @@ TEST(OperationsSimulationTest, NoVmRunsTwiceAndEveryOperationEnds) {
   FLAGS_minloglevel = google::GLOG_FATAL;  // the replicas log every injected fault
   const uint64_t first = FromEnvironment("BLIXARD_FIRST_SEED", 1);
   const uint64_t seeds = FromEnvironment("BLIXARD_SEEDS", kDefaultSeeds);
+  ASSERT_GT(seeds, 0U);
   Coverage coverage;
   uint64_t transfers = 0;
   uint64_t reboots = 0;
