@@ -131,6 +131,15 @@ class LintTest(unittest.TestCase):
         self.expect(1, "14 files, 0 cached, 2 failed")
         self.expect(1, "undeclared identifier 'absl'")
 
+    def test_macro_survives_a_parameter_of_its_name_in_a_later_layer(self):
+        self.write("outer.h", "#pragma once\n#include <string>\n#define SAME(x) x\n")
+        self.write("inner.h", '#pragma once\n#include "absl/status/status.h"\nvoid Set(int SAME);\n')
+        for name in "abcdefgh":
+            self.write(f"outer_{name}.cc", '#include "outer.h"\n')
+        for name in "abc":
+            self.write(f"inner_{name}.cc", '#include "outer.h"\n#include "inner.h"\nint one = SAME(1);\n')
+        self.expect(0, "13 files, 0 cached, 0 failed")
+
     def test_unreached_file_fails(self):
         self.write("new.cc", CLEAN)
         self.expect(1, "new.cc: not analyzed", "--seconds", "0")

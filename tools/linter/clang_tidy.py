@@ -17,6 +17,9 @@ TIDY = "clang-tidy-19"
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)[">]', re.MULTILINE)
 # System headers that no macro of the including file configures: the standard library's, and those of these libraries.
 SELF_CONTAINED = re.compile(r"[a-z_]+|(absl|fmt|glog|gmock|gtest|google|grpcpp)/.*\.h|(CLI|nlohmann)/.*\.hpp")
+# In a chain, clang 19 loses an earlier layer's macro if a later layer declares its name, unless that layer also defines
+# it again. libstdc++'s __N is a parameter in the x86 intrinsics.
+KEEP_MACROS = '#pragma push_macro("__N")\n#pragma pop_macro("__N")\n'
 CACHE_SECONDS = 30 * 24 * 3600
 
 
@@ -105,7 +108,7 @@ class ClangTidy:
         return self.precompiled[layer].result() if layer else self.flags
 
     def precompile(self, layer: Layer, source: Path) -> list[str]:
-        source.write_text("".join(f'#include "{header}"\n' for header in sorted(layer.headers)))
+        source.write_text("".join(f'#include "{header}"\n' for header in sorted(layer.headers)) + KEEP_MACROS)
         pch = str(source.with_suffix(".pch"))
         inherited = self.flags_of(layer.parent)
         command = ["clang++-19", *inherited, "-w", "-fpch-instantiate-templates", "-xc++-header", str(source)]
@@ -123,6 +126,8 @@ class ClangTidy:
         except subprocess.TimeoutExpired:
             print(f"{name}: not analyzed within the time limit", flush=True)
             return False
+        if result.returncode != 0 and layer and "[clang-diagnostic-error]" in result.stdout:
+            return self.analyze(name, None)  # the precompiled headers may be at fault
         if result.returncode != 0:
             print(f"{result.stdout}{name}: clang-tidy exited with {result.returncode}", flush=True)
             return False

@@ -37,7 +37,7 @@ def find_best_layer(headers_by_file: dict[str, set[str]], parent: Layer | None) 
         for header in headers:
             users[header].append(name)
     candidates = (Layer(parent, set.intersection(*(headers_by_file[name] for name in files)), list(files))
-                  for files in sorted(set(map(tuple, users.values()))))
+                  for files in sorted({tuple(names) for names in users.values()}))
     best = max(candidates, key=saving_of, default=None)
     return best if best and saving_of(best) > 0 else None
 
