@@ -126,8 +126,9 @@ class ClangTidy:
         except subprocess.TimeoutExpired:
             print(f"{name}: not analyzed within the time limit", flush=True)
             return False
-        if result.returncode != 0 and layer and "[clang-diagnostic-error]" in result.stdout:
-            return self.analyze(name, None)  # the precompiled headers may be at fault
+        # clang 19 misreads a few chains, so a crash or a compiler error counts only without any layer.
+        if layer and (result.returncode < 0 or "[clang-diagnostic-error]" in result.stdout):
+            return self.analyze(name, layer.parent)
         if result.returncode != 0:
             print(f"{result.stdout}{name}: clang-tidy exited with {result.returncode}", flush=True)
             return False
