@@ -1,7 +1,8 @@
 """The precompiled headers, and the choice of one for each target.
 
 A name lists files of this directory: "system_grpc" holds system.h and grpc.h. With clang, it extends the precompiled
-header whose name lacks the last part, so each file is parsed only once per chain.
+header whose name lacks the last part, so each file is parsed only once per chain. Keep chains to five parts: clang 19
+has crashed on one of six (https://github.com/llvm/llvm-project/issues/122285).
 """
 
 # The libraries whose headers each file includes.
