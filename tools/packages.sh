@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # The project's dependencies. Sourced by the commands in tools/.
-#   ensure_packages install|refuse [programs|agent|vms|browser|all|test|lint]
+#   ensure_packages install|refuse [programs|agent|vms|browser|all|test|chaos|lint]
 # Installs missing packages on Debian 12 and 13, unless told to refuse. On other systems it only checks. "programs" is
 # the subset that blixardd and blixardctl need, "agent" adds what blixard-agent needs, and "vms" also libvirtd and QEMU.
 # Writes to standard error; exits with 2 if something is still missing.
 # shellcheck source=tools/search_paths.sh
 . "$(dirname "${BASH_SOURCE[0]}")/search_paths.sh"
 
-# blixard_packages [programs|agent|vms|browser|all|test|lint]
+# blixard_packages [programs|agent|vms|browser|all|test|chaos|lint]
 # Prints: Debian package, how to detect it elsewhere (see is_available), purpose.
 blixard_packages() {
   cat <<'LIST'
@@ -44,7 +44,7 @@ LIST
   [ "${1:-all}" = programs ] || cat <<'LIST'
 libvirt-dev              module:libvirt              the node agent
 LIST
-  [[ ${1:-all} != @(all|test|lint) ]] || cat <<'LIST'
+  [[ ${1:-all} != @(all|test|chaos|lint) ]] || cat <<'LIST'
 clang-19                 program:clang-19            compiler for tests and sanitizers
 libclang-rt-19-dev       -                           sanitizer runtimes and libFuzzer
 lld-19                   -                           linker for clang
@@ -63,10 +63,18 @@ clang-format-19          program:clang-format-19     tools/format
 clang-tidy-19            program:clang-tidy-19       tools/lint
 shellcheck               program:shellcheck          tools/lint
 LIST
-  [ "${1:-all}" != test ] || cat <<'LIST'
+  [[ ${1:-all} != @(test|chaos) ]] || cat <<'LIST'
 python3-grpcio           python:grpc                 tests of the Python client
 python3-protobuf         python:google.protobuf      tests of the Python client
 openssl                  program:openssl             test certificates
+LIST
+  [ "${1:-all}" != chaos ] || cat <<'LIST'
+python3-cryptography     python:cryptography         certificates that expire within seconds
+iproute2                 program:ip                  the network of tools/chaos
+util-linux               program:unshare             its namespaces
+mount                    program:mount               its volumes
+qemu-utils               program:qemu-img            the shipped template programs
+genisoimage              program:genisoimage         the shipped template programs
 LIST
   [ "${1:-all}" != lint ] || cat <<'LIST'
 git                      program:git                 tools/lint
@@ -113,7 +121,7 @@ is_available() {
 # The pkg-config modules in the list.
 blixard_modules() { blixard_packages all | sed -n 's/.* module:\([^ ]*\).*/\1/p'; }
 
-# missing_packages programs|agent|vms|browser|all|test|lint   prints the rows of blixard_packages that this system lacks.
+# missing_packages programs|agent|vms|browser|all|test|chaos|lint   prints the rows that this system lacks.
 missing_packages() {
   local package probe purpose debian=yes headers=
   is_supported_debian || { debian=no; headers=$(blixard_modules | header_search_path); }

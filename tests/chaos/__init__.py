@@ -1,0 +1,1 @@
+"""Runs the real programs under random faults, and checks the guarantees. See README.md."""

@@ -1,0 +1,58 @@
+from ..history import Kind
+from .fixtures import CheckTest, call, guest, restore, span
+
+
+class FenceTest(CheckTest):
+    fence = span(Kind.FENCE_COMMAND, "a", 50, 50, caller="r1")
+
+    def test_only_a_host_in_trouble_is_fenced(self) -> None:
+        self.fires("4 unexplained-fence", self.fence)
+        self.fires("4 unexplained-fence", self.fence, span(Kind.AGENT_DOWN, "a", 1, 20), span(Kind.AGENT_DOWN, "b", 1))
+        self.quiet(self.fence, span(Kind.AGENT_DOWN, "a", 38, 49))
+        self.quiet(self.fence, span(Kind.ISOLATED, "a", 20, 35))
+
+    def test_trouble_of_the_cluster_is_a_cause_but_no_excuse(self) -> None:
+        self.fires("4 expired-certificate-fenced", self.fence, span(Kind.CERTIFICATE_EXPIRED, "a", 38))
+        self.fires("4 unexplained-fence", self.fence, span(Kind.CERTIFICATE_EXPIRED, "b", 38))
+        self.fires("4 agent-stuck-on-empty-replica", self.fence, span(Kind.EMPTY_VOLUME, "r2", 30))
+        self.fires("4 stale-fence-after-blocked-log", self.fence, span(Kind.LOG_BLOCKED, "r1", 10, 49.9))
+
+    def test_drained_host_may_stay_off(self) -> None:
+        parts = self.fence, span(Kind.DRAINED, "a", 38), span(Kind.AGENT_DOWN, "a", 38)
+        self.fires("4 unexplained-fence-of-drained-host", *parts)
+        self.fires("4 drained-host-with-reservation-fenced", *parts, call(Kind.RESERVE, "a", 10))
+        self.quiet(*parts, restore(39, backup=1))
+
+    def test_fence_spares_the_quorum(self) -> None:
+        off = span(Kind.POWER_OFF, "a", 50, by="fence", replica="r1")
+        lost = span(Kind.REPLICA_DOWN, "r2", 30)
+        self.fires("5 fence-ignores-quorum", off, lost, span(Kind.REPLICA_DOWN, "r1", 50.001))
+        self.quiet(off)
+        self.quiet(off, span(Kind.REPLICA_DOWN, "r2", 49))
+        self.quiet(off, span(Kind.EMPTY_VOLUME, "r1", 30))
+        self.quiet(span(Kind.POWER_OFF, "a", 50, by="fault", replica="r1"), lost)
+
+
+class MaintenanceTest(CheckTest):
+    def test_stop_needs_consent(self) -> None:
+        stopped = guest("a", 30, 50, ended_by="agent")
+        self.fires("5 unexplained-stop", stopped)
+        self.fires("5 unexplained-stop", stopped, call(Kind.DRAIN, "a", 45, fallback=0))
+        self.fires("5 unexplained-stop", stopped, call(Kind.STOP, "vm", 1), call(Kind.START, "vm", 25))
+        self.quiet(stopped, call(Kind.STOP, "vm", 45))
+        self.quiet(stopped, call(Kind.ROLLOUT, "", 45, hosts=["a"], fallback=2))
+
+    def test_host_is_empty_when_it_reboots(self) -> None:
+        off = span(Kind.POWER_OFF, "a", 50, by="maintenance", guests=["vm#1"])
+        early = span(Kind.MAINTENANCE_COMMAND, "a", 42, 42, patch="return_early")
+        self.fires("5 unexplained-guests-after-drain", off)
+        self.fires("5 host-refilled-before-reboot", off, early)
+        self.quiet(off, early, span(Kind.AGENT_DOWN, "a", 43, 44))
+        self.quiet(span(Kind.POWER_OFF, "a", 50, by="maintenance", guests=[]), early)
+
+    def test_rollout_stops_after_a_bad_patch(self) -> None:
+        parts = (call(Kind.ROLLOUT, "", 5, hosts=["a", "b"], parallel=1), guest("a", 1, 8, ended_by="migration"),
+                 span(Kind.MAINTENANCE_COMMAND, "a", 10, 12, patch="damage"), span(Kind.MAINTENANCE_COMMAND, "b", 20))
+        self.fires("5 rollout-continues-after-bad-patch", *parts, span(Kind.TEMPLATES_LOST, "a", 10))
+        self.quiet(*parts, span(Kind.TEMPLATES_LOST, "a", 10, 15))
+        self.quiet(*parts, span(Kind.TEMPLATES_LOST, "a", 10), call(Kind.RESUME, "a", 15))

@@ -1,0 +1,86 @@
+"""Guarantees 2 and 3: a VM never runs twice, and no disk is booted or destroyed for a VM that does not own it."""
+from collections.abc import Iterator
+
+from ..history import FOREVER, History, Kind, Outcome, Span, name_of
+from .violation import Violation
+
+
+def accepts_two_copies(history: History, identity: str) -> bool:
+    return any(create["restart_without_fence"] for create in history.find(Kind.CREATE, subject=name_of(identity)))
+
+
+def ran_beside_copy(history: History, guest: Span, at: float) -> bool:
+    """Whether, before that time, the guest has run on one of two hosts with the same node name."""
+    return any(guest["host"] in (copied.subject, copied["copy"])
+               for copied in history.find(Kind.COPIED, start=guest.start, end=at))
+
+
+def check_single_copy(history: History) -> Iterator[Violation]:
+    for second in history.find(Kind.GUEST):
+        for first in history.find(Kind.GUEST, subject=second.subject, end=second.start):
+            if first is second or first.end <= second.start or accepts_two_copies(history, second.subject):
+                continue
+            is_copied = ran_beside_copy(history, first, second.start)
+            yield Violation(2, "two-hosts-share-node-name" if is_copied else "unexplained-second-copy", second.start,
+                            f"{second.subject} started on {second['host']} while it ran on {first['host']}",
+                            (name_of(second.subject),))
+
+
+def is_of_old_cluster(history: History, identity: str, at: float) -> bool:
+    """Whether the cluster was reinstalled between the VM's first boot and that time."""
+    boots = history.find(Kind.GUEST, subject=identity)
+    return bool(boots and history.find(Kind.RESET, subject="reinstall", start=boots[0].start, end=at))
+
+
+def check_boots(history: History) -> Iterator[Violation]:
+    for guest in history.find(Kind.GUEST):
+        if (owner := guest["found"]) not in ("", guest.subject):
+            is_old = is_of_old_cluster(history, owner, guest.start)
+            yield Violation(3, "new-cluster-boots-old-disk" if is_old else "unexplained-foreign-disk", guest.start,
+                            f"{guest.subject} booted the disk of {owner}", (name_of(guest.subject), name_of(owner)))
+
+
+def find_deletions(history: History, identity: str, end: float) -> list[Span]:
+    """The requests up to then with which a user meant to delete this VM, rather than a namesake."""
+    return [each for each in history.find(Kind.DELETE, subject=name_of(identity), end=end)
+            if each["outcome"] != Outcome.FAILED
+            and (not each["vm_id"] or identity == f"{each.subject}#{each['vm_id']}")]
+
+
+def check_destruction(history: History) -> Iterator[Violation]:
+    for disk in history.find(Kind.DISK):
+        name = name_of(disk.subject)
+        if disk["in_use"]:
+            yield Violation(3, "unexplained-destruction-in-use", disk.end,
+                            f"the disk of {disk.subject} was destroyed while its guest ran", (name,))
+        elif disk.end < FOREVER and not find_deletions(history, disk.subject, disk.end):
+            if is_of_old_cluster(history, disk.subject, disk.end):
+                cause = "new-cluster-destroys-old-disk"
+            elif any(each["prompt"] for each in history.find(Kind.DELETE, subject=name, end=disk.end)):
+                cause = "prune-deletes-namesake"
+            else:
+                cause = "unexplained-destruction"
+            yield Violation(3, cause, disk.end,
+                            f"the disk of {disk.subject} was destroyed, although no user has deleted that VM", (name,))
+
+
+def check_releases(history: History) -> Iterator[Violation]:
+    """A deletion that says that it has released the disks has done so. Covers the VMs whose names are unique."""
+    for released in history.find(Kind.RELEASED):
+        name, at = released.subject, released.start
+        deletions = history.find(Kind.DELETE, subject=name)
+        if not deletions or history.find(Kind.RESET, start=deletions[0].start, end=at):
+            continue
+        for create in history.find(Kind.CREATE, subject=name):
+            for disk in history.find(Kind.DISK, start=at, end=at):
+                if name_of(disk.subject) == name:
+                    yield Violation(3, explain_leak(history, create, disk, at), at,
+                                    f"the disks of {name} are said to be released, but {disk['path']} exists", (name,))
+
+
+def explain_leak(history: History, create: Span, disk: Span, at: float) -> str:
+    guest = next(each for each in history.find(Kind.GUEST, subject=disk.subject) if each["disk"] == disk["path"])
+    releasers = {run["host"] for run in history.find(Kind.RELEASE_PROGRAM, subject=disk.subject, end=at)}
+    if create["template_name"] == "local" and releasers - {guest["host"]}:
+        return "release-on-host-without-disk"
+    return "unexplained-leak"

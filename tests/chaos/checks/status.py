@@ -1,0 +1,179 @@
+"""Guarantees 6 and 8: dead hosts are noticed and recovered, and the cluster's status is true."""
+import itertools
+from collections.abc import Iterator
+
+from ..history import LEASE_S, History, Kind, Span, Status, name_of
+from .violation import REPLICA_LOST, REPLICA_TROUBLE, Violation, find_sustained, shares_node_name
+
+# The loss of the replica that relays a node's heartbeats adds one lease to each of the first two.
+DETECTION_S = 3 * LEASE_S
+RECOVERY_S = 4 * LEASE_S
+PROBLEM_S = 3 * LEASE_S
+STEP_S = 300 + PROBLEM_S  # for a VM whose start, stop or migration is in progress
+STALE_STATUS_S = 12  # for which readiness and failure tolerance may lag behind
+DRILL_S = 15
+
+# Problems of these kinds say nothing about VMs and nodes that they do not name. Any other kind may be a cause.
+LOCAL_PROBLEMS = {"DUPLICATED_VM", "SILENT_NODE", "FENCED_NODE", "UNHEALTHY_NODE", "OVERFULL_NODE", "FAILED_VM",
+                  "PAUSED_VM", "BLOCKED_VM", "UNKNOWN_GUESTS"}
+
+
+def is_listed(status: Status, *names: str, ignored: tuple[str, ...] = ()) -> bool:
+    """Whether a problem names one of these, or may be the cause of their trouble."""
+    return any(kind not in LOCAL_PROBLEMS or set(names) & set(subjects)
+               for kind, subjects in status.problems.items() if kind not in ignored)
+
+
+def state_of(status: Status, host: str) -> str:
+    return str(status.nodes.get(host, {}).get("state"))
+
+
+def lasts(span: Span, status: Status) -> bool:
+    return span.start < status.start and status.end < span.end
+
+
+def is_down(history: History, status: Status, identity: str) -> bool:
+    """Whether the VM should run, but no guest of it has executed since the status before."""
+    vm, since = status.vms.get(name_of(identity)), status.start - LEASE_S / 2
+    guests = history.find(Kind.GUEST, subject=identity, start=since, end=status.end)
+    pauses = history.covering(Kind.PAUSED, subject=identity, start=since, end=status.end)
+    return bool(vm and vm["identity"] == identity and vm["desired"] == "RUNNING" and len(guests) == len(pauses))
+
+
+def explain_delay(history: History, host: str, first: Status, last: Status) -> str:
+    """Returns why a dead host is neither noticed nor fenced, or an empty string."""
+    if state_of(last, host) != "READY" and any(
+            reset.subject == "restore" and history.find(Kind.MAINTENANCE_COMMAND, subject=host, end=reset.start)
+            for reset in history.find(Kind.RESET, end=first.start)) and last.nodes[host].get("in_maintenance"):
+        return "restore-keeps-maintenance-mark"
+    if history.find(Kind.NODE_BURST, start=first.start, end=last.end):
+        return "node-overload-extends-all-leases"
+    if history.find(Kind.LOG_BLOCKED, subject=last.leader, start=last.start - 2, end=last.end):
+        return "blocked-log-stops-fencing"
+    return ""
+
+
+def check_detection(history: History) -> Iterator[Violation]:
+    for down in history.find(Kind.AGENT_DOWN, Kind.ISOLATED):
+        host = down.subject
+        for first, last in find_sustained(history, DETECTION_S, lambda status: (
+                lasts(down, status) and state_of(status, host) == "READY" and not is_listed(status, host)
+                and not shares_node_name(history, host, status.end))):
+            yield Violation(6, explain_delay(history, host, first, last) or "unexplained-ready-dead-host", last.end,
+                            f"{host} is still ready, although it has been unreachable since {down.start:.1f} s")
+
+
+def check_recovery(history: History) -> Iterator[Violation]:
+    """A host that has lost power with guests is fenced, and then its VMs leave, unless a problem defers either."""
+    for off in history.find(Kind.POWER_OFF):
+        host = off.subject
+        for identity, is_fenced in itertools.product(off["guests"] or [], (False, True)):
+            name = name_of(identity)
+
+            def is_stranded(status: Status) -> bool:
+                return (lasts(off, status) and is_down(history, status, identity) and status.vms[name]["node"] == host
+                        and (state_of(status, host) == "FENCED") == is_fenced
+                        and not status.vms[name]["stopped_by_drain"]
+                        and not is_listed(status, host, name, ignored=("SILENT_NODE", "FENCED_NODE"))
+                        and not shares_node_name(history, host, status.end))
+            for first, last in find_sustained(history, RECOVERY_S, is_stranded):
+                cause = "" if is_fenced else explain_delay(history, host, first, last)
+                yield Violation(6, cause or "unexplained-missing-recovery", last.end,
+                                f"{identity} is still on {host}, which lost power at {off.start:.1f} s and is "
+                                f"{state_of(last, host)}; no problem defers its recovery", (name,))
+
+
+def has_failed_maintenance(history: History, status: Status, host: str) -> bool:
+    """Whether the last thing done to the host was a maintenance command that failed, and ended its rollout."""
+    work = history.find(Kind.MAINTENANCE_COMMAND, Kind.DRAIN, Kind.RESUME, subject=host, end=status.end)
+    return bool(work and work[-1]["code"] and "MAINTAIN" not in status.operations
+                and not history.find(Kind.RESET, Kind.ROLLOUT, start=work[-1].start, end=status.end))
+
+
+def check_down_vms(history: History) -> Iterator[Violation]:
+    identities = sorted({vm["identity"] for status in history.statuses for vm in status.vms.values()})
+    for identity, bound in itertools.product(identities, (PROBLEM_S, STEP_S)):
+        name = name_of(identity)
+
+        def is_silently_down(status: Status) -> bool:
+            vm = status.vms.get(name)
+            if not vm or is_listed(status, name, vm["node"]) or not is_down(history, status, identity):
+                return False
+            if vm["stopped_by_drain"]:
+                return has_failed_maintenance(history, status, vm["node"])
+            return vm["observed"] != "PENDING" and (bound == STEP_S or vm["observed"] in ("RUNNING", "FAILED"))
+        for first, last in find_sustained(history, bound, is_silently_down):
+            vm = last.vms[name]
+            if vm["stopped_by_drain"]:
+                cause = "failed-maintenance-not-listed"
+            elif history.find(Kind.AGENT_DOWN, Kind.ISOLATED, Kind.CERTIFICATE_EXPIRED, subject=vm["node"],
+                              start=first.start, end=last.end):
+                cause = explain_delay(history, vm["node"], first, last)
+            else:
+                cause = ""
+            yield Violation(8, cause or "unexplained-silent-down-vm", last.end,
+                            f"{identity} has been down since before {first.start:.1f} s and is listed as "
+                            f"{vm['observed']} on {vm['node']}, but no problem names it or a cause", (name,))
+
+
+def check_lost_storage(history: History) -> Iterator[Violation]:
+    """One paused guest may have a bad disk of its own, so this needs at least two."""
+    for lost in history.find(Kind.STORAGE_LOST):
+        host = lost.subject
+
+        def is_overlooked(status: Status) -> bool:
+            paused = [each for each in lost["guests"] if name_of(each) in status.problems.get("PAUSED_VM", [])
+                      and history.covering(Kind.PAUSED, subject=each, start=status.start, end=status.end)]
+            return (lasts(lost, status) and len(paused) > 1 and state_of(status, host) == "READY"
+                    and not any(host in subjects for subjects in status.problems.values())
+                    and not shares_node_name(history, host, status.end))
+        for _, last in find_sustained(history, PROBLEM_S, is_overlooked):
+            yield Violation(8, "host-without-storage-stays-ready", last.end,
+                            f"{host} is ready, although all of its guests have had I/O errors since {lost.start:.1f} s")
+
+
+def check_readiness(history: History) -> Iterator[Violation]:
+    for replica in sorted({probe.subject for probe in history.find(Kind.READ_SET)}):
+        probes = history.find(Kind.READ_SET, subject=replica)
+        for is_wrong, group in itertools.groupby(probes, lambda probe: bool(probe["ready"] and probe["error"])):
+            run = list(group)
+            start = run[0].start
+            if is_wrong and (last := next((each for each in run if each.start - start >= STALE_STATUS_S), None)):
+                yield Violation(8, explain_readiness(history, replica, run[0].end, last.start), last.end,
+                                f"{replica} has been ready since {start:.1f} s, but no read has succeeded there: "
+                                f"{last['error']}", (replica,))
+
+
+def explain_readiness(history: History, replica: str, start: float, end: float) -> str:
+    if history.find(Kind.DISK_FULL, subject=replica, start=start, end=end):
+        return "ready-with-full-disk"
+    if history.find(Kind.LINK_CUT, subject=replica, start=start, end=end):
+        return "ready-without-link-to-leader"
+    return "unexplained-readiness"
+
+
+def check_tolerance(history: History) -> Iterator[Violation]:
+    for claim in history.find(Kind.TOLERANCE):
+        lost = history.covering(*REPLICA_LOST, start=claim.start - STALE_STATUS_S, end=claim.end)
+        if claim["failures"] and lost:
+            yield Violation(8, "unexplained-tolerance", claim.end,
+                            f"cluster health tolerates a failure, although {lost[0].subject} is lost")
+    for drill in history.find(Kind.DRILL):
+        if drill["survived"] or drill.end - drill.start < DRILL_S:
+            continue
+        since = drill["asked"] - STALE_STATUS_S
+        troubles = [each for each in history.find(*REPLICA_TROUBLE, Kind.SETUP, start=drill["asked"], end=drill.end)
+                    if drill.subject not in (each.subject, each["peer"])]
+        # A later fault is a second failure, and a write of any client shows that the cluster has survived.
+        if any(each.start > since for each in troubles) or any(
+                add.ok and drill.start + 1 < add.start and add.end < drill.end for add in history.find(Kind.ADD)):
+            continue
+        yield Violation(8, explain_tolerance(troubles), drill.end, "cluster health tolerated a failure, but no write "
+                        f"has succeeded for {DRILL_S} s after {drill.subject} was killed")
+
+
+def explain_tolerance(troubles: list[Span]) -> str:
+    """`troubles` are those of the two survivors."""
+    causes = {Kind.DISK_FULL: "tolerance-counts-full-disk", Kind.LINK_CUT: "tolerance-ignores-cut-between-followers",
+              Kind.LOG_BLOCKED: "blocked-log-stops-writes"}
+    return next((causes[each.kind] for each in troubles if each.kind in causes), "unexplained-tolerance")

@@ -1,0 +1,84 @@
+from ..history import Kind, Outcome, Span
+from .fixtures import CheckTest, call, guest, restore, span, statuses
+
+SILENT = {"state": "SILENT"}
+
+
+class DeadHostTest(CheckTest):
+    dead = span(Kind.AGENT_DOWN, "a", 10)
+    off = span(Kind.POWER_OFF, "a", 10, by="fault", guests=["vm#1"])
+
+    def test_dead_host_is_noticed(self) -> None:
+        self.fires("6 unexplained-ready-dead-host", self.dead, statuses(0, 40))
+        self.fires("6 node-overload-extends-all-leases", self.dead, statuses(0, 40),
+                   *(call(Kind.NODE_BURST, "b", at) for at in range(10, 40, 5)))
+        self.quiet(self.dead, statuses(0, 25), statuses(25, 40, node=SILENT))
+
+    def test_bound_restarts_after_an_election_or_an_outage(self) -> None:
+        self.quiet(self.dead, statuses(0, 25), statuses(25, 40, term=2))
+        self.quiet(self.dead, statuses(0, 22), statuses(26, 40))
+
+    def test_vms_recover_unless_a_problem_defers_that(self) -> None:
+        stranded = statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a"])
+        self.fires("6 unexplained-missing-recovery", self.off, stranded)
+        self.fires("6 blocked-log-stops-fencing", self.off, stranded, span(Kind.LOG_BLOCKED, "r1", 5))
+        self.fires("6 unexplained-missing-recovery", self.off, stranded, span(Kind.LOG_BLOCKED, "r2", 5))
+        self.quiet(self.off, stranded, guest("b", 25))
+        self.quiet(self.off, statuses(10, 50, node=SILENT, vm={}, MASS_FAILURE=[]))
+
+    def test_restored_maintenance_hides_a_dead_host(self) -> None:
+        self.fires("6 restore-keeps-maintenance-mark, 8 restore-keeps-maintenance-mark", self.dead, self.off,
+                   span(Kind.MAINTENANCE_COMMAND, "a", 1, 4), restore(6, backup=2),
+                   statuses(10, 50, node={**SILENT, "in_maintenance": True}, vm={}))
+
+
+class ProblemsTest(CheckTest):
+    def test_down_vm_is_listed(self) -> None:
+        self.fires("8 unexplained-silent-down-vm", statuses(0, 30, vm={}, FAILED_VM=["other"]))
+        self.quiet(statuses(0, 30, vm={}, FAILED_VM=["vm"]))
+        self.quiet(statuses(0, 30, vm={}, UNHEALTHY_NODE=["a"]))
+        self.quiet(statuses(0, 30, vm={"desired": "STOPPED"}))
+        self.quiet(statuses(0, 30, vm={}), guest("a", 10))
+
+    def test_step_in_progress_gets_five_minutes(self) -> None:
+        self.quiet(statuses(0, 300, vm={"observed": "STARTING"}))
+        self.fires("8 unexplained-silent-down-vm", statuses(0, 330, vm={"observed": "STARTING"}))
+
+    def test_downtime_is_planned_until_the_maintenance_fails(self) -> None:
+        parked = statuses(5, 40, vm={"observed": "STOPPED", "stopped_by_drain": True})
+        self.quiet(parked, span(Kind.MAINTENANCE_COMMAND, "a", 1, 2, code=0))
+        self.fires("8 failed-maintenance-not-listed", parked, span(Kind.MAINTENANCE_COMMAND, "a", 1, 2, code=1))
+
+    def test_host_without_storage_is_listed(self) -> None:
+        parts = (span(Kind.STORAGE_LOST, "a", 0, guests=["x#1", "y#2"]), span(Kind.PAUSED, "x#1", 0),
+                 span(Kind.PAUSED, "y#2", 0))
+        self.fires("8 host-without-storage-stays-ready", *parts, statuses(0, 30, PAUSED_VM=["x", "y"]))
+        self.quiet(*parts, statuses(0, 30, PAUSED_VM=["x", "y"], UNHEALTHY_NODE=["a"]))
+
+
+def failed_reads(seconds: int, *, ready: bool) -> list[Span]:
+    return [call(Kind.READ_SET, "r2", at, Outcome.FAILED, ready=ready, error="timeout") for at in range(seconds)]
+
+
+class ReplicaTest(CheckTest):
+    def test_ready_replica_serves(self) -> None:
+        wrong = failed_reads(20, ready=True)
+        self.fires("8 unexplained-readiness", *wrong)
+        self.fires("8 ready-with-full-disk", *wrong, span(Kind.DISK_FULL, "r2", 0))
+        self.fires("8 ready-without-link-to-leader", *wrong, span(Kind.LINK_CUT, "r2", 0, peer="r1"))
+        self.quiet(*wrong, call(Kind.READ_SET, "r2", 9.5, ready=True, elements=[]))
+        self.quiet(*failed_reads(20, ready=False))
+
+    def test_tolerance_does_not_count_a_lost_voter(self) -> None:
+        claim = span(Kind.TOLERANCE, "", 30, 31, failures=1)
+        self.fires("8 unexplained-tolerance", claim, span(Kind.REPLICA_DOWN, "r2", 10))
+        self.quiet(claim, span(Kind.REPLICA_DOWN, "r2", 29))
+
+    def test_tolerated_failure_is_survived(self) -> None:
+        drill = span(Kind.DRILL, "r1", 31, 47, asked=30)
+        self.fires("8 unexplained-tolerance", drill)
+        self.fires("8 tolerance-counts-full-disk", drill, span(Kind.DISK_FULL, "r2", 10))
+        self.fires("8 tolerance-ignores-cut-between-followers", drill, span(Kind.LINK_CUT, "r2", 10, peer="r3"))
+        self.fires("8 blocked-log-stops-writes", drill, span(Kind.LOG_BLOCKED, "r2", 10))
+        self.quiet(drill, span(Kind.REPLICA_DOWN, "r2", 32))
+        self.quiet(drill, call(Kind.ADD, "x", 40))

@@ -1,0 +1,4 @@
+"""Importing this package registers every fault."""
+from . import clients, hosts, replicas
+
+__all__ = ["clients", "hosts", "replicas"]
