@@ -57,16 +57,20 @@ TEST(BlockingCallsTest, WhatIsRefusedSaysSo) {
 }
 
 TEST(BlockingCallsTest, WithoutAMajorityProposalsEndUnknownAndReadsAreRefused) {
-  ReplicaGroup group(3);
+  // Isolated while it plans the proposal, the leader cannot step down before appending it.
+  ReplicaGroup group({.size = 3, .before_callback = [&group](uint64_t id, Callback callback) {
+                        if (callback == Callback::kPlan) group.Isolate(id, true);
+                      }});
   for (uint64_t id : {1, 2, 3}) group.Start(id);
   const uint64_t leader = group.Elect();
-  group.Isolate(leader, true);
   EXPECT_TRUE(absl::IsUnknown(ProposeAndWait(group.replica(leader), "hello").status()));
   EXPECT_TRUE(absl::IsUnavailable(AwaitReadable(group.replica(leader))));
 }
 
 TEST(BlockingCallsTest, LimitsEndAWait) {
-  ReplicaGroup group(3);
+  // The isolated leader must not step down before the limits expire.
+  ReplicaGroup group(
+      {.size = 3, .configure = [](ReplicaConfig& config) { config.election_ticks = 6000; }});
   for (uint64_t id : {1, 2, 3}) group.Start(id);
   Replica& leader = group.replica(group.Elect());
   EXPECT_TRUE(ProposeAndWait(leader, "hello", absl::Minutes(2)).ok());

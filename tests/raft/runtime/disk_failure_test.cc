@@ -22,6 +22,10 @@
 namespace blixard::raft {
 namespace {
 
+// A tick can start an election or raise the feature level. Both sync the log, and could meet the
+// failure before the test's own write does.
+constexpr absl::Duration kNoTicks = absl::Hours(1);
+
 class NoTransport : public Transport {
   void Send(const Message&) override {}
   void Flush() override {}
@@ -80,21 +84,18 @@ TEST(DiskFailureTest, StopsTheReplicaAndAcknowledgesNothing) {
   std::mutex mutex;
   std::condition_variable failed;
   absl::Status failure;
-  absl::StatusOr<std::unique_ptr<Replica>> started =
-      Replica::Start({.cluster = ClusterId{1},
-                      .id = ReplicaId{1},
-                      .voters = {ReplicaId{1}},
-                      .tick = absl::Milliseconds(5)},
-                     {.storage = storage,
-                      .transport = transport,
-                      .planner = planner,
-                      .state_machine = state_machine,
-                      .leadership = &leadership},
-                     std::move(opened->recovered), [&](const absl::Status& status) {
-                       std::lock_guard lock(mutex);
-                       failure = status;
-                       failed.notify_all();
-                     });
+  absl::StatusOr<std::unique_ptr<Replica>> started = Replica::Start(
+      {.cluster = ClusterId{1}, .id = ReplicaId{1}, .voters = {ReplicaId{1}}, .tick = kNoTicks},
+      {.storage = storage,
+       .transport = transport,
+       .planner = planner,
+       .state_machine = state_machine,
+       .leadership = &leadership},
+      std::move(opened->recovered), [&](const absl::Status& status) {
+        std::lock_guard lock(mutex);
+        failure = status;
+        failed.notify_all();
+      });
   ASSERT_TRUE(started.ok()) << started.status();
   Replica& replica = **started;
   AnswerBox box;
@@ -104,6 +105,7 @@ TEST(DiskFailureTest, StopsTheReplicaAndAcknowledgesNothing) {
     proposal->listener = &box;
     return replica.Propose(proposal);
   };
+  replica.Request({.kind = ReplicaRequest::Kind::kCampaign});
   while (!propose("durable").ok()) absl::SleepFor(absl::Milliseconds(1));
   ASSERT_EQ(box.Await(1)[0].end, ProposalEnd::kCommitted);
 
@@ -137,14 +139,14 @@ TEST(DiskFailureDeathTest, StopFromOnFailureIsAnError) {
     PassThroughPlanner planner;
     JournalStateMachine state_machine;
     std::promise<Replica*> started;
-    auto replica =
-        Replica::Start({.cluster = ClusterId{1}, .id = ReplicaId{1}, .voters = {ReplicaId{1}}},
-                       {.storage = storage,
-                        .transport = transport,
-                        .planner = planner,
-                        .state_machine = state_machine},
-                       std::move(opened->recovered),
-                       [&](const absl::Status&) { started.get_future().get()->Stop(); });
+    auto replica = Replica::Start(
+        {.cluster = ClusterId{1}, .id = ReplicaId{1}, .voters = {ReplicaId{1}}, .tick = kNoTicks},
+        {.storage = storage,
+         .transport = transport,
+         .planner = planner,
+         .state_machine = state_machine},
+        std::move(opened->recovered),
+        [&](const absl::Status&) { started.get_future().get()->Stop(); });
     CHECK(replica.ok()) << replica.status();
     started.set_value(replica->get());
     storage.Fail();

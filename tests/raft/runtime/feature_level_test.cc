@@ -46,9 +46,9 @@ TEST(FeatureLevelTest, StateMachinesAreToldAtTheSameEntry) {
   group.AwaitApplied(10);
 
   group.Stop(3);
+  Serve(group, box, 1);  // the raise can come as soon as the third replica is back
   of_third = 4;
   group.Start(3);
-  Serve(group, box, 1);
   const FeatureLevel common{.raft = 1, .state_machine = 4};
   for (uint64_t id : {1, 2, 3}) AwaitLevel(group, id, common);
   Serve(group, box, 10);

@@ -34,7 +34,8 @@ TEST(FullDiskTest, ProposalsAreRefusedAtTheReserveAndTakenWhenThereIsRoomAgain) 
     accepted += taken.ok();
     return taken;
   };
-  EXPECT_TRUE(propose().ok());
+  ASSERT_TRUE(propose().ok());
+  box.Await(1);
   LeaveRoom(group.disk(1), (64 << 20) - 1);
   ReplicaGroup::Await([&] { return absl::IsResourceExhausted(propose()); }, "a refusal");
   const ReplicaStatus status = group.replica(1).Status();

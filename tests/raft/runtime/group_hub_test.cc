@@ -94,7 +94,9 @@ std::unique_ptr<GroupHub> MakeHub(const GroupHubOptions& options, Transport& wir
 // Two processes; the test sends from the first to the second, whose replicas only count.
 class TwoHubsTest : public ::testing::Test {
  protected:
-  explicit TwoHubsTest(absl::Duration gather = absl::Seconds(1))
+  // Without the sender's thread, only FlushHeartbeats ends a window, however slowly the test runs.
+  TwoHubsTest() : TwoHubsTest(absl::Seconds(1)) { sender_->Stop(); }
+  explicit TwoHubsTest(absl::Duration gather)
       : sender_(MakeHub(OptionsOf(kSelf, gather), wire_)),
         receiver_(MakeHub(OptionsOf(kPeer, gather), wire_)) {
     wire_.Connect(kPeer, *receiver_);

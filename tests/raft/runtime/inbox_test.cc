@@ -260,9 +260,10 @@ TEST(InboxTest, NobodyTakesInThePlaceOfOneWhoIsAtWork) {
   EXPECT_EQ(batch.messages.size(), 1u) << "and it finds what came meanwhile";
 }
 
-TEST(InboxTest, DeadlineWaitsForTheLentTurnToEnd) {
+// Returns false if the deadline passed before a turn was lent, so that nothing was checked.
+bool CheckTurnLentOverDeadline(Clock::duration timeout) {
   Inbox inbox({.proposals = 8, .reads = 8, .messages = 8, .requests = 8});
-  const Clock::time_point deadline = Clock::now() + std::chrono::seconds(2);
+  const Clock::time_point deadline = Clock::now() + timeout;
   std::atomic<bool> taken{false};
   std::thread taker([&] {
     Inbox::Batch batch;
@@ -270,12 +271,26 @@ TEST(InboxTest, DeadlineWaitsForTheLentTurnToEnd) {
     taken = true;
   });
   Inbox::Batch batch;
-  EXPECT_TRUE(BringAndTake(inbox, batch));
-  std::this_thread::sleep_until(deadline + std::chrono::milliseconds(100));
-  EXPECT_FALSE(taken) << "two would be at work";
-  EXPECT_FALSE(inbox.TakeMore({}, /*stay=*/true, batch));
+  bool lent = false;
+  while (!lent && !taken) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    inbox.PushMessageQuietly(AcquireMessage());
+    lent = inbox.TryTake(batch);
+  }
+  if (lent) {
+    std::this_thread::sleep_until(deadline + std::chrono::milliseconds(100));
+    EXPECT_FALSE(taken) << "two would be at work";
+    EXPECT_FALSE(inbox.TakeMore({}, /*stay=*/true, batch));
+  }
   taker.join();
   EXPECT_TRUE(taken);
+  return lent;
+}
+
+TEST(InboxTest, DeadlineWaitsForTheLentTurnToEnd) {
+  for (std::chrono::milliseconds timeout(250); !CheckTurnLentOverDeadline(timeout); timeout *= 2) {
+    ASSERT_LT(timeout, std::chrono::minutes(1)) << "no turn is lent";
+  }
 }
 
 }  // namespace

@@ -78,11 +78,13 @@ TEST(LeadershipTest, HandOverWaitsForAVoterThatAnswers) {
 }
 
 TEST(LeadershipTest, SteppingDownIsNoHandOver) {
-  ReplicaGroup group(
-      {.size = 3, .configure = [](ReplicaConfig& config) { config.election_ticks = 30; }});
+  // Isolated any earlier, the leader could step down before HandOver is called.
+  ReplicaGroup group({.size = 3, .on_send = [&group](const Message& message) {
+                        if (message.type != MessageType::kTimeoutNow) return;
+                        group.Isolate(static_cast<uint64_t>(message.from), true);
+                      }});
   for (uint64_t id : {1, 2, 3}) group.Start(id);
   const uint64_t first = group.Elect();
-  group.Isolate(first, true);
   EXPECT_FALSE(group.replica(first).HandOver(absl::Hours(1)));
   EXPECT_EQ(group.replica(first).leader(), kNoReplica);
 }
@@ -130,6 +132,7 @@ TEST(LeadershipTest, StagesAreMeasured) {
     ASSERT_TRUE(group.Propose(leader, "x", box).ok());
     box.Await(i);
   }
+  group.AwaitApplied(10);
   const ReplicaStatus status = group.replica(leader).Status();
   const auto count = [&](Stage stage) {
     return status.latencies[static_cast<size_t>(stage)].count;

@@ -57,6 +57,18 @@ class LostDiskTest : public ::testing::Test {
     });
   }
 
+  // A replica applies entries or a snapshot before the leader has its acknowledgement.
+  void AwaitAcknowledged(uint64_t id) {
+    const auto acknowledged = [&] {
+      const NodeStatus node = group_.replica(group_.AwaitLeader()).Status().node;
+      return std::any_of(node.peers.begin(), node.peers.end(), [&](const PeerStatus& peer) {
+        return peer.id == ReplicaId{id} && peer.state == ProgressState::kReplicate &&
+               peer.match == node.last_index;
+      });
+    };
+    ReplicaGroup::Await(acknowledged, "the replica acknowledges the log");
+  }
+
   ReplicaId blank_ = kNoReplica;  // starts as a new member does
   ReplicaGroup group_;
   AnswerBox box_;
@@ -70,6 +82,7 @@ TEST_F(LostDiskTest, ReplicaIsToldDoesNotVoteAndComesBackAsALearner) {
   const uint64_t other = lost % 3 + 1;
   Serve(100);
   group_.AwaitApplied(served_);
+  AwaitAcknowledged(lost);
 
   LoseDisk(lost);
   Serve(10);
@@ -98,6 +111,7 @@ TEST_F(LostDiskTest, ReplicaIsToldDoesNotVoteAndComesBackAsALearner) {
   ASSERT_TRUE(Change(MemberChangeType::kAddLearner, lost).ok());
   group_.AwaitApplied(served_);
   EXPECT_FALSE(group_.replica(lost).Status().node.lost_data);
+  AwaitAcknowledged(lost);
   ASSERT_TRUE(Change(MemberChangeType::kAddVoter, lost).ok());
 
   // A voter in full: with it alone the leader has a majority.

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "memory_optimization/threads/sanitizers.h"
 #include "raft/runtime/blocking_calls.h"
 #include "raft/runtime/local_transport.h"
 #include "tests/raft/runtime/group_host.h"
@@ -16,11 +18,23 @@ namespace {
 constexpr uint64_t kHosts = 3;
 constexpr uint64_t kGroups = 100;
 
+// At the usual tick, the wake-ups of 300 replicas saturate a small machine, and starve this test
+// and those beside it. The thread sanitizer makes each wake-up more expensive still.
+#ifdef BLIXARD_THREAD_SANITIZER
+constexpr absl::Duration kHostTick = absl::Seconds(1);
+#else
+constexpr absl::Duration kHostTick = absl::Milliseconds(400);
+#endif
+
+GroupHostOptions HostOptions(uint64_t self) {
+  return {.self = self, .tick = kHostTick, .election_ticks = 5, .gather = kHostTick / 5};
+}
+
 class ManyGroupsTest : public ::testing::Test {
  protected:
   void SetUp() override {
     for (uint64_t self = 1; self <= kHosts; ++self) {
-      hosts_.push_back(std::make_unique<GroupHost>(GroupHostOptions{.self = self}, wire_));
+      hosts_.push_back(std::make_unique<GroupHost>(HostOptions(self), wire_));
       wire_.Connect(ReplicaId{self}, hosts_.back()->hub());
     }
     for (uint64_t group = 1; group <= kGroups; ++group) {

@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <array>
 #include <optional>
 #include <thread>
@@ -305,7 +306,20 @@ uint64_t ReplicaGroup::Elect() {
     replica(id).Request({.kind = ReplicaRequest::Kind::kCampaign});
     break;
   }
-  return AwaitLeader();
+  // A new leader plans no proposal until it has applied its first entry, and a follower refuses
+  // reads until it knows the leader. A fault that a test injects must come after both.
+  uint64_t leader = 0;
+  const auto follows = [&](const Member& one) {
+    return one.replica == nullptr || one.isolated || one.replica->leader() == ReplicaId{leader};
+  };
+  const auto is_established = [&] {
+    leader = Leader();
+    if (leader == 0 || !std::all_of(members_.begin(), members_.end(), follows)) return false;
+    const NodeStatus node = replica(leader).Status().node;
+    return node.role == Role::kLeader && node.applied_index == node.last_index;
+  };
+  CHECK(Becomes(is_established)) << "no established leader" << Describe();
+  return leader;
 }
 
 uint64_t ReplicaGroup::AwaitLeader() {
@@ -352,6 +366,9 @@ void ReplicaGroup::AwaitApplied(size_t count) {
     for (Member& member : members_) {
       if (member.replica == nullptr) continue;
       if (member.state_machine->journal().size() < count) return false;
+      // The status lags behind the journal until the apply thread has reported back.
+      const NodeStatus node = member.replica->Status().node;
+      if (node.applied_index < node.handed_out_index) return false;
     }
     return true;
   };

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <set>
 #include <string>
 #include <thread>
@@ -28,6 +29,9 @@ class NoTransport : public Transport {
   void Flush() override {}
 };
 
+// On a busy machine, one round with much work can outlast the usual election timeout.
+void KeepLeader(ReplicaConfig& config) { config.election_ticks = 6000; }
+
 TEST(ReplicaTest, LoneVoterAnswersWithTheOutcome) {
   ReplicaGroup group(1);
   group.Start(1);
@@ -41,7 +45,7 @@ TEST(ReplicaTest, LoneVoterAnswersWithTheOutcome) {
 
 TEST(ReplicaTest, EveryReplicaAppliesTheSameRequestsInTheSameOrder) {
   constexpr size_t kRequests = 5000;
-  ReplicaGroup group(3);
+  ReplicaGroup group({.size = 3, .configure = KeepLeader});
   for (uint64_t id : {1, 2, 3}) group.Start(id);
   const uint64_t leader = group.Elect();
   AnswerBox box;
@@ -85,6 +89,7 @@ TEST(ReplicaTest, EmptyAndOversizedRequestsAreRefused) {
 
 TEST(ReplicaTest, LargestBatchesAreProposed) {
   const auto largest = [](ReplicaConfig& config) {
+    KeepLeader(config);
     config.max_batch_bytes = kLargestBatchBytes;
     config.max_request_bytes = kLargestBatchBytes / 2;
     config.max_append_bytes = kLargestAppendBytes;
@@ -175,13 +180,17 @@ TEST(ReplicaTest, NewLeaderGoesOnWhereTheOldOneStopped) {
 // A leader that lost its quorum steps down (check-quorum) and must say that it does not know, while
 // the entry is replaced behind its back.
 TEST(ReplicaTest, IsolatedLeaderAnswersUnknown) {
-  ReplicaGroup group(3);
+  std::atomic<bool> isolate_at_plan = false;  // so that it cannot step down before the append
+  ReplicaGroup group({.size = 3, .before_callback = [&](uint64_t id, Callback callback) {
+                        if (callback == Callback::kPlan && isolate_at_plan.exchange(false))
+                          group.Isolate(id, true);
+                      }});
   for (uint64_t id : {1, 2, 3}) group.Start(id);
   const uint64_t first = group.Elect();
   AnswerBox box;
   ASSERT_TRUE(group.Propose(first, "kept", box).ok());
   box.Await(1);
-  group.Isolate(first, true);
+  isolate_at_plan = true;
   ASSERT_TRUE(group.Propose(first, "lost", box).ok());
   EXPECT_EQ(box.Await(2)[1].end, ProposalEnd::kUnknown);
 

@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "raft/runtime/blocking_calls.h"
 #include "raft/runtime/replica.h"
 #include "tests/raft/runtime/replica_group.h"
 
@@ -211,12 +212,19 @@ TEST(SnapshotTest, LearnersCatchUpArePromotedAndTheOldReplicaRemoved) {
   for (uint64_t id : {2, 3}) {
     ASSERT_TRUE(change(MemberChangeType::kAddLearner, id).ok());
     group.Await([&] { return group.state_machine(id).journal().size() == 200; }, "it catches up");
+    group.Await(
+        [&] {
+          return group.replica(1).Status().node.peers.back().state == ProgressState::kReplicate;
+        },
+        "the leader has its acknowledgement");
     ASSERT_TRUE(change(MemberChangeType::kAddVoter, id).ok());
   }
   EXPECT_EQ(group.replica(1).Status().node.configuration.voters.size(), 3u);
   ASSERT_TRUE(group.replica(1).HandOver(absl::Seconds(20)));
   group.Await([&] { return group.replica(2).leader() != ReplicaId{1}; }, "another leads");
   const uint64_t second = group.AwaitLeader();
+  // A leader refuses changes until it has applied an entry of its term.
+  ASSERT_TRUE(AwaitReadable(group.replica(second)).ok());
   ReplicaRequest removal{.kind = ReplicaRequest::Kind::kChangeMembers};
   removal.change.changes = {{.type = MemberChangeType::kRemove, .id = ReplicaId{1}}};
   ASSERT_TRUE(group.Request(second, removal).ok());

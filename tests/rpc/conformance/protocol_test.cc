@@ -27,6 +27,17 @@ class ProtocolTest : public ::testing::TestWithParam<ServerKind> {
     client_ = std::make_unique<RawClient>(server_->address());
     client_->SendPreface();
   }
+  // Runs `set_up`, which races with a server timeout. If a busy machine has used up half of that
+  // timeout, starts over with a longer one, whatever the result was.
+  void SetUpWithin(std::chrono::milliseconds timeout, const auto& set_up) {
+    for (;; timeout *= 2) {
+      const auto begin = std::chrono::steady_clock::now();
+      set_up(timeout);
+      if (std::chrono::steady_clock::now() - begin < timeout / 2 || timeout > 10s) return;
+      client_.reset();
+    }
+  }
+
   bool is_ours() const { return GetParam() == ServerKind::kOurs; }
   std::string CallUnary() { return client_->Call("Unary", Framed("")).outcome; }
 
@@ -172,20 +183,27 @@ TEST_P(ProtocolTest, SilentClientIsClosedAfterTheHandshakeTimeout) {
 }
 
 TEST_P(ProtocolTest, KeepaliveClosesOnlyAClientThatStopsAcknowledging) {
-  Connect({.keepalive_interval = 200ms, .keepalive_timeout = 1900ms});
-  client_->Start("Duplex");
-  RawClient::Frame ping = client_->AwaitFrame(NGHTTP2_PING).value_or(RawClient::Frame());
+  RawClient::Frame ping;
+  SetUpWithin(1900ms, [&](std::chrono::milliseconds timeout) {
+    Connect({.keepalive_interval = 200ms, .keepalive_timeout = timeout});
+    client_->Start("Duplex");
+    ping = client_->AwaitFrame(NGHTTP2_PING).value_or(RawClient::Frame());
+    ping.flags = NGHTTP2_FLAG_ACK;
+    client_->Send(ping);
+  });
   ASSERT_EQ(ping.type, NGHTTP2_PING);
-  ping.flags = NGHTTP2_FLAG_ACK;
-  client_->Send(ping);
   EXPECT_TRUE(client_->AwaitFrame(NGHTTP2_PING).has_value());
   EXPECT_TRUE(client_->AwaitClose());
   EXPECT_TRUE(server_->AwaitOpenStreams(0));
 }
 
 TEST_P(ProtocolTest, IdleConnectionGetsGoAway) {
-  Connect({.idle = 1s});
-  EXPECT_EQ(CallUnary(), "0");
+  std::string outcome;
+  SetUpWithin(1s, [&](std::chrono::milliseconds timeout) {
+    Connect({.idle = timeout});
+    outcome = CallUnary();
+  });
+  EXPECT_EQ(outcome, "0");
   EXPECT_TRUE(client_->AwaitFrame(NGHTTP2_GOAWAY).has_value());
   if (is_ours()) {
     EXPECT_TRUE(client_->AwaitClose());

@@ -30,7 +30,7 @@ namespace {
 class HandshakeThreadTest : public ::testing::Test {
  protected:
   // The thread is held at its first plaintext connection until Resume.
-  void StartPaused(std::chrono::milliseconds timeout = std::chrono::hours(1)) {
+  void Start(std::chrono::milliseconds timeout) {
     SSL_CTX_set_cert_cb(server_.get(), RecordHello, this);
     const auto hold = [this](const NewConnection& /*ready*/) {
       paused_.set_value();
@@ -39,6 +39,9 @@ class HandshakeThreadTest : public ::testing::Test {
     thread_ = HandshakeThread::Start(
                   {.allows_plaintext = true, .timeout = timeout, .on_ready = hold}, load_)
                   .value();
+  }
+  void StartPaused() {
+    Start(std::chrono::hours(1));
     const TcpSocket plaintext = Connect("PRI");
     paused_.get_future().wait();
   }
@@ -125,8 +128,7 @@ TEST_F(HandshakeThreadTest, BacklogIsAnOverloadAndAbandonedHandshakesCostNothing
 
 TEST_F(HandshakeThreadTest, SilentClientTimesOutAndIsNoOverload) {
   const auto begin = LoadMeter::Clock::now();
-  StartPaused(std::chrono::seconds(2));
-  Resume();
+  Start(std::chrono::seconds(2));
   EXPECT_FALSE(GetsReply(Connect("")));
   EXPECT_FALSE(load_.IsOverloaded(begin));
 }

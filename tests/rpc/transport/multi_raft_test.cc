@@ -16,6 +16,7 @@
 #include <random>
 #include <set>
 #include <string>
+#include <system_error>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -330,7 +331,11 @@ TEST_F(MultiRaftTest, FailedGroupStopsAloneAndCanBeRemoved) {
   StartHosts(1);
   AddEverywhere(2);
   ASSERT_TRUE(Commit(1, "x"));
-  std::filesystem::remove_all(DirectoryOf(0, 1));
+  ASSERT_TRUE(Eventually([&] {
+    std::error_code error;  // the replica may be creating or renaming a segment
+    std::filesystem::remove_all(DirectoryOf(0, 1), error);
+    return !error;
+  }));
   EXPECT_FALSE(TryCommit(1, "lost"));
   EXPECT_TRUE(Eventually([&] { return failures_ == 1; }));
   EXPECT_TRUE(Commit(2, "x"));

@@ -77,6 +77,17 @@ class TcpGroupTest : public ::testing::Test {
   void SetUp() override {
     ReserveAddresses();
     for (size_t i = 0; i < kReplicas; ++i) Start(i);
+    ASSERT_TRUE(!HasFatalFailure() && ElectFirst());
+  }
+
+  // Repeats the campaign, because messages are lost until the connections are open.
+  bool ElectFirst() {
+    raft::Replica& first = *members_[0].replica;
+    int polls = 0;
+    return Eventually([&] {
+      if (polls++ % 500 == 0) first.Request({.kind = raft::ReplicaRequest::Kind::kCampaign});
+      return first.leader() == raft::ReplicaId{1};
+    });
   }
 
   // Ports that were free a moment ago.
@@ -105,7 +116,7 @@ class TcpGroupTest : public ::testing::Test {
     config.seed = i;
     for (const auto& [voter, address] : addresses_) config.voters.push_back(voter);
     config.tick = absl::Milliseconds(20);
-    config.election_ticks = 50;  // one leader, also where the machine is busy
+    config.election_ticks = 6000;  // one leader, also where the machine is busy
     auto replica = raft::Replica::Start(config,
                                         {.storage = *member.wal,
                                          .transport = *member.transport,
