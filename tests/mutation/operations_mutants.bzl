@@ -1,10 +1,12 @@
-"""Mutants of the migration, fencing and restore rules, each of which the operations simulator must notice."""
+"""Mutants of the rules of cluster operations, each of which the operations simulator must notice."""
 
-def _mutant(name, says, file, text, instead):
+_GUARANTEES = "GuaranteesTest.OnlyKnownViolationsOccur"
+
+def _mutant(name, says, file, text, instead, test = "OperationsSimulationTest.NoVmRunsTwiceAndEveryOperationEnds"):
     return struct(
         name = name,
         says = says,
-        tests = ["OperationsSimulationTest.NoVmRunsTwiceAndEveryOperationEnds"],
+        tests = [test],
         edits = [("scheduler/replicated/" + file, text, instead)],
         hangs = False,
     )
@@ -142,5 +144,71 @@ OPERATIONS_MUTANTS = [
         "lifecycle:evacuation.cc",
         "ClaimOf(editor, guest).demand),",
         "BUG ? Demand{.resources = {.vcpu_milli = 9000 - guest.vm.resources.vcpu_milli, .memory_mib = 1}} : ClaimOf(editor, guest).demand),",
+    ),
+
+    # Guarantees 3 to 8. The known violations must not hide these.
+    _mutant(
+        "kG1ReusesVmIds",
+        "a restored cluster gives a new VM the ID, and so the disk, of a lost one",
+        "store:cluster_state.cc",
+        "next_vm_id_ = VmId{\n      std::max(",
+        "if (!BUG) next_vm_id_ = VmId{std::max(",
+        test = _GUARANTEES,
+    ),
+    _mutant(
+        "kG2FencesEarly",
+        "a host is fenced after one lease",
+        "leader:lifecycle_driver.cc",
+        "2 * length_;",
+        "(BUG ? 1 : 2) * length_;",
+        test = _GUARANTEES,
+    ),
+    _mutant(
+        "kG3StopsWithoutFallback",
+        "a drain without a fallback stops a VM that cannot move",
+        "lifecycle:drain.cc",
+        "if (!own.is_immovable || fallback",
+        "if (BUG && own.is_immovable) return StopInPlace(editor, id, guest);\n if (!own.is_immovable || fallback",
+        test = _GUARANTEES,
+    ),
+    _mutant(
+        "kG4StopsPastBudgets",
+        "a drain stops VMs regardless of their disruption budget",
+        "lifecycle:drain.cc",
+        "if (!blocker) blocker = CheckBudgets(",
+        "if (!BUG && !blocker) blocker = CheckBudgets(",
+        test = _GUARANTEES,
+    ),
+    _mutant(
+        "kG5HandsOverSecondReplica",
+        "a rollout reboots the host of a replica while another is down",
+        "leader:maintenance_driver.cc",
+        "if (obstacle.empty()) obstacle = owner.",
+        "if (!BUG && obstacle.empty()) obstacle = owner.",
+        test = _GUARANTEES,
+    ),
+    _mutant(
+        "kG6NeverFences",
+        "a dead host is never fenced",
+        "leader:lifecycle_driver.cc",
+        "if (is_due && (best",
+        "if (!BUG && is_due && (best",
+        test = _GUARANTEES,
+    ),
+    _mutant(
+        "kG7DryRunIgnoresBlockers",
+        "the dry run of a rollout passes although a node cannot be emptied",
+        "leader:maintenance_driver.cc",
+        "if (!operation.blocked()) continue;",
+        "if (BUG || !operation.blocked()) continue;",
+        test = _GUARANTEES,
+    ),
+    _mutant(
+        "kG8HidesPausedVms",
+        "a guest with I/O errors is not a problem",
+        "store:lifecycle_table.cc",
+        "if (IsPaused(vm)) index.",
+        "if (!BUG && IsPaused(vm)) index.",
+        test = _GUARANTEES,
     ),
 ]

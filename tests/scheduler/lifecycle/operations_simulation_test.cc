@@ -4,7 +4,6 @@
 // BLIXARD_SEEDS and BLIXARD_FIRST_SEED select the seeds.
 #include <cstddef>
 #include <cstdint>
-#include <cstdlib>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -13,7 +12,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/string_view.h"
 #include "glog/logging.h"
 #include "gtest/gtest.h"
@@ -23,6 +21,7 @@
 #include "tests/scheduler/lifecycle/datacenter.h"
 #include "tests/scheduler/lifecycle/drills.h"
 #include "tests/scheduler/lifecycle/invariants.h"
+#include "tests/scheduler/lifecycle/seed_range.h"
 #include "tests/scheduler/lifecycle/test_cluster.h"
 #include "tests/scheduler/simulation/combined_machine.h"
 #include "tests/simulation/world.h"
@@ -187,22 +186,13 @@ void Heal(Shared& shared, uint64_t seed, Coverage& coverage) {
   RunDrills(hosts, cluster.Snapshot(), shared.backup, seed, coverage);
 }
 
-uint64_t FromEnvironment(const char* name, uint64_t value) {
-  const char* text = std::getenv(name);
-  CHECK(text == nullptr || absl::SimpleAtoi(text, &value)) << name << " must be a number";
-  return value;
-}
-
 TEST(OperationsSimulationTest, NoVmRunsTwiceAndEveryOperationEnds) {
-  constexpr uint64_t kDefaultSeeds = 300;
   FLAGS_minloglevel = google::GLOG_FATAL;  // the replicas log every injected fault
-  const uint64_t first = FromEnvironment("BLIXARD_FIRST_SEED", 1);
-  const uint64_t seeds = FromEnvironment("BLIXARD_SEEDS", kDefaultSeeds);
-  ASSERT_GT(seeds, 0U);
+  const SeedRange seeds = SeedRange::FromEnvironment();
   Coverage coverage;
   uint64_t transfers = 0;
   uint64_t reboots = 0;
-  for (uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) {
+  for (uint64_t seed = seeds.first; seed < seeds.end() && !HasFailure(); ++seed) {
     std::cerr << "seed " << seed << "\n";  // a failed CHECK ends the process
     Shared shared = {.datacenter = Datacenter(seed), .entries_until_backup = 1 + seed % 97};
     const auto make = [&](raft::ReplicaId, uint32_t) { return std::make_unique<Replica>(shared); };
@@ -224,10 +214,10 @@ TEST(OperationsSimulationTest, NoVmRunsTwiceAndEveryOperationEnds) {
   for (const auto& [key, count] : coverage)
     std::cerr << Operation::Kind_Name(key.first) << " " << Operation::State_Name(key.second) << ": "
               << count << "\n";
-  if (seeds < kDefaultSeeds || HasFailure()) return;
-  EXPECT_GT(transfers, seeds);
-  EXPECT_GT(coverage.balancer_moves, seeds / 4);
-  EXPECT_GT(reboots, seeds / 4);
+  if (seeds.count < SeedRange::kDefaultCount || HasFailure()) return;
+  EXPECT_GT(transfers, seeds.count);
+  EXPECT_GT(coverage.balancer_moves, seeds.count / 4);
+  EXPECT_GT(reboots, seeds.count / 4);
   EXPECT_GT((coverage[{Operation::REBALANCE, Operation::SUCCEEDED}]),
             (coverage[{Operation::REBALANCE, Operation::FAILED}]));
   for (int kind = 0; kind <= Operation::Kind_MAX; ++kind) {

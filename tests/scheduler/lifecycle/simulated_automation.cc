@@ -24,14 +24,18 @@ std::vector<std::string> SimulatedAutomation::Step(LifecycleDriver::Time now) {
     send({.name = "balancer", .body = *body});
 
   const auto is_running = [&](absl::string_view node) { return commands_.contains(node); };
-  const auto find_obstacle = [&](absl::string_view) { return replica_obstacle; };
+  const auto find_obstacle = [&](absl::string_view replica) {
+    return hosts_.environment() == nullptr ? replica_obstacle
+                                           : hosts_.environment()->FindReplicaObstacle(replica);
+  };
   std::vector<Event> events = driver_.Poll(now, {true, is_running, find_obstacle, never});
   for (const auto& [node, operation] : commands_) {
-    if (hosts_[node].reboot_seconds > 0) continue;
-    events.push_back(
-        {.kind = node == failing_host ? Kinds::COMMAND_FAILED : Kinds::COMMAND_SUCCEEDED,
-         .operation = operation,
-         .node = node});
+    const CommandState state = hosts_.PollCommand(node);
+    if (state == CommandState::kRunning) continue;
+    const bool has_failed = state == CommandState::kFailed || node == failing_host;
+    events.push_back({.kind = has_failed ? Kinds::COMMAND_FAILED : Kinds::COMMAND_SUCCEEDED,
+                      .operation = operation,
+                      .node = node});
   }
   for (Event& event : events) {
     send({.name = event.node, .body = event.Encode()});

@@ -19,6 +19,13 @@ void SimulatedHosts::Run(Host& host, uint64_t vm, const std::string& name) {
   host.running[vm] = name;
 }
 
+// Returns whether the guest was running.
+bool SimulatedHosts::Stop(const GuestOnHost& guest) {
+  if (hosts_.at(guest.host).running.erase(guest.id) == 0) return false;
+  if (environment_ != nullptr) environment_->Stop(guest);
+  return true;
+}
+
 std::string SimulatedHosts::CpuOf(const std::string& host) const {
   return installed_.contains(host) ? installed_.at(host).cpu_features() : "";
 }
@@ -39,6 +46,9 @@ void SimulatedHosts::Transfer(Host& host) {
       incompatible_transfers_ += !host.running[transfer.first].starts_with("risky");
       return true;
     }
+    if (environment_ != nullptr &&
+        !environment_->Receive({transfer.second, transfer.first, host.running[transfer.first]}))
+      return true;
     target.cpus[transfer.first] = cpu;
     const std::string name = host.running.extract(transfer.first).mapped();
     Run(target, transfer.first, name);
@@ -92,13 +102,15 @@ stored::VmState SimulatedHosts::Execute(const std::string& name, Host& host,
       CHECK(!other.running.contains(vm))
           << "releasing " << vm_name << ", which runs on " << other_name;
     if (is_first_attempt()) {
-      host.details[vm].set_released(!host.fails_releases);
-      if (!host.fails_releases) releases_[vm_name].push_back(name);
+      host.details[vm].set_released(
+          !host.fails_releases &&
+          (environment_ == nullptr || environment_->Release({name, vm, vm_name})));
+      if (host.details[vm].released()) releases_[vm_name].push_back(name);
     }
     return host.details[vm].released() ? stored::VM_STOPPED : stored::VM_FAILED;
   }
   if (assignment.removal == stored::Hold::SUPERSEDED && installed_.contains(name) &&
-      host.running.erase(vm) > 0)
+      Stop({name, vm, vm_name}))
     host.details[vm].set_exit(calls::Body::Report::Guest::ABORTED);
   switch (assignment.action) {
     case Action::kRun:
@@ -107,10 +119,10 @@ stored::VmState SimulatedHosts::Execute(const std::string& name, Host& host,
         host.sizes[vm] = assignment.vm.resources;
         if (StoredNeeds(assignment.vm.resources, assignment.vm.needs).vm.huge_page_mib != 0)
           host.sizes[vm].memory_mib = 1;
-        const bool is_baseline =
-            absl::string_view("13579").find(vm_name.back()) != std::string::npos;
-        host.cpus[vm] = is_baseline && !CpuOf(name).empty() ? "base" : CpuOf(name);
-        if (!host.fails_starts) Run(host, vm, vm_name);
+        host.cpus[vm] = UsesBaselineCpu(vm_name) && !CpuOf(name).empty() ? "base" : CpuOf(name);
+        if (!host.fails_starts &&
+            (environment_ == nullptr || environment_->Start({name, vm, vm_name})))
+          Run(host, vm, vm_name);
       }
       return host.running.contains(vm) ? stored::VM_RUNNING : stored::VM_FAILED;
     case Action::kSend:
@@ -122,7 +134,7 @@ stored::VmState SimulatedHosts::Execute(const std::string& name, Host& host,
     case Action::kStop:
     case Action::kDelete:
       if (host.stalls_stops && host.running.contains(vm)) return stored::VM_STOPPING;
-      host.running.erase(vm);
+      Stop({name, vm, vm_name});
       break;
     case Action::kObserve:
       break;
@@ -263,8 +275,14 @@ void SimulatedHosts::Maintain(const std::string& host, uint64_t operation) {
   for (const auto& [vm, name] : hosts_.at(host).running)
     CHECK(name.starts_with("risky")) << "rebooting " << host << ", which runs " << name;
   maintained_.push_back(host);
+  if (environment_ != nullptr) return environment_->StartCommand(host);
   hosts_.at(host).PowerOff();
   hosts_.at(host).reboot_seconds = kRebootSeconds;
+}
+
+CommandState SimulatedHosts::PollCommand(const std::string& host) const {
+  if (environment_ != nullptr) return environment_->PollCommand(host);
+  return hosts_.at(host).reboot_seconds > 0 ? CommandState::kRunning : CommandState::kSucceeded;
 }
 
 }  // namespace blixard::scheduler::lifecycle

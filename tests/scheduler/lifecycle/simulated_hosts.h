@@ -17,6 +17,7 @@
 #include "scheduler/replicated/leader/load_store.h"
 #include "scheduler/replicated/lifecycle/views.h"
 #include "tests/scheduler/lifecycle/calls.h"
+#include "tests/scheduler/lifecycle/host_environment.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -77,6 +78,10 @@ class SimulatedHosts {
   std::map<std::string, Host>& all() { return hosts_; }
   Host& operator[](const std::string& name) { return hosts_[name]; }
 
+  // It must outlive the hosts. Without one, only the faults of Host make a step fail.
+  void set_environment(HostEnvironment& environment) { environment_ = &environment; }
+  HostEnvironment* environment() const { return environment_; }
+
   // Makes the host's agent one that reports its status, with this template and every capability.
   void Install(const std::string& host, const std::string& name, bool prepares = false);
   // For a host with such an agent. A guest gets all of its host's features, unless its name ends in
@@ -84,6 +89,10 @@ class SimulatedHosts {
   void SetCpu(const std::string& host, const std::string& features) {
     installed_.at(host).set_cpu_features(features);
   }
+  static bool UsesBaselineCpu(const std::string& vm) {
+    return absl::string_view("13579").find(vm.back()) != std::string::npos;
+  }
+  void RemoveTemplates(const std::string& host) { installed_[host].clear_templates(); }
   void Downgrade(const std::string& host) {
     installed_.erase(host);
     hosts_[host].agent = {};
@@ -99,6 +108,7 @@ class SimulatedHosts {
   // Reboots the host for a rolling maintenance. CHECKs that it runs no guest, and that the
   // operation has not done so before.
   void Maintain(const std::string& host, uint64_t operation);
+  CommandState PollCommand(const std::string& host) const;
   const std::vector<std::string>& maintained() const { return maintained_; }
 
   // The hosts that have released the VM's disks. They CHECK that it runs nowhere.
@@ -122,6 +132,7 @@ class SimulatedHosts {
  private:
   bool Delays() { return is_slow_ && random_.Below(4) == 0; }
   void Run(Host& host, uint64_t vm, const std::string& name);
+  bool Stop(const GuestOnHost& guest);
   std::string CpuOf(const std::string& host) const;
   void Transfer(Host& host);
   void List(const std::string& name, Host::Agent& agent, const PlacementStateMachine& replica);
@@ -131,6 +142,7 @@ class SimulatedHosts {
 
   const bool is_slow_;
   memory::SplitMix random_;
+  HostEnvironment* environment_ = nullptr;
   std::map<std::string, Host> hosts_;
   std::map<std::string, stored::HostRecord> installed_;
   std::map<std::string, std::vector<std::string>> releases_;

@@ -35,6 +35,7 @@ void TestCluster::Commit(absl::string_view request) {
   automation_->OnApplied(entry.view());
   CheckInvariants(state());
   if (!allows_overfull_nodes_) CheckNoNodeIsOverfull(state());
+  if (observer_) observer_();
 }
 
 TestCluster::Reply TestCluster::Try(const Call& call) {

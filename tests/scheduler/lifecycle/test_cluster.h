@@ -5,8 +5,10 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/leader/sandbox.h"
@@ -35,6 +37,9 @@ class TestCluster : private raft::OutcomeSink {
   // CHECKs that the call succeeds, and returns the operation's ID.
   uint64_t Do(const Call& call);
   Prediction DryRun(const Call& call) const;
+
+  // `observer` runs after each entry is applied.
+  void Observe(std::function<void()> observer) { observer_ = std::move(observer); }
 
   // Lets the hosts and the controllers work.
   void Wait(int seconds);
@@ -74,6 +79,7 @@ class TestCluster : private raft::OutcomeSink {
   uint64_t client_id_ = uint64_t{1} << 32;  // differs from those in the snapshot
   uint64_t sequence_ = 0;
   bool allows_overfull_nodes_ = false;
+  std::function<void()> observer_;
   Reply reply_;
 };
 

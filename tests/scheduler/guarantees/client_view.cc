@@ -1,0 +1,111 @@
+#include "tests/scheduler/guarantees/client_view.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "glog/logging.h"
+#include "rpc/monitoring/problem_finder.h"
+#include "scheduler/operations/failover.h"
+#include "scheduler/replicated/leader/maintenance_driver.h"
+#include "scheduler/replicated/leader/sandbox.h"
+
+namespace blixard::scheduler::lifecycle::guarantees {
+
+std::string ClientView::NodeOf(const std::string& vm) const {
+  const std::optional<VmPlacement> placed = cluster_.state().FindVm({"", vm});
+  return placed ? std::string(fleet().name(placed->node)) : "";
+}
+
+VmStatus ClientView::Status(const std::string& vm) const {
+  std::optional<VmStatus> status = FindVmStatus(cluster_.state(), {"", vm});
+  CHECK(status.has_value()) << "the cluster has lost VM " << vm;
+  return *std::move(status);
+}
+
+const stored::NodeRecord& ClientView::Node(const std::string& host) const {
+  return cluster_.table().node(fleet().Find(host));
+}
+
+bool ClientView::IsCordoned(const std::string& host) const {
+  return fleet().is_cordoned(fleet().Find(host));
+}
+
+bool ClientView::IsSchedulable(const std::string& host) const {
+  return !IsCordoned(host) && StateOf(Node(host)) == NodeState::kReady &&
+         Node(host).unknown_vms().empty();
+}
+
+uint32_t ClientView::FreeVcpus(const std::string& host) const {
+  const NodeView node = fleet().view(fleet().Find(host));
+  return (node.capacity.vcpu_milli - std::min(node.used.vcpu_milli, node.capacity.vcpu_milli)) /
+         1000;
+}
+
+bool ClientView::HasReservation(const std::string& host) const {
+  const LifecycleTable& table = cluster_.table();
+  return std::ranges::any_of(
+      IdsOf(table.index().holds_by_node, fleet().Find(host)),
+      [&](uint64_t id) { return table.hold(id).kind() == stored::Hold::RESERVATION; });
+}
+
+bool ClientView::HasWorkInProgress() const {
+  return std::ranges::any_of(cluster_.table().index().active, [&](uint64_t id) {
+    const stored::Operation::Kind kind = Operation(id).kind();
+    return kind != stored::Operation::PLACE && kind != stored::Operation::RESERVE;
+  });
+}
+
+uint64_t ClientView::FindBalancerOperation() const {
+  for (const uint64_t id : cluster_.table().index().active) {
+    if (Operation(id).automatic()) return id;
+  }
+  return 0;
+}
+
+bool ClientView::AbsorbsLoss(const std::string& label, const std::string& domain) const {
+  Sandbox sandbox(cluster_.planner());
+  const std::vector<DomainLoss> losses =
+      PlanFailover(sandbox.engine(), sandbox.ListResidents(Sandbox::Purpose::kFailover), label, [] {
+        return false;
+      }).value();
+  const auto loss = std::ranges::find(losses, domain, &DomainLoss::domain);
+  return loss != losses.end() && loss->is_absorbed();
+}
+
+Prediction ClientView::DryRunRollout(const Call& call) const {
+  const std::string request = call.Encode({1, 1});
+  return PredictMaintenance(cluster_.planner(), DecodeRequest(request).value(),
+                            [] { return false; })
+      .value();
+}
+
+const ClientView::Problems& ClientView::problems() const {
+  using v1::Problem;
+  const raft::LogIndex index = cluster_.machine().applied_index();
+  if (std::exchange(problems_index_, index) == index) return problems_;
+  problems_ = {};
+  // A finder caches its result by the real clock, so each listing gets a new one.
+  const auto listed = rpc::ProblemFinder(cluster_.machine()).Find();
+  std::string text;
+  for (const Problem& problem : listed->problems()) {
+    problems_.has_mass_failure |= problem.kind() == Problem::MASS_FAILURE;
+    problems_.has_fencing_pause |= problem.kind() == Problem::FENCING_PAUSED;
+    problems_.has_unreported_node |= problem.kind() == Problem::UNREPORTED_NODE;
+    absl::StrAppend(&text, problem.summary(), " ");
+    for (const Problem::Subject& subject : problem.subjects())
+      absl::StrAppend(&text, subject.name(), " ", subject.message(), " ");
+  }
+  problems_.has_failing_fence_command = absl::StrContains(text, "fence command");
+  for (const absl::string_view word : absl::StrSplit(text, absl::ByAnyChar(" \":;,")))
+    problems_.words.emplace(word);
+  return problems_;
+}
+
+}  // namespace blixard::scheduler::lifecycle::guarantees

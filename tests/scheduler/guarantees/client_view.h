@@ -1,0 +1,63 @@
+// What the cluster tells its clients. The checks compare these answers with the ground truth.
+#ifndef BLIXARD_TESTS_SCHEDULER_GUARANTEES_CLIENT_VIEW_H_
+#define BLIXARD_TESTS_SCHEDULER_GUARANTEES_CLIENT_VIEW_H_
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "tests/scheduler/lifecycle/test_cluster.h"
+
+namespace blixard::scheduler::lifecycle::guarantees {
+
+class ClientView {
+ public:
+  // `cluster` must outlive the view.
+  explicit ClientView(const TestCluster& cluster) : cluster_(cluster) {}
+
+  // `vm get`. The node is empty while the VM is queued.
+  std::string NodeOf(const std::string& vm) const;
+  VmStatus Status(const std::string& vm) const;
+
+  // `node get`. The bookings have a check of their own, in invariants.h.
+  const stored::NodeRecord& Node(const std::string& host) const;
+  bool IsCordoned(const std::string& host) const;
+  bool IsSchedulable(const std::string& host) const;
+  uint32_t FreeVcpus(const std::string& host) const;
+  bool HasReservation(const std::string& host) const;
+
+  // `operation get` and `operation list`. Queued requests and reservations are not work in
+  // progress.
+  const stored::Operation& Operation(uint64_t id) const { return cluster_.table().operation(id); }
+  bool HasWorkInProgress() const;
+  uint64_t FindBalancerOperation() const;  // 0: none is active
+
+  // `cluster capacity --lose LABEL`; an empty label stands for nodes.
+  bool AbsorbsLoss(const std::string& label, const std::string& domain) const;
+  Prediction DryRun(const Call& call) const { return cluster_.DryRun(call); }
+  Prediction DryRunRollout(const Call& call) const;
+
+  // `cluster problems`.
+  struct Problems {
+    // Whether a subject or a message has the name as a word.
+    bool Names(const std::string& name) const { return words.contains(name); }
+
+    std::set<std::string> words{};
+    bool has_mass_failure = false;
+    bool has_fencing_pause = false;
+    bool has_unreported_node = false;
+    bool has_failing_fence_command = false;
+  };
+  const Problems& problems() const;
+
+ private:
+  const Fleet& fleet() const { return cluster_.state().ledger().fleet(); }
+
+  const TestCluster& cluster_;
+  mutable Problems problems_;
+  mutable raft::LogIndex problems_index_;
+};
+
+}  // namespace blixard::scheduler::lifecycle::guarantees
+
+#endif  // BLIXARD_TESTS_SCHEDULER_GUARANTEES_CLIENT_VIEW_H_

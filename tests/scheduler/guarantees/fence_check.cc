@@ -1,0 +1,59 @@
+// Guarantees 4 and 5: an automatic fence is due, and does not cost the quorum.
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "tests/scheduler/guarantees/check.h"
+
+namespace blixard::scheduler::lifecycle::guarantees {
+namespace {
+
+class FenceCheck final : public Check {
+ public:
+  using Check::Check;
+
+  void OnFenceCommand(const std::string& name) override {
+    const HostTruth& host = truth_.hosts.at(name);
+    ++history_.coverage["fence commands"];
+    if (host.unheard_seconds < 2 * kLeaseSeconds) {
+      Report(4, kUnknownCause, name, " is fenced after only ", host.unheard_seconds,
+             " s in which a leader could have heard it");
+    }
+    if (truth_.intent.pauses_fencing) Report(4, kUnknownCause, name, " is fenced during a pause");
+    if (truth_.IsInRollout(name) && truth_.now < host.command_ends_at &&
+        handed_over_by_[name] == truth_.rollout->operation)
+      Report(4, kUnknownCause, name, " is fenced while its maintenance command runs");
+    const auto drain = truth_.intent.drains.find(name);
+    if (drain != truth_.intent.drains.end() && drain->second.has_succeeded &&
+        view_.IsCordoned(name)) {
+      absl::string_view cause = kUnknownCause;
+      if (drain->second.has_later_request) cause = "request-for-stopped-vm-fences-drained-host";
+      if (view_.HasReservation(name)) cause = "drain-leaves-reservation";
+      Report(4, cause, name, " is fenced, although its drain has succeeded");
+    }
+    // A leader needs an election timeout to miss a follower.
+    if (truth_.RunsReplica(name) && truth_.CountLostReplicas() > 0 && degraded_seconds_ > 2)
+      Report(5, "fence-ignores-quorum", name, " is fenced, and has one of the last two replicas");
+  }
+
+  void OnMaintenanceCommand(const std::string& host) override {
+    handed_over_by_[host] = truth_.rollout->operation;
+  }
+
+  void OnSecond() override {
+    degraded_seconds_ = truth_.CountLostReplicas() > 0 ? degraded_seconds_ + 1 : 0;
+  }
+
+ private:
+  std::map<std::string, uint64_t> handed_over_by_;
+  int degraded_seconds_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<Check> MakeFenceCheck(const Check::Context& context) {
+  return std::make_unique<FenceCheck>(context);
+}
+
+}  // namespace blixard::scheduler::lifecycle::guarantees

@@ -1,0 +1,134 @@
+// What is really the case in a simulated cluster, and what its users have asked for. The simulator
+// records it as it acts, and never derives it from the replicated state. Times are virtual seconds.
+#ifndef BLIXARD_TESTS_SCHEDULER_GUARANTEES_GROUND_TRUTH_H_
+#define BLIXARD_TESTS_SCHEDULER_GUARANTEES_GROUND_TRUTH_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tests/scheduler/lifecycle/calls.h"
+
+namespace blixard::scheduler::lifecycle::guarantees {
+
+inline constexpr int kLeaseSeconds = 10;
+// Enough for an agent to list its assignments, act and report, despite its random delays.
+inline constexpr int kReactionSeconds = 20;
+// Its members are anti-affine, and its disruption budget is 1.
+inline constexpr char kBudgetedGroup[] = "apart";
+
+// What a bad patch breaks.
+enum class Damage : uint8_t { kNone, kHypervisor, kCpuFeature, kTemplates };
+
+struct HostTruth {
+  uint32_t vcpus = 0;
+  std::string rack{};
+  std::string storage{};  // the shared storage that it reaches
+  std::string cpu{};
+  std::set<std::string> templates{};
+  std::string replica{};  // the ID of the replica that it runs, if any
+
+  // Each fault lasts until its time.
+  int off_until = 0;
+  int agent_dead_until = 0;
+  int partitioned_until = 0;
+  int storage_lost_until = 0;
+  int templates_lost_until = 0;
+  int fence_fails_until = 0;
+  int damaged_until = 0;
+  Damage damage = Damage::kNone;
+
+  // The latest maintenance command.
+  int reboot_at = 0;
+  int command_ends_at = 0;
+  bool command_fails = false;
+
+  // Consecutive seconds with and without a heartbeat. Those without a leader count as neither.
+  int heard_seconds = 0;
+  int unheard_seconds = 0;
+};
+
+// The current or latest guest of a VM.
+struct GuestTruth {
+  enum class State : uint8_t { kNeverRan, kRunning, kStopped, kCrashed, kLostWithHost };
+
+  State state = State::kNeverRan;
+  std::string host{};
+  int booted_at = 0;  // from then on, it serves its users
+};
+
+struct Disk {
+  std::string owner{};     // a VM's name; the simulator never reuses one
+  std::string location{};  // a shared storage, or the host of a local disk
+};
+
+// The acknowledged requests that are still in force. A restore rolls them back.
+struct Intent {
+  struct Drain {
+    uint64_t operation = 0;
+    bool has_fallback = false;
+    bool has_succeeded = false;      // the operator was told that the host is safe to power off
+    bool has_later_request = false;  // since then, for a VM that it stopped there
+  };
+
+  std::map<std::string, bool> should_run{};  // by VM; deleted ones are absent
+  std::map<std::string, Drain> drains{};     // by host, until the operator uncordons it
+  bool pauses_fencing = false;
+};
+
+struct RolloutTruth {
+  uint64_t operation = 0;
+  calls::Rollout request{};
+  std::set<std::string> hosts{};
+  std::set<std::string> agreed_stops{};  // VMs
+  int confirmed_at = 0;                  // when the operator started or last resumed it
+  // How its command behaves.
+  Damage patch = Damage::kNone;
+  std::string failing_host{};
+  bool returns_before_reboot = false;
+};
+
+struct GroundTruth {
+  bool IsOn(const std::string& host) const { return now >= hosts.at(host).off_until; }
+  // When its last fault, reboot or command ends.
+  int HealthyFrom(const std::string& host) const;
+  // Whether it has no fault, and the cluster has had time to learn that.
+  bool IsSettled(const std::string& host) const;
+  bool HasDamage(const std::string& host, Damage damage) const;
+  bool HasLostTemplates(const std::string& host) const;
+  bool HasLostStorage(const std::string& host) const;
+  bool RunsReplica(const std::string& host) const;  // and the others can reach it
+  int CountLostReplicas() const;
+  bool IsInRollout(const std::string& host) const;
+
+  bool ShouldRun(const std::string& vm) const;
+  bool IsRunning(const std::string& vm) const;
+  // Running, booted, and not paused by I/O errors.
+  bool IsServing(const std::string& vm) const;
+  std::vector<std::string> GuestsOn(const std::string& host) const;
+  // Where the host looks for the VM's disk.
+  const std::string& DiskLocation(const std::string& vm, const std::string& host) const;
+  // Whether the host is set up with the VM's template, and reaches its disk if it has one.
+  bool IsCompatible(const std::string& vm, const std::string& host) const;
+
+  int now = 0;
+  int leader_seconds = 0;  // how long the current leader has served; 0 without one
+  // Requests, faults and plans of the balancer: what no prediction can foresee.
+  int changes = 0;
+  int changed_at = 0;
+  std::map<std::string, HostTruth> hosts{};
+  // Both have every VM that was ever requested.
+  std::map<std::string, Wish> specs{};
+  std::map<std::string, GuestTruth> guests{};
+  std::map<uint64_t, Disk> disks{};     // by the VM ID in their path
+  std::set<std::string> deleted_vms{};  // also in a history that a restore has discarded
+  Intent intent{};
+  std::optional<RolloutTruth> rollout{};  // the one in progress
+};
+
+}  // namespace blixard::scheduler::lifecycle::guarantees
+
+#endif  // BLIXARD_TESTS_SCHEDULER_GUARANTEES_GROUND_TRUTH_H_

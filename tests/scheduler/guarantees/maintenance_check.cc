@@ -1,0 +1,126 @@
+// Guarantee 5: a host that may be powered off stays empty, and a rollout neither costs the quorum
+// nor goes on after it has done harm.
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_join.h"
+#include "absl/strings/string_view.h"
+#include "tests/scheduler/guarantees/check.h"
+
+namespace blixard::scheduler::lifecycle::guarantees {
+namespace {
+
+constexpr char kEarlyReturn[] = "rollout-returns-host-before-reboot";
+
+class MaintenanceCheck final : public Check {
+ public:
+  using Check::Check;
+
+  void OnArrival(const GuestOnHost& guest, bool succeeds) override {
+    const auto drain = truth_.intent.drains.find(guest.host);
+    if (succeeds && drain != truth_.intent.drains.end() && drain->second.has_succeeded) {
+      Report(5,
+             drains_in_rollouts_.contains(drain->second.operation) && !view_.IsCordoned(guest.host)
+                 ? "rollout-uncordons-drained-host"
+                 : kUnknownCause,
+             guest.vm, " arrived on ", guest.host, ", which the operator has drained");
+    }
+    if (!succeeds && patched_.contains(guest.host) &&
+        truth_.HasDamage(guest.host, Damage::kHypervisor))
+      ++patched_[guest.host].refusals;
+  }
+
+  void OnMaintenanceCommand(const std::string& host) override {
+    FollowRollout();
+    ++history_.coverage["maintenance commands"];
+    if (truth_.RunsReplica(host)) CheckQuorum(host);
+    for (const auto& [earlier, step] : patched_) {
+      const absl::string_view cause = FindVisibleHarm(earlier);
+      if (!cause.empty() && harmed_.Get(earlier) > kReactionSeconds)
+        Report(5, cause, host, " is patched, although the patch has broken ", earlier);
+    }
+    patched_[host] = {};
+  }
+
+  void OnMaintenanceReboot(const std::string& host) override {
+    const std::vector<std::string> guests = truth_.GuestsOn(host);
+    // A restored cluster cannot know of a command that is still running.
+    if (guests.empty() || truth_.now - restored_at_ < kReactionSeconds) return;
+    Report(5, truth_.hosts.at(host).command_ends_at < truth_.now ? kEarlyReturn : kUnknownCause,
+           "the reboot of ", host, " killed ", absl::StrJoin(guests, ", "));
+  }
+
+  void OnRestore() override { restored_at_ = truth_.now; }
+
+  void OnEntry() override {
+    for (const auto& [host, drain] : truth_.intent.drains) {
+      if (truth_.IsInRollout(host)) drains_in_rollouts_.insert(drain.operation);
+    }
+  }
+
+  void OnSecond() override {
+    FollowRollout();
+    OnEntry();
+    for (const auto& [host, step] : patched_) harmed_.Update(host, !FindVisibleHarm(host).empty());
+  }
+
+ private:
+  struct Step {
+    int refusals = 0;  // starts and migrations that have failed since the patch
+  };
+
+  // An operator who resumes a rollout accepts what it has done so far.
+  void FollowRollout() {
+    if (!truth_.rollout || truth_.rollout->confirmed_at == confirmed_at_) return;
+    confirmed_at_ = truth_.rollout->confirmed_at;
+    patched_.clear();
+    harmed_ = {};
+    for (const std::string& host : truth_.rollout->hosts)
+      former_guests_[host] = truth_.GuestsOn(host);
+  }
+
+  void CheckQuorum(const std::string& host) {
+    for (const auto& [name, other] : truth_.hosts) {
+      if (name == host || other.replica.empty()) continue;
+      if (truth_.RunsReplica(name) && other.reboot_at <= truth_.now) continue;
+      Report(5,
+             truth_.RunsReplica(name) && other.command_ends_at <= truth_.now ? kEarlyReturn
+                                                                             : kUnknownCause,
+             host, " is handed over while the replica on ", name, " is down or about to reboot");
+    }
+  }
+
+  // Returns the cause to report if the rollout goes on. Empty if the cluster has no evidence that
+  // the host cannot take VMs like those that it had.
+  absl::string_view FindVisibleHarm(const std::string& host) {
+    const std::vector<std::string>& guests = former_guests_[host];
+    if (truth_.hosts.at(host).heard_seconds == 0 || guests.empty()) return "";
+    if (truth_.HasDamage(host, Damage::kHypervisor) && patched_.at(host).refusals > 1)
+      return "rollout-ignores-failing-host";
+    if (truth_.HasDamage(host, Damage::kTemplates)) return "rollout-ignores-lost-templates";
+    if (truth_.HasDamage(host, Damage::kCpuFeature) &&
+        !std::ranges::all_of(guests, SimulatedHosts::UsesBaselineCpu))
+      return "rollout-ignores-lost-cpu-feature";
+    return "";
+  }
+
+  int confirmed_at_ = 0;
+  int restored_at_ = 0;
+  std::map<std::string, std::vector<std::string>> former_guests_;  // by host
+  std::map<std::string, Step> patched_;
+  Durations harmed_;
+  std::set<uint64_t> drains_in_rollouts_;
+};
+
+}  // namespace
+
+std::unique_ptr<Check> MakeMaintenanceCheck(const Check::Context& context) {
+  return std::make_unique<MaintenanceCheck>(context);
+}
+
+}  // namespace blixard::scheduler::lifecycle::guarantees

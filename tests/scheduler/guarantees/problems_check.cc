@@ -1,0 +1,57 @@
+// Guarantee 8: `cluster problems` names a VM that stays down, or the cause.
+#include <memory>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "tests/scheduler/guarantees/check.h"
+
+namespace blixard::scheduler::lifecycle::guarantees {
+namespace {
+
+constexpr int kUnlistedSeconds = 300 + kReactionSeconds;
+
+class ProblemsCheck final : public Check {
+ public:
+  using Check::Check;
+
+  void OnSecond() override {
+    for (const auto& [vm, should_run] : truth_.intent.should_run) {
+      if (unlisted_.Update(vm, should_run && !truth_.IsServing(vm) && !IsExplained(vm)) !=
+          kUnlistedSeconds)
+        continue;
+      const std::string node = view_.NodeOf(vm);
+      absl::string_view cause = kUnknownCause;
+      if (view_.Status(vm).is_parked && view_.IsCordoned(node)) {
+        cause = "vm-stopped-by-ended-rollout";
+      } else if (view_.Node(node).in_maintenance() && view_.Node(node).silent()) {
+        cause = "stale-maintenance-mark";
+      }
+      Report(8, cause, vm, " on ", node,
+             " has been down for five minutes, and no problem names either");
+    }
+  }
+
+  void OnRestore() override { unlisted_ = {}; }
+
+ private:
+  bool IsExplained(const std::string& vm) const {
+    const std::string node = view_.NodeOf(vm);
+    const VmStatus status = view_.Status(vm);
+    const bool is_planned =
+        status.is_parked && (truth_.intent.drains.contains(node) || truth_.IsInRollout(node));
+    if (status.observed == stored::VM_PENDING || is_planned) return true;
+    const ClientView::Problems& problems = view_.problems();
+    return problems.Names(vm) || problems.Names(node) || problems.has_unreported_node ||
+           (!status.target.empty() && problems.Names(status.target));
+  }
+
+  Durations unlisted_;
+};
+
+}  // namespace
+
+std::unique_ptr<Check> MakeProblemsCheck(const Check::Context& context) {
+  return std::make_unique<ProblemsCheck>(context);
+}
+
+}  // namespace blixard::scheduler::lifecycle::guarantees

@@ -1,0 +1,196 @@
+// Guarantee 6: a dead host is noticed, its VMs come back, and nothing of lower rank takes their
+// room.
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/strings/string_view.h"
+#include "tests/scheduler/guarantees/check.h"
+
+namespace blixard::scheduler::lifecycle::guarantees {
+namespace {
+
+constexpr int kNoticeSeconds = kLeaseSeconds + 3;
+// Two leases until the fence is due, and time for the fence commands of other hosts.
+constexpr int kRecoverySeconds = 2 * kLeaseSeconds + 2 * kReactionSeconds;
+// The longest backoff, and one reaction each to confirm the failure and to start the guest.
+constexpr int kRestartSeconds = 64 + 2 * kReactionSeconds;
+
+class RecoveryCheck final : public Check {
+ public:
+  using Check::Check;
+
+  void OnSecond() override {
+    for (const auto& [name, host] : truth_.hosts) {
+      failing_storage_.Update(name, truth_.HasLostStorage(name) && host.heard_seconds > 0 &&
+                                        truth_.GuestsOn(name).size() > 1);
+    }
+    for (const auto& [vm, should_run] : truth_.intent.should_run) {
+      const bool is_down = should_run && !truth_.IsRunning(vm);
+      const bool is_lost = is_down && IsOnDeadHost(vm);
+      if (is_lost) CheckNoticed(vm);
+      if (unrecovered_.Update(vm, is_lost && IsRecoveryDue(vm)) == kRecoverySeconds)
+        Report(6, DiagnoseRecovery(vm), vm, " of the dead host ", view_.NodeOf(vm),
+               " is not recovered: ", view_.Status(vm).message);
+      if (unstarted_.Update(vm, is_down && IsRestartDue(vm)) == kRestartSeconds)
+        Report(6, kUnknownCause, vm, " is not started on the healthy host ", view_.NodeOf(vm), ": ",
+               view_.Status(vm).message);
+    }
+  }
+
+  void OnEntry() override {
+    for (const auto& [vm, should_run] : truth_.intent.should_run) {
+      const std::string node = view_.NodeOf(vm);
+      const std::string previous = std::exchange(nodes_[vm], node);
+      // A migration or a preemption has booked the room earlier.
+      if (!node.empty() && node != previous && view_.FreeVcpus(node) < free_vcpus_[node])
+        CheckPlacement(vm, node, previous);
+    }
+    for (const auto& [name, host] : truth_.hosts) free_vcpus_[name] = view_.FreeVcpus(name);
+  }
+
+  void OnRestore() override {
+    free_vcpus_.clear();
+    unrecovered_ = unstarted_ = failing_storage_ = {};
+  }
+
+  void OnArrival(const GuestOnHost& guest, bool succeeds) override {
+    const GuestTruth& before = truth_.guests.at(guest.vm);
+    if (succeeds && before.state == GuestTruth::State::kLostWithHost && before.host != guest.host)
+      ++history_.coverage["VMs recovered"];
+  }
+
+  void OnMaintenanceCommand(const std::string& host) override {
+    if (truth_.intent.drains.contains(host)) return;
+    for (const auto& [vm, should_run] : truth_.intent.should_run) {
+      if (NeedsRoomOn(vm, host) && view_.FreeVcpus(host) >= truth_.specs.at(vm).vcpus)
+        Report(6, "rollout-takes-room-of-failed-node", host,
+               " is handed over, although only it has room for ", vm);
+    }
+  }
+
+ private:
+  bool IsOnDeadHost(const std::string& vm) const {
+    const GuestTruth& guest = truth_.guests.at(vm);
+    return guest.state == GuestTruth::State::kLostWithHost && !truth_.IsOn(guest.host) &&
+           view_.NodeOf(vm) == guest.host && !view_.Status(vm).is_parked;
+  }
+
+  // Whether any compatible host with enough vCPUs can take it.
+  bool IsUnconstrained(const std::string& vm) const {
+    const Wish& spec = truth_.specs.at(vm);
+    return !spec.pinned && !spec.local_disks && spec.group.empty();
+  }
+
+  bool HasRoom(const std::string& vm, const std::string& host) const {
+    return view_.FreeVcpus(host) >= truth_.specs.at(vm).vcpus && view_.IsSchedulable(host) &&
+           truth_.IsCompatible(vm, host);
+  }
+
+  // Each listed reason counts only if the ground truth can explain it.
+  bool IsDeferred() const {
+    const ClientView::Problems& problems = view_.problems();
+    const auto unsettled = std::ranges::count_if(truth_.hosts, [&](const auto& host) {
+      return host.second.heard_seconds < kReactionSeconds || view_.Node(host.first).fenced();
+    });
+    return (problems.has_mass_failure && unsettled > 1) || problems.has_unreported_node ||
+           (problems.has_fencing_pause && truth_.intent.pauses_fencing) ||
+           problems.has_failing_fence_command;
+  }
+
+  void CheckNoticed(const std::string& vm) {
+    const std::string& host = truth_.guests.at(vm).host;
+    const int seconds = std::min(truth_.hosts.at(host).unheard_seconds, truth_.leader_seconds);
+    if (seconds <= kNoticeSeconds || view_.problems().Names(host)) return;
+    Report(6, view_.Node(host).in_maintenance() ? "stale-maintenance-mark" : kUnknownCause, host,
+           " died with ", vm, " ", seconds, " s ago, and is not listed as a problem");
+  }
+
+  bool IsRecoveryDue(const std::string& vm) const {
+    if (!IsUnconstrained(vm) || IsDeferred()) return false;
+    // It may have arrived at the target of its migration, so that node must answer or be fenced.
+    const std::string target = view_.Status(vm).target;
+    if (!target.empty() && !truth_.IsSettled(target) && !view_.Node(target).fenced()) return false;
+    return std::ranges::any_of(truth_.hosts, [&](const auto& host) {
+      return truth_.IsSettled(host.first) && HasRoom(vm, host.first);
+    });
+  }
+
+  absl::string_view DiagnoseRecovery(const std::string& vm) const {
+    const std::string& host = truth_.guests.at(vm).host;
+    if (view_.Node(host).fenced()) return kUnknownCause;
+    if (view_.Node(host).in_maintenance()) return "stale-maintenance-mark";
+    if (truth_.hosts.at(host).fence_fails_until > truth_.now - kRecoverySeconds)
+      return "failing-fence-command-is-not-listed";
+    return kUnknownCause;
+  }
+
+  bool IsRestartDue(const std::string& vm) const {
+    const std::string host = view_.NodeOf(vm);
+    if (host.empty() || !truth_.IsSettled(host) || view_.IsCordoned(host) ||
+        !truth_.IsCompatible(vm, host))
+      return false;
+    // Any other host might have a copy, after a migration or a restore.
+    return std::ranges::all_of(truth_.hosts,
+                               [](const auto& each) { return each.second.heard_seconds > 0; });
+  }
+
+  // Whether the VM awaits a recovery that the cluster can foresee, and has no other host to go to.
+  bool NeedsRoomOn(const std::string& vm, const std::string& host) const {
+    if (!truth_.ShouldRun(vm) || !IsUnconstrained(vm) || !IsOnDeadHost(vm)) return false;
+    const std::string& dead = truth_.guests.at(vm).host;
+    const bool is_foreseen =
+        view_.Node(dead).fenced() ||
+        (view_.Node(dead).silent() && truth_.hosts.at(dead).unheard_seconds < kRecoverySeconds);
+    if (!is_foreseen || IsDeferred() || !view_.Status(vm).target.empty() ||
+        !truth_.IsSettled(host) || !truth_.IsCompatible(vm, host))
+      return false;
+    const auto could_preempt = [&](const auto& other) {
+      const Wish& spec = truth_.specs.at(other.first);
+      return spec.preemptible && spec.priority < truth_.specs.at(vm).priority;
+    };
+    return std::ranges::none_of(truth_.intent.should_run, could_preempt) &&
+           std::ranges::none_of(truth_.hosts,
+                                [&](const auto& each) { return HasRoom(vm, each.first); });
+  }
+
+  void CheckPlacement(const std::string& vm, const std::string& host, const std::string& previous) {
+    const Wish& spec = truth_.specs.at(vm);
+    // After a restore, the booking follows a running guest.
+    if (truth_.IsRunning(vm)) return;
+    if (failing_storage_.Get(host) > kReactionSeconds && truth_.HasLostStorage(host))
+      Report(6, "host-without-storage-takes-vms", vm, " is placed on ", host,
+             ", where every guest has I/O errors");
+    const bool is_recovery = !previous.empty() && view_.Node(previous).fenced();
+    // A member of a group may be pulled along, and an operator's migration ranks first.
+    if (!spec.group.empty() || !(previous.empty() || is_recovery)) return;
+    for (const auto& [lost, should_run] : truth_.intent.should_run) {
+      const Wish& needs = truth_.specs.at(lost);
+      if (needs.priority <= spec.priority || view_.FreeVcpus(host) + spec.vcpus < needs.vcpus ||
+          !NeedsRoomOn(lost, host))
+        continue;
+      const char* cause = is_recovery ? "recovery-takes-room-of-silent-node"
+                                      : "admission-takes-room-of-silent-node";
+      Report(6, view_.Node(view_.NodeOf(lost)).fenced() ? kUnknownCause : cause, vm,
+             " took the room on ", host, " that ", lost, " of higher priority needs");
+    }
+  }
+
+  Durations unrecovered_;
+  Durations unstarted_;
+  Durations failing_storage_;
+  // As of the previous entry.
+  std::map<std::string, std::string> nodes_;  // by VM
+  std::map<std::string, uint32_t> free_vcpus_;
+};
+
+}  // namespace
+
+std::unique_ptr<Check> MakeRecoveryCheck(const Check::Context& context) {
+  return std::make_unique<RecoveryCheck>(context);
+}
+
+}  // namespace blixard::scheduler::lifecycle::guarantees

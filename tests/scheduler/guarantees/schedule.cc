@@ -1,0 +1,114 @@
+#include "tests/scheduler/guarantees/schedule.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "tests/scheduler/guarantees/faults.h"
+#include "tests/scheduler/guarantees/operator_workload.h"
+#include "tests/scheduler/guarantees/vm_workload.h"
+
+namespace blixard::scheduler::lifecycle::guarantees {
+namespace {
+
+constexpr int kActiveSeconds = 900;
+// Without further changes, so that operations end and the longest bound of a check can pass.
+constexpr int kMaxFinalSeconds = 400;
+
+using RandomAction = std::function<void()>;
+
+std::map<std::string, HostTruth> AnyHosts(Random& random) {
+  const int count = random.Between(4, 7);
+  const bool mixes_sizes = random.OneIn(3);
+  const bool mixes_storage = random.OneIn(4);
+  const bool mixes_cpus = random.OneIn(5);
+  const bool mixes_templates = random.OneIn(3);
+  int replicas = random.OneIn(4) ? 0 : 3;
+  std::map<std::string, HostTruth> hosts;
+  for (int i = 0; i < count; ++i) {
+    HostTruth host = {.vcpus = mixes_sizes && random.OneIn(2) ? 12U : 8U,
+                      .rack = absl::StrCat(i / 2),
+                      .storage = mixes_storage && i % 2 == 1 ? "san2" : "san1",
+                      .cpu = mixes_cpus && random.OneIn(2) ? "avx,avx2,base" : "avx,base",
+                      .templates = {"common"}};
+    if (!mixes_templates || random.OneIn(2)) host.templates.insert("rare");
+    if (random.Between(1, count - i) <= replicas) host.replica = absl::StrCat(replicas--);
+    hosts[absl::StrCat("h", i)] = std::move(host);
+  }
+  return hosts;
+}
+
+// Each schedule leaves out about half of the actions (swarm testing). With all of them, rare
+// combinations would seldom last long enough to matter.
+std::vector<RandomAction> ChooseActions(Site& site, VmWorkload& vms, OperatorWorkload& admin,
+                                        Random& random) {
+  using Vms = VmWorkload;
+  using Admin = OperatorWorkload;
+  std::vector<RandomAction> actions = {[&] { vms.Create(); }};
+  for (const auto work : {&Vms::Create, &Vms::Delete, &Vms::Delete, &Vms::Delete, &Vms::StopOrStart,
+                          &Vms::Migrate, &Vms::Reserve}) {
+    if (random.OneIn(2)) actions.emplace_back([&vms, work] { (vms.*work)(); });
+  }
+  for (const auto work : {&Admin::Drain, &Admin::Drain, &Admin::StartRollout, &Admin::StartRollout,
+                          &Admin::StartRollout, &Admin::StartRollout, &Admin::UncordonAny}) {
+    if (random.OneIn(2)) actions.emplace_back([&admin, work] { (admin.*work)(); });
+  }
+  if (random.OneIn(6)) actions.emplace_back([&] { admin.PauseFencing(); });
+  if (random.OneIn(4)) actions.insert(actions.end(), 2, [&] { admin.BackUpOrRestore(); });
+  const int rarity = random.Between(2, 5);
+  for (const Fault fault : ListFaults()) {
+    if (random.OneIn(rarity)) actions.emplace_back([&, fault] { fault(site, random); });
+  }
+  return actions;
+}
+
+// Bursts make faults overlap, and long pauses let a prediction come true.
+int AnyPause(Random& random) {
+  if (random.OneIn(3)) return random.Between(1, 4);
+  return random.OneIn(4) ? random.Between(60, 120) : random.Between(5, 40);
+}
+
+}  // namespace
+
+History RunSchedule(uint64_t seed, bool prints_events) {
+  History history = {.prints_events = prints_events};
+  Random random(seed);
+  Site site(AnyHosts(random), random, history);
+  site.hosts().SetTransferSeconds(random.Between(0, 2));
+  VmWorkload vms(site, random);
+  OperatorWorkload admin(site, random);
+  const GroundTruth& truth = site.truth();
+  const auto wait = [&](int seconds) {
+    for (; seconds > 0 || !site.has_leader(); --seconds) {
+      site.Tick();
+      if (site.has_leader()) admin.FollowUp();
+    }
+  };
+
+  admin.Configure();
+  wait(kReactionSeconds);
+  vms.Fill(random.Between(35, 100));
+  wait(2 * kReactionSeconds);
+  const std::vector<RandomAction> actions = ChooseActions(site, vms, admin, random);
+  const bool awaits_rollouts = random.OneIn(3);
+  while (truth.now < kActiveSeconds) {
+    const RandomAction action = random.Pick(actions);
+    // Failures and requests of one kind often come together.
+    for (int left = random.OneIn(4) ? 2 : 1; left > 0; --left) {
+      if (!awaits_rollouts || !truth.rollout) action();
+      wait(left > 1 ? random.Between(1, 4) : AnyPause(random));
+    }
+  }
+  const auto is_cordoned = [&](const auto& host) { return site.view().IsCordoned(host.first); };
+  while (truth.now < kActiveSeconds + kMaxFinalSeconds &&
+         (!site.IsAtRest() || std::ranges::any_of(truth.hosts, is_cordoned)))
+    wait(kReactionSeconds);
+  return history;
+}
+
+}  // namespace blixard::scheduler::lifecycle::guarantees

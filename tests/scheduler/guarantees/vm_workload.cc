@@ -1,0 +1,116 @@
+#include "tests/scheduler/guarantees/vm_workload.h"
+
+#include <array>
+#include <cstdint>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+
+namespace blixard::scheduler::lifecycle::guarantees {
+namespace {
+
+std::string DescribeSpec(const Wish& spec) {
+  return absl::StrCat(
+      spec.vcpus, " vCPUs, priority ", spec.priority, ", template ", spec.template_name,
+      spec.group.empty() ? "" : ", group ", spec.group, spec.preempt ? ", preempts" : "",
+      spec.preemptible ? ", preemptible" : "", spec.pinned ? ", pinned" : "",
+      spec.local_disks ? ", local disks" : "", spec.disk_gib == 0 ? ", no disk size" : "",
+      spec.eviction == stored::EVICTION_MIGRATE ? "" : ", " + stored::Eviction_Name(spec.eviction));
+}
+
+}  // namespace
+
+Wish VmWorkload::AnySpec() {
+  Wish spec = {.vcpus = random_.Pick(std::array{1U, 1U, 2U, 2U, 2U, 3U, 4U, 4U, 6U, 8U}),
+               .priority = random_.Between(-1, 2),
+               .wait = !random_.OneIn(4),
+               .preempt = has_preemption_ && random_.OneIn(2),
+               .preemptible = has_preemption_ && random_.OneIn(2),
+               .pinned = has_immovable_vms_ && random_.OneIn(12),
+               .template_name = random_.OneIn(3) ? "rare" : "common",
+               .local_disks = has_immovable_vms_ && random_.OneIn(12)};
+  spec.wait |= spec.preempt;  // or the request could still fail after its acknowledgement
+  spec.disk_gib = spec.local_disks || (omits_disk_sizes_ && random_.OneIn(3)) ? 0 : 1;
+  if (has_groups_ && random_.OneIn(2)) spec.group = random_.OneIn(4) ? "together" : kBudgetedGroup;
+  if (has_eviction_strategies_ && random_.OneIn(3))
+    spec.eviction = random_.OneIn(2) ? stored::EVICTION_RESTART : stored::EVICTION_STOP;
+  return spec;
+}
+
+void VmWorkload::Fill(int percent) {
+  uint32_t capacity = 0;
+  for (const auto& [name, host] : truth_.hosts) capacity += host.vcpus;
+  // The scheduler packs new VMs, but an older cluster has its free room scattered.
+  const bool scatters = random_.OneIn(2);
+  for (uint32_t requested = 0; 100 * requested < percent * capacity;) {
+    Wish spec = AnySpec();
+    if (scatters) {
+      spec.vcpus = random_.Between(1, 3);
+      spec.wait = spec.preempt = false;
+      spec.node = random_.Pick(truth_.hosts).first;
+    }
+    Submit(spec);
+    requested += spec.vcpus;
+  }
+}
+
+void VmWorkload::Submit(const Wish& spec) {
+  const std::string vm = absl::StrCat("vm", truth_.specs.size());
+  truth_.specs[vm] = spec;
+  truth_.guests[vm] = {};
+  site_.hosts().SetDemand(vm, random_.Between(0, 1000) * static_cast<int32_t>(spec.vcpus));
+  const Call call = calls::Submit(vm, spec);
+  Promise promise = {.kind = Promise::Kind::kPlacement, .vm = vm};
+  const Prediction prediction = site_.IsAtRest() ? site_.view().DryRun(call) : Prediction{};
+  for (const Prediction::Effect& effect : prediction.effects) {
+    if (effect.kind == Prediction::Effect::Kind::kPreempt) promise.stops.insert(effect.vm);
+    if (effect.vm == vm) promise.hosts.insert(effect.target);
+  }
+  site_.LogChange("vm create ", vm, ": ", DescribeSpec(spec));
+  // The checks see the entry before the response arrives.
+  truth_.intent.should_run[vm] = true;
+  if (!site_.Request(call)) truth_.intent.should_run.erase(vm);
+  if (!promise.hosts.empty()) site_.Rely(promise);
+}
+
+bool VmWorkload::Update(const Call& call) {
+  const auto drain = truth_.intent.drains.find(site_.view().NodeOf(call.name));
+  if (!site_.Request(call)) return false;
+  if (drain != truth_.intent.drains.end())
+    drain->second.has_later_request = drain->second.has_succeeded;
+  return true;
+}
+
+void VmWorkload::Delete() {
+  if (truth_.intent.should_run.empty()) return;
+  const std::string vm = random_.Pick(truth_.intent.should_run).first;
+  site_.LogChange("vm delete ", vm);
+  if (!Update(calls::Delete(vm))) return;
+  truth_.intent.should_run.erase(vm);
+  truth_.deleted_vms.insert(vm);
+}
+
+void VmWorkload::StopOrStart() {
+  if (truth_.intent.should_run.empty()) return;
+  const auto [vm, stops] = random_.Pick(truth_.intent.should_run);
+  site_.LogChange(stops ? "vm stop " : "vm start ", vm);
+  if (Update(stops ? calls::Stop(vm) : calls::Start(vm))) truth_.intent.should_run[vm] = !stops;
+}
+
+void VmWorkload::Migrate() {
+  if (truth_.intent.should_run.empty()) return;
+  const std::string vm = random_.Pick(truth_.intent.should_run).first;
+  if (!truth_.IsRunning(vm)) return;
+  site_.LogChange("vm migrate ", vm);
+  site_.Request(calls::Migrate(vm));
+}
+
+void VmWorkload::Reserve() {
+  const Wish slot = {.vcpus = static_cast<uint32_t>(random_.Between(1, 8)),
+                     .tenant = "other",
+                     .wait_seconds = static_cast<uint32_t>(random_.Between(60, 600))};
+  site_.LogChange("reserve ", slot.vcpus, " vCPUs for ", slot.wait_seconds, " s");
+  site_.Request(calls::Reserve(1, slot));
+}
+
+}  // namespace blixard::scheduler::lifecycle::guarantees
