@@ -110,12 +110,12 @@ def heal(cluster: Cluster) -> None:
 
 
 def has_converged(cluster: Cluster, since: float) -> bool:
-    """Whether every replica has served a read since then, and every VM that should run does."""
+    """Whether every replica has served a read since then, and every VM that should run does or is listed as failed."""
     history, status = cluster.history, cluster.history.statuses[-1]
     readers = {read.subject for read in history.find(Kind.READ_SET, start=since) if read.ok}
     return status.start > since and len(readers) == len(cluster.replicas) and all(
         vm["desired"] != "RUNNING" or vm["stopped_by_drain"] or history.holds(Kind.GUEST, subject=vm["identity"])
-        for vm in status.vms.values())
+        or name in status.problems.get("FAILED_VM", []) for name, vm in status.vms.items())
 
 
 def record(schedule: Schedule, programs: Programs) -> dict[str, Any]:

@@ -70,7 +70,8 @@ class Client:
         """Runs blixardctl, and returns its JSON output. Raises BlixardError unless it exits with one of `codes`."""
         try:
             done = subprocess.run(self.command("--output=json", *arguments, program=program), text=True,
-                                  stdin=subprocess.DEVNULL, capture_output=True, timeout=4 * self._timeout_s)
+                                  stdin=subprocess.DEVNULL, capture_output=True, timeout=4 * self._timeout_s,
+                                  start_new_session=True)
         except subprocess.TimeoutExpired:
             raise errors.BlixardError("blixardctl has timed out") from None
         if done.returncode < 0:

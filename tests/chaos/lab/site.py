@@ -33,7 +33,7 @@ class Programs:
 
 
 def execute(*command: str | Path, stdin: str = "") -> None:
-    done = subprocess.run(command, input=stdin, capture_output=True, text=True)
+    done = subprocess.run(command, input=stdin, capture_output=True, text=True, start_new_session=True)
     expect(done.returncode == 0, f"{' '.join(map(str, command))} failed: {done.stderr.strip()}")
 
 
@@ -127,7 +127,8 @@ class Service:
     def __init__(self, site: Site, name: str, down: Kind, command: Sequence[str | Path], log: Path,
                  **options: Any) -> None:
         self._site, self._name, self._down_kind = site, name, down
-        self._launch = lambda: Daemon([*site.network.enter(name), *command], log, **options)
+        # Linux may schedule by session first, and in a shared one a busy machine would starve the others.
+        self._launch = lambda: Daemon([*site.network.enter(name), *command], log, start_new_session=True, **options)
         self._daemon: Daemon | None = None
         self._holds = 1
         self._down: Span = site.history.begin(down, name)
