@@ -54,6 +54,10 @@ class Activity:
     def pick_host(self) -> Host:
         return self.random.choices(self.cluster.hosts, self.cluster.layout.host_weights)[0]
 
+    def pick_busy_host(self) -> Host:
+        """The fault of an empty host rarely matters."""
+        return max(self.pick_host(), self.pick_host(), key=lambda host: min(len(host.hypervisor.guests), 2))
+
     def pick_replica(self, leader_chance: float = 0.5) -> Replica:
         """Picks by role, since the seed does not determine which replica leads."""
         leader = self.history.statuses[-1].leader
@@ -66,7 +70,7 @@ class Fault(Activity):
     aftermath_s: ClassVar[float] = 0  # for which the schedule should go on after it
     limit: ClassVar[int] = 3  # injections per 90 s
     weight: ClassVar[float] = 1  # relative chance that a schedule has it
-    needs: ClassVar[tuple[str, ...]] = ()  # workloads without which it has no effect
+    needs: ClassVar[tuple[str, ...]] = ()  # workloads without which its effect would not show
 
     def __init_subclass__(cls) -> None:
         super().__init_subclass__()

@@ -52,7 +52,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--jobs", metavar="N", type=in_range(1, 256), default=1, help="schedules that run at once (default: 1)")
     add("--schedule-seconds", metavar="N", type=in_range(10, 900), default=90,
         help="length of each schedule, without setup and healing; 10 to 900 (default: 90)")
-    add("--faults", metavar="A,B", type=names, help="inject these faults (default: the seed picks 2 to 5)")
+    add("--faults", metavar="A,B", type=names, help="inject these faults (default: the seed picks 3 to 6)")
     add("--workloads", metavar="A,B", type=names, help="run these workloads (default: the seed picks)")
     add("--programs", metavar="DIR", type=directory,
         help="directory with blixardd and blixardctl, and optionally blixard-agent, chaos-agent, "

@@ -14,7 +14,8 @@ ROUTINE = {Kind.GUEST, Kind.PAUSED, Kind.DISK, Kind.ADD, Kind.READ_SET, Kind.REA
 
 def format_timeline(history: History, violation: Violation) -> list[str]:
     entries = []
-    for span in history.find(*Kind, start=violation.at_s - TIMELINE_S, end=violation.at_s):
+    booted = history.statuses[0].start if history.statuses else 0
+    for span in history.find(*Kind, start=max(violation.at_s - TIMELINE_S, booted), end=violation.at_s):
         if span["skipped"] or (span.kind in ROUTINE and name_of(span.subject) not in violation.subjects):
             continue
         until = "" if span.end - span.start < 0.1 else "to the end" if span.end == FOREVER else f"to {span.end:.1f}"

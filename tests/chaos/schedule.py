@@ -52,7 +52,7 @@ def draw(seed: int, seconds: int, only_faults: list[str] | None = None,
     if only_faults is None:
         # Weighted sampling without replacement: the kinds whose exponential clocks ring first.
         ranked = sorted(FAULTS, key=lambda name: stream(f"rank {name}").expovariate(FAULTS[name].weight))
-        only_faults = ranked[:stream("count").randint(2, 5)]
+        only_faults = ranked[:stream("count").randint(3, 6)]
     if only_workloads is None:
         only_workloads = [name for name, kind in WORKLOADS.items() if stream(f"enable {name}").random() < kind.chance]
     enabled = {*only_workloads, *(need for name in only_faults for need in FAULTS[name].needs)}

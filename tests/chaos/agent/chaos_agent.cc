@@ -13,7 +13,6 @@
 #include <filesystem>
 #include <map>
 #include <sstream>
-#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -26,9 +25,8 @@
 #include "absl/time/time.h"
 #include "agent/embedded_agent.h"
 #include "agent/reconcile/hypervisor.h"
-#include "agent/reconcile/templates.h"
+#include "agent/template_directory.h"
 #include "rpc/client/placement_client.h"
-#include "rpc/program/run_program.h"
 
 namespace blixard::agent {
 namespace {
@@ -114,42 +112,6 @@ class RemoteHypervisor final : public Hypervisor {
   absl::Status CancelSend(VmId vm) override { return Call("cancel_send", Number(vm)).status(); }
 };
 
-// Runs the programs in templates/ with the environment of docs/templates.md.
-class TemplatePrograms final : public Templates {
- public:
-  std::vector<TemplateStatus> List() override {
-    std::vector<TemplateStatus> templates;
-    for (const char* const name : {"local", "shared"}) {
-      if (std::filesystem::exists(absl::StrCat("templates/", name, ".prepare"))) {
-        templates.push_back({.name = name, .prepares = true, .releases = true});
-      }
-    }
-    return templates;
-  }
-
-  bool HasPrepare(const Assignment&) const override { return true; }
-  absl::Status Prepare(const Assignment& assignment, const std::stop_token& stop) override {
-    return Run("prepare", assignment, stop);
-  }
-  absl::Status Release(const Assignment& assignment, const std::stop_token& stop) override {
-    return Run("release", assignment, stop);
-  }
-
- private:
-  static absl::Status Run(const char* kind, const Assignment& assignment,
-                          const std::stop_token& stop) {
-    return rpc::RunProgram(
-        {.words = {absl::StrCat("templates/", assignment.template_name, ".", kind)},
-         .environment = {absl::StrCat("BLIXARD_VM_ID=", Number(assignment.vm)),
-                         absl::StrCat("BLIXARD_VM_NAME=", assignment.name),
-                         absl::StrCat("BLIXARD_TEMPLATE=", assignment.template_name),
-                         absl::StrCat("BLIXARD_DISK_GIB=", assignment.disk_gib),
-                         absl::StrCat("BLIXARD_HAS_RUN=", assignment.never_ran ? "false" : "true")},
-         .timeout = absl::Minutes(5)},
-        [&] { return stop.stop_requested(); });
-  }
-};
-
 // The same routing and timeouts as blixard-agent.
 rpc::ClientOptions MakeClientOptions(const std::string& endpoints) {
   rpc::ClientOptions options;
@@ -171,7 +133,9 @@ absl::Status Serve(const std::vector<std::string>& arguments) {
   const auto client = rpc::PlacementClient::Create(MakeClientOptions(arguments[1]));
   if (!client.ok()) return client.status();
   RemoteHypervisor hypervisor;
-  TemplatePrograms templates;
+  TemplateDirectory templates({.path = std::filesystem::absolute("templates"),
+                               .timeout = absl::Minutes(5),
+                               .fetch_user_data = [](VmId) { return std::string(); }});
   const auto agent = EmbeddedAgent::Start(**client, hypervisor,
                                           {.node = arguments[0],
                                            .migration_address = arguments[2],

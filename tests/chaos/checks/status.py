@@ -64,23 +64,29 @@ def check_detection(history: History) -> Iterator[Violation]:
 
 
 def check_recovery(history: History) -> Iterator[Violation]:
-    """A host that has lost power with guests is fenced, and then its VMs leave, unless a problem defers either."""
-    for off in history.find(Kind.POWER_OFF):
-        host = off.subject
-        for identity, is_fenced in itertools.product(off["guests"] or [], (False, True)):
-            name = name_of(identity)
-
+    """A dead host that had guests is fenced, and then its VMs leave, unless a problem defers either."""
+    for down in history.find(Kind.AGENT_DOWN):
+        host = down.subject
+        guests = [each for each in history.find(Kind.GUEST, start=down.start, end=down.start) if each["host"] == host]
+        for guest, is_fenced in itertools.product(guests, (False, True)):
             def is_stranded(status: Status) -> bool:
-                return (lasts(off, status) and is_down(history, status, identity) and status.vms[name]["node"] == host
-                        and (state_of(status, host) == "FENCED") == is_fenced
-                        and not status.vms[name]["stopped_by_drain"]
-                        and not is_listed(status, host, name, ignored=("SILENT_NODE", "FENCED_NODE"))
-                        and not shares_node_name(history, host, status.end))
+                return (lasts(down, status) and (state_of(status, host) == "FENCED") == is_fenced
+                        and awaits_recovery(history, status, guest))
             for first, last in find_sustained(history, RECOVERY_S, is_stranded):
                 cause = "" if is_fenced else explain_delay(history, host, first, last)
                 yield Violation(6, cause or "unexplained-missing-recovery", last.end,
-                                f"{identity} is still on {host}, which lost power at {off.start:.1f} s and is "
-                                f"{state_of(last, host)}; no problem defers its recovery", (name,))
+                                f"{guest.subject} is still on {host}, which is {state_of(last, host)} and has been "
+                                f"dead since {down.start:.1f} s; no problem defers its recovery",
+                                (name_of(guest.subject),))
+
+
+def awaits_recovery(history: History, status: Status, guest: Span) -> bool:
+    name, host = name_of(guest.subject), guest["host"]
+    wanted = {"identity": guest.subject, "node": host, "desired": "RUNNING", "stopped_by_drain": False}
+    guests = history.find(Kind.GUEST, subject=guest.subject, start=status.start, end=status.end)
+    return (wanted.items() <= status.vms.get(name, {}).items() and all(each is guest for each in guests)
+            and not is_listed(status, host, name, ignored=("SILENT_NODE", "FENCED_NODE"))
+            and not shares_node_name(history, host, status.end))
 
 
 def has_failed_maintenance(history: History, status: Status, host: str) -> bool:
@@ -141,7 +147,7 @@ def check_readiness(history: History) -> Iterator[Violation]:
             if is_wrong and (last := next((each for each in run if each.start - start >= STALE_STATUS_S), None)):
                 yield Violation(8, explain_readiness(history, replica, run[0].end, last.start), last.end,
                                 f"{replica} has been ready since {start:.1f} s, but no read has succeeded there: "
-                                f"{last['error']}", (replica,))
+                                f"{last['error']}")
 
 
 def explain_readiness(history: History, replica: str, start: float, end: float) -> str:
@@ -149,6 +155,8 @@ def explain_readiness(history: History, replica: str, start: float, end: float) 
         return "ready-with-full-disk"
     if history.find(Kind.LINK_CUT, subject=replica, start=start, end=end):
         return "ready-without-link-to-leader"
+    if history.covering(Kind.LOG_BLOCKED, subject=replica, start=start, end=end):
+        return "ready-with-blocked-log"
     return "unexplained-readiness"
 
 

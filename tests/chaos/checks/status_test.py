@@ -6,7 +6,7 @@ SILENT = {"state": "SILENT"}
 
 class DeadHostTest(CheckTest):
     dead = span(Kind.AGENT_DOWN, "a", 10)
-    off = span(Kind.POWER_OFF, "a", 10, by="fault", guests=["vm#1"])
+    outage = dead, guest("a", 1, 10.01)
 
     def test_dead_host_is_noticed(self) -> None:
         self.fires("6 unexplained-ready-dead-host", self.dead, statuses(0, 40))
@@ -20,14 +20,14 @@ class DeadHostTest(CheckTest):
 
     def test_vms_recover_unless_a_problem_defers_that(self) -> None:
         stranded = statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a"])
-        self.fires("6 unexplained-missing-recovery", self.off, stranded)
-        self.fires("6 blocked-log-stops-fencing", self.off, stranded, span(Kind.LOG_BLOCKED, "r1", 5))
-        self.fires("6 unexplained-missing-recovery", self.off, stranded, span(Kind.LOG_BLOCKED, "r2", 5))
-        self.quiet(self.off, stranded, guest("b", 25))
-        self.quiet(self.off, statuses(10, 50, node=SILENT, vm={}, MASS_FAILURE=[]))
+        self.fires("6 unexplained-missing-recovery", *self.outage, stranded)
+        self.fires("6 blocked-log-stops-fencing", *self.outage, stranded, span(Kind.LOG_BLOCKED, "r1", 5))
+        self.fires("6 unexplained-missing-recovery", *self.outage, stranded, span(Kind.LOG_BLOCKED, "r2", 5))
+        self.quiet(*self.outage, stranded, guest("b", 25))
+        self.quiet(*self.outage, statuses(10, 50, node=SILENT, vm={}, MASS_FAILURE=[]))
 
     def test_restored_maintenance_hides_a_dead_host(self) -> None:
-        self.fires("6 restore-keeps-maintenance-mark, 8 restore-keeps-maintenance-mark", self.dead, self.off,
+        self.fires("6 restore-keeps-maintenance-mark, 8 restore-keeps-maintenance-mark", *self.outage,
                    span(Kind.MAINTENANCE_COMMAND, "a", 1, 4), restore(6, backup=2),
                    statuses(10, 50, node={**SILENT, "in_maintenance": True}, vm={}))
 
@@ -64,6 +64,7 @@ class ReplicaTest(CheckTest):
     def test_ready_replica_serves(self) -> None:
         wrong = failed_reads(20, ready=True)
         self.fires("8 unexplained-readiness", *wrong)
+        self.fires("8 ready-with-blocked-log", *wrong, span(Kind.LOG_BLOCKED, "r2", 0))
         self.fires("8 ready-with-full-disk", *wrong, span(Kind.DISK_FULL, "r2", 0))
         self.fires("8 ready-without-link-to-leader", *wrong, span(Kind.LINK_CUT, "r2", 0, peer="r1"))
         self.quiet(*wrong, call(Kind.READ_SET, "r2", 9.5, ready=True, elements=[]))

@@ -38,7 +38,7 @@ class NodeBursts(Fault):
     def inject(self) -> None:
         replica, host = self.pick_replica(), self.random.choice(self.cluster.hosts)
         client, request = Client(self.site, f"node:{host.node}"), v1.GetUserDataRequest(node=host.node)
-        while self.hold(self.random.uniform(3, 7)):
+        while self.hold(self.random.uniform(2, 4)):
             if not self.history.holds(Kind.POWER_OFF, Kind.ISOLATED, subject=host.name):
                 with self.history.during(Kind.NODE_BURST, host.name):
                     burst(client, replica.address, "Nodes/GetUserData", request.SerializeToString())

@@ -12,7 +12,7 @@ class PowerLoss(Fault):
     weight = 4
 
     def inject(self) -> None:
-        with self.pick_host().powered_off("fault"):
+        with self.pick_busy_host().powered_off("fault"):
             self.hold()
 
 
@@ -30,7 +30,7 @@ class DeadAgent(Fault):
     weight = 2
 
     def inject(self) -> None:
-        with self.pick_host().agent.killed():
+        with self.pick_busy_host().agent.killed():
             self.hold()
 
 
@@ -38,6 +38,7 @@ class RestartAgents(Fault):
     """Restarts one agent after another, as a package upgrade does."""
 
     duration_s = (2, 8)
+    weight = 2
     limit = 2
 
     def inject(self) -> None:
@@ -51,17 +52,17 @@ class IsolateHost(Fault):
     """Partitions an agent from all replicas, while its guests run on."""
 
     def inject(self) -> None:
-        with self.pick_host().isolated():
+        with self.pick_busy_host().isolated():
             self.hold()
 
 
 class LostStorage(Fault):
     """Unmounts a host's storage, so that its guests pause with I/O errors."""
 
-    duration_s = (10, 45)
+    duration_s = (15, 50)
 
     def inject(self) -> None:
-        with self.pick_host().storage_lost():
+        with self.pick_busy_host().storage_lost():
             self.hold()
 
 
@@ -69,18 +70,18 @@ class LostTemplates(Fault):
     """Removes a host's template directory."""
 
     def inject(self) -> None:
-        with self.pick_host().templates_lost():
+        with self.pick_busy_host().templates_lost():
             self.hold()
 
 
 class CopiedConfiguration(Fault):
     """Boots another host with the node name and the role of an existing one."""
 
-    duration_s = (10, 35)
+    duration_s = (15, 50)
     limit = 1
 
     def inject(self) -> None:
-        original = self.pick_host()
+        original = self.pick_busy_host()
         copy = self.cluster.add_host("copy", node=original.node)
         with self.history.during(Kind.COPIED, original.name, copy=copy.name):
             copy.agent.release()

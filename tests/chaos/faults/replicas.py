@@ -96,19 +96,20 @@ class FullDisk(Fault):
 
     duration_s = (30, 70)
     limit = 1
-    BATCHES = 44  # of 400 KiB, for a log segment of 16 MiB
+    needs = ("failure-drills",)
+    BATCHES = 88  # of 400 KiB, for the current log segment and a spare one of 16 MiB each
 
     def inject(self) -> None:
         self.claim(VOLUMES)
         node = self.cluster.unique_name("inventory")
         self.client.api.register_node(name=node, capacity=size(1000))
-        like = {"resources": TINY, "node": node, "labels": {f"{i:063}": "x" * 63 for i in range(32)}}
+        like = {"resources": TINY, "labels": {f"{i:063}": "x" * 63 for i in range(64)}}
         with self.pick_replica(leader_chance=0.3).disk_full():
             for batch in range(self.BATCHES):
-                if not self.hold(0.05):
+                if not self.hold(0.02):
                     break
                 with self.client.attempt(), operation(self.history, Kind.IMPORT):
-                    vms = [{"name": f"{node}-{batch}-{i}"} for i in range(100)]
+                    vms = [{"name": f"{node}-{batch}-{i}", "node": node} for i in range(50)]
                     self.client.api.place_vms(tenant="inventory", like=like, vms=vms)
             self.hold()
 
@@ -119,7 +120,7 @@ class BlockedLog(Fault):
     duration_s = (20, 60)
 
     def inject(self) -> None:
-        self.claim("the log readers")
+        self.claim("the log collector")
         for replica in self.cluster.replicas if self.random.random() < 0.3 else [self.pick_replica(leader_chance=0.8)]:
             self.cleanup.enter_context(replica.log_blocked())
         self.hold()

@@ -11,6 +11,11 @@ from .replica import Replica
 from .site import YEAR_S, Service, Site, execute
 
 TEMPLATES = ("local", "shared")  # named after the storage that they use
+DOMAIN_XML = """<domain type='kvm'>
+  <metadata><template xmlns='urn:blixard:agent:1'><tenant>*</tenant></template></metadata>
+  <os><type>hvm</type></os>
+</domain>
+"""
 
 
 def create_shared_storage(site: Site) -> None:
@@ -107,6 +112,7 @@ class Host:
             (self.directory / name).symlink_to(target)
         record = f' && CHAOS_CALLER={self.name} {root}/released "$BLIXARD_VM_NAME#$BLIXARD_VM_ID"'
         for template in TEMPLATES:
+            (self.directory / "templates" / f"{template}.xml").write_text(DOMAIN_XML)
             for kind, epilogue in ("prepare", ""), ("release", record):
                 shipped = shlex.quote(str(Path(self.site.programs.templates, f"cloud-image.{kind}")))
                 program = self.directory / "templates" / f"{template}.{kind}"

@@ -28,17 +28,17 @@ class Migrations(Workload):
     pause_s = (1, 4)
 
     def step(self) -> None:
-        if names := sorted(self.history.statuses[-1].vms):
-            name, target = self.random.choice(names), self.random.choice(["", self.pick_host().name])
+        if vms := self.history.statuses[-1].vms:
+            name, target = self.random.choice(sorted(vms)), self.random.choice(["", self.pick_host().name])
             with operation(self.history, Kind.MIGRATE, name, target=target):
-                self.client.api.migrate_vm(tenant=self.history.statuses[-1].vms.get(name, {}).get("tenant", ""),
-                                           name=name, target=target)
+                self.client.api.migrate_vm(tenant=vms[name]["tenant"], name=name, target=target)
 
 
 class Reservations(Workload):
     """Reserves a slot on one host."""
 
     pause_s = (2, 15)
+    chance = 0.5
 
     def step(self) -> None:
         host = self.pick_host()

@@ -23,7 +23,8 @@ class VmLifecycle(Workload):
     role = f"tenant:{TENANT}"
     pause_s = (0.3, 1.5)
     chance = 1
-    POPULATION = 14
+    POPULATION = 16
+    LONG_LIVED = 10  # the oldest VMs are left alone, since each request ends the outage that a check is timing
 
     def step(self) -> None:
         vms = {name: vm for name, vm in self.history.statuses[-1].vms.items() if name.startswith("vm-")}
@@ -32,7 +33,7 @@ class VmLifecycle(Workload):
                 self._create()
             self.sleep(1)  # until the status lists them
             return
-        name = self.random.choice(sorted(vms))
+        name = self.random.choice(sorted(vms, key=lambda each: int(each.removeprefix("vm-")))[self.LONG_LIVED:])
         if vms[name]["desired"] == "RUNNING":
             kind = self.random.choice([Kind.STOP, Kind.STOP, Kind.RESTART, Kind.DELETE, None, None, None])
         else:
@@ -49,7 +50,7 @@ class VmLifecycle(Workload):
             "eviction": self.random.choice([v1.EVICTION_STRATEGY_MIGRATE] * 4 + [v1.EVICTION_STRATEGY_STOP,
                                                                                  v1.EVICTION_STRATEGY_RESTART])}
         vm = {"name": name, "resources": size(self.random.randint(1, 2)), "labels": LABELS,
-              "node": self.pick_host().name if self.random.random() < 0.4 else "",
+              "node": self.pick_host().name if self.random.random() < 0.5 else "",
               "needs": {"required": ON_A_HOST, "local_disks": is_local, "policy": "most_available"}}
         with operation(self.history, Kind.CREATE, name, **options):
             self.client.api.submit_guests(vms=[vm], options=options)
