@@ -8,7 +8,8 @@
 namespace blixard::rpc {
 
 // While it exists, a wait of at least 250 ms on a std::condition_variable times out up to 30 s
-// late. Shorter waits, such as Raft's ticks, and notifications are unaffected. Thread-safe.
+// late. Shorter waits, such as Raft's ticks, are unaffected. A notification that coincides with a
+// timeout can be delayed as well. Thread-safe.
 class TimerHold {
  public:
   TimerHold();
