@@ -23,8 +23,7 @@ class SocketListener {
 // The `spin_limit` of a poller that always sleeps.
 inline constexpr auto kNeverSpin = std::chrono::nanoseconds(0);
 
-// One thread calls Wait; the rest may be called by any. A descriptor leaves by being closed, which
-// must happen on the thread that waits: it may still be told of what was seen in the same Wait.
+// One thread calls Wait; the rest may be called by any.
 class SocketPoller {
  public:
   // `spin_limit`: how long a Wait may look before it sleeps, if that pays (SpinBudget).
@@ -37,7 +36,9 @@ class SocketPoller {
   // `listener` is not owned.
   void Add(int fd, uint32_t events, SocketListener& listener);
   void Change(int fd, uint32_t events, SocketListener& listener);
-  // For a descriptor that stays open. Like closing, only on the thread that waits.
+  // Call it before closing a descriptor, unless no Wait follows. Closing alone is not enough: epoll
+  // reports a socket until its last copy is closed, and a child process has one until its exec.
+  // Only for the thread that waits. The listener may still get an event of the current Wait.
   void Remove(int fd);
 
   // Tells listeners what happened, at once or as soon as something does, at most once per

@@ -55,6 +55,7 @@ class HandshakeThread::Handshake final : public SocketListener {
 
   void Close() {
     if (queue_ != nullptr) owner_.load_.CountDroppedHandshake();
+    owner_.poller_->Remove(connection_.fd());
     owner_.handshakes_.erase(self_);
   }
 
@@ -121,7 +122,7 @@ class HandshakeThread::Handshake final : public SocketListener {
   void Complete() {
     owner_.poller_->Remove(connection_.fd());
     owner_.options_.on_ready(std::move(connection_));
-    Close();
+    owner_.handshakes_.erase(self_);
   }
 
   HandshakeThread& owner_;

@@ -134,6 +134,7 @@ void ServerThread::FlushAll() {
     } else if (connection->Flush(*poller_)) {
       next_timer_ = std::min(next_timer_, connection->next_expiry());
     } else {
+      poller_->Remove(connection->fd());
       connections_.erase(connection);
     }
   }
@@ -171,7 +172,10 @@ void ServerThread::BeginStop(std::chrono::milliseconds grace) {
 }
 
 bool ServerThread::HasStopped(Clock::time_point now) {
-  if (now >= cancel_at_.value_or(now)) connections_.clear();
+  if (now >= cancel_at_.value_or(now)) {
+    for (const auto& [connection, owned] : connections_) poller_->Remove(connection->fd());
+    connections_.clear();
+  }
   return calls_ == 0 && connections_.empty();
 }
 

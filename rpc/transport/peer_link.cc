@@ -218,6 +218,7 @@ void PeerLink::RecordError(const absl::Status& reason) {
 
 void PeerLink::Break(const absl::Status& reason) {
   if (!closed_) RecordError(reason);
+  if (socket_.is_open()) poller_.Remove(socket_.fd());
   socket_.Close();
   // Each address gets two handshakes, because a wire may alternate between TLS and plaintext.
   const bool handshake_failed = state_ == State::kOpen && !wire_->is_established();

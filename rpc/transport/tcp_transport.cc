@@ -34,7 +34,10 @@ class TcpTransport::Stream : public SocketListener {
       : owner_(owner),
         stream_(
             std::move(socket), owner.options_.cluster, owner.options_.self, *owner.intake_,
-            [&owner](const TcpHello& hello) { owner.links_.Learn(hello.from, hello.address); }) {}
+            [&owner](const TcpHello& hello) { owner.links_.Learn(hello.from, hello.address); }) {
+    owner_.poller_->Add(fd(), EPOLLIN, *this);
+  }
+  ~Stream() override { owner_.poller_->Remove(fd()); }
 
   void OnSocketEvents(uint32_t) override {
     const absl::Status status = stream_.OnReadable();
@@ -140,9 +143,7 @@ void TcpTransport::Take(TcpSocket socket) {
     return;
   }
   const int fd = socket.fd();
-  auto stream = std::make_unique<Stream>(*this, std::move(socket));
-  poller_->Add(fd, EPOLLIN, *stream);
-  streams_[fd] = std::move(stream);
+  streams_[fd] = std::make_unique<Stream>(*this, std::move(socket));
 }
 
 // They would otherwise use up kMaxStreams and lock the peers out.

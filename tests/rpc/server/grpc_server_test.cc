@@ -15,6 +15,7 @@
 #include "rpc/daemon/reserved_port.h"
 #include "rpc/net/socket_address.h"
 #include "rpc/proto/cluster.grpc.pb.h"
+#include "tests/rpc/net/inherited_sockets.h"
 #include "tests/rpc/net/scarce_descriptors.h"
 
 namespace blixard::rpc {
@@ -80,6 +81,17 @@ TEST_F(GrpcServerTest, AcceptsAgainAfterItHadNoDescriptor) {
     usleep(200'000);  // it tries in vain; if it has not yet, the test is easier
   }
   EXPECT_TRUE(IsServed(client));
+}
+
+TEST_F(GrpcServerTest, ClosedConnectionLeavesThePollerAlthoughAChildHasIt) {
+  const auto server = Start(1000);
+  const TcpSocket client = Connect();
+  ASSERT_TRUE(IsServed(client));
+  const int polled = CountPolledDescriptors();
+  const std::vector<TcpSocket> inherited = DuplicateSockets();
+  shutdown(client.fd(), SHUT_RDWR);
+  EXPECT_TRUE(AwaitPolledDescriptors(polled - 1));
+  EXPECT_TRUE(IsServed(Connect()));
 }
 
 TEST_F(GrpcServerTest, SaysWhereItCannotListen) {

@@ -22,6 +22,7 @@
 #include "rpc/server/load_meter.h"
 #include "rpc/server/new_connection.h"
 #include "tests/raft/storage/volatile_directory.h"
+#include "tests/rpc/net/inherited_sockets.h"
 #include "tests/rpc/net/test_authority.h"
 
 namespace blixard::rpc {
@@ -124,6 +125,16 @@ TEST_F(HandshakeThreadTest, BacklogIsAnOverloadAndAbandonedHandshakesCostNothing
   EXPECT_THAT(started_, ::testing::ElementsAre("slow", "waiting"));
   EXPECT_EQ(load_.Sample().dropped_handshakes, 1U);
   EXPECT_TRUE(load_.IsOverloaded(begin));
+}
+
+TEST_F(HandshakeThreadTest, AbandonedHandshakeLeavesThePollerAlthoughAChildHasIt) {
+  Start(std::chrono::hours(1));
+  const TcpSocket client = Connect(ClientHello("abandoned"));
+  ASSERT_TRUE(GetsReply(client));
+  const int polled = CountPolledDescriptors();
+  const std::vector<TcpSocket> inherited = DuplicateSockets();
+  shutdown(client.fd(), SHUT_RDWR);
+  EXPECT_TRUE(AwaitPolledDescriptors(polled - 1));
 }
 
 TEST_F(HandshakeThreadTest, SilentClientTimesOutAndIsNoOverload) {

@@ -33,6 +33,7 @@
 #include "rpc/transport/tcp_hello.h"
 #include "tests/raft/runtime/stateless_machine.h"
 #include "tests/raft/storage/memory_file_system.h"
+#include "tests/rpc/net/inherited_sockets.h"
 
 namespace blixard::rpc {
 namespace {
@@ -172,6 +173,16 @@ class TcpTransportTest : public ::testing::Test {
   std::unique_ptr<TcpTransport> receiver_;
   uint64_t term_ = 0;
 };
+
+// The sender has an outgoing link, and the receiver an incoming stream.
+TEST_F(TcpTransportTest, ClosedSocketsLeaveThePollerAlthoughAChildHasThem) {
+  const std::unique_ptr<TcpTransport> sender = Connect(kCluster);
+  ASSERT_TRUE(ReachesTheReplica(*sender));
+  const std::vector<TcpSocket> inherited = DuplicateSockets();
+  sender->Stop();
+  receiver_->Stop();
+  EXPECT_EQ(CountPolledDescriptors(), 3) << "two eventfds and the receiver's listening socket";
+}
 
 TEST_F(TcpTransportTest, MessagesArrive) {
   const std::unique_ptr<TcpTransport> sender = Connect(kCluster);
