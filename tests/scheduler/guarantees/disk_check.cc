@@ -6,6 +6,8 @@
 namespace blixard::scheduler::lifecycle::guarantees {
 namespace {
 
+constexpr char kNoPool[] = "vm-without-disk-size-has-no-pool";
+
 class DiskCheck final : public Check {
  public:
   using Check::Check;
@@ -13,11 +15,9 @@ class DiskCheck final : public Check {
   void OnArrival(const GuestOnHost& guest, bool /*succeeds*/) override {
     const Disk* disk = FindOwnDisk(guest);
     if (disk == nullptr || disk->location == truth_.DiskLocation(guest.vm, guest.host)) return;
-    const Wish& spec = truth_.specs.at(guest.vm);
-    Report(3,
-           spec.disk_gib == 0 && !spec.local_disks ? "vm-without-disk-size-has-no-pool"
-                                                   : kUnknownCause,
-           guest.vm, " was sent to ", guest.host, ", but its disk is on ", disk->location);
+
+    Report(3, HasNoPool(guest.vm) ? kNoPool : kUnknownCause, guest.vm, " was sent to ", guest.host,
+           ", but its disk is on ", disk->location);
   }
 
   // SimulatedHosts checks that the guest runs nowhere.
@@ -29,12 +29,16 @@ class DiskCheck final : public Check {
       Report(3, kUnknownCause, "the disk of ", guest.vm,
              " was released, but nobody deleted the VM");
     if (disk->location != truth_.DiskLocation(guest.vm, guest.host)) {
-      Report(3, "release-ignores-disk-location", guest.host, " was told to release the disk of ",
-             guest.vm, ", which is on ", disk->location);
+      Report(3, HasNoPool(guest.vm) ? kNoPool : "release-ignores-disk-location", guest.host,
+             " was told to release the disk of ", guest.vm, ", which is on ", disk->location);
     }
   }
 
  private:
+  bool HasNoPool(const std::string& vm) const {
+    return truth_.specs.at(vm).disk_gib == 0 && !truth_.specs.at(vm).local_disks;
+  }
+
   const Disk* FindOwnDisk(const GuestOnHost& guest) {
     const auto disk = truth_.disks.find(guest.id);
     if (disk == truth_.disks.end()) return nullptr;

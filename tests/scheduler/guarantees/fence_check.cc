@@ -20,6 +20,7 @@ class FenceCheck final : public Check {
       Report(4, kUnknownCause, name, " is fenced after only ", host.unheard_seconds,
              " s in which a leader could have heard it");
     }
+    if (HasMassFailure()) Report(4, kUnknownCause, name, " is fenced during a mass failure");
     if (truth_.intent.pauses_fencing) Report(4, kUnknownCause, name, " is fenced during a pause");
     if (truth_.IsInRollout(name) && truth_.now < host.command_ends_at &&
         handed_over_by_[name] == truth_.rollout->operation)
@@ -46,6 +47,14 @@ class FenceCheck final : public Check {
   }
 
  private:
+  // By the default limit of 40 %. It leaves out cordoned hosts, which may be off on purpose.
+  bool HasMassFailure() const {
+    int failed = 0;
+    for (const auto& [name, host] : truth_.hosts)
+      failed += truth_.IsOverdue(name) && !view_.IsCordoned(name);
+    return failed > 1 && 100 * failed > 40 * std::ssize(truth_.hosts);
+  }
+
   std::map<std::string, uint64_t> handed_over_by_;
   int degraded_seconds_ = 0;
 };

@@ -18,6 +18,10 @@ bool GroundTruth::IsSettled(const std::string& host) const {
          kReactionSeconds;
 }
 
+bool GroundTruth::IsOverdue(const std::string& host) const {
+  return std::min(hosts.at(host).unheard_seconds, leader_seconds) > kLeaseSeconds + 3;
+}
+
 bool GroundTruth::HasDamage(const std::string& host, Damage damage) const {
   const HostTruth& each = hosts.at(host);
   return now >= each.reboot_at && now < each.damaged_until && each.damage == damage;
@@ -44,6 +48,10 @@ int GroundTruth::CountLostReplicas() const {
 
 bool GroundTruth::IsInRollout(const std::string& host) const {
   return rollout.has_value() && rollout->hosts.contains(host);
+}
+
+bool GroundTruth::IsUnderMaintenance(const std::string& host) const {
+  return intent.drains.contains(host) || IsInRollout(host);
 }
 
 bool GroundTruth::ShouldRun(const std::string& vm) const {
@@ -74,10 +82,9 @@ const std::string& GroundTruth::DiskLocation(const std::string& vm, const std::s
 }
 
 bool GroundTruth::IsCompatible(const std::string& vm, const std::string& host) const {
+  const std::string& last = guests.at(vm).host;
   return hosts.at(host).templates.contains(specs.at(vm).template_name) &&
-         std::ranges::none_of(disks, [&](const auto& entry) {
-           return entry.second.owner == vm && entry.second.location != DiskLocation(vm, host);
-         });
+         (last.empty() || DiskLocation(vm, last) == DiskLocation(vm, host));
 }
 
 }  // namespace blixard::scheduler::lifecycle::guarantees

@@ -97,12 +97,15 @@ struct GroundTruth {
   int HealthyFrom(const std::string& host) const;
   // Whether it has no fault, and the cluster has had time to learn that.
   bool IsSettled(const std::string& host) const;
+  // Whether the current leader has not heard it for well over a lease.
+  bool IsOverdue(const std::string& host) const;
   bool HasDamage(const std::string& host, Damage damage) const;
   bool HasLostTemplates(const std::string& host) const;
   bool HasLostStorage(const std::string& host) const;
   bool RunsReplica(const std::string& host) const;  // and the others can reach it
   int CountLostReplicas() const;
   bool IsInRollout(const std::string& host) const;
+  bool IsUnderMaintenance(const std::string& host) const;  // drained, or in the rollout
 
   bool ShouldRun(const std::string& vm) const;
   bool IsRunning(const std::string& vm) const;

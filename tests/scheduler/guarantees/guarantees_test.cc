@@ -58,8 +58,11 @@ TEST(GuaranteesTest, OnlyKnownViolationsOccur) {
     std::cerr << (known->contains(key) ? "known" : "NEW") << " violation " << key << ": "
               << each.seeds << " seeds, first " << each.first_seed << "\n";
   }
-  if (seeds.count >= SeedRange::kDefaultCount && !HasFailure())
-    ExpectCoverage(coverage, seeds.count);
+  if (seeds.count < SeedRange::kDefaultCount || HasFailure()) return;
+  for (const std::string& key : *known) {
+    if (!found.contains(key)) std::cerr << "known, but not found: " << key << "\n";
+  }
+  ExpectCoverage(coverage, seeds.count);
 }
 
 TEST(GuaranteesTest, SeedDeterminesTheHistory) {

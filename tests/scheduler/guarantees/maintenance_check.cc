@@ -67,6 +67,13 @@ class MaintenanceCheck final : public Check {
     FollowRollout();
     OnEntry();
     for (const auto& [host, step] : patched_) harmed_.Update(host, !FindVisibleHarm(host).empty());
+    if (!truth_.rollout) return former_guests_.clear();
+    for (const std::string& host : truth_.rollout->hosts) {
+      if (!patched_.contains(host) && !view_.IsCordoned(host))
+        former_guests_[host] = truth_.GuestsOn(host);
+      std::erase_if(former_guests_[host],
+                    [&](const std::string& vm) { return !truth_.ShouldRun(vm); });
+    }
   }
 
  private:
@@ -80,8 +87,6 @@ class MaintenanceCheck final : public Check {
     confirmed_at_ = truth_.rollout->confirmed_at;
     patched_.clear();
     harmed_ = {};
-    for (const std::string& host : truth_.rollout->hosts)
-      former_guests_[host] = truth_.GuestsOn(host);
   }
 
   void CheckQuorum(const std::string& host) {
@@ -111,7 +116,7 @@ class MaintenanceCheck final : public Check {
 
   int confirmed_at_ = 0;
   int restored_at_ = 0;
-  std::map<std::string, std::vector<std::string>> former_guests_;  // by host
+  std::map<std::string, std::vector<std::string>> former_guests_;  // by host, before its turn
   std::map<std::string, Step> patched_;
   Durations harmed_;
   std::set<uint64_t> drains_in_rollouts_;

@@ -65,6 +65,8 @@ void OperatorWorkload::FollowUp() {
     if (truth_.intent.drains.contains(name)) FollowDrain(name);
   }
   if (truth_.rollout) FollowRollout();
+  // Backups and patches often share a night.
+  if (!backup_ && random_.OneIn(truth_.rollout ? 30 : 300)) BackUp();
   if (!random_.OneIn(60)) return;
   if (truth_.intent.pauses_fencing) SetFencingPaused(false);
   RemoveUnknownGuests();
@@ -120,6 +122,9 @@ void OperatorWorkload::UncordonAny() {
 void OperatorWorkload::Uncordon(const std::string& host) {
   uncordon_at_[host] = truth_.now + kReactionSeconds;  // for a retry
   if (truth_.now <= truth_.hosts.at(host).reboot_at) return;
+  // Even after a refusal, the operator no longer relies on the host being empty.
+  if (const auto drain = truth_.intent.drains.find(host); drain != truth_.intent.drains.end())
+    drain->second = {.has_fallback = drain->second.has_fallback};
   site_.LogChange("node uncordon ", host);
   if (site_.Request(calls::SetCordoned(host, false))) truth_.intent.drains.erase(host);
 }
@@ -185,14 +190,16 @@ void OperatorWorkload::FollowRollout() {
     return;
   }
   for (const stored::Maintenance::Node& node : operation.maintenance().nodes()) {
-    if (node.phase() != stored::Maintenance::Node::OUTCOME_UNKNOWN ||
-        !truth_.IsSettled(node.name()))
-      continue;
-    site_.LogChange("maintenance confirm ", node.name(), ", and resume");
+    if (node.phase() != stored::Maintenance::Node::OUTCOME_UNKNOWN) continue;
+    if (!truth_.IsSettled(node.name())) return;
+    site_.LogChange("maintenance confirm ", node.name());
     site_.Request(calls::Steer(Event::CONFIRM, node.name()));
-    site_.Request(calls::Steer(Event::RESUME));
-    truth_.rollout->confirmed_at = truth_.now;
   }
+  if (!operation.maintenance().is_paused() || !random_.OneIn(10)) return;
+  site_.LogChange("maintenance resume");
+  truth_.rollout->confirmed_at = truth_.now;
+  truth_.rollout->agreed_stops.insert(operation.blocked_vm());
+  site_.Request(calls::Steer(Event::RESUME));
 }
 
 void OperatorWorkload::PauseFencing() { SetFencingPaused(true); }
@@ -204,14 +211,15 @@ void OperatorWorkload::SetFencingPaused(bool is_paused) {
   truth_.intent.pauses_fencing = is_paused;
 }
 
-void OperatorWorkload::BackUpOrRestore() {
-  if (!backup_) {
-    site_.history().Log(truth_.now, "backup save");
-    backup_ = {truth_.now, site_.cluster().Snapshot(), truth_.intent};
-    // A restore keeps the cordons, but the hosts may no longer be empty.
-    for (auto& [host, drain] : backup_->intent.drains) drain = {.has_fallback = drain.has_fallback};
-    return;
-  }
+void OperatorWorkload::BackUp() {
+  site_.history().Log(truth_.now, "backup save");
+  backup_ = {truth_.now, site_.cluster().Snapshot(), truth_.intent};
+  // A restore keeps the cordons, but the hosts may no longer be empty.
+  for (auto& [host, drain] : backup_->intent.drains) drain = {.has_fallback = drain.has_fallback};
+}
+
+void OperatorWorkload::Restore() {
+  if (!backup_) return;
   site_.LogChange("backup restore, from ", backup_->time, " s");
   ++site_.history().coverage["restores"];
   site_.Restore(backup_->snapshot, backup_->intent);

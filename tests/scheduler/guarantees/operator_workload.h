@@ -25,7 +25,7 @@ class OperatorWorkload {
   void StartRollout();
   void UncordonAny();
   void PauseFencing();
-  void BackUpOrRestore();
+  void Restore();
 
  private:
   struct Backup {
@@ -35,6 +35,7 @@ class OperatorWorkload {
   };
 
   stored::Eviction AnyFallback();
+  void BackUp();
   void Uncordon(const std::string& host);
   void SetFencingPaused(bool is_paused);
   void FollowDrain(const std::string& host);

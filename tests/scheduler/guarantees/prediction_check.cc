@@ -1,4 +1,5 @@
 // Guarantee 7: what a dry run or `cluster capacity` has promised happens, unless something changes.
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -13,8 +14,8 @@
 namespace blixard::scheduler::lifecycle::guarantees {
 namespace {
 
-// Longer than the reboot of a replica's host, for which a rollout counts as blocked.
-constexpr int kBlockedSeconds = 60;
+// A rollout can count as blocked while a host reboots and its guests boot.
+constexpr int kBlockedSeconds = 100;
 constexpr int kFailoverSeconds = 2 * kLeaseSeconds + 3 * kReactionSeconds;
 constexpr int kDrainSecondsPerHost = 180;
 
@@ -42,7 +43,7 @@ class PredictionCheck final : public Check {
     const bool lists_stops =
         promise.kind == Promise::Kind::kDrain || promise.kind == Promise::Kind::kPlacement;
     if (lists_stops && promise.hosts.contains(guest.host) && !promise.stops.contains(guest.vm))
-      Break(guest.vm + " was stopped, which the dry run did not list");
+      Break(guest.vm, guest.vm + " was stopped, which the dry run did not list");
   }
 
   void OnSecond() override {
@@ -55,7 +56,8 @@ class PredictionCheck final : public Check {
     open_->blocked_seconds = operation.blocked() ? open_->blocked_seconds + 1 : 0;
     if (IsFinished(operation) || open_->blocked_seconds > kBlockedSeconds ||
         age() > kDrainSecondsPerHost * std::ssize(promise.hosts))
-      Break(absl::StrCat("operation ", promise.operation, " does not succeed as its dry run did: ",
+      Break(operation.blocked_vm(),
+            absl::StrCat("operation ", promise.operation, " does not succeed as its dry run did: ",
                          operation.blocked_vm(), ": ", operation.reason()));
   }
 
@@ -86,7 +88,8 @@ class PredictionCheck final : public Check {
   void CheckPlacement() {
     const std::string& vm = open_->promise.vm;
     if (truth_.IsRunning(vm)) return Keep("placements as predicted");
-    if (age() > 2 * kReactionSeconds) Break(vm + " does not start, although its dry run placed it");
+    if (age() > 2 * kReactionSeconds)
+      Break(vm, vm + " does not start, although its dry run placed it");
   }
 
   void CheckFailover() {
@@ -99,7 +102,7 @@ class PredictionCheck final : public Check {
       if (age() <= kFailoverSeconds) return;
       // The check promises room. Guarantee 6 covers a fence that is deferred.
       if (!view_.Node(node).fenced()) return open_.reset();
-      return Break("the loss of " + node + " was called absorbed, but " + vm + " is down");
+      return Break(vm, "the loss of " + node + " was called absorbed, but " + vm + " is down");
     }
     Keep("failovers as predicted");
   }
@@ -109,44 +112,42 @@ class PredictionCheck final : public Check {
     open_.reset();
   }
 
-  void Break(const std::string& message) {
-    Report(7, Diagnose(), message);
+  // `vm` is the one that did not get its place, if any.
+  void Break(const std::string& vm, const std::string& message) {
+    Report(7, Diagnose(vm), message);
     open_.reset();
   }
 
-  absl::string_view Diagnose() const {
+  absl::string_view Diagnose(const std::string& vm) const {
     const Promise& promise = open_->promise;
     const stored::Operation& operation = view_.Operation(promise.operation);
+    if (absl::StrContains(operation.reason(), "still in maintenance"))
+      return "dry-run-ignores-replica-in-maintenance";
+    if (vm.empty()) return kUnknownCause;
+    // Who has arrived on the hosts that the VM could have used.
     bool has_admitted = false;
     bool has_moved = false;
-    bool lacks_template = false;
-    for (const auto& [vm, node] : open_->nodes) {
-      has_admitted |= node.empty() && vm != promise.vm && !view_.NodeOf(vm).empty();
-      has_moved |= !node.empty() && node != view_.NodeOf(vm);
-      for (const auto& [name, host] : truth_.hosts)
-        lacks_template |= promise.hosts.contains(node) && !promise.hosts.contains(name) &&
-                          !host.templates.contains(truth_.specs.at(vm).template_name);
+    for (const auto& [other, before] : open_->nodes) {
+      const std::string node = view_.NodeOf(other);
+      if (node.empty() || node == before || !truth_.IsCompatible(vm, node)) continue;
+      (before.empty() ? has_admitted : has_moved) = true;
     }
-    switch (promise.kind) {
-      case Promise::Kind::kFailover:
-        if (has_admitted) return "queue-takes-room-of-failover";
-        if (lacks_template) return "capacity-ignores-templates";
-        break;
-      case Promise::Kind::kRollout:
-        if (absl::StrContains(operation.reason(), "still in maintenance"))
-          return "dry-run-ignores-replica-in-maintenance";
-        if (has_admitted) return "queue-takes-room-of-rollout";
-        if (has_moved && operation.done() > 0 &&
-            absl::StrContains(operation.reason(), "no other node fits"))
-          return "dry-run-ignores-earlier-drains";
-        break;
-      case Promise::Kind::kDrain:
-        if (has_admitted) return "queue-takes-room-of-drain";
-        break;
-      case Promise::Kind::kPlacement:
-        break;
+    if (promise.kind == Promise::Kind::kFailover) {
+      if (has_admitted) return "queue-takes-room-of-failover";
+      if (LeavesRoomForLackOfTemplate(vm)) return "capacity-ignores-templates";
+    } else if (promise.kind == Promise::Kind::kRollout &&
+               absl::StrContains(operation.reason(), "no other node fits")) {
+      if (has_admitted) return "queue-takes-room-of-rollout";
+      if (has_moved && operation.done() > 0) return "dry-run-ignores-earlier-drains";
     }
     return kUnknownCause;
+  }
+
+  bool LeavesRoomForLackOfTemplate(const std::string& vm) const {
+    return std::ranges::any_of(truth_.hosts, [&](const auto& host) {
+      return truth_.IsOn(host.first) && view_.FreeVcpus(host.first) > 0 &&
+             !host.second.templates.contains(truth_.specs.at(vm).template_name);
+    });
   }
 
   std::optional<Open> open_;

@@ -22,7 +22,8 @@ class ProblemsCheck final : public Check {
       const std::string node = view_.NodeOf(vm);
       absl::string_view cause = kUnknownCause;
       if (view_.Status(vm).is_parked && view_.IsCordoned(node)) {
-        cause = "vm-stopped-by-ended-rollout";
+        const bool is_lost = truth_.guests.at(vm).state == GuestTruth::State::kLostWithHost;
+        cause = is_lost ? "drain-keeps-lost-vm-stopped" : "vm-stopped-by-ended-rollout";
       } else if (view_.Node(node).in_maintenance() && view_.Node(node).silent()) {
         cause = "stale-maintenance-mark";
       }
@@ -37,8 +38,7 @@ class ProblemsCheck final : public Check {
   bool IsExplained(const std::string& vm) const {
     const std::string node = view_.NodeOf(vm);
     const VmStatus status = view_.Status(vm);
-    const bool is_planned =
-        status.is_parked && (truth_.intent.drains.contains(node) || truth_.IsInRollout(node));
+    const bool is_planned = status.is_parked && truth_.IsUnderMaintenance(node);
     if (status.observed == stored::VM_PENDING || is_planned) return true;
     const ClientView::Problems& problems = view_.problems();
     return problems.Names(vm) || problems.Names(node) || problems.has_unreported_node ||

@@ -13,7 +13,6 @@
 namespace blixard::scheduler::lifecycle::guarantees {
 namespace {
 
-constexpr int kNoticeSeconds = kLeaseSeconds + 3;
 // Two leases until the fence is due, and time for the fence commands of other hosts.
 constexpr int kRecoverySeconds = 2 * kLeaseSeconds + 2 * kReactionSeconds;
 // The longest backoff, and one reaction each to confirm the failure and to start the guest.
@@ -53,6 +52,7 @@ class RecoveryCheck final : public Check {
   }
 
   void OnRestore() override {
+    is_restored_ = true;
     free_vcpus_.clear();
     unrecovered_ = unstarted_ = failing_storage_ = {};
   }
@@ -73,10 +73,12 @@ class RecoveryCheck final : public Check {
   }
 
  private:
+  // A VM that a maintenance keeps stopped would be down anyway.
   bool IsOnDeadHost(const std::string& vm) const {
     const GuestTruth& guest = truth_.guests.at(vm);
     return guest.state == GuestTruth::State::kLostWithHost && !truth_.IsOn(guest.host) &&
-           view_.NodeOf(vm) == guest.host && !view_.Status(vm).is_parked;
+           view_.NodeOf(vm) == guest.host &&
+           !(view_.Status(vm).is_parked && truth_.IsUnderMaintenance(guest.host));
   }
 
   // Whether any compatible host with enough vCPUs can take it.
@@ -91,26 +93,50 @@ class RecoveryCheck final : public Check {
   }
 
   // Each listed reason counts only if the ground truth can explain it.
-  bool IsDeferred() const {
+  bool IsDeferred(const std::string& dead) const {
     const ClientView::Problems& problems = view_.problems();
-    const auto unsettled = std::ranges::count_if(truth_.hosts, [&](const auto& host) {
-      return host.second.heard_seconds < kReactionSeconds || view_.Node(host.first).fenced();
-    });
-    return (problems.has_mass_failure && unsettled > 1) || problems.has_unreported_node ||
+    int unheard = 0;
+    int fenced = 0;
+    for (const auto& [name, host] : truth_.hosts) {
+      const bool is_unheard =
+          std::min(host.heard_seconds, truth_.leader_seconds) < kReactionSeconds;
+      unheard += is_unheard && !view_.Node(name).fenced();
+      fenced += view_.Node(name).fenced();
+    }
+    return (problems.has_mass_failure && unheard + fenced > 1) ||
+           (problems.has_unreported_node && is_restored_ && unheard > 0) ||
            (problems.has_fencing_pause && truth_.intent.pauses_fencing) ||
-           problems.has_failing_fence_command;
+           (problems.has_failing_fence_command && HasFenceFailed(dead));
+  }
+
+  bool HasFenceFailed(const std::string& host) const {
+    return truth_.hosts.at(host).fence_fails_until > truth_.now - kRecoverySeconds;
   }
 
   void CheckNoticed(const std::string& vm) {
     const std::string& host = truth_.guests.at(vm).host;
-    const int seconds = std::min(truth_.hosts.at(host).unheard_seconds, truth_.leader_seconds);
-    if (seconds <= kNoticeSeconds || view_.problems().Names(host)) return;
-    Report(6, view_.Node(host).in_maintenance() ? "stale-maintenance-mark" : kUnknownCause, host,
-           " died with ", vm, " ", seconds, " s ago, and is not listed as a problem");
+    if (!truth_.IsOverdue(host) || view_.problems().Names(host)) return;
+    Report(6, DiagnoseUnnoticed(vm), host, " died with ", vm, ", and is not listed as a problem");
+  }
+
+  absl::string_view DiagnoseUnnoticed(const std::string& vm) const {
+    if (view_.Status(vm).is_parked) return "drain-keeps-lost-vm-stopped";
+    const stored::NodeRecord& node = view_.Node(truth_.guests.at(vm).host);
+    return is_restored_ && node.in_maintenance() && !node.fenced() ? "stale-maintenance-mark"
+                                                                   : kUnknownCause;
   }
 
   bool IsRecoveryDue(const std::string& vm) const {
-    if (!IsUnconstrained(vm) || IsDeferred()) return false;
+    const std::string& dead = truth_.guests.at(vm).host;
+    if (!IsUnconstrained(vm) || IsDeferred(dead)) return false;
+    // The room may be held for another host that has not been fenced yet.
+    for (const auto& [other, should_run] : truth_.intent.should_run) {
+      const std::string node = view_.NodeOf(other);
+      if (should_run && !node.empty() && node != dead && truth_.hosts.at(node).heard_seconds == 0 &&
+          !view_.Node(node).fenced() &&
+          truth_.specs.at(other).priority > truth_.specs.at(vm).priority)
+        return false;
+    }
     // It may have arrived at the target of its migration, so that node must answer or be fenced.
     const std::string target = view_.Status(vm).target;
     if (!target.empty() && !truth_.IsSettled(target) && !view_.Node(target).fenced()) return false;
@@ -121,11 +147,9 @@ class RecoveryCheck final : public Check {
 
   absl::string_view DiagnoseRecovery(const std::string& vm) const {
     const std::string& host = truth_.guests.at(vm).host;
-    if (view_.Node(host).fenced()) return kUnknownCause;
-    if (view_.Node(host).in_maintenance()) return "stale-maintenance-mark";
-    if (truth_.hosts.at(host).fence_fails_until > truth_.now - kRecoverySeconds)
+    if (!view_.Node(host).fenced() && HasFenceFailed(host))
       return "failing-fence-command-is-not-listed";
-    return kUnknownCause;
+    return DiagnoseUnnoticed(vm);
   }
 
   bool IsRestartDue(const std::string& vm) const {
@@ -145,8 +169,9 @@ class RecoveryCheck final : public Check {
     const bool is_foreseen =
         view_.Node(dead).fenced() ||
         (view_.Node(dead).silent() && truth_.hosts.at(dead).unheard_seconds < kRecoverySeconds);
-    if (!is_foreseen || IsDeferred() || !view_.Status(vm).target.empty() ||
-        !truth_.IsSettled(host) || !truth_.IsCompatible(vm, host))
+    if (!is_foreseen || IsDeferred(dead) || view_.Status(vm).is_parked ||
+        !view_.Status(vm).target.empty() || !truth_.IsSettled(host) ||
+        !truth_.IsCompatible(vm, host))
       return false;
     const auto could_preempt = [&](const auto& other) {
       const Wish& spec = truth_.specs.at(other.first);
@@ -179,6 +204,7 @@ class RecoveryCheck final : public Check {
     }
   }
 
+  bool is_restored_ = false;
   Durations unrecovered_;
   Durations unstarted_;
   Durations failing_storage_;

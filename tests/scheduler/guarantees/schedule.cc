@@ -20,6 +20,8 @@ constexpr int kActiveSeconds = 900;
 // Without further changes, so that operations end and the longest bound of a check can pass.
 constexpr int kMaxFinalSeconds = 400;
 
+constexpr int kMaxCalmSeconds = 300;
+
 using RandomAction = std::function<void()>;
 
 std::map<std::string, HostTruth> AnyHosts(Random& random) {
@@ -59,7 +61,7 @@ std::vector<RandomAction> ChooseActions(Site& site, VmWorkload& vms, OperatorWor
     if (random.OneIn(2)) actions.emplace_back([&admin, work] { (admin.*work)(); });
   }
   if (random.OneIn(6)) actions.emplace_back([&] { admin.PauseFencing(); });
-  if (random.OneIn(4)) actions.insert(actions.end(), 2, [&] { admin.BackUpOrRestore(); });
+  if (random.OneIn(4)) actions.emplace_back([&] { admin.Restore(); });
   const int rarity = random.Between(2, 5);
   for (const Fault fault : ListFaults()) {
     if (random.OneIn(rarity)) actions.emplace_back([&, fault] { fault(site, random); });
@@ -67,7 +69,7 @@ std::vector<RandomAction> ChooseActions(Site& site, VmWorkload& vms, OperatorWor
   return actions;
 }
 
-// Bursts make faults overlap, and long pauses let a prediction come true.
+// Bursts make faults overlap, and long pauses let their effects unfold.
 int AnyPause(Random& random) {
   if (random.OneIn(3)) return random.Between(1, 4);
   return random.OneIn(4) ? random.Between(60, 120) : random.Between(5, 40);
@@ -92,18 +94,28 @@ History RunSchedule(uint64_t seed, bool prints_events) {
 
   admin.Configure();
   wait(kReactionSeconds);
-  vms.Fill(random.Between(35, 100));
+  vms.Fill(random.Between(35, 85));
+  if (random.OneIn(2)) vms.FillQueue();
   wait(2 * kReactionSeconds);
   const std::vector<RandomAction> actions = ChooseActions(site, vms, admin, random);
-  const bool awaits_rollouts = random.OneIn(3);
+  // Predictions can be checked only if each action runs to its end alone.
+  const bool is_calm = random.OneIn(3);
   while (truth.now < kActiveSeconds) {
     const RandomAction action = random.Pick(actions);
-    // Failures and requests of one kind often come together.
-    for (int left = random.OneIn(4) ? 2 : 1; left > 0; --left) {
-      if (!awaits_rollouts || !truth.rollout) action();
-      wait(left > 1 ? random.Between(1, 4) : AnyPause(random));
+    action();
+    if (is_calm) {
+      const int deadline = truth.now + kMaxCalmSeconds;
+      for (wait(1); truth.now < deadline && !site.IsAtRest();) wait(5);
+      continue;
     }
+    // Failures and requests of one kind often come together.
+    if (random.OneIn(4)) {
+      wait(random.Between(1, 4));
+      action();
+    }
+    wait(AnyPause(random));
   }
+
   const auto is_cordoned = [&](const auto& host) { return site.view().IsCordoned(host.first); };
   while (truth.now < kActiveSeconds + kMaxFinalSeconds &&
          (!site.IsAtRest() || std::ranges::any_of(truth.hosts, is_cordoned)))

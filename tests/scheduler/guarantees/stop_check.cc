@@ -82,8 +82,12 @@ class StopCheck final : public Check {
     const Wish& victim = truth_.specs.at(vm);
     if (!victim.preemptible || victim.pinned || victim.local_disks) return false;
     return std::ranges::any_of(truth_.intent.should_run, [&](const auto& other) {
-      return truth_.specs.at(other.first).priority > victim.priority &&
-             !truth_.IsRunning(other.first);
+      const auto& [name, should_run] = other;
+      const Wish& spec = truth_.specs.at(name);
+      if (spec.priority <= victim.priority || truth_.IsRunning(name)) return false;
+      // Either it asked for that, or its host has failed.
+      const std::string node = view_.NodeOf(name);
+      return node.empty() ? spec.preempt : should_run && !truth_.IsSettled(node);
     });
   }
 

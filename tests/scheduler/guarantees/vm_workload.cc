@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <iterator>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -47,14 +48,25 @@ void VmWorkload::Fill(int percent) {
     if (scatters) {
       spec.vcpus = random_.Between(1, 3);
       spec.wait = spec.preempt = false;
-      spec.node = random_.Pick(truth_.hosts).first;
+      spec.node = std::next(truth_.hosts.begin(), truth_.specs.size() % truth_.hosts.size())->first;
     }
     Submit(spec);
     requested += spec.vcpus;
   }
 }
 
-void VmWorkload::Submit(const Wish& spec) {
+void VmWorkload::FillQueue() {
+  const Wish spec = {.vcpus = random_.Pick(std::array{1U, 2U, 6U, 7U, 8U}),
+                     .priority = -2,
+                     .wait = true,
+                     .template_name = "common",
+                     .disk_gib = 1};
+  for (int left = 12; left > 0; --left) {
+    if (site_.view().NodeOf(Submit(spec)).empty()) return;
+  }
+}
+
+std::string VmWorkload::Submit(const Wish& spec) {
   const std::string vm = absl::StrCat("vm", truth_.specs.size());
   truth_.specs[vm] = spec;
   truth_.guests[vm] = {};
@@ -71,6 +83,7 @@ void VmWorkload::Submit(const Wish& spec) {
   truth_.intent.should_run[vm] = true;
   if (!site_.Request(call)) truth_.intent.should_run.erase(vm);
   if (!promise.hosts.empty()) site_.Rely(promise);
+  return vm;
 }
 
 bool VmWorkload::Update(const Call& call) {
@@ -106,11 +119,12 @@ void VmWorkload::Migrate() {
 }
 
 void VmWorkload::Reserve() {
-  const Wish slot = {.vcpus = static_cast<uint32_t>(random_.Between(1, 8)),
+  const Wish slot = {.vcpus = static_cast<uint32_t>(random_.Between(1, 6)),
                      .tenant = "other",
                      .wait_seconds = static_cast<uint32_t>(random_.Between(60, 600))};
-  site_.LogChange("reserve ", slot.vcpus, " vCPUs for ", slot.wait_seconds, " s");
-  site_.Request(calls::Reserve(1, slot));
+  const int count = random_.Between(1, 3);
+  site_.LogChange("reserve ", count, " x ", slot.vcpus, " vCPUs for ", slot.wait_seconds, " s");
+  site_.Request(calls::Reserve(count, slot));
 }
 
 }  // namespace blixard::scheduler::lifecycle::guarantees

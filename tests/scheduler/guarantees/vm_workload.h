@@ -15,6 +15,8 @@ class VmWorkload {
 
   // Creates VMs until they ask for this share of the cluster's vCPUs.
   void Fill(int percent);
+  // Submits equal VMs of the lowest priority until one has to wait.
+  void FillQueue();
 
   void Create() { Submit(AnySpec()); }
   void Delete();
@@ -24,7 +26,7 @@ class VmWorkload {
 
  private:
   Wish AnySpec();
-  void Submit(const Wish& spec);
+  std::string Submit(const Wish& spec);  // returns the name
   // Returns whether the request for an existing VM was acknowledged.
   bool Update(const Call& call);
 
