@@ -9,6 +9,7 @@ import signal
 import subprocess
 import sys
 import time
+import traceback
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -16,7 +17,9 @@ from typing import Any
 from supervisor import SIGNALS, Failure, expect, say
 
 from .activity import FAULTS, WORKLOADS
+from .checks.coverage import EVENTS
 from .checks.violation import KNOWN_VIOLATIONS, parse_known
+from .history import History
 from .lab.site import Programs
 from .options import parse_arguments, repeat_command
 from .report import Run, exit_code, format_summary, summarize
@@ -91,6 +94,15 @@ def save(recording: dict[str, Any], directory: Path) -> None:
     (directory / "recording.json").write_text(json.dumps(recording))
 
 
+def load(file: Path) -> dict[str, Any]:
+    try:
+        stored = json.loads(file.read_text())
+        History.from_json(stored["history"])
+        return {key: stored[key] for key in ("schedule", "history", "seconds", "errors", "repeat")}
+    except (KeyError, TypeError, ValueError) as error:
+        raise Failure(f"{file} is not a recording of this version: {error!r}") from None
+
+
 def report(arguments: argparse.Namespace, recordings: Iterator[dict[str, Any]], known: set[str]) -> int:
     """After an interrupt, it summarizes the runs that have ended."""
     runs, is_interrupted = [], False
@@ -100,14 +112,14 @@ def report(arguments: argparse.Namespace, recordings: Iterator[dict[str, Any]], 
             print(runs[-1], file=sys.stderr if arguments.output == "json" else sys.stdout, flush=True)
     except KeyboardInterrupt:
         is_interrupted = True
-    summary = summarize(runs)
+    summary = summarize(runs, arguments.require)
     print(json.dumps(summary) if arguments.output == "json" else format_summary(summary))
     return 130 if is_interrupted else exit_code(summary)
 
 
 def list_activities(output: str) -> None:
-    listing = {title: {name: kind.__doc__ for name, kind in sorted(kinds.items())}
-               for title, kinds in (("faults", FAULTS), ("workloads", WORKLOADS))}
+    listing = {"faults": {name: FAULTS[name].__doc__ for name in sorted(FAULTS)},
+               "workloads": {name: WORKLOADS[name].__doc__ for name in sorted(WORKLOADS)}}
     if output == "json":
         return print(json.dumps(listing))
     for title, descriptions in listing.items():
@@ -126,6 +138,8 @@ def main(arguments: argparse.Namespace) -> int:
         expect(name in FAULTS, f'fault "{name}" not found; see --list')
     for name in arguments.workloads or []:
         expect(name in WORKLOADS, f'workload "{name}" not found; see --list')
+    for name in arguments.require:
+        expect(name in EVENTS, f'event "{name}" not found; see --help')
     known = load_known(arguments.known or KNOWN_VIOLATIONS)
     if arguments.list:
         list_activities(arguments.output)
@@ -137,13 +151,14 @@ def main(arguments: argparse.Namespace) -> int:
     if arguments.recheck:
         files = sorted(arguments.recheck.rglob("recording.json"))
         expect(files, f"{arguments.recheck} has no recording.json")
-        return report(arguments, (json.loads(file.read_text()) for file in files), known)
-    if obstacle := find_obstacle():
-        say(f"tools/chaos: this machine does not permit the namespaces that a run needs: {obstacle}")
-        return report(arguments, iter([]), known)
+        return report(arguments, map(load, files), known)
+    obstacle = find_obstacle()
+    expect(not obstacle, f"this machine does not permit the namespaces that a run needs: {obstacle}")
     if arguments.artifacts:
         arguments.artifacts.mkdir(parents=True, exist_ok=True)
-    return report(arguments, search(arguments, find_programs(arguments)), known)
+    programs = find_programs(arguments)
+    say("\n".join(f"{name}: {path}" for name, path in vars(programs).items() if path))
+    return report(arguments, search(arguments, programs), known)
 
 
 if __name__ == "__main__":
@@ -151,8 +166,11 @@ if __name__ == "__main__":
         signal.signal(number, signal.default_int_handler)
     try:
         sys.exit(main(parse_arguments()))
-    except (Failure, OSError, json.JSONDecodeError) as problem:
+    except (Failure, OSError) as problem:
         say(f"tools/chaos: {problem}")
         sys.exit(2)
     except KeyboardInterrupt:
         sys.exit(130)
+    except Exception:
+        traceback.print_exc()
+        sys.exit(2)  # Python's own code would mean a violation

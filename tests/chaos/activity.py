@@ -106,6 +106,9 @@ class Workload(Activity):
         super().__init_subclass__()
         WORKLOADS[cls.name] = cls
 
+    def prepare(self) -> None:
+        """Runs before the schedule begins."""
+
     def step(self) -> None:
         """An error of the cluster ends only this step."""
         raise NotImplementedError

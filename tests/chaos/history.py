@@ -70,6 +70,7 @@ class Kind(enum.StrEnum):
     # Other things that clients were told.
     DRAINED = enum.auto()  # from the success of a drain until the operator uncordons the host
     RELEASED = enum.auto()  # the deletion of the VM with this name has released its disks
+    LOST_DATA = enum.auto()  # the replica says so after healing
     TOLERANCE = enum.auto()  # failures
     DRILL = enum.auto()  # asked, survived: the replica was killed after the cluster had claimed to tolerate that
 
@@ -108,7 +109,7 @@ class Status:
     leader: str
     nodes: dict[str, dict[str, Any]]  # by name, if an agent has joined: state, cordoned, in_maintenance
     vms: dict[str, dict[str, Any]]  # by name: identity, tenant, node, desired, observed, stopped_by_drain
-    problems: dict[str, list[str]]  # the subjects of each kind
+    problems: dict[str, dict[str, str]]  # by kind, the message for each subject
     operations: list[str]  # the kinds of the unfinished ones
 
 
@@ -161,6 +162,10 @@ class History:
         """Whether such a span is open."""
         return bool(self.find(*kinds, subject=subject, start=FOREVER))
 
+    def stalls(self) -> list[Span]:
+        """Those before the first status cannot have made the cluster miss a bound."""
+        return self.find(Kind.STALL, start=self.statuses[0].start if self.statuses else 0)
+
     def to_json(self) -> dict[str, Any]:
         """A consistent cut, although other threads go on recording: later operations count as unfinished."""
         cut = self.now()
@@ -175,7 +180,7 @@ class History:
     def from_json(cls, stored: dict[str, Any]) -> "History":
         history = cls()
         for span in stored["spans"]:
-            history.add(Span(**{**span, "kind": Kind(span["kind"])}))
+            history.add(Span(Kind(span["kind"]), span["subject"], span["start"], span["end"], span["detail"]))
         history.statuses = [Status(**status) for status in stored["statuses"]]
         return history
 

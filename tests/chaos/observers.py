@@ -1,4 +1,5 @@
 """Threads that run throughout, and record what the cluster says and whether the machine keeps up."""
+import contextlib
 import time
 from collections.abc import Callable
 from typing import Any
@@ -74,7 +75,7 @@ class StatusObserver:
                              "cordoned": node.traits.cordoned, "in_maintenance": node.status.in_maintenance}
                  for node in api.list_nodes(labels=blixard.selector("host")) if node.status.incarnation}
         vms = {vm.name: describe_vm(vm) for vm in api.list_vms(labels=blixard.selector("guest"))}
-        problems = {enum_name(v1.Problem.Kind, problem.kind): [subject.name for subject in problem.subjects]
+        problems = {enum_name(v1.Problem.Kind, problem.kind): {each.name: each.message for each in problem.subjects}
                     for problem in api.list_problems().problems}
         operations = list(api.list_operations(include_finished=True))
         self._record_releases(operations)
@@ -117,6 +118,12 @@ class ReplicaProbe:
                 while self._probe(channel):
                     time.sleep(1)
             time.sleep(1)
+
+    def record_lost_data(self) -> None:
+        with self._client.channel(self._replica.address) as channel, contextlib.suppress(grpc.RpcError):
+            status = channel.unary_unary("/blixard.v1.Cluster/GetStatus")(b"", timeout=READ_TIMEOUT_S)
+            if v1.ReplicaStatus.FromString(status).lost_data:
+                self._history.event(Kind.LOST_DATA, self._replica.name)
 
     def _probe(self, channel: grpc.Channel) -> bool:
         check = channel.unary_unary("/grpc.health.v1.Health/Check")

@@ -5,6 +5,8 @@ import shlex
 from collections.abc import Callable
 from pathlib import Path
 
+from .checks.coverage import EVENTS
+
 DESCRIPTION = """\
 Runs three blixardd with TLS and eight hosts under a random schedule of work and faults, and checks
 the guarantees of docs/guarantees.md against ground truth. Each run has its own namespaces, and
@@ -18,9 +20,9 @@ Examples:
   tools/chaos --faults restore,power-loss --workloads vm-lifecycle,drains
   tools/chaos --programs release/0.3.0 --previous release/0.2.0
 
-Exit codes: 0 no unknown violation; 1 an unknown violation; 2 wrong usage, or the harness has
-failed; 3 inconclusive: the machine stalled in every run, or does not permit namespaces;
-130 interrupted."""
+Exit codes: 0 no unknown violation; 1 an unknown violation, or a required event is missing; 2 wrong
+usage, or a run could not be set up or finished; 3 inconclusive, because the machine stalled in every
+run; 130 interrupted."""
 
 
 def in_range(low: int, high: int) -> Callable[[str], int]:
@@ -61,6 +63,8 @@ def parse_arguments() -> argparse.Namespace:
         help="directory with the previous release's blixardctl, and optionally its blixard-agent "
              "(default: skip the faults that need them)")
     add("--known", metavar="FILE", type=Path, help="known violations (default: tests/chaos/known_violations.txt)")
+    add("--require", metavar="A,B", type=names, default=[],
+        help=f"fail unless these events occur: {', '.join(EVENTS)} (default: none)")
     add("--artifacts", metavar="DIR", type=Path,
         help="save each run's recording and logs in DIR/SEED (default: save nothing)")
     add("--output", choices=["text", "json"], default="text",

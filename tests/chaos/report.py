@@ -1,8 +1,10 @@
 """The verdict on one run, its timeline, and the summary of a search."""
 import dataclasses
+from collections.abc import Sequence
 from typing import Any
 
 from .checks import find_violations
+from .checks.coverage import EVENTS, count_events
 from .checks.violation import Violation
 from .history import FOREVER, History, Kind, name_of
 
@@ -42,6 +44,7 @@ class Run:
     stall_s: float  # the longest; 0: none
     errors: list[str]  # of the harness
     faults: list[str]  # one for each injection that took place
+    events: dict[str, int]
     known: list[Violation]
     unknown: list[Violation]
     timelines: dict[str, list[str]]  # of the unknown violations, by key
@@ -49,14 +52,14 @@ class Run:
     @classmethod
     def judge(cls, recording: dict[str, Any], known: set[str]) -> "Run":
         history = History.from_json(recording["history"])
-        stall_s = max((stall.end - stall.start for stall in history.find(Kind.STALL)), default=0)
+        stall_s = max((stall.end - stall.start for stall in history.stalls()), default=0)
         # After an error of the harness, its ground truth may be wrong.
         has_bug = any(error.startswith("Traceback") for error in recording["errors"])
         violations = [] if has_bug else find_violations(history)
         unknown = [each for each in violations if each.key not in known]
         return cls(recording["schedule"]["seed"], recording["seconds"], recording["repeat"], stall_s,
                    recording["errors"] if has_bug or not stall_s else [],
-                   [fault.subject for fault in history.find(Kind.FAULT) if not fault["skipped"]],
+                   [fault.subject for fault in history.find(Kind.FAULT) if not fault["skipped"]], count_events(history),
                    [each for each in violations if each.key in known], unknown,
                    {each.key: format_timeline(history, each) for each in unknown})
 
@@ -78,7 +81,7 @@ class Run:
         return "\n".join(lines)
 
 
-def summarize(runs: list[Run]) -> dict[str, Any]:
+def summarize(runs: list[Run], required: Sequence[str] = ()) -> dict[str, Any]:
     """`first_search_s` adds up the runs in the order of their seeds, so it does not depend on --jobs."""
     causes: dict[str, dict[str, Any]] = {}
     elapsed = 0.0
@@ -91,9 +94,11 @@ def summarize(runs: list[Run]) -> dict[str, Any]:
             })["schedules"] += 1
         elapsed += run.seconds
     conclusive = [run for run in runs if run.is_conclusive]
+    events = {name: sum(run.events[name] for run in conclusive) for name in EVENTS}
     return {"conclusive": len(conclusive), "inconclusive": len(runs) - len(conclusive),
             "conclusive_s": round(sum(run.seconds for run in conclusive)),
             "failed": sum(bool(run.unknown) for run in runs), "errors": sum(bool(run.errors) for run in runs),
+            "events": events, "missing_events": [name for name in required if conclusive and not events[name]],
             "causes": [causes[key] for key in sorted(causes)], "runs": [dataclasses.asdict(run) for run in runs]}
 
 
@@ -104,8 +109,12 @@ def format_summary(summary: dict[str, Any]) -> str:
                   each["first_seed"], each["first_at_s"], each["first_search_s"]) for each in summary["causes"]]
     total = ("schedules: {conclusive} conclusive ({conclusive_s} s), {inconclusive} inconclusive; {failed} with an "
              "unknown violation, {errors} with an error").format(**summary)
-    return "\n".join([*(lines if summary["causes"] else []), total])
+    events = "events: " + ", ".join(f"{count} {name}" for name, count in summary["events"].items())
+    missing = [f"FAILED: no conclusive run had any {name}" for name in summary["missing_events"]]
+    return "\n".join([*(lines if summary["causes"] else []), events, *missing, total])
 
 
 def exit_code(summary: dict[str, Any]) -> int:
-    return 1 if summary["failed"] else 2 if summary["errors"] else 0 if summary["conclusive"] else 3
+    if summary["failed"] or summary["missing_events"]:
+        return 1
+    return 2 if summary["errors"] else 0 if summary["conclusive"] else 3

@@ -18,6 +18,7 @@ from supervisor import Failure, expect, wait_for
 
 from .activity import FAULTS, WORKLOADS
 from .checks.consistency import AVAILABLE_S
+from .checks.status import STEP_S, is_listed
 from .history import History, Kind
 from .lab.cluster import SETUP_TIMEOUT_S, Cluster
 from .lab.control import ControlServer
@@ -65,7 +66,7 @@ class Sandbox:
     def wait(self) -> dict[str, Any]:
         """Returns the recording, with the keys schedule, history, seconds, errors and logs."""
         try:
-            output, messages = self._process.communicate(timeout=self._schedule.seconds + 600)
+            output, messages = self._process.communicate(timeout=self._schedule.seconds + 1000)
         except subprocess.TimeoutExpired:
             self._process.kill()
             output, messages = self._process.communicate()
@@ -90,9 +91,12 @@ def start(cluster: Cluster) -> None:
 
 
 def disturb(cluster: Cluster, schedule: Schedule) -> None:
+    workloads = [WORKLOADS[name](cluster, seed) for name, seed in schedule.workloads.items()]
+    for workload in workloads:
+        workload.prepare()
+    for workload in workloads:
+        cluster.spawn(workload.run)
     origin = time.monotonic()
-    for name, seed in schedule.workloads.items():
-        cluster.spawn(WORKLOADS[name](cluster, seed).run)
     for each in schedule.injections:
         time.sleep(max(origin + each.at_s - time.monotonic(), 0))
         cluster.spawn(FAULTS[each.fault](cluster, each.seed, each.seconds).run)
@@ -105,17 +109,26 @@ def heal(cluster: Cluster) -> None:
     cluster.healing.set()
     wait_for("the faults to end", lambda: not any(thread.is_alive() for thread in cluster.threads), HEAL_TIMEOUT_S)
     with history.during(Kind.HEALED) as healed:
-        while history.now() <= healed.start + AVAILABLE_S and not has_converged(cluster, healed.start + 2):
+        since = healed.start + 2
+        while history.now() < since + AVAILABLE_S and not is_available(cluster, since):
             time.sleep(0.5)
+        while history.now() < since + AVAILABLE_S + STEP_S and is_available(cluster, since) and has_silent_vm(history):
+            time.sleep(1)
+    for replica in cluster.replicas:
+        ReplicaProbe(cluster, replica).record_lost_data()
 
 
-def has_converged(cluster: Cluster, since: float) -> bool:
-    """Whether every replica has served a read since then, and every VM that should run does or is listed as failed."""
-    history, status = cluster.history, cluster.history.statuses[-1]
-    readers = {read.subject for read in history.find(Kind.READ_SET, start=since) if read.ok}
-    return status.start > since and len(readers) == len(cluster.replicas) and all(
-        vm["desired"] != "RUNNING" or vm["stopped_by_drain"] or history.holds(Kind.GUEST, subject=vm["identity"])
-        or name in status.problems.get("FAILED_VM", []) for name, vm in status.vms.items())
+def is_available(cluster: Cluster, since: float) -> bool:
+    """Whether the cluster has acknowledged a write since then, and every replica has served a read."""
+    readers = {read.subject for read in cluster.history.find(Kind.READ_SET, start=since) if read.ok}
+    return cluster.history.statuses[-1].start > since and len(readers) == len(cluster.replicas)
+
+
+def has_silent_vm(history: History) -> bool:
+    """Whether a VM that should run neither does nor is a problem."""
+    status = history.statuses[-1]
+    return any(vm["desired"] == "RUNNING" and not vm["stopped_by_drain"] and not is_listed(history, status, name)
+               and not history.holds(Kind.GUEST, subject=vm["identity"]) for name, vm in status.vms.items())
 
 
 def record(schedule: Schedule, programs: Programs) -> dict[str, Any]:
@@ -124,6 +137,7 @@ def record(schedule: Schedule, programs: Programs) -> dict[str, Any]:
     try:
         execute("mount", "-t", "tmpfs", "tmpfs", DIRECTORY.parent)
         DIRECTORY.mkdir()
+        os.chdir(DIRECTORY)  # for core dumps
         cluster = Cluster(Site(DIRECTORY, programs, history), schedule.layout)
         errors = cluster.errors
         start(cluster)

@@ -13,7 +13,8 @@ from .activity import FAULTS, WORKLOADS
 from .lab.cluster import Layout
 
 HOSTS = 8
-WARM_UP_S = 6  # for the first VMs to start
+WARM_UP_S = 2  # after the first VMs have started
+FREQUENT_SNAPSHOTS = ["--snapshot-entries=200", "--retained-log-mib=0"]
 
 
 @dataclasses.dataclass(frozen=True, order=True)
@@ -65,7 +66,8 @@ def draw_layout(rng: random.Random) -> Layout:
     busy = rng.sample(range(HOSTS), 3)
     weight = rng.choice([1, 4, 8])
     return Layout(rng.getrandbits(32), [weight if index in busy else 1 for index in range(HOSTS)],
-                  rng.choice([[], busy, rng.sample(range(HOSTS), 3)]), rng.choice([40, 100]))
+                  rng.choice([[], busy, rng.sample(range(HOSTS), 3)]), rng.choice([40, 100]),
+                  rng.choice([[], FREQUENT_SNAPSHOTS]))
 
 
 def draw_injections(rng: random.Random, name: str, seconds: int) -> list[Injection]:

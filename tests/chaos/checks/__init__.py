@@ -1,5 +1,5 @@
 """The checks are pure functions of a history. README.md lists their ground truth and bounds."""
-from ..history import History, Kind
+from ..history import History
 from . import automation, consistency, guests, status
 from .violation import Violation
 
@@ -10,12 +10,12 @@ SAFETY_CHECKS = [consistency.check_set, consistency.check_register, consistency.
 TIMED_CHECKS = [consistency.check_availability, automation.check_fences,
                 automation.check_quorum, automation.check_stops, automation.check_hand_overs, automation.check_rollouts,
                 status.check_detection, status.check_recovery, status.check_down_vms, status.check_lost_storage,
-                status.check_readiness, status.check_tolerance]
+                status.check_readiness, status.check_tolerance, status.check_lost_data]
 
 
 def find_violations(history: History) -> list[Violation]:
     """Returns the first violation of each cause, in the order of time."""
-    checks = SAFETY_CHECKS + ([] if history.find(Kind.STALL) else TIMED_CHECKS)
+    checks = SAFETY_CHECKS + ([] if history.stalls() else TIMED_CHECKS)
     first: dict[str, Violation] = {}
     for violation in sorted((each for check in checks for each in check(history)), key=lambda each: each.at_s):
         first.setdefault(violation.key, violation)

@@ -1,30 +1,43 @@
 """Guarantees 4 and 5: automation fences no healthy host, costs no quorum and stops no VM without consent."""
 from collections.abc import Iterator
 
-from ..history import LEASE_S, History, Kind, Outcome, Span, name_of
+from ..history import FOREVER, LEASE_S, History, Kind, Outcome, Span, name_of
 from .guests import accepts_two_copies
+from .problems import UNHEARD
 from .violation import REPLICA_LOST, REPLICA_TROUBLE, Violation, shares_node_name
 
 HEALTHY_S = 2 * LEASE_S  # a fence is due only after this much silence
+JOIN_S = 8  # from the start of an agent to its first heartbeat
+RESERVATION_S = 60
+IN_FLIGHT_S = 10  # for which a guest may still start after its stop was decided
 RECONNECT_S = 15  # for TCP's backoff after a partition
 NOTICE_S = 5  # for the leader to notice a lost voter, or to act on a decision
 
 
-def was_healthy(history: History, host: str, at: float) -> bool:
-    """Whether its agent has been running and connected to the network for as long as a fence needs."""
+def was_healthy(history: History, host: str, since: float, until: float) -> bool:
+    """Whether its agent was running and connected to the network throughout."""
+    return not (history.find(Kind.AGENT_DOWN, Kind.CRASH, subject=host, start=since, end=until)
+                or history.find(Kind.ISOLATED, subject=host, start=since - RECONNECT_S, end=until)
+                or len(history.find(Kind.AGENT_RESTART, subject=host, start=since, end=until)) > 1)
+
+
+def was_heard_recently(history: History, host: str, at: float) -> bool:
+    """Whether healthy replicas must have had a heartbeat within the last two leases."""
+    since = at - 2 * HEALTHY_S
+    return (not history.find(*REPLICA_TROUBLE, start=since, end=at)
+            and not history.find(Kind.CERTIFICATE_EXPIRED, Kind.AGENT_RESTART, subject=host, start=since, end=at)
+            and any(was_healthy(history, host, at - ago - JOIN_S, at - ago) for ago in range(2, 8)))
+
+
+def was_in_maintenance(history: History, host: str, at: float) -> bool:
+    return any(not history.find(Kind.RESET, start=command.start - NOTICE_S, end=at)
+               for command in history.covering(Kind.MAINTENANCE_COMMAND, subject=host, start=at - NOTICE_S, end=at))
+
+
+def explain_fence(history: History, host: str, at: float) -> str:
     since = at - HEALTHY_S
-    return not (history.find(Kind.AGENT_DOWN, Kind.CRASH, subject=host, start=since, end=at)
-                or history.find(Kind.ISOLATED, subject=host, start=since - RECONNECT_S, end=at)
-                or len(history.find(Kind.AGENT_RESTART, subject=host, start=since, end=at)) > 1
-                or shares_node_name(history, host, at))
-
-
-def explain_fence(history: History, fence: Span) -> str:
-    since, at = fence.start - HEALTHY_S, fence.start
-    if history.find(Kind.CERTIFICATE_EXPIRED, subject=fence.subject, start=since, end=at):
+    if history.find(Kind.CERTIFICATE_EXPIRED, subject=host, start=since, end=at):
         return "expired-certificate-fenced"
-    if any(abs(at - each.end) < 2 for each in history.find(Kind.LOG_BLOCKED, subject=fence["caller"])):
-        return "stale-fence-after-blocked-log"
     if history.covering(Kind.EMPTY_VOLUME, start=since + NOTICE_S, end=at - NOTICE_S):
         return "agent-stuck-on-empty-replica"
     return "unexplained-fence"
@@ -43,17 +56,36 @@ def check_fences(history: History) -> Iterator[Violation]:
         # No program can prevent a pause between its decision and its action.
         if history.find(Kind.FROZEN, subject=fence["caller"], start=at - 2, end=at):
             continue
-        if was_healthy(history, host, at):
-            yield Violation(4, explain_fence(history, fence), at,
-                            f"{fence['caller']} fenced {host}, whose agent was running and connected")
-        elif was_drained(history, host, at) and not shares_node_name(history, host, at):
-            yield Violation(4, explain_drained_fence(history, host, at), at,
-                            f"{fence['caller']} fenced {host}, which was off after a successful drain")
+        if shares_node_name(history, host, at):
+            continue
+        if was_healthy(history, host, at - HEALTHY_S, at):
+            cause, fact = explain_fence(history, host, at), "whose agent was running and connected"
+        elif was_heard_recently(history, host, at):
+            cause, fact = "unexplained-early-fence", "which had not been silent for two leases"
+        elif was_drained(history, host, at):
+            cause, fact = explain_drained_fence(history, host, at), "which was off after a successful drain"
+        elif was_in_maintenance(history, host, at):
+            cause, fact = "unexplained-fence-in-maintenance", "whose maintenance command was running"
+        else:
+            continue
+        if any(abs(at - each.end) < 2 for each in history.find(Kind.LOG_BLOCKED, subject=fence["caller"])):
+            cause = "stale-fence-after-blocked-log"
+        yield Violation(4, cause, at, f"{fence['caller']} fenced {host}, {fact}")
 
 
 def explain_drained_fence(history: History, host: str, at: float) -> str:
-    if any(each["outcome"] != Outcome.FAILED for each in history.find(Kind.RESERVE, subject=host, end=at)):
+    drained = history.find(Kind.DRAINED, subject=host, end=at)[-1]
+    reservations = history.find(Kind.RESERVE, subject=host, end=drained.start)
+    # A reservation's time stands still without a leader, and a restore sets it back.
+    if any(each["outcome"] != Outcome.FAILED and (at - each.end < RESERVATION_S + NOTICE_S
+                                                  or history.find(*REPLICA_TROUBLE, start=each.start, end=at))
+           for each in reservations):
         return "drained-host-with-reservation-fenced"
+    stopped = {name for status in history.statuses if drained.start - NOTICE_S < status.start < at
+               for name, vm in status.vms.items() if vm["node"] == host}
+    requests = history.find(Kind.START, Kind.STOP, Kind.RESTART, Kind.DELETE, start=drained.start - 2, end=at)
+    if any(each.subject in stopped and each["outcome"] != Outcome.FAILED for each in requests):
+        return "drained-host-with-changed-vm-fenced"
     return "unexplained-fence-of-drained-host"
 
 
@@ -64,6 +96,20 @@ def find_early_return(history: History, power_off: Span) -> list[Span]:
     return [each for each in commands if each["patch"] == "return_early" and power_off["by"] == "maintenance"]
 
 
+def find_lost_voters(history: History, start: float, end: float) -> set[str]:
+    """The replicas that certainly could not acknowledge an entry throughout."""
+    lost = {each.subject for each in history.covering(*REPLICA_LOST, start=start, end=end)}
+    lost |= {each.subject for each in history.covering(Kind.FROZEN, start=start, end=end)
+             if not history.find(Kind.REPLICA_DOWN, Kind.CRASH, subject=each.subject, start=each.start, end=end)}
+    cuts = {(each.subject, each["peer"]) for each in history.covering(Kind.LINK_CUT, start=start, end=end)}
+    lost |= {replica for replica, _ in cuts if sum(client == replica for client, _ in cuts) == 2}
+    for full in history.covering(Kind.DISK_FULL, start=start, end=end):  # it may have preallocated space left
+        probes = history.find(Kind.READ_SET, subject=full.subject, start=start - NOTICE_S, end=end)
+        if probes and not any(probe.ok for probe in probes):
+            lost.add(full.subject)
+    return lost
+
+
 def check_quorum(history: History) -> Iterator[Violation]:
     """Automation has powered off a working voter, while exactly one other had been lost for a while."""
     for off in history.find(Kind.POWER_OFF):
@@ -71,25 +117,44 @@ def check_quorum(history: History) -> Iterator[Violation]:
             continue
         decided = min(each.start for each in [off, *find_early_return(history, off)])
         since = decided - NOTICE_S
-        lost = {each.subject for each in history.covering(*REPLICA_LOST, start=since, end=off.start)}
-        troubled = {each.subject for each in history.find(*REPLICA_TROUBLE, start=since, end=off.start)}
+        lost = find_lost_voters(history, since, off.start)
+        troubled = {each.subject for each in history.find(*REPLICA_TROUBLE, start=since, end=off.start)
+                    if each["peer"] not in lost}
         if len(lost) == 1 and troubled == lost and off["replica"] not in lost:
             cause = "fence-ignores-quorum" if off["by"] == "fence" else "unexplained-quorum-loss"
             yield Violation(5, cause, off.start, f"the {off['by']} command powered off {off.subject} with "
                             f"{off['replica']}, while {lost.pop()} was lost")
 
 
+def find_end_of_consent(history: History, request: Span, guest: Span) -> float:
+    """The request permits the stop of guests that have started until then."""
+    if not request.ok or request.kind == Kind.DELETE or history.find(Kind.RESET, start=request.start, end=guest.end):
+        return FOREVER
+    if request.kind == Kind.RESTART:
+        return request.end
+    if request.kind == Kind.STOP:
+        starts = history.find(Kind.START, subject=request.subject, start=request.end)
+        return next((each.end for each in starts if each.ok), FOREVER)
+    return next((status.end for status in history.statuses
+                 if status.start > request.end and not status.nodes.get(guest["host"], {}).get("cordoned")
+                 and (request.kind == Kind.DRAIN or "MAINTAIN" not in status.operations)), FOREVER)
+
+
 def is_stop_agreed(history: History, guest: Span) -> bool:
-    name, host, at = name_of(guest.subject), guest["host"], guest.end
-    starts = [each.start for each in history.find(Kind.START, subject=name) if each.ok and each.end < guest.start]
-    # A start before this boot has superseded the acknowledged requests before it, unless a restore has undone it.
-    superseded = max(starts) if starts and not history.find(Kind.RESET, end=at) else 0
-    if any(each["outcome"] != Outcome.FAILED and not (each.ok and each.end < superseded - 2 * NOTICE_S)
-           for each in history.find(Kind.STOP, Kind.RESTART, Kind.DELETE, subject=name, end=at)):
-        return True
+    name = name_of(guest.subject)
     is_evictable = any(create["eviction"] for create in history.find(Kind.CREATE, subject=name))
-    return any(host in (drain["hosts"] or [drain.subject]) and (drain["fallback"] or is_evictable)
-               for drain in history.find(Kind.DRAIN, Kind.ROLLOUT, end=at))
+    requests = history.find(Kind.STOP, Kind.RESTART, Kind.DELETE, subject=name, end=guest.end)
+    requests += [drain for drain in history.find(Kind.DRAIN, Kind.ROLLOUT, end=guest.end)
+                 if guest["host"] in (drain["hosts"] or [drain.subject]) and (drain["fallback"] or is_evictable)]
+    for request in requests:
+        end = find_end_of_consent(history, request, guest) + IN_FLIGHT_S
+        # An agent that is cut off carries the stop out later.
+        may_be_late = guest.start < end and (
+            history.find(*UNHEARD, subject=guest["host"], start=request.start - RECONNECT_S, end=end)
+            or history.find(*REPLICA_TROUBLE, start=request.start, end=end))
+        if request["outcome"] != Outcome.FAILED and (guest.end < end + NOTICE_S or may_be_late):
+            return True
+    return False
 
 
 def check_stops(history: History) -> Iterator[Violation]:
@@ -115,7 +180,10 @@ def check_hand_overs(history: History) -> Iterator[Violation]:
                       or history.find(Kind.AGENT_DOWN, Kind.AGENT_RESTART, subject=off.subject, start=early[0].start,
                                       end=off.start)):
             continue
-        yield Violation(5, "host-refilled-before-reboot" if early else "unexplained-guests-after-drain", off.start,
+        is_refilled = early and all(guest.start > early[0].start for guest in history.find(
+            Kind.GUEST, start=off.start, end=off.start) if guest["host"] == off.subject and guest.subject in guests)
+        cause = "host-refilled-before-reboot" if is_refilled else "unexplained-guests-after-drain"
+        yield Violation(5, cause, off.start,
                         f"the {off['by']} of {off.subject} killed {', '.join(guests)}", tuple(map(name_of, guests)))
 
 

@@ -1,5 +1,5 @@
 from ..history import Kind
-from .fixtures import CheckTest, call, guest, restore, span
+from .fixtures import CheckTest, call, guest, restore, span, statuses
 
 
 class FenceTest(CheckTest):
@@ -11,6 +11,16 @@ class FenceTest(CheckTest):
         self.quiet(self.fence, span(Kind.AGENT_DOWN, "a", 38, 49))
         self.quiet(self.fence, span(Kind.ISOLATED, "a", 20, 35))
 
+    def test_fence_waits_for_two_leases_of_silence(self) -> None:
+        self.fires("4 unexplained-early-fence", self.fence, span(Kind.AGENT_DOWN, "a", 49))
+        self.fires("4 unexplained-early-fence", self.fence, span(Kind.AGENT_DOWN, "a", 38.5, 39))
+        self.quiet(self.fence, span(Kind.AGENT_DOWN, "a", 40))
+
+    def test_host_in_maintenance_is_not_fenced(self) -> None:
+        parts = self.fence, span(Kind.MAINTENANCE_COMMAND, "a", 30), span(Kind.AGENT_DOWN, "a", 30)
+        self.fires("4 unexplained-fence-in-maintenance", *parts)
+        self.quiet(*parts, restore(33, backup=1))
+
     def test_trouble_of_the_cluster_is_a_cause_but_no_excuse(self) -> None:
         self.fires("4 expired-certificate-fenced", self.fence, span(Kind.CERTIFICATE_EXPIRED, "a", 38))
         self.fires("4 unexplained-fence", self.fence, span(Kind.CERTIFICATE_EXPIRED, "b", 38))
@@ -21,12 +31,17 @@ class FenceTest(CheckTest):
         parts = self.fence, span(Kind.DRAINED, "a", 38), span(Kind.AGENT_DOWN, "a", 38)
         self.fires("4 unexplained-fence-of-drained-host", *parts)
         self.fires("4 drained-host-with-reservation-fenced", *parts, call(Kind.RESERVE, "a", 10))
+        self.fires("4 unexplained-fence-of-drained-host", *parts, call(Kind.RESERVE, "a", -30))
+        self.fires("4 drained-host-with-changed-vm-fenced", *parts, call(Kind.STOP, "vm", 39),
+                   statuses(38, 40, node={"cordoned": True}, vm={}))
         self.quiet(*parts, restore(39, backup=1))
 
     def test_fence_spares_the_quorum(self) -> None:
         off = span(Kind.POWER_OFF, "a", 50, by="fence", replica="r1")
         lost = span(Kind.REPLICA_DOWN, "r2", 30)
         self.fires("5 fence-ignores-quorum", off, lost, span(Kind.REPLICA_DOWN, "r1", 50.001))
+        self.fires("5 fence-ignores-quorum", off, span(Kind.FROZEN, "r2", 30))
+        self.quiet(off, span(Kind.FROZEN, "r2", 30), span(Kind.REPLICA_DOWN, "r2", 35, 36))
         self.quiet(off)
         self.quiet(off, span(Kind.REPLICA_DOWN, "r2", 49))
         self.quiet(off, span(Kind.EMPTY_VOLUME, "r1", 30))
@@ -39,6 +54,9 @@ class MaintenanceTest(CheckTest):
         self.fires("5 unexplained-stop", stopped)
         self.fires("5 unexplained-stop", stopped, call(Kind.DRAIN, "a", 45, fallback=0))
         self.fires("5 unexplained-stop", stopped, call(Kind.STOP, "vm", 1), call(Kind.START, "vm", 25))
+        self.fires("5 unexplained-stop", stopped, call(Kind.RESTART, "vm", 29))
+        self.fires("5 unexplained-stop", stopped, call(Kind.DRAIN, "a", 5, fallback=2), statuses(20, 21))
+        self.quiet(stopped, call(Kind.RESTART, "vm", 32), span(Kind.AGENT_DOWN, "a", 31, 49))
         self.quiet(stopped, call(Kind.STOP, "vm", 45))
         self.quiet(stopped, call(Kind.ROLLOUT, "", 45, hosts=["a"], fallback=2))
 
@@ -46,7 +64,8 @@ class MaintenanceTest(CheckTest):
         off = span(Kind.POWER_OFF, "a", 50, by="maintenance", guests=["vm#1"])
         early = span(Kind.MAINTENANCE_COMMAND, "a", 42, 42, patch="return_early")
         self.fires("5 unexplained-guests-after-drain", off)
-        self.fires("5 host-refilled-before-reboot", off, early)
+        self.fires("5 host-refilled-before-reboot", off, early, guest("a", 45, 50.1))
+        self.fires("5 unexplained-guests-after-drain", off, early, guest("a", 1, 50.1))
         self.quiet(off, early, span(Kind.AGENT_DOWN, "a", 43, 44))
         self.quiet(span(Kind.POWER_OFF, "a", 50, by="maintenance", guests=[]), early)
 

@@ -110,7 +110,7 @@ def check_crashes(history: History) -> Iterator[Violation]:
         message = f"{crash.subject} has exited with code {code}"
         if is_mixed and code == -signal.SIGABRT:
             yield Violation(1, "stale-replica-joins-new-cluster", at, message)
-        elif code < 0 and was_starting_command(history, crash):
+        elif code == -signal.SIGSEGV and was_starting_command(history, crash):
             yield Violation(0, "crash-while-starting-command", at, message)
         else:
             yield Violation(0, "unexplained-crash", at, message)

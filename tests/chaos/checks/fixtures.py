@@ -30,11 +30,16 @@ def reinstall(at: float) -> Span:
 
 def statuses(start: int, end: int, *, term: int = 1, node: dict[str, Any] | None = None,
              vm: dict[str, Any] | None = None, **problems: list[str]) -> list[Status]:
-    """One per second, with the node "a". The VM "vm" is listed if `vm` is given, which overrides its fields."""
-    nodes = {"a": {"state": "READY", "cordoned": False, **(node or {})}}
+    """One per second, with the node "a". The VM "vm" is listed if `vm` is given, which overrides its fields.
+
+    A problem's subject is "NAME" or "NAME: MESSAGE".
+    """
+    nodes = {"a": {"state": "READY", "cordoned": False, **(node or {})}, "spare": {"state": "READY", "cordoned": False}}
     vms = {} if vm is None else {"vm": {"identity": "vm#1", "node": "a", "desired": "RUNNING", "observed": "RUNNING",
                                         "stopped_by_drain": False, **vm}}
-    return [Status(at + 0.1, at + 0.2, term, "r1", nodes, vms, problems, []) for at in range(start, end)]
+    listed = {kind: {each.partition(": ")[0]: each.partition(": ")[2] for each in subjects}
+              for kind, subjects in problems.items()}
+    return [Status(at + 0.1, at + 0.2, term, "r1", nodes, vms, listed, []) for at in range(start, end)]
 
 
 def build(*parts: Part) -> History:

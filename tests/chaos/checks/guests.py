@@ -2,17 +2,11 @@
 from collections.abc import Iterator
 
 from ..history import FOREVER, History, Kind, Outcome, Span, name_of
-from .violation import Violation
+from .violation import Violation, shares_node_name
 
 
 def accepts_two_copies(history: History, identity: str) -> bool:
     return any(create["restart_without_fence"] for create in history.find(Kind.CREATE, subject=name_of(identity)))
-
-
-def ran_beside_copy(history: History, guest: Span, at: float) -> bool:
-    """Whether, before that time, the guest has run on one of two hosts with the same node name."""
-    return any(guest["host"] in (copied.subject, copied["copy"])
-               for copied in history.find(Kind.COPIED, start=guest.start, end=at))
 
 
 def check_single_copy(history: History) -> Iterator[Violation]:
@@ -20,7 +14,7 @@ def check_single_copy(history: History) -> Iterator[Violation]:
         for first in history.find(Kind.GUEST, subject=second.subject, end=second.start):
             if first is second or first.end <= second.start or accepts_two_copies(history, second.subject):
                 continue
-            is_copied = ran_beside_copy(history, first, second.start)
+            is_copied = shares_node_name(history, first["host"], second.start)
             yield Violation(2, "two-hosts-share-node-name" if is_copied else "unexplained-second-copy", second.start,
                             f"{second.subject} started on {second['host']} while it ran on {first['host']}",
                             (name_of(second.subject),))

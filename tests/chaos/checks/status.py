@@ -3,6 +3,7 @@ import itertools
 from collections.abc import Iterator
 
 from ..history import LEASE_S, History, Kind, Span, Status, name_of
+from .problems import UNHEARD, is_deferred, is_named, is_recovery_blocked
 from .violation import REPLICA_LOST, REPLICA_TROUBLE, Violation, find_sustained, shares_node_name
 
 # The loss of the replica that relays a node's heartbeats adds one lease to each of the first two.
@@ -12,16 +13,7 @@ PROBLEM_S = 3 * LEASE_S
 STEP_S = 300 + PROBLEM_S  # for a VM whose start, stop or migration is in progress
 STALE_STATUS_S = 12  # for which readiness and failure tolerance may lag behind
 DRILL_S = 15
-
-# Problems of these kinds say nothing about VMs and nodes that they do not name. Any other kind may be a cause.
-LOCAL_PROBLEMS = {"DUPLICATED_VM", "SILENT_NODE", "FENCED_NODE", "UNHEALTHY_NODE", "OVERFULL_NODE", "FAILED_VM",
-                  "PAUSED_VM", "BLOCKED_VM", "UNKNOWN_GUESTS"}
-
-
-def is_listed(status: Status, *names: str, ignored: tuple[str, ...] = ()) -> bool:
-    """Whether a problem names one of these, or may be the cause of their trouble."""
-    return any(kind not in LOCAL_PROBLEMS or set(names) & set(subjects)
-               for kind, subjects in status.problems.items() if kind not in ignored)
+OVERLOAD_S = 8  # for which the leader may go on extending leases after a burst
 
 
 def state_of(status: Status, host: str) -> str:
@@ -46,7 +38,8 @@ def explain_delay(history: History, host: str, first: Status, last: Status) -> s
             reset.subject == "restore" and history.find(Kind.MAINTENANCE_COMMAND, subject=host, end=reset.start)
             for reset in history.find(Kind.RESET, end=first.start)) and last.nodes[host].get("in_maintenance"):
         return "restore-keeps-maintenance-mark"
-    if history.find(Kind.NODE_BURST, start=first.start, end=last.end):
+    extension_s = OVERLOAD_S + LEASE_S * (1 if state_of(last, host) == "READY" else 2)
+    if history.find(Kind.NODE_BURST, start=last.start - extension_s, end=last.end):
         return "node-overload-extends-all-leases"
     if history.find(Kind.LOG_BLOCKED, subject=last.leader, start=last.start - 2, end=last.end):
         return "blocked-log-stops-fencing"
@@ -57,7 +50,7 @@ def check_detection(history: History) -> Iterator[Violation]:
     for down in history.find(Kind.AGENT_DOWN, Kind.ISOLATED):
         host = down.subject
         for first, last in find_sustained(history, DETECTION_S, lambda status: (
-                lasts(down, status) and state_of(status, host) == "READY" and not is_listed(status, host)
+                lasts(down, status) and state_of(status, host) == "READY"
                 and not shares_node_name(history, host, status.end))):
             yield Violation(6, explain_delay(history, host, first, last) or "unexplained-ready-dead-host", last.end,
                             f"{host} is still ready, although it has been unreachable since {down.start:.1f} s")
@@ -85,7 +78,8 @@ def awaits_recovery(history: History, status: Status, guest: Span) -> bool:
     wanted = {"identity": guest.subject, "node": host, "desired": "RUNNING", "stopped_by_drain": False}
     guests = history.find(Kind.GUEST, subject=guest.subject, start=status.start, end=status.end)
     return (wanted.items() <= status.vms.get(name, {}).items() and all(each is guest for each in guests)
-            and not is_listed(status, host, name, ignored=("SILENT_NODE", "FENCED_NODE"))
+            and not is_deferred(history, status, host)
+            and not (state_of(status, host) == "FENCED" and is_recovery_blocked(history, status, name, host))
             and not shares_node_name(history, host, status.end))
 
 
@@ -96,6 +90,11 @@ def has_failed_maintenance(history: History, status: Status, host: str) -> bool:
                 and not history.find(Kind.RESET, Kind.ROLLOUT, start=work[-1].start, end=status.end))
 
 
+def is_listed(history: History, status: Status, name: str) -> bool:
+    node = status.vms[name]["node"]
+    return is_named(status, name) or is_named(status, node) or is_deferred(history, status, node)
+
+
 def check_down_vms(history: History) -> Iterator[Violation]:
     identities = sorted({vm["identity"] for status in history.statuses for vm in status.vms.values()})
     for identity, bound in itertools.product(identities, (PROBLEM_S, STEP_S)):
@@ -103,7 +102,7 @@ def check_down_vms(history: History) -> Iterator[Violation]:
 
         def is_silently_down(status: Status) -> bool:
             vm = status.vms.get(name)
-            if not vm or is_listed(status, name, vm["node"]) or not is_down(history, status, identity):
+            if not vm or not is_down(history, status, identity) or is_listed(history, status, name):
                 return False
             if vm["stopped_by_drain"]:
                 return has_failed_maintenance(history, status, vm["node"])
@@ -112,8 +111,7 @@ def check_down_vms(history: History) -> Iterator[Violation]:
             vm = last.vms[name]
             if vm["stopped_by_drain"]:
                 cause = "failed-maintenance-not-listed"
-            elif history.find(Kind.AGENT_DOWN, Kind.ISOLATED, Kind.CERTIFICATE_EXPIRED, subject=vm["node"],
-                              start=first.start, end=last.end):
+            elif history.find(*UNHEARD, subject=vm["node"], start=first.start, end=last.end):
                 cause = explain_delay(history, vm["node"], first, last)
             else:
                 cause = ""
@@ -128,7 +126,7 @@ def check_lost_storage(history: History) -> Iterator[Violation]:
         host = lost.subject
 
         def is_overlooked(status: Status) -> bool:
-            paused = [each for each in lost["guests"] if name_of(each) in status.problems.get("PAUSED_VM", [])
+            paused = [each for each in lost["guests"] if name_of(each) in status.problems.get("PAUSED_VM", {})
                       and history.covering(Kind.PAUSED, subject=each, start=status.start, end=status.end)]
             return (lasts(lost, status) and len(paused) > 1 and state_of(status, host) == "READY"
                     and not any(host in subjects for subjects in status.problems.values())
@@ -151,13 +149,24 @@ def check_readiness(history: History) -> Iterator[Violation]:
 
 
 def explain_readiness(history: History, replica: str, start: float, end: float) -> str:
-    if history.find(Kind.DISK_FULL, subject=replica, start=start, end=end):
-        return "ready-with-full-disk"
-    if history.find(Kind.LINK_CUT, subject=replica, start=start, end=end):
-        return "ready-without-link-to-leader"
-    if history.covering(Kind.LOG_BLOCKED, subject=replica, start=start, end=end):
-        return "ready-with-blocked-log"
+    """A fault counts if it covers the middle of the period, since reads need some time to recover from it."""
+    causes = {Kind.EMPTY_VOLUME: "ready-with-empty-volume", Kind.DISK_FULL: "ready-with-full-disk",
+              Kind.LINK_CUT: "ready-without-link-to-leader", Kind.LOG_BLOCKED: "ready-with-blocked-log"}
+    middle = (start + end) / 2
+    leaders = {status.leader for status in history.statuses if start < status.end < end}
+    for kind, cause in causes.items():
+        if any(kind != Kind.LINK_CUT or not leaders or each["peer"] in leaders
+               for each in history.find(kind, subject=replica, start=middle, end=middle)):
+            return cause
     return "unexplained-readiness"
+
+
+def check_lost_data(history: History) -> Iterator[Violation]:
+    """After healing, every replica has the volume with everything that it has acknowledged."""
+    for claim in history.find(Kind.LOST_DATA):
+        was_empty = history.find(Kind.EMPTY_VOLUME, subject=claim.subject)
+        yield Violation(8, "original-volume-counts-as-lost" if was_empty else "unexplained-lost-data", claim.start,
+                        f"{claim.subject} reports lost data and does not vote, although it has its own volume")
 
 
 def check_tolerance(history: History) -> Iterator[Violation]:
@@ -176,7 +185,8 @@ def check_tolerance(history: History) -> Iterator[Violation]:
         if any(each.start > since for each in troubles) or any(
                 add.ok and drill.start + 1 < add.start and add.end < drill.end for add in history.find(Kind.ADD)):
             continue
-        yield Violation(8, explain_tolerance(troubles), drill.end, "cluster health tolerated a failure, but no write "
+        cause = explain_tolerance([each for each in troubles if each.end > drill.start + DRILL_S / 2])
+        yield Violation(8, cause, drill.end, "cluster health tolerated a failure, but no write "
                         f"has succeeded for {DRILL_S} s after {drill.subject} was killed")
 
 

@@ -24,7 +24,24 @@ class DeadHostTest(CheckTest):
         self.fires("6 blocked-log-stops-fencing", *self.outage, stranded, span(Kind.LOG_BLOCKED, "r1", 5))
         self.fires("6 unexplained-missing-recovery", *self.outage, stranded, span(Kind.LOG_BLOCKED, "r2", 5))
         self.quiet(*self.outage, stranded, guest("b", 25))
-        self.quiet(*self.outage, statuses(10, 50, node=SILENT, vm={}, MASS_FAILURE=[]))
+
+    def test_deferral_must_be_listed_and_have_a_reason(self) -> None:
+        paused = statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a"], MASS_FAILURE=[], FAILED_VM=["vm"])
+        self.fires("6 unexplained-missing-recovery", *self.outage, paused)
+        self.quiet(*self.outage, paused, span(Kind.AGENT_DOWN, "b", 10))
+        waiting = statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a: its fence would cost the quorum"])
+        self.fires("6 unexplained-missing-recovery", *self.outage, waiting)
+        self.quiet(*self.outage, waiting, span(Kind.REPLICA_DOWN, "r2", 5))
+
+    def test_blocked_recovery_excuses_only_a_vm_that_cannot_move(self) -> None:
+        blocked = statuses(10, 50, node={"state": "FENCED"}, vm={}, BLOCKED_OPERATION=["7: recover a: VM other"])
+        self.fires("6 unexplained-missing-recovery", *self.outage, blocked)
+        self.quiet(*self.outage, blocked, call(Kind.CREATE, "vm", 0, template_name="local"))
+        self.quiet(*self.outage, blocked, span(Kind.TEMPLATES_LOST, "spare", 0))
+
+    def test_nothing_excuses_a_dead_host_that_stays_ready(self) -> None:
+        self.fires("6 unexplained-ready-dead-host", self.dead, statuses(0, 40, MASS_FAILURE=[]),
+                   call(Kind.NODE_BURST, "b", 11))
 
     def test_restored_maintenance_hides_a_dead_host(self) -> None:
         self.fires("6 restore-keeps-maintenance-mark, 8 restore-keeps-maintenance-mark", *self.outage,
@@ -34,7 +51,7 @@ class DeadHostTest(CheckTest):
 
 class ProblemsTest(CheckTest):
     def test_down_vm_is_listed(self) -> None:
-        self.fires("8 unexplained-silent-down-vm", statuses(0, 30, vm={}, FAILED_VM=["other"]))
+        self.fires("8 unexplained-silent-down-vm", statuses(0, 30, vm={}, BLOCKED_OPERATION=["7: drain b: VM other"]))
         self.quiet(statuses(0, 30, vm={}, FAILED_VM=["vm"]))
         self.quiet(statuses(0, 30, vm={}, UNHEALTHY_NODE=["a"]))
         self.quiet(statuses(0, 30, vm={"desired": "STOPPED"}))
@@ -65,10 +82,18 @@ class ReplicaTest(CheckTest):
         wrong = failed_reads(20, ready=True)
         self.fires("8 unexplained-readiness", *wrong)
         self.fires("8 ready-with-blocked-log", *wrong, span(Kind.LOG_BLOCKED, "r2", 0))
+        self.fires("8 ready-with-empty-volume", *wrong, span(Kind.EMPTY_VOLUME, "r2", 0))
+        self.fires("8 unexplained-readiness", *wrong, statuses(0, 20), span(Kind.LINK_CUT, "r2", 0, peer="r3"))
         self.fires("8 ready-with-full-disk", *wrong, span(Kind.DISK_FULL, "r2", 0))
         self.fires("8 ready-without-link-to-leader", *wrong, span(Kind.LINK_CUT, "r2", 0, peer="r1"))
         self.quiet(*wrong, call(Kind.READ_SET, "r2", 9.5, ready=True, elements=[]))
         self.quiet(*failed_reads(20, ready=False))
+
+    def test_replica_on_its_own_volume_has_lost_nothing(self) -> None:
+        empty = span(Kind.EMPTY_VOLUME, "r2", 10, 30)
+        self.quiet(empty)
+        self.fires("8 original-volume-counts-as-lost", empty, span(Kind.LOST_DATA, "r2", 90, 90))
+        self.fires("8 unexplained-lost-data", empty, span(Kind.LOST_DATA, "r3", 90, 90))
 
     def test_tolerance_does_not_count_a_lost_voter(self) -> None:
         claim = span(Kind.TOLERANCE, "", 30, 31, failures=1)
@@ -77,7 +102,7 @@ class ReplicaTest(CheckTest):
 
     def test_tolerated_failure_is_survived(self) -> None:
         drill = span(Kind.DRILL, "r1", 31, 47, asked=30)
-        self.fires("8 unexplained-tolerance", drill)
+        self.fires("8 unexplained-tolerance", drill, span(Kind.DISK_FULL, "r2", 10, 30.5))
         self.fires("8 tolerance-counts-full-disk", drill, span(Kind.DISK_FULL, "r2", 10))
         self.fires("8 tolerance-ignores-cut-between-followers", drill, span(Kind.LINK_CUT, "r2", 10, peer="r3"))
         self.fires("8 blocked-log-stops-writes", drill, span(Kind.LOG_BLOCKED, "r2", 10))

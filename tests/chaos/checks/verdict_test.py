@@ -34,6 +34,11 @@ class VerdictTest(unittest.TestCase):
         self.expect_exit_code(3, judge(STALL, errors=("timed out",)))
         self.expect_exit_code(2, judge(STALL, errors=("Traceback",)))
 
+    def test_required_event_must_occur(self) -> None:
+        self.assertEqual(exit_code(summarize([judge()], ["fences"])), 1)
+        self.assertEqual(exit_code(summarize([judge(FENCE, EXPIRY)], ["fences"])), 0)
+        self.assertEqual(exit_code(summarize([judge(STALL)], ["fences"])), 3)
+
     def test_failure_shows_guarantee_timeline_and_command(self) -> None:
         self.assertRegex(str(judge(FENCE)), r"(?s)guarantee 4 violated.*50\.0 +fence_command a.*tools/chaos --seed=1")
 

@@ -57,12 +57,14 @@ def find_sustained(history: History, seconds: float,
             first = None
         elif not first:
             first = status
-        elif status.start - first.end >= seconds and not (periods and periods[-1][0] is first):
+        elif status.start - first.end >= seconds:
             periods.append((first, status))
+            first = status  # the next period may have another cause
         previous = status
     return periods
 
 
 def shares_node_name(history: History, host: str, at: float) -> bool:
-    """Whether the host is, or has been, one of two with the same node name."""
-    return any(host in (copied.subject, copied["copy"]) for copied in history.find(Kind.COPIED, end=at))
+    """Whether the host is, or has recently been, one of two with the same node name."""
+    return any(host in (copied.subject, copied["copy"])
+               for copied in history.find(Kind.COPIED, start=at - 5 * LEASE_S, end=at))

@@ -16,11 +16,14 @@ class PowerLoss(Fault):
             self.hold()
 
 
-class Reboot(PowerLoss):
+class Reboot(Fault):
     """Power-cycles a host, which returns around the end of its lease."""
 
     duration_s = (0.5, 14)
-    weight = 1
+
+    def inject(self) -> None:
+        with self.pick_busy_host().powered_off("fault"):
+            self.hold()
 
 
 class DeadAgent(Fault):

@@ -42,7 +42,9 @@ class FreezeReplica(Fault):
     duration_s = (1, 25)
 
     def inject(self) -> None:
-        with self.pick_replica().frozen():
+        replica = self.pick_replica()
+        self.claim(f"the process of {replica.name}")
+        with replica.frozen():
             self.hold()
 
 

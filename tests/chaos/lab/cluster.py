@@ -34,6 +34,7 @@ class Layout:
     host_weights: list[int]  # how often each host is picked; a skew makes faults meet
     replica_hosts: list[int]  # the index of each replica's host; empty: they have machines of their own
     mass_failure_percent: int
+    replica_flags: list[str]
 
 
 class Cluster:
@@ -48,7 +49,7 @@ class Cluster:
         self._numbers = itertools.count(1)
         self._random = random.Random(layout.seed)
         create_shared_storage(site)
-        self.replicas = [Replica(site, number) for number in site.replica_ips]
+        self.replicas = [Replica(site, number, layout.replica_flags) for number in site.replica_ips]
         self.hosts = [Host(site, self.disks, f"host-{i + 1}") for i in range(len(layout.host_weights))]
         self.all_hosts = {host.name: host for host in self.hosts}  # also those that faults add
         for replica, index in zip(self.replicas, layout.replica_hosts):

@@ -36,7 +36,7 @@ class Disks:
     def claim(self, path: Path, disk: int, identity: str) -> str:
         """Writes the guest's first record, and returns the author of the last one before it."""
         self.poll()
-        owners = re.findall(rb"owner=(\S+)\n", os.pread(disk, 256, max(os.fstat(disk).st_size - 256, 0)))
+        owners: list[bytes] = re.findall(rb"owner=(\S+)\n", os.pread(disk, 256, max(os.fstat(disk).st_size - 256, 0)))
         os.write(disk, f"owner={identity}\n".encode())
         if not any(span.subject == identity and span["path"] == str(path) for span, _ in self._open):
             file = os.open(f"/proc/self/fd/{disk}", os.O_PATH)  # a duplicate would keep the guest's lock

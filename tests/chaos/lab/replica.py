@@ -18,7 +18,7 @@ VOLUME_MIB = 256
 
 
 class Replica:
-    def __init__(self, site: Site, number: int) -> None:
+    def __init__(self, site: Site, number: int, flags: list[str]) -> None:
         self.site, self.number = site, number
         self.name = f"replica-{number}"
         self.ip = site.replica_ips[number]
@@ -33,7 +33,7 @@ class Replica:
         os.mkfifo(log)
         self._log_pipe = os.open(log, os.O_RDWR | os.O_NONBLOCK)  # keeps the reader alive across restarts
         self._log_reader = Daemon(["cat", log], site.directory / f"{self.name}.log")
-        self.service = Service(site, self.name, Kind.REPLICA_DOWN, self._command(), log,
+        self.service = Service(site, self.name, Kind.REPLICA_DOWN, self._command() + flags, log,
                                env={**os.environ, "CHAOS_CALLER": self.name})
 
     def renew_certificate(self) -> None:
@@ -114,4 +114,4 @@ class Replica:
                 f"--tls-cert={self.directory}/replica.pem", f"--tls-key={self.directory}/replica.key",
                 f"--fence-command={site.directory}/fence", f"--maintenance-command={site.directory}/maintain",
                 f"--client-calls-per-second={CALLS_PER_SECOND}", "--disk-reserve-mib=16", "--slow-disk-s=0",
-                "--tick-ms=100", "--heartbeat-ticks=2", "--snapshot-entries=200", "--retained-log-mib=0"]
+                "--tick-ms=100", "--heartbeat-ticks=2"]

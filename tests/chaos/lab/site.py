@@ -2,6 +2,7 @@
 import contextlib
 import dataclasses
 import datetime
+import functools
 import ipaddress
 import itertools
 import subprocess
@@ -128,7 +129,8 @@ class Service:
                  **options: Any) -> None:
         self._site, self._name, self._down_kind = site, name, down
         # Linux may schedule by session first, and in a shared one a busy machine would starve the others.
-        self._launch = lambda: Daemon([*site.network.enter(name), *command], log, start_new_session=True, **options)
+        self._launch = functools.partial(Daemon, [*site.network.enter(name), *command], log, start_new_session=True,
+                                         **options)
         self._daemon: Daemon | None = None
         self._holds = 1
         self._down: Span = site.history.begin(down, name)
@@ -144,7 +146,7 @@ class Service:
             self._holds += 1
             if self._daemon:
                 self._down = self._site.history.begin(self._down_kind, self._name)
-                self._daemon.kill()
+                self._kill(self._daemon)
                 self._daemon = None
 
     def release(self) -> None:
@@ -166,13 +168,17 @@ class Service:
         """The moment in between does not count as down."""
         with self._site.lock:
             if self._daemon:
-                self._daemon.kill()
+                self._kill(self._daemon)
                 self._daemon.start()
 
     def restart_if_exited(self) -> None:
         """Does what systemd would."""
         with self._site.lock:
-            if self.process and (code := self.process.poll()) is not None:
-                log = (self._site.directory / f"{self._name}.log").read_text(errors="replace").replace("\0", "")
-                self._site.history.event(Kind.CRASH, self._name, code=code, output=log.splitlines()[-3:])
+            if self.process and self.process.poll() is not None:
                 self.restart()
+
+    def _kill(self, daemon: Daemon) -> None:
+        if (code := daemon.process.poll()) is not None:
+            log = (self._site.directory / f"{self._name}.log").read_text(errors="replace").replace("\0", "")
+            self._site.history.event(Kind.CRASH, self._name, code=code, output=log.splitlines()[-3:])
+        daemon.kill()

@@ -2,6 +2,7 @@
 from blixard import v1
 
 from ..activity import Skipped, Workload
+from ..checks.automation import RESERVATION_S
 from ..checks.status import DRILL_S
 from ..history import Kind
 from ..lab.clients import operation
@@ -45,7 +46,7 @@ class Reservations(Workload):
         slot = {"name": self.cluster.unique_name("slot"), "resources": size(1),
                 "needs": {"required": [{"key": "host", "values": [host.name]}]}}
         with operation(self.history, Kind.RESERVE, host.name):
-            self.client.api.reserve_capacity(tenant="red", slot=slot, count=1, seconds=60)
+            self.client.api.reserve_capacity(tenant="red", slot=slot, count=1, seconds=RESERVATION_S)
 
 
 class Drains(Workload):

@@ -6,6 +6,7 @@ import subprocess
 from typing import Any
 
 from blixard import v1
+from supervisor import wait_for
 
 from ..activity import Workload
 from ..history import Kind
@@ -25,6 +26,15 @@ class VmLifecycle(Workload):
     chance = 1
     POPULATION = 16
     LONG_LIVED = 10  # the oldest VMs are left alone, since each request ends the outage that a check is timing
+
+    def prepare(self) -> None:
+        """On a cluster that cannot start guests, most checks would pass."""
+        for _ in range(self.POPULATION):
+            with self.client.attempt():
+                self._create()
+            self.sleep(0.1)
+        wait_for("the first guests to start", lambda: len(self.history.find(Kind.GUEST)) >= self.POPULATION / 2, 60)
+        self.sleep(1)
 
     def step(self) -> None:
         vms = {name: vm for name, vm in self.history.statuses[-1].vms.items() if name.startswith("vm-")}

@@ -1,0 +1,52 @@
+"""Which listed problems excuse a VM that is down. A wider cause counts only if the ground truth makes it plausible."""
+import re
+
+from ..history import LEASE_S, History, Kind, Status
+from .violation import REPLICA_TROUBLE
+
+LINGER_S = 5 * LEASE_S  # for which a problem may outlast its cause
+UNHEARD = (Kind.AGENT_DOWN, Kind.ISOLATED, Kind.CERTIFICATE_EXPIRED)
+HOST_TROUBLE = (*UNHEARD, Kind.STORAGE_LOST, Kind.TEMPLATES_LOST, Kind.HYPERVISOR_BROKEN, Kind.COPIED)
+# None of these says that fencing waits for the quorum, or for a replica that refuses agents. A newer kind may.
+OTHER_KINDS = {"MASS_FAILURE", "DUPLICATED_VM", "SILENT_NODE", "FENCED_NODE", "UNHEALTHY_NODE", "UNREPORTED_NODE",
+               "OVERFULL_NODE", "OVERFULL_POOL", "FAILED_VM", "PAUSED_VM", "BLOCKED_VM", "VIOLATED_GROUP",
+               "BLOCKED_OPERATION", "EXHAUSTED_RESERVE", "UNKNOWN_GUESTS"}
+
+
+def is_named(status: Status, name: str, *kinds: str) -> bool:
+    """Whether a problem of these kinds, or of any, has the name as its subject or in its message."""
+    return any(name in (subject, *re.findall(r"[\w-]+", message))
+               for kind, subjects in status.problems.items() if not kinds or kind in kinds
+               for subject, message in subjects.items())
+
+
+def is_deferred(history: History, status: Status, host: str) -> bool:
+    """Whether automation says that it waits, and has a reason to."""
+    problems, start, end = status.problems, status.start - LINGER_S, status.end
+    if "UNREPORTED_NODE" in problems and history.find(Kind.RESET, subject="restore", end=end):
+        return True
+    has_own_trouble = history.find(*REPLICA_TROUBLE, Kind.NODE_BURST, Kind.CERTIFICATE_EXPIRED, start=start, end=end)
+    if "MASS_FAILURE" in problems:
+        if has_own_trouble or len({each.subject for each in history.find(*UNHEARD, start=start, end=end)}) > 1:
+            return True
+    says_that_it_waits = problems.get("SILENT_NODE", {}).get(host) or any(
+        not subjects or not subjects.keys() <= status.vms.keys()
+        for kind, subjects in problems.items() if kind not in OTHER_KINDS)
+    return bool(has_own_trouble and says_that_it_waits)
+
+
+def has_spare_host(history: History, status: Status) -> bool:
+    """Whether a healthy host certainly fits any VM."""
+    return any(node["state"] == "READY" and not node["cordoned"] and not is_named(status, host)
+               and sum(vm["node"] == host for vm in status.vms.values()) <= 1
+               and not history.find(*HOST_TROUBLE, subject=host, start=status.start - LINGER_S, end=status.end)
+               and not history.find(Kind.RESERVE, subject=host, end=status.end)
+               for host, node in status.nodes.items())
+
+
+def is_recovery_blocked(history: History, status: Status, name: str, host: str) -> bool:
+    """A blocked recovery names only one of its VMs, so the ground truth has to say whether this one could move."""
+    is_local = any(create["template_name"] == "local" for create in history.find(Kind.CREATE, subject=name))
+    may_run_elsewhere = history.find(Kind.RESET, Kind.COPIED, end=status.end)
+    return is_named(status, host, "BLOCKED_OPERATION") and bool(
+        is_local or may_run_elsewhere or not has_spare_host(history, status))
