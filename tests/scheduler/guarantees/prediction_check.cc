@@ -123,6 +123,9 @@ class PredictionCheck final : public Check {
     const stored::Operation& operation = view_.Operation(promise.operation);
     if (absl::StrContains(operation.reason(), "still in maintenance"))
       return "dry-run-ignores-replica-in-maintenance";
+    if (absl::StrContains(operation.reason(), "nothing was changed") &&
+        promise.hosts.size() < truth_.hosts.size())
+      return "dry-run-ignores-preferred-targets";
     if (vm.empty()) return kUnknownCause;
     // Who has arrived on the hosts that the VM could have used.
     bool has_admitted = false;

@@ -56,7 +56,7 @@ void VmWorkload::Fill(int percent) {
 }
 
 void VmWorkload::FillQueue() {
-  const Wish spec = {.vcpus = random_.Pick(std::array{1U, 2U, 6U, 7U, 8U}),
+  const Wish spec = {.vcpus = random_.Pick(std::array{1U, 2U, 3U, 4U, 5U}),
                      .priority = -2,
                      .wait = true,
                      .template_name = "common",
