@@ -34,12 +34,16 @@ def was_in_maintenance(history: History, host: str, at: float) -> bool:
                for command in history.covering(Kind.MAINTENANCE_COMMAND, subject=host, start=at - NOTICE_S, end=at))
 
 
-def explain_fence(history: History, host: str, at: float) -> str:
-    since = at - HEALTHY_S
+def explain_fence(history: History, fence: Span) -> str:
+    host, since, at = fence.subject, fence.start - HEALTHY_S, fence.start
     if history.find(Kind.CERTIFICATE_EXPIRED, subject=host, start=since, end=at):
         return "expired-certificate-fenced"
     if history.covering(Kind.EMPTY_VOLUME, start=since + NOTICE_S, end=at - NOTICE_S):
         return "agent-stuck-on-empty-replica"
+    for blocked in history.covering(Kind.LOG_BLOCKED, start=since, end=at - NOTICE_S):
+        leaders = [status.leader for status in history.statuses if blocked.start - NOTICE_S < status.end < at]
+        if blocked.subject in leaders and blocked.subject != fence["caller"]:
+            return "hung-old-leader-takes-heartbeats"
     return "unexplained-fence"
 
 
@@ -59,7 +63,7 @@ def check_fences(history: History) -> Iterator[Violation]:
         if shares_node_name(history, host, at):
             continue
         if was_healthy(history, host, at - HEALTHY_S, at):
-            cause, fact = explain_fence(history, host, at), "whose agent was running and connected"
+            cause, fact = explain_fence(history, fence), "whose agent was running and connected"
         elif was_heard_recently(history, host, at):
             cause, fact = "unexplained-early-fence", "which had not been silent for two leases"
         elif was_drained(history, host, at):
