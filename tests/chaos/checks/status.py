@@ -181,6 +181,9 @@ def check_tolerance(history: History) -> Iterator[Violation]:
         since = drill["asked"] - STALE_STATUS_S
         troubles = [each for each in history.find(*REPLICA_TROUBLE, Kind.SETUP, start=drill["asked"], end=drill.end)
                     if drill.subject not in (each.subject, each["peer"])]
+        # A full disk takes effect only when an import has used up the preallocated log.
+        if any(batch.ok for batch in history.find(Kind.IMPORT, start=since, end=drill.end)):
+            continue
         # A later fault is a second failure, and a write of any client shows that the cluster has survived.
         if any(each.start > since for each in troubles) or any(
                 add.ok and drill.start + 1 < add.start and add.end < drill.end for add in history.find(Kind.ADD)):

@@ -107,4 +107,5 @@ class ReplicaTest(CheckTest):
         self.fires("8 tolerance-ignores-cut-between-followers", drill, span(Kind.LINK_CUT, "r2", 10, peer="r3"))
         self.fires("8 blocked-log-stops-writes", drill, span(Kind.LOG_BLOCKED, "r2", 10))
         self.quiet(drill, span(Kind.REPLICA_DOWN, "r2", 32))
+        self.quiet(drill, span(Kind.DISK_FULL, "r2", 10), call(Kind.IMPORT, "", 29))
         self.quiet(drill, call(Kind.ADD, "x", 40))

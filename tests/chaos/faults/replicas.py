@@ -3,6 +3,8 @@ import contextlib
 import time
 from pathlib import Path
 
+from blixard import v1
+
 from ..activity import Fault, Skipped
 from ..history import Kind
 from ..lab.clients import operation
@@ -96,23 +98,26 @@ class ForeignVolume(Fault):
 class FullDisk(Fault):
     """Fills a replica's volume, while a bulk import uses up its preallocated log."""
 
-    duration_s = (30, 70)
+    duration_s = (50, 85)
     limit = 1
     needs = ("failure-drills",)
-    BATCHES = 88  # of 400 KiB, for the current log segment and a spare one of 16 MiB each
+    BATCHES = 160  # of 220 KiB, for the current log segment and a spare one of 16 MiB each
 
     def inject(self) -> None:
         self.claim(VOLUMES)
         node = self.cluster.unique_name("inventory")
         self.client.api.register_node(name=node, capacity=size(1000))
-        like = {"resources": TINY, "labels": {f"{i:063}": "x" * 63 for i in range(64)}}
+        # A log entry stores equal labels once, and so does the state. So they differ only within a batch.
+        vms = [v1.NewVm(node=node, resources=TINY, labels={f"{key:063}": f"{i:063}" for key in range(64)})
+               for i in range(28)]
         with self.pick_replica(leader_chance=0.3).disk_full():
             for batch in range(self.BATCHES):
-                if not self.hold(0.02):
+                if not self.hold(0.01):
                     break
                 with self.client.attempt(), operation(self.history, Kind.IMPORT):
-                    vms = [{"name": f"{node}-{batch}-{i}", "node": node} for i in range(50)]
-                    self.client.api.place_vms(tenant="inventory", like=like, vms=vms)
+                    for i, vm in enumerate(vms):
+                        vm.name = f"{node}-{batch}-{i}"
+                    self.client.api.place_vms(tenant="inventory", vms=vms)
             self.hold()
 
 
