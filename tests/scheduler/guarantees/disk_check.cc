@@ -27,7 +27,7 @@ class DiskCheck final : public Check {
     ++history_.coverage["disks released"];
     if (!truth_.deleted_vms.contains(guest.vm))
       Report(3, kUnknownCause, "the disk of ", guest.vm,
-             " was released, but nobody deleted the VM");
+             " was released, but the VM was not deleted");
     if (disk->location != truth_.DiskLocation(guest.vm, guest.host)) {
       Report(3, HasNoPool(guest.vm) ? kNoPool : "release-ignores-disk-location", guest.host,
              " was told to release the disk of ", guest.vm, ", which is on ", disk->location);

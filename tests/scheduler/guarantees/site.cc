@@ -223,7 +223,7 @@ void Site::Stop(const GuestOnHost& guest) {
 }
 
 void Site::StartCommand(const std::string& name) {
-  CHECK(truth_.IsInRollout(name)) << "nobody asked to maintain " << name;
+  CHECK(truth_.IsInRollout(name)) << name << " is not part of a rollout";
   Log("the maintenance command starts for ", name);
   Notify(&Check::OnMaintenanceCommand, name);
   const RolloutTruth& rollout = *truth_.rollout;

@@ -36,7 +36,7 @@ class Site final : private HostEnvironment {
     ++truth_.changes;
     truth_.changed_at = truth_.now;
   }
-  // Whether nothing is broken or under way that a prediction could not know.
+  // Whether all hosts are healthy and no work is in progress, as a prediction assumes.
   bool IsAtRest() const;
   void Rely(const Promise& promise) { Notify(&Check::OnPromise, promise); }
 
