@@ -243,6 +243,8 @@ bool PreemptForRecovery(Editor& editor, uint64_t id, const Guest& guest) {
     const DecodedVm spec(guest.vm.resources, guest.vm.needs);
     Transaction trial(editor.state().engine().journal);
     Claim claim = trial.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
+    // A group's first count finds its members in the ledger, so it must precede the release.
+    for (const GroupTable::GroupId group : GroupsOf(claim)) ComputeAllowance(editor, group);
     trial.Release(claim, guest.vm.holding());
     IdentifyMove(editor, trial, guest, PlacementReason::kRecovery, claim);
     Exclusions exclusions;

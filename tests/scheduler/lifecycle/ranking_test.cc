@@ -192,6 +192,17 @@ TEST_F(RankingTest, RecoveryPreemptsAndUsesItsTenantsReservation) {
   EXPECT_EQ(Op(recovery).state(), Operation::SUCCEEDED);
 }
 
+TEST_F(RankingTest, LostVmCountsAgainstTheBudgetOfItsVictims) {
+  AddHosts("ab");
+  Do(AddGroup("apart", {.kind = GroupRuleKind::kApart}));
+  Do(SetBudget("apart", 1));
+  Boot("job", {.node = "a", .group = "apart", .priority = -1, .preemptible = true});
+  Boot("db", {.node = "b", .group = "apart"});
+  PowerOffAndFence("b");
+  Wait(10);
+  ExpectRunsOnlyOn("job", "a");
+}
+
 TEST_F(RankingTest, RecoverySparesItsVictimsOnceItNeedsThemNoMore) {
   for (const bool is_cancelled : {true, false}) {
     const std::string node = is_cancelled ? "a" : "c";
