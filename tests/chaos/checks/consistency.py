@@ -1,5 +1,4 @@
 """Guarantee 1: no acknowledged write is lost, and reads are linearizable."""
-import re
 import signal
 from collections.abc import Iterator
 
@@ -91,13 +90,6 @@ def check_availability(history: History) -> Iterator[Violation]:
                             f"no {' or '.join(missing)} has succeeded within {AVAILABLE_S} s of the last fault")
 
 
-def was_starting_command(history: History, crash: Span) -> bool:
-    """A command can die with its replica before it reaches the harness, so the replica's last words count too."""
-    commands = history.find(Kind.FENCE_COMMAND, Kind.MAINTENANCE_COMMAND)
-    return (any(each["caller"] == crash.subject and abs(each.start - crash.start) < 2 for each in commands)
-            or any(re.search(r"running .*(fence|maint)", line) for line in crash["output"] or []))
-
-
 def check_crashes(history: History) -> Iterator[Violation]:
     """A program may exit with an error if its volume or its certificate is bad. It may never crash."""
     for crash in history.find(Kind.CRASH):
@@ -110,7 +102,5 @@ def check_crashes(history: History) -> Iterator[Violation]:
         message = f"{crash.subject} has exited with code {code}"
         if is_mixed and code == -signal.SIGABRT:
             yield Violation(1, "stale-replica-joins-new-cluster", at, message)
-        elif code == -signal.SIGSEGV and was_starting_command(history, crash):
-            yield Violation(0, "crash-while-starting-command", at, message)
         else:
             yield Violation(0, "unexplained-crash", at, message)

@@ -68,8 +68,3 @@ class ServiceTest(CheckTest):
         self.quiet(foreign, span(Kind.CRASH, "r1", 5, 5, code=1))
         self.fires("0 unexplained-crash", foreign, span(Kind.CRASH, "r2", 5, 5, code=1))
         self.fires("0 unexplained-crash", foreign, span(Kind.CRASH, "r1", 5, 5, code=-11))
-
-    def test_command_explains_only_the_crash_of_its_caller(self) -> None:
-        command = span(Kind.MAINTENANCE_COMMAND, "a", 5, 9, caller="r1")
-        self.fires("0 crash-while-starting-command", command, span(Kind.CRASH, "r1", 5, 5, code=-11))
-        self.fires("0 unexplained-crash", command, span(Kind.CRASH, "r2", 5, 5, code=-11))

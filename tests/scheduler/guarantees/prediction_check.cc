@@ -27,6 +27,8 @@ class PredictionCheck final : public Check {
     open_ = {.promise = promise, .changes = truth_.changes, .made_at = truth_.now};
     for (const auto& [vm, should_run] : truth_.intent.should_run)
       open_->nodes[vm] = view_.NodeOf(vm);
+    open_->had_reservation = std::ranges::any_of(
+        promise.hosts, [&](const std::string& host) { return had_reservation_[host]; });
   }
 
   // On healthy hosts, only a missing disk makes this fail. That is reported under guarantee 3.
@@ -47,6 +49,8 @@ class PredictionCheck final : public Check {
   }
 
   void OnSecond() override {
+    for (const auto& [name, host] : truth_.hosts)
+      had_reservation_[name] = view_.HasReservation(name);
     if (!IsOpen()) return;
     if (open_->promise.kind == Promise::Kind::kFailover) return CheckFailover();
     if (open_->promise.kind == Promise::Kind::kPlacement) return CheckPlacement();
@@ -67,6 +71,7 @@ class PredictionCheck final : public Check {
     int changes = 0;
     int made_at = 0;
     int blocked_seconds = 0;
+    bool had_reservation = false;                // on one of the promise's hosts
     std::map<std::string, std::string> nodes{};  // by VM, when the promise was made
   };
 
@@ -130,20 +135,31 @@ class PredictionCheck final : public Check {
     // Who has arrived on the hosts that the VM could have used.
     bool has_admitted = false;
     bool has_moved = false;
+    bool has_moved_from_other_host = false;
     for (const auto& [other, before] : open_->nodes) {
       const std::string node = view_.NodeOf(other);
       if (node.empty() || node == before || !truth_.IsCompatible(vm, node)) continue;
       (before.empty() ? has_admitted : has_moved) = true;
+      has_moved_from_other_host |= !before.empty() && before != view_.NodeOf(vm);
     }
     if (promise.kind == Promise::Kind::kFailover) {
       if (has_admitted) return "queue-takes-room-of-failover";
-      if (LeavesRoomForLackOfTemplate(vm)) return "capacity-ignores-templates";
+      for (const auto& [lost, node] : open_->nodes) {
+        if (promise.hosts.contains(node) && LeavesRoomForLackOfTemplate(lost))
+          return "capacity-ignores-templates";
+      }
+      if (has_moved_from_other_host) return "domain-recovers-host-by-host";
     } else if (promise.kind == Promise::Kind::kRollout &&
                absl::StrContains(operation.reason(), "no other node fits")) {
       if (has_admitted) return "queue-takes-room-of-rollout";
       if (has_moved && operation.done() > 0) return "dry-run-ignores-earlier-drains";
+      if (has_moved_from_other_host) return "dry-run-ignores-parallel-drains";
+    } else if (promise.kind == Promise::Kind::kRollout && truth_.rollout &&
+               truth_.rollout->request.parallel > 1 &&
+               absl::StrContains(operation.reason(), "disruption budget")) {
+      return "dry-run-ignores-parallel-drains";
     }
-    return kUnknownCause;
+    return open_->had_reservation ? "reservation-moves-before-vms" : kUnknownCause;
   }
 
   bool LeavesRoomForLackOfTemplate(const std::string& vm) const {
@@ -154,6 +170,7 @@ class PredictionCheck final : public Check {
   }
 
   std::optional<Open> open_;
+  std::map<std::string, bool> had_reservation_;  // by host, before this second's requests
 };
 
 }  // namespace

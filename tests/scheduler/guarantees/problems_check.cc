@@ -1,4 +1,5 @@
 // Guarantee 8: `cluster problems` names a VM that stays down, or the cause.
+#include <map>
 #include <memory>
 #include <string>
 
@@ -16,19 +17,13 @@ class ProblemsCheck final : public Check {
 
   void OnSecond() override {
     for (const auto& [vm, should_run] : truth_.intent.should_run) {
-      if (unlisted_.Update(vm, should_run && !truth_.IsServing(vm) && !IsExplained(vm)) !=
-          kUnlistedSeconds)
-        continue;
-      const std::string node = view_.NodeOf(vm);
-      absl::string_view cause = kUnknownCause;
-      if (view_.Status(vm).is_parked && view_.IsCordoned(node)) {
-        const bool is_lost = truth_.guests.at(vm).state == GuestTruth::State::kLostWithHost;
-        cause = is_lost ? "drain-keeps-lost-vm-stopped" : "vm-stopped-by-ended-rollout";
-      } else if (view_.Node(node).in_maintenance() && view_.Node(node).silent()) {
-        cause = "stale-maintenance-mark";
-      }
-      Report(8, cause, vm, " on ", node,
-             " has been down for five minutes, and no problem names either");
+      const int seconds =
+          unlisted_.Update(vm, should_run && !truth_.IsServing(vm) && !IsExplained(vm));
+      // By the end, the cause may be gone and the guest booting.
+      if (seconds == kUnlistedSeconds / 2) causes_[vm] = Diagnose(vm);
+      if (seconds != kUnlistedSeconds) continue;
+      Report(8, causes_[vm] == kUnknownCause ? Diagnose(vm) : causes_[vm], vm, " on ",
+             view_.NodeOf(vm), " has been down for five minutes, and no problem names either");
     }
   }
 
@@ -45,7 +40,19 @@ class ProblemsCheck final : public Check {
            (!status.target.empty() && problems.Names(status.target));
   }
 
+  absl::string_view Diagnose(const std::string& vm) const {
+    const std::string node = view_.NodeOf(vm);
+    if (view_.Status(vm).is_parked && view_.IsCordoned(node)) {
+      const bool is_lost = truth_.guests.at(vm).state == GuestTruth::State::kLostWithHost;
+      return is_lost ? "drain-keeps-lost-vm-stopped" : "vm-stopped-by-ended-rollout";
+    }
+    if (view_.Node(node).in_maintenance() && view_.Node(node).silent())
+      return "stale-maintenance-mark";
+    return kUnknownCause;
+  }
+
   Durations unlisted_;
+  std::map<std::string, absl::string_view> causes_;
 };
 
 }  // namespace

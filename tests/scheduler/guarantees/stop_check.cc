@@ -24,7 +24,11 @@ class StopCheck final : public Check {
       Report(5, permits.by_unlisted_fallback > 0 ? "rollout-stops-unlisted-vm" : kUnknownCause, vm,
              " was stopped on ", guest.host, " without permission");
     }
-    if (truth_.specs.at(vm).group == kBudgetedGroup && truth_.IsServing(vm)) CheckBudget(vm);
+    // A guest that was paused when the stop was ordered did not count as available.
+    const bool was_paused =
+        truth_.now < truth_.hosts.at(guest.host).storage_lost_until + kReactionSeconds;
+    if (truth_.specs.at(vm).group == kBudgetedGroup && truth_.IsServing(vm) && !was_paused)
+      CheckBudget(vm);
   }
 
   // Agents may still carry out an order of the discarded history, or of the backup's time.

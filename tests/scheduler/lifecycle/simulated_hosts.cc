@@ -17,6 +17,7 @@ void SimulatedHosts::Run(Host& host, uint64_t vm, const std::string& name) {
         << "VM " << name << " already runs on " << other_name;
   }
   host.running[vm] = name;
+  host.departed.erase(vm);
 }
 
 // Returns whether the guest was running.
@@ -52,6 +53,7 @@ void SimulatedHosts::Transfer(Host& host) {
     target.cpus[transfer.first] = cpu;
     const std::string name = host.running.extract(transfer.first).mapped();
     Run(target, transfer.first, name);
+    if (!host.keeps_sent_guests) host.departed.insert(transfer.first);
     if (host.keeps_sent_guests) host.running[transfer.first] = name;
     target.sizes[transfer.first] = host.sizes[transfer.first];
     ++transfers_;
@@ -70,6 +72,11 @@ void SimulatedHosts::List(const std::string& name, Host::Agent& agent,
     }
     agent.listed_at = index;
     agent.assignments = ListAssignments(state, node);
+    agent.expected.clear();
+    for (const Assignment& each : *agent.assignments) {
+      const auto vm = static_cast<uint64_t>(each.vm.id);
+      if (state.lifecycle().vm(vm).observed() == stored::VM_RUNNING) agent.expected.insert(vm);
+    }
   });
 }
 
@@ -114,6 +121,9 @@ stored::VmState SimulatedHosts::Execute(const std::string& name, Host& host,
     host.details[vm].set_exit(calls::Body::Report::Guest::ABORTED);
   switch (assignment.action) {
     case Action::kRun:
+      // As in GuestReconciler::NoteDeparture. A transfer can outlast a restore.
+      if (host.agent.expected.contains(vm) && host.departed.contains(vm))
+        return stored::VM_UNSPECIFIED;
       if (is_first_attempt() && !host.running.contains(vm)) {
         ++starts_[vm_name];
         host.sizes[vm] = assignment.vm.resources;

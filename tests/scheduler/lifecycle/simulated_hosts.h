@@ -27,6 +27,7 @@ struct Host {
     uint64_t incarnation = 0;
     raft::LogIndex listed_at{};
     std::optional<std::vector<Assignment>> assignments{};
+    std::set<uint64_t> expected{};  // the assigned VMs that count as running
     // The generation and state by VM. The entry for 0 stands for the unknown guests.
     using Reports = std::map<uint64_t, std::pair<uint64_t, stored::VmState>>;
     Reports acknowledged{};
@@ -45,6 +46,7 @@ struct Host {
   std::map<uint64_t, std::string> running{};  // names by VM ID
   std::map<uint64_t, Resources> sizes{};      // by VM ID, as of each guest's start
   std::map<uint64_t, std::string> cpus{};     // likewise
+  std::set<uint64_t> departed{};              // VMs whose last guest here was migrated away
   uint64_t claimed_vm = 0;                    // reported as unknown, although it does not run here
   std::map<uint64_t, std::string> sending{};  // targets by VM ID
   std::map<uint64_t, uint32_t> sent_seconds{};  // likewise
