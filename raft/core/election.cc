@@ -225,6 +225,7 @@ EntryId RawNode::CommittedId() const {
 // without a leader for ever. That an entry is committed stays true, whoever says it and in whatever
 // term. It may lead by now: replies are late.
 void RawNode::LearnCommit(const EntryId& committed) {
+  if (state_.IsFounding()) return;  // the commit may have been made under another mark
   if (!state_.log.Holds(committed) || committed.index <= state_.log.commit_index()) return;
   if (leadership_.has_value()) return leadership_->CommitTo(committed.index);
   state_.log.CommitTo(committed.index);

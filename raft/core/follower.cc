@@ -123,6 +123,7 @@ void RawNode::HandleHeartbeat(const Message& heartbeat) {
   Message& reply = SendNow(MessageType::kHeartbeatReply, heartbeat.from);
   reply.reject = !VouchesFor(heartbeat.commit);
   reply.urgent = heartbeat.urgent;
+  if (in_term_.verified > LogIndex{0}) SetFoundingMark(kNoIdentity, reply);  // see SendHeartbeats
   reply.wants_snapshot = state_.configuration.IsEmpty();
   // Who may have forgotten a vote cannot say who leads.
   const bool may_confirm = !lost_data_ && !state_.configuration.IsEmpty();

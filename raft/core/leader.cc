@@ -25,6 +25,7 @@ Leader::Leader(ReplicaState& state)
   // Its predecessor may not have come to confirm the last change.
   const bool may_be_new = state.configuration_index > log.base().index;
   state.confirmed_change = may_be_new ? LogIndex{0} : state.configuration_index;
+  FoundGroupIfNew();
   // Nothing from earlier terms can be committed before something from this one (paper 5.4.2).
   AppendEmpty();
 }
@@ -116,6 +117,7 @@ absl::StatusOr<EntryId> Leader::Propose(memory::Buffer&& payload) {
         absl::StrCat("payload: want 1 to ", limit, " bytes, got ", payload.size()));
   }
   if (transferee_ != kNoReplica) return Transferring();
+  if (state_.IsFounding()) return absl::UnavailableError("the group is being founded; retry later");
   if (payload.size() > UncommittedBytesLeft()) {
     return absl::ResourceExhaustedError(absl::StrCat("payload: want <= ", UncommittedBytesLeft(),
                                                      " bytes (uncommitted bytes left), got ",
@@ -132,7 +134,7 @@ absl::StatusOr<EntryId> Leader::Propose(memory::Buffer&& payload) {
 }
 
 size_t Leader::UncommittedBytesLeft() const {
-  if (transferee_ != kNoReplica) return 0;
+  if (transferee_ != kNoReplica || state_.IsFounding()) return 0;
   const size_t most = state_.config.max_uncommitted_bytes;
   // An earlier leader's tail may be longer than what this one would have accepted.
   return most - std::min(most, uncommitted_bytes_);
@@ -204,6 +206,12 @@ std::vector<PeerStatus> Leader::PeerStatuses() const {
     if (&member != self_) peers.push_back(StatusOf(member));
   }
   return peers;
+}
+
+bool Leader::IsReplicatingVoter(ReplicaId peer) const {
+  const Member* const member = FindMember(peer);
+  return member != nullptr && member != self_ && state_.configuration.HasVoter(peer) &&
+         member->progress.IsReplicating(state_.ticks) && !HasLostData(*member);
 }
 
 PeerStatus Leader::StatusOf(const Member& member) const {

@@ -51,6 +51,7 @@ class Leader {
   ReplicaId transferee() const { return transferee_; }
   size_t uncommitted_bytes() const { return uncommitted_bytes_; }
   std::vector<PeerStatus> PeerStatuses() const;
+  bool IsReplicatingVoter(ReplicaId peer) const;
 
   // leader_appends.cc
   bool HasWork() const;  // appends, or a round for reads
@@ -97,7 +98,9 @@ class Leader {
   const Member* FindMember(ReplicaId id) const;
   bool IsAlone() const { return self_ != nullptr && members_.size() == 1; }
   Message& Send(MessageType type, ReplicaId to) {
-    return state_.Send(state_.ready.now(), type, to);
+    Message& message = state_.Send(state_.ready.now(), type, to);
+    SetFoundingMark(state_.founding_mark, message);  // also before it is final
+    return message;
   }
   bool QuorumIsActive() const;
   void Append(Entry&& entry);
@@ -129,6 +132,7 @@ class Leader {
   EntryId AppendChange(const ConfigurationChange& change, memory::Buffer payload);
   void LeaveJointIfDue();
   void ConfirmChange();
+  void FoundGroupIfNew();
   FeatureLevel LevelOfAll() const;
   void RaiseLevelIfDue();
 

@@ -50,7 +50,8 @@ void Leader::SendAppend(Member& peer) {
   const RaftLog& log = state_.log;
   Progress& progress = peer.progress;
   if (NeedsSnapshot(progress)) {
-    if (WithholdsSnapshot(peer)) return progress.OnSnapshotWithheld(log.last_index());
+    if (WithholdsSnapshot(peer) || progress.MayHaveItsDiskBack())
+      return progress.OnSnapshotWithheld(log.last_index());
     peer.waits_for_newer_snapshot = NeedsNewerSnapshot(peer);
     if (peer.waits_for_newer_snapshot) return progress.OnSnapshotWithheld(log.last_index());
     return SendSnapshot(peer);
@@ -79,6 +80,10 @@ void Leader::SendHeartbeats() {
     if (&member == self_) continue;
     Message& heartbeat = Send(MessageType::kHeartbeat, member.id);
     heartbeat.urgent = urgent;
+    // Bundles of heartbeats have no field for the mark, so it is omitted between replicas whose
+    // logs are known to match. One that has restarted on another disk puts its own mark in the
+    // reply.
+    if (member.progress.IsReplicating(state_.ticks)) SetFoundingMark(kNoIdentity, heartbeat);
     heartbeat.commit = std::min(member.progress.match(), commit);
     heartbeat.context = round;
     heartbeat.lost_data = HasLostData(member);
@@ -96,6 +101,10 @@ void Leader::HandleAppendReply(const Message& reply) {
   member->newest_level = UnpackedLevel(reply.commit.value);
   if (reply.lost_data) progress.OnLostData();
   if (reply.reject) {
+    // No append can verify a part of the log that has been compacted here.
+    const bool is_compacted = state_.log.FindHint(reply.log) < state_.log.base().index;
+    if (is_compacted && !reply.wants_snapshot)
+      progress.OnLogReaches(reply.context, reply.log.index);
     // Both sides skip whole terms, so a probe costs one round trip per term in which the logs
     // differ.
     progress.OnRefused({.session = reply.context,

@@ -158,6 +158,11 @@ void Leader::LeaveJointIfDue() {
   if (payload.ok()) AppendChange(leave, *std::move(payload));  // else at the next tick
 }
 
+void Leader::FoundGroupIfNew() {
+  if (state_.config.uses_founding_mark && state_.log.last_index() == LogIndex{0})
+    state_.StoreFoundingMark(DrawIdentity(state_.config));
+}
+
 // None as long as a member is away, has stored nothing yet, or has not said what it knows.
 FeatureLevel Leader::LevelOfAll() const {
   FeatureLevel level = state_.WantedLevel();
@@ -177,8 +182,10 @@ void Leader::RaiseLevelIfDue() {
   const FeatureLevel& now = state_.configuration.feature_level;
   if (level.raft == 0 || now.Covers(level) || state_.configuration.IsJoint()) return;
   if (!CheckMayChange().ok()) return;  // later
-  const ConfigurationChange raise{.raise_to = HigherLevel(now, level),
-                                  .identity = DrawIdentity(state_.config)};
+  const GroupIdentity mark = state_.founding_mark;
+  const ConfigurationChange raise{
+      .raise_to = HigherLevel(now, level),
+      .identity = mark != kNoIdentity ? mark : DrawIdentity(state_.config)};
   absl::StatusOr<memory::Buffer> payload =
       memory::BufferPool::Default().Acquire(EncodedBytes(raise));
   if (payload.ok()) raise_ = AppendChange(raise, *std::move(payload)).index;  // else next tick

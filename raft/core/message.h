@@ -59,7 +59,8 @@ struct Message {
   Term term;
   EntryId log;  // see MessageType
   LogIndex commit;
-  LogIndex rejected_index;     // kAppendReply with reject: the log.index of the refused append
+  // kAppendReply with reject: the log.index of the refused append. Otherwise see founding.h.
+  LogIndex rejected_index;
   uint64_t context = 0;        // see MessageType
   std::vector<Entry> entries;  // contiguous; keeps its capacity when the message is reused
   memory::Buffer payload;      // kSnapshot only

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "raft/core/founding.h"
 
 namespace blixard::raft {
 namespace {
@@ -68,14 +69,15 @@ absl::Status CheckMessage(const Message& message) {
 }
 
 absl::Status CheckIdentity(GroupIdentity own, const Message& message) {
-  if (message.identity == own || message.identity == kNoIdentity || own == kNoIdentity) {
+  const GroupIdentity origin = OriginOf(message);
+  if (origin == own || origin == kNoIdentity || own == kNoIdentity) {
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(absl::StrFormat(
       "cluster identity mismatch: replica %d has identity %x, but received identity %x from "
       "replica %d; one of them uses the data directory or address of another cluster",
-      static_cast<uint64_t>(message.to), static_cast<uint64_t>(own),
-      static_cast<uint64_t>(message.identity), static_cast<uint64_t>(message.from)));
+      static_cast<uint64_t>(message.to), static_cast<uint64_t>(own), static_cast<uint64_t>(origin),
+      static_cast<uint64_t>(message.from)));
 }
 
 }  // namespace blixard::raft

@@ -81,10 +81,11 @@ struct NodeStatus {
   ReplicaId transferee = kNoReplica;  // on a leader: it is being given the leadership
   bool lost_data = false;             // see RawNode::LostData
   size_t uncommitted_bytes = 0;
-  uint64_t campaigns = 0;          // elections this replica started since it was made
-  std::vector<PeerStatus> peers;   // on a leader: the other members, ascending by id
-  FeatureLevel newest_level = {};  // that this replica supports
-  bool holds_level = false;        // see RawNodeConfig::holds_level
+  uint64_t campaigns = 0;              // elections this replica started since it was made
+  std::vector<PeerStatus> peers;       // on a leader: the other members, ascending by id
+  FeatureLevel newest_level = {};      // that this replica supports
+  bool holds_level = false;            // see RawNodeConfig::holds_level
+  GroupIdentity origin = kNoIdentity;  // see RawNode::origin
 };
 
 }  // namespace blixard::raft

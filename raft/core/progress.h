@@ -73,6 +73,15 @@ class Progress {
     missing_ = LogIndex{0};
   }
 
+  // It came with nothing and has a log again. A snapshot must wait until a probe shows which log.
+  bool MayHaveItsDiskBack() const { return missing_ > LogIndex{0} && !is_blank_; }
+  // Such a follower is restored if its log covers what it had acknowledged, and otherwise lost.
+  void OnLogReaches(uint64_t session, LogIndex last) {
+    if (session != session_) return;
+    if (last < missing_) OnLostData();
+    missing_ = LogIndex{0};
+  }
+
   // What it said last of whether it has a configuration.
   void set_is_blank(bool is_blank) { is_blank_ = is_blank; }
   bool is_blank() const { return is_blank_; }
@@ -118,6 +127,9 @@ class Progress {
 
   // Heard from lately, by the leader's ticks: that lasts until a certain one.
   bool IsActive(uint64_t now) const { return now < active_until_; }
+  bool IsReplicating(uint64_t now) const {
+    return state_ == ProgressState::kReplicate && IsActive(now);
+  }
   void SetActiveUntil(uint64_t tick) { active_until_ = tick; }
 
  private:

@@ -66,8 +66,8 @@ LogIndex LastCommittedChange(const RestoredLog& restored) {
 
 // Of the first raise: a group has one identity for ever. One that is not committed may give way to
 // another.
-GroupIdentity CommittedIdentity(const RaftLog& log) {
-  for (LogIndex index = log.first_index(); index <= log.commit_index(); ++index) {
+GroupIdentity FirstIdentity(const RaftLog& log, LogIndex through) {
+  for (LogIndex index = log.first_index(); index <= through; ++index) {
     if (log.At(index).type != EntryType::kConfiguration) continue;
     const auto change = DecodeConfigurationChange(log.At(index).payload.view());
     if (change.ok() && change->IsRaise()) return change->identity;
@@ -118,7 +118,12 @@ RawNode::RawNode(const RawNodeConfig& config, RestoredLog restored)
   for (LogIndex index = log.first_index(); index <= state_.applied; ++index) {
     if (log.At(index).type == EntryType::kConfiguration) ApplyConfigurationChange(log.At(index));
   }
-  state_.first_identity = CommittedIdentity(log);
+  state_.first_identity = FirstIdentity(log, log.commit_index());
+  if (config.uses_founding_mark) state_.founding_mark = restored.founding_mark;
+  // An older release has run on this log, and did not drop the mark (rule 5 in founding.h).
+  const GroupIdentity proposed = FirstIdentity(log, log.last_index());
+  if (identity() == kNoIdentity && proposed != kNoIdentity && proposed != state_.founding_mark)
+    state_.StoreFoundingMark(kNoIdentity);
   promised_until_ = PromiseOfEarlierLife();
   ResetElectionTimer();
 }
@@ -193,6 +198,7 @@ absl::Status RawNode::Step(Message& message) {
                               (message.type == MessageType::kPreVoteReply && !message.reject);
     if (!hypothetical) BecomeFollower(message.term, kNoReplica);
   }
+  if (message.term == state_.term) TakeLeadersMark(message);
   if (message.term < state_.term) {
     StepOlderTerm(message);
   } else if (message.type == MessageType::kSnapshot) {
@@ -221,7 +227,7 @@ absl::Status RawNode::CheckAddress(const Message& message) const {
     return absl::InvalidArgumentError(absl::StrCat("message.from: want another replica, got ",
                                                    static_cast<uint64_t>(message.from)));
   }
-  const absl::Status same = CheckIdentity(state_.identity(), message);
+  const absl::Status same = CheckOrigin(message);
   if (!same.ok()) return same;
   const bool acknowledges = message.type == MessageType::kAppendReply && !message.reject;
   if (acknowledges && leadership_.has_value() && message.term == state_.term &&
@@ -352,7 +358,8 @@ NodeStatus RawNode::GetStatus() const {
                     .campaigns = campaigns_,
                     .peers = {},
                     .newest_level = state_.config.newest_level,
-                    .holds_level = state_.config.holds_level};
+                    .holds_level = state_.config.holds_level,
+                    .origin = origin()};
   if (!leadership_.has_value()) return status;
   status.transferee = leadership_->transferee();
   status.uncommitted_bytes = leadership_->uncommitted_bytes();

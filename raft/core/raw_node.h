@@ -75,8 +75,9 @@ struct RestoredLog {
   // every first member. An empty configuration: this replica is not a member yet, or its disk was
   // lost. It takes part in no election until a leader has sent it a snapshot.
   SnapshotMeta snapshot;
-  std::vector<Entry> entries;  // from snapshot.last.index + 1, without a gap
-  LogIndex applied;            // the state machine has everything up to here
+  std::vector<Entry> entries;                 // from snapshot.last.index + 1, without a gap
+  LogIndex applied;                           // the state machine has everything up to here
+  GroupIdentity founding_mark = kNoIdentity;  // the last ReadyAppend::founding_mark
 };
 
 class RawNode {
@@ -109,7 +110,8 @@ class RawNode {
   // Appends a command and returns its place in the log. It is committed once it comes back in
   // ReadyApply::committed with the same id, and lost for good once another entry does at its index.
   // Takes the payload, which must not change any more, and its checksum.
-  // Errors: kFailedPrecondition unless leader; kUnavailable during a leadership transfer;
+  // Errors: kFailedPrecondition unless leader; kUnavailable during a leadership transfer or a
+  // founding;
   // kInvalidArgument for a payload that is empty or larger than max_entry_bytes or
   // max_uncommitted_bytes; kResourceExhausted when it is larger than UncommittedBytesLeft().
   absl::StatusOr<EntryId> Propose(memory::Buffer payload);
@@ -211,6 +213,13 @@ class RawNode {
   LogIndex applied_index() const { return state_.applied; }
   const Configuration& configuration() const { return state_.configuration; }
   GroupIdentity identity() const { return state_.identity(); }  // of the group, once it is known
+  // The identity, or until then the founding mark once that is final. Step rejects other origins.
+  GroupIdentity origin() const { return state_.origin(); }
+  // On a leader: whether `peer` is another voter that responds and is being sent the newest
+  // entries.
+  bool IsReplicatingVoter(ReplicaId peer) const {
+    return leadership_.has_value() && leadership_->IsReplicatingVoter(peer);
+  }
   // The newest change of membership that this replica has led through: a majority of the voters it
   // made has stored that it is committed, so nobody else is needed any more, even after a power cut
   // of all. It stays known when this leader was removed by it. On a leader NodeStatus's
@@ -269,6 +278,10 @@ class RawNode {
   Message& SendAfterPersist(MessageType type, ReplicaId to) {
     return state_.Send(state_.ready.after_persist(), type, to);
   }
+
+  // founding.cc
+  absl::Status CheckOrigin(const Message& message) const;
+  void TakeLeadersMark(const Message& message);
 
   // ready.cc
   SoftState CurrentSoftState() const { return {.leader = leader_, .role = role_}; }

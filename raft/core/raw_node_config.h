@@ -91,6 +91,10 @@ struct RawNodeConfig {
   // The group is not raised as long as this replica is a member, so that each replica can go back
   // to the version before.
   bool holds_level = false;
+  // Gives a new group a random mark, with which it rejects the replicas of other groups before it
+  // has an identity. The owner must store ReadyAppend::founding_mark and restore it, and
+  // `incarnation` must be random. The group takes no proposal until its first entry is committed.
+  bool uses_founding_mark = false;
 
   // `seed` and `id` as one. Replicas that share a seed must not share their timeouts, or they would
   // campaign together for ever; nor must those whose seeds are their ids.

@@ -44,6 +44,9 @@ struct ReadyAppend {
   absl::Span<Message> messages;
 
   AppendDone done;
+  // Set when it changed, also to kNoIdentity; only with RawNodeConfig::uses_founding_mark. It must
+  // be durable before the rest of this step is written.
+  std::optional<GroupIdentity> founding_mark = std::nullopt;
 
   bool HasWork() const { return done.sequence != 0; }
 };

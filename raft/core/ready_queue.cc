@@ -43,6 +43,8 @@ void ReadyQueue::FillAppend(RaftLog& log, Term term, ReplicaId vote) {
   }
   if (log.HasUnstable()) append.entries = log.TakeUnstable(entries_open_);
   if (to_install_.has_value()) append.snapshot = std::exchange(to_install_, std::nullopt);
+  if (mark_to_store_.has_value())
+    append.founding_mark = std::exchange(mark_to_store_, std::nullopt);
 
   HardState& handed = handed_hard_state_;
   const HardState before = handed;
@@ -59,7 +61,8 @@ void ReadyQueue::FillAppend(RaftLog& log, Term term, ReplicaId vote) {
     given.vote = handed.vote;
     given.commit = handed.commit;
   }
-  append.must_sync = promises || append.snapshot.has_value() || !append.entries.empty();
+  append.must_sync = promises || append.founding_mark.has_value() || append.snapshot.has_value() ||
+                     !append.entries.empty();
   append.done = {.sequence = ++append_sequence_};
   OpenAppend& open = appends_.emplace_back();
   open.sequence = append_sequence_;
@@ -88,6 +91,7 @@ void ReadyQueue::ClearBatch() {
   batch_.messages = {};
   batch_.append.snapshot.reset();
   batch_.append.hard_state.reset();
+  batch_.append.founding_mark.reset();
   batch_.append.entries = {};
   batch_.append.must_sync = false;
   batch_.append.messages = {};

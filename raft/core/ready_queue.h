@@ -41,6 +41,7 @@ class ReadyQueue {
 
   void Answer(const ReadAnswer& answer) { answers_.push_back(answer); }
 
+  void StoreFoundingMark(GroupIdentity mark) { mark_to_store_ = mark; }
   // The log was replaced by `snapshot`.
   void Install(SnapshotMeta snapshot);
 
@@ -100,9 +101,9 @@ class ReadyQueue {
   }
   bool HasAppend(const RaftLog& log, Term term, ReplicaId vote) const {
     if (appends_.full()) return false;
-    return to_install_.has_value() || log.HasUnstable() || !after_persist_.empty() ||
-           StoredCommit(log) != handed_hard_state_.commit || term != handed_hard_state_.term ||
-           vote != handed_hard_state_.vote;
+    return to_install_.has_value() || mark_to_store_.has_value() || log.HasUnstable() ||
+           !after_persist_.empty() || StoredCommit(log) != handed_hard_state_.commit ||
+           term != handed_hard_state_.term || vote != handed_hard_state_.vote;
   }
   bool HasApply(const RaftLog& log) const {
     return !applies_.full() && applying_bytes_ < max_applying_bytes_ && log.HasCommitted();
@@ -119,6 +120,7 @@ class ReadyQueue {
   Outbox after_persist_, after_persist_open_;
   std::vector<ReadAnswer> answers_, answers_open_;
   std::optional<SnapshotMeta> to_install_;
+  std::optional<GroupIdentity> mark_to_store_;
 
   std::vector<Entry> entries_open_;    // those that do not stand side by side in the log
   std::vector<Entry> committed_open_;  // the same

@@ -3,9 +3,11 @@
 #define BLIXARD_RAFT_CORE_REPLICA_STATE_H_
 
 #include <cstdint>
+#include <utility>
 
 #include "raft/core/configuration.h"
 #include "raft/core/feature_level.h"
+#include "raft/core/founding.h"
 #include "raft/core/message.h"
 #include "raft/core/outbox.h"
 #include "raft/core/raft_log.h"
@@ -30,6 +32,8 @@ struct ReplicaState {
   GroupIdentity first_identity = kNoIdentity;  // as the log of its start shows it to be committed
   LogIndex confirmed_change = {};              // see RawNode::confirmed_change
 
+  GroupIdentity founding_mark = kNoIdentity;  // see founding.h
+
   uint64_t ticks = 0;  // in this life
   uint64_t clock = 0;  // the same, and those that the owner left out; for leases
 
@@ -39,6 +43,15 @@ struct ReplicaState {
   // another group's disk is no member of both for a moment.
   GroupIdentity identity() const {
     return configuration.identity == kNoIdentity ? first_identity : configuration.identity;
+  }
+
+  // Whether it has a founding mark that is not final yet.
+  bool IsFounding() const { return founding_mark != kNoIdentity && !IsFounded(log); }
+  GroupIdentity origin() const {
+    return identity() != kNoIdentity || IsFounding() ? identity() : founding_mark;
+  }
+  void StoreFoundingMark(GroupIdentity mark) {
+    if (std::exchange(founding_mark, mark) != mark) ready.StoreFoundingMark(mark);
   }
 
   // Until which tick somebody counts as active who is heard from now.
@@ -55,6 +68,7 @@ struct ReplicaState {
     message.type = type;
     message.cluster = config.cluster;
     message.identity = identity();
+    SetFoundingMark(origin(), message);
     message.from = config.id;
     message.to = to;
     message.term = term;

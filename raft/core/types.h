@@ -43,8 +43,8 @@ enum class ClusterId : uint64_t {};
 
 inline constexpr ReplicaId kNoReplica{0};
 
-// Drawn at random when the level of a group is first raised (feature_level.h): tells it from every
-// other, whatever ids their operators chose. 0: not drawn yet.
+// Random, so that it tells a group from every other, whatever IDs their operators chose. It takes
+// effect with feature level 1, and until then serves as the founding mark (founding.h). 0: none.
 enum class GroupIdentity : uint64_t {};
 
 inline constexpr GroupIdentity kNoIdentity{0};

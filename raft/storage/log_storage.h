@@ -21,6 +21,7 @@ struct RecoveredLog {
   std::vector<Entry> entries;  // contiguous, from base.index + 1
   uint64_t torn_bytes = 0;     // cut from the end: written before a crash, never synced
   std::string note;            // one line for the operator about what was cut; else empty
+  GroupIdentity founding_mark = kNoIdentity;
 };
 
 struct LogStorageStats {
@@ -80,6 +81,11 @@ class LogStorage {
   // commit index of now (CHECKed). One step, durable when this returns; a crash leaves all of it or
   // none.
   virtual absl::Status InstallSnapshot(EntryId last, const HardState& hard_state) = 0;
+
+  // Replaces RecoveredLog::founding_mark, durably when this returns. With the default, a replica
+  // that
+  // restarts before its group has an identity can be taken for a member of another group.
+  virtual absl::Status SaveFoundingMark(GroupIdentity /*mark*/) { return absl::OkStatus(); }
 
   // From any thread, beside everything else; one call at a time. Does one bounded piece of what
   // would otherwise keep an Append waiting: fills the next segment, returns files of no further

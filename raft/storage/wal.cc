@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "raft/storage/directory_path.h"
+#include "raft/storage/founding_mark_file.h"
 #include "raft/storage/wal_recovery.h"
 
 namespace blixard::raft {
@@ -78,6 +79,7 @@ absl::StatusOr<OpenedWal> Wal::Open(FileSystem& files, memory::BufferPool& paylo
   auto wal = std::unique_ptr<Wal>(new Wal(files, options, *std::move(lock)));
   status = wal->Start(*recovery, *names);
   if (!status.ok()) return status;
+  recovery->log.founding_mark = FindFoundingMark(*names);
   return OpenedWal{.wal = std::move(wal), .recovered = std::move(recovery->log)};
 }
 
@@ -341,6 +343,11 @@ absl::Status Wal::InstallSnapshot(EntryId last, const HardState& hard_state) {
   base_ = last_ = last;
   retained_.CutTo(LogIndex{0});
   return Latch(WritePending());
+}
+
+absl::Status Wal::SaveFoundingMark(GroupIdentity mark) {
+  if (!failure_.ok()) return failure_;
+  return LatchUnlessFull(WriteFoundingMark(files_, options_.directory, mark));
 }
 
 absl::Status Wal::WritePending() {

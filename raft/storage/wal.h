@@ -61,6 +61,7 @@ class Wal final : public LogStorage {
   absl::Status Sync() override;
   absl::Status CompactThrough(EntryId through) override;
   absl::Status InstallSnapshot(EntryId last, const HardState& hard_state) override;
+  absl::Status SaveFoundingMark(GroupIdentity mark) override;
   bool PrepareStep() override;
   bool WantsPrepare() const override;
   absl::Status CheckPlace() const override { return lock_->CheckPlace(); }

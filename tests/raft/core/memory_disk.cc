@@ -7,6 +7,8 @@
 namespace blixard::raft {
 
 void MemoryDisk::Append(const ReadyAppend& append) {
+  if (append.founding_mark.has_value())
+    unsynced_.emplace_back().founding_mark = append.founding_mark;
   if (append.snapshot.has_value()) CHECK(append.hard_state.has_value());
   if (append.hard_state.has_value()) {
     unsynced_.push_back(
@@ -25,6 +27,7 @@ void MemoryDisk::Keep(size_t writes) {
   CHECK_LE(writes, unsynced_.size());
   for (size_t i = 0; i < writes; ++i) {
     const Write& write = unsynced_[i];
+    founding_mark_ = write.founding_mark.value_or(founding_mark_);
     if (write.snapshot.has_value()) {
       CHECK_GE(write.snapshot->last.index, hard_state_.commit) << "committed entries would be lost";
       snapshot_ = *write.snapshot;
@@ -77,7 +80,8 @@ RestoredLog MemoryDisk::Restored() const {
   RestoredLog restored{.hard_state = hard_state_,
                        .snapshot = snapshot_,
                        .entries = {},
-                       .applied = snapshot_.last.index};
+                       .applied = snapshot_.last.index,
+                       .founding_mark = founding_mark_};
   const size_t covered = snapshot_.last.index - base_;
   CHECK_LE(covered, entries_.size()) << "the log ends before the snapshot";
   restored.entries.assign(entries_.begin() + static_cast<std::ptrdiff_t>(covered), entries_.end());

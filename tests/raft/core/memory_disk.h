@@ -49,11 +49,13 @@ class MemoryDisk {
     std::optional<SnapshotMeta> snapshot;
     std::optional<HardState> hard_state;
     std::optional<Entry> entry;
+    std::optional<GroupIdentity> founding_mark = std::nullopt;
   };
   void Keep(size_t writes);
   void KeepHardState(const HardState& hard_state);
   void KeepEntry(const Entry& entry);
 
+  GroupIdentity founding_mark_ = kNoIdentity;
   HardState hard_state_;
   SnapshotMeta snapshot_;
   LogIndex base_;  // entries_ begin behind it; not above the snapshot's end

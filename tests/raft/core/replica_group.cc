@@ -224,7 +224,7 @@ void ReplicaGroup::Deliver(size_t position) {
   const bool arrives = !IsLost(message) && IsUp(message.to);
   if (arrives) {
     const absl::Status status = node(message.to).Step(message);
-    CHECK(status.ok()) << status;
+    CHECK(status.ok() || allows_rejections_) << status;
   }
   ReportSnapshot(message, arrives);
 }

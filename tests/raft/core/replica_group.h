@@ -111,6 +111,13 @@ class ReplicaGroup {
   // The same with a disk that is whole, but not there; until it is.
   void ChangeDisk(ReplicaId id);
   void ReturnDisk(ReplicaId id);
+  // Gives a replica that is down the disk of another group. Messages may be rejected from then on.
+  void InsertForeignDisk(ReplicaId id, const MemoryDisk& disk) {
+    replica(id).disk = disk;
+    allows_rejections_ = true;
+  }
+  // For rival founders.
+  void AllowRejections() { allows_rejections_ = true; }
 
  private:
   struct OpenAppend {
@@ -154,6 +161,7 @@ class ReplicaGroup {
   std::set<ReplicaId> cut_;
   std::set<std::pair<ReplicaId, ReplicaId>> cut_links_;
   std::set<ReplicaId> held_;
+  bool allows_rejections_ = false;
   std::function<void(const std::string&)> trace_;
 };
 
