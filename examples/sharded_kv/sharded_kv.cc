@@ -1,8 +1,10 @@
-// A key-value store that is sharded over many Raft groups (docs/multi_raft.md). Each process has a
-// replica of every shard, and answers each line of its standard input with one line:
+// A key-value store that is sharded over many Raft groups (docs/multi_raft.md). Each process
+// answers each line of its standard input with one line:
 //
 //   put KEY VALUE   "ok", or "redirect ID" to the shard's leader, which is 0 during an election
-//   get KEY         "value VALUE" or "not found"; linearizable on every process
+//   get KEY         "value VALUE" or "not found"; linearizable at every replica of the shard
+//   join KEY        starts an empty replica of the key's shard, so that the shard can move here
+//   move KEY ID     moves this process's replica of that shard to process ID, which has joined it
 //
 // A put that is answered with "error ..." may have taken effect.
 #include <glog/logging.h>
@@ -10,17 +12,18 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
-#include <deque>
 #include <iostream>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
@@ -37,6 +40,7 @@ struct Flags {
   std::vector<std::string> peers;
   std::string directory;
   size_t shards = 1000;
+  size_t founders = SIZE_MAX;
 };
 
 std::pair<std::string, std::string> SplitFirstWord(absl::string_view text) {
@@ -86,42 +90,63 @@ uint64_t HashOf(absl::string_view key) {
   return hash;
 }
 
+absl::Status MoveReplica(raft::Replica& replica, const raft::ReplicaConfig& from,
+                         raft::ReplicaId to) {
+  using enum raft::MemberChangeType;
+  if (replica.Status().node.configuration.HasVoter(to))
+    return absl::AlreadyExistsError("that process has a replica of the shard already");
+  absl::Status status = raft::TakeLeadershipAndWait(replica);
+  if (status.ok()) status = raft::ChangeMembersAndWait(replica, {.changes = {{kAddLearner, to}}});
+  if (!status.ok()) return status;
+  // This waits until the learner has caught up, and then swaps the two in one joint change.
+  return raft::ChangeMembersAndWait(replica, {.changes = {{kAddVoter, to}, {kRemove, from.id}}});
+}
+
 class Store {
  public:
-  absl::Status Start(const Flags& flags) {
-    rpc::MultiRaftOptions options = {.fleet = raft::ClusterId{flags.shards},
-                                     .self = raft::ReplicaId{flags.id}};
-    raft::ReplicaConfig config = {.id = options.self};
-    for (const std::string& address : flags.peers) {
-      config.voters.push_back(raft::ReplicaId{config.voters.size() + 1});
-      options.addresses[config.voters.back()] = address;
+  explicit Store(const Flags& flags) : flags_(flags) {}
+
+  absl::Status Start() {
+    rpc::MultiRaftOptions options = {.fleet = raft::ClusterId{flags_.shards},
+                                     .self = raft::ReplicaId{flags_.id},
+                                     .catalog_directory = PathOf("catalog")};
+    std::vector<raft::ReplicaId> founders;
+    for (size_t id = 1; id <= flags_.peers.size(); ++id) {
+      options.addresses[raft::ReplicaId{id}] = flags_.peers[id - 1];
+      if (id <= flags_.founders) founders.push_back(raft::ReplicaId{id});
     }
     auto host = rpc::MultiRaft::Start(options);
     if (!host.ok()) return host.status();
     host_ = *std::move(host);
-    for (uint64_t group = 1; group <= flags.shards; ++group) {
-      config.cluster = raft::ClusterId{group};
-      const auto added = host_->AddGroup(
-          config, {.directory = absl::StrCat(flags.directory, "/", group, "-of-", flags.shards)},
-          {.state_machine = shards_.emplace_back()}, [group](const absl::Status& failure) {
-            LOG(ERROR) << "shard " << group << ": " << failure;
-          });
-      if (!added.ok()) return added.status();
+    absl::Status status;
+    std::set<raft::ClusterId> known;
+    for (const rpc::MultiRaft::GroupInfo& group : host_->ListGroups()) {
+      known.insert(group.id);
+      if (group.state == rpc::MultiRaft::GroupInfo::State::kDestroyed) continue;
+      status.Update(
+          host_->ReopenGroup(ConfigOf(group.id), {}, {shards_[group.id]}, LogFailure).status());
     }
-    return absl::OkStatus();
+    for (uint64_t id = 1; id <= flags_.shards && flags_.id <= flags_.founders && status.ok();
+         ++id) {
+      if (!known.contains(raft::ClusterId{id})) status = Add(raft::ClusterId{id}, founders);
+    }
+    return status;
   }
 
   absl::StatusOr<std::string> Execute(absl::string_view line) {
     constexpr absl::Duration kTimeout = absl::Seconds(5);
     const auto [verb, request] = SplitFirstWord(line);
-    const std::string key = SplitFirstWord(request).first;
-    if (key.empty() || (verb != "get" && verb != "put"))
-      return absl::InvalidArgumentError("want put KEY VALUE or get KEY");
-    const size_t shard = HashOf(key) % shards_.size();
-    const std::shared_ptr<raft::Replica> replica = host_->FindGroup(raft::ClusterId{shard + 1});
+    const auto [key, argument] = SplitFirstWord(request);
+    if (key.empty() || !std::set<std::string>{"get", "put", "join", "move"}.contains(verb))
+      return absl::InvalidArgumentError("want put KEY VALUE, get KEY, join KEY or move KEY ID");
+    const raft::ClusterId group{HashOf(key) % flags_.shards + 1};
+    if (verb == "join") return Acknowledge(Add(group, /*voters=*/{}));
+    const std::shared_ptr<raft::Replica> replica = host_->FindGroup(group);
+    if (replica == nullptr) return absl::NotFoundError("this process has no replica of the shard");
+    if (verb == "move") return Acknowledge(Move(group, argument));
     if (verb == "get") {
       if (absl::Status read = raft::AwaitReadable(*replica, kTimeout); !read.ok()) return read;
-      return shards_[shard].Get(key);
+      return shards_[group].Get(key);
     }
     absl::StatusOr<std::string> outcome = raft::ProposeAndWait(*replica, request, kTimeout);
     if (!absl::IsFailedPrecondition(outcome.status())) return outcome;
@@ -129,7 +154,44 @@ class Store {
   }
 
  private:
-  std::deque<Shard> shards_;
+  static void LogFailure(const absl::Status& failure) {
+    LOG(ERROR) << "a shard has stopped: " << failure;
+  }
+  static absl::StatusOr<std::string> Acknowledge(const absl::Status& status) {
+    if (!status.ok()) return status;
+    return "ok";
+  }
+  std::string PathOf(const absl::AlphaNum& name) const {
+    return absl::StrCat(flags_.directory, "/", name, "-of-", flags_.shards);
+  }
+  raft::ReplicaConfig ConfigOf(raft::ClusterId group,
+                               const std::vector<raft::ReplicaId>& voters = {}) const {
+    return {.cluster = group, .id = raft::ReplicaId{flags_.id}, .voters = voters};
+  }
+
+  absl::Status Add(raft::ClusterId group, const std::vector<raft::ReplicaId>& voters) {
+    return host_
+        ->AddGroup(ConfigOf(group, voters), {.directory = PathOf(static_cast<uint64_t>(group))},
+                   {shards_[group]}, LogFailure)
+        .status();
+  }
+
+  // It can be repeated after an error or a crash.
+  absl::Status Move(raft::ClusterId group, absl::string_view process) {
+    uint64_t to = 0;
+    if (!absl::SimpleAtoi(process, &to) || to == 0 || to > flags_.peers.size())
+      return absl::InvalidArgumentError(absl::StrCat("ID: want 1 to ", flags_.peers.size()));
+    const std::shared_ptr<raft::Replica> replica = host_->FindGroup(group);
+    absl::Status status;
+    if (!replica->Status().is_removed)
+      status = MoveReplica(*replica, ConfigOf(group), raft::ReplicaId{to});
+    if (status.ok()) status = host_->DestroyGroup(group);
+    if (host_->FindGroup(group) == nullptr) shards_.erase(group);
+    return status;
+  }
+
+  const Flags& flags_;
+  std::map<raft::ClusterId, Shard> shards_;
   std::unique_ptr<rpc::MultiRaft> host_;  // stops before the shards are destroyed
 };
 
@@ -143,8 +205,8 @@ void RaiseDescriptorLimit() {
 
 int Serve(const Flags& flags) {
   RaiseDescriptorLimit();
-  Store store;
-  if (const absl::Status started = store.Start(flags); !started.ok()) {
+  Store store(flags);
+  if (const absl::Status started = store.Start(); !started.ok()) {
     std::cerr << "sharded_kv: " << started.message() << "\n";
     return 1;
   }
@@ -164,7 +226,8 @@ int main(int argc, char** argv) try {
   google::InitGoogleLogging(argv[0]);
   blixard::example::Flags flags;
   CLI::App app(
-      "A key-value store on many Raft groups. Reads put KEY VALUE and get KEY from standard input",
+      "A key-value store on many Raft groups. Reads put KEY VALUE, get KEY, join KEY and move KEY "
+      "ID from standard input",
       "sharded_kv");
   app.footer(
       "Example: sharded_kv --id 1 --peers 127.0.0.1:7001 127.0.0.1:7002 127.0.0.1:7003 --directory "
@@ -176,6 +239,9 @@ int main(int argc, char** argv) try {
                  "The same in all processes. Another number is another store")
       ->capture_default_str()
       ->check(CLI::Range(1, 4096));
+  app.add_option("--founders", flags.founders,
+                 "How many of the first peers start with a replica of every shard. Default: all")
+      ->check(CLI::PositiveNumber);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

@@ -1,5 +1,7 @@
-// Proposals and reads for callers that have a thread to wait with; the way without one is
-// ProposalListener and ReadListener.
+// Proposals, reads and membership changes for callers that have a thread to wait with.
+//
+// None may be called from a callback of the same replica (CHECKed). In a callback of another group
+// of an rpc::MultiRaft, they fail with kFailedPrecondition where waiting could stop all groups.
 #ifndef BLIXARD_RAFT_RUNTIME_BLOCKING_CALLS_H_
 #define BLIXARD_RAFT_RUNTIME_BLOCKING_CALLS_H_
 
@@ -28,6 +30,19 @@ absl::StatusOr<std::string> ProposeAndWait(Replica& replica, absl::string_view r
 // while the disk here is full), otherwise as Replica::Read; nothing happened then. Any thread, but
 // not from a listener.
 absl::Status AwaitReadable(Replica& replica, absl::Duration limit = absl::InfiniteDuration());
+
+// Changes the membership at the leader, and returns once the new members alone can carry on. It
+// waits for another change that is in progress, and for a learner to catch up before its promotion.
+// It skips the parts that are in force already, so the call can be repeated after any error.
+//
+// kFailedPrecondition if this replica does not lead (any more), or a new voter is no learner or has
+// lost data. kDeadlineExceeded after `limit`; the change may still take effect.
+absl::Status ChangeMembersAndWait(Replica& replica, const ConfigurationChange& change,
+                                  absl::Duration limit = absl::Minutes(1));
+
+// Asks the leader to hand over to this replica, and returns once it leads. The group takes no
+// proposal while the replica catches up. kInvalidArgument if it is no voter; kDeadlineExceeded.
+absl::Status TakeLeadershipAndWait(Replica& replica, absl::Duration limit = absl::Seconds(5));
 
 }  // namespace blixard::raft
 

@@ -20,8 +20,14 @@ class LeadershipListener {
   // Called once per change of any field and in order; terms never go back. By one thread at a time:
   // the replica's own, or one that executes a round in its place (Replica::CarryOut), such as a
   // transport's. A replica that stops, or whose disk fails, tells last of all that it follows
-  // nobody. Must not block nor call back into the replica.
+  // nobody. Replica::leader and Status already show the change. It must not
+  // block, so it may call Propose, Read, Request and Status, but not Stop or blocking_calls.h.
   virtual void OnLeadershipChange(const LeadershipEvent& event) = 0;
+
+  // Called likewise when a peer has said that this replica is no longer a member, and that the
+  // group does not need its data. That takes a few election timeouts, and is repeated after a
+  // restart. The replica keeps running, and follows again if it is added again.
+  virtual void OnRemoved() {}
 };
 
 }  // namespace blixard::raft

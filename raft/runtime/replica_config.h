@@ -76,6 +76,9 @@ struct ReplicaConfig {
   // reports that in ReplicaStatus::stall, and does not lead unless it is the only voter. Work that
   // blocks the protocol itself is not detected, so set both options above as well.
   absl::Duration stall_timeout = absl::InfiniteDuration();
+  // A leader hands over once its log writes have been slow for this long: 20 ms on average, and
+  // five times as long as another voter's. May be infinite.
+  absl::Duration slow_disk_timeout = absl::Seconds(30);
 
   // InvalidArgument naming the field, what is wanted and what was given.
   absl::Status Validate() const;

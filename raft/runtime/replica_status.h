@@ -59,6 +59,9 @@ struct ReplicaStatus {
   std::string stall = {};
   // On a leader: the peers that need a snapshot and whose latest transfer failed, with its error.
   std::map<ReplicaId, std::string> snapshot_errors = {};
+  // See LeadershipListener::OnRemoved. `node.configuration` then omits this replica.
+  bool is_removed = false;
+  bool is_stopped = false;  // by Stop or by `failure`
 };
 
 }  // namespace blixard::raft

@@ -11,6 +11,7 @@
 #include "raft/core/snapshot_meta.h"
 #include "raft/runtime/snapshot_stream.h"
 #include "raft/storage/directory_path.h"
+#include "raft/storage/founding_mark_file.h"
 #include "raft/storage/snapshot_store.h"
 #include "rpc/backup/backup_file.h"
 #include "rpc/net/host_port.h"
@@ -50,6 +51,17 @@ class WriterSink : public raft::SnapshotSink {
   raft::SnapshotWriter& writer_;
 };
 
+raft::GroupIdentity IdentityOf(const RestoreOptions& options) {
+  return raft::GroupIdentity{options.random == 0 ? 1 : options.random};
+}
+
+// A cluster at feature level 0 has no identity.
+absl::Status MarkAsNewGroup(raft::FileSystem& files, const RestoreOptions& options) {
+  const std::string log = options.directory + "/wal";
+  const absl::Status made = raft::MakeDirectories(files, log);
+  return made.ok() ? raft::WriteFoundingMark(files, log, IdentityOf(options)) : made;
+}
+
 raft::Configuration ConfigurationOf(const RestoreOptions& options, uint32_t level) {
   raft::Configuration configuration;
   for (const auto& [id, address] : options.voters) {
@@ -58,7 +70,7 @@ raft::Configuration ConfigurationOf(const RestoreOptions& options, uint32_t leve
   }
   if (level == 0) return configuration;  // it rises as that of any new group
   configuration.feature_level = {.raft = raft::kNewestRaftLevel, .state_machine = level};
-  configuration.identity = raft::GroupIdentity{options.random == 0 ? 1 : options.random};
+  configuration.identity = IdentityOf(options);
   return configuration;
 }
 
@@ -157,6 +169,7 @@ absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
                                                 .applied = state->applied},
                                                sink);
   if (written.ok()) written = (*writer)->Commit();
+  if (written.ok() && state->cluster->level() == 0) written = MarkAsNewGroup(files, options);
   if (!written.ok()) return written;
   return summary;
 }

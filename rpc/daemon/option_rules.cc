@@ -240,7 +240,9 @@ raft::ReplicaConfig RaftConfigOf(const Options& options) {
       .snapshot_bytes_per_tick = options.snapshot_mib_per_s * kMib * options.tick_ms / 1000,
       .async_planning = true,
       .async_tasks = true,
-      .stall_timeout = absl::Seconds(options.stall_timeout_s)};
+      .stall_timeout = absl::Seconds(options.stall_timeout_s),
+      .slow_disk_timeout =
+          options.slow_disk_s == 0 ? absl::InfiniteDuration() : absl::Seconds(options.slow_disk_s)};
   config.max_append_bytes = std::max(config.max_append_bytes, config.max_batch_bytes);
   if (options.join) return config;  // it waits for a leader
   for (const auto& [id, address] : options.peers) config.voters.push_back(id);

@@ -392,10 +392,7 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
       [all](const StateDifference& difference) {
         all->Fail(WrongState(difference, all->options.data_directory));
       },
-      [&replica](raft::ReplicaId to) {
-        replica.Request({.kind = raft::ReplicaRequest::Kind::kTransfer, .to = to});
-      },
-      absl::Seconds(options.slow_disk_s), options.tls.ToPeers(),
+      options.tls.ToPeers(),
       [all](const v1::ReplicaStatus& self, const auto& peers) {
         if (all->site.has_value()) all->site->Observe(self, peers);
       });

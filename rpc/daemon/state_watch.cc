@@ -8,7 +8,6 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "rpc/daemon/better_leader.h"
 #include "scheduler/replicated/format/state_digest.h"
 #include "scheduler/replicated/store/checkpoint_ring.h"
 
@@ -39,17 +38,14 @@ v1::ReplicaStatus MakeRoomyStatus() {
 
 StateWatch::StateWatch(std::function<void(v1::ReplicaStatus&)> get_status,
                        std::function<std::string(raft::ReplicaId)> address_of,
-                       std::function<void(const StateDifference&)> on_odd,
-                       std::function<void(raft::ReplicaId)> hand_over,
-                       absl::Duration slow_disk_patience, const TlsFiles& tls, OnPolled on_polled)
+                       std::function<void(const StateDifference&)> on_odd, const TlsFiles& tls,
+                       OnPolled on_polled)
     : get_status_(std::move(get_status)),
       address_of_(std::move(address_of)),
       on_odd_(std::move(on_odd)),
-      hand_over_(std::move(hand_over)),
       tls_(tls),
       on_polled_(std::move(on_polled)),
       self_(MakeRoomyStatus()),
-      slow_disk_(slow_disk_patience),
       thread_(kInterval, [this] { Look(); }) {}
 
 void StateWatch::Look() {
@@ -57,8 +53,6 @@ void StateWatch::Look() {
   get_status_(self_);
   AskPeers(self_);
   if (!thread_.stopping()) on_polled_(self_, peers_);
-  LookForLeader(self_, peers_);
-
   peers_.emplace_back().Swap(&self_);
   std::vector<StateDifference> found = FindStateDifferences(peers_.back(), peers_);
   self_.Swap(&peers_.back());
@@ -69,25 +63,6 @@ void StateWatch::Look() {
     } else {
       LOG(WARNING) << "replica " << self_.replica_id() << ": " << ToString(difference);
     }
-  }
-}
-
-void StateWatch::LookForLeader(const v1::ReplicaStatus& self,
-                               const std::vector<v1::ReplicaStatus>& replicas) {
-  // The clock of the wall may be set; this one only goes on.
-  const absl::Time now =
-      absl::UnixEpoch() + absl::FromChrono(std::chrono::steady_clock::now().time_since_epoch());
-  const std::optional<SlowDisk::Finding> slow = slow_disk_.Look(self, replicas, now);
-  if (const uint64_t better = FindBetterLeader(self, replicas); better != 0) {
-    LOG(WARNING) << "replica " << self.replica_id()
-                 << ": low disk space, transferring leadership to replica " << better;
-    hand_over_(raft::ReplicaId{better});
-  } else if (slow.has_value()) {
-    LOG(WARNING) << "replica " << self.replica_id() << ": slow disk ("
-                 << absl::ToInt64Microseconds(slow->own_time)
-                 << " us per batch), transferring leadership to replica " << slow->better << " ("
-                 << absl::ToInt64Microseconds(slow->its_time) << " us per batch)";
-    hand_over_(raft::ReplicaId{slow->better});
   }
 }
 

@@ -1,6 +1,5 @@
 // Looks at the other replicas of the cluster. Do they still have one state, or did this one go
 // astray: by a fault of its memory, its disk or its program, or with the disk of another cluster?
-// And should another one lead?
 #ifndef BLIXARD_RPC_DAEMON_STATE_WATCH_H_
 #define BLIXARD_RPC_DAEMON_STATE_WATCH_H_
 
@@ -15,7 +14,6 @@
 #include "rpc/client/replica_client.h"
 #include "rpc/client/state_differences.h"
 #include "rpc/daemon/confirmed_differences.h"
-#include "rpc/daemon/slow_disk.h"
 #include "rpc/monitoring/repeating_thread.h"
 #include "rpc/net/tls.h"
 #include "rpc/proto/cluster.pb.h"
@@ -32,24 +30,21 @@ class StateWatch {
 
   // All are called from that thread until the destructor returns. `get_status` fills an empty
   // message with the status of this replica, `address_of` says where a member is reached (empty =
-  // not known). `on_odd` is told how this replica differs from a majority, `hand_over` who should
-  // lead in its place (better_leader.h, slow_disk.h); neither may wait for this object. `on_polled`
-  // gets the statuses of each round.
+  // not known). `on_odd` is told how this replica differs from a majority, and may not wait for
+  // this object. `on_polled` gets the statuses of each round.
   StateWatch(std::function<void(v1::ReplicaStatus&)> get_status,
              std::function<std::string(raft::ReplicaId)> address_of,
              std::function<void(const StateDifference&)> on_odd,
-             std::function<void(raft::ReplicaId)> hand_over, absl::Duration slow_disk_patience,
+
              const TlsFiles& tls, OnPolled on_polled);
 
  private:
   void Look();
-  void LookForLeader(const v1::ReplicaStatus& self, const std::vector<v1::ReplicaStatus>& replicas);
   void AskPeers(const v1::ReplicaStatus& self);
 
   const std::function<void(v1::ReplicaStatus&)> get_status_;
   const std::function<std::string(raft::ReplicaId)> address_of_;
   const std::function<void(const StateDifference&)> on_odd_;
-  const std::function<void(raft::ReplicaId)> hand_over_;
   const TlsFiles tls_;
   TlsFilesWatch tls_watch_{tls_};
   const OnPolled on_polled_;
@@ -58,7 +53,6 @@ class StateWatch {
   v1::ReplicaStatus self_;
   std::vector<v1::ReplicaStatus> peers_;
   ConfirmedDifferences differences_;
-  SlowDisk slow_disk_;
   RepeatingThread thread_;  // after what it uses
 };
 

@@ -66,7 +66,7 @@ void FillIn(const raft::NodeStatus& node, v1::ReplicaStatus* response) {
   response->set_commit_index(node.commit_index.value);
   response->set_snapshot_index(node.snapshot_index.value);
   response->set_lost_data(node.lost_data);
-  response->set_group_identity(static_cast<uint64_t>(node.configuration.identity));
+  response->set_group_identity(static_cast<uint64_t>(node.origin));
   response->set_raft_level(node.configuration.feature_level.raft);
   response->set_state_machine_level(node.configuration.feature_level.state_machine);
   FillIn(node.configuration, response->mutable_members());

@@ -42,14 +42,19 @@ struct MultiRaft::Parts {
     auto created = raft::GroupHub::Create(hub_options, typed);
     if (!created.ok()) return created.status();
     hub = *std::move(created);
+    absl::StatusOr<std::unique_ptr<raft::GroupCatalog>> catalog = nullptr;
+    if (!options.catalog_directory.empty())
+      catalog = raft::GroupCatalog::Open(options.catalog_directory, options.self);
+    if (!catalog.ok()) return catalog.status();
     groups = std::make_unique<raft::GroupSet>(
         raft::SharedRuntime::Options{.self = options.self,
                                      .protocol_threads = options.protocol_threads,
                                      .log_threads = options.log_threads,
                                      .apply_threads = options.apply_threads,
                                      .snapshot_threads = options.snapshot_threads,
-                                     .max_log_bytes = options.max_log_bytes},
-        *hub);
+                                     .max_log_bytes = options.max_log_bytes,
+                                     .balances_leaders = options.balance_leaders},
+        *hub, *std::move(catalog));
     typed.Serve(*hub);
     return absl::OkStatus();
   }
@@ -95,11 +100,32 @@ absl::StatusOr<std::shared_ptr<raft::Replica>> MultiRaft::AddGroup(
                              std::move(on_failure));
 }
 
+absl::StatusOr<std::shared_ptr<raft::Replica>> MultiRaft::ReopenGroup(
+    const raft::ReplicaConfig& config, const raft::DiskOptions& disk, const GroupParts& parts,
+    std::function<void(const absl::Status&)> on_failure) {
+  return parts_->groups->Reopen(
+      config, disk, {parts.state_machine, parts.planner, parts.leadership}, std::move(on_failure));
+}
+
+std::vector<MultiRaft::GroupInfo> MultiRaft::ListGroups() const {
+  std::vector<GroupInfo> groups;
+  for (const auto& [id, record] : parts_->groups->List()) {
+    GroupInfo& group = groups.emplace_back(GroupInfo{.id = id, .directory = record.directory});
+    if (FindGroup(id) == nullptr) group.state = GroupInfo::State::kClosed;
+    if (record.is_tombstone()) group.state = GroupInfo::State::kDestroyed;
+  }
+  return groups;
+}
+
 std::shared_ptr<raft::Replica> MultiRaft::FindGroup(raft::ClusterId group) const {
   return parts_->groups->Find(group);
 }
 
 absl::Status MultiRaft::RemoveGroup(raft::ClusterId group) { return parts_->groups->Remove(group); }
+
+absl::Status MultiRaft::DestroyGroup(raft::ClusterId group) {
+  return parts_->groups->Destroy(group);
+}
 
 void MultiRaft::Stop() { parts_->Stop(); }
 

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -39,6 +40,13 @@ struct MultiRaftOptions {
   // Of the applied log entries that all groups keep in memory. Beyond it, those with more than an
   // equal share take a snapshot early.
   uint64_t max_log_bytes = uint64_t{1} << 30;
+
+  // Records this process's groups, and the tombstones of destroyed ones. It is created if missing.
+  // Empty: nothing is recorded, and ReopenGroup and DestroyGroup fail with kFailedPrecondition.
+  std::string catalog_directory{};
+  // Moves each group's leadership to a voter of the highest ReplicaConfig::priority, and among
+  // those to the process that leads the fewest groups. Only processes that set this take part.
+  bool balance_leaders = false;
 };
 
 // Thread-safe.
@@ -51,7 +59,16 @@ class MultiRaft {
     raft::LeadershipListener* leadership = nullptr;
   };
 
-  // Listens at the address of `self`. Errors: kInvalidArgument, or those of the transport.
+  struct GroupInfo {
+    enum class State : uint8_t { kOpen, kClosed, kDestroyed };  // FindGroup finds the open ones
+
+    raft::ClusterId id{0};
+    State state = State::kOpen;
+    std::string directory{};
+  };
+
+  // Listens at the address of `self`. Errors: kInvalidArgument, or those of the transport
+  // and of the catalog's disk.
   static absl::StatusOr<std::unique_ptr<MultiRaft>> Start(const MultiRaftOptions& options);
   ~MultiRaft();  // stops
 
@@ -67,6 +84,17 @@ class MultiRaft {
       const raft::ReplicaConfig& config, const raft::DiskOptions& disk, const GroupParts& parts,
       std::function<void(const absl::Status&)> on_failure);
 
+  // As AddGroup, with `config.voters` and `disk.directory` taken from the catalog. It never starts
+  // an
+  // empty replica: kNotFound if the group was never added, kFailedPrecondition if it was destroyed,
+  // and kDataLoss if its log is gone.
+  absl::StatusOr<std::shared_ptr<raft::Replica>> ReopenGroup(
+      const raft::ReplicaConfig& config, const raft::DiskOptions& disk, const GroupParts& parts,
+      std::function<void(const absl::Status&)> on_failure);
+
+  // The groups of the catalog, or without one the open groups, by ID.
+  std::vector<GroupInfo> ListGroups() const;
+
   // Null if the group does not run here.
   std::shared_ptr<raft::Replica> FindGroup(raft::ClusterId group) const;
 
@@ -75,7 +103,15 @@ class MultiRaft {
   // callback of any group, because it waits for callbacks.
   absl::Status RemoveGroup(raft::ClusterId group);
 
-  // Removes all groups, and ends all threads. Not from a callback.
+  // As RemoveGroup, also for a closed group. It then writes a tombstone, and deletes the replica's
+  // log
+  // and snapshots. Remove this process from the group's members first, unless all of them destroy
+  // it. After that, AddGroup accepts the ID only without voters, so the group can move back here
+  // but is never founded again. May be repeated. kNotFound if the group was never added.
+  absl::Status DestroyGroup(raft::ClusterId group);
+
+  // Hands over the leadership of all groups at once, for at most an election timeout or 5 s. Then
+  // removes all groups, and ends all threads. Not from a callback.
   void Stop();
 
  private:

@@ -61,7 +61,7 @@ class BackupTest : public ClusterProcesses {
     for (const std::string& address : addresses()) {
       while (true) {
         const auto status = ReplicaClient(address, absl::Seconds(5)).GetStatus();
-        if (status.ok() && status->group_identity() != 0) break;
+        if (status.ok() && status->raft_level() != 0) break;
         ASSERT_LT(absl::Now(), deadline) << address;
         absl::SleepFor(absl::Milliseconds(20));
       }

@@ -13,8 +13,8 @@ PROGRAM = "examples/sharded_kv/sharded_kv"
 IDS = (1, 2, 3)
 
 
-def free_addresses():
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in IDS]
+def free_addresses(count):
+    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
     addresses = [f"127.0.0.1:{listener.getsockname()[1]}" for listener in sockets]
     for listener in sockets:
         listener.close()
@@ -24,15 +24,16 @@ def free_addresses():
 class ShardedKvTest(unittest.TestCase):
     def setUp(self):
         self.directory = self.enterContext(tempfile.TemporaryDirectory(dir=os.environ["TEST_TMPDIR"]))
-        self.peers = free_addresses()
+        self.peers = free_addresses(len(IDS))
+        self.flags = []
         self.processes = {}
         self.addCleanup(lambda: self.reap(list(self.processes)))
-        self.start(IDS)
 
     def start(self, ids):
         for id in ids:
             command = [PROGRAM, "--id", str(id), "--peers", *self.peers, "--directory", f"{self.directory}/{id}"]
-            self.processes[id] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
+            self.processes[id] = subprocess.Popen(command + self.flags, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                                  bufsize=0)
 
     def kill(self, ids):
         for id in ids:
@@ -51,10 +52,10 @@ class ShardedKvTest(unittest.TestCase):
             return ""
         return self.processes[id].stdout.readline().decode().strip()
 
-    def insist(self, line):
+    def insist(self, line, ids=None):
         deadline = time.monotonic() + 240
         while time.monotonic() < deadline:
-            for id in self.processes:
+            for id in ids or self.processes:
                 answer = self.ask(id, line)
                 if answer.startswith(("ok", "value", "not found")):
                     return answer
@@ -62,6 +63,7 @@ class ShardedKvTest(unittest.TestCase):
         self.fail(f"{line}: {answer}")
 
     def test_acknowledged_writes_survive_kills(self):
+        self.start(IDS)
         generator = random.Random(1)
         acknowledged = []
         for victims in ((2,), IDS):
@@ -81,7 +83,20 @@ class ShardedKvTest(unittest.TestCase):
         for key in acknowledged:
             self.assertEqual(self.insist(f"get {key}"), f"value of {key}")
         self.assertEqual(self.insist("get other"), "not found")
-        self.assertEqual(self.ask(2, "delete key"), "error want put KEY VALUE or get KEY")
+        self.assertEqual(self.ask(2, "delete key"), "error want put KEY VALUE, get KEY, join KEY or move KEY ID")
+
+    def test_shard_moves_to_another_process_and_back(self):
+        self.peers = free_addresses(4)
+        self.flags = ["--shards", "4", "--founders", "3"]
+        self.start((1, 2, 3, 4))
+        self.insist("put key kept")
+        for source, target in ((1, 4), (4, 1)):
+            self.assertEqual(self.ask(target, "join key"), "ok")
+            self.insist(f"move key {target}", [source])
+            self.reap((source, target))
+            self.start((source, target))
+            self.assertEqual(self.ask(source, "get key"), "error this process has no replica of the shard")
+            self.assertEqual(self.insist("get key", [target]), "value kept")
 
 
 if __name__ == "__main__":

@@ -29,6 +29,7 @@ enum class EventKind : uint8_t {
   kTimeout,         // a = client, b = attempt
   kHeal,
   kLookForConvergence,
+  kForeignTick,
   kCount,
 };
 

@@ -56,6 +56,7 @@ std::vector<Effect> Effects() {
       {{.kind = kChangeMembers, .amount = 1}, Rare::kMemberAdded},
       {{.kind = kTransferLeader}, Rare::kTransferDone},
       {{.kind = kForgetLeader}, Rare::kLeaderForgotten},
+      {{.duration = 3 * kSecond, .kind = kForeignDisk}, Rare::kForeignDisk},
   };
 }
 
@@ -91,6 +92,31 @@ TEST(ChaosTest, NoKindOfFaultIsLeftOut) {
   std::set<FaultKind> kinds;
   for (const Effect& effect : Effects()) kinds.insert(effect.fault.kind);
   EXPECT_EQ(kinds.size(), kFaultKinds);
+}
+
+TEST(ChaosTest, GroupRejectsAForeignDiskAfterACrashAtAnyStepOfItsFounding) {
+  using enum FaultKind;
+  constexpr uint64_t kDiskChanges = 16;  // until well after the first proposal
+  for (uint64_t step = 0; step < kDiskChanges * kDiskChanges && !HasFailure(); ++step) {
+    SCOPED_TRACE(step);
+    const std::vector<Fault> faults = {
+        {.duration = 30 * kSecond, .kind = kCrash, .a = 2},
+        {.time = kSecond / 2, .kind = kCrashInWrite, .a = 0, .amount = step / kDiskChanges},
+        {.time = kSecond / 2, .kind = kCrashInWrite, .a = 1, .amount = step % kDiskChanges},
+        {.time = 15 * kSecond,
+         .duration = 5 * kSecond,
+         .kind = kForeignDisk,
+         .a = 2,
+         .amount = step},
+        {.time = 16 * kSecond,
+         .duration = 4 * kSecond,
+         .kind = kCrash,
+         .a = static_cast<uint32_t>(step % 2)}};
+    const WorldResult result =
+        RunWorld({.seed = kSeed, .replicas = kVoters, .chaos = 20 * kSecond, .faults = faults});
+    EXPECT_EQ(result.violation, "");
+    EXPECT_EQ(result.coverage.hits(Rare::kForeignDiskWithoutIdentity), 1U);
+  }
 }
 
 }  // namespace

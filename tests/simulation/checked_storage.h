@@ -30,6 +30,9 @@ class CheckedStorage final : public LogStorage {
   absl::Status Sync() override;
   absl::Status CompactThrough(EntryId through) override;
   absl::Status InstallSnapshot(EntryId last, const HardState& hard_state) override;
+  absl::Status SaveFoundingMark(GroupIdentity mark) override {
+    return storage_->SaveFoundingMark(mark);
+  }
   bool PrepareStep() override { return storage_->PrepareStep(); }
   bool WantsPrepare() const override { return storage_->WantsPrepare(); }
   LogSpace space() const override { return storage_->space(); }

@@ -82,6 +82,9 @@ enum class Rare : uint8_t {
   kPlanOvertaken,     // another entry of the same leader took its index
   kPlanOutlivedTerm,  // its leader stepped down meanwhile
   kStalledLeaderDeposed,
+  kForeignDisk,
+  kForeignDiskWithoutIdentity,  // the group had only its founding mark
+  kRemovalTold,
   kCount,
 };
 

@@ -41,6 +41,7 @@ constexpr std::array<KindRow, kFaultKinds> kRows = {{
     {"change_members", 8, 0, 0, UINT32_MAX},
     {"transfer_leader", 4, 0, 0, 0},
     {"forget_leader", 2, 0, 0, 0},
+    {"foreign_disk", 0, 0, 0, 0},  // see AddFoundingFaults
 }};
 
 // What clocks are allowed to do where leases depend on them.
@@ -65,9 +66,10 @@ FaultKind DrawKind(memory::SplitMix& random, const std::array<uint32_t, kFaultKi
 // Each run favours some kinds and leaves others out, so that runs differ from each other more than
 // draws from one mixture would.
 std::array<uint32_t, kFaultKinds> DrawWeights(memory::SplitMix& random, bool good_clocks) {
-  std::array<uint32_t, kFaultKinds> weights;
+  std::array<uint32_t, kFaultKinds> weights{};
   uint32_t sum = 0;
   for (size_t i = 0; i < kFaultKinds; ++i) {
+    if (kRows[i].weight == 0) continue;
     const uint64_t swarm = random.Below(4);
     weights[i] = swarm == 0 ? 0 : kRows[i].weight * (swarm == 3 ? 4 : 1);
     const auto kind = static_cast<FaultKind>(i);
@@ -76,6 +78,38 @@ std::array<uint32_t, kFaultKinds> DrawWeights(memory::SplitMix& random, bool goo
   }
   if (sum == 0) weights[0] = 1;
   return weights;
+}
+
+// The other faults rarely hit the first election, or keep a founder away until the group is in use.
+void AddFoundingFaults(const FaultScheduleOptions& options, std::vector<Fault>& faults) {
+  memory::SplitMix random(options.seed ^ 0x666f756e64);
+  const auto draw_time = [&](VirtualTime below) {
+    return static_cast<VirtualTime>(random.Below(static_cast<uint64_t>(below)));
+  };
+  const auto add = [&](Fault fault) {
+    fault.b = (fault.a + 1) % options.replicas;
+    if (fault.time < options.until) faults.push_back(fault);
+  };
+  const bool crashes = random.Below(4) == 0;
+  for (uint32_t replica = 0; crashes && replica < options.replicas; ++replica) {
+    add({.time = kSecond / 2,
+         .duration = draw_time(2 * kSecond),
+         .kind = FaultKind::kCrashInWrite,
+         .a = replica,
+         .amount = 1 + random.Below(12)});
+  }
+  if (random.Below(3) == 0) {
+    const auto founder = static_cast<uint32_t>(random.Below(std::min(options.replicas, 3U)));
+    const VirtualTime back = 4 * kSecond + draw_time(8 * kSecond);
+    if (random.Below(4) != 0)
+      add({.duration = back + kSecond, .kind = FaultKind::kCrash, .a = founder});
+    add({.time = back,
+         .duration = kSecond + draw_time(8 * kSecond),
+         .kind = FaultKind::kForeignDisk,
+         .a = founder,
+         .amount = random.Below(UINT32_MAX)});
+  }
+  std::ranges::stable_sort(faults, {}, &Fault::time);
 }
 
 }  // namespace
@@ -96,7 +130,10 @@ std::vector<Fault> DrawFaults(const FaultScheduleOptions& options) {
   VirtualTime now = kSecond / 2;
   while (true) {
     now += static_cast<VirtualTime>(random.Below(static_cast<uint64_t>(2 * mean_gap)));
-    if (now >= options.until) return faults;
+    if (now >= options.until) {
+      AddFoundingFaults(options, faults);
+      return faults;
+    }
     Fault fault{.time = now, .kind = DrawKind(random, weights)};
     const KindRow& row = RowOf(fault.kind, options);
     fault.a = static_cast<uint32_t>(random.Below(options.replicas));

@@ -38,6 +38,7 @@ enum class FaultKind : uint8_t {
   kChangeMembers,   // the leader is asked for a change of members drawn from `amount`
   kTransferLeader,  // the leader is asked to hand over to a
   kForgetLeader,    // a forgets its leader
+  kForeignDisk,     // a runs on the disk of another group, drawn from `amount`
   kCount,
 };
 

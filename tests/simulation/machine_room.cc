@@ -49,7 +49,7 @@ void MachineRoom::ScheduleTick(uint32_t index) {
 void MachineRoom::Restart(uint32_t index, bool blank) {
   Machine& machine = machines_[index];
   machine.restarts = false;
-  if (machine.replica->running()) return;
+  if (machine.replica->running() || machine.runs_foreign_replica) return;
   const bool lost = machine.disk == Machine::Disk::kLost;
   if (lost != blank || (lost && Leader() == nullptr)) return;
   if (absl::Status started = machine.replica->Start(); !started.ok()) {

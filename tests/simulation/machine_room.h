@@ -29,11 +29,12 @@ struct Machine {
   VirtualTime paused_until = 0;
   LocalClock clock;
   VirtualTime disk_slower = 0;
-  VirtualTime down_for = kSecond;  // when the process stops by itself
-  uint32_t full = 0;               // faults that fill the disk
-  bool restarts = false;           // a restart is on its way
-  uint64_t disk_failures = 0;      // that its process has ended for
-  uint64_t failed_writes = 0;      // among them
+  VirtualTime down_for = kSecond;     // when the process stops by itself
+  uint32_t full = 0;                  // faults that fill the disk
+  bool runs_foreign_replica = false;  // so its own cannot start
+  bool restarts = false;              // a restart is on its way
+  uint64_t disk_failures = 0;         // that its process has ended for
+  uint64_t failed_writes = 0;         // among them
   Disk disk = Disk::kSound;
   bool was_harmed = false;  // since a start read it through: it may be refused
   bool rejoins = false;     // a new disk, and no voter yet

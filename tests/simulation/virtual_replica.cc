@@ -23,7 +23,7 @@ namespace {
 ReplicaConfig ConfigOf(const VirtualReplicaOptions& options) {
   const size_t times = options.state.times_larger;
   return {
-      .cluster = ClusterId{77},
+      .cluster = kSimulatedCluster,
       .id = options.id,
       .voters = options.voters,
       .seed = options.seed,
@@ -79,7 +79,8 @@ RawNodeConfig CoreConfig(const ReplicaConfig& config, const VirtualReplicaOption
           .check_quorum = options.elections.check_quorum,
           .lease = config.lease,
           .async_storage_writes = true,
-          .newest_level = life > options.old_lives ? newest : options.state.old_level};
+          .newest_level = life > options.old_lives ? newest : options.state.old_level,
+          .uses_founding_mark = life > options.old_lives || options.marks_when_old};
 }
 
 WalOptions LogOptions(const ReplicaConfig& config, size_t times) {
@@ -193,11 +194,16 @@ void VirtualReplica::StartLoop(std::unique_ptr<RawNode> node) {
       ExchangeOptions(config_, options_.state.times_larger), *snapshots_, outlet_);
   applier_ = std::make_unique<Applier>(*state_machine_, applied, latencies_);
   desk_.Open(*state_machine_);
-  loop_ = std::make_unique<ReplicaLoop>(config_, std::move(node),
-                                        ReplicaLoopParts{.transport = outlet_,
-                                                         .planner = state_machine_->planner(),
-                                                         .latencies = latencies_,
-                                                         .snapshots = snapshots_.get()});
+  loop_ = std::make_unique<ReplicaLoop>(
+      config_, std::move(node),
+      ReplicaLoopParts{.transport = outlet_,
+                       .planner = state_machine_->planner(),
+                       .latencies = latencies_,
+                       .leadership = this,
+                       .snapshots = snapshots_.get(),
+                       .succession = {.spare_bytes = [this] {
+                         return storage_->space().low() ? uint64_t{0} : UINT64_MAX;
+                       }}});
   ticks_.emplace(options_.id, std::chrono::nanoseconds(kTickTime), LocalNow());
   Round();
 }
@@ -251,7 +257,10 @@ TickCounter::TimePoint VirtualReplica::LocalNow() const {
 
 void VirtualReplica::JumpAhead(uint32_t ticks) { Round(ticks); }
 
+void VirtualReplica::OnRemoved() { surroundings_.OnToldOfRemoval(id()); }
+
 void VirtualReplica::Tick() {
+  loop_->succession().set_lacks_space(storage_->space_is_low());
   if (exchange_->is_active()) {
     exchange_->Tick();
     NoteSnapshots();  // a tick can complete a paced transfer
@@ -264,6 +273,7 @@ void VirtualReplica::Tick() {
 void VirtualReplica::ReplaceDisk() {
   CHECK(!running());
   disk_.Replace();
+  has_stored_proposal_ = false;
   options_.voters.clear();
   Upgrade();  // whoever puts in a disk does that, too
   config_.voters.clear();
@@ -303,6 +313,7 @@ void VirtualReplica::Request(ReplicaRequest request) {
 }
 
 void VirtualReplica::DeliverPiece(const std::string& frame) {
+  if (node().leader() == kNoReplica) return;
   frames_.push_back(frame);
   WakeCourier();
 }
@@ -427,6 +438,11 @@ void VirtualReplica::RunAppends() {
   if (writer_->Write(appends_) == LogWriter::Outcome::kDiskFull) {
     coverage_.Hit(Rare::kDiskFullWait);
     return surroundings_.ScheduleAppends(options_.id);
+  }
+  for (const std::unique_ptr<AppendTask>& task : appends_) {
+    has_stored_proposal_ |=
+        options_.marks_when_old && task->status.ok() &&
+        std::ranges::count(task->entries, EntryType::kCommand, &Entry::type) > 0;
   }
   batch_.appended.swap(appends_);
   Round();

@@ -43,6 +43,7 @@
 
 namespace blixard::raft {
 
+inline constexpr ClusterId kSimulatedCluster{77};
 inline constexpr VirtualTime kTickTime = 100 * kMillisecond;
 
 inline constexpr absl::string_view kLogDirectory = "/wal";
@@ -68,6 +69,7 @@ class ReplicaSurroundings : public Transport, public StageClock, public AnswerTa
   virtual void ScheduleSnapshots(ReplicaId replica) = 0;
   virtual void ScheduleCourier(ReplicaId replica) = 0;
   virtual void SendPiece(const SnapshotPiece& piece) = 0;
+  virtual void OnToldOfRemoval(ReplicaId replica) = 0;
 };
 
 // How a group elects; the same on all its replicas, except for the priority.
@@ -93,18 +95,19 @@ struct VirtualReplicaOptions {
   // So many of its first lives are of a version that knows only ReplicatedState::old_level.
   uint32_t old_lives = 0;
   ReplicatedState state = {};
-  bool asynchronous = false;  // sets async_planning, async_tasks and a stall timeout
+  bool asynchronous = false;    // sets async_planning, async_tasks and a stall timeout
+  bool marks_when_old = false;  // otherwise its old version knows no founding mark
 };
 
 // Where the world's checks and counters are told of it all.
 using ReplicaWatchers = CheckedStorage::Watchers;
 
-class VirtualReplica {
+class VirtualReplica : private LeadershipListener {
  public:
   // What is referred to outlives the replica.
   VirtualReplica(const VirtualReplicaOptions& options, ReplicaSurroundings& surroundings,
                  const ReplicaWatchers& watchers);
-  ~VirtualReplica();
+  ~VirtualReplica() override;
 
   // Starts the process from what the disk holds. An error: the log refuses the disk.
   absl::Status Start();
@@ -142,6 +145,9 @@ class VirtualReplica {
   // Likewise, after the group has removed the replica.
   void BeginAnew();
 
+  // Whether its disk has held a proposal under a version with the founding mark.
+  bool has_stored_proposal() const { return has_stored_proposal_; }
+
   const absl::Status& failure() const { return failure_; }
   const RawNode& node() const { return loop_->node(); }
   LogIndex applied() const { return applier_->applied(); }
@@ -150,6 +156,8 @@ class VirtualReplica {
   ReplicaId id() const { return options_.id; }
 
  private:
+  void OnLeadershipChange(const LeadershipEvent&) override {}
+  void OnRemoved() override;
   absl::Status Open();
   void StartLoop(std::unique_ptr<RawNode> node);
   void Round(uint64_t more_ticks = 0);
@@ -189,6 +197,7 @@ class VirtualReplica {
   MemoryFileSystem disk_;
   RequestDesk desk_;
   uint32_t life_ = 0;
+  bool has_stored_proposal_ = false;
   absl::Status failure_;
 
   // Of this life.

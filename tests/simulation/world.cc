@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,7 @@
 #include "tests/simulation/client_mail.h"
 #include "tests/simulation/convergence.h"
 #include "tests/simulation/disk_operator.h"
+#include "tests/simulation/foreign_replica.h"
 #include "tests/simulation/linearizability.h"
 #include "tests/simulation/local_clock.h"
 #include "tests/simulation/machine_room.h"
@@ -78,6 +80,7 @@ class World final : public ReplicaSurroundings {
   void Send(const Message& message) override;
   void SendPiece(const SnapshotPiece& piece) override;
   void Answer(ReplicaId replica, const ClientAnswer& answer) override;
+  void OnToldOfRemoval(ReplicaId replica) override;
   void Flush() override {}
   VirtualTime LocalNow(ReplicaId replica) override {
     return room_.of(replica).clock.At(agenda_.now());
@@ -103,6 +106,8 @@ class World final : public ReplicaSurroundings {
   void ScheduleWork(ReplicaId replica, EventKind kind, VirtualTime delay);
   void Act(uint32_t client, const Workload::Action& action);
   void BeginFault(uint64_t place);
+  void InsertForeignDisk(const Fault& fault);
+  void TickForeignReplica();
   void Heal();
   void LookForConvergence();
   void LeaveJoint();
@@ -126,6 +131,8 @@ class World final : public ReplicaSurroundings {
   DiskOperator operator_;
   std::vector<Fault> faults_;
 
+  std::optional<ForeignReplica> foreign_;
+  VirtualTime foreign_until_ = 0;
   bool healed_ = false;
   bool converged_ = false;
   uint32_t completed_at_heal_ = 0;
@@ -161,7 +168,8 @@ void World::AddMachines() {
                                   .priority = PriorityOf(options_, i),
                                   .elections = ElectionsOf(options_),
                                   .state = options_.state,
-                                  .asynchronous = IsAsynchronous(options_)};
+                                  .asynchronous = IsAsynchronous(options_),
+                                  .marks_when_old = options_.seed % 4 != 0};
     if (i < voters_) {
       replica.voters = voters;
       replica.old_lives = static_cast<uint32_t>((options_.seed + i) % 3);
@@ -238,6 +246,9 @@ void World::HandleWorldEvent(const Event& event, EventKind kind) {
       trace_.Note(event, event.b);
       return Act(event.a,
                  workload_.OnTimeout(event.a, static_cast<uint32_t>(event.b), agenda_.now()));
+    case EventKind::kForeignTick:
+      trace_.Note(event, 0);
+      return TickForeignReplica();
     case EventKind::kHeal:
       trace_.Note(event, 0);
       return Heal();
@@ -308,6 +319,7 @@ void World::HandleArrival(const Event& event, EventKind kind) {
                            message->log.index.value << 8 ^
                            static_cast<uint64_t>(message->from) << 4 ^ uint64_t{message->reject});
     if (trace_.tells()) trace_.Tell(agenda_.now(), Mail::Described(*message));
+    if (foreign_.has_value() && foreign_->id() == replica.id()) foreign_->Deliver(*message);
     if (replica.running()) replica.Deliver(std::move(message));
   } else if (kind == EventKind::kFrameArrives) {
     const std::string frame = mail_.TakeFrame(event.b);
@@ -414,7 +426,46 @@ void World::BeginFault(uint64_t place) {
   const Fault& fault = faults_[place];
   if (trace_.tells()) trace_.Tell(agenda_.now(), ToString(fault));
   if (fault.duration > 0) agenda_.After(fault.duration, EventKind::kFaultEnds, 0, place);
-  chaos_.Begin(fault);
+  fault.kind == FaultKind::kForeignDisk ? InsertForeignDisk(fault) : chaos_.Begin(fault);
+}
+
+// A founder that has stored nothing cannot tell which group is its own (docs/raft.md).
+void World::InsertForeignDisk(const Fault& fault) {
+  if (foreign_.has_value() || fault.a >= voters_ || voters_ < 3 || !room_.operator_is_done())
+    return;
+  for (uint32_t i = 0; i < voters_; ++i) {
+    if (i != fault.a && !room_.at(i).replica->has_stored_proposal()) return;
+  }
+  room_.EndProcess(fault.a, fault.duration);
+  room_.at(fault.a).runs_foreign_replica = true;
+  foreign_.emplace(
+      ForeignReplica::Options{kSimulatedCluster, ReplicaId{fault.a + 1}, voters_, fault.amount},
+      mail_, checks_);
+  foreign_until_ = agenda_.now() + fault.duration;
+  agenda_.After(kTickTime, EventKind::kForeignTick);
+  coverage_.Hit(Rare::kForeignDisk);
+  const VirtualReplica* leader = room_.Leader();
+  if (leader != nullptr && leader->node().identity() == kNoIdentity)
+    coverage_.Hit(Rare::kForeignDiskWithoutIdentity);
+}
+
+void World::TickForeignReplica() {
+  if (!healed_ && agenda_.now() < foreign_until_) {
+    foreign_->Tick();
+    return agenda_.After(kTickTime, EventKind::kForeignTick);
+  }
+  room_.of(foreign_->id()).runs_foreign_replica = false;
+  agenda_.After(0, EventKind::kRestart, static_cast<uint32_t>(foreign_->id()) - 1);
+  foreign_.reset();
+}
+
+// Its owner may destroy it now. It can have been added again, but the group must not rely on it.
+void World::OnToldOfRemoval(ReplicaId replica) {
+  coverage_.Hit(Rare::kRemovalTold);
+  const VirtualReplica* leader = room_.Leader();
+  if (leader == nullptr || !leader->node().configuration().HasVoter(replica)) return;
+  if (leader->applied() == checks_.committed())
+    checks_.Fail("a voter is told that it has been removed");
 }
 
 // No fault is left, and everybody who is down comes up.

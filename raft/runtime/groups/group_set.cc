@@ -5,12 +5,15 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <chrono>
 #include <climits>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "raft/runtime/replica/replica_duty.h"
+#include "raft/runtime/replica/running_replica.h"
 #include "raft/runtime/replica/shortage.h"
 
 namespace blixard::raft {
@@ -34,7 +37,19 @@ absl::Status CheckFreeDescriptors() {
       limit.rlim_cur, " are free; raise the limit with ulimit -n or LimitNOFILE"));
 }
 
-std::string NameOfGroup(ClusterId id) { return absl::StrCat("group ", static_cast<uint64_t>(id)); }
+RunningReplica& RunningReplicaOf(ReplicaOnDisk& member) {
+  return static_cast<RunningReplica&>(member.replica());
+}
+
+absl::Status CheckNotInCallback() {
+  if (!ReplicaDuty::IsInCallback()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "a group cannot be removed from a callback; use another thread");
+}
+
+absl::Status CatalogIsRequired() {
+  return absl::FailedPreconditionError("this call needs a catalog_directory");
+}
 
 }  // namespace
 
@@ -61,6 +76,9 @@ void GroupSet::Settle(ClusterId id, std::shared_ptr<Group> group) {
   if (group == nullptr) {
     groups_.erase(id);
   } else {
+    // Under the lock, so that its first callback finds it.
+    hub_.Serve(id, group->member->replica());
+    RunningReplicaOf(*group->member).StartTicking();
     groups_[id] = std::move(group);
   }
   settled_.notify_all();
@@ -70,6 +88,35 @@ absl::StatusOr<std::shared_ptr<Replica>> GroupSet::Add(
     ReplicaConfig config, const DiskOptions& disk, const Parts& parts,
     std::function<void(const absl::Status&)> on_failure) {
   if (absl::Status reserved = Reserve(config); !reserved.ok()) return reserved;
+  return Start(std::move(config), disk, parts, std::move(on_failure));
+}
+
+absl::StatusOr<std::shared_ptr<Replica>> GroupSet::Reopen(
+    ReplicaConfig config, DiskOptions disk, const Parts& parts,
+    std::function<void(const absl::Status&)> on_failure) {
+  if (catalog_ == nullptr) return CatalogIsRequired();
+  if (absl::Status reserved = Reserve(config); !reserved.ok()) return reserved;
+  const absl::StatusOr<GroupCatalog::Record> record = catalog_->FindIntact(config.cluster);
+  if (!record.ok()) {
+    Settle(config.cluster, nullptr);
+    return record.status();
+  }
+  config.voters = record->voters;
+  disk.directory = record->directory;
+  return Start(std::move(config), disk, parts, std::move(on_failure));
+}
+
+absl::StatusOr<std::shared_ptr<Replica>> GroupSet::Start(
+    ReplicaConfig config, const DiskOptions& disk, const Parts& parts,
+    std::function<void(const absl::Status&)> on_failure) {
+  absl::StatusOr<GroupCatalog::Record> record =
+      GroupCatalog::Record{.voters = config.voters, .directory = disk.directory};
+  if (catalog_ != nullptr) record = catalog_->Admit(config.cluster, *record);
+  if (!record.ok()) {
+    Settle(config.cluster, nullptr);
+    return record.status();
+  }
+  config.voters = record->voters;
   config.async_tasks = true;
   // With one seed, all groups would campaign at the same tick and elect the same process.
   config.seed += static_cast<uint64_t>(config.cluster) * 0x9e3779b97f4a7c15;
@@ -81,13 +128,17 @@ absl::StatusOr<std::shared_ptr<Replica>> GroupSet::Add(
                                 .leadership = parts.leadership},
                                std::move(on_failure), runtime_.get());
   });
+  if (member.ok() && catalog_ != nullptr) {
+    if (absl::Status recorded = catalog_->Put(config.cluster, *record); !recorded.ok())
+      member = recorded;
+  }
   if (!member.ok()) {
     hub_.Leave(config.cluster);
     Settle(config.cluster, nullptr);
     return member.status();
   }
-  const auto group = std::make_shared<Group>(Group{runtime_, *std::move(member)});
-  hub_.Serve(config.cluster, group->member->replica());
+  const auto group =
+      std::make_shared<Group>(Group{runtime_, *std::move(member), record->directory});
   Settle(config.cluster, group);
   return std::shared_ptr<Replica>(group, &group->member->replica());
 }
@@ -99,22 +150,58 @@ std::shared_ptr<Replica> GroupSet::Find(ClusterId id) const {
   return {found->second, &found->second->member->replica()};
 }
 
-absl::Status GroupSet::Remove(ClusterId id) {
-  if (ReplicaDuty::IsInCallback())
-    return absl::FailedPreconditionError(
-        "a group cannot be removed from a callback; use another thread");
+std::map<ClusterId, GroupCatalog::Record> GroupSet::List() const {
+  if (catalog_ != nullptr) return catalog_->List();
+  std::map<ClusterId, GroupCatalog::Record> records;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [id, group] : groups_) {
+    if (group != nullptr) records[id].directory = group->directory;
+  }
+  return records;
+}
+
+bool GroupSet::StopAndReserve(ClusterId id) {
   std::shared_ptr<Group> group;
   {
     std::unique_lock lock(mutex_);
     settled_.wait(lock, [&] { return !groups_.contains(id) || groups_[id] != nullptr; });
-    if (const auto found = groups_.find(id); found != groups_.end()) group.swap(found->second);
+    group.swap(groups_[id]);
   }
-  if (group == nullptr) return absl::NotFoundError(NameOfGroup(id) + " does not run here");
+  if (group == nullptr) return false;
   group->member->replica().Stop();
   hub_.Leave(id);
   group->member->wal_ = nullptr;  // unlocks the directory, whoever still has a handle
+  return true;
+}
+
+absl::Status GroupSet::Remove(ClusterId id) {
+  if (absl::Status outside = CheckNotInCallback(); !outside.ok()) return outside;
+  const bool has_run = StopAndReserve(id);
   Settle(id, nullptr);
-  return absl::OkStatus();
+  return has_run ? absl::OkStatus() : absl::NotFoundError(NameOfGroup(id) + " does not run here");
+}
+
+absl::Status GroupSet::Destroy(ClusterId id) {
+  if (catalog_ == nullptr) return CatalogIsRequired();
+  if (absl::Status outside = CheckNotInCallback(); !outside.ok()) return outside;
+  StopAndReserve(id);
+  std::unique_lock lock(mutex_);
+  const bool is_stopped = is_stopped_;
+  lock.unlock();
+  absl::Status destroyed =
+      is_stopped ? absl::UnavailableError("all groups have been stopped") : catalog_->Destroy(id);
+  Settle(id, nullptr);
+  return destroyed;
+}
+
+void GroupSet::HandOverAll() {
+  const auto since = std::chrono::steady_clock::now();
+  std::unique_lock lock(mutex_);
+  std::map<ClusterId, std::shared_ptr<Group>> groups = groups_;
+  lock.unlock();
+  std::erase_if(groups, [](const auto& group) { return group.second == nullptr; });
+  for (const auto& [id, group] : groups) RunningReplicaOf(*group->member).PrepareToStop();
+  for (const auto& [id, group] : groups) RunningReplicaOf(*group->member).AwaitHandOver(since);
 }
 
 void GroupSet::Stop() {
@@ -122,6 +209,9 @@ void GroupSet::Stop() {
   const std::lock_guard one_at_a_time(stop_mutex_);
   std::unique_lock lock(mutex_);
   is_stopped_ = true;
+  lock.unlock();
+  HandOverAll();
+  lock.lock();
   while (!groups_.empty()) {
     const ClusterId id = groups_.begin()->first;
 
@@ -130,6 +220,7 @@ void GroupSet::Stop() {
     lock.lock();
   }
   runtime_->Stop();
+  if (catalog_ != nullptr) catalog_->Close();
 }
 
 }  // namespace blixard::raft

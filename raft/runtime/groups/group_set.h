@@ -7,9 +7,12 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <string>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "raft/runtime/group_hub.h"
+#include "raft/runtime/groups/group_catalog.h"
 #include "raft/runtime/replica/shared_runtime.h"
 #include "raft/runtime/replica_on_disk.h"
 
@@ -24,9 +27,14 @@ class GroupSet {
     LeadershipListener* leadership = nullptr;
   };
 
-  // `hub` must outlive Stop. Throws std::system_error if a thread cannot be started.
-  GroupSet(const SharedRuntime::Options& options, GroupHub& hub)
-      : self_(options.self), hub_(hub), runtime_(std::make_shared<SharedRuntime>(options)) {}
+  // `hub` must outlive Stop. `catalog` may be null. Throws std::system_error if a thread cannot be
+  // started.
+  GroupSet(const SharedRuntime::Options& options, GroupHub& hub,
+           std::unique_ptr<GroupCatalog> catalog)
+      : self_(options.self),
+        hub_(hub),
+        catalog_(std::move(catalog)),
+        runtime_(std::make_shared<SharedRuntime>(options)) {}
   ~GroupSet() { Stop(); }
 
   GroupSet(const GroupSet&) = delete;
@@ -35,8 +43,14 @@ class GroupSet {
   absl::StatusOr<std::shared_ptr<Replica>> Add(ReplicaConfig config, const DiskOptions& disk,
                                                const Parts& parts,
                                                std::function<void(const absl::Status&)> on_failure);
+  absl::StatusOr<std::shared_ptr<Replica>> Reopen(
+      ReplicaConfig config, DiskOptions disk, const Parts& parts,
+      std::function<void(const absl::Status&)> on_failure);
   std::shared_ptr<Replica> Find(ClusterId id) const;
+  // The groups that run, and those of the catalog.
+  std::map<ClusterId, GroupCatalog::Record> List() const;
   absl::Status Remove(ClusterId id);
+  absl::Status Destroy(ClusterId id);
   void Stop();
 
  private:
@@ -44,14 +58,23 @@ class GroupSet {
   struct Group {
     std::shared_ptr<SharedRuntime> runtime{};
     std::unique_ptr<ReplicaOnDisk> member{};
+    std::string directory{};
   };
 
   absl::Status Reserve(const ReplicaConfig& config);
+  // For a reserved group. Ends the reservation.
+  absl::StatusOr<std::shared_ptr<Replica>> Start(
+      ReplicaConfig config, const DiskOptions& disk, const Parts& parts,
+      std::function<void(const absl::Status&)> on_failure);
+  // Stops the group if it runs, and reserves it. Returns whether it ran.
+  bool StopAndReserve(ClusterId id);
+  void HandOverAll();
   // Ends the adding or removing of a group, which then runs unless it is null.
   void Settle(ClusterId id, std::shared_ptr<Group> group);
 
   const ReplicaId self_;
   GroupHub& hub_;
+  const std::unique_ptr<GroupCatalog> catalog_;
   const std::shared_ptr<SharedRuntime> runtime_;
   std::mutex stop_mutex_;
   mutable std::mutex mutex_;

@@ -23,6 +23,7 @@ namespace blixard::raft {
 struct AppendTask {
   std::optional<OpenedSnapshot> snapshot;  // takes the place of the whole log, before `entries`
   std::optional<HardState> hard_state;
+  std::optional<GroupIdentity> founding_mark;  // saved before all else
   std::vector<Entry> entries;
   bool must_sync = false;
   std::optional<EntryId> compact_through;  // given up, after the rest
@@ -33,6 +34,7 @@ struct AppendTask {
   size_t promise_count = 0;  // the others wait for their next use
 
   uint64_t submitted_ns = 0;  // when the loop submitted it
+  uint64_t stored_ns = 0;     // set by the LogWriter
   bool taken = false;         // the storage has it; LogWriter's own
   absl::Status status;        // set by the LogWriter
 
@@ -42,6 +44,7 @@ struct AppendTask {
   void Reset() {
     snapshot.reset();
     hard_state.reset();
+    founding_mark.reset();
     entries.clear();
     must_sync = false;
     compact_through.reset();

@@ -2,6 +2,8 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <memory>
@@ -10,11 +12,13 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "memory_optimization/object_pool.h"
 #include "raft/core/types.h"
 #include "raft/runtime/raft_proposal.h"
 #include "raft/runtime/read_listener.h"
 #include "raft/runtime/replica/deadline.h"
+#include "raft/runtime/replica/replica_duty.h"
 
 namespace blixard::raft {
 namespace {
@@ -51,6 +55,8 @@ class Answer final : public ProposalListener, public ReadListener {
     Set(absl::UnavailableError("no leader confirmed the read; retry later"));
   }
 
+  void OnRequestEnd(const absl::Status& status) { status.ok() ? Set(std::string()) : Set(status); }
+
   // Nothing when none came within `limit`.
   std::optional<absl::StatusOr<std::string>> Await(absl::Duration limit) {
     std::unique_lock lock(mutex_);
@@ -72,11 +78,56 @@ class Answer final : public ProposalListener, public ReadListener {
   std::optional<absl::StatusOr<std::string>> result_;  // guarded by mutex_
 };
 
+absl::Status WouldBlockAllGroups() {
+  return absl::FailedPreconditionError(
+      "this callback runs on a thread that all groups share, so it cannot wait for a group; use "
+      "another thread");
+}
+
+// Repeats the request until `judge` turns its result into a final one. `judge` may change it.
+absl::Status RepeatRequest(
+    Replica& replica, ReplicaRequest& request, absl::Duration limit,
+    const std::function<std::optional<absl::Status>(const absl::Status&)>& judge) {
+  constexpr absl::Duration kRetryInterval = absl::Milliseconds(10);
+  const ReplicaDuty::Wait wait;
+  if (!wait.is_permitted()) return WouldBlockAllGroups();
+  const auto deadline = DeadlineAfter(limit);
+  const auto left = [&] { return absl::FromChrono(deadline - std::chrono::steady_clock::now()); };
+  absl::Status last;
+  do {
+    const std::shared_ptr<Answer> answer = Answer::Make();
+    request.done = [raw = answer.get()](const absl::Status& status) { raw->OnRequestEnd(status); };
+    replica.Request(request);
+    const std::optional<absl::StatusOr<std::string>> end = answer->Await(left());
+    if (!end.has_value()) break;
+    last = end->status();
+    if (std::optional<absl::Status> result = judge(last)) return *std::move(result);
+    absl::SleepFor(std::min(kRetryInterval, left()));
+  } while (left() > absl::ZeroDuration());
+  return absl::DeadlineExceededError(absl::StrCat("the request did not complete within ",
+                                                  absl::FormatDuration(limit),
+                                                  last.ok() ? "" : ": ", last.message()));
+}
+
+// Whether the change promotes learners that only have to catch up.
+bool AwaitsLearners(const NodeStatus& leader, const ConfigurationChange& change) {
+  bool promotes = false;
+  for (const MemberChange& one : change.changes) {
+    if (one.type != MemberChangeType::kAddVoter || leader.configuration.HasVoter(one.id)) continue;
+    const auto peer = std::ranges::find(leader.peers, one.id, &PeerStatus::id);
+    if (peer == leader.peers.end() || peer->lost_data) return false;
+    promotes = true;
+  }
+  return promotes;
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> ProposeAndWait(Replica& replica, absl::string_view request,
                                            absl::Duration limit) {
   replica.CheckMayWait("ProposeAndWait");
+  const ReplicaDuty::Wait wait;
+  if (!wait.is_permitted()) return WouldBlockAllGroups();
   memory::Pooled<RaftProposal> proposal = AcquireRaftProposal();
   if (!proposal) {
     return absl::ResourceExhaustedError("too many proposals are in flight; retry later");
@@ -96,6 +147,8 @@ absl::StatusOr<std::string> ProposeAndWait(Replica& replica, absl::string_view r
 
 absl::Status AwaitReadable(Replica& replica, absl::Duration limit) {
   replica.CheckMayWait("AwaitReadable");
+  const ReplicaDuty::Wait wait;
+  if (!wait.is_permitted()) return WouldBlockAllGroups();
   const std::shared_ptr<Answer> answer = Answer::Make();
   if (absl::Status taken = replica.Read({.listener = answer.get()}); !taken.ok()) {
     answer->Withdraw();
@@ -105,6 +158,41 @@ absl::Status AwaitReadable(Replica& replica, absl::Duration limit) {
   if (end.has_value()) return end->status();
   return absl::DeadlineExceededError(
       absl::StrCat("this replica did not catch up within ", absl::FormatDuration(limit)));
+}
+
+absl::Status ChangeMembersAndWait(Replica& replica, const ConfigurationChange& change,
+                                  absl::Duration limit) {
+  replica.CheckMayWait("ChangeMembersAndWait");
+  ReplicaRequest request = {.kind = ReplicaRequest::Kind::kChangeMembers, .change = change};
+  const auto judge = [&](const absl::Status& status) -> std::optional<absl::Status> {
+    if (status.ok() || absl::IsInvalidArgument(status)) return status;
+    const ReplicaStatus now = replica.Status();
+    if (!now.is_stopped && (absl::IsAlreadyExists(status) || absl::IsNotFound(status))) {
+      std::erase_if(request.change.changes, [&](const MemberChange& one) {
+        return !CheckChangesSomething(now.node.configuration, {.changes = {one}}).ok();
+      });
+      if (request.change.changes.empty()) return absl::OkStatus();
+    }
+    if (now.is_stopped || (absl::IsFailedPrecondition(status) && !AwaitsLearners(now.node, change)))
+      return status;
+    return std::nullopt;
+  };
+  return RepeatRequest(replica, request, limit, judge);
+}
+
+absl::Status TakeLeadershipAndWait(Replica& replica, absl::Duration limit) {
+  replica.CheckMayWait("TakeLeadershipAndWait");
+  const NodeStatus node = replica.Status().node;
+  if (node.lost_data)
+    return absl::InvalidArgumentError("this replica has lost data and cannot lead");
+  ReplicaRequest request = {.kind = ReplicaRequest::Kind::kTransfer, .to = node.id};
+  const auto judge = [&](const absl::Status& status) -> std::optional<absl::Status> {
+    if (replica.leader() == node.id) return absl::OkStatus();
+    if (absl::IsInvalidArgument(status) || (!status.ok() && replica.Status().is_stopped))
+      return status;
+    return std::nullopt;
+  };
+  return RepeatRequest(replica, request, limit, judge);
 }
 
 }  // namespace blixard::raft

@@ -13,8 +13,8 @@ std::atomic<uint64_t> monitors = 0;  // spreads their checks over the ticks
 DiskMonitor::DiskMonitor(const LogStorage& log, const SnapshotStore* snapshots, Mode mode,
                          WorkerPool* pool)
     : log_(log), snapshots_(snapshots), is_shared_(pool != nullptr), ticks_(monitors++) {
-  if (mode == Mode::kInline) return;
   space_ = reading_ = log_.space();
+  if (mode == Mode::kInline) return;
   space_is_low_ = space_.low();
   lane_ = std::make_unique<TaskLane<uint64_t>>([this](CheckNumbers&) { CheckInBackground(); },
                                                [](CheckNumbers& checks) { checks.clear(); }, pool);
@@ -72,6 +72,12 @@ LogSpace DiskMonitor::space() const {
   if (lane_ == nullptr) return log_.space();
   const std::lock_guard lock(mutex_);
   return space_;
+}
+
+uint64_t DiskMonitor::ComputeSpareBytes() {
+  const std::lock_guard lock(mutex_);
+  if (lane_ == nullptr) log_.ReadSpace(space_);
+  return space_.free_bytes / 2 >= space_.wanted_bytes ? space_.free_bytes : 0;
 }
 
 }  // namespace blixard::raft

@@ -38,6 +38,8 @@ class DiskMonitor {
   absl::Status CheckPlace() const;
   bool space_is_low() const { return space_is_low_.load(std::memory_order_relaxed); }
   LogSpace space() const;
+  // The free bytes, or 0 below twice the reserve. For the caller of Tick.
+  uint64_t ComputeSpareBytes();
 
  private:
   using CheckNumbers = std::vector<uint64_t>;

@@ -18,6 +18,7 @@ LogWriter::Outcome LogWriter::Write(absl::Span<const std::unique_ptr<AppendTask>
   const uint64_t now_ns = latencies_.NowNanoseconds();
   for (const std::unique_ptr<AppendTask>& task : tasks) {
     task->status = stored;
+    task->stored_ns = now_ns;
     latencies_.Record(Stage::kStore, {.begin_ns = task->submitted_ns, .end_ns = now_ns});
   }
   return Outcome::kDone;
@@ -35,6 +36,11 @@ absl::Status LogWriter::Store(absl::Span<const std::unique_ptr<AppendTask>> task
 }
 
 absl::Status LogWriter::Take(AppendTask& task) {
+  if (task.founding_mark.has_value()) {
+    if (absl::Status saved = storage_.SaveFoundingMark(*task.founding_mark); !saved.ok())
+      return saved;
+    task.founding_mark.reset();  // the rest may have to be retried
+  }
   if (task.snapshot.has_value()) {
     CHECK(task.hard_state.has_value()) << "a snapshot is installed with a term";
     absl::Status installed = storage_.InstallSnapshot(task.snapshot->last, *task.hard_state);

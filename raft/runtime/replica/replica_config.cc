@@ -33,6 +33,8 @@ absl::Status ReplicaConfig::Validate() const {
            absl::StrCat("above heartbeat_ticks = ", heartbeat_ticks), election_ticks),
       Want(stall_timeout > absl::ZeroDuration(), "stall_timeout", "above 0",
            absl::FormatDuration(stall_timeout)),
+      Want(slow_disk_timeout > absl::ZeroDuration(), "slow_disk_timeout", "above 0",
+           absl::FormatDuration(slow_disk_timeout)),
       Want(max_queued_proposals > 0, "max_queued_proposals", "above 0", max_queued_proposals),
       Want(max_queued_reads > 0, "max_queued_reads", "above 0", max_queued_reads),
       Want(max_queued_messages > 0, "max_queued_messages", "above 0", max_queued_messages),

@@ -3,6 +3,8 @@
 #ifndef BLIXARD_RAFT_RUNTIME_REPLICA_REPLICA_DUTY_H_
 #define BLIXARD_RAFT_RUNTIME_REPLICA_REPLICA_DUTY_H_
 
+#include <atomic>
+
 namespace blixard::raft {
 
 // Lives on the stack of a thread while that works for a replica. Duties nest: a thread that is lent
@@ -14,7 +16,27 @@ class ReplicaDuty {
     kTasks,     // executes tasks beside the protocol, which waits for it only when it ends
   };
 
-  ReplicaDuty(const void* replica, Kind kind) : replica_(replica), kind_(kind), outer_(innermost_) {
+  // Covers a call that waits for a replica. On a thread that replicas share, it is permitted only
+  // while another thread is left to do the awaited work.
+  class Wait {
+   public:
+    Wait() = default;
+    ~Wait() {
+      if (spare_ != nullptr) ++*spare_;
+    }
+    Wait(const Wait&) = delete;
+    Wait& operator=(const Wait&) = delete;
+
+    bool is_permitted() const { return is_permitted_; }
+
+   private:
+    std::atomic<int>* const spare_ = innermost_ != nullptr ? innermost_->spare_threads_ : nullptr;
+    const bool is_permitted_ = spare_ == nullptr || --*spare_ >= 0;
+  };
+
+  // `spare_threads` is null unless the thread is shared.
+  ReplicaDuty(const void* replica, Kind kind, std::atomic<int>* spare_threads = nullptr)
+      : replica_(replica), kind_(kind), spare_threads_(spare_threads), outer_(innermost_) {
     innermost_ = this;
   }
   ~ReplicaDuty() { innermost_ = outer_; }
@@ -44,6 +66,7 @@ class ReplicaDuty {
  private:
   const void* const replica_;
   const Kind kind_;
+  std::atomic<int>* const spare_threads_;
   const ReplicaDuty* const outer_;
   static inline thread_local const ReplicaDuty* innermost_ = nullptr;
 };

@@ -4,8 +4,17 @@
 
 #include <utility>
 
+#include "raft/core/message_check.h"
+#include "raft/runtime/replica/peer_note.h"
+
 namespace blixard::raft {
 namespace {
+
+void EraseMember(ReplicaId id, Configuration& members) {
+  for (auto* ids : {&members.voters, &members.outgoing, &members.learners, &members.learners_next})
+    std::erase(*ids, id);
+  std::erase_if(members.addresses, [id](const MemberAddress& each) { return each.id == id; });
+}
 
 // A snapshot message stands for data that come another way; only the group's beginning has none.
 bool StandsForData(const Message& message) {
@@ -29,6 +38,8 @@ ReplicaLoop::ReplicaLoop(const ReplicaConfig& config, std::unique_ptr<RawNode> n
       reads_(2 * config.election_ticks),
       membership_(*node_),
       stalls_({.timeout = config.stall_timeout, .tick = config.tick}),
+      succession_(config, *node_, transport_, parts.succession),
+      publish_(parts.publish),
       applied_(node_->snapshot().last),
       log_bytes_(config.max_retained_bytes / 64 + 1),
       submitted_(applied_),
@@ -49,6 +60,7 @@ absl::Status ReplicaLoop::Round(Inbox::Batch& batch, uint64_t ticks, uint64_t mi
   Accept(batch, ticks);
   const bool stalled = stalls_.stalled();
   node_->SetStalled(stalled);
+  succession_.set_stalled(stalled);
   StartReads();
   ProcessReady();
   pipeline_.Run({.applied = applied_.index, .waiting_bytes = unapplied_bytes_});
@@ -82,12 +94,15 @@ void ReplicaLoop::EndAll() {
   EndHeldApplies();
   reads_.RefuseAll();
   membership_.EndAll();
+  succession_.End();
   Tell({.term = node_->term()});
 }
 
 ReplicaStatus ReplicaLoop::Status() const {
   ReplicaStatus status;
   status.node = node_->GetStatus();
+  status.is_removed = removal_.is_removed();
+  if (status.is_removed) EraseMember(node_->id(), status.node.configuration);
   status.stall = stalls_.Describe();
   status.snapshot_errors = snapshot_retries_.Errors();
   status.applied = applied_.index;
@@ -105,6 +120,8 @@ void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
     node_->Tick();
     reads_.Tick();
     stalls_.Tick();
+    succession_.Tick();
+    removal_.Tick();
     RetrySnapshots();
     // A restore takes as long as the state is large, and later applies wait for it.
     if (open_restores_ > 0) stalls_.ResetAge(StallDetector::Work::kApply);
@@ -123,10 +140,11 @@ void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
 }
 
 void ReplicaLoop::Step(Message& message) {
+  if (IsPeerNote(message)) return StepNote(message);
   if (StandsForData(message)) return StepSnapshot(message);
   if (message.type == MessageType::kSnapshot) {
     // How the group began must outlive a restart as well.
-    if (snapshots_ == nullptr) return;
+    if (snapshots_ == nullptr || !CheckIdentity(node_->origin(), message).ok()) return;
     SnapshotTask task{.kind = SnapshotTask::Kind::kBegin};
     task.message = std::move(message);
     snapshot_tasks_.push_back(std::move(task));
@@ -134,6 +152,17 @@ void ReplicaLoop::Step(Message& message) {
   }
   const absl::Status taken = node_->Step(message);
   LOG_IF_EVERY_N(WARNING, !taken.ok(), 1000) << "dropped a message: " << taken;
+}
+
+void ReplicaLoop::StepNote(const Message& message) {
+  if (message.cluster != node_->config().cluster || message.to != node_->id() ||
+      !CheckIdentity(node_->origin(), message).ok())
+    return;
+  const PeerNote note = ReadPeerNote(message);
+  succession_.OnNote(note);
+  // The owner may destroy its data, so an answer without this group's origin is not enough.
+  const bool is_same_group = node_->origin() == kNoIdentity || node_->origin() == OriginOf(message);
+  if (is_same_group || note.kind != PeerNote::Kind::kRemoved) removal_.OnNote(note);
 }
 
 void ReplicaLoop::Execute(ReplicaRequest& request) {
@@ -240,7 +269,18 @@ void ReplicaLoop::AnswerReads(absl::Span<const ReadAnswer> answers) {
 }
 
 void ReplicaLoop::TellLeadership() {
-  Tell({.term = node_->term(), .role = node_->role(), .leader = node_->leader()});
+  const LeadershipEvent now = {
+      .term = node_->term(), .role = node_->role(), .leader = node_->leader()};
+  if (now != told_) {
+    succession_.OnLeadershipChange();
+    if (publish_) publish_();
+    Tell(now);
+  }
+  const bool is_removed = removal_.is_removed();
+  if (std::exchange(has_told_removal_, is_removed) || !is_removed) return;
+  LOG(WARNING) << "replica " << node_->id() << " has been removed from cluster "
+               << node_->config().cluster;
+  if (leadership_ != nullptr) leadership_->OnRemoved();
 }
 
 void ReplicaLoop::Tell(const LeadershipEvent& now) {

@@ -24,7 +24,9 @@
 #include "raft/runtime/replica/membership_requests.h"
 #include "raft/runtime/replica/plan_task.h"
 #include "raft/runtime/replica/proposal_pipeline.h"
+#include "raft/runtime/replica/removal_detector.h"
 #include "raft/runtime/replica/stall_detector.h"
+#include "raft/runtime/replica/succession.h"
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/replica_status.h"
 #include "raft/runtime/snapshots/opened_snapshot.h"
@@ -47,6 +49,9 @@ struct ReplicaLoopParts {
   SnapshotStore* snapshots = nullptr;
   // Calls Transport::SetMembers where that may wait; null: the loop does it itself.
   std::function<void(const Configuration&)> tell_members = nullptr;
+  // Called after the node may have changed its leader, and before the listener is.
+  std::function<void()> publish = nullptr;
+  Succession::Options succession = {};
 };
 
 // A proposal's way on the leader:
@@ -83,6 +88,7 @@ class ReplicaLoop {
 
   // The loop tracks its own tasks here. The owner adds what only it knows.
   StallDetector& stalls() { return stalls_; }
+  Succession& succession() { return succession_; }
 
   // None of an earlier time is still open, so that these may be executed on the spot without
   // overtaking any.
@@ -117,6 +123,7 @@ class ReplicaLoop {
   void Accept(Inbox::Batch& batch, uint64_t ticks);
   void Refuse(Inbox::Batch& batch);
   void Step(Message& message);
+  void StepNote(const Message& message);
   void Execute(ReplicaRequest& request);
   absl::Status Transfer(ReplicaId to);
   void StartReads();
@@ -165,6 +172,9 @@ class ReplicaLoop {
   ReadQueue reads_;
   MembershipRequests membership_;
   StallDetector stalls_;
+  Succession succession_;
+  RemovalDetector removal_{*node_, transport_};
+  const std::function<void()> publish_;
   SnapshotRetries snapshot_retries_{kMaxSnapshotBackoffElections * config_.election_ticks};
 
   absl::Status failure_;      // of Round; final
@@ -173,6 +183,7 @@ class ReplicaLoop {
   EntryId applied_;
   uint64_t unapplied_bytes_ = 0;  // payloads submitted and not completed
   LeadershipEvent told_;
+  bool has_told_removal_ = false;
 
   // Snapshots. What was submitted for apply, in bytes; how much of it the last snapshot covers.
   LogBytes log_bytes_;

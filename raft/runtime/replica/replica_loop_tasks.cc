@@ -49,6 +49,7 @@ absl::Status ReplicaLoop::Complete(Inbox::Batch& batch) {
 // The state machine is restored before the node learns that the snapshot is in, so before anything
 // behind it is applied.
 void ReplicaLoop::CompleteAppend(AppendTask& task) {
+  if (!task.entries.empty()) succession_.OnWrite(task.stored_ns - task.submitted_ns);
   if (task.snapshot.has_value()) SubmitRestore(*std::move(task.snapshot));
   if (task.done.sequence != 0) node_->Completed(task.done);
 }
@@ -80,6 +81,7 @@ void ReplicaLoop::SubmitAppend(const ReadyAppend& append) {
   AppendTask& task = NewAppend();
   if (append.snapshot.has_value()) task.snapshot = TakeOpened(append.snapshot->last);
   task.hard_state = append.hard_state;
+  task.founding_mark = append.founding_mark;
   task.entries.assign(append.entries.begin(), append.entries.end());
   task.must_sync = append.must_sync;
   task.done = append.done;

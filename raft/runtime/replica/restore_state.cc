@@ -53,7 +53,8 @@ absl::StatusOr<RestoredLog> RestoreState(DiskState disk, StateMachine& state_mac
   return RestoredLog{.hard_state = log.hard_state,
                      .snapshot = *std::move(disk.snapshot),
                      .entries = std::move(log.entries),
-                     .applied = last.index};
+                     .applied = last.index,
+                     .founding_mark = log.founding_mark};
 }
 
 }  // namespace blixard::raft

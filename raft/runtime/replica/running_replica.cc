@@ -42,7 +42,8 @@ RawNodeConfig CoreConfig(const ReplicaConfig& config, const StateMachine& state_
           .announce_commits = false,
           .async_storage_writes = true,
           .newest_level = {.raft = kNewestRaftLevel, .state_machine = state_machine.newest_level()},
-          .holds_level = config.holds_level};
+          .holds_level = config.holds_level,
+          .uses_founding_mark = true};
 }
 
 Configuration Bootstrap(const ReplicaConfig& config) {
@@ -109,33 +110,24 @@ RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& 
       inbox_(BoundsOf(config)),
       writer_(parts.storage, parts.transport, latencies_),
       applier_(state_machine_, node->snapshot().last, latencies_),
-      pace_(config.snapshot_bytes_per_tick),
+      pace_(config.snapshot_bytes_per_tick,
+            shared != nullptr ? TickedWritePace::Mode::kBorrow : TickedWritePace::Mode::kWait),
       saver_(parts.snapshots == nullptr ? nullptr
                                         : std::make_unique<SnapshotSaver>(*parts.snapshots, pace_)),
-      loop_(config, std::move(node),
-            {.transport = parts.transport,
-             .planner = parts.planner,
-             .latencies = latencies_,
-             .leadership = parts.leadership,
-             .snapshots = parts.snapshots,
-             .tell_members =
-                 [this, &transport = parts.transport](const Configuration& members) {
-                   shared_ != nullptr ? transport.SetMembers(members)
-                                      : background_.TellMembers(members);
-                 }}),
+      loop_(config, std::move(node), MakeLoopParts(parts)),
       ticks_(config.id, absl::ToChronoNanoseconds(config.tick), Clock::now()),
-      identity_(static_cast<uint64_t>(loop_.node().identity())),
+      origin_(static_cast<uint64_t>(loop_.node().origin())),
       status_(CurrentStatus()),
       background_(parts.storage, parts.transport, PoolOf(&SharedRuntime::background)),
       storage_lane_(
-          [this](AppendTasks& tasks) { WriteUntilDone(tasks); },
+          [this](AppendTasks& tasks) { WriteOrDefer(tasks); },
           [this](AppendTasks& tasks) {
             ReturnFromLane([&](Inbox::Waking waking) { inbox_.PushAppended(tasks, waking); });
           },
           PoolOf(&SharedRuntime::log)),
       apply_lane_(
           [this](ApplyTasks& tasks) {
-            const ReplicaDuty duty(this, ReplicaDuty::Kind::kTasks);
+            const ReplicaDuty duty = BeginApplyDuty();
             for (std::unique_ptr<ApplyTask>& task : tasks) applier_.Run(*task);
           },
           [this](ApplyTasks& tasks) {
@@ -158,6 +150,23 @@ RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& 
 }
 
 RunningReplica::~RunningReplica() { Stop(); }
+
+ReplicaLoopParts RunningReplica::MakeLoopParts(const ReplicaParts& parts) {
+  return {.transport = parts.transport,
+          .planner = parts.planner,
+          .latencies = latencies_,
+          .leadership = parts.leadership,
+          .snapshots = parts.snapshots,
+          .tell_members =
+              [this, &transport = parts.transport](const Configuration& members) {
+                shared_ != nullptr ? transport.SetMembers(members)
+                                   : background_.TellMembers(members);
+              },
+          .publish = [this] { Publish(); },
+          .succession = {.spare_bytes = [this] { return disk_.ComputeSpareBytes(); },
+                         .counts = shared_ != nullptr ? &shared_->leader_counts : nullptr,
+                         .balances = shared_ != nullptr && shared_->balances_leaders}};
+}
 
 absl::Status RunningReplica::Propose(memory::Pooled<RaftProposal>& proposal) {
   const size_t bytes = proposal->request.size();
@@ -219,7 +228,7 @@ void RunningReplica::Request(ReplicaRequest request) {
 
 absl::Status RunningReplica::CheckAddress(const Message& message) const {
   if (message.cluster == config_.cluster && message.to == config_.id) {
-    return CheckIdentity(GroupIdentity{identity_.load(std::memory_order_relaxed)}, message);
+    return CheckIdentity(GroupIdentity{origin_.load(std::memory_order_relaxed)}, message);
   }
   return absl::InvalidArgumentError(absl::StrCat(
       "message: want cluster ", static_cast<uint64_t>(config_.cluster), " and replica ",
@@ -237,7 +246,8 @@ void RunningReplica::Receive(memory::Pooled<Message> message) {
 }
 
 void RunningReplica::ReceiveFrame(absl::string_view frame) {
-  if (courier_ != nullptr) courier_->Receive(frame);
+  // Chunks do not name their origin, and a replica has no leader in a group that rejects it.
+  if (courier_ != nullptr && leader() != kNoReplica) courier_->Receive(frame);
 }
 
 void RunningReplica::ReportDropped() { dropped_no_memory_.fetch_add(1, std::memory_order_relaxed); }
@@ -297,7 +307,10 @@ absl::Status RunningReplica::TendAfterTick() {
   if (absl::Status checked = disk_.Tick(loop_.stalls()); !checked.ok()) return checked;
   // A full disk responds, is reported as full, and is not cured by a restart.
   if (found_disk_full_.exchange(false)) loop_.stalls().ResetAge(StallDetector::Work::kWrite);
+  loop_.succession().set_lacks_space(disk_.space_is_low() || is_disk_full_.load());
+  storage_lane_.Resume();
   pace_.Tick();
+  if (saver_lane_ != nullptr) saver_lane_->Resume();
   if (courier_ != nullptr) courier_->Tick();
   if (log_account_) loop_.LimitLog(log_account_->Update(loop_.held_log_bytes()));
   return absl::OkStatus();
@@ -307,7 +320,7 @@ std::unique_ptr<TaskLane<PlanTask*>> RunningReplica::MakePlanLane(Planner& plann
   if (!config_.async_planning) return nullptr;
   return std::make_unique<TaskLane<PlanTask*>>(
       [this, &planner](std::vector<PlanTask*>& tasks) {
-        const ReplicaDuty duty(this, ReplicaDuty::Kind::kTasks);
+        const ReplicaDuty duty = BeginApplyDuty();
         tasks.front()->Run(planner);
       },
       [this](std::vector<PlanTask*>& tasks) {
@@ -331,7 +344,12 @@ std::unique_ptr<SnapshotCourier> RunningReplica::MakeCourier(const ReplicaParts&
 
 void RunningReplica::SaveSnapshots(SnapshotTasks& tasks) {
   const ReplicaDuty duty(this, ReplicaDuty::Kind::kTasks);
-  for (SnapshotTask& task : tasks) {
+  for (SnapshotTask& task : std::exchange(tasks, {})) {
+    if (task.kind == SnapshotTask::Kind::kWrite && pace_.is_in_debt()) {
+      tasks.push_back(std::move(task));
+      saver_lane_->Defer();
+      continue;
+    }
     SnapshotEvents events;
     events.push_back(saver_->Execute(task));
     task = SnapshotTask{};  // the view holds memory
@@ -340,13 +358,16 @@ void RunningReplica::SaveSnapshots(SnapshotTasks& tasks) {
 }
 
 // While the disk is full the replica goes on without its log: it stays readable and up.
-void RunningReplica::WriteUntilDone(AppendTasks& tasks) {
+// The write is retried at each tick.
+void RunningReplica::WriteOrDefer(AppendTasks& tasks) {
   const ReplicaDuty duty(this, ReplicaDuty::Kind::kTasks);
-  while (!log_is_given_up_ && writer_.Write(tasks) == LogWriter::Outcome::kDiskFull) {
+  const bool is_full = !log_is_given_up_ && writer_.Write(tasks) == LogWriter::Outcome::kDiskFull;
+  is_disk_full_.store(is_full, std::memory_order_relaxed);
+  if (is_full) {
     LOG_EVERY_N(WARNING, 100) << "the disk of the log is full; waiting for space";
     found_disk_full_.store(true);
     log_is_given_up_ = stopping_.load();
-    if (!log_is_given_up_) absl::SleepFor(config_.tick);
+    if (!log_is_given_up_) storage_lane_.Defer();
   }
   // What comes after a batch that was given up would leave a hole, should there be room again.
   if (!log_is_given_up_) return;

@@ -34,6 +34,7 @@
 #include "raft/runtime/replica/named_state_machine.h"
 #include "raft/runtime/replica/plan_task.h"
 #include "raft/runtime/replica/proposal_share.h"
+#include "raft/runtime/replica/replica_duty.h"
 #include "raft/runtime/replica/replica_loop.h"
 #include "raft/runtime/replica/shared_runtime.h"
 #include "raft/runtime/replica/task_lane.h"
@@ -82,6 +83,13 @@ class RunningReplica final : public Replica {
   bool HandOver(absl::Duration limit) override;
   void Stop() override;
 
+  // With a SharedRuntime, the replica calls nothing back until it gets a message or this call.
+  void StartTicking();
+  // Starts to hand over leadership, and returns at once.
+  void PrepareToStop();
+  // Waits until another replica leads or none can, but at most an election timeout from `since`.
+  void AwaitHandOver(std::chrono::steady_clock::time_point since);
+
  private:
   RunningReplica(const ReplicaConfig& config, const ReplicaParts& parts,
                  std::unique_ptr<RawNode> node, std::function<void(const absl::Status&)> on_failure,
@@ -90,6 +98,12 @@ class RunningReplica final : public Replica {
   WorkerPool* PoolOf(WorkerPool SharedRuntime::* pool) const {
     return shared_ != nullptr ? &(shared_->*pool) : nullptr;
   }
+  ReplicaDuty BeginApplyDuty() const {
+    return {this, ReplicaDuty::Kind::kTasks,
+            shared_ != nullptr ? &shared_->spare_apply_threads : nullptr};
+  }
+  ReplicaLoopParts MakeLoopParts(const ReplicaParts& parts);
+  void Publish();
   absl::Status NotLeading() const;
   void Run();
   absl::Status RunUntilStop();
@@ -106,7 +120,7 @@ class RunningReplica final : public Replica {
   std::unique_ptr<TaskLane<PlanTask*>> MakePlanLane(Planner& planner);
   std::unique_ptr<SnapshotCourier> MakeCourier(const ReplicaParts& parts);
   void SaveSnapshots(SnapshotTasks& tasks);
-  void WriteUntilDone(AppendTasks& tasks);
+  void WriteOrDefer(AppendTasks& tasks);
   absl::Status SpaceError() const;
   void End();
 
@@ -151,12 +165,15 @@ class RunningReplica final : public Replica {
   std::vector<PlanTask*> plans_;  // reused to submit the task
 
   std::atomic<uint64_t> leader_{0};              // written after every round
-  std::atomic<uint64_t> identity_;               // likewise
+  std::atomic<uint64_t> origin_;                 // likewise
   std::atomic<uint64_t> refused_{0};             // proposals the queue or the disk had no room for
   std::atomic<uint64_t> reads_refused_{0};       // by the full queue
   std::atomic<uint64_t> dropped_queue_full_{0};  // messages of peers
   std::atomic<uint64_t> dropped_no_memory_{0};   // the same
   std::atomic<bool> found_disk_full_{false};     // by a write since the last tick
+  std::atomic<bool> is_disk_full_{false};        // as of the last write
+  std::atomic<bool> prepares_to_stop_{false};
+  std::atomic<bool> is_ready_to_stop_{false};
   std::atomic<bool> stopping_{false};
   bool log_is_given_up_ = false;  // the storage lane only: stopped while the disk was full
 

@@ -77,6 +77,7 @@ ReplicaStatus RunningReplica::CurrentStatus() const {
     status.latencies[stage] = latencies_.Snapshot(static_cast<Stage>(stage)).Summary();
   }
   status.failure = failure_;
+  status.is_stopped = stopping_.load();
   return status;
 }
 

@@ -29,6 +29,8 @@ Asked Meaning(const absl::Status& answer) {
 bool RunningReplica::HandOver(absl::Duration limit) {
   CheckMayWait("HandOver");
   if (leader() != config_.id) return true;
+  const ReplicaDuty::Wait wait;
+  if (!wait.is_permitted()) return false;
   const Clock::time_point deadline = DeadlineAfter(limit);
   const uint32_t patience = 2 * config_.election_ticks;  // then a leader without a quorum is none
   const auto asked = std::make_shared<std::atomic<Asked>>(Asked::kNotNow);
@@ -48,6 +50,20 @@ bool RunningReplica::HandOver(absl::Duration limit) {
     absl::SleepFor(std::min(config_.tick, absl::FromChrono(deadline - Clock::now())));
   }
   return leader() != kNoReplica && leader() != config_.id;
+}
+
+void RunningReplica::PrepareToStop() {
+  prepares_to_stop_.store(true);
+  inbox_.Wake();
+}
+
+void RunningReplica::AwaitHandOver(Clock::time_point since) {
+  constexpr absl::Duration kLongestWait = absl::Seconds(5);  // an election timeout can be hours
+  const Clock::time_point deadline =
+      since +
+      absl::ToChronoNanoseconds(std::min(config_.tick * config_.election_ticks, kLongestWait));
+  while (!is_ready_to_stop_.load() && !stopping_.load() && Clock::now() < deadline)
+    absl::SleepFor(absl::Milliseconds(1));
 }
 
 }  // namespace blixard::raft

@@ -55,7 +55,8 @@ void RunningReplica::CarryOut() {
 }
 
 void RunningReplica::RunTurn(int max_rounds) {
-  const ReplicaDuty duty(this, ReplicaDuty::Kind::kProtocol);
+  const ReplicaDuty duty(this, ReplicaDuty::Kind::kProtocol,
+                         shared_ != nullptr ? &shared_->spare_protocol_threads : nullptr);
   int rounds = 0;
   do {
     RunRound(lent_batch_);
@@ -70,10 +71,17 @@ void RunningReplica::RunTurn(int max_rounds) {
 // rightly, however long this thread is held up afterwards.
 void RunningReplica::RunRound(Inbox::Batch& batch) {
   const TickCounter::Passed passed = ticks_.CountUntil(Clock::now());
+  const bool stops = prepares_to_stop_.load();
+  if (stops) loop_.succession().PrepareToStop();
   failure_ = loop_.Round(batch, passed.ticks, passed.missed);
   while (failure_.ok() && Dispatch(batch)) failure_ = loop_.Round(batch, 0);
+  Publish();
+  if (stops && !loop_.succession().is_handing_over()) is_ready_to_stop_.store(true);
+}
+
+void RunningReplica::Publish() {
   leader_.store(static_cast<uint64_t>(loop_.node().leader()), std::memory_order_release);
-  identity_.store(static_cast<uint64_t>(loop_.node().identity()), std::memory_order_relaxed);
+  origin_.store(static_cast<uint64_t>(loop_.node().origin()), std::memory_order_relaxed);
 }
 
 // Executes what the loop submitted, or has it executed. True when `batch` holds completions.

@@ -15,6 +15,9 @@ void RunningReplica::StartShared() {
     if (inbox_.TakeTurn(lent_batch_)) RunTurn(/*max_rounds=*/1);
   });
   inbox_.SetTaker(*protocol_job_);
+}
+
+void RunningReplica::StartTicking() {
   shared_->ticker.Add(absl::ToChronoNanoseconds(config_.tick), inbox_);
 }
 

@@ -3,10 +3,12 @@
 #ifndef BLIXARD_RAFT_RUNTIME_REPLICA_SHARED_RUNTIME_H_
 #define BLIXARD_RAFT_RUNTIME_REPLICA_SHARED_RUNTIME_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 
 #include "raft/core/types.h"
+#include "raft/runtime/replica/leader_counts.h"
 #include "raft/runtime/replica/log_budget.h"
 #include "raft/runtime/replica/monotonic_clock.h"
 #include "raft/runtime/replica/ticker.h"
@@ -24,10 +26,13 @@ struct SharedRuntime {
     size_t apply_threads = 1;
     size_t snapshot_threads = 1;
     uint64_t max_log_bytes = UINT64_MAX;
+    bool balances_leaders = false;
   };
 
   explicit SharedRuntime(const Options& options)
       : log_budget(options.max_log_bytes),
+        balances_leaders(options.balances_leaders),
+        spare_apply_threads(static_cast<int>(options.apply_threads) - 1),
         protocol(options.protocol_threads),
         log(options.log_threads),
         apply(options.apply_threads),
@@ -44,10 +49,15 @@ struct SharedRuntime {
   MonotonicClock clock;
   StageLatencies latencies{clock};  // 57 KiB, which is more than the rest of an idle replica
   LogBudget log_budget;
+  const bool balances_leaders;
+  LeaderCounts leader_counts;
+  // How many more callbacks of each kind may wait for another group (ReplicaDuty::Wait).
+  std::atomic<int> spare_protocol_threads = 0;
+  std::atomic<int> spare_apply_threads;
   WorkerPool protocol;
   WorkerPool log;
-  WorkerPool apply;       // and plans
-  WorkerPool snapshots;   // their writers wait for their pace
+  WorkerPool apply;  // and plans
+  WorkerPool snapshots;
   WorkerPool background;  // segments, disk checks, snapshot transfers and failures
   Ticker ticker;
 };

@@ -5,6 +5,7 @@
 
 #include <glog/logging.h>
 
+#include <atomic>
 #include <functional>
 #include <iterator>
 #include <mutex>
@@ -61,6 +62,15 @@ class TaskLane {
     job_.Wake();
   }
 
+  // For `run`, if a batch cannot be finished now. What it leaves in the batch is run again after
+  // Resume or Stop, together with later tasks. Meanwhile the lane occupies no thread.
+  void Defer() { defers_ = true; }
+
+  // Cheap unless the lane has deferred.
+  void Resume() {
+    if (is_deferred_.load() && is_deferred_.exchange(false)) job_.Wake();
+  }
+
   // Executes what was submitted, here if it has not begun.
   void Stop() {
     {
@@ -74,15 +84,21 @@ class TaskLane {
  private:
   void RunQueued() {
     std::unique_lock lock(mutex_);
-    if (queue_.empty()) return;
+    if (queue_.empty() || (is_deferred_ && !stop_)) return;
     taken_.swap(queue_);
     running_ = true;
     lock.unlock();
     run_(taken_);
-    hand_back_(taken_);
-    CHECK(taken_.empty()) << "works were not taken back";
+    const bool defers = std::exchange(defers_, false);
+    if (!defers) hand_back_(taken_);
+    CHECK(defers || taken_.empty()) << "works were not taken back";
     lock.lock();
     running_ = false;
+    if (!defers) return;
+    queue_.insert(queue_.begin(), std::make_move_iterator(taken_.begin()),
+                  std::make_move_iterator(taken_.end()));
+    taken_.clear();
+    is_deferred_ = true;
   }
 
   const std::function<void(Tasks&)> run_;
@@ -93,6 +109,8 @@ class TaskLane {
   bool running_ = false;  // guarded by mutex_: somebody is in run_
   bool stop_ = false;     // guarded by mutex_
   Tasks taken_;           // the lane's thread only
+  bool defers_ = false;   // likewise
+  std::atomic<bool> is_deferred_ = false;
   Job job_;
 };
 

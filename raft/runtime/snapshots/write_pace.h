@@ -24,11 +24,20 @@ class WritePace {
 // So many bytes a tick. Thread-safe: one takes, another one's clock ticks.
 class TickedWritePace : public WritePace {
  public:
-  explicit TickedWritePace(uint64_t bytes_per_tick)
-      : bytes_per_tick_(bytes_per_tick), left_(bytes_per_tick) {}
+  // A StateView cannot be suspended, and a shared worker must not wait. With kBorrow, Take
+  // therefore
+  // grants the bytes of later ticks, and the caller delays its next snapshot while is_in_debt.
+  enum class Mode : uint8_t { kWait, kBorrow };
+
+  explicit TickedWritePace(uint64_t bytes_per_tick, Mode mode = Mode::kWait)
+      : bytes_per_tick_(bytes_per_tick), mode_(mode), left_(bytes_per_tick) {}
 
   absl::StatusOr<size_t> Take(size_t wanted) override {
     std::unique_lock lock(mutex_);
+    if (mode_ == Mode::kBorrow && left_ == 0) {
+      left_ = bytes_per_tick_;
+      ++borrowed_ticks_;
+    }
     refilled_.wait(lock, [this] { return left_ > 0 || stopped_; });
     if (stopped_) return absl::CancelledError("the replica stops");
     const uint64_t taken = std::min<uint64_t>(wanted, left_);
@@ -38,8 +47,17 @@ class TickedWritePace : public WritePace {
 
   void Tick() {
     std::lock_guard lock(mutex_);
+    if (borrowed_ticks_ > 0) {
+      --borrowed_ticks_;
+      return;
+    }
     if (left_ == 0) refilled_.notify_one();
     left_ = bytes_per_tick_;
+  }
+
+  bool is_in_debt() {
+    std::lock_guard lock(mutex_);
+    return borrowed_ticks_ > 0 && !stopped_;
   }
 
   // Every Take fails from now on.
@@ -51,10 +69,12 @@ class TickedWritePace : public WritePace {
 
  private:
   const uint64_t bytes_per_tick_;
+  const Mode mode_;
   std::mutex mutex_;
   std::condition_variable refilled_;
-  uint64_t left_;         // guarded by mutex_
-  bool stopped_ = false;  // guarded by mutex_
+  uint64_t left_;                // guarded by mutex_
+  uint64_t borrowed_ticks_ = 0;  // guarded by mutex_
+  bool stopped_ = false;         // guarded by mutex_
 };
 
 // As fast as it goes: where somebody else owns time.

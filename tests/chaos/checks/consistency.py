@@ -21,10 +21,8 @@ def may_see(history: History, write: Span, read: Span) -> bool:
         for reset in history.spans[Kind.RESET])
 
 
-def violation(history: History, symptom: str, read: Span | Status, message: str, *subjects: str) -> Violation:
-    is_mixed = history.find(Kind.STALE_VOLUME, start=read.start, end=read.end)
-    cause = "stale-replica-joins-new-cluster" if is_mixed else f"unexplained-{symptom}"
-    return Violation(1, cause, read.end, message, subjects)
+def violation(symptom: str, read: Span | Status, message: str, *subjects: str) -> Violation:
+    return Violation(1, f"unexplained-{symptom}", read.end, message, subjects)
 
 
 def check_set(history: History) -> Iterator[Violation]:
@@ -34,11 +32,11 @@ def check_set(history: History) -> Iterator[Violation]:
     for read in sorted((each for each in history.find(Kind.READ_SET) if each.ok), key=lambda each: each.end):
         for name in sorted(witnesses.keys() - read["elements"]):
             if must_see(history, witnesses[name], read):
-                yield violation(history, "lost-write", read, f"a read at {read.subject} lacks {name}, which existed "
+                yield violation("lost-write", read, f"a read at {read.subject} lacks {name}, which existed "
                                 f"at {witnesses[name].end:.1f} s", name)
         for name in read["elements"]:
             if name not in adds or not may_see(history, adds[name], read):
-                yield violation(history, "phantom-read", read,
+                yield violation("phantom-read", read,
                                 f"a read at {read.subject} has {name}, which is not in this cluster's history", name)
             elif name not in witnesses or read.end < witnesses[name].end:
                 witnesses[name] = read
@@ -51,14 +49,14 @@ def check_register(history: History) -> Iterator[Violation]:
     for index, (position, later) in enumerate(done):
         value = later["value"]
         if position and (value not in swaps or not may_see(history, swaps[value], later)):
-            yield violation(history, "phantom-read", later, f"{later.subject} read {value}, which was never written")
+            yield violation("phantom-read", later, f"{later.subject} read {value}, which was never written")
         for earlier_position, earlier in done[:index]:
             if earlier_position > position and must_see(history, earlier, later):
-                yield violation(history, "stale-read", later, f"the register went from {earlier['value']} to {value}",
+                yield violation("stale-read", later, f"the register went from {earlier['value']} to {value}",
                                 earlier.subject, later.subject)
             elif (earlier_position == position and earlier["value"] != value
                   and not history.find(Kind.RESET, start=earlier.start, end=max(earlier.end, later.end))):
-                yield violation(history, "lost-update", later, f"both {earlier['value']} and {value} have replaced "
+                yield violation("lost-update", later, f"both {earlier['value']} and {value} have replaced "
                                 "the same version of the register", earlier.subject, later.subject)
 
 
@@ -73,7 +71,7 @@ def check_vm_records(history: History) -> Iterator[Violation]:
             if begun and all(write.ok and must_see(history, write, status) for write in begun):
                 listed = status.vms[name]["desired"] if name in status.vms else "absent"
                 if listed != wanted[begun[-1].kind]:
-                    yield violation(history, "lost-write", status,
+                    yield violation("lost-write", status,
                                     f"{name} is {listed} after an acknowledged {begun[-1].kind}", name)
 
 
@@ -94,13 +92,8 @@ def check_crashes(history: History) -> Iterator[Violation]:
     """A program may exit with an error if its volume or its certificate is bad. It may never crash."""
     for crash in history.find(Kind.CRASH):
         since, at, code = crash.start - 2, crash.start, crash["code"]
-        is_mixed = history.find(Kind.STALE_VOLUME, start=since, end=at)
-        has_reason = is_mixed or history.find(Kind.EMPTY_VOLUME, Kind.FOREIGN_VOLUME, Kind.DISK_FULL,
-                                              Kind.CERTIFICATE_EXPIRED, subject=crash.subject, start=since, end=at)
+        has_reason = history.find(Kind.EMPTY_VOLUME, Kind.FOREIGN_VOLUME, Kind.STALE_VOLUME, Kind.DISK_FULL,
+                                  Kind.CERTIFICATE_EXPIRED, subject=crash.subject, start=since, end=at)
         if code == -signal.SIGKILL or (code > 0 and has_reason):
             continue
-        message = f"{crash.subject} has exited with code {code}"
-        if is_mixed and code == -signal.SIGABRT:
-            yield Violation(1, "stale-replica-joins-new-cluster", at, message)
-        else:
-            yield Violation(0, "unexplained-crash", at, message)
+        yield Violation(0, "unexplained-crash", at, f"{crash.subject} has exited with code {code}")

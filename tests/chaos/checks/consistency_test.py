@@ -24,9 +24,9 @@ class SetTest(CheckTest):
         self.fires("1 unexplained-lost-write", *parts, read(20))
         self.fires("1 unexplained-phantom-read", *parts, read(20, "x", "z"))
 
-    def test_stale_volume_explains_only_reads_while_it_is_in_use(self) -> None:
+    def test_stale_volume_excuses_no_read(self) -> None:
         parts = call(Kind.ADD, "x", 1), reinstall(5), span(Kind.STALE_VOLUME, "r1", 10, 20)
-        self.fires("1 stale-replica-joins-new-cluster", *parts, read(15, "x"))
+        self.fires("1 unexplained-phantom-read", *parts, read(15, "x"))
         self.fires("1 unexplained-phantom-read", *parts, read(25, "x"))
         self.quiet(*parts, read(15))
 

@@ -164,8 +164,7 @@ def explain_readiness(history: History, replica: str, start: float, end: float) 
 def check_lost_data(history: History) -> Iterator[Violation]:
     """After healing, every replica has the volume with everything that it has acknowledged."""
     for claim in history.find(Kind.LOST_DATA):
-        was_empty = history.find(Kind.EMPTY_VOLUME, subject=claim.subject)
-        yield Violation(8, "original-volume-counts-as-lost" if was_empty else "unexplained-lost-data", claim.start,
+        yield Violation(8, "unexplained-lost-data", claim.start,
                         f"{claim.subject} reports lost data and does not vote, although it has its own volume")
 
 

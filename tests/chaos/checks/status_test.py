@@ -92,7 +92,7 @@ class ReplicaTest(CheckTest):
     def test_replica_on_its_own_volume_has_lost_nothing(self) -> None:
         empty = span(Kind.EMPTY_VOLUME, "r2", 10, 30)
         self.quiet(empty)
-        self.fires("8 original-volume-counts-as-lost", empty, span(Kind.LOST_DATA, "r2", 90, 90))
+        self.fires("8 unexplained-lost-data", empty, span(Kind.LOST_DATA, "r2", 90, 90))
         self.fires("8 unexplained-lost-data", empty, span(Kind.LOST_DATA, "r3", 90, 90))
 
     def test_tolerance_does_not_count_a_lost_voter(self) -> None:

@@ -153,5 +153,16 @@ TEST_F(DiskWithoutReserveTest, StopDoesNotWaitForRoom) {
   EXPECT_EQ(box.size(), accepted);
 }
 
+TEST(FullDiskTest, LeaderHandsOverToAVoterWithTwiceItsReserve) {
+  ReplicaGroup group(3);
+  for (uint64_t id = 1; id <= 3; ++id) group.Start(id);
+  const uint64_t leader = group.Elect();
+  const uint64_t tight = leader % 3 + 1;
+  const uint64_t roomy = tight % 3 + 1;
+  LeaveRoom(group.disk(tight), 127 << 20);
+  LeaveRoom(group.disk(leader), 63 << 20);
+  ReplicaGroup::Await([&] { return ProposeAndWait(group.replica(roomy), "x").ok(); }, "a write");
+}
+
 }  // namespace
 }  // namespace blixard::raft

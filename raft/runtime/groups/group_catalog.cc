@@ -1,0 +1,231 @@
+#include "raft/runtime/groups/group_catalog.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "memory_optimization/buffer_pool.h"
+#include "raft/core/checksum.h"
+#include "raft/storage/directory_path.h"
+#include "raft/storage/segment_list.h"
+#include "raft/storage/wal_inspection.h"
+
+namespace blixard::raft {
+namespace {
+
+constexpr std::array<absl::string_view, 4> kGroupStateNames = {"active", "rejoined", "destroying",
+                                                               "destroyed"};
+constexpr size_t kMaxGroupRecordBytes = 8192;
+
+std::string EncodeGroupRecord(const GroupCatalog::Record& record) {
+  const auto format = [](std::string* text, ReplicaId id) {
+    absl::StrAppend(text, static_cast<uint64_t>(id));
+  };
+  const std::string body =
+      absl::StrCat(absl::StrJoin(record.voters, ",", format), "\n", record.directory, "\n");
+  return absl::StrCat("blixard-group 1\n", PayloadCrc32c(body), "\n", body);
+}
+
+std::optional<GroupCatalog::Record> DecodeGroupRecord(absl::string_view text) {
+  const std::vector<absl::string_view> lines = absl::StrSplit(text, absl::MaxSplits('\n', 3));
+  if (lines.size() != 4) return std::nullopt;
+  GroupCatalog::Record record = {.directory = std::string(absl::StripSuffix(lines[3], "\n"))};
+  for (const absl::string_view word : absl::StrSplit(lines[2], ',', absl::SkipEmpty())) {
+    uint64_t id = 0;
+    if (absl::SimpleAtoi(word, &id)) record.voters.push_back(ReplicaId{id});
+  }
+  if (EncodeGroupRecord(record) != text) return std::nullopt;
+  return record;
+}
+
+// Leaves the files that the group's owner has put there.
+absl::Status DeleteReplicaFiles(FileSystem& files, const std::string& directory) {
+  std::error_code error;
+  for (const char* name : {"/snapshots", "/wal", "/HAS_LOG"}) {
+    std::filesystem::remove_all(directory + name, error);
+    if (error)
+      return absl::InternalError(
+          absl::StrCat("cannot delete ", directory, name, ": ", error.message()));
+  }
+  if (!std::filesystem::exists(directory, error)) return absl::OkStatus();
+  absl::Status synced = files.SyncDirectory(directory);
+  if (!std::filesystem::is_symlink(directory, error))
+    std::filesystem::remove(directory, error);  // if it is empty
+  return synced;
+}
+
+}  // namespace
+
+std::string NameOfGroup(ClusterId id) { return absl::StrCat("group ", static_cast<uint64_t>(id)); }
+
+absl::StatusOr<std::unique_ptr<GroupCatalog>> GroupCatalog::Open(const std::string& directory,
+                                                                 ReplicaId self) {
+  std::unique_ptr<GroupCatalog> catalog(new GroupCatalog(self));
+  FileSystem& files = catalog->files_;
+  const absl::StatusOr<std::string> path = files.AbsolutePath(directory);
+  if (!path.ok()) return path.status();
+  catalog->directory_ = *path;
+  if (absl::Status made = MakeDirectories(files, *path); !made.ok()) return made;
+  auto lock = files.LockDirectory(*path);
+  if (!lock.ok()) return lock.status();
+  catalog->lock_ = *std::move(lock);
+  const absl::StatusOr<std::vector<std::string>> names = files.List(*path);
+  if (!names.ok()) return names.status();
+  absl::Status loaded = files.SyncDirectory(*path);  // the last process may have ended before that
+  for (const std::string& name : *names) loaded.Update(catalog->Load(name));
+  if (!loaded.ok()) return loaded;
+  for (const auto& [id, record] : catalog->List()) {
+    const absl::Status finished =
+        record.state == State::kDestroying ? catalog->Destroy(id) : absl::OkStatus();
+    LOG_IF(WARNING, !finished.ok())
+        << "cannot finish destroying " << NameOfGroup(id) << ": " << finished;
+  }
+  return catalog;
+}
+
+std::string GroupCatalog::PathOf(ClusterId id, State state) const {
+  return absl::StrCat(directory_, "/", static_cast<uint64_t>(id), ".",
+                      kGroupStateNames.at(static_cast<size_t>(state)));
+}
+
+absl::Status GroupCatalog::Load(const std::string& name) {
+  const std::pair<absl::string_view, absl::string_view> parts =
+      absl::StrSplit(name, absl::MaxSplits('.', 1));
+  const auto* const state = std::ranges::find(kGroupStateNames, parts.second);
+  uint64_t id = 0;
+  if (state == kGroupStateNames.end() || !absl::SimpleAtoi(parts.first, &id))
+    return absl::OkStatus();
+  const std::string path = absl::StrCat(directory_, "/", name);
+  const auto file = files_.Open(path, OpenMode::kReadOnly);
+  if (!file.ok()) return file.status();
+  std::string text(kMaxGroupRecordBytes, '\0');
+  const absl::StatusOr<size_t> size = (*file)->Read(0, absl::MakeSpan(text));
+  if (!size.ok()) return size.status();
+  std::optional<Record> record = DecodeGroupRecord(absl::string_view(text).substr(0, *size));
+  if (!record.has_value() || records_.contains(ClusterId{id}))
+    return absl::DataLossError(
+        absl::StrCat("the group record ", path, " is corrupt or a duplicate"));
+  record->state = static_cast<State>(state - kGroupStateNames.begin());
+  records_[ClusterId{id}] = *std::move(record);
+  return absl::OkStatus();
+}
+
+std::map<ClusterId, GroupCatalog::Record> GroupCatalog::List() const {
+  const std::lock_guard lock(mutex_);
+  return records_;
+}
+
+absl::StatusOr<GroupCatalog::Record> GroupCatalog::Find(ClusterId id) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = records_.find(id);
+  if (found == records_.end())
+    return absl::NotFoundError(NameOfGroup(id) + " is not in the catalog");
+  return found->second;
+}
+
+absl::StatusOr<GroupCatalog::Record> GroupCatalog::Admit(ClusterId id, Record wanted) const {
+  std::error_code error;
+  wanted.directory = std::filesystem::absolute(wanted.directory, error);
+  if (error) return absl::InvalidArgumentError("directory: " + error.message());
+  const State state = Find(id).value_or(Record{}).state;
+  if (state == State::kDestroying)
+    return absl::FailedPreconditionError(NameOfGroup(id) +
+                                         " is only partly destroyed; destroy it again");
+  if (state == State::kDestroyed && !wanted.voters.empty())
+    return absl::FailedPreconditionError(
+        NameOfGroup(id) + " was destroyed here; to join it again, add it without voters");
+  if (state != State::kActive) wanted = {.state = State::kRejoined, .directory = wanted.directory};
+  const std::lock_guard lock(mutex_);
+  for (const auto& [other, record] : records_) {
+    if (other != id && record.state != State::kDestroyed && record.directory == wanted.directory)
+      return absl::FailedPreconditionError(
+          absl::StrCat(wanted.directory, " belongs to ", NameOfGroup(other)));
+  }
+  return wanted;
+}
+
+absl::StatusOr<GroupCatalog::Record> GroupCatalog::FindIntact(ClusterId id) {
+  absl::StatusOr<Record> record = Find(id);
+  if (!record.ok()) return record;
+  if (record->is_tombstone())
+    return absl::FailedPreconditionError(NameOfGroup(id) + " was destroyed here");
+  const absl::StatusOr<std::vector<std::string>> names = files_.List(record->directory + "/wal");
+  if (names.ok() && ListSegments(*names).last > 0) return record;
+  if (!names.ok() && !absl::IsNotFound(names.status())) return names.status();
+  return absl::DataLossError(absl::StrCat("the log of ", NameOfGroup(id), " is missing from ",
+                                          record->directory, "; check that its disk is mounted"));
+}
+
+absl::Status GroupCatalog::WriteFile(const std::string& path, const Record& record) {
+  const std::string temporary = path + ".tmp";
+  const auto file = files_.Open(temporary, OpenMode::kCreate);
+  absl::Status status = file.ok() ? (*file)->Write(0, EncodeGroupRecord(record)) : file.status();
+  if (status.ok()) status = (*file)->SyncData();
+  return status.ok() ? files_.Rename({.from = temporary, .to = path}) : status;
+}
+
+absl::Status GroupCatalog::Put(ClusterId id, const Record& record) {
+  const Record old = Find(id).value_or(Record{});
+  absl::Status status;
+  if (old.voters != record.voters || old.directory != record.directory)
+    status = WriteFile(PathOf(id, old.state), record);
+  if (status.ok() && old.state != record.state)
+    status = files_.Rename({.from = PathOf(id, old.state), .to = PathOf(id, record.state)});
+  if (!status.ok()) return status;
+  {
+    const std::lock_guard lock(mutex_);
+    records_[id] = record;
+  }
+  return files_.SyncDirectory(directory_);
+}
+
+// The path may lead to another replica's data by now. Returns null if there is no log.
+absl::StatusOr<std::unique_ptr<DirectoryLock>> GroupCatalog::LockOwnLog(
+    ClusterId id, const std::string& directory) {
+  const std::string path = directory + "/wal";
+  if (absl::IsNotFound(files_.List(path).status())) return nullptr;
+  absl::StatusOr<std::unique_ptr<DirectoryLock>> lock = files_.LockDirectory(path);
+  if (!lock.ok()) return lock;
+  const absl::StatusOr<InspectedWal> log =
+      InspectWal(files_, memory::BufferPool::Default(), path, nullptr);
+  if (absl::IsNotFound(log.status())) return lock;
+  if (!log.ok()) return log.status();
+  if (log->cluster == id && log->replica == self_) return lock;
+  return absl::FailedPreconditionError(
+      absl::StrCat("the log in ", directory, " does not show that it belongs to ", NameOfGroup(id),
+                   "; move it away, and destroy the group again"));
+}
+
+absl::Status GroupCatalog::Destroy(ClusterId id) {
+  absl::StatusOr<Record> record = Find(id);
+  if (!record.ok() || record->state == State::kDestroyed) return record.status();
+  const auto lock = LockOwnLog(id, record->directory);
+  if (!lock.ok()) return lock.status();
+  record->state = State::kDestroying;
+  absl::Status status = Put(id, *record);
+  if (status.ok()) status = DeleteReplicaFiles(files_, record->directory);
+  record->state = State::kDestroyed;
+  return status.ok() ? Put(id, *record) : status;
+}
+
+}  // namespace blixard::raft

@@ -1,0 +1,107 @@
+// Transfers leadership when another voter should lead: because this replica has no disk space, has
+// a slow disk or is stopping, or to spread the leaders of many groups over their processes.
+//
+// A leader reviews its state once per election timeout. If it has a reason, it polls the voters for
+// their Fitness, and chooses when all have answered or a third of that timeout has passed.
+#ifndef BLIXARD_RAFT_RUNTIME_REPLICA_SUCCESSION_H_
+#define BLIXARD_RAFT_RUNTIME_REPLICA_SUCCESSION_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "raft/core/raw_node.h"
+#include "raft/runtime/replica/leader_counts.h"
+#include "raft/runtime/replica/peer_note.h"
+#include "raft/runtime/replica/successor.h"
+#include "raft/runtime/replica_config.h"
+#include "raft/runtime/transport.h"
+
+namespace blixard::raft {
+
+// Deterministic. Not thread-safe. A poll does not allocate unless the group has grown.
+class Succession {
+ public:
+  // After handing over because of a slow disk, a replica does not do so again for this long, and
+  // takes no leadership for balance. So disks that are slow by turns do not pass it back and forth.
+  static constexpr absl::Duration kSlowDiskCooldown = absl::Minutes(10);
+
+  struct Options {
+    std::function<uint64_t()> spare_bytes = nullptr;  // of the disk, as in Fitness; null: unlimited
+    LeaderCounts* counts = nullptr;  // of the process; null: it has only this group
+    bool balances = false;           // needs `counts`
+  };
+
+  // `node`, `transport` and the counts outlive it.
+  Succession(const ReplicaConfig& config, RawNode& node, Transport& transport, Options options);
+
+  void Tick();
+  void OnNote(const PeerNote& note);
+  void OnWrite(uint64_t duration_ns) {
+    write_sum_ns_ += duration_ns;
+    ++writes_;
+  }
+  // Call it whenever the node's term, role or leader has changed.
+  void OnLeadershipChange();
+  void set_lacks_space(bool lacks_space) { lacks_space_ = lacks_space; }
+  void set_stalled(bool is_stalled) { is_stalled_ = is_stalled; }
+
+  // Hands over now, and refuses leadership from now on.
+  void PrepareToStop();
+  // Whether a poll or a transfer is in progress.
+  bool is_handing_over() const {
+    return reason_ != TransferReason::kNone ||
+           (successor_ != kNoReplica && (leads() || node_.leader() == kNoReplica));
+  }
+  // Withdraws the replica from the counts. No other call may follow.
+  void End();
+
+ private:
+  bool leads() const { return node_.role() == Role::kLeader; }
+  Fitness Describe() const;
+  void Review();
+  bool IsBalanceDue();
+  void Poll(TransferReason reason);
+  void Decide();
+  ReplicaId FindSilentVoter() const;
+  bool HasBeenSlowForLong(ReplicaId faster);
+  void SetSuccessor(ReplicaId successor);
+  void SetCounted(bool is_counted);
+
+  RawNode& node_;
+  Transport& transport_;
+  const Options options_;
+  const uint64_t slow_disk_ticks_;
+  const uint64_t cooldown_ticks_;
+  uint64_t now_ = 0;  // in ticks, like the other times
+
+  bool lacks_space_ = false;
+  uint32_t reviews_without_space_ = 0;
+  bool is_stalled_ = false;
+  bool is_stopping_ = false;
+
+  uint64_t write_sum_ns_ = 0;  // since the last review
+  uint64_t writes_ = 0;
+  uint64_t write_ns_ = 0;  // the last mean
+  std::optional<uint64_t> slow_since_;
+  uint64_t cooldown_until_ = 0;
+
+  uint64_t replicating_voters_ = 0;  // a bit for each, at the last review
+  uint64_t unchanged_reviews_ = 0;
+
+  TransferReason reason_ = TransferReason::kNone;  // of the poll in progress
+  uint64_t polled_at_ = 0;
+  size_t asked_ = 0;
+  std::vector<Fitness> answers_;
+
+  ReplicaId successor_ = kNoReplica;
+  uint64_t transfer_until_ = 0;
+  bool is_counted_ = false;
+};
+
+}  // namespace blixard::raft
+
+#endif  // BLIXARD_RAFT_RUNTIME_REPLICA_SUCCESSION_H_

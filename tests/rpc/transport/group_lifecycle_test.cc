@@ -1,0 +1,289 @@
+// Founding, moving, destroying and handing over the groups of MultiRaft processes on loopback.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
+#include "absl/time/clock.h"
+#include "raft/runtime/blocking_calls.h"
+#include "rpc/net/tcp_socket.h"
+#include "rpc/transport/multi_raft.h"
+#include "tests/raft/runtime/replica_group.h"
+#include "tests/raft/storage/volatile_directory.h"
+
+namespace blixard::rpc {
+namespace {
+
+class GroupLifecycleTest : public testing::Test {
+ protected:
+  using Code = absl::StatusCode;
+  using State = MultiRaft::GroupInfo::State;
+  using enum raft::MemberChangeType;
+  static constexpr raft::ClusterId kShard{1};
+
+  struct Shard final : raft::LeadershipListener {
+    void OnLeadershipChange(const raft::LeadershipEvent& event) override { on_leadership(event); }
+    void OnRemoved() override { is_removed = true; }
+
+    std::function<void(const raft::LeadershipEvent&)> on_leadership;
+    std::function<void()> on_apply = [] {};
+    raft::JournalStateMachine state{0, [this](raft::Callback) { on_apply(); }};
+    std::atomic<bool> is_removed = false;
+  };
+
+  ~GroupLifecycleTest() override {
+    for (auto& [id, host] : hosts_) host->Stop();
+  }
+
+  static void Await(const std::function<bool()>& holds) {
+    raft::ReplicaGroup::Await(holds, "a condition");
+  }
+
+  // The first three are the founders.
+  void StartAll(uint64_t count) {
+    std::vector<TcpSocket> held;
+    for (uint64_t id = 1; id <= count; ++id) {
+      options_.addresses[raft::ReplicaId{id}] =
+          held.emplace_back(TcpSocket::Listen("127.0.0.1:0").value()).LocalAddress();
+      if (id <= 3) config_.voters.push_back(raft::ReplicaId{id});
+    }
+    held.clear();
+    for (uint64_t id = 1; id <= count; ++id) Restart(id);
+  }
+
+  void Restart(uint64_t host) {
+    hosts_.erase(host);
+    options_.self = raft::ReplicaId{host};
+    options_.catalog_directory = absl::StrCat(directory_.path(), "/catalog", host);
+    hosts_[host] = MultiRaft::Start(options_).value();
+  }
+
+  std::string Path(uint64_t host, raft::ClusterId group = kShard) const {
+    return absl::StrCat(directory_.path(), "/", host, "-", static_cast<uint64_t>(group));
+  }
+
+  Code Add(uint64_t host, raft::ClusterId group = kShard,
+           decltype(&MultiRaft::AddGroup) call = &MultiRaft::AddGroup) {
+    config_.cluster = group;
+    config_.id = raft::ReplicaId{host};
+    Shard& shard = shards_[host].emplace_back();
+    shard.on_leadership = on_leadership_;
+    return (*hosts_[host].*call)(config_, {.directory = Path(host, group), .reserve_bytes = 0},
+                                 {.state_machine = shard.state, .leadership = &shard}, nullptr)
+        .status()
+        .code();
+  }
+  Code Reopen(uint64_t host) { return Add(host, kShard, &MultiRaft::ReopenGroup); }
+
+  std::shared_ptr<raft::Replica> At(uint64_t host, raft::ClusterId group = kShard) const {
+    return hosts_.at(host)->FindGroup(group);
+  }
+
+  void AtAnyHost(const std::function<bool(raft::Replica&)>& call) const {
+    Await([&] {
+      return std::ranges::any_of(
+          hosts_, [&](const auto& host) { return At(host.first) && call(*At(host.first)); });
+    });
+  }
+  void Write() const {
+    AtAnyHost([](raft::Replica& replica) { return raft::ProposeAndWait(replica, "x").ok(); });
+  }
+  void Change(const raft::ConfigurationChange& change) const {
+    AtAnyHost(
+        [&](raft::Replica& replica) { return raft::ChangeMembersAndWait(replica, change).ok(); });
+  }
+  void Found(const std::vector<uint64_t>& hosts) {
+    for (const uint64_t host : hosts) ASSERT_EQ(Add(host), Code::kOk);
+    Write();
+  }
+
+  void AddThirty(uint64_t host) {
+    for (uint64_t group = 1; group <= 30; ++group)
+      ASSERT_EQ(Add(host, raft::ClusterId{group}), Code::kOk);
+  }
+  int64_t CountLeaders(uint64_t host) const {
+    return std::ranges::count_if(hosts_.at(host)->ListGroups(), [&](const auto& group) {
+      return At(host, group.id)->leader() == raft::ReplicaId{host};
+    });
+  }
+
+  const VolatileDirectory directory_;
+  MultiRaftOptions options_ = {.fleet = raft::ClusterId{9}};
+  raft::ReplicaConfig config_ = {.tick = absl::Milliseconds(10), .election_ticks = 25};
+  std::function<void(const raft::LeadershipEvent&)> on_leadership_ = [](const auto&) {};
+  std::map<uint64_t, std::deque<Shard>> shards_;
+  std::map<uint64_t, std::unique_ptr<MultiRaft>> hosts_;
+};
+
+TEST_F(GroupLifecycleTest, RecreatedGroupRejectsAStaleReplica) {
+  StartAll(3);
+  Found({1, 2, 3});
+  for (int i = 0; i < 20; ++i) Write();
+  Await([&] { return raft::AwaitReadable(*At(3)).ok(); });
+  for (const auto& [id, host] : hosts_) ASSERT_TRUE(host->RemoveGroup(kShard).ok());
+  for (const uint64_t host : {1, 2}) std::filesystem::remove_all(Path(host));
+  Found({1, 2});
+  for (const uint64_t host : {1, 2}) Restart(host);
+  for (const uint64_t host : {2, 3}) ASSERT_EQ(Reopen(host), Code::kOk);
+  Await([&] { return At(3)->Status().node.campaigns >= 3 || At(3)->leader() != raft::kNoReplica; });
+  EXPECT_FALSE(raft::AwaitReadable(*At(3)).ok());
+  EXPECT_EQ(At(2)->leader(), raft::kNoReplica);
+}
+
+TEST_F(GroupLifecycleTest, ListenerFindsTheStateOfItsEvent) {
+  StartAll(1);
+  absl::Notification leads;
+  on_leadership_ = [&](const raft::LeadershipEvent& event) {
+    if (event.role != raft::Role::kLeader) return;
+    EXPECT_EQ(At(1)->leader(), event.leader);
+    leads.Notify();
+  };
+  Found({1});
+  leads.WaitForNotification();
+}
+
+TEST_F(GroupLifecycleTest, CallbackCannotTakeTheLastSharedThreadByWaiting) {
+  options_.apply_threads = 1;
+  StartAll(1);
+  ASSERT_EQ(Add(1, raft::ClusterId{2}), Code::kOk);
+  const auto other = At(1, raft::ClusterId{2});
+  Await([&] { return raft::AwaitReadable(*other).ok(); });
+  const auto wait = [other] {
+    EXPECT_EQ(raft::ProposeAndWait(*other, "x").status().code(), Code::kFailedPrecondition);
+    EXPECT_EQ(raft::AwaitReadable(*other).code(), Code::kFailedPrecondition);
+  };
+  on_leadership_ = [wait](const raft::LeadershipEvent& event) {
+    if (event.role == raft::Role::kLeader) wait();
+  };
+  ASSERT_EQ(Add(1), Code::kOk);
+  shards_[1].back().on_apply = wait;
+  Write();
+}
+
+TEST_F(GroupLifecycleTest, RemovedMembersAreToldAlsoAfterBeingDown) {
+  StartAll(4);
+  Found({1, 2, 3});
+  config_.voters.clear();
+  ASSERT_EQ(Add(4), Code::kOk);
+  Change({.changes = {{kAddLearner, raft::ReplicaId{4}}}});
+  Await([&] { return raft::AwaitReadable(*At(4)).ok(); });
+  Restart(1);
+  Change({.changes = {{kRemove, raft::ReplicaId{1}}, {kRemove, raft::ReplicaId{4}}}});
+  ASSERT_EQ(Reopen(1), Code::kOk);
+  Await([&] { return shards_[1].back().is_removed && shards_[4].back().is_removed; });
+  EXPECT_FALSE(shards_[2].back().is_removed || shards_[3].back().is_removed);
+  EXPECT_FALSE(At(1)->Status().node.configuration.HasMember(raft::ReplicaId{1}));
+  Change({.changes = {{kAddLearner, raft::ReplicaId{1}}}});
+  Await([&] { return !At(1)->Status().is_removed; });
+}
+
+TEST_F(GroupLifecycleTest, MembershipCallsSkipWhatIsDoneAndRefuseWhatCannotBe) {
+  StartAll(1);
+  Found({1});
+  const auto replica = At(1);
+  const raft::ReplicaId two{2};
+  const raft::ConfigurationChange promote = {.changes = {{kAddVoter, two}}};
+  EXPECT_EQ(raft::ChangeMembersAndWait(*replica, promote).code(), Code::kFailedPrecondition);
+  for (int i = 0; i < 2; ++i)
+    Change({.changes = {{kRemove, raft::ReplicaId{7}}, {kAddLearner, two}}});
+  EXPECT_TRUE(replica->Status().node.configuration.HasLearner(two));
+  EXPECT_EQ(raft::ChangeMembersAndWait(*replica, promote, absl::Milliseconds(50)).code(),
+            Code::kDeadlineExceeded);
+  hosts_[1]->Stop();
+  EXPECT_EQ(raft::ChangeMembersAndWait(*replica, promote).code(), Code::kUnavailable);
+  EXPECT_EQ(raft::TakeLeadershipAndWait(*replica).code(), Code::kUnavailable);
+}
+
+TEST_F(GroupLifecycleTest, DestroyedGroupIsNeverFoundedAgain) {
+  StartAll(1);
+  EXPECT_EQ(Reopen(1), Code::kNotFound);
+  Found({1});
+  Restart(1);
+  EXPECT_EQ(hosts_[1]->ListGroups().at(0).state, State::kClosed);
+  for (int i = 0; i < 2; ++i) ASSERT_EQ(hosts_[1]->DestroyGroup(kShard), absl::OkStatus());
+  EXPECT_FALSE(std::filesystem::exists(Path(1)));
+  Restart(1);
+  EXPECT_EQ(hosts_[1]->ListGroups().at(0).state, State::kDestroyed);
+  EXPECT_EQ(Add(1), Code::kFailedPrecondition);
+  EXPECT_EQ(Reopen(1), Code::kFailedPrecondition);
+  const std::vector<raft::ReplicaId> founders = std::exchange(config_.voters, {});
+  EXPECT_EQ(Add(1), Code::kOk);
+  Restart(1);
+  config_.voters = founders;
+  ASSERT_EQ(Add(1), Code::kOk);
+  EXPECT_TRUE(At(1)->Status().node.configuration.IsEmpty());
+}
+
+TEST_F(GroupLifecycleTest, InterruptedDestructionIsFinishedAndSparesOtherFiles) {
+  StartAll(1);
+  Found({1});
+  hosts_[1]->Stop();
+  std::ofstream(Path(1) + "/notes") << "the owner's";
+  std::filesystem::rename(options_.catalog_directory + "/1.active",
+                          options_.catalog_directory + "/1.destroying");
+  Restart(1);
+  EXPECT_FALSE(std::filesystem::exists(Path(1) + "/wal"));
+  EXPECT_TRUE(std::filesystem::exists(Path(1) + "/notes"));
+  hosts_.clear();
+  std::ofstream(options_.catalog_directory + "/1.destroyed", std::ios::app) << "x";
+  EXPECT_EQ(MultiRaft::Start(options_).status().code(), Code::kDataLoss);
+}
+
+TEST_F(GroupLifecycleTest, CatalogDoesNotTrustAPathAlone) {
+  StartAll(1);
+  Found({1});
+  ASSERT_EQ(Add(1, raft::ClusterId{2}), Code::kOk);
+  Restart(1);
+  std::filesystem::remove_all(Path(1));
+  EXPECT_EQ(Reopen(1), Code::kDataLoss);
+  std::filesystem::rename(Path(1, raft::ClusterId{2}), Path(1));
+  EXPECT_EQ(hosts_[1]->DestroyGroup(kShard).code(), Code::kFailedPrecondition);
+  EXPECT_TRUE(std::filesystem::exists(Path(1) + "/wal"));
+}
+
+TEST_F(GroupLifecycleTest, StopHandsOverAllGroups) {
+  config_.election_ticks = 100'000;  // so no election can stand in for a transfer
+  StartAll(3);
+  for (const uint64_t host : {1, 2, 3}) AddThirty(host);
+  for (const auto& group : hosts_[1]->ListGroups()) {
+    const auto replica = At(1, group.id);
+    Await([&] {
+      if (replica->Status().node.role != raft::Role::kCandidate)
+        replica->Request({.kind = raft::ReplicaRequest::Kind::kCampaign});
+      absl::SleepFor(absl::Milliseconds(10));
+      return raft::ProposeAndWait(*replica, "x").ok();
+    });
+  }
+  hosts_[1]->Stop();
+  Await([&] { return CountLeaders(2) + CountLeaders(3) == 30; });
+}
+
+TEST_F(GroupLifecycleTest, BalanceSpreadsLeadersAmongTheHighestPriority) {
+  options_.balance_leaders = true;
+  StartAll(3);
+  for (const uint64_t host : {1, 2}) AddThirty(host);
+  Await([&] { return CountLeaders(1) == 15 && CountLeaders(2) == 15; });
+  AddThirty(3);
+  Await([&] { return CountLeaders(1) == 10 && CountLeaders(2) == 10 && CountLeaders(3) == 10; });
+  config_.priority = raft::kHighestPriority - 1;
+  for (const uint64_t host : {1, 2}) {
+    Restart(host);
+    AddThirty(host);
+  }
+  Await([&] { return CountLeaders(3) == 30; });
+}
+
+}  // namespace
+}  // namespace blixard::rpc
