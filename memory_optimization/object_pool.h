@@ -3,8 +3,12 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_OBJECT_POOL_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_OBJECT_POOL_H_
 
+#include <concepts>
 #include <cstddef>
+#include <new>
 #include <string_view>
+#include <type_traits>
+#include <utility>
 
 #include "memory_optimization/pool_config.h"
 #include "memory_optimization/pools/call_site.h"
@@ -16,6 +20,9 @@ namespace blixard::memory {
 // The policy run on release, before the object waits for its next user: T::Reset() where there is
 // one, else T::Clear(), else nothing. A policy of your own is a type with a static Reset(T&); it
 // must leave no trace of the last user. An object whose policy throws is destroyed instead.
+//
+// Standard containers have neither method, so they keep their content. To clear them, use
+// ClearKeepingCapacity (vector_pool.h).
 struct ResetOrClear {
   template <class T>
   static void Reset(T& object) noexcept(IsNoexcept<T>()) {
@@ -40,8 +47,8 @@ struct ResetOrClear {
 };
 
 // Thread-safe; objects may be released on any thread, at any time: from destructors of thread-local
-// and static objects too. T is default-constructible. What becomes of objects that are out when the
-// pool is destroyed says PoolConfig::on_leak. Misuse: pool_checks.h.
+// and static objects too. PoolConfig::on_leak decides what happens to objects that are still in use
+// when the pool is destroyed. Misuse: pool_checks.h.
 //
 // Acquire and release on one thread are plain loads and stores, no atomic read-modify-write; at
 // most kSlots + 1 objects wait with each thread, the others in a depot behind a mutex.
@@ -51,14 +58,22 @@ class ObjectPool final {
   using Site = CallSite;
 
   explicit ObjectPool(std::string_view name, const PoolConfig& config = {})
-      : core_(new Core(name, config)), key_(core_->key()) {}
+      : core_(new Core(name, config, &Core::ConstructDefault)), key_(core_->key()) {}
+  // Builds each object with `factory()`, so T needs no default, copy or move constructor. Acquire
+  // and Warm call the factory without a lock, possibly on several threads at once.
+  template <std::copy_constructible Factory>
+    requires std::same_as<std::invoke_result_t<const Factory&>, T>
+  ObjectPool(std::string_view name, const PoolConfig& config, Factory factory)
+      : core_(new Core(name, config,
+                       [make = std::move(factory)](void* place) { return new (place) T(make()); })),
+        key_(core_->key()) {}
   ~ObjectPool() { core_->Unref(); }
   ObjectPool(const ObjectPool&) = delete;
   ObjectPool& operator=(const ObjectPool&) = delete;
 
-  // An object in the state its policy left it in (fresh ones: default-constructed). Empty guard:
-  // exhausted, see OnExhausted. Allocates only when it builds; what T's constructor or operator new
-  // throws passes through, and the pool is as before.
+  // An object in the state its policy left it in, or a newly built one. Empty guard: exhausted, see
+  // OnExhausted. Allocates only when it builds. An exception from the factory, T's constructor or
+  // operator new passes through and leaves the pool unchanged.
   Pooled<T, Policy> Acquire(Site site = Site::current()) { return Pooled<T, Policy>(Take(site)); }
   // The same for a guard that may outlive the pool. Costs two atomic increments more.
   OwnedPooled<T, Policy> AcquireOwned(Site site = Site::current()) {

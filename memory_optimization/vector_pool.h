@@ -11,20 +11,34 @@
 
 namespace blixard::memory {
 
-// The policy: empty on return, and back to no capacity at all when the last user needed more than
-// `kMaxRetainedBytes`, so that one giant does not stay in memory for ever. For vectors and strings.
-template <size_t kMaxRetainedBytes>
+inline constexpr size_t kVectorRetainedBytes = size_t{64} << 10;
+
+// The release policy for standard containers: calls clear(), and frees a capacity or bucket array
+// above `kMaxRetainedBytes`, so that one large use does not hold memory forever.
+template <size_t kMaxRetainedBytes = kVectorRetainedBytes>
 struct ClearKeepingCapacity {
   template <class Container>
   static void Reset(Container& container) {
     container.clear();
-    if (container.capacity() > kMaxRetainedBytes / sizeof(typename Container::value_type)) {
+    if constexpr (requires { container.capacity(); }) {
+      if (container.capacity() > kMaxRetainedBytes / sizeof(typename Container::value_type)) {
+        FreeCapacity(container);
+      }
+    } else if constexpr (requires { container.bucket_count(); }) {
+      if (container.bucket_count() > kMaxRetainedBytes / sizeof(void*)) container.rehash(0);
+    }
+  }
+
+ private:
+  template <class Container>
+  static void FreeCapacity(Container& container) {
+    if constexpr (requires { container.shrink_to_fit(); }) {
+      container.shrink_to_fit();  // keeps an allocator that a factory chose
+    } else {
       Container().swap(container);
     }
   }
 };
-
-inline constexpr size_t kVectorRetainedBytes = size_t{64} << 10;
 
 // An ObjectPool of vectors: `VectorPool<NodeId> pool("candidates", {.max_size = 64});` and
 // `PooledVector<NodeId> list = pool.Acquire();`. What waits in it is at most max_size times

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
+#include <functional>
 #include <memory>
 #include <new>
 #include <string>
@@ -40,9 +41,14 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
     Magazine* magazine = nullptr;
   };
 
-  ObjectPoolCore(std::string_view name, const PoolConfig& config)
+  // Constructs a T at `place`.
+  using Constructor = std::function<T*(void* place)>;
+  static T* ConstructDefault(void* place) { return new (place) T(); }
+
+  ObjectPoolCore(std::string_view name, const PoolConfig& config, Constructor construct)
       : name_(name),
         config_(Checked(name, config)),
+        construct_(std::move(construct)),
         is_recorded_(kCheckedPools || config.record_call_sites || MemoryToolWatches()),
         depot_(DepotOptions()) {
     if (is_recorded_) AnnouncePool(this);
@@ -258,7 +264,7 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
     std::unique_ptr<void, Memory> memory(
         ::operator new(ObjectBytes(), std::align_val_t{kAlignment}));
     char* place = static_cast<char*>(memory.get()) + (is_recorded_ ? kRecordedOffset : kOffset);
-    T* object = new (place) T();
+    T* object = construct_(place);
     auto* header = new (HeaderOf(object)) ObjectHeader{.pool = this};
     if (is_recorded_) {
       records_.Add(new (RecordOf(object)) ObjectRecord({.pool = this,
@@ -341,6 +347,7 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
 
   const std::string name_;
   const PoolConfig config_;
+  const Constructor construct_;
   const bool is_recorded_;
   ObjectRecords records_;
   std::atomic<size_t> references_ = 1;

@@ -371,5 +371,32 @@ TEST(ObjectPoolDeathTest, ImpossibleConfigurationsAreNamed) {
                "object pool \"upside\": min_size");
 }
 
+struct Immovable {
+  explicit Immovable(int value) : value(value) {}
+  Immovable(Immovable&&) = delete;
+  int value;
+};
+
+TEST(ObjectPoolTest, FactoryBuildsTypesWithoutDefaultConstructor) {
+  int built = 0;
+  ObjectPool<Immovable> pool("factory", {.min_size = 1}, [&] { return Immovable(++built); });
+  pool.Warm();
+  EXPECT_EQ(built, 1);
+  const auto first = pool.Acquire();
+  EXPECT_EQ(first->value, 1);
+  EXPECT_EQ(pool.Acquire()->value, 2);
+  EXPECT_EQ(pool.AcquireOwned()->value, 2);
+}
+
+TEST(ObjectPoolTest, ThrowingFactoryLeavesThePoolUnchanged) {
+  bool fails = true;
+  ObjectPool<Immovable> pool("factory", {.max_size = 1}, [&] {
+    if (std::exchange(fails, false)) throw std::runtime_error("no connection");
+    return Immovable(1);
+  });
+  EXPECT_THROW((void)pool.Acquire(), std::runtime_error);
+  EXPECT_TRUE(pool.Acquire());
+}
+
 }  // namespace
 }  // namespace blixard::memory

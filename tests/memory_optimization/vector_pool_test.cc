@@ -2,8 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
+#include <map>
 #include <memory>
+#include <memory_resource>
 #include <string>
+#include <unordered_set>
 
 #include "memory_optimization/expect_allocations.h"
 
@@ -59,6 +63,36 @@ TEST(VectorPoolTest, SteadyUseAllocatesNothing) {
   };
   use();
   EXPECT_ALLOCATIONS(0, { use(); });
+}
+
+TEST(VectorPoolTest, ContainersAreClearedOnlyWithThePolicy) {
+  const auto check = []<class T>(const T& content) {
+    ObjectPool<T> keeping("keeping");
+    ObjectPool<T, ClearKeepingCapacity<>> clearing("clearing");
+    *keeping.Acquire() = *clearing.Acquire() = content;
+    EXPECT_TRUE(*keeping.Acquire() == content);
+    EXPECT_TRUE(clearing.Acquire()->empty());
+  };
+  check(std::string("token"));
+  check(std::deque<int>{1});
+  check(std::map<int, int>{{1, 2}});
+}
+
+TEST(VectorPoolTest, BucketsAboveTheCapAreFreed) {
+  ObjectPool<std::unordered_set<int>, ClearKeepingCapacity<>> pool("sets");
+  pool.Acquire()->reserve(100);
+  EXPECT_GE(pool.Acquire()->bucket_count(), 100U);
+  pool.Acquire()->reserve(100'000);
+  EXPECT_LT(pool.Acquire()->bucket_count(), 100U);
+}
+
+TEST(VectorPoolTest, CapacityReturnsToTheFactorysAllocator) {
+  std::pmr::unsynchronized_pool_resource resource;
+  ObjectPool<std::pmr::vector<int>, ClearKeepingCapacity<16>> pool(
+      "pmr", {}, [&] { return std::pmr::vector<int>(&resource); });
+  pool.Acquire()->resize(100);
+  EXPECT_EQ(pool.Acquire()->capacity(), 0U);
+  EXPECT_EQ(pool.Acquire()->get_allocator().resource(), &resource);
 }
 
 }  // namespace
