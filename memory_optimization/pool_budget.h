@@ -48,17 +48,22 @@ class SettablePoolSize {
 
   // kInvalidArgument: out of range. kFailedPrecondition: the pool was built with another size.
   absl::Status Set(size_t objects);
-  size_t objects() const { return state_.load(std::memory_order_relaxed) & ~kIsFinal; }
+  size_t objects() const { return state_.load(std::memory_order_relaxed) & (kIsFinal - 1); }
 
-  // Makes the size final, and returns the configuration of the pool.
+  // Sets the minimum, and makes both sizes final. kInvalidArgument: above objects().
+  // kFailedPrecondition: the pool was built with another minimum.
+  absl::Status SetMinimum(size_t min_size);
+
+  // Makes both sizes final, and returns the configuration of the pool. `min_size` is the default.
   PoolConfig Finalize(size_t min_size);
 
  private:
   static constexpr size_t kMaxObjects = size_t{1} << 30;
   static constexpr size_t kIsFinal = size_t{1} << 31;
+  static constexpr int kMinimumShift = 32;
 
   const std::string_view pool_;
-  std::atomic<size_t> state_;
+  std::atomic<size_t> state_;  // from the lowest bit: the size, kIsFinal, the minimum
 };
 
 }  // namespace internal

@@ -10,6 +10,7 @@
 #include "memory_optimization/arc_cache.h"
 #include "memory_optimization/headroom.h"
 #include "memory_optimization/intern.h"
+#include "memory_optimization/pool_registry.h"
 #include "memory_optimization/small_vec.h"
 #include "raft/runtime/raft_proposal.h"
 #include "scheduler/core/vm_config.h"
@@ -56,6 +57,7 @@ int main() {
   // Before the first use of each pool.
   CHECK(raft::SetProposalPoolSize(kPoolSize).ok());
   CHECK(scheduler::SetVmConfigPoolSize(kPoolSize).ok());
+  CHECK(scheduler::SetVmConfigPoolMinSize(8).ok());  // built now, and never trimmed
 
   Images images({.name = "images", .max_entries = 100});
   std::vector<Vm> vms;
@@ -70,4 +72,9 @@ int main() {
   CheckLimit(raft::AcquireRaftProposal);
   CheckLimit(scheduler::AcquireVmConfig);
   CHECK(!raft::SetProposalPoolSize(2 * kPoolSize).ok()) << "too late";
+
+  memory::PoolRegistry::Global().TrimIdle();  // after a burst
+  memory::PoolRegistry::Global().ForEach([](auto name, const memory::PoolStats& stats) {
+    CHECK(name != "vm_config" || stats.idle == 8);
+  });
 }

@@ -42,9 +42,26 @@ absl::Status internal::SettablePoolSize::Set(size_t objects) {
                    this->objects(), "; set its size before the first use"));
 }
 
+absl::Status internal::SettablePoolSize::SetMinimum(size_t min_size) {
+  if (min_size > objects()) {
+    return absl::InvalidArgumentError(absl::StrCat("minimum size of pool \"", std::string(pool_),
+                                                   "\": want 0 to ", objects(), ", got ",
+                                                   min_size));
+  }
+  const size_t actual = Finalize(min_size).min_size;
+  if (actual == min_size) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("pool \"", std::string(pool_), "\" is already in use with minimum size ", actual,
+                   "; set its minimum before the first use"));
+}
+
 PoolConfig internal::SettablePoolSize::Finalize(size_t min_size) {
-  const size_t objects = state_.fetch_or(kIsFinal) & ~kIsFinal;
-  return {.min_size = std::min(min_size, objects), .max_size = objects};
+  size_t state = state_.load();
+  while ((state & kIsFinal) == 0) {
+    const size_t finalized = state | kIsFinal | std::min(min_size, state) << kMinimumShift;
+    if (state_.compare_exchange_weak(state, finalized)) state = finalized;
+  }
+  return {.min_size = state >> kMinimumShift, .max_size = objects()};
 }
 
 std::string PrintPoolBudgets(std::span<const PoolBudget> budgets) {

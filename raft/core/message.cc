@@ -5,7 +5,10 @@
 namespace blixard::raft {
 
 void Message::Reset() {
-  std::vector<Entry> kept = std::move(entries);
+  // Only a follower that catches up gets more, and a pooled message must not keep that capacity.
+  constexpr size_t kMaxKeptEntries = 4096;
+  std::vector<Entry> kept;
+  if (entries.capacity() <= kMaxKeptEntries) kept = std::move(entries);
   kept.clear();
   *this = Message{};
   entries = std::move(kept);

@@ -62,8 +62,12 @@ inline constexpr size_t kMaxLiveProposals = kProposalBudget.Total();
 memory::Pooled<RaftProposal> AcquireRaftProposal();
 
 // Replaces the pool's default size. Thread-safe. kInvalidArgument: not 1 to 2^30.
-// kFailedPrecondition: after the first AcquireRaftProposal.
+// kFailedPrecondition: after the pool's first use.
 absl::Status SetProposalPoolSize(size_t proposals);
+
+// Builds this many proposals now, and makes TrimIdle keep as many. Counts as the pool's first use.
+// Thread-safe. kInvalidArgument: above the pool's size. kFailedPrecondition: after the first use.
+absl::Status SetProposalPoolMinSize(size_t proposals);
 
 }  // namespace blixard::raft
 

@@ -137,6 +137,10 @@ class Replica : public MessageReceiver {
 inline constexpr size_t kMaxLiveMessages = kMessageBudget.Total();
 memory::Pooled<Message> AcquireMessage();
 
+// Builds this many messages now, and makes TrimIdle keep as many. Counts as the pool's first use.
+// Thread-safe. kInvalidArgument: above the pool's size. kFailedPrecondition: after the first use.
+absl::Status SetMessagePoolMinSize(size_t messages);
+
 }  // namespace blixard::raft
 
 #endif  // BLIXARD_RAFT_RUNTIME_REPLICA_H_

@@ -5,6 +5,43 @@ namespace {
 
 constinit memory::internal::SettablePoolSize vm_config_pool_size(kVmConfigBudget);
 
+constexpr size_t kMaxKeptConfigBytes = size_t{128} << 10;
+
+// The heap memory that a value owns, including unused capacity.
+struct HeapBytes {
+  static size_t Sum(const auto&... values) { return (Of(values) + ...); }
+
+  static size_t Of(const std::string& text) {
+    return text.capacity() > std::string().capacity() ? text.capacity() : 0;
+  }
+  template <class T>
+  static size_t Of(const std::vector<T>& elements) {
+    size_t bytes = elements.capacity() * sizeof(T);
+    for (const T& element : elements) bytes += Of(element);
+    return bytes;
+  }
+  static size_t Of(const Label& label) { return Sum(label.key, label.value); }
+  static size_t Of(const NamedAmount& amount) { return Of(amount.name); }
+  static size_t Of(const LabelExpression& match) { return Sum(match.key, match.values); }
+  static size_t Of(const Preference& preference) { return Of(preference.expression); }
+  static size_t Of(const Toleration& toleration) { return Sum(toleration.key, toleration.value); }
+  static size_t Of(const VmSpec& vm) {
+    return Sum(vm.others, vm.devices.models, vm.required, vm.preferred, vm.tolerations, vm.policy,
+               vm.alternatives, vm.pools, vm.storage_pool);
+  }
+  static size_t Of(const VmConfig& config) {
+    return Sum(config.name, config.spec, config.tenant, config.groups, config.labels, config.node) +
+           std::apply([](const auto&... spares) { return Sum(spares...); }, config.spare);
+  }
+};
+
+memory::ObjectPool<VmConfig>& VmConfigPool() {
+  // Never destroyed: static objects of other files may hold some until the end.
+  static auto& pool = *new memory::ObjectPool<VmConfig>(
+      kVmConfigBudget.pool, vm_config_pool_size.Finalize(/*min_size=*/64));
+  return pool;
+}
+
 }  // namespace
 
 void VmConfig::SetSpec(const VmSpec& from) {
@@ -40,6 +77,8 @@ void VmConfig::Reset() noexcept {
   resources = spec.resources = {};
   const VmSpec unconstrained;
   if (spec != unconstrained) SetSpec(unconstrained);
+  // Plain assignment would keep the capacity of the strings.
+  if (HeapBytes::Of(*this) > kMaxKeptConfigBytes) std::ignore = std::exchange(*this, VmConfig{});
 }
 
 memory::Pooled<VmConfig> internal::AcquireScratchVmConfig() {
@@ -51,11 +90,12 @@ memory::Pooled<VmConfig> internal::AcquireScratchVmConfig() {
 
 absl::Status SetVmConfigPoolSize(size_t objects) { return vm_config_pool_size.Set(objects); }
 
-memory::Pooled<VmConfig> AcquireVmConfig() {
-  // Never destroyed: static objects of other files may hold some until the end.
-  static auto& pool = *new memory::ObjectPool<VmConfig>(
-      kVmConfigBudget.pool, vm_config_pool_size.Finalize(/*min_size=*/64));
-  return pool.Acquire();
+absl::Status SetVmConfigPoolMinSize(size_t objects) {
+  absl::Status status = vm_config_pool_size.SetMinimum(objects);
+  if (status.ok()) VmConfigPool().Warm();
+  return status;
 }
+
+memory::Pooled<VmConfig> AcquireVmConfig() { return VmConfigPool().Acquire(); }
 
 }  // namespace blixard::scheduler

@@ -1,4 +1,5 @@
 // A whole decoded VM request. It is pooled and keeps its capacity, so decoding does not allocate.
+// Scheduler::PlaceConfig places it.
 #ifndef BLIXARD_SCHEDULER_MODEL_VM_CONFIG_H_
 #define BLIXARD_SCHEDULER_MODEL_VM_CONFIG_H_
 
@@ -63,6 +64,7 @@ struct VmConfig {
   // Sets `spec` and `resources`, reusing memory.
   void SetSpec(const VmSpec& from);
 
+  // Clears all fields. Keeps their memory, unless it exceeds 128 KiB in total.
   void Reset() noexcept;
 };
 
@@ -75,8 +77,12 @@ inline constexpr memory::PoolBudget kVmConfigBudget{.pool = "vm_config", .limits
 memory::Pooled<VmConfig> AcquireVmConfig();
 
 // Replaces the pool's default size, kVmConfigBudget.Total(). Thread-safe. kInvalidArgument: not 1
-// to 2^30. kFailedPrecondition: after the first AcquireVmConfig.
+// to 2^30. kFailedPrecondition: after the pool's first use.
 absl::Status SetVmConfigPoolSize(size_t objects);
+
+// Builds this many objects now, and makes TrimIdle keep as many. Counts as the pool's first use.
+// Thread-safe. kInvalidArgument: above the pool's size. kFailedPrecondition: after the first use.
+absl::Status SetVmConfigPoolMinSize(size_t objects);
 
 namespace internal {
 

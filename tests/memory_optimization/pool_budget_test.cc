@@ -49,5 +49,20 @@ TEST(PoolBudgetTest, SizeCanBeSetUntilThePoolIsBuilt) {
   EXPECT_TRUE(absl::IsFailedPrecondition(size.Set(4)));
 }
 
+TEST(PoolBudgetTest, MinimumReplacesTheDefaultAndIsFinal) {
+  for (const size_t minimum : {0, 200}) {
+    internal::SettablePoolSize size(kBudget);
+    EXPECT_TRUE(absl::IsInvalidArgument(size.SetMinimum(124)));
+    EXPECT_TRUE(size.Set(200).ok());
+    EXPECT_TRUE(size.SetMinimum(minimum).ok());
+    EXPECT_TRUE(size.SetMinimum(minimum).ok());
+    EXPECT_TRUE(absl::IsFailedPrecondition(size.SetMinimum(7)));
+    EXPECT_TRUE(absl::IsFailedPrecondition(size.Set(7)));
+    const PoolConfig config = size.Finalize(/*min_size=*/5);
+    EXPECT_EQ(config.min_size, minimum);
+    EXPECT_EQ(config.max_size, 200U);
+  }
+}
+
 }  // namespace
 }  // namespace blixard::memory

@@ -53,6 +53,13 @@ void Empty(std::string& bytes) {
   bytes.clear();
 }
 
+memory::ObjectPool<RaftProposal>& ProposalPool() {
+  // Never destroyed: proposals may be answered while static objects of other files are torn down.
+  static auto& pool = *new memory::ObjectPool<RaftProposal>(
+      kProposalBudget.pool, proposal_pool_size.Finalize(/*min_size=*/1024));
+  return pool;
+}
+
 }  // namespace
 
 void RaftProposal::ReserveRequest(size_t bytes) {
@@ -87,11 +94,12 @@ void RaftProposal::GiveBackShare() {
 
 absl::Status SetProposalPoolSize(size_t proposals) { return proposal_pool_size.Set(proposals); }
 
-memory::Pooled<RaftProposal> AcquireRaftProposal() {
-  // Never destroyed: proposals may be answered while static objects of other files are torn down.
-  static auto& pool = *new memory::ObjectPool<RaftProposal>(
-      kProposalBudget.pool, proposal_pool_size.Finalize(/*min_size=*/1024));
-  return pool.Acquire();
+absl::Status SetProposalPoolMinSize(size_t proposals) {
+  absl::Status status = proposal_pool_size.SetMinimum(proposals);
+  if (status.ok()) ProposalPool().Warm();
+  return status;
 }
+
+memory::Pooled<RaftProposal> AcquireRaftProposal() { return ProposalPool().Acquire(); }
 
 }  // namespace blixard::raft

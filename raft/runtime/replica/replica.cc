@@ -7,13 +7,26 @@
 #include "raft/runtime/replica/shortage.h"
 
 namespace blixard::raft {
+namespace {
 
-memory::Pooled<Message> AcquireMessage() {
+constinit memory::internal::SettablePoolSize message_pool_size(kMessageBudget);
+
+memory::ObjectPool<Message>& MessagePool() {
   // Never destroyed, like the pool of proposals.
-  static auto& pool = *new memory::ObjectPool<Message>(kMessageBudget.pool,
-                                                       kMessageBudget.Configure({.min_size = 256}));
-  return pool.Acquire();
+  static auto& pool = *new memory::ObjectPool<Message>(
+      kMessageBudget.pool, message_pool_size.Finalize(/*min_size=*/256));
+  return pool;
 }
+
+}  // namespace
+
+absl::Status SetMessagePoolMinSize(size_t messages) {
+  absl::Status status = message_pool_size.SetMinimum(messages);
+  if (status.ok()) MessagePool().Warm();
+  return status;
+}
+
+memory::Pooled<Message> AcquireMessage() { return MessagePool().Acquire(); }
 
 absl::StatusOr<std::unique_ptr<Replica>> Replica::Start(
     const ReplicaConfig& config, const ReplicaParts& parts, RecoveredLog recovered,
