@@ -27,7 +27,8 @@ class Scheduler::Parts::Placer final : public Batch {
   }
 
   std::optional<VmToPlace> Next(Transaction& transaction) override {
-    const auto resolved = parts_.ResolveNew(transaction, requests_[next_++]);
+    const PlaceRequest& request = requests_[next_++];
+    const auto resolved = parts_.ResolveNew(transaction, request.view(), request.id);
     if (!resolved.ok()) {
       results.emplace_back(resolved.status());
       return std::nullopt;
@@ -38,7 +39,8 @@ class Scheduler::Parts::Placer final : public Batch {
 
   void OnDecision(Transaction& transaction, const VmToPlace& vm,
                   const Decision& decision) override {
-    results.push_back(parts_.Record(transaction, requests_[next_ - 1], vm, shape_, decision));
+    const PlaceRequest& request = requests_[next_ - 1];
+    results.push_back(parts_.Record(transaction, request.view(), request.id, vm, shape_, decision));
   }
 
   bool Restart() override {
@@ -109,12 +111,32 @@ absl::Status Scheduler::SetCpuFeatures(NodeId node, absl::Span<const std::string
 }
 
 absl::StatusOr<PlacedVm> Scheduler::Place(const PlaceRequest& request) {
-  return parts_->PlaceOne(request, Parts::Mode::kPlace);
+  return parts_->PlaceOne(request.view(),
+                          {.id = request.id, .devices = request.devices, .cells = request.cells});
+}
+
+absl::StatusOr<PlacedVm> Scheduler::PlaceConfig(const VmConfig& config,
+                                                const PlaceConfigOptions& options) {
+  const VmSpec& vm = parts_->SpecOf(config);
+  if (config.resources != Resources{} && config.resources != vm.resources) {
+    return absl::InvalidArgumentError("resources and spec.resources differ; set only one of them");
+  }
+  const uint32_t end = options.now_s + std::min(config.lifetime_s, UINT32_MAX - options.now_s);
+  return parts_->PlaceOne({.vm = vm,
+                           .tenant = config.tenant,
+                           .groups = config.groups,
+                           .node = config.node,
+                           .until = config.lifetime_s == 0 ? 0 : end,
+                           .name = config.name,
+                           .labels = config.labels},
+                          {.id = options.id});
 }
 
 absl::StatusOr<PlacedVm> Scheduler::Adopt(const PlaceRequest& request) {
   if (request.node.empty()) return absl::NotFoundError("node: required to adopt a running VM");
-  return parts_->PlaceOne(request, Parts::Mode::kAdopt);
+  return parts_->PlaceOne(
+      request.view(),
+      {.id = request.id, .is_running = true, .devices = request.devices, .cells = request.cells});
 }
 
 absl::StatusOr<std::vector<absl::StatusOr<PlacedVm>>> Scheduler::PlaceMany(

@@ -74,6 +74,13 @@ struct PlaceRequest {
   friend bool operator==(const PlaceRequest&, const PlaceRequest&) = default;
 };
 
+struct VmConfig;  // scheduler/core/vm_config.h
+
+struct PlaceConfigOptions {
+  uint64_t id = 0;     // as PlaceRequest::id
+  uint32_t now_s = 0;  // on the clock of PlaceRequest::until; VmConfig::lifetime_s counts from it
+};
+
 // The handle of a placed VM, 64 bytes. It names the VM until that is removed, and is stale from
 // then on. The other fields are a snapshot: the scheduler goes by its own record.
 struct PlacedVm {
@@ -151,6 +158,11 @@ class Scheduler {
   // kInvalidArgument, kNotFound (a group, pool or node), kResourceExhausted: the tenant's quota, or
   // no node will do; the message counts the reasons, and Explain gives them as numbers.
   absl::StatusOr<PlacedVm> Place(const PlaceRequest& request);
+  // Place for a VmConfig, which may return to its pool afterwards. In steady state, a successful
+  // call does not allocate. The VM's size is `config.resources` or `config.spec.resources`;
+  // kInvalidArgument if both are set and differ.
+  absl::StatusOr<PlacedVm> PlaceConfig(const VmConfig& config,
+                                       const PlaceConfigOptions& options = {});
 
   // At most kMaxBatch at once, in their order, each with its own result. None of them when fewer
   // than `at_least` can be placed; the error is then that of the first that could not.

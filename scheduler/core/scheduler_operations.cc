@@ -87,10 +87,10 @@ ResidentVm Scheduler::Parts::Resident(Transaction& transaction, uint32_t slot,
     vm.is_movable &= reason == PlacementReason::kMigrate && HasMobility(slot) &&
                      mobility.find(slot)->second.options.disks_moved;
   }
-  if (const auto found = metadata.find(slot); found != metadata.end()) {
-    Identify(transaction, found->second.name, found->second.labels, vm.claim);
-  } else {
-    Identify(transaction, "", {}, vm.claim);
+  if (!engine.plugins.named.empty()) {
+    const internal::VmMetadata::View view = metadata.Find(slot);
+    vm.claim.identity =
+        MakeIdentity(transaction.arena(), engine.ledger, vm.claim, view.name, view.labels);
   }
   return vm;
 }
@@ -338,7 +338,7 @@ absl::StatusOr<Preemption> Scheduler::Parts::MakeRoom(
   std::set<uint64_t> ids;
   for (const PlaceRequest& request : gang) {
     if (request.id != 0 && !ids.insert(request.id).second) return DuplicateIdError(request.id);
-    const auto resolved = ResolveNew(transaction, request);
+    const auto resolved = ResolveNew(transaction, request.view(), request.id);
     if (!resolved.ok()) return resolved.status();
     preemptors.push_back(
         {.claim = resolved->vm.claim, .priority = priority, .node = resolved->vm.node});
@@ -380,8 +380,8 @@ absl::StatusOr<Scheduler::Preempted> Scheduler::Preempt(
   for (size_t i = 0; i < gang.size(); ++i) {
     const ShapeId shape = *parts_->specs.Acquire(gang[i].vm);
     const Decision decision = {.verdict = plan->verdict, .holding = plan->holdings[i]};
-    result.placed.push_back(
-        *parts_->Record(transaction, gang[i], {.claim = preemptors[i].claim}, shape, decision));
+    result.placed.push_back(*parts_->Record(transaction, gang[i].view(), gang[i].id,
+                                            {.claim = preemptors[i].claim}, shape, decision));
     parts_->specs.Release(shape);
     parts_->mobility[result.placed.back().slot].options.priority = priority;
   }

@@ -16,7 +16,9 @@
 #include "memory_optimization/flat_map.h"
 #include "memory_optimization/split_mix.h"
 #include "scheduler/core/scheduler.h"
+#include "scheduler/core/vm_metadata.h"
 #include "scheduler/model/policies.h"
+#include "scheduler/model/vm_config.h"
 #include "scheduler/operations/preemptible_index.h"
 #include "scheduler/operations/preemption.h"
 #include "scheduler/operations/trial.h"
@@ -45,20 +47,14 @@ struct VmRecords {
     bool is_moving() const { return target.node != kNoNode; }
   };
 
-  // Kept only for VMs that have either.
-  struct Metadata {
-    std::string name;
-    std::vector<Label> labels;
-  };
-
   SpecTable specs;
   SlotSet slots;
   std::vector<PlacedVm> vms;  // by slot
   uint64_t last_generation = 0;
   VmsByNode by_node;
+  VmMetadata metadata;
   memory::FlatMap<uint64_t, uint32_t> slot_by_id;
   memory::FlatMap<uint32_t, Mobility> mobility;  // by slot
-  memory::FlatMap<uint32_t, Metadata> metadata;  // by slot
   std::map<uint32_t, LoadHistory> loads;         // by slot
   uint32_t latest_interval = 0;                  // of all of them
   PreemptibleIndex preemptible;
@@ -115,9 +111,10 @@ struct Scheduler::Parts : internal::VmRecords {
   }
 
   // As ResolveWithNode, for a VM that is to be placed.
-  absl::StatusOr<Resolved> ResolveNew(Transaction& transaction, const PlaceRequest& request) {
-    if (request.id != 0 && slot_by_id.contains(request.id)) return DuplicateIdError(request.id);
-    return ResolveWithNode(transaction, request.view());
+  absl::StatusOr<Resolved> ResolveNew(Transaction& transaction, const VmRequest& request,
+                                      uint64_t id) {
+    if (id != 0 && slot_by_id.contains(id)) return DuplicateIdError(id);
+    return ResolveWithNode(transaction, request);
   }
 
   static absl::Status DuplicateIdError(uint64_t id) {
@@ -182,7 +179,7 @@ struct Scheduler::Parts : internal::VmRecords {
   }
 
   // Returns the handle of a placed VM, or why it was not placed.
-  absl::StatusOr<PlacedVm> Record(Transaction& transaction, const PlaceRequest& request,
+  absl::StatusOr<PlacedVm> Record(Transaction& transaction, const VmRequest& request, uint64_t id,
                                   const VmToPlace& vm, ShapeId shape, const Decision& decision) {
     if (!decision.is_placed()) return ToStatus(vm, decision);
     specs.AddReferences(shape, 1);
@@ -201,10 +198,9 @@ struct Scheduler::Parts : internal::VmRecords {
                  .groups = vm.claim.groups,
                  .slot = slot,
                  .generation = ++last_generation,
-                 .id = request.id};
-    if (request.id != 0) slot_by_id[request.id] = slot;
-    if (!request.name.empty() || !request.labels.empty())
-      metadata[slot] = {request.name, request.labels};
+                 .id = id};
+    if (id != 0) slot_by_id[id] = slot;
+    metadata.Insert(slot, request.name, request.labels);
     by_node.Insert(decision.holding.node, slot);
     transaction.OnRollback([this, slot] { Forget(vms[slot]); });
     return vms[slot];
@@ -212,9 +208,19 @@ struct Scheduler::Parts : internal::VmRecords {
 
   // Valid until the next call.
   const VmSpec& InPool(const VmSpec& vm, absl::string_view pool) {
-    pooled_spec = vm;
-    pooled_spec.storage_pool.assign(pool.data(), pool.size());
-    return pooled_spec;
+    in_pool.Reset();
+    in_pool.SetSpec(vm);
+    in_pool.spec.storage_pool.assign(pool.data(), pool.size());
+    return in_pool.spec;
+  }
+
+  // The config's spec with its size filled in. Valid until the next call.
+  const VmSpec& SpecOf(const VmConfig& config) {
+    if (config.spec.resources != Resources{}) return config.spec;
+    sized.Reset();
+    sized.SetSpec(config.spec);
+    sized.spec.resources = config.resources;
+    return sized.spec;
   }
 
   // What `vm` becomes if its caller asks for `to`.
@@ -230,7 +236,7 @@ struct Scheduler::Parts : internal::VmRecords {
       preemptible.Remove(vm.slot);
     }
     if (vm.id != 0) slot_by_id.erase(vm.id);
-    if (!metadata.empty()) metadata.erase(vm.slot);
+    metadata.Erase(vm.slot);
     loads.erase(vm.slot);
     slots.Release(vm.slot);
     by_node.Erase(vm.node(), vm.slot);
@@ -246,17 +252,22 @@ struct Scheduler::Parts : internal::VmRecords {
             .groups = vm.groups};
   }
 
-  enum class Mode : uint8_t { kPlace, kAdopt };
-  absl::StatusOr<PlacedVm> PlaceOne(const PlaceRequest& request, Mode mode) {
+  struct PlaceOptions {
+    uint64_t id = 0;
+    bool is_running = false;
+    uint16_t devices = 0;
+    uint8_t cells = 0;
+  };
+  absl::StatusOr<PlacedVm> PlaceOne(const VmRequest& request, const PlaceOptions& how) {
     Transaction transaction(engine.journal);
-    absl::StatusOr<Resolved> resolved = ResolveNew(transaction, request);
+    absl::StatusOr<Resolved> resolved = ResolveNew(transaction, request, how.id);
     if (!resolved.ok()) return resolved.status();
-    resolved->vm.is_running = mode == Mode::kAdopt;
-    resolved->vm.devices = request.devices;
-    resolved->vm.cells = request.cells;
+    resolved->vm.is_running = how.is_running;
+    resolved->vm.devices = how.devices;
+    resolved->vm.cells = how.cells;
     const Decision decision = PlanPlacement(engine, transaction, resolved->vm);
     absl::StatusOr<PlacedVm> vm =
-        Record(transaction, request, resolved->vm, resolved->shape, decision);
+        Record(transaction, request, how.id, resolved->vm, resolved->shape, decision);
     transaction.Commit();  // a refused request also counts towards the workload model
     return vm;
   }
@@ -324,7 +335,8 @@ struct Scheduler::Parts : internal::VmRecords {
                                       std::vector<Preemptor>& preemptors);
 
   mutable std::atomic<uint64_t> copies{0};
-  VmSpec pooled_spec;  // reused buffer
+  VmConfig in_pool;  // the buffer of InPool
+  VmConfig sized;    // the buffer of SpecOf
   const SchedulerOptions options;
   Engine engine;
 };
