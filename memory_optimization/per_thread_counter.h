@@ -9,6 +9,7 @@
 #include <cstdint>
 
 #include "memory_optimization/cache_line.h"
+#include "memory_optimization/threads/tls_model.h"
 
 namespace blixard::memory {
 namespace internal {
@@ -17,7 +18,7 @@ namespace internal {
 inline constexpr uint32_t kCounterCells = 63;
 inline constexpr uint32_t kNoCellYet = ~uint32_t{0};
 
-[[gnu::tls_model("initial-exec")]] extern constinit thread_local uint32_t this_thread_cell;
+BLIXARD_FAST_TLS extern constinit thread_local uint32_t this_thread_cell;
 
 // The cell of the calling thread in every counter, taken at its first count and passed on to a
 // later thread at its exit; kCounterCells: the shared one.

@@ -4,7 +4,7 @@
 
 namespace blixard::memory::internal {
 
-[[gnu::tls_model("initial-exec")]] constinit thread_local PinBlock* this_thread_pin_block = nullptr;
+BLIXARD_FAST_TLS constinit thread_local PinBlock* this_thread_pin_block = nullptr;
 
 namespace {
 

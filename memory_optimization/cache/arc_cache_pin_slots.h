@@ -10,6 +10,7 @@
 #include <cstdint>
 
 #include "memory_optimization/cache/arc_cache_pin_protocol.h"
+#include "memory_optimization/threads/tls_model.h"
 
 namespace blixard::memory::internal {
 
@@ -45,7 +46,7 @@ struct alignas(64) PinBlock {
 };
 
 // The calling thread's block, or null before its first visit and after its end has begun.
-[[gnu::tls_model("initial-exec")]] extern constinit thread_local PinBlock* this_thread_pin_block;
+BLIXARD_FAST_TLS extern constinit thread_local PinBlock* this_thread_pin_block;
 
 // Makes or adopts the calling thread's block. Null: no memory, or the thread is ending. O(threads).
 PinBlock* FindOrAdoptPinBlock();

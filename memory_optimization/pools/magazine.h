@@ -8,6 +8,7 @@
 
 #include "memory_optimization/cache_line.h"
 #include "memory_optimization/pools/magazine_slots.h"
+#include "memory_optimization/threads/tls_model.h"
 
 namespace blixard::memory {
 
@@ -53,8 +54,7 @@ struct MagazineTable {
   size_t size = 0;
   Magazine** entries = nullptr;
 };
-[[gnu::tls_model(
-    "initial-exec")]] extern constinit thread_local MagazineTable this_thread_magazines;
+BLIXARD_FAST_TLS extern constinit thread_local MagazineTable this_thread_magazines;
 
 // Where a depot's magazine stands in the table of every thread.
 class MagazineKey {

@@ -14,7 +14,7 @@ namespace blixard::memory::internal {
 
 constinit Magazine nobodys_magazine;
 
-[[gnu::tls_model("initial-exec")]] constinit thread_local MagazineTable this_thread_magazines;
+BLIXARD_FAST_TLS constinit thread_local MagazineTable this_thread_magazines;
 
 namespace {
 

@@ -4,7 +4,7 @@
 
 namespace blixard::memory::internal {
 
-[[gnu::tls_model("initial-exec")]] constinit thread_local uint32_t this_thread_cell = kNoCellYet;
+BLIXARD_FAST_TLS constinit thread_local uint32_t this_thread_cell = kNoCellYet;
 
 namespace {
 

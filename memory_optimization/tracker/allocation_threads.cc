@@ -25,8 +25,7 @@ constinit ThreadRecord shared_record = {.allocations = 0,
                                         .owner_tag = OwnerTag(kMaxTrackedThreads, 1),
                                         .shared = true};
 
-[[gnu::tls_model("initial-exec")]] constinit thread_local ThreadState this_thread = {
-    .record = &shared_record};
+BLIXARD_FAST_TLS constinit thread_local ThreadState this_thread = {.record = &shared_record};
 
 namespace {
 

@@ -9,6 +9,7 @@
 #include <limits>
 
 #include "memory_optimization/allocation_counts.h"
+#include "memory_optimization/threads/tls_model.h"
 
 namespace blixard::memory::internal {
 
@@ -63,7 +64,7 @@ struct ThreadState {
 };
 
 extern ThreadRecord shared_record;
-[[gnu::tls_model("initial-exec")]] extern constinit thread_local ThreadState this_thread;
+BLIXARD_FAST_TLS extern constinit thread_local ThreadState this_thread;
 
 // Claims a record for the calling thread unless it has one, has ended, or none is left; its record.
 // The record is returned when the thread ends.

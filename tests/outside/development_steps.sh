@@ -31,6 +31,8 @@ for library in /usr/lib/*/libblixard_*.a; do
 done
 g++ main.cc -Wl,--whole-archive $all -Wl,--no-whole-archive $(pkg-config --libs blixard_allocation_hook blixard_service blixard_agent)
 
+sh /packages/shared_object_steps.sh /usr
+
 # A program of each kind, with CMake.
 cmake -S $examples/embedding -B embedding
 cmake --build embedding --parallel "$(nproc)"
