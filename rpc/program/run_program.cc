@@ -15,6 +15,7 @@
 #include <cstddef>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
@@ -27,6 +28,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
+#include "rpc/program/reaper.h"
 #include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
@@ -63,9 +65,9 @@ struct ChildStreams {
 };
 
 // Starts a process in a new process group. Unlike fork, posix_spawn does not copy the parent's
-// page tables, which would pause it.
+// page tables, which would pause it. Without a `reaper`, it is a child of this process.
 absl::StatusOr<pid_t> Spawn(std::vector<std::string> words, std::vector<std::string> environment,
-                            ChildStreams streams) {
+                            ChildStreams streams, Reaper* reaper = nullptr) {
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
   for (const int stream : {STDOUT_FILENO, STDERR_FILENO, STDIN_FILENO}) {
@@ -90,12 +92,17 @@ absl::StatusOr<pid_t> Spawn(std::vector<std::string> words, std::vector<std::str
                            POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
   std::vector<char*> arguments(words.size() + 1, nullptr);
   std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
-  pid_t pid = 0;
-  const int error = posix_spawn(&pid, words[0].c_str(), &files, &attributes, arguments.data(),
-                                ChildEnvironment(environment).data());
+  const std::vector<char*> variables = ChildEnvironment(environment);
+  const auto spawn = [&] {
+    pid_t child = 0;
+    const int error =
+        posix_spawn(&child, arguments[0], &files, &attributes, arguments.data(), variables.data());
+    return error == 0 ? child : -error;
+  };
+  const pid_t pid = reaper != nullptr ? reaper->Start(spawn) : spawn();
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&files);
-  if (error != 0) return absl::ErrnoToStatus(error, absl::StrCat("failed: cannot run ", words[0]));
+  if (pid < 0) return absl::ErrnoToStatus(-pid, absl::StrCat("failed: cannot run ", words[0]));
   return pid;
 }
 
@@ -156,13 +163,6 @@ std::string FindFormatError(const std::string& program) {
                       "\", which is not an executable file");
 }
 
-// Leaves the child a zombie, so that the ID of its process group cannot be reused yet.
-bool HasExited(pid_t pid) {
-  siginfo_t info = {};
-  return waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
-         info.si_pid != 0;
-}
-
 void ReadOutput(int pipe, std::string& output) {
   std::array<char, 65'536> buffer;
   const ssize_t size = read(pipe, buffer.data(), buffer.size());
@@ -216,7 +216,7 @@ std::string HideInput(absl::string_view output, absl::string_view input, bool wa
   return shown;
 }
 
-absl::Status Await(pid_t pid, ChildStreams streams, const Program& program,
+absl::Status Await(pid_t pid, Reaper& reaper, ChildStreams streams, const Program& program,
                    absl::FunctionRef<bool()> is_cancelled) {
   const OrphanGuard guard(pid);
   LOG_IF(WARNING, !guard.status().ok())
@@ -224,7 +224,7 @@ absl::Status Await(pid_t pid, ChildStreams streams, const Program& program,
   const auto start = std::chrono::steady_clock::now();
   std::string output;
   std::string failure;
-  while (failure.empty() && !HasExited(pid)) {
+  while (failure.empty() && !reaper.has_exited()) {
     ReadOutput(streams.output, output);
     absl::SleepFor(kExitPollInterval);
     if (is_cancelled()) failure = "was cancelled";
@@ -233,14 +233,12 @@ absl::Status Await(pid_t pid, ChildStreams streams, const Program& program,
     }
   }
   kill(-pid, SIGKILL);
-  int status = 0;
-  while (waitpid(pid, &status, 0) < 0) {
-    if (errno != EINTR) return absl::ErrnoToStatus(errno, "cannot get its exit code");
-  }
+  const std::optional<int> status = reaper.Reap();
+  if (!status.has_value()) return absl::UnknownError("failed: cannot get its exit code");
   if (failure.empty() && status == 0) return absl::OkStatus();
   if (failure.empty()) {
-    failure = WIFEXITED(status) ? absl::StrCat("exited with code ", WEXITSTATUS(status))
-                                : absl::StrCat("was killed by signal ", WTERMSIG(status));
+    failure = WIFEXITED(*status) ? absl::StrCat("exited with code ", WEXITSTATUS(*status))
+                                 : absl::StrCat("was killed by signal ", WTERMSIG(*status));
   }
   ReadOutput(streams.output, output);
   output = HideInput(absl::StripTrailingAsciiWhitespace(output), program.input,
@@ -261,11 +259,12 @@ absl::Status RunProgram(const Program& program, absl::FunctionRef<bool()> is_can
   std::array<int, 2> pipe = {};
   if (pipe2(pipe.data(), O_CLOEXEC) != 0) return absl::ErrnoToStatus(errno, "cannot create a pipe");
   fcntl(pipe[0], F_SETFL, O_NONBLOCK);
+  Reaper reaper;
   const absl::StatusOr<pid_t> pid =
-      Spawn(program.words, program.environment, {.input = *input, .output = pipe[1]});
+      Spawn(program.words, program.environment, {.input = *input, .output = pipe[1]}, &reaper);
   close(pipe[1]);
   absl::Status status =
-      pid.ok() ? Await(*pid, {.input = *input, .output = pipe[0]}, program, is_cancelled)
+      pid.ok() ? Await(*pid, reaper, {.input = *input, .output = pipe[0]}, program, is_cancelled)
                : pid.status();
   close(pipe[0]);
   return status;

@@ -10,9 +10,12 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <stop_token>
 #include <string>
+#include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "rpc/operations/node_command.h"
 
@@ -39,6 +42,26 @@ TEST(FenceCommandTest, SucceedsOnlyWithExitCodeZero) {
   EXPECT_THAT(ErrorOf(Script("kill $$")), HasSubstr("signal 15"));
   EXPECT_THAT(ErrorOf({.program = "/nonexistent"}), HasSubstr("cannot run"));
   EXPECT_THAT(ErrorOf(Script("exit 0"), "--help"), HasSubstr("option"));
+}
+
+void ExpectExactResults() {
+  EXPECT_EQ(ErrorOf(Script("kill -s 0 -- -$$")), "") << "it leads its process group";
+  EXPECT_THAT(ErrorOf(Script("exit 143")), HasSubstr("code 143"));
+  EXPECT_THAT(ErrorOf(Script("kill $$")), HasSubstr("signal 15"));
+}
+
+TEST(FenceCommandTest, GetsTheResultInAProcessThatIgnoresSigchld) {
+  const auto previous = signal(SIGCHLD, SIG_IGN);
+  ExpectExactResults();
+  EXPECT_EQ(signal(SIGCHLD, previous), SIG_IGN);
+}
+
+TEST(FenceCommandTest, GetsTheResultInAProcessThatReapsEveryChild) {
+  const std::jthread reaper([](const std::stop_token& stop) {
+    for (; !stop.stop_requested(); absl::SleepFor(absl::Microseconds(200)))
+      waitpid(-1, nullptr, WNOHANG);
+  });
+  ExpectExactResults();
 }
 
 TEST(FenceCommandTest, LongOutputNeitherBlocksNorFillsTheError) {
