@@ -117,15 +117,15 @@ void SetLogFormat(const std::string& format) {
   google::RemoveLogSink(lines);
   const bool is_json = format == "json";
   is_log_json = is_json;
-  if (is_json) {
-    google::AddLogSink(lines);
-    // glog would write into files what it does not write to standard error.
-    for (int severity = 0; severity < google::NUM_SEVERITIES; ++severity) {
-      google::SetLogDestination(static_cast<google::LogSeverity>(severity), "");
-    }
-    FLAGS_stderrthreshold = google::NUM_SEVERITIES;
+  FLAGS_stderrthreshold = is_json ? google::NUM_SEVERITIES : int{google::GLOG_INFO};
+  if (!is_json) return;
+  google::AddLogSink(lines);
+  if (!FLAGS_logtostderr) return;  // the program has log files, and keeps them
+  // glog would write into files what it does not write to standard error.
+  for (int severity = 0; severity < google::NUM_SEVERITIES; ++severity) {
+    google::SetLogDestination(static_cast<google::LogSeverity>(severity), "");
   }
-  FLAGS_logtostderr = !is_json;
+  FLAGS_logtostderr = false;
 }
 
 void LogAllocationFailures() {

@@ -1,10 +1,15 @@
 #include "rpc/daemon/process_log.h"
 
+#include <glog/logging.h>
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+#include <fstream>
 #include <string>
+
+#include "tests/raft/storage/volatile_directory.h"
 
 namespace blixard::rpc {
 namespace {
@@ -33,6 +38,26 @@ TEST(ProcessLogTest, AnyBytesAreReadBackAsText) {
           << "no byte of UTF-8 by itself: " << json;
     }
   }
+}
+
+bool LogFileGetsALine(const std::string& format) {
+  const VolatileDirectory directory;
+  FLAGS_log_dir = directory.path();
+  FLAGS_logtostderr = false;
+  google::InitGoogleLogging("host");
+  SetLogFormat(format);
+  LOG(INFO) << "marker";
+  google::FlushLogFiles(google::GLOG_INFO);
+  std::string text;
+  std::getline(std::ifstream(FLAGS_log_dir + "/host.INFO"), text, '\0');
+  return text.find("marker") != std::string::npos;
+}
+
+TEST(ProcessLogTest, FormatAppliesToStandardErrorAndKeepsLogFiles) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  EXPECT_EXIT(std::_Exit(LogFileGetsALine("json") ? 0 : 1), testing::ExitedWithCode(0),
+              R"("message":"marker")");
+  EXPECT_EXIT(std::_Exit(LogFileGetsALine("text") ? 0 : 1), testing::ExitedWithCode(0), "] marker");
 }
 
 }  // namespace
