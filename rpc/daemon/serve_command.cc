@@ -12,12 +12,14 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "rpc/daemon/embedded_service.h"
+#include "rpc/daemon/pool_trimmer.h"
 #include "rpc/daemon/process_log.h"
 #include "rpc/daemon/reload.h"
 #include "rpc/daemon/serve_flags.h"
 #include "rpc/daemon/service_manager.h"
 #include "rpc/daemon/settings.h"
 #include "rpc/daemon/termination.h"
+#include "rpc/monitoring/repeating_thread.h"
 
 namespace blixard::rpc {
 namespace {
@@ -61,6 +63,8 @@ int Serve(const SettingsSource& source) {
   }
   LOG(INFO) << "replica " << options->id << " is listening on " << options->listen;
   TellServiceManager("READY=1");
+  PoolTrimmer trimmer;
+  const RepeatingThread trimming(PoolTrimmer::kInterval, [&trimmer] { trimmer.Tick(); });
   Reload reload(source, *std::move(settings), StepsFor(*options, **server));
   const absl::Duration interval = std::min(WatchdogInterval(), absl::Hours(1));
   for (Wakeup why = AwaitReloadOrTermination(interval); why != Wakeup::kEnd;
