@@ -171,7 +171,8 @@ absl::Status Serve(const std::string& node, rpc::EmbeddedServiceOptions options)
   options.plugins = {
       {.name = "licence",
        .filter = IsLicensed,
-       .cache_key = [](const PluginRequest& request) { return std::string(request.tenant); }},
+       .cache_key =
+           [](const PluginRequest& request) { return request.tenant == "acme" ? "acme" : ""; }},
       {.name = "solar", .score = PreferSolar, .cache_key = [](const PluginRequest&) {
          return "";
        }}};
