@@ -17,7 +17,6 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/clock.h"
 #include "rpc/client/endpoints.h"
 #include "rpc/client/steady_timer.h"
 #include "rpc/status/error_status.h"
@@ -79,10 +78,14 @@ class LocalClient::WatchCall final : public LocalCall {
   }
 
   ~WatchCall() override {
-    is_cancelled_.store(true);
-    channel_.Wake();
+    Cancel();
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return has_ended_ || !is_started_; });
+  }
+
+  void Cancel() {
+    is_cancelled_.store(true);
+    channel_.Wake();
   }
 
   bool is_started() const { return is_started_; }
@@ -143,23 +146,27 @@ absl::Status LocalClient::Invoke(const UntypedCall& call) {
 }
 
 absl::Status LocalClient::Watch(v1::WatchRequest request,
-                                const std::function<bool(const v1::WatchResponse&)>& visit) {
-  for (SteadyTime give_up_at = After(options_.call_timeout);;
-       absl::SleepFor(options_.retry_pause)) {
+                                const std::function<bool(const v1::WatchResponse&)>& visit,
+                                const std::stop_token& stop) {
+  for (SteadyTime give_up_at = After(options_.call_timeout); !stop.stop_requested();
+       SleepUnlessStopped(options_.retry_pause, stop)) {
     WatchCall stream(*channel_, request);
     if (!stream.is_started()) return absl::UnavailableError(kStopped);
-    for (v1::WatchResponse response; stream.Read(response);) {
+    const std::stop_callback cancel(stop, [&] { stream.Cancel(); });
+    for (v1::WatchResponse response; stream.Read(response) && !stop.stop_requested();) {
       const bool advances = response.applied_index() > request.after_index();
       request.set_after_index(response.applied_index());
       if (advances && !visit(response)) return absl::OkStatus();
       give_up_at = After(options_.call_timeout);
     }
+    if (stop.stop_requested()) break;
     if (!IsRetriable(stream.status())) return FromGrpcStatus(stream.status());
     if (TimeUntil(give_up_at) <= absl::ZeroDuration()) {
       return absl::UnavailableError(
           absl::StrCat("cannot watch ", kLocalReplica, ": ", stream.status().error_message()));
     }
   }
+  return WatchCancelledError();
 }
 
 void LocalClient::RetriedCall::Begin(LocalClient& client, absl::string_view method,

@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <stop_token>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -21,6 +22,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "memory_optimization/object_pool.h"
+#include "rpc/client/callback_queue.h"
 #include "rpc/client/last_answer.h"
 #include "rpc/client/open_calls.h"
 #include "rpc/client/placement_client.h"
@@ -37,22 +39,25 @@ class LocalClient {
                                                  const ClientOptions& options);
 
   LocalClient(std::shared_ptr<LocalChannel> channel, const ClientOptions& options)
-      : channel_(std::move(channel)),
-        options_(options),
-        open_(options.client_id, options.call_timeout) {}
-  ~LocalClient() { open_.AwaitIdle(); }
+      : channel_(std::move(channel)), options_(options), open_(options.call_timeout) {}
+
+  // Close it before destroying the client.
+  OpenCalls& open() { return open_; }
 
   template <class Response>
   void Start(absl::string_view path, const google::protobuf::Message& request,
-             PlacementClient::Callback<Response> done) {
+             PlacementClient::Callback<Response> done, Delivery delivery) {
+    open_.callbacks().Expect(delivery);
     CallbackCall<Response>* const call = CallbackCall<Response>::Pool().Acquire().Detach();
     call->done = std::move(done);
+    call->delivery = delivery;
     call->Begin(*this, path, request,
                 {.is_write = FindIdField(request) != nullptr, .needs_slot = true});
   }
   absl::Status Invoke(const UntypedCall& call);
   absl::Status Watch(v1::WatchRequest request,
-                     const std::function<bool(const v1::WatchResponse&)>& visit);
+                     const std::function<bool(const v1::WatchResponse&)>& visit,
+                     const std::stop_token& stop);
 
   void Wake() { channel_->Wake(); }
   ClientCounters counters() const {
@@ -84,6 +89,7 @@ class LocalClient {
     // May destroy this object.
     virtual void Finish(const absl::Status& status) = 0;
 
+    CallbackQueue& callbacks() const { return client_->open_.callbacks(); }
     size_t response_bytes() const { return response_bytes_; }
 
    private:
@@ -111,7 +117,7 @@ class LocalClient {
   };
 
   template <class Response>
-  class CallbackCall final : public RetriedCall {
+  class CallbackCall final : public RetriedCall, private Completion {
    public:
     static memory::ObjectPool<CallbackCall>& Pool() {
       static auto& pool = *new memory::ObjectPool<CallbackCall>(
@@ -121,12 +127,12 @@ class LocalClient {
     }
 
     void Reset() {
-      done = nullptr;
       if (request.capacity() > kKeptBytes) std::string().swap(request);
       if (response_bytes() > kKeptBytes) result_ = absl::UnknownError("");
     }
 
     PlacementClient::Callback<Response> done;
+    Delivery delivery = Delivery::kQueued;
 
    private:
     google::protobuf::Message& ClearResponse() override {
@@ -142,7 +148,12 @@ class LocalClient {
 
     void Finish(const absl::Status& status) override {
       if (!status.ok()) result_ = status;
-      done(result_);
+      callbacks().Deliver(*this, delivery);
+    }
+
+    void Notify() override { done(result_); }
+    void Release() override {
+      done = nullptr;  // runs the user's destructors, so not inside the pool
       Pool().Attach(this).Reset();
     }
 

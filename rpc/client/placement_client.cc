@@ -14,7 +14,7 @@
 #include "absl/random/random.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "absl/time/clock.h"
+#include "rpc/client/callback_queue.h"
 #include "rpc/client/endpoints.h"
 #include "rpc/client/field_levels.h"
 #include "rpc/client/last_answer.h"
@@ -33,6 +33,8 @@ namespace blixard::rpc {
 namespace {
 
 using AsyncStub = v1::Placement::StubInterface::async_interface;
+
+using internal::Delivery;
 
 using Ended = std::function<void(grpc::Status)>;
 
@@ -141,24 +143,27 @@ class PlacementClient::Impl {
   explicit Impl(const ClientOptions& options)
       : options_(options),
         endpoints_(options.endpoints, options.tls, SeedFor(options.routing)),
-        open_(options.client_id, options.call_timeout) {}
+        open_(options.call_timeout) {}
 
-  ~Impl() { open_.AwaitIdle(); }
+  internal::OpenCalls& open() { return open_; }
 
   template <class Request, class Response>
-  void Start(Request request, Callback<Response> done) {
+  void Start(Request request, Callback<Response> done, Delivery delivery) {
+    open_.callbacks().Expect(delivery);
     open_.BeginCall();
     if constexpr (kIsChange<Request>) open_.BeginWrite(*request.mutable_request_id());
-    (new Call<Request, Response>(*this, std::move(request), std::move(done)))->Attempt();
+    (new Call<Request, Response>(*this, std::move(request), std::move(done), delivery))->Attempt();
   }
 
   absl::Status Watch(v1::WatchRequest request,
-                     const std::function<bool(const v1::WatchResponse&)>& visit) {
+                     const std::function<bool(const v1::WatchResponse&)>& visit,
+                     const std::stop_token& stop) {
     LastAnswer last_answer;
     SteadyTime give_up_at = After(options_.call_timeout);
-    while (true) {
+    while (!stop.stop_requested()) {
       const Endpoints::Endpoint* const endpoint = endpoints_.Leader();
       grpc::ClientContext context;
+      const std::stop_callback cancel(stop, [&] { context.TryCancel(); });
       const auto stream = endpoint->stub->Watch(&context, request);
       v1::WatchResponse response;
       while (stream->Read(&response)) {
@@ -166,12 +171,13 @@ class PlacementClient::Impl {
         const bool advances = response.applied_index() > request.after_index();
         request.set_after_index(response.applied_index());
         give_up_at = After(options_.call_timeout);
-        if (!advances || visit(response)) continue;
+        if (!advances || stop.stop_requested() || visit(response)) continue;
         context.TryCancel();
         stream->Finish();
         return absl::OkStatus();
       }
       const grpc::Status status = stream->Finish();
+      if (stop.stop_requested()) break;
       last_answer.Note(endpoint->address, FromGrpcStatus(status));
       if (endpoints_.Learn(endpoint, status) == Endpoints::Meaning::kFinal) {
         return FromGrpcStatus(status);
@@ -181,8 +187,9 @@ class PlacementClient::Impl {
         return absl::UnavailableError(
             absl::StrCat("cannot watch any replica; ", last_answer.ToString()));
       }
-      absl::SleepFor(options_.retry_pause);
+      SleepUnlessStopped(options_.retry_pause, stop);
     }
+    return internal::WatchCancelledError();
   }
 
   ClientCounters counters() const {
@@ -201,14 +208,15 @@ class PlacementClient::Impl {
     v1::GetFeatureLevelResponse response;
   };
 
-  // One call over all its attempts; deletes itself after the last.
+  // One call over all its attempts; deletes itself after its callback.
   template <class Request, class Response>
-  class Call {
+  class Call final : private internal::Completion {
    public:
-    Call(Impl& client, Request request, Callback<Response> done)
+    Call(Impl& client, Request request, Callback<Response> done, Delivery delivery)
         : client_(client),
           request_(std::move(request)),
           done_(std::move(done)),
+          delivery_(delivery),
           limit_((kIsChange<Request> ? client.open_.write_timeout() : client.open_.read_timeout()) +
                  ExtraTime(request_)),
           give_up_at_(After(limit_)) {}
@@ -291,7 +299,7 @@ class PlacementClient::Impl {
       if (status.ok()) {
         client_.LearnMembers(*endpoint_,
                              kIsUntyped<Request> ? kAgentsLearnMembersEvery : kLearnMembersEvery);
-        return End(response_);
+        return End(std::move(response_));
       }
       if (IsCancelled()) return End(absl::CancelledError("the call was cancelled"));
       // Anything else may be asked again: the request id makes that safe.
@@ -331,17 +339,22 @@ class PlacementClient::Impl {
       return moves ? pause + RandomUpTo(9 * pause) : pause * std::min(attempts_, 10);
     }
 
-    void End(const absl::StatusOr<Response>& result) {
+    void End(absl::StatusOr<Response> result) {
       if constexpr (kIsChange<Request>) client_.open_.EndWrite(request_.request_id().sequence());
-      done_(result);
-      Impl& client = client_;
-      delete this;
-      client.open_.EndCall();
+      result_ = std::move(result);
+      context_.reset();
+      internal::OpenCalls& open = client_.open_;
+      open.callbacks().Deliver(*this, delivery_);
+      open.EndCall();
     }
+
+    void Notify() override { done_(result_); }
+    void Release() override { delete this; }
 
     Impl& client_;
     const Request request_;
     const Callback<Response> done_;
+    const Delivery delivery_;
     const absl::Duration limit_;
     const SteadyTime give_up_at_;
     int attempts_ = 0;
@@ -350,6 +363,7 @@ class PlacementClient::Impl {
     const Endpoints::Endpoint* endpoint_ = nullptr;
     std::optional<LimitedContext> context_;
     Response response_;
+    absl::StatusOr<Response> result_;
   };
 
   // So that the cluster is found even after all whom the caller named were replaced. Whoever
@@ -402,24 +416,29 @@ absl::StatusOr<std::unique_ptr<PlacementClient>> PlacementClient::Create(
 std::unique_ptr<PlacementClient> internal::LocalClient::Create(
     std::shared_ptr<LocalChannel> channel, const ClientOptions& options) {
   std::unique_ptr<PlacementClient> client(new PlacementClient(nullptr));
-  client->local_ = std::make_unique<LocalClient>(std::move(channel), options);
+  client->local_ = std::make_shared<LocalClient>(std::move(channel), options);
   return client;
 }
 
 PlacementClient::PlacementClient(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
-PlacementClient::~PlacementClient() = default;
+PlacementClient::~PlacementClient() {
+  if (local_ != nullptr) local_->open().Close();
+  if (impl_ != nullptr) impl_->open().Close();
+}
 
 template <class Request>
 void PlacementClient::Ask(Request request, Callback<ResponseTo<Request>> done) {
   if (local_ != nullptr) return AskWithoutCopy(request, std::move(done));
-  impl_->Start<Request, ResponseTo<Request>>(std::move(request), std::move(done));
+  impl_->Start<Request, ResponseTo<Request>>(std::move(request), std::move(done),
+                                             Delivery::kQueued);
 }
 
 template <class Request>
 void PlacementClient::AskWithoutCopy(const Request& request, Callback<ResponseTo<Request>> done) {
   if (local_ == nullptr) return Ask(request, std::move(done));
-  local_->Start<ResponseTo<Request>>(PathOf<Request>(), request, std::move(done));
+  local_->Start<ResponseTo<Request>>(PathOf<Request>(), request, std::move(done),
+                                     Delivery::kQueued);
 }
 
 template void PlacementClient::AskWithoutCopy(const v1::CreateVmRequest&,
@@ -429,11 +448,19 @@ template void PlacementClient::AskWithoutCopy(const v1::DeleteVmRequest&,
 
 template <class Request>
 absl::StatusOr<PlacementClient::ResponseTo<Request>> PlacementClient::Ask(Request request) {
-  std::promise<absl::StatusOr<ResponseTo<Request>>> promise;
-  Ask<Request>(std::move(request), [&promise](const absl::StatusOr<ResponseTo<Request>>& result) {
-    promise.set_value(result);
-  });
-  return promise.get_future().get();
+  using Response = ResponseTo<Request>;
+  std::promise<absl::StatusOr<Response>> promise;
+  std::future<absl::StatusOr<Response>> result = promise.get_future();
+  // Moves the promise out first, because this function returns as soon as it is set.
+  const Callback<Response> done = [&promise](const absl::StatusOr<Response>& ended) {
+    std::promise(std::move(promise)).set_value(ended);
+  };
+  if (local_ != nullptr) {
+    local_->Start(PathOf<Request>(), request, done, Delivery::kInline);
+  } else {
+    impl_->Start(std::move(request), done, Delivery::kInline);
+  }
+  return result.get();
 }
 
 void PlacementClient::OnCancel() {
@@ -448,17 +475,27 @@ absl::Status PlacementClient::Invoke(const internal::UntypedCall& call) {
     promise->set_value(ended.status());
   };
   if (call.id != nullptr) {
-    impl_->Start(internal::UntypedWrite{call}, done);
+    impl_->Start(internal::UntypedWrite{call}, done, Delivery::kInline);
   } else {
-    impl_->Start(call, done);
+    impl_->Start(call, done, Delivery::kInline);
   }
   return result.get();
 }
 
 absl::Status PlacementClient::Watch(v1::WatchRequest request,
                                     const std::function<bool(const v1::WatchResponse&)>& visit) {
-  if (local_ != nullptr) return local_->Watch(std::move(request), visit);
-  return impl_->Watch(std::move(request), visit);
+  return WatchUntil({}, std::move(request), visit);
+}
+
+absl::Status PlacementClient::WatchUntil(
+    const std::stop_token& stop, v1::WatchRequest request,
+    const std::function<bool(const v1::WatchResponse&)>& visit) {
+  const auto watch = [&](const auto shared) {
+    return shared->open().RunWatch(stop, [&](const std::stop_token& stop_or_close) {
+      return shared->Watch(std::move(request), visit, stop_or_close);
+    });
+  };
+  return local_ != nullptr ? watch(local_) : watch(impl_);
 }
 
 ClientCounters PlacementClient::counters() const {

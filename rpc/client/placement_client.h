@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <utility>
 #include <vector>
@@ -54,7 +55,7 @@ enum class Routing : uint8_t {
 
 struct ClientOptions {
   std::vector<std::string> endpoints{};  // host:port of some replicas, better all
-  uint64_t client_id = 0;                // 0 = random
+  uint64_t client_id = 0;                // ignored: each client draws its own ID
   absl::Duration attempt_timeout = absl::Seconds(3);
   absl::Duration call_timeout =
       absl::Seconds(30);  // over all attempts; for a change 1 hour at most
@@ -69,16 +70,24 @@ struct ClientCounters {
   uint64_t redirects = 0;  // answers that named another leader
 };
 
-// Thread-safe. Methods with a callback return at once; the callback runs on a thread of gRPC or of
-// the client and must not block. Errors are those of placement.proto; what a retry can mend has
-// been retried until call_timeout, then kDeadlineExceeded says that the outcome is unknown, or that
-// nothing was done: every attempt was refused, or found nobody to talk to.
+// Thread-safe. Errors are those of placement.proto; what a retry can mend has been retried until
+// call_timeout, then kDeadlineExceeded says that the outcome is unknown, or that nothing was done:
+// every attempt was refused, or found nobody to talk to.
+//
+// Methods with a callback return at once. A client's callbacks run on a thread of its own, one at a
+// time and in the order in which the calls ended, and never inside the call that started them. A
+// callback may block or make a blocking call, which delays only this client's later callbacks. An
+// exception is logged.
 class PlacementClient {
  public:
   // kInvalidArgument: no endpoint, or one that is not host:port, or as of TlsFiles. Does not wait
   // for a connection.
   static absl::StatusOr<std::unique_ptr<PlacementClient>> Create(const ClientOptions& options);
-  ~PlacementClient();  // waits for the calls under way
+
+  // Cancels the watches, and waits for them, the open calls and their callbacks. A callback or a
+  // watch may destroy its client. The callbacks queued behind such a callback run after it, and
+  // must not use the client.
+  ~PlacementClient();
 
   template <class Response>
   using Callback = std::function<void(const absl::StatusOr<Response>&)>;
@@ -91,7 +100,7 @@ class PlacementClient {
   // replica that was last taken for the leader, and any other that answers will do.
   template <class Request>
   void Ask(Request request, Callback<ResponseTo<Request>> done);
-  // The same, waiting for the answer. Not from a callback.
+  // The same, waiting for the answer.
   template <class Request>
   absl::StatusOr<ResponseTo<Request>> Ask(Request request);
 
@@ -147,10 +156,13 @@ class PlacementClient {
 
   // Calls `visit` with every response that advances applied_index until it returns false, and goes
   // on at another replica when one ends. Errors: kOutOfRange when the replica that was asked has
-  // forgotten what comes next; kUnavailable when none answers for call_timeout. Not from a
-  // callback.
+  // forgotten what comes next; kUnavailable when none answers for call_timeout; kCancelled
+  // when the client is destroyed.
   absl::Status Watch(v1::WatchRequest request,
                      const std::function<bool(const v1::WatchResponse&)>& visit);
+  // The same, but also returns kCancelled as soon as `stop` is requested.
+  absl::Status WatchUntil(const std::stop_token& stop, v1::WatchRequest request,
+                          const std::function<bool(const v1::WatchResponse&)>& visit);
 
   ClientCounters counters() const;
 
@@ -164,9 +176,9 @@ class PlacementClient {
 
   class Impl;
   explicit PlacementClient(std::unique_ptr<Impl> impl);
-  // Exactly one is set.
-  std::unique_ptr<Impl> impl_;
-  std::unique_ptr<internal::LocalClient> local_;
+  // Exactly one is set. A watch shares it, because `visit` may destroy the client.
+  std::shared_ptr<Impl> impl_;
+  std::shared_ptr<internal::LocalClient> local_;
 };
 
 }  // namespace blixard::rpc

@@ -14,6 +14,12 @@ absl::Duration TimeUntil(SteadyTime when) {
   return absl::FromChrono(when - std::chrono::steady_clock::now());
 }
 
+void SleepUnlessStopped(absl::Duration time, const std::stop_token& stop) {
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any().wait_until(lock, stop, After(time), [] { return false; });
+}
+
 SteadyTimer& SteadyTimer::Shared() {
   static SteadyTimer* const timer = [] {
     auto* const made = new SteadyTimer;

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <stop_token>
 #include <utility>
 
 #include "absl/time/time.h"
@@ -23,6 +24,8 @@ SteadyTime After(absl::Duration time);
 
 // What is left until `when`; negative once it is over.
 absl::Duration TimeUntil(SteadyTime when);
+
+void SleepUnlessStopped(absl::Duration time, const std::stop_token& stop);
 
 // Thread-safe. One thread, from the first Set on, does one thing after the other.
 class SteadyTimer {

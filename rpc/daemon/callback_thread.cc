@@ -2,32 +2,20 @@
 
 #include <glog/logging.h>
 
-#include <exception>
+#include <chrono>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
-#include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
-#include "rpc/service/change_messages.h"
+#include "rpc/client/run_callback.h"
 
 namespace blixard::rpc {
+namespace {
 
-absl::Status RunCallback(const char* name, absl::FunctionRef<void()> callback) {
-  std::string error = absl::StrCat("the callback ", name, " threw an exception");
-  try {
-    callback();
-    return absl::OkStatus();
-  } catch (const std::exception& exception) {
-    absl::StrAppend(&error, ": ", exception.what());
-  } catch (...) {
-    error += " of an unknown type";
-  }
-  LOG(ERROR) << error;
-  return absl::InternalError(error);
-}
+// Installing a snapshot notifies no AppliedListener, and in a quiet cluster no entry follows.
+constexpr std::chrono::seconds kSnapshotPollInterval{1};
+
+}  // namespace
 
 void CallbackThread::Start(EmbeddedService& service,
                            const scheduler::PlacementStateMachine& state) {
@@ -73,15 +61,16 @@ void CallbackThread::OnApplied() {
 void CallbackThread::Run(EmbeddedService& service) {
   for (bool stops = false; !stops;) {
     std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return !events_.empty() || has_changes_ || stops_; });
+    changed_.wait_for(lock, kSnapshotPollInterval,
+                      [this] { return !events_.empty() || has_changes_ || stops_; });
     const std::vector<Leadership> events = std::exchange(events_, {});
-    const bool has_changes = std::exchange(has_changes_, false);
+    has_changes_ = false;
     stops = stops_;
     lock.unlock();
     for (const Leadership& event : events) {
       RunCallback("on_leadership", [&] { on_leadership_(service, event); }).IgnoreError();
     }
-    if (has_changes && !stops) ReportChanges(service);
+    if (on_changes_ && !stops) ReportChanges(service);
   }
 }
 
@@ -89,13 +78,14 @@ void CallbackThread::Run(EmbeddedService& service) {
 void CallbackThread::ReportChanges(EmbeddedService& service) {
   v1::WatchRequest everything;
   everything.set_include_status(true);
-  v1::WatchResponse batch;
-  const std::optional<ChangesRead> read = ReadChanges(*state_, everything, reported_, batch);
+  spares_.ClearAndKeepParts(batch_);
+  const std::optional<ChangesRead> read =
+      ReadChanges(*state_, everything, reported_, batch_, spares_);
+  if (read && read->through == reported_) return;
   reported_ = read ? read->through : state_->applied_index();
   if (read && read->through < read->applied) OnApplied();
-  if (read && batch.changes().empty()) return;
   const CommittedChanges changes = {
-      .changes = batch.changes(), .applied_index = reported_.value, .is_gap = !read};
+      .changes = batch_.changes(), .applied_index = reported_.value, .is_gap = !read};
   RunCallback("on_changes", [&] { on_changes_(service, changes); }).IgnoreError();
 }
 

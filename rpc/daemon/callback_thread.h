@@ -8,16 +8,12 @@
 #include <thread>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
-#include "absl/status/status.h"
 #include "raft/runtime/leadership_listener.h"
 #include "rpc/daemon/service_options.h"
+#include "rpc/service/change_messages.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
-
-// Turns an exception into kInternal, which it also logs.
-absl::Status RunCallback(const char* name, absl::FunctionRef<void()> callback);
 
 // Queues leadership events from its construction on. Thread-safe.
 class CallbackThread final : public raft::LeadershipListener, private scheduler::AppliedListener {
@@ -42,7 +38,11 @@ class CallbackThread final : public raft::LeadershipListener, private scheduler:
   const decltype(EmbeddedServiceOptions::on_leadership) on_leadership_;
   const decltype(EmbeddedServiceOptions::on_changes) on_changes_;
   const scheduler::PlacementStateMachine* state_ = nullptr;
-  raft::LogIndex reported_;  // used only by the thread
+
+  // Used only by the thread.
+  raft::LogIndex reported_;
+  v1::WatchResponse batch_;
+  SpareChangeParts spares_;
 
   std::mutex mutex_;
   std::condition_variable changed_;

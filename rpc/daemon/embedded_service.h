@@ -34,18 +34,17 @@ class EmbeddedService {
   ~EmbeddedService();
 
   // Returns a client of this replica that has the role operator and uses no socket. It also serves
-  // an OperationsClient. Writes are forwarded while another replica leads. Only the ID, the
-  // timeouts and the pause of `options` count. Once the service is destroyed, calls fail with
+  // an OperationsClient. Writes are forwarded while another replica leads. Only the timeouts
+  // and the pause of `options` count. Once the service is destroyed, calls fail with
   // kUnavailable.
-  //
-  // The callbacks of all such clients share one thread, and must not block.
   std::unique_ptr<PlacementClient> NewClient(const ClientOptions& options = {}) const;
 
-  // As far as this replica knows.
+  // As far as this replica knows. In on_leadership, at least as recent as the event.
   raft::ReplicaId leader() const;
   bool HasLeader() const { return leader() != raft::kNoReplica; }
 
-  // False while the replica is stalled, e.g. for a watchdog. Waits for its protocol thread.
+  // False while the replica is stalled and from `on_failure` on, e.g. for a watchdog. Waits for its
+  // protocol thread.
   bool IsLive() const;
 
   // Call it after other data that a plug-in reads has changed. The leader then drops the cached

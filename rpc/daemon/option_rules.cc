@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/types/span.h"
-#include "rpc/daemon/callback_thread.h"
+#include "rpc/client/run_callback.h"
 #include "rpc/daemon/process_log.h"
 #include "rpc/net/host_port.h"
 #include "rpc/net/listening.h"

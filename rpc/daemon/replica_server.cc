@@ -22,6 +22,7 @@
 #include "raft/storage/posix_file.h"
 #include "raft/storage/wal_options.h"
 #include "rpc/client/local_client.h"
+#include "rpc/client/run_callback.h"
 #include "rpc/client/state_differences.h"
 #include "rpc/daemon/health_report.h"
 #include "rpc/daemon/option_rules.h"
@@ -125,7 +126,8 @@ struct ReplicaServer::Parts {
       : options(options), on_failure(std::move(on_failure)) {}
 
   void Fail(const absl::Status& failure) {
-    if (!failed.exchange(true) && on_failure) on_failure(failure);
+    if (failed.exchange(true) || !on_failure) return;
+    RunCallback("on_failure", [&] { on_failure(failure); }).IgnoreError();
   }
 
   grpc::Status Admit(CallContext& call) {
@@ -423,6 +425,8 @@ void ReplicaServer::Stop() {
   parts_->monitoring.reset();
   // The replica ends the open calls, so that the server has nothing left to wait for.
   replica.Stop();
+  // The controllers wait for `fence` and `maintain`, whose calls would retry until they time out.
+  if (parts_->server != nullptr) parts_->server->CloseLocalChannel();
   if (parts_->lifecycle.has_value()) parts_->lifecycle->StopControllers();
   if (parts_->placement_service.has_value()) parts_->placement_service->EndWatches();
   parts_->raft_server.reset();
@@ -435,7 +439,9 @@ void ReplicaServer::Stop() {
 
 void ReplicaServer::Change(const ClientLimit& limit) { parts_->admission->Change(limit); }
 
-bool ReplicaServer::IsLive() { return parts_->on_disk->replica().Status().stall.empty(); }
+bool ReplicaServer::IsLive() {
+  return !parts_->failed.load() && parts_->on_disk->replica().Status().stall.empty();
+}
 
 raft::ReplicaId ReplicaServer::leader() const { return parts_->on_disk->replica().leader(); }
 

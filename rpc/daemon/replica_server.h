@@ -37,7 +37,7 @@ class ReplicaServer {
 
   void Change(const ClientLimit& limit);
 
-  // False while the replica is stalled. Blocks until the protocol thread responds.
+  // False while the replica is stalled, and once it has failed. Waits for the protocol thread.
   bool IsLive();
 
   // As in EmbeddedService.

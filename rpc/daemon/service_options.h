@@ -28,11 +28,12 @@ struct Leadership {
 };
 
 // The changes of whole log entries, as a Watch with include_status and no filter reports them.
+// `changes` is valid only during the callback, and empty if only applied_index has advanced.
 struct CommittedChanges {
   const google::protobuf::RepeatedPtrField<v1::Change>& changes;
   uint64_t applied_index = 0;  // every change up to here has been reported
   // The changes up to applied_index are no longer known, and `changes` is empty. List the objects
-  // again, and skip the changes up to the listing's own applied_index.
+  // again, and skip the changes up to the applied_index of the listing's first page.
   bool is_gap = false;
 };
 
@@ -87,7 +88,7 @@ struct EmbeddedServiceOptions {
 
   // These apply to the glog of the whole process. Empty: unchanged.
   std::string log_level = {};   // info, warning or error
-  std::string log_format = {};  // text or json
+  std::string log_format = {};  // of standard error: text or json. Log files are not affected
 
   uint64_t client_calls = 4096;
   uint64_t client_calls_per_second = 0;

@@ -139,6 +139,10 @@ std::shared_ptr<LocalChannel> GrpcServer::OpenLocalChannel(CallOrigin origin) {
   return parts_->local;
 }
 
+void GrpcServer::CloseLocalChannel() {
+  if (parts_->local != nullptr) parts_->local->BeginStop();
+}
+
 void GrpcServer::Stop(std::chrono::milliseconds grace) {
   parts_->loop.reset();
   parts_->handshake_threads.clear();

@@ -55,6 +55,7 @@ class GrpcServer {
   // For calls from this process, which come from `origin`. Stop ends them, and the channel then
   // refuses further ones. Call it at most once.
   std::shared_ptr<LocalChannel> OpenLocalChannel(CallOrigin origin);
+  void CloseLocalChannel();  // ahead of Stop; never blocks
 
   // Takes no connection any more, gives the calls under way `grace` to end, cancels those that are
   // left, and waits for them. Not from a call. Again: does nothing.

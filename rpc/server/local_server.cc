@@ -67,13 +67,15 @@ void LocalServer::Submit(Call& call, const CallOps& ops) {
   changed_.notify_one();
 }
 
+void LocalServer::BeginStop() {
+  const std::lock_guard lock(mutex_);
+  incoming_.stops = true;
+  incoming_.is_woken = true;
+  changed_.notify_one();
+}
+
 void LocalServer::Stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    if (std::exchange(incoming_.stops, true)) return;
-    incoming_.is_woken = true;
-    changed_.notify_one();
-  }
+  BeginStop();
   if (thread_.joinable()) thread_.join();
 }
 

@@ -27,7 +27,9 @@ class LocalServer final : public LocalChannel, private CallThread {
   bool Start(LocalCall& call) override;
   void Wake() override;
 
-  // Ends the open calls with UNAVAILABLE, and waits until their handlers have finished.
+  // Ends the open calls with UNAVAILABLE, and refuses new ones. Never blocks.
+  void BeginStop();
+  // Also waits until their handlers have finished. Only for the owner.
   void Stop();
 
  private:

@@ -90,8 +90,8 @@ class ChangeWatches::Watch : public StreamHandler {
                 const FreshnessProbe::Freshness& freshness) {
     if (freshness.is_cut_off) return EndSoon(CutOff());
     if (is_writing_ || has_finished_) return;
-    response_.Clear();
-    const std::optional<ChangesRead> read = ReadChanges(state, request_, told_, response_);
+    spares_.ClearAndKeepParts(response_);
+    const std::optional<ChangesRead> read = ReadChanges(state, request_, told_, response_, spares_);
     if (!read) return End(Forgotten());
     if (told_ > std::max(read->applied, freshness.committed)) {
       // Either this replica lags, or the position is not from this cluster's history.
@@ -131,6 +131,7 @@ class ChangeWatches::Watch : public StreamHandler {
   const std::chrono::steady_clock::time_point started_at_ = std::chrono::steady_clock::now();
   v1::WatchRequest request_;
   // All below guarded by the owner's mutex.
+  SpareChangeParts spares_;
   v1::WatchResponse response_;
   raft::LogIndex told_;  // up to here nothing is left to tell
   raft::LogIndex written_;

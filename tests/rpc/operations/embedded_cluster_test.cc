@@ -8,6 +8,8 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <filesystem>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -96,7 +98,7 @@ class EmbeddedClusterTest : public testing::Test {
     for (size_t i = 0; i < replicas; ++i) {
       options_.id = raft::ReplicaId{i + 1};
       options_.data_directory = absl::StrCat(directory_.path(), "/", i);
-      services_.push_back(EmbeddedService::Start(options_, nullptr).value());
+      services_.push_back(EmbeddedService::Start(options_, on_failure_).value());
     }
     client_.emplace(services_[0]->NewClient());
     ASSERT_TRUE(Eventually([&] {
@@ -141,6 +143,7 @@ class EmbeddedClusterTest : public testing::Test {
   const VolatileDirectory directory_;
   std::vector<ReservedPort> ports_;
   EmbeddedServiceOptions options_ = {.reuse_port = true};
+  std::function<void(const absl::Status&)> on_failure_;
   std::vector<std::unique_ptr<EmbeddedService>> services_;
   std::optional<TextClient> client_;
 };
@@ -268,6 +271,98 @@ TEST_F(EmbeddedClusterTest, SlowChangeCallbackDelaysNoWriteAndMissesNothing) {
   resume.Notify();
   EXPECT_TRUE(Eventually([&] { return events_.Has(names.back()); }));
   EXPECT_EQ(events_.Get(), names);
+  services_.clear();
+}
+
+TEST_F(EmbeddedClusterTest, LeaderIsPublishedBeforeItsCallback) {
+  options_.on_leadership = [this](EmbeddedService& service, const Leadership& leadership) {
+    if (leadership.is_self)
+      events_.Add(service.leader() == leadership.leader ? "current" : "stale");
+  };
+  Start(1);
+  ASSERT_TRUE(Eventually([&] { return !events_.Get().empty(); }));
+  EXPECT_FALSE(events_.Has("stale"));
+}
+
+TEST_F(EmbeddedClusterTest, ChangeCallbackReachesTheIndexOfAListing) {
+  std::atomic<uint64_t> reported = 0;
+  options_.on_changes = [&](EmbeddedService&, const CommittedChanges& committed) {
+    EXPECT_LT(reported.exchange(committed.applied_index), committed.applied_index);
+  };
+  Start(1);
+  for (int vms = 1; vms <= 2; ++vms) {
+    client_->Do<v1::SetQuotaRequest>(absl::StrCat("tenant: 'red' quota { vms: ", vms, " }"));
+    const uint64_t listed = client_->Do<v1::ListNodesRequest>("").applied_index();
+    EXPECT_TRUE(Eventually([&] { return reported >= listed; }));
+  }
+  services_.clear();
+}
+
+TEST_F(EmbeddedClusterTest, ChangeCallbackReportsASnapshotThatNoEntryFollows) {
+  options_.snapshot_entries = 1;
+  options_.retained_log_mib = 0;
+  Start(3);
+  services_.pop_back();
+  for (int i = 0; i < 20; ++i) AddNode(absl::StrCat("n", i));
+  const uint64_t listed = client_->Do<v1::ListNodesRequest>("").applied_index();
+  options_.on_changes = [this, listed](EmbeddedService&, const CommittedChanges& committed) {
+    if (committed.applied_index >= listed) events_.Add("current");
+  };
+  services_.push_back(EmbeddedService::Start(options_, nullptr).value());
+  EXPECT_TRUE(Eventually([&] { return events_.Has("current"); }));
+}
+
+TEST_F(EmbeddedClusterTest, ReusedChangesEqualThoseOfAWatch) {
+  options_.on_changes = [this](EmbeddedService&, const CommittedChanges& committed) {
+    for (const v1::Change& change : committed.changes) events_.Add(change.ShortDebugString());
+  };
+  Start(1);
+  AddNode("a");
+  client_->Do<v1::CreateVmRequest>(Vm("v") + "tenant: 'red'");
+  client_->Do<v1::DrainNodeRequest>("name: 'a'");
+  client_->Do<v1::SubmitVmsRequest>("wait: true vms {" + Vm("w") + "}");
+  AddNode("b");
+  const uint64_t listed = client_->Do<v1::ListNodesRequest>("").applied_index();
+  std::vector<std::string> watched;
+  const auto add = [&](const v1::WatchResponse& response) {
+    for (const v1::Change& change : response.changes())
+      watched.push_back(change.ShortDebugString());
+    return response.applied_index() < listed;
+  };
+  ASSERT_TRUE(
+      client_->placement().Watch(FromText<v1::WatchRequest>("include_status: true"), add).ok());
+  ASSERT_TRUE(Eventually([&] { return events_.Get().size() >= watched.size(); }));
+  std::vector<std::string> reported = events_.Get();
+  reported.resize(watched.size());
+  EXPECT_EQ(reported, watched);
+}
+
+TEST_F(EmbeddedClusterTest, IsNotLiveAfterAFailure) {
+  on_failure_ = [this](const absl::Status&) {
+    events_.Add("failed");
+    throw std::runtime_error("only logged");
+  };
+  Start(1);
+  std::filesystem::rename(options_.data_directory, directory_.path() + "/moved");
+  ASSERT_TRUE(Eventually([&] { return events_.Has("failed"); }));
+  EXPECT_FALSE(services_[0]->IsLive());
+}
+
+TEST_F(EmbeddedClusterTest, ShutdownEndsTheCallsOfTheFenceCallback) {
+  options_.fence = [this](const FenceRequest&) {
+    events_.Add("fencing");
+    absl::Status listed;
+    while (listed.ok()) listed = client_->Try<v1::ListNodesRequest>("").status();
+    EXPECT_EQ(listed.code(), Code::kUnavailable) << "the call must not wait for its timeout";
+    return listed;
+  };
+  Start(1);
+  client_->Do<v1::UpdateSettingsRequest>("settings { lease_seconds: 2 mass_failure_percent: 100 }");
+  MinimalHypervisor host;
+  auto failing = StartAgent("a", host);
+  client_->Do<v1::CreateVmRequest>(Vm("v"));
+  failing.reset();
+  EXPECT_TRUE(Eventually([&] { return events_.Has("fencing"); }));
   services_.clear();
 }
 

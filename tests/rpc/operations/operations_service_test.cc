@@ -1,4 +1,5 @@
 #include <gmock/gmock.h>
+#include <grpcpp/generic/generic_stub.h>
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -6,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
 #include "tests/rpc/operations/operations_cluster.h"
 
@@ -118,12 +120,27 @@ TEST_F(OperationsServiceTest, PreemptorDoesNotLearnTheNamesOfItsVictims) {
 
 TEST_F(OperationsServiceTest, RetryReturnsTheSameOperation) {
   operator_->Do<v1::SubmitVmsRequest>(WholeNode("", "v"));
-  ClientOptions options = With(WithToken());
-  options.client_id = 5;
   const std::string request = WholeNode("", "w") + "wait: true";
-  const uint64_t id = TextClient(options).Do<v1::SubmitVmsRequest>(request).operation().id();
+  const auto with_id =
+      FromText<v1::SubmitVmsRequest>(request + " request_id { client_id: 5 sequence: 1 }");
+  grpc::TemplatedGenericStub<v1::SubmitVmsRequest, v1::OperationResponse> stub(
+      Channel(leader_, WithToken()));
+  const std::string path = "/blixard.v1.Operations/SubmitVms";
+  const auto submit = [&] {
+    v1::OperationResponse response;
+    EXPECT_TRUE(Eventually([&] {
+      grpc::ClientContext context;
+      absl::Notification ended;
+      stub.UnaryCall(&context, path, {}, &with_id, &response,
+                     [&](const grpc::Status&) { ended.Notify(); });
+      ended.WaitForNotification();
+      return response.has_operation();
+    }));
+    return response.operation().id();
+  };
+  const uint64_t id = submit();
   EXPECT_NE(id, 0u);
-  EXPECT_EQ(TextClient(options).Do<v1::SubmitVmsRequest>(request).operation().id(), id);
+  EXPECT_EQ(submit(), id);
   EXPECT_EQ(operator_->Code<v1::SubmitVmsRequest>(request), Code::kAlreadyExists);
 }
 
