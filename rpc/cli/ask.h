@@ -39,6 +39,18 @@ absl::Status AskAndPrint(const CommandContext& context, Request request, const S
                        [&](const auto& answer) { std::cout << say(Escaped(answer)); });
 }
 
+// Keeps the first page's index: a watch from a later one would miss changes to the earlier pages.
+template <class Page>
+void AppendPage(const Page& page, Page& all) {
+  if constexpr (requires { all.applied_index(); }) {
+    const auto first = all.applied_index();
+    all.MergeFrom(page);
+    if (first != 0) all.set_applied_index(first);
+  } else {
+    all.MergeFrom(page);
+  }
+}
+
 // All pages in one; `request` asks for the first. `client` may be a CommandContext.
 template <class Client, class Request>
 auto AskForAll(Client& client, Request request) -> decltype(client.Ask(request)) {
@@ -46,7 +58,7 @@ auto AskForAll(Client& client, Request request) -> decltype(client.Ask(request))
   do {
     const auto page = client.Ask(request);
     if (!page.ok()) return page.status();
-    all.MergeFrom(*page);
+    AppendPage(*page, all);
     all.set_next_page_token(0);
     request.set_page_token(page->next_page_token());
   } while (request.page_token() != 0);
@@ -63,7 +75,7 @@ absl::StatusOr<PlacementClient::ResponseTo<Request>> AskForAllByKey(const Comman
   do {
     const auto page = context.Ask(request);
     if (!page.ok()) return page.status();
-    all.MergeFrom(*page);
+    AppendPage(*page, all);
     all.set_more(page->more());
     if (all.more()) request.set_after(last_key(*page));
   } while (all.more());
