@@ -24,6 +24,7 @@
 #include "raft/core/types.h"
 #include "raft/runtime/groups/heartbeat_gatherer.h"
 #include "raft/runtime/message_receiver.h"
+#include "raft/runtime/snapshots/transfer_slots.h"
 #include "raft/runtime/transport.h"
 
 namespace blixard::raft {
@@ -60,7 +61,8 @@ struct GroupHubCounters {
 // their answers are gathered, all groups' to one peer in one message, as CockroachDB does with
 // those of its ranges; only a read that waits for one sends it at once (Message::urgent).
 // Everything else goes straight through. A replica's ticks fall on the same moments as those of the
-// other groups (tick_grid.h), so the heartbeats of an interval come together.
+// other groups (tick_grid.h), so the heartbeats of an interval come together. The groups share
+// a limit on their outgoing snapshot transfers, per peer and in total.
 //
 // A thread of another group is never lent: CarryOut does nothing, so that a slow disk of one group
 // holds up no other. Thread-safe. One thread.
@@ -121,6 +123,7 @@ class GroupHub final : public MessageReceiver {
 
   const GroupHubOptions options_;
   Transport& wire_;
+  TransferSlots transfer_slots_;
 
   mutable std::mutex gather_mutex_;
   std::condition_variable window_opened_;

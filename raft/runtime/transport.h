@@ -3,6 +3,7 @@
 #define BLIXARD_RAFT_RUNTIME_TRANSPORT_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "absl/strings/string_view.h"
 #include "raft/core/configuration.h"
@@ -17,6 +18,16 @@ struct TransportCounters {
   uint64_t link_full = 0;  // as much waited for the peer as may
   uint64_t no_address = 0;
 };
+
+// The snapshot chunks (IsSnapshotChunk) in the send queue of one peer, of all groups. They leave it
+// in the order in which they came.
+struct SnapshotBacklog {
+  uint64_t enqueued_bytes = 0;  // since the queue was created
+  uint64_t dequeued_bytes = 0;  // of those: sent, or discarded with a broken connection
+  bool is_full = false;         // a transfer that has a chunk queued should not add another
+};
+
+class TransferSlots;
 
 // Called by several of the replica's threads at once. Delivery is
 // best effort: messages may be lost, repeated and reordered, and Raft copes; but what arrives must
@@ -45,6 +56,16 @@ class Transport {
 
   // Any thread.
   virtual TransportCounters counters() const { return {}; }
+
+  // For a transport that queues frames for a reliable connection, so that queued chunks are not
+  // sent again. With nullopt, only a timer decides that. Any thread; never blocks.
+  virtual std::optional<SnapshotBacklog> snapshot_backlog(ReplicaId /*peer*/) const {
+    return std::nullopt;
+  }
+
+  // GroupHub's limit on the snapshot transfers of its groups; null: none. Only a transport that
+  // wraps another overrides it, to forward the call.
+  virtual TransferSlots* transfer_slots() { return nullptr; }
 };
 
 }  // namespace blixard::raft

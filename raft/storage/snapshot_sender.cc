@@ -26,6 +26,7 @@ SnapshotSender::SnapshotSender(const SnapshotTransferOptions& options, const Sna
 
 bool SnapshotSender::NextChunk(SnapshotChunk& chunk) {
   if (state_ != State::kSending || last_sent_) return false;
+  if (options_.probes_first && acked_ == 0 && next_ > 0) return false;
   const uint64_t size = std::min<uint64_t>(options_.chunk_bytes, total_ - next_);
   if (next_ + size - acked_ > options_.window_bytes || !budget_.Allows(size)) return false;
   if (!Fill(chunk, size)) return false;
@@ -106,12 +107,21 @@ void SnapshotSender::Tick() {
   if (state_ != State::kSending) return;
   budget_.Tick();
   if (next_ == acked_ && !last_sent_) return;  // the budget is what keeps it waiting
-  if (++idle_ticks_ >= options_.timeout_ticks) {
-    return Fail(absl::UnavailableError(
-        absl::StrCat("replica ", static_cast<uint64_t>(route_.to), " did not respond for ",
-                     idle_ticks_, " ticks, ", acked_, " of ", total_, " bytes sent")));
-  }
+  if (++idle_ticks_ >= options_.timeout_ticks) return TimeOut();
   if (++retry_ticks_ >= options_.retry_ticks) SendAgain();
+}
+
+void SnapshotSender::TickWhileQueued(uint64_t queue_position) {
+  if (state_ != State::kSending) return;
+  budget_.Tick();
+  if (std::exchange(queue_position_, queue_position) != queue_position) blocked_ticks_ = 0;
+  if (++blocked_ticks_ >= options_.timeout_ticks) TimeOut();
+}
+
+void SnapshotSender::TimeOut() {
+  Fail(absl::UnavailableError(absl::StrCat("replica ", static_cast<uint64_t>(route_.to),
+                                           " did not respond for ", options_.timeout_ticks,
+                                           " ticks, ", acked_, " of ", total_, " bytes sent")));
 }
 
 void SnapshotSender::Fail(absl::Status status) {

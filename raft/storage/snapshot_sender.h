@@ -34,6 +34,11 @@ class SnapshotSender {
 
   void Tick();
 
+  // In place of Tick while a chunk of this transfer is in the local send queue, so that waiting
+  // there causes no retry. `queue_position` changes whenever the queue moves; the transfer fails if
+  // it has not for timeout_ticks.
+  void TickWhileQueued(uint64_t queue_position);
+
   // kInstalled and kFailed are final; the owner reports either to the core.
   State state() const { return state_; }
   // Why it failed: kUnavailable when the peer stayed silent or refused, else what the reader said.
@@ -50,6 +55,7 @@ class SnapshotSender {
   bool Fill(SnapshotChunk& chunk, uint64_t size);
   void OnProgress(uint64_t received);
   void SendAgain();
+  void TimeOut();
   void Fail(absl::Status status);
 
   const SnapshotTransferOptions options_;
@@ -68,6 +74,8 @@ class SnapshotSender {
   uint32_t idle_ticks_ = 0;  // since the last progress
   uint32_t retry_ticks_ = 0;
   uint64_t sent_again_ = 0;
+  uint64_t queue_position_ = 0;
+  uint32_t blocked_ticks_ = 0;  // at that position
 };
 
 }  // namespace blixard::raft

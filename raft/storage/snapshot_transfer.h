@@ -67,6 +67,9 @@ struct SnapshotTransferOptions {
   uint64_t bytes_per_tick = 0;     // sent, or written to the disk; 0 = no limit
   uint32_t retry_ticks = 5;        // without progress: what was not acknowledged is sent again
   uint32_t timeout_ticks = 200;    // without progress: the transfer is given up
+  // Sends only one chunk until it is acknowledged. That costs a round trip, but saves a window when
+  // the peer already has the snapshot, refuses it or is gone.
+  bool probes_first = false;
 
   // kInvalidArgument naming the field, what it should be and what it is.
   absl::Status Validate() const;

@@ -177,6 +177,13 @@ absl::StatusOr<size_t> Decode(absl::string_view frames, SnapshotAck& ack) {
   return length;
 }
 
+bool IsSnapshotChunk(absl::string_view frame) {
+  if (frame.size() < kChunkFixedBytes) return false;
+  ByteReader in(frame.substr(8));
+  const uint8_t version = in.Get<uint8_t>();
+  return version == kVersion && in.Get<uint8_t>() == kChunkFrame;
+}
+
 std::optional<ClusterId> ClusterOfSnapshotFrame(absl::string_view frame) {
   if (frame.size() < kRouteOffset + sizeof(uint64_t)) return std::nullopt;
   return ClusterId{LoadLittleEndian<uint64_t>(frame.data() + kRouteOffset)};

@@ -42,6 +42,9 @@ absl::StatusOr<size_t> Decode(absl::string_view frames, memory::BufferPool& pool
                               SnapshotChunk& chunk);
 absl::StatusOr<size_t> Decode(absl::string_view frames, SnapshotAck& ack);
 
+// Whether the frame has the header of a chunk. Nothing else is checked.
+bool IsSnapshotChunk(absl::string_view frame);
+
 // Which group the frame is of, to find who decodes it; nothing is checked. Nothing when it is too
 // short to say so.
 std::optional<ClusterId> ClusterOfSnapshotFrame(absl::string_view frame);

@@ -3,6 +3,7 @@
 #define BLIXARD_RPC_DAEMON_PEER_FLAG_TRANSPORT_H_
 
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -34,6 +35,9 @@ class PeerFlagTransport final : public raft::Transport {
   }
   void Flush() override { transport_.Flush(); }
   raft::TransportCounters counters() const override { return transport_.counters(); }
+  std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const override {
+    return transport_.snapshot_backlog(peer);
+  }
   void SetMembers(const raft::Configuration& members) override;
 
  private:

@@ -104,6 +104,10 @@ TcpSocket TcpSocket::Accept() const {
   return accepted;
 }
 
+void TcpSocket::LimitUnsentBytes(int bytes) const {
+  Set(fd_, IPPROTO_TCP, TCP_NOTSENT_LOWAT, bytes);
+}
+
 absl::Status TcpSocket::PendingError() const {
   int error = 0;
   socklen_t length = sizeof(error);

@@ -39,6 +39,10 @@ class TcpSocket {
   // accept(2).
   TcpSocket Accept() const;
 
+  // The socket stops being writable while it holds this many bytes that it has not transmitted.
+  // Unlike a small send buffer, this does not limit the bytes in flight on a long path.
+  void LimitUnsentBytes(int bytes) const;
+
   // What became of the last operation that went on in the background.
   absl::Status PendingError() const;
 

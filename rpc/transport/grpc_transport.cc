@@ -9,6 +9,7 @@
 #include "memory_optimization/object_pool.h"
 #include "raft/runtime/replica/shortage.h"
 #include "rpc/net/listening.h"
+#include "rpc/net/replica_verifier.h"
 #include "rpc/server/grpc_server.h"
 #include "rpc/transport/peer_addresses.h"
 #include "rpc/transport/peer_service.h"
@@ -54,13 +55,34 @@ class Gate : public raft::MessageReceiver {
   raft::MessageReceiver* receiver_ = nullptr;  // guarded by mutex_
 };
 
+absl::Status ValidatePeerTls(const ServerTls& tls) {
+  if (tls.tokens.empty() && tls.files.token.empty()) return tls.Validate();
+  return absl::InvalidArgumentError("tls: tokens are not supported; peers need certificates");
+}
+
+// The handshake is not enough: it also accepts the clients' CA, and a peer's stream outlives the
+// revocation or expiry of its certificate.
+CallHooks RequireReplicaCertificates(const ServerTls& tls) {
+  if (tls.mode == TlsMode::kOff) return {};
+  const auto replicas = std::make_shared<ReplicaVerifier>(tls.peer_authority);
+  const auto check = [replicas](const CallOrigin& origin) -> grpc::Status {
+    absl::Status valid = origin.certificate.Recheck();
+    if (valid.ok()) valid = replicas->Verify(origin.certificate);
+    if (valid.ok()) return grpc::Status::OK;
+    return {grpc::StatusCode::UNAUTHENTICATED, std::string(valid.message())};
+  };
+  return {.check_access = [check](const CallOrigin& from, const auto&) { return check(from); },
+          .recheck_access = [check](const CallContext& call) { return check(call.origin()); }};
+}
+
 }  // namespace
 
 // Each uses only what stands above it.
 struct GrpcTransport::Parts {
   explicit Parts(const GrpcTransportOptions& options)
-      : links(options.cluster, options.self, options.addresses,
-              [this](raft::ReplicaId peer) { gate.ReportUnreachable(peer); }),
+      : links(
+            options.cluster, options.self, options.addresses,
+            [this](raft::ReplicaId peer) { gate.ReportUnreachable(peer); }, options.tls),
         service(options.cluster, options.self, gate,
                 [this](raft::ReplicaId peer, absl::string_view address) {
                   links.Learn(peer, address);
@@ -81,12 +103,16 @@ absl::StatusOr<std::unique_ptr<GrpcTransport>> GrpcTransport::Listen(
                      static_cast<uint64_t>(options.self), ")"));
   }
   if (absl::Status valid = CheckPeers(options.self, options.addresses); !valid.ok()) return valid;
+  if (absl::Status valid = ValidatePeerTls(options.tls); !valid.ok()) return valid;
   auto parts = raft::ShortageAsStatus(
       absl::StrCat("transport of replica ", static_cast<uint64_t>(options.self)),
       [&]() -> absl::StatusOr<std::unique_ptr<Parts>> { return std::make_unique<Parts>(options); });
   if (!parts.ok()) return parts.status();
-  absl::StatusOr<std::unique_ptr<GrpcServer>> server = GrpcServer::Start(
-      {.listen = WhereToListen(self->second, options.addresses)}, {(*parts)->service.Methods()});
+  absl::StatusOr<std::unique_ptr<GrpcServer>> server =
+      GrpcServer::Start({.listen = WhereToListen(self->second, options.addresses),
+                         .tls = options.tls,
+                         .hooks = RequireReplicaCertificates(options.tls)},
+                        {(*parts)->service.Methods()});
   if (!server.ok()) return server.status();
   (*parts)->server = *std::move(server);
   return std::unique_ptr<GrpcTransport>(new GrpcTransport(*std::move(parts)));
@@ -117,6 +143,10 @@ void GrpcTransport::SetMembers(const raft::Configuration& members) {
 }
 
 raft::TransportCounters GrpcTransport::counters() const { return parts_->links.counters(); }
+
+std::optional<raft::SnapshotBacklog> GrpcTransport::snapshot_backlog(raft::ReplicaId peer) const {
+  return parts_->links.snapshot_backlog(peer);
+}
 
 size_t GrpcTransport::WaitingBytes(raft::ReplicaId peer) const {
   return parts_->links.WaitingBytes(peer);

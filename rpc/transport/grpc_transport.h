@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -15,6 +16,7 @@
 #include "raft/core/types.h"
 #include "raft/runtime/message_receiver.h"
 #include "raft/runtime/transport.h"
+#include "rpc/net/tls.h"
 
 namespace blixard::rpc {
 
@@ -24,14 +26,17 @@ struct GrpcTransportOptions {
   // host:port of this replica, where it listens and its peers reach it, and of those that are known
   // before the log says more (peer_addresses.h).
   std::map<raft::ReplicaId, std::string> addresses;
+  // Mutual TLS, as between the replicas of blixardd. Changed files are reloaded. No tokens.
+  ServerTls tls = {};
 };
 
-// Links follow the membership. Whoever can connect can speak as any peer.
+// Links follow the membership. Any process that can connect can act as any peer. With
+// TlsMode::kOnly, that takes a replica certificate.
 class GrpcTransport : public raft::Transport {
  public:
   // Listens and begins to connect. kInvalidArgument when `addresses` lacks `self` or names an
-  // address that is none, or one for two peers; kUnavailable when it cannot listen there;
-  // kResourceExhausted without the descriptors, memory or threads that it needs.
+  // address that is none, or one for two peers, and for invalid `tls`; kUnavailable when it cannot
+  // listen there; kResourceExhausted without the descriptors, memory or threads that it needs.
   static absl::StatusOr<std::unique_ptr<GrpcTransport>> Listen(const GrpcTransportOptions& options);
   ~GrpcTransport() override;  // stops
 
@@ -47,6 +52,7 @@ class GrpcTransport : public raft::Transport {
   void Flush() override;
   void SetMembers(const raft::Configuration& members) override;
   raft::TransportCounters counters() const override;
+  std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const override;
 
   // What waits for `peer`; at most kMaxWaitingBytes and one message.
   size_t WaitingBytes(raft::ReplicaId peer) const;

@@ -26,13 +26,27 @@ absl::Status ValidateThreads(const MultiRaftOptions& options) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::unique_ptr<GrpcTransport>> ListenForGrpc(const MultiRaftOptions& options) {
+  return GrpcTransport::Listen({.cluster = options.fleet,
+                                .self = options.self,
+                                .addresses = options.addresses,
+                                .tls = options.tls});
+}
+
+absl::StatusOr<std::unique_ptr<TcpTransport>> ListenForTcp(const MultiRaftOptions& options) {
+  if (options.tls.mode != TlsMode::kOff)
+    return absl::InvalidArgumentError("tls: the TCP transport has no TLS; set network to kGrpc");
+  if (absl::Status valid = options.tls.Validate(); !valid.ok()) return valid;  // files but no mode
+  return TcpTransport::Listen(
+      {.cluster = options.fleet, .self = options.self, .addresses = options.addresses});
+}
+
 }  // namespace
 
 struct MultiRaft::Parts {
   template <class Wire>
-  absl::Status Start(const MultiRaftOptions& options) {
-    auto listening = Wire::Listen(
-        {.cluster = options.fleet, .self = options.self, .addresses = options.addresses});
+  absl::Status Start(const MultiRaftOptions& options,
+                     absl::StatusOr<std::unique_ptr<Wire>> listening) {
     if (!listening.ok()) return listening.status();
     Wire& typed = **listening;
     wire = *std::move(listening);
@@ -77,8 +91,8 @@ absl::StatusOr<std::unique_ptr<MultiRaft>> MultiRaft::Start(const MultiRaftOptio
   return raft::ShortageAsStatus("MultiRaft", [&]() -> absl::StatusOr<std::unique_ptr<MultiRaft>> {
     std::unique_ptr<MultiRaft> made(new MultiRaft(std::make_unique<Parts>()));
     const absl::Status started = options.network == MultiRaftOptions::Network::kGrpc
-                                     ? made->parts_->Start<GrpcTransport>(options)
-                                     : made->parts_->Start<TcpTransport>(options);
+                                     ? made->parts_->Start(options, ListenForGrpc(options))
+                                     : made->parts_->Start(options, ListenForTcp(options));
     if (!started.ok()) return started;
     return made;
   });

@@ -18,6 +18,7 @@
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/replica_on_disk.h"
 #include "raft/runtime/state_machine.h"
+#include "rpc/net/tls.h"
 
 namespace blixard::rpc {
 
@@ -39,6 +40,9 @@ struct MultiRaftOptions {
   // Of the applied log entries that all groups keep in memory. Beyond it, those with more than an
   // equal share take a snapshot early.
   uint64_t max_log_bytes = uint64_t{1} << 30;
+
+  // Mutual TLS, as in GrpcTransportOptions. Start refuses it unless `network` is kGrpc.
+  ServerTls tls{};
 };
 
 // Thread-safe.

@@ -8,8 +8,6 @@
 #include <cerrno>
 #include <utility>
 
-#include "raft/core/message_codec.h"
-
 namespace blixard::rpc {
 namespace {
 
@@ -20,6 +18,8 @@ constexpr auto kReopenAfter = std::chrono::milliseconds(100);
 constexpr auto kConnectWithin = std::chrono::seconds(2);
 constexpr uint32_t kAlways = EPOLLIN | EPOLLRDHUP;
 constexpr size_t kReadAtOnce = size_t{16} << 10;  // peers say little here
+// Nothing can overtake what the kernel holds, which would otherwise be megabytes.
+constexpr int kMaxUnsentBytes = 64 << 10;
 
 }  // namespace
 
@@ -31,52 +31,37 @@ PeerLink::PeerLink(PeerLinkOptions options, std::unique_ptr<PeerWire> wire, Sock
       dropped_(dropped),
       on_unreachable_(std::move(on_unreachable)),
       wire_(std::move(wire)),
+      queue_(options_.max_waiting_bytes),
       targets_(options_.address, lookup) {}
 
 void PeerLink::Send(const raft::Message& message) {
   const std::lock_guard lock(mutex_);
-  if (!HasRoom()) return;
-  raft::EncodeMessage(message, batch_);
-  CloseFullBatch();
+  if (HasRoom(SendQueue::ClassOf(message))) queue_.Push(message);
 }
 
 void PeerLink::SendFrame(absl::string_view frame) {
   const std::lock_guard lock(mutex_);
-  if (!HasRoom()) return;
-  batch_.append(frame.data(), frame.size());
-  CloseFullBatch();
+  if (HasRoom(SendQueue::ClassOf(frame))) queue_.Push(frame);
 }
 
-size_t PeerLink::waiting() const {
-  return batch_.size() + output_.size() - written_ + wire_->held_back();
-}
+size_t PeerLink::buffered() const { return output_.size() - written_ + wire_->held_back(); }
 
-bool PeerLink::HasRoom() {
+bool PeerLink::HasRoom(SendQueue::Class traffic) {
   // What was meant for a peer that is away is stale when it comes back; Raft sends it anew.
   if (state_ == State::kAway) {
     if (options_.on_demand && !std::exchange(asked_for_, true)) poller_.Wake();
     return false;
   }
-  if (waiting() < options_.max_waiting_bytes) return true;
+  if (queue_.HasRoom(traffic, buffered())) return true;
   dropped_.fetch_add(1, std::memory_order_relaxed);
   LOG_EVERY_N(WARNING, 10'000) << "messages to replica " << options_.peer
-                               << " are dropped: " << waiting() << " bytes are already queued";
+                               << " are dropped: " << queue_.bytes() + buffered()
+                               << " bytes are already queued";
   return false;
-}
-
-void PeerLink::CloseFullBatch() {
-  if (batch_.size() >= options_.batch_bytes) CloseBatch();
-}
-
-void PeerLink::CloseBatch() {
-  if (batch_.empty()) return;
-  wire_->Send(batch_, output_);
-  batch_.clear();
 }
 
 void PeerLink::Flush() {
   const std::lock_guard lock(mutex_);
-  CloseBatch();
   if (state_ != State::kOpen || watches_writable_) return;
   const absl::Status written = Write();
   // The poller's thread sees the end and closes the socket; only it may.
@@ -85,7 +70,12 @@ void PeerLink::Flush() {
 
 size_t PeerLink::waiting_bytes() const {
   const std::lock_guard lock(mutex_);
-  return waiting();
+  return queue_.bytes() + buffered();
+}
+
+raft::SnapshotBacklog PeerLink::snapshot_backlog() const {
+  const std::lock_guard lock(mutex_);
+  return queue_.backlog();
 }
 
 // What the peer says is little, and mostly that it takes more.
@@ -103,7 +93,19 @@ absl::Status PeerLink::Read() {
   return ConnectionError("receive", errno);
 }
 
+// The order is final once bytes leave the queue, so a round waits until HTTP/2's window and the
+// socket have taken all of the previous one.
 absl::Status PeerLink::Write() {
+  absl::Status status = WriteOutput();
+  while (status.ok() && queue_.bytes() > 0 && buffered() == 0) {
+    queue_.SendRound(*wire_, output_);
+    status = WriteOutput();
+  }
+  if (status.ok()) WatchWritable(!output_.empty());
+  return status;
+}
+
+absl::Status PeerLink::WriteOutput() {
   while (written_ < output_.size()) {
     const ssize_t put = send(socket_.fd(), output_.data() + written_, output_.size() - written_,
                              MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -115,9 +117,7 @@ absl::Status PeerLink::Write() {
       return ConnectionError("send", errno);
     }
   }
-  output_.erase(0, written_);  // nothing is left, or the socket is full: rare
-  written_ = 0;
-  WatchWritable(!output_.empty());
+  if (written_ >= output_.size() - written_) output_.erase(0, std::exchange(written_, 0));
   return absl::OkStatus();
 }
 
@@ -172,6 +172,7 @@ bool PeerLink::Connect(Clock::time_point now) {
     return true;
   }
   socket_ = *std::move(socket);
+  socket_.LimitUnsentBytes(kMaxUnsentBytes);
   state_ = State::kConnecting;
   connected_by_ = now + kConnectWithin;
   wire_->Begin(output_);
@@ -195,7 +196,6 @@ void PeerLink::OnSocketEvents(uint32_t events) {
     if (status.ok()) {
       state_ = State::kOpen;
       if ((events & ~EPOLLOUT) != 0) status = Read();
-      if (status.ok()) CloseBatch();
       // Also after an error, so that the peer gets the TLS alert and can log the reason.
       if (status.ok() || !wire_->is_established()) status.Update(Write());
     }
@@ -227,7 +227,7 @@ void PeerLink::Break(const absl::Status& reason) {
     targets_.TurnToNext();
   }
   state_ = State::kAway;
-  batch_.clear();
+  queue_.Clear();
   output_.clear();
   written_ = 0;
   watches_writable_ = false;

@@ -22,15 +22,13 @@
 #include "rpc/transport/link_error.h"
 #include "rpc/transport/link_limits.h"
 #include "rpc/transport/peer_wire.h"
+#include "rpc/transport/send_queue.h"
 
 namespace blixard::rpc {
 
 struct PeerLinkOptions {
   raft::ReplicaId peer = raft::kNoReplica;
   std::string address = {};  // host:port of the peer
-  // A batch of messages is closed once it is this large, so that it stays below this and one
-  // message.
-  size_t batch_bytes = size_t{256} << 10;
   size_t max_waiting_bytes = kMaxWaitingBytes;
   bool on_demand = false;  // connects only when there is something to send
 };
@@ -46,11 +44,12 @@ class PeerLink : public SocketListener {
            std::function<void()> on_unreachable);
 
   void Send(const raft::Message& message);
-  void SendFrame(absl::string_view frame);  // a piece of a snapshot
+  void SendFrame(absl::string_view frame);
   void Flush();
 
   // What the socket has not taken, nor the peer.
   size_t waiting_bytes() const;
+  raft::SnapshotBacklog snapshot_backlog() const;
 
   // Why the link is down. Empty once it is established, and for an on-demand link. Any thread.
   std::string error() const;
@@ -68,12 +67,11 @@ class PeerLink : public SocketListener {
   enum class State { kAway, kConnecting, kOpen };
 
   // mutex_ is held.
-  bool HasRoom();
-  void CloseFullBatch();
-  void CloseBatch();
-  size_t waiting() const;
+  bool HasRoom(SendQueue::Class traffic);
+  size_t buffered() const;
   absl::Status Read();
   absl::Status Write();
+  absl::Status WriteOutput();
   void WatchWritable(bool watch);
   bool Connect(std::chrono::steady_clock::time_point now);
   absl::Status CheckTimers(std::chrono::steady_clock::time_point now);
@@ -90,8 +88,8 @@ class PeerLink : public SocketListener {
   State state_ = State::kAway;
   TcpSocket socket_;
   const std::unique_ptr<PeerWire> wire_;
-  std::string batch_;   // encoded messages; all strings keep their capacity
-  std::string output_;  // for the socket
+  SendQueue queue_;
+  std::string output_;  // for the socket; keeps its capacity
   size_t written_ = 0;  // of output_, taken by the socket
   bool watches_writable_ = false;
   bool closed_ = false;

@@ -35,6 +35,12 @@ size_t PeerLinks::WaitingBytes(raft::ReplicaId peer) const {
   return bytes;
 }
 
+std::optional<raft::SnapshotBacklog> PeerLinks::snapshot_backlog(raft::ReplicaId peer) const {
+  std::optional<raft::SnapshotBacklog> backlog;
+  links_.With(peer, [&](const PeerLink& link) { backlog = link.snapshot_backlog(); });
+  return backlog;
+}
+
 std::map<raft::ReplicaId, std::string> PeerLinks::ConnectionErrors() const {
   std::map<raft::ReplicaId, std::string> errors;
   links_.ForEach([&](raft::ReplicaId peer, const PeerLink& link) {
@@ -106,7 +112,6 @@ void PeerLinks::FollowAddresses() {
     if (same != linked_.end() && same->second == where) continue;
     const PeerLinkOptions link{.peer = peer,
                                .address = where.address,
-                               .batch_bytes = options_.batch_bytes,
                                .max_waiting_bytes = options_.max_waiting_bytes,
                                .on_demand = where.is_stranger};
     links_.Add(peer, std::make_unique<PeerLink>(

@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -30,7 +31,6 @@ namespace blixard::rpc {
 struct PeerLinksOptions {
   raft::ReplicaId self = raft::kNoReplica;
   std::map<raft::ReplicaId, std::string> addresses = {};  // that are known at the start
-  size_t batch_bytes = size_t{256} << 10;                 // PeerLinkOptions
   size_t max_waiting_bytes = kMaxWaitingBytes;
   // How names of peers are looked up, on a thread of its own.
   NameLookup::Find find_addresses = FindByResolver;
@@ -58,6 +58,7 @@ class PeerLinks {
   void Flush();
   void SetMembers(const raft::Configuration& members);
   raft::TransportCounters counters() const;
+  std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const;
 
   void Learn(raft::ReplicaId peer, absl::string_view address);  // the peer said so itself
   std::string AddressOf(raft::ReplicaId peer) const;            // empty when it is not known

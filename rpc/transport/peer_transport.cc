@@ -8,8 +8,6 @@
 namespace blixard::rpc {
 namespace {
 
-constexpr size_t kBatchBytes = size_t{1} << 20;  // servers take no more than 4 MiB at once
-
 PeerLinksOptions LinksOf(raft::ClusterId cluster, raft::ReplicaId self,
                          const std::map<raft::ReplicaId, std::string>& addresses,
                          std::function<void(raft::ReplicaId)> on_unreachable, const ServerTls& tls,
@@ -26,7 +24,6 @@ PeerLinksOptions LinksOf(raft::ClusterId cluster, raft::ReplicaId self,
   };
   return {.self = self,
           .addresses = addresses,
-          .batch_bytes = kBatchBytes,
           .make_wire = make_wire,
           .on_unreachable = std::move(on_unreachable),
           .link_addresses = link_addresses};

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 
@@ -49,6 +50,9 @@ class PeerTransport : public raft::Transport {
   std::string AddressOf(raft::ReplicaId id) const { return links_.AddressOf(id); }
 
   raft::TransportCounters counters() const override { return links_.counters(); }
+  std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const override {
+    return links_.snapshot_backlog(peer);
+  }
 
   // Messages to replicas without a known address so far: dropped.
   uint64_t messages_without_address() const { return counters().no_address; }

@@ -15,7 +15,7 @@
 
 namespace blixard::rpc {
 
-// A batch that claims to be larger than this is damage: no sender makes one (peer_link.h).
+// A batch that claims to be larger than this is damage: no sender makes one (send_queue.h).
 inline constexpr size_t kMaxTcpBatchBytes = size_t{64} << 20;
 
 // Not thread-safe. Keeps one buffer, as large as the largest batch it has met.

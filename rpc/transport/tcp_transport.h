@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 
@@ -85,6 +86,9 @@ class TcpTransport : public raft::Transport {
   void SetMembers(const raft::Configuration& members) override { links_.SetMembers(members); }
 
   raft::TransportCounters counters() const override { return links_.counters(); }
+  std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const override {
+    return links_.snapshot_backlog(peer);
+  }
 
   // Messages to replicas without a known address so far: dropped.
   uint64_t messages_without_address() const { return counters().no_address; }

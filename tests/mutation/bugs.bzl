@@ -1121,8 +1121,8 @@ BUGS = [
         edits = [
             (
                 "rpc/transport:peer_link.cc",
-                "if (waiting() < options_.max_waiting_bytes) return true;",
-                "if (waiting() < options_.max_waiting_bytes || BUG) return true;",
+                "if (queue_.HasRoom(traffic, buffered())) return true;",
+                "if (queue_.HasRoom(traffic, buffered()) || BUG) return true;",
             ),
         ],
     ),

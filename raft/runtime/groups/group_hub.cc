@@ -57,6 +57,10 @@ class GroupHub::Group final : public Transport {
   }
   void SetMembers(const Configuration& members) override { hub_.SetMembers(id_, members); }
   TransportCounters counters() const override { return hub_.wire_.counters(); }
+  std::optional<SnapshotBacklog> snapshot_backlog(ReplicaId peer) const override {
+    return hub_.wire_.snapshot_backlog(peer);
+  }
+  TransferSlots* transfer_slots() override { return &hub_.transfer_slots_; }
 
   MessageReceiver* replica = nullptr;  // guarded by hub_.groups_mutex_
 

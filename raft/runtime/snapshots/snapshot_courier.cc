@@ -7,7 +7,7 @@ namespace blixard::raft {
 SnapshotCourier::SnapshotCourier(const SnapshotExchange::Options& options, SnapshotStore& store,
                                  Transport& transport, std::function<void(SnapshotEvents&)> tell,
                                  WorkerPool* pool)
-    : exchange_(std::in_place, options, store, transport),
+    : exchange_(std::in_place, options, store, transport, [this] { job_.Wake(); }),
       tell_(std::move(tell)),
       job_(pool, [this] { Step(); }) {}
 
@@ -24,11 +24,11 @@ void SnapshotCourier::Receive(absl::string_view frame) {
   job_.Wake();
 }
 
+// An idle courier keeps one tick, so that the next transfer has a byte budget at once and does not
+// hold its slot waiting for one.
 void SnapshotCourier::Tick() {
-  if (!active_) return;
-  std::lock_guard lock(mutex_);
-  ticked_ = true;
-  job_.Wake();
+  ticked_.store(true, std::memory_order_relaxed);
+  if (active_) job_.Wake();
 }
 
 void SnapshotCourier::Stop() {
@@ -40,7 +40,7 @@ void SnapshotCourier::Step() {
   std::unique_lock lock(mutex_);
   SnapshotTasks tasks = std::exchange(snapshot_tasks_, {});
   std::vector<std::string> frames = std::exchange(frames_, {});
-  const bool ticked = std::exchange(ticked_, false);
+  const bool ticked = ticked_.exchange(false);
   lock.unlock();
   SnapshotEvents events;
   for (SnapshotTask& task : tasks) exchange_->Send(task, events);

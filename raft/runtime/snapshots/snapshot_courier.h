@@ -24,6 +24,7 @@ class SnapshotCourier {
   SnapshotCourier(const SnapshotExchange::Options& options, SnapshotStore& store,
                   Transport& transport, std::function<void(SnapshotEvents&)> tell,
                   WorkerPool* pool = nullptr);
+  ~SnapshotCourier() { Stop(); }  // a waiting transfer could otherwise wake a destroyed job
 
   SnapshotCourier(const SnapshotCourier&) = delete;
   SnapshotCourier& operator=(const SnapshotCourier&) = delete;
@@ -48,8 +49,8 @@ class SnapshotCourier {
   // All guarded by mutex_.
   SnapshotTasks snapshot_tasks_;
   std::vector<std::string> frames_;
-  bool ticked_ = false;
 
+  std::atomic<bool> ticked_ = false;
   std::atomic<bool> active_ = false;
   Job job_;
 };

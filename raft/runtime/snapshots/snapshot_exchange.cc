@@ -2,37 +2,85 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "memory_optimization/buffer_pool.h"
 #include "raft/storage/snapshot_transfer_codec.h"
 
 namespace blixard::raft {
+namespace {
+
+// A position beyond the queue's end is that of an earlier queue, e.g. before an address change.
+bool IsInBacklog(uint64_t position, const SnapshotBacklog& backlog) {
+  return backlog.dequeued_bytes < position && position <= backlog.enqueued_bytes;
+}
+
+}  // namespace
 
 SnapshotExchange::SnapshotExchange(const Options& options, SnapshotStore& store,
-                                   Transport& transport)
+                                   Transport& transport, std::function<void()> on_slot)
     : options_(options),
       store_(store),
       transport_(transport),
+      on_slot_(std::move(on_slot)),
       receiver_(options.transfer, {.cluster = options.cluster, .id = options.self}, store) {}
 
 void SnapshotExchange::Send(SnapshotTask& task, SnapshotEvents& events) {
   const ReplicaId peer = task.message.to;
-  absl::StatusOr<std::unique_ptr<SnapshotReader>> reader = store_.Open(task.message.log);
-  if (!reader.ok()) {
-    OnReadError(task.message.log, reader.status());
-    SnapshotEvent event{.kind = SnapshotEvent::Kind::kDelivered};
-    event.peer = peer;
-    event.status = reader.status();
-    events.push_back(std::move(event));
-    return;
-  }
   Sending& sending = sendings_[peer];
-  sending.sender = std::make_unique<SnapshotSender>(
-      options_.transfer,
-      SnapshotRoute{.cluster = options_.cluster, .from = options_.self, .to = peer},
-      TransferId{.term = task.message.term, .number = ++transfers_}, *std::move(reader));
   sending.message = std::move(task.message);
+  TransferSlots* const slots = transport_.transfer_slots();
+  if (slots != nullptr && !sending.ticket) sending.ticket.emplace(*slots, peer, on_slot_);
+  if (sending.ticket && !sending.ticket->is_granted()) return;
+  if (!Start(sending, sending.message.log, events)) sendings_.erase(peer);
+}
+
+// Returns false after reporting that the snapshot cannot be opened.
+bool SnapshotExchange::Start(Sending& sending, const EntryId& last, SnapshotEvents& events) {
+  const ReplicaId peer = sending.message.to;
+  absl::StatusOr<std::unique_ptr<SnapshotReader>> reader = store_.Open(last);
+  if (!reader.ok()) {
+    OnReadError(last, reader.status());
+    events.push_back(
+        {.kind = SnapshotEvent::Kind::kDelivered, .peer = peer, .status = reader.status()});
+    return false;
+  }
+  SnapshotTransferOptions transfer = options_.transfer;
+  // A leader often asks again while the peer is still opening the snapshot. On a shared link, that
+  // window would be taken from other groups.
+  if (sending.ticket) transfer.probes_first = true;
+  // On a reliable connection, a late acknowledgement rarely means a loss. More often the chunk is
+  // still in the network's buffers, or the peer's disk is syncing.
+  if (transport_.snapshot_backlog(peer).has_value())
+    transfer.retry_ticks = std::max(transfer.retry_ticks, transfer.timeout_ticks / 10);
+  sending.sender = std::make_unique<SnapshotSender>(
+      transfer, SnapshotRoute{.cluster = options_.cluster, .from = options_.self, .to = peer},
+      TransferId{.term = sending.message.term, .number = ++transfers_}, *std::move(reader));
+  return true;
+}
+
+// A busy group may have replaced its snapshot during the wait, and would never catch up if it had
+// to queue again each time. The peer accepts the message for a later snapshot too, unless that is
+// of a later term (ReplicaLoop::StandsForDurable).
+void SnapshotExchange::StartGranted(SnapshotEvents& events) {
+  for (auto next = sendings_.begin(); next != sendings_.end();) {
+    const auto current = next++;
+    Sending& sending = current->second;
+    if (sending.sender != nullptr || !sending.ticket->is_granted()) continue;
+    const Message& message = sending.message;
+    const EntryId newest = store_.newest().value_or(SnapshotMeta{}).last;
+    const bool is_replaced = newest.index > message.log.index && newest.term <= message.term;
+    if (Start(sending, is_replaced ? newest : message.log, events)) {
+      sending.sender->Tick();  // grants its first bytes, or the slot would idle until the next tick
+    } else {
+      sendings_.erase(current);
+    }
+  }
+}
+
+SnapshotBacklog SnapshotExchange::BacklogOf(ReplicaId peer) const {
+  return transport_.snapshot_backlog(peer).value_or(SnapshotBacklog{});
 }
 
 // A shortage of buffers, or of descriptors or kernel memory (kInternal), is not the file's fault.
@@ -48,7 +96,8 @@ void SnapshotExchange::Receive(absl::string_view frame) {
     receiver_.OnChunk(chunk);
   } else if (Decode(frame, ack).ok()) {
     const auto sending = sendings_.find(ack.route.from);
-    if (sending != sendings_.end()) sending->second.sender->OnAck(ack);
+    if (sending != sendings_.end() && sending->second.sender != nullptr)
+      sending->second.sender->OnAck(ack);
   } else {
     LOG_EVERY_N(WARNING, 100) << "dropped a snapshot frame: " << frame.size()
                               << " bytes that are neither a chunk nor an acknowledgement";
@@ -57,11 +106,20 @@ void SnapshotExchange::Receive(absl::string_view frame) {
 
 void SnapshotExchange::Tick() {
   receiver_.Tick();
-  for (auto& [peer, sending] : sendings_) sending.sender->Tick();
+  for (auto& [peer, sending] : sendings_) {
+    if (sending.sender == nullptr) continue;
+    const SnapshotBacklog backlog = BacklogOf(peer);
+    if (IsInBacklog(sending.queued_through, backlog)) {
+      sending.sender->TickWhileQueued(backlog.dequeued_bytes);
+    } else {
+      sending.sender->Tick();
+    }
+  }
 }
 
 void SnapshotExchange::Work(SnapshotEvents& events) {
   SendAcks();
+  StartGranted(events);
   SendChunks();
   EndFinished(events);
   TellFailure(events);
@@ -80,26 +138,32 @@ void SnapshotExchange::SendAcks() {
 void SnapshotExchange::SendChunks() {
   SnapshotChunk chunk;
   for (auto& [peer, sending] : sendings_) {
-    while (sending.sender->NextChunk(chunk)) {
+    if (sending.sender == nullptr) continue;
+    // Every transfer may queue one chunk, so that the others cannot keep it out.
+    SnapshotBacklog backlog = BacklogOf(peer);
+    while (!backlog.is_full || !IsInBacklog(sending.queued_through, backlog)) {
+      if (!sending.sender->NextChunk(chunk)) break;
       frame_.clear();
       Encode(chunk, frame_);
       transport_.SendFrame(peer, frame_);
+      backlog = BacklogOf(peer);
+      sending.queued_through = backlog.enqueued_bytes;
     }
   }
 }
 
 void SnapshotExchange::EndFinished(SnapshotEvents& events) {
   for (auto sending = sendings_.begin(); sending != sendings_.end();) {
-    const SnapshotSender& sender = *sending->second.sender;
-    if (sender.state() == SnapshotSender::State::kSending) {
+    const SnapshotSender* const sender = sending->second.sender.get();
+    if (sender == nullptr || sender->state() == SnapshotSender::State::kSending) {
       ++sending;
       continue;
     }
     SnapshotEvent event{.kind = SnapshotEvent::Kind::kDelivered};
     event.peer = sending->first;
-    event.status = sender.status();
-    if (sender.read_failed()) OnReadError(sender.meta().last, sender.status());
-    if (sender.state() == SnapshotSender::State::kInstalled) {
+    event.status = sender->status();
+    if (sender->read_failed()) OnReadError(sender->meta().last, sender->status());
+    if (sender->state() == SnapshotSender::State::kInstalled) {
       transport_.Send(sending->second.message);
     }
     events.push_back(std::move(event));

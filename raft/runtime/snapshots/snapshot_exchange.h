@@ -3,8 +3,10 @@
 #define BLIXARD_RAFT_RUNTIME_SNAPSHOTS_SNAPSHOT_EXCHANGE_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -12,6 +14,7 @@
 #include "raft/core/message.h"
 #include "raft/core/types.h"
 #include "raft/runtime/snapshots/snapshot_task.h"
+#include "raft/runtime/snapshots/transfer_slots.h"
 #include "raft/runtime/transport.h"
 #include "raft/storage/snapshot_receiver.h"
 #include "raft/storage/snapshot_sender.h"
@@ -32,10 +35,13 @@ class SnapshotExchange {
     SnapshotTransferOptions transfer{};
   };
 
-  SnapshotExchange(const Options& options, SnapshotStore& store, Transport& transport);
+  // `on_slot` asks for a call of Work, from any thread: see TransferSlots::Ticket.
+  SnapshotExchange(const Options& options, SnapshotStore& store, Transport& transport,
+                   std::function<void()> on_slot = nullptr);
 
   // Begins a transfer, in place of one to the same peer that is under way. A snapshot that
-  // cannot be read, now or during the transfer, is marked unreadable in the store.
+  // cannot be read, now or during the transfer, is marked unreadable in the store. While it waits
+  // for one of the transport's slots, a transfer holds no file and has no timeout.
   void Send(SnapshotTask& task, SnapshotEvents& events);
 
   // What a peer's exchange gave its transport. Damaged frames and those for others are dropped.
@@ -51,10 +57,15 @@ class SnapshotExchange {
 
  private:
   struct Sending {
-    std::unique_ptr<SnapshotSender> sender;
-    Message message;  // for the peer's core, once the data are there
+    std::optional<TransferSlots::Ticket> ticket;  // if the transport has slots
+    std::unique_ptr<SnapshotSender> sender;       // null while it waits for a slot
+    uint64_t queued_through = 0;  // SnapshotBacklog::enqueued_bytes after its latest chunk
+    Message message;              // for the peer's core, once the data are there
   };
 
+  bool Start(Sending& sending, const EntryId& last, SnapshotEvents& events);
+  void StartGranted(SnapshotEvents& events);
+  SnapshotBacklog BacklogOf(ReplicaId peer) const;
   void OnReadError(const EntryId& last, const absl::Status& error);
   void SendChunks();
   void SendAcks();
@@ -64,6 +75,7 @@ class SnapshotExchange {
   const Options options_;
   SnapshotStore& store_;
   Transport& transport_;
+  const std::function<void()> on_slot_;
   SnapshotReceiver receiver_;
   std::map<ReplicaId, Sending> sendings_;  // one per peer
   uint64_t transfers_ = 0;

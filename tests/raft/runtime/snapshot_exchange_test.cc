@@ -4,7 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,9 +34,14 @@ class Outgoing : public Transport {
   void Send(const Message& message) override { messages.push_back(message); }
   void SendFrame(ReplicaId to, absl::string_view frame) override {
     if (to == other) frames.emplace_back(frame);
+    if (backlog) backlog->enqueued_bytes += frame.size();
   }
   void Flush() override {}
+  std::optional<SnapshotBacklog> snapshot_backlog(ReplicaId) const override { return backlog; }
+  TransferSlots* transfer_slots() override { return slots; }
 
+  std::optional<SnapshotBacklog> backlog;
+  TransferSlots* slots = nullptr;
   ReplicaId other = kNoReplica;
   std::vector<Message> messages;
   std::vector<std::string> frames;
@@ -92,6 +99,24 @@ class SnapshotExchangeTest : public ::testing::Test {
     for (uint32_t tick = 0; tick < 10 * kTimeoutTicks && leader_.events.empty(); ++tick) Tick();
   }
 
+  // Other groups ask for all slots of the peer.
+  void RequestAllSlots() {
+    leader_.transport.slots = &slots_;
+    for (size_t i = 0; i < TransferSlots::kPerPeer; ++i)
+      others_.emplace_back(slots_, kPeer, nullptr);
+  }
+
+  // Returns the number of chunks that the leader has queued so far.
+  size_t TickLeader(uint32_t ticks) {
+    for (uint32_t tick = 0; tick < ticks; ++tick) {
+      leader_.exchange->Tick();
+      leader_.exchange->Work(leader_.events);
+    }
+    return leader_.transport.frames.size();
+  }
+
+  TransferSlots slots_;
+  std::list<TransferSlots::Ticket> others_;
   Side leader_;
   Side peer_;
   bool cut_ = false;
@@ -173,6 +198,75 @@ TEST_F(SnapshotExchangeTest, SecondOrderForAPeerTakesThePlaceOfTheFirst) {
   EXPECT_THAT(leader_.events, SizeIs(1)) << "one answer, for the one that counts";
   EXPECT_THAT(leader_.transport.messages, SizeIs(1));
   EXPECT_EQ(peer_.store->newest(), MetaOf(8));
+}
+
+TEST_F(SnapshotExchangeTest, ChunksAreResentOnlyAfterTheyLeftTheQueue) {
+  SnapshotBacklog& backlog = leader_.transport.backlog.emplace();
+  Order(5);
+  for (; backlog.dequeued_bytes < 10; ++backlog.dequeued_bytes)
+    ASSERT_EQ(TickLeader(kTimeoutTicks / 2), 4);
+  EXPECT_THAT(leader_.events, IsEmpty()) << "a slow queue is no timeout";
+  backlog.dequeued_bytes = backlog.enqueued_bytes;
+  EXPECT_EQ(TickLeader(kTimeoutTicks / 2), 8);
+}
+
+TEST_F(SnapshotExchangeTest, ChunksOfAReplacedQueueAreResent) {
+  leader_.transport.backlog.emplace();
+  Order(5);
+  ASSERT_EQ(TickLeader(1), 4);
+  leader_.transport.backlog.emplace();
+  EXPECT_EQ(TickLeader(kTimeoutTicks / 2), 8);
+}
+
+TEST_F(SnapshotExchangeTest, FullQueueGetsOneChunk) {
+  leader_.transport.backlog = {.is_full = true};
+  Order(5);
+  EXPECT_EQ(TickLeader(2), 1);
+}
+
+TEST_F(SnapshotExchangeTest, WindowOnASharedLinkOpensWithTheFirstAcknowledgement) {
+  leader_.transport.slots = &slots_;
+  Order(5);
+  EXPECT_EQ(TickLeader(1), 1);
+  Tick();
+  Tick();
+  EXPECT_EQ(TickLeader(1), 4);
+}
+
+TEST_F(SnapshotExchangeTest, TransferInAStuckQueueFreesItsSlot) {
+  leader_.transport.backlog.emplace();
+  leader_.transport.slots = &slots_;
+  Order(5);
+  RequestAllSlots();
+  EXPECT_FALSE(others_.back().is_granted());
+  EXPECT_EQ(TickLeader(kTimeoutTicks + 1), 1);
+  ASSERT_THAT(leader_.events, SizeIs(1));
+  EXPECT_FALSE(leader_.events[0].status.ok());
+  EXPECT_TRUE(others_.back().is_granted());
+}
+
+TEST_F(SnapshotExchangeTest, TransferWaitsForASlotAndThenSendsTheNewestSnapshot) {
+  RequestAllSlots();
+  Order(5);
+  EXPECT_EQ(TickLeader(2 * kTimeoutTicks), 0);
+  for (const uint64_t index : {6, 7})
+    ASSERT_THAT(WriteSnapshot(*leader_.store, MetaOf(index), StreamOf(index, 100)), IsOk());
+  others_.pop_front();
+  TickUntilEnded();
+  ASSERT_THAT(leader_.events, SizeIs(1));
+  EXPECT_THAT(leader_.events[0].status, IsOk());
+  EXPECT_EQ(peer_.store->newest(), MetaOf(7));
+}
+
+TEST_F(SnapshotExchangeTest, SnapshotThatCannotBeOpenedAfterTheWaitFreesItsSlot) {
+  RequestAllSlots();
+  Order(9);
+  const TransferSlots::Ticket next(slots_, kPeer, nullptr);
+  others_.pop_front();
+  TickUntilEnded();
+  ASSERT_THAT(leader_.events, SizeIs(1));
+  EXPECT_TRUE(absl::IsNotFound(leader_.events[0].status));
+  EXPECT_TRUE(next.is_granted());
 }
 
 TEST_F(SnapshotExchangeTest, FramesThatAreNoneChangeNothing) {

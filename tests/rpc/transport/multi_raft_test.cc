@@ -342,6 +342,25 @@ TEST_F(MultiRaftTest, FailedGroupStopsAloneAndCanBeRemoved) {
   EXPECT_EQ(hosts_[0]->RemoveGroup(raft::ClusterId{1}), absl::OkStatus());
 }
 
+TEST_F(MultiRaftTest, MoreGroupsThanTransferSlotsCatchUp) {
+  constexpr uint64_t kGroups = 24;
+  config_.snapshot_entries = 5;
+  config_.max_retained_bytes = 0;
+  StartHosts(3);
+  AddEverywhere(kGroups);
+  for (uint64_t group = 1; group <= kGroups; ++group) {
+    ASSERT_TRUE(Commit(group, "first"));
+    ASSERT_EQ(hosts_[2]->RemoveGroup(raft::ClusterId{group}), absl::OkStatus());
+  }
+  for (uint64_t i = 0; i < 20 * kGroups; ++i)
+    ASSERT_TRUE(Commit(1 + i % kGroups, absl::StrCat(i, std::string(4000, '.'))));
+  for (uint64_t group = 1; group <= kGroups; ++group) ASSERT_EQ(Add(2, group), absl::OkStatus());
+  for (uint64_t group = 1; group <= kGroups; ++group) {
+    ASSERT_TRUE(Commit(group, "last"));
+    EXPECT_TRUE(Eventually([&] { return states_.at({2, group})->Has("last"); }));
+  }
+}
+
 TEST_F(MultiRaftTest, OnlyLargeLogsTakeSnapshotsForTheBudget) {
   options_.max_log_bytes = 64 << 10;
   StartHosts(1);
