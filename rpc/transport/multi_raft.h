@@ -19,6 +19,7 @@
 #include "raft/runtime/replica_config.h"
 #include "raft/runtime/replica_on_disk.h"
 #include "raft/runtime/state_machine.h"
+#include "rpc/net/tls.h"
 
 namespace blixard::rpc {
 
@@ -47,6 +48,9 @@ struct MultiRaftOptions {
   // Moves each group's leadership to a voter of the highest ReplicaConfig::priority, and among
   // those to the process that leads the fewest groups. Only processes that set this take part.
   bool balance_leaders = false;
+
+  // Mutual TLS, as in GrpcTransportOptions. Start refuses it unless `network` is kGrpc.
+  ServerTls tls{};
 };
 
 // Thread-safe.
