@@ -1070,8 +1070,8 @@ BUGS = [
             ),
             (
                 "raft/core:leader.cc",
-                "if (transferee_ != kNoReplica) return 0;",
-                "if (transferee_ != kNoReplica && !BUG) return 0;",
+                "if (transferee_ != kNoReplica || state_",
+                "if ((transferee_ != kNoReplica && !BUG) || state_",
             ),
         ],
     ),
@@ -1192,6 +1192,42 @@ BUGS = [
                 "raft/core:election.cc",
                 "if (MustYield()) return false;",
                 "if (MustYield() && !BUG) return false;",
+            ),
+        ],
+    ),
+    _bug(
+        "kF1FoundsWithoutMark",
+        "a new group has no founding mark",
+        tests = ["FoundingTest.StaleReplicaIsRejectedWithAnIdentityOrAMark"],
+        edits = [
+            (
+                "raft/core:leader_changes.cc",
+                "if (state_.config.uses_founding_mark &&",
+                "if (!BUG && state_.config.uses_founding_mark &&",
+            ),
+        ],
+    ),
+    _bug(
+        "kF2MarkIsFinalAtOnce",
+        "a founder keeps a mark that a rival's has replaced",
+        tests = ["FoundingTest.RivalFoundersAgreeOnOneMark"],
+        edits = [
+            (
+                "raft/core:founding.cc",
+                "if (log.commit_index() > LogIndex{0})",
+                "if (BUG || log.commit_index() > LogIndex{0})",
+            ),
+        ],
+    ),
+    _bug(
+        "kF3SnapshotVoidsReturnedDisk",
+        "a voter on its own disk is lost once it needs a snapshot",
+        tests = ["FoundingTest.VoterThatGetsItsDiskBackVotesAlthoughItNeedsASnapshot"],
+        edits = [
+            (
+                "raft/core:leader_appends.cc",
+                "progress.MayHaveItsDiskBack()",
+                "(!BUG && progress.MayHaveItsDiskBack())",
             ),
         ],
     ),

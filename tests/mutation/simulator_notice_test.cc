@@ -35,7 +35,7 @@ TEST(SimulatorNoticeTest, BugsAreNoticedWithinAFewSeeds) {
         "kS19ForgetsDirectorySync", "kS19PromisesBeforeSync", "kS20ReplayKeepsConflictingLog",
         "kS22LearnersVote", "kS24AnswersBeforeApply", "kS24AppliesRepeated",
         "kS24SnapshotForgetsSessions", "kL8RefusesAfterElection", "kL10WindowLeaks",
-        "kL14ForgetsProposals"}) {
+        "kL14ForgetsProposals", "kF1FoundsWithoutMark"}) {
     uint64_t seed = 1;
     while (seed <= kSeeds && !Fails(NumberOfBug(name), seed)) ++seed;
     EXPECT_LE(seed, kSeeds) << name << " was not noticed";
