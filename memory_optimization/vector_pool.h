@@ -30,10 +30,11 @@ struct ClearKeepingCapacity {
   }
 
  private:
+  // Not shrink_to_fit, which does nothing if the elements cannot be moved safely.
   template <class Container>
   static void FreeCapacity(Container& container) {
-    if constexpr (requires { container.shrink_to_fit(); }) {
-      container.shrink_to_fit();  // keeps an allocator that a factory chose
+    if constexpr (requires { Container(container.get_allocator()); }) {
+      Container(container.get_allocator()).swap(container);  // a factory may have chosen it
     } else {
       Container().swap(container);
     }

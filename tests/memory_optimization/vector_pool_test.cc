@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <deque>
 #include <map>
 #include <memory>
@@ -84,6 +85,12 @@ TEST(VectorPoolTest, BucketsAboveTheCapAreFreed) {
   EXPECT_GE(pool.Acquire()->bucket_count(), 100U);
   pool.Acquire()->reserve(100'000);
   EXPECT_LT(pool.Acquire()->bucket_count(), 100U);
+}
+
+TEST(VectorPoolTest, CapacityOfImmovableElementsIsFreed) {
+  VectorPool<std::atomic<int>, 16> pool("atomics");
+  *pool.Acquire() = std::vector<std::atomic<int>>(100);
+  EXPECT_EQ(pool.Acquire()->capacity(), 0U);
 }
 
 TEST(VectorPoolTest, CapacityReturnsToTheFactorysAllocator) {
