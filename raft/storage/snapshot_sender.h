@@ -45,6 +45,8 @@ class SnapshotSender {
   const absl::Status& status() const { return status_; }
   // The transfer failed because of the local file, not because of the peer.
   bool read_failed() const { return read_failed_; }
+  // It failed because the peer did not acknowledge chunks that had left the send queue.
+  bool is_unanswered() const { return idle_ticks_ >= options_.timeout_ticks; }
 
   const SnapshotMeta& meta() const { return reader_->meta(); }
   const TransferId& transfer() const { return transfer_; }

@@ -67,6 +67,14 @@ void SnapshotExchange::StartGranted(SnapshotEvents& events) {
   for (auto next = sendings_.begin(); next != sendings_.end();) {
     const auto current = next++;
     Sending& sending = current->second;
+    if (sending.ticket && sending.ticket->is_cancelled()) {
+      events.push_back({.kind = SnapshotEvent::Kind::kDelivered,
+                        .peer = current->first,
+                        .status = absl::UnavailableError(
+                            "not started, because another transfer to this peer timed out")});
+      sendings_.erase(current);
+      continue;
+    }
     if (sending.sender != nullptr || !sending.ticket->is_granted()) continue;
     const Message& message = sending.message;
     const EntryId newest = store_.newest().value_or(SnapshotMeta{}).last;
@@ -163,6 +171,10 @@ void SnapshotExchange::EndFinished(SnapshotEvents& events) {
     event.peer = sending->first;
     event.status = sender->status();
     if (sender->read_failed()) OnReadError(sender->meta().last, sender->status());
+    // The peer may have closed many groups, whose transfers would each hold a slot for a whole
+    // timeout. A leader asks again only if it still hears from its follower.
+    if (sending->second.ticket && sender->is_unanswered())
+      transport_.transfer_slots()->CancelWaiting(event.peer);
     if (sender->state() == SnapshotSender::State::kInstalled) {
       transport_.Send(sending->second.message);
     }

@@ -41,7 +41,8 @@ class SnapshotExchange {
 
   // Begins a transfer, in place of one to the same peer that is under way. A snapshot that
   // cannot be read, now or during the transfer, is marked unreadable in the store. While it waits
-  // for one of the transport's slots, a transfer holds no file and has no timeout.
+  // for one of the transport's slots, a transfer holds no file and has no timeout of its own. It
+  // fails when another transfer to that peer goes unanswered.
   void Send(SnapshotTask& task, SnapshotEvents& events);
 
   // What a peer's exchange gave its transport. Damaged frames and those for others are dropped.

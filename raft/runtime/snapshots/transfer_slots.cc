@@ -25,6 +25,14 @@ TransferSlots::Ticket::~Ticket() {
   slots_.GrantNext();
 }
 
+void TransferSlots::CancelWaiting(ReplicaId peer) {
+  const std::lock_guard lock(mutex_);
+  const auto found = peers_.find(peer);
+  if (found == peers_.end()) return;
+  for (Ticket* const ticket : found->second.waiting) ticket->is_cancelled_ = true;
+  found->second.waiting.clear();
+}
+
 // Each caller has added one ticket or freed one slot, so at most one grant is due.
 void TransferSlots::GrantNext() {
   if (held_ == kPerProcess) return;

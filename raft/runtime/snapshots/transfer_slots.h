@@ -34,6 +34,7 @@ class TransferSlots {
     Ticket& operator=(const Ticket&) = delete;
 
     bool is_granted() const { return is_granted_; }
+    bool is_cancelled() const { return is_cancelled_; }  // it will never be granted
 
    private:
     friend class TransferSlots;
@@ -42,7 +43,11 @@ class TransferSlots {
     const ReplicaId peer_;
     const std::function<void()> on_granted_;
     std::atomic<bool> is_granted_ = false;
+    std::atomic<bool> is_cancelled_ = false;
   };
+
+  // Cancels the tickets that wait for `peer`. Their owners are not called.
+  void CancelWaiting(ReplicaId peer);
 
  private:
   struct Peer {

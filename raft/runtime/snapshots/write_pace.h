@@ -24,9 +24,8 @@ class WritePace {
 // So many bytes a tick. Thread-safe: one takes, another one's clock ticks.
 class TickedWritePace : public WritePace {
  public:
-  // A StateView cannot be suspended, and a shared worker must not wait. With kBorrow, Take
-  // therefore
-  // grants the bytes of later ticks, and the caller delays its next snapshot while is_in_debt.
+  // A StateView cannot be suspended, and a shared worker must not wait. With kBorrow, Take grants
+  // the bytes of later ticks, and the caller delays its next snapshot while is_in_debt.
   enum class Mode : uint8_t { kWait, kBorrow };
 
   explicit TickedWritePace(uint64_t bytes_per_tick, Mode mode = Mode::kWait)

@@ -71,12 +71,17 @@ class SnapshotExchangeTest : public ::testing::Test {
     EXPECT_THAT(WriteSnapshot(*leader_.store, MetaOf(5), StreamOf(5, kStreamBytes)), IsOk());
   }
 
-  void Order(uint64_t index) {
+  static SnapshotTask TaskFor(uint64_t index) {
     SnapshotTask task{.kind = SnapshotTask::Kind::kSend};
     task.message.type = MessageType::kSnapshot;
     task.message.to = kPeer;
     task.message.term = Term{3};
     task.message.log = MetaOf(index).last;
+    return task;
+  }
+
+  void Order(uint64_t index) {
+    SnapshotTask task = TaskFor(index);
     leader_.exchange->Send(task, leader_.events);
   }
 
@@ -242,6 +247,39 @@ TEST_F(SnapshotExchangeTest, TransferInAStuckQueueFreesItsSlot) {
   EXPECT_EQ(TickLeader(kTimeoutTicks + 1), 1);
   ASSERT_THAT(leader_.events, SizeIs(1));
   EXPECT_FALSE(leader_.events[0].status.ok());
+  EXPECT_TRUE(others_.back().is_granted());
+}
+
+TEST_F(SnapshotExchangeTest, TransfersBehindASilentOneFailWithoutTakingASlot) {
+  RequestAllSlots();
+  others_.pop_front();
+  Order(5);
+  SnapshotExchange behind({.cluster = kCluster, .self = kLeader}, *leader_.store,
+                          leader_.transport);
+  SnapshotEvents events;
+  const auto request = [&] {
+    SnapshotTask task = TaskFor(5);
+    behind.Send(task, events);
+  };
+  request();
+  const size_t probes = TickLeader(kTimeoutTicks + 1);
+  behind.Work(events);
+  ASSERT_THAT(events, SizeIs(1));
+  EXPECT_EQ(events[0].peer, kPeer);
+  EXPECT_TRUE(absl::IsUnavailable(events[0].status));
+  EXPECT_THAT(leader_.transport.frames, SizeIs(probes));
+
+  request();
+  behind.Work(events);
+  EXPECT_THAT(leader_.transport.frames, SizeIs(probes + 1));
+}
+
+TEST_F(SnapshotExchangeTest, TransferBehindARefusedOneGetsItsSlot) {
+  peer_.files.set_capacity_bytes(kStreamBytes / 2);
+  leader_.transport.slots = &slots_;
+  Order(5);
+  RequestAllSlots();
+  TickUntilEnded();
   EXPECT_TRUE(others_.back().is_granted());
 }
 
