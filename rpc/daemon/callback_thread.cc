@@ -14,6 +14,8 @@ namespace {
 
 // Installing a snapshot notifies no AppliedListener, and in a quiet cluster no entry follows.
 constexpr std::chrono::seconds kSnapshotPollInterval{1};
+// A callback that writes each time, e.g. a quota, causes the next progress report itself.
+constexpr std::chrono::milliseconds kMinProgressInterval{100};
 
 }  // namespace
 
@@ -61,8 +63,11 @@ void CallbackThread::OnApplied() {
 void CallbackThread::Run(EmbeddedService& service) {
   for (bool stops = false; !stops;) {
     std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, kSnapshotPollInterval,
-                      [this] { return !events_.empty() || has_changes_ || stops_; });
+    changed_.wait_until(lock,
+                        is_progress_deferred_
+                            ? next_progress_at_
+                            : std::chrono::steady_clock::now() + kSnapshotPollInterval,
+                        [this] { return !events_.empty() || has_changes_ || stops_; });
     const std::vector<Leadership> events = std::exchange(events_, {});
     has_changes_ = false;
     stops = stops_;
@@ -81,7 +86,14 @@ void CallbackThread::ReportChanges(EmbeddedService& service) {
   spares_.ClearAndKeepParts(batch_);
   const std::optional<ChangesRead> read =
       ReadChanges(*state_, everything, reported_, batch_, spares_);
+  is_progress_deferred_ = false;
   if (read && read->through == reported_) return;
+  if (read && batch_.changes().empty()) {
+    const auto now = std::chrono::steady_clock::now();
+    is_progress_deferred_ = now < next_progress_at_;
+    if (is_progress_deferred_) return;
+    next_progress_at_ = now + kMinProgressInterval;
+  }
   reported_ = read ? read->through : state_->applied_index();
   if (read && read->through < read->applied) OnApplied();
   const CommittedChanges changes = {

@@ -3,6 +3,7 @@
 #ifndef BLIXARD_RPC_DAEMON_CALLBACK_THREAD_H_
 #define BLIXARD_RPC_DAEMON_CALLBACK_THREAD_H_
 
+#include <chrono>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
@@ -41,6 +42,8 @@ class CallbackThread final : public raft::LeadershipListener, private scheduler:
 
   // Used only by the thread.
   raft::LogIndex reported_;
+  std::chrono::steady_clock::time_point next_progress_at_;
+  bool is_progress_deferred_ = false;
   v1::WatchResponse batch_;
   SpareChangeParts spares_;
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -295,6 +296,23 @@ TEST_F(EmbeddedClusterTest, ChangeCallbackReachesTheIndexOfAListing) {
     const uint64_t listed = client_->Do<v1::ListNodesRequest>("").applied_index();
     EXPECT_TRUE(Eventually([&] { return reported >= listed; }));
   }
+  services_.clear();
+}
+
+// Only a lower bound on the time, which a slow machine cannot break.
+TEST_F(EmbeddedClusterTest, ChangeCallbackThatAlwaysWritesDoesNotSpin) {
+  std::atomic<int> progress_calls = 0;
+  options_.on_changes = [&](EmbeddedService& service, const CommittedChanges& committed) {
+    if (committed.changes.empty()) ++progress_calls;
+    TextClient(service.NewClient())
+        .Try<v1::SetQuotaRequest>("tenant: 'red' quota { vms: 1 }")
+        .IgnoreError();
+  };
+  Start(1);
+  const auto start = std::chrono::steady_clock::now();
+  const int before = progress_calls;
+  EXPECT_TRUE(Eventually([&] { return progress_calls >= before + 8; }));
+  EXPECT_GE(std::chrono::steady_clock::now() - start, std::chrono::milliseconds(600));
   services_.clear();
 }
 
