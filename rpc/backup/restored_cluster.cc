@@ -15,7 +15,7 @@
 #include "raft/storage/snapshot_store.h"
 #include "rpc/backup/backup_file.h"
 #include "rpc/net/host_port.h"
-#include "scheduler/replicated/lifecycle/restore.h"
+#include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 #include "scheduler/replicated/machine/state_snapshot.h"
 

@@ -77,7 +77,8 @@ scheduler::PlannerOptions PlannerOptionsOf(const EmbeddedServiceOptions& options
           .scores = options.scores,
           .time_limit = absl::ToChronoNanoseconds(absl::Seconds(options.stall_timeout_s) / 5),
           .scheduler = {.cache_bytes = options.scheduler_cache_bytes},
-          .plugins = options.plugins};
+          .plugins = options.plugins,
+          .transitions = {.aborts = false}};
 }
 
 absl::Status MakeDataDirectory(const std::string& path) {

@@ -16,7 +16,7 @@
 #include "rpc/service/lifecycle_status.h"
 #include "rpc/service/placement_answers.h"
 #include "scheduler/model/group_name.h"
-#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::dashboard {

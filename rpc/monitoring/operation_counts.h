@@ -55,6 +55,7 @@ struct OperationCounts {
   std::array<uint64_t, 3> maintenance_commands{};  // succeeded, failed and unknown
   uint64_t balancer_moves = 0;
   scheduler::Balancer::Status balancer{};
+  uint64_t invalid_transitions = 0;
 };
 
 // Fills in the replicated figures.

@@ -12,7 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "rpc/status/valid_text.h"
 #include "scheduler/model/group_name.h"
-#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/node_failures.h"
 #include "scheduler/state/rule_violations.h"
 

@@ -203,6 +203,9 @@ void AddOperations(const OperationCounts& counts, MetricFamilies& all) {
   all.push_back(CounterOf({"blixard_fence_commands_total", "Runs of the fence command, by result"},
                           Samples{{{{"result", "fenced"}}, Number(counts.fences_succeeded)},
                                   {{{"result", "failed"}}, Number(counts.fences_failed)}}));
+  all.push_back(CounterOf({"blixard_invalid_vm_transitions_total",
+                           "Changes of a VM's state that an internal check has refused"},
+                          Number(counts.invalid_transitions)));
 }
 
 void AddProblems(const v1::ListProblemsResponse& found, MetricFamilies& all) {

@@ -20,7 +20,7 @@
 #include "rpc/status/valid_text.h"
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/state_digest.h"
-#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 #include "scheduler/replicated/store/change_feed.h"
 #include "scheduler/replicated/store/cluster_state.h"

@@ -35,6 +35,7 @@ class ControllerThreads {
   uint64_t fences_succeeded() const { return fences_succeeded_.load(); }
   uint64_t fences_failed() const { return fences_failed_.load(); }
   uint64_t balancer_moves() const { return balancer_moves_.load(); }
+  uint64_t invalid_transitions() const { return parts_.planner.invalid_transitions(); }
   const Maintainer& maintainer() const { return maintainer_; }
 
  private:

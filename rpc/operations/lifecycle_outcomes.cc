@@ -11,7 +11,7 @@
 #include "rpc/status/error_status.h"
 #include "rpc/status/valid_text.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
-#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 

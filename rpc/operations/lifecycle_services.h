@@ -49,6 +49,7 @@ class LifecycleServices {
     counts.maintenance_commands = controllers_->maintainer().CountResults();
     counts.balancer_moves = controllers_->balancer_moves();
     counts.balancer = balancer_.status();
+    counts.invalid_transitions = controllers_->invalid_transitions();
     return counts;
   }
 

@@ -13,7 +13,7 @@
 #include "rpc/status/valid_text.h"
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
-#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 
 namespace blixard::rpc {
 namespace {

@@ -22,7 +22,7 @@
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/commands/host_registration.h"
 #include "scheduler/replicated/format/request.h"
-#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/lifecycle_table.h"

@@ -16,7 +16,7 @@
 #include "rpc/service/specs.h"
 #include "rpc/status/valid_text.h"
 #include "scheduler/model/group_name.h"
-#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/node_failures.h"
 #include "scheduler/state/tenants.h"

@@ -14,7 +14,7 @@
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/object_version.h"
-#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/definitions.h"
 #include "scheduler/state/rule_violations.h"

@@ -8,7 +8,7 @@
 #include "scheduler/model/cpu_features.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
-#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::rpc {

@@ -35,6 +35,7 @@ namespace blixard::rpc {
 namespace {
 
 using scheduler::NodeId;
+using scheduler::WhatIf;
 
 constexpr uint32_t kMaxBest = 100;
 constexpr uint32_t kMaxVerdicts = 10'000;
@@ -77,22 +78,16 @@ scheduler::NodeSpec ToNode(const v1::NewNode& node) {
 }
 
 // The claim points to `needs`.
-absl::StatusOr<scheduler::VmToPlace> Resolve(scheduler::PlannedState& state,
-                                             absl::string_view tenant,
+absl::StatusOr<scheduler::VmToPlace> Resolve(WhatIf& tried, WhatIf::Subject subject,
+                                             const scheduler::VmKey& key, absl::string_view labels,
                                              const scheduler::VmNeeds& needs,
                                              const std::string& node) {
   if (node.empty() && needs.vm.policy == scheduler::kManualPolicy) {
     return absl::InvalidArgumentError("node: required by the policy \"manual\"");
   }
-  absl::StatusOr<scheduler::Claim> claim =
-      state.ledger().Resolve({.vm = needs.vm,
-                              .tenant = tenant,
-                              .groups = needs.groups,
-                              .until = scheduler::ExpectedEnd(state.time(), needs.lifetime_s)});
+  const absl::StatusOr<scheduler::Claim> claim = tried.BuildRequest(subject, key, needs, labels);
   if (!claim.ok()) return claim.status();
-  claim->legacy_rules = !scheduler::HasRecords(state.level());
-  state.ledger().fleet().DeferDisk(needs.vm, claim->demand);
-  return scheduler::VmToPlace{.claim = *claim, .node = state.ledger().fleet().Find(node)};
+  return scheduler::VmToPlace{.claim = *claim, .node = tried.state().ledger().fleet().Find(node)};
 }
 
 template <class Message>
@@ -246,8 +241,8 @@ absl::Status CheckRead(const v1::CountVmsRequest& request) {
 
 grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallContext& call,
                         const v1::ExplainVmRequest& request, v1::ExplainVmResponse* response) {
-  scheduler::WhatIf tried(
-      planner, scheduler::VmKey(scheduler::TenantKey(request.tenant()), request.vm().name()));
+  const scheduler::VmKey key(scheduler::TenantKey(request.tenant()), request.vm().name());
+  WhatIf tried(planner, key);
   tried.UseReservationsOf(request.tenant());
   scheduler::PlannedState& state = tried.state();
   const std::optional<PendingVm> pending =
@@ -261,13 +256,14 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
   const scheduler::VmNeeds needs =
       pending ? pending->needs : NeedsOf(state, request.tenant(), request.vm(), tried.left_out());
   const std::string& wanted_node = pending ? pending->node : request.vm().node();
-  auto vm =
-      Resolve(state, request.tenant(), needs,
-              tried.left_out() ? std::string(tried.left_out()->node_name.view()) : wanted_node);
-  if (!vm.ok()) return ToGrpcStatus(vm.status());
   const std::string labels =
       pending ? pending->labels : tried.left_out().value_or(scheduler::VmDetails()).labels;
-  tried.Identify(request.vm().name(), LabelsOf(request.vm(), labels), vm->claim);
+  const auto vm = Resolve(
+      tried, request.vm().has_resources() ? WhatIf::Subject::kNew : WhatIf::Subject::kStored, key,
+      LabelsOf(request.vm(), labels), needs,
+      tried.left_out() ? std::string(tried.left_out()->node_name.view()) : wanted_node);
+  if (!vm.ok()) return ToGrpcStatus(vm.status());
+
   const scheduler::PluginWatch plugins(state.engine().plugins);
   ExplainRefusals(CountReasons(state.engine(), vm->claim), state, response);
   const absl::Status quota = state.ledger().tenants().Check(vm->claim.tenant, needs.vm);
@@ -290,7 +286,7 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
 // By the planner's own rules, in a plan that never becomes an entry.
 grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallContext& call,
                         const v1::TryVmsRequest& request, v1::TryVmsResponse* response) {
-  scheduler::WhatIf tried(planner);
+  WhatIf tried(planner);
   response->set_applied_index(tried.applied_index().value);
   response->set_consistency(request.consistency());
   if (absl::Status changed = ChangeNodes(request, tried.state()); !changed.ok()) {
@@ -325,18 +321,19 @@ grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallCo
 grpc::Status AnswerRead(const scheduler::PlacementPlanner& planner, const CallContext& call,
                         const v1::CountVmsRequest& request, v1::CountVmsResponse* response) {
   constexpr uint32_t kUsual = 1000;
-  scheduler::WhatIf tried(planner);
+  WhatIf tried(planner);
   tried.UseReservationsOf(request.tenant());
   const uint32_t at_most = request.at_most() == 0 ? kUsual : request.at_most();
   const scheduler::VmNeeds needs =
       NeedsOf(tried.state(), request.tenant(), request.vm(), std::nullopt);
-  auto vm = Resolve(tried.state(), request.tenant(), needs, request.vm().node());
+  const auto vm = Resolve(tried, WhatIf::Subject::kNew,
+                          {scheduler::TenantKey(request.tenant()), request.vm().name()},
+                          LabelsOf(request.vm()), needs, request.vm().node());
   if (!vm.ok()) return ToGrpcStatus(vm.status());
   if (vm->node == scheduler::kNoNode && !request.vm().node().empty()) {
     return ToGrpcStatus(
         absl::NotFoundError(absl::StrCat("node \"", request.vm().node(), "\" not found")));
   }
-  tried.Identify(request.vm().name(), LabelsOf(request.vm()), vm->claim);
   const scheduler::PluginWatch plugins(tried.state().engine().plugins);
   const absl::StatusOr<size_t> fit =
       CountPlacements(tried.state().engine(), *vm, at_most, [&] { return call.is_cancelled(); });

@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
+#include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "scheduler/filter/filters.h"
 #include "scheduler/index/set_kernels.h"
@@ -25,7 +27,10 @@ class NotCordoned final : public Constraint {
 
 class NotListed final : public Constraint {
  public:
-  NotListed(const FilterContext& context, Bitmap rows) : Constraint(context), rows_(rows) {}
+  NotListed(const FilterContext& context, Bitmap rows, absl::string_view name = {})
+      : Constraint(context), rows_(rows), name_(name) {}
+
+  absl::string_view name() const override { return name_; }
 
   uint32_t Violations(size_t row) const override {
     return row / 64 < rows_.size() && (rows_[row / 64] >> row % 64 & 1) != 0;
@@ -41,6 +46,7 @@ class NotListed final : public Constraint {
 
  private:
   const Bitmap rows_;
+  const absl::string_view name_;
 };
 
 void AddCordonConstraints(Constraints& constraints) {
@@ -48,14 +54,24 @@ void AddCordonConstraints(Constraints& constraints) {
   const Claim& claim = constraints.claim();
   if (claim.excluded_rows)
     constraints.AddHard<NotListed>(Misfit::kCordoned, Bitmap(*claim.excluded_rows));
+  AddExclusions(constraints, Misfit::kCordoned);
   if (claim.avoided_rows) constraints.AddSoft<NotListed>(Bitmap(*claim.avoided_rows));
 }
 
 }  // namespace
 
-constinit const Filter kCordonFilter = {.reason = Misfit::kCordoned,
-                                        .message = "cordoned",
-                                        .add = AddCordonConstraints,
-                                        .limits_resize = false};
+void AddExclusions(Constraints& constraints, Misfit reason) {
+  for (const Exclusion* rule = constraints.claim().exclusions; rule != nullptr; rule = rule->next) {
+    if (rule->reason == reason)
+      constraints.AddHard<NotListed>(reason, Bitmap(*rule->rows), rule->name);
+  }
+}
+
+constinit const Filter kCordonFilter = {
+    .reason = Misfit::kCordoned,
+    .message = "cordoned",
+    .add = AddCordonConstraints,
+    .limits_resize = false,
+    .describe = [](absl::string_view phrase) { return std::string(phrase); }};
 
 }  // namespace blixard::scheduler

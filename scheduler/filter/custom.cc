@@ -53,6 +53,7 @@ class PluginTiers final : public Constraint {
 };
 
 void AddCustomConstraints(Constraints& constraints) {
+  AddExclusions(constraints, Misfit::kFilter);
   const PluginCalls& plugins = constraints.context().plugins;
   for (size_t plugin = 0; plugin < plugins.size(); ++plugin) {
     constraints.AddHard<PluginFilter>(Misfit::kFilter, plugin);

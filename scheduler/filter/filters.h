@@ -39,6 +39,9 @@ inline constexpr std::array kFilters = {
 };
 static_assert(kFilters.size() + 1 == kMisfits);
 
+// Adds those of Claim::exclusions that have this reason.
+void AddExclusions(Constraints& constraints, Misfit reason);
+
 // The filter's message, with the name of the plug-in, pool or CPU feature if that is not empty.
 inline std::string DescribeReason(Misfit reason, absl::string_view name) {
   const auto* const filter = std::ranges::find(kFilters, reason, &Filter::reason);

@@ -62,10 +62,10 @@ class Balancer {
     for (const uint32_t row : draft_.schedulable_rows()) {
       const double gap = load_[row] - by_load_.begin()->first;
       if (gap < kMinLoadGap) continue;
-      for (const Draft::Guest& guest : draft_.nodes()[row].guests) {
+      for (const Draft::Resident& resident : draft_.nodes()[row].residents) {
         // The gain if the least loaded node had the same size and took the VM.
-        const double share = std::min(ShareOf(guest.vm, row), gap / 2);
-        queue.emplace(2 * share * (gap - share), guest.vm);
+        const double share = std::min(ShareOf(resident.vm, row), gap / 2);
+        queue.emplace(2 * share * (gap - share), resident.vm);
       }
     }
     draft_.Charge(kQueuePushWork * queue.size());
@@ -95,7 +95,7 @@ class Balancer {
   using LoadChange = std::pair<size_t, double>;
 
   double ShareOf(uint32_t vm, size_t row) const {
-    const Amounts& size = draft_.guest(vm).size;
+    const Amounts& size = draft_.resident(vm).size;
     return LoadOf(draft_.fleet().room(row), size.of[0], size.of[1]);
   }
 
@@ -128,12 +128,12 @@ class Balancer {
     Step best;
     size_t compared = 0;
     size_t useless = 0;
-    for (auto next = SkipFull(draft_.guest(vm).size); next != by_load_.end(); ++next) {
+    for (auto next = SkipFull(draft_.resident(vm).size); next != by_load_.end(); ++next) {
       const auto [load, row] = *next;
       if (load > load_[source] - kMinLoadGap) break;
       if (!best.moves.empty() && ++compared == kTargetsCompared) break;
       draft_.Charge(kOrderedVisitWork);
-      if (!draft_.nodes()[row].usable.Covers(draft_.guest(vm).size)) continue;
+      if (!draft_.nodes()[row].usable.Covers(draft_.resident(vm).size)) continue;
       const double gain = GainOf(std::array{relief, LoadChange(row, ShareOf(vm, row))});
       if (gain <= best.gain && ++useless == kMaxUselessTargets) break;
       if (gain <= best.gain || !draft_.Accepts(vm, row)) continue;

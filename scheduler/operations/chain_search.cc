@@ -26,9 +26,9 @@ ChainSearch::ChainSearch(Draft& draft, const TargetWeights& weights)
       cost_(draft.shape_count(), 1),
       last_target_(draft.shape_count(), kNoRow) {}
 
-size_t ChainSearch::Estimate(const Draft::Guest& guest) const {
-  const size_t cost = cost_[guest.shape];
-  return cost == 1 || draft_.ties().closure(guest.vm).size() > 1 ? 1 : cost;
+size_t ChainSearch::Estimate(const Draft::Resident& resident) const {
+  const size_t cost = cost_[resident.shape];
+  return cost == 1 || draft_.ties().closure(resident.vm).size() > 1 ? 1 : cost;
 }
 
 bool ChainSearch::MoveAll(const VmList& vms, size_t max_moves) {
@@ -41,7 +41,7 @@ bool ChainSearch::MoveAll(const VmList& vms, size_t max_moves) {
     const size_t left = max_moves - (draft_.moves().size() - start);
     size_t for_others = 0;
     for (const uint32_t other : vms) {
-      if (other != vm && can_move(other)) for_others += Estimate(draft_.guest(other));
+      if (other != vm && can_move(other)) for_others += Estimate(draft_.resident(other));
     }
     draft_.Charge(vms.size());
     if (for_others >= left) break;
@@ -60,7 +60,7 @@ bool ChainSearch::MoveAll(const VmList& vms, size_t max_moves) {
 }
 
 bool ChainSearch::MoveOne(uint32_t vm, size_t max_moves) {
-  const uint32_t shape = draft_.guest(vm).shape;
+  const uint32_t shape = draft_.resident(vm).shape;
   if (cost_[shape] > std::min(max_moves, kMaxChainMoves)) return false;
   if (const size_t row = targets_.FindTarget(vm); row != kNoRow) {
     draft_.Append({.vm = vm, .to = draft_.PickHolding(vm, row)});
@@ -93,15 +93,15 @@ bool ChainSearch::MoveByChain(uint32_t vm, size_t max_moves) {
 // The target with the cheapest ejection, and among those the best score.
 ChainSearch::Chain ChainSearch::FindChain(uint32_t vm, size_t max_cost,
                                           absl::Span<const size_t> tried_rows) {
-  const Draft::Guest& arriving = draft_.guest(vm);
+  const Draft::Resident& arriving = draft_.resident(vm);
   const Claim& claim = draft_.vms()[vm].claim;
   // A VM that is at least as large is no easier to place, unless constraints are the obstacle.
-  const bool is_constrained =
-      claim.group_count > 0 || claim.demand.has_selector || !claim.cpu_features.empty();
-  const auto cost_of = [&](const Draft::Guest& guest) {
+  const bool is_constrained = claim.group_count > 0 || claim.demand.has_selector ||
+                              !claim.cpu_features.empty() || claim.exclusions != nullptr;
+  const auto cost_of = [&](const Draft::Resident& resident) {
     const bool is_futile =
-        is_constrained ? guest.shape == arriving.shape : guest.size.Covers(arriving.size);
-    return is_futile ? kImpossible : cost_[guest.shape];
+        is_constrained ? resident.shape == arriving.shape : resident.size.Covers(arriving.size);
+    return is_futile ? kImpossible : cost_[resident.shape];
   };
   Chain best = {.ejection = {.cost = max_cost}, .score = std::numeric_limits<float>::infinity()};
   size_t rejected_row = kNoRow;
@@ -135,17 +135,17 @@ ChainSearch::Chain ChainSearch::FindChain(uint32_t vm, size_t max_cost,
 bool ChainSearch::ConfirmEstimates(const Ejection& ejection, size_t row) {
   size_t cost = 0;
   for (const uint32_t vm : ejection.vms) {
-    const Draft::Guest& guest = draft_.guest(vm);
-    size_t& target = last_target_[guest.shape];
+    const Draft::Resident& resident = draft_.resident(vm);
+    size_t& target = last_target_[resident.shape];
     const bool is_known = target != kNoRow && draft_.nodes()[target].closures == 0 &&
-                          draft_.nodes()[target].usable.Covers(guest.size);
-    if (cost_[guest.shape] == 1 && (!is_known || target == row)) {
+                          draft_.nodes()[target].usable.Covers(resident.size);
+    if (cost_[resident.shape] == 1 && (!is_known || target == row)) {
       const size_t other = targets_.FindTarget(vm);
       if (other == kNoRow && is_known) return false;  // only VMs on other nodes have a target
-      if (other == kNoRow) Learn(guest.shape, 2);
+      if (other == kNoRow) Learn(resident.shape, 2);
       target = other;
     }
-    cost += cost_[guest.shape];
+    cost += cost_[resident.shape];
   }
   return cost == ejection.cost;
 }

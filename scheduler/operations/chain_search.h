@@ -26,7 +26,7 @@ class ChainSearch {
   bool MoveAll(const VmList& vms, size_t max_moves);
 
   // At least this many moves, as far as the search has learned.
-  size_t Estimate(const Draft::Guest& guest) const;
+  size_t Estimate(const Draft::Resident& resident) const;
   // Chains also leave gaps, so estimates become too high over time.
   void ForgetEstimates();
 

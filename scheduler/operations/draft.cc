@@ -62,9 +62,9 @@ Draft::Draft(const Engine& engine, absl::Span<const ResidentVm> vms,
 
 void Draft::ClassifyVms() {
   SpecTable specs;
-  std::map<
-      std::tuple<ShapeId, TenantTable::TenantId, float, uint32_t, absl::string_view, uintptr_t>,
-      uint32_t>
+  std::map<std::tuple<ShapeId, TenantTable::TenantId, float, uint32_t, absl::string_view, uintptr_t,
+                      uintptr_t>,
+           uint32_t>
       shapes;
   for (uint32_t vm = 0; vm < vms_.size(); ++vm) {
     const Claim& claim = vms_[vm].claim;
@@ -73,21 +73,22 @@ void Draft::ClassifyVms() {
     const bool is_unique = !spec.ok() || claim.group_count > 0 || claim.identity != nullptr;
     const std::tuple key(spec.value_or(ShapeId{}), claim.tenant,
                          is_unique ? 0 : Penalty(claim, source(vm)), is_unique ? vm : kNoIndex,
-                         claim.cpu_features, reinterpret_cast<uintptr_t>(claim.excluded_rows));
+                         claim.cpu_features, reinterpret_cast<uintptr_t>(claim.excluded_rows),
+                         reinterpret_cast<uintptr_t>(claim.exclusions));
     const uint32_t shape = shapes.try_emplace(key, shapes.size()).first->second;
-    guests_.push_back({.size = AmountsOf(claim.demand), .vm = vm, .shape = shape});
-    if (CanMove(vm)) AddGuest(vm);
+    residents_.push_back({.size = AmountsOf(claim.demand), .vm = vm, .shape = shape});
+    if (CanMove(vm)) AddResident(vm);
   }
   shape_count_ = shapes.size();
 }
 
-void Draft::AddGuest(uint32_t vm) {
-  const auto rank = [](const Guest& guest) {
-    return std::tuple(SizeRank(guest.size), guest.shape, guest.vm);
+void Draft::AddResident(uint32_t vm) {
+  const auto rank = [](const Resident& resident) {
+    return std::tuple(SizeRank(resident.size), resident.shape, resident.vm);
   };
-  std::vector<Guest>& guests = nodes_[source(vm)].guests;
-  guests.insert(std::ranges::lower_bound(guests, rank(guests_[vm]), std::greater(), rank),
-                guests_[vm]);
+  std::vector<Resident>& residents = nodes_[source(vm)].residents;
+  residents.insert(std::ranges::lower_bound(residents, rank(residents_[vm]), std::greater(), rank),
+                   residents_[vm]);
 }
 
 float Draft::Penalty(const Claim& claim, size_t row) {
@@ -184,14 +185,14 @@ bool Draft::SpoilsSlot(uint32_t vm, size_t row) {
   if (slot == Amounts{}) return false;
   Amounts free = AvailableAmounts(fleet(), row);
   absl::InlinedVector<uint32_t, 16> leaving;
-  for (const Guest& guest : nodes_[row].guests) {
-    free = free + guest.size;
-    leaving.push_back(guest.vm);
+  for (const Resident& resident : nodes_[row].residents) {
+    free = free + resident.size;
+    leaving.push_back(resident.vm);
   }
   NodeParts parts = PartsWithout(row, leaving);
   const uint32_t before = CountSlots(parts, CountFits(free, slot));
   TakeParts(parts, vms_[vm].claim.demand, PickHolding(vm, row));
-  return CountSlots(parts, CountFits(free - guests_[vm].size, slot)) < before;
+  return CountSlots(parts, CountFits(free - residents_[vm].size, slot)) < before;
 }
 
 uint32_t Draft::CountSlots(NodeParts parts, uint32_t at_most) const {
@@ -242,8 +243,8 @@ Holding Draft::PickHolding(uint32_t vm, size_t row) const {
 void Draft::Append(const Entry& move) {
   CHECK(CanMove(move.vm));
   Rebook(move.vm, vms_[move.vm].holding, move.to);
-  std::erase_if(nodes_[source(move.vm)].guests,
-                [&](const Guest& guest) { return guest.vm == move.vm; });
+  std::erase_if(nodes_[source(move.vm)].residents,
+                [&](const Resident& resident) { return resident.vm == move.vm; });
   ++nodes_[Fleet::RowOf(move.to.node)].arrivals;
   has_moved_[move.vm] = true;
   moves_.push_back(move);
@@ -255,7 +256,7 @@ void Draft::Truncate(size_t moves) {
   for (; moves_.size() > moves; moves_.pop_back()) {
     const Entry& move = moves_.back();
     Rebook(move.vm, move.to, vms_[move.vm].holding);
-    AddGuest(move.vm);
+    AddResident(move.vm);
     --nodes_[Fleet::RowOf(move.to.node)].arrivals;
     has_moved_[move.vm] = false;
   }

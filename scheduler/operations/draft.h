@@ -29,7 +29,7 @@ class Draft {
   // Counting with cells takes one step per slot, and a VM that fits this often is not large.
   static constexpr uint16_t kMaxSlots = 1024;
 
-  struct Guest {
+  struct Resident {
     Amounts size{};
     uint32_t vm = 0;
     uint32_t shape = 0;  // equal for VMs that fit the same nodes
@@ -40,7 +40,7 @@ class Draft {
     uint32_t protected_slots = 0;  // for large VMs; no move may use them up
     uint32_t closures = 0;         // takes VMs only while this is 0
     uint32_t arrivals = 0;
-    std::vector<Guest> guests{};  // the VMs that can still move, largest first
+    std::vector<Resident> residents{};  // the VMs that can still move, largest first
 
     float LoadOf(const Amounts& size) const {
       return (static_cast<float>(size.of[0]) * per_unit[0] +
@@ -66,7 +66,7 @@ class Draft {
   absl::Span<const Node> nodes() const { return nodes_; }
   absl::Span<const uint32_t> schedulable_rows() const { return schedulable_rows_; }
   absl::Span<const ResidentVm> vms() const { return vms_; }
-  const Guest& guest(uint32_t vm) const { return guests_[vm]; }
+  const Resident& resident(uint32_t vm) const { return residents_[vm]; }
   size_t source(uint32_t vm) const { return Fleet::RowOf(vms_[vm].holding.node); }
   size_t shape_count() const { return shape_count_; }
   bool CanMove(uint32_t vm) const { return vms_[vm].can_move_unnoticed() && !has_moved_[vm]; }
@@ -92,10 +92,10 @@ class Draft {
   const Demand& large_vm() const { return large_; }
   // Protects as many slots as the row has now, and returns their number.
   uint32_t ProtectSlots(size_t row);
-  // Whether the row could have fewer slots, even if all its guests left, once the VM is there. No
-  // VM moves twice, so that loss is final.
+  // Whether the row could have fewer slots, even if all its residents left, once the VM is there.
+  // No VM moves twice, so that loss is final.
   bool SpoilsSlot(uint32_t vm, size_t row);
-  // The cells, GPUs and extended resources of the row after some guests have left.
+  // The cells, GPUs and extended resources of the row after some residents have left.
   NodeParts PartsWithout(size_t row, absl::Span<const uint32_t> leaving);
   // Whether these parts of the row hold `demand` in addition to the protected slots.
   bool PartsHold(size_t row, const NodeParts& parts, const Demand& demand) const {
@@ -123,7 +123,7 @@ class Draft {
   std::optional<Holding> FindParts(size_t row, const NodeParts& parts, const Demand& demand) const;
   uint32_t CountSlots(NodeParts parts, uint32_t at_most) const;
   void Rebook(uint32_t vm, const Holding& from, const Holding& to);
-  void AddGuest(uint32_t vm);
+  void AddResident(uint32_t vm);
 
   Ledger ledger_;
   Engine engine_;
@@ -134,7 +134,7 @@ class Draft {
 
   std::vector<Node> nodes_;
   std::vector<uint32_t> schedulable_rows_;
-  std::vector<Guest> guests_;
+  std::vector<Resident> residents_;
   std::vector<bool> has_moved_;
   size_t shape_count_ = 0;
   Demand large_;

@@ -22,8 +22,8 @@ struct Ejection {
 inline constexpr size_t kSpareSteps = 64;
 
 // A depth-first search with a step limit, in which the first descent is the greedy solution.
-// `cost_of(guest)` estimates the moves for one VM. `visit(row, ejection)` is called for sets that
-// cover `wanted`, and returns whether the set is enough; if not, the search extends it.
+// `cost_of(resident)` estimates the moves for one VM. `visit(row, ejection)` is called for sets
+// that cover `wanted`, and returns whether the set is enough; if not, the search extends it.
 template <class CostOf, class Visit>
 class EjectionSearch {
  public:
@@ -35,36 +35,36 @@ class EjectionSearch {
     row_ = row;
     max_cost_ = std::min(max_cost, kMaxCost);
     Amounts rest;
-    for (const Draft::Guest& guest : node.guests) {
-      if (cost_of_(guest) <= max_cost_) rest = rest + guest.size;
+    for (const Draft::Resident& resident : node.residents) {
+      if (cost_of_(resident) <= max_cost_) rest = rest + resident.size;
     }
-    const size_t steps = spare_steps + 2 * node.guests.size();
+    const size_t steps = spare_steps + 2 * node.residents.size();
     steps_left_ = steps;
     current_.usable = node.usable;
-    Extend(node.guests, rest);
-    draft_.Charge(kScoreWork + node.guests.size() + kEjectionStepWork * (steps - steps_left_));
+    Extend(node.residents, rest);
+    draft_.Charge(kScoreWork + node.residents.size() + kEjectionStepWork * (steps - steps_left_));
   }
 
  private:
   static constexpr size_t kMaxCost = 1024;  // bounds the recursion
 
-  // `rest` is at least the sum of the affordable `guests`.
-  void Extend(absl::Span<const Draft::Guest> guests, Amounts rest) {
+  // `rest` is at least the sum of the affordable `residents`.
+  void Extend(absl::Span<const Draft::Resident> residents, Amounts rest) {
     const Amounts usable = current_.usable;
-    for (size_t i = 0; i < guests.size() && steps_left_ > 0; ++i) {
+    for (size_t i = 0; i < residents.size() && steps_left_ > 0; ++i) {
       if (!(usable + rest).Covers(wanted_)) break;
-      const size_t cost = cost_of_(guests[i]);
+      const size_t cost = cost_of_(residents[i]);
       if (cost > max_cost_) continue;
-      rest = rest - guests[i].size;
-      const bool is_repeat =
-          i > 0 && guests[i].shape == guests[i - 1].shape && draft_.fleet().room(row_).parts == 0;
+      rest = rest - residents[i].size;
+      const bool is_repeat = i > 0 && residents[i].shape == residents[i - 1].shape &&
+                             draft_.fleet().room(row_).parts == 0;
       if (is_repeat || current_.cost + cost > max_cost_) continue;
       --steps_left_;
-      current_.vms.push_back(guests[i].vm);
+      current_.vms.push_back(residents[i].vm);
       current_.cost += cost;
-      current_.usable = usable + guests[i].size;
+      current_.usable = usable + residents[i].size;
       const bool is_enough = current_.usable.Covers(wanted_) && visit_(row_, current_);
-      if (!is_enough && current_.cost < max_cost_) Extend(guests.subspan(i + 1), rest);
+      if (!is_enough && current_.cost < max_cost_) Extend(residents.subspan(i + 1), rest);
       current_.cost -= cost;
       current_.vms.pop_back();
     }

@@ -110,10 +110,10 @@ class LoadSearch {
         kFixedPrice * static_cast<float>(options_.load.min_gain))
       return;
     std::map<uint32_t, Unit> tied;  // by the first VM of their closure
-    for (const Draft::Guest& guest : draft_.nodes()[row].guests) {
-      AddCandidate({guest.vm});
-      if (const auto closure = draft_.ties().closure(guest.vm); closure.size() > 1)
-        tied[closure[0]].push_back(guest.vm);
+    for (const Draft::Resident& resident : draft_.nodes()[row].residents) {
+      AddCandidate({resident.vm});
+      if (const auto closure = draft_.ties().closure(resident.vm); closure.size() > 1)
+        tied[closure[0]].push_back(resident.vm);
     }
     for (const auto& [first, unit] : tied) {
       if (unit.size() > 1 && unit.size() <= kMaxTiedLoadMoves) AddCandidate(unit);
@@ -153,7 +153,7 @@ class LoadSearch {
     const float most = ComputeMostProfit(unit, load);
     if (most <= 0) return best;
     Amounts size;
-    for (const uint32_t vm : unit) size = size + draft_.guest(vm).size;
+    for (const uint32_t vm : unit) size = size + draft_.resident(vm).size;
     const NodeSet eligible = FindEligible(unit[0]);
     size_t compared = 0;
     for (const auto& [mean, row] : by_load_) {

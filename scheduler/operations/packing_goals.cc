@@ -29,12 +29,12 @@ class Consolidation final : public PackingGoal {
                    absl::FunctionRef<void(const Ejection&)> visit) override {
     const Draft::Node& node = draft_.nodes()[row];
     const size_t bookings = draft_.fleet().room(row).vms;
-    if (bookings == 0 || bookings > max_cost || bookings != node.guests.size()) return;
+    if (bookings == 0 || bookings > max_cost || bookings != node.residents.size()) return;
     Ejection all = {.usable = node.usable};
-    for (const Draft::Guest& guest : node.guests) {
-      all.vms.push_back(guest.vm);
-      all.cost += chains.Estimate(guest);
-      all.usable = all.usable + guest.size;
+    for (const Draft::Resident& resident : node.residents) {
+      all.vms.push_back(resident.vm);
+      all.cost += chains.Estimate(resident);
+      all.usable = all.usable + resident.size;
     }
     draft_.Charge(kEjectionStepWork * bookings);
     if (all.cost <= max_cost) visit(all);
@@ -56,8 +56,8 @@ class Defragmentation final : public PackingGoal {
     draft.SetLargeVm(claim.demand);
     for (const uint32_t row : draft.schedulable_rows()) {
       Transaction trial(draft.engine().journal);
-      for (const Draft::Guest& guest : draft.nodes()[row].guests) {
-        trial.Release(draft.vms()[guest.vm].claim, draft.vms()[guest.vm].holding);
+      for (const Draft::Resident& resident : draft.nodes()[row].residents) {
+        trial.Release(draft.vms()[resident.vm].claim, draft.vms()[resident.vm].holding);
       }
       is_eligible_[row] = CheckNode(draft.engine(), claim, Fleet::IdOfRow(row),
                                     CheckFor::kPlacement) == Misfit::kNone;
@@ -70,7 +70,7 @@ class Defragmentation final : public PackingGoal {
                    absl::FunctionRef<void(const Ejection&)> visit) override {
     if (!is_eligible_[row] || draft_.nodes()[row].protected_slots == Draft::kMaxSlots) return;
     const Demand& large = draft_.large_vm();
-    const auto cost_of = [&](const Draft::Guest& guest) { return chains.Estimate(guest); };
+    const auto cost_of = [&](const Draft::Resident& resident) { return chains.Estimate(resident); };
     const auto is_enough = [&](size_t /*row*/, const Ejection& ejection) {
       if (large.needs_parts() &&
           !draft_.PartsHold(row, draft_.PartsWithout(row, ejection.vms), large)) {
@@ -79,7 +79,7 @@ class Defragmentation final : public PackingGoal {
       visit(ejection);
       return true;
     };
-    // The largest guests, which the search tries first, may be on the wrong cells.
+    // The largest residents, which the search tries first, may be on the wrong cells.
     EjectionSearch(draft_, AmountsOf(large), cost_of, is_enough)
         .Run(row, max_cost, kSpareSteps * (large.needs_parts() ? 16 : 1));
   }

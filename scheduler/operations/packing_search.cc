@@ -72,7 +72,8 @@ class GreedyPass {
 
   uint64_t HashShapes(const VmList& vms) const {
     uint64_t hash = 0;
-    for (const uint32_t vm : vms) hash = (hash + draft_.guest(vm).shape + 1) * 0x9e3779b97f4a7c15;
+    for (const uint32_t vm : vms)
+      hash = (hash + draft_.resident(vm).shape + 1) * 0x9e3779b97f4a7c15;
     return hash;
   }
 

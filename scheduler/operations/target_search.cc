@@ -50,7 +50,8 @@ size_t TargetSearch::FindBest(uint32_t vm, const Amounts& size,
 }
 
 size_t TargetSearch::FindTarget(uint32_t vm) {
-  return FindBest(vm, draft_.guest(vm).size, [&](size_t row) { return draft_.Accepts(vm, row); });
+  return FindBest(vm, draft_.resident(vm).size,
+                  [&](size_t row) { return draft_.Accepts(vm, row); });
 }
 
 VmList TargetSearch::TiedInDomain(uint32_t vm, GroupTable::GroupId group,
@@ -95,11 +96,12 @@ bool TargetSearch::MoveUnit(VmList unit) {
 
 // A lower bound of what the node of the unit's first VM must hold.
 Amounts TargetSearch::SizeOnOneNode(const VmList& unit) const {
-  Amounts most = draft_.guest(unit[0]).size;
+  Amounts most = draft_.resident(unit[0]).size;
   ForEachTie(draft_.groups(), draft_.vms()[unit[0]].claim, [&](auto group, const auto& rule) {
     if (rule.topology != nullptr) return;
     Amounts sum;
-    for (const uint32_t vm : TiedInDomain(unit[0], group, rule)) sum = sum + draft_.guest(vm).size;
+    for (const uint32_t vm : TiedInDomain(unit[0], group, rule))
+      sum = sum + draft_.resident(vm).size;
     most = Max(most, sum);
   });
   return most;
@@ -126,7 +128,7 @@ std::vector<Draft::Entry> TargetSearch::TryUnit(const VmList& unit,
     for (const uint32_t vm : unit) {
       const bool is_first = step.empty();
       const size_t target =
-          FindBest(vm, is_first ? SizeOnOneNode(unit) : draft_.guest(vm).size, [&](size_t row) {
+          FindBest(vm, is_first ? SizeOnOneNode(unit) : draft_.resident(vm).size, [&](size_t row) {
             return !(is_first && was_tried(row)) && draft_.AcceptsReleased(vm, vms[vm].claim, row);
           });
       if (target == kNoRow) break;

@@ -46,7 +46,7 @@ class TargetSearch {
       score += weights_.left[i] * share[i];
     }
     if (node.arrivals == 0)
-      score += weights_.sparse * 4 / static_cast<float>(node.guests.size() + 1);
+      score += weights_.sparse * 4 / static_cast<float>(node.residents.size() + 1);
     return score + weights_.uneven * std::abs(share[0] - share[1]);
   }
   const TargetWeights& weights() const { return weights_; }
@@ -96,7 +96,7 @@ class TargetSearch {
 
 inline void SortLargestFirst(const Draft& draft, VmList& vms) {
   std::ranges::sort(vms, std::greater(),
-                    [&](uint32_t vm) { return std::tuple(SizeRank(draft.guest(vm).size), vm); });
+                    [&](uint32_t vm) { return std::tuple(SizeRank(draft.resident(vm).size), vm); });
 }
 
 }  // namespace blixard::scheduler

@@ -53,8 +53,8 @@ BlockedVm ExplainSearch(Engine& engine, uint64_t vm, const Claim& claim, const D
   refusal.reasons[static_cast<size_t>(Misfit::kCordoned)] = 0;
   Misfit reason = MostCommonReason(AmongEligibleNodes(refusal));
   if (reason == Misfit::kNone) reason = MostCommonReason(refusal);
-  return {vm, reason == Misfit::kNone ? Misfit::kCordoned : reason,
-          DescribeMainFilter(refusal, reason)};
+  if (reason == Misfit::kNone) reason = Misfit::kCordoned;
+  return {vm, reason, DescribeMainFilter(refusal, reason)};
 }
 
 BlockedVm ExplainCheck(const Engine& engine, uint64_t vm, Misfit misfit) {
@@ -64,6 +64,10 @@ BlockedVm ExplainCheck(const Engine& engine, uint64_t vm, Misfit misfit) {
 BlockedVm ExplainCheck(Engine& engine, uint64_t vm, const Claim& claim,
                        const NodeVerdict& verdict) {
   const Misfit misfit = verdict.misfit;
+  for (const Exclusion* rule = claim.exclusions; rule != nullptr; rule = rule->next) {
+    if (rule->reason == misfit && rule->Contains(Fleet::RowOf(verdict.node)))
+      return {vm, misfit, DescribeReason(misfit, rule->name)};
+  }
   if (misfit != Misfit::kPoolReach && misfit != Misfit::kPoolCapacity && misfit != Misfit::kCpu) {
     return ExplainCheck(engine, vm, misfit);
   }

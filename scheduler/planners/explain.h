@@ -25,8 +25,8 @@ Refusal AmongEligibleNodes(Refusal refusal);
 
 Misfit MostCommonReason(const Refusal& refusal);
 
-// Empty unless `reason` concerns a pool or CPU feature, or a named filter has rejected a node. That
-// is named even beside another `reason`, because its nodes would otherwise have fit.
+// Empty unless `reason` concerns a pool, CPU feature or exclusion, or a named filter has rejected a
+// node. That is named even beside another `reason`, because its nodes would otherwise have fit.
 std::string DescribeMainFilter(const Refusal& refusal, Misfit reason);
 
 struct RankedNode {

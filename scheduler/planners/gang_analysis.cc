@@ -99,8 +99,8 @@ bool AreInterchangeable(const VmToPlace& a, const VmToPlace& b) {
   const auto key = [](const VmToPlace& vm) {
     const Claim& claim = vm.claim;
     return std::tie(vm.node, vm.is_running, vm.cells, vm.devices, claim.tenant, claim.group_count,
-                    claim.groups, claim.counts_for_tenant, claim.excluded_rows, claim.identity,
-                    claim.cpu_features, claim.counts_for_pools, *claim.vm);
+                    claim.groups, claim.counts_for_tenant, claim.excluded_rows, claim.exclusions,
+                    claim.identity, claim.cpu_features, claim.counts_for_pools, *claim.vm);
   };
   return key(a) == key(b);
 }

@@ -40,6 +40,20 @@ struct VmRequest {
   absl::Span<const Label> labels{};
 };
 
+// Rows that a rule outside of the ledger denies to a VM, as an element of a list. Owns nothing.
+struct Exclusion {
+  // kCordoned: the nodes are unsuitable however empty they are, and `name` is a phrase that says
+  // why. kFilter: they are counted only if they have the capacity, as for a plug-in of that name.
+  Misfit reason = Misfit::kFilter;
+  absl::string_view name{};
+  const std::vector<uint64_t>* rows = nullptr;  // a bitmap
+  const Exclusion* next = nullptr;
+
+  bool Contains(size_t row) const {
+    return row / 64 < rows->size() && ((*rows)[row / 64] >> row % 64 & 1) != 0;
+  }
+};
+
 // What a VM counts for, by number. `vm` points to the spec of the request.
 struct Claim {
   const VmSpec* vm = nullptr;
@@ -71,6 +85,8 @@ struct Claim {
   std::array<uint32_t, 2> load{};
   // Like `excluded_rows`, but these get the VM if no other node suits it as well.
   const std::vector<uint64_t>* avoided_rows = nullptr;
+  // Like `excluded_rows`, but each under its own reason. Planners compare the lists by address.
+  const Exclusion* exclusions = nullptr;
 
   bool must_spare_failover_reserve() const {
     return !may_use_failover_reserve && reason <= PlacementReason::kPreempted;

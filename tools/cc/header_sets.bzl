@@ -36,7 +36,8 @@ CLANG_SETS = [
 _SERVICE = ("//rpc/dashboard:dashboard.", "//rpc/daemon:daemon.", "//rpc/operations:", "//rpc/service:service.", "//:service.")
 _API = _SERVICE + ("//rpc/client:", "//rpc/proto:operations_", "//rpc/proto:placement_", "//:client.")
 _STATE = _SERVICE + tuple(
-    ["//scheduler/replicated/%s:" % name for name in ["commands", "leader", "lifecycle", "machine", "planned"]] +
+    ["//scheduler/replicated/%s:" % name for name in ["commands", "leader", "machine", "planned"]] +
+    ["//scheduler/replicated/lifecycle/"] +
     ["//tests/scheduler/%s:" % name for name in ["lifecycle", "replicated", "simulation"]],
 )
 

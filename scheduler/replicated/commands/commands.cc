@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "absl/strings/string_view.h"
-#include "scheduler/replicated/lifecycle/controllers.h"
+#include "scheduler/replicated/lifecycle/controllers/controllers.h"
 #include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::scheduler::commands {
@@ -83,11 +83,11 @@ void FollowUp(Editor& editor, const Result& result, size_t max_bytes) {
   const bool has_operation =
       result.id != 0 && editor.table().Has(RecordKind::kOperation, result.id);
   const bool has_offer =
-      editor.caches().has_new_capacity() && editor.context().decision.added_vms().empty();
+      editor.controller_state().has_new_capacity() && editor.context().decision.added_vms().empty();
   if (!has_operation && !has_offer) return;
   const bool is_for_queue =
       !has_operation || editor.table().Has(RecordKind::kSubmission, result.id);
-  if (is_for_queue && !lifecycle::MayGoFirst(editor.caches())) return;
+  if (is_for_queue && !editor.controller_state().MayGoFirst()) return;
   const size_t own_bytes =
       editor.request().op == RequestOp::kLifecycle ? 0 : editor.context().decision.ByteSizeLong();
   if (own_bytes + kMaxLifecycleDecisionBytes > max_bytes) return;
@@ -101,7 +101,11 @@ Result RunRow(const lifecycle::CommandContext& context, size_t max_bytes) {
       !body.ParseFromArray(request.body.data(), static_cast<int>(request.body.size())))
     return Refuse(OutcomeCode::kBadArgument, "the request is malformed");
   Editor editor(context, body);
-  Result result = Find(request.op, body.command_case())->run(editor);
+  const auto run = [&] { return Find(request.op, body.command_case())->run(editor); };
+  // The other commands must not allocate or cannot be rolled back, so each of them encloses the
+  // part that changes a VM's state. A pass encloses each task.
+  const bool is_atomic = request.op == RequestOp::kLifecycle && !body.has_reconcile();
+  Result result = is_atomic ? editor.Atomically(run) : run();
   if (result.ok() && !body.has_reconcile()) FollowUp(editor, result, max_bytes);
   return result;
 }

@@ -10,12 +10,12 @@
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/format/spec_codec.h"
-#include "scheduler/replicated/lifecycle/editor.h"
+#include "scheduler/replicated/lifecycle/editor/editor.h"
 
 namespace blixard::scheduler::commands {
 
 using lifecycle::Editor;
-using lifecycle::Guest;
+using lifecycle::PlacedVmRecord;
 using lifecycle::Refuse;
 using lifecycle::Result;
 using Body = stored::LifecycleRequest;

@@ -12,10 +12,10 @@
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/spec_codec.h"
-#include "scheduler/replicated/lifecycle/drain.h"
-#include "scheduler/replicated/lifecycle/maintenance_requests.h"
-#include "scheduler/replicated/lifecycle/nodes.h"
-#include "scheduler/replicated/lifecycle/progress.h"
+#include "scheduler/replicated/lifecycle/controllers/drain.h"
+#include "scheduler/replicated/lifecycle/controllers/maintenance_requests.h"
+#include "scheduler/replicated/lifecycle/controllers/nodes.h"
+#include "scheduler/replicated/lifecycle/editor/progress.h"
 
 namespace blixard::scheduler::commands {
 namespace {

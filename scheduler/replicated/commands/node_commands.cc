@@ -17,9 +17,9 @@
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
-#include "scheduler/replicated/lifecycle/maintenance.h"
-#include "scheduler/replicated/lifecycle/operations.h"
-#include "scheduler/replicated/lifecycle/progress.h"
+#include "scheduler/replicated/lifecycle/controllers/maintenance.h"
+#include "scheduler/replicated/lifecycle/controllers/operations.h"
+#include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/store/shown_node.h"
 
 namespace blixard::scheduler::commands {
@@ -91,7 +91,7 @@ Result AddNode(Editor& editor) {
   if (!HasRoomForANode(editor.state())) return {.code = OutcomeCode::kLimitReached};
   const absl::Status added = editor.AddNode(node, request.body);
   if (added.ok() && request.tenant == kRegisteredByAgent)
-    editor.caches().ExpectAgent(editor.fleet().Find(node.name));
+    editor.controller_state().ExpectAgent(editor.fleet().Find(node.name));
   return {.code = CodeOf(added)};
 }
 
@@ -144,10 +144,14 @@ Result RemoveNode(Editor& editor) {
   if (const absl::Status allowed = lifecycle::CheckNotMaintained(editor, id); !allowed.ok())
     return Refuse(OutcomeCode::kNodeNotEmpty, allowed.message());
   if (editor.fleet().view(id).vm_count > 0) return {.code = OutcomeCode::kNodeNotEmpty};
+  Result cancelled = editor.Atomically([&] {
+    for (const uint64_t operation : IdsOf(editor.index().operations_by_node, id))
+      lifecycle::CancelOperation(editor, operation);
+    return Result{};
+  });
+  if (!cancelled.ok()) return cancelled;
   editor.RemoveNode(id);
   for (const uint64_t hold : holds) editor.Erase(RecordKind::kHold, hold);
-  for (const uint64_t operation : IdsOf(editor.index().operations_by_node, id))
-    lifecycle::CancelOperation(editor, operation);
   editor.Erase(RecordKind::kHost, static_cast<uint32_t>(id));
   editor.Erase(RecordKind::kNode, static_cast<uint32_t>(id));
   return {};

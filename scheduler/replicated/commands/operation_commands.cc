@@ -4,10 +4,10 @@
 
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/commands/commands.h"
-#include "scheduler/replicated/lifecycle/controllers.h"
-#include "scheduler/replicated/lifecycle/nodes.h"
-#include "scheduler/replicated/lifecycle/operations.h"
-#include "scheduler/replicated/lifecycle/plan_execution.h"
+#include "scheduler/replicated/lifecycle/controllers/controllers.h"
+#include "scheduler/replicated/lifecycle/controllers/nodes.h"
+#include "scheduler/replicated/lifecycle/controllers/operations.h"
+#include "scheduler/replicated/lifecycle/controllers/plan_execution.h"
 
 namespace blixard::scheduler::commands {
 
@@ -95,7 +95,7 @@ Result ReleaseRestoredRequests(Editor& editor) {
 Result Reconcile(Editor& editor) {
   const Body::Reconcile& reconcile = editor.command().reconcile();
   for (const Body::Reconcile::Lease& lease : reconcile.leases()) {
-    if (reconcile.term() != editor.caches().term.value || editor.IsFull()) break;
+    if (reconcile.term() != editor.controller_state().term.value || editor.IsFull()) break;
     lifecycle::UpdateLease(editor, lease);
   }
   lifecycle::Reconcile(editor);

@@ -8,7 +8,7 @@
 #include "scheduler/replicated/format/object_version.h"
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
-#include "scheduler/replicated/lifecycle/reservations.h"
+#include "scheduler/replicated/lifecycle/controllers/reservations.h"
 
 namespace blixard::scheduler::commands {
 

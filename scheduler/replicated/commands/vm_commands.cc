@@ -9,23 +9,22 @@
 #include "absl/strings/str_cat.h"
 #include "scheduler/filter/plugins.h"
 #include "scheduler/replicated/commands/commands.h"
-#include "scheduler/replicated/lifecycle/admission.h"
-#include "scheduler/replicated/lifecycle/host_fit.h"
-#include "scheduler/replicated/lifecycle/migration.h"
-#include "scheduler/replicated/lifecycle/nodes.h"
-#include "scheduler/replicated/lifecycle/pending_requests.h"
-#include "scheduler/replicated/lifecycle/progress.h"
-#include "scheduler/replicated/lifecycle/recovery.h"
-#include "scheduler/replicated/lifecycle/restarts.h"
-#include "scheduler/replicated/lifecycle/units.h"
-#include "scheduler/replicated/lifecycle/vm_states.h"
+#include "scheduler/replicated/lifecycle/controllers/migration.h"
+#include "scheduler/replicated/lifecycle/controllers/nodes.h"
+#include "scheduler/replicated/lifecycle/controllers/pending_requests.h"
+#include "scheduler/replicated/lifecycle/controllers/restarts.h"
+#include "scheduler/replicated/lifecycle/controllers/submission.h"
+#include "scheduler/replicated/lifecycle/editor/host_fit.h"
+#include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/lifecycle/planning/move_groups.h"
 
 namespace blixard::scheduler::commands {
 namespace {
 
 using lifecycle::Blocker;
-using lifecycle::Presently;
-using lifecycle::Unit;
+using lifecycle::MoveGroup;
+using lifecycle::PowerState;
 
 VmKey KeyOfRequest(const Editor& editor) {
   return {editor.request().tenant, editor.request().name};
@@ -47,7 +46,7 @@ Result ChangePendingVm(Editor& editor, absl::FunctionRef<void(stored::Submission
   if (request.options().priority() < editor.table().submission(id).options().priority())
     lifecycle::EndPreemption(editor, id);
   editor.Put(id, request);
-  editor.caches().Requeue(id);
+  editor.controller_state().Requeue(id);
   return {};
 }
 
@@ -62,20 +61,21 @@ Result CheckUnblocked(const stored::VmRecord& vm) {
 }
 
 // Issues the order for a desired state that a client has asked for.
-void Reorder(Editor& editor, Guest& guest) {
+void Reorder(Editor& editor, PlacedVmRecord& guest) {
   stored::VmRecord& record = guest.record;
   record.clear_warning();
   if (!IsMigrating(record) && record.preempted_by() == 0) {
     record.clear_failures();
     record.clear_message();
     lifecycle::Reassign(
-        lifecycle::IsDown(editor.table(), record) ? Presently::kDown : Presently::kUnknown, record);
+        lifecycle::IsDown(editor.table(), record) ? PowerState::kDown : PowerState::kUnknown,
+        record);
   }
   editor.Put(guest);
 }
 
 // For a start of a VM that should run already.
-Result KeepRunning(Editor& editor, Guest& guest) {
+Result KeepRunning(Editor& editor, PlacedVmRecord& guest) {
   stored::VmRecord& record = guest.record;
   if (!record.status().departure().empty() || record.parked()) {
     if (Result allowed = CheckUnblocked(record); !allowed.ok()) return allowed;
@@ -83,13 +83,14 @@ Result KeepRunning(Editor& editor, Guest& guest) {
   const bool resumes = IsPaused(record) && !IsMigrating(record);
   if (!resumes && record.warning().empty()) return {};
   record.clear_warning();
-  if (resumes) lifecycle::Reassign(Presently::kRunning, record);
+  if (resumes) lifecycle::Reassign(PowerState::kRunning, record);
   record.set_resumes(resumes);
   editor.Put(guest);
   return {};
 }
 
-Result CheckHost(const Editor& editor, const Guest& changed, const lifecycle::HostNeeds& needs) {
+Result CheckHost(const Editor& editor, const PlacedVmRecord& changed,
+                 const lifecycle::HostNeeds& needs) {
   const std::string lack = lifecycle::FindLack(editor.table(), changed.vm.node, needs);
   if (lack.empty()) return {};
   return Refuse(OutcomeCode::kUnsuitable, "VM \"", changed.record.name(), "\" is on ",
@@ -97,7 +98,7 @@ Result CheckHost(const Editor& editor, const Guest& changed, const lifecycle::Ho
 }
 
 // An agent migrates only the memory of a running guest. An owner may copy its disks as well.
-Result CheckLocalDisks(const Editor& editor, const Guest& guest, NodeId target) {
+Result CheckLocalDisks(const Editor& editor, const PlacedVmRecord& guest, NodeId target) {
   const Body::Migrate& request = editor.command().migrate();
   if (!guest.has_local_disks() || target == guest.vm.node) return {};
   const auto refuse = [&](absl::string_view why) {
@@ -113,7 +114,7 @@ Result CheckLocalDisks(const Editor& editor, const Guest& guest, NodeId target) 
   return refuse("stop it before they are moved");
 }
 
-Result RecordMigration(Editor& editor, Guest guest, NodeId target) {
+Result RecordMigration(Editor& editor, PlacedVmRecord guest, NodeId target) {
   const std::string failure = absl::StrCat("cannot record VM \"", guest.record.name(), "\" on ",
                                            editor.Describe(target), ": ");
   if (guest.record.has_migration()) {
@@ -129,7 +130,7 @@ Result RecordMigration(Editor& editor, Guest guest, NodeId target) {
     return Refuse(OutcomeCode::kUnsuitable, failure, "the node's agent does not report it");
   }
   const bool is_stopped = guest.record.observed() == stored::VM_STOPPED;
-  if (FollowGuest(editor, guest, target, is_stopped ? Presently::kDown : Presently::kRunning))
+  if (FollowGuest(editor, guest, target, is_stopped ? PowerState::kDown : PowerState::kRunning))
     return {};
   return Refuse(OutcomeCode::kUnsuitable, failure,
                 "the node lacks its NUMA cells, GPUs or extended resources");
@@ -139,7 +140,7 @@ Result RecordMigration(Editor& editor, Guest guest, NodeId target) {
 
 Result SetVmState(Editor& editor) {
   const bool stops = editor.command().set_stopped();
-  std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
+  std::optional<PlacedVmRecord> guest = editor.FindPlacedVm(KeyOfRequest(editor));
   if (!guest) {
     return ChangePendingVm(editor, [&](stored::Submission& request) {
       request.set_stopped(stops);
@@ -165,7 +166,7 @@ Result SetVmState(Editor& editor) {
 }
 
 Result RestartVm(Editor& editor) {
-  std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
+  std::optional<PlacedVmRecord> guest = editor.FindPlacedVm(KeyOfRequest(editor));
   if (!guest) return RefuseUnplacedVm(editor);
   stored::VmRecord& record = guest->record;
   if (IsMigrating(record) || record.migration().restarts() || record.preempted_by() != 0) {
@@ -189,7 +190,7 @@ Result RestartVm(Editor& editor) {
 
 Result SetGuestOptions(Editor& editor) {
   const stored::GuestConfig& options = editor.command().set_guest_options();
-  std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
+  std::optional<PlacedVmRecord> guest = editor.FindPlacedVm(KeyOfRequest(editor));
   if (!guest) {
     return ChangePendingVm(
         editor, [&](stored::Submission& request) { request.mutable_config()->MergeFrom(options); });
@@ -208,7 +209,7 @@ Result SetVmTemplate(Editor& editor) {
   if (!IsValidName(name))
     return Refuse(OutcomeCode::kBadArgument,
                   ValidateName({.field = "template", .value = name}).message());
-  std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
+  std::optional<PlacedVmRecord> guest = editor.FindPlacedVm(KeyOfRequest(editor));
   if (!guest) return RefuseUnplacedVm(editor);
   stored::VmRecord& record = guest->record;
   if (record.options().template_name() == name) return {};
@@ -220,17 +221,18 @@ Result SetVmTemplate(Editor& editor) {
         "\" is not stopped; run vm stop, shut its guest down, and run vm confirm --force");
   }
   record.mutable_options()->set_template_name(name);
-  if (Result fits = CheckHost(editor, *guest, lifecycle::NeedsOf(editor.table(), record));
+  if (Result fits =
+          CheckHost(editor, *guest, lifecycle::NeedsOf(editor.table(), {.record = &record}));
       !fits.ok())
     return fits;
   record.clear_message();
-  lifecycle::Reassign(Presently::kDown, record);
+  lifecycle::Reassign(PowerState::kDown, record);
   editor.Put(*guest);
   return {};
 }
 
 Result UnblockVm(Editor& editor) {
-  std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
+  std::optional<PlacedVmRecord> guest = editor.FindPlacedVm(KeyOfRequest(editor));
   if (!guest) return RefuseUnplacedVm(editor);
   if (!guest->record.unblocked() && !IsTiedToNode(guest->record))
     return Refuse(OutcomeCode::kUnsuitable, "nothing blocks VM \"", guest->record.name(), "\"");
@@ -240,7 +242,7 @@ Result UnblockVm(Editor& editor) {
 }
 
 Result SetVmCpu(Editor& editor) {
-  std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
+  std::optional<PlacedVmRecord> guest = editor.FindPlacedVm(KeyOfRequest(editor));
   if (!guest) return RefuseUnplacedVm(editor);
   if (HasAgent(editor.table().node(guest->vm.node))) {
     return Refuse(OutcomeCode::kUnsuitable, editor.Describe(guest->vm.node),
@@ -257,7 +259,7 @@ Result SetVmCpu(Editor& editor) {
 
 Result SetVmOptions(Editor& editor) {
   const stored::VmOptions& options = editor.command().set_options();
-  std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
+  std::optional<PlacedVmRecord> guest = editor.FindPlacedVm(KeyOfRequest(editor));
   if (!guest && editor.table().FindPending(KeyOfRequest(editor)) == 0)
     return RefuseUnplacedVm(editor);
   if (!options.template_name().empty())
@@ -283,9 +285,9 @@ Result SetVmOptions(Editor& editor) {
 }
 
 Result MigrateVm(Editor& editor) {
-  const std::optional<Guest> found = editor.FindGuest(KeyOfRequest(editor));
+  const std::optional<PlacedVmRecord> found = editor.FindPlacedVm(KeyOfRequest(editor));
   if (!found) return RefuseUnplacedVm(editor);
-  const Guest& guest = *found;
+  const PlacedVmRecord& guest = *found;
   const Body::Migrate& request = editor.command().migrate();
   const NodeId target = editor.fleet().Find(request.target());
   if (target == kNoNode && (!request.target().empty() || request.already_done())) {
@@ -306,10 +308,10 @@ Result MigrateVm(Editor& editor) {
                   "\": ", editor.Describe(guest.vm.node), " ", obstacle);
   }
   const PluginWatch plugins(editor.state().engine().plugins);
-  Unit unit =
+  MoveGroup move_group =
       PlanMove(editor, {.moved_disks = request.disks_moved() ? guest.id() : 0}, guest, target);
   if (plugins.has_failed()) return Refuse(OutcomeCode::kPluginFailed, plugins.status().message());
-  if (const std::optional<Blocker>& why = unit.blocker) {
+  if (const std::optional<Blocker>& why = move_group.blocker) {
     return Refuse(OutcomeCode::kUnsuitable, "cannot migrate VM \"", why->vm, "\"",
                   why->vm == guest.record.name() ? "" : ", which affinity ties to it", ": ",
                   why->reason);
@@ -317,15 +319,15 @@ Result MigrateVm(Editor& editor) {
   stored::Operation operation =
       NewOperation(editor, stored::Operation::MIGRATE, guest.record.name());
   operation.set_tenant(guest.record.tenant());
-  operation.set_total(static_cast<uint32_t>(unit.movers.size()));
+  operation.set_total(static_cast<uint32_t>(move_group.members.size()));
   const uint64_t id = editor.NextId();
   editor.Put(id, operation);
-  QueueMigrations(editor, id, std::move(unit));
+  QueueMigrations(editor, id, std::move(move_group));
   return {.id = id};
 }
 
 Result ConfirmStep(Editor& editor) {
-  std::optional<Guest> guest = editor.FindGuest(KeyOfRequest(editor));
+  std::optional<PlacedVmRecord> guest = editor.FindPlacedVm(KeyOfRequest(editor));
   if (!guest) return RefuseUnplacedVm(editor);
   return Confirm(editor, *std::move(guest), editor.command().confirm());
 }

@@ -16,9 +16,9 @@
 #include "scheduler/planners/explain.h"
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/commands/rejections.h"
-#include "scheduler/replicated/lifecycle/admission.h"
-#include "scheduler/replicated/lifecycle/placement.h"
-#include "scheduler/replicated/lifecycle/recovery.h"
+#include "scheduler/replicated/lifecycle/controllers/submission.h"
+#include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/planning/placement.h"
 #include "scheduler/replicated/planned/group_binding.h"
 
 namespace blixard::scheduler::commands {
@@ -29,7 +29,7 @@ class LoggedBatch final : public lifecycle::VmBatch {
  public:
   // `read` returns the next VM, from the context's reader if there is a `body`.
   LoggedBatch(Editor& editor, absl::FunctionRef<NewVm()> read, absl::string_view body = {})
-      : VmBatch(editor, editor.request().tenant, /*priority=*/0),
+      : VmBatch(editor, editor.request().tenant, /*submission=*/nullptr, {.yields_at_priority = 0}),
         decision_(editor.context().decision),
         read_(read),
         body_(body),

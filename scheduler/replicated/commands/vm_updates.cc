@@ -19,13 +19,13 @@
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
-#include "scheduler/replicated/lifecycle/admission.h"
-#include "scheduler/replicated/lifecycle/deletion.h"
-#include "scheduler/replicated/lifecycle/holds.h"
-#include "scheduler/replicated/lifecycle/migration.h"
-#include "scheduler/replicated/lifecycle/operations.h"
-#include "scheduler/replicated/lifecycle/user_data.h"
-#include "scheduler/replicated/lifecycle/vm_states.h"
+#include "scheduler/replicated/lifecycle/controllers/deletion.h"
+#include "scheduler/replicated/lifecycle/controllers/migration.h"
+#include "scheduler/replicated/lifecycle/controllers/operations.h"
+#include "scheduler/replicated/lifecycle/controllers/submission.h"
+#include "scheduler/replicated/lifecycle/editor/holds.h"
+#include "scheduler/replicated/lifecycle/editor/user_data.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/planned/group_binding.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/state/cell_locality.h"
@@ -36,14 +36,14 @@ namespace {
 VmKey KeyOf(const Editor& editor) { return {editor.request().tenant, editor.request().name}; }
 
 // Returns nullopt for a VM that the lifecycle does not know of, and does not allocate then.
-std::optional<Guest> FindManagedGuest(const Editor& editor, const KnownVm& vm) {
+std::optional<PlacedVmRecord> FindManagedVm(const Editor& editor, const KnownVm& vm) {
   const LifecycleTable& table = editor.table();
   if (!table.Has(RecordKind::kVm, static_cast<uint64_t>(vm.id)) && !HasAgent(table.node(vm.node)))
     return std::nullopt;
-  return Guest{.vm = vm, .record = lifecycle::RecordOf(table, KeyOf(editor), vm)};
+  return PlacedVmRecord{.vm = vm, .record = lifecycle::RecordOf(table, KeyOf(editor), vm)};
 }
 
-Result RefuseMigrating(const Guest& guest) {
+Result RefuseMigrating(const PlacedVmRecord& guest) {
   return Refuse(OutcomeCode::kUnsuitable, "it is migrating; wait for operation ",
                 guest.record.migration().operation(), " or abort the migration");
 }
@@ -110,7 +110,7 @@ Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownV
 // Books `after` in place of the VM's size and constraints. A guest of an agent keeps its old size
 // until it stops, so that much stays booked.
 Result Rebook(Editor& editor, KnownVm vm, const DecodedVm& after, const Editor::NewTexts& texts) {
-  std::optional<Guest> guest = FindManagedGuest(editor, vm);
+  std::optional<PlacedVmRecord> guest = FindManagedVm(editor, vm);
   if (guest && guest->record.has_migration()) return RefuseMigrating(*guest);
   const bool runs_on_agent =
       guest && HasAgent(editor.table().node(vm.node)) && !lifecycle::IsAtRest(guest->record);
@@ -165,11 +165,13 @@ Result ChangePendingSpec(Editor& editor,
   const absl::StatusOr<EncodedVm> after = change(
       {.resources = SizeOf(vm), .needs = std::string(vm.needs), .labels = std::string(vm.labels)});
   if (!after.ok()) return Refuse(OutcomeCode::kBadArgument, after.status().message());
-  return lifecycle::ReplacePendingVm(editor, id,
-                                     {.name = editor.request().name,
-                                      .resources = after->resources,
-                                      .needs = after->needs,
-                                      .labels = after->labels});
+  return editor.Atomically([&] {
+    return lifecycle::ReplacePendingVm(editor, id,
+                                       {.name = editor.request().name,
+                                        .resources = after->resources,
+                                        .needs = after->needs,
+                                        .labels = after->labels});
+  });
 }
 
 Result DeletePendingVm(Editor& editor) {
@@ -242,11 +244,16 @@ Result PatchVm(Editor& editor) {
 Result DeleteVm(Editor& editor) {
   if (Result limit = lifecycle::CheckDeletionLimit(editor); !limit.ok()) return limit;
   const std::optional<KnownVm> vm = editor.state().FindVm(KeyOf(editor));
-  if (!vm) return DeletePendingVm(editor);
-  std::optional<Guest> guest = FindManagedGuest(editor, *vm);
+  if (!vm) return editor.Atomically([&] { return DeletePendingVm(editor); });
+  std::optional<PlacedVmRecord> guest = FindManagedVm(editor, *vm);
   if (guest && IsMigrating(guest->record)) return RefuseMigrating(*guest);
-  if (guest && guest->record.has_migration())
-    lifecycle::AbortMigration(editor, *guest, "the VM was deleted");
+  if (guest && guest->record.has_migration()) {
+    Result aborted = editor.Atomically([&] {
+      lifecycle::AbortMigration(editor, *guest, "the VM was deleted");
+      return Result{};
+    });
+    if (!aborted.ok()) return aborted;
+  }
   if (guest) {
     const bool is_down = lifecycle::IsDown(editor.table(), guest->record);
     lifecycle::Terminate(

@@ -9,8 +9,8 @@
 #include "scheduler/operations/node_loads.h"
 #include "scheduler/operations/rebalance.h"
 #include "scheduler/replicated/leader/sandbox.h"
-#include "scheduler/replicated/lifecycle/plan_execution.h"
-#include "scheduler/replicated/lifecycle/vm_states.h"
+#include "scheduler/replicated/lifecycle/controllers/plan_execution.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
 
 namespace blixard::scheduler {
 namespace {

@@ -8,7 +8,7 @@
 #include "scheduler/replicated/commands/required_level.h"
 #include "scheduler/replicated/format/entry_codec.h"
 #include "scheduler/replicated/format/records.pb.h"
-#include "scheduler/replicated/lifecycle/controllers.h"
+#include "scheduler/replicated/lifecycle/controllers/controllers.h"
 #include "scheduler/replicated/planned/group_binding.h"
 #include "scheduler/replicated/store/record_fields.h"
 
@@ -120,8 +120,8 @@ void DecisionWriter::Decide(Request request, size_t max_bytes) {
     return decision.set_code(static_cast<uint32_t>(OutcomeCode::kBusy));
 
   const auto is_cancelled = [this] { return budget_.IsExhausted(); };
-  const lifecycle::CommandContext context = {request,  state_,          controllers_.caches(),
-                                             decision, buffers_->batch, is_cancelled};
+  const lifecycle::CommandContext context = {
+      request, state_, controllers_.controller_state(), decision, buffers_->batch, is_cancelled};
   if (commands::Run(context, max_bytes - kMaxDecisionOverhead).code == OutcomeCode::kInvalid)
     return;
   TrackLabels();

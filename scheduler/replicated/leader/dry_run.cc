@@ -11,10 +11,10 @@
 
 #include "absl/functional/function_ref.h"
 #include "scheduler/replicated/commands/commands.h"
-#include "scheduler/replicated/lifecycle/controllers.h"
-#include "scheduler/replicated/lifecycle/migration.h"
-#include "scheduler/replicated/lifecycle/nodes.h"
-#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/controllers/controllers.h"
+#include "scheduler/replicated/lifecycle/controllers/migration.h"
+#include "scheduler/replicated/lifecycle/controllers/nodes.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/planned/savepoint.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/record_fields.h"
@@ -23,10 +23,10 @@ namespace blixard::scheduler {
 namespace {
 
 using lifecycle::Editor;
-using lifecycle::Guest;
+using lifecycle::PlacedVmRecord;
 
 // Plays the nodes' part in the guest's current step.
-void CompleteStep(Editor& editor, Guest guest) {
+void CompleteStep(Editor& editor, PlacedVmRecord guest) {
   const stored::Migration migration = guest.record.migration();
   const bool is_target_lost = guest.record.has_migration() &&
                               IsUnavailable(editor.table().node(NodeId{migration.target()}));
@@ -42,18 +42,18 @@ void CompleteStep(Editor& editor, Guest guest) {
 
 void CompleteSteps(Editor& editor, uint64_t id) {
   const stored::Operation& operation = editor.table().operation(id);
-  const std::optional<Guest> awaited =
-      editor.FindGuest({operation.blocked_tenant(), operation.blocked_vm()});
+  const std::optional<PlacedVmRecord> awaited =
+      editor.FindPlacedVm({operation.blocked_tenant(), operation.blocked_vm()});
   if (awaited && !operation.blocked()) CompleteStep(editor, *awaited);
   for (const uint64_t vm : IdsOf(editor.index().migrations_by_operation, id)) {
-    if (IsMigrating(editor.table().vm(vm))) CompleteStep(editor, editor.GuestWithRecord(vm));
+    if (IsMigrating(editor.table().vm(vm))) CompleteStep(editor, editor.VmWithRecord(vm));
   }
   for (const uint64_t vm : IdsOf(editor.index().victims_by_operation, id))
-    CompleteStep(editor, editor.GuestWithRecord(vm));
+    CompleteStep(editor, editor.VmWithRecord(vm));
   for (const uint64_t vm :
        IdsOf(editor.index().parked_by_node, NodeId{editor.table().operation(id).node()})) {
     if (editor.table().vm(vm).observed() == stored::VM_STOPPING)
-      CompleteStep(editor, editor.GuestWithRecord(vm));
+      CompleteStep(editor, editor.VmWithRecord(vm));
   }
 }
 
@@ -67,9 +67,10 @@ void LiftRateLimits(Editor& editor) {
 
 class DryRun {
  public:
-  DryRun(PlannedState& state, lifecycle::LeaderCaches& caches, const Request& request,
+  DryRun(PlannedState& state, lifecycle::ControllerState& controller_state, const Request& request,
          absl::FunctionRef<bool()> is_cancelled)
-      : savepoint_(state), context_{request, state, caches, decision_, reader_, is_cancelled} {}
+      : savepoint_(state, Savepoint::Kind::kDryRun),
+        context_{request, state, controller_state, decision_, reader_, is_cancelled} {}
 
   Prediction Run() {
     lifecycle::Result result = commands::Run(context_, /*max_bytes=*/0);
@@ -82,6 +83,9 @@ class DryRun {
     const std::vector<uint64_t> ids = lifecycle::ListOperationsOf(
         body, result.id, context_.state.lifecycle(), context_.state.ledger().fleet());
     if (!ids.empty()) FinishOperations(ids);
+    if (context_.controller_state.is_outdated)
+      return {.code = OutcomeCode::kUnsuitable,
+              .message = std::string(lifecycle::kInvalidTransition)};
     for (const uint64_t id : ids) CollectOperation(id);
     return std::move(prediction_);
   }
@@ -94,20 +98,25 @@ class DryRun {
     decision_.Clear();
     {
       Editor editor(context_, stored::LifecycleRequest::default_instance());
-      work(editor);
+      editor.Atomically([&] {
+        work(editor);
+        return lifecycle::Result{};
+      });
     }
     CollectEffects();
     return !decision_.steps().empty();
   }
 
   void FinishOperations(const std::vector<uint64_t>& ids) {
-    lifecycle::LeaderCaches& caches = context_.caches;
-    caches.only_operations = {ids.begin(), ids.end()};
-    for (const uint64_t id : ids) caches.WakeOperation(id);
+    lifecycle::ControllerState& controller_state = context_.controller_state;
+    controller_state.only_operations = {ids.begin(), ids.end()};
+    for (const uint64_t id : ids) controller_state.WakeOperation(id);
     Edit(LiftRateLimits);
-    while (!context_.is_cancelled()) {
+    while (!context_.is_cancelled() && !controller_state.is_outdated) {
       Edit([](Editor& editor) { lifecycle::Reconcile(editor); });
-      if (caches.agenda.HasAwake(lifecycle::Tier::kStatus) || caches.queue.HasAwake()) continue;
+      if (controller_state.agenda.HasAwake(lifecycle::Tier::kStatus) ||
+          controller_state.queue.HasAwake())
+        continue;
       bool has_changed = false;
       for (const uint64_t id : ids)
         has_changed |= Edit([&](Editor& editor) { CompleteSteps(editor, id); });
@@ -168,7 +177,7 @@ class DryRun {
     return std::string(context_.state.ledger().fleet().name(node));
   }
 
-  const Savepoint savepoint_;
+  Savepoint savepoint_;
   stored::Decision decision_;
   VmBatchReader reader_;
   const lifecycle::CommandContext context_;
@@ -179,12 +188,12 @@ class DryRun {
 
 // Updates the indexes for VMs and nodes whose changes were rolled back.
 void Reindex(const Editor& editor, const std::set<uint64_t>& vms, const std::set<NodeId>& nodes) {
-  lifecycle::VmIndexes& indexes = editor.caches().indexes;
+  lifecycle::VmIndexes& indexes = editor.controller_state().indexes;
   for (const NodeId node : nodes) indexes.disruptions.Invalidate(node);
   if (!indexes.preemptible) return;
   for (const uint64_t vm : vms) {
     indexes.preemptible->Remove(vm);
-    if (editor.table().Has(RecordKind::kVm, vm)) editor.IndexGuest(editor.GuestWithRecord(vm));
+    if (editor.table().Has(RecordKind::kVm, vm)) editor.IndexVm(editor.VmWithRecord(vm));
   }
 }
 
@@ -192,21 +201,23 @@ void Reindex(const Editor& editor, const std::set<uint64_t>& vms, const std::set
 
 std::optional<Prediction> Predict(PlannedState& state, lifecycle::VmIndexes& indexes,
                                   const Request& request, absl::FunctionRef<bool()> is_cancelled) {
-  lifecycle::LeaderCaches caches(state);
-  std::swap(caches.indexes, indexes);
+  lifecycle::ControllerState controller_state(state);
+  std::swap(controller_state.indexes, indexes);
   Prediction prediction;
   Savepoint::Touched touched;
   {
-    DryRun run(state, caches, request, is_cancelled);
+    DryRun run(state, controller_state, request, is_cancelled);
     prediction = run.Run();
     touched = run.savepoint().ListTouched();
   }
+  if (controller_state.is_outdated) controller_state.indexes = {};
   stored::Decision unused;
   VmBatchReader reader;
-  const lifecycle::CommandContext context = {request, state, caches, unused, reader, is_cancelled};
+  const lifecycle::CommandContext context = {request, state,  controller_state,
+                                             unused,  reader, is_cancelled};
   Reindex(Editor(context, stored::LifecycleRequest::default_instance()), touched.vms,
           touched.nodes);
-  std::swap(caches.indexes, indexes);
+  std::swap(controller_state.indexes, indexes);
   if (is_cancelled()) return std::nullopt;
   return prediction;
 }

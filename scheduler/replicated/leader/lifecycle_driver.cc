@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/node_failures.h"
 
 namespace blixard::scheduler {

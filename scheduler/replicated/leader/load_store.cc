@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "scheduler/replicated/lifecycle/vm_states.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::scheduler {

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/leader/sandbox.h"
-#include "scheduler/replicated/lifecycle/maintenance.h"
-#include "scheduler/replicated/lifecycle/maintenance_requests.h"
+#include "scheduler/replicated/lifecycle/controllers/maintenance.h"
+#include "scheduler/replicated/lifecycle/controllers/maintenance_requests.h"
 
 namespace blixard::scheduler {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "scheduler/replicated/leader/dry_run.h"
-#include "scheduler/replicated/lifecycle/controllers.h"
+#include "scheduler/replicated/lifecycle/controllers/controllers.h"
 
 namespace blixard::scheduler {
 
@@ -15,7 +15,8 @@ PlacementPlanner::PlacementPlanner(const PlacementStateMachine& applied, Planner
       clock_(std::move(options.clock)),
       planned_(applied, {.scheduler = options.scheduler,
                          .scores = std::move(options.scores),
-                         .plugins = std::move(options.plugins)}),
+                         .plugins = std::move(options.plugins),
+                         .transitions = std::move(options.transitions)}),
       controllers_(std::make_unique<lifecycle::Controllers>(planned_)),
       decisions_(planned_, *controllers_, budget_, max_remembered_) {}
 
@@ -86,7 +87,7 @@ std::optional<Prediction> PlacementPlanner::DryRun(const Request& request,
   state.CatchUp();
   TakeRefresh();
   if (clock_.runs()) state.AdvanceTo(clock_.Now());
-  return Predict(state, controllers_->caches().indexes, request,
+  return Predict(state, controllers_->controller_state().indexes, request,
                  [&] { return is_cancelled() || budget_.IsExhausted(); });
 }
 

@@ -48,6 +48,7 @@ struct PlannerOptions {
   std::chrono::nanoseconds time_limit{0};
   SchedulerOptions scheduler{};   // its seed is not used
   std::vector<Plugin> plugins{};  // called like `scores`
+  TransitionChecks transitions{};
 };
 
 // Thread-safety as raft::Planner demands: one thread plans while another applies.
@@ -92,6 +93,9 @@ class PlacementPlanner : public raft::Planner {
 
   // Sets PolicyState::load for the rest of the term. Thread-safe; waits for a running Plan.
   void SetLoad(std::shared_ptr<const LoadSummary> load);
+
+  // How many changes of VMs have failed their check. Thread-safe.
+  uint64_t invalid_transitions() const { return planned_.options().transitions.failures->load(); }
 
   // For LifecycleDriver. Thread-safe; waits for a running Plan.
   struct ControllerStatus {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <deque>
+#include <list>
 #include <map>
 #include <set>
 #include <tuple>
@@ -16,9 +17,11 @@
 #include "glog/logging.h"
 #include "memory_optimization/arena.h"
 #include "scheduler/operations/ties.h"
-#include "scheduler/replicated/lifecycle/disruption.h"
-#include "scheduler/replicated/lifecycle/host_fit.h"
-#include "scheduler/replicated/lifecycle/vm_states.h"
+#include "scheduler/replicated/lifecycle/editor/move_blocker.h"
+#include "scheduler/replicated/lifecycle/editor/state_reader.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/lifecycle/planning/disruption.h"
+#include "scheduler/replicated/lifecycle/planning/request_builder.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/record_fields.h"
 
@@ -26,14 +29,8 @@ namespace blixard::scheduler {
 namespace {
 
 // The groups whose budgets would hold back a plan's steps for good.
-std::set<GroupTable::GroupId> FindExhaustedBudgets(PlannedState& state) {
-  lifecycle::LeaderCaches caches(state);
-  stored::Decision unused;
-  VmBatchReader reader;
-  const Request request;
-  const auto never = [] { return false; };
-  const lifecycle::CommandContext context = {request, state, caches, unused, reader, never};
-  const lifecycle::Editor editor(context, stored::LifecycleRequest::default_instance());
+std::set<GroupTable::GroupId> FindExhaustedBudgets(const lifecycle::Editor& editor) {
+  const PlannedState& state = editor.state();
   std::set<GroupTable::GroupId> exhausted;
   for (const auto& [policy, id] : state.lifecycle().index().policies) {
     if (policy.first != stored::Policy::GROUP) continue;
@@ -50,10 +47,7 @@ struct Sandbox::Parts {
       : state(planner.applied(), planner.planned().options()) {}
 
   // VMs with the same constraints and labels share all but the name.
-  void Identify(const Vm& vm, Purpose purpose, Claim& claim) {
-    claim.source = vm.placement.node;
-    claim.reason =
-        purpose == Purpose::kRebalance ? PlacementReason::kRebalance : PlacementReason::kRecovery;
+  void Identify(const Vm& vm, Claim& claim) {
     if (!state.has_plugins()) return;
     const VmIdentity*& like = shared[{vm.texts.needs, vm.texts.labels}];
     if (like == nullptr) {
@@ -66,21 +60,12 @@ struct Sandbox::Parts {
         &identities.emplace_back(VmIdentity{vm.name.view(), like->labels, like->groups});
   }
 
-  // Otherwise each plan would have the same step, and it would be skipped.
-  void AvoidUnfitNodes(const stored::VmRecord& record, Claim& claim) {
-    const lifecycle::HostNeeds needs =
-        lifecycle::WithNeedsOf(*claim.vm, lifecycle::NeedsOf(state.lifecycle(), record));
-    claim.excluded_rows =
-        exclusions.insert(unfit_rows.Find(state.lifecycle(), state.ledger().fleet(), needs))
-            .first->get();
-  }
-
   PlannedState state;
   const PlannedState::FrozenVms* frozen = nullptr;
   raft::LogIndex applied_index;
   lifecycle::VmIndexes indexes;
-  lifecycle::UnfitRows unfit_rows;
-  std::set<lifecycle::UnfitRows::Rows> exclusions;  // that the claims point to
+  std::optional<lifecycle::StateReader> reader;
+  std::list<lifecycle::RequestBuilder> requests;  // that the claims point into
   // Of the residents. VMs with the same size and constraints share a spec.
   std::map<std::tuple<TextNumber, uint32_t, uint32_t, uint32_t>, VmNeeds> specs;
   std::map<TextNumber, std::string> tenants;
@@ -117,8 +102,16 @@ std::optional<Prediction> Sandbox::DryRun(const Request& request,
 
 std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
   Ledger& ledger = parts_->state.ledger();
+  if (!parts_->reader) parts_->reader.emplace(parts_->state);
+  const lifecycle::Editor& editor = parts_->reader->editor();
+  const lifecycle::MoveRules rules = {.reason = purpose == Purpose::kRebalance
+                                                    ? PlacementReason::kRebalance
+                                                    : PlacementReason::kRecovery,
+                                      .stage = lifecycle::MoveRules::Stage::kForecast};
+  lifecycle::RequestBuilder& requests =
+      parts_->requests.emplace_back(editor, lifecycle::PlacementPurpose{.move = rules});
   const std::set<GroupTable::GroupId> exhausted = purpose == Purpose::kRebalance
-                                                      ? FindExhaustedBudgets(parts_->state)
+                                                      ? FindExhaustedBudgets(editor)
                                                       : std::set<GroupTable::GroupId>();
   const VmTable& vms = parts_->frozen->vms;
   const SharedTexts& all_texts = parts_->frozen->texts;
@@ -145,29 +138,20 @@ std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
                                 .groups = spec->second.groups,
                                 .until = placement.until})
                       .value();
-    parts_->Identify(vms.at(slot), purpose, claim);
+    parts_->Identify(vms.at(slot), claim);
     const bool is_held_by_budget =
         !lifecycle::IsAtRest(record) &&
         std::ranges::any_of(GroupsOf(claim), [&](auto group) { return exhausted.contains(group); });
-    // A guest that was shrunk would move with a size that its claim does not have.
-    const bool is_shrunk = !IdsOf(parts_->state.lifecycle().index().shrinks_by_vm, id).empty();
-    const bool is_busy = is_shrunk || record.has_migration() || record.preempted_by() != 0 ||
-                         is_held_by_budget || ledger.fleet().is_unavailable(placement.node);
-    const bool is_live = purpose == Purpose::kRebalance && !lifecycle::IsAtRest(record);
-    const bool stays = record.options().pinned() || claim.vm->local_disks ||
-                       (is_live ? IsBlocked(record) : IsTiedToNode(record));
-    if (is_live) claim.cpu_features = parts_->state.lifecycle().cpu_features(record);
-    if (purpose == Purpose::kRebalance) parts_->AvoidUnfitNodes(record, claim);
+    const lifecycle::VmRef vm = {
+        .spec = claim.vm, .record = &record, .id = id, .node = placement.node};
     residents.push_back(
         {.id = id,
-         .claim = claim,
+         .claim = requests.Build(parts_->arena, claim, vm),
          .holding = placement.holding(),
          .priority = record.options().priority(),
-         .is_movable = !stays && (purpose == Purpose::kFailover || !is_busy),
+         .is_movable = !is_held_by_budget && !FindMoveBlocker(parts_->state, vm, rules),
          .previous_node = NodeId{record.rebalanced_from()},
-         .is_stopped = !lifecycle::ShouldRun(record),
-         .eviction = static_cast<EvictionStrategy>(record.options().eviction()),
-         .can_migrate_live = !is_live || record.status().migration_blocker().empty()});
+         .is_stopped = !lifecycle::ShouldRun(record)});
   }
   return residents;
 }

@@ -4,10 +4,20 @@
 
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/format/records.pb.h"
-#include "scheduler/replicated/lifecycle/reservation_loan.h"
+#include "scheduler/replicated/lifecycle/editor/state_reader.h"
+#include "scheduler/replicated/lifecycle/planning/request_builder.h"
+#include "scheduler/replicated/lifecycle/planning/reservation_loan.h"
 #include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::scheduler {
+
+struct WhatIf::Rules {
+  Rules(PlannedState& state, const lifecycle::PlacementPurpose& purpose)
+      : reader(state), requests(reader.editor(), purpose) {}
+
+  lifecycle::StateReader reader;
+  lifecycle::RequestBuilder requests;
+};
 
 WhatIf::WhatIf(const PlacementPlanner& planner, const std::optional<VmKey>& without)
     : state_(planner.planned().applied(), planner.planned().options()) {
@@ -24,6 +34,29 @@ WhatIf::WhatIf(const PlacementPlanner& planner, const std::optional<VmKey>& with
   state_.RemoveVm(*without, {*vm, state_.specs().Find(left_out_->needs)});
 }
 
+WhatIf::~WhatIf() = default;
+
+absl::StatusOr<Claim> WhatIf::BuildRequest(Subject subject, const VmKey& key, const VmNeeds& needs,
+                                           absl::string_view labels) {
+  const absl::StatusOr<Claim> booking =
+      state_.ledger().Resolve({.vm = needs.vm,
+                               .tenant = key.tenant,
+                               .groups = needs.groups,
+                               .until = ExpectedEnd(state_.time(), needs.lifetime_s)});
+  if (!booking.ok()) return booking.status();
+  const LifecycleTable& table = state_.lifecycle();
+  lifecycle::VmRef vm = {.spec = &needs.vm, .name = key.name, .labels = labels};
+  lifecycle::PlacementPurpose purpose;
+  if (subject == Subject::kStored && left_out_) {
+    vm.record = &table.vm(static_cast<uint64_t>(left_out_->id));
+  } else if (subject == Subject::kStored) {
+    vm.submission = &table.submission(table.FindPending(key));
+    purpose = lifecycle::PurposeOf(*vm.submission);
+  }
+  rules_ = std::make_unique<Rules>(state_, purpose);
+  return rules_->requests.Build(identities_, *booking, vm);
+}
+
 void WhatIf::UseReservationsOf(absl::string_view tenant) {
   lifecycle::ReleaseSlots(state_, TenantKey(tenant));
 }
@@ -32,9 +65,9 @@ WhatIf::BatchResult WhatIf::PlaceVms(const Request& request,
                                      absl::FunctionRef<bool()> is_cancelled) {
   stored::Decision decision;
   VmBatchReader reader;
-  lifecycle::LeaderCaches caches(state_);
-  const commands::Result ran =
-      commands::Run({request, state_, caches, decision, reader, is_cancelled}, /*max_bytes=*/0);
+  lifecycle::ControllerState controller_state(state_);
+  const commands::Result ran = commands::Run(
+      {request, state_, controller_state, decision, reader, is_cancelled}, /*max_bytes=*/0);
   BatchResult result = {.vms = {},
                         .reasons = ReasonsOf(decision),
                         .search_gave_up = ran.batch_stop == BatchStop::kGaveUp,

@@ -2,11 +2,14 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LEADER_WHAT_IF_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LEADER_WHAT_IF_H_
 
+#include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
 #include "memory_optimization/arena.h"
 #include "scheduler/replicated/format/batch_results.h"
 #include "scheduler/replicated/format/request.h"
@@ -23,6 +26,7 @@ class WhatIf {
   // Leaves out the VM `without`, if it exists.
   explicit WhatIf(const PlacementPlanner& planner,
                   const std::optional<VmKey>& without = std::nullopt);
+  ~WhatIf();
 
   PlannedState& state() { return state_; }
   const std::optional<VmDetails>& left_out() const { return left_out_; }
@@ -32,10 +36,12 @@ class WhatIf {
   // once, and not with PlaceVms, which does that itself.
   void UseReservationsOf(absl::string_view tenant);
 
-  // As PlannedState::Identify, for as long as this object lives.
-  void Identify(absl::string_view name, absl::string_view labels, Claim& claim) {
-    state_.Identify(identities_, name, labels, claim);
-  }
+  // The request that the leader would build for a new placement. kStored is for the placed or
+  // pending VM `without`, and adds what that needs of an agent. The result points into `needs` and
+  // this object. Call it at most once, and not with PlaceVms. Errors: as Ledger::Resolve.
+  enum class Subject : uint8_t { kNew, kStored };
+  absl::StatusOr<Claim> BuildRequest(Subject subject, const VmKey& key, const VmNeeds& needs,
+                                     absl::string_view labels);
 
   struct BatchResult {
     std::vector<VmResult> vms;  // their nodes are IDs of the fleet
@@ -50,7 +56,10 @@ class WhatIf {
   BatchResult PlaceVms(const Request& request, absl::FunctionRef<bool()> is_cancelled);
 
  private:
+  struct Rules;
+
   PlannedState state_;
+  std::unique_ptr<Rules> rules_;
   memory::Arena identities_{{.name = "identities"}};
   std::optional<VmDetails> left_out_;
   raft::LogIndex applied_index_;

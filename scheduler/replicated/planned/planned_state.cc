@@ -232,7 +232,8 @@ std::string PlannedState::LabelsOf(const VmKey& key, VmId vm) const {
 }
 
 void PlannedState::SetLabels(VmId vm, absl::string_view labels) {
-  if (savepoint_ != nullptr) return;  // a dry run does not move a VM that it has changed
+  // A dry run does not move a VM that it has changed.
+  if (savepoint_ != nullptr && savepoint_->is_dry_run_) return;
   if (const TextNumber* before = FindInflightLabels(vm)) label_texts_.Release(*before);
   labels_.Set(index_, HashOf(vm), vm, label_texts_.Hold(labels));
 }

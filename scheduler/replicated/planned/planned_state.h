@@ -9,8 +9,10 @@
 #define BLIXARD_SCHEDULER_REPLICATED_PLANNED_PLANNED_STATE_H_
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -60,10 +62,19 @@ struct KnownVm : VmPlacement {
   uint32_t lifetime_s = 0;
 };
 
+// What follows when the change of a VM fails its check (vm_transitions.h).
+struct TransitionChecks {
+  bool aborts = true;  // a server refuses the change instead, or each new leader would abort too
+  std::function<bool(absl::string_view vm)> inject_failure{};  // for tests
+  // Shared with the copies of the state.
+  std::shared_ptr<std::atomic<uint64_t>> failures = std::make_shared<std::atomic<uint64_t>>(0);
+};
+
 struct EngineOptions {
   SchedulerOptions scheduler{};  // its seed is replaced in each term
   std::vector<CustomScore> scores{};
   std::vector<Plugin> plugins{};
+  TransitionChecks transitions{};
 };
 
 class Savepoint;

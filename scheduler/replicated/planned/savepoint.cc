@@ -1,18 +1,32 @@
 #include "scheduler/replicated/planned/savepoint.h"
 
-#include <glog/logging.h>
+#include <algorithm>
+#include <iterator>
 
 #include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::scheduler {
 
-Savepoint::Savepoint(PlannedState& state)
+Savepoint::Savepoint(PlannedState& state, Kind kind)
     : state_(state),
+      outer_(state.savepoint_),
+      is_dry_run_(kind == Kind::kDryRun || (outer_ != nullptr && outer_->is_dry_run_)),
       transaction_(state.engine().journal),
       vm_count_(state.vm_count_),
       next_vm_id_(state.next_vm_id_) {
-  CHECK(state_.savepoint_ == nullptr);
   state_.savepoint_ = this;
+}
+
+void Savepoint::Commit() {
+  transaction_.Commit();
+  if (outer_ != nullptr) {
+    std::ranges::move(vms_, std::back_inserter(outer_->vms_));
+    std::ranges::move(records_, std::back_inserter(outer_->records_));
+  }
+  vms_.clear();
+  records_.clear();
+  vm_count_ = state_.vm_count_;
+  next_vm_id_ = state_.next_vm_id_;
 }
 
 Savepoint::Touched Savepoint::ListTouched() const {
@@ -38,6 +52,11 @@ Savepoint::~Savepoint() {
     state_.ReplaceRecord(change->kind, change->id, change->before);
   for (auto change = vms_.rbegin(); change != vms_.rend(); ++change)
     state_.SetVm({change->tenant, change->name}, change->before);
+  // The IDs of the new VMs will be used again.
+  for (auto id = static_cast<uint64_t>(next_vm_id_); !is_dry_run_ && VmId{id} < state_.next_vm_id_;
+       ++id)
+    state_.SetLabels(VmId{id}, "");
+  state_.savepoint_ = outer_;
   state_.vm_count_ = vm_count_;
   state_.next_vm_id_ = next_vm_id_;
 }

@@ -1,4 +1,4 @@
-// Rolls the planned state back after a dry run.
+// Rolls the planned state back after a dry run or a refused change.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_PLANNED_SAVEPOINT_H_
 #define BLIXARD_SCHEDULER_REPLICATED_PLANNED_SAVEPOINT_H_
 
@@ -15,14 +15,19 @@
 namespace blixard::scheduler {
 
 // On destruction, it undoes every change of VMs and lifecycle records, and every transaction on the
-// ledger. Its cost is that of the changes. Nodes, groups and quotas must not change meanwhile, and
-// savepoints do not nest.
+// ledger. Its cost is that of the changes. Nodes, groups and quotas must not change meanwhile.
+// Savepoints nest like transactions.
 class Savepoint {
  public:
-  explicit Savepoint(PlannedState& state);
+  // Only kTentative can be committed. It must not change the labels of a placed VM.
+  enum class Kind : uint8_t { kDryRun, kTentative };
+  Savepoint(PlannedState& state, Kind kind);
   Savepoint(const Savepoint&) = delete;
   Savepoint& operator=(const Savepoint&) = delete;
   ~Savepoint();
+
+  // Keeps the changes so far.
+  void Commit();
 
   // Each placement, move and removal so far, in order.
   struct VmChange {
@@ -49,9 +54,11 @@ class Savepoint {
   };
 
   PlannedState& state_;
-  const Transaction transaction_;  // encloses those that commit meanwhile
-  const size_t vm_count_;
-  const VmId next_vm_id_;
+  Savepoint* const outer_;
+  const bool is_dry_run_;    // or within one
+  Transaction transaction_;  // encloses those that commit meanwhile
+  size_t vm_count_;
+  VmId next_vm_id_;
   std::vector<VmChange> vms_;
   std::vector<RecordChange> records_;
 };

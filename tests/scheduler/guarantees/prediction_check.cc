@@ -144,10 +144,6 @@ class PredictionCheck final : public Check {
     }
     if (promise.kind == Promise::Kind::kFailover) {
       if (has_admitted) return "queue-takes-room-of-failover";
-      for (const auto& [lost, node] : open_->nodes) {
-        if (promise.hosts.contains(node) && LeavesRoomForLackOfTemplate(lost))
-          return "capacity-ignores-templates";
-      }
       if (has_moved_from_other_host) return "domain-recovers-host-by-host";
     } else if (promise.kind == Promise::Kind::kRollout &&
                absl::StrContains(operation.reason(), "no other node fits")) {
@@ -160,13 +156,6 @@ class PredictionCheck final : public Check {
       return "dry-run-ignores-parallel-drains";
     }
     return open_->had_reservation ? "reservation-moves-before-vms" : kUnknownCause;
-  }
-
-  bool LeavesRoomForLackOfTemplate(const std::string& vm) const {
-    return std::ranges::any_of(truth_.hosts, [&](const auto& host) {
-      return truth_.IsOn(host.first) && view_.FreeVcpus(host.first) > 0 &&
-             !host.second.templates.contains(truth_.specs.at(vm).template_name);
-    });
   }
 
   std::optional<Open> open_;

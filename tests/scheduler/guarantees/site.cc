@@ -11,7 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "glog/logging.h"
-#include "scheduler/replicated/lifecycle/maintenance.h"
+#include "scheduler/replicated/lifecycle/controllers/maintenance.h"
 
 namespace blixard::scheduler::lifecycle::guarantees {
 

@@ -188,7 +188,7 @@ TEST_F(AutomationTest, ReportDoesNotTakeOverAnotherNodesVm) {
 }
 
 TEST_F(AutomationTest, LargeAffinityGroupIsRecoveredAsPromised) {
-  constexpr uint32_t kVms = 2 * kMaxUnitVms + 6;
+  constexpr uint32_t kVms = 2 * kMaxMoveGroupVms + 6;
   Do(Configure([](stored::Settings& settings) { settings.set_recoveries_per_minute(1000); }));
   Do(AddNode({.name = "north", .capacity = Size(kVms), .labels = {{"zone", "north"}}}));
   Do(AddGroup("app", {.kind = GroupRuleKind::kTogether, .key = "zone"}));

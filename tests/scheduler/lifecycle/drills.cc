@@ -17,7 +17,7 @@
 #include "absl/types/span.h"
 #include "scheduler/operations/failover.h"
 #include "scheduler/replicated/leader/sandbox.h"
-#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "tests/scheduler/lifecycle/calls.h"
 
 namespace blixard::scheduler::lifecycle {

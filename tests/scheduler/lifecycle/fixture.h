@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -19,7 +20,8 @@ class LifecycleTest : public testing::Test, public WithHosts, public TestCluster
  protected:
   static constexpr int kLease = 40;
 
-  LifecycleTest() : TestCluster(hosts) {}
+  explicit LifecycleTest(TransitionChecks transitions = {})
+      : TestCluster(hosts, "", std::move(transitions)) {}
 
   // One node for each letter. Owners manage the first kind, and agents the second.
   void AddNodes(const std::string& letters, uint32_t vcpus = 8) {

@@ -1,5 +1,5 @@
 // Rolling maintenance.
-#include "scheduler/replicated/lifecycle/maintenance.h"
+#include "scheduler/replicated/lifecycle/controllers/maintenance.h"
 
 #include <algorithm>
 #include <string>

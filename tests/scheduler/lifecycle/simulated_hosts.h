@@ -15,7 +15,7 @@
 #include "memory_optimization/split_mix.h"
 #include "scheduler/replicated/leader/lifecycle_driver.h"
 #include "scheduler/replicated/leader/load_store.h"
-#include "scheduler/replicated/lifecycle/views.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "tests/scheduler/lifecycle/calls.h"
 #include "tests/scheduler/lifecycle/host_environment.h"
 

@@ -1,16 +1,22 @@
 #include "tests/scheduler/lifecycle/test_cluster.h"
 
+#include <utility>
+
 #include "absl/status/status.h"
 #include "glog/logging.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
-#include "scheduler/replicated/lifecycle/restore.h"
+#include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "scheduler/replicated/machine/state_snapshot.h"
 #include "tests/raft/runtime/memory_stream.h"
 #include "tests/scheduler/lifecycle/invariants.h"
 
 namespace blixard::scheduler::lifecycle {
 
-TestCluster::TestCluster(SimulatedHosts& hosts, const std::string& snapshot) : hosts_(hosts) {
+TestCluster::TestCluster(SimulatedHosts& hosts, const std::string& snapshot,
+                         TransitionChecks transitions)
+    : hosts_(hosts),
+      planner_(machine_,
+               {.clock = [this] { return now_; }, .transitions = std::move(transitions)}) {
   machine_.SetLevel({.raft = 1, .state_machine = kNewestLevel});
   Restart(snapshot.empty() ? Snapshot() : snapshot);
   client_id_ += machine_.applied_index().value;

@@ -31,7 +31,8 @@ class TestCluster : private raft::OutcomeSink {
   };
 
   // `hosts` must outlive the cluster. Without a snapshot, the cluster starts empty.
-  explicit TestCluster(SimulatedHosts& hosts, const std::string& snapshot = "");
+  explicit TestCluster(SimulatedHosts& hosts, const std::string& snapshot = "",
+                       TransitionChecks transitions = {});
 
   Reply Try(const Call& call);
   // CHECKs that the call succeeds, and returns the operation's ID.
@@ -72,7 +73,7 @@ class TestCluster : private raft::OutcomeSink {
   SimulatedHosts& hosts_;
   LifecycleDriver::Time now_;
   PlacementStateMachine machine_{kSmallMachine};
-  PlacementPlanner planner_{machine_, {.clock = [this] { return now_; }}};
+  PlacementPlanner planner_;
   std::optional<LifecycleDriver> driver_;
   std::optional<SimulatedAutomation> automation_;
   raft::Term term_;

@@ -1,0 +1,198 @@
+#include "scheduler/replicated/lifecycle/controllers/drain.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/replicated/lifecycle/controllers/evacuation.h"
+#include "scheduler/replicated/lifecycle/controllers/migration.h"
+#include "scheduler/replicated/lifecycle/controllers/parking.h"
+#include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/planning/disruption.h"
+#include "scheduler/replicated/lifecycle/planning/move_groups.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+constexpr uint32_t kFailuresUntilBlocked = 3;
+
+// A guest may also be arriving, terminating or unknown.
+std::optional<Blocker> FindOtherGuest(const Editor& editor, NodeId node) {
+  const stored::NodeRecord& record = editor.table().node(node);
+  for (const uint64_t id : IdsOf(editor.index().holds_by_node, node)) {
+    const stored::Hold& hold = editor.table().hold(id);
+    if (hold.vm() == 0 || !IsBooked(hold) || hold.kind() == stored::Hold::SHRINK) continue;
+    return Blocker{.tenant = hold.tenant(),
+                   .vm = hold.name(),
+                   .reason = hold.kind() == stored::Hold::MIGRATION
+                                 ? "waiting for its migration to this node to end"
+                                 : "waiting for the node to report that the guest has stopped",
+                   .is_blocked = record.silent()};
+  }
+  if (record.awaits_report())
+    return Blocker{.reason = "the node has not reported since the restore"};
+  if (record.unknown_vms().empty()) return std::nullopt;
+  return Blocker{
+      .reason = absl::StrCat("the node runs an unknown guest with VM ID ", record.unknown_vms(0))};
+}
+
+// Why a VM has not left, and whether a drain's fallback may apply.
+struct Obstacle {
+  std::optional<Blocker> blocker{};
+  bool is_immovable = false;
+};
+
+Obstacle Immovable(std::optional<Blocker> blocker) {
+  const bool lasts = blocker->is_blocked;
+  return {.blocker = std::move(blocker), .is_immovable = lasts};
+}
+
+Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest,
+                  const MoveRules& rules) {
+  const stored::VmRecord& record = guest.record;
+  if (std::optional<Blocker> blocker = FindMoveBlocker(editor.state(), guest.ref(), rules))
+    return Immovable(std::move(blocker));
+  const bool has_failed = record.failed_operation() == id;
+  const bool keeps_failing = has_failed && record.failed_migrations() >= kFailuresUntilBlocked;
+  const bool has_fallback = editor.table().operation(id).fallback() != stored::EVICTION_MIGRATE;
+  if (has_failed && record.migrate_after() > editor.now()) {
+    editor.agenda().WaitUntil(record.migrate_after());
+    Blocker blocker = WaitingFor(record, "a retry after ", record.failed_migrations(),
+                                 " failed migration(s): ", record.message());
+    blocker.is_blocked = keeps_failing && !has_fallback;
+    return {blocker};
+  }
+  if (keeps_failing && has_fallback && rules.restarts_on == kNoNode)
+    return Immovable(BlockedBy(record, "its migrations keep failing: ", record.message()));
+  if (std::optional<Blocker> blocker = CheckStart(editor, guest, kNoNode)) return {blocker};
+  if (std::optional<Blocker> blocker = CheckBudgets(editor, guest)) return {blocker};
+  MoveGroup move_group = has_failed ? PlanAvoidingFailures(editor, rules, guest)
+                                    : PlanMove(editor, rules, guest, kNoNode);
+  WaitForNode(editor, guest, move_group, Preempts::kNo);
+  if (move_group.blocker) return Immovable(move_group.blocker);
+  // One member that cannot follow would leave the group split.
+  for (const Member& member : move_group.members) {
+    std::optional<Blocker> blocker = CheckStart(editor, member.guest, kNoNode);
+    KeepWorst(blocker, CheckBudgets(editor, member.guest));
+    if (!blocker || !blocker->is_blocked) continue;
+    // With more capacity, the VM might move without that member.
+    WaitForNode(editor, guest, {.misfit = Misfit::kGroup, .rules = rules}, Preempts::kNo);
+    return {blocker};
+  }
+  QueueMigrations(editor, id, std::move(move_group));
+  return {};
+}
+
+std::optional<Blocker> StopInPlace(Editor& editor, uint64_t id, PlacedVmRecord guest) {
+  if (guest.record.has_migration() || guest.record.preempted_by() != 0)
+    return FindMoveBlocker(editor.state(), guest.ref(), {});
+  std::optional<Blocker> blocker = CheckOnlyCopy(editor, guest);
+  if (!blocker && !IsDown(editor.table(), guest.record)) blocker = CheckSource(editor, guest);
+  if (!blocker) blocker = CheckStoppable(editor, guest);
+  if (!blocker) blocker = CheckBudgets(editor, guest);
+  if (blocker) return blocker;
+  const bool should_run = ShouldRun(guest.record);
+  Park(editor.table(), guest.record);
+  editor.Put(guest);
+  Update(editor, id, [&](stored::Operation& operation) {
+    operation.set_done(operation.done() + 1);
+    operation.set_stopped(operation.stopped() + should_run);
+  });
+  return WaitingFor(guest.record, "its guest to stop");
+}
+
+// Otherwise a script that drains host after host would not notice that its VMs stay down.
+std::optional<Blocker> AwaitRestarts(Editor& editor, uint64_t id) {
+  std::optional<Blocker> worst;
+  std::vector<uint64_t> awaited;
+  for (const uint64_t vm : editor.table().operation(id).restarted()) {
+    if (!editor.table().Has(RecordKind::kVm, vm)) continue;
+    const PlacedVmRecord guest = editor.VmWithRecord(vm);
+    const stored::VmRecord& record = guest.record;
+    if (!ShouldRun(record) ||
+        (record.observed() != stored::VM_STARTING && record.observed() != stored::VM_FAILED))
+      continue;
+    editor.WaitFor(guest);
+    awaited.push_back(vm);
+    const bool is_stuck =
+        record.failures() > 0 || IsUnavailable(editor.table().node(guest.vm.node));
+    KeepWorst(worst, is_stuck ? BlockedBy(record, "it has not started on ",
+                                          editor.Describe(guest.vm.node), "; see vm get")
+                              : WaitingFor(record, "its guest to start"));
+  }
+  Update(editor, id, [&](stored::Operation& operation) {
+    operation.mutable_restarted()->Assign(awaited.begin(), awaited.end());
+  });
+  return worst;
+}
+
+bool StaysParked(const stored::VmRecord& vm) { return vm.parked() && !vm.has_migration(); }
+
+}  // namespace
+
+uint64_t StartDrain(Editor& editor, NodeId node, stored::Eviction fallback) {
+  uint64_t id = FindOperation(editor, stored::Operation::DRAIN, node);
+  stored::Operation operation =
+      id != 0 ? editor.table().operation(id)
+              : NewOperation(editor, stored::Operation::DRAIN, editor.fleet().name(node));
+  operation.set_node(static_cast<uint32_t>(node));
+  operation.set_fallback(fallback);
+  if (id == 0) id = editor.NextId();
+  editor.Put(id, operation);
+  return id;
+}
+
+bool IsDrained(const Editor& editor, NodeId node) {
+  const auto stays_down = [&](const PlacedVmRecord& guest) {
+    return StaysParked(guest.record) && IsDown(editor.table(), guest.record);
+  };
+  return std::ranges::all_of(editor.VmsOn(node), stays_down) && !FindOtherGuest(editor, node);
+}
+
+void AdvanceDrain(Editor& editor, uint64_t id) {
+  const NodeId node{editor.table().operation(id).node()};
+  std::optional<Blocker> moving = AdvanceMigrations(editor, id, node);
+  ListEvacuees(editor, id);
+  editor.controller_state().evacuations[id].blocker = std::move(moving);
+}
+
+std::optional<Blocker> DrainVm(Editor& editor, uint64_t id, const PlacedVmRecord& guest) {
+  const stored::VmRecord& record = guest.record;
+  if (record.migration().operation() == id && !IsMigrating(record))
+    return AdvanceMigration(editor, guest);
+  if (StaysParked(record))
+    return IsDown(editor.table(), record) ? std::nullopt : CheckSource(editor, guest);
+  if (record.options().eviction() == stored::EVICTION_STOP) return StopInPlace(editor, id, guest);
+  const Obstacle own = MoveAway(editor, id, guest, {PlacementReason::kDrain});
+  const stored::Eviction fallback = editor.table().operation(id).fallback();
+  if (!own.is_immovable || fallback == stored::EVICTION_MIGRATE) return own.blocker;
+  if (fallback == stored::EVICTION_STOP) return StopInPlace(editor, id, guest);
+  return MoveAway(editor, id, guest,
+                  {.reason = PlacementReason::kDrain, .restarts_on = guest.vm.node})
+      .blocker;
+}
+
+void SumUpDrain(Editor& editor, uint64_t id) {
+  const NodeId node{editor.table().operation(id).node()};
+  std::optional<Blocker> worst = FindWorstOfVms(editor, id);
+  KeepWorst(worst, FindOtherGuest(editor, node));
+  KeepWorst(worst, AwaitRestarts(editor, id));
+  const Evacuation& evacuation = editor.controller_state().evacuations[id];
+  // The drain counts as blocked only once nothing else moves.
+  if (evacuation.blocker) worst = evacuation.blocker;
+  size_t left = CountMigrations(editor, id);
+  for (const auto& [vm, listed] : evacuation.vms)
+    left +=
+        editor.table().vm(vm).migration().operation() != id && !StaysParked(editor.table().vm(vm));
+  Update(editor, id, [&](stored::Operation& operation) {
+    operation.set_total(operation.done() + static_cast<uint32_t>(left));
+  });
+  if (left == 0 && !worst) return Finish(editor, id, stored::Operation::SUCCEEDED);
+  SetBlocker(editor, id, worst);
+}
+
+}  // namespace blixard::scheduler::lifecycle

@@ -1,0 +1,315 @@
+#include "scheduler/replicated/lifecycle/controllers/maintenance.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/replicated/lifecycle/controllers/drain.h"
+#include "scheduler/replicated/lifecycle/editor/blocker.h"
+#include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+using Progress = stored::Maintenance::Node;
+
+// After this long, an agent that has not returned blocks the operation.
+constexpr uint64_t kReturnSeconds = 600;
+
+// One run of the controller. It works on a copy of the record, and stores that at the end.
+class Rollout {
+ public:
+  Rollout(Editor& editor, uint64_t id)
+      : editor_(editor), id_(id), operation_(editor.table().operation(id)) {}
+
+  void Run() {
+    // One node's step can enable another's.
+    for (std::string before; before != operation_.SerializeAsString() && !editor_.IsFull();) {
+      before = operation_.SerializeAsString();
+      AdvanceNodes();
+      if (editor_.IsFull()) break;
+      BreakDeadlock();
+      AdmitNext();
+    }
+    editor_.Put(id_, operation_);
+    if (editor_.IsFull()) return;
+    const bool has_more = !is_stopping() && state_.next() < operation_.total();
+    if (has_more || !state_.nodes().empty()) return SetBlocker(editor_, id_, SumUp());
+    editor_.Erase(RecordKind::kMaintenanceOrder, id_);
+    if (has_failed())
+      return Finish(editor_, id_, stored::Operation::FAILED, operation_.last_error());
+    Finish(editor_, id_,
+           is_cancelled() ? stored::Operation::CANCELLED : stored::Operation::SUCCEEDED);
+  }
+
+ private:
+  bool has_failed() const { return !operation_.last_error().empty(); }
+  bool is_cancelled() const { return operation_.state() == stored::Operation::CANCELLING; }
+  bool is_stopping() const { return has_failed() || is_cancelled(); }
+
+  template <class... Parts>
+  static Blocker Waits(const Progress& node, const Parts&... what) {
+    return {.reason = absl::StrCat("node \"", node.name(), "\": ", what...), .is_blocked = false};
+  }
+  template <class... Parts>
+  static Blocker Blocked(const Progress& node, const Parts&... why) {
+    return {.reason = Waits(node, why...).reason};
+  }
+
+  void AdvanceNodes() {
+    blockers_.clear();
+    auto& nodes = *state_.mutable_nodes();
+    for (auto node = nodes.begin(); node != nodes.end() && !editor_.IsFull();) {
+      std::optional<Blocker> blocker = Advance(*node);
+      if (blocker) blockers_.push_back(*std::move(blocker));
+      node = blocker ? std::next(node) : nodes.erase(node);
+    }
+  }
+
+  // Returns nullopt once the operation is through with the node.
+  std::optional<Blocker> Advance(Progress& node) {
+    const NodeId id{node.id()};
+    if (!StillExists(editor_.fleet(), state_, id)) return Complete();
+    editor_.agenda().WaitFor(NodeTopic(id));
+    if (is_stopping() && node.phase() <= Progress::EMPTY) {
+      Withdraw(node);
+      return std::nullopt;
+    }
+    switch (node.phase()) {
+      case Progress::QUEUED:
+        return Dequeue(node);
+      case Progress::DRAINING:
+        return AwaitDrain(node);
+      case Progress::EMPTY:
+        return node.message().empty() ? Waits(node, "it is empty") : Blocked(node, node.message());
+      case Progress::RUNNING_COMMAND:
+        return Waits(node, "the maintenance command is running");
+      case Progress::RETURNING:
+        return AwaitAgent(node);
+      case Progress::RESUMING:
+        return AwaitGuests(node);
+      default:
+        return AwaitOperator(node);
+    }
+  }
+
+  std::optional<Blocker> Complete() {
+    operation_.set_done(operation_.done() + 1);
+    return std::nullopt;
+  }
+
+  Blocker Dequeue(Progress& node) {
+    const bool must_wait =
+        node.has_yielded() &&
+        std::ranges::count(state_.nodes(), Progress::DRAINING, &Progress::phase) > 0;
+    if (state_.is_paused() || must_wait) return Blocked(node, "it waits for its turn");
+    node.set_was_cordoned(editor_.fleet().is_cordoned(NodeId{node.id()}));
+    node.set_phase(Progress::DRAINING);
+    return Drain(node);
+  }
+
+  Blocker Drain(Progress& node) {
+    const NodeId id{node.id()};
+    editor_.PutCordon(id, true);
+    node.set_drain(FindOperation(editor_, stored::Operation::DRAIN, id));
+    node.set_owns_drain(node.drain() == 0);
+    if (node.owns_drain()) node.set_drain(StartDrain(editor_, id, operation_.fallback()));
+    return Waits(node, "it is being drained");
+  }
+
+  // Returns a node that was not handed over to service.
+  void Withdraw(Progress& node) {
+    if (node.phase() == Progress::QUEUED) return;
+    const NodeId id{node.id()};
+    const uint64_t drain = FindOperation(editor_, stored::Operation::DRAIN, id);
+    // Another drain is an operator's, who wants the node empty.
+    const bool is_wanted_empty = drain != 0 && (drain != node.drain() || !node.owns_drain());
+    if (drain != 0 && !is_wanted_empty) MarkCancelling(editor_, drain);
+    if (!node.was_cordoned() && !is_wanted_empty) editor_.PutCordon(id, false);
+    node.set_phase(Progress::QUEUED);
+    node.clear_drain();
+  }
+
+  Blocker AwaitDrain(Progress& node) {
+    if (!editor_.table().Has(RecordKind::kOperation, node.drain())) return Drain(node);
+    editor_.agenda().WaitFor(OperationTopic(node.drain()));
+    const stored::Operation& drain = editor_.table().operation(node.drain());
+    const bool is_cordoned = editor_.fleet().is_cordoned(NodeId{node.id()});
+    if (drain.state() == stored::Operation::SUCCEEDED && is_cordoned) {
+      node.set_phase(Progress::EMPTY);
+    } else if (drain.state() != stored::Operation::RUNNING) {
+      operation_.set_failed(operation_.failed() + 1);
+      operation_.set_last_error(
+          Waits(node, is_cordoned ? "its drain was cancelled" : "it was uncordoned").reason);
+    }
+    Blocker blocker =
+        Waits(node, "it is being drained", drain.reason().empty() ? "" : ": ", drain.reason());
+    blocker.tenant = drain.blocked_tenant();
+    blocker.vm = drain.blocked_vm();
+    blocker.is_blocked = drain.blocked();
+    return blocker;
+  }
+
+  std::optional<Blocker> AwaitOperator(const Progress& node) {
+    if (is_cancelled()) return Abandon(node);
+    return Blocked(node,
+                   node.phase() == Progress::OUTCOME_UNKNOWN
+                       ? absl::StrCat("the outcome of the command is unknown: ", node.message(),
+                                      "; check the host")
+                       : "it is empty; maintain it",
+                   ", then run blixardctl maintenance confirm ", node.name());
+  }
+
+  std::optional<Blocker> Abandon(const Progress& node) {
+    operation_.set_warning(operation_.warning().empty()
+                               ? absl::StrCat("node \"", node.name(),
+                                              "\" stays cordoned; uncordon it once it is ready")
+                               : "several nodes stay cordoned; uncordon each once it is ready");
+    return std::nullopt;
+  }
+
+  std::optional<Blocker> AwaitAgent(Progress& node) {
+    const NodeId id{node.id()};
+    const stored::NodeRecord& record = editor_.table().node(id);
+    editor_.agenda().WaitFor(GuestsTopic(id));
+    // An operator's uncordon has cleared the mark.
+    if (!node.is_back() && HasAgent(record) && record.in_maintenance()) {
+      const uint64_t overdue = node.since() + kReturnSeconds;
+      if (editor_.now() < overdue) {
+        editor_.agenda().WaitUntil(overdue);
+        return Waits(node, "waiting for its agent; to give up, run blixardctl maintenance confirm ",
+                     node.name(), " --failed");
+      }
+      if (is_stopping()) return Abandon(node);
+      if (!record.silent() && !record.problem().empty())
+        return Blocked(node, "it is unhealthy: ", record.problem());
+      return Blocked(node, record.silent() || record.unknown_vms().empty()
+                               ? "its agent has not returned"
+                               : "it runs an unknown guest");
+    }
+    SetInMaintenance(editor_, id, false);
+    if (node.was_cordoned() || FindOperation(editor_, stored::Operation::DRAIN, id) != 0)
+      return Complete();
+    const bool has_parked_vms = !IdsOf(editor_.index().parked_by_node, id).empty();
+    editor_.PutCordon(id, false);
+    if (!has_parked_vms) return Complete();
+    node.set_phase(Progress::RESUMING);
+    return Waits(node, "its VMs are starting");
+  }
+
+  // The next node may have the other members of their groups.
+  std::optional<Blocker> AwaitGuests(const Progress& node) {
+    const NodeId id{node.id()};
+    editor_.agenda().WaitFor(GuestsTopic(id));
+    std::optional<Blocker> worst;
+    for (const PlacedVmRecord& guest :
+         is_stopping() ? std::vector<PlacedVmRecord>() : editor_.VmsOn(id)) {
+      const stored::VmRecord& vm = guest.record;
+      if (vm.stopped() || vm.preempted_by() != 0 || vm.observed() == stored::VM_RUNNING) continue;
+      const bool is_stuck = vm.failures() > 0 || editor_.fleet().room(Fleet::RowOf(id)).cordoned;
+      KeepWorst(worst, is_stuck
+                           ? BlockedBy(vm, "it has not started again on ", editor_.Describe(id),
+                                       "; see vm get")
+                           : WaitingFor(vm, "its guest to start again on ", editor_.Describe(id)));
+    }
+    return worst ? worst : Complete();
+  }
+
+  bool IsBlocked(int position) const { return blockers_.at(position).is_blocked; }
+
+  // Two drains may each need the capacity of the other's node. The later one then starts over.
+  void BreakDeadlock() {
+    int drains = 0;
+    int last = 0;
+    for (int i = 0; i < state_.nodes_size(); ++i) {
+      if (!IsBlocked(i) || state_.nodes(i).phase() > Progress::DRAINING) return;
+      if (state_.nodes(i).phase() != Progress::DRAINING) continue;
+      ++drains;
+      last = i;
+    }
+    if (drains < 2) return;
+    Withdraw(*state_.mutable_nodes(last));
+    state_.mutable_nodes(last)->set_has_yielded(true);
+  }
+
+  bool HostsReplica(NodeId node) const {
+    return editor_.fleet().attributes(Fleet::RowOf(node)).FindLabel(kReplicaLabel).has_value();
+  }
+
+  void AdmitNext() {
+    if (is_stopping() || !state_.is_checked() || state_.is_paused() ||
+        state_.next() >= operation_.total() ||
+        state_.nodes_size() >= static_cast<int>(state_.parallel()))
+      return;
+    const uint32_t entry =
+        editor_.table().maintenance_order(id_).nodes(static_cast<int>(state_.next()));
+    const NodeId id{entry / 2};
+    const bool exists = StillExists(editor_.fleet(), state_, id);
+    for (int i = 0; i < state_.nodes_size(); ++i) {
+      const Progress& other = state_.nodes(i);
+      if (entry % 2 == 1 || (IsBlocked(i) && other.phase() != Progress::AWAITING_CONFIRMATION) ||
+          (exists && HostsReplica(id) && HostsReplica(NodeId{other.id()})))
+        return;
+    }
+    state_.set_next(state_.next() + 1);
+    Progress& node = *state_.add_nodes();
+    node.set_id(static_cast<uint32_t>(id));
+    if (exists) node.set_name(std::string(editor_.fleet().name(id)));
+  }
+
+  // The operation counts as blocked only once no node makes progress.
+  Blocker SumUp() const {
+    std::optional<Blocker> worst;
+    bool advances = false;
+    for (int i = 0; i < state_.nodes_size(); ++i) {
+      advances |= !IsBlocked(i);
+      if (state_.nodes(i).phase() != Progress::QUEUED) KeepWorst(worst, blockers_[i]);
+    }
+    Blocker shown = worst.value_or(
+        Blocker{.reason = state_.is_checked() ? "continue with blixardctl maintenance resume"
+                                              : "checking that each node can be emptied",
+                .is_blocked = state_.is_checked()});
+    const bool is_held = state_.is_paused() && state_.is_checked() &&
+                         std::ranges::all_of(state_.nodes(), [](const Progress& node) {
+                           return node.phase() == Progress::EMPTY;
+                         });
+    shown.is_blocked = is_held || (shown.is_blocked && !advances);
+    if (state_.is_paused()) shown.reason.insert(0, "paused; ");
+    if (has_failed()) shown.reason.insert(0, "stopping after a failure; ");
+    return shown;
+  }
+
+  Editor& editor_;
+  const uint64_t id_;
+  stored::Operation operation_;
+  stored::Maintenance& state_ = *operation_.mutable_maintenance();
+  std::vector<Blocker> blockers_;  // parallel to the nodes
+};
+
+}  // namespace
+
+void AdvanceMaintenance(Editor& editor, uint64_t id) { Rollout(editor, id).Run(); }
+
+absl::Status CheckNotMaintained(const Editor& editor, NodeId node) {
+  const uint64_t id = editor.table().FindMaintenance();
+  const stored::Maintenance& state = editor.table().operation(id).maintenance();
+  const auto own = std::ranges::find(state.nodes(), static_cast<uint32_t>(node), &Progress::id);
+  if (own == state.nodes().end() || own->phase() < Progress::EMPTY ||
+      own->phase() > Progress::OUTCOME_UNKNOWN || !StillExists(editor.fleet(), state, node))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "operation ", id,
+      " is maintaining it, so it must stay cordoned; confirm the node or cancel the operation"));
+}
+
+void SetInMaintenance(Editor& editor, NodeId node, bool is_in_maintenance) {
+  if (editor.table().node(node).in_maintenance() == is_in_maintenance) return;
+  stored::NodeRecord record = editor.table().node(node);
+  record.set_in_maintenance(is_in_maintenance);
+  editor.Put(node, record);
+}
+
+}  // namespace blixard::scheduler::lifecycle

@@ -1,0 +1,212 @@
+#include "scheduler/replicated/lifecycle/controllers/nodes.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "scheduler/replicated/lifecycle/controllers/migration.h"
+#include "scheduler/replicated/lifecycle/controllers/reports.h"
+#include "scheduler/replicated/lifecycle/editor/holds.h"
+#include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/store/node_failures.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// The VMs for which the node has an assignment, other than to delete them.
+std::map<uint64_t, PlacedVmRecord> FindAssigned(const Editor& editor, NodeId node) {
+  std::map<uint64_t, PlacedVmRecord> assigned;
+  for (const PlacedVmRecord& guest : editor.VmsOn(node)) assigned[guest.id()] = guest;
+  for (const uint64_t vm : IdsOf(editor.index().transfers_by_node, node))
+    assigned[vm] = editor.VmWithRecord(vm);
+  return assigned;
+}
+
+// Returns whether the node has confirmed that none of its guests runs.
+bool MarkDown(Editor& editor, NodeId node) {
+  bool is_reconciled = IdsOf(editor.index().transfers_by_node, node).empty();
+  for (PlacedVmRecord& guest : editor.VmsOn(node)) {
+    if (editor.IsFull()) return false;
+    if (!IsAtRest(guest.record) && !IsMigrating(guest.record)) {
+      ApplyRestartPolicy(kUnknownExit, guest.record);
+      Reassign(PowerState::kDown, guest.record);
+      if (ShouldRun(guest.record)) guest.record.set_observed(stored::VM_FAILED);
+      SetMessage(editor.Describe(node) + " was fenced", guest.record);
+      editor.Put(guest);
+    }
+    is_reconciled &= IsConfirmedDown(editor.table(), guest.record);
+  }
+  for (const uint64_t id : IdsOf(editor.index().holds_by_node, node)) {
+    if (editor.IsFull()) return false;
+    stored::Hold hold = editor.table().hold(id);
+    if (hold.kind() != stored::Hold::TERMINATING) continue;
+    hold.clear_vcpu_milli();
+    editor.Put(id, hold);
+    is_reconciled = false;
+  }
+  return is_reconciled;
+}
+
+void LiftFence(Editor& editor, NodeId node) {
+  stored::NodeRecord record = editor.table().node(node);
+  record.clear_fenced();
+  record.clear_fenced_automatically();
+  record.clear_recent_until();
+  editor.Put(node, record);
+}
+
+}  // namespace
+
+Result Join(Editor& editor, NodeId node, absl::string_view migration_address) {
+  if (migration_address.size() > kMaxAddressBytes) {
+    return Refuse(OutcomeCode::kBadArgument, "migration_address: want at most ", kMaxAddressBytes,
+                  " bytes, got ", migration_address.size());
+  }
+  stored::NodeRecord record = editor.table().node(node);
+  record.set_incarnation(editor.NextId());
+  record.set_migration_address(std::string(migration_address));
+  record.clear_report_sequence();
+  record.clear_silent();
+  ReportHost(editor, node, record);
+  editor.Put(node, record);
+  return {.id = record.incarnation()};
+}
+
+Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Report& report) {
+  if (report.guests_size() > int{kMaxReportedGuests} ||
+      report.unknown_vms_size() > int{kMaxUnknownVms}) {
+    return Refuse(OutcomeCode::kBadArgument, "a report may have at most ", kMaxReportedGuests,
+                  " guests and ", kMaxUnknownVms, " unknown VMs");
+  }
+  if (const absl::Status valid = CheckIncarnation(editor.table(), node, report.incarnation());
+      !valid.ok()) {
+    return Refuse(OutcomeCode::kUnsuitable, valid.message());
+  }
+  stored::NodeRecord record = editor.table().node(node);
+  if (report.sequence() <= record.report_sequence()) return {};  // a later report overtook it
+  record.set_report_sequence(report.sequence());
+  ReportHost(editor, node, record);
+  std::map<uint64_t, PlacedVmRecord> assigned = FindAssigned(editor, node);
+  if (report.complete()) {
+    std::set<uint64_t> unknown(report.unknown_vms().begin(), report.unknown_vms().end());
+    std::erase_if(unknown, [&](uint64_t vm) {
+      return assigned.contains(vm) || FindTermination(editor, vm, node) != 0;
+    });
+    const bool were_there =
+        record.unknown_since_restore() && std::ranges::includes(record.unknown_vms(), unknown);
+    record.set_unknown_since_restore(!unknown.empty() && (record.awaits_report() || were_there));
+    record.clear_awaits_report();
+    record.mutable_unknown_vms()->Assign(unknown.begin(), unknown.end());
+  }
+  for (const Reported& reported : report.guests()) {
+    // A refusal for one guest must not hide the state of the others.
+    editor.Atomically([&] {
+      if (const auto guest = assigned.extract(reported.vm())) {
+        // The report of one guest can change the record of another.
+        ReportGuest(editor, node, editor.FindPlacedVm(guest.mapped().key()).value(), reported);
+      } else {
+        ReportTermination(editor, node, reported);
+      }
+      return Result{};
+    });
+  }
+  editor.Put(node, record);
+  return {};
+}
+
+Result Confirm(Editor& editor, PlacedVmRecord guest,
+               const stored::LifecycleRequest::Confirm& confirm) {
+  stored::VmRecord& record = guest.record;
+  const uint64_t generation = GenerationOf(editor.table(), record);
+  if (confirm.generation() != 0 && confirm.generation() != generation) {
+    return Refuse(OutcomeCode::kUnsuitable, "generation ", confirm.generation(), " of VM \"",
+                  record.name(), "\" is stale; the current one is ", generation);
+  }
+  const bool is_starting = record.observed() == stored::VM_STARTING;
+  const bool is_stopping = record.observed() == stored::VM_STOPPING ||
+                           (IsAtRest(record) && !IsConfirmedDown(editor.table(), record));
+  if (IsMigrating(record) ||
+      (record.has_migration() && (confirm.failed() || !(is_starting || is_stopping)))) {
+    return ConfirmMigration(editor, std::move(guest), confirm);
+  }
+  if (HasAgent(editor.table().node(guest.vm.node)) && !confirm.force()) {
+    return Refuse(OutcomeCode::kUnsuitable, editor.Describe(guest.vm.node),
+                  " has an agent, which reports the state of its VMs");
+  }
+  if (!is_starting && !is_stopping) {
+    return Refuse(OutcomeCode::kUnsuitable, "VM \"", record.name(),
+                  "\" is not starting, stopping or migrating");
+  }
+  const stored::VmState reached = is_starting ? stored::VM_RUNNING : stored::VM_STOPPED;
+  SetMessage(confirm.message(), record);
+  ApplyReport(editor.table(), editor.now(), confirm.failed() ? stored::VM_FAILED : reached,
+              kUnknownExit, record);
+  editor.Put(guest);
+  return {};
+}
+
+Result CheckFence(const Editor& editor, NodeId node, uint64_t incarnation) {
+  const uint64_t current = editor.table().node(node).incarnation();
+  if (incarnation == current) return {};
+  return Refuse(OutcomeCode::kUnsuitable, editor.Describe(node), " has incarnation ", current,
+                ", not ", incarnation, ": it has joined again and may be running VMs");
+}
+
+uint64_t Fence(Editor& editor, NodeId node, const stored::LifecycleRequest::Fence& fence) {
+  stored::NodeRecord record = editor.table().node(node);
+  record.set_fenced_automatically(fence.automatic() &&
+                                  (!record.fenced() || record.fenced_automatically()));
+  if (!record.fenced()) record.set_recent_until(editor.now() + kRecentFenceSeconds);
+  record.set_fenced(true);
+  record.set_fenced_incarnation(fence.incarnation());
+  record.clear_awaits_report();
+  record.clear_unknown_vms();
+  editor.Put(node, record);
+  return StartRecovery(editor, node);
+}
+
+Result Unfence(Editor& editor, NodeId node) {
+  if (!editor.table().node(node).fenced()) return {};
+  if (HasAgent(editor.table().node(node))) {
+    return Refuse(OutcomeCode::kUnsuitable, editor.Describe(node),
+                  " has an agent; the fence lifts once the agent has joined again and reconciled");
+  }
+  for (const auto& [id, guest] : FindAssigned(editor, node)) {
+    if (IsConfirmedDown(editor.table(), guest.record)) continue;
+    return Refuse(OutcomeCode::kUnsuitable, "the fence has not been applied to VM \"",
+                  guest.record.name(), "\" yet; end its migration, if any, and retry");
+  }
+  LiftFence(editor, node);
+  return {};
+}
+
+void UpdateLease(Editor& editor, const stored::LifecycleRequest::Reconcile::Lease& lease) {
+  const NodeId node{lease.node()};
+  stored::NodeRecord record = editor.table().node(node);
+  if (!HasAgent(record) || record.incarnation() != lease.incarnation()) return;
+  record.set_silent(lease.silent());
+  editor.Put(node, record);
+  const auto accepts_risk = [](const PlacedVmRecord& guest) {
+    return guest.record.options().restart_without_fence();
+  };
+  if (lease.silent() && !record.fenced() && !record.in_maintenance() &&
+      std::ranges::any_of(editor.VmsOn(node), accepts_risk))
+    StartRecovery(editor, node);
+}
+
+void AdvanceFence(Editor& editor, NodeId node) {
+  const stored::NodeRecord& record = editor.table().node(node);
+  if (!record.fenced()) return;
+  editor.agenda().WaitFor(GuestsTopic(node));
+  const bool is_back =
+      record.incarnation() > record.fenced_incarnation() && record.report_sequence() > 0;
+  if (MarkDown(editor, node) && is_back) LiftFence(editor, node);
+}
+
+}  // namespace blixard::scheduler::lifecycle

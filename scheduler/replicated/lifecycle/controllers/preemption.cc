@@ -1,0 +1,266 @@
+#include "scheduler/replicated/lifecycle/controllers/preemption.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/types/span.h"
+#include "scheduler/operations/preemption.h"
+#include "scheduler/operations/trial.h"
+#include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/lifecycle/controllers/pending_requests.h"
+#include "scheduler/replicated/lifecycle/editor/holds.h"
+#include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/lifecycle/planning/attempt.h"
+#include "scheduler/replicated/lifecycle/planning/disruption.h"
+#include "scheduler/replicated/lifecycle/planning/request_builder.h"
+#include "scheduler/replicated/store/lifecycle_booking.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// How long an agent may take to stop a victim.
+constexpr uint64_t kStopSeconds = 300;
+
+PreemptibleIndex& EnsureIndex(const Editor& editor) {
+  std::optional<PreemptibleIndex>& index = editor.controller_state().indexes.preemptible;
+  if (index) return *index;
+  index.emplace();
+  editor.table().records().Scan(RecordKind::kVm, 0, [&](const stored::Record& record) {
+    if (record.vm().options().preemptible()) editor.IndexVm(editor.VmWithRecord(record.id()));
+    return true;
+  });
+  return *index;
+}
+
+Nomination Nominate(const Editor& editor, absl::Span<const Preemptor> preemptors) {
+  PreemptibleIndex& index = EnsureIndex(editor);
+  if (index.size() == 0) return {};
+  const auto allowance = [&](GroupTable::GroupId group) { return ComputeAllowance(editor, group); };
+  Transaction trial(editor.state().engine().journal);
+  const Preemption plan =
+      PlanPreemption(editor.state().engine(), trial, index, preemptors, allowance);
+  if (!plan.ok() || plan.victims.empty() || plan.victims.size() > kMaxVictims) return {};
+  Nomination nomination = {.victims = plan.victims};
+  for (size_t i = 0; i < preemptors.size(); ++i) {
+    nomination.holds.push_back(
+        MakeHold(editor, stored::Hold::NOMINATION, preemptors[i].claim, plan.holdings[i]));
+  }
+  return nomination;
+}
+
+// The holds come on top of the victims, which could overflow the amounts of a huge node.
+bool CanBook(PlannedState& state, absl::Span<const stored::Hold> holds) {
+  Transaction trial(state.engine().journal);
+  return !holds.empty() && std::ranges::all_of(holds, [&](const stored::Hold& hold) {
+    return BookHold(hold, state.specs(), trial);
+  });
+}
+
+void OrderStops(Editor& editor, uint64_t id, Nomination& nomination) {
+  for (stored::Hold& hold : nomination.holds) {
+    hold.set_operation(id);
+    hold.set_created(editor.now());
+    editor.Put(editor.NextId(), hold);
+  }
+  for (const uint64_t vm : nomination.victims) {
+    PlacedVmRecord victim = editor.VmWithRecord(vm);
+    victim.record.set_preempted_by(id);
+    SetMessage("preempted by a VM of higher priority", victim.record);
+    Reassign(IsDown(editor.table(), victim.record) ? PowerState::kDown : PowerState::kUnknown,
+             victim.record);
+    editor.Put(victim);
+  }
+}
+
+void Evict(Editor& editor, const PlacedVmRecord& victim) {
+  const DecodedVm spec(victim.vm.resources, victim.vm.needs, victim.vm.lifetime_s);
+  std::string needs;
+  EncodeNeedsOf(spec.config(), needs);
+  const bool is_manual = spec.config().spec.policy == kManualPolicy;
+  stored::Submission request;
+  VmBatchWriter(1, 1, *request.mutable_batch())
+      .Add({.name = victim.record.name(),
+            .resources = victim.vm.resources,
+            .needs = needs,
+            .labels = editor.state().LabelsOf(victim.key(), victim.vm.id),
+            .node = is_manual ? editor.fleet().name(victim.vm.node) : ""});
+  *request.mutable_options() = victim.record.options();
+  if (victim.record.has_config()) *request.mutable_config() = victim.record.config();
+  request.set_stopped(victim.record.stopped());
+  request.set_wait(true);
+  request.set_tenant(victim.record.tenant());
+  request.set_vm(victim.id());
+  request.set_generation(victim.record.generation() + 1);  // that of its termination
+  if (!request.stopped())
+    request.mutable_groups()->Add(spec.config().groups.begin(), spec.config().groups.end());
+  Terminate(editor, victim, victim.vm.holding(), Copy::kDown);
+  editor.RemoveVm(victim);
+  Enqueue(editor, request);
+}
+
+// A deleted victim keeps its capacity until its guest has stopped.
+const stored::Hold* FindStoppingGuest(const Editor& editor, NodeId node) {
+  for (const uint64_t id : IdsOf(editor.index().holds_by_node, node)) {
+    const stored::Hold& hold = editor.table().hold(id);
+    if (hold.kind() == stored::Hold::TERMINATING && IsBooked(hold)) return &hold;
+  }
+  return nullptr;
+}
+
+// What the request could do without its nomination.
+struct Alternative {
+  bool fits = false;
+  std::optional<Nomination> nomination{};
+};
+
+Alternative FindAlternative(const Editor& editor, uint64_t id, bool may_change_victims) {
+  const stored::Submission& request = editor.table().submission(id);
+  Transaction trial(editor.state().engine().journal);
+  for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id))
+    ReleaseHold(editor.table().hold(hold), editor.state().specs(), trial);
+  if (ResolvedGang gang(editor, request);
+      gang.status().ok() && PlaceAll(editor.state().engine(), gang.vms()).back().is_placed())
+    return {.fits = true};
+  return {.nomination = may_change_victims ? FindVictims(editor, request) : std::nullopt};
+}
+
+}  // namespace
+
+std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submission& request) {
+  ResolvedGang gang(editor, request);
+  if (!gang.status().ok()) return std::nullopt;
+  std::vector<Preemptor> preemptors;
+  for (const VmToPlace& vm : gang.vms())
+    preemptors.push_back(
+        {.claim = vm.claim, .priority = request.options().priority(), .node = vm.node});
+  Nomination nomination = Nominate(editor, preemptors);
+  // Or each of many requests would pass the quota alone, and evict VMs for nothing.
+  for (stored::Hold& hold : nomination.holds) {
+    hold.set_tenant(request.tenant());
+    hold.set_counts_toward_quota(true);
+  }
+  if (!CanBook(editor.state(), nomination.holds)) return std::nullopt;
+  return nomination;
+}
+
+void StartPreemption(Editor& editor, uint64_t id, Nomination nomination) {
+  OrderStops(editor, id, nomination);
+  editor.controller_state().Requeue(id);
+}
+
+std::optional<Blocker> AwaitVictims(Editor& editor, uint64_t id, const stored::Hold& nomination) {
+  const NodeId node{nomination.node()};
+  std::optional<Blocker> waiting;
+  size_t left = 0;
+  for (const uint64_t vm : IdsOf(editor.index().victims_by_operation, id)) {
+    const stored::VmRecord& victim = editor.table().vm(vm);
+    if (NodeId{victim.node()} != node) continue;
+    if (IsDown(editor.table(), victim) && !editor.IsFull()) {
+      Evict(editor, editor.VmWithRecord(vm));
+    } else if (left++ == 0) {
+      waiting = WaitingFor(victim, "");
+    }
+  }
+  if (waiting) {
+    absl::StrAppend(&waiting->reason, left, " preempted VM(s) to stop");
+  } else if (const stored::Hold* guest = FindStoppingGuest(editor, node)) {
+    waiting = {.tenant = guest->tenant(),
+               .vm = guest->name(),
+               .reason = "waiting for a deleted VM to stop"};
+  } else {
+    return std::nullopt;
+  }
+  const uint64_t overdue = nomination.created() + kStopSeconds;
+  waiting->is_blocked = HasAgent(editor.table().node(node)) && editor.now() >= overdue;
+  editor.agenda().WaitFor(GuestsTopic(node));
+  editor.agenda().WaitFor(NodeTopic(node));
+  if (overdue > editor.now()) editor.agenda().WaitUntil(overdue);
+  return waiting;
+}
+
+void AdvancePreemption(Editor& editor, uint64_t id) {
+  std::vector<stored::Hold> holds;
+  std::vector<std::string> nodes;
+  bool is_usable = true;
+  for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id)) {
+    const NodeId node{holds.emplace_back(editor.table().hold(hold)).node()};
+    nodes.emplace_back(editor.fleet().name(node));
+    const SharedNeeds needs = editor.state().specs().Find(holds.back().needs());
+    const VmRef vm = {.spec = needs ? &needs->vm : nullptr,
+                      .submission = &editor.table().submission(id)};
+    is_usable &= !editor.fleet().room(Fleet::RowOf(node)).cordoned &&
+                 FindLack(editor.table(), node, NeedsOf(editor.table(), vm)).empty();
+  }
+  std::optional<Blocker> waiting;
+  for (const stored::Hold& hold : holds) {
+    if (is_usable) KeepWorst(waiting, AwaitVictims(editor, id, hold));
+  }
+  if (editor.IsFull()) return;
+  if (waiting) {
+    Alternative other = FindAlternative(editor, id, /*may_change_victims=*/waiting->is_blocked);
+    if (!other.fits && !other.nomination) {
+      editor.controller_state().queue.Sleep(id, WakeOn::kAnyChange, {}, editor.state().ledger());
+      editor.controller_state().OnUnmetDemand({});
+      return SetBlocker(editor, id, waiting);
+    }
+    EndPreemption(editor, id);
+    if (other.nomination) return StartPreemption(editor, id, *std::move(other.nomination));
+    nodes.clear();
+  }
+  EndPreemption(editor, id);
+  if (is_usable &&
+      TryPlace(editor, editor.table().submission(id), Turn::kQueued, nodes).result.ok())
+    return EndRequest(editor, id, stored::Operation::SUCCEEDED);
+  SetBlocker(editor, id,
+             Blocker{.reason = "its nominated node no longer fits; waiting for capacity",
+                     .is_blocked = false});
+  editor.controller_state().Requeue(id);
+  editor.controller_state().queue.Wake(id);
+}
+
+void AbandonPreemption(Editor& editor, uint64_t id) {
+  EndPreemption(editor, id);
+  if (!editor.table().Has(RecordKind::kSubmission, id)) return;
+  editor.controller_state().Requeue(id);
+  editor.controller_state().queue.Wake(id);
+}
+
+void WatchNomination(Editor& editor, uint64_t id) {
+  const std::vector<uint64_t> holds = IdsOf(editor.index().holds_by_operation, id);
+  if (holds.empty()) return;
+  const uint64_t overdue = editor.table().hold(holds[0]).created() + kStopSeconds;
+  overdue > editor.now() ? editor.agenda().WaitUntil(overdue)
+                         : editor.controller_state().queue.Wake(id);
+}
+
+bool PreemptForRecovery(Editor& editor, uint64_t id, const PlacedVmRecord& guest) {
+  Nomination nomination;
+  {
+    const DecodedVm spec(guest.vm.resources, guest.vm.needs);
+    Transaction trial(editor.state().engine().journal);
+    const Claim booking = trial.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
+    trial.Release(booking, guest.vm.holding());
+    RequestBuilder requests(editor, {.move = {PlacementReason::kRecovery}});
+    const Claim claim = requests.Build(trial.arena(), booking, guest);
+    nomination = Nominate(
+        editor, {{.claim = WithoutQuota(claim), .priority = guest.record.options().priority()}});
+  }
+  // Sparing all victims of one operation must fit a decision.
+  const size_t victims = IdsOf(editor.index().victims_by_operation, id).size();
+  if (victims + nomination.victims.size() > kMaxVictims ||
+      !CanBook(editor.state(), nomination.holds))
+    return false;
+  nomination.holds[0].set_vm(guest.id());
+  nomination.holds[0].set_tenant(guest.record.tenant());
+  nomination.holds[0].set_name(guest.record.name());
+  OrderStops(editor, id, nomination);
+  return true;
+}
+
+}  // namespace blixard::scheduler::lifecycle

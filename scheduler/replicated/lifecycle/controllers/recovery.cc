@@ -1,0 +1,281 @@
+#include "scheduler/replicated/lifecycle/controllers/recovery.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/operations/trial.h"
+#include "scheduler/replicated/lifecycle/controllers/evacuation.h"
+#include "scheduler/replicated/lifecycle/controllers/pending_requests.h"
+#include "scheduler/replicated/lifecycle/controllers/preemption.h"
+#include "scheduler/replicated/lifecycle/editor/holds.h"
+#include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/lifecycle/planning/disruption.h"
+#include "scheduler/replicated/lifecycle/planning/move_groups.h"
+#include "scheduler/replicated/lifecycle/planning/request_builder.h"
+#include "scheduler/replicated/lifecycle/planning/reservation_loan.h"
+#include "scheduler/replicated/store/lifecycle_booking.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// The rate limit counts restarts in fixed windows. It is replicated, so an election does not reset
+// it.
+constexpr uint64_t kWindowSeconds = 60;
+
+constexpr MoveRules kRecoveryRules = {PlacementReason::kRecovery};
+
+uint64_t NextWindow(const Editor& editor) {
+  return (editor.now() / kWindowSeconds + 1) * kWindowSeconds;
+}
+
+uint32_t RecoveriesInWindow(const Editor& editor) {
+  const stored::ClusterRecord& cluster = editor.table().cluster();
+  return cluster.recovery_minute() == editor.now() / kWindowSeconds ? cluster.recoveries() : 0;
+}
+
+void CountRecovery(Editor& editor) {
+  stored::ClusterRecord cluster = editor.table().cluster();
+  cluster.set_recoveries(RecoveriesInWindow(editor) + 1);
+  cluster.set_recovery_minute(editor.now() / kWindowSeconds);
+  editor.Put(cluster);
+}
+
+// A stopped VM is not limited itself, but must not take the capacity of one that is only waiting
+// for its turn.
+std::optional<Blocker> CheckRateLimit(const Editor& editor, const PlacedVmRecord& guest) {
+  Agenda& agenda = editor.agenda();
+  if (ShouldRun(guest.record)) {
+    if (RecoveriesInWindow(editor) < editor.table().settings().recoveries_per_minute())
+      return std::nullopt;
+    agenda.WaitFor(kRateLimitTopic);
+  } else if (!agenda.IsAwaited(kRateLimitTopic)) {
+    return std::nullopt;
+  }
+  agenda.WaitUntil(NextWindow(editor));
+  return WaitingFor(guest.record, "the recovery rate limit");
+}
+
+// An operator's fence is proof whatever the other nodes do, so it is never paused by them.
+std::optional<Blocker> CheckPaused(const Editor& editor, NodeId id) {
+  if (editor.table().is_restoring()) {
+    editor.agenda().WaitFor(kUnknownGuestTopic);
+    return Blocker{.reason = "not all nodes have reported or been fenced since the restore"};
+  }
+  const stored::NodeRecord& node = editor.table().node(id);
+  if ((node.fenced() && !node.fenced_automatically()) ||
+      !editor.controller_state().HasMassFailure())
+    return std::nullopt;
+  editor.agenda().WaitFor(kAnyNodeTopic);
+  editor.agenda().WaitUntil(NextWindow(editor));  // fences stop being recent
+  return Blocker{.reason = absl::StrCat("recovery is paused because more than ",
+                                        editor.table().settings().mass_failure_percent(),
+                                        " % of the nodes are silent or were recently fenced; fence "
+                                        "the node by hand to continue")};
+}
+
+bool MayRestartElsewhere(const Editor& editor, const PlacedVmRecord& guest) {
+  const stored::NodeRecord& node = editor.table().node(guest.vm.node);
+  return node.fenced() || (node.silent() && guest.record.options().restart_without_fence());
+}
+
+// By the rules of PlanFailover: the lost VMs that affinity ties together leave their groups, and
+// get nodes as a gang or else one by one. They are down, so they need not move in one step.
+MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
+  Engine& engine = editor.state().engine();
+  Transaction transaction(engine.journal);
+  std::vector<DecodedVm> specs;
+  std::vector<VmToPlace> gang;
+  RequestBuilder requests(editor, {.move = kRecoveryRules});
+  for (const auto& [guest, target] : lost) {
+    const DecodedVm& spec = specs.emplace_back(guest.vm.resources, guest.vm.needs);
+    const Claim claim =
+        transaction.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
+    transaction.Release(claim, guest.vm.holding());
+    gang.push_back({.claim = WithoutQuota(requests.Build(transaction.arena(), claim, guest))});
+  }
+  std::vector<Decision> decisions =
+      gang.size() > 1 ? PlaceAll(engine, gang) : std::vector<Decision>();
+  if (decisions.empty() || !decisions.back().is_placed())
+    decisions = {PlanPlacement(engine, transaction, gang[0])};
+  if (!decisions[0].is_placed())
+    return NoNodeFits(editor, lost[0].guest, ExplainSearch(engine, 0, gang[0].claim, decisions[0]));
+  // With resize, g++ 14 warns about the growth that never happens.
+  while (lost.size() > std::min(decisions.size(), kMaxMoveGroupVms)) lost.pop_back();
+  for (size_t i = 0; i < lost.size(); ++i) lost[i].target = decisions[i].holding;
+  return {.members = std::move(lost)};
+}
+
+// Stopped VMs on healthy nodes can follow the guest, if it fits nowhere near them.
+MoveGroup PlanWithStoppedVms(const Editor& editor, const PlacedVmRecord& guest) {
+  MoveGroup move_group = PlanMove(editor, kRecoveryRules, guest, kNoNode);
+  for (const auto& [member, target] : move_group.members) {
+    if (MayRestartElsewhere(editor, member) || IsDown(editor.table(), member.record)) continue;
+    return {.blocker = BlockedBy(guest.record, "no node fits its affinity to VM \"",
+                                 member.record.name(), "\", which may be running"),
+            .misfit = Misfit::kGroup};
+  }
+  return move_group;
+}
+
+MoveGroup PlanRecovery(const Editor& editor, const PlacedVmRecord& guest) {
+  std::vector<Member> lost = FindClosure(editor, guest, SIZE_MAX);
+  const size_t others = std::erase_if(lost, [&](const Member& each) {
+    return !MayRestartElsewhere(editor, each.guest) ||
+           FindMoveBlocker(editor.state(), each.guest.ref(), kRecoveryRules);
+  });
+  MoveGroup move_group = PlanRestart(editor, std::move(lost));
+  if (move_group.blocker && others > 0) move_group = PlanWithStoppedVms(editor, guest);
+  for (const auto& [member, target] : move_group.members) {
+    if (std::optional<Blocker> blocker = CheckOnlyCopy(editor, member))
+      return {.blocker = std::move(blocker)};
+  }
+  return move_group;
+}
+
+void Restart(Editor& editor, uint64_t id, MoveGroup& move_group, uint64_t counted_vm) {
+  for (auto& [member, target] : move_group.members) {
+    Relocate(editor, member, target,
+             IsDown(editor.table(), member.record) ? Copy::kDown : Copy::kMayRun, id);
+    Reassign(PowerState::kDown, member.record);
+    editor.Put(member);
+    if (ShouldRun(member.record) && member.id() != counted_vm) CountRecovery(editor);
+  }
+  Update(editor, id, [&](stored::Operation& record) {
+    record.set_done(record.done() + static_cast<uint32_t>(move_group.members.size()));
+  });
+}
+
+// Returns whether the guest has moved.
+bool RestartInReservation(Editor& editor, uint64_t id, const PlacedVmRecord& guest,
+                          uint64_t counted_vm) {
+  if (!editor.index().reservation_counts.contains(guest.record.tenant())) return false;
+  ReservationLoan loan(editor, guest.record.tenant());
+  MoveGroup move_group;
+  {
+    Transaction transaction(editor.state().engine().journal);
+    loan.LendAll(transaction);
+    move_group = PlanRecovery(editor, guest);
+    if (move_group.blocker) return false;
+    for (const auto& [member, target] : move_group.members)
+      loan.OnPlaced(transaction, DecodedVm(member.vm.resources, member.vm.needs).config().spec,
+                    target.node);
+    transaction.Commit();
+  }
+  Restart(editor, id, move_group, counted_vm);
+  loan.Settle();
+  return true;
+}
+
+uint64_t FindNomination(const Editor& editor, uint64_t id, uint64_t vm) {
+  for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id)) {
+    if (editor.table().hold(hold).vm() == vm) return hold;
+  }
+  return 0;
+}
+
+// Says why the guest keeps its nomination: the victims still run, and nothing else fits.
+std::optional<Blocker> AwaitNomination(Editor& editor, uint64_t id, const PlacedVmRecord& guest,
+                                       uint64_t nomination) {
+  const stored::Hold hold = editor.table().hold(nomination);
+  const NodeId node{hold.node()};
+  if (editor.fleet().room(Fleet::RowOf(node)).cordoned ||
+      !FindLack(editor.table(), node, NeedsOf(editor.table(), guest.ref())).empty())
+    return std::nullopt;
+  std::optional<Blocker> waiting = AwaitVictims(editor, id, hold);
+  if (!waiting) return std::nullopt;
+  Transaction trial(editor.state().engine().journal);
+  ReleaseHold(hold, editor.state().specs(), trial);
+  const MoveGroup move_group = PlanRecovery(editor, guest);
+  WaitForNode(editor, guest, move_group, Preempts::kNo);
+  return move_group.blocker ? waiting : std::nullopt;
+}
+
+bool IsRestartable(const Editor& editor, const std::optional<PlacedVmRecord>& guest) {
+  return guest && !FindMoveBlocker(editor.state(), guest->ref(), kRecoveryRules);
+}
+
+// Gives up the nominations of VMs that no longer need them.
+void PruneNominations(Editor& editor, uint64_t id) {
+  const auto& vms = editor.controller_state().evacuations[id].vms;
+  for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id)) {
+    const auto vm = vms.find(editor.table().hold(hold).vm());
+    const bool is_needed =
+        vm != vms.end() && vm->second.task.tier == Tier::kRecovery &&
+        IsRestartable(editor, editor.FindPlacedVm({vm->second.tenant, vm->second.name}));
+    if (!is_needed) EndNomination(editor, hold);
+  }
+}
+
+}  // namespace
+
+void AdvanceRecovery(Editor& editor, uint64_t id) {
+  const NodeId node{editor.table().operation(id).node()};
+  if (!IsUnavailable(editor.table().node(node))) {
+    EndPreemption(editor, id);
+    return Finish(editor, id, stored::Operation::SUCCEEDED,
+                  "the node is back and keeps its remaining VMs");
+  }
+  std::optional<Blocker> paused = CheckPaused(editor, node);
+  if (paused) {
+    EndEvacuation(editor, id);
+    editor.agenda().WaitFor(NodeTopic(node));
+    editor.agenda().WaitFor(GuestsTopic(node));
+    editor.agenda().Wake({.tier = Tier::kStatus, .operation = id});
+  } else {
+    ListEvacuees(editor, id);
+  }
+  editor.controller_state().evacuations[id].blocker = std::move(paused);
+  PruneNominations(editor, id);
+}
+
+std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmRecord& guest) {
+  if (!MayRestartElsewhere(editor, guest)) {
+    return BlockedBy(guest.record, editor.Describe(guest.vm.node),
+                     " is silent; fence it to restart its VMs elsewhere");
+  }
+  if (std::optional<Blocker> paused = CheckPaused(editor, guest.vm.node)) {
+    editor.controller_state().WakeOperation(id);
+    return paused;
+  }
+  if (std::optional<Blocker> blocker = FindMoveBlocker(editor.state(), guest.ref(), kRecoveryRules))
+    return blocker;
+  // A VM that preempts has counted toward the rate limit since then.
+  const uint64_t nomination = FindNomination(editor, id, guest.id());
+  if (std::optional<Blocker> waiting = nomination != 0
+                                           ? AwaitNomination(editor, id, guest, nomination)
+                                           : CheckRateLimit(editor, guest))
+    return waiting;
+  if (nomination != 0) EndNomination(editor, nomination);
+  const uint64_t counted_vm = nomination != 0 ? guest.id() : 0;
+
+  MoveGroup move_group = PlanRecovery(editor, guest);
+  if (!move_group.blocker) Restart(editor, id, move_group, counted_vm);
+  if (!move_group.misfit) return move_group.blocker;
+  const bool is_urgent = ShouldRun(guest.record);
+  if (is_urgent && RestartInReservation(editor, id, guest, counted_vm)) return std::nullopt;
+  const bool may_preempt = is_urgent && editor.state().level() >= kAutomationLevel;
+  if (may_preempt && !CheckOnlyCopy(editor, guest) && PreemptForRecovery(editor, id, guest)) {
+    CountRecovery(editor);
+    return std::nullopt;
+  }
+  WaitForNode(editor, guest, move_group, may_preempt ? Preempts::kYes : Preempts::kNo);
+  return move_group.blocker;
+}
+
+void SumUpRecovery(Editor& editor, uint64_t id) {
+  const NodeId node{editor.table().operation(id).node()};
+  const uint32_t left = editor.fleet().view(node).vm_count - editor.table().CountBookedHolds(node);
+  Update(editor, id,
+         [&](stored::Operation& operation) { operation.set_total(operation.done() + left); });
+  if (left == 0) return Finish(editor, id, stored::Operation::SUCCEEDED);
+  const std::optional<Blocker>& paused = editor.controller_state().evacuations[id].blocker;
+  SetBlocker(editor, id, paused ? paused : FindWorstOfVms(editor, id));
+}
+
+}  // namespace blixard::scheduler::lifecycle

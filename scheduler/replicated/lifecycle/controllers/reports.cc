@@ -1,0 +1,107 @@
+#include "scheduler/replicated/lifecycle/controllers/reports.h"
+
+#include <cstdint>
+#include <tuple>
+#include <utility>
+
+#include "scheduler/replicated/format/feature_levels.h"
+#include "scheduler/replicated/lifecycle/controllers/deletion.h"
+#include "scheduler/replicated/lifecycle/controllers/migration.h"
+#include "scheduler/replicated/lifecycle/controllers/preemption.h"
+#include "scheduler/replicated/lifecycle/editor/holds.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// A node's message lasts until the node reports none. That of a failure outlasts the report that
+// the guest is down, which follows it.
+void ApplyMessage(NodeId node, const Reported& reported, stored::VmRecord& vm) {
+  const bool has_started =
+      reported.state() == stored::VM_RUNNING && vm.observed() != stored::VM_RUNNING;
+  if (reported.message().empty() && !has_started && NodeId{vm.message_node()} != node) return;
+  SetMessage(reported.message(), vm);
+  if (!reported.message().empty() && reported.state() != stored::VM_FAILED)
+    vm.set_message_node(static_cast<uint32_t>(node));
+}
+
+auto BlocksOf(const stored::GuestStatus& status) {
+  return std::tie(status.changed_disks(), status.departure(), status.local_state());
+}
+
+void ApplyStatus(const Reported& reported, stored::VmRecord& vm) {
+  if (reported.prepared()) {
+    vm.mutable_config()->set_prepared(true);
+    vm.mutable_config()->clear_never_ran();
+  }
+  // An adopted guest keeps the identity that it has.
+  if (vm.config().mac_prefix() == 0 && reported.mac_prefix() != 0)
+    vm.mutable_config()->set_mac_prefix(reported.mac_prefix());
+  if (!reported.has_status()) return;
+  stored::GuestStatus status = reported.status();
+  const bool runs = reported.state() == stored::VM_RUNNING;
+  // A hypervisor forgets why a guest has ended when it restarts.
+  if (status.departure().empty() && !runs) status.set_departure(vm.status().departure());
+  // A guest that has yet to boot on its node has no state there.
+  const bool is_starting = vm.observed() == stored::VM_STARTING || vm.failed_starts() > 0;
+  if (is_starting && !runs && vm.status().local_state().empty()) status.clear_local_state();
+  if (BlocksOf(status) != BlocksOf(vm.status())) vm.clear_unblocked();
+  if (status.pause() == 0) vm.clear_resumes();
+  *vm.mutable_status() = std::move(status);
+}
+
+}  // namespace
+
+void ReportHost(Editor& editor, NodeId node, stored::NodeRecord& record) {
+  const stored::LifecycleRequest& command = editor.command();
+  if (editor.state().level() < kAutomationLevel) return;
+  if (command.has_host() || command.has_join()) record.set_problem(command.host_problem());
+  if (command.has_host()) {
+    editor.Put(node, command.host());
+  } else if (command.has_join()) {
+    editor.Erase(RecordKind::kHost, static_cast<uint32_t>(node));
+  }
+}
+
+void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Reported& reported) {
+  if (reported.generation() != GenerationOf(editor.table(), guest.record)) return;
+  if (editor.table().node(node).fenced() && reported.state() != stored::VM_STOPPED) return;
+  stored::VmRecord& record = guest.record;
+  ApplyMessage(node, reported, record);
+  if (node == guest.vm.node && editor.state().level() >= kAutomationLevel) {
+    ApplyStatus(reported, record);
+    const auto& cpus = editor.command().report().cpus();
+    const auto cpu = static_cast<int>(reported.cpu());
+    if (reported.state() == stored::VM_RUNNING && cpu > 0 && cpu <= cpus.size())
+      record.set_cpu(editor.InternCpu(cpus[cpu - 1]));
+  }
+  if (IsMigrating(record)) {
+    editor.Put(guest);
+    return ReportMigration(editor, std::move(guest), node, reported.state());
+  }
+  ApplyReport(editor.table(), editor.now(), reported.state(), reported.exit(), record);
+  editor.Put(guest);
+  // A victim that was queued again could start on any node.
+  if (record.preempted_by() != 0 && IsTiedToNode(record))
+    AbandonPreemption(editor, record.preempted_by());
+}
+
+void ReportTermination(Editor& editor, NodeId node, const Reported& reported) {
+  const uint64_t id = FindTermination(editor, reported.vm(), node);
+  const stored::Hold hold = editor.table().hold(id);
+  const bool has_ended =
+      reported.state() == stored::VM_STOPPED ||
+      (reported.state() == stored::VM_FAILED && hold.removal() == stored::Hold::RELEASE);
+  if (id == 0 || !has_ended || reported.generation() != hold.generation()) return;
+  if (hold.removal() != stored::Hold::SUPERSEDED) {
+    ReportDeletion(editor, hold, reported);
+  } else if (reported.exit() == Reported::ABORTED &&
+             editor.table().Has(RecordKind::kVm, hold.vm())) {
+    PlacedVmRecord guest = editor.VmWithRecord(hold.vm());
+    if (!guest.record.stopped()) WarnOfTwoCopies(editor, node, hold.moved_by(), guest.record);
+    editor.Put(guest);
+  }
+  editor.Erase(RecordKind::kHold, id);
+}
+
+}  // namespace blixard::scheduler::lifecycle

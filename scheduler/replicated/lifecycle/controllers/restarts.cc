@@ -1,0 +1,88 @@
+#include "scheduler/replicated/lifecycle/controllers/restarts.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "scheduler/replicated/lifecycle/editor/holds.h"
+#include "scheduler/replicated/lifecycle/planning/disruption.h"
+#include "scheduler/replicated/lifecycle/planning/move_groups.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+constexpr uint32_t kStartsPerNode = 3;
+
+// An owner may keep the VM's disks on its node, so only guests of agents move by themselves.
+bool ShouldMove(const Editor& editor, const PlacedVmRecord& guest) {
+  const bool cannot_start =
+      !FindObstacle(editor.table(), guest.vm.node, NeedsOf(editor.table(), guest.ref())).empty();
+  return (cannot_start || guest.record.failed_starts() >= kStartsPerNode) &&
+         HasAgent(editor.table().node(guest.vm.node)) &&
+         IsConfirmedDown(editor.table(), guest.record);
+}
+
+void MoveAway(Editor& editor, PlacedVmRecord& guest) {
+  PlacedVmRecord avoiding = guest;
+  RememberFailure(guest.vm.node, *avoiding.record.mutable_failed_nodes());
+  const MoveGroup move_group = PlanAvoidingFailures(editor, {PlacementReason::kRecovery}, avoiding);
+  // The VMs that affinity ties to it may be healthy.
+  if (move_group.members.size() != 1) return;
+  Relocate(editor, guest, move_group.members[0].target, Copy::kDown);
+  *guest.record.mutable_failed_nodes() = avoiding.record.failed_nodes();
+}
+
+}  // namespace
+
+void RestartFailedVm(Editor& editor, uint64_t id) {
+  const LifecycleTable& table = editor.table();
+  if (table.vm(id).observed() != stored::VM_FAILED) return;
+  PlacedVmRecord guest = editor.VmWithRecord(id);
+  const stored::VmRecord& record = guest.record;
+  editor.WaitFor(guest);
+  const NodeId stray = FindStrayCopy(table, id);
+  // Following a guest that runs elsewhere starts nothing, so it needs no backoff.
+  if (stray == kNoNode && record.restart_at() > editor.now())
+    return editor.agenda().WaitUntil(record.restart_at());
+  if (table.is_restoring() || stray != kNoNode) editor.agenda().WaitFor(kUnknownGuestTopic);
+  if (table.is_restoring() || IsMigrating(record)) return;
+  if (stray != kNoNode) {
+    // Any node can claim any ID, so a report alone moves no VM.
+    if (table.node(stray).unknown_since_restore() && stray != guest.vm.node &&
+        !record.has_migration() && IsDown(table, record))
+      FollowGuest(editor, guest, stray, PowerState::kRunning);
+    return;
+  }
+  if (IsUnavailable(table.node(guest.vm.node)) || IsBlocked(record)) return;
+  if (ShouldMove(editor, guest)) MoveAway(editor, guest);
+  // With an order to run, the VM could no longer leave a node that does not report.
+  if (!table.node(guest.vm.node).problem().empty()) {
+    if (IsConfirmedDown(table, record))
+      editor.agenda().WaitUntil(editor.now() + BackoffSeconds(table, record.failures()));
+    return;
+  }
+  Reassign(PowerState::kDown, guest.record);
+  editor.Put(guest);
+}
+
+bool FollowGuest(Editor& editor, PlacedVmRecord& guest, NodeId node, PowerState state) {
+  const Demand demand = ClaimOf(editor, guest).demand;
+  if (!editor.fleet().CanAdopt(node, demand)) return false;
+  Holding holding = PickParts(editor.fleet().parts(Fleet::RowOf(node)), demand);
+  holding.node = node;
+  Relocate(editor, guest, holding,
+           IsDown(editor.table(), guest.record) ? Copy::kDown : Copy::kMayRun);
+  Reassign(state, guest.record);
+  editor.Put(guest);
+  ForgetUnknownGuest(editor, node, guest.id());
+  return true;
+}
+
+void ForgetUnknownGuest(Editor& editor, NodeId node, uint64_t vm) {
+  stored::NodeRecord record = editor.table().node(node);
+  const auto unknown = std::find(record.unknown_vms().begin(), record.unknown_vms().end(), vm);
+  if (unknown == record.unknown_vms().end()) return;
+  record.mutable_unknown_vms()->erase(unknown);
+  editor.Put(node, record);
+}
+
+}  // namespace blixard::scheduler::lifecycle

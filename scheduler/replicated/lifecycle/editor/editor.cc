@@ -1,0 +1,295 @@
+#include "scheduler/replicated/lifecycle/editor/editor.h"
+
+#include <memory>
+#include <utility>
+
+#include "glog/logging.h"
+#include "memory_optimization/scratch.h"
+#include "scheduler/replicated/lifecycle/editor/move_blocker.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/lifecycle/editor/vm_transitions.h"
+#include "scheduler/replicated/store/lifecycle_booking.h"
+#include "scheduler/replicated/store/record_fields.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// One more action of the largest size still fits kMaxLifecycleDecisionBytes.
+constexpr size_t kFullBytes = size_t{64} << 10;
+constexpr size_t kStepOverhead = 16;
+
+SharedRecord Encode(stored::Record record) {
+  std::string bytes = record.SerializeAsString();
+  CHECK_LE(bytes.size(), kMaxLifecycleRecordBytes);
+  return std::make_shared<LifecycleRecord>(LifecycleRecord{std::move(bytes), std::move(record)});
+}
+
+}  // namespace
+
+OutcomeCode CodeOf(Decision::Verdict verdict) {
+  switch (verdict) {
+    case Decision::Verdict::kPlaced:
+      return OutcomeCode::kOk;
+    case Decision::Verdict::kNoFit:
+      return OutcomeCode::kNoFit;
+    case Decision::Verdict::kOverQuota:
+      return OutcomeCode::kQuota;
+    case Decision::Verdict::kUnsuitable:
+      return OutcomeCode::kUnsuitable;
+    case Decision::Verdict::kPluginFailed:
+      return OutcomeCode::kPluginFailed;
+    case Decision::Verdict::kDeferred:
+      break;
+  }
+  return OutcomeCode::kConflict;
+}
+
+Editor::Editor(const CommandContext& context, const stored::LifecycleRequest& command)
+    : context_(context), command_(command), last_id_(table().cluster().last_id()) {}
+
+Editor::~Editor() {
+  if (last_id_ == table().cluster().last_id()) return;
+  stored::ClusterRecord cluster = table().cluster();
+  cluster.set_last_id(last_id_);
+  Put(cluster);
+}
+
+std::string Editor::Describe(NodeId node) const {
+  return fleet().Contains(node) ? absl::StrCat("node \"", fleet().name(node), "\"")
+                                : "a removed node";
+}
+
+std::optional<PlacedVmRecord> Editor::FindPlacedVm(const VmKey& key) const {
+  const std::optional<KnownVm> vm = state().FindVm(key);
+  if (!vm) return std::nullopt;
+  return PlacedVmRecord{.vm = *vm, .record = RecordOf(table(), key, *vm)};
+}
+
+PlacedVmRecord Editor::VmWithRecord(uint64_t id) const {
+  const stored::VmRecord& record = table().vm(id);
+  std::optional<PlacedVmRecord> guest = FindPlacedVm({record.tenant(), record.name()});
+  CHECK(guest && guest->id() == id) << "VM " << id << " has a record but is not placed";
+  return *std::move(guest);
+}
+
+std::vector<PlacedVmRecord> Editor::VmsOn(NodeId node) const {
+  std::vector<PlacedVmRecord> guests;
+  state().ForEachVmOn(node, [&](const VmKey& key, const KnownVm& vm) {
+    guests.push_back({.vm = vm, .record = RecordOf(table(), key, vm)});
+  });
+  std::ranges::sort(guests, {}, &PlacedVmRecord::id);
+  return guests;
+}
+
+void Editor::WaitFor(const PlacedVmRecord& guest) const {
+  agenda().WaitFor(VmTopic(guest.id()));
+  agenda().WaitFor(NodeTopic(guest.vm.node));
+}
+
+bool Editor::IsFull() const { return bytes_ >= kFullBytes || context_.is_cancelled(); }
+
+template <class Value>
+void Editor::Store(uint64_t id, Value* (stored::Record::*field)(), const Value& value) {
+  stored::Record record;
+  record.set_id(id);
+  *(record.*field)() = value;
+  const RecordKind kind = record.value_case();
+  SharedRecord after = Encode(std::move(record));
+  const stored::Record* before = table().records().Find(kind, id);
+  if (before && before->SerializeAsString() == after->bytes) return;
+  CHECK(BookRecord(before, &after->value, state().specs(), state().engine().journal));
+  Log(kind, id, std::move(after));
+}
+
+void Editor::Put(const PlacedVmRecord& guest) {
+  const stored::Record* before = table().records().Find(RecordKind::kVm, guest.id());
+  Enforce(guest,
+          before != nullptr
+              ? CheckTransition(table(), before->vm(), guest.record)
+              : CheckTransition(table(), RecordOf(table(), guest.key(), guest.vm), guest.record));
+  const uint64_t changes = changes_;
+  Store(guest.id(), &stored::Record::mutable_vm, guest.record);
+  if (changes_ == changes) return;
+  IndexVm(guest);
+  controller_state().OnVmChange(guest.vm);
+  // The guest's next start has the VM's new size.
+  if (IsAtRest(guest.record) && !IsMigrating(guest.record)) {
+    for (const uint64_t hold : IdsOf(index().shrinks_by_vm, guest.id()))
+      Erase(RecordKind::kHold, hold);
+  }
+}
+
+void Editor::Put(NodeId id, const stored::NodeRecord& node) {
+  Store(static_cast<uint32_t>(id), &stored::Record::mutable_node, node);
+}
+
+void Editor::Put(NodeId id, const stored::HostRecord& host) {
+  Store(static_cast<uint32_t>(id), &stored::Record::mutable_host, host);
+}
+void Editor::Put(uint64_t id, const stored::UserData& user_data) {
+  Store(id, &stored::Record::mutable_user_data, user_data);
+}
+void Editor::Put(uint64_t id, const stored::Hold& hold) {
+  Store(id, &stored::Record::mutable_hold, hold);
+}
+void Editor::Put(uint64_t id, const stored::Operation& operation) {
+  Store(id, &stored::Record::mutable_operation, operation);
+}
+void Editor::Put(uint64_t id, const stored::PlannedMove& move) {
+  Store(id, &stored::Record::mutable_move, move);
+}
+void Editor::Put(uint64_t id, const stored::Submission& submission) {
+  Store(id, &stored::Record::mutable_submission, submission);
+}
+void Editor::Put(uint64_t id, const stored::Policy& policy) {
+  Store(id, &stored::Record::mutable_policy, policy);
+}
+void Editor::Put(uint64_t id, const stored::MaintenanceOrder& order) {
+  Store(id, &stored::Record::mutable_maintenance_order, order);
+}
+
+void Editor::Put(const stored::ClusterRecord& cluster) {
+  Store(0, &stored::Record::mutable_cluster, cluster);
+}
+
+uint64_t Editor::InternCpu(const std::string& features) {
+  if (features.empty()) return 0;
+  if (const auto known = index().cpus_by_features.find(features);
+      known != index().cpus_by_features.end())
+    return known->second;
+  const uint64_t id = NextId();
+  Store(id, &stored::Record::mutable_cpu_features, features);
+  return id;
+}
+
+void Editor::Erase(RecordKind kind, uint64_t id) {
+  const stored::Record* before = table().records().Find(kind, id);
+  if (before == nullptr) return;
+  if (before->has_vm() && controller_state().indexes.preemptible)
+    controller_state().indexes.preemptible->Remove(id);
+  CHECK(BookRecord(before, nullptr, state().specs(), state().engine().journal));
+  Log(kind, id, nullptr);
+}
+
+void Editor::PutReleased(uint64_t id, const std::optional<stored::Hold>& hold) {
+  if (!hold) return Log(RecordKind::kHold, id, nullptr);
+  Transaction transaction(state().engine().journal);
+  CHECK(BookHold(*hold, state().specs(), transaction));
+  transaction.Commit();
+  if (hold->SerializeAsString() == table().hold(id).SerializeAsString()) return;
+  stored::Record record;
+  record.set_id(id);
+  *record.mutable_hold() = *hold;
+  Log(RecordKind::kHold, id, Encode(std::move(record)));
+}
+
+void Editor::Log(RecordKind kind, uint64_t id, SharedRecord record) {
+  stored::Step& step = *context_.decision.add_steps();
+  if (record) {
+    step.set_put(record->bytes);
+  } else {
+    step.set_erase_kind(kind);
+    step.set_erase_id(id);
+  }
+  bytes_ += step.put().size() + kStepOverhead;
+  changes_ += kind != RecordKind::kOperation && kind != RecordKind::kCluster;
+  const SharedRecord before = state().ReplaceRecord(kind, id, record);
+  const stored::Record& none = stored::Record::default_instance();
+  controller_state().OnRecordChange(before ? before->value : none, record ? record->value : none);
+  if (const uint64_t cpu = before ? before->value.vm().cpu() : 0;
+      cpu != 0 && !index().cpu_references.contains(cpu))
+    Erase(RecordKind::kCpuFeatures, cpu);
+}
+
+uint32_t Editor::NumberOf(absl::string_view text) {
+  const auto [known, is_new] = texts_.try_emplace(text, 0);
+  if (!is_new) return known->second;
+  bytes_ += text.size() + kStepOverhead;
+  return known->second = AddText(text);
+}
+
+void Editor::Log(const PlacedVmRecord& guest, stored::Vm& record) {
+  record.set_name(guest.record.name());
+  record.set_tenant(NumberOf(guest.record.tenant()));
+  SetPlacement(guest.vm, record);
+  record.set_node_registration(static_cast<uint64_t>(fleet().registration(guest.vm.node)));
+  bytes_ += record.ByteSizeLong() + kStepOverhead;
+  ++changes_;
+  controller_state().OnVmChange(guest.vm);
+}
+
+SharedNeeds Editor::NeedsInPool(const NewVm& vm) const {
+  if (vm.storage_pool.empty()) return state().specs().Find(vm.needs);
+  const memory::Scratch<std::string> needs;
+  CHECK(state().specs().EncodeInPool(vm.resources, vm, *needs));
+  return state().specs().Find(*needs);
+}
+
+PlacedVmRecord Editor::AddVm(absl::string_view tenant, const NewVm& vm, VmPlacement placement) {
+  const VmKey key(tenant, vm.name);
+  if (placement.id == kNoVm) placement.id = state().next_vm_id();
+  PlacedVmRecord guest = {
+      .vm = {placement, NeedsInPool(vm), vm.needs.empty() ? 0 : LifetimeOf(vm.needs)},
+      .record = RecordOf(table(), key, placement)};
+  state().AddVm(key, guest.vm);
+  state().SetLabels(placement.id, vm.labels);
+  stored::Vm& record = *context_.decision.add_steps()->mutable_add_vm();
+  Log(guest, record);
+  record.set_needs(NumberOf(vm.needs));
+  record.set_labels(NumberOf(vm.labels));
+  record.set_adopted(vm.runs);
+  SetText(vm.storage_pool, record.mutable_storage_pool());
+  bytes_ += vm.storage_pool.size();
+  return guest;
+}
+
+void Editor::MoveVm(PlacedVmRecord& guest, const Holding& to) {
+  // An operator's word that the guest has moved is a fact, not a decision.
+  const bool is_recorded = command_.migrate().already_done() &&
+                           request().name == guest.key().name &&
+                           request().tenant == guest.key().tenant;
+  if (!is_recorded)
+    Enforce(guest, CheckDeparture(table(), RecordOf(table(), guest.key(), guest.vm), to.node));
+  const DecodedVm decoded(guest.vm.resources, guest.vm.needs);
+  Transaction transaction(state().engine().journal);
+  const Claim claim =
+      transaction.Resolve(decoded.For(guest.record.tenant(), guest.vm.until)).value();
+  transaction.Release(claim, guest.vm.holding());
+  transaction.Allocate(claim, to);
+  transaction.Commit();
+  controller_state().OnVmChange(guest.vm);
+  controller_state().OnRelease(guest.vm.node);
+  guest.vm.node = to.node;
+  guest.vm.devices = to.devices;
+  guest.vm.cells = to.cells;
+  guest.record.set_node(static_cast<uint32_t>(to.node));
+  state().SetVm(guest.key(), guest.vm);
+  Log(guest, *context_.decision.add_steps()->mutable_move_vm());
+}
+
+void Editor::RemoveVm(const PlacedVmRecord& guest) {
+  Enforce(guest, CheckDeparture(table(), RecordOf(table(), guest.key(), guest.vm), kNoNode));
+  Erase(RecordKind::kVm, guest.id());
+  state().RemoveVm(guest.key(), guest.vm);
+  controller_state().OnRelease(guest.vm.node);
+  Log(guest, *context_.decision.add_steps()->mutable_remove_vm());
+}
+
+void Editor::IndexVm(const PlacedVmRecord& guest) const {
+  std::optional<PreemptibleIndex>& preemptible = controller_state().indexes.preemptible;
+  if (!preemptible) return;
+  const stored::VmRecord& record = guest.record;
+  if (!record.options().preemptible() ||
+      FindMoveBlocker(state(), guest.ref(), {PlacementReason::kPreempted})) {
+    return preemptible->Remove(guest.id());
+  }
+  const DecodedVm decoded(guest.vm.resources, guest.vm.needs);
+  preemptible->Add(
+      {.id = guest.id(),
+       .claim = state().ledger().Resolve(decoded.For(record.tenant(), guest.vm.until)).value(),
+       .holding = guest.vm.holding(),
+       .priority = record.options().priority()});
+  controller_state().OnVictimsChange();
+}
+
+}  // namespace blixard::scheduler::lifecycle

@@ -1,0 +1,108 @@
+#include "scheduler/replicated/lifecycle/editor/host_fit.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/operations/trial.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+using Host = stored::HostRecord;
+
+// Tenants choose the names of templates.
+constexpr size_t kMaxCachedNeeds = 256;
+
+uint32_t CapabilitiesToStart(const stored::GuestConfig& config) {
+  return (config.user_data() != 0 ? Host::PROGRAMS : 0) |
+         (config.mac_prefix() != 0 ? Host::MAC_PREFIX : 0);
+}
+
+// A VM that has never run has no disks yet if its template has a prepare program.
+HostNeeds ComputeNeeds(const LifecycleTable& table, const std::string& template_name,
+                       const stored::GuestConfig& config) {
+  const bool lacks_disks =
+      config.never_ran() && table.index().preparing_hosts.contains(template_name);
+  const bool has_policy = config.restart_policy() != stored::GuestConfig::ALWAYS;
+  return {.template_name = template_name,
+          .capabilities = CapabilitiesToStart(config) | (lacks_disks ? Host::PROGRAMS : 0) |
+                          (has_policy ? Host::RESTART_POLICY : 0)};
+}
+
+std::string FindLackingTemplate(const Host& host, const HostNeeds& needs) {
+  const std::string& name = needs.template_name;
+  const auto found = std::ranges::find(host.templates(), name, &Host::Template::name);
+  if (found == host.templates().end())
+    return host.more_templates() ? "" : absl::StrCat("lacks template \"", name, "\"");
+  if (!found->problem().empty())
+    return absl::StrCat("cannot use template \"", name, "\": ", found->problem());
+  if ((needs.capabilities & Host::PROGRAMS) != 0 && !found->prepares())
+    return absl::StrCat("lacks a prepare program for template \"", name, "\"");
+  return "";
+}
+
+}  // namespace
+
+HostNeeds NeedsOf(const LifecycleTable& table, const VmRef& vm) {
+  HostNeeds needs;
+  if (vm.record != nullptr) {
+    needs = ComputeNeeds(table, vm.record->options().template_name(), vm.record->config());
+  } else if (vm.submission != nullptr) {
+    needs = ComputeNeeds(table, vm.submission->options().template_name(), vm.submission->config());
+  }
+  if (vm.spec != nullptr && vm.spec->huge_page_mib != 0) needs.capabilities |= Host::HUGE_PAGES;
+  return needs;
+}
+
+HostNeeds NeedsToStart(const stored::VmRecord& vm) {
+  return {.capabilities = CapabilitiesToStart(vm.config())};
+}
+
+std::string FindLack(const LifecycleTable& table, NodeId node, const HostNeeds& needs) {
+  if (needs.empty()) return "";
+  // An owner can read the MAC address and follow a restart policy, but gets no user data.
+  if (!HasAgent(table.node(node)))
+    return (needs.capabilities & Host::PROGRAMS) != 0 ? "has no agent to run a prepare program"
+                                                      : "";
+  const uint32_t lacking = needs.capabilities & ~table.host(node).capabilities();
+  if (lacking != 0) {
+    return absl::StrCat("needs a newer agent for ",
+                        (lacking & Host::PROGRAMS) != 0     ? "prepare programs"
+                        : (lacking & Host::MAC_PREFIX) != 0 ? "MAC prefixes"
+                        : (lacking & Host::HUGE_PAGES) != 0 ? "huge pages"
+                                                            : "restart policies");
+  }
+  if (needs.template_name.empty() || !table.Has(RecordKind::kHost, static_cast<uint32_t>(node)))
+    return "";
+  return FindLackingTemplate(table.host(node), needs);
+}
+
+std::string FindObstacle(const LifecycleTable& table, NodeId node, const HostNeeds& needs) {
+  const stored::NodeRecord& record = table.node(node);
+  return StateOf(record) == NodeState::kUnhealthy ? "is unhealthy: " + record.problem()
+                                                  : FindLack(table, node, needs);
+}
+
+UnfitRows::Rows UnfitRows::Find(const LifecycleTable& table, const Fleet& fleet,
+                                const HostNeeds& needs) {
+  if (needs.empty() || (needs.capabilities == 0 && table.index().hosts == 0)) return nullptr;
+  if (const auto cached = rows_.find(needs); cached != rows_.end()) return cached->second;
+  if (rows_.size() >= kMaxCachedNeeds) rows_.clear();
+  std::map<std::string, std::vector<uint64_t>> unfit;
+  for (size_t row = 0; row < fleet.rows(); ++row) {
+    if (!fleet.room(row).is_node()) continue;
+    const std::string lack = FindLack(table, Fleet::IdOfRow(row), needs);
+    // The agent's own words follow the colon, and may differ on every node.
+    if (!lack.empty()) Exclude(unfit[lack.substr(0, lack.find(": "))], row);
+  }
+  return rows_[needs] =
+             unfit.empty() ? nullptr : std::make_shared<decltype(unfit)>(std::move(unfit));
+}
+
+}  // namespace blixard::scheduler::lifecycle

@@ -1,0 +1,53 @@
+// Whether a node's agent can run a VM: it needs the VM's template and capabilities. Nodes whose
+// agents report neither may have any template, but have no capability.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_HOST_FIT_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_HOST_FIT_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "scheduler/replicated/format/lifecycle.pb.h"
+#include "scheduler/replicated/lifecycle/editor/vm_ref.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
+#include "scheduler/state/fleet.h"
+
+namespace blixard::scheduler::lifecycle {
+
+struct HostNeeds {
+  std::string template_name{};
+  uint32_t capabilities = 0;  // of stored::HostRecord; PROGRAMS also asks for a prepare program
+
+  bool empty() const { return template_name.empty() && capabilities == 0; }
+  friend auto operator<=>(const HostNeeds&, const HostNeeds&) = default;
+};
+
+// To be placed on a node, or moved to it.
+HostNeeds NeedsOf(const LifecycleTable& table, const VmRef& vm);
+// The capabilities without which an agent would build the wrong guest.
+HostNeeds NeedsToStart(const stored::VmRecord& vm);
+
+// Says what the node lacks, e.g. `lacks template "web"`. Empty if it fits.
+std::string FindLack(const LifecycleTable& table, NodeId node, const HostNeeds& needs);
+// The same, or that the node is unhealthy.
+std::string FindObstacle(const LifecycleTable& table, NodeId node, const HostNeeds& needs);
+
+// The rows of the nodes that lack something, as one bitmap for each thing that is lacking. Not
+// thread-safe.
+class UnfitRows {
+ public:
+  // Null if all nodes fit. O(nodes) for new needs. The result is immutable and shared, since the
+  // editor may clear the cache while a claim points to it.
+  using Rows = std::shared_ptr<const std::map<std::string, std::vector<uint64_t>>>;
+  Rows Find(const LifecycleTable& table, const Fleet& fleet, const HostNeeds& needs);
+  void Clear() { rows_.clear(); }
+
+ private:
+  std::map<HostNeeds, Rows> rows_;
+};
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_HOST_FIT_H_

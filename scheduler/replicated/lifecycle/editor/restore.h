@@ -1,0 +1,16 @@
+// Adapts the state of a backup to nodes that have moved on since it was taken.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_RESTORE_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_RESTORE_H_
+
+#include "scheduler/replicated/store/cluster_state.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// Cancels the operations that move VMs, makes generations and incarnations jump to `first_index`,
+// and holds back every start until each node with an agent has reported or been fenced.
+// `first_index` must exceed the log indexes of all earlier histories.
+void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index);
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_RESTORE_H_
