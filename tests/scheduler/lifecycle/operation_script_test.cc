@@ -94,7 +94,7 @@ class OperationScript {
     Facts facts;
     for (const auto& [name, host] : hosts_.all()) {
       for (const auto& [vm, report] : host.agent.acknowledged) {
-        if (vm != 0)
+        if (vm != 0 && report.first != 0)
           facts[name + " reports " + names_[vm]] =
               absl::StrCat(StateName(report.second), " gen=", report.first);
       }
