@@ -6,8 +6,8 @@
 // 1. A leader with an empty log draws the mark, and takes no proposal before its first commit.
 // 2. A follower takes its leader's mark, and stores it before the entries that came with it.
 // 3. The mark is final at a replica that knows of a commit or holds a proposal. By 1 and 2, a
-// quorum
-//    has it then, and so has every later leader. Before that, a rival founder's can replace it.
+//    quorum has it then, and so has every later leader. Before that, a rival founder's can replace
+//    it.
 // 4. A replica with a final mark rejects the messages of any other origin.
 // 5. The mark becomes the identity. A leader without the mark would draw another identity, so a
 //    follower drops its mark before it lets such a leader raise the level.

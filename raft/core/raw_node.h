@@ -111,8 +111,7 @@ class RawNode {
   // ReadyApply::committed with the same id, and lost for good once another entry does at its index.
   // Takes the payload, which must not change any more, and its checksum.
   // Errors: kFailedPrecondition unless leader; kUnavailable during a leadership transfer or a
-  // founding;
-  // kInvalidArgument for a payload that is empty or larger than max_entry_bytes or
+  // founding; kInvalidArgument for a payload that is empty or larger than max_entry_bytes or
   // max_uncommitted_bytes; kResourceExhausted when it is larger than UncommittedBytesLeft().
   absl::StatusOr<EntryId> Propose(memory::Buffer payload);
 

@@ -34,6 +34,7 @@ absl::Status AwaitReadable(Replica& replica, absl::Duration limit = absl::Infini
 // Changes the membership at the leader, and returns once the new members alone can carry on. It
 // waits for another change that is in progress, and for a learner to catch up before its promotion.
 // It skips the parts that are in force already, so the call can be repeated after any error.
+// As always, kAddLearner demotes a voter.
 //
 // kFailedPrecondition if this replica does not lead (any more), or a new voter is no learner or has
 // lost data. kDeadlineExceeded after `limit`; the change may still take effect.
@@ -41,7 +42,7 @@ absl::Status ChangeMembersAndWait(Replica& replica, const ConfigurationChange& c
                                   absl::Duration limit = absl::Minutes(1));
 
 // Asks the leader to hand over to this replica, and returns once it leads. The group takes no
-// proposal while the replica catches up. kInvalidArgument if it is no voter; kDeadlineExceeded.
+// proposal while the replica catches up. kInvalidArgument if it is no member; kDeadlineExceeded.
 absl::Status TakeLeadershipAndWait(Replica& replica, absl::Duration limit = absl::Seconds(5));
 
 }  // namespace blixard::raft

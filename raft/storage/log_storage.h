@@ -83,8 +83,7 @@ class LogStorage {
   virtual absl::Status InstallSnapshot(EntryId last, const HardState& hard_state) = 0;
 
   // Replaces RecoveredLog::founding_mark, durably when this returns. With the default, a replica
-  // that
-  // restarts before its group has an identity can be taken for a member of another group.
+  // that restarts before its group has an identity can be taken for a member of another group.
   virtual absl::Status SaveFoundingMark(GroupIdentity /*mark*/) { return absl::OkStatus(); }
 
   // From any thread, beside everything else; one call at a time. Does one bounded piece of what

@@ -82,6 +82,7 @@ class MultiRaft {
   // Starts this process's replica of the group `config.cluster`, as ReplicaOnDisk::Start does and
   // with its errors. `config.id` must be `self`, and `async_tasks` is always on. kAlreadyExists;
   // kResourceExhausted beyond 4,096 groups, or if fewer than 128 file descriptors would stay free.
+  // kDataLoss if it has voters, and the catalog knows the group but the directory has no log.
   //
   // The handle stays valid for ever; after the removal it behaves as a stopped replica.
   absl::StatusOr<std::shared_ptr<raft::Replica>> AddGroup(
@@ -89,9 +90,8 @@ class MultiRaft {
       std::function<void(const absl::Status&)> on_failure);
 
   // As AddGroup, with `config.voters` and `disk.directory` taken from the catalog. It never starts
-  // an
-  // empty replica: kNotFound if the group was never added, kFailedPrecondition if it was destroyed,
-  // and kDataLoss if its log is gone.
+  // an empty replica: kNotFound if the group was never added, kFailedPrecondition if it was
+  // destroyed, and kDataLoss if its log is gone.
   absl::StatusOr<std::shared_ptr<raft::Replica>> ReopenGroup(
       const raft::ReplicaConfig& config, const raft::DiskOptions& disk, const GroupParts& parts,
       std::function<void(const absl::Status&)> on_failure);
@@ -108,10 +108,9 @@ class MultiRaft {
   absl::Status RemoveGroup(raft::ClusterId group);
 
   // As RemoveGroup, also for a closed group. It then writes a tombstone, and deletes the replica's
-  // log
-  // and snapshots. Remove this process from the group's members first, unless all of them destroy
-  // it. After that, AddGroup accepts the ID only without voters, so the group can move back here
-  // but is never founded again. May be repeated. kNotFound if the group was never added.
+  // log and snapshots. Remove this process from the group's members first, unless all of them
+  // destroy it. After that, AddGroup accepts the ID only without voters, so the group can move back
+  // here but is never founded again. May be repeated. kNotFound if the group was never added.
   absl::Status DestroyGroup(raft::ClusterId group);
 
   // Hands over the leadership of all groups at once, for at most an election timeout or 5 s. Then

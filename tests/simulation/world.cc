@@ -72,6 +72,9 @@ bool IsAsynchronous(const WorldOptions& options) {
   return memory::SplitMix(options.seed ^ 0x6173796e63).Below(2) == 0;
 }
 
+// In a quarter of the worlds, some founders start on a release without the founding mark.
+bool HasUnmarkedFounders(const WorldOptions& options) { return options.seed / 8 % 4 == 3; }
+
 class World final : public ReplicaSurroundings {
  public:
   explicit World(const WorldOptions& options);
@@ -111,6 +114,7 @@ class World final : public ReplicaSurroundings {
   void Heal();
   void LookForConvergence();
   void LeaveJoint();
+  void ReplaceRejectedLearner();
   bool Converged();
   void Finish(WorldResult& result);
 
@@ -169,7 +173,7 @@ void World::AddMachines() {
                                   .elections = ElectionsOf(options_),
                                   .state = options_.state,
                                   .asynchronous = IsAsynchronous(options_),
-                                  .marks_when_old = options_.seed % 4 != 0};
+                                  .marks_when_old = !HasUnmarkedFounders(options_)};
     if (i < voters_) {
       replica.voters = voters;
       replica.old_lives = static_cast<uint32_t>((options_.seed + i) % 3);
@@ -486,7 +490,23 @@ void World::LeaveJoint() {
   room_.AskLeader({.kind = ReplicaRequest::Kind::kChangeMembers, .change = {}});
 }
 
+// As docs/raft.md says to, for one that was no member when such a release drew the identity.
+void World::ReplaceRejectedLearner() {
+  const VirtualReplica* leader = room_.Leader();
+  if (leader == nullptr || !HasUnmarkedFounders(options_) ||
+      leader->node().identity() == kNoIdentity)
+    return;
+  for (const ReplicaId id : leader->node().configuration().learners) {
+    const VirtualReplica& learner = *room_.of(id).replica;
+    if (!learner.running() || learner.node().identity() != kNoIdentity) continue;
+    const GroupIdentity mark = learner.node().origin();
+    if (mark != kNoIdentity && mark != leader->node().identity())
+      room_.LoseDisk(static_cast<uint32_t>(id) - 1);
+  }
+}
+
 bool World::Converged() {
+  ReplaceRejectedLearner();
   LeaveJoint();
   if (workload_.least_completed() < completed_at_heal_ + kOperationsAfterHeal) return false;
   if (!room_.operator_is_done()) return false;

@@ -143,7 +143,7 @@ absl::StatusOr<GroupCatalog::Record> GroupCatalog::Find(ClusterId id) const {
   return found->second;
 }
 
-absl::StatusOr<GroupCatalog::Record> GroupCatalog::Admit(ClusterId id, Record wanted) const {
+absl::StatusOr<GroupCatalog::Record> GroupCatalog::Admit(ClusterId id, Record wanted) {
   std::error_code error;
   wanted.directory = std::filesystem::absolute(wanted.directory, error);
   if (error) return absl::InvalidArgumentError("directory: " + error.message());
@@ -155,6 +155,9 @@ absl::StatusOr<GroupCatalog::Record> GroupCatalog::Admit(ClusterId id, Record wa
     return absl::FailedPreconditionError(
         NameOfGroup(id) + " was destroyed here; to join it again, add it without voters");
   if (state != State::kActive) wanted = {.state = State::kRejoined, .directory = wanted.directory};
+  if (!wanted.voters.empty() && Find(id).ok()) {
+    if (absl::Status found = CheckHasLog(id, wanted.directory); !found.ok()) return found;
+  }
   const std::lock_guard lock(mutex_);
   for (const auto& [other, record] : records_) {
     if (other != id && record.state != State::kDestroyed && record.directory == wanted.directory)
@@ -169,11 +172,16 @@ absl::StatusOr<GroupCatalog::Record> GroupCatalog::FindIntact(ClusterId id) {
   if (!record.ok()) return record;
   if (record->is_tombstone())
     return absl::FailedPreconditionError(NameOfGroup(id) + " was destroyed here");
-  const absl::StatusOr<std::vector<std::string>> names = files_.List(record->directory + "/wal");
-  if (names.ok() && ListSegments(*names).last > 0) return record;
+  if (absl::Status found = CheckHasLog(id, record->directory); !found.ok()) return found;
+  return record;
+}
+
+absl::Status GroupCatalog::CheckHasLog(ClusterId id, const std::string& directory) {
+  const absl::StatusOr<std::vector<std::string>> names = files_.List(directory + "/wal");
+  if (names.ok() && ListSegments(*names).last > 0) return absl::OkStatus();
   if (!names.ok() && !absl::IsNotFound(names.status())) return names.status();
   return absl::DataLossError(absl::StrCat("the log of ", NameOfGroup(id), " is missing from ",
-                                          record->directory, "; check that its disk is mounted"));
+                                          directory, "; mount its disk, or add it without voters"));
 }
 
 absl::Status GroupCatalog::WriteFile(const std::string& path, const Record& record) {
@@ -218,9 +226,12 @@ absl::StatusOr<std::unique_ptr<DirectoryLock>> GroupCatalog::LockOwnLog(
 
 absl::Status GroupCatalog::Destroy(ClusterId id) {
   absl::StatusOr<Record> record = Find(id);
-  if (!record.ok() || record->state == State::kDestroyed) return record.status();
+  if (!record.ok()) return record.status();
+  // The files of a destroyed group reappear if their disk was not mounted at the time.
+  const bool was_destroyed = record->state == State::kDestroyed;
+  if (was_destroyed && !CheckHasLog(id, record->directory).ok()) return absl::OkStatus();
   const auto lock = LockOwnLog(id, record->directory);
-  if (!lock.ok()) return lock.status();
+  if (!lock.ok()) return was_destroyed ? absl::OkStatus() : lock.status();
   record->state = State::kDestroying;
   absl::Status status = Put(id, *record);
   if (status.ok()) status = DeleteReplicaFiles(files_, record->directory);

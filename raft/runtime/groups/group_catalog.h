@@ -49,8 +49,9 @@ class GroupCatalog {
   std::map<ClusterId, Record> List() const;
 
   // The record with which the group may start, given the one that its owner wants.
-  // kFailedPrecondition if it would found a destroyed group again or use another group's directory.
-  absl::StatusOr<Record> Admit(ClusterId id, Record wanted) const;
+  // kFailedPrecondition if it would found a destroyed group again or use another group's directory,
+  // and kDataLoss if it would found an active one again.
+  absl::StatusOr<Record> Admit(ClusterId id, Record wanted);
   // The record of a group whose log exists. kNotFound, kFailedPrecondition or kDataLoss otherwise.
   absl::StatusOr<Record> FindIntact(ClusterId id);
   // Durable when it returns.
@@ -64,6 +65,7 @@ class GroupCatalog {
 
   std::string PathOf(ClusterId id, State state) const;
   absl::StatusOr<Record> Find(ClusterId id) const;
+  absl::Status CheckHasLog(ClusterId id, const std::string& directory);
   absl::Status Load(const std::string& name);
   absl::Status WriteFile(const std::string& path, const Record& record);
   absl::StatusOr<std::unique_ptr<DirectoryLock>> LockOwnLog(ClusterId id,

@@ -188,8 +188,10 @@ absl::Status TakeLeadershipAndWait(Replica& replica, absl::Duration limit) {
   ReplicaRequest request = {.kind = ReplicaRequest::Kind::kTransfer, .to = node.id};
   const auto judge = [&](const absl::Status& status) -> std::optional<absl::Status> {
     if (replica.leader() == node.id) return absl::OkStatus();
-    if (absl::IsInvalidArgument(status) || (!status.ok() && replica.Status().is_stopped))
-      return status;
+    if (status.ok()) return std::nullopt;
+    // A learner may only have yet to apply its promotion.
+    const ReplicaStatus now = replica.Status();
+    if (now.is_stopped || !now.node.configuration.HasMember(node.id)) return status;
     return std::nullopt;
   };
   return RepeatRequest(replica, request, limit, judge);

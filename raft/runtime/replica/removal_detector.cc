@@ -23,7 +23,13 @@ void RemovalDetector::Tick() {
 
 void RemovalDetector::OnNote(const PeerNote& note) {
   if (note.kind == PeerNote::Kind::kMembershipQuery) Answer(note.peer);
-  if (note.kind == PeerNote::Kind::kRemoved && IsCurrent(note)) is_removed_ = true;
+  if (note.kind != PeerNote::Kind::kRemoved) return;
+  const ReplicaId leader{note.values[2]};
+  if (IsCurrent(note)) {
+    is_removed_ = true;
+  } else if (leader != note.peer && leader != node_.id()) {
+    SendPeerNote(node_, {.kind = PeerNote::Kind::kMembershipQuery, .peer = leader}, transport_);
+  }
 }
 
 // Whether the log's last change is applied and confirmed. Followers answer too, because the asker

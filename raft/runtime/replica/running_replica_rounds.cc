@@ -80,6 +80,8 @@ void RunningReplica::RunRound(Inbox::Batch& batch) {
 }
 
 void RunningReplica::Publish() {
+  if (leader() == config_.id && loop_.node().leader() != config_.id && courier_ != nullptr)
+    courier_->CancelSends();
   leader_.store(static_cast<uint64_t>(loop_.node().leader()), std::memory_order_release);
   origin_.store(static_cast<uint64_t>(loop_.node().origin()), std::memory_order_relaxed);
 }

@@ -12,17 +12,23 @@ namespace blixard::raft {
 namespace {
 
 constexpr uint16_t kBalancesFlag = 0x100;  // above the priority
+constexpr uint16_t kCanLeadFlag = 0x200;
+constexpr uint16_t kCurrentFlag = 0x400;
 
 PeerNote EncodeFitness(const Fitness& fitness, const PeerNote& query) {
   return {.kind = PeerNote::Kind::kFitness,
           .peer = query.peer,
-          .flags = static_cast<uint16_t>(fitness.priority | (fitness.balances ? kBalancesFlag : 0)),
+          .flags = static_cast<uint16_t>(fitness.priority | (fitness.balances ? kBalancesFlag : 0) |
+                                         (fitness.can_lead ? kCanLeadFlag : 0) |
+                                         (fitness.is_current ? kCurrentFlag : 0)),
           .count = fitness.leaders,
           .values = {query.values[0], fitness.spare_bytes, fitness.write_ns}};
 }
 
 Fitness DecodeFitness(const PeerNote& note) {
   return {.id = note.peer,
+          .can_lead = (note.flags & kCanLeadFlag) != 0,
+          .is_current = (note.flags & kCurrentFlag) != 0,
           .spare_bytes = note.values[1],
           .write_ns = note.values[2],
           .priority = note.flags & (kBalancesFlag - 1U),
@@ -40,22 +46,35 @@ Succession::Succession(const ReplicaConfig& config, RawNode& node, Transport& tr
       slow_disk_ticks_(config.slow_disk_timeout / config.tick),
       cooldown_ticks_(kSlowDiskCooldown / config.tick) {
   answers_.reserve(node.configuration().voters.size());
+  ever_answered_.reserve(answers_.capacity());
 }
 
 void Succession::Tick() {
   const uint32_t timeout = node_.config().election_ticks;
   ++now_;
+  // Followers learn of a commit with the next heartbeat, which may wait for their next tick.
+  if (now_ % (node_.config().heartbeat_ticks + 2) == 0)
+    recent_commits_ = {recent_commits_[1], node_.commit_index()};
   if (successor_ != kNoReplica && now_ >= transfer_until_) SetSuccessor(kNoReplica);
-  if (reason_ != TransferReason::kNone && now_ > polled_at_ + timeout / 3) Decide();
+  if (reason_ != TransferReason::kNone && IsPollOverdue()) Decide();
   if (now_ % timeout == 0) Review();
 }
 
+bool Succession::IsPollOverdue() const {
+  const uint32_t timeout = node_.config().election_ticks;
+  const bool can_wait = answers_.empty() && reason_ != TransferReason::kStopping;
+  return now_ >= polled_at_ + (can_wait ? timeout : timeout / 3 + 1);
+}
+
 void Succession::OnNote(const PeerNote& note) {
-  if (note.kind == PeerNote::Kind::kFitnessQuery)
-    return SendPeerNote(node_, EncodeFitness(Describe(), note), transport_);
-  if (note.kind != PeerNote::Kind::kFitness || reason_ == TransferReason::kNone ||
-      note.values[0] != polled_at_)
-    return;
+  if (note.kind == PeerNote::Kind::kFitnessQuery) {
+    Fitness fitness = Describe();
+    fitness.is_current = node_.applied_index() >= LogIndex{note.values[1]};
+    return SendPeerNote(node_, EncodeFitness(fitness, note), transport_);
+  }
+  if (note.kind != PeerNote::Kind::kFitness || !node_.configuration().HasVoter(note.peer)) return;
+  if (std::ranges::count(ever_answered_, note.peer) == 0) ever_answered_.push_back(note.peer);
+  if (reason_ == TransferReason::kNone || note.values[0] != polled_at_) return;
   if (std::ranges::count(answers_, note.peer, &Fitness::id) > 0) return;
   answers_.push_back(DecodeFitness(note));
   if (answers_.size() == asked_) Decide();
@@ -83,12 +102,11 @@ void Succession::End() {
 }
 
 Fitness Succession::Describe() const {
-  uint64_t spare_bytes = 0;
-  if (!lacks_space_ && !is_stalled_ && !is_stopping_)
-    spare_bytes = options_.spare_bytes ? options_.spare_bytes() : UINT64_MAX;
+  constexpr uint64_t kRecentReviews = 4;  // one slow write must not mark an idle replica for ever
   return {.id = node_.id(),
-          .spare_bytes = spare_bytes,
-          .write_ns = write_ns_,
+          .can_lead = !lacks_space_ && !is_stalled_ && !is_stopping_,
+          .spare_bytes = options_.spare_bytes ? options_.spare_bytes() : UINT64_MAX,
+          .write_ns = reviews_without_write_ < kRecentReviews ? write_ns_ : 0,
           .priority = node_.config().priority,
           .leaders = options_.counts != nullptr ? options_.counts->own() : 0,
           .balances = options_.balances && now_ >= cooldown_until_};
@@ -96,6 +114,7 @@ Fitness Succession::Describe() const {
 
 void Succession::Review() {
   const bool has_written = writes_ > 0;
+  reviews_without_write_ = has_written ? 0 : reviews_without_write_ + 1;
   if (has_written) write_ns_ = std::exchange(write_sum_ns_, 0) / std::exchange(writes_, 0);
   if (write_ns_ < kSlowWriteNs) slow_since_.reset();
   reviews_without_space_ = lacks_space_ ? reviews_without_space_ + 1 : 0;
@@ -106,18 +125,27 @@ void Succession::Review() {
   if (has_written && write_ns_ >= kSlowWriteNs) Poll(TransferReason::kSlowDisk);
 }
 
-// Polls are not bundled like heartbeats, so they become rare while nothing changes.
+// Polls are not bundled like heartbeats, so they become rare while nothing changes. The first
+// review after a change is skipped, since an owner may be between two steps of moving the group.
 bool Succession::IsBalanceDue() {
-  constexpr uint64_t kEagerReviews = 4;
+  constexpr uint64_t kEagerReviews = 8;
   constexpr uint64_t kReviewsPerIdlePoll = 32;
-  uint64_t voters = 0;
+  uint64_t digest = node_.confirmed_change().value;
   for (const ReplicaId id : node_.configuration().voters)
-    voters = voters << 1 | (node_.IsReplicatingVoter(id) ? 1 : 0);
-  if (std::exchange(replicating_voters_, voters) != voters) unchanged_reviews_ = 0;
-  return ++unchanged_reviews_ <= kEagerReviews ||
-         (unchanged_reviews_ + static_cast<uint64_t>(node_.config().cluster)) %
-                 kReviewsPerIdlePoll ==
-             0;
+    digest = digest << 1 | (node_.IsReplicatingVoter(id) ? 1 : 0);
+  if (std::exchange(members_digest_, digest) != digest || IsFeedingNewMember())
+    unchanged_reviews_ = 0;
+  if (++unchanged_reviews_ <= kEagerReviews) return unchanged_reviews_ > 1;
+  return (unchanged_reviews_ + static_cast<uint64_t>(node_.config().cluster)) %
+             kReviewsPerIdlePoll ==
+         0;
+}
+
+bool Succession::IsFeedingNewMember() const {
+  return !node_.configuration().learners.empty() &&
+         std::ranges::any_of(node_.GetStatus().peers, [this](const PeerStatus& peer) {
+           return peer.is_learner && peer.recent_active && peer.match < recent_commits_[0];
+         });
 }
 
 void Succession::Poll(TransferReason reason) {
@@ -127,7 +155,10 @@ void Succession::Poll(TransferReason reason) {
   for (const ReplicaId id : node_.configuration().voters) {
     if (!node_.IsReplicatingVoter(id)) continue;
     ++asked_;
-    SendPeerNote(node_, {.kind = PeerNote::Kind::kFitnessQuery, .peer = id, .values = {now_}},
+    SendPeerNote(node_,
+                 {.kind = PeerNote::Kind::kFitnessQuery,
+                  .peer = id,
+                  .values = {now_, recent_commits_[0].value}},
                  transport_);
   }
   reason_ = asked_ > 0 ? reason : TransferReason::kNone;
@@ -143,7 +174,10 @@ void Succession::Decide() {
   }
   ReplicaId successor = ChooseSuccessor(reason, Describe(), answers_);
   if (reason == TransferReason::kSlowDisk && !HasBeenSlowForLong(successor)) return;
-  if (successor == kNoReplica && reason >= TransferReason::kNoSpace) successor = FindSilentVoter();
+  constexpr uint32_t kPatientReviews = 4;  // by then, a voter on a slow link has answered too
+  const bool is_urgent =
+      reason == TransferReason::kStopping || reviews_without_space_ > kPatientReviews;
+  if (successor == kNoReplica && is_urgent) successor = FindSilentVoter();
   if (!node_.IsReplicatingVoter(successor) || !node_.TransferLeader(successor).ok()) return;
   SetSuccessor(successor);
   transfer_until_ = now_ + node_.config().election_ticks;
@@ -156,8 +190,7 @@ void Succession::Decide() {
 // Older releases do not answer, but can lead.
 ReplicaId Succession::FindSilentVoter() const {
   for (const ReplicaId id : node_.configuration().voters) {
-    if (node_.IsReplicatingVoter(id) && std::ranges::count(answers_, id, &Fitness::id) == 0)
-      return id;
+    if (node_.IsReplicatingVoter(id) && std::ranges::count(ever_answered_, id) == 0) return id;
   }
   return kNoReplica;
 }

@@ -2,10 +2,11 @@
 // a slow disk or is stopping, or to spread the leaders of many groups over their processes.
 //
 // A leader reviews its state once per election timeout. If it has a reason, it polls the voters for
-// their Fitness, and chooses when all have answered or a third of that timeout has passed.
+// their Fitness, and chooses when all have answered or it stops waiting for the rest.
 #ifndef BLIXARD_RAFT_RUNTIME_REPLICA_SUCCESSION_H_
 #define BLIXARD_RAFT_RUNTIME_REPLICA_SUCCESSION_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -64,6 +65,8 @@ class Succession {
   Fitness Describe() const;
   void Review();
   bool IsBalanceDue();
+  bool IsPollOverdue() const;
+  bool IsFeedingNewMember() const;
   void Poll(TransferReason reason);
   void Decide();
   ReplicaId FindSilentVoter() const;
@@ -86,16 +89,19 @@ class Succession {
   uint64_t write_sum_ns_ = 0;  // since the last review
   uint64_t writes_ = 0;
   uint64_t write_ns_ = 0;  // the last mean
+  uint64_t reviews_without_write_ = 0;
   std::optional<uint64_t> slow_since_;
   uint64_t cooldown_until_ = 0;
 
-  uint64_t replicating_voters_ = 0;  // a bit for each, at the last review
+  uint64_t members_digest_ = 0;  // at the last review
   uint64_t unchanged_reviews_ = 0;
 
   TransferReason reason_ = TransferReason::kNone;  // of the poll in progress
   uint64_t polled_at_ = 0;
   size_t asked_ = 0;
   std::vector<Fitness> answers_;
+  std::vector<ReplicaId> ever_answered_;
+  std::array<LogIndex, 2> recent_commits_{};  // samples, the older one first
 
   ReplicaId successor_ = kNoReplica;
   uint64_t transfer_until_ = 0;

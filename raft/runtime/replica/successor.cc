@@ -11,18 +11,24 @@ namespace {
 
 constexpr uint64_t kSlowDiskFactor = 5;
 
+bool HasSlowerDisk(const Fitness& slow, const Fitness& fast) {
+  return fast.write_ns != 0 && slow.write_ns >= kSlowWriteNs &&
+         fast.write_ns <= slow.write_ns / kSlowDiskFactor;
+}
+
 bool IsBetterLeader(TransferReason reason, const Fitness& leader, const Fitness& voter) {
-  if (voter.spare_bytes == 0) return false;
+  if (!voter.can_lead) return false;
+  // A new leader takes no proposal until it has caught up, so only an emergency justifies that.
+  const bool is_ready = voter.is_current && voter.spare_bytes > 0 && voter.priority > 0;
   switch (reason) {
     case TransferReason::kBalance:
-      return voter.balances && voter.priority > 0 &&
+      return is_ready && voter.balances && !HasSlowerDisk(voter, leader) &&
              (voter.priority > leader.priority ||
               (voter.priority == leader.priority && voter.leaders + 1 < leader.leaders));
     case TransferReason::kSlowDisk:
-      return voter.priority > 0 && voter.write_ns != 0 && leader.write_ns >= kSlowWriteNs &&
-             voter.write_ns <= leader.write_ns / kSlowDiskFactor;
+      return is_ready && HasSlowerDisk(leader, voter);
     case TransferReason::kNoSpace:
-      return true;  // whatever its priority, since no election would end the outage
+      return voter.spare_bytes > 0;  // at any priority, since no election would end the outage
     case TransferReason::kStopping:
       return voter.priority > 0;
     case TransferReason::kNone:
@@ -33,7 +39,7 @@ bool IsBetterLeader(TransferReason reason, const Fitness& leader, const Fitness&
 
 // The lowest is the best.
 auto RankAsSuccessor(TransferReason reason, const Fitness& voter) {
-  return std::tuple(UINT32_MAX - voter.priority,
+  return std::tuple(!voter.is_current, voter.spare_bytes == 0, UINT32_MAX - voter.priority,
                     reason == TransferReason::kSlowDisk ? voter.write_ns : 0, voter.leaders,
                     UINT64_MAX - voter.spare_bytes);
 }

@@ -15,8 +15,9 @@ inline constexpr uint64_t kSlowWriteNs = 20'000'000;
 // What a voter reports about itself.
 struct Fitness {
   ReplicaId id = kNoReplica;
-  // Free disk space. It is 0 below twice the reserve, so that leadership does not come right back,
-  // and while the replica is stalled or stopping.
+  bool can_lead = false;    // it has disk space, and is neither stalled nor stopping
+  bool is_current = false;  // it has applied what was committed a few ticks ago
+  // Free disk space. It is 0 below twice the reserve, so that leadership does not come right back.
   uint64_t spare_bytes = 0;
   uint64_t write_ns = 0;  // the mean of its recent log writes; 0: unknown
   uint32_t priority = 0;

@@ -31,6 +31,13 @@ void SnapshotCourier::Tick() {
   if (active_) job_.Wake();
 }
 
+void SnapshotCourier::CancelSends() {
+  std::lock_guard lock(mutex_);
+  snapshot_tasks_.clear();
+  cancels_ = true;
+  job_.Wake();
+}
+
 void SnapshotCourier::Stop() {
   job_.Stop();
   exchange_.reset();
@@ -41,7 +48,9 @@ void SnapshotCourier::Step() {
   SnapshotTasks tasks = std::exchange(snapshot_tasks_, {});
   std::vector<std::string> frames = std::exchange(frames_, {});
   const bool ticked = ticked_.exchange(false);
+  const bool cancels = std::exchange(cancels_, false);
   lock.unlock();
+  if (cancels) exchange_->CancelSends();
   SnapshotEvents events;
   for (SnapshotTask& task : tasks) exchange_->Send(task, events);
   for (const std::string& frame : frames) exchange_->Receive(frame);

@@ -33,6 +33,7 @@ class SnapshotCourier {
   // A peer's frame; dropped when kMaxFrames wait: its sender repeats it.
   void Receive(absl::string_view frame);
   void Tick();
+  void CancelSends();  // those requested so far
   // Abandons the transfers.
   void Stop();
 
@@ -50,6 +51,7 @@ class SnapshotCourier {
   SnapshotTasks snapshot_tasks_;
   std::vector<std::string> frames_;
 
+  bool cancels_ = false;  // guarded by mutex_
   std::atomic<bool> ticked_ = false;
   std::atomic<bool> active_ = false;
   Job job_;

@@ -49,6 +49,8 @@ class SnapshotExchange {
   void Receive(absl::string_view frame);
 
   void Tick();
+  // Ends all outgoing transfers without an event, for a replica that no longer leads.
+  void CancelSends() { sendings_.clear(); }
 
   // Sends what may be sent now and says what ended; and once, if the store's disk failed.
   void Work(SnapshotEvents& events);

@@ -351,5 +351,14 @@ TEST_F(SnapshotExchangeTest, PeerWhoseDiskIsFullRefusesAndTakesItLater) {
   EXPECT_EQ(peer_.store->newest(), MetaOf(5));
 }
 
+TEST_F(SnapshotExchangeTest, CancelledTransferSendsNothingMore) {
+  Order(5);
+  leader_.exchange->CancelSends();
+  for (int tick = 0; tick < 50; ++tick) Tick();
+  EXPECT_FALSE(leader_.exchange->is_active());
+  EXPECT_THAT(leader_.events, IsEmpty());
+  EXPECT_NE(peer_.store->newest(), MetaOf(5));
+}
+
 }  // namespace
 }  // namespace blixard::raft

@@ -26,6 +26,7 @@ class SuccessionTest : public testing::Test, private Transport {
     uint32_t priority = kHighestPriority;
     bool is_up = true;
     bool reads_notes = true;
+    bool gets_entries = true;
   };
 
   void Start() {
@@ -76,7 +77,9 @@ class SuccessionTest : public testing::Test, private Transport {
     for (; !in_flight_.empty(); in_flight_.pop_front()) {
       Message& message = in_flight_.front();
       const auto to = static_cast<uint64_t>(message.to);
-      if (!members_[to].is_up) continue;
+      if (!members_[to].is_up ||
+          (!members_[to].gets_entries && message.type == MessageType::kAppend))
+        continue;
       if (IsPeerNote(message) && members_[to].reads_notes) {
         members_[to].succession->OnNote(ReadPeerNote(message));
       } else {
@@ -114,7 +117,8 @@ TEST_F(SuccessionTest, VoterOfAnOlderReleaseIsTheLastResort) {
   members_[1].succession->set_lacks_space(true);
   members_[2].spare_bytes = 0;
   members_[3].reads_notes = false;
-  EXPECT_EQ(LeaderAfter(4), 3U);
+  EXPECT_EQ(LeaderAfter(4), 1U);
+  EXPECT_EQ(LeaderAfter(2), 3U);
 }
 
 TEST_F(SuccessionTest, StoppingLeaderSkipsVotersThatStopOrHavePriorityZero) {
@@ -167,14 +171,36 @@ TEST(ChooseSuccessorTest, BalanceRespectsPriorityAndIsStable) {
   const auto moves = [](Fitness voter) {
     voter.id = ReplicaId{2};
     voter.spare_bytes = 1;
-    return ChooseSuccessor(TransferReason::kBalance, {.priority = 4, .leaders = 10}, {voter}) !=
-           kNoReplica;
+    voter.can_lead = voter.is_current = true;
+    return ChooseSuccessor(TransferReason::kBalance, {.write_ns = 1, .priority = 4, .leaders = 10},
+                           {voter}) != kNoReplica;
   };
   EXPECT_TRUE(moves({.priority = 4, .leaders = 8, .balances = true}));
   EXPECT_FALSE(moves({.priority = 4, .leaders = 9, .balances = true}));
   EXPECT_FALSE(moves({.priority = 4, .leaders = 0, .balances = false}));
   EXPECT_FALSE(moves({.priority = 3, .leaders = 0, .balances = true}));
+  EXPECT_FALSE(moves({.write_ns = kSlowWriteNs, .priority = 5, .balances = true}));
   EXPECT_TRUE(moves({.priority = 5, .leaders = 99, .balances = true}));
+}
+
+TEST_F(SuccessionTest, VoterThatHasAnsweredIsNotTakenForAnOlderRelease) {
+  Start();
+  for (auto& [id, member] : members_) member.succession->set_lacks_space(true);
+  LeaderAfter(3);
+  members_[2].reads_notes = false;
+  LeaderAfter(20);
+  EXPECT_EQ(Node(1).term(), Term{1});
+}
+
+TEST_F(SuccessionTest, LaggingVoterIsPassedOver) {
+  Start();
+  members_[2].gets_entries = false;
+  members_[3].spare_bytes = 0;
+  ASSERT_TRUE(Node(1).Propose(BufferOf("x")).ok());
+  EXPECT_EQ(LeaderAfter(40, {100, 2, 0}), 1U);
+  EXPECT_EQ(Node(1).GetStatus().transferee, kNoReplica);
+  members_[1].succession->PrepareToStop();
+  EXPECT_EQ(LeaderAfter(1), 3U);
 }
 
 }  // namespace

@@ -133,7 +133,12 @@ TEST_F(GroupLifecycleTest, RecreatedGroupRejectsAStaleReplica) {
   for (int i = 0; i < 20; ++i) Write();
   Await([&] { return raft::AwaitReadable(*At(3)).ok(); });
   for (const auto& [id, host] : hosts_) ASSERT_TRUE(host->RemoveGroup(kShard).ok());
-  for (const uint64_t host : {1, 2}) std::filesystem::remove_all(Path(host));
+  for (const uint64_t host : {1, 2}) {
+    std::filesystem::remove_all(Path(host));
+    ASSERT_EQ(Add(host), Code::kDataLoss);
+    std::filesystem::remove_all(absl::StrCat(directory_.path(), "/catalog", host));
+    Restart(host);
+  }
   Found({1, 2});
   for (const uint64_t host : {1, 2}) Restart(host);
   for (const uint64_t host : {2, 3}) ASSERT_EQ(Reopen(host), Code::kOk);
@@ -212,6 +217,9 @@ TEST_F(GroupLifecycleTest, DestroyedGroupIsNeverFoundedAgain) {
   Found({1});
   Restart(1);
   EXPECT_EQ(hosts_[1]->ListGroups().at(0).state, State::kClosed);
+  std::filesystem::rename(Path(1), Path(9));
+  ASSERT_EQ(hosts_[1]->DestroyGroup(kShard), absl::OkStatus());
+  std::filesystem::rename(Path(9), Path(1));  // as if its disk had not been mounted
   for (int i = 0; i < 2; ++i) ASSERT_EQ(hosts_[1]->DestroyGroup(kShard), absl::OkStatus());
   EXPECT_FALSE(std::filesystem::exists(Path(1)));
   Restart(1);
@@ -283,6 +291,21 @@ TEST_F(GroupLifecycleTest, BalanceSpreadsLeadersAmongTheHighestPriority) {
     AddThirty(host);
   }
   Await([&] { return CountLeaders(3) == 30; });
+}
+
+TEST_F(GroupLifecycleTest, FormerLeaderIsToldWhileAMemberThatItNeverKnewLeads) {
+  StartAll(4);
+  Found({1, 2, 3});
+  Await([&] { return raft::TakeLeadershipAndWait(*At(1)).ok(); });
+  Change({.changes = {{kRemove, raft::ReplicaId{1}}}});
+  Restart(1);
+  config_.voters.clear();
+  ASSERT_EQ(Add(4), Code::kOk);
+  for (const auto type : {kAddLearner, kAddVoter})
+    Change({.changes = {{type, raft::ReplicaId{4}}}});
+  Await([&] { return raft::TakeLeadershipAndWait(*At(4)).ok(); });
+  ASSERT_EQ(Reopen(1), Code::kOk);
+  Await([&] { return shards_[1].back().is_removed.load(); });
 }
 
 }  // namespace
