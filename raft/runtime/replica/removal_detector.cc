@@ -17,54 +17,54 @@ void RemovalDetector::Tick() {
   if (++leaderless_ticks_ % (kElectionsPerQuery * timeout) != timeout || is_removed_) return;
   for (const ReplicaId member : node_.configuration().Members()) {
     if (member != node_.id())
-      SendPeerNote(node_, {.kind = PeerNote::Kind::kMembershipQuery, .peer = member}, transport_);
+      SendPeerNote(node_,
+                   {.kind = PeerNote::Kind::kMembershipQuery,
+                    .peer = member,
+                    .values = {static_cast<uint64_t>(node_.id())}},
+                   transport_);
   }
 }
 
+// The first value of both kinds is the replica in question.
 void RemovalDetector::OnNote(const PeerNote& note) {
-  if (note.kind == PeerNote::Kind::kMembershipQuery) Answer(note.peer);
+  if (note.kind == PeerNote::Kind::kMembershipQuery) Answer(note);
   if (note.kind != PeerNote::Kind::kRemoved) return;
-  const ReplicaId leader{note.values[2]};
-  if (IsCurrent(note)) {
-    is_removed_ = true;
-  } else if (leader != note.peer && leader != node_.id()) {
-    SendPeerNote(node_, {.kind = PeerNote::Kind::kMembershipQuery, .peer = leader}, transport_);
-  }
+  const ReplicaId subject{note.values[0]};
+  if (subject != node_.id())
+    return SendPeerNote(node_, {.kind = note.kind, .peer = subject, .values = note.values},
+                        transport_);
+  is_removed_ |= IsCurrent(note);
 }
 
-// Whether the log's last change is applied and confirmed. Followers answer too, because the asker
-// may not know the leader.
+// Whether this replica leads, and the log's last change is applied and confirmed.
 bool RemovalDetector::IsMembershipSettled() const {
   const RaftLog& log = node_.log();
-  if (node_.leader() == kNoReplica || node_.IsConfirming()) return false;
-  if (log.TermAt(node_.applied_index()) != node_.term()) return false;
-  for (LogIndex index = log.last_index(); index >= log.first_index(); index = index - 1) {
-    const Entry& entry = log.At(index);
-    if (entry.type == EntryType::kConfiguration) return false;
-    const bool confirms = entry.type == EntryType::kEmpty && entry.term == log.TermAt(index - 1);
-    if (confirms && index <= node_.applied_index()) break;
-  }
-  return true;
+  return node_.role() == Role::kLeader && !node_.IsConfirming() &&
+         log.TermAt(node_.applied_index()) == node_.term() &&
+         log.LastConfiguration({.after = node_.applied_index(), .to = log.last_index()}) ==
+             LogIndex{0};
 }
 
-void RemovalDetector::Answer(ReplicaId asker) {
-  if (node_.configuration().HasMember(asker) || !IsMembershipSettled()) return;
-  SendPeerNote(node_,
-               {.kind = PeerNote::Kind::kRemoved,
-                .peer = asker,
-                .values = {node_.term().value, node_.applied_index().value,
-                           static_cast<uint64_t>(node_.leader())}},
-               transport_);
+void RemovalDetector::Answer(const PeerNote& query) {
+  const ReplicaId subject{query.values[0]};
+  if (node_.configuration().HasMember(subject) || node_.leader() == kNoReplica) return;
+  if (IsMembershipSettled()) {
+    SendPeerNote(node_,
+                 {.kind = PeerNote::Kind::kRemoved,
+                  .peer = query.peer,
+                  .values = {query.values[0], node_.term().value, node_.applied_index().value}},
+                 transport_);
+  } else if (query.peer == subject && node_.leader() != node_.id()) {
+    SendPeerNote(node_, {.kind = query.kind, .peer = node_.leader(), .values = query.values},
+                 transport_);
+  }
 }
 
 bool RemovalDetector::IsCurrent(const PeerNote& removal) const {
-  const auto [term, applied, leader] = removal.values;
-  if (node_.leader() != kNoReplica ||
-      !node_.log().IsCoveredBy({.term = Term{term}, .index = LogIndex{applied}}))
-    return false;
-  // A new member's log may not reach its own addition yet, and a lagging voter's neither.
-  return node_.configuration().HasMember(node_.id()) ||
-         (removal.peer == ReplicaId{leader} && Term{term} >= node_.term());
+  const EntryId applied = {.term = Term{removal.values[1]}, .index = LogIndex{removal.values[2]}};
+  if (node_.leader() != kNoReplica || !node_.log().IsCoveredBy(applied)) return false;
+  // A new member's log may not reach its own addition yet, and a deposed leader's neither.
+  return node_.configuration().HasMember(node_.id()) || applied.term >= node_.term();
 }
 
 }  // namespace blixard::raft

@@ -1,8 +1,9 @@
 // Lets a replica find out that its group has removed it.
 //
 // A leader stops replicating to a member when it applies the removal, so the member rarely learns
-// of it from the log. A replica without a leader therefore asks the voters that it knows. Its owner
-// may destroy its data in response, so a voter answers only once the removal is confirmed
+// of it from the log. A replica without a leader therefore asks the members that it knows, and they
+// relay the question to their leader, whom the asker may be unable to reach. Its owner may destroy
+// its data in response. So the leader answers only once the removal is confirmed
 // (RawNode::confirmed_change), and the answer counts only if it is newer than the asker's log.
 #ifndef BLIXARD_RAFT_RUNTIME_REPLICA_REMOVAL_DETECTOR_H_
 #define BLIXARD_RAFT_RUNTIME_REPLICA_REMOVAL_DETECTOR_H_
@@ -29,7 +30,7 @@ class RemovalDetector {
 
  private:
   bool IsMembershipSettled() const;
-  void Answer(ReplicaId asker);
+  void Answer(const PeerNote& query);
   bool IsCurrent(const PeerNote& removal) const;
 
   const RawNode& node_;

@@ -63,7 +63,11 @@ void Succession::Tick() {
 bool Succession::IsPollOverdue() const {
   const uint32_t timeout = node_.config().election_ticks;
   const bool can_wait = answers_.empty() && reason_ != TransferReason::kStopping;
-  return now_ >= polled_at_ + (can_wait ? timeout : timeout / 3 + 1);
+  const auto is_awaited = [this](ReplicaId id) {
+    return node_.IsReplicatingVoter(id) && std::ranges::count(answers_, id, &Fitness::id) == 0;
+  };
+  return now_ >= polled_at_ + (can_wait ? timeout : timeout / 3 + 1) ||
+         std::ranges::none_of(node_.configuration().voters, is_awaited);
 }
 
 void Succession::OnNote(const PeerNote& note) {
