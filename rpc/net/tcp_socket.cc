@@ -108,6 +108,8 @@ void TcpSocket::LimitUnsentBytes(int bytes) const {
   Set(fd_, IPPROTO_TCP, TCP_NOTSENT_LOWAT, bytes);
 }
 
+void TcpSocket::AllowSlowReader() const { Set(fd_, IPPROTO_TCP, TCP_USER_TIMEOUT, 0); }
+
 absl::Status TcpSocket::PendingError() const {
   int error = 0;
   socklen_t length = sizeof(error);

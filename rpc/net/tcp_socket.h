@@ -43,6 +43,9 @@ class TcpSocket {
   // Unlike a small send buffer, this does not limit the bytes in flight on a long path.
   void LimitUnsentBytes(int bytes) const;
 
+  // Turns off TCP_USER_TIMEOUT, which also ends the connection of a live peer that does not read.
+  void AllowSlowReader() const;
+
   // What became of the last operation that went on in the background.
   absl::Status PendingError() const;
 

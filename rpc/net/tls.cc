@@ -86,14 +86,9 @@ absl::Status VerifyServer(const TlsFiles& files, WatchedFile<RevocationList>* cr
   return store->VerifyReplica(chain, ReadSmallFile(files.certificate).value_or(""));
 }
 
-// Null, so that no connection is made, if the CRL or the token cannot be read.
-std::shared_ptr<grpc::ChannelCredentials> MakeCredentials(const TlsFiles& files) {
-  std::shared_ptr<WatchedFile<RevocationList>> crl;
-  if (!files.crl.empty()) {
-    auto opened = WatchedFile<RevocationList>::Open(files.crl, RevocationList::Parse);
-    if (!opened.ok()) return nullptr;
-    crl = *std::move(opened);
-  }
+// Null, so that no connection is made, if the token cannot be read.
+std::shared_ptr<grpc::ChannelCredentials> MakeCredentials(
+    const TlsFiles& files, const std::shared_ptr<WatchedFile<RevocationList>>& crl) {
   grpc::experimental::TlsChannelCredentialsOptions options;
   options.set_certificate_provider(Watch(files));
   options.watch_root_certs();  // or gRPC would load the system's roots
@@ -108,9 +103,11 @@ struct CachedCredentials {
   explicit CachedCredentials(const TlsFiles& files) : watch(files) {}
 
   TlsFilesWatch watch;
+  std::shared_ptr<WatchedFile<RevocationList>> crl;  // keeps the last valid CRL across renewals
   std::shared_ptr<grpc::ChannelCredentials> credentials;
 };
 
+// The CRL comes last.
 std::vector<FileVersion> VersionsOf(const TlsFiles& files) {
   return {FileVersion::Of(files.authority), FileVersion::Of(files.certificate),
           FileVersion::Of(files.key), FileVersion::Of(files.crl)};
@@ -157,8 +154,12 @@ bool TlsFilesWatch::HasChanged() {
   if (!files_.IsSet()) return false;
   std::vector<FileVersion> now = VersionsOf(files_);
   if (now == versions_) return false;
-  versions_ = std::move(now);
-  return files_.Validate().ok();
+  // gRPC reads the other files itself, so a new channel needs all of them to be valid.
+  TlsFiles others = files_;
+  others.crl.clear();
+  if (!others.Validate().ok()) return false;
+  if (!files_.crl.empty() && !RevocationList::Read(files_.crl).ok()) now.back() = versions_.back();
+  return std::exchange(versions_, now) != now;
 }
 
 std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials(const TlsFiles& files) {
@@ -168,9 +169,15 @@ std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials(const TlsFiles& fil
   const std::lock_guard lock(mutex);
   CachedCredentials& cached = known->try_emplace(files, files).first->second;
   // gRPC reloads the files too, but a channel made before that would keep the old certificate.
-  if (cached.watch.HasChanged() || cached.credentials == nullptr) {
-    cached.credentials = MakeCredentials(files);
+  if (!cached.watch.HasChanged() && cached.credentials != nullptr) return cached.credentials;
+  if (cached.crl != nullptr) {
+    cached.crl->Check(FileWatch::Reload::kNow).IgnoreError();
+  } else if (!files.crl.empty()) {
+    auto opened = WatchedFile<RevocationList>::Open(files.crl, RevocationList::Parse);
+    if (!opened.ok()) return nullptr;  // no connection is made
+    cached.crl = *std::move(opened);
   }
+  cached.credentials = MakeCredentials(files, cached.crl);
   return cached.credentials;
 }
 

@@ -47,7 +47,8 @@ class TlsFilesWatch {
   explicit TlsFilesWatch(TlsFiles files);
   ~TlsFilesWatch();
 
-  // True once after each change of the CA, certificate, key or CRL that leaves the files valid.
+  // True once after each change of the CA, certificate, key or CRL, as soon as the files are valid.
+  // An invalid CRL does not hold back the others.
   bool HasChanged();
 
  private:

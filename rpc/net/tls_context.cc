@@ -4,8 +4,7 @@
 #include <openssl/err.h>
 
 #include <algorithm>
-#include <fstream>
-#include <iterator>
+#include <array>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,18 +16,7 @@
 namespace blixard::rpc {
 namespace {
 
-constexpr auto kLookEvery = std::chrono::seconds(5);
 constexpr unsigned char kHttp2[] = {2, 'h', '2'};  // its length, and how ALPN calls it
-
-std::string ContentOf(const TlsFiles& files) {
-  std::string content;
-  for (const std::string& path : {files.authority, files.certificate, files.key, files.crl}) {
-    std::ifstream file(path);
-    content.append(std::istreambuf_iterator<char>(file), {});
-    content += '\0';
-  }
-  return content;
-}
 
 // gRPC's clients want to hear that it is HTTP/2 (ALPN).
 int ChooseHttp2(SSL*, const unsigned char** chosen, unsigned char* length,
@@ -123,23 +111,57 @@ void WarnIfPeersWouldReject(const TlsFiles& files) {
       << ". It must chain to tls-peer-ca, allow both serverAuth and clientAuth, and have no role";
 }
 
+absl::Status TakeLoadError(const TlsFiles& files) {
+  std::array<char, 256> reason;
+  ERR_error_string_n(ERR_get_error(), reason.data(), reason.size());
+  ERR_clear_error();
+  return absl::InvalidArgumentError(absl::StrCat("cannot load the TLS certificate ",
+                                                 files.certificate,
+                                                 " with its key and CA: ", reason.data()));
+}
+
+// Loads into a context, so that a key that is too weak fails here and not when it is used.
+absl::StatusOr<std::shared_ptr<SSL_CTX>> LoadIdentity(const TlsFiles& files) {
+  if (absl::Status valid = CheckCertificateChain(files.certificate); !valid.ok()) return valid;
+  if (absl::Status valid = CheckKey(files.key, files.certificate); !valid.ok()) return valid;
+  const std::shared_ptr<SSL_CTX> identity(SSL_CTX_new(TLS_method()), &SSL_CTX_free);
+  SSL_CTX* const raw = identity.get();
+  const bool is_loaded =
+      raw != nullptr && SetAlgorithms(raw) &&
+      SSL_CTX_use_certificate_chain_file(raw, files.certificate.c_str()) == 1 &&
+      SSL_CTX_use_PrivateKey_file(raw, files.key.c_str(), SSL_FILETYPE_PEM) == 1 &&
+      SSL_CTX_check_private_key(raw) == 1;
+  if (!is_loaded) return TakeLoadError(files);
+  return identity;
+}
+
+STACK_OF(X509) * IntermediatesOf(SSL_CTX* identity) {
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(identity, &chain);
+  return chain;
+}
+
+bool AddAuthorities(SSL_CTX* context, const CaBundle& authorities) {
+  return std::ranges::all_of(ParseCertificates(authorities.pem), [context](const X509Ptr& ca) {
+    return X509_STORE_add_cert(SSL_CTX_get_cert_store(context), ca.get()) == 1 &&
+           SSL_CTX_add_client_CA(context, ca.get()) == 1;
+  });
+}
+
 absl::StatusOr<std::shared_ptr<SSL_CTX>> MakeContext(const TlsFiles& files, TlsContext::Use use,
-                                                     const std::shared_ptr<TrustWatch>& trust) {
+                                                     const std::shared_ptr<TrustWatch>& trust,
+                                                     SSL_CTX* identity,
+                                                     const CaBundle& authorities) {
   const std::shared_ptr<SSL_CTX> context(
       SSL_CTX_new(use == TlsContext::Use::kPeer ? TLS_client_method() : TLS_server_method()),
       &SSL_CTX_free);
   SSL_CTX* const raw = context.get();
   const bool is_made = raw != nullptr && SetAlgorithms(raw) && AttachTrustWatch(raw, trust) &&
-                       SSL_CTX_use_certificate_chain_file(raw, files.certificate.c_str()) == 1 &&
-                       SSL_CTX_use_PrivateKey_file(raw, files.key.c_str(), SSL_FILETYPE_PEM) == 1 &&
-                       SSL_CTX_load_verify_locations(raw, files.authority.c_str(), nullptr) == 1;
-  if (!is_made) {
-    const std::string reason = ERR_error_string(ERR_get_error(), nullptr);
-    ERR_clear_error();
-    return absl::InvalidArgumentError(absl::StrCat(
-        "cannot load the TLS certificate ", files.certificate, " with its key and CA: ", reason));
-  }
-  SSL_CTX_set_client_CA_list(raw, SSL_load_client_CA_file(files.authority.c_str()));
+                       AddAuthorities(raw, authorities) &&
+                       SSL_CTX_use_cert_and_key(raw, SSL_CTX_get0_certificate(identity),
+                                                SSL_CTX_get0_privatekey(identity),
+                                                IntermediatesOf(identity), 1) == 1;
+  if (!is_made) return TakeLoadError(files);
   const bool is_wanted = use == TlsContext::Use::kGrpcWithCertificate;
   SSL_CTX_set_verify(
       raw, is_wanted ? SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT : SSL_VERIFY_PEER,
@@ -158,24 +180,28 @@ absl::StatusOr<std::shared_ptr<SSL_CTX>> MakeContext(const TlsFiles& files, TlsC
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<TlsContext>> TlsContext::Open(const TlsFiles& files, Use use) {
+  if (absl::Status valid = files.Validate(); !valid.ok()) return valid;
+  auto trust = TrustWatch::Open(files);
+  if (!trust.ok()) return trust.status();
+  auto identity = WatchedFile<Identity>::OpenTogether({files.certificate, files.key},
+                                                      [files] { return LoadIdentity(files); });
+  if (!identity.ok()) return identity.status();
   std::unique_ptr<TlsContext> opened(new TlsContext(files, use));
-  if (absl::Status loaded = opened->Load(ContentOf(files)); !loaded.ok()) return loaded;
+  opened->trust_ = *std::move(trust);
+  opened->identity_files_ = *std::move(identity);
+  if (absl::Status made = opened->Update(); !made.ok()) return made;
   return opened;
 }
 
-absl::Status TlsContext::Load(const std::string& content) {
-  look_at_ = std::chrono::steady_clock::now() + kLookEvery;
-  content_ = content;
-  if (absl::Status valid = files_.Validate(); !valid.ok()) return valid;
-  if (trust_ == nullptr) {
-    absl::StatusOr<std::shared_ptr<TrustWatch>> trust = TrustWatch::Open(files_);
-    if (!trust.ok()) return trust.status();
-    trust_ = *std::move(trust);
-  }
-  absl::StatusOr<std::shared_ptr<SSL_CTX>> made = MakeContext(files_, use_, trust_);
+absl::Status TlsContext::Update() {
+  Identity identity = *identity_files_->Get();
+  std::shared_ptr<const CaBundle> authorities = trust_->authorities();
+  if (identity == identity_ && authorities == authorities_) return absl::OkStatus();
+  auto made = MakeContext(files_, use_, trust_, identity.get(), *authorities);
   if (!made.ok()) return made.status();
-  trust_->Refresh();
   context_ = *std::move(made);
+  identity_ = std::move(identity);
+  authorities_ = std::move(authorities);
   WarnOfInvalidCertificates(files_.authority);
   WarnOfInvalidCertificates(files_.certificate);
   if (files_.require_replica) WarnIfPeersWouldReject(files_);
@@ -183,15 +209,22 @@ absl::Status TlsContext::Load(const std::string& content) {
 }
 
 std::shared_ptr<SSL_CTX> TlsContext::Get() {
-  if (std::chrono::steady_clock::now() < look_at_) return context_;
-  look_at_ = std::chrono::steady_clock::now() + kLookEvery;
-  const std::string content = ContentOf(files_);
-  if (content == content_) return context_;
-  const absl::Status loaded = Load(content);
-  LOG_IF(WARNING, !loaded.ok()) << "TLS: reload failed, keeping the current certificates: "
-                                << loaded.message();
+  if (const absl::Status updated = Update(); !updated.ok()) {
+    LOG_EVERY_T(WARNING, 60) << "TLS: reload failed, keeping the current certificates: "
+                             << updated.message();
+  }
   return context_;
 }
+
+std::string TlsContext::ChainInUse() const {
+  const Identity identity = *identity_files_->Get();
+  std::string pem = ToPem(SSL_CTX_get0_certificate(identity.get()));
+  const STACK_OF(X509)* const chain = IntermediatesOf(identity.get());
+  for (int i = 0; i < sk_X509_num(chain); ++i) pem += ToPem(sk_X509_value(chain, i));
+  return pem;
+}
+
+std::string TlsContext::AuthoritiesInUse() const { return trust_->authorities()->pem; }
 
 ShownCertificate CertificateOf(const SSL* connection) {
   const std::unique_ptr<X509, decltype(&X509_free)> certificate(

@@ -4,7 +4,6 @@
 
 #include <openssl/ssl.h>
 
-#include <chrono>
 #include <memory>
 #include <string>
 #include <vector>
@@ -16,7 +15,10 @@
 
 namespace blixard::rpc {
 
+struct CaBundle;
 class TrustWatch;
+template <class Content>
+class WatchedFile;
 
 // Asks who connects for a certificate, and lets nobody in with one that none of the authorities
 // issued, or that is revoked. Not thread-safe.
@@ -32,20 +34,28 @@ class TlsContext {
   // As TlsFiles::Validate.
   static absl::StatusOr<std::unique_ptr<TlsContext>> Open(const TlsFiles& files, Use use);
 
-  // For a connection that begins now. Looks for new files every five seconds; as long as they are
-  // wrong, which the log says once, the last good ones count.
+  // For a connection that begins now. The CAs, the CRL and the certificate with its key are
+  // reloaded independently, each as a WatchedFile.
   std::shared_ptr<SSL_CTX> Get();
 
+  // The certificate chain and the CAs that are in force, as PEM. Thread-safe.
+  std::string ChainInUse() const;
+  std::string AuthoritiesInUse() const;
+
  private:
+  using Identity = std::shared_ptr<SSL_CTX>;  // holds only the chain and the key
+
   TlsContext(const TlsFiles& files, Use use) : files_(files), use_(use) {}
-  absl::Status Load(const std::string& content);
+  absl::Status Update();
 
   const TlsFiles files_;
   const Use use_;
-  std::string content_;                // of all files, as of the last look
   std::shared_ptr<TrustWatch> trust_;  // shared by all contexts and their connections
+  std::shared_ptr<WatchedFile<Identity>> identity_files_;
   std::shared_ptr<SSL_CTX> context_;
-  std::chrono::steady_clock::time_point look_at_{};
+  // The inputs of context_.
+  Identity identity_;
+  std::shared_ptr<const CaBundle> authorities_;
 };
 
 // What the other side showed of itself; nothing without a certificate. For a connection of a

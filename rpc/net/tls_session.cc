@@ -92,6 +92,10 @@ void TlsSession::Encrypt(absl::string_view text) {
   if (SSL_write(ssl_.get(), text.data(), static_cast<int>(text.size())) <= 0) ERR_clear_error();
 }
 
+void TlsSession::Close() {
+  if (error_.empty() && is_established() && SSL_shutdown(ssl_.get()) < 0) ERR_clear_error();
+}
+
 void TlsSession::TakeOutput(std::string& to) {
   char* bytes = nullptr;
   const long size = BIO_get_mem_data(output_, &bytes);

@@ -28,6 +28,9 @@ class TlsSession {
   // Of a session that is established. Nothing is sent by one that broke (Decrypt).
   void Encrypt(absl::string_view text);
 
+  // Queues the close_notify alert (RFC 8446, section 6.1), unless the session has failed.
+  void Close();
+
   // Appends what has to be sent.
   void TakeOutput(std::string& to);
 

@@ -4,6 +4,7 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <map>
 #include <vector>
 
 #include "absl/strings/escaping.h"
@@ -64,6 +65,50 @@ std::string RevocationKey(const X509_NAME* issuer, const ASN1_INTEGER* serial) {
                         static_cast<size_t>(ASN1_STRING_length(serial))));
 }
 
+using CrlNumber = OpenSslPtr<ASN1_INTEGER, ASN1_INTEGER_free>;
+
+CrlNumber NumberOf(const X509_CRL* crl) {
+  return CrlNumber(
+      static_cast<ASN1_INTEGER*>(X509_CRL_get_ext_d2i(crl, NID_crl_number, nullptr, nullptr)));
+}
+
+bool Supersedes(const X509_CRL* later, const X509_CRL* earlier) {
+  const CrlNumber high = NumberOf(later);
+  const CrlNumber low = NumberOf(earlier);
+  return X509_CRL_cmp(later, earlier) == 0 && high != nullptr && low != nullptr &&
+         ASN1_INTEGER_cmp(high.get(), low.get()) > 0;
+}
+
+long ReasonCodeOf(const X509_REVOKED* entry) {
+  const OpenSslPtr<ASN1_ENUMERATED, ASN1_ENUMERATED_free> reason(static_cast<ASN1_ENUMERATED*>(
+      X509_REVOKED_get_ext_d2i(entry, NID_crl_reason, nullptr, nullptr)));
+  return reason == nullptr ? CRL_REASON_NONE : ASN1_ENUMERATED_get(reason.get());
+}
+
+// Calls `visit(key, reason)`. In an indirect CRL, an entry can name the CA for itself and the
+// following entries (RFC 5280, section 5.3.3).
+absl::Status ForEachCrlEntry(X509_CRL* crl, const auto& visit) {
+  const X509_NAME* issuer = X509_CRL_get_issuer(crl);
+  OpenSslPtr<GENERAL_NAMES, GENERAL_NAMES_free> names;  // owns `issuer` once an entry names one
+  const STACK_OF(X509_REVOKED)* const entries = X509_CRL_get_REVOKED(crl);
+  for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i) {
+    const X509_REVOKED* const entry = sk_X509_REVOKED_value(entries, i);
+    if (X509_REVOKED_get_ext_by_NID(entry, NID_certificate_issuer, -1) >= 0) {
+      names.reset(static_cast<GENERAL_NAMES*>(
+          X509_REVOKED_get_ext_d2i(entry, NID_certificate_issuer, nullptr, nullptr)));
+      issuer = nullptr;
+      for (int n = 0; n < sk_GENERAL_NAME_num(names.get()); ++n) {
+        const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), n);
+        if (name->type == GEN_DIRNAME) issuer = name->d.directoryName;
+      }
+    }
+    if (issuer == nullptr)
+      return absl::InvalidArgumentError("a CRL entry has no distinguished name for its issuer");
+    visit(RevocationKey(issuer, X509_REVOKED_get0_serialNumber(entry)), ReasonCodeOf(entry));
+  }
+  return absl::OkStatus();
+}
+
 bool IsRevoked(const X509_STORE_CTX* verified, const RevocationList& revoked) {
   const STACK_OF(X509)* const chain = X509_STORE_CTX_get0_chain(verified);
   for (int i = 0; i < sk_X509_num(chain); ++i) {
@@ -104,13 +149,24 @@ absl::StatusOr<RevocationList> RevocationList::Parse(absl::string_view pem) {
   const absl::StatusOr<std::vector<CrlPtr>> crls = ParseCrls(pem);
   if (!crls.ok()) return crls.status();
   RevocationList list;
+  std::multimap<std::string, const X509_CRL*> holds;
+  std::multimap<std::string, const X509_CRL*> releases;
   for (const CrlPtr& crl : *crls) {
-    const STACK_OF(X509_REVOKED)* const entries = X509_CRL_get_REVOKED(crl.get());
-    for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i) {
-      list.keys_.insert(
-          RevocationKey(X509_CRL_get_issuer(crl.get()),
-                        X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i))));
-    }
+    absl::Status read = ForEachCrlEntry(crl.get(), [&](std::string key, long reason) {
+      if (reason == CRL_REASON_CERTIFICATE_HOLD) {
+        holds.emplace(std::move(key), crl.get());
+      } else if (reason == CRL_REASON_REMOVE_FROM_CRL) {
+        releases.emplace(std::move(key), crl.get());
+      } else {
+        list.keys_.insert(std::move(key));
+      }
+    });
+    if (!read.ok()) return read;
+  }
+  for (const auto& hold : holds) {
+    const auto [first, last] = releases.equal_range(hold.first);
+    const auto lifts = [&](const auto& release) { return Supersedes(release.second, hold.second); };
+    if (std::none_of(first, last, lifts)) list.keys_.insert(hold.first);
   }
   return list;
 }

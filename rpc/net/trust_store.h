@@ -20,7 +20,7 @@ std::string RevocationKeyOf(const X509* certificate);
 
 // The certificates that the CRLs of a PEM file revoke. The operator supplies the file, as with the
 // CAs, so signatures and dates are not checked: an outdated CRL still revokes, and a CA without one
-// revokes nothing. Thread-safe.
+// revokes nothing. A later delta CRL can lift a hold, but no other revocation. Thread-safe.
 class RevocationList {
  public:
   // Errors: those of ParseCrls and ReadSmallFile.

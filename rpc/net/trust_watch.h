@@ -17,6 +17,11 @@
 
 namespace blixard::rpc {
 
+struct CaBundle {
+  std::string pem;
+  std::set<std::string> keys;  // one per CA
+};
+
 // A changed file takes effect within five seconds, and an invalid one is ignored (WatchedFile).
 // Chains are not verified again, which would take seconds for the connections of a large fleet.
 // Instead, a chain stays valid while one of its certificates is in the CA file and none is revoked.
@@ -30,16 +35,15 @@ class TrustWatch : public std::enable_shared_from_this<TrustWatch> {
   // this object alive.
   std::shared_ptr<const VerifiedChain> Follow(const STACK_OF(X509) * verified) const;
 
-  // Call this before accepting handshakes under a new CA file, so that this object knows it too.
-  void Refresh() { cas_->Expire(); }
+  // The CA file that is in force. The pointer changes with each reload.
+  std::shared_ptr<const CaBundle> authorities() const { return cas_->Get(); }
 
  private:
   class Chain;
-  using CaKeys = std::set<std::string>;
 
   TrustWatch() = default;
 
-  std::unique_ptr<WatchedFile<CaKeys>> cas_;
+  std::unique_ptr<WatchedFile<CaBundle>> cas_;
   std::unique_ptr<WatchedFile<RevocationList>> revoked_;  // null without a CRL
 };
 

@@ -1,14 +1,33 @@
 #include "rpc/net/watched_file.h"
 
+#include <glog/logging.h>
+
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <fstream>
+#include <set>
 #include <system_error>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 
 namespace blixard::rpc {
+namespace {
+
+constexpr std::chrono::seconds kFileCheckInterval{5};
+
+struct WatchRegistry {
+  std::mutex mutex;  // locked before that of a watch
+  std::set<FileWatch*> watches;
+};
+
+WatchRegistry& AllWatches() {
+  static auto* const registry = new WatchRegistry();
+  return *registry;
+}
+
+}  // namespace
 
 absl::StatusOr<std::string> ReadSmallFile(const std::string& path) {
   constexpr size_t kLimit = size_t{1} << 20;
@@ -25,6 +44,64 @@ absl::StatusOr<std::string> ReadSmallFile(const std::string& path) {
   }
   if (text.size() <= kLimit) return text;
   return absl::InvalidArgumentError(absl::StrCat(path, " is larger than 1 MiB"));
+}
+
+FileErrors FileWatch::CheckAll(const std::vector<std::string>& paths, Reload reload) {
+  FileErrors errors;
+  const std::lock_guard lock(AllWatches().mutex);
+  for (FileWatch* const watch : AllWatches().watches) {
+    const std::string& path = watch->paths_.front();
+    if (std::ranges::count(paths, path) == 0) continue;
+    const absl::Status loaded = watch->Check(reload);
+    if (!loaded.ok()) errors.emplace(path, loaded.message());
+  }
+  return errors;
+}
+
+FileWatch::FileWatch(std::vector<std::string> paths, LoadUntyped load)
+    : paths_(std::move(paths)), load_(std::move(load)), versions_(paths_.size()) {
+  if (!Check(Reload::kNow).ok()) return;
+  const std::lock_guard lock(AllWatches().mutex);
+  AllWatches().watches.insert(this);
+}
+
+FileWatch::~FileWatch() {
+  const std::lock_guard lock(AllWatches().mutex);
+  AllWatches().watches.erase(this);
+}
+
+absl::Status FileWatch::Check(Reload reload) {
+  const std::lock_guard lock(mutex_);
+  Update(reload);
+  return status_;
+}
+
+FileWatch::Untyped FileWatch::GetUntyped() {
+  const std::lock_guard lock(mutex_);
+  Update(Reload::kIfDue);
+  return content_;
+}
+
+void FileWatch::Update(Reload reload) {
+  const auto now = std::chrono::steady_clock::now();
+  if (reload == Reload::kIfDue && now < check_at_) return;
+  check_at_ = now + kFileCheckInterval;
+  bool must_load = reload == Reload::kNow || !status_.ok();
+  // Before loading, so that the next check notices a concurrent write.
+  for (size_t i = 0; i < paths_.size(); ++i) {
+    const FileVersion version = FileVersion::Of(paths_[i]);
+    if (std::exchange(versions_[i], version) != version) must_load = true;
+  }
+  if (!must_load) return;
+  absl::StatusOr<Untyped> loaded = load_();
+  if (content_ != nullptr && loaded.status() != status_) {
+    LOG_IF(INFO, loaded.ok()) << paths_.front() << ": reloaded";
+    LOG_IF(ERROR, !loaded.ok()) << paths_.front()
+                                << ": reload failed, keeping the previous contents: "
+                                << loaded.status().message();
+  }
+  status_ = loaded.status();
+  if (loaded.ok()) content_ = *std::move(loaded);
 }
 
 }  // namespace blixard::rpc
