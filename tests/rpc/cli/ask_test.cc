@@ -1,6 +1,8 @@
 #include "rpc/cli/ask.h"
-#include "absl/status/statusor.h"
+
 #include <gtest/gtest.h>
+
+#include "absl/status/statusor.h"
 
 namespace blixard::rpc {
 namespace {

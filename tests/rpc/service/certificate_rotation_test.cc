@@ -120,7 +120,7 @@ TEST_F(CertificateRotationTest, ForwardingAndStatusPollsFollowTheReplicaCa) {
   const StateWatch watch(
       [&](v1::ReplicaStatus& status) { status = self; },
       [&](raft::ReplicaId) { return ports_[leader_].address(); }, [](const StateDifference&) {},
-      [](raft::ReplicaId) {}, absl::ZeroDuration(), options_.tls.ToPeers(),
+      options_.tls.ToPeers(),
       [&](const v1::ReplicaStatus&, const auto& peers) { polls += peers.empty() ? 0 : 1; });
   const auto old_connection = Channel(leader_, options_.tls.ToPeers());
   ASSERT_TRUE(GetStatus(old_connection).ok());
