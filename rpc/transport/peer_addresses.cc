@@ -54,8 +54,9 @@ bool PeerAddresses::Learn(raft::ReplicaId id, absl::string_view address) {
   if (!CheckReachable("", address).ok()) return false;
   const std::string before = Find(id);
   if (before != address && !HasRoomFor(id)) return false;
-  learned_[id] = std::string(address);
-  return Find(id) != before;
+  // A non-member has no link until it is learned, even if its address is configured.
+  const bool is_new = learned_.insert_or_assign(id, std::string(address)).second;
+  return Find(id) != before || (is_new && IsStranger(id));
 }
 
 std::string PeerAddresses::Find(raft::ReplicaId id) const {

@@ -74,6 +74,15 @@ TEST(PeerAddressesTest, WhoSpeaksIsAnsweredThoughTheLogDoesNotKnowIt) {
   EXPECT_EQ(addresses.Wanted(), (Peers{{kTwo, {"b:2"}}, {kFour, {"d:4", false}}}));
 }
 
+// E.g. the leader of a group that this process joins, if they share no other group.
+TEST(PeerAddressesTest, ConfiguredNonMemberGetsALinkWhenItConnects) {
+  PeerAddresses addresses = Given();
+  addresses.SetMembers({.voters = {kSelf, kTwo}});
+  EXPECT_TRUE(addresses.Learn(kThree, "c:3"));
+  EXPECT_FALSE(addresses.Learn(kThree, "c:3"));
+  EXPECT_EQ(addresses.Wanted(), (Peers{{kTwo, {"b:2"}}, {kThree, {"c:3", true}}}));
+}
+
 TEST(PeerAddressesTest, LogAndGivenAreBelievedMoreThanAMemberItself) {
   PeerAddresses addresses = Given();
   addresses.SetMembers({.voters = {kSelf, kTwo, kThree, kFour}, .addresses = {{kFour, "d:4"}}});
