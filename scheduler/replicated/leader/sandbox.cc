@@ -90,6 +90,8 @@ raft::LogIndex Sandbox::applied_index() const { return parts_->applied_index; }
 
 const PlannedState& Sandbox::state() const { return parts_->state; }
 
+PlannedState& Sandbox::mutable_state() { return parts_->state; }
+
 Engine& Sandbox::engine() { return parts_->state.engine(); }
 
 std::optional<Prediction> Sandbox::DryRun(const Request& request,

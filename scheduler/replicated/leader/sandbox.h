@@ -37,6 +37,8 @@ class Sandbox {
   VmKey KeyOf(uint64_t resident) const;
   Engine& engine();
   const PlannedState& state() const;
+  // For a prediction that does not roll its changes back. The sandbox then serves nothing else.
+  PlannedState& mutable_state();
 
  private:
   struct Parts;

@@ -263,9 +263,14 @@ void PlannedState::ForEachVmOn(NodeId node,
       candidates.emplace(text_, vms.at(slot).name.view());
     }
   });
-  vms_.ForEach([&](const VmName& key, const std::optional<KnownVm>& vm) {
-    if (vm && vm->node == node) candidates.emplace(key.tenant.view(), key.name.view());
-  });
+  if (!frozen_) {
+    vms_.ForEach([&](const VmName& key, const std::optional<KnownVm>& vm) {
+      if (vm && vm->node == node) candidates.emplace(key.tenant.view(), key.name.view());
+    });
+  } else if (const auto arrived = arrivals_.find(node); arrived != arrivals_.end()) {
+    for (const VmName& key : arrived->second)
+      candidates.emplace(key.tenant.view(), key.name.view());
+  }
   for (const auto& [tenant, name] : candidates) {
     const std::optional<KnownVm> vm = FindVm({tenant, name});
     if (vm && vm->node == node) visit({tenant, name}, *vm);
@@ -281,8 +286,9 @@ SharedRecord PlannedState::ReplaceRecord(uint32_t kind, uint64_t id, SharedRecor
 void PlannedState::SetVm(const VmKey& key, const std::optional<KnownVm>& vm) {
   if (savepoint_ != nullptr)
     savepoint_->vms_.push_back({std::string(key.tenant), std::string(key.name), FindVm(key)});
-  vms_.Set(index_, HashOf(key), {.tenant = InlineName(key.tenant), .name = InlineName(key.name)},
-           vm);
+  const VmName name = {.tenant = InlineName(key.tenant), .name = InlineName(key.name)};
+  vms_.Set(index_, HashOf(key), name, vm);
+  if (frozen_ && vm) arrivals_[vm->node].push_back(name);
 }
 
 void PlannedState::AddVm(const VmKey& key, const KnownVm& vm) {

@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -106,7 +107,10 @@ class PlannedState {
   }
 
   // With frozen VMs, once all changes have been rolled back. It keeps later lookups fast.
-  void ForgetRolledBackVms() { vms_.Clear(); }
+  void ForgetRolledBackVms() {
+    vms_.Clear();
+    arrivals_.clear();
+  }
 
   // What follows goes into the entry at `index`; forgets what has been applied. Indexes rise
   // (CHECKed).
@@ -241,6 +245,8 @@ class PlannedState {
   OwnedGroups owned_groups_;
   const std::unique_ptr<LifecycleTable> lifecycle_;
   std::unique_ptr<FrozenVms> frozen_;
+  // With frozen VMs, nothing leaves `vms_`. So this lists the VMs that were ever set on each node.
+  std::map<NodeId, std::vector<VmName>> arrivals_;
   uint64_t copies_ = 0;
   Savepoint* savepoint_ = nullptr;
 };

@@ -24,6 +24,8 @@ stored::Settings WithDefaults(const stored::Settings& given) {
   settings.set_mass_failure_percent(40);
   settings.set_restart_backoff_seconds(10);
   settings.set_max_pending(200'000);
+  settings.set_host_settle_seconds(30);
+  settings.set_guest_boot_seconds(30);
   settings.set_failover_reserve_percent(0);
   settings.set_balancer_mode(stored::Settings::OFF);
   settings.set_load_interval_seconds(300);
@@ -101,6 +103,7 @@ struct Indexer {
       List(index.transfers_by_node, NodeId{vm.migration().target()});
     }
     if (vm.observed() == stored::VM_FAILED) List(index.failed_vms);
+    if (vm.booting()) List(index.booting_vms);
     if (vm.migration().follows_unit()) List(index.tied_migrations);
     if (vm.preempted_by() != 0) List(index.victims_by_operation, vm.preempted_by());
   }

@@ -48,6 +48,7 @@ struct LifecycleIndexes {
   IdIndex<NodeId> transfers_by_node{};   // started migrations, at both ends
   std::set<uint64_t> tied_migrations{};  // of VMs that affinity makes move together
   std::set<uint64_t> failed_vms{};
+  std::set<uint64_t> booting_vms{};
   IdIndex<uint64_t> victims_by_operation{};
   IdIndex<NodeId> parked_by_node{};
   absl::flat_hash_map<std::string, uint64_t> cpus_by_features{};

@@ -6,14 +6,17 @@ namespace blixard::scheduler {
 
 bool IsEmptyInMaintenance(const Fleet& fleet, const LifecycleTable& table, NodeId node) {
   const stored::NodeRecord& record = table.node(node);
-  if (record.in_maintenance()) return true;
-  uint32_t down = 0;
+  // The fleet counts booked holds among the VMs.
+  uint32_t idle = 0;
+  for (const uint64_t id : IdsOf(table.index().holds_by_node, node))
+    idle += IsBooked(table.hold(id)) && !IsForGuest(table.hold(id));
   for (const uint64_t id : IdsOf(table.index().parked_by_node, node)) {
     const stored::VmRecord& vm = table.vm(id);
-    down += vm.observed() == stored::VM_STOPPED && vm.down_generation() == GenerationOf(table, vm);
+    const bool is_confirmed =
+        !HasAgent(record) || record.fenced() || vm.down_generation() == GenerationOf(table, vm);
+    idle += vm.observed() == stored::VM_STOPPED && is_confirmed && !IsMigrating(vm);
   }
-  // The fleet counts booked holds among the VMs.
-  return fleet.is_cordoned(node) && fleet.room(Fleet::RowOf(node)).vms == down &&
+  return fleet.is_cordoned(node) && fleet.room(Fleet::RowOf(node)).vms == idle &&
          record.unknown_vms().empty() && !record.awaits_report();
 }
 

@@ -12,8 +12,13 @@ namespace blixard::scheduler {
 // How long a fenced node counts toward a mass failure.
 inline constexpr uint64_t kRecentFenceSeconds = 3600;
 
-// The node is cordoned and known to run nothing, or a rolling maintenance has handed it over. Its
-// silence then harms no VM and may be intended.
+// Whether the hold stands for a guest that is arriving on its node, or may still run there.
+inline bool IsForGuest(const stored::Hold& hold) {
+  return hold.vm() != 0 && IsBooked(hold) && hold.kind() != stored::Hold::SHRINK;
+}
+
+// Whether the node is drained: cordoned, known to run no guest, and expecting none. Its host may
+// then be handed over or powered off, and its silence is no failure.
 bool IsEmptyInMaintenance(const Fleet& fleet, const LifecycleTable& table, NodeId node);
 
 // So many nodes are silent, or were recently fenced, that the fault is more likely in the network,

@@ -103,7 +103,7 @@ class CheckCapacityResponse(_message.Message):
     def __init__(self, *, applied_index: _Optional[int] = ..., domains: _Optional[int] = ..., absorbed: _Optional[int] = ..., losses: _Optional[_Iterable[_Union[CheckCapacityResponse.Loss, _Mapping]]] = ...) -> None: ...
 
 class ClusterSettings(_message.Message):
-    __slots__ = ["balancer_min_gain", "balancer_mode", "balancer_rest_seconds", "failover_reserve_percent", "lease_seconds", "load_aware_placement", "load_interval_seconds", "load_threshold_percent", "mac_prefix", "mass_failure_percent", "max_pending", "migration_timeout_seconds", "migrations_per_cluster", "migrations_per_node", "recoveries_per_minute", "restart_backoff_seconds"]
+    __slots__ = ["balancer_min_gain", "balancer_mode", "balancer_rest_seconds", "failover_reserve_percent", "guest_boot_seconds", "host_settle_seconds", "lease_seconds", "load_aware_placement", "load_interval_seconds", "load_threshold_percent", "mac_prefix", "mass_failure_percent", "max_pending", "migration_timeout_seconds", "migrations_per_cluster", "migrations_per_node", "recoveries_per_minute", "restart_backoff_seconds"]
     class BalancerMode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     APPLY: ClusterSettings.BalancerMode
@@ -113,6 +113,8 @@ class ClusterSettings(_message.Message):
     balancer_mode: ClusterSettings.BalancerMode
     balancer_rest_seconds: int
     failover_reserve_percent: int
+    guest_boot_seconds: int
+    host_settle_seconds: int
     lease_seconds: int
     load_aware_placement: bool
     load_interval_seconds: int
@@ -125,7 +127,7 @@ class ClusterSettings(_message.Message):
     migrations_per_node: int
     recoveries_per_minute: int
     restart_backoff_seconds: int
-    def __init__(self, *, lease_seconds: _Optional[int] = ..., migrations_per_node: _Optional[int] = ..., migrations_per_cluster: _Optional[int] = ..., migration_timeout_seconds: _Optional[int] = ..., recoveries_per_minute: _Optional[int] = ..., mass_failure_percent: _Optional[int] = ..., restart_backoff_seconds: _Optional[int] = ..., max_pending: _Optional[int] = ..., mac_prefix: _Optional[int] = ..., failover_reserve_percent: _Optional[int] = ..., balancer_mode: _Optional[_Union[ClusterSettings.BalancerMode, str]] = ..., load_interval_seconds: _Optional[int] = ..., load_threshold_percent: _Optional[int] = ..., balancer_min_gain: _Optional[int] = ..., balancer_rest_seconds: _Optional[int] = ..., load_aware_placement: bool = ...) -> None: ...
+    def __init__(self, *, lease_seconds: _Optional[int] = ..., migrations_per_node: _Optional[int] = ..., migrations_per_cluster: _Optional[int] = ..., migration_timeout_seconds: _Optional[int] = ..., recoveries_per_minute: _Optional[int] = ..., mass_failure_percent: _Optional[int] = ..., restart_backoff_seconds: _Optional[int] = ..., max_pending: _Optional[int] = ..., mac_prefix: _Optional[int] = ..., failover_reserve_percent: _Optional[int] = ..., balancer_mode: _Optional[_Union[ClusterSettings.BalancerMode, str]] = ..., load_interval_seconds: _Optional[int] = ..., load_threshold_percent: _Optional[int] = ..., balancer_min_gain: _Optional[int] = ..., balancer_rest_seconds: _Optional[int] = ..., load_aware_placement: bool = ..., host_settle_seconds: _Optional[int] = ..., guest_boot_seconds: _Optional[int] = ...) -> None: ...
 
 class ConfirmMaintenanceRequest(_message.Message):
     __slots__ = ["dry_run", "failed", "id", "message", "node", "request_id"]
@@ -301,12 +303,13 @@ class HeartbeatResponse(_message.Message):
     def __init__(self, *, lease_seconds: _Optional[int] = ...) -> None: ...
 
 class JoinNodeRequest(_message.Message):
-    __slots__ = ["host", "migration_address", "node", "request_id"]
+    __slots__ = ["boot_id", "host", "migration_address", "node", "request_id"]
+    boot_id: int
     host: _placement_pb2.HostStatus
     migration_address: str
     node: str
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., migration_address: _Optional[str] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., migration_address: _Optional[str] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ..., boot_id: _Optional[int] = ...) -> None: ...
 
 class JoinNodeResponse(_message.Message):
     __slots__ = ["incarnation", "lease_seconds"]
@@ -453,7 +456,7 @@ class LoadSamples(_message.Message):
     def __init__(self, *, tenant: _Optional[str] = ..., name: _Optional[str] = ..., vm_id: _Optional[int] = ..., cpu_milli: _Optional[_Iterable[int]] = ..., memory_mib: _Optional[int] = ...) -> None: ...
 
 class Maintenance(_message.Message):
-    __slots__ = ["nodes", "parallel", "paused", "run_command"]
+    __slots__ = ["finished_nodes", "nodes", "parallel", "paused", "run_command"]
     class Node(_message.Message):
         __slots__ = ["drain", "message", "name", "phase"]
         class Phase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
@@ -471,11 +474,12 @@ class Maintenance(_message.Message):
         name: str
         phase: Maintenance.Node.Phase
         def __init__(self, *, name: _Optional[str] = ..., phase: _Optional[_Union[Maintenance.Node.Phase, str]] = ..., drain: _Optional[int] = ..., message: _Optional[str] = ...) -> None: ...
+    finished_nodes: _containers.RepeatedScalarFieldContainer[str]
     nodes: _containers.RepeatedCompositeFieldContainer[Maintenance.Node]
     parallel: int
     paused: bool
     run_command: bool
-    def __init__(self, *, nodes: _Optional[_Iterable[_Union[Maintenance.Node, _Mapping]]] = ..., paused: bool = ..., parallel: _Optional[int] = ..., run_command: bool = ...) -> None: ...
+    def __init__(self, *, nodes: _Optional[_Iterable[_Union[Maintenance.Node, _Mapping]]] = ..., paused: bool = ..., parallel: _Optional[int] = ..., run_command: bool = ..., finished_nodes: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class MeasuredLoad(_message.Message):
     __slots__ = ["cpu_milli", "memory_mib", "unmeasured_vms"]
@@ -619,6 +623,7 @@ class Problem(_message.Message):
     EXHAUSTED_RESERVE: Problem.Kind
     FAILED_VM: Problem.Kind
     FENCED_NODE: Problem.Kind
+    FENCE_AWAITS_QUORUM: Problem.Kind
     FENCING_PAUSED: Problem.Kind
     MASS_FAILURE: Problem.Kind
     OVERFULL_NODE: Problem.Kind
@@ -800,7 +805,7 @@ class SetVmTemplateRequest(_message.Message):
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., template_name: _Optional[str] = ...) -> None: ...
 
 class StartMaintenanceRequest(_message.Message):
-    __slots__ = ["domain_label", "dry_run", "fallback", "parallel", "request_id", "run_command", "selector"]
+    __slots__ = ["domain_label", "dry_run", "fallback", "parallel", "request_id", "run_command", "selector", "skip_finished"]
     domain_label: str
     dry_run: bool
     fallback: _placement_pb2.EvictionStrategy
@@ -808,7 +813,8 @@ class StartMaintenanceRequest(_message.Message):
     request_id: _placement_pb2.RequestId
     run_command: bool
     selector: _placement_pb2.LabelSelector
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., selector: _Optional[_Union[_placement_pb2.LabelSelector, _Mapping]] = ..., parallel: _Optional[int] = ..., domain_label: _Optional[str] = ..., run_command: bool = ..., fallback: _Optional[_Union[_placement_pb2.EvictionStrategy, str]] = ...) -> None: ...
+    skip_finished: bool
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., selector: _Optional[_Union[_placement_pb2.LabelSelector, _Mapping]] = ..., parallel: _Optional[int] = ..., domain_label: _Optional[str] = ..., run_command: bool = ..., fallback: _Optional[_Union[_placement_pb2.EvictionStrategy, str]] = ..., skip_finished: bool = ...) -> None: ...
 
 class Step(_message.Message):
     __slots__ = ["awaits_owner", "cells", "gain", "generation", "gpus", "kind", "operation", "queued", "reason", "source", "target", "tenant", "vm", "vm_id", "with_previous"]
