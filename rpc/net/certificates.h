@@ -33,6 +33,7 @@ struct ShownCertificate {
   absl::Time expires_at = absl::InfiniteFuture();  // the earliest expiry in the verified chain
   std::string local_certificate = {};              // PEM: the leaf that this side presented
   std::shared_ptr<const VerifiedChain> verified = nullptr;  // null without a certificate
+  absl::Time warn_at = absl::InfiniteFuture();              // from then on, the chain expires soon
 
   // Whether the connection may still use it. kUnauthenticated: it has expired since the handshake,
   // or VerifiedChain::Recheck fails.

@@ -35,6 +35,8 @@ struct GrpcServerOptions {
   ConnectionTimeouts timeouts = {};
   MemoryLimits memory = {};   // of clients
   LoadMeter* load = nullptr;  // optional; outlives the server
+  // See TlsSession::AcceptExpiredAgents. hooks.check_access must then recheck every certificate.
+  bool accepts_expired_agents = false;
 };
 
 class GrpcServer {

@@ -229,6 +229,13 @@ absl::StatusOr<CallerView> Access::Identify(const ShownCertificate& certificate,
   return caller;
 }
 
+absl::StatusOr<CallerView> Access::IdentifyExpired(const ShownCertificate& certificate,
+                                                   absl::string_view authorization) const {
+  if (certificate.verified == nullptr) return absl::UnauthenticatedError("no certificate");
+  if (absl::Status trusted = certificate.verified->Recheck(); !trusted.ok()) return trusted;
+  return Identify(certificate.uris, BearerToken(authorization));
+}
+
 grpc::Status Access::Check(absl::string_view path, const ShownCertificate& certificate,
                            absl::string_view authorization) const {
   const absl::StatusOr<CallerView> caller = Identify(certificate, authorization);

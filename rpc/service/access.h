@@ -57,6 +57,10 @@ class Access {
   absl::StatusOr<CallerView> Identify(const ShownCertificate& certificate,
                                       absl::string_view authorization) const;
 
+  // The same, but it ignores the certificate's validity period. Never authorize a call with it.
+  absl::StatusOr<CallerView> IdentifyExpired(const ShownCertificate& certificate,
+                                             absl::string_view authorization) const;
+
   // The same of who comes by another way than gRPC. `token` may be empty.
   absl::StatusOr<CallerView> Identify(const std::vector<std::string>& certificate_uris,
                                       absl::string_view token) const;

@@ -52,8 +52,21 @@ grpc::Status Admission::Admit(CallContext& call) {
   ClientLimits& limits = absl::StartsWith(call.head().path(), "/grpc.") ? probe_limits_ : limits_;
   const ClientLimits::Decision decision = limits.Admit(client, call.place, cost);
   if (decision.answer == ClientLimits::Answer::kAdmitted) return grpc::Status::OK;
-  if (IsAgentMethod(call.head().path())) load_.ReportOverload(LoadMeter::Overload::kAgentLimit);
+  if (!IsAgentMethod(call.head().path())) return RefusedStatus(client, decision);
+  if (call.node.empty()) {
+    load_.ReportOverload(LoadMeter::Overload::kAgentLimit);
+  } else {
+    agents_.RecordRefusal(call.node, "it exceeds --client-calls or --client-calls-per-second");
+  }
   return RefusedStatus(client, decision);
+}
+
+void Admission::RecordDenial(const CallOrigin& origin, const RequestHead& head) {
+  if (access_ == nullptr || !IsAgentMethod(head.path())) return;
+  const absl::StatusOr<CallerView> caller =
+      access_->IdentifyExpired(origin.certificate, head.Find("authorization"));
+  if (caller.ok() && MayCall(caller->role, head.path()))
+    agents_.RecordRefusal(caller->node, "its certificate has expired or is not valid yet");
 }
 
 grpc::Status Admission::Recheck(const CallContext& call) const {

@@ -11,6 +11,7 @@
 #include "rpc/server/load_meter.h"
 #include "rpc/server/request_head.h"
 #include "rpc/service/access.h"
+#include "rpc/service/agent_table.h"
 
 namespace blixard::rpc {
 
@@ -40,8 +41,13 @@ class Admission {
   // the method alone decides.
   ConnectionClass Classify(const CallOrigin& origin, const RequestHead& head) const;
 
-  // What the replica's server has rejected before admission, and whether limits reject agents.
+  // What the replica's server has rejected before admission, and whether limits reject agents that
+  // have not proved which node they are.
   LoadMeter& load() { return load_; }
+  AgentTable& agents() { return agents_; }
+
+  // Call it when Access::Check has failed. An agent whose certificate has only expired is alive.
+  void RecordDenial(const CallOrigin& origin, const RequestHead& head);
 
  private:
   absl::StatusOr<CallerView> Authorize(const CallContext& call) const;
@@ -51,6 +57,7 @@ class Admission {
   ClientLimits
       probe_limits_;  // health and reflection, which must not lock out a host's other calls
   LoadMeter load_;
+  AgentTable agents_;
 };
 
 }  // namespace blixard::rpc

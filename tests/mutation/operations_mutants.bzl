@@ -159,8 +159,8 @@ OPERATIONS_MUTANTS = [
         "kG2FencesEarly",
         "a host is fenced after one lease",
         "leader:lifecycle_driver.cc",
-        "2 * length_;",
-        "(BUG ? 1 : 2) * length_;",
+        "wait = 2 * detector_.length();",
+        "wait = (BUG ? 1 : 2) * detector_.length();",
         test = _GUARANTEES,
     ),
     _mutant(

@@ -94,6 +94,11 @@ Result ReleaseRestoredRequests(Editor& editor) {
 // Leases that were measured in another term are ignored.
 Result Reconcile(Editor& editor) {
   const Body::Reconcile& reconcile = editor.command().reconcile();
+  if (reconcile.has_replicas()) {
+    stored::ClusterRecord cluster = editor.table().cluster();
+    *cluster.mutable_replicas() = reconcile.replicas();
+    editor.Put(cluster);
+  }
   for (const Body::Reconcile::Lease& lease : reconcile.leases()) {
     if (reconcile.term() != editor.controller_state().term.value || editor.IsFull()) break;
     lifecycle::UpdateLease(editor, lease);

@@ -5,6 +5,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "scheduler/replicated/format/feature_levels.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/node_failures.h"
 
@@ -23,101 +25,84 @@ std::chrono::milliseconds LeaseOf(const LifecycleTable& table) {
 
 absl::StatusOr<std::chrono::seconds> LifecycleDriver::Heartbeat(absl::string_view node,
                                                                 uint64_t incarnation, Time now,
-                                                                raft::ReplicaId relay) {
+                                                                raft::ReplicaId relay,
+                                                                int64_t certificate_expiry) {
   const std::lock_guard lock(mutex_);
-  return planner_.applied().Read([&](const ClusterState& state,
-                                     raft::LogIndex) -> absl::StatusOr<std::chrono::seconds> {
+  return planner_.applied().Read(
+      [&](const ClusterState& state, raft::LogIndex) -> absl::StatusOr<std::chrono::seconds> {
+        const NodeId id = state.ledger().fleet().Find(node);
+        if (id == kNoNode)
+          return absl::NotFoundError(absl::StrCat("node \"", node, "\" not found"));
+        if (absl::Status valid = lifecycle::CheckIncarnation(state.lifecycle(), id, incarnation);
+            !valid.ok())
+          return valid;
+        detector_.OnHeartbeat({id, incarnation}, relay, certificate_expiry, now);
+        return std::chrono::seconds(state.lifecycle().settings().lease_seconds());
+      });
+}
+
+void LifecycleDriver::OnRefusal(absl::string_view node, absl::string_view reason, Time now) {
+  reason = reason.substr(0, kMaxStatusMessageBytes);
+  const std::lock_guard lock(mutex_);
+  if (node.empty()) return detector_.OnAnonymousRefusal(reason, now);
+  planner_.applied().Read([&](const ClusterState& state, raft::LogIndex) {
     const NodeId id = state.ledger().fleet().Find(node);
-    if (id == kNoNode) return absl::NotFoundError(absl::StrCat("node \"", node, "\" not found"));
-    if (absl::Status valid = lifecycle::CheckIncarnation(state.lifecycle(), id, incarnation);
-        !valid.ok())
-      return valid;
-    leases_[id] = {.incarnation = incarnation, .renewed = now, .is_heard = true, .relay = relay};
-    return std::chrono::seconds(state.lifecycle().settings().lease_seconds());
+    if (id != kNoNode && HasAgent(state.lifecycle().node(id)))
+      detector_.OnRefusal({id, state.lifecycle().node(id).incarnation()}, reason, now);
   });
 }
 
 void LifecycleDriver::OnRelay(raft::ReplicaId relay, Time now) {
   const std::lock_guard lock(mutex_);
-  ExtendLeasesOfLostRelays(now);
-  relays_[relay] = now;
+  detector_.OnReport(relay, now);
 }
 
-// A lease that had run out while its relay still called says that the node itself has failed.
-void LifecycleDriver::ExtendLeasesOfLostRelays(Time now) {
-  std::erase_if(relays_, [&](const auto& entry) {
-    const auto& [relay, last_call] = entry;
-    if (now - last_call <= kRelayTimeout) return false;
-    for (auto& [node, lease] : leases_) {
-      if (lease.relay != relay) continue;
-      lease.relay = raft::kNoReplica;
-      if (last_call - lease.renewed <= length_) lease.granted_at = now;
-    }
-    return true;
-  });
-}
-
-void LifecycleDriver::ExtendLeases(Time now) {
+void LifecycleDriver::OnAnswers(absl::Span<const raft::ReplicaId> members) {
   const std::lock_guard lock(mutex_);
-  granted_at_ = std::max(granted_at_, now);
-  extended_at_ = now;
+  detector_.OnAnswers(members);
+}
+
+void LifecycleDriver::SetExpiring(Certificates certificates) {
+  const std::lock_guard lock(mutex_);
+  expiring_ = std::move(certificates);
 }
 
 absl::StatusOr<std::optional<LifecycleDriver::Time>> LifecycleDriver::FindLastHeartbeat(
     absl::string_view node) {
   const std::lock_guard lock(mutex_);
-  return planner_.applied().Read(
-      [&](const ClusterState& state, raft::LogIndex) -> absl::StatusOr<std::optional<Time>> {
-        const NodeId id = state.ledger().fleet().Find(node);
-        if (id == kNoNode)
-          return absl::NotFoundError(
-              absl::StrCat("node \"", node.substr(0, kMaxNameBytes), "\" not found"));
-        // Agents that were turned away need a heartbeat interval and a reconnect to be heard.
-        if (extended_at_ && last_poll_ - *extended_at_ < length_ / 2) {
-          return absl::AbortedError(
-              "a replica is overloaded or was a moment ago, so heartbeats may not be arriving");
-        }
-        const auto lease = leases_.find(id);
-        const bool is_heard = lease != leases_.end() && lease->second.is_heard &&
-                              lease->second.incarnation == state.lifecycle().node(id).incarnation();
-        return is_heard ? std::optional(lease->second.renewed) : std::nullopt;
-      });
+  return planner_.applied().Read([&](const ClusterState& state,
+                                     raft::LogIndex) -> absl::StatusOr<std::optional<Time>> {
+    const NodeId id = state.ledger().fleet().Find(node);
+    if (id == kNoNode)
+      return absl::NotFoundError(
+          absl::StrCat("node \"", node.substr(0, kMaxNameBytes), "\" not found"));
+    return detector_.FindLastHeartbeat({id, state.lifecycle().node(id).incarnation()}, last_poll_);
+  });
 }
 
-std::optional<std::string> LifecycleDriver::Poll(Time now) {
+std::optional<std::string> LifecycleDriver::Poll(Time now, int64_t unix_seconds) {
   const PlacementPlanner::ControllerStatus controllers = planner_.GetControllerStatus();
   const std::lock_guard lock(mutex_);
-  ExtendLeasesOfLostRelays(now);
-  stored::LifecycleRequest::Reconcile
-      reconcile;  // on the stack, so that an idle poll does not allocate
+  detector_.Tick(now);
+  Reconcile reconcile;  // on the stack, so that an idle poll does not allocate
   reconcile.set_term(controllers.term.value);
   planner_.applied().Read([&](const ClusterState& state, raft::LogIndex) {
     const std::chrono::milliseconds length = LeaseOf(state.lifecycle());
-    // Silence proves nothing if this replica was not listening, or if the nodes still send at the
-    // interval of a longer lease. Every node then gets a full lease.
-    if (controllers.term != term_ || now - last_poll_ > length / 2 || length != length_) {
-      granted_at_ = std::max(
-          granted_at_,
-          term_ == raft::Term{} || length >= length_ || leases_.empty() ? now : now + length_ / 2);
-    }
+    if (length != detector_.length()) next_scan_ = now;
+    if (controllers.term != term_ || now - last_poll_ > length / 2 || length != detector_.length())
+      detector_.GrantLeases(length, now);
     term_ = controllers.term;
     last_poll_ = now;
+    unix_seconds_ = unix_seconds;
     log_time_ = std::max(controllers.now, state.time());
     if (term_ != raft::Term{} && IsFencingPaused(state)) fencing_paused_at_ = now;
-    if (std::exchange(length_, length) == length && now < next_scan_) return;
-    if (term_ == raft::Term{}) return leases_.clear();
-    state.lifecycle().records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
-      if (HasAgent(record.node()) && IsSilent(record, now) != record.node().silent()) {
-        stored::LifecycleRequest::Reconcile::Lease& change = *reconcile.add_leases();
-        change.set_node(static_cast<uint32_t>(record.id()));
-        change.set_incarnation(record.node().incarnation());
-        change.set_silent(!record.node().silent());
-      }
-      return reconcile.leases_size() < kMaxLeasesPerRequest;
-    });
-    next_scan_ = reconcile.leases().empty() ? now + length / kScansPerLease : now;
+    if (term_ == raft::Term{}) return detector_.ForgetNodes();
+    if (now < next_scan_) return;
+    ScanLeases(state, now, reconcile);
+    if (state.level() >= kSafetyLevel) UpdateReplicaNotes(state, now, reconcile);
   });
-  if (!controllers.has_work && reconcile.leases().empty()) return std::nullopt;
+  if (!controllers.has_work && reconcile.leases().empty() && !reconcile.has_replicas())
+    return std::nullopt;
   stored::LifecycleRequest request;
   *request.mutable_reconcile() = std::move(reconcile);
   return request.SerializeAsString();
@@ -128,46 +113,106 @@ bool LifecycleDriver::IsFencingPaused(const ClusterState& state) const {
          HasMassFailure(state.ledger().fleet(), state.lifecycle(), log_time_.value);
 }
 
-// A granted lease keeps a node from becoming silent, but only a heartbeat ends its silence.
-bool LifecycleDriver::IsSilent(const stored::Record& node, Time now) {
-  Lease& lease = leases_[NodeId{static_cast<uint32_t>(node.id())}];
-  if (lease.incarnation != node.node().incarnation())
-    lease = {.incarnation = node.node().incarnation(), .renewed = now};
-  if (node.node().silent()) return !lease.is_heard || now - lease.renewed > length_;
-  return now - std::max({lease.renewed, lease.granted_at, granted_at_}) > length_;
+// Only a change of `silent` is urgent. The others are batched by the interval of the scans, since
+// an overload can mark a whole fleet.
+void LifecycleDriver::ScanLeases(const ClusterState& state, Time now, Reconcile& reconcile) {
+  next_scan_ = now + detector_.length() / kScansPerLease;
+  state.lifecycle().records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
+    const stored::NodeRecord& node = record.node();
+    if (!HasAgent(node)) return true;
+    const auto id = static_cast<uint32_t>(record.id());
+    FailureDetector::Verdict verdict = detector_.Evaluate(NodeId{id}, node, now);
+    if (state.level() < kSafetyLevel) verdict = {.is_silent = verdict.is_silent};
+    if (!node.silent()) fence_times_.erase(NodeId{id});
+    if (verdict.is_silent == node.silent() && verdict.is_unheard == node.unheard() &&
+        (verdict.refusal != nullptr) == node.has_refusal() &&
+        verdict.certificate_expiry == node.certificate_expiry())
+      return true;
+    Reconcile::Lease& change = *reconcile.add_leases();
+    change.set_node(id);
+    change.set_incarnation(node.incarnation());
+    change.set_silent(verdict.is_silent);
+    change.set_unheard(verdict.is_unheard);
+    if (verdict.refusal != nullptr)
+      *change.mutable_refusal() = ToStored(*verdict.refusal, node.refusal());
+    change.set_certificate_expiry(verdict.certificate_expiry);
+    const bool is_full = reconcile.leases_size() == kMaxLeasesPerRequest;
+    if (is_full || verdict.is_silent != node.silent()) next_scan_ = now;
+    return !is_full;
+  });
+}
+
+// A doubt that is brief and concerns no overdue node is not worth a problem.
+void LifecycleDriver::UpdateReplicaNotes(const ClusterState& state, Time now,
+                                         Reconcile& reconcile) const {
+  const LifecycleIndexes& index = state.lifecycle().index();
+  const stored::ReplicaNotes& previous = state.lifecycle().cluster().replicas();
+  const bool has_overdue = !index.silent.empty() || !index.unheard.empty() ||
+                           std::ranges::any_of(reconcile.leases(), &Reconcile::Lease::unheard);
+  stored::ReplicaNotes notes;
+  const FailureDetector::Doubt* const doubt = detector_.FindDoubt(now);
+  if (doubt != nullptr && index.agents > 0 &&
+      (has_overdue || previous.has_doubt() || doubt->last - doubt->since > detector_.length()))
+    *notes.mutable_doubt() = ToStored(*doubt, previous.doubt());
+  *notes.mutable_expiring() = expiring_ ? *expiring_ : previous.expiring();
+  if (notes.SerializeAsString() != previous.SerializeAsString())
+    *reconcile.mutable_replicas() = std::move(notes);
+}
+
+stored::Doubt LifecycleDriver::ToStored(const FailureDetector::Doubt& doubt,
+                                        const stored::Doubt& previous) const {
+  const auto age = std::chrono::duration_cast<std::chrono::seconds>(last_poll_ - doubt.since);
+  stored::Doubt record;
+  record.set_reason(doubt.reason);
+  record.set_since(previous.reason().empty() ? unix_seconds_ - age.count() : previous.since());
+  return record;
+}
+
+bool LifecycleDriver::MayFence(const ClusterState& state, Time now) const {
+  return term_ != raft::Term{} && now - last_poll_ <= detector_.length() / 2 &&
+         !IsFencingPaused(state);
+}
+
+bool LifecycleDriver::IsFenceDue(const ClusterState& state, NodeId node, Time now) {
+  const stored::NodeRecord& record = state.lifecycle().node(node);
+  if (StateOf(record) != NodeState::kSilent) return false;
+  Time& exempt_at = fence_times_[node].exempt_at;
+  if (record.fencing_paused() ||
+      IsEmptyInMaintenance(state.ledger().fleet(), state.lifecycle(), node))
+    exempt_at = now;
+  const FailureDetector::Duration wait = 2 * detector_.length();
+  return now - std::max(exempt_at, fencing_paused_at_) > wait &&
+         detector_.IsSilentFor({node, record.incarnation()}, wait, now);
+}
+
+bool LifecycleDriver::IsFenceDue(const FenceTarget& target, Time now) {
+  const std::lock_guard lock(mutex_);
+  return planner_.applied().Read([&](const ClusterState& state, raft::LogIndex) {
+    const NodeId node = state.ledger().fleet().Find(target.node);
+    return node != kNoNode && state.lifecycle().node(node).incarnation() == target.incarnation &&
+           MayFence(state, now) && IsFenceDue(state, node, now);
+  });
 }
 
 std::optional<LifecycleDriver::FenceTarget> LifecycleDriver::NextToFence(Time now) {
   const std::lock_guard lock(mutex_);
-  if (term_ == raft::Term{} || now - last_poll_ > length_ / 2) return std::nullopt;
   return planner_.applied().Read(
       [&](const ClusterState& state, raft::LogIndex) -> std::optional<FenceTarget> {
-        const LifecycleTable& table = state.lifecycle();
-        if (IsFencingPaused(state)) return std::nullopt;
+        if (!MayFence(state, now)) return std::nullopt;
         // The node that was tried longest ago goes first, so a failing command cannot starve the
         // others.
-        auto best = leases_.end();
-        for (const uint64_t id : table.index().silent) {
-          const auto found = leases_.find(NodeId{static_cast<uint32_t>(id)});
-          if (found == leases_.end()) continue;
-          const auto& [node, lease] = *found;
-          if (table.node(node).fencing_paused() ||
-              IsEmptyInMaintenance(state.ledger().fleet(), table, node)) {
-            found->second.exempt_at = now;
-            continue;
-          }
-          const bool is_due = lease.incarnation == table.node(node).incarnation() &&
-                              now >= lease.next_fence &&
-                              now - std::max({lease.renewed, lease.granted_at, lease.exempt_at,
-                                              granted_at_, fencing_paused_at_}) >
-                                  2 * length_;
-          if (is_due && (best == leases_.end() || lease.next_fence < best->second.next_fence))
-            best = found;
+        NodeId best = kNoNode;
+        for (const uint64_t id : state.lifecycle().index().silent) {
+          const NodeId node{static_cast<uint32_t>(id)};
+          const Time next_fence = fence_times_[node].next_fence;
+          const bool is_due = IsFenceDue(state, node, now) && now >= next_fence;
+          if (is_due && (best == kNoNode || next_fence < fence_times_[best].next_fence))
+            best = node;
         }
-        if (best == leases_.end()) return std::nullopt;
-        best->second.next_fence = now + length_;
-        return FenceTarget{.node = std::string(state.ledger().fleet().name(best->first)),
-                           .incarnation = best->second.incarnation};
+        if (best == kNoNode) return std::nullopt;
+        fence_times_[best].next_fence = now + detector_.length();
+        return FenceTarget{.node = std::string(state.ledger().fleet().name(best)),
+                           .incarnation = state.lifecycle().node(best).incarnation()};
       });
 }
 

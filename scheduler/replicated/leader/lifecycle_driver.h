@@ -1,4 +1,4 @@
-// Tracks the nodes' leases in the leader's memory, and says when the controllers have work.
+// Turns the failure detector's verdicts into proposals, and says when the controllers have work.
 //
 // It has no thread or clock. Its owner calls Poll about ten times a second on every replica, and
 // proposes the result. An idle cluster proposes nothing.
@@ -7,7 +7,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -15,6 +14,8 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "scheduler/replicated/leader/failure_detector.h"
 #include "scheduler/replicated/leader/placement_planner.h"
 
 namespace blixard::scheduler {
@@ -30,26 +31,29 @@ class LifecycleDriver {
   // Renews a lease and returns its length. Only for the leader. Never waits for the planner.
   // Errors: kNotFound; kFailedPrecondition as lifecycle::CheckIncarnation.
   // `relay` is the replica that received it, if another; call OnRelay first.
+  // `certificate_expiry` is as in NodeRecord.
   absl::StatusOr<std::chrono::seconds> Heartbeat(absl::string_view node, uint64_t incarnation,
-                                                 Time now,
-                                                 raft::ReplicaId relay = raft::kNoReplica);
+                                                 Time now, raft::ReplicaId relay = raft::kNoReplica,
+                                                 int64_t certificate_expiry = 0);
 
-  // A replica that relays heartbeats has called. Once it has not for kRelayTimeout, the nodes that
-  // it served get a full lease, in which their agents can find another replica.
-  static constexpr std::chrono::milliseconds kRelayTimeout{1500};
+  // A replica has refused the agent of `node`, or if that is empty, possibly any agent.
+  void OnRefusal(absl::string_view node, absl::string_view reason, Time now);
+
+  // As OnReport and OnAnswers of FailureDetector.
   void OnRelay(raft::ReplicaId relay, Time now);
+  void OnAnswers(absl::Span<const raft::ReplicaId> members);
 
-  // Gives every node a full lease from `now`, because heartbeats may not have reached this replica.
-  // A silent node stays silent, but is not fenced for two more leases.
-  void ExtendLeases(Time now);
+  // The replicas' certificates that expire soon. Until the first call, the stored list stays.
+  using Certificates = google::protobuf::RepeatedPtrField<stored::ReplicaNotes::Certificate>;
+  void SetExpiring(Certificates certificates);
 
   // When the node's current agent last sent one to this leader, if ever. Errors: kNotFound;
-  // kAborted for half a lease after ExtendLeases.
+  // kAborted if one is due and may have been refused.
   absl::StatusOr<std::optional<Time>> FindLastHeartbeat(absl::string_view node);
 
   // Returns the body of a RequestOp::kLifecycle to propose, if there is work. Call it again only
-  // after that proposal has ended. May wait for the planner.
-  std::optional<std::string> Poll(Time now);
+  // after that proposal has ended. May wait for the planner. `unix_seconds` only dates problems.
+  std::optional<std::string> Poll(Time now, int64_t unix_seconds = 0);
 
   // Returns a node on which to run the fence command: one that has been silent for two leases, and
   // in that time was not empty in maintenance, without a pause or a mass failure. The same node is
@@ -59,35 +63,36 @@ class LifecycleDriver {
     uint64_t incarnation = 0;
   };
   std::optional<FenceTarget> NextToFence(Time now);
+  // Whether that still holds. Ask right before the command starts, after anything that can block.
+  bool IsFenceDue(const FenceTarget& target, Time now);
 
  private:
-  struct Lease {
-    uint64_t incarnation = 0;
-    Time renewed{};
-    bool is_heard = false;  // false: granted without a heartbeat
-    raft::ReplicaId relay = raft::kNoReplica;
-    Time granted_at{};  // when that replica was lost
+  using Reconcile = stored::LifecycleRequest::Reconcile;
+
+  struct FenceTimes {
     Time next_fence{};
     Time exempt_at{};  // when it was last seen paused, or empty in maintenance
   };
 
   bool IsFencingPaused(const ClusterState& state) const;
-  void ExtendLeasesOfLostRelays(Time now);
-  bool IsSilent(const stored::Record& node, Time now);
+  bool MayFence(const ClusterState& state, Time now) const;
+  bool IsFenceDue(const ClusterState& state, NodeId node, Time now);
+  void ScanLeases(const ClusterState& state, Time now, Reconcile& reconcile);
+  void UpdateReplicaNotes(const ClusterState& state, Time now, Reconcile& reconcile) const;
+  stored::Doubt ToStored(const FailureDetector::Doubt& doubt, const stored::Doubt& previous) const;
 
   const PlacementPlanner& planner_;
   std::mutex mutex_;
   // Guarded by mutex_.
   raft::Term term_;
-  std::chrono::milliseconds length_{0};
-  Time granted_at_;         // every lease runs from here at the earliest
+  FailureDetector detector_;
   Time fencing_paused_at_;  // when a pause or a mass failure was last seen
   raft::LogTime log_time_;  // as of the last poll
   Time last_poll_;
   Time next_scan_;
-  std::optional<Time> extended_at_;
-  absl::flat_hash_map<NodeId, Lease> leases_;
-  std::map<raft::ReplicaId, Time> relays_;  // when each last called
+  int64_t unix_seconds_ = 0;                             // as of the last poll
+  absl::flat_hash_map<NodeId, FenceTimes> fence_times_;  // of silent nodes
+  std::optional<Certificates> expiring_;
 };
 
 }  // namespace blixard::scheduler

@@ -84,6 +84,7 @@ struct Indexer {
     if (StateOf(node) == NodeState::kUnhealthy) List(index.unhealthy);
     if (HasAgent(node) && !node.fenced()) index.agents += sign;
     if (node.silent() && !node.fenced()) List(index.silent);
+    if (node.unheard() && !node.fenced()) List(index.unheard);
     if (node.fenced()) List(index.fenced);
     if (node.awaits_report()) List(index.awaiting_report);
     for (const uint64_t vm : node.unknown_vms()) List(index.nodes_by_unknown_vm, vm);

@@ -35,7 +35,8 @@ struct LifecycleIndexes {
 
   // Nodes.
   int64_t agents = 0;
-  std::set<uint64_t> silent{};  // and not fenced
+  std::set<uint64_t> silent{};   // and not fenced
+  std::set<uint64_t> unheard{};  // and not fenced
   std::set<uint64_t> fenced{};
   std::set<uint64_t> awaiting_report{};
   std::set<uint64_t> unhealthy{};
@@ -196,14 +197,19 @@ inline stored::VmState ObservedState(const stored::VmRecord& vm) {
 }
 
 // The values are those of NodeStatus.State in the API.
-enum class NodeState : uint8_t { kReady, kSilent, kFenced, kAwaitingReport, kUnhealthy };
+enum class NodeState : uint8_t { kReady, kSilent, kFenced, kAwaitingReport, kUnhealthy, kUnheard };
 inline NodeState StateOf(const stored::NodeRecord& node) {
   if (node.fenced()) return NodeState::kFenced;
   if (node.silent()) return NodeState::kSilent;
+  if (node.unheard()) return NodeState::kUnheard;
   if (!node.problem().empty()) return NodeState::kUnhealthy;
   return node.awaits_report() ? NodeState::kAwaitingReport : NodeState::kReady;
 }
-inline bool IsUnavailable(const stored::NodeRecord& node) { return node.silent() || node.fenced(); }
+// No heartbeat has arrived for a lease. Only `silent` permits a fence or a restart elsewhere.
+inline bool IsOverdue(const stored::NodeRecord& node) { return node.silent() || node.unheard(); }
+inline bool IsUnavailable(const stored::NodeRecord& node) {
+  return IsOverdue(node) || node.fenced();
+}
 // Whether its agent, if any, can carry out orders now.
 inline bool IsHealthy(const stored::NodeRecord& node) {
   return !IsUnavailable(node) && node.problem().empty();

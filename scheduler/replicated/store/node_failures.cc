@@ -24,11 +24,13 @@ bool HasMassFailure(const Fleet& fleet, const LifecycleTable& table, uint64_t no
   const LifecycleIndexes& index = table.index();
   int64_t nodes = index.agents;
   int64_t failed = 0;
-  for (const uint64_t id : index.silent) {
-    if (IsEmptyInMaintenance(fleet, table, NodeId{static_cast<uint32_t>(id)})) {
-      --nodes;
-    } else {
-      ++failed;
+  for (const auto* overdue : {&index.silent, &index.unheard}) {
+    for (const uint64_t id : *overdue) {
+      if (IsEmptyInMaintenance(fleet, table, NodeId{static_cast<uint32_t>(id)})) {
+        --nodes;
+      } else {
+        ++failed;
+      }
     }
   }
   if (failed == 0) return false;

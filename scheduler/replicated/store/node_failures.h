@@ -21,8 +21,8 @@ inline bool IsForGuest(const stored::Hold& hold) {
 // then be handed over or powered off, and its silence is no failure.
 bool IsEmptyInMaintenance(const Fleet& fleet, const LifecycleTable& table, NodeId node);
 
-// So many nodes are silent, or were recently fenced, that the fault is more likely in the network,
-// the agent or the control plane. `now` is log time. O(silent and fenced nodes).
+// So many nodes are silent, unheard or recently fenced, that the fault is more likely in the
+// network, the agent or the control plane. `now` is log time. O(such nodes).
 bool HasMassFailure(const Fleet& fleet, const LifecycleTable& table, uint64_t now);
 
 // Of an applied or a planned state.

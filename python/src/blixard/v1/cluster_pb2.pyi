@@ -41,6 +41,12 @@ class ErrorStatus(_message.Message):
     message: str
     def __init__(self, *, code: _Optional[int] = ..., message: _Optional[str] = ..., details: _Optional[_Iterable[_Union[ErrorDetail, _Mapping]]] = ...) -> None: ...
 
+class ExpiringCertificate(_message.Message):
+    __slots__ = ["expiry", "name"]
+    expiry: int
+    name: str
+    def __init__(self, *, name: _Optional[str] = ..., expiry: _Optional[int] = ...) -> None: ...
+
 class GetStatusRequest(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
@@ -111,13 +117,14 @@ class ReplicaCounters(_message.Message):
     def __init__(self, *, proposals: _Optional[int] = ..., proposals_refused: _Optional[int] = ..., entries_proposed: _Optional[int] = ..., entries_applied: _Optional[int] = ..., wal_syncs: _Optional[int] = ..., wal_bytes: _Optional[int] = ..., elections: _Optional[int] = ..., reads_refused: _Optional[int] = ..., messages_dropped_queue_full: _Optional[int] = ..., messages_dropped_no_memory: _Optional[int] = ..., messages_dropped_link_full: _Optional[int] = ..., messages_dropped_no_address: _Optional[int] = ..., snapshots_taken: _Optional[int] = ..., snapshots_failed: _Optional[int] = ..., snapshots_sent: _Optional[int] = ..., snapshots_not_sent: _Optional[int] = ..., snapshots_received: _Optional[int] = ...) -> None: ...
 
 class ReplicaStatus(_message.Message):
-    __slots__ = ["applied_index", "checkpoints", "cluster_id", "commit_index", "counters", "disk", "failure", "first_index", "group_identity", "is_open", "last_index", "latencies", "leader_address", "leader_id", "level_holders", "lost_data", "members", "nodes", "overload", "peer_errors", "peers", "pools", "raft_level", "replica_id", "role", "snapshot_index", "stall", "state_digest", "state_index", "state_machine_level", "term", "vms"]
+    __slots__ = ["applied_index", "checkpoints", "cluster_id", "commit_index", "counters", "disk", "expiring_certificates", "failure", "first_index", "group_identity", "is_open", "last_index", "latencies", "leader_address", "leader_id", "level_holders", "lost_data", "members", "nodes", "overload", "peer_errors", "peers", "pools", "raft_level", "replica_id", "role", "snapshot_index", "stall", "state_digest", "state_index", "state_machine_level", "term", "vms"]
     applied_index: int
     checkpoints: _containers.RepeatedCompositeFieldContainer[StateCheckpoint]
     cluster_id: int
     commit_index: int
     counters: ReplicaCounters
     disk: DiskStatus
+    expiring_certificates: _containers.RepeatedCompositeFieldContainer[ExpiringCertificate]
     failure: str
     first_index: int
     group_identity: int
@@ -144,7 +151,7 @@ class ReplicaStatus(_message.Message):
     state_machine_level: int
     term: int
     vms: int
-    def __init__(self, *, cluster_id: _Optional[int] = ..., replica_id: _Optional[int] = ..., role: _Optional[_Union[Role, str]] = ..., term: _Optional[int] = ..., leader_id: _Optional[int] = ..., leader_address: _Optional[str] = ..., last_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., applied_index: _Optional[int] = ..., state_digest: _Optional[str] = ..., state_index: _Optional[int] = ..., nodes: _Optional[int] = ..., vms: _Optional[int] = ..., counters: _Optional[_Union[ReplicaCounters, _Mapping]] = ..., peers: _Optional[_Iterable[_Union[PeerProgress, _Mapping]]] = ..., pools: _Optional[_Iterable[_Union[PoolStatus, _Mapping]]] = ..., first_index: _Optional[int] = ..., snapshot_index: _Optional[int] = ..., members: _Optional[_Union[MemberIds, _Mapping]] = ..., lost_data: bool = ..., failure: _Optional[str] = ..., disk: _Optional[_Union[DiskStatus, _Mapping]] = ..., latencies: _Optional[_Iterable[_Union[StageLatency, _Mapping]]] = ..., checkpoints: _Optional[_Iterable[_Union[StateCheckpoint, _Mapping]]] = ..., group_identity: _Optional[int] = ..., raft_level: _Optional[int] = ..., state_machine_level: _Optional[int] = ..., is_open: bool = ..., overload: _Optional[str] = ..., stall: _Optional[str] = ..., peer_errors: _Optional[_Iterable[_Union[PeerError, _Mapping]]] = ..., level_holders: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, cluster_id: _Optional[int] = ..., replica_id: _Optional[int] = ..., role: _Optional[_Union[Role, str]] = ..., term: _Optional[int] = ..., leader_id: _Optional[int] = ..., leader_address: _Optional[str] = ..., last_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., applied_index: _Optional[int] = ..., state_digest: _Optional[str] = ..., state_index: _Optional[int] = ..., nodes: _Optional[int] = ..., vms: _Optional[int] = ..., counters: _Optional[_Union[ReplicaCounters, _Mapping]] = ..., peers: _Optional[_Iterable[_Union[PeerProgress, _Mapping]]] = ..., pools: _Optional[_Iterable[_Union[PoolStatus, _Mapping]]] = ..., first_index: _Optional[int] = ..., snapshot_index: _Optional[int] = ..., members: _Optional[_Union[MemberIds, _Mapping]] = ..., lost_data: bool = ..., failure: _Optional[str] = ..., disk: _Optional[_Union[DiskStatus, _Mapping]] = ..., latencies: _Optional[_Iterable[_Union[StageLatency, _Mapping]]] = ..., checkpoints: _Optional[_Iterable[_Union[StateCheckpoint, _Mapping]]] = ..., group_identity: _Optional[int] = ..., raft_level: _Optional[int] = ..., state_machine_level: _Optional[int] = ..., is_open: bool = ..., expiring_certificates: _Optional[_Iterable[_Union[ExpiringCertificate, _Mapping]]] = ..., overload: _Optional[str] = ..., stall: _Optional[str] = ..., peer_errors: _Optional[_Iterable[_Union[PeerError, _Mapping]]] = ..., level_holders: _Optional[str] = ...) -> None: ...
 
 class RetryInfo(_message.Message):
     __slots__ = ["retry_delay"]

@@ -619,8 +619,10 @@ class Problem(_message.Message):
         def __init__(self, *, tenant: _Optional[str] = ..., name: _Optional[str] = ..., message: _Optional[str] = ...) -> None: ...
     BLOCKED_OPERATION: Problem.Kind
     BLOCKED_VM: Problem.Kind
+    DETECTION_PAUSED: Problem.Kind
     DUPLICATED_VM: Problem.Kind
     EXHAUSTED_RESERVE: Problem.Kind
+    EXPIRING_CERTIFICATE: Problem.Kind
     FAILED_VM: Problem.Kind
     FENCED_NODE: Problem.Kind
     FENCE_AWAITS_QUORUM: Problem.Kind
@@ -629,8 +631,10 @@ class Problem(_message.Message):
     OVERFULL_NODE: Problem.Kind
     OVERFULL_POOL: Problem.Kind
     PAUSED_VM: Problem.Kind
+    REFUSED_NODE: Problem.Kind
     SILENT_NODE: Problem.Kind
     UNHEALTHY_NODE: Problem.Kind
+    UNHEARD_NODE: Problem.Kind
     UNKNOWN_GUESTS: Problem.Kind
     UNREPORTED_NODE: Problem.Kind
     VIOLATED_GROUP: Problem.Kind

@@ -549,6 +549,7 @@ class NodeStatus(_message.Message):
     READY: NodeStatus.State
     SILENT: NodeStatus.State
     UNHEALTHY: NodeStatus.State
+    UNHEARD: NodeStatus.State
     cpu_features: _containers.RepeatedScalarFieldContainer[str]
     holds: int
     host: HostStatus

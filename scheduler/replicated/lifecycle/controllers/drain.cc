@@ -31,7 +31,7 @@ std::optional<Blocker> FindOtherGuest(const Editor& editor, NodeId node) {
                    .reason = hold.kind() == stored::Hold::MIGRATION
                                  ? "waiting for its migration to this node to end"
                                  : "waiting for the node to report that the guest has stopped",
-                   .is_blocked = record.silent()};
+                   .is_blocked = IsOverdue(record)};
   }
   if (record.awaits_report())
     return Blocker{.reason = "the node has not reported since the restore"};

@@ -217,9 +217,10 @@ Blocker DescribeWait(const Editor& editor, const PlacedVmRecord& guest) {
     return WaitingFor(guest.record, "the owner to confirm or abort the migration to ",
                       editor.Describe(TargetOf(guest)));
   }
-  if (node.silent()) {
+  if (IsOverdue(node)) {
     return BlockedBy(guest.record, editor.Describe(end),
-                     " is silent; the migration's outcome needs its report or a fence");
+                     node.silent() ? " is silent" : " is unheard",
+                     "; the migration's outcome needs its report or a fence");
   }
   if (!node.problem().empty()) {
     return BlockedBy(guest.record, "the migration's outcome needs a report or a fence of ",
@@ -295,17 +296,18 @@ size_t CountMigrations(const Editor& editor, uint64_t operation) {
   return IdsOf(editor.index().migrations_by_operation, operation).size();
 }
 
-// A migration that only awaits the report of a silent node transfers nothing any more.
+// A migration that only awaits the report of an overdue node transfers nothing any more.
 bool HasClusterSlot(const Editor& editor) {
   const LifecycleTable& table = editor.table();
   const IdIndex<NodeId>& transfers = editor.index().transfers_by_node;
   const size_t limit = table.settings().migrations_per_cluster();
   size_t used = transfers.size() / 2;
-  if (used < limit || editor.index().silent.empty()) return used < limit;
+  if (used < limit || (editor.index().silent.empty() && editor.index().unheard.empty()))
+    return used < limit;
   for (const auto& [node, vm] : transfers) {
     const Migration& migration = table.vm(vm).migration();
     const bool is_target = node == NodeId{migration.target()};
-    used -= table.node(node).silent() &&
+    used -= IsOverdue(table.node(node)) &&
             migration.phase() == (is_target ? Migration::SETTLE_TARGET : Migration::SETTLE_SOURCE);
   }
   return used < limit;
@@ -314,6 +316,9 @@ bool HasClusterSlot(const Editor& editor) {
 std::optional<Blocker> CheckSource(const Editor& editor, const PlacedVmRecord& guest) {
   const LifecycleTable& table = editor.table();
   const stored::VmRecord& record = guest.record;
+  if (table.node(guest.vm.node).unheard())
+    return BlockedBy(record, editor.Describe(guest.vm.node),
+                     " is unheard; see blixardctl cluster problems");
   if (table.node(guest.vm.node).silent()) {
     return BlockedBy(record, editor.Describe(guest.vm.node),
                      " is silent; fence it to restart its VMs elsewhere");

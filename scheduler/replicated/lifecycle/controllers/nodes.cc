@@ -73,6 +73,8 @@ Result Join(Editor& editor, NodeId node, absl::string_view migration_address) {
   record.set_migration_address(std::string(migration_address));
   record.clear_report_sequence();
   record.clear_silent();
+  record.clear_unheard();
+  record.clear_refusal();
   ReportHost(editor, node, record);
   editor.Put(node, record);
   return {.id = record.incarnation()};
@@ -190,12 +192,17 @@ void UpdateLease(Editor& editor, const stored::LifecycleRequest::Reconcile::Leas
   const NodeId node{lease.node()};
   stored::NodeRecord record = editor.table().node(node);
   if (!HasAgent(record) || record.incarnation() != lease.incarnation()) return;
+  const bool becomes_silent = lease.silent() && !record.silent();
   record.set_silent(lease.silent());
+  record.set_unheard(lease.unheard());
+  record.clear_refusal();
+  if (lease.has_refusal()) *record.mutable_refusal() = lease.refusal();
+  record.set_certificate_expiry(lease.certificate_expiry());
   editor.Put(node, record);
   const auto accepts_risk = [](const PlacedVmRecord& guest) {
     return guest.record.options().restart_without_fence();
   };
-  if (lease.silent() && !record.fenced() && !record.in_maintenance() &&
+  if (becomes_silent && !record.fenced() && !record.in_maintenance() &&
       std::ranges::any_of(editor.VmsOn(node), accepts_risk))
     StartRecovery(editor, node);
 }

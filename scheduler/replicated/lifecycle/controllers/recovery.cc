@@ -73,10 +73,11 @@ std::optional<Blocker> CheckPaused(const Editor& editor, NodeId id) {
     return std::nullopt;
   editor.agenda().WaitFor(kAnyNodeTopic);
   editor.agenda().WaitUntil(NextWindow(editor));  // fences stop being recent
-  return Blocker{.reason = absl::StrCat("recovery is paused because more than ",
-                                        editor.table().settings().mass_failure_percent(),
-                                        " % of the nodes are silent or were recently fenced; fence "
-                                        "the node by hand to continue")};
+  return Blocker{.reason =
+                     absl::StrCat("recovery is paused because more than ",
+                                  editor.table().settings().mass_failure_percent(),
+                                  " % of the nodes are silent, unheard or recently fenced; fence "
+                                  "the node by hand to continue")};
 }
 
 bool MayRestartElsewhere(const Editor& editor, const PlacedVmRecord& guest) {

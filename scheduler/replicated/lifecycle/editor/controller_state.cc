@@ -16,8 +16,8 @@ namespace {
 constexpr uint64_t kAgentStartSeconds = 10;
 
 auto AvailabilityOf(const stored::NodeRecord& node) {
-  return std::tuple(node.incarnation(), node.silent(), node.fenced(), node.fenced_automatically(),
-                    node.fenced_incarnation(), node.problem());
+  return std::tuple(node.incarnation(), node.silent(), node.unheard(), node.fenced(),
+                    node.fenced_automatically(), node.fenced_incarnation(), node.problem());
 }
 
 Tier TierOf(stored::Operation::Kind kind) {
@@ -85,7 +85,7 @@ void ControllerState::OnNodeRecordChange(NodeId node, const stored::NodeRecord& 
   if (has_other_guests) agenda.Notify(kUnknownGuestTopic);
   if (!has_other_guests && AvailabilityOf(before) == AvailabilityOf(after)) return;
   OnNodeChange(node);
-  if (after.silent()) agenda.Offer(kClusterSlotTopic);
+  if (IsOverdue(after)) agenda.Offer(kClusterSlotTopic);
   if (after.fenced()) agenda.Wake({.tier = Tier::kFence, .id = static_cast<uint32_t>(node)});
 }
 

@@ -94,6 +94,8 @@ std::string ExplainState(const ClusterState& state, uint64_t id, const stored::V
   }
   if (table.index().silent.contains(vm.node()))
     return "its node is silent, so this state may be outdated";
+  if (table.index().unheard.contains(vm.node()))
+    return "its node is unheard, so this state may be outdated";
   if (IsBlocked(vm)) return ExplainBlock(vm);
   const NodeId node{vm.node()};
   if (const std::string why = FindObstacle(table, node, NeedsToStart(vm)); !why.empty())

@@ -49,7 +49,8 @@ Disruptions CountDisruptions(const Editor& editor, absl::string_view name) {
   // A trial may have released the VMs of failed nodes from the ledger, so the records name those
   // nodes. Later failures invalidate their nodes themselves.
   if (counts.groups.empty()) {
-    for (const auto* failed : {&editor.index().silent, &editor.index().fenced}) {
+    for (const auto* failed :
+         {&editor.index().silent, &editor.index().unheard, &editor.index().fenced}) {
       for (const uint64_t node : *failed)
         counts.stale.Add(Fleet::RowOf(NodeId{static_cast<uint32_t>(node)}));
     }

@@ -1,0 +1,153 @@
+#include "scheduler/replicated/leader/failure_detector.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+
+namespace blixard::scheduler {
+
+void FailureDetector::GrantLeases(Duration length, Time now) {
+  const Duration delay = length < length_ && !leases_.empty() ? length_ / 2 : Duration::zero();
+  granted_ = {.real = std::max(granted_.real, now + delay),
+              .listening = std::max(granted_.listening, StartAt(now).listening + delay)};
+  length_ = length;
+}
+
+void FailureDetector::ForgetNodes() {
+  leases_.clear();
+  unreported_answers_.clear();
+}
+
+void FailureDetector::OnHeartbeat(const Agent& agent, raft::ReplicaId relay,
+                                  int64_t certificate_expiry, Time now) {
+  leases_[agent.node] = {.incarnation = agent.incarnation,
+                         .start = StartAt(now),
+                         .heard_at = now,
+                         .relay = relay,
+                         .certificate_expiry = certificate_expiry};
+}
+
+void FailureDetector::OnRefusal(const Agent& agent, absl::string_view reason, Time now) {
+  Lease& lease = LeaseOf(agent, now);
+  lease.start.listening = StartAt(now).listening;
+  // It is listed for as long as it keeps a fence from being due.
+  if (!lease.refusal || now - lease.refusal->last > 2 * length_)
+    lease.refusal = {.reason = std::string(reason), .since = now};
+  lease.refusal->last = now;
+}
+
+void FailureDetector::OnAnonymousRefusal(absl::string_view reason, Time now) {
+  Renew(anonymous_refusal_, reason, now);
+  Pause(reason, now);
+}
+
+void FailureDetector::OnReport(raft::ReplicaId replica, Time now) {
+  ExtendLeasesOfLostRelays(now);
+  reports_[replica] = now;
+  unreported_answers_.erase(replica);
+}
+
+void FailureDetector::OnAnswers(absl::Span<const raft::ReplicaId> members) {
+  std::map<raft::ReplicaId, int> answers;
+  for (const raft::ReplicaId member : members) answers[member] = unreported_answers_[member] + 1;
+  unreported_answers_ = std::move(answers);
+}
+
+void FailureDetector::Tick(Time now) {
+  ExtendLeasesOfLostRelays(now);
+  for (const auto& [member, answers] : unreported_answers_) {
+    if (answers < 2) continue;
+    Pause(absl::StrCat("replica ", static_cast<uint64_t>(member),
+                       " answers, but does not report on its agents"),
+          now);
+  }
+}
+
+// A granted lease keeps a node from being marked, but only a heartbeat removes a mark.
+FailureDetector::Verdict FailureDetector::Evaluate(NodeId node, const stored::NodeRecord& record,
+                                                   Time now) {
+  const Agent agent = {node, record.incarnation()};
+  const Lease& lease = LeaseOf(agent, now);
+  Verdict verdict = {.certificate_expiry =
+                         lease.heard_at ? lease.certificate_expiry : record.certificate_expiry()};
+  const bool is_heard = lease.heard_at && now - *lease.heard_at <= length_;
+  const bool is_granted = now - std::max(lease.start.real, granted_.real) <= length_;
+  if (is_heard || (is_granted && !IsOverdue(record))) return verdict;
+  verdict.is_silent = record.silent() || IsSilentFor(agent, length_, now);
+  verdict.is_unheard = !verdict.is_silent;
+  if (lease.refusal && now - lease.refusal->last <= 2 * length_) verdict.refusal = &*lease.refusal;
+  return verdict;
+}
+
+bool FailureDetector::IsSilentFor(const Agent& agent, Duration time, Time now) const {
+  const Lease* const lease = FindLease(agent);
+  if (lease == nullptr || Holds(doubt_, now)) return false;
+  return StartAt(now).listening - std::max(lease->start.listening, granted_.listening) > time;
+}
+
+absl::StatusOr<std::optional<FailureDetector::Time>> FailureDetector::FindLastHeartbeat(
+    const Agent& agent, Time now) const {
+  const Lease* const lease = FindLease(agent);
+  const std::optional<Time> heard_at = lease != nullptr ? lease->heard_at : std::nullopt;
+  if (heard_at && now - *heard_at < length_ / 4) return heard_at;
+  if (lease != nullptr && Holds(lease->refusal, now))
+    return absl::AbortedError("its agent is running, but " + lease->refusal->reason);
+  if (Holds(anonymous_refusal_, now))
+    return absl::AbortedError(anonymous_refusal_->reason + ", so heartbeats may not be arriving");
+  return heard_at;
+}
+
+FailureDetector::Start FailureDetector::StartAt(Time now) const {
+  return {.real = now, .listening = std::max(now, paused_until_) - paused_};
+}
+
+FailureDetector::Lease& FailureDetector::LeaseOf(const Agent& agent, Time now) {
+  Lease& lease = leases_[agent.node];
+  if (lease.incarnation != agent.incarnation)
+    lease = {.incarnation = agent.incarnation, .start = StartAt(now)};
+  return lease;
+}
+
+const FailureDetector::Lease* FailureDetector::FindLease(const Agent& agent) const {
+  const auto found = leases_.find(agent.node);
+  return found != leases_.end() && found->second.incarnation == agent.incarnation ? &found->second
+                                                                                  : nullptr;
+}
+
+// An agent that was refused needs a heartbeat interval and a reconnect to be heard.
+bool FailureDetector::Holds(const std::optional<Doubt>& doubt, Time now) const {
+  return doubt && now - doubt->last <= length_ / 2;
+}
+
+void FailureDetector::Renew(std::optional<Doubt>& doubt, absl::string_view reason, Time now) const {
+  if (!Holds(doubt, now)) doubt = {.reason = std::string(reason), .since = now};
+  doubt->last = now;
+}
+
+void FailureDetector::Pause(absl::string_view reason, Time now) {
+  Renew(doubt_, reason, now);
+  // Each change of the reason costs a log entry, so concurrent reasons must not alternate.
+  if (now - reason_seen_at_ > length_ / 2) doubt_->reason = std::string(reason);
+  if (doubt_->reason == reason) reason_seen_at_ = now;
+  const Time until = std::max(paused_until_, now + kReportTimeout);
+  paused_ += until - std::max(paused_until_, now);
+  paused_until_ = until;
+}
+
+// A lease that had run out while its relay still reported says that the node itself has failed.
+void FailureDetector::ExtendLeasesOfLostRelays(Time now) {
+  std::erase_if(reports_, [&](const auto& entry) {
+    const auto& [relay, reported_at] = entry;
+    if (now - reported_at <= kReportTimeout) return false;
+    for (auto& [node, lease] : leases_) {
+      if (lease.relay != relay) continue;
+      lease.relay = raft::kNoReplica;
+      if (reported_at - lease.start.real <= length_) lease.start = StartAt(now);
+    }
+    return true;
+  });
+}
+
+}  // namespace blixard::scheduler
