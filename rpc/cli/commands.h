@@ -13,6 +13,7 @@ void AddBackupCommand(CLI::App& app, CommandContext& context);
 void AddClusterCommand(CLI::App& app, CommandContext& context);
 void AddContextCommand(CLI::App& app, CommandContext& context);
 void AddCpuFeatures(CLI::App& app, CommandContext& context);
+void AddEventsCommand(CLI::App& app, CommandContext& context);
 void AddGroupCommand(CLI::App& app, CommandContext& context);
 void AddLoadCommands(CLI::App& app, CommandContext& context);
 void AddMaintenanceCommand(CLI::App& app, CommandContext& context);

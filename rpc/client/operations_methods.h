@@ -42,6 +42,7 @@
 #define BLIXARD_OPERATION_READS(row) \
   row(GetOperation, true)            \
   row(ListOperations, true)          \
+  row(ListEvents, true)              \
   row(ListPendingVms, true)          \
   row(ListSteps, false)              \
   row(GetSettings, false)            \

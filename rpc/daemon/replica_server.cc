@@ -14,6 +14,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/node_status.h"
 #include "raft/runtime/replica.h"
@@ -78,7 +79,8 @@ scheduler::PlannerOptions PlannerOptionsOf(const EmbeddedServiceOptions& options
           .time_limit = absl::ToChronoNanoseconds(absl::Seconds(options.stall_timeout_s) / 5),
           .scheduler = {.cache_bytes = options.scheduler_cache_bytes},
           .plugins = options.plugins,
-          .transitions = {.aborts = false}};
+          .transitions = {.aborts = false},
+          .unix_ms = [] { return absl::ToUnixMillis(absl::Now()); }};
 }
 
 absl::Status MakeDataDirectory(const std::string& path) {
@@ -240,7 +242,7 @@ struct ReplicaServer::Parts {
     if (options.http.empty()) return;
     const bool relies_on_loopback =
         options.tls.mode == TlsMode::kOff && IsOnLoopbackOnly(options.http);
-    site.emplace(state_machine,
+    site.emplace(state_machine, lifecycle->problems(),
                  dashboard::DashboardOptions{.replica = options.id,
                                              .rejects_host_names = relies_on_loopback,
                                              .balancer = &lifecycle->balancer()});

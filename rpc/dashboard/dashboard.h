@@ -34,9 +34,10 @@ struct DashboardOptions {
 // Thread-safety is that of rpc::Site, and any thread may call Observe.
 class Dashboard final : public rpc::Site {
  public:
-  // `machine` must outlive the dashboard.
-  Dashboard(const scheduler::PlacementStateMachine& machine, const DashboardOptions& options)
-      : machine_(machine), options_(options) {}
+  // `machine` and `problems` must outlive the dashboard.
+  Dashboard(const scheduler::PlacementStateMachine& machine, rpc::ProblemFinder& problems,
+            const DashboardOptions& options)
+      : machine_(machine), options_(options), problems_(problems) {}
 
   // Takes the result of polling the replicas.
   void Observe(const v1::ReplicaStatus& self, const std::vector<v1::ReplicaStatus>& peers);
@@ -58,7 +59,7 @@ class Dashboard final : public rpc::Site {
   const DashboardOptions options_;
   ReplicaHistory history_;
   MemoryView memory_;
-  rpc::ProblemFinder problems_{machine_};
+  rpc::ProblemFinder& problems_;
   struct CachedSummary {
     FleetSummary summary;
     Clock::time_point expiry;

@@ -28,7 +28,7 @@ using scheduler::RecordKind;
 
 void AddOperation(const ClusterState& state, uint64_t id, Response& response) {
   *response.add_operations() =
-      rpc::DescribeOperation(id, state.lifecycle().operation(id), state.time().value);
+      rpc::DescribeOperation(id, state.lifecycle().operation(id), state.EstimateTime().value);
 }
 
 }  // namespace

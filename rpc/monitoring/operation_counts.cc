@@ -22,6 +22,7 @@ OperationCounts CountOperations(const scheduler::ClusterState& state) {
                             .unreported_nodes = index.awaiting_report.size(),
                             .has_mass_failure = HasMassFailure(state),
                             .is_fencing_paused = table.cluster().fencing_paused()};
+  counts.events = table.last_event();
   for (const uint64_t id : index.active) {
     const scheduler::stored::Operation& operation = table.operation(id);
     if (!scheduler::stored::Operation::Kind_IsValid(operation.kind())) continue;

@@ -37,6 +37,7 @@ struct OperationCounts {
   uint64_t unreported_nodes = 0;
   bool has_mass_failure = false;
   bool is_fencing_paused = false;  // for the whole cluster
+  uint64_t events = 0;             // ever recorded
   struct Pool {
     std::string name;
     uint64_t used = 0;

@@ -2,15 +2,15 @@
 
 #include <algorithm>
 #include <array>
-#include <map>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "rpc/status/valid_text.h"
+#include "rpc/monitoring/unabsorbed_losses.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/node_failures.h"
@@ -22,31 +22,16 @@ namespace {
 using scheduler::ClusterState;
 using v1::Problem;
 
-constexpr int kMaxSubjects = 100;
 constexpr int kMaxGuestIds = 10;
 constexpr size_t kWorkPerLock = 1024;          // nodes, records or members
 constexpr size_t kMaxSpreadWork = 20'000'000;  // a spread rule may visit every node
 constexpr auto kAgePerWork = std::chrono::microseconds(5);
 constexpr auto kMaxAge = std::chrono::seconds(30);
-
-// By kind. Those that end in a space are followed by their count.
-constexpr std::array<absl::string_view, Problem::Kind_ARRAYSIZE> kSummaries = {
-    "A mass failure has paused automatic fencing and recovery",
-    "VMs of which two copies have run: ",
-    "Silent nodes: ",
-    "Fenced nodes: ",
-    "Unhealthy nodes: ",
-    "Nodes that have not reported since the restore: ",
-    "Overfull nodes: ",
-    "Overfull pools: ",
-    "Failed VMs: ",
-    "Paused VMs: ",
-    "Blocked VMs: ",
-    "Groups that violate a rule: ",
-    "Blocked operations: ",
-    "Less than the failover reserve is free",
-    "An operator has paused automatic fencing",
-    "Nodes that run unknown guests: "};
+// Between two polls that do work. The times per VM keep that work to a small share of one core.
+constexpr auto kMinStepInterval = std::chrono::seconds(2);
+constexpr auto kStepIntervalPerVm = std::chrono::microseconds(30);
+constexpr auto kMinForecastInterval = std::chrono::milliseconds(500);
+constexpr auto kForecastIntervalPerObject = std::chrono::milliseconds(1);
 
 std::string DescribeWait(const scheduler::stored::Operation& operation) {
   if (operation.blocked_vm().empty()) return operation.reason();
@@ -68,11 +53,12 @@ std::string DescribeRecovery(const scheduler::LifecycleTable& table, scheduler::
 
 class ProblemScan {
  public:
+  explicit ProblemScan(ProblemList& list) : list_(list) {}
+
   v1::ListProblemsResponse Run(const scheduler::PlacementStateMachine& machine) {
     // Each part continues where it has stopped, and returns whether it is done.
-    for (const auto part :
-         {&ProblemScan::CheckCluster, &ProblemScan::CheckNodes, &ProblemScan::CheckVms,
-          &ProblemScan::CheckGroups, &ProblemScan::CheckOperations}) {
+    for (const auto part : {&ProblemScan::CheckCluster, &ProblemScan::CheckNodes,
+                            &ProblemScan::CheckGroups, &ProblemScan::CheckOperations}) {
       position_ = 0;
       const auto step = [&](const ClusterState& state, raft::LogIndex applied) {
         if (response_.applied_index() == 0) response_.set_applied_index(applied.value);
@@ -82,64 +68,55 @@ class ProblemScan {
       while (!machine.Read(step)) {
       }
     }
-    for (auto& [kind, problem] : problems_) {
-      const absl::string_view summary = kSummaries[kind];
-      problem.set_kind(kind);
-      problem.set_summary(
-          absl::StrCat(summary, summary.back() == ' ' ? absl::StrCat(problem.count()) : "", "."));
-      *response_.add_problems() = std::move(problem);
-    }
+    list_.CopyTo(response_);
     return std::move(response_);
   }
 
   size_t work() const { return work_; }
 
  private:
-  void Add(Problem::Kind kind, absl::string_view name = "", absl::string_view message = "",
-           absl::string_view tenant = "") {
-    Problem& problem = problems_[kind];
-    problem.set_count(problem.count() + 1);
-    if (name.empty() || problem.subjects_size() == kMaxSubjects) return;
-    Problem::Subject& subject = *problem.add_subjects();
-    subject.set_tenant(std::string(tenant));
-    subject.set_name(std::string(name));
-    subject.set_message(ValidText(message));
-  }
-
   bool CheckCluster(const ClusterState& state) {
     const scheduler::Fleet& fleet = state.ledger().fleet();
-    if (HasMassFailure(state)) Add(Problem::MASS_FAILURE);
-    if (state.lifecycle().cluster().fencing_paused()) Add(Problem::FENCING_PAUSED);
+    if (HasMassFailure(state)) list_.Add(Problem::MASS_FAILURE);
+    if (state.lifecycle().cluster().fencing_paused()) list_.Add(Problem::FENCING_PAUSED);
     const auto is_exhausted = [&](size_t dimension) {
       return fleet.failover_reserve(dimension).free < fleet.failover_reserve(dimension).reserved;
     };
     if (fleet.failover_reserve_percent() > 0 && (is_exhausted(0) || is_exhausted(1)))
-      Add(Problem::EXHAUSTED_RESERVE);
+      list_.Add(Problem::EXHAUSTED_RESERVE);
     for (const scheduler::PoolId id : fleet.pools().List()) {
       const scheduler::PoolTable::Pool& pool = fleet.pools().at(id);
       const uint64_t allocatable = AllocatableOf(pool.spec).value_or(UINT64_MAX);
       if (pool.used > allocatable)
-        Add(Problem::OVERFULL_POOL, pool.spec.name,
-            absl::StrCat(pool.used, " of ", allocatable, " booked"));
+        list_.Add(Problem::OVERFULL_POOL, pool.spec.name,
+                  absl::StrCat(pool.used, " of ", allocatable, " booked"));
     }
     return true;
   }
 
-  void CheckState(const scheduler::LifecycleTable& table, scheduler::NodeId node,
-                  absl::string_view name) {
+  void CheckState(const ClusterState& state, scheduler::NodeId node, absl::string_view name) {
+    const scheduler::LifecycleTable& table = state.lifecycle();
     const scheduler::LifecycleIndexes& index = table.index();
+    const scheduler::stored::NodeRecord& record = table.node(node);
     const auto id = static_cast<uint64_t>(node);
-    if (index.silent.contains(id) && !table.node(node).in_maintenance())
-      Add(Problem::SILENT_NODE, name);
-    if (index.fenced.contains(id)) Add(Problem::FENCED_NODE, name, DescribeRecovery(table, node));
+    if (index.silent.contains(id) && !IsEmptyInMaintenance(state.ledger().fleet(), table, node)) {
+      list_.Add(Problem::SILENT_NODE, name);
+      if (!record.fence_error().empty())
+        list_.Add(Problem::FAILED_FENCE, name, record.fence_error());
+    }
+    if (record.fencing_paused()) list_.Add(Problem::NODE_FENCING_PAUSED, name);
+    if (const std::string why = ExplainFailedMaintenance(state, node); !why.empty())
+      list_.Add(Problem::FAILED_MAINTENANCE, name, why);
+    if (index.fenced.contains(id))
+      list_.Add(Problem::FENCED_NODE, name, DescribeRecovery(table, node));
     if (index.unhealthy.contains(id))
-      Add(Problem::UNHEALTHY_NODE, name, table.node(node).problem());
-    if (index.awaiting_report.contains(id)) Add(Problem::UNREPORTED_NODE, name);
+      list_.Add(Problem::UNHEALTHY_NODE, name, table.node(node).problem());
+    if (index.awaiting_report.contains(id)) list_.Add(Problem::UNREPORTED_NODE, name);
     if (const auto& unknown = table.node(node).unknown_vms(); !unknown.empty()) {
       const auto end = unknown.begin() + std::min(unknown.size(), kMaxGuestIds);
-      Add(Problem::UNKNOWN_GUESTS, name,
-          absl::StrCat("VM IDs ", absl::StrJoin(unknown.begin(), end, ", "),
-                       end == unknown.end() ? "" : ", ..."));
+      list_.Add(Problem::UNKNOWN_GUESTS, name,
+                absl::StrCat("VM IDs ", absl::StrJoin(unknown.begin(), end, ", "),
+                             end == unknown.end() ? "" : ", ..."));
     }
   }
 
@@ -150,41 +127,16 @@ class ProblemScan {
       const scheduler::NodeRoom& room = fleet.room(position_);
       const scheduler::NodeId node = scheduler::Fleet::IdOfRow(position_);
       if (!room.is_node()) continue;
-      // Every other state makes a node unavailable, which counts as cordoned.
-      if (room.cordoned || state.lifecycle().is_restoring())
-        CheckState(state.lifecycle(), node, fleet.name(node));
+      if (state.lifecycle().Has(scheduler::RecordKind::kNode, static_cast<uint64_t>(node)))
+        CheckState(state, node, fleet.name(node));
       if (std::ranges::min(room.free) >= 0) continue;
       std::vector<std::string> excess;
       for (size_t i = 0; i < room.free.size(); ++i) {
         if (room.free[i] < 0) excess.push_back(absl::StrCat(-int64_t{room.free[i]}, kUnits[i]));
       }
-      Add(Problem::OVERFULL_NODE, fleet.name(node), "by " + absl::StrJoin(excess, ", "));
+      list_.Add(Problem::OVERFULL_NODE, fleet.name(node), "by " + absl::StrJoin(excess, ", "));
     }
     return position_ >= fleet.rows();
-  }
-
-  bool CheckVms(const ClusterState& state) {
-    const scheduler::LifecycleIndexes& index = state.lifecycle().index();
-    if (index.failed_vms.empty() && index.paused_vms + index.blocked_vms + index.warned_vms == 0)
-      return true;
-    state.lifecycle().records().Scan(
-        scheduler::RecordKind::kVm, position_, [&](const scheduler::stored::Record& record) {
-          const scheduler::stored::VmRecord& vm = record.vm();
-          if (!vm.warning().empty())
-            Add(Problem::DUPLICATED_VM, vm.name(), vm.warning(), vm.tenant());
-          if (vm.observed() == scheduler::stored::VM_FAILED)
-            Add(Problem::FAILED_VM, vm.name(), vm.message(), vm.tenant());
-          if (scheduler::IsPaused(vm))
-            Add(Problem::PAUSED_VM, vm.name(), vm.message(), vm.tenant());
-          if (scheduler::IsBlocked(vm))
-            Add(Problem::BLOCKED_VM, vm.name(),
-                vm.status().changed_disks().empty() ? vm.status().departure()
-                                                    : vm.status().changed_disks(),
-                vm.tenant());
-          position_ = record.id() + 1;
-          return ++work_ < pause_at_;
-        });
-    return work_ < pause_at_;
   }
 
   bool CheckGroups(const ClusterState& state) {
@@ -221,7 +173,7 @@ class ProblemScan {
               ? absl::StrCat("node ", violation.domain, " lacks the label ", violation.rule.key)
               : absl::StrCat(violation.members, " members in ", violation.domain, ", where ",
                              violation.allowed, " may be");
-      return Add(Problem::VIOLATED_GROUP, name.name, message, name.tenant);
+      return list_.Add(Problem::VIOLATED_GROUP, name.name, message, name.tenant);
     }
   }
 
@@ -232,15 +184,15 @@ class ProblemScan {
       if (++work_ >= pause_at_) return false;
       const scheduler::stored::Operation& operation = state.lifecycle().operation(*at);
       if (!operation.blocked()) continue;
-      Add(Problem::BLOCKED_OPERATION, absl::StrCat(*at),
-          absl::StrCat(
-              absl::AsciiStrToLower(scheduler::stored::Operation::Kind_Name(operation.kind())), " ",
-              operation.subject(), ": ", DescribeWait(operation)));
+      list_.Add(Problem::BLOCKED_OPERATION, absl::StrCat(*at),
+                absl::StrCat(absl::AsciiStrToLower(
+                                 scheduler::stored::Operation::Kind_Name(operation.kind())),
+                             " ", operation.subject(), ": ", DescribeWait(operation)));
     }
     return true;
   }
 
-  std::map<Problem::Kind, Problem> problems_;
+  ProblemList& list_;
   v1::ListProblemsResponse response_;
   uint64_t position_ = 0;
   std::string last_group_;
@@ -251,14 +203,40 @@ class ProblemScan {
 
 }  // namespace
 
-std::shared_ptr<const v1::ListProblemsResponse> ProblemFinder::Find() {
+std::shared_ptr<const v1::ListProblemsResponse> ProblemFinder::Find(Time now) {
   const std::lock_guard lock(mutex_);
-  const auto start = std::chrono::steady_clock::now();
-  if (latest_ != nullptr && start < expiry_) return latest_;
-  ProblemScan scan;
-  latest_ = std::make_shared<const v1::ListProblemsResponse>(scan.Run(machine_));
-  expiry_ = start + std::min<std::chrono::microseconds>(kAgePerWork * scan.work(), kMaxAge);
+  if (latest_ != nullptr && now < expiry_) return latest_;
+  ProblemList list = losses_;
+  const size_t vms = vms_.Scan(now, &list);
+  ProblemScan scan(list);
+  latest_ = std::make_shared<const v1::ListProblemsResponse>(scan.Run(planner_.applied()));
+  expiry_ = now + std::min<std::chrono::microseconds>(kAgePerWork * (vms + scan.work()), kMaxAge);
   return latest_;
+}
+
+void ProblemFinder::TimeSteps(Time now) {
+  if (now < next_timing_) return;
+  const std::lock_guard lock(mutex_);
+  next_timing_ =
+      now + kMinStepInterval + kStepIntervalPerVm * static_cast<int64_t>(vms_.Scan(now, nullptr));
+}
+
+void ProblemFinder::ForecastLosses(Time now, absl::FunctionRef<bool()> is_cancelled) {
+  const auto [has_reserve, digest, objects] =
+      planner_.applied().Read([](const ClusterState& state, raft::LogIndex) {
+        const scheduler::Fleet& fleet = state.ledger().fleet();
+        return std::tuple(fleet.failover_reserve_percent() > 0, state.placement_digest(),
+                          static_cast<int64_t>(fleet.size() + state.vm_count()));
+      });
+  ProblemList losses;
+  if (has_reserve) {
+    if (now < next_forecast_ || digest == forecast_digest_) return;
+    next_forecast_ = now + kMinForecastInterval + kForecastIntervalPerObject * objects;
+    losses = FindUnabsorbedLosses(planner_, is_cancelled);
+  }
+  forecast_digest_ = digest;
+  const std::lock_guard lock(mutex_);
+  losses_ = std::move(losses);
 }
 
 }  // namespace blixard::rpc

@@ -6,27 +6,42 @@
 #include <memory>
 #include <mutex>
 
+#include "absl/functional/function_ref.h"
+#include "rpc/monitoring/problem_list.h"
+#include "rpc/monitoring/vm_problems.h"
 #include "rpc/proto/operations.pb.h"
-#include "scheduler/replicated/machine/placement_state_machine.h"
+#include "scheduler/replicated/leader/placement_planner.h"
 
 namespace blixard::rpc {
 
-// Thread-safe.
 class ProblemFinder {
  public:
-  // `machine` must outlive it.
-  explicit ProblemFinder(const scheduler::PlacementStateMachine& machine) : machine_(machine) {}
+  using Time = std::chrono::steady_clock::time_point;
 
-  // Scans the nodes and groups, and releases the state's lock every few hundred so that writes are
-  // not delayed. A result is reused for a time that grows with the cost of its scan.
-  std::shared_ptr<const v1::ListProblemsResponse> Find();
+  // `planner` must outlive it. Its replica need not lead.
+  explicit ProblemFinder(const scheduler::PlacementPlanner& planner) : planner_(planner) {}
+
+  // Scans the state, and releases its lock every few hundred objects so that writes are not
+  // delayed. A result is reused for a time that grows with the cost of its scan. Thread-safe.
+  std::shared_ptr<const v1::ListProblemsResponse> Find(Time now = std::chrono::steady_clock::now());
+
+  // The work that cannot wait for a reader. One thread calls both a few times a second, and they
+  // limit their own rates. A forecast can take seconds.
+  void TimeSteps(Time now);
+  void ForecastLosses(Time now, absl::FunctionRef<bool()> is_cancelled);
 
  private:
-  const scheduler::PlacementStateMachine& machine_;
+  const scheduler::PlacementPlanner& planner_;
+  Time next_timing_{};
+  Time next_forecast_{};
+  scheduler::StateDigest forecast_digest_{};
+
   std::mutex mutex_;
-  // Both guarded by mutex_.
+  // Guarded by mutex_.
+  VmProblems vms_{planner_.applied()};
+  ProblemList losses_;
   std::shared_ptr<const v1::ListProblemsResponse> latest_;
-  std::chrono::steady_clock::time_point expiry_{};
+  Time expiry_{};
 };
 
 }  // namespace blixard::rpc

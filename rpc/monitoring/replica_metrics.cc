@@ -206,15 +206,19 @@ void AddOperations(const OperationCounts& counts, MetricFamilies& all) {
   all.push_back(CounterOf({"blixard_invalid_vm_transitions_total",
                            "Changes of a VM's state that an internal check has refused"},
                           Number(counts.invalid_transitions)));
+  all.push_back(CounterOf({"blixard_events_total", "Events that the cluster has recorded"},
+                          Number(counts.events)));
 }
 
 void AddProblems(const v1::ListProblemsResponse& found, MetricFamilies& all) {
   std::array<uint64_t, v1::Problem::Kind_ARRAYSIZE> counts{};
   for (const v1::Problem& problem : found.problems()) counts[problem.kind()] = problem.count();
   Samples samples;
-  for (int kind = 0; kind <= v1::Problem::Kind_MAX; ++kind)
+  for (int kind = 0; kind <= v1::Problem::Kind_MAX; ++kind) {
+    if (!v1::Problem::Kind_IsValid(kind)) continue;
     samples.push_back(
         {{{"kind", absl::AsciiStrToLower(v1::Problem::Kind_Name(kind))}}, Number(counts[kind])});
+  }
   all.push_back(
       GaugeOf({"blixard_problems", "What blixardctl cluster problems lists, by kind"}, samples));
 }

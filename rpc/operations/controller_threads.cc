@@ -15,6 +15,7 @@
 #include "rpc/server/request_head.h"
 #include "rpc/status/error_status.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/request.h"
 
 namespace blixard::rpc {
@@ -88,6 +89,12 @@ void ControllerThreads::FenceNext() {
     command.mutable_fence()->set_incarnation(target->incarnation);
     command.mutable_fence()->set_automatic(true);
     fenced = ProposeInternally(parts_, target->node, command.SerializeAsString()).status();
+  } else if (!is_cancelled() && parts_.planner.applied().level() >= scheduler::kSafetyLevel) {
+    scheduler::stored::LifecycleRequest command;
+    command.mutable_fence_failure()->set_incarnation(target->incarnation);
+    command.mutable_fence_failure()->set_error(
+        std::string(fenced.message().substr(0, scheduler::kMaxStatusMessageBytes)));
+    ProposeInternally(parts_, target->node, command.SerializeAsString()).IgnoreError();
   }
   ++(fenced.ok() ? fences_succeeded_ : fences_failed_);
   LOG(WARNING) << "node " << target->node << (fenced.ok() ? " is fenced" : " was not fenced: ")

@@ -71,7 +71,7 @@ grpc::Status AnswerOperation(absl::string_view bytes, const scheduler::Request& 
       for (const uint64_t each :
            scheduler::lifecycle::ListOperationsOf(command, id, table, state.ledger().fleet()))
         *response.add_operations() =
-            DescribeOperation(each, table.operation(each), state.time().value);
+            DescribeOperation(each, table.operation(each), state.EstimateTime().value);
       return;
     }
     // By the time of a retry, the operation may have left the history.

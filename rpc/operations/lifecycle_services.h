@@ -8,6 +8,7 @@
 #include "rpc/operations/controller_threads.h"
 #include "rpc/operations/node_service.h"
 #include "rpc/operations/operations_service.h"
+#include "rpc/operations/status_thread.h"
 #include "rpc/server/service_methods.h"
 #include "scheduler/replicated/leader/lifecycle_driver.h"
 #include "scheduler/replicated/store/cluster_state.h"
@@ -26,15 +27,18 @@ class LifecycleServices {
 
   // `auditor` may be null. Stop the controllers after Replica::Stop.
   void StartControllers(const NodeCommands& commands, const Auditor* auditor) {
+    status_.emplace(parts_.planner, problems());
     operations_.set_has_maintenance_command(commands.maintenance.is_enabled());
     controllers_.emplace(parts_, driver_, balancer_, commands, auditor);
   }
   void StopControllers() {
     controllers_.reset();
     nodes_.StopRelay();
+    status_.reset();
   }
 
   const scheduler::Balancer& balancer() const { return balancer_; }
+  ProblemFinder& problems() const { return operations_.problems(); }
 
   // From any thread, while the controllers run.
   OperationCounts Count() const {
@@ -60,6 +64,7 @@ class LifecycleServices {
   OperationsService operations_{parts_, driver_, balancer_};
   NodeService nodes_{parts_, driver_, balancer_};
   std::optional<ControllerThreads> controllers_;
+  std::optional<StatusThread> status_;
 };
 
 }  // namespace blixard::rpc

@@ -11,6 +11,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/clock.h"
 #include "rpc/service/lifecycle_status.h"
 #include "rpc/service/placement_answers.h"
 #include "rpc/service/specs.h"
@@ -59,7 +60,7 @@ bool MatchesTenant(const Request& request, const stored::Operation& operation) {
 template <class Request>
 v1::Operation DescribeFor(const Request& request, const ClusterState& state, uint64_t id) {
   v1::Operation operation =
-      DescribeOperation(id, state.lifecycle().operation(id), state.time().value);
+      DescribeOperation(id, state.lifecycle().operation(id), state.EstimateTime().value);
   if (request.has_tenant() && operation.blocked_tenant() != operation.tenant()) {
     if (operation.kind() == v1::Operation::MIGRATE && !operation.blocked_vm().empty())
       operation.set_reason("waiting for another tenant's VM in its affinity group");
@@ -67,6 +68,12 @@ v1::Operation DescribeFor(const Request& request, const ClusterState& state, uin
     operation.clear_blocked_vm();
   }
   return operation;
+}
+
+// Log time omits the idle time before each change of leader, so the wall clock is more accurate.
+uint64_t AgeOf(const stored::Operation& operation, uint64_t now) {
+  if (operation.created_unix_ms() == 0) return now - std::min(now, operation.created());
+  return std::max<int64_t>(absl::ToUnixMillis(absl::Now()) - operation.created_unix_ms(), 0) / 1000;
 }
 
 // A drain waits for every start and stop on its node, so it lists them among its steps.
@@ -147,7 +154,7 @@ v1::Operation DescribeOperation(uint64_t id, const stored::Operation& operation,
     DescribeMaintenance(operation.maintenance(), *message.mutable_maintenance());
   message.set_blocked_vm(operation.blocked_vm());
   message.set_blocked_tenant(operation.blocked_tenant());
-  message.set_age_seconds(now - std::min(now, operation.created()));
+  message.set_age_seconds(AgeOf(operation, now));
   if (operation.deadline() != 0 && !scheduler::IsFinished(operation)) {
     message.set_remaining_seconds(std::max(now, operation.deadline()) - now);
   }

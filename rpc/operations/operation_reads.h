@@ -20,6 +20,8 @@ namespace blixard::rpc {
 BLIXARD_OPERATION_READS(BLIXARD_DECLARE_READ)
 #undef BLIXARD_DECLARE_READ
 
+v1::Event DescribeEvent(const scheduler::stored::Record& record);
+
 // `now` is log time.
 v1::Operation DescribeOperation(uint64_t id, const scheduler::stored::Operation& operation,
                                 uint64_t now);

@@ -45,7 +45,7 @@ class OperationsService {
   const RequestGate gate_;
   scheduler::LifecycleDriver& driver_;
   scheduler::Balancer& balancer_;
-  mutable ProblemFinder problems_{parts_.planner.applied()};
+  mutable ProblemFinder problems_{parts_.planner};
   std::atomic<bool> has_maintenance_command_ = true;
   ReadQueue reads_;
   ReadQueue plans_;

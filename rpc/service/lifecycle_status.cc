@@ -66,6 +66,8 @@ void AddStatus(const scheduler::ClusterState& state, v1::Node& node) {
   status.set_state(static_cast<v1::NodeStatus::State>(scheduler::StateOf(record)));
   status.set_incarnation(record.incarnation());
   if (record.in_maintenance()) status.set_in_maintenance(true);
+  if (record.fencing_paused()) status.set_fencing_paused(true);
+  if (!record.fence_error().empty()) status.set_fence_error(ValidText(record.fence_error()));
   status.set_holds(table.CountBookedHolds(id));
   for (const uint64_t operation : scheduler::IdsOf(table.index().operations_by_node, id)) {
     status.add_operations(operation);

@@ -44,6 +44,7 @@ constexpr std::array kTable = {
     Row{.body = Body::kFence, .run = OnNode<FenceNode>},
     Row{.body = Body::kDrainNodes, .run = DrainNodes, .level = 5},
     Row{.body = Body::kFenceNodes, .run = FenceNodes, .level = 5},
+    Row{.body = Body::kFenceFailure, .run = OnNode<ReportFenceFailure>, .level = 6},
     Row{.body = Body::kUnfence, .run = OnNode<UnfenceNode>},
     Row{.body = Body::kJoin, .run = OnNode<JoinNode>},
     Row{.body = Body::kReport, .run = OnNode<ReportGuests>},

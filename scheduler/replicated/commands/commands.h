@@ -33,7 +33,8 @@ Command ApplyPlan, CancelOperation, UpdateSettings, ReleaseRestoredRequests, Rec
 
 // These get the node that the request names.
 using NodeCommand = Result(Editor& editor, NodeId node);
-NodeCommand DrainNode, FenceNode, UnfenceNode, PauseNodeFencing, JoinNode, ReportGuests, SetNodeCpu;
+NodeCommand DrainNode, FenceNode, ReportFenceFailure, UnfenceNode, PauseNodeFencing, JoinNode,
+    ReportGuests, SetNodeCpu;
 Result RunOnNode(Editor& editor, NodeCommand& command);
 template <NodeCommand& command>
 Result OnNode(Editor& editor) {

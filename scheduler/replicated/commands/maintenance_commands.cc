@@ -137,6 +137,17 @@ Result SetNodeCpu(Editor& editor, NodeId node) {
   return {};
 }
 
+Result ReportFenceFailure(Editor& editor, NodeId node) {
+  const Body::FenceFailure& failure = editor.command().fence_failure();
+  stored::NodeRecord record = editor.table().node(node);
+  if (failure.incarnation() != record.incarnation()) return {};
+  record.set_fence_error(failure.error().empty()
+                             ? "it gave no reason"
+                             : failure.error().substr(0, kMaxStatusMessageBytes));
+  editor.Put(node, record);
+  return {};
+}
+
 Result PauseNodeFencing(Editor& editor, NodeId node) {
   stored::NodeRecord record = editor.table().node(node);
   record.set_fencing_paused(editor.command().pause_node_fencing());

@@ -46,6 +46,9 @@ inline constexpr size_t kMaxTenantUserDataBytes = kMaxTotalUserDataBytes / 16;  
 inline constexpr size_t kKeptOperations = 1000;
 inline constexpr size_t kMaxKeptOperations = 100'000;
 inline constexpr uint64_t kRecentOperationSeconds = 300;
+// The second limit keeps one VM or node that keeps failing from displacing the others' history.
+inline constexpr size_t kKeptEvents = 20'000;
+inline constexpr size_t kKeptEventsPerSubject = 100;
 inline constexpr size_t kMaxPolicies = size_t{1} << 17;
 
 }  // namespace blixard::scheduler

@@ -16,7 +16,8 @@ PlacementPlanner::PlacementPlanner(const PlacementStateMachine& applied, Planner
       planned_(applied, {.scheduler = options.scheduler,
                          .scores = std::move(options.scores),
                          .plugins = std::move(options.plugins),
-                         .transitions = std::move(options.transitions)}),
+                         .transitions = std::move(options.transitions),
+                         .unix_ms = std::move(options.unix_ms)}),
       controllers_(std::make_unique<lifecycle::Controllers>(planned_)),
       decisions_(planned_, *controllers_, budget_, max_remembered_) {}
 

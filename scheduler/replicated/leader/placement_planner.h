@@ -49,6 +49,8 @@ struct PlannerOptions {
   SchedulerOptions scheduler{};   // its seed is not used
   std::vector<Plugin> plugins{};  // called like `scores`
   TransitionChecks transitions{};
+  // The wall clock, which dates events and operations and decides nothing. Null: they have no date.
+  std::function<int64_t()> unix_ms{};
 };
 
 // Thread-safety as raft::Planner demands: one thread plans while another applies.

@@ -76,6 +76,7 @@ struct EngineOptions {
   std::vector<CustomScore> scores{};
   std::vector<Plugin> plugins{};
   TransitionChecks transitions{};
+  std::function<int64_t()> unix_ms{};
 };
 
 class Savepoint;

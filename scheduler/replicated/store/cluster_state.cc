@@ -56,6 +56,12 @@ void ClusterState::RaiseTo(uint32_t level) {
 void ClusterState::AdvanceTo(raft::LogTime time) {
   CHECK(raised()) << "an entry has a time below feature level 1";
   remembered_->AdvanceTo(time);
+  advanced_at_ = std::chrono::steady_clock::now();
+}
+
+raft::LogTime ClusterState::EstimateTime() const {
+  const auto idle = std::chrono::steady_clock::now() - advanced_at_;
+  return time() + static_cast<uint64_t>(idle / std::chrono::seconds(1));
 }
 
 std::optional<KnownRequest> ClusterState::FindKnown(const RequestId& id) const {

@@ -4,6 +4,7 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_STORE_CLUSTER_STATE_H_
 #define BLIXARD_SCHEDULER_REPLICATED_STORE_CLUSTER_STATE_H_
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -152,6 +153,8 @@ class ClusterState {
   RegistrationId last_known_by_row() const { return last_known_by_row_; }
   const ClusterLimits& limits() const { return limits_; }
   raft::LogTime time() const { return raised() ? remembered_->now() : raft::LogTime{}; }
+  // time() plus what has passed here since the last entry. It is not replicated, so only show it.
+  raft::LogTime EstimateTime() const;
   // Of a batch that Recall knows: a bit for each VM that got its place.
   std::string PlacedBefore(const RequestId& id) const;
 
@@ -266,6 +269,7 @@ class ClusterState {
   uint32_t level_ = 0;
   uint64_t generation_ = 0;
   raft::LogIndex last_conflict_;
+  std::chrono::steady_clock::time_point advanced_at_ = std::chrono::steady_clock::now();
   raft::SharedPages<ClusterImage::Node> nodes_;  // what of the ledger a snapshot shows
   VmTable vms_;
   SharedTexts texts_;

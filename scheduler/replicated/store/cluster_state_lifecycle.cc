@@ -52,7 +52,7 @@ bool ClusterState::PutRecord(absl::string_view bytes) {
 }
 
 void ClusterState::EraseRecord(uint32_t kind, uint64_t id) {
-  if (kind <= RecordKind::kMaintenanceOrder) CHECK(ReplaceRecord(kind, id, nullptr));
+  if (kind <= RecordKind::kEvent) CHECK(ReplaceRecord(kind, id, nullptr));
 }
 
 bool ClusterState::ReplaceRecord(uint32_t kind, uint64_t id, const SharedRecord& record) {
@@ -70,7 +70,8 @@ bool ClusterState::ReplaceRecord(uint32_t kind, uint64_t id, const SharedRecord&
   if (previous) digests_.vms.Remove(RecordElement(previous->bytes));
   if (record) digests_.vms.Add(RecordElement(record->bytes));
   const stored::Record& none = stored::Record::default_instance();
-  if (feed_ != nullptr) PublishRecord(before ? *before : none, after ? *after : none);
+  if (feed_ != nullptr && kind != RecordKind::kEvent)
+    PublishRecord(before ? *before : none, after ? *after : none);
   return true;
 }
 

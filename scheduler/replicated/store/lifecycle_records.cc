@@ -18,6 +18,14 @@ SharedRecord LifecycleRecords::Replace(RecordKind kind, uint64_t id, SharedRecor
   return record;
 }
 
+uint64_t LifecycleRecords::FindLastId(RecordKind kind) const {
+  auto page = pages_.upper_bound({kind, UINT64_MAX});
+  if (page == pages_.begin() || (--page)->first.first != kind) return 0;
+  uint64_t slot = kPageSize - 1;
+  while ((*page->second)[slot] == nullptr) --slot;  // no page is empty
+  return page->first.second * kPageSize + slot;
+}
+
 void LifecycleRecords::Scan(RecordKind kind, uint64_t first_id,
                             absl::FunctionRef<bool(const stored::Record&)> visit) const {
   for (auto page = pages_.lower_bound({kind, first_id / kPageSize});

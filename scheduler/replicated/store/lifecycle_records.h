@@ -32,6 +32,7 @@ class LifecycleRecords {
   // Returns the previous record, if any. A null `record` erases it.
   SharedRecord Replace(RecordKind kind, uint64_t id, SharedRecord record);
   bool empty() const { return pages_.empty(); }
+  uint64_t FindLastId(RecordKind kind) const;  // 0 if there is no such record
 
   // Visits the records of one kind from `first_id` on, until `visit` returns false.
   void Scan(RecordKind kind, uint64_t first_id,

@@ -159,6 +159,7 @@ struct Indexer {
     if (record.has_operation()) Visit(record.operation());
     if (record.has_submission()) Visit(record.submission());
     if (record.has_policy()) Visit(record.policy());
+    if (record.has_event()) List(index.events_by_subject, record.event().subject());
     if (record.has_host()) Visit(record.host());
     if (record.has_user_data()) Visit(record.user_data());
     if (record.has_cpu_features() && sign > 0) index.cpus_by_features[record.cpu_features()] = id;

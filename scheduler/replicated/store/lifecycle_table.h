@@ -76,6 +76,8 @@ struct LifecycleIndexes {
   IdIndex<uint64_t> deletions_by_vm{};
   IdIndex<uint64_t> deadlines{};
   IdIndex<uint64_t> history{};  // finished operations, oldest first
+  // Events.
+  IdIndex<uint64_t> events_by_subject{};
   // The pending queue.
   absl::flat_hash_map<std::string, uint64_t> pending_names{};  // "tenant/name" of each VM
   Counts pending_by_tenant{};
@@ -119,6 +121,8 @@ class LifecycleTable {
   const stored::Operation& operation(uint64_t id) const {
     return At(RecordKind::kOperation, id).operation();
   }
+  const stored::Event& event(uint64_t id) const { return At(RecordKind::kEvent, id).event(); }
+  uint64_t last_event() const { return records_.FindLastId(RecordKind::kEvent); }
   const stored::PlannedMove& move(uint64_t id) const { return At(RecordKind::kMove, id).move(); }
   const stored::Submission& submission(uint64_t id) const {
     return At(RecordKind::kSubmission, id).submission();

@@ -18,6 +18,10 @@
 
 namespace blixard::scheduler::lifecycle::guarantees {
 
+ClientView::ClientView(const TestCluster& cluster)
+    : cluster_(cluster), finder_(std::make_unique<rpc::ProblemFinder>(cluster.planner())) {}
+ClientView::~ClientView() = default;
+
 std::string ClientView::NodeOf(const std::string& vm) const {
   const std::optional<VmPlacement> placed = cluster_.state().FindVm({"", vm});
   return placed ? std::string(fleet().name(placed->node)) : "";
@@ -86,23 +90,38 @@ Prediction ClientView::DryRunRollout(const Call& call) const {
       .value();
 }
 
+std::vector<stored::Record> ClientView::EventsAfter(uint64_t id) const {
+  std::vector<stored::Record> events;
+  cluster_.table().records().Scan(RecordKind::kEvent, id + 1, [&](const stored::Record& record) {
+    events.push_back(record);
+    return true;
+  });
+  return events;
+}
+
+void ClientView::TimeSteps() const { finder_->TimeSteps(cluster_.now()); }
+
 const ClientView::Problems& ClientView::problems() const {
   using v1::Problem;
   const raft::LogIndex index = cluster_.machine().applied_index();
-  if (std::exchange(problems_index_, index) == index) return problems_;
+  if (std::exchange(problems_index_, index) == index && problems_time_ >= cluster_.now())
+    return problems_;
   problems_ = {};
-  // A finder caches its result by the real clock, so each listing gets a new one.
-  const auto listed = rpc::ProblemFinder(cluster_.machine()).Find();
+  // Entries take no virtual time, so this lets the finder's cached result expire.
+  problems_time_ = std::max(cluster_.now(), problems_time_ + std::chrono::milliseconds(1));
+  const auto listed = finder_->Find(problems_time_);
   std::string text;
   for (const Problem& problem : listed->problems()) {
     problems_.has_mass_failure |= problem.kind() == Problem::MASS_FAILURE;
     problems_.has_fencing_pause |= problem.kind() == Problem::FENCING_PAUSED;
     problems_.has_unreported_node |= problem.kind() == Problem::UNREPORTED_NODE;
     absl::StrAppend(&text, problem.summary(), " ");
-    for (const Problem::Subject& subject : problem.subjects())
+    for (const Problem::Subject& subject : problem.subjects()) {
       absl::StrAppend(&text, subject.name(), " ", subject.message(), " ");
+      if (problem.kind() == Problem::DOWN_VM) problems_.down_vms.insert(subject.name());
+      if (problem.kind() == Problem::FAILED_FENCE) problems_.failed_fences.insert(subject.name());
+    }
   }
-  problems_.has_failing_fence_command = absl::StrContains(text, "fence command");
   for (const absl::string_view word : absl::StrSplit(text, absl::ByAnyChar(" \":;,")))
     problems_.words.emplace(word);
   return problems_;

@@ -3,17 +3,24 @@
 #define BLIXARD_TESTS_SCHEDULER_GUARANTEES_CLIENT_VIEW_H_
 
 #include <cstdint>
+#include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "tests/scheduler/lifecycle/test_cluster.h"
+
+namespace blixard::rpc {
+class ProblemFinder;
+}
 
 namespace blixard::scheduler::lifecycle::guarantees {
 
 class ClientView {
  public:
   // `cluster` must outlive the view.
-  explicit ClientView(const TestCluster& cluster) : cluster_(cluster) {}
+  explicit ClientView(const TestCluster& cluster);
+  ~ClientView();
 
   // `vm get`. The node is empty while the VM is queued.
   std::string NodeOf(const std::string& vm) const;
@@ -43,12 +50,17 @@ class ClientView {
     bool Names(const std::string& name) const { return words.contains(name); }
 
     std::set<std::string> words{};
+    std::set<std::string> down_vms{};
+    std::set<std::string> failed_fences{};  // hosts
     bool has_mass_failure = false;
     bool has_fencing_pause = false;
     bool has_unreported_node = false;
-    bool has_failing_fence_command = false;
   };
   const Problems& problems() const;
+  void TimeSteps() const;  // the replica's own work for that list, once per second
+
+  // `events`, after the one with this ID.
+  std::vector<stored::Record> EventsAfter(uint64_t id) const;
 
  private:
   const Fleet& fleet() const { return cluster_.state().ledger().fleet(); }
@@ -56,6 +68,8 @@ class ClientView {
   const TestCluster& cluster_;
   mutable Problems problems_;
   mutable raft::LogIndex problems_index_;
+  mutable LifecycleDriver::Time problems_time_;
+  const std::unique_ptr<rpc::ProblemFinder> finder_;
 };
 
 }  // namespace blixard::scheduler::lifecycle::guarantees

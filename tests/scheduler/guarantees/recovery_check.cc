@@ -32,7 +32,7 @@ class RecoveryCheck final : public Check {
       const bool is_lost = is_down && IsOnDeadHost(vm);
       if (is_lost) CheckNoticed(vm);
       if (unrecovered_.Update(vm, is_lost && IsRecoveryDue(vm)) == kRecoverySeconds)
-        Report(6, DiagnoseRecovery(vm), vm, " of the dead host ", view_.NodeOf(vm),
+        Report(6, DiagnoseUnnoticed(vm), vm, " of the dead host ", view_.NodeOf(vm),
                " is not recovered: ", view_.Status(vm).message);
       if (unstarted_.Update(vm, is_down && IsRestartDue(vm)) == kRestartSeconds)
         Report(6, kUnknownCause, vm, " is not started on the healthy host ", view_.NodeOf(vm), ": ",
@@ -106,7 +106,7 @@ class RecoveryCheck final : public Check {
     return (problems.has_mass_failure && unheard + fenced > 1) ||
            (problems.has_unreported_node && is_restored_ && unheard > 0) ||
            (problems.has_fencing_pause && truth_.intent.pauses_fencing) ||
-           (problems.has_failing_fence_command && HasFenceFailed(dead));
+           (problems.failed_fences.contains(dead) && HasFenceFailed(dead));
   }
 
   bool HasFenceFailed(const std::string& host) const {
@@ -143,13 +143,6 @@ class RecoveryCheck final : public Check {
     return std::ranges::any_of(truth_.hosts, [&](const auto& host) {
       return truth_.IsSettled(host.first) && HasRoom(vm, host.first);
     });
-  }
-
-  absl::string_view DiagnoseRecovery(const std::string& vm) const {
-    const std::string& host = truth_.guests.at(vm).host;
-    if (!view_.Node(host).fenced() && HasFenceFailed(host))
-      return "failing-fence-command-is-not-listed";
-    return DiagnoseUnnoticed(vm);
   }
 
   bool IsRestartDue(const std::string& vm) const {

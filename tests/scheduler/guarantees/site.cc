@@ -50,6 +50,7 @@ void Site::Tick() {
   if (std::exchange(balancing_, balancing) != balancing && balancing != 0)
     LogChange("the balancer starts moving VMs");
   RunFenceCommand();
+  view_.TimeSteps();
   Notify(&Check::OnSecond);
 }
 
@@ -119,8 +120,11 @@ void Site::RunFenceCommand() {
   }
   if (truth_.now < fence_->ends_at) return;
   const auto [host, incarnation] = std::exchange(fence_, std::nullopt)->target;
-  if (truth_.now < truth_.hosts.at(host).fence_fails_until)
-    return Log("the fence command fails for ", host);
+  if (truth_.now < truth_.hosts.at(host).fence_fails_until) {
+    Log("the fence command fails for ", host);
+    cluster_.Do(calls::FailFence(host, incarnation));
+    return;
+  }
   Log("the fence command powers off ", host);
   PowerOff(host, random_.Between(10, 120));
   if (host == leader_host_ || truth_.CountLostReplicas() > 1)

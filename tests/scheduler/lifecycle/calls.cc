@@ -197,6 +197,13 @@ Call Fence(const std::string& node, uint64_t incarnation) {
   return Lifecycle(node, [&](Body& body) { body.mutable_fence()->set_incarnation(incarnation); });
 }
 
+Call FailFence(const std::string& node, uint64_t incarnation) {
+  Body body;
+  body.mutable_fence_failure()->set_incarnation(incarnation);
+  body.mutable_fence_failure()->set_error("the BMC does not answer");
+  return {.name = node, .body = body.SerializeAsString()};
+}
+
 Call AutoFence(const std::string& node, uint64_t incarnation) {
   return Lifecycle(node, [&](Body& body) {
     body.mutable_fence()->set_incarnation(incarnation);

@@ -87,6 +87,7 @@ Call Confirm(const std::string& vm);
 Call Abort(const std::string& vm);
 Call Drain(const std::string& node, stored::Eviction fallback = stored::EVICTION_MIGRATE);
 Call Fence(const std::string& node, uint64_t incarnation);
+Call FailFence(const std::string& node, uint64_t incarnation);
 Call AutoFence(const std::string& node, uint64_t incarnation);  // by the fence command
 Call DrainNodes(const std::vector<std::string>& nodes);
 Call FenceNodes(const std::map<std::string, uint64_t>& incarnations);

@@ -62,6 +62,7 @@ class TestCluster : private raft::OutcomeSink {
   const LifecycleTable& table() const { return state().lifecycle(); }
   const PlacementStateMachine& machine() const { return machine_; }
   const PlacementPlanner& planner() const { return planner_; }
+  LifecycleDriver::Time now() const { return now_; }  // also its wall clock
   SimulatedAutomation& automation() { return *automation_; }
   std::optional<LifecycleDriver::FenceTarget> NextToFence() { return driver_->NextToFence(now_); }
 

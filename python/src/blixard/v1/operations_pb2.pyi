@@ -181,6 +181,67 @@ class DrainNodesRequest(_message.Message):
     request_id: _placement_pb2.RequestId
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., names: _Optional[_Iterable[str]] = ..., fallback: _Optional[_Union[_placement_pb2.EvictionStrategy, str]] = ...) -> None: ...
 
+class Event(_message.Message):
+    __slots__ = ["cause", "id", "kind", "message", "node", "operation", "target", "tenant", "unix_ms", "vm", "vm_id"]
+    class Cause(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    BALANCER: Event.Cause
+    CAUSE_UNSPECIFIED: Event.Cause
+    DELETED: Event.Kind
+    DRAIN: Event.Cause
+    DRAINED: Event.Kind
+    DRAIN_CANCELLED: Event.Kind
+    DRAIN_STARTED: Event.Kind
+    FAILED: Event.Kind
+    FENCE: Event.Cause
+    FENCED: Event.Kind
+    FENCE_FAILED: Event.Kind
+    HEARTBEAT: Event.Cause
+    JOINED: Event.Kind
+    KIND_UNSPECIFIED: Event.Kind
+    MAINTAINED: Event.Kind
+    MAINTENANCE: Event.Cause
+    MAINTENANCE_FAILED: Event.Kind
+    MAINTENANCE_PAUSED: Event.Kind
+    MAINTENANCE_STARTED: Event.Kind
+    MIGRATION_FAILED: Event.Kind
+    MOVED: Event.Kind
+    PAUSED: Event.Kind
+    PLACED: Event.Kind
+    PREEMPTED: Event.Kind
+    PREEMPTION: Event.Cause
+    QUEUE: Event.Cause
+    READY: Event.Kind
+    REBALANCE: Event.Cause
+    RECOVERY: Event.Cause
+    REPORT: Event.Cause
+    REQUEST: Event.Cause
+    RESTART_POLICY: Event.Cause
+    RESTORE: Event.Cause
+    RESUMED: Event.Kind
+    SILENT: Event.Kind
+    STARTED: Event.Kind
+    STARTING: Event.Kind
+    STOPPED: Event.Kind
+    STOPPING: Event.Kind
+    UNCORDON: Event.Cause
+    UNHEALTHY: Event.Kind
+    UNHEARD: Event.Kind
+    cause: Event.Cause
+    id: int
+    kind: Event.Kind
+    message: str
+    node: str
+    operation: int
+    target: str
+    tenant: str
+    unix_ms: int
+    vm: str
+    vm_id: int
+    def __init__(self, *, id: _Optional[int] = ..., unix_ms: _Optional[int] = ..., kind: _Optional[_Union[Event.Kind, str]] = ..., cause: _Optional[_Union[Event.Cause, str]] = ..., operation: _Optional[int] = ..., tenant: _Optional[str] = ..., vm: _Optional[str] = ..., vm_id: _Optional[int] = ..., node: _Optional[str] = ..., target: _Optional[str] = ..., message: _Optional[str] = ...) -> None: ...
+
 class FenceNodeRequest(_message.Message):
     __slots__ = ["dry_run", "incarnation", "name", "request_id"]
     dry_run: bool
@@ -334,6 +395,27 @@ class ListAssignmentsResponse(_message.Message):
     unchanged: bool
     version: int
     def __init__(self, *, applied_index: _Optional[int] = ..., version: _Optional[int] = ..., unchanged: bool = ..., assignments: _Optional[_Iterable[_Union[Assignment, _Mapping]]] = ..., records_status: bool = ..., load_interval_seconds: _Optional[int] = ...) -> None: ...
+
+class ListEventsRequest(_message.Message):
+    __slots__ = ["consistency", "last", "node", "nodes_only", "page_token", "since_unix_ms", "tenant", "until_unix_ms", "vm", "vm_id"]
+    consistency: _placement_pb2.Consistency
+    last: int
+    node: str
+    nodes_only: bool
+    page_token: int
+    since_unix_ms: int
+    tenant: str
+    until_unix_ms: int
+    vm: str
+    vm_id: int
+    def __init__(self, *, consistency: _Optional[_Union[_placement_pb2.Consistency, str]] = ..., page_token: _Optional[int] = ..., tenant: _Optional[str] = ..., vm: _Optional[str] = ..., vm_id: _Optional[int] = ..., node: _Optional[str] = ..., nodes_only: bool = ..., since_unix_ms: _Optional[int] = ..., until_unix_ms: _Optional[int] = ..., last: _Optional[int] = ...) -> None: ...
+
+class ListEventsResponse(_message.Message):
+    __slots__ = ["applied_index", "events", "next_page_token"]
+    applied_index: int
+    events: _containers.RepeatedCompositeFieldContainer[Event]
+    next_page_token: int
+    def __init__(self, *, applied_index: _Optional[int] = ..., next_page_token: _Optional[int] = ..., events: _Optional[_Iterable[_Union[Event, _Mapping]]] = ...) -> None: ...
 
 class ListNodeLoadsRequest(_message.Message):
     __slots__ = ["page_token"]
@@ -620,19 +702,25 @@ class Problem(_message.Message):
     BLOCKED_OPERATION: Problem.Kind
     BLOCKED_VM: Problem.Kind
     DETECTION_PAUSED: Problem.Kind
+    DOWN_VM: Problem.Kind
     DUPLICATED_VM: Problem.Kind
     EXHAUSTED_RESERVE: Problem.Kind
     EXPIRING_CERTIFICATE: Problem.Kind
+    FAILED_FENCE: Problem.Kind
+    FAILED_MAINTENANCE: Problem.Kind
     FAILED_VM: Problem.Kind
     FENCED_NODE: Problem.Kind
     FENCE_AWAITS_QUORUM: Problem.Kind
     FENCING_PAUSED: Problem.Kind
     MASS_FAILURE: Problem.Kind
+    MISPLACED_VM: Problem.Kind
+    NODE_FENCING_PAUSED: Problem.Kind
     OVERFULL_NODE: Problem.Kind
     OVERFULL_POOL: Problem.Kind
     PAUSED_VM: Problem.Kind
     REFUSED_NODE: Problem.Kind
     SILENT_NODE: Problem.Kind
+    UNABSORBED_LOSS: Problem.Kind
     UNHEALTHY_NODE: Problem.Kind
     UNHEARD_NODE: Problem.Kind
     UNKNOWN_GUESTS: Problem.Kind

@@ -541,7 +541,7 @@ class Node(_message.Message):
     def __init__(self, *, node_id: _Optional[int] = ..., name: _Optional[str] = ..., capacity: _Optional[_Union[Resources, _Mapping]] = ..., used: _Optional[_Union[Resources, _Mapping]] = ..., vms: _Optional[int] = ..., traits: _Optional[_Union[NodeTraits, _Mapping]] = ..., version: _Optional[int] = ..., allocatable: _Optional[_Union[Resources, _Mapping]] = ..., cells: _Optional[_Iterable[_Union[CellUsage, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[GpuUsage, _Mapping]]] = ..., others: _Optional[_Iterable[_Union[ResourceUsage, _Mapping]]] = ..., status: _Optional[_Union[NodeStatus, _Mapping]] = ..., default_storage_pool: _Optional[str] = ...) -> None: ...
 
 class NodeStatus(_message.Message):
-    __slots__ = ["cpu_features", "holds", "host", "in_maintenance", "incarnation", "operations", "state", "unknown_vms"]
+    __slots__ = ["cpu_features", "fence_error", "fencing_paused", "holds", "host", "in_maintenance", "incarnation", "operations", "state", "unknown_vms"]
     class State(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     AWAITING_REPORT: NodeStatus.State
@@ -551,6 +551,8 @@ class NodeStatus(_message.Message):
     UNHEALTHY: NodeStatus.State
     UNHEARD: NodeStatus.State
     cpu_features: _containers.RepeatedScalarFieldContainer[str]
+    fence_error: str
+    fencing_paused: bool
     holds: int
     host: HostStatus
     in_maintenance: bool
@@ -558,7 +560,7 @@ class NodeStatus(_message.Message):
     operations: _containers.RepeatedScalarFieldContainer[int]
     state: NodeStatus.State
     unknown_vms: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, *, state: _Optional[_Union[NodeStatus.State, str]] = ..., incarnation: _Optional[int] = ..., operations: _Optional[_Iterable[int]] = ..., holds: _Optional[int] = ..., unknown_vms: _Optional[_Iterable[int]] = ..., host: _Optional[_Union[HostStatus, _Mapping]] = ..., cpu_features: _Optional[_Iterable[str]] = ..., in_maintenance: bool = ...) -> None: ...
+    def __init__(self, *, state: _Optional[_Union[NodeStatus.State, str]] = ..., incarnation: _Optional[int] = ..., fence_error: _Optional[str] = ..., fencing_paused: bool = ..., operations: _Optional[_Iterable[int]] = ..., holds: _Optional[int] = ..., unknown_vms: _Optional[_Iterable[int]] = ..., host: _Optional[_Union[HostStatus, _Mapping]] = ..., cpu_features: _Optional[_Iterable[str]] = ..., in_maintenance: bool = ...) -> None: ...
 
 class NodeTraits(_message.Message):
     __slots__ = ["cell_resources", "cells", "cordoned", "disk_unknown", "failed_gpus", "gpu_cells", "gpus", "labels", "others", "overcommit", "reserved", "taints", "tenants"]

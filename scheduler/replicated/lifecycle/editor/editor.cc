@@ -17,6 +17,22 @@ namespace {
 // One more action of the largest size still fits kMaxLifecycleDecisionBytes.
 constexpr size_t kFullBytes = size_t{64} << 10;
 constexpr size_t kStepOverhead = 16;
+constexpr size_t kTypicalEventBytes = 96;
+// Leaves room for one more event, the cluster's record and the outcome.
+constexpr size_t kMaxBytesBeforeEvent = kMaxLifecycleDecisionBytes - (size_t{8} << 10);
+
+// The event that a new one of `subject` displaces, or 0.
+uint64_t FindDisplacedEvent(const LifecycleTable& table, uint64_t subject) {
+  const std::vector<uint64_t> own = IdsOf(table.index().events_by_subject, subject);
+  if (own.size() >= kKeptEventsPerSubject) return own[0];
+  if (table.index().events_by_subject.size() < kKeptEvents) return 0;
+  uint64_t oldest = 0;
+  table.records().Scan(RecordKind::kEvent, 0, [&](const stored::Record& record) {
+    oldest = record.id();
+    return false;
+  });
+  return oldest;
+}
 
 SharedRecord Encode(stored::Record record) {
   std::string bytes = record.SerializeAsString();
@@ -45,9 +61,13 @@ OutcomeCode CodeOf(Decision::Verdict verdict) {
 }
 
 Editor::Editor(const CommandContext& context, const stored::LifecycleRequest& command)
-    : context_(context), command_(command), last_id_(table().cluster().last_id()) {}
+    : context_(context),
+      command_(command),
+      recorder_(context.state, command, context.controller_state.term),
+      last_id_(table().cluster().last_id()) {}
 
 Editor::~Editor() {
+  if (recorder_.size() > 0) StoreEvents();
   if (last_id_ == table().cluster().last_id()) return;
   stored::ClusterRecord cluster = table().cluster();
   cluster.set_last_id(last_id_);
@@ -86,7 +106,9 @@ void Editor::WaitFor(const PlacedVmRecord& guest) const {
   agenda().WaitFor(NodeTopic(guest.vm.node));
 }
 
-bool Editor::IsFull() const { return bytes_ >= kFullBytes || context_.is_cancelled(); }
+bool Editor::IsFull() const {
+  return bytes_ + recorder_.size() * kTypicalEventBytes >= kFullBytes || context_.is_cancelled();
+}
 
 template <class Value>
 void Editor::Store(uint64_t id, Value* (stored::Record::*field)(), const Value& value) {
@@ -102,11 +124,12 @@ void Editor::Store(uint64_t id, Value* (stored::Record::*field)(), const Value& 
 }
 
 void Editor::Put(const PlacedVmRecord& guest) {
-  const stored::Record* before = table().records().Find(RecordKind::kVm, guest.id());
-  Enforce(guest,
-          before != nullptr
-              ? CheckTransition(table(), before->vm(), guest.record)
-              : CheckTransition(table(), RecordOf(table(), guest.key(), guest.vm), guest.record));
+  std::optional<stored::VmRecord> implicit;
+  if (!table().Has(RecordKind::kVm, guest.id()))
+    implicit = RecordOf(table(), guest.key(), guest.vm);
+  const stored::VmRecord& before = implicit ? *implicit : table().vm(guest.id());
+  Enforce(guest, CheckTransition(table(), before, guest.record));
+  recorder_.OnVmChange(guest.id(), before, guest.record);
   const uint64_t changes = changes_;
   Store(guest.id(), &stored::Record::mutable_vm, guest.record);
   if (changes_ == changes) return;
@@ -120,6 +143,12 @@ void Editor::Put(const PlacedVmRecord& guest) {
 }
 
 void Editor::Put(NodeId id, const stored::NodeRecord& node) {
+  if (!node.fence_error().empty() && StateOf(node) != NodeState::kSilent) {
+    stored::NodeRecord cleared = node;
+    cleared.clear_fence_error();
+    return Put(id, cleared);
+  }
+  recorder_.OnNodeChange(id, node);
   Store(static_cast<uint32_t>(id), &stored::Record::mutable_node, node);
 }
 
@@ -133,6 +162,7 @@ void Editor::Put(uint64_t id, const stored::Hold& hold) {
   Store(id, &stored::Record::mutable_hold, hold);
 }
 void Editor::Put(uint64_t id, const stored::Operation& operation) {
+  recorder_.OnOperationChange(id, operation);
   Store(id, &stored::Record::mutable_operation, operation);
 }
 void Editor::Put(uint64_t id, const stored::PlannedMove& move) {
@@ -194,11 +224,27 @@ void Editor::Log(RecordKind kind, uint64_t id, SharedRecord record) {
   bytes_ += step.put().size() + kStepOverhead;
   changes_ += kind != RecordKind::kOperation && kind != RecordKind::kCluster;
   const SharedRecord before = state().ReplaceRecord(kind, id, record);
+  if (kind == RecordKind::kEvent) return;
   const stored::Record& none = stored::Record::default_instance();
   controller_state().OnRecordChange(before ? before->value : none, record ? record->value : none);
   if (const uint64_t cpu = before ? before->value.vm().cpu() : 0;
       cpu != 0 && !index().cpu_references.contains(cpu))
     Erase(RecordKind::kCpuFeatures, cpu);
+}
+
+// They come last, because the limits of a command do not count them: one that fills a whole entry
+// loses events instead of failing.
+void Editor::StoreEvents() {
+  bytes_ = context_.decision.ByteSizeLong();
+  for (stored::Event& event : recorder_.events()) {
+    if (bytes_ > kMaxBytesBeforeEvent) return;
+    Erase(RecordKind::kEvent, FindDisplacedEvent(table(), event.subject()));
+    const uint64_t id = table().last_event() + 1;
+    stored::Record record;
+    record.set_id(id);
+    *record.mutable_event() = std::move(event);
+    Log(RecordKind::kEvent, id, Encode(std::move(record)));
+  }
 }
 
 uint32_t Editor::NumberOf(absl::string_view text) {
@@ -231,6 +277,7 @@ PlacedVmRecord Editor::AddVm(absl::string_view tenant, const NewVm& vm, VmPlacem
   PlacedVmRecord guest = {
       .vm = {placement, NeedsInPool(vm), vm.needs.empty() ? 0 : LifetimeOf(vm.needs)},
       .record = RecordOf(table(), key, placement)};
+  recorder_.OnPlacement(guest.id(), guest.record);
   state().AddVm(key, guest.vm);
   state().SetLabels(placement.id, vm.labels);
   stored::Vm& record = *context_.decision.add_steps()->mutable_add_vm();
@@ -248,8 +295,9 @@ void Editor::MoveVm(PlacedVmRecord& guest, const Holding& to) {
   const bool is_recorded = command_.migrate().already_done() &&
                            request().name == guest.key().name &&
                            request().tenant == guest.key().tenant;
-  if (!is_recorded)
-    Enforce(guest, CheckDeparture(table(), RecordOf(table(), guest.key(), guest.vm), to.node));
+  const stored::VmRecord before = RecordOf(table(), guest.key(), guest.vm);
+  if (!is_recorded) Enforce(guest, CheckDeparture(table(), before, to.node));
+  recorder_.OnMove(guest.id(), before, to.node);
   const DecodedVm decoded(guest.vm.resources, guest.vm.needs);
   Transaction transaction(state().engine().journal);
   const Claim claim =
@@ -269,6 +317,7 @@ void Editor::MoveVm(PlacedVmRecord& guest, const Holding& to) {
 
 void Editor::RemoveVm(const PlacedVmRecord& guest) {
   Enforce(guest, CheckDeparture(table(), RecordOf(table(), guest.key(), guest.vm), kNoNode));
+  recorder_.OnPreemption(guest.id(), guest.record);
   Erase(RecordKind::kVm, guest.id());
   state().RemoveVm(guest.key(), guest.vm);
   controller_state().OnRelease(guest.vm.node);

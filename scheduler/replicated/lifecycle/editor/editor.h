@@ -21,6 +21,7 @@
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/format/vm_batch.h"
 #include "scheduler/replicated/lifecycle/editor/controller_state.h"
+#include "scheduler/replicated/lifecycle/editor/event_recorder.h"
 #include "scheduler/replicated/lifecycle/editor/vm_ref.h"
 #include "scheduler/replicated/planned/planned_state.h"
 
@@ -96,6 +97,7 @@ class Editor {
   ControllerState& controller_state() const { return context_.controller_state; }
   Agenda& agenda() const { return controller_state().agenda; }
   uint64_t now() const { return state().time().value; }
+  int64_t ReadWallClock() const { return recorder_.ReadClock(); }
 
   // E.g. `node "a"`, for messages.
   std::string Describe(NodeId node) const;
@@ -195,6 +197,7 @@ class Editor {
   void Store(uint64_t id, Value* (stored::Record::*field)(), const Value& value);
   void Log(RecordKind kind, uint64_t id, SharedRecord record);
   void Log(const PlacedVmRecord& guest, stored::Vm& record);
+  void StoreEvents();
   uint32_t NumberOf(absl::string_view text);
 
   void LogObject(NodeId id, stored::Node& record);
@@ -208,6 +211,7 @@ class Editor {
 
   const CommandContext& context_;
   const stored::LifecycleRequest& command_;
+  EventRecorder recorder_;
   uint64_t last_id_;
   size_t bytes_ = 0;  // of the steps
   uint64_t changes_ = 0;

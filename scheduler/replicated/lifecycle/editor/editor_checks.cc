@@ -47,6 +47,7 @@ Result Editor::Atomically(absl::FunctionRef<Result()> edit) {
   Savepoint savepoint(state(), Savepoint::Kind::kTentative);
   const DecisionMark mark(context_.decision);
   const uint64_t last_id = last_id_;
+  const size_t events = recorder_.size();
   std::string violation;
   std::string* const outer = std::exchange(violation_, &violation);
   Result result = edit();
@@ -57,6 +58,7 @@ Result Editor::Atomically(absl::FunctionRef<Result()> edit) {
   }
   mark.RollBack(context_.decision);
   texts_.clear();
+  recorder_.events().resize(events);
   last_id_ = last_id;
   controller_state().is_outdated = true;
   // The log names the VM, which may be another tenant's.
@@ -64,10 +66,12 @@ Result Editor::Atomically(absl::FunctionRef<Result()> edit) {
 }
 
 void Editor::RunTask(const Task& task, absl::FunctionRef<void()> work) {
+  recorder_.set_task(&task);
   const Result result = Atomically([&] {
     work();
     return Result{};
   });
+  recorder_.set_task(nullptr);
   if (!result.ok()) controller_state().Suspend(task);
 }
 

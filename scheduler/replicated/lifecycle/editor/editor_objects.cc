@@ -214,6 +214,7 @@ void Editor::UpdateVm(const KnownVm& vm, const NewTexts& texts) {
 
 void Editor::DeleteVm(const KnownVm& vm) {
   const VmKey key(request().tenant, request().name);
+  recorder_.OnDeletion(static_cast<uint64_t>(vm.id));
   Erase(RecordKind::kVm, static_cast<uint64_t>(vm.id));
   state().RemoveVm(key, vm);
   stored::Vm& record = *context_.decision.add_removed_vms();

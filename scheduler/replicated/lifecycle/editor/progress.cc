@@ -19,6 +19,7 @@ stored::Operation NewOperation(const Editor& editor, stored::Operation::Kind kin
   operation.set_kind(kind);
   operation.set_subject(std::string(subject));
   operation.set_created(editor.now());
+  operation.set_created_unix_ms(editor.ReadWallClock());
   return operation;
 }
 

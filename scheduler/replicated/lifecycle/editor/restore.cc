@@ -25,6 +25,7 @@ bool Adapt(const LifecycleRecords& all, stored::Record& record) {
     record.mutable_node()->set_awaits_report(true);
   }
   if (record.has_vm()) record.mutable_vm()->clear_migration();
+  if (record.has_event()) record.mutable_event()->clear_term();
   const stored::Record* preemptor = all.Find(RecordKind::kOperation, record.vm().preempted_by());
   if (preemptor && preemptor->operation().kind() == stored::Operation::RECOVER) {
     record.mutable_vm()->clear_preempted_by();

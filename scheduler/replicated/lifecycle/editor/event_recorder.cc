@@ -1,0 +1,253 @@
+#include "scheduler/replicated/lifecycle/editor/event_recorder.h"
+
+#include <algorithm>
+#include <string>
+
+#include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+using stored::Event;
+
+uint64_t SubjectOfVm(uint64_t id) { return 2 * id; }
+
+Event::Kind EventKindOf(stored::VmState state) {
+  switch (state) {
+    case stored::VM_STARTING:
+      return Event::STARTING;
+    case stored::VM_RUNNING:
+      return Event::STARTED;
+    case stored::VM_STOPPING:
+      return Event::STOPPING;
+    case stored::VM_STOPPED:
+      return Event::STOPPED;
+    default:
+      return Event::FAILED;
+  }
+}
+
+Event::Kind EventKindOf(NodeState state) {
+  switch (state) {
+    case NodeState::kSilent:
+      return Event::SILENT;
+    case NodeState::kFenced:
+      return Event::FENCED;
+    case NodeState::kUnhealthy:
+      return Event::UNHEALTHY;
+    case NodeState::kReady:
+      return Event::READY;
+    case NodeState::kAwaitingReport:
+      break;
+  }
+  return Event::KIND_UNSPECIFIED;
+}
+
+bool HasHandedOver(const stored::Operation& maintenance, uint32_t node) {
+  return std::ranges::any_of(maintenance.maintenance().nodes(), [&](const auto& each) {
+    return each.id() == node && each.phase() > stored::Maintenance::Node::EMPTY;
+  });
+}
+
+}  // namespace
+
+EventRecorder::EventRecorder(const PlannedState& state, const stored::LifecycleRequest& command,
+                             raft::Term term)
+    : state_(state),
+      command_(command),
+      term_(term),
+      is_enabled_(state.level() >= kSafetyLevel && term != raft::Term{}) {}
+
+int64_t EventRecorder::ReadClock() const {
+  return is_enabled_ && state_.options().unix_ms ? state_.options().unix_ms() : 0;
+}
+
+void EventRecorder::OnVmChange(uint64_t id, const stored::VmRecord& before,
+                               const stored::VmRecord& after) {
+  if (!is_enabled_) return;
+  const bool has_moved = after.node() != before.node();
+  if (before.has_migration() && !after.has_migration() && !has_moved) {
+    Add(Event::MIGRATION_FAILED, OriginOf(before.migration().operation()), id, after,
+        after.message())
+        .set_target(std::string(fleet().name(NodeId{before.migration().target()})));
+  }
+  const bool is_created_stopped =
+      after.observed() == stored::VM_STOPPED && !table().Has(RecordKind::kVm, id);
+  if (after.observed() != before.observed() && !is_created_stopped) {
+    // In the other states, the message is left over from an earlier one.
+    Add(EventKindOf(after.observed()), OriginOfState(id, before, after), id, after,
+        IsAtRest(after) && !IsAtRest(before) ? after.message() : "");
+  }
+  if (IsPaused(after) != IsPaused(before) && after.observed() == stored::VM_RUNNING && !has_moved)
+    Add(IsPaused(after) ? Event::PAUSED : Event::RESUMED, CurrentOrigin(), id, after,
+        after.message());
+}
+
+void EventRecorder::OnPlacement(uint64_t id, const stored::VmRecord& vm) {
+  if (is_enabled_ && task_ != nullptr) Add(Event::PLACED, {Event::QUEUE, task_->operation}, id, vm);
+}
+
+void EventRecorder::OnMove(uint64_t id, const stored::VmRecord& vm, NodeId target) {
+  if (!is_enabled_) return;
+  Add(Event::MOVED, OriginOfMove(vm, target), id, vm).set_target(std::string(fleet().name(target)));
+}
+
+void EventRecorder::OnPreemption(uint64_t id, const stored::VmRecord& vm) {
+  if (is_enabled_) Add(Event::PREEMPTED, {Event::PREEMPTION, vm.preempted_by()}, id, vm);
+}
+
+void EventRecorder::OnDeletion(uint64_t id) {
+  if (!is_enabled_ || !table().Has(RecordKind::kVm, id)) return;
+  const std::vector<uint64_t> deletions = IdsOf(table().index().deletions_by_vm, id);
+  Add(Event::DELETED, {.operation = deletions.empty() ? 0 : deletions[0]}, id, table().vm(id));
+}
+
+void EventRecorder::OnNodeChange(NodeId id, const stored::NodeRecord& after) {
+  if (!is_enabled_) return;
+  const stored::NodeRecord& before = table().node(id);
+  if (after.incarnation() != before.incarnation()) Add(Event::JOINED, {Event::REPORT}, id);
+  if (!after.fence_error().empty() && after.fence_error() != before.fence_error())
+    Add(Event::FENCE_FAILED, {Event::HEARTBEAT}, id, after.fence_error());
+  const Event::Kind kind = EventKindOf(StateOf(after));
+  if (StateOf(after) == StateOf(before) || kind == Event::KIND_UNSPECIFIED) return;
+  // A controller changes a node's state only because of what its agent has reported.
+  Add(kind, task_ != nullptr ? Origin{Event::REPORT} : CurrentOrigin(), id,
+      kind == Event::UNHEALTHY ? after.problem() : "");
+}
+
+void EventRecorder::OnOperationChange(uint64_t id, const stored::Operation& after) {
+  if (!is_enabled_) return;
+  const NodeId node{after.node()};
+  if (after.kind() == stored::Operation::MAINTAIN) return OnMaintenanceChange(id, after);
+  // The recovery starts right after the fence.
+  if (after.kind() == stored::Operation::RECOVER && !events_.empty() &&
+      events_.back().kind() == Event::FENCED && events_.back().node() == after.subject())
+    events_.back().set_operation(id);
+  if (after.kind() != stored::Operation::DRAIN) return;
+  if (!table().Has(RecordKind::kOperation, id)) {
+    Add(Event::DRAIN_STARTED, {CurrentOrigin().cause, id}, node);
+  } else if (table().operation(id).state() == stored::Operation::RUNNING &&
+             after.state() != stored::Operation::RUNNING) {
+    Add(after.state() == stored::Operation::SUCCEEDED ? Event::DRAINED : Event::DRAIN_CANCELLED,
+        {CurrentOrigin().cause, id}, node);
+  }
+}
+
+void EventRecorder::OnMaintenanceChange(uint64_t id, const stored::Operation& after) {
+  const stored::Operation& before = table().operation(id);
+  const Origin origin = {Event::MAINTENANCE, id};
+  for (const stored::Maintenance::Node& each : before.maintenance().nodes()) {
+    const NodeId node{each.id()};
+    if (HasHandedOver(before, each.id()) == HasHandedOver(after, each.id())) continue;
+    if (HasHandedOver(after, each.id())) {
+      Add(Event::MAINTENANCE_STARTED, origin, node);
+    } else if (after.done() > before.done() && !table().node(node).in_maintenance()) {
+      Add(Event::MAINTAINED, origin, node);
+    } else {
+      const bool has_failed = after.failed() > before.failed();
+      Add(Event::MAINTENANCE_FAILED, origin, node,
+          has_failed ? command_.maintenance_event().message()
+                     : "the operation ended before its return");
+    }
+  }
+  if (after.maintenance().is_paused() && !before.maintenance().is_paused()) {
+    const bool is_requested =
+        command_.maintenance_event().kind() == stored::LifecycleRequest::MaintenanceEvent::PAUSE;
+    Add(Event::MAINTENANCE_PAUSED, {is_requested ? Event::REQUEST : Event::MAINTENANCE, id},
+        kNoNode);
+  }
+}
+
+EventRecorder::Origin EventRecorder::CurrentOrigin() const {
+  if (task_ != nullptr) {
+    if (task_->tier == Tier::kFence) return {Event::FENCE};
+    if (task_->tier != Tier::kRestart) return OriginOf(task_->operation);
+    return {table().vm(task_->id).parked() ? Event::UNCORDON : Event::RESTART_POLICY};
+  }
+  if (command_.has_report() || command_.has_confirm() || command_.has_join())
+    return {Event::REPORT};
+  return {command_.has_reconcile() || command_.fence().automatic() ? Event::HEARTBEAT
+                                                                   : Event::REQUEST};
+}
+
+EventRecorder::Origin EventRecorder::OriginOf(uint64_t operation) const {
+  const auto is_its_drain = [&](const stored::Maintenance::Node& node) {
+    return node.drain() == operation && node.owns_drain();
+  };
+  switch (table().operation(operation).kind()) {
+    case stored::Operation::DRAIN: {
+      const auto& nodes = table().operation(table().FindMaintenance()).maintenance().nodes();
+      return {std::ranges::any_of(nodes, is_its_drain) ? Event::MAINTENANCE : Event::DRAIN,
+              operation};
+    }
+    case stored::Operation::REBALANCE:
+      return {table().operation(operation).automatic() ? Event::BALANCER : Event::REBALANCE,
+              operation};
+    case stored::Operation::RECOVER:
+      return {Event::RECOVERY, operation};
+    case stored::Operation::PLACE:
+      return {Event::QUEUE, operation};
+    case stored::Operation::MAINTAIN:
+      return {Event::MAINTENANCE, operation};
+    default:
+      return {Event::REQUEST, operation};
+  }
+}
+
+EventRecorder::Origin EventRecorder::OriginOfMove(const stored::VmRecord& vm, NodeId target) const {
+  if (vm.has_migration()) return OriginOf(vm.migration().operation());
+  const Origin origin = CurrentOrigin();
+  const bool follows_guest =
+      origin.cause == Event::RESTART_POLICY && table().node(target).unknown_since_restore();
+  return follows_guest ? Origin{Event::RESTORE} : origin;
+}
+
+// Of the latest order to start or stop. A new VM has none, since its creation is that order.
+EventRecorder::Origin EventRecorder::OriginOfOrder(uint64_t vm) const {
+  const IdIndex<uint64_t>& index = table().index().events_by_subject;
+  auto at = index.upper_bound({SubjectOfVm(vm), UINT64_MAX});
+  while (at != index.begin() && (--at)->first == SubjectOfVm(vm)) {
+    const Event& event = table().event(at->second);
+    if (event.kind() != Event::MIGRATION_FAILED) return {event.cause(), event.operation()};
+  }
+  return {};
+}
+
+EventRecorder::Origin EventRecorder::OriginOfState(uint64_t id, const stored::VmRecord& before,
+                                                   const stored::VmRecord& after) const {
+  if (after.node() != before.node()) return OriginOfMove(before, NodeId{after.node()});
+  if (after.preempted_by() != before.preempted_by())
+    return {Event::PREEMPTION, std::max(after.preempted_by(), before.preempted_by())};
+  const Origin origin = CurrentOrigin();
+  const bool was_ordered =
+      before.observed() == stored::VM_STOPPING ||
+      (before.observed() == stored::VM_STARTING && after.observed() == stored::VM_RUNNING);
+  return origin.cause == Event::REPORT && was_ordered ? OriginOfOrder(id) : origin;
+}
+
+Event& EventRecorder::Add(Event::Kind kind, Origin origin, NodeId node, absl::string_view message) {
+  Event& event = events_.emplace_back();
+  event.set_kind(kind);
+  event.set_cause(origin.cause);
+  event.set_operation(origin.operation);
+  event.set_unix_ms(ReadClock());
+  event.set_term(term_.value);
+  if (!message.empty()) event.set_message(std::string(message.substr(0, kMaxStatusMessageBytes)));
+  if (!fleet().Contains(node)) return event;
+  event.set_node(std::string(fleet().name(node)));
+  event.set_subject(1 + 2 * static_cast<uint64_t>(fleet().registration(node)));
+  return event;
+}
+
+Event& EventRecorder::Add(Event::Kind kind, Origin origin, uint64_t id, const stored::VmRecord& vm,
+                          absl::string_view message) {
+  Event& event = Add(kind, origin, NodeId{vm.node()}, message);
+  event.set_subject(SubjectOfVm(id));
+  event.set_vm_id(id);
+  event.set_tenant(vm.tenant());
+  event.set_vm(vm.name());
+  return event;
+}
+
+}  // namespace blixard::scheduler::lifecycle
