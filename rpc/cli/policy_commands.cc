@@ -57,6 +57,8 @@ constexpr Setting kSettings[] = {
     {"migrations-per-cluster", "Concurrent migrations in the cluster"},
     {"migration-timeout-seconds", "Seconds after which a migration between agents is aborted"},
     {"recoveries-per-minute", "VMs of failed nodes that are restarted elsewhere per minute"},
+    {"recovery-hold-seconds",
+     "Seconds for which capacity is held for the VMs of a silent node; 0 holds none"},
     {"mass-failure-percent",
      "Percentage of silent agents that pauses automatic fencing and recovery; 100 never pauses"},
     {"restart-backoff-seconds",

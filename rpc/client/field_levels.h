@@ -11,7 +11,7 @@
 
 namespace blixard::rpc {
 
-// Each returns 0, 3 or 5.
+// Each returns 0, 3, 5 or 6.
 inline uint32_t LevelOfFields(const v1::NodeTraits& traits) {
   if (!traits.cell_resources().empty() || !traits.gpu_cells().empty()) return 5;
   const bool is_new = traits.reserved().ByteSizeLong() > 0 || !traits.failed_gpus().empty() ||
@@ -48,6 +48,7 @@ inline uint32_t LevelOfFields(const v1::PatchVmRequest& patch) {
 
 inline uint32_t LevelOfFields(const v1::UpdateSettingsRequest& request) {
   const v1::ClusterSettings& settings = request.settings();
+  if (settings.has_recovery_hold_seconds()) return 6;
   const bool is_new = settings.has_failover_reserve_percent() || settings.has_balancer_mode() ||
                       settings.has_load_interval_seconds() ||
                       settings.has_load_threshold_percent() || settings.has_balancer_min_gain() ||

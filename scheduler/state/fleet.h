@@ -197,7 +197,8 @@ class Fleet {
   uint32_t least_physical_limit(size_t dimension) const { return least_limits_[dimension]; }
 
   // The share of the vCPUs and of the memory that new VMs must leave free, summed over the nodes
-  // that take VMs. CHECKs the limit.
+  // that are not cordoned. An unavailable node counts as full, so that a failure does not shrink
+  // the reserve. CHECKs the limit.
   static constexpr uint32_t kMaxFailoverReservePercent = 90;
   void SetFailoverReserve(uint32_t percent);
   uint32_t failover_reserve_percent() const { return reserve_percent_; }
@@ -300,7 +301,7 @@ class Fleet {
   std::vector<uint32_t> busy_until_;
   std::vector<uint32_t> numa_vms_;  // by row: the VMs that ask for cells or have some
   size_t cell_resource_nodes_ = 0;
-  // Of vCPUs and memory, on the nodes that take VMs.
+  // Of vCPUs and memory, for the failover reserve.
   std::array<int64_t, 2> allocatable_{};
   std::array<int64_t, 2> free_{};
   uint32_t reserve_percent_ = 0;

@@ -40,6 +40,19 @@ struct VmRequest {
   absl::Span<const Label> labels{};
 };
 
+// Free capacity that is set aside for VMs that the ledger still books elsewhere.
+class HeldCapacity {
+ public:
+  // Whether a further VM on the row would take capacity that is held for a higher rank.
+  virtual bool IsNeeded(const Fleet& fleet, size_t row, const Demand& demand,
+                        int64_t rank) const = 0;
+  // The vCPUs and memory of those VMs whose nodes are unschedulable.
+  virtual std::array<int64_t, 2> displaced() const = 0;
+
+ protected:
+  ~HeldCapacity() = default;
+};
+
 // Rows that a rule outside of the ledger denies to a VM, as an element of a list. Owns nothing.
 struct Exclusion {
   // kCordoned: the nodes are unsuitable however empty they are, and `name` is a phrase that says
@@ -48,6 +61,9 @@ struct Exclusion {
   absl::string_view name{};
   const std::vector<uint64_t>* rows = nullptr;  // a bitmap
   const Exclusion* next = nullptr;
+  // If set, the rule denies only those of `rows` on which this capacity is needed.
+  const HeldCapacity* held = nullptr;
+  int64_t rank = 0;
 
   bool Contains(size_t row) const {
     return row / 64 < rows->size() && ((*rows)[row / 64] >> row % 64 & 1) != 0;
@@ -88,6 +104,12 @@ struct Claim {
   // Like `excluded_rows`, but each under its own reason. Planners compare the lists by address.
   const Exclusion* exclusions = nullptr;
 
+  // The one exclusion for held capacity, or null.
+  const Exclusion* FindHeldCapacity() const {
+    const Exclusion* rule = exclusions;
+    while (rule != nullptr && rule->held == nullptr) rule = rule->next;
+    return rule;
+  }
   bool must_spare_failover_reserve() const {
     return !may_use_failover_reserve && reason <= PlacementReason::kPreempted;
   }

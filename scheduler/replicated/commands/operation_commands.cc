@@ -59,6 +59,7 @@ Result UpdateSettings(Editor& editor) {
                 {"migrations_per_cluster", all.migrations_per_cluster(), 1, 10'000},
                 {"migration_timeout_seconds", all.migration_timeout_seconds(), 1, kDay},
                 {"recoveries_per_minute", all.recoveries_per_minute(), 1, 1'000'000},
+                {"recovery_hold_seconds", all.recovery_hold_seconds(), 0, 7 * kDay},
                 {"mass_failure_percent", all.mass_failure_percent(), 0, 100},
                 {"restart_backoff_seconds", all.restart_backoff_seconds(), 1, kDay},
                 {"max_pending", all.max_pending(), 0, 1'000'000},

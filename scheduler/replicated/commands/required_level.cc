@@ -99,6 +99,7 @@ uint32_t RequiredLevel(const Request& request, SpecCache& specs, VmBatchReader& 
   if (request.op == RequestOp::kLifecycle &&
       !body.ParseFromArray(request.body.data(), static_cast<int>(request.body.size())))
     body.Clear();
+  if (body.set_settings().has_recovery_hold_seconds()) return kSafetyLevel;
   if (HasLevel5Fields(request) || HasLevel5Fields(body, specs, batch)) return kAutomationLevel;
   const commands::Row* command = commands::Find(request.op, body.command_case());
   return command == nullptr ? kNewestLevel + 1 : command->level;

@@ -9,7 +9,9 @@ namespace blixard::scheduler {
 inline constexpr uint32_t kLifecycleLevel = 4;
 // Records that a leader of kLifecycleLevel would misread; lifecycle.proto marks them.
 inline constexpr uint32_t kAutomationLevel = 5;
-inline constexpr uint32_t kNewestLevel = 5;
+// The same for a leader of kAutomationLevel.
+inline constexpr uint32_t kSafetyLevel = 6;
+inline constexpr uint32_t kNewestLevel = kSafetyLevel;
 
 // Whether entries hold complete decisions, and the state may hold the records of operations. No
 // release stops at level 2 or 3, so those behave like 4. Their numbers remain only in the errors

@@ -21,6 +21,7 @@ stored::Settings WithDefaults(const stored::Settings& given) {
   settings.set_migrations_per_cluster(32);
   settings.set_migration_timeout_seconds(1800);
   settings.set_recoveries_per_minute(120);
+  settings.set_recovery_hold_seconds(600);
   settings.set_mass_failure_percent(40);
   settings.set_restart_backoff_seconds(10);
   settings.set_max_pending(200'000);

@@ -200,13 +200,18 @@ inline stored::VmState ObservedState(const stored::VmRecord& vm) {
   return IsMigrating(vm) ? stored::VM_MIGRATING : vm.observed();
 }
 
+// Why the node's host cannot run guests; empty if it can.
+inline absl::string_view ProblemOf(const stored::NodeRecord& node) {
+  if (!node.problem().empty() || !node.storage_lost()) return node.problem();
+  return "all of its guests have paused with I/O errors, so it may have lost its storage";
+}
 // The values are those of NodeStatus.State in the API.
 enum class NodeState : uint8_t { kReady, kSilent, kFenced, kAwaitingReport, kUnhealthy, kUnheard };
 inline NodeState StateOf(const stored::NodeRecord& node) {
   if (node.fenced()) return NodeState::kFenced;
   if (node.silent()) return NodeState::kSilent;
   if (node.unheard()) return NodeState::kUnheard;
-  if (!node.problem().empty()) return NodeState::kUnhealthy;
+  if (!ProblemOf(node).empty()) return NodeState::kUnhealthy;
   return node.awaits_report() ? NodeState::kAwaitingReport : NodeState::kReady;
 }
 // No heartbeat has arrived for a lease. Only `silent` permits a fence or a restart elsewhere.

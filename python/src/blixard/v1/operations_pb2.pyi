@@ -103,7 +103,7 @@ class CheckCapacityResponse(_message.Message):
     def __init__(self, *, applied_index: _Optional[int] = ..., domains: _Optional[int] = ..., absorbed: _Optional[int] = ..., losses: _Optional[_Iterable[_Union[CheckCapacityResponse.Loss, _Mapping]]] = ...) -> None: ...
 
 class ClusterSettings(_message.Message):
-    __slots__ = ["balancer_min_gain", "balancer_mode", "balancer_rest_seconds", "failover_reserve_percent", "guest_boot_seconds", "host_settle_seconds", "lease_seconds", "load_aware_placement", "load_interval_seconds", "load_threshold_percent", "mac_prefix", "mass_failure_percent", "max_pending", "migration_timeout_seconds", "migrations_per_cluster", "migrations_per_node", "recoveries_per_minute", "restart_backoff_seconds"]
+    __slots__ = ["balancer_min_gain", "balancer_mode", "balancer_rest_seconds", "failover_reserve_percent", "guest_boot_seconds", "host_settle_seconds", "lease_seconds", "load_aware_placement", "load_interval_seconds", "load_threshold_percent", "mac_prefix", "mass_failure_percent", "max_pending", "migration_timeout_seconds", "migrations_per_cluster", "migrations_per_node", "recoveries_per_minute", "recovery_hold_seconds", "restart_backoff_seconds"]
     class BalancerMode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     APPLY: ClusterSettings.BalancerMode
@@ -126,8 +126,9 @@ class ClusterSettings(_message.Message):
     migrations_per_cluster: int
     migrations_per_node: int
     recoveries_per_minute: int
+    recovery_hold_seconds: int
     restart_backoff_seconds: int
-    def __init__(self, *, lease_seconds: _Optional[int] = ..., migrations_per_node: _Optional[int] = ..., migrations_per_cluster: _Optional[int] = ..., migration_timeout_seconds: _Optional[int] = ..., recoveries_per_minute: _Optional[int] = ..., mass_failure_percent: _Optional[int] = ..., restart_backoff_seconds: _Optional[int] = ..., max_pending: _Optional[int] = ..., mac_prefix: _Optional[int] = ..., failover_reserve_percent: _Optional[int] = ..., balancer_mode: _Optional[_Union[ClusterSettings.BalancerMode, str]] = ..., load_interval_seconds: _Optional[int] = ..., load_threshold_percent: _Optional[int] = ..., balancer_min_gain: _Optional[int] = ..., balancer_rest_seconds: _Optional[int] = ..., load_aware_placement: bool = ..., host_settle_seconds: _Optional[int] = ..., guest_boot_seconds: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, lease_seconds: _Optional[int] = ..., migrations_per_node: _Optional[int] = ..., migrations_per_cluster: _Optional[int] = ..., migration_timeout_seconds: _Optional[int] = ..., recoveries_per_minute: _Optional[int] = ..., mass_failure_percent: _Optional[int] = ..., restart_backoff_seconds: _Optional[int] = ..., max_pending: _Optional[int] = ..., mac_prefix: _Optional[int] = ..., recovery_hold_seconds: _Optional[int] = ..., failover_reserve_percent: _Optional[int] = ..., balancer_mode: _Optional[_Union[ClusterSettings.BalancerMode, str]] = ..., load_interval_seconds: _Optional[int] = ..., load_threshold_percent: _Optional[int] = ..., balancer_min_gain: _Optional[int] = ..., balancer_rest_seconds: _Optional[int] = ..., load_aware_placement: bool = ..., host_settle_seconds: _Optional[int] = ..., guest_boot_seconds: _Optional[int] = ...) -> None: ...
 
 class ConfirmMaintenanceRequest(_message.Message):
     __slots__ = ["dry_run", "failed", "id", "message", "node", "request_id"]

@@ -59,6 +59,7 @@ inline constexpr Topic kClusterSlotTopic = 2;   // a free migration slot
 inline constexpr Topic kUnknownGuestTopic = 3;  // those of any node, and reports after a restore
 inline constexpr Topic kRateLimitTopic = 4;     // never changes; it marks who waits for the limit
 inline constexpr Topic kPoolTopic = 5;          // a pool may have more room
+inline constexpr Topic kHeldRoomTopic = 6;      // the forecast of held_room.h may have changed
 inline Topic VmTopic(uint64_t vm) { return absl::HashOf('v', vm); }
 inline Topic NodeTopic(NodeId node) { return absl::HashOf('n', node); }    // attributes and state
 inline Topic GuestsTopic(NodeId node) { return absl::HashOf('g', node); }  // VMs, holds, reports

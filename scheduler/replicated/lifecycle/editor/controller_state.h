@@ -19,6 +19,7 @@
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/lifecycle/editor/agenda.h"
 #include "scheduler/replicated/lifecycle/editor/blocker.h"
+#include "scheduler/replicated/lifecycle/editor/held_room.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/lifecycle/editor/pending_queue.h"
 #include "scheduler/replicated/planned/planned_state.h"
@@ -76,6 +77,12 @@ class ControllerState {
   void OnRecordChange(const stored::Record& before, const stored::Record& after);
   void OnVictimsChange() { has_new_victims_ |= agenda.waits_for_capacity(); }
   void OnReservation(absl::string_view tenant);
+  // Before a VM is booked on `target`, to which it moves.
+  void OnDeparture(uint64_t vm, NodeId target);
+  // For a change of the node's VMs that a forecast has not foreseen.
+  void OnSourceChange(NodeId node);
+  // Also wakes what may be waiting for the held room.
+  void OutdateHeldRoom(HeldRoom::Validity validity = HeldRoom::Validity::kStale);
 
   // Until its agent has reported, a new node looks like one that an owner manages, and like one
   // without guests. The controllers leave it alone until then, or for a few seconds.
@@ -126,6 +133,7 @@ class ControllerState {
   ReleasedCapacity released;
   VmIndexes indexes;
   UnfitRows unfit_rows;
+  HeldRoom held_room;
   std::optional<std::vector<uint64_t>> unmaintained_rows;  // see FindUnmaintainedRows
   std::map<uint64_t, Evacuation> evacuations;              // by operation
   raft::Term term;                                         // in which leases count
@@ -144,6 +152,8 @@ class ControllerState {
   void OnVmRecordChange(uint64_t id, const stored::VmRecord& before, const stored::VmRecord& after);
   void OnPoolRelease();  // perhaps
   void OnHoldChange(const stored::Hold& hold);
+  void OnBooking(NodeId node);
+  void OnOperationChange(const stored::Operation& before, const stored::Operation& after);
 
   const PlannedState& state_;
   std::map<Task, Suspension> suspensions_;

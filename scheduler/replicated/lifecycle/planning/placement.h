@@ -68,11 +68,13 @@ class VmBatch : private Batch {
   bool IsCancelled() const final { return editor_.context().is_cancelled(); }
 
   bool FitsWithheldCapacity(const VmToPlace& vm);
+  void DisplaceHolds(VmToPlace& vm);
 
   NewVmResolver resolver_;
   ReservationLoan loan_;
   size_t position_ = 0;
   bool has_deferred_ = false;
+  bool is_single_ = false;
   NewVm vm_;
   std::optional<DecodedVm> spec_;
 };

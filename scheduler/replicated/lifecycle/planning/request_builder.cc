@@ -125,9 +125,11 @@ std::optional<Claim> RequestBuilder::Without(absl::string_view rule, const Claim
 void RequestBuilder::Add(Exclusion rule, Claim& claim) {
   rule.next = claim.exclusions;
   if (first_.rows == nullptr) first_ = rule;
-  const bool is_first = first_.rows == rule.rows && first_.next == rule.next;
+  const bool is_first =
+      first_.rows == rule.rows && first_.next == rule.next && first_.rank == rule.rank;
   claim.exclusions =
-      is_first ? &first_ : &others_.try_emplace({rule.rows, rule.next}, rule).first->second;
+      is_first ? &first_
+               : &others_.try_emplace({rule.rows, rule.next, rule.rank}, rule).first->second;
 }
 
 void RequestBuilder::ExcludeUnfitNodes(const HostNeeds& needs, Claim& claim) {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -22,6 +23,7 @@ namespace blixard::scheduler::lifecycle {
 // The rules whose cause passes. Clients see them as named filters.
 inline constexpr absl::string_view kEarlierWorkRule = "blixard/earlier-work";
 inline constexpr absl::string_view kMigratingGroupRule = "blixard/migrating-group";
+inline constexpr absl::string_view kHeldRoomRule = "blixard/held-room";
 
 // Why VMs look for nodes.
 struct PlacementPurpose {
@@ -32,6 +34,8 @@ struct PlacementPurpose {
   bool is_promised =
       false;  // the capacity was granted earlier, so the failover reserve is no limit
   const std::vector<uint64_t>* failed_rows = nullptr;  // a bitmap of nodes not to try again
+  // Otherwise the VMs leave the room that is held for a higher rank, as of UpdateHeldRoom.
+  bool ignores_held_room = false;
 };
 
 inline PlacementPurpose PurposeOf(const stored::Submission& request) {
@@ -62,18 +66,20 @@ class RequestBuilder {
   void Add(Exclusion rule, Claim& claim);
   void ExcludeUnfitNodes(const HostNeeds& needs, Claim& claim);
   void FollowMigratingGroups(Claim& claim);
+  void SpareHeldRoom(const VmRef& vm, Claim& claim);
   void AddRulesOfMove(const VmRef& vm, Claim& claim);
 
   const Editor& editor_;
   const PlacementPurpose purpose_;
   const std::vector<uint64_t>* const withheld_rows_;
-  Exclusion first_;                                                  // needs no allocation
-  std::map<std::pair<const void*, const void*>, Exclusion> others_;  // by rows and next
+  Exclusion first_;  // needs no allocation
+  // By rows, next and rank.
+  std::map<std::tuple<const void*, const void*, int64_t>, Exclusion> others_;
   std::set<UnfitRows::Rows> unfit_rows_;
   std::map<GroupTable::GroupId, std::vector<uint64_t>> rows_left_by_group_;
 };
 
-// Whether the request has a rule that can end without a change of any node.
+// Whether the request has a rule that can end without a change of any node, other than held room.
 bool HasPassingRule(const Claim& request);
 
 // Words the reason why `node`, or without one every node, rejects the VM. An unfit or unhealthy

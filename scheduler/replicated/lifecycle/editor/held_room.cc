@@ -1,0 +1,115 @@
+#include "scheduler/replicated/lifecycle/editor/held_room.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "scheduler/operations/trial.h"
+#include "scheduler/state/node_parts.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// Whether the row has room for `demand` and for those of its holds that `counts` selects.
+bool FitsWithHolds(const Fleet& fleet, size_t row, const Demand& demand, const Forecast& forecast,
+                   const std::vector<size_t>& holds, const auto& counts) {
+  Amounts free = AvailableAmounts(fleet, row);
+  bool has_parts = false;
+  for (const size_t position : holds) {
+    const Forecast::Vm& vm = forecast.vms[position];
+    if (!counts(vm)) continue;
+    if (!free.Covers(AmountsOf(vm.demand))) return false;
+    free = free - AmountsOf(vm.demand);
+    has_parts |= vm.demand.needs_parts();
+  }
+  if (!free.Covers(AmountsOf(demand))) return false;
+  if (!has_parts) return true;
+  // The further VM chooses first, as it will when it is placed.
+  NodeParts parts = fleet.parts(row);
+  const auto take = [&](const Demand& each) {
+    if (!each.needs_parts()) return true;
+    if (!PartsFit(parts, each)) return false;
+    TakeParts(parts, each, PickFittingParts(parts, each));
+    return true;
+  };
+  return take(demand) && std::ranges::all_of(holds, [&](size_t position) {
+           return !counts(forecast.vms[position]) || take(forecast.vms[position].demand);
+         });
+}
+
+}  // namespace
+
+void HeldRoom::Replace(Forecast forecast) {
+  forecast_ = std::move(forecast);
+  validity = Validity::kCurrent;
+  expires = forecast_.expires;
+  verdicts.clear();
+  by_vm_.clear();
+  by_row_.clear();
+  rows_.clear();
+  ranks_.clear();
+  displaced_ = {};
+  for (size_t i = 0; i < forecast_.vms.size(); ++i) {
+    const Forecast::Vm& vm = forecast_.vms[i];
+    by_vm_[vm.id] = i;
+    by_row_[Fleet::RowOf(vm.target.node)].push_back(i);
+    Exclude(rows_, Fleet::RowOf(vm.target.node));
+    ranks_.insert(vm.rank);
+    CountDisplaced(vm, 1);
+  }
+  if (forecast_.next_drain == kNoNode) return;
+  Exclude(rows_, Fleet::RowOf(forecast_.next_drain));
+  ranks_.insert(RankOf(Tier::kDrain));
+}
+
+bool HeldRoom::Consume(uint64_t vm, NodeId target) {
+  const auto found = by_vm_.extract(vm);
+  if (!found) return false;
+  const Forecast::Vm& held = forecast_.vms[found.mapped()];
+  std::erase(by_row_.at(Fleet::RowOf(held.target.node)), found.mapped());
+  ranks_.erase(ranks_.find(held.rank));
+  CountDisplaced(held, -1);
+  return held.target.node == target && !held.is_standby;
+}
+
+bool HeldRoom::IsNeeded(const Fleet& fleet, size_t row, const Demand& demand, int64_t rank) const {
+  if (Fleet::IdOfRow(row) == forecast_.next_drain && rank < RankOf(Tier::kDrain) &&
+      !forecast_.free_after_drain.Covers(AmountsOf(demand)))
+    return true;
+  const auto holds = by_row_.find(row);
+  if (holds == by_row_.end()) return false;
+  const auto fits_with = [&](const auto& counts) {
+    return FitsWithHolds(fleet, row, demand, forecast_, holds->second, counts);
+  };
+  if (!fits_with([&](const Forecast::Vm& vm) { return vm.rank > rank && !vm.is_standby; }))
+    return true;
+  // Each standby counts alone.
+  const Amounts left = AvailableAmounts(fleet, row) - AmountsOf(demand);
+  return std::ranges::any_of(holds->second, [&](size_t position) {
+    const Forecast::Vm& vm = forecast_.vms[position];
+    return vm.is_standby && vm.rank > rank && !left.Covers(AmountsOf(vm.demand));
+  });
+}
+
+bool HeldRoom::IsOverdrawn(const Fleet& fleet, NodeId node) const {
+  const size_t row = Fleet::RowOf(node);
+  return !by_vm_.empty() && !fleet.room(row).cordoned && IsNeeded(fleet, row, {}, INT64_MIN);
+}
+
+const Forecast::Vm* HeldRoom::Find(uint64_t vm) const {
+  const auto found = by_vm_.find(vm);
+  return found == by_vm_.end() ? nullptr : &forecast_.vms[found->second];
+}
+
+NodeId HeldRoom::FindTarget(const Fleet& fleet, uint64_t vm) const {
+  const Forecast::Vm* held = Find(vm);
+  const bool has_target = held != nullptr && !held->is_standby && fleet.Contains(held->target.node);
+  return has_target ? held->target.node : kNoNode;
+}
+
+void HeldRoom::CountDisplaced(const Forecast::Vm& vm, int64_t sign) {
+  if (!vm.is_displaced || vm.is_standby) return;
+  displaced_[0] += sign * vm.demand.resources.vcpu_milli;
+  displaced_[1] += sign * vm.demand.resources.memory_mib;
+}
+
+}  // namespace blixard::scheduler::lifecycle

@@ -1,0 +1,90 @@
+// The leader's latest forecast of the capacity that coming recoveries and drains will take.
+// planning/spare.h computes it from the records. Nothing of it is booked or replicated.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_HELD_ROOM_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_HELD_ROOM_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "scheduler/operations/amounts.h"
+#include "scheduler/replicated/lifecycle/editor/agenda.h"
+#include "scheduler/replicated/lifecycle/editor/blocker.h"
+#include "scheduler/state/ledger.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// Room is held only against a lower rank. Priorities count only among recoveries.
+constexpr int64_t RankOf(Tier tier, int32_t priority = 0) {
+  return (tier == Tier::kRecovery ? priority : 0) - (static_cast<int64_t>(tier) << 32);
+}
+
+struct Forecast {
+  struct Vm {
+    uint64_t id = 0;
+    NodeId source = kNoNode;
+    int64_t rank = 0;
+    Demand demand{};
+    Holding target{};
+    bool is_displaced = false;  // its node is unschedulable
+    // It fits only if a VM of higher rank does not come, so it shares that VM's room.
+    bool is_standby = false;
+  };
+
+  std::vector<Vm> vms{};
+  std::set<NodeId> sources{};
+  // A VM that is placed on a rollout's next node must fit what that node's drain leaves free.
+  NodeId next_drain = kNoNode;
+  Amounts free_after_drain{};
+  bool has_drains = false;  // otherwise it covers only recoveries
+  bool is_short = false;    // more capacity would help some VM
+  uint64_t expires = UINT64_MAX;
+};
+
+// Not thread-safe.
+class HeldRoom final : public HeldCapacity {
+ public:
+  // A stale forecast may serve for the rest of a second, and a void one must be replaced.
+  enum class Validity : uint8_t { kCurrent, kStale, kVoid };
+
+  void Replace(Forecast forecast);
+  // Ends the VM's hold. Returns whether it has gone where the forecast said.
+  bool Consume(uint64_t vm, NodeId target);
+
+  bool IsNeeded(const Fleet& fleet, size_t row, const Demand& demand, int64_t rank) const override;
+  std::array<int64_t, 2> displaced() const override { return displaced_; }
+  // Whether the node no longer has what is held on it.
+  bool IsOverdrawn(const Fleet& fleet, NodeId node) const;
+  bool Outranks(int64_t rank) const { return !ranks_.empty() && *ranks_.rbegin() > rank; }
+  const Forecast::Vm* Find(uint64_t vm) const;                 // null if nothing is held for it
+  NodeId FindTarget(const Fleet& fleet, uint64_t vm) const;    // kNoNode also for a standby
+  const Forecast& forecast() const { return forecast_; }       // with the consumed holds
+  const std::vector<uint64_t>& rows() const { return rows_; }  // a bitmap
+
+  Validity validity = Validity::kVoid;
+  uint64_t expires = UINT64_MAX;
+  // The VMs that forecasts have considered in one second of log time.
+  uint64_t effort_time = 0;
+  size_t effort = 0;
+  std::map<NodeId, std::optional<Blocker>> verdicts;  // of CheckRoomToTakeDown, until Replace
+
+ private:
+  void CountDisplaced(const Forecast::Vm& vm, int64_t sign);
+
+  Forecast forecast_;
+  // Positions in the forecast.
+  absl::flat_hash_map<uint64_t, size_t> by_vm_;
+  absl::flat_hash_map<size_t, std::vector<size_t>> by_row_;
+  std::vector<uint64_t> rows_;
+  std::multiset<int64_t> ranks_;
+  std::array<int64_t, 2> displaced_{};
+};
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_HELD_ROOM_H_
