@@ -59,6 +59,7 @@ Result UpdateSettings(Editor& editor) {
                 {"migrations_per_cluster", all.migrations_per_cluster(), 1, 10'000},
                 {"migration_timeout_seconds", all.migration_timeout_seconds(), 1, kDay},
                 {"recoveries_per_minute", all.recoveries_per_minute(), 1, 1'000'000},
+                {"recovery_hold_seconds", all.recovery_hold_seconds(), 0, 7 * kDay},
                 {"mass_failure_percent", all.mass_failure_percent(), 0, 100},
                 {"restart_backoff_seconds", all.restart_backoff_seconds(), 1, kDay},
                 {"max_pending", all.max_pending(), 0, 1'000'000},
@@ -94,6 +95,11 @@ Result ReleaseRestoredRequests(Editor& editor) {
 // Leases that were measured in another term are ignored.
 Result Reconcile(Editor& editor) {
   const Body::Reconcile& reconcile = editor.command().reconcile();
+  if (reconcile.has_replicas()) {
+    stored::ClusterRecord cluster = editor.table().cluster();
+    *cluster.mutable_replicas() = reconcile.replicas();
+    editor.Put(cluster);
+  }
   for (const Body::Reconcile::Lease& lease : reconcile.leases()) {
     if (reconcile.term() != editor.controller_state().term.value || editor.IsFull()) break;
     lifecycle::UpdateLease(editor, lease);

@@ -21,9 +21,12 @@ stored::Settings WithDefaults(const stored::Settings& given) {
   settings.set_migrations_per_cluster(32);
   settings.set_migration_timeout_seconds(1800);
   settings.set_recoveries_per_minute(120);
+  settings.set_recovery_hold_seconds(600);
   settings.set_mass_failure_percent(40);
   settings.set_restart_backoff_seconds(10);
   settings.set_max_pending(200'000);
+  settings.set_host_settle_seconds(30);
+  settings.set_guest_boot_seconds(30);
   settings.set_failover_reserve_percent(0);
   settings.set_balancer_mode(stored::Settings::OFF);
   settings.set_load_interval_seconds(300);
@@ -82,6 +85,7 @@ struct Indexer {
     if (StateOf(node) == NodeState::kUnhealthy) List(index.unhealthy);
     if (HasAgent(node) && !node.fenced()) index.agents += sign;
     if (node.silent() && !node.fenced()) List(index.silent);
+    if (node.unheard() && !node.fenced()) List(index.unheard);
     if (node.fenced()) List(index.fenced);
     if (node.awaits_report()) List(index.awaiting_report);
     for (const uint64_t vm : node.unknown_vms()) List(index.nodes_by_unknown_vm, vm);
@@ -101,6 +105,7 @@ struct Indexer {
       List(index.transfers_by_node, NodeId{vm.migration().target()});
     }
     if (vm.observed() == stored::VM_FAILED) List(index.failed_vms);
+    if (vm.booting()) List(index.booting_vms);
     if (vm.migration().follows_unit()) List(index.tied_migrations);
     if (vm.preempted_by() != 0) List(index.victims_by_operation, vm.preempted_by());
   }
@@ -155,6 +160,7 @@ struct Indexer {
     if (record.has_operation()) Visit(record.operation());
     if (record.has_submission()) Visit(record.submission());
     if (record.has_policy()) Visit(record.policy());
+    if (record.has_event()) List(index.events_by_subject, record.event().subject());
     if (record.has_host()) Visit(record.host());
     if (record.has_user_data()) Visit(record.user_data());
     if (record.has_cpu_features() && sign > 0) index.cpus_by_features[record.cpu_features()] = id;

@@ -35,7 +35,8 @@ struct LifecycleIndexes {
 
   // Nodes.
   int64_t agents = 0;
-  std::set<uint64_t> silent{};  // and not fenced
+  std::set<uint64_t> silent{};   // and not fenced
+  std::set<uint64_t> unheard{};  // and not fenced
   std::set<uint64_t> fenced{};
   std::set<uint64_t> awaiting_report{};
   std::set<uint64_t> unhealthy{};
@@ -48,6 +49,7 @@ struct LifecycleIndexes {
   IdIndex<NodeId> transfers_by_node{};   // started migrations, at both ends
   std::set<uint64_t> tied_migrations{};  // of VMs that affinity makes move together
   std::set<uint64_t> failed_vms{};
+  std::set<uint64_t> booting_vms{};
   IdIndex<uint64_t> victims_by_operation{};
   IdIndex<NodeId> parked_by_node{};
   absl::flat_hash_map<std::string, uint64_t> cpus_by_features{};
@@ -74,6 +76,8 @@ struct LifecycleIndexes {
   IdIndex<uint64_t> deletions_by_vm{};
   IdIndex<uint64_t> deadlines{};
   IdIndex<uint64_t> history{};  // finished operations, oldest first
+  // Events.
+  IdIndex<uint64_t> events_by_subject{};
   // The pending queue.
   absl::flat_hash_map<std::string, uint64_t> pending_names{};  // "tenant/name" of each VM
   Counts pending_by_tenant{};
@@ -117,6 +121,8 @@ class LifecycleTable {
   const stored::Operation& operation(uint64_t id) const {
     return At(RecordKind::kOperation, id).operation();
   }
+  const stored::Event& event(uint64_t id) const { return At(RecordKind::kEvent, id).event(); }
+  uint64_t last_event() const { return records_.FindLastId(RecordKind::kEvent); }
   const stored::PlannedMove& move(uint64_t id) const { return At(RecordKind::kMove, id).move(); }
   const stored::Submission& submission(uint64_t id) const {
     return At(RecordKind::kSubmission, id).submission();
@@ -194,15 +200,25 @@ inline stored::VmState ObservedState(const stored::VmRecord& vm) {
   return IsMigrating(vm) ? stored::VM_MIGRATING : vm.observed();
 }
 
+// Why the node's host cannot run guests; empty if it can.
+inline absl::string_view ProblemOf(const stored::NodeRecord& node) {
+  if (!node.problem().empty() || !node.storage_lost()) return node.problem();
+  return "all of its guests have paused with I/O errors, so it may have lost its storage";
+}
 // The values are those of NodeStatus.State in the API.
-enum class NodeState : uint8_t { kReady, kSilent, kFenced, kAwaitingReport, kUnhealthy };
+enum class NodeState : uint8_t { kReady, kSilent, kFenced, kAwaitingReport, kUnhealthy, kUnheard };
 inline NodeState StateOf(const stored::NodeRecord& node) {
   if (node.fenced()) return NodeState::kFenced;
   if (node.silent()) return NodeState::kSilent;
-  if (!node.problem().empty()) return NodeState::kUnhealthy;
+  if (node.unheard()) return NodeState::kUnheard;
+  if (!ProblemOf(node).empty()) return NodeState::kUnhealthy;
   return node.awaits_report() ? NodeState::kAwaitingReport : NodeState::kReady;
 }
-inline bool IsUnavailable(const stored::NodeRecord& node) { return node.silent() || node.fenced(); }
+// No heartbeat has arrived for a lease. Only `silent` permits a fence or a restart elsewhere.
+inline bool IsOverdue(const stored::NodeRecord& node) { return node.silent() || node.unheard(); }
+inline bool IsUnavailable(const stored::NodeRecord& node) {
+  return IsOverdue(node) || node.fenced();
+}
 // Whether its agent, if any, can carry out orders now.
 inline bool IsHealthy(const stored::NodeRecord& node) {
   return !IsUnavailable(node) && node.problem().empty();

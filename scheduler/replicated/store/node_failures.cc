@@ -6,14 +6,17 @@ namespace blixard::scheduler {
 
 bool IsEmptyInMaintenance(const Fleet& fleet, const LifecycleTable& table, NodeId node) {
   const stored::NodeRecord& record = table.node(node);
-  if (record.in_maintenance()) return true;
-  uint32_t down = 0;
+  // The fleet counts booked holds among the VMs.
+  uint32_t idle = 0;
+  for (const uint64_t id : IdsOf(table.index().holds_by_node, node))
+    idle += IsBooked(table.hold(id)) && !IsForGuest(table.hold(id));
   for (const uint64_t id : IdsOf(table.index().parked_by_node, node)) {
     const stored::VmRecord& vm = table.vm(id);
-    down += vm.observed() == stored::VM_STOPPED && vm.down_generation() == GenerationOf(table, vm);
+    const bool is_confirmed =
+        !HasAgent(record) || record.fenced() || vm.down_generation() == GenerationOf(table, vm);
+    idle += vm.observed() == stored::VM_STOPPED && is_confirmed && !IsMigrating(vm);
   }
-  // The fleet counts booked holds among the VMs.
-  return fleet.is_cordoned(node) && fleet.room(Fleet::RowOf(node)).vms == down &&
+  return fleet.is_cordoned(node) && fleet.room(Fleet::RowOf(node)).vms == idle &&
          record.unknown_vms().empty() && !record.awaits_report();
 }
 
@@ -21,11 +24,13 @@ bool HasMassFailure(const Fleet& fleet, const LifecycleTable& table, uint64_t no
   const LifecycleIndexes& index = table.index();
   int64_t nodes = index.agents;
   int64_t failed = 0;
-  for (const uint64_t id : index.silent) {
-    if (IsEmptyInMaintenance(fleet, table, NodeId{static_cast<uint32_t>(id)})) {
-      --nodes;
-    } else {
-      ++failed;
+  for (const auto* overdue : {&index.silent, &index.unheard}) {
+    for (const uint64_t id : *overdue) {
+      if (IsEmptyInMaintenance(fleet, table, NodeId{static_cast<uint32_t>(id)})) {
+        --nodes;
+      } else {
+        ++failed;
+      }
     }
   }
   if (failed == 0) return false;
