@@ -21,6 +21,7 @@
 #include "rpc/client/operations_client.h"
 #include "rpc/client/placement_client.h"
 #include "rpc/daemon/config_file.h"
+#include "rpc/daemon/process_log.h"
 #include "rpc/daemon/termination.h"
 #include "rpc/status/valid_text.h"
 
@@ -200,6 +201,7 @@ int Serve(CLI::App& app, Flags& flags) {
   }
   // There is no state to save, and destructors would wait for libvirt calls that may never return.
   LOG(INFO) << "exiting; guests keep running";
+  rpc::FlushLog();
   std::_Exit(0);
 }
 
@@ -224,10 +226,9 @@ int Main(const rpc::Arguments& arguments) {
 }  // namespace blixard::agent
 
 int main(int argc, char** argv) {
-  FLAGS_logtostderr = true;
   setenv("GRPC_VERBOSITY", "NONE", 0);
   setenv("LIBVIRT_AUTOSTART", "0",
          0);  // a libvirtd spawned by the agent would end with its service
-  google::InitGoogleLogging(argv[0]);
+  blixard::rpc::InitProgramLog(argv[0]);
   return blixard::agent::Main({.count = argc, .values = argv});
 }

@@ -74,7 +74,8 @@ struct ReplicaConfig {
   bool async_tasks = false;
   // The replica is stalled while a log write, plan or apply has been unfinished for this long. It
   // reports that in ReplicaStatus::stall, and does not lead unless it is the only voter. Work that
-  // blocks the protocol itself is not detected, so set both options above as well.
+  // blocks the protocol itself is not detected, so set both options above as well. A read is
+  // refused if it needs entries and none is applied for half of this time.
   absl::Duration stall_timeout = absl::InfiniteDuration();
   // A leader hands over once its log writes have been slow for this long: 20 ms on average, and
   // five times as long as another voter's. May be infinite.

@@ -4,6 +4,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
+
+#include "rpc/cli/failure_tolerance.h"
 
 namespace blixard::rpc {
 namespace {
@@ -63,18 +66,16 @@ bool IsStalledOrFailed(double id, const std::vector<v1::ReplicaStatus>& replicas
   });
 }
 
-// Empty unless the leader fails to send the follower a snapshot that it needs.
-std::string FindSnapshotError(const v1::ClusterMember& leader, const v1::ClusterFollower& follower,
-                              const std::vector<v1::ReplicaStatus>& replicas) {
+// Empty if the leader's response is not among `replicas`.
+const v1::PeerProgress& FindProgress(const v1::ClusterMember& leader, double follower,
+                                     const std::vector<v1::ReplicaStatus>& replicas) {
   for (const v1::ReplicaStatus& replica : replicas) {
     if (static_cast<double>(replica.replica_id()) != leader.replica_id()) continue;
     for (const v1::PeerProgress& peer : replica.peers()) {
-      if (static_cast<double>(peer.replica_id()) == follower.replica_id()) {
-        return peer.snapshot_error();
-      }
+      if (static_cast<double>(peer.replica_id()) == follower) return peer;
     }
   }
-  return "";
+  return v1::PeerProgress::default_instance();
 }
 
 // Without a response, nothing is known about the leader.
@@ -121,12 +122,44 @@ void AddPeerErrors(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHe
   }
 }
 
+void AddSelfChecks(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
+  for (const v1::ReplicaStatus& replica : replicas) {
+    if (!replica.read_error().empty()) {
+      health.add_troubles(
+          fmt::format("replica {}: not ready: {}", replica.replica_id(), replica.read_error()));
+    }
+    for (const std::string& error : replica.file_errors()) {
+      health.add_troubles(fmt::format("replica {}: {}", replica.replica_id(), error));
+    }
+  }
+}
+
+// `working` are the voters that acknowledge entries.
+void AddTolerance(std::set<uint64_t> working, const std::vector<v1::ReplicaStatus>& replicas,
+                  v1::ClusterHealth& health) {
+  BrokenLinks broken;
+  for (const v1::ReplicaStatus& replica : replicas) {
+    // As a leader it would reject writes, and an idle cluster does not show whether it can store
+    // any.
+    if (replica.disk().free_bytes() < replica.disk().reserve_bytes())
+      working.erase(replica.replica_id());
+    for (const v1::PeerError& peer : replica.peer_errors())
+      broken.emplace(replica.replica_id(), peer.replica_id());
+  }
+  const size_t quorum = health.voters() / 2 + 1;
+  health.set_may_fail(ComputeFailureTolerance(working, quorum, broken));
+  if (health.may_fail() < ComputeFailureTolerance(working, quorum, {})) {
+    health.add_troubles("broken connections between voters lower the failure tolerance");
+  }
+}
+
 // What a leader knows of the replicas that were not asked, or do not answer.
 void AddFollowers(const v1::ClusterMember& leader, const v1::ClusterStatus& status,
                   const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
-  uint32_t answering = 1;  // itself
+  std::set<uint64_t> working = {static_cast<uint64_t>(leader.replica_id())};
   for (const v1::ClusterFollower& follower : leader.followers()) {
     const double id = follower.replica_id();
+    const v1::PeerProgress& progress = FindProgress(leader, id, replicas);
     const bool says_so_itself =
         std::any_of(status.members().begin(), status.members().end(),
                     [id](const v1::ClusterMember& member) { return member.replica_id() == id; });
@@ -134,13 +167,20 @@ void AddFollowers(const v1::ClusterMember& leader, const v1::ClusterStatus& stat
       health.add_troubles(fmt::format(
           "replica {}: unreachable from leader {}; check its process, its host and the network", id,
           leader.replica_id()));
-    } else if (const std::string error = FindSnapshotError(leader, follower, replicas);
-               !error.empty()) {
+    } else if (const std::string& error = progress.snapshot_error(); !error.empty()) {
       health.add_troubles(fmt::format(
           "replica {}: cannot catch up, because the snapshot transfer from leader {} failed: {}",
           id, leader.replica_id(), error));
     } else if (!follower.lost_data()) {
-      answering += Has(leader.voters(), id) && !IsStalledOrFailed(id, replicas) ? 1 : 0;
+      if (!Has(leader.voters(), id) || IsStalledOrFailed(id, replicas)) continue;
+      if (progress.lagging()) {
+        health.add_troubles(
+            fmt::format("replica {}: does not acknowledge the entries of leader {} in time; check "
+                        "its disk and the network",
+                        id, leader.replica_id()));
+      } else {
+        working.insert(static_cast<uint64_t>(id));
+      }
     } else if (!says_so_itself) {
       health.add_troubles(
           fmt::format("replica {}: lost acknowledged log entries according to leader {}; remove it "
@@ -150,9 +190,8 @@ void AddFollowers(const v1::ClusterMember& leader, const v1::ClusterStatus& stat
   }
   health.set_leader_id(leader.replica_id());
   health.set_voters(static_cast<uint32_t>(leader.voters_size()));
-  health.set_answering_voters(answering);
-  const uint32_t needed = health.voters() / 2 + 1;
-  health.set_may_fail(answering > needed ? answering - needed : 0);
+  health.set_answering_voters(static_cast<uint32_t>(working.size()));
+  AddTolerance(std::move(working), replicas, health);
 }
 
 }  // namespace
@@ -197,6 +236,7 @@ v1::ClusterHealth HealthOf(const v1::ClusterStatus& status,
   }
   for (std::string& trouble : FindTroubles(status)) health.add_troubles(std::move(trouble));
   AddStalls(replicas, health);
+  AddSelfChecks(replicas, health);
   AddOverloads(replicas, health);
   health.set_healthy(health.troubles().empty());
   if (!health.healthy()) AddPeerErrors(replicas, health);

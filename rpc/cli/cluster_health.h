@@ -20,8 +20,8 @@ const v1::ClusterMember* FindLeader(const v1::ClusterStatus& status);
 std::vector<std::string> FindTroubles(const v1::ClusterStatus& status);
 
 // These, who does not answer, and how many voters may still fail. `replicas` are the responses that
-// `status` was built from. They add stalls, failing snapshot transfers and, if the cluster is
-// unhealthy, peer connection errors.
+// `status` was built from. They add the replicas' own checks, failing snapshot transfers and, if
+// the cluster is unhealthy, peer connection errors.
 v1::ClusterHealth HealthOf(const v1::ClusterStatus& status,
                            const std::vector<v1::ReplicaStatus>& replicas = {});
 

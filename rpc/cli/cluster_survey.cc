@@ -20,6 +20,8 @@ namespace {
 constexpr int kDiscoveryRounds = 2;
 // Lets a follower learn of a new leader before its forwarding counts as broken.
 constexpr absl::Duration kForwardingRetryPause = absl::Milliseconds(300);
+// Lets a replica connect to a peer that has just started, before their link counts as broken.
+constexpr absl::Duration kReconnectPause = absl::Milliseconds(300);
 
 struct ReplicaQuery {
   ReplicaAnswer answer;
@@ -34,6 +36,10 @@ void RunQuery(const SurveyOptions& options, QueryDepth depth, ReplicaQuery& quer
   ReplicaClient client(address, options.timeout, options.tls);
   absl::StatusOr<v1::ReplicaStatus>& status = query.answer.status;
   status = client.GetStatusNow();
+  if (status.ok() && depth != QueryDepth::kStatus && !status->peer_errors().empty()) {
+    absl::SleepFor(kReconnectPause);
+    status = client.GetStatusNow();
+  }
   if (!status.ok()) status = ExplainConnectError(status.status(), address, options.tls);
   if (!status.ok() || depth == QueryDepth::kStatus || status->leader_id() == 0) return;
   query.members = client.ListMembers();
@@ -117,6 +123,7 @@ ReplicaAnswer LeaderFromMembers(const v1::ListMembersResponse& members,
     v1::PeerProgress& peer = *leader.add_peers();
     peer.set_replica_id(member.replica_id());
     peer.set_active(member.active());
+    peer.set_lagging(member.lagging());
     peer.set_lost_data(member.lost_data());
     peer.set_snapshot_error(member.snapshot_error());
   }

@@ -1,5 +1,4 @@
 // The daemon: one replica of a placement cluster, or a whole cluster to try things on.
-#include <glog/logging.h>
 
 #include <CLI/CLI.hpp>
 #include <cstdlib>
@@ -8,12 +7,12 @@
 #include "rpc/daemon/check_config_command.h"
 #include "rpc/daemon/descriptor_limit.h"
 #include "rpc/daemon/dev_command.h"
+#include "rpc/daemon/process_log.h"
 #include "rpc/daemon/serve_command.h"
 
 int main(int argc, char** argv) {
-  FLAGS_logtostderr = true;
   setenv("GRPC_VERBOSITY", "NONE", 0);  // a line for each client that fails to connect, as it likes
-  google::InitGoogleLogging(argv[0]);
+  blixard::rpc::InitProgramLog(argv[0]);
   blixard::rpc::RaiseDescriptorLimit();
   CLI::App app("Blixard's replicated VM placement service", "blixardd");
   app.require_subcommand(1);

@@ -95,13 +95,11 @@ absl::Status DevCluster::StartProcess(Replica& replica, const std::vector<std::s
     return absl::InvalidArgumentError(absl::StrCat("cannot create the data directory ",
                                                    options.data_directory, ": ", made.message()));
   }
-  std::vector<std::string> command = {program_,
-                                      "serve",
-                                      "--reuse-port",
-                                      "--id",
-                                      absl::StrCat(static_cast<uint64_t>(options.id)),
-                                      "--data-dir",
-                                      options.data_directory};
+  std::vector<std::string> command = {
+      program_,       "serve",
+      "--reuse-port", "--shutdown-delay-ms=0",
+      "--id",         absl::StrCat(static_cast<uint64_t>(options.id)),
+      "--data-dir",   options.data_directory};
   if (options.join) command.push_back("--join");
   if (!options.http.empty()) command.insert(command.end(), {"--http", options.http});
   for (const auto& [id, address] : options.peers) {

@@ -29,8 +29,8 @@ class EmbeddedService {
   static absl::StatusOr<std::unique_ptr<EmbeddedService>> Start(
       const EmbeddedServiceOptions& options, std::function<void(const absl::Status&)> on_failure);
 
-  // Waits up to hand_over_ms for a leadership transfer, ends open calls, closes all connections and
-  // waits for a running callback. Not from a callback.
+  // Waits up to hand_over_ms for a leadership transfer, and for the rest of shutdown_delay_ms. Then
+  // ends open calls, closes all connections and waits for a running callback. Not from a callback.
   ~EmbeddedService();
 
   // Returns a client of this replica that has the role operator and uses no socket. It also serves

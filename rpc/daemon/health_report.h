@@ -2,12 +2,10 @@
 #ifndef BLIXARD_RPC_DAEMON_HEALTH_REPORT_H_
 #define BLIXARD_RPC_DAEMON_HEALTH_REPORT_H_
 
-#include <functional>
-#include <map>
 #include <string>
-#include <string_view>
+#include <vector>
 
-#include "raft/runtime/replica_status.h"
+#include "rpc/monitoring/health.h"
 #include "rpc/server/grpc_server.h"
 #include "rpc/server/load_meter.h"
 
@@ -20,14 +18,12 @@ class HealthReport {
   // `server` and `load` outlive this.
   HealthReport(GrpcServer& server, const LoadMeter& load);
 
-  void Update(const raft::ReplicaStatus& status);
+  void Update(const Health& health);
 
  private:
-  void Tell(std::string_view name, bool is_serving);
-
   GrpcServer& server_;
   const LoadMeter& load_;
-  std::map<std::string, bool, std::less<>> told_;
+  const std::vector<std::string> services_;
 };
 
 }  // namespace blixard::rpc

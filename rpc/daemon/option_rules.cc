@@ -77,13 +77,16 @@ constexpr std::array kNumericSettings = {
         "slow-disk-s", &Options::slow_disk_s, 0, 86'400,
         "Transfer leadership after the leader's disk has been much slower than another voter's "
         "for this many seconds; 0 disables the transfer"},
-    NumericSetting{
-        "stall-timeout-s", &Options::stall_timeout_s, 1, 86'400,
-        "Seconds that a log write, plan or apply may take before the replica reports itself "
-        "unhealthy and stops leading. Planning one batch is limited to a fifth of this"},
+    NumericSetting{"stall-timeout-s", &Options::stall_timeout_s, 1, 86'400,
+                   "Seconds that a log write, plan, apply or controller step may take before the "
+                   "replica reports itself unhealthy and stops leading. Planning one batch is "
+                   "limited to a fifth of this"},
     NumericSetting{
         "hand-over-ms", &Options::hand_over_ms, 0, 600'000,
         "Time that a leader waits for a leadership transfer at shutdown, in milliseconds"},
+    NumericSetting{"shutdown-delay-ms", &Options::shutdown_delay_ms, 0, 600'000,
+                   "Time that a stopping replica keeps serving while it reports not ready, so that "
+                   "load balancers can react, in milliseconds"},
 };
 
 // What concerns several settings at once.

@@ -1,22 +1,34 @@
 #include "rpc/daemon/process_log.h"
 
 #include <glog/logging.h>
+#include <google/protobuf/stubs/common.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <cstddef>
 #include <cstdio>
+#include <cstdlib>
 #include <ctime>
+#include <mutex>
 #include <new>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/civil_time.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "rpc/log/line_queue.h"
 #include "rpc/status/valid_text.h"
+
+#if GOOGLE_PROTOBUF_VERSION < 4022000
+#include <google/protobuf/stubs/logging.h>
+#endif
 
 namespace blixard::rpc {
 
@@ -25,13 +37,35 @@ extern "C" [[gnu::weak]] void mi_register_error(void (*handler)(int error, void*
 
 namespace {
 
+constexpr size_t kMaxQueuedLogBytes = size_t{1} << 20;
+constexpr std::chrono::seconds kLogFlushTimeout{2};
+
 std::atomic<bool> is_log_json{false};
+
+bool AwaitStandardError(int timeout_ms) {
+  pollfd output = {.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
+  return poll(&output, 1, timeout_ms) == 1;
+}
+
+bool WriteStandardError(absl::string_view text) {
+  while (!text.empty()) {
+    const ssize_t written = write(STDERR_FILENO, text.data(), text.size());
+    if (written >= 0) {
+      text.remove_prefix(static_cast<size_t>(written));
+    } else if (errno == EAGAIN) {
+      AwaitStandardError(-1);
+    } else if (errno != EINTR) {
+      return false;
+    }
+  }
+  return true;
+}
 
 // Allocates nothing, which rules out glog.
 void LogOutOfMemory() {
   static std::atomic<time_t> logged_at{0};
   const time_t now = time(nullptr);
-  if (logged_at.exchange(now) == now) return;
+  if (logged_at.exchange(now) == now || !AwaitStandardError(0)) return;
   const absl::CivilSecond at = absl::CivilSecond(1970) + now;
   std::array<char, 256> line;
   const int size = std::snprintf(
@@ -73,23 +107,71 @@ absl::Time TimeOf(const auto& time) {
   }
 }
 
-class JsonLines : public google::LogSink {
+std::string JsonLine(absl::Time at, LogRecord record) {
+  const std::string time = absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", at, absl::UTCTimeZone());
+  record.time = time;
+  return ToJson(record) + "\n";
+}
+
+// Bypasses glog, because the queue is probably still full.
+std::string DropNotice(uint64_t lines) {
+  const std::string message = absl::StrCat(
+      lines, " log line(s) were dropped, because standard error was blocked or failed");
+  const std::string source = absl::StrCat("process_log.cc:", __LINE__);
+  if (is_log_json)
+    return JsonLine(absl::Now(), {.level = "warning", .source = source, .message = message});
+  return absl::StrCat(absl::FormatTime("W%Y%m%d %H:%M:%E6S ", absl::Now(), absl::LocalTimeZone()),
+                      gettid(), " ", source, "] ", message, "\n");
+}
+
+// glog calls a sink under its global lock, so a sink that blocks would block every thread that
+// logs.
+class QueuedSink : public google::LogSink {
  public:
   using google::LogSink::send;
-  // The log's lock is held: one line at a time.
   void send(google::LogSeverity severity, const char* /*path*/, const char* file, int line,
             const google::LogMessageTime& time, const char* message, size_t size) override {
-    const absl::Time at = TimeOf(time);
-    const std::string text = absl::StrCat(
-        ToJson({.time = absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", at, absl::UTCTimeZone()),
-                .level = NameOf(severity),
-                .source = absl::StrCat(file, ":", line),
-                .message = {message, size}}),
-        "\n");
-    // A reader that ended takes nothing; there is nobody else to tell.
-    (void)!write(STDERR_FILENO, text.data(), text.size());
+    std::string text = is_log_json
+                           ? JsonLine(TimeOf(time), {.level = NameOf(severity),
+                                                     .source = absl::StrCat(file, ":", line),
+                                                     .message = {message, size}})
+                           : ToString(severity, file, line, time, message, size) + "\n";
+    if (IsForked()) {
+      WriteStandardError(text);
+    } else if (severity != google::GLOG_FATAL) {
+      queue_.Push(std::move(text));
+    } else if (!Flush() || !queue_.Push(std::move(text)) || !Flush()) {
+      std::abort();  // glog would hang while it prints the stack trace
+    }
   }
+
+  bool Flush() { return IsForked() || queue_.Flush(kLogFlushTimeout); }
+  uint64_t dropped() const { return queue_.dropped() + failed_.load(); }
+
+ private:
+  bool IsForked() const { return getpid() != process_; }  // a child lacks the queue's thread
+
+  void Write(LineQueue::Lines& lines) {
+    for (; !lines.empty(); lines.pop_front()) {
+      if (!WriteStandardError(lines.front())) ++failed_;
+    }
+    const uint64_t unreported = dropped() - reported_;
+    if (unreported > 0 && WriteStandardError(DropNotice(unreported))) reported_ += unreported;
+  }
+
+  const pid_t process_ = getpid();
+  std::atomic<uint64_t> failed_{0};
+  uint64_t reported_ = 0;  // only used by the queue's thread
+  LineQueue queue_{kMaxQueuedLogBytes, [this](LineQueue::Lines& lines) { Write(lines); }};
 };
+
+std::atomic<QueuedSink*> queued_sink{nullptr};  // never deleted: threads may log until the very end
+
+void InstallQueuedSink() {
+  queued_sink = new QueuedSink();
+  google::AddLogSink(queued_sink);
+  std::atexit(FlushLog);
+}
 
 }  // namespace
 
@@ -113,19 +195,42 @@ void SetLogLevel(const std::string& level) {
 
 void SetLogFormat(const std::string& format) {
   CHECK(std::find(kLogFormats.begin(), kLogFormats.end(), format) != kLogFormats.end()) << format;
-  static auto* const lines = new JsonLines();  // other threads may log until the very end
-  google::RemoveLogSink(lines);
-  const bool is_json = format == "json";
-  is_log_json = is_json;
-  FLAGS_stderrthreshold = is_json ? google::NUM_SEVERITIES : int{google::GLOG_INFO};
-  if (!is_json) return;
-  google::AddLogSink(lines);
+  is_log_json = format == "json";
+  // Until it is initialized, glog writes text to standard error regardless of its flags.
+  if (!is_log_json && !google::IsGoogleLoggingInitialized()) return;
+  static std::once_flag installed;
+  std::call_once(installed, InstallQueuedSink);
+  FLAGS_stderrthreshold = google::NUM_SEVERITIES;
+  FLAGS_alsologtostderr = false;
   if (!FLAGS_logtostderr) return;  // the program has log files, and keeps them
   // glog would write into files what it does not write to standard error.
   for (int severity = 0; severity < google::NUM_SEVERITIES; ++severity) {
     google::SetLogDestination(static_cast<google::LogSeverity>(severity), "");
   }
   FLAGS_logtostderr = false;
+}
+
+void FlushLog() {
+  if (QueuedSink* const sink = queued_sink.load()) sink->Flush();
+}
+
+uint64_t DroppedLogLines() {
+  const QueuedSink* const sink = queued_sink.load();
+  return sink == nullptr ? 0 : sink->dropped();
+}
+
+void InitProgramLog(const char* program) {
+  FLAGS_logtostderr = true;
+  google::InitGoogleLogging(program);
+  SetLogFormat("text");
+#if GOOGLE_PROTOBUF_VERSION < 4022000
+  // Any client can make the parser log, with a string that is not UTF-8.
+  google::protobuf::SetLogHandler([](google::protobuf::LogLevel level, const char* /*file*/,
+                                     int /*line*/, const std::string& message) {
+    LOG_IF(FATAL, level == google::protobuf::LOGLEVEL_FATAL) << "protobuf: " << message;
+    LOG_EVERY_T(WARNING, 60) << "protobuf: " << message;
+  });
+#endif
 }
 
 void LogAllocationFailures() {

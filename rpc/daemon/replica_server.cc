@@ -9,6 +9,7 @@
 #include <functional>
 #include <optional>
 #include <system_error>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -28,15 +29,18 @@
 #include "rpc/daemon/health_report.h"
 #include "rpc/daemon/option_rules.h"
 #include "rpc/daemon/peer_flag_transport.h"
+#include "rpc/daemon/process_log.h"
 #include "rpc/daemon/state_watch.h"
 #include "rpc/daemon/status_log.h"
 #include "rpc/dashboard/dashboard.h"
 #include "rpc/monitoring/change_counts.h"
+#include "rpc/monitoring/health.h"
 #include "rpc/monitoring/monitoring_port.h"
 #include "rpc/monitoring/reading.h"
 #include "rpc/monitoring/repeating_thread.h"
 #include "rpc/net/host_port.h"
 #include "rpc/net/listening.h"
+#include "rpc/net/server_credentials.h"
 #include "rpc/net/tcp_socket.h"
 #include "rpc/operations/lifecycle_services.h"
 #include "rpc/server/call_context.h"
@@ -53,6 +57,7 @@
 #include "rpc/service/forwarder.h"
 #include "rpc/service/membership_service.h"
 #include "rpc/service/placement_service.h"
+#include "rpc/service/self_check.h"
 #include "rpc/transport/message_intake.h"
 #include "rpc/transport/peer_addresses.h"
 #include "rpc/transport/peer_service.h"
@@ -64,6 +69,8 @@ namespace blixard::rpc {
 namespace {
 
 constexpr auto kShutdownGrace = std::chrono::milliseconds(500);
+// Between the two GOAWAY frames: a round trip, and the calls that are in flight.
+constexpr auto kDrainTime = std::chrono::milliseconds(250);
 constexpr size_t kMaxRaftConnections = 256;  // one per peer
 
 // Long enough for a failover with a split vote, so that watches survive an ordinary election.
@@ -196,6 +203,9 @@ struct ReplicaServer::Parts {
 
   absl::Status SetUpAccess() {
     if (options.tls.mode != TlsMode::kOff) {
+      auto loaded = ServerCredentials::Open(options.tls);
+      if (!loaded.ok()) return loaded.status();
+      credentials = *std::move(loaded);
       std::unique_ptr<AccessTokens> tokens;
       if (!options.tls.tokens.empty()) {
         absl::StatusOr<std::unique_ptr<AccessTokens>> opened =
@@ -224,13 +234,68 @@ struct ReplicaServer::Parts {
     };
   }
 
+  // Raft's status, with the stalls of controllers.
+  raft::ReplicaStatus Status() {
+    raft::ReplicaStatus status = on_disk->replica().Status();
+    if (status.stall.empty()) status.stall = self_check->watchdog().FindStall();
+    return status;
+  }
+
+  // Never logs or reads a file, so that it still runs when one of those hangs.
+  void CheckSelf() {
+    raft::Replica& replica = on_disk->replica();
+    const auto now = std::chrono::steady_clock::now();
+    self_check->Poll(replica.leader(), now);
+    if (replica.leader() != options.id || now < next_transfer_at ||
+        self_check->watchdog().FindStall().empty())
+      return;
+    // Not more often, because the other replicas may be stalled too.
+    next_transfer_at = now + std::chrono::seconds(options.stall_timeout_s);
+    replica.Request({.kind = raft::ReplicaRequest::Kind::kTransfer});
+  }
+
+  void PollStatus() {
+    raft::ReplicaStatus status = Status();
+    self_check->ObservePeers(status.node, std::chrono::steady_clock::now());
+    health->Update(HealthOf(status, self_check->Results().read));
+    log->Update(std::move(status));
+    self_check->ObserveFiles(ReloadCredentials(options.tls, FileWatch::Reload::kIfDue));
+  }
+
+  // Returns false if this replica may still lead.
+  bool HandOver() {
+    if (options.hand_over_ms == 0) return false;
+    raft::Replica& replica = on_disk->replica();
+    if (replica.HandOver(absl::Milliseconds(options.hand_over_ms))) return true;
+    LOG_IF(WARNING, HasOtherVoters(replica.Status().node))
+        << "leadership transfer failed; shutting down as the leader";
+    return false;
+  }
+
+  // Moves the clients and the leadership elsewhere, while the replica still serves.
+  void Withdraw() {
+    server->StopServing();
+    if (monitoring != nullptr) monitoring->BeginStop();
+    const std::chrono::milliseconds delay(options.shutdown_delay_ms);
+    const auto delay_end = std::chrono::steady_clock::now() + delay;
+    const bool has_handed_over = HandOver();
+    if (delay.count() == 0 || !has_started || failed.load()) return;
+    std::this_thread::sleep_until(delay_end);
+    if (has_handed_over) HandOver();  // it may have been elected meanwhile
+    server->Drain();
+    std::this_thread::sleep_for(std::min(delay, kDrainTime));
+  }
+
   Reading Read() {
     raft::Replica& replica = on_disk->replica();
-    Reading reading = {.replica = replica.Status(),
+    Reading reading = {.replica = Status(),
                        .state = state_machine.Summary(),
                        .changes = &placement_service->change_counts()};
     reading.operations = lifecycle->Count();
     reading.server = admission->load().Sample();
+    reading.checks = self_check->Results();
+    reading.calls = server->CountCalls();
+    reading.dropped_log_lines = DroppedLogLines();
     reading.log_bytes = reading.replica.storage.segments * raft::WalOptions().segment_bytes;
     for (size_t stage = 0; stage < raft::kStages; ++stage) {
       reading.latencies[stage] = replica.Latencies(static_cast<raft::Stage>(stage));
@@ -273,6 +338,7 @@ struct ReplicaServer::Parts {
   const memory::BufferReserve log_buffers{
       memory::BufferPool::Default(),
       2 * (raft_config.snapshot_bytes + raft_config.max_retained_bytes)};
+  bool has_started = false;
   bool has_stopped = false;
   std::atomic<bool> failed{false};
   scheduler::PlacementStateMachine state_machine{{.cache_bytes = options.scheduler_cache_bytes}};
@@ -281,7 +347,10 @@ struct ReplicaServer::Parts {
   std::optional<PeerFlagTransport> flag_transport;
   std::atomic<raft::Replica*> running_replica{nullptr};
   std::unique_ptr<raft::ReplicaOnDisk> on_disk;
-  std::unique_ptr<Access> access;  // null without TLS
+  std::unique_ptr<Access> access;                  // null without TLS
+  std::unique_ptr<ServerCredentials> credentials;  // likewise
+  std::unique_ptr<AuditLog> audit_log;
+  std::optional<SelfCheck> self_check;
   std::optional<Admission> admission;
   std::optional<Forwarder> forwarder;
   std::optional<PlacementService> placement_service;
@@ -289,12 +358,13 @@ struct ReplicaServer::Parts {
   std::optional<MembershipService> membership_service;
   std::optional<BackupService> backup_service;
   std::optional<PeerService> peer_service;
-  std::unique_ptr<AuditLog> audit_log;
   std::optional<Auditor> auditor;
   std::optional<LifecycleServices> lifecycle;
   std::unique_ptr<GrpcServer> server;
   std::shared_ptr<LocalChannel> local_channel;
-  std::unique_ptr<GrpcServer> raft_server;  // only with a separate Raft address
+  std::unique_ptr<GrpcServer> raft_server;                 // only with a separate Raft address
+  std::chrono::steady_clock::time_point next_transfer_at;  // only used by self_checker
+  std::optional<RepeatingThread> self_checker;
   std::optional<HealthReport> health;
   std::optional<StatusLog> log;
   std::optional<RepeatingThread> status_poller;  // updates these two
@@ -344,6 +414,11 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
   const bool is_open = options.tls.mode != TlsMode::kOnly && !IsOnLoopbackOnly(listen);
   LOG_IF(WARNING, is_open) << "the listener at " << listen
                            << " allows unauthenticated read and write access; see --tls";
+  all->self_check.emplace(
+      std::bind_front(&raft::Replica::Read, &replica),
+      SelfCheck::Options{.timeout = WatchTimeout(all->raft_config),
+                         .stall_timeout = std::chrono::seconds(options.stall_timeout_s),
+                         .audit_log = all->audit_log.get()});
   const auto find_address = [all](raft::ReplicaId id) { return all->transport->AddressOf(id); };
   all->forwarder.emplace(ForwarderOptions{.cluster = options.cluster,
                                           .self = options.id,
@@ -354,10 +429,11 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
   const auto find_leader = [all] { return all->forwarder->FindLeader(); };
   all->placement_service.emplace(replica, all->planner, *all->admission, *all->forwarder,
                                  WatchTimeout(all->raft_config));
-  all->cluster_service.emplace(replica, all->state_machine, find_leader,
-                               raft::WalOptions().segment_bytes, is_open, *all->admission,
-                               [all] { return all->transport->ConnectionErrors(); });
-  all->membership_service.emplace(replica, *all->forwarder, find_address, *all->admission);
+  all->cluster_service.emplace(
+      replica, all->state_machine, find_leader, raft::WalOptions().segment_bytes, is_open,
+      *all->admission, [all] { return all->transport->ConnectionErrors(); }, &*all->self_check);
+  all->membership_service.emplace(replica, *all->forwarder, find_address, *all->admission,
+                                  &*all->self_check);
   all->backup_service.emplace(replica, all->state_machine, *all->admission);
   all->peer_service.emplace(
       options.cluster, options.id, replica,
@@ -380,14 +456,11 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
   if (absl::Status opened = all->OpenRaftListener(); !opened.ok()) return opened;
   all->lifecycle->StartControllers(
       {.fence = FenceOf(options), .maintenance = MaintenanceOf(options)},
-      all->auditor ? &*all->auditor : nullptr);
+      all->auditor ? &*all->auditor : nullptr, all->self_check->watchdog());
   all->health.emplace(*all->server, all->admission->load());
   all->log.emplace(find_address);
-  all->status_poller.emplace(std::chrono::seconds(1), [all, &replica] {
-    raft::ReplicaStatus status = replica.Status();
-    all->health->Update(status);
-    all->log->Update(std::move(status));
-  });
+  all->self_checker.emplace(SelfCheck::kPollInterval, [all] { all->CheckSelf(); });
+  all->status_poller.emplace(std::chrono::seconds(1), [all] { all->PollStatus(); });
   all->CreateDashboard();
   all->watch.emplace(
       [all, &replica](v1::ReplicaStatus& status) {
@@ -402,6 +475,7 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
         if (all->site.has_value()) all->site->Observe(self, peers);
       });
   if (absl::Status opened = all->OpenMonitoring(); !opened.ok()) return opened;
+  all->has_started = true;
   return server;
 }
 
@@ -411,20 +485,13 @@ ReplicaServer::~ReplicaServer() { Stop(); }
 
 void ReplicaServer::Stop() {
   if (std::exchange(parts_->has_stopped, true)) return;
-  // Before the leadership goes, so that nobody new comes.
-  if (parts_->server != nullptr) parts_->server->StopServing();
-  if (parts_->monitoring != nullptr) parts_->monitoring->BeginStop();
-  const absl::Duration limit = absl::Milliseconds(parts_->options.hand_over_ms);
-  raft::Replica& replica = parts_->on_disk->replica();
-  if (parts_->server != nullptr && limit > absl::ZeroDuration() && !replica.HandOver(limit) &&
-      HasOtherVoters(replica.Status().node)) {
-    LOG(WARNING) << "leadership transfer failed; shutting down as the leader";
-  }
+  if (parts_->server != nullptr) parts_->Withdraw();
   parts_->watch.reset();
   parts_->status_poller.reset();
+  parts_->self_checker.reset();
   parts_->monitoring.reset();
   // The replica ends the open calls, so that the server has nothing left to wait for.
-  replica.Stop();
+  parts_->on_disk->replica().Stop();
   // The controllers wait for `fence` and `maintain`, whose calls would retry until they time out.
   if (parts_->server != nullptr) parts_->server->CloseLocalChannel();
   if (parts_->lifecycle.has_value()) parts_->lifecycle->StopControllers();
@@ -439,9 +506,7 @@ void ReplicaServer::Stop() {
 
 void ReplicaServer::Change(const ClientLimit& limit) { parts_->admission->Change(limit); }
 
-bool ReplicaServer::IsLive() {
-  return !parts_->failed.load() && parts_->on_disk->replica().Status().stall.empty();
-}
+bool ReplicaServer::IsLive() { return !parts_->failed.load() && parts_->Status().stall.empty(); }
 
 raft::ReplicaId ReplicaServer::leader() const { return parts_->on_disk->replica().leader(); }
 

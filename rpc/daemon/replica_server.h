@@ -31,8 +31,8 @@ class ReplicaServer {
       raft::LeadershipListener* leadership = nullptr);
   ~ReplicaServer();  // stops
 
-  // Hands the leadership over (hand_over_ms), answers the calls under way, those it cannot carry
-  // out any more with UNAVAILABLE, then closes every connection.
+  // Hands the leadership over (hand_over_ms), serves on (shutdown_delay_ms), answers the calls
+  // under way, those it cannot carry out any more with UNAVAILABLE, then closes every connection.
   void Stop();
 
   void Change(const ClientLimit& limit);

@@ -20,6 +20,7 @@
 #include "rpc/daemon/settings.h"
 #include "rpc/daemon/termination.h"
 #include "rpc/monitoring/repeating_thread.h"
+#include "rpc/net/server_credentials.h"
 
 namespace blixard::rpc {
 namespace {
@@ -29,17 +30,23 @@ int Usage(const absl::Status& wrong) {
   return 2;
 }
 
-std::vector<ReloadStep> StepsFor(const EmbeddedServiceOptions& options, EmbeddedService& service) {
+std::vector<ReloadStep> StepsFor(EmbeddedService& service) {
   const auto reconfigure = [&service](const ServeFlags& flags) {
     return service.Reconfigure(flags.service);
   };
   return {{"log-level", reconfigure},
           {"log-format", reconfigure},
           {"client-calls", reconfigure},
-          {"client-calls-per-second", reconfigure},
-          // Read within five seconds of their change, whether a signal comes or not: this says
-          // whether they can be used.
-          {"certificates", [&options](const ServeFlags&) { return options.tls.Validate(); }}};
+          {"client-calls-per-second", reconfigure}};
+}
+
+// Not a ReloadStep, because one invalid file makes all settings invalid.
+void ReloadCertificates(const ServerTls& tls) {
+  const FileErrors errors = ReloadCredentials(tls, FileWatch::Reload::kNow);
+  LOG_IF(INFO, errors.empty()) << "reload: certificates: done";
+  for (const auto& [path, error] : errors) {
+    LOG(ERROR) << "reload: certificates: " << path << " is not in force: " << error;
+  }
 }
 
 int Serve(const SettingsSource& source) {
@@ -58,6 +65,7 @@ int Serve(const SettingsSource& source) {
         RequestTermination();
       });
   if (!server.ok()) {
+    FlushLog();
     std::cerr << "blixardd serve: " << server.status().message() << "\n";
     return 1;
   }
@@ -65,11 +73,14 @@ int Serve(const SettingsSource& source) {
   TellServiceManager("READY=1");
   PoolTrimmer trimmer;
   const RepeatingThread trimming(PoolTrimmer::kInterval, [&trimmer] { trimmer.Tick(); });
-  Reload reload(source, *std::move(settings), StepsFor(*options, **server));
+  Reload reload(source, *std::move(settings), StepsFor(**server));
   const absl::Duration interval = std::min(WatchdogInterval(), absl::Hours(1));
   for (Wakeup why = AwaitReloadOrTermination(interval); why != Wakeup::kEnd;
        why = AwaitReloadOrTermination(interval)) {
-    if (why == Wakeup::kReload) reload.Run();
+    if (why == Wakeup::kReload) {
+      reload.Run();
+      ReloadCertificates(options->tls);
+    }
     if ((*server)->IsLive()) TellServiceManager("WATCHDOG=1");
   }
   TellServiceManager("STOPPING=1");

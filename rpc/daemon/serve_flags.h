@@ -14,7 +14,8 @@
 namespace blixard::rpc {
 
 struct ServeFlags {
-  EmbeddedServiceOptions service = {.log_level = "info", .log_format = "text"};
+  EmbeddedServiceOptions service = {
+      .log_level = "info", .log_format = "text", .shutdown_delay_ms = 2000};
 
   // The settings whose flags have another form. Parse converts them.
   uint64_t id = 0;

@@ -86,7 +86,8 @@ struct EmbeddedServiceOptions {
   bool reuse_port = false;
   bool hold_level = false;
 
-  // These apply to the glog of the whole process. Empty: unchanged.
+  // These apply to the glog of the whole process. Empty: unchanged. With a format, standard error
+  // is written through a queue, so that a blocked reader cannot stop the service.
   std::string log_level = {};   // info, warning or error
   std::string log_format = {};  // of standard error: text or json. Log files are not affected
 
@@ -115,6 +116,10 @@ struct EmbeddedServiceOptions {
   std::string maintenance_command = {};  // empty: disabled
   std::function<absl::Status(const MaintenanceRequest&)> maintain = {};
   uint64_t maintenance_timeout_s = 1800;
+
+  // How long the destructor keeps serving after readiness has failed, for load balancers. blixardd
+  // has another default.
+  uint64_t shutdown_delay_ms = 0;
 
   // kInvalidArgument, naming the setting. Reads the TLS and token files.
   absl::Status Validate() const;

@@ -8,8 +8,8 @@
 namespace blixard::rpc {
 namespace {
 
-absl::Status CanRead(const raft::ReplicaStatus& status) {
-  if (status.node.leader != raft::kNoReplica) return absl::OkStatus();
+absl::Status CanRead(const raft::ReplicaStatus& status, const absl::Status& read) {
+  if (status.node.leader != raft::kNoReplica) return read;
   return absl::UnavailableError("no leader is known");
 }
 
@@ -26,13 +26,13 @@ absl::Status CanWrite(const raft::ReplicaStatus& status) {
 
 }  // namespace
 
-Health HealthOf(const raft::ReplicaStatus& status) {
+Health HealthOf(const raft::ReplicaStatus& status, const absl::Status& read) {
   Health health;
   health.runs = status.failure;
   if (!status.stall.empty()) {
     health.runs.Update(absl::UnavailableError(absl::StrCat("stalled: ", status.stall)));
   }
-  health.reads = health.runs.ok() ? CanRead(status) : health.runs;
+  health.reads = health.runs.ok() ? CanRead(status, read) : health.runs;
   health.writes = health.reads.ok() ? CanWrite(status) : health.reads;
   return health;
 }

@@ -51,6 +51,7 @@ struct OperationCounts {
 
   // Of this process.
   uint64_t heartbeats = 0;
+  uint64_t connected_agents = 0;
   uint64_t fences_succeeded = 0;
   uint64_t fences_failed = 0;
   std::array<uint64_t, 3> maintenance_commands{};  // succeeded, failed and unknown

@@ -4,12 +4,15 @@
 
 #include <array>
 #include <cstdint>
+#include <vector>
 
 #include "raft/runtime/latency_histogram.h"
 #include "raft/runtime/replica_status.h"
 #include "raft/runtime/stage_latencies.h"
 #include "rpc/monitoring/change_counts.h"
+#include "rpc/monitoring/health.h"
 #include "rpc/monitoring/operation_counts.h"
+#include "rpc/server/call_counts.h"
 #include "rpc/server/load_meter.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 
@@ -24,6 +27,9 @@ struct Reading {
   uint64_t leader_changes = 0;            // that were seen since the start
   OperationCounts operations = {};
   ServerLoad server = {};
+  SelfCheckResults checks = {};
+  std::vector<CallCount> calls = {};
+  uint64_t dropped_log_lines = 0;
 };
 
 }  // namespace blixard::rpc

@@ -14,6 +14,7 @@
 #include "absl/strings/str_replace.h"
 #include "raft/core/node_status.h"
 #include "raft/core/types.h"
+#include "rpc/monitoring/health.h"
 #include "rpc/monitoring/operation_counts.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
 
@@ -283,6 +284,36 @@ void AddServerLoad(const ServerLoad& load, MetricFamilies& all) {
                           Number(load.calls_over_budget)));
 }
 
+void AddChecks(const Reading& reading, MetricFamilies& all) {
+  const SelfCheckResults& checks = reading.checks;
+  all.push_back(GaugeOf({"blixard_ready", "1 if a linearizable read has just succeeded here"},
+                        Number(HealthOf(reading.replica, checks.read).reads.ok())));
+  all.push_back(GaugeOf({"blixard_reload_failing_files",
+                         "Certificate, CA, CRL and token files that are not in force"},
+                        Number(checks.reload_errors.size())));
+  all.push_back(GaugeOf({"blixard_audit_log_failing", "1 while the audit log cannot be written"},
+                        Number(!checks.audit.ok())));
+  all.push_back(CounterOf(
+      {"blixard_audit_records_dropped_total", "Audit records dropped because their queue was full"},
+      Number(checks.dropped_audit_records)));
+  all.push_back(CounterOf({"blixard_stderr_lines_dropped_total",
+                           "Log lines dropped because standard error was blocked or failed"},
+                          Number(reading.dropped_log_lines)));
+}
+
+void AddCalls(const Reading& reading, MetricFamilies& all) {
+  Samples calls;
+  for (const CallCount& each : reading.calls) {
+    calls.push_back({{{"method", each.method}, {"code", absl::StatusCodeToString(each.code)}},
+                     Number(each.count)});
+  }
+  all.push_back(
+      CounterOf({"blixard_calls_total", "Finished gRPC calls, by method and status code"}, calls));
+  all.push_back(
+      GaugeOf({"blixard_connected_agents", "Node agents that wait for assignments at this replica"},
+              Number(reading.operations.connected_agents)));
+}
+
 void AddChanges(const ChangeCounts& changes, MetricFamilies& all) {
   using scheduler::OutcomeCode;
   Samples outcomes;
@@ -322,6 +353,8 @@ MetricFamilies ReplicaMetrics(const Reading& reading) {
   AddAutomation(reading.operations, all);
   if (reading.operations.problems != nullptr) AddProblems(*reading.operations.problems, all);
   AddServerLoad(reading.server, all);
+  AddChecks(reading, all);
+  AddCalls(reading, all);
   if (reading.changes != nullptr) AddChanges(*reading.changes, all);
   all.push_back(GaugeOf({"blixard_nodes", "Nodes registered"}, reading.state.nodes));
   all.push_back(GaugeOf({"blixard_vms", "VMs placed"}, Number(reading.state.vms)));

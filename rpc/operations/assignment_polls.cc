@@ -129,6 +129,11 @@ void AssignmentPolls::ConfirmAndStart(ServerCall& call, const v1::ListAssignment
   unconfirmed_.push_back({&call, &request, &response, Clock::now() + kMaxLeaderlessTime});
 }
 
+size_t AssignmentPolls::size() const {
+  const std::lock_guard lock(mutex_);
+  return polls_.size() + unconfirmed_.size();
+}
+
 void AssignmentPolls::ConfirmReads() {
   std::unique_lock lock(mutex_);
   const std::vector<Poll> polls = std::exchange(unconfirmed_, {});

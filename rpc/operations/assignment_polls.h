@@ -32,6 +32,8 @@ class AssignmentPolls {
   void ConfirmAndStart(ServerCall& call, const v1::ListAssignmentsRequest& request,
                        v1::ListAssignmentsResponse& response);
 
+  size_t size() const;  // open polls
+
  private:
   using Clock = std::chrono::steady_clock;
   struct Poll {
@@ -50,7 +52,7 @@ class AssignmentPolls {
 
   const ServiceParts parts_;
   // Held from listing a node until its poll is stored, so that no change slips in between.
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::multimap<std::string, Poll> polls_;  // by node
   std::vector<Poll> unconfirmed_;           // their deadlines are those of the confirmation
   Clock::time_point leader_seen_at_;

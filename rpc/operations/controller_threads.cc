@@ -29,21 +29,24 @@ constexpr int kMaxProposalsPerPoll = 16;
 
 ControllerThreads::ControllerThreads(const ServiceParts& parts, scheduler::LifecycleDriver& driver,
                                      scheduler::Balancer& balancer, const NodeCommands& commands,
-                                     const Auditor* auditor)
+                                     const Auditor* auditor, Watchdog& watchdog)
     : parts_(parts),
       driver_(driver),
       balancer_(balancer),
       fence_(commands.fence),
       auditor_(auditor),
-      maintainer_(parts, driver, commands.maintenance, auditor),
-      balancing_(kPollInterval, [this] { Balance(); }),
-      reconciler_(kPollInterval, [this] { Reconcile(); }) {
-  if (fence_.is_enabled()) fencer_.emplace(kPollInterval, [this] { FenceNext(); });
+      maintainer_(parts, driver, commands.maintenance, auditor, watchdog),
+      balancing_(kPollInterval, watchdog.Watch("the balancer", [this] { Balance(); })),
+      reconciler_(kPollInterval, watchdog.Watch("the reconciler", [this] { Reconcile(); })) {
+  if (fence_.is_enabled())
+    fencer_.emplace(kPollInterval, watchdog.Watch("the fence controller", [this] { FenceNext(); }));
 }
 
 void ControllerThreads::Balance() {
-  const std::optional<std::string> body =
-      balancer_.Poll(std::chrono::steady_clock::now(), [this] { return is_stopping_.load(); });
+  const std::optional<std::string> body = [this] {
+    const Watchdog::Exemption planning;
+    return balancer_.Poll(std::chrono::steady_clock::now(), [this] { return is_stopping_.load(); });
+  }();
   if (!body.has_value()) return;
   const absl::StatusOr<uint64_t> operation = ProposeInternally(parts_, "balancer", *body);
   const std::shared_ptr<const scheduler::LoadPlan> plan = balancer_.status().plan;

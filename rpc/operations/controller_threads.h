@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "rpc/monitoring/repeating_thread.h"
+#include "rpc/monitoring/watchdog.h"
 #include "rpc/operations/maintainer.h"
 #include "rpc/operations/node_command.h"
 #include "rpc/operations/service_parts.h"
@@ -26,10 +27,10 @@ struct NodeCommands {
 // Thread-safe. Destroy it after Replica::Stop, which ends the proposals that the threads wait for.
 class ControllerThreads {
  public:
-  // `auditor` may be null. It, `driver` and `balancer` outlive this object.
+  // `auditor` may be null. It and the other references outlive this object.
   ControllerThreads(const ServiceParts& parts, scheduler::LifecycleDriver& driver,
                     scheduler::Balancer& balancer, const NodeCommands& commands,
-                    const Auditor* auditor);
+                    const Auditor* auditor, Watchdog& watchdog);
   ~ControllerThreads() { is_stopping_.store(true); }
 
   uint64_t fences_succeeded() const { return fences_succeeded_.load(); }

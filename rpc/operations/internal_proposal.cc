@@ -3,6 +3,7 @@
 #include <future>
 #include <utility>
 
+#include "rpc/monitoring/watchdog.h"
 #include "rpc/operations/lifecycle_outcomes.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/status/error_status.h"
@@ -18,7 +19,10 @@ class InternalCall final : public ServerCall {
   void Finish(grpc::Status status) override {
     std::exchange(result_, {}).set_value(std::move(status));
   }
-  grpc::Status Wait() { return future_.get(); }
+  grpc::Status Wait() {
+    const Watchdog::Exemption waiting;  // Raft detects its own stalls
+    return future_.get();
+  }
 
  private:
   const CallOrigin origin_{};

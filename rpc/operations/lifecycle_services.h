@@ -26,10 +26,10 @@ class LifecycleServices {
   ServiceMethods RelayMethods() { return nodes_.RelayMethods(); }
 
   // `auditor` may be null. Stop the controllers after Replica::Stop.
-  void StartControllers(const NodeCommands& commands, const Auditor* auditor) {
+  void StartControllers(const NodeCommands& commands, const Auditor* auditor, Watchdog& watchdog) {
     status_.emplace(parts_.planner, problems());
     operations_.set_has_maintenance_command(commands.maintenance.is_enabled());
-    controllers_.emplace(parts_, driver_, balancer_, commands, auditor);
+    controllers_.emplace(parts_, driver_, balancer_, commands, auditor, watchdog);
   }
   void StopControllers() {
     controllers_.reset();
@@ -48,6 +48,7 @@ class LifecycleServices {
         });
     counts.problems = operations_.problems().Find();
     counts.heartbeats = nodes_.heartbeats();
+    counts.connected_agents = nodes_.CountAgents();
     counts.fences_succeeded = controllers_->fences_succeeded();
     counts.fences_failed = controllers_->fences_failed();
     counts.maintenance_commands = controllers_->maintainer().CountResults();

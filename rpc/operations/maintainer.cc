@@ -36,16 +36,20 @@ std::string FindHealthProblem(const raft::ReplicaStatus& status, raft::LogIndex 
 }  // namespace
 
 Maintainer::Maintainer(const ServiceParts& parts, scheduler::LifecycleDriver& leases,
-                       NodeCommand command, const Auditor* auditor)
+                       NodeCommand command, const Auditor* auditor, Watchdog& watchdog)
     : parts_(parts),
       command_(std::move(command)),
       auditor_(auditor),
       driver_(parts.planner, leases),
-      thread_(kMaintenancePollInterval, [this] { Poll(); }) {}
+      thread_(kMaintenancePollInterval,
+              watchdog.Watch("the maintenance controller", [this] { Poll(); })) {}
 
 void Maintainer::Poll() {
   ReportFinishedCommands();
-  const auto is_cancelled = [this] { return is_stopping_.load() || !parts_.forwarder.IsLeader(); };
+  const auto is_cancelled = [this] {
+    Watchdog::ReportProgress();  // a long dry run calls this regularly
+    return is_stopping_.load() || !parts_.forwarder.IsLeader();
+  };
   bool awaits_health = false;
   const auto is_running = [this](absl::string_view node) { return commands_.contains(node); };
   const auto find_obstacle = [&](absl::string_view replica) {

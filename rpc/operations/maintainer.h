@@ -12,6 +12,7 @@
 
 #include "raft/core/types.h"
 #include "rpc/monitoring/repeating_thread.h"
+#include "rpc/monitoring/watchdog.h"
 #include "rpc/operations/node_command.h"
 #include "rpc/operations/service_parts.h"
 #include "rpc/service/auditor.h"
@@ -22,9 +23,9 @@ namespace blixard::rpc {
 // Thread-safe. Destroy it after Replica::Stop; that kills the commands in progress.
 class Maintainer {
  public:
-  // `auditor` may be null. It and `leases` outlive this object.
+  // `auditor` may be null. It, `leases` and `watchdog` outlive this object.
   Maintainer(const ServiceParts& parts, scheduler::LifecycleDriver& leases, NodeCommand command,
-             const Auditor* auditor);
+             const Auditor* auditor, Watchdog& watchdog);
   ~Maintainer() { is_stopping_.store(true); }
 
   // Of the commands that this process has run: succeeded, failed and unknown.

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "rpc/client/steady_timer.h"
+#include "rpc/monitoring/watchdog.h"
 #include "rpc/program/run_program.h"
 
 namespace blixard::rpc {
@@ -31,6 +32,7 @@ absl::Status NodeCommand::Validate(absl::string_view flag) const {
 
 absl::Status NodeCommand::Run(const std::string& node, uint64_t incarnation,
                               absl::FunctionRef<bool()> is_cancelled) const {
+  const Watchdog::Exemption waiting;  // the command has its own timeout
   if (callback) {
     const SteadyTime deadline = After(timeout);
     return callback(node, incarnation,

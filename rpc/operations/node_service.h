@@ -31,6 +31,7 @@ class NodeService {
   void StopRelay() { relay_.Stop(); }
 
   uint64_t heartbeats() const { return heartbeats_.load(); }  // that renewed a lease here
+  size_t CountAgents() const { return polls_.size(); }        // each keeps one poll open
 
  private:
   void RegisterHost(ServerCall& call, const v1::RegisterHostRequest& request,

@@ -59,6 +59,7 @@ void Call::Serialize(const google::protobuf::Message& message) {
 
 void Call::Start(Begin begin) {
   rules_ = &begin.rules;
+  counter_ = begin.counter;
   thread_ = &begin.thread;
   wire_ = &begin.wire;
   stream_ = begin.stream;
@@ -256,6 +257,8 @@ void Call::Abort(const grpc::Status& status) {
 }
 
 void Call::Close() {
+  if (counter_ != nullptr)
+    counter_->Count(has_ended() ? status().error_code() : grpc::StatusCode::CANCELLED);
   wire_ = nullptr;
   context_->Cancel();
   React();

@@ -67,6 +67,7 @@ class Call : public ServerStream {
     RequestHead& head;  // swapped with the call's empty one
     std::shared_ptr<MemoryAccount> account;
     const CallRules& rules;
+    CallCounter* counter = nullptr;  // optional; outlives the call
   };
 
   explicit Call(CallKind kind) : kind_(kind) {}
@@ -150,6 +151,7 @@ class Call : public ServerStream {
   CallThread* thread_ = nullptr;
   CallWire* wire_ = nullptr;
   const CallRules* rules_ = nullptr;
+  CallCounter* counter_ = nullptr;
   int32_t stream_ = 0;
   std::shared_ptr<const CallOrigin> origin_;
   RequestHead head_;

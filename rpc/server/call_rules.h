@@ -28,6 +28,7 @@ struct CallRules {
   mutable MemoryBudget client_memory = {};
   mutable MemoryBudget peer_memory = {.limits = kPeerMemoryLimits};
   mutable MemoryBudget anonymous_memory = {.limits = kAnonymousMemoryLimits};
+  mutable CallCounter unknown_methods = {};  // one for all, so that clients cannot add labels
 };
 
 struct Route {

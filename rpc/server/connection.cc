@@ -29,6 +29,7 @@ Connection::Connection(NewConnection accepted, const CallRules& rules, CallThrea
       output_(std::move(accepted.unsent)),
       has_sent_(tls_ != nullptr),
       used_at_(accepted.accepted_at) {
+  slot_->socket().AllowSlowReader();  // CheckKeepalive limits the pause instead
   // A plaintext client that may be rejected has to speak first.
   if (has_sent_ || !slot_->is_unidentified()) Activate();
   if (!accepted.received.empty()) has_ended_ = !session_->Receive(accepted.received);
@@ -36,6 +37,7 @@ Connection::Connection(NewConnection accepted, const CallRules& rules, CallThrea
 
 Connection::~Connection() {
   session_.reset();
+  SendCloseNotify();
   if (is_active_) std::erase(*active_, this);
 }
 
@@ -114,6 +116,21 @@ bool Connection::Flush(SocketPoller& poller) {
   return !has_ended_ && !is_over;
 }
 
+// Best effort: the socket is closed next, and the alert cannot overtake unsent records.
+void Connection::SendCloseNotify() {
+  if (tls_ == nullptr || sent_ < output_.size()) return;
+  tls_->Close();
+  output_.clear();
+  tls_->TakeOutput(output_);
+  (void)send(fd(), output_.data(), output_.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
+void Connection::AnnounceLeave() {
+  if (shutdown_ != Shutdown::kNone) return;
+  shutdown_ = Shutdown::kAnnounced;
+  session_->AnnounceGoAway();
+}
+
 void Connection::Leave() {
   if (std::exchange(shutdown_, Shutdown::kFinal) != Shutdown::kFinal) session_->GoAway();
 }
@@ -165,8 +182,7 @@ void Connection::CheckLifetime(Clock::time_point now) {
   const bool is_trusted =
       absl::Now() + absl::Seconds(3) < certificate.expires_at && certificate.Recheck().ok();
   if (now - used_at_ < rules_.timeouts.idle && is_trusted) return;
-  shutdown_ = Shutdown::kAnnounced;
-  session_->AnnounceGoAway();
+  AnnounceLeave();
 }
 
 }  // namespace blixard::rpc

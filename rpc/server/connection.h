@@ -43,6 +43,8 @@ class Connection final : public SocketListener {
   void Detach(SocketPoller& poller);
   void Attach(CallThread& thread, std::vector<Connection*>& active);
 
+  // Asks the client to start no new calls. The next Tick calls Leave.
+  void AnnounceLeave();
   // Takes no call any more, and ends with those that it has.
   void Leave();
 
@@ -59,6 +61,7 @@ class Connection final : public SocketListener {
   bool Take(absl::string_view received);
   void Activate();
   void FillOutput();
+  void SendCloseNotify();
   void End();
   void CheckKeepalive(Clock::time_point now);
   void CheckLifetime(Clock::time_point now);

@@ -40,12 +40,11 @@ struct GrpcServer::Parts {
     services.push_back(health.Methods());
     services.push_back(reflection.Methods("v1"));
     services.push_back(reflection.Methods("v1alpha"));
-    std::vector<std::string> names;
     for (const ServiceMethods& service : services) {
       names.push_back(service.service());
       for (const Method& method : service.all()) rules.methods.emplace(method.path, &method);
     }
-    reflection.SetServices(std::move(names));
+    reflection.SetServices(names);
   }
 
   absl::Status StartThreads(TlsMode mode) {
@@ -83,6 +82,7 @@ struct GrpcServer::Parts {
   HealthService health;
   ReflectionService reflection;
   std::vector<ServiceMethods> services;
+  std::vector<std::string> names;   // of `services`
   std::unique_ptr<TlsContext> tls;  // null: nobody comes in with a certificate
   // Each passes connections to the one before it.
   std::unique_ptr<ServerThread> peer_thread;
@@ -141,6 +141,23 @@ std::shared_ptr<LocalChannel> GrpcServer::OpenLocalChannel(CallOrigin origin) {
 
 void GrpcServer::CloseLocalChannel() {
   if (parts_->local != nullptr) parts_->local->BeginStop();
+}
+
+std::vector<std::string> GrpcServer::ServiceNames() const { return parts_->names; }
+
+std::vector<CallCount> GrpcServer::CountCalls() const {
+  std::vector<CallCount> counts;
+  for (const auto& [path, method] : parts_->rules.methods) {
+    method->counter->AppendTo(counts, absl::string_view(path).substr(1));
+  }
+  parts_->rules.unknown_methods.AppendTo(counts, "unknown");
+  return counts;
+}
+
+void GrpcServer::Drain() {
+  parts_->loop.reset();
+  parts_->handshake_threads.clear();
+  for (const auto& thread : parts_->client_threads) thread->Drain();
 }
 
 void GrpcServer::Stop(std::chrono::milliseconds grace) {

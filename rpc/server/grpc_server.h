@@ -14,6 +14,7 @@
 #include "rpc/net/local_channel.h"
 #include "rpc/net/tcp_socket.h"
 #include "rpc/net/tls.h"
+#include "rpc/server/call_counts.h"
 #include "rpc/server/call_hooks.h"
 #include "rpc/server/connection_slots.h"
 #include "rpc/server/connection_timeouts.h"
@@ -54,10 +55,18 @@ class GrpcServer {
   void SetServing(const std::string& name, bool is_serving);
   void StopServing();  // none, for good: who balances load goes elsewhere before Stop
 
+  // Both are thread-safe.
+  std::vector<std::string> ServiceNames() const;
+  std::vector<CallCount> CountCalls() const;  // since the start
+
   // For calls from this process, which come from `origin`. Stop ends them, and the channel then
   // refuses further ones. Call it at most once.
   std::shared_ptr<LocalChannel> OpenLocalChannel(CallOrigin origin);
   void CloseLocalChannel();  // ahead of Stop; never blocks
+
+  // Ahead of Stop: closes the port and asks clients to start no new calls. Calls that arrive within
+  // a second are still served, and so are peers.
+  void Drain();
 
   // Takes no connection any more, gives the calls under way `grace` to end, cancels those that are
   // left, and waits for them. Not from a call. Again: does nothing.

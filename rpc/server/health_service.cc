@@ -66,7 +66,8 @@ HealthService::Status HealthService::Find(const std::string& name) const {
 
 void HealthService::SetServing(const std::string& name, bool is_serving) {
   const std::lock_guard lock(mutex_);
-  served_[name] = is_serving;
+  const auto [entry, is_new] = served_.try_emplace(name, is_serving);
+  if (!is_new && std::exchange(entry->second, is_serving) == is_serving) return;
   for (Watcher* const watcher : watchers_) watcher->Tell();
 }
 

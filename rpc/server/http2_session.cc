@@ -208,20 +208,20 @@ void Http2Session::BeginCall(int32_t stream) {
     if (!head_.is_grpc()) return SendHttpError(stream, "415");
   }
   if (const grpc::Status allowed = CheckConnection(); !allowed.ok()) {
-    SendTrailersOnly(stream, allowed);
+    RejectCall(stream, allowed);
     if (!std::exchange(is_rejected_, true)) GoAway();
     return;
   }
   std::shared_ptr<const CallOrigin> origin = origin_;
   const Route route = RouteCall(rules_, origin, head_);
-  if (route.method == nullptr) return SendTrailersOnly(stream, route.status);
+  if (route.method == nullptr) return RejectCall(stream, route.status);
   const std::shared_ptr<MemoryAccount>& account = AccountFor(*route.method);
   if (account->IsOverLimit(kSmallCallBytes)) {
     rules_.load.CountCallOverBudget();
     if (account == client_account_ && !account->IsOverConnectionLimit(kSmallCallBytes)) {
       rules_.load.ReportOverload(LoadMeter::Overload::kMemory);
     }
-    return SendTrailersOnly(stream, OverBudgetStatus());
+    return RejectCall(stream, OverBudgetStatus());
   }
   Call& call = *route.method->make_call();
   call.index = calls_.size();
@@ -237,7 +237,8 @@ void Http2Session::BeginCall(int32_t stream) {
               .origin = std::move(origin),
               .head = head_,
               .account = account,
-              .rules = rules_});
+              .rules = rules_,
+              .counter = route.method->counter.get()});
   next_expiry_ = std::min(next_expiry_, call.expires_at);
 }
 
@@ -259,6 +260,14 @@ grpc::Status Http2Session::CheckConnection() {
 const std::shared_ptr<MemoryAccount>& Http2Session::AccountFor(const Method& method) {
   if (method.is_peer_stream) return peer_account_;
   return absl::StartsWith(method.path, "/grpc.") ? anonymous_account_ : client_account_;
+}
+
+void Http2Session::RejectCall(int32_t stream, const grpc::Status& status) {
+  const auto found = rules_.methods.find(head_.path());
+  CallCounter& counter =
+      found == rules_.methods.end() ? rules_.unknown_methods : *found->second->counter;
+  counter.Count(status.error_code());
+  SendTrailersOnly(stream, status);
 }
 
 void Http2Session::EndCall(Call& call) {

@@ -77,6 +77,7 @@ class Http2Session final : public CallWire {
   void BeginCall(int32_t stream);
   grpc::Status CheckConnection();
   const std::shared_ptr<MemoryAccount>& AccountFor(const Method& method);
+  void RejectCall(int32_t stream, const grpc::Status& status);
   void EndCall(Call& call);
   void SendHttpError(int32_t stream, absl::string_view http_status);
   void SendTrailersOnly(int32_t stream, const grpc::Status& status);

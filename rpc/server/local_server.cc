@@ -124,7 +124,8 @@ void LocalServer::Begin(Exchange& exchange) {
   head_.Add(":path", client.path);
   if (client.deadline != Clock::time_point::max())
     head_.Add("grpc-timeout", FormatTimeout(client.deadline - Clock::now()));
-  Call& call = *rules_.methods.at(client.path)->make_call();
+  const Method& method = *rules_.methods.at(client.path);
+  Call& call = *method.make_call();
   exchange.call = &call;
   call.Start({.thread = *this,
               .wire = exchange,
@@ -132,7 +133,8 @@ void LocalServer::Begin(Exchange& exchange) {
               .origin = origin_,
               .head = head_,
               .account = account_,
-              .rules = rules_});
+              .rules = rules_,
+              .counter = method.counter.get()});
   buffer_.clear();
   AppendPrefix(client.request.size(), buffer_);
   call.Receive(buffer_);

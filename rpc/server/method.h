@@ -10,6 +10,7 @@
 #include <string>
 
 #include "rpc/server/call_context.h"
+#include "rpc/server/call_counts.h"
 #include "rpc/server/handler.h"
 #include "rpc/server/request_head.h"
 
@@ -48,6 +49,7 @@ struct Method {
   std::function<Call*()> make_call = nullptr;
   TunnelMethod unwrap = nullptr;
   bool is_peer_stream = false;
+  std::shared_ptr<CallCounter> counter = std::make_shared<CallCounter>();
 };
 
 }  // namespace blixard::rpc

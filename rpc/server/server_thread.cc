@@ -163,6 +163,13 @@ std::chrono::milliseconds ServerThread::PollTimeout(Clock::time_point now) const
                   kTimerResolution);
 }
 
+void ServerThread::Drain() {
+  Post([this] {
+    tick_at_ = Clock::now() + kTickInterval;  // the next tick sends the final GOAWAY
+    for (const auto& [connection, owned] : connections_) connection->AnnounceLeave();
+  });
+}
+
 void ServerThread::BeginStop(std::chrono::milliseconds grace) {
   Post([this, cancel_at = Clock::now() + grace] {
     if (cancel_at_.has_value()) return;

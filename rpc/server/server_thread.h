@@ -37,6 +37,8 @@ class ServerThread final : public CallThread {
   void Submit(Call& call, const CallOps& ops) override;
   void CountCalls(int change) override { calls_ += change; }
 
+  void Drain();  // see GrpcServer::Drain. Thread-safe
+
   // Takes no call any more, gives those under way `grace` to end and cancels the others. Again:
   // does nothing.
   void BeginStop(std::chrono::milliseconds grace);

@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
+#include <fstream>
 #include <system_error>
 #include <utility>
 
@@ -15,11 +17,19 @@ namespace blixard::rpc {
 namespace {
 
 constexpr mode_t kForOwnerAndGroup = 0640;
+constexpr std::chrono::seconds kAuditWriteTimeout{10};
 
 std::string ErrorText() { return std::generic_category().message(errno); }
 
 int OpenFile(const std::string& path) {
   return open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, kForOwnerAndGroup);
+}
+
+bool EndsWithTornLine(const std::string& path) {
+  if (FileVersion::Of(path).size == 0) return false;  // as for pipes and devices
+  char last = '\n';
+  std::ifstream(path, std::ios::binary).seekg(-1, std::ios::end).get(last);
+  return last != '\n';
 }
 
 }  // namespace
@@ -36,32 +46,63 @@ absl::StatusOr<std::unique_ptr<AuditLog>> AuditLog::Open(const std::string& path
 
 AuditLog::AuditLog(std::string path)
     : path_(std::move(path)),
-      writer_([this](std::vector<std::string>& lines) { Append(lines); },
-              [](std::vector<std::string>& lines) { lines.clear(); }) {}
+      needs_newline_(EndsWithTornLine(path_)),
+      queue_(kMaxQueuedBytes, [this](LineQueue::Lines& lines) { Append(lines); }) {}
 
-void AuditLog::Write(std::string line) {
-  if (queued_bytes_.load() >= kMaxQueuedBytes) {
-    LOG(ERROR) << "audit log " << path_ << " is too slow; dropped record: " << line;
-    return;
-  }
-  line.push_back('\n');
-  queued_bytes_ += line.size();
-  std::vector<std::string> lines;
-  lines.push_back(std::move(line));
-  const std::lock_guard lock(submit_mutex_);
-  writer_.Submit(lines);
+void AuditLog::Write(const std::string& line) {
+  if (queue_.Push(absl::StrCat(line, "\n"))) return;
+  LOG(ERROR) << "the queue of audit log " << path_ << " is full; dropped record: " << line;
 }
 
-void AuditLog::Append(const std::vector<std::string>& lines) {
-  const int file = OpenFile(path_);
-  for (const std::string& line : lines) {
-    const bool is_written =
-        file >= 0 && write(file, line.data(), line.size()) == static_cast<ssize_t>(line.size());
-    LOG_IF(ERROR, !is_written) << "cannot write audit log " << path_ << ": " << ErrorText()
-                               << "; dropped record: " << line;
-    queued_bytes_ -= line.size();
+absl::Status AuditLog::Check() const {
+  if (queue_.BusyFor() > kAuditWriteTimeout) {
+    return absl::UnavailableError(absl::StrCat("a write to audit log ", path_, " does not finish"));
   }
+  const std::lock_guard lock(mutex_);
+  return status_;
+}
+
+void AuditLog::Append(LineQueue::Lines& lines) {
+  if (written_bytes_ > 0) {
+    // After a rotation or another process's write, the torn record has to start again.
+    const FileVersion now = FileVersion::Of(path_);
+    if (now.inode != torn_file_.inode || now.size != torn_file_.size) {
+      written_bytes_ = 0;
+      needs_newline_ = true;
+    }
+  }
+  needs_newline_ = needs_newline_ && EndsWithTornLine(path_);
+  const int file = OpenFile(path_);
+  const int error = file < 0 ? errno : AppendTo(file, lines);
   if (file >= 0) close(file);
+  absl::Status status;
+  if (error != 0) {
+    torn_file_ = FileVersion::Of(path_);
+    status = absl::UnavailableError(absl::StrCat("cannot write audit log ", path_, ": ",
+                                                 std::generic_category().message(error)));
+  }
+  // The process may end before the file recovers.
+  for (; copied_lines_ < lines.size(); ++copied_lines_) {
+    LOG(ERROR) << status.message() << "; delayed record: " << lines[copied_lines_];
+  }
+  const std::lock_guard lock(mutex_);
+  status_ = std::move(status);
+}
+
+int AuditLog::AppendTo(int file, LineQueue::Lines& lines) {
+  if (needs_newline_ && write(file, "\n", 1) < 0) return errno;
+  needs_newline_ = false;
+  while (!lines.empty()) {
+    const std::string& line = lines.front();
+    const ssize_t written = write(file, line.data() + written_bytes_, line.size() - written_bytes_);
+    if (written <= 0) return written < 0 ? errno : EIO;
+    written_bytes_ += static_cast<size_t>(written);
+    if (written_bytes_ < line.size()) continue;
+    written_bytes_ = 0;
+    lines.pop_front();
+    if (copied_lines_ > 0) --copied_lines_;
+  }
+  return 0;
 }
 
 }  // namespace blixard::rpc

@@ -125,14 +125,23 @@ class Auditor::Observer final : public CallObserver {
   }
 
  private:
+  // Returns like DenialSampler::Sample. The replica's own actions have no peer, and are all kept.
+  std::optional<uint64_t> Sample(const grpc::Status& status) const {
+    if (record_.peer().empty() || (is_admitted_ && MayHaveExecuted(status))) return 0;
+    const auto now = std::chrono::steady_clock::now();
+    const std::string& host = call_.origin().host;
+    if (!is_admitted_ || IsDenial(status)) return owner_.denials_.Sample(host, now);
+    return owner_.rejections_.Sample(
+        absl::StrCat(host, " ", record_.caller(), " ", record_.method(), " ",
+                     static_cast<int>(status.error_code())),
+        now);
+  }
+
   void Record(const grpc::Status& status, absl::string_view request, absl::string_view response) {
     if (call_.is_audited_by_leader.exchange(false)) return;
-    std::optional<uint64_t> suppressed = 0;
-    if (!is_admitted_ || IsDenial(status)) {
-      suppressed = owner_.denials_.Sample(call_.origin().host, std::chrono::steady_clock::now());
-    }
+    const std::optional<uint64_t> suppressed = Sample(status);
     if (!suppressed.has_value()) {
-      LOG_EVERY_T(WARNING, 60) << "too many denied calls, e.g. from " << call_.origin().host
+      LOG_EVERY_T(WARNING, 60) << "too many rejected calls, e.g. from " << call_.origin().host
                                << "; the audit log records only a sample";
       return;
     }
@@ -145,7 +154,7 @@ class Auditor::Observer final : public CallObserver {
     line.pop_back();
     if (*suppressed > 0) absl::StrAppend(&line, ",\"suppressed\":", *suppressed);
     absl::StrAppend(&line, ",\"request\":", request, ",\"response\":", response, "}");
-    owner_.log_.Write(std::move(line));
+    owner_.log_.Write(line);
   }
 
   const Auditor& owner_;

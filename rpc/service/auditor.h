@@ -18,7 +18,7 @@
 
 namespace blixard::rpc {
 
-// Writes one line of JSON per request, on the replica that decided its outcome. Denied calls are
+// Writes one line of JSON per request, on the replica that decided its outcome. Rejections are
 // sampled. Thread-safe.
 class Auditor {
  public:
@@ -45,7 +45,9 @@ class Auditor {
   const uint64_t replica_;
   const std::function<uint64_t()> applied_index_;
   const Access* const access_;
-  mutable DenialSampler denials_;
+  // Separate, so that invalid requests cannot hide denied access.
+  mutable DenialSampler denials_;     // by host
+  mutable DenialSampler rejections_;  // by host, caller, method and code
 };
 
 }  // namespace blixard::rpc

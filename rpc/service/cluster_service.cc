@@ -127,6 +127,17 @@ void FillIn(const scheduler::DetailedCheckpoint& known, v1::StateCheckpoint* che
   scheduler::AppendDigest(known.parts->requests, *checkpoint->mutable_requests_digest());
 }
 
+void FillIn(const SelfCheckResults& checks, v1::ReplicaStatus* response) {
+  if (response->stall().empty()) response->set_stall(checks.stall);
+  if (checks.is_cut_off) response->set_read_error(std::string(checks.read.message()));
+  for (const std::string& error : checks.reload_errors) response->add_file_errors(ValidText(error));
+  if (!checks.audit.ok()) response->add_file_errors(ValidText(checks.audit.message()));
+  for (v1::PeerProgress& peer : *response->mutable_peers()) {
+    peer.set_lagging(peer.match_index() < response->last_index() &&
+                     checks.lagging.contains(raft::ReplicaId{peer.replica_id()}));
+  }
+}
+
 void FillInPools(v1::ReplicaStatus* response) {
   memory::PoolRegistry::Global().ForEach(
       [response](std::string_view name, const memory::PoolStats& stats) {
@@ -181,6 +192,7 @@ void ClusterService::Describe(const raft::ReplicaStatus& status,
   }
   if (!status.failure.ok()) response->set_failure(ValidText(status.failure.ToString()));
   response->set_stall(status.stall);
+  if (self_check_ != nullptr) FillIn(self_check_->Results(), response);
   response->set_is_open(is_open_);
   response->set_overload(std::string(admission_.load().Sample().overload.message()));
   const v1::NotLeader leader = find_leader_();

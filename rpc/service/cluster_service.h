@@ -12,6 +12,7 @@
 #include "rpc/proto/cluster.pb.h"
 #include "rpc/server/service_methods.h"
 #include "rpc/service/admission.h"
+#include "rpc/service/self_check.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 
 namespace blixard::rpc {
@@ -27,14 +28,16 @@ class ClusterService {
   // of this machine reach it without a certificate.
   ClusterService(raft::Replica& replica, const scheduler::PlacementStateMachine& state,
                  std::function<v1::NotLeader()> find_leader, uint64_t log_file_bytes, bool is_open,
-                 Admission& admission, FindPeerErrors find_peer_errors = nullptr)
+                 Admission& admission, FindPeerErrors find_peer_errors = nullptr,
+                 const SelfCheck* self_check = nullptr)
       : replica_(replica),
         state_(state),
         find_leader_(std::move(find_leader)),
         log_file_bytes_(log_file_bytes),
         is_open_(is_open),
         admission_(admission),
-        find_peer_errors_(std::move(find_peer_errors)) {}
+        find_peer_errors_(std::move(find_peer_errors)),
+        self_check_(self_check) {}
 
   ServiceMethods Methods();  // for GrpcServer
 
@@ -52,6 +55,7 @@ class ClusterService {
   const bool is_open_;
   Admission& admission_;
   const FindPeerErrors find_peer_errors_;
+  const SelfCheck* const self_check_;
 };
 
 }  // namespace blixard::rpc

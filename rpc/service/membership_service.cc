@@ -137,6 +137,8 @@ ServiceMethods MembershipService::Methods() {
 void MembershipService::Describe(const raft::ReplicaStatus& status,
                                  v1::ListMembersResponse* response) const {
   const NodeStatus& now = status.node;
+  const SelfCheckResults checks =
+      self_check_ != nullptr ? self_check_->Results() : SelfCheckResults();
   response->set_level_holders(DescribeLevelHolders(now));
   response->set_leader_id(static_cast<uint64_t>(now.id));
   response->set_term(now.term.value);
@@ -150,6 +152,7 @@ void MembershipService::Describe(const raft::ReplicaStatus& status,
     if (error != status.snapshot_errors.end()) member->set_snapshot_error(ValidText(error->second));
     if (const PeerStatus* const peer = FindPeer(now, id)) {
       FillIn(*peer, now, member);
+      member->set_lagging(member->behind() > 0 && checks.lagging.contains(id));
     } else {
       member->set_leads(true);
       member->set_active(true);

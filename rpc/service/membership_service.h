@@ -15,6 +15,7 @@
 #include "rpc/server/service_methods.h"
 #include "rpc/service/admission.h"
 #include "rpc/service/forwarder.h"
+#include "rpc/service/self_check.h"
 
 namespace blixard::rpc {
 
@@ -25,11 +26,13 @@ class MembershipService {
  public:
   // `find_address` says where a member is reached: empty = not known.
   MembershipService(raft::Replica& replica, Forwarder& forwarder,
-                    std::function<std::string(raft::ReplicaId)> find_address, Admission& admission)
+                    std::function<std::string(raft::ReplicaId)> find_address, Admission& admission,
+                    const SelfCheck* self_check = nullptr)
       : replica_(replica),
         forwarder_(forwarder),
         find_address_(std::move(find_address)),
-        admission_(admission) {}
+        admission_(admission),
+        self_check_(self_check) {}
 
   ServiceMethods Methods();  // for GrpcServer
 
@@ -50,6 +53,7 @@ class MembershipService {
   Forwarder& forwarder_;
   const std::function<std::string(raft::ReplicaId)> find_address_;
   Admission& admission_;
+  const SelfCheck* const self_check_;
 };
 
 }  // namespace blixard::rpc

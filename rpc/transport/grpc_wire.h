@@ -42,6 +42,9 @@ class GrpcWire : public PeerWire {
   absl::Status Receive(absl::string_view received, std::string& output) override;
   absl::Status Tick(std::chrono::steady_clock::time_point now, std::string& output) override;
   bool is_established() const override { return was_greeted_; }
+  bool IsOverdue(std::chrono::steady_clock::time_point now) const override {
+    return keepalive_.IsOverdue(now);
+  }
   size_t held_back() const override { return frames_.size() - sent_; }
 
  private:

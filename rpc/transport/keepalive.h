@@ -18,6 +18,7 @@ class Keepalive {
   // because a probe queues behind data on a slow link.
   static constexpr std::chrono::seconds kIdleTime{5};
   static constexpr std::chrono::seconds kProbeTimeout{10};
+  static constexpr std::chrono::seconds kProbeOverdue{3};
 
   enum class Action { kNone, kSendProbe, kHandshakeTimedOut, kProbeTimedOut };
 
@@ -26,6 +27,11 @@ class Keepalive {
 
   // A timer starts at the first Tick after the event that resets it.
   Action Tick(Time now);
+
+  // Whether the connection is suspect, although it has not timed out yet.
+  bool IsOverdue(Time now) const {
+    return state_ == State::kProbing && now - since_.value_or(now) >= kProbeOverdue;
+  }
 
  private:
   enum class State { kHandshaking, kIdle, kProbing };

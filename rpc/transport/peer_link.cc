@@ -129,7 +129,9 @@ void PeerLink::WatchWritable(bool watch) {
 
 std::string PeerLink::error() const {
   const std::lock_guard lock(mutex_);
-  return options_.on_demand ? "" : error_.text();
+  if (options_.on_demand) return "";
+  const bool is_overdue = state_ == State::kOpen && wire_->IsOverdue(Clock::now());
+  return is_overdue ? "no response to a keepalive probe" : error_.text();
 }
 
 absl::Status PeerLink::CheckTimers(Clock::time_point now) {

@@ -33,6 +33,9 @@ class PeerWire {
   // Whether the handshake, if the protocol has one, is complete.
   virtual bool is_established() const { return true; }
 
+  // Whether the peer is late to answer a keepalive probe, if the protocol has those.
+  virtual bool IsOverdue(std::chrono::steady_clock::time_point /*now*/) const { return false; }
+
   // Of what was sent, bytes that the peer does not take yet.
   virtual size_t held_back() const = 0;
 };

@@ -52,6 +52,7 @@ void ReadQueue::Refuse(uint64_t round) {
 }
 
 void ReadQueue::AnswerUpTo(LogIndex applied) {
+  if (std::exchange(applied_, applied) != applied) starved_ticks_ = 0;
   bool ended = false;
   for (Round& round : rounds_) {
     if (!round.index.has_value() || *round.index > applied) continue;
@@ -61,8 +62,10 @@ void ReadQueue::AnswerUpTo(LogIndex applied) {
   if (ended) DropEnded();
 }
 
-// A confirmed round waits for apply only. If that stalls, RefuseConfirmed ends it.
 void ReadQueue::Tick() {
+  const bool awaits_apply =
+      std::ranges::any_of(rounds_, [](const Round& round) { return round.index.has_value(); });
+  if (awaits_apply && ++starved_ticks_ > apply_timeout_ticks_) RefuseConfirmed();
   bool ended = false;
   for (Round& round : rounds_) {
     if (round.index.has_value() || ++round.age_ticks < patience_ticks_) continue;

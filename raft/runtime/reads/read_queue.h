@@ -18,7 +18,10 @@ namespace blixard::raft {
 class ReadQueue {
  public:
   // A round that got no answer after `patience_ticks` is refused: its messages may be lost.
-  explicit ReadQueue(uint32_t patience_ticks) : patience_ticks_(patience_ticks) {}
+  // Confirmed rounds are refused once they have waited `apply_timeout_ticks` in which nothing was
+  // applied, and from then on at each tick until something is.
+  explicit ReadQueue(uint32_t patience_ticks, int64_t apply_timeout_ticks = INT64_MAX)
+      : patience_ticks_(patience_ticks), apply_timeout_ticks_(apply_timeout_ticks) {}
 
   // Takes reads; `reads` comes back empty, with its capacity.
   void Take(std::vector<ReadRequest>& reads);
@@ -68,6 +71,9 @@ class ReadQueue {
   void DropEnded();
 
   const uint32_t patience_ticks_;
+  const int64_t apply_timeout_ticks_;
+  LogIndex applied_;
+  int64_t starved_ticks_ = 0;  // in which a confirmed round waited, since applied_ last changed
   uint64_t refused_ = 0;
   std::vector<ReadRequest> arrived_;
   std::vector<Round> rounds_;                    // in the order they began

@@ -35,7 +35,7 @@ ReplicaLoop::ReplicaLoop(const ReplicaConfig& config, std::unique_ptr<RawNode> n
       leadership_(parts.leadership),
       snapshots_(parts.snapshots),
       pipeline_(config_, *node_, parts.planner, parts.latencies),
-      reads_(2 * config.election_ticks),
+      reads_(2 * config.election_ticks, config.stall_timeout / 2 / config.tick),
       membership_(*node_),
       stalls_({.timeout = config.stall_timeout, .tick = config.tick}),
       succession_(config, *node_, transport_, parts.succession),

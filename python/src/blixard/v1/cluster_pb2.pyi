@@ -71,11 +71,12 @@ class PeerError(_message.Message):
     def __init__(self, *, replica_id: _Optional[int] = ..., error: _Optional[str] = ...) -> None: ...
 
 class PeerProgress(_message.Message):
-    __slots__ = ["active", "inflight_bytes", "inflight_messages", "is_voter", "lost_data", "match_index", "next_index", "paused", "paused_because", "pending_snapshot_index", "replica_id", "snapshot_error", "state"]
+    __slots__ = ["active", "inflight_bytes", "inflight_messages", "is_voter", "lagging", "lost_data", "match_index", "next_index", "paused", "paused_because", "pending_snapshot_index", "replica_id", "snapshot_error", "state"]
     active: bool
     inflight_bytes: int
     inflight_messages: int
     is_voter: bool
+    lagging: bool
     lost_data: bool
     match_index: int
     next_index: int
@@ -85,7 +86,7 @@ class PeerProgress(_message.Message):
     replica_id: int
     snapshot_error: str
     state: str
-    def __init__(self, *, replica_id: _Optional[int] = ..., state: _Optional[str] = ..., match_index: _Optional[int] = ..., next_index: _Optional[int] = ..., inflight_messages: _Optional[int] = ..., paused: bool = ..., paused_because: _Optional[str] = ..., inflight_bytes: _Optional[int] = ..., active: bool = ..., is_voter: bool = ..., lost_data: bool = ..., pending_snapshot_index: _Optional[int] = ..., snapshot_error: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, replica_id: _Optional[int] = ..., state: _Optional[str] = ..., match_index: _Optional[int] = ..., next_index: _Optional[int] = ..., inflight_messages: _Optional[int] = ..., paused: bool = ..., paused_because: _Optional[str] = ..., inflight_bytes: _Optional[int] = ..., active: bool = ..., is_voter: bool = ..., lost_data: bool = ..., pending_snapshot_index: _Optional[int] = ..., snapshot_error: _Optional[str] = ..., lagging: bool = ...) -> None: ...
 
 class PoolStatus(_message.Message):
     __slots__ = ["idle", "live", "name", "peak"]
@@ -117,7 +118,7 @@ class ReplicaCounters(_message.Message):
     def __init__(self, *, proposals: _Optional[int] = ..., proposals_refused: _Optional[int] = ..., entries_proposed: _Optional[int] = ..., entries_applied: _Optional[int] = ..., wal_syncs: _Optional[int] = ..., wal_bytes: _Optional[int] = ..., elections: _Optional[int] = ..., reads_refused: _Optional[int] = ..., messages_dropped_queue_full: _Optional[int] = ..., messages_dropped_no_memory: _Optional[int] = ..., messages_dropped_link_full: _Optional[int] = ..., messages_dropped_no_address: _Optional[int] = ..., snapshots_taken: _Optional[int] = ..., snapshots_failed: _Optional[int] = ..., snapshots_sent: _Optional[int] = ..., snapshots_not_sent: _Optional[int] = ..., snapshots_received: _Optional[int] = ...) -> None: ...
 
 class ReplicaStatus(_message.Message):
-    __slots__ = ["applied_index", "checkpoints", "cluster_id", "commit_index", "counters", "disk", "expiring_certificates", "failure", "first_index", "group_identity", "is_open", "last_index", "latencies", "leader_address", "leader_id", "level_holders", "lost_data", "members", "nodes", "overload", "peer_errors", "peers", "pools", "raft_level", "replica_id", "role", "snapshot_index", "stall", "state_digest", "state_index", "state_machine_level", "term", "vms"]
+    __slots__ = ["applied_index", "checkpoints", "cluster_id", "commit_index", "counters", "disk", "expiring_certificates", "failure", "file_errors", "first_index", "group_identity", "is_open", "last_index", "latencies", "leader_address", "leader_id", "level_holders", "lost_data", "members", "nodes", "overload", "peer_errors", "peers", "pools", "raft_level", "read_error", "replica_id", "role", "snapshot_index", "stall", "state_digest", "state_index", "state_machine_level", "term", "vms"]
     applied_index: int
     checkpoints: _containers.RepeatedCompositeFieldContainer[StateCheckpoint]
     cluster_id: int
@@ -126,6 +127,7 @@ class ReplicaStatus(_message.Message):
     disk: DiskStatus
     expiring_certificates: _containers.RepeatedCompositeFieldContainer[ExpiringCertificate]
     failure: str
+    file_errors: _containers.RepeatedScalarFieldContainer[str]
     first_index: int
     group_identity: int
     is_open: bool
@@ -142,6 +144,7 @@ class ReplicaStatus(_message.Message):
     peers: _containers.RepeatedCompositeFieldContainer[PeerProgress]
     pools: _containers.RepeatedCompositeFieldContainer[PoolStatus]
     raft_level: int
+    read_error: str
     replica_id: int
     role: Role
     snapshot_index: int
@@ -151,7 +154,7 @@ class ReplicaStatus(_message.Message):
     state_machine_level: int
     term: int
     vms: int
-    def __init__(self, *, cluster_id: _Optional[int] = ..., replica_id: _Optional[int] = ..., role: _Optional[_Union[Role, str]] = ..., term: _Optional[int] = ..., leader_id: _Optional[int] = ..., leader_address: _Optional[str] = ..., last_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., applied_index: _Optional[int] = ..., state_digest: _Optional[str] = ..., state_index: _Optional[int] = ..., nodes: _Optional[int] = ..., vms: _Optional[int] = ..., counters: _Optional[_Union[ReplicaCounters, _Mapping]] = ..., peers: _Optional[_Iterable[_Union[PeerProgress, _Mapping]]] = ..., pools: _Optional[_Iterable[_Union[PoolStatus, _Mapping]]] = ..., first_index: _Optional[int] = ..., snapshot_index: _Optional[int] = ..., members: _Optional[_Union[MemberIds, _Mapping]] = ..., lost_data: bool = ..., failure: _Optional[str] = ..., disk: _Optional[_Union[DiskStatus, _Mapping]] = ..., latencies: _Optional[_Iterable[_Union[StageLatency, _Mapping]]] = ..., checkpoints: _Optional[_Iterable[_Union[StateCheckpoint, _Mapping]]] = ..., group_identity: _Optional[int] = ..., raft_level: _Optional[int] = ..., state_machine_level: _Optional[int] = ..., is_open: bool = ..., expiring_certificates: _Optional[_Iterable[_Union[ExpiringCertificate, _Mapping]]] = ..., overload: _Optional[str] = ..., stall: _Optional[str] = ..., peer_errors: _Optional[_Iterable[_Union[PeerError, _Mapping]]] = ..., level_holders: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, cluster_id: _Optional[int] = ..., replica_id: _Optional[int] = ..., role: _Optional[_Union[Role, str]] = ..., term: _Optional[int] = ..., leader_id: _Optional[int] = ..., leader_address: _Optional[str] = ..., last_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., applied_index: _Optional[int] = ..., state_digest: _Optional[str] = ..., state_index: _Optional[int] = ..., nodes: _Optional[int] = ..., vms: _Optional[int] = ..., counters: _Optional[_Union[ReplicaCounters, _Mapping]] = ..., peers: _Optional[_Iterable[_Union[PeerProgress, _Mapping]]] = ..., pools: _Optional[_Iterable[_Union[PoolStatus, _Mapping]]] = ..., first_index: _Optional[int] = ..., snapshot_index: _Optional[int] = ..., members: _Optional[_Union[MemberIds, _Mapping]] = ..., lost_data: bool = ..., failure: _Optional[str] = ..., disk: _Optional[_Union[DiskStatus, _Mapping]] = ..., latencies: _Optional[_Iterable[_Union[StageLatency, _Mapping]]] = ..., checkpoints: _Optional[_Iterable[_Union[StateCheckpoint, _Mapping]]] = ..., group_identity: _Optional[int] = ..., raft_level: _Optional[int] = ..., state_machine_level: _Optional[int] = ..., is_open: bool = ..., expiring_certificates: _Optional[_Iterable[_Union[ExpiringCertificate, _Mapping]]] = ..., overload: _Optional[str] = ..., stall: _Optional[str] = ..., peer_errors: _Optional[_Iterable[_Union[PeerError, _Mapping]]] = ..., level_holders: _Optional[str] = ..., read_error: _Optional[str] = ..., file_errors: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class RetryInfo(_message.Message):
     __slots__ = ["retry_delay"]
