@@ -80,7 +80,7 @@ void AddStatus(const scheduler::ClusterState& state, v1::Node& node) {
       pool != scheduler::kNoPool)
     node.set_default_storage_pool(pools.at(pool).spec.name);
   if (scheduler::HasHostStatus(table, id))
-    AddHost(table.host(id), record.problem(), *status.mutable_host());
+    AddHost(table.host(id), std::string(scheduler::ProblemOf(record)), *status.mutable_host());
 }
 
 void AddDetails(const scheduler::ClusterState& state, v1::Vm& vm) {

@@ -49,6 +49,36 @@ class NotListed final : public Constraint {
   const absl::string_view name_;
 };
 
+class SparesHeldCapacity final : public Constraint {
+ public:
+  SparesHeldCapacity(const FilterContext& context, const Exclusion* rule)
+      : Constraint(context), rule_(*rule) {}
+
+  absl::string_view name() const override { return rule_.name; }
+  uint32_t Violations(size_t row) const override {
+    if (!rule_.Contains(row)) return 0;
+    const Fleet& fleet = context_.fleet();
+    const Demand& demand = context_.claim.demand;
+    // The capacity filter rejects such a row anyway.
+    if (fleet.room(row).free[0] < int64_t{demand.resources.vcpu_milli}) return 0;
+    return rule_.held->IsNeeded(fleet, row, fleet.BindDisk(demand, Fleet::IdOfRow(row)),
+                                rule_.rank);
+  }
+
+  Stage stage() const override { return Stage::kPrefilter; }
+  NodeSet Keep(const NodeSet& set, uint32_t /*limit*/) const override {
+    const absl::Span<uint64_t> denied = PadBitmap({}, set.words.size(), context_.arena);
+    const NodeSet listed =
+        Intersect(set, PadBitmap(*rule_.rows, set.words.size(), context_.arena), context_.arena);
+    listed.ForEach([&](size_t row) { SetBit(denied, row, Violations(row) > 0); });
+    context_.work += listed.count;
+    return Subtract(set, denied, context_.arena);
+  }
+
+ private:
+  const Exclusion& rule_;
+};
+
 void AddCordonConstraints(Constraints& constraints) {
   constraints.AddHard<NotCordoned>(Misfit::kCordoned);
   const Claim& claim = constraints.claim();
@@ -62,8 +92,12 @@ void AddCordonConstraints(Constraints& constraints) {
 
 void AddExclusions(Constraints& constraints, Misfit reason) {
   for (const Exclusion* rule = constraints.claim().exclusions; rule != nullptr; rule = rule->next) {
-    if (rule->reason == reason)
+    if (rule->reason != reason) continue;
+    if (rule->held != nullptr) {
+      constraints.AddHard<SparesHeldCapacity>(reason, rule);
+    } else {
       constraints.AddHard<NotListed>(reason, Bitmap(*rule->rows), rule->name);
+    }
   }
 }
 

@@ -9,6 +9,13 @@
 namespace blixard::scheduler {
 namespace {
 
+// The VMs that are about to arrive from unschedulable nodes count against what is free.
+int64_t FreeBeyondReserve(const FilterContext& context, size_t dimension) {
+  const Fleet::ReserveUse use = context.fleet().failover_reserve(dimension);
+  const Exclusion* rule = context.claim.FindHeldCapacity();
+  return use.free - use.reserved - (rule != nullptr ? rule->held->displaced()[dimension] : 0);
+}
+
 class UsesFailoverReserve final : public Constraint {
  public:
   UsesFailoverReserve(const FilterContext& context, size_t dimension)
@@ -16,9 +23,8 @@ class UsesFailoverReserve final : public Constraint {
 
   uint32_t Violations(size_t /*row*/) const override { return 1; }
   Shortfall Measure(size_t /*row*/) const override {
-    const Fleet::ReserveUse use = context_.fleet().failover_reserve(dimension_);
     return {.wanted = context_.claim.demand.resources.*kDimensions[dimension_].amount,
-            .available = std::max<int64_t>(use.free - use.reserved, 0)};
+            .available = std::max<int64_t>(FreeBeyondReserve(context_, dimension_), 0)};
   }
   Stage stage() const override { return Stage::kPrefilter; }
   NodeSet Keep(const NodeSet& set, uint32_t /*limit*/) const override {
@@ -31,9 +37,12 @@ class UsesFailoverReserve final : public Constraint {
 
 void AddFailoverReserveConstraints(Constraints& constraints) {
   if (!constraints.claim().must_spare_failover_reserve()) return;
-  const std::optional<size_t> dimension =
-      constraints.context().fleet().FindUseOfReserve(constraints.claim().demand.resources);
-  if (dimension) constraints.AddHard<UsesFailoverReserve>(Misfit::kFailoverReserve, *dimension);
+  const FilterContext& context = constraints.context();
+  for (size_t i = 0; i < 2 && context.fleet().failover_reserve_percent() > 0; ++i) {
+    const uint32_t wanted = context.claim.demand.resources.*kDimensions[i].amount;
+    if (wanted > 0 && wanted > FreeBeyondReserve(context, i))
+      return constraints.AddHard<UsesFailoverReserve>(Misfit::kFailoverReserve, i);
+  }
 }
 
 }  // namespace

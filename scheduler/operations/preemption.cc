@@ -75,8 +75,9 @@ class Attempt {
       };
       const bool is_for_reserve = gang[0].claim.must_spare_failover_reserve() &&
                                   fleet.FindUseOfReserve(vm->claim.demand.resources);
-      // A custom filter may have been the reason for the eviction.
+      // A custom filter or held capacity may have been the reason for the eviction.
       const bool is_spared = !is_for_reserve && !engine_.plugins.reads_usage() &&
+                             gang[0].claim.FindHeldCapacity() == nullptr &&
                              FitsAsGiven(fleet, vm->claim.demand, vm->holding) &&
                              std::ranges::none_of(gang, shares_group);
       // Victims have kept their quota so far, so that the gang could not use it.

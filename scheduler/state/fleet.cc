@@ -41,8 +41,8 @@ void Fleet::RestoreLastRegistration(RegistrationId last) {
 
 void Fleet::SetCordoned(NodeId node, bool cordoned) {
   CHECK(Contains(node)) << "node " << node;
-  origins_[RowOf(node)].cordoned = cordoned;
   Tally(rooms_[RowOf(node)], -1);
+  origins_[RowOf(node)].cordoned = cordoned;
   rooms_[RowOf(node)].cordoned = cordoned || is_unavailable(node);
   Tally(rooms_[RowOf(node)], 1);
   NoteChange(RowOf(node));
@@ -259,10 +259,10 @@ void Fleet::Add(NodeRoom& room, const Resources& resources, int32_t sign) {
 }
 
 void Fleet::Tally(const NodeRoom& room, int64_t sign) {
-  if (room.cordoned) return;
+  if (room.cordoned && origins_[static_cast<size_t>(&room - rooms_.data())].cordoned) return;
   for (size_t i = 0; i < free_.size(); ++i) {
     allocatable_[i] += sign * room.promised[i];
-    free_[i] += sign * std::max(room.free[i], 0);
+    if (!room.cordoned) free_[i] += sign * std::max(room.free[i], 0);
   }
 }
 

@@ -286,7 +286,6 @@ void Fleet::Describe(size_t row, const NodeSpec& node) {
   if (node.disk_unknown) room.per_unit[2] = 0;  // keeps the disk out of the scores
   const bool unavailable = origins_[row].unavailable;
   room.cordoned = node.cordoned || unavailable;
-  Tally(room, 1);
   origins_[row] = {.name = InlineName(node.name),
                    .capacity = node.capacity,
                    .overcommit = node.overcommit,
@@ -296,6 +295,7 @@ void Fleet::Describe(size_t row, const NodeSpec& node) {
                    .cordoned = node.cordoned,
                    .unavailable = unavailable,
                    .cpu_features = std::move(origins_[row].cpu_features)};
+  Tally(room, 1);
   AssignDefaultPool(row);
   for (size_t i = 0; i < least_limits_.size(); ++i) {
     least_limits_[i] = std::min(least_limits_[i], physical_limit(row, i));

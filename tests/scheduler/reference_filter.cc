@@ -142,9 +142,9 @@ bool UsesReserve(const Fleet& fleet, const Claim& claim, size_t dimension) {
   int64_t free = 0;
   for (size_t row = 0; row < fleet.rows(); ++row) {
     const NodeId id = Fleet::IdOfRow(row);
-    if (!fleet.Contains(id) || fleet.is_cordoned(id) || fleet.is_unavailable(id)) continue;
+    if (!fleet.Contains(id) || fleet.is_cordoned(id)) continue;
     total += fleet.room(row).promised[dimension];
-    free += std::max(fleet.room(row).free[dimension], 0);
+    if (!fleet.is_unavailable(id)) free += std::max(fleet.room(row).free[dimension], 0);
   }
   const int64_t wanted = claim.demand.resources.*kDimensions[dimension].amount;
   return wanted > 0 && 100 * (free - wanted) < total * fleet.failover_reserve_percent();

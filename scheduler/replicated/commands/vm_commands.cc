@@ -64,6 +64,7 @@ Result CheckUnblocked(const stored::VmRecord& vm) {
 void Reorder(Editor& editor, PlacedVmRecord& guest) {
   stored::VmRecord& record = guest.record;
   record.clear_warning();
+  record.clear_presumed_ended();
   if (!IsMigrating(record) && record.preempted_by() == 0) {
     record.clear_failures();
     record.clear_message();
@@ -148,6 +149,10 @@ Result SetVmState(Editor& editor) {
     });
   }
   stored::VmRecord& record = guest->record;
+  if (stops && record.presumed_ended()) {
+    record.clear_presumed_ended();
+    editor.Put(*guest);
+  }
   // Starting a failed VM skips its backoff.
   if (record.stopped() == stops && record.observed() != stored::VM_FAILED)
     return stops ? Result{} : KeepRunning(editor, *guest);

@@ -26,6 +26,8 @@
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/user_data.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/lifecycle/planning/request_builder.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/replicated/planned/group_binding.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/state/cell_locality.h"
@@ -65,6 +67,9 @@ Result CheckKeepsParts(const Fleet& fleet, const Claim& from, const Holding& hel
 }
 
 Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownVm& vm) {
+  lifecycle::UpdateHeldRoom(editor, lifecycle::Tier::kQueue);
+  const lifecycle::HeldRoom& held = editor.controller_state().held_room;
+  const bool was_overdrawn = held.IsOverdrawn(editor.fleet(), vm.node);
   Transaction transaction(editor.state().engine().journal);
   const absl::string_view tenant = editor.request().tenant;
   const DecodedVm before(vm.resources, vm.needs);
@@ -95,6 +100,16 @@ Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownV
                                                      before.config().spec, after.config().spec));
   }
   if (!decision.is_placed()) return {.code = lifecycle::CodeOf(decision.verdict)};
+  // A forecast for the VM's own node would still read its old size.
+  if (!was_overdrawn && held.IsOverdrawn(editor.fleet(), vm.node) &&
+      (held.validity != lifecycle::HeldRoom::Validity::kCurrent ||
+       held.forecast().sources.contains(vm.node) || !lifecycle::CanDisplaceHolds(editor))) {
+    Refusal refusal = {.nodes = 1};
+    refusal.reasons[static_cast<size_t>(Misfit::kFilter)] = 1;
+    refusal.filters = {{.name = std::string(lifecycle::kHeldRoomRule), .nodes = 1}};
+    editor.LogReasons(refusal);
+    return {.code = OutcomeCode::kNoFit};
+  }
   if (runs_on_agent) {
     Result kept = CheckKeepsParts(editor.fleet(), from, vm.holding(), *to, decision.holding);
     if (!kept.ok()) return kept;

@@ -7,6 +7,7 @@
 #include "scheduler/replicated/lifecycle/editor/state_reader.h"
 #include "scheduler/replicated/lifecycle/planning/request_builder.h"
 #include "scheduler/replicated/lifecycle/planning/reservation_loan.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::scheduler {
@@ -24,6 +25,8 @@ WhatIf::WhatIf(const PlacementPlanner& planner, const std::optional<VmKey>& with
   std::optional<VmPlacement> vm;
   state_.applied().Read([&](const ClusterState& state, raft::LogIndex applied) {
     state_.CopyFrom(state, applied);
+    // A forecast moves VMs, which must then match the ledger.
+    if (lifecycle::MayHoldRoom(state.lifecycle())) state_.FreezeVms(state);
     applied_index_ = applied;
     if (!without) return;
     vm = state.FindVm(*without);
@@ -54,6 +57,7 @@ absl::StatusOr<Claim> WhatIf::BuildRequest(Subject subject, const VmKey& key, co
     purpose = lifecycle::PurposeOf(*vm.submission);
   }
   rules_ = std::make_unique<Rules>(state_, purpose);
+  lifecycle::UpdateHeldRoom(rules_->reader.editor(), lifecycle::Tier::kQueue);
   return rules_->requests.Build(identities_, *booking, vm);
 }
 

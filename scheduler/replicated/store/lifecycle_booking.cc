@@ -31,14 +31,15 @@ std::optional<Claim> ResolveHold(const stored::Hold& hold, SpecCache& specs,
   absl::StatusOr<Claim> claim = transaction.Resolve(decoded.For(owner));
   if (!claim.ok()) return std::nullopt;
   claim->counts_for_tenant = hold.counts_toward_quota();
-  claim->counts_for_pools = hold.counts_toward_quota() || hold.kind() == stored::Hold::RESERVATION;
+  claim->counts_for_pools =
+      hold.counts_toward_quota() || hold.keeps_pools() || hold.kind() == stored::Hold::RESERVATION;
   claim->vm = nullptr;
   return *claim;
 }
 
 // The size of an unknown guest is not booked, so nothing says how much its node has left.
 bool TakesNoVms(const stored::NodeRecord& node) {
-  return !IsHealthy(node) || !node.unknown_vms().empty();
+  return !IsHealthy(node) || node.storage_lost() || !node.unknown_vms().empty();
 }
 
 // A preempted VM has no node while it waits, but its disks still fill their pool.

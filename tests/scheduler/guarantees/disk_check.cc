@@ -6,8 +6,6 @@
 namespace blixard::scheduler::lifecycle::guarantees {
 namespace {
 
-constexpr char kNoPool[] = "vm-without-disk-size-has-no-pool";
-
 class DiskCheck final : public Check {
  public:
   using Check::Check;
@@ -16,8 +14,8 @@ class DiskCheck final : public Check {
     const Disk* disk = FindOwnDisk(guest);
     if (disk == nullptr || disk->location == truth_.DiskLocation(guest.vm, guest.host)) return;
 
-    Report(3, HasNoPool(guest.vm) ? kNoPool : kUnknownCause, guest.vm, " was sent to ", guest.host,
-           ", but its disk is on ", disk->location);
+    Report(3, kUnknownCause, guest.vm, " was sent to ", guest.host, ", but its disk is on ",
+           disk->location);
   }
 
   // SimulatedHosts checks that the guest runs nowhere.
@@ -29,16 +27,12 @@ class DiskCheck final : public Check {
       Report(3, kUnknownCause, "the disk of ", guest.vm,
              " was released, but the VM was not deleted");
     if (disk->location != truth_.DiskLocation(guest.vm, guest.host)) {
-      Report(3, HasNoPool(guest.vm) ? kNoPool : "release-ignores-disk-location", guest.host,
-             " was told to release the disk of ", guest.vm, ", which is on ", disk->location);
+      Report(3, "release-ignores-disk-location", guest.host, " was told to release the disk of ",
+             guest.vm, ", which is on ", disk->location);
     }
   }
 
  private:
-  bool HasNoPool(const std::string& vm) const {
-    return truth_.specs.at(vm).disk_gib == 0 && !truth_.specs.at(vm).local_disks;
-  }
-
   const Disk* FindOwnDisk(const GuestOnHost& guest) {
     const auto disk = truth_.disks.find(guest.id);
     if (disk == truth_.disks.end()) return nullptr;

@@ -67,8 +67,7 @@ class RecoveryCheck final : public Check {
     if (truth_.intent.drains.contains(host)) return;
     for (const auto& [vm, should_run] : truth_.intent.should_run) {
       if (NeedsRoomOn(vm, host) && view_.FreeVcpus(host) >= truth_.specs.at(vm).vcpus)
-        Report(6, "rollout-takes-room-of-failed-node", host,
-               " is handed over, although only it has room for ", vm);
+        Report(6, kUnknownCause, host, " is handed over, although only it has room for ", vm);
     }
   }
 
@@ -180,8 +179,7 @@ class RecoveryCheck final : public Check {
     // After a restore, the booking follows a running guest.
     if (truth_.IsRunning(vm)) return;
     if (failing_storage_.Get(host) > kReactionSeconds && truth_.HasLostStorage(host))
-      Report(6, "host-without-storage-takes-vms", vm, " is placed on ", host,
-             ", where every guest has I/O errors");
+      Report(6, kUnknownCause, vm, " is placed on ", host, ", where every guest has I/O errors");
     const bool is_recovery = !previous.empty() && view_.Node(previous).fenced();
     // A member of a group may be pulled along, and an operator's migration ranks first.
     if (!spec.group.empty() || !(previous.empty() || is_recovery)) return;
@@ -190,10 +188,8 @@ class RecoveryCheck final : public Check {
       if (needs.priority <= spec.priority || view_.FreeVcpus(host) + spec.vcpus < needs.vcpus ||
           !NeedsRoomOn(lost, host))
         continue;
-      const char* cause = is_recovery ? "recovery-takes-room-of-silent-node"
-                                      : "admission-takes-room-of-silent-node";
-      Report(6, view_.Node(view_.NodeOf(lost)).fenced() ? kUnknownCause : cause, vm,
-             " took the room on ", host, " that ", lost, " of higher priority needs");
+      Report(6, kUnknownCause, vm, " took the room on ", host, " that ", lost,
+             " of higher priority needs");
     }
   }
 

@@ -14,6 +14,7 @@
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
 #include "scheduler/replicated/lifecycle/controllers/submission.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -32,6 +33,10 @@ void WakeEverything(const LifecycleTable& table, ControllerState& controller_sta
     controller_state.agenda.Wake({.tier = Tier::kFence, .id = id});
   for (const uint64_t id : index.failed_vms)
     controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
+  for (const auto& [id, node] : index.nodes_by_unknown_vm) {
+    if (table.vm(id).presumed_ended())
+      controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
+  }
   for (const auto& [node, id] : index.parked_by_node)
     controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
   controller_state.queue.OnConfigurationChange();
@@ -73,6 +78,7 @@ void Advance(Editor& editor, const Task& task) {
     return editor.table().vm(task.id).parked() ? ResumeParkedVm(editor, task.id)
                                                : RestartFailedVm(editor, task.id);
   }
+  if (task.id != 0 || task.tier == Tier::kRebalance) UpdateHeldRoom(editor, task.tier);
   AdvanceOperation(editor, task);
 }
 
@@ -129,14 +135,15 @@ ControllerState& Controllers::controller_state() {
 void Controllers::RefreshPlugins() {
   state_.engine().plugins.Refresh();
   if (!is_up_to_date()) return;
+  controller_state_->OutdateHeldRoom();
   controller_state_->agenda.WakeAll();
   controller_state_->queue.WakeAll();
 }
 
 bool Controllers::IsIdle() const {
   const LifecycleIndexes& index = state_.lifecycle().index();
-  return index.active.empty() && index.pending_names.empty() && index.fenced.empty() &&
-         index.failed_vms.empty() && index.parked_by_node.empty();
+  return index.active.empty() && index.pending_names.empty() && index.nodes_by_unknown_vm.empty() &&
+         index.fenced.empty() && index.failed_vms.empty() && index.parked_by_node.empty();
 }
 
 bool Controllers::HasWork(raft::LogTime now) const {
@@ -148,7 +155,8 @@ bool Controllers::HasBacklog(raft::LogTime now) const {
   if (!is_up_to_date()) return !IsIdle();
   return controller_state_->agenda.HasWork(now.value) || controller_state_->queue.HasAwake() ||
          FindExpiredRequest(index, *controller_state_, now.value) != 0 ||
-         (!IsIdle() && controller_state_->HasOverdueAgent(now.value));
+         (!IsIdle() && (controller_state_->HasOverdueAgent(now.value) ||
+                        controller_state_->held_room.expires <= now.value));
 }
 
 void Reconcile(Editor& editor, Tier last) {

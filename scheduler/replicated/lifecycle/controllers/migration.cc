@@ -323,7 +323,9 @@ std::optional<Blocker> CheckSource(const Editor& editor, const PlacedVmRecord& g
     return BlockedBy(record, editor.Describe(guest.vm.node),
                      " is silent; fence it to restart its VMs elsewhere");
   }
-  if (const std::string obstacle = FindObstacle(table, guest.vm.node, {}); !obstacle.empty())
+  // The agent of a host without storage can still stop its guests.
+  if (const std::string obstacle = FindObstacle(table, guest.vm.node, {});
+      !obstacle.empty() && !IsHealthy(table.node(guest.vm.node)))
     return BlockedBy(record, editor.Describe(guest.vm.node), " ", obstacle);
   if (record.observed() != stored::VM_RUNNING && !IsDown(table, record)) {
     if (record.message().empty() || record.failures() > 0)

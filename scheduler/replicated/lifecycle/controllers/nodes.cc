@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/controllers/reports.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
@@ -51,6 +52,22 @@ bool MarkDown(Editor& editor, NodeId node) {
     is_reconciled = false;
   }
   return is_reconciled;
+}
+
+// One paused guest may have a bad disk of its own, so it takes two to set the mark.
+bool HasLostStorage(const Editor& editor, NodeId node) {
+  constexpr uint32_t kIoError = 2;  // GuestStatus.Pause in the API
+  const bool is_marked = editor.table().node(node).storage_lost();
+  if (editor.state().level() < kSafetyLevel || (editor.index().paused_vms == 0 && !is_marked))
+    return false;
+  int paused = 0;
+  for (const PlacedVmRecord& guest : editor.VmsOn(node)) {
+    const stored::VmRecord& vm = guest.record;
+    if (vm.observed() == stored::VM_RUNNING && vm.has_status() && !IsPaused(vm) && !IsMigrating(vm))
+      return false;
+    paused += !IsAtRest(vm) && vm.status().pause() == kIoError;
+  }
+  return paused >= (is_marked ? 1 : 2);
 }
 
 void LiftFence(Editor& editor, NodeId node) {
@@ -118,6 +135,7 @@ Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Repor
       return Result{};
     });
   }
+  record.set_storage_lost(HasLostStorage(editor, node));
   editor.Put(node, record);
   return {};
 }
@@ -193,6 +211,7 @@ void UpdateLease(Editor& editor, const stored::LifecycleRequest::Reconcile::Leas
   stored::NodeRecord record = editor.table().node(node);
   if (!HasAgent(record) || record.incarnation() != lease.incarnation()) return;
   const bool becomes_silent = lease.silent() && !record.silent();
+  if (becomes_silent) record.set_silent_since(editor.now());
   record.set_silent(lease.silent());
   record.set_unheard(lease.unheard());
   record.clear_refusal();

@@ -19,6 +19,7 @@
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
 #include "scheduler/replicated/lifecycle/planning/request_builder.h"
 #include "scheduler/replicated/lifecycle/planning/reservation_loan.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -85,6 +86,20 @@ bool MayRestartElsewhere(const Editor& editor, const PlacedVmRecord& guest) {
   return node.fenced() || (node.silent() && guest.record.options().restart_without_fence());
 }
 
+// Books the nodes on which room is held for the VMs, if those still fit. Other nodes might leave
+// less for the VMs of nodes that are fenced later.
+std::vector<Decision> PlaceAsForecast(const Editor& editor, const std::vector<Member>& lost,
+                                      std::vector<VmToPlace> gang) {
+  for (size_t i = 0; i < gang.size(); ++i) {
+    gang[i].node =
+        editor.controller_state().held_room.FindTarget(editor.fleet(), lost[i].guest.id());
+    if (gang[i].node == kNoNode) return {};
+  }
+  std::vector<Decision> decisions = PlaceAll(editor.state().engine(), gang);
+  if (!decisions.back().is_placed()) decisions.clear();
+  return decisions;
+}
+
 // By the rules of PlanFailover: the lost VMs that affinity ties together leave their groups, and
 // get nodes as a gang or else one by one. They are down, so they need not move in one step.
 MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
@@ -100,12 +115,18 @@ MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
     transaction.Release(claim, guest.vm.holding());
     gang.push_back({.claim = WithoutQuota(requests.Build(transaction.arena(), claim, guest))});
   }
-  std::vector<Decision> decisions =
-      gang.size() > 1 ? PlaceAll(engine, gang) : std::vector<Decision>();
+  std::vector<Decision> decisions = PlaceAsForecast(editor, lost, gang);
+  if (decisions.empty() && gang.size() > 1) decisions = PlaceAll(engine, gang);
   if (decisions.empty() || !decisions.back().is_placed())
     decisions = {PlanPlacement(engine, transaction, gang[0])};
-  if (!decisions[0].is_placed())
-    return NoNodeFits(editor, lost[0].guest, ExplainSearch(engine, 0, gang[0].claim, decisions[0]));
+  if (!decisions[0].is_placed()) {
+    MoveGroup none =
+        NoNodeFits(editor, lost[0].guest, ExplainSearch(engine, 0, gang[0].claim, decisions[0]));
+    const std::optional<Claim> unheld = requests.Without(kHeldRoomRule, gang[0].claim);
+    if (unheld && PlanPlacement(engine, transaction, {.claim = *unheld}).is_placed())
+      none.blocker = WaitingFor(lost[0].guest.record, AwaitHeldRoom(editor));
+    return none;
+  }
   // With resize, g++ 14 warns about the growth that never happens.
   while (lost.size() > std::min(decisions.size(), kMaxMoveGroupVms)) lost.pop_back();
   for (size_t i = 0; i < lost.size(); ++i) lost[i].target = decisions[i].holding;
@@ -131,7 +152,8 @@ MoveGroup PlanRecovery(const Editor& editor, const PlacedVmRecord& guest) {
            FindMoveBlocker(editor.state(), each.guest.ref(), kRecoveryRules);
   });
   MoveGroup move_group = PlanRestart(editor, std::move(lost));
-  if (move_group.blocker && others > 0) move_group = PlanWithStoppedVms(editor, guest);
+  if (move_group.blocker && move_group.blocker->is_blocked && others > 0)
+    move_group = PlanWithStoppedVms(editor, guest);
   for (const auto& [member, target] : move_group.members) {
     if (std::optional<Blocker> blocker = CheckOnlyCopy(editor, member))
       return {.blocker = std::move(blocker)};
@@ -260,7 +282,9 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmReco
   if (!move_group.misfit) return move_group.blocker;
   const bool is_urgent = ShouldRun(guest.record);
   if (is_urgent && RestartInReservation(editor, id, guest, counted_vm)) return std::nullopt;
-  const bool may_preempt = is_urgent && editor.state().level() >= kAutomationLevel;
+  // No VM is stopped for a shortage that may pass.
+  const bool may_preempt =
+      is_urgent && move_group.blocker->is_blocked && editor.state().level() >= kAutomationLevel;
   if (may_preempt && !CheckOnlyCopy(editor, guest) && PreemptForRecovery(editor, id, guest)) {
     CountRecovery(editor);
     return std::nullopt;

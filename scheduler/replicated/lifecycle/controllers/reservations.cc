@@ -12,6 +12,7 @@
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/planning/attempt.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/replicated/store/record_fields.h"
 #include "scheduler/search/query.h"
 #include "scheduler/search/select_node.h"
@@ -33,6 +34,7 @@ std::string ExplainSlot(Engine& engine, const Claim& claim) {
 std::vector<stored::Hold> PlanSlots(const Editor& editor, const stored::Submission& shape,
                                     size_t count, std::string* filter = nullptr) {
   std::vector<stored::Hold> slots;
+  UpdateHeldRoom(editor, Tier::kReservation);
   Engine& engine = editor.state().engine();
   ResolvedGang gang(editor, shape,
                     {.move = {PlacementReason::kReserve}, .is_promised = filter == nullptr});
@@ -133,6 +135,7 @@ void AdvanceReservation(Editor& editor, uint64_t id) {
     if (moved.empty()) {
       const Amounts needed = LeastOnNode(editor, shape);
       editor.agenda().WaitFor(kPoolTopic);
+      editor.agenda().WaitFor(kHeldRoomTopic);
       editor.agenda().WaitFor(Shape{.topic = absl::HashOf('r', id), .size = needed});
       editor.controller_state().OnUnmetDemand(needed);
       return SetBlocker(

@@ -6,6 +6,7 @@
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -22,6 +23,7 @@ bool ShouldMove(const Editor& editor, const PlacedVmRecord& guest) {
 }
 
 void MoveAway(Editor& editor, PlacedVmRecord& guest) {
+  UpdateHeldRoom(editor, Tier::kDrain);  // it runs after the recoveries, not among them
   PlacedVmRecord avoiding = guest;
   RememberFailure(guest.vm.node, *avoiding.record.mutable_failed_nodes());
   const MoveGroup move_group = PlanAvoidingFailures(editor, {PlacementReason::kRecovery}, avoiding);
@@ -35,7 +37,8 @@ void MoveAway(Editor& editor, PlacedVmRecord& guest) {
 
 void RestartFailedVm(Editor& editor, uint64_t id) {
   const LifecycleTable& table = editor.table();
-  if (table.vm(id).observed() != stored::VM_FAILED) return;
+  const bool may_have_moved = table.vm(id).presumed_ended() && FindStrayCopy(table, id) != kNoNode;
+  if (table.vm(id).observed() != stored::VM_FAILED && !may_have_moved) return;
   PlacedVmRecord guest = editor.VmWithRecord(id);
   const stored::VmRecord& record = guest.record;
   editor.WaitFor(guest);
@@ -71,6 +74,11 @@ bool FollowGuest(Editor& editor, PlacedVmRecord& guest, NodeId node, PowerState 
   holding.node = node;
   Relocate(editor, guest, holding,
            IsDown(editor.table(), guest.record) ? Copy::kDown : Copy::kMayRun);
+  if (guest.record.presumed_ended() && FindStrayCopy(editor.table(), guest.id()) == node) {
+    guest.record.clear_presumed_ended();
+    guest.record.clear_stopped();
+    state = PowerState::kRunning;
+  }
   Reassign(state, guest.record);
   editor.Put(guest);
   ForgetUnknownGuest(editor, node, guest.id());

@@ -17,6 +17,7 @@
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
 #include "scheduler/replicated/lifecycle/editor/user_data.h"
 #include "scheduler/replicated/lifecycle/planning/attempt.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -290,6 +291,7 @@ Result ReplacePendingVm(Editor& editor, uint64_t id, const NewVm& changed) {
 
 void AdvanceRequest(Editor& editor, uint64_t id) {
   if (MayRunAlready(editor, id)) return AwaitReports(editor, id);
+  UpdateHeldRoom(editor, Tier::kQueue);
   if (!IdsOf(editor.index().holds_by_operation, id).empty()) return AdvancePreemption(editor, id);
   const stored::Submission& request = editor.table().submission(id);
   const Attempt attempt = TryPlace(editor, request, Turn::kQueued);

@@ -17,7 +17,7 @@ constexpr uint64_t kAgentStartSeconds = 10;
 
 auto AvailabilityOf(const stored::NodeRecord& node) {
   return std::tuple(node.incarnation(), node.silent(), node.unheard(), node.fenced(),
-                    node.fenced_automatically(), node.fenced_incarnation(), node.problem());
+                    node.fenced_automatically(), node.fenced_incarnation(), ProblemOf(node));
 }
 
 Tier TierOf(stored::Operation::Kind kind) {
@@ -28,6 +28,7 @@ Tier TierOf(stored::Operation::Kind kind) {
 }  // namespace
 
 void ControllerState::OnVmChange(const KnownVm& vm) {
+  OnBooking(vm.node);
   queue.OnPlacement();
   agenda.Notify(VmTopic(static_cast<uint64_t>(vm.id)));
   agenda.Notify(GuestsTopic(vm.node));
@@ -37,6 +38,10 @@ void ControllerState::OnVmChange(const KnownVm& vm) {
 }
 
 void ControllerState::OnRelease(NodeId node) {
+  if (const Forecast& forecast = held_room.forecast();
+      (forecast.is_short || forecast.next_drain != kNoNode || !held_room.verdicts.empty()) &&
+      !IsUnavailable(state_.lifecycle().node(node)))
+    OutdateHeldRoom();
   queue.OnRelease();
   OnPoolRelease();
   const Fleet& fleet = state_.ledger().fleet();
@@ -56,6 +61,7 @@ void ControllerState::OnPoolRelease() {
 }
 
 void ControllerState::OnNodeChange(NodeId node) {
+  OutdateHeldRoom();
   has_mass_failure_.reset();
   unfit_rows.Clear();
   queue.OnConfigurationChange();
@@ -76,6 +82,53 @@ void ControllerState::OnReservation(absl::string_view tenant) {
   agenda.OfferCapacity(released, [](const Shape&) { return true; });
 }
 
+void ControllerState::OnDeparture(uint64_t vm, NodeId target) {
+  if (held_room.Find(vm) == nullptr) {
+    if (held_room.forecast().is_short) OutdateHeldRoom();
+    return;
+  }
+  if (!held_room.Consume(vm, target)) OutdateHeldRoom();
+  agenda.Notify(kHeldRoomTopic);
+}
+
+void ControllerState::OnSourceChange(NodeId node) {
+  if (held_room.forecast().sources.contains(node)) OutdateHeldRoom();
+}
+
+void ControllerState::OnBooking(NodeId node) {
+  if (held_room.validity != HeldRoom::Validity::kCurrent || held_room.forecast().sources.empty())
+    return;
+  if (node == held_room.forecast().next_drain || !held_room.verdicts.empty() ||
+      held_room.IsOverdrawn(state_.ledger().fleet(), node))
+    OutdateHeldRoom();
+}
+
+// New work must have its room before the next request runs.
+void ControllerState::OnOperationChange(const stored::Operation& before,
+                                        const stored::Operation& after) {
+  const bool is_rollout = after.kind() == stored::Operation::MAINTAIN;
+  if (after.node() == 0 && !is_rollout) return;
+  const bool has_new_state = before.state() != after.state() || before.blocked() != after.blocked();
+  const bool has_advanced =
+      is_rollout && (has_new_state || before.maintenance().SerializeAsString() !=
+                                          after.maintenance().SerializeAsString());
+  if (before.kind() != after.kind() || has_advanced)
+    return OutdateHeldRoom(HeldRoom::Validity::kVoid);
+  if (has_new_state) OutdateHeldRoom();
+}
+
+// Whatever has asked since the last call has either replaced the forecast or set its expiry.
+void ControllerState::OutdateHeldRoom(HeldRoom::Validity validity) {
+  if (validity <= held_room.validity) return;
+  held_room.validity = validity;
+  if (validity == HeldRoom::Validity::kVoid) held_room.expires = UINT64_MAX;
+  agenda.Notify(kHeldRoomTopic);
+  if (held_room.rows().empty()) return;
+  queue.OnRelease();
+  if (held_room.Outranks(RankOf(Tier::kDrain)))
+    agenda.OfferCapacity(released, [](const Shape&) { return true; });
+}
+
 void ControllerState::OnNodeRecordChange(NodeId node, const stored::NodeRecord& before,
                                          const stored::NodeRecord& after) {
   agenda.Notify(GuestsTopic(node));
@@ -83,6 +136,11 @@ void ControllerState::OnNodeRecordChange(NodeId node, const stored::NodeRecord& 
   const bool has_other_guests = before.awaits_report() != after.awaits_report() ||
                                 !std::ranges::equal(before.unknown_vms(), after.unknown_vms());
   if (has_other_guests) agenda.Notify(kUnknownGuestTopic);
+  for (const uint64_t vm : after.unknown_vms()) {
+    if (has_other_guests && state_.lifecycle().vm(vm).presumed_ended())
+      agenda.Wake({.tier = Tier::kRestart, .id = vm});
+  }
+  if (before.silent() != after.silent()) OutdateHeldRoom(HeldRoom::Validity::kVoid);
   if (!has_other_guests && AvailabilityOf(before) == AvailabilityOf(after)) return;
   OnNodeChange(node);
   if (IsOverdue(after)) agenda.Offer(kClusterSlotTopic);
@@ -91,6 +149,8 @@ void ControllerState::OnNodeRecordChange(NodeId node, const stored::NodeRecord& 
 
 void ControllerState::OnVmRecordChange(uint64_t id, const stored::VmRecord& before,
                                        const stored::VmRecord& after) {
+  if (before.node() == after.node() && !after.has_migration()) OnSourceChange(NodeId{after.node()});
+  if (after.presumed_ended()) agenda.Wake({.tier = Tier::kRestart, .id = id});
   if (after.observed() == stored::VM_FAILED || after.parked())
     agenda.Wake({.tier = Tier::kRestart, .id = id});
   for (const stored::VmRecord* vm : {&before, &after}) {
@@ -125,10 +185,16 @@ void ControllerState::OnRecordChange(const stored::Record& before, const stored:
     case RecordKind::kVm:
       return OnVmRecordChange(id, before.vm(), after.vm());
     case RecordKind::kHold:
+      if (const stored::Hold& hold = either.hold();
+          hold.kind() == stored::Hold::MIGRATION || hold.kind() == stored::Hold::NOMINATION) {
+        if (!before.has_hold()) OnDeparture(hold.vm(), NodeId{hold.node()});
+      }
+      if (after.has_hold()) OnBooking(NodeId{after.hold().node()});
       if (IsBooked(before.hold())) OnRelease(NodeId{before.hold().node()});
       return OnHoldChange(either.hold());
     case RecordKind::kOperation:
       agenda.Notify(OperationTopic(id));
+      OnOperationChange(before.operation(), after.operation());
       if (either.operation().kind() == stored::Operation::MAINTAIN) unmaintained_rows.reset();
       if (IsFinished(before.operation()) || either.operation().kind() == stored::Operation::PLACE)
         return;
@@ -151,6 +217,7 @@ void ControllerState::OnRecordChange(const stored::Record& before, const stored:
           after.cluster().settings().SerializeAsString())
         return;
       queue.OnConfigurationChange();  // the failover reserve
+      OutdateHeldRoom(HeldRoom::Validity::kVoid);
       has_mass_failure_.reset();
       return agenda.WakeAll();
     case RecordKind::kHost:
@@ -214,6 +281,7 @@ void ControllerState::CountFailedRetries(uint64_t count) {
 void ControllerState::BeginRound() {
   has_mass_failure_.reset();
   agenda.WakeDue(state_.time().value);
+  if (held_room.expires <= state_.time().value) OutdateHeldRoom(HeldRoom::Validity::kVoid);
   if (!HasEvents()) return;
   released.Measure(state_.ledger().fleet());
   if (has_new_capacity_ || has_new_victims_) {

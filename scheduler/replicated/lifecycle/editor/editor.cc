@@ -305,6 +305,7 @@ void Editor::MoveVm(PlacedVmRecord& guest, const Holding& to) {
   transaction.Release(claim, guest.vm.holding());
   transaction.Allocate(claim, to);
   transaction.Commit();
+  controller_state().OnDeparture(guest.id(), to.node);
   controller_state().OnVmChange(guest.vm);
   controller_state().OnRelease(guest.vm.node);
   guest.vm.node = to.node;

@@ -85,6 +85,7 @@ stored::Definition& Editor::LogDefinition(stored::Definition::Kind kind, absl::s
   SetText(name, record.mutable_name());
   SetText(value, record.mutable_value());
   controller_state().queue.OnConfigurationChange();
+  controller_state().OutdateHeldRoom();
   if (kind == stored::Definition::GROUP) controller_state().OnGroupChange(name);
   return record;
 }
@@ -206,6 +207,7 @@ void Editor::UpdateVm(const KnownVm& vm, const NewTexts& texts) {
   }
   if (VmPlacement(before) == VmPlacement(vm) && before.needs == vm.needs) return;
   controller_state().OnVmChange(before);
+  controller_state().OnSourceChange(vm.node);
   controller_state().OnVmChange(vm);
   controller_state().OnRelease(vm.node);
   if (table().Has(RecordKind::kVm, static_cast<uint64_t>(vm.id)))
@@ -217,6 +219,7 @@ void Editor::DeleteVm(const KnownVm& vm) {
   recorder_.OnDeletion(static_cast<uint64_t>(vm.id));
   Erase(RecordKind::kVm, static_cast<uint64_t>(vm.id));
   state().RemoveVm(key, vm);
+  controller_state().OnSourceChange(vm.node);
   stored::Vm& record = *context_.decision.add_removed_vms();
   LogObject(key.name, vm, record);
   record.set_tenant(AddText(key.tenant));

@@ -113,7 +113,7 @@ void EventRecorder::OnNodeChange(NodeId id, const stored::NodeRecord& after) {
   if (StateOf(after) == StateOf(before) || kind == Event::KIND_UNSPECIFIED) return;
   // A controller changes a node's state only because of what its agent has reported.
   Add(kind, task_ != nullptr ? Origin{Event::REPORT} : CurrentOrigin(), id,
-      kind == Event::UNHEALTHY ? after.problem() : "");
+      kind == Event::UNHEALTHY ? ProblemOf(after) : "");
 }
 
 void EventRecorder::OnOperationChange(uint64_t id, const stored::Operation& after) {

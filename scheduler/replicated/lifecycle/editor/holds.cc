@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "scheduler/operations/ties.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/store/record_fields.h"
@@ -57,6 +58,9 @@ void Terminate(Editor& editor, const PlacedVmRecord& guest, const Holding& from,
                Removal removal) {
   stored::Hold hold = MakeHold(editor, stored::Hold::TERMINATING, guest, from);
   hold.set_removal(removal.reason);
+  // A VM that has only moved books its pools itself.
+  hold.set_keeps_pools(removal.reason != stored::Hold::SUPERSEDED &&
+                       editor.state().level() >= kSafetyLevel);
   hold.set_expects_guest(ExpectsGuest(guest.record));
   hold.set_moved_by(removal.moved_by);
   if (copy == Copy::kDown) hold.clear_vcpu_milli();

@@ -85,8 +85,9 @@ std::string FindLack(const LifecycleTable& table, NodeId node, const HostNeeds& 
 
 std::string FindObstacle(const LifecycleTable& table, NodeId node, const HostNeeds& needs) {
   const stored::NodeRecord& record = table.node(node);
-  return StateOf(record) == NodeState::kUnhealthy ? "is unhealthy: " + record.problem()
-                                                  : FindLack(table, node, needs);
+  return StateOf(record) == NodeState::kUnhealthy
+             ? absl::StrCat("is unhealthy: ", ProblemOf(record))
+             : FindLack(table, node, needs);
 }
 
 UnfitRows::Rows UnfitRows::Find(const LifecycleTable& table, const Fleet& fleet,

@@ -26,6 +26,7 @@ bool Adapt(const LifecycleRecords& all, stored::Record& record) {
   }
   if (record.has_vm()) record.mutable_vm()->clear_migration();
   if (record.has_event()) record.mutable_event()->clear_term();
+  if (record.has_vm()) record.mutable_vm()->clear_presumed_ended();
   const stored::Record* preemptor = all.Find(RecordKind::kOperation, record.vm().preempted_by());
   if (preemptor && preemptor->operation().kind() == stored::Operation::RECOVER) {
     record.mutable_vm()->clear_preempted_by();

@@ -94,6 +94,7 @@ void ApplyRestartPolicy(Exit exit, stored::VmRecord& vm) {
   vm.set_stopped(policy == stored::GuestConfig::NEVER
                      ? has_booted
                      : exit == stored::LifecycleRequest::Report::Guest::POWERED_OFF);
+  vm.set_presumed_ended(vm.stopped() && exit == kUnknownExit);
 }
 
 void MarkFailed(const LifecycleTable& table, uint64_t now, Exit exit, stored::VmRecord& vm) {

@@ -1,5 +1,6 @@
 #include "scheduler/replicated/lifecycle/planning/attempt.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -15,6 +16,7 @@
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/placement.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/replicated/planned/group_binding.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -41,6 +43,12 @@ Attempt ExplainNoFit(const Editor& editor, const stored::Submission& request, co
       HasPassingRule(vm.claim))
     wake_on = WakeOn::kAnyChange;
   const bool has_node = vm.node != kNoNode;
+  const bool is_held = std::ranges::count(refusal.filters, kHeldRoomRule, &FilterCount::name) > 0;
+  if (is_held && (!has_node || on_its_node == Misfit::kFilter)) {
+    return {.result = Refuse(OutcomeCode::kNoFit, "it would take ", AwaitHeldRoom(editor)),
+            .wake_on = WakeOn::kAnyChange,
+            .is_specific = true};
+  }
   const Misfit reason = MostCommonReason(selected.nodes > 0 ? selected : refusal);
   const BlockedVm searched = {.misfit = reason, .message = DescribeMainFilter(refusal, reason)};
   return {
@@ -165,6 +173,7 @@ Attempt TryPlace(Editor& editor, const stored::Submission& request, Turn turn,
   PlacementPurpose purpose = PurposeOf(request);
   if (turn == Turn::kNew) purpose.yields_at_priority = request.options().priority();
   purpose.is_promised = !nodes.empty();  // its victims have been evicted already
+  purpose.ignores_held_room = purpose.is_promised;
   SubmittedGang gang(editor, request, purpose, vms);
   const BatchEnd end = gang.Place({.vms = vms.size(), .at_least = vms.size(), .may_defer = false});
   if (end == BatchEnd::kCommitted) {
@@ -178,6 +187,10 @@ Attempt TryPlace(Editor& editor, const stored::Submission& request, Turn turn,
   // A gang or a preemptor also fails because of nodes that its last search did not count.
   attempt.is_specific =
       editor.state().has_plugins() && (attempt.is_specific || vms.size() > 1 || request.preempt());
+  // Held room may have diverted an earlier member of a gang.
+  if (attempt.wake_on == WakeOn::kCapacity && vms.size() > 1 &&
+      editor.controller_state().held_room.Outranks(INT64_MIN))
+    attempt.wake_on = WakeOn::kAnyChange;
   // The queue sees only free capacity, not what these requests can borrow or take.
   const bool can_use_more =
       request.preempt() || editor.index().reservation_counts.contains(request.tenant());

@@ -18,6 +18,7 @@
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/request_builder.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -25,6 +26,16 @@ namespace {
 
 // A custom filter can change its mind without any event.
 constexpr uint64_t kFilterRetrySeconds = 10;
+
+bool FitsHeldRoom(const Editor& editor, RequestBuilder& requests, std::vector<VmToMove> vms) {
+  bool is_outranked = false;
+  for (VmToMove& each : vms) {
+    const std::optional<Claim> claim = requests.Without(kHeldRoomRule, each.vm.claim);
+    is_outranked |= claim.has_value();
+    each.vm.claim = claim.value_or(each.vm.claim);
+  }
+  return is_outranked && !PlanRelocation(editor.state().engine(), vms).blocked;
+}
 
 // A guest that was shrunk moves with the size that it runs with, so it is booked as such first.
 Claim BookRunningSize(const Editor& editor, Transaction& transaction, const PlacedVmRecord& guest,
@@ -105,6 +116,11 @@ MoveGroup PlanMoveGroup(const Editor& editor, const MoveRules& rules, std::vecto
   if (relocation.blocked) {
     const auto& [guest, target] = members[relocation.blocked->vm];
     const BlockedVm& blocked = *relocation.blocked;
+    if (FitsHeldRoom(editor, requests, move_group)) {
+      return {.blocker = WaitingFor(guest.record, AwaitHeldRoom(editor)),
+              .misfit = blocked.misfit,
+              .rules = rules};
+    }
     if (target.node == kNoNode) {
       MoveGroup none = NoNodeFits(editor, guest, blocked);
       none.rules = rules;
@@ -131,6 +147,7 @@ MoveGroup PlanMove(const Editor& editor, const MoveRules& rules, const PlacedVmR
           ? PlanMoveGroup(editor, rules, std::move(closure), excluded)
           : MoveGroup{.blocker = BlockedBy(guest.record, "affinity ties it to more than ",
                                            kMaxMoveGroupVms, " VMs, which cannot move at once")};
+  if (all.blocker && !alone.blocker->is_blocked) return alone;
   if (all.blocker && !all.misfit) all.misfit = alone.misfit;  // capacity might let it move alone
   return all;
 }

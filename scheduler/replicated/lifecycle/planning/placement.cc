@@ -8,6 +8,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "scheduler/planners/explain.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -44,9 +46,12 @@ Result NewVmResolver::Resolve(Transaction& transaction, const NewVm& vm,
 
 VmBatch::VmBatch(Editor& editor, absl::string_view tenant, const stored::Submission* submission,
                  const PlacementPurpose& purpose)
-    : editor_(editor), resolver_(editor, tenant, submission, purpose), loan_(editor, tenant) {}
+    : editor_(editor), resolver_(editor, tenant, submission, purpose), loan_(editor, tenant) {
+  if (!purpose.ignores_held_room) UpdateHeldRoom(editor, Tier::kQueue);
+}
 
 BatchEnd VmBatch::Place(const BatchSize& size) {
+  is_single_ = size.vms == 1;
   const BatchEnd end = PlanBatch(editor_.state().engine(), size, *this);
   loan_.Settle();
   return end != BatchEnd::kCommitted && has_deferred_ ? BatchEnd::kDeferred : end;
@@ -63,6 +68,7 @@ std::optional<VmToPlace> VmBatch::Next(Transaction& transaction) {
     return std::nullopt;
   }
   loan_.Lend(transaction, position, vm);
+  if (is_single_ && vm.claim.FindHeldCapacity() != nullptr) DisplaceHolds(vm);
   return vm;
 }
 
@@ -93,6 +99,23 @@ bool VmBatch::Restart() {
   position_ = 0;
   has_deferred_ = false;
   return true;
+}
+
+// Room is held on particular nodes. A VM that has no choice gets one of them if others will do for
+// the VMs that it is held for.
+void VmBatch::DisplaceHolds(VmToPlace& vm) {
+  if (vm.is_running ||
+      (vm.node == kNoNode && !vm.claim.demand.has_selector && vm.claim.group_count == 0))
+    return;
+  Engine& engine = editor_.state().engine();
+  Transaction trial(engine.journal);
+  if (PlanPlacement(engine, trial, vm).verdict != Decision::Verdict::kNoFit) return;
+  const Claim claim = resolver_.requests().Without(kHeldRoomRule, vm.claim).value();
+  const Refusal refusal = CountReasons(engine, vm.claim, Nearest::kSkip);
+  if (refusal.reasons[static_cast<size_t>(Misfit::kFailoverReserve)] > 0) return;
+  const Decision decision = PlanPlacement(engine, trial, {.claim = claim, .node = vm.node});
+  if (decision.is_placed() && CanDisplaceHolds(editor_))
+    vm = {.claim = claim, .node = decision.holding.node};
 }
 
 bool VmBatch::FitsWithheldCapacity(const VmToPlace& vm) {

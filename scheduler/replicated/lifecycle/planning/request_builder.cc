@@ -9,6 +9,7 @@
 #include "scheduler/operations/trial.h"
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -55,6 +56,24 @@ NodeId FindTargetOfGroup(const Editor& editor, absl::string_view group) {
   return kNoNode;
 }
 
+// A template makes disks on the node's default storage, also for a VM that books no size.
+bool HasUnsizedDisks(const Fleet& fleet, const VmRef& vm, const Claim& claim) {
+  if (vm.record == nullptr && vm.submission == nullptr) return false;
+  const stored::VmOptions& options = vm.record ? vm.record->options() : vm.submission->options();
+  return !options.template_name().empty() && !fleet.pools().defaults().empty() &&
+         claim.demand.storage_pool == kNoPool && claim.demand.resources.disk_gib == 0 &&
+         !(vm.spec != nullptr && vm.spec->local_disks);
+}
+
+// A VM's place in the order of work. Restarts of failed VMs rank as recoveries.
+int64_t RankOfRequest(PlacementReason reason, const VmRef& vm) {
+  if (reason == PlacementReason::kMigrate) return RankOf(Tier::kOperation);
+  if (reason == PlacementReason::kDrain) return RankOf(Tier::kDrain);
+  if (reason != PlacementReason::kRecovery) return RankOf(Tier::kQueue);
+  return RankOf(ShouldRun(*vm.record) ? Tier::kRecovery : Tier::kStoppedRecovery,
+                vm.record->options().priority());
+}
+
 // Names a node with that lack, or if it is empty, an unhealthy one. Empty if there is none.
 std::string DescribeUnfitNode(const Editor& editor, absl::string_view lack, const VmRef& vm) {
   if (lack.empty() && editor.index().unhealthy.empty()) return "";
@@ -91,13 +110,16 @@ Claim RequestBuilder::Build(memory::Arena& arena, const Claim& booking, const Vm
   if (withheld_rows_ != nullptr) Add({.name = kEarlierWorkRule, .rows = withheld_rows_}, claim);
   if (const HostNeeds needs = NeedsOf(editor_.table(), vm); !needs.empty())
     ExcludeUnfitNodes(needs, claim);
+  if (editor_.controller_state().held_room.Outranks(INT64_MIN)) SpareHeldRoom(vm, claim);
   if (vm.node != kNoNode) {
     AddRulesOfMove(vm, claim);
     return claim;
   }
   // A preempted VM has its disks already.
-  if (claim.reason != PlacementReason::kPreempted)
+  if (claim.reason != PlacementReason::kPreempted) {
     editor_.fleet().DeferDisk(*claim.vm, claim.demand);
+    if (HasUnsizedDisks(editor_.fleet(), vm, claim)) claim.demand.storage_pool = kNodesDefaultPool;
+  }
   if (!editor_.index().tied_migrations.empty()) FollowMigratingGroups(claim);
   return claim;
 }
@@ -158,8 +180,18 @@ void RequestBuilder::FollowMigratingGroups(Claim& claim) {
   }
 }
 
+void RequestBuilder::SpareHeldRoom(const VmRef& vm, Claim& claim) {
+  const HeldRoom& held = editor_.controller_state().held_room;
+  const int64_t rank = RankOfRequest(claim.reason, vm);
+  if (purpose_.ignores_held_room || !held.Outranks(rank)) return;
+  Add({.name = kHeldRoomRule, .rows = &held.rows(), .held = &held, .rank = rank}, claim);
+}
+
 void RequestBuilder::AddRulesOfMove(const VmRef& vm, Claim& claim) {
   claim.source = vm.node;
+  // Such a VM has joined no pool if it is older than that rule, the pool or its template.
+  if (HasUnsizedDisks(editor_.fleet(), vm, claim))
+    claim.demand.storage_pool = editor_.fleet().pools().DefaultOf(Fleet::RowOf(vm.node));
   claim.may_use_failover_reserve = true;
   if (const auto& load = editor_.state().engine().policy_state.load)
     claim.load = load->FindLoad(vm.id);
@@ -176,7 +208,8 @@ void RequestBuilder::AddRulesOfMove(const VmRef& vm, Claim& claim) {
 
 bool HasPassingRule(const Claim& request) {
   const Exclusion* rule = request.exclusions;
-  while (rule != nullptr && rule->reason != Misfit::kFilter) rule = rule->next;
+  while (rule != nullptr && (rule->reason != Misfit::kFilter || rule->held != nullptr))
+    rule = rule->next;
   return rule != nullptr;
 }
 

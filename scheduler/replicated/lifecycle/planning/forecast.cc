@@ -1,0 +1,275 @@
+#include "scheduler/replicated/lifecycle/planning/forecast.h"
+
+#include <algorithm>
+#include <deque>
+#include <functional>
+#include <set>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "scheduler/operations/ties.h"
+#include "scheduler/operations/trial.h"
+#include "scheduler/planners/place.h"
+#include "scheduler/replicated/lifecycle/editor/move_blocker.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/lifecycle/planning/request_builder.h"
+#include "scheduler/replicated/store/node_failures.h"
+#include "scheduler/search/query.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// A mass failure can end without an event, when fences stop being recent.
+constexpr uint64_t kMassFailureRecheckSeconds = 60;
+
+bool RunsAfterFence(stored::VmRecord vm) {
+  if (!IsAtRest(vm)) ApplyRestartPolicy(kUnknownExit, vm);
+  vm.clear_restarting();
+  return ShouldRun(vm);
+}
+
+// The node that the rolling maintenance drains next, or kNoNode if it does not advance.
+NodeId FindNextDrain(const Editor& editor, uint64_t id) {
+  const stored::Operation& operation = editor.table().operation(id);
+  const stored::Maintenance& state = operation.maintenance();
+  if (state.is_paused() || operation.blocked()) return kNoNode;
+  if (!state.is_checked() || operation.state() != stored::Operation::RUNNING ||
+      !operation.last_error().empty())
+    return kNoNode;
+  for (const stored::Maintenance::Node& node : state.nodes()) {
+    if (node.phase() == stored::Maintenance::Node::QUEUED) return NodeId{node.id()};
+  }
+  const auto& order = editor.table().maintenance_order(id).nodes();
+  const auto next = static_cast<int>(state.next());
+  return next < order.size() ? NodeId{order[next] / 2} : kNoNode;
+}
+
+// Its transaction rolls back on destruction.
+class Forecaster {
+ public:
+  Forecaster(const Editor& editor, const ForecastOptions& options)
+      : editor_(editor), options_(options) {}
+
+  Forecast Run() {
+    const std::vector<ResidentVm> lost = ListLostVms();
+    std::vector<ResidentVm> left_over;
+    {
+      Transaction moves(engine_.journal);
+      left_over = Move(lost, Tier::kRecovery);
+      if (options_.has_drains) {
+        Move(ListDrainedVms(), Tier::kDrain);
+        PlayNextDrain();
+      }
+    }
+    for (const ResidentVm& vm : left_over) {
+      Transaction alone(engine_.journal);
+      if (Place({vm}, Tier::kRecovery)) forecast_.vms.back().is_standby = true;
+    }
+    forecast_.has_drains = options_.has_drains;
+    return std::move(forecast_);
+  }
+
+  std::optional<PlacedVmRecord> FindVmThatNeeds(NodeId node) {
+    const std::vector<ResidentVm> lost = ListLostVms();
+    SetCordoned(node, true);
+    const std::vector<ResidentVm> left_over = Move(lost, Tier::kRecovery);
+    SetCordoned(node, false);
+    for (const ResidentVm& vm : left_over) {
+      Transaction alone(engine_.journal);
+      alone.Release(vm.claim, vm.holding);
+      if (CheckNode(engine_, WithoutQuota(vm.claim), node, CheckFor::kPlacement) == Misfit::kNone)
+        return *std::ranges::find(guests_, vm.id, &PlacedVmRecord::id);
+    }
+    return std::nullopt;
+  }
+
+ private:
+  // Fenced nodes go first, and then those that will be fenced first.
+  std::vector<ResidentVm> ListLostVms() {
+    const bool is_mass_failure = editor_.controller_state().HasMassFailure();
+    if (is_mass_failure) forecast_.expires = editor_.now() + kMassFailureRecheckSeconds;
+    std::vector<std::pair<uint64_t, NodeId>> nodes;
+    for (const auto& [node, id] : editor_.index().operations_by_node) {
+      if (!IsRunning(id, stored::Operation::RECOVER)) continue;
+      for (const uint64_t hold : IdsOf(editor_.index().holds_by_operation, id))
+        nominated_.insert(table_.hold(hold).vm());
+      const stored::NodeRecord& record = table_.node(node);
+      if (record.fenced() && !(is_mass_failure && record.fenced_automatically()))
+        nodes.emplace_back(0, node);
+    }
+    for (const uint64_t id : editor_.index().silent) {
+      if (is_mass_failure) break;
+      const NodeId node{static_cast<uint32_t>(id)};
+      const uint64_t lapse =
+          table_.node(node).silent_since() + table_.settings().recovery_hold_seconds();
+      if (lapse <= editor_.now()) continue;
+      if (IsEmptyInMaintenance(editor_.fleet(), table_, node)) continue;
+      nodes.emplace_back(lapse, node);
+      forecast_.expires = std::min(forecast_.expires, lapse);
+    }
+    held_.effort +=
+        (editor_.index().operations_by_node.size() + editor_.index().silent.size()) / 16;
+    std::ranges::sort(nodes);
+    std::vector<ResidentVm> vms;
+    for (const auto& [lapse, node] : nodes) List(node, PlacementReason::kRecovery, vms);
+    return vms;
+  }
+
+  std::vector<ResidentVm> ListDrainedVms() {
+    std::vector<ResidentVm> vms;
+    for (const auto& [node, id] : editor_.index().operations_by_node) {
+      if (IsRunning(id, stored::Operation::DRAIN) && !table_.operation(id).blocked() &&
+          IsHealthy(table_.node(node)))
+        List(node, PlacementReason::kDrain, vms);
+    }
+    return vms;
+  }
+
+  // That drain can count on the nodes that the rollout will have returned by then.
+  void PlayNextDrain() {
+    const Fleet& fleet = editor_.fleet();
+    const uint64_t id = table_.FindMaintenance();
+    const NodeId next = id == 0 ? kNoNode : FindNextDrain(editor_, id);
+    if (next == kNoNode || !fleet.Contains(next) || !IsHealthy(table_.node(next))) return;
+    std::vector<ResidentVm> vms;
+    List(next, PlacementReason::kDrain, vms);
+    for (const stored::Maintenance::Node& away : table_.operation(id).maintenance().nodes()) {
+      const NodeId node{away.id()};
+      if (away.phase() == stored::Maintenance::Node::QUEUED || away.was_cordoned() ||
+          !fleet.Contains(node))
+        continue;
+      SetCordoned(node, false);
+      if (away.phase() > stored::Maintenance::Node::EMPTY) trial_.SetUnavailable(node, false);
+      for (const PlacedVmRecord& guest : editor_.VmsOn(node)) {
+        if (guest.record.has_migration()) trial_.Release(Resolve(guest), guest.vm.holding());
+      }
+    }
+    SetCordoned(next, true);
+    forecast_.next_drain = next;
+    Move(std::move(vms), Tier::kDrain);
+    for (size_t row = 0; row < fleet.rows(); ++row) {
+      if (fleet.room(row).is_node() && !fleet.room(row).cordoned)
+        forecast_.free_after_drain = Max(forecast_.free_after_drain, AvailableAmounts(fleet, row));
+    }
+    held_.effort += fleet.rows() / 256;
+  }
+
+  bool IsRunning(uint64_t id, stored::Operation::Kind kind) const {
+    const stored::Operation& operation = table_.operation(id);
+    return operation.kind() == kind && operation.state() == stored::Operation::RUNNING;
+  }
+
+  // Adds the node's VMs that should run, can leave and have no room booked yet.
+  void List(NodeId node, PlacementReason reason, std::vector<ResidentVm>& vms) {
+    if (listed_ >= kMaxForecastVms || !forecast_.sources.insert(node).second) return;
+    const bool is_recovery = reason == PlacementReason::kRecovery;
+    ++held_.effort;
+    for (PlacedVmRecord& each : editor_.VmsOn(node)) {
+      ++listed_;
+      ++held_.effort;
+      const stored::VmRecord& record = each.record;
+      const bool will_run =
+          is_recovery ? RunsAfterFence(record)
+                      : ShouldRun(record) && record.options().eviction() != stored::EVICTION_STOP;
+      if (!will_run || FindMoveBlocker(editor_.state(), each.ref(), {reason})) continue;
+      if (nominated_.contains(each.id()) || FindStrayCopy(table_, each.id()) != kNoNode) continue;
+      const PlacedVmRecord& guest = guests_.emplace_back(std::move(each));
+      RequestBuilder& requests = is_recovery ? recoveries_ : drains_;
+      vms.push_back({.id = guest.id(),
+                     .claim = requests.Build(trial_.arena(), Resolve(guest), guest),
+                     .holding = guest.vm.holding(),
+                     .priority = guest.record.options().priority()});
+    }
+  }
+
+  Claim Resolve(const PlacedVmRecord& guest) {
+    const DecodedVm& spec = specs_.emplace_back(guest.vm.resources, guest.vm.needs);
+    return trial_.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
+  }
+
+  // In the order of the agenda, and tied VMs together if possible. Returns those that fit nowhere.
+  std::vector<ResidentVm> Move(std::vector<ResidentVm> vms, Tier tier) {
+    std::ranges::sort(vms, std::greater(), [](const ResidentVm& vm) {
+      return std::tuple(UrgencyOf(vm.priority, vm.claim.demand), UINT64_MAX - vm.id);
+    });
+    const Ties ties(engine_.ledger.groups(), vms);
+    std::vector<ResidentVm> left_over;
+    for (size_t i = 0; i < vms.size(); ++i) {
+      if (ties.closure(i).front() != i) continue;
+      std::vector<ResidentVm> unit;
+      for (const uint32_t member : ties.closure(i)) unit.push_back(vms[member]);
+      if (Place(unit, tier)) continue;
+      for (const ResidentVm& vm : unit) {
+        if (unit.size() == 1 || !Place({vm}, tier)) left_over.push_back(vm);
+      }
+    }
+    forecast_.is_short |= !left_over.empty();
+    return left_over;
+  }
+
+  // Moves all of the VMs or none.
+  bool Place(absl::Span<const ResidentVm> unit, Tier tier) {
+    if (budget_.IsExhausted()) return false;
+    Transaction move(engine_.journal);
+    std::vector<VmToPlace> gang;
+    for (const ResidentVm& vm : unit) {
+      move.Release(vm.claim, vm.holding);
+      gang.push_back({.claim = WithoutQuota(vm.claim)});
+      if (options_.keeps_targets) gang.back().node = held_.FindTarget(editor_.fleet(), vm.id);
+    }
+    std::vector<Decision> decisions = PlaceAll(engine_, gang);
+    if (!decisions.back().is_placed() && gang[0].node != kNoNode) {
+      for (VmToPlace& vm : gang) vm.node = kNoNode;
+      decisions = PlaceAll(engine_, gang);
+    }
+    if (!decisions.back().is_placed()) return false;
+    for (size_t i = 0; i < unit.size(); ++i) {
+      forecast_.vms.push_back({.id = unit[i].id,
+                               .source = unit[i].holding.node,
+                               .rank = RankOf(tier, unit[i].priority),
+                               .demand = unit[i].claim.demand,
+                               .target = decisions[i].holding,
+                               .is_displaced = unit[i].holding.node != forecast_.next_drain});
+    }
+    move.Commit();
+    return true;
+  }
+
+  void SetCordoned(NodeId node, bool cordoned) {
+    Ledger& ledger = engine_.ledger;
+    trial_.OnRollback([&ledger, node, before = ledger.fleet().is_cordoned(node)] {
+      ledger.SetCordoned(node, before);
+    });
+    ledger.SetCordoned(node, cordoned);
+  }
+
+  const Editor& editor_;
+  const ForecastOptions options_;
+  const LifecycleTable& table_ = editor_.table();
+  Engine& engine_ = editor_.state().engine();
+  HeldRoom& held_ = editor_.controller_state().held_room;
+  const WorkBudget budget_{engine_};
+  RequestBuilder recoveries_{editor_,
+                             {.move = {PlacementReason::kRecovery}, .ignores_held_room = true}};
+  RequestBuilder drains_{editor_, {.move = {PlacementReason::kDrain}, .ignores_held_room = true}};
+  // The claims point into these two.
+  std::deque<PlacedVmRecord> guests_;
+  std::deque<DecodedVm> specs_;
+  Transaction trial_{engine_.journal};
+  std::set<uint64_t> nominated_;
+  size_t listed_ = 0;
+  Forecast forecast_;
+};
+
+}  // namespace
+
+Forecast ComputeForecast(const Editor& editor, const ForecastOptions& options) {
+  return Forecaster(editor, options).Run();
+}
+
+std::optional<PlacedVmRecord> FindVmThatNeeds(const Editor& editor, NodeId node) {
+  return Forecaster(editor, {}).FindVmThatNeeds(node);
+}
+
+}  // namespace blixard::scheduler::lifecycle

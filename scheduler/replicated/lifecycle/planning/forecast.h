@@ -1,0 +1,31 @@
+// Plays the coming recoveries and drains in a trial, in the order of work, to learn which capacity
+// they will take. Only spare_room.cc uses it.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PLANNING_FORECAST_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PLANNING_FORECAST_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "scheduler/replicated/lifecycle/editor/editor.h"
+#include "scheduler/replicated/lifecycle/editor/held_room.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// A forecast takes no further nodes once it has this many VMs. The others get their turn as those
+// VMs leave.
+inline constexpr size_t kMaxForecastVms = 4096;
+
+struct ForecastOptions {
+  bool has_drains = false;
+  bool keeps_targets = false;  // each VM first tries its node of the current forecast
+};
+
+// Both change nothing but HeldRoom::effort.
+Forecast ComputeForecast(const Editor& editor, const ForecastOptions& options);
+// The most urgent VM of a failed node that fits `node`, cordoned or not, and no other.
+std::optional<PlacedVmRecord> FindVmThatNeeds(const Editor& editor, NodeId node);
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PLANNING_FORECAST_H_

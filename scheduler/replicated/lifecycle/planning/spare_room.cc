@@ -1,0 +1,129 @@
+// The rules of spare.h that concern capacity.
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/replicated/lifecycle/planning/forecast.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// Clients can outdate the forecast with every request, so its cost per second is limited.
+bool MayForecast(const Editor& editor) {
+  HeldRoom& held = editor.controller_state().held_room;
+  if (std::exchange(held.effort_time, editor.now()) != editor.now()) held.effort = 0;
+  if (held.effort < kMaxForecastVms) return true;
+  held.expires = std::min(held.expires, editor.now() + 1);
+  return false;
+}
+
+// Of the VMs that get room, the highest first. The greater list is the better forecast.
+std::vector<int64_t> ListServedRanks(const Forecast& forecast) {
+  std::vector<int64_t> ranks;
+  for (const Forecast::Vm& vm : forecast.vms) {
+    if (!vm.is_standby) ranks.push_back(vm.rank);
+  }
+  std::ranges::sort(ranks, std::greater());
+  return ranks;
+}
+
+// A placement next to the held room changes the scores, so a new packing can be worse than the one
+// that has been kept free.
+Forecast ComputeBestForecast(const Editor& editor, bool has_drains) {
+  Forecast fresh = ComputeForecast(editor, {.has_drains = has_drains});
+  if (!fresh.is_short || !editor.controller_state().held_room.Outranks(INT64_MIN)) return fresh;
+  Forecast kept = ComputeForecast(editor, {.has_drains = has_drains, .keeps_targets = true});
+  return ListServedRanks(kept) > ListServedRanks(fresh) ? std::move(kept) : std::move(fresh);
+}
+
+std::string DescribeWayOut(const Editor& editor, NodeId failed) {
+  if (editor.table().node(failed).fenced()) return ", which is being recovered";
+  return ", which is silent; fence it, bring it back or lower recovery-hold-seconds";
+}
+
+}  // namespace
+
+bool MayHoldRoom(const LifecycleTable& table) {
+  const LifecycleIndexes& index = table.index();
+  return !index.silent.empty() || !index.operations_by_node.empty() || !index.maintenances.empty();
+}
+
+void UpdateHeldRoom(const Editor& editor, Tier tier) {
+  using Validity = HeldRoom::Validity;
+  ControllerState& controller_state = editor.controller_state();
+  HeldRoom& held = controller_state.held_room;
+  if (held.expires <= editor.now()) controller_state.OutdateHeldRoom(Validity::kVoid);
+  const bool needs_drains = tier > Tier::kDrain;
+  const bool is_complete = held.forecast().has_drains || !needs_drains;
+  if (held.validity == Validity::kCurrent && is_complete) return;
+  if (!MayHoldRoom(editor.table())) return held.Replace({.has_drains = true});
+  // The agenda itself orders the VMs of fenced nodes, and those of drains.
+  const bool may_be_outranked = needs_drains || !editor.index().silent.empty() ||
+                                (tier == Tier::kDrain && !editor.index().fenced.empty());
+  if (!may_be_outranked && !held.Outranks(RankOf(Tier::kDrain))) return;
+  if (!MayForecast(editor) && held.validity == Validity::kStale && is_complete) return;
+  held.Replace(ComputeBestForecast(editor, needs_drains));
+}
+
+bool CanDisplaceHolds(const Editor& editor) {
+  if (!MayForecast(editor)) return false;
+  const HeldRoom& held = editor.controller_state().held_room;
+  HeldRoom after;
+  after.Replace(ComputeBestForecast(editor, /*has_drains=*/true));
+  return std::ranges::all_of(held.forecast().vms, [&](const Forecast::Vm& vm) {
+    const Forecast::Vm* moved = after.Find(vm.id);
+    return held.Find(vm.id) == nullptr ||
+           (moved != nullptr && (vm.is_standby || !moved->is_standby));
+  });
+}
+
+std::string AwaitHeldRoom(const Editor& editor) {
+  editor.agenda().WaitFor(kHeldRoomTopic);
+  const HeldRoom& held = editor.controller_state().held_room;
+  // The hold that lasts longest: of a silent node, a fenced one, or a drain.
+  const auto duration = [&](NodeId node) {
+    const auto id = static_cast<uint32_t>(node);
+    return editor.index().silent.contains(id) ? 2 : int{editor.index().fenced.contains(id)};
+  };
+  NodeId source = kNoNode;
+  for (const Forecast::Vm& vm : held.forecast().vms) {
+    if (vm.source == source || held.Find(vm.id) == nullptr) continue;
+    if (source == kNoNode || duration(vm.source) > duration(source)) source = vm.source;
+    if (duration(source) == 2) break;
+  }
+  if (source == kNoNode) source = held.forecast().next_drain;
+  const std::string what = "capacity that is held for the VMs of " + editor.Describe(source);
+  if (duration(source) > 0) return what + DescribeWayOut(editor, source);
+  return what + (source == held.forecast().next_drain
+                     ? ", which is maintained next; wait, or pause the maintenance"
+                     : ", which is being drained; wait, or cancel the drain");
+}
+
+std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node) {
+  editor.agenda().WaitFor(kAnyNodeTopic);
+  if (editor.index().silent.empty() && editor.index().fenced.empty()) return std::nullopt;
+  UpdateHeldRoom(editor, Tier::kDrain);
+  editor.agenda().WaitFor(kHeldRoomTopic);
+  HeldRoom& held = editor.controller_state().held_room;
+  const auto is_on_node = [&](const Forecast::Vm& vm) {
+    return vm.target.node == node && vm.rank > RankOf(Tier::kDrain);
+  };
+  if (!held.forecast().is_short && std::ranges::none_of(held.forecast().vms, is_on_node))
+    return std::nullopt;
+  const auto [verdict, is_new] = held.verdicts.try_emplace(node);
+  if (!is_new) return verdict->second;
+  if (const std::optional<PlacedVmRecord> lost = FindVmThatNeeds(editor, node)) {
+    verdict->second = WaitingFor(
+        lost->record, "its recovery, which needs the capacity of ", editor.Describe(node),
+        "; it is on ", editor.Describe(lost->vm.node), DescribeWayOut(editor, lost->vm.node));
+  }
+  return verdict->second;
+}
+
+}  // namespace blixard::scheduler::lifecycle
