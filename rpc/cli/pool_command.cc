@@ -119,8 +119,10 @@ absl::StatusOr<std::vector<v1::Vm>> FindJoiningVms(const PoolFlags& flags,
   for (const v1::Node& node : nodes->nodes()) reached.insert(node.name());
   std::vector<v1::Vm> joining;
   for (const v1::Vm& vm : vms->vms()) {
-    if (reached.contains(vm.node_name()) && vm.resources().disk_gib() > 0 &&
-        vm.needs().storage_pool().empty() && !vm.needs().local_disks())
+    const bool has_disks =
+        vm.resources().disk_gib() > 0 || !vm.status().options().template_name().empty();
+    if (reached.contains(vm.node_name()) && has_disks && vm.needs().storage_pool().empty() &&
+        !vm.needs().local_disks())
       joining.push_back(vm);
   }
   return joining;

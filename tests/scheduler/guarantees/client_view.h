@@ -37,6 +37,7 @@ class ClientView {
   // progress.
   const stored::Operation& Operation(uint64_t id) const { return cluster_.table().operation(id); }
   bool HasWorkInProgress() const;
+  const std::set<uint64_t>& ActiveOperations() const { return cluster_.table().index().active; }
   uint64_t FindBalancerOperation() const;  // 0: none is active
 
   // `cluster capacity --lose LABEL`; an empty label stands for nodes.

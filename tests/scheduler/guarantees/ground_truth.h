@@ -15,6 +15,7 @@
 namespace blixard::scheduler::lifecycle::guarantees {
 
 inline constexpr int kLeaseSeconds = 10;
+inline constexpr int kRecoveryHoldSeconds = 120;
 // Enough for an agent to list its assignments, act and report, despite its random delays.
 inline constexpr int kReactionSeconds = 20;
 // Its members are anti-affine, and its disruption budget is 1.

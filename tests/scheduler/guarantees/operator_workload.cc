@@ -41,6 +41,7 @@ void OperatorWorkload::Configure() {
                   balances ? ", balancer" : "");
   cluster.Do(calls::Configure([&](stored::Settings& settings) {
     settings.set_lease_seconds(kLeaseSeconds);
+    settings.set_recovery_hold_seconds(kRecoveryHoldSeconds);
     settings.set_migration_timeout_seconds(60);
     settings.set_restart_backoff_seconds(1);
     settings.set_failover_reserve_percent(reserve);

@@ -24,6 +24,7 @@ class RecoveryCheck final : public Check {
 
   void OnSecond() override {
     for (const auto& [name, host] : truth_.hosts) {
+      silent_.Update(name, view_.Node(name).silent());
       failing_storage_.Update(name, truth_.HasLostStorage(name) && host.heard_seconds > 0 &&
                                         truth_.GuestsOn(name).size() > 1);
     }
@@ -132,7 +133,7 @@ class RecoveryCheck final : public Check {
     for (const auto& [other, should_run] : truth_.intent.should_run) {
       const std::string node = view_.NodeOf(other);
       if (should_run && !node.empty() && node != dead && truth_.hosts.at(node).heard_seconds == 0 &&
-          !view_.Node(node).fenced() &&
+          !view_.Node(node).fenced() && silent_.Get(node) <= kRecoveryHoldSeconds &&
           truth_.specs.at(other).priority > truth_.specs.at(vm).priority)
         return false;
     }
@@ -196,6 +197,7 @@ class RecoveryCheck final : public Check {
   bool is_restored_ = false;
   Durations unrecovered_;
   Durations unstarted_;
+  Durations silent_;
   Durations failing_storage_;
   // As of the previous entry.
   std::map<std::string, std::string> nodes_;  // by VM

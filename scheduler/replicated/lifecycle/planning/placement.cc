@@ -1,5 +1,6 @@
 #include "scheduler/replicated/lifecycle/planning/placement.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -8,8 +9,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "scheduler/planners/explain.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
+#include "scheduler/search/query.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -111,8 +112,11 @@ void VmBatch::DisplaceHolds(VmToPlace& vm) {
   Transaction trial(engine.journal);
   if (PlanPlacement(engine, trial, vm).verdict != Decision::Verdict::kNoFit) return;
   const Claim claim = resolver_.requests().Without(kHeldRoomRule, vm.claim).value();
-  const Refusal refusal = CountReasons(engine, vm.claim, Nearest::kSkip);
-  if (refusal.reasons[static_cast<size_t>(Misfit::kFailoverReserve)] > 0) return;
+  // The held VMs count against the failover reserve wherever they go.
+  if (const Query query(engine, vm.claim);
+      std::ranges::count(query.constraints().hard(), Misfit::kFailoverReserve,
+                         &Constraints::Hard::reason) > 0)
+    return;
   const Decision decision = PlanPlacement(engine, trial, {.claim = claim, .node = vm.node});
   if (decision.is_placed() && CanDisplaceHolds(editor_))
     vm = {.claim = claim, .node = decision.holding.node};

@@ -1,0 +1,283 @@
+// Room that is held for work that is certain to come, and capacity that only looks free.
+#include <string>
+
+#include "scheduler/planners/batch.h"
+#include "scheduler/replicated/leader/what_if.h"
+#include "tests/scheduler/lifecycle/fixture.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+class HeldRoomTest : public LifecycleTest {
+ protected:
+  static constexpr int kHoldSeconds = 600;
+
+  HeldRoomTest() { SetMassFailurePercent(100); }
+
+  void SetMassFailurePercent(uint32_t percent) {
+    Do(calls::Configure([&](stored::Settings& all) { all.set_mass_failure_percent(percent); }));
+  }
+  void AddHostsWithTemplate(const std::string& letters) {
+    AddHosts(letters);
+    for (const char letter : letters) hosts.Install({letter}, "t");
+    Wait(2);
+  }
+  void Silence(const std::string& letters) {
+    for (const char letter : letters) hosts[{letter}].PowerOff();
+    Wait(kLease + 5);
+  }
+  void ExpectWaitsFor(uint64_t id, const std::string& node) const {
+    EXPECT_THAT(Op(id).reason(), testing::HasSubstr("held for the VMs of node \"" + node));
+  }
+  size_t CountFitting(uint32_t vcpus) const {
+    WhatIf what_if(planner());
+    const VmNeeds needs = {.vm = {.resources = Size(vcpus)}};
+    const Claim claim = what_if.BuildRequest(WhatIf::Subject::kNew, "new", needs, "").value();
+    return CountPlacements(what_if.state().engine(), {.claim = claim}, 100, [] { return false; })
+        .value();
+  }
+  // Returns while the empty host "a" reboots. The VMs of "b" then need both "a" and "c".
+  uint64_t StartRollout() {
+    AddHosts("a", 4);
+    AddHosts("bc");
+    Boot("one", {.vcpus = 4, .node = "b"});
+    Boot("two", {.vcpus = 4, .node = "b"});
+    Boot("three", {.vcpus = 4, .node = "c"});
+    const uint64_t id = Do(calls::Maintain());
+    for (int i = 0; i < 20 && hosts.maintained().empty(); ++i) Wait(1);
+    return id;
+  }
+};
+
+TEST_F(HeldRoomTest, NewVmsGetOnlyWhatASilentNodeLeaves) {
+  AddHosts("ab");
+  Boot("lost", {.vcpus = 6, .node = "a"});
+  Silence("a");
+  EXPECT_EQ(CountFitting(1), 2U);
+  ExpectRefused(calls::Submit("new", {.vcpus = 3, .priority = 9}), OutcomeCode::kNoFit,
+                "node \"a\", which is silent; fence it");
+  ExpectRefused(calls::SubmitGang({"x", "y", "z"}, {}), OutcomeCode::kNoFit, "held");
+  ExpectRefused(calls::Reserve(3, {.wait_seconds = 99}), OutcomeCode::kUnsuitable, "held-room");
+  Boot("small", {});
+  Do(calls::Resize("small", Size(2)));
+  EXPECT_EQ(Try(calls::Resize("small", Size(3))).code, OutcomeCode::kNoFit);
+  PowerOffAndFence("a");
+  EXPECT_EQ(NodeOf("lost"), "b");
+}
+
+TEST_F(HeldRoomTest, HoldSurvivesAnElectionAndThenLapses) {
+  AddHosts("ab");
+  Boot("lost", {.vcpus = 8, .node = "a"});
+  Silence("a");
+  const uint64_t id = Do(calls::Submit("new", {.wait = true}));
+  Wait(kHoldSeconds - 20);
+  Do(calls::Relabel("lost"));  // log time advances with an entry
+  Elect();
+  Wait(2);
+  ExpectWaitsFor(id, "a");
+  Wait(20);
+  EXPECT_EQ(NodeOf("new"), "b");
+}
+
+TEST_F(HeldRoomTest, HoldLapsesInAMassFailure) {
+  SetMassFailurePercent(40);
+  AddHosts("abc");
+  Boot("lost", {.vcpus = 8, .node = "a"});
+  Boot("other", {.vcpus = 8, .node = "b"});
+  Silence("a");
+  Boot("new", {.wait = true});
+  EXPECT_EQ(NodeOf("new"), "");
+  Silence("b");
+  EXPECT_EQ(NodeOf("new"), "c");
+}
+
+TEST_F(HeldRoomTest, NothingIsHeldForVmsThatWillNotCome) {
+  AddHostsWithTemplate("ab");
+  Boot("pinned", {.node = "a", .pinned = true});
+  Boot("job", {.node = "a", .template_name = "t", .restart_policy = stored::GuestConfig::NEVER});
+  Boot("stopped", {.node = "a"});
+  Boot("deleted", {.node = "a"});
+  Silence("a");
+  Boot("new", {.vcpus = 8, .wait = true});
+  Do(calls::Stop("stopped"));
+  Wait(1);
+  EXPECT_EQ(NodeOf("new"), "");
+  Do(calls::Delete("deleted"));
+  Wait(1);
+  EXPECT_EQ(NodeOf("new"), "b");
+}
+
+TEST_F(HeldRoomTest, HoldMovesAsideForAVmThatNamesItsNode) {
+  AddHosts("abc");
+  Boot("lost", {.vcpus = 6, .node = "a"});
+  Boot("resident", {.vcpus = 2, .node = "b"});
+  Silence("a");
+  EXPECT_EQ(Try(calls::Submit("x", {.vcpus = 4, .node = "b"})).code, OutcomeCode::kOk);
+  EXPECT_EQ(Try(calls::Submit("y", {.vcpus = 4, .node = "c"})).code, OutcomeCode::kNoFit);
+  EXPECT_EQ(Try(calls::Migrate("x", "c")).code, OutcomeCode::kOk);  // an operator ranks first
+}
+
+TEST_F(HeldRoomTest, RecoveryWaitsOnlyForAHigherPriority) {
+  AddHosts("abc");
+  Boot("test", {.vcpus = 8, .node = "a"});
+  Boot("db", {.vcpus = 8, .node = "b", .priority = 5});
+  Silence("ab");
+  ExpectWaitsFor(PowerOffAndFence("a"), "b");
+  Do(calls::SetPriority("test", 5));
+  Wait(1);
+  EXPECT_EQ(NodeOf("test"), "c");
+}
+
+TEST_F(HeldRoomTest, NodesThatAreFencedOneByOneArePackedTogether) {
+  AddHosts("ab");
+  AddHosts("c", 4);
+  AddHosts("d", 6);
+  Boot("x", {.vcpus = 3, .node = "a"});
+  Boot("y", {.vcpus = 3, .node = "a"});
+  Boot("z", {.vcpus = 4, .node = "b"});
+  Silence("ab");
+  PowerOffAndFence("a");
+  PowerOffAndFence("b");
+  EXPECT_EQ(NodeOf("x") + NodeOf("y") + NodeOf("z"), "ddc");
+}
+
+TEST_F(HeldRoomTest, FallbackStopsNoVmForHeldRoom) {
+  AddHostsWithTemplate("abc");
+  Boot("lost", {.vcpus = 8, .node = "a"});
+  Boot("healthy", {.vcpus = 8, .node = "b", .template_name = "t"});
+  Silence("a");
+  const uint64_t id = Do(calls::Drain("b", stored::EVICTION_STOP));
+  Wait(20);
+  ExpectWaitsFor(id, "a");
+  ExpectRunsOnlyOn("healthy", "b");
+  hosts["a"].Repair();
+  Wait(20);
+  ExpectRunsOnlyOn("healthy", "c");
+}
+
+TEST_F(HeldRoomTest, FailureDoesNotOpenTheReserve) {
+  Do(calls::SetFailoverReserve(25));
+  AddHosts("abcd");
+  for (const char* node : {"a", "b", "c"}) Boot(node, {.vcpus = 8, .node = node, .pinned = true});
+  Boot("batch", {.wait = true});
+  Silence("a");
+  EXPECT_EQ(NodeOf("batch"), "");
+  Do(calls::SetCordoned("a", true));
+  Wait(1);
+  EXPECT_EQ(NodeOf("batch"), "d");
+}
+
+TEST_F(HeldRoomTest, HeldVmsCountAgainstTheReserve) {
+  Do(calls::SetFailoverReserve(25));
+  AddHosts("abcd");
+  Boot("lost", {.vcpus = 6, .node = "a"});
+  Silence("a");
+  EXPECT_EQ(CountFitting(1), 24U - 8 - 6);
+}
+
+TEST_F(HeldRoomTest, DrainKeepsItsRoomWhileItWaitsForASlot) {
+  AddHosts("ab");
+  for (const char* vm : {"w", "x", "y", "z"}) Boot(vm, {.vcpus = 2, .node = "a"});
+  const uint64_t id = Do(calls::Drain("a"));
+  Do(calls::Submit("new", {.wait = true}));
+  Wait(30);
+  EXPECT_EQ(Op(id).state(), stored::Operation::SUCCEEDED);
+}
+
+TEST_F(HeldRoomTest, RolloutHoldsRoomForItsNextDrainUnlessPaused) {
+  StartRollout();
+  const uint64_t id = Do(calls::Submit("new", {.wait = true}));
+  Wait(1);
+  ExpectWaitsFor(id, "b");
+  Do(calls::Steer(calls::Body::MaintenanceEvent::PAUSE));
+  Wait(1);
+  EXPECT_EQ(NodeOf("new"), "c");
+}
+
+TEST_F(HeldRoomTest, RolloutWaitsOnlyForAVmThatCanUseTheRoom) {
+  AddHosts("abc");
+  Boot("lost", {.vcpus = 8, .node = "c"});
+  Do(calls::Maintain());
+  for (int i = 0; i < 20 && hosts.maintained().empty(); ++i) Wait(1);
+  Do(calls::Steer(calls::Body::MaintenanceEvent::PAUSE));
+  Wait(120);
+  Boot("filler", {.vcpus = 8, .node = "a"});
+  Silence("c");
+  const uint64_t id = Do(calls::Steer(calls::Body::MaintenanceEvent::RESUME));
+  Wait(20);
+  EXPECT_THAT(hosts.maintained(), testing::ElementsAre("a"));
+  EXPECT_THAT(Op(id).reason(), testing::HasSubstr("needs the capacity of node \"b\""));
+  Do(calls::Lifecycle("lost",
+                      [](calls::Body& body) { body.mutable_set_options()->set_pinned(true); }));
+  Wait(20);
+  EXPECT_THAT(hosts.maintained(), testing::ElementsAre("a", "b"));
+}
+
+TEST_F(HeldRoomTest, HostWithoutStorageTakesNoVms) {
+  AddHostsWithTemplate("ab");
+  const auto set_pause = [&](const char* vm, uint32_t pause) {
+    hosts["a"].details[VmIdOf(vm)].mutable_status()->set_pause(pause);
+    Wait(2);
+  };
+  Boot("x", {.node = "a", .template_name = "t"});
+  set_pause("x", 2);
+  Boot("y", {.node = "a", .template_name = "t"});
+  set_pause("y", 2);
+  ExpectRefused(calls::Submit("new", {.node = "a"}), OutcomeCode::kNoFit, "lost its storage");
+  Wait(100);
+  ExpectRunsOnlyOn("x", "a");
+  set_pause("y", 0);
+  EXPECT_EQ(StateOf(Node("a")), NodeState::kReady);
+  set_pause("y", 2);
+  Do(calls::Drain("a", stored::EVICTION_RESTART));
+  Wait(30);
+  ExpectRunsOnlyOn("x", "b");
+}
+
+TEST_F(HeldRoomTest, VmWithATemplateStaysWithinReachOfItsDisks) {
+  for (const char* name : {"a", "b"})
+    Do(calls::AddNode({.name = name, .capacity = Size(8), .labels = {{"site", name}}}));
+  Do(calls::Submit("older", {.node = "a", .template_name = "t"}));
+  Do(calls::SetPool({.name = "san",
+                     .selector = {{"site", LabelOperator::kIn, {"a"}}},
+                     .is_default_storage = true}));
+  Do(calls::Submit("newer", {.node = "a", .template_name = "t"}));
+  Do(calls::Submit("diskless", {.node = "a"}));
+  const PoolTable& pools = state().ledger().fleet().pools();
+  EXPECT_EQ(pools.at(pools.Find("san")).claims, 1U);
+  for (const char* vm : {"older", "newer"})
+    ExpectRefused(calls::Migrate(vm), OutcomeCode::kUnsuitable, "\"san\" not reachable");
+  Do(calls::Migrate("diskless"));
+}
+
+TEST_F(HeldRoomTest, DeletedVmKeepsItsLicenceUntilItsGuestHasStopped) {
+  AddHosts("ab");
+  Do(calls::SetPool({.name = "licence", .capacity = 1}));
+  Boot("old", {.node = "a", .pool = "licence"});
+  hosts["a"].is_connected = false;
+  Do(calls::Delete("old"));
+  Boot("new", {.node = "b", .wait = true, .pool = "licence"});
+  EXPECT_EQ(NodeOf("new"), "");
+  hosts["a"].Repair();
+  Wait(5);
+  EXPECT_EQ(NodeOf("new"), "b");
+}
+
+TEST_F(HeldRoomTest, RestoreFollowsAGuestWhateverItsRestartPolicy) {
+  AddHostsWithTemplate("ab");
+  for (const char* vm : {"moved", "ended"})
+    Boot(vm, {.node = "a", .template_name = "t", .restart_policy = stored::GuestConfig::NEVER});
+  const std::string backup = Snapshot();
+  Do(calls::Migrate("moved", "b"));
+  Do(calls::Stop("ended"));
+  Wait(10);
+  RestoreBackup(backup);
+  Wait(60);
+  ExpectRunsOnlyOn("moved", "b");
+  EXPECT_EQ(Status("moved").desired, stored::VM_RUNNING);
+  EXPECT_EQ(hosts.starts("moved"), 1);
+  EXPECT_EQ(hosts.starts("ended"), 1);
+}
+
+}  // namespace
+}  // namespace blixard::scheduler::lifecycle
