@@ -22,6 +22,18 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Replica {{ $labels.peer }} is unreachable from the leader"
+      - alert: BlixardNotReady
+        expr: blixard_ready == 0 and blixard_has_leader == 1
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} knows the leader, but cannot serve reads"
+      - alert: BlixardAuditLogFails
+        expr: blixard_audit_log_failing == 1 or increase(blixard_audit_records_dropped_total[15m]) > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its audit log"
       - alert: BlixardLostData
         expr: blixard_lost_data == 1
         labels: {severity: page}
@@ -32,7 +44,7 @@ groups:
         expr: blixard_stalled == 1
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} is stalled: a log write, plan or apply does not finish"
+          summary: "{{ $labels.instance }} is stalled: a log write, plan, apply or controller does not finish"
       - alert: BlixardVmsAtRisk
         # By then, automatic fencing has had time to act on a silent node.
         expr: max by (job, kind) (blixard_problems{kind=~"mass_failure|duplicated_vm|silent_node"}) > 0
@@ -96,6 +108,18 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The pending queue has not been empty for an hour; see blixardctl vm pending"
+      - alert: BlixardReloadFails
+        expr: blixard_reload_failing_files > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot load a certificate, CRL or token file"
+      - alert: BlixardDropsLogLines
+        expr: increase(blixard_stderr_lines_dropped_total[15m]) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} drops log lines: check the reader of its standard error"
       - alert: BlixardSnapshotsFail
         expr: increase(blixard_snapshots_total{event="failed"}[1h]) > 0
         labels: {severity: ticket}

@@ -25,6 +25,13 @@ int OpenFile(const std::string& path) {
   return open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, kForOwnerAndGroup);
 }
 
+// Without the time, which a failed write can change too.
+FileVersion EndOf(int file) {
+  struct stat status = {};
+  fstat(file, &status);
+  return {.inode = status.st_ino, .size = status.st_size};
+}
+
 bool EndsWithTornLine(const std::string& path) {
   if (FileVersion::Of(path).size == 0) return false;  // as for pipes and devices
   char last = '\n';
@@ -63,21 +70,14 @@ absl::Status AuditLog::Check() const {
 }
 
 void AuditLog::Append(LineQueue::Lines& lines) {
-  if (written_bytes_ > 0) {
-    // After a rotation or another process's write, the torn record has to start again.
-    const FileVersion now = FileVersion::Of(path_);
-    if (now.inode != torn_file_.inode || now.size != torn_file_.size) {
-      written_bytes_ = 0;
-      needs_newline_ = true;
-    }
-  }
-  needs_newline_ = needs_newline_ && EndsWithTornLine(path_);
   const int file = OpenFile(path_);
   const int error = file < 0 ? errno : AppendTo(file, lines);
-  if (file >= 0) close(file);
+  if (file >= 0) {
+    if (error != 0) torn_file_ = EndOf(file);
+    close(file);
+  }
   absl::Status status;
   if (error != 0) {
-    torn_file_ = FileVersion::Of(path_);
     status = absl::UnavailableError(absl::StrCat("cannot write audit log ", path_, ": ",
                                                  std::generic_category().message(error)));
   }
@@ -90,7 +90,12 @@ void AuditLog::Append(LineQueue::Lines& lines) {
 }
 
 int AuditLog::AppendTo(int file, LineQueue::Lines& lines) {
-  if (needs_newline_ && write(file, "\n", 1) < 0) return errno;
+  // After a rotation or another process's write, a torn record has to start again.
+  if (written_bytes_ > 0 && EndOf(file) != torn_file_) {
+    written_bytes_ = 0;
+    needs_newline_ = true;
+  }
+  if (needs_newline_ && EndsWithTornLine(path_) && write(file, "\n", 1) < 0) return errno;
   needs_newline_ = false;
   while (!lines.empty()) {
     const std::string& line = lines.front();

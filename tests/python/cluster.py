@@ -50,7 +50,7 @@ class ClusterTest(unittest.TestCase):
         for i, address in enumerate(self.addresses, 1):
             self.replicas[address] = self.enterContext(subprocess.Popen([
                 os.environ["BLIXARDD"], "serve", f"--id={i}", f"--data-dir={directory / str(i)}", "--reuse-port",
-                f"--http={self.http[address]}", "--log-level=error", *peers, *flags]))
+                f"--http={self.http[address]}", "--log-level=error", "--shutdown-delay-ms=0", *peers, *flags]))
             self.addCleanup(self.replicas[address].kill)
         self.client = self.connect(**credentials)
         eventually(lambda: self.client.get_feature_level() >= 4)

@@ -30,6 +30,7 @@ class Replicas(contextlib.ExitStack):
             self.processes[replica] = subprocess.Popen([
                 self.binaries / "rpc/daemon/blixardd", "serve", f"--id={replica}", "--reuse-port",
                 f"--data-dir={self.directory / str(replica)}", f"--http={self.http[replica]}",
+                "--scheduler-cache-mib=2",  # a large cache fills so slowly that it looks like a leak
                 *(f"--peer={peer}={address}" for peer, address in self.addresses.items())], stderr=log)
 
     def stop(self, replica: int, *, kill: bool) -> None:

@@ -41,8 +41,6 @@ def explain_delay(history: History, host: str, first: Status, last: Status) -> s
     extension_s = OVERLOAD_S + LEASE_S * (1 if state_of(last, host) == "READY" else 2)
     if history.find(Kind.NODE_BURST, start=last.start - extension_s, end=last.end):
         return "node-overload-extends-all-leases"
-    if history.find(Kind.LOG_BLOCKED, subject=last.leader, start=last.start - 2, end=last.end):
-        return "blocked-log-stops-fencing"
     return ""
 
 
@@ -143,22 +141,9 @@ def check_readiness(history: History) -> Iterator[Violation]:
             run = list(group)
             start = run[0].start
             if is_wrong and (last := next((each for each in run if each.start - start >= STALE_STATUS_S), None)):
-                yield Violation(8, explain_readiness(history, replica, run[0].end, last.start), last.end,
+                yield Violation(8, "unexplained-readiness", last.end,
                                 f"{replica} has been ready since {start:.1f} s, but no read has succeeded there: "
                                 f"{last['error']}")
-
-
-def explain_readiness(history: History, replica: str, start: float, end: float) -> str:
-    """A fault counts if it covers the middle of the period, since reads need some time to recover from it."""
-    causes = {Kind.EMPTY_VOLUME: "ready-with-empty-volume", Kind.DISK_FULL: "ready-with-full-disk",
-              Kind.LINK_CUT: "ready-without-link-to-leader", Kind.LOG_BLOCKED: "ready-with-blocked-log"}
-    middle = (start + end) / 2
-    leaders = {status.leader for status in history.statuses if start < status.end < end}
-    for kind, cause in causes.items():
-        if any(kind != Kind.LINK_CUT or not leaders or each["peer"] in leaders
-               for each in history.find(kind, subject=replica, start=middle, end=middle)):
-            return cause
-    return "unexplained-readiness"
 
 
 def check_lost_data(history: History) -> Iterator[Violation]:
@@ -187,13 +172,5 @@ def check_tolerance(history: History) -> Iterator[Violation]:
         if any(each.start > since for each in troubles) or any(
                 add.ok and drill.start + 1 < add.start and add.end < drill.end for add in history.find(Kind.ADD)):
             continue
-        cause = explain_tolerance([each for each in troubles if each.end > drill.start + DRILL_S / 2])
-        yield Violation(8, cause, drill.end, "cluster health tolerated a failure, but no write "
+        yield Violation(8, "unexplained-tolerance", drill.end, "cluster health tolerated a failure, but no write "
                         f"has succeeded for {DRILL_S} s after {drill.subject} was killed")
-
-
-def explain_tolerance(troubles: list[Span]) -> str:
-    """`troubles` are those of the two survivors."""
-    causes = {Kind.DISK_FULL: "tolerance-counts-full-disk", Kind.LINK_CUT: "tolerance-ignores-cut-between-followers",
-              Kind.LOG_BLOCKED: "blocked-log-stops-writes"}
-    return next((causes[each.kind] for each in troubles if each.kind in causes), "unexplained-tolerance")

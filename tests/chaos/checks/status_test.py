@@ -21,7 +21,7 @@ class DeadHostTest(CheckTest):
     def test_vms_recover_unless_a_problem_defers_that(self) -> None:
         stranded = statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a"])
         self.fires("6 unexplained-missing-recovery", *self.outage, stranded)
-        self.fires("6 blocked-log-stops-fencing", *self.outage, stranded, span(Kind.LOG_BLOCKED, "r1", 5))
+        self.fires("6 unexplained-missing-recovery", *self.outage, stranded, span(Kind.LOG_BLOCKED, "r1", 5))
         self.fires("6 unexplained-missing-recovery", *self.outage, stranded, span(Kind.LOG_BLOCKED, "r2", 5))
         self.quiet(*self.outage, stranded, guest("b", 25))
 
@@ -81,11 +81,11 @@ class ReplicaTest(CheckTest):
     def test_ready_replica_serves(self) -> None:
         wrong = failed_reads(20, ready=True)
         self.fires("8 unexplained-readiness", *wrong)
-        self.fires("8 ready-with-blocked-log", *wrong, span(Kind.LOG_BLOCKED, "r2", 0))
-        self.fires("8 ready-with-empty-volume", *wrong, span(Kind.EMPTY_VOLUME, "r2", 0))
+        self.fires("8 unexplained-readiness", *wrong, span(Kind.LOG_BLOCKED, "r2", 0))
+        self.fires("8 unexplained-readiness", *wrong, span(Kind.EMPTY_VOLUME, "r2", 0))
         self.fires("8 unexplained-readiness", *wrong, statuses(0, 20), span(Kind.LINK_CUT, "r2", 0, peer="r3"))
-        self.fires("8 ready-with-full-disk", *wrong, span(Kind.DISK_FULL, "r2", 0))
-        self.fires("8 ready-without-link-to-leader", *wrong, span(Kind.LINK_CUT, "r2", 0, peer="r1"))
+        self.fires("8 unexplained-readiness", *wrong, span(Kind.DISK_FULL, "r2", 0))
+        self.fires("8 unexplained-readiness", *wrong, span(Kind.LINK_CUT, "r2", 0, peer="r1"))
         self.quiet(*wrong, call(Kind.READ_SET, "r2", 9.5, ready=True, elements=[]))
         self.quiet(*failed_reads(20, ready=False))
 
@@ -103,9 +103,9 @@ class ReplicaTest(CheckTest):
     def test_tolerated_failure_is_survived(self) -> None:
         drill = span(Kind.DRILL, "r1", 31, 47, asked=30)
         self.fires("8 unexplained-tolerance", drill, span(Kind.DISK_FULL, "r2", 10, 30.5))
-        self.fires("8 tolerance-counts-full-disk", drill, span(Kind.DISK_FULL, "r2", 10))
-        self.fires("8 tolerance-ignores-cut-between-followers", drill, span(Kind.LINK_CUT, "r2", 10, peer="r3"))
-        self.fires("8 blocked-log-stops-writes", drill, span(Kind.LOG_BLOCKED, "r2", 10))
+        self.fires("8 unexplained-tolerance", drill, span(Kind.DISK_FULL, "r2", 10))
+        self.fires("8 unexplained-tolerance", drill, span(Kind.LINK_CUT, "r2", 10, peer="r3"))
+        self.fires("8 unexplained-tolerance", drill, span(Kind.LOG_BLOCKED, "r2", 10))
         self.quiet(drill, span(Kind.REPLICA_DOWN, "r2", 32))
         self.quiet(drill, span(Kind.DISK_FULL, "r2", 10), call(Kind.IMPORT, "", 29))
         self.quiet(drill, call(Kind.ADD, "x", 40))

@@ -137,5 +137,21 @@ TEST_F(ReadQueueTest, EveryReadEndsOnceWhateverHappens) {
   EXPECT_EQ(answers_.by_token.size(), token);
 }
 
+TEST_F(ReadQueueTest, ConfirmedReadIsRefusedOnlyIfNothingIsApplied) {
+  ReadQueue queue(/*patience_ticks=*/3, /*apply_timeout_ticks=*/2);
+  for (int i = 0; i < 10; ++i) queue.Tick();  // idle time does not count
+  std::vector<ReadRequest> reads = {{.listener = &answers_, .token = 1}};
+  queue.Take(reads);
+  queue.BeginConfirmed(LogIndex{100});
+  for (uint64_t applied = 0; applied < 10; ++applied) {
+    queue.AnswerUpTo(LogIndex{applied});
+    queue.Tick();
+    queue.Tick();
+  }
+  EXPECT_FALSE(Ended(1));
+  queue.Tick();
+  EXPECT_EQ(EndOf(1), ReadEnd::kRefused);
+}
+
 }  // namespace
 }  // namespace blixard::raft

@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include "rpc/cli/failure_tolerance.h"
+
 namespace blixard::rpc {
 namespace {
 
@@ -129,13 +131,53 @@ TEST(ClusterHealthTest, OverloadedLeaderReportsPausedFencing) {
 TEST(ClusterHealthTest, PeerErrorsAreShownOnlyWithAnotherProblem) {
   v1::ReplicaStatus replica;
   replica.set_replica_id(2);
-  replica.add_peer_errors()->set_replica_id(3);
+  replica.add_peer_errors()->set_replica_id(4);  // not a voter
   replica.mutable_peer_errors(0)->set_error("certificate has expired");
   v1::ClusterStatus status = Healthy();
   EXPECT_THAT(HealthOf(status, {replica}).troubles(), ElementsAre());
   status.mutable_members(0)->set_role("follower");
   EXPECT_THAT(Format(HealthOf(status, {replica})),
-              HasSubstr("replica 2: cannot connect to replica 3: certificate has expired"));
+              HasSubstr("replica 2: cannot connect to replica 4: certificate has expired"));
+}
+
+TEST(ClusterHealthTest, FollowersThatCannotReachEachOtherTolerateNothing) {
+  v1::ReplicaStatus replica;
+  replica.set_replica_id(2);
+  replica.add_peer_errors()->set_replica_id(3);
+  const v1::ClusterHealth health = HealthOf(Healthy(), {replica});
+  EXPECT_EQ(health.may_fail(), 0U);
+  EXPECT_THAT(health.troubles(), ElementsAre(HasSubstr("lower the failure tolerance"),
+                                             HasSubstr("replica 2: cannot connect to replica 3")));
+}
+
+TEST(ClusterHealthTest, ToleranceAssumesTheWorstFailures) {
+  EXPECT_EQ(ComputeFailureTolerance({1, 2, 3, 4, 5}, 3, {{2, 3}, {4, 5}}), 2U);
+  EXPECT_EQ(ComputeFailureTolerance({1, 2, 3, 4, 5}, 3, {{2, 3}, {4, 2}}), 1U);
+  EXPECT_EQ(ComputeFailureTolerance({1, 2, 3, 4, 5}, 3, {{2, 4}, {2, 5}, {3, 4}, {3, 5}}), 0U);
+  EXPECT_EQ(ComputeFailureTolerance({1, 2, 3, 4}, 3, {{1, 5}, {2, 5}}), 1U);
+}
+
+TEST(ClusterHealthTest, VoterThatCannotStoreEntriesIsNotCountedOn) {
+  v1::ReplicaStatus leader;
+  leader.set_replica_id(1);
+  leader.add_peers()->set_replica_id(3);
+  leader.mutable_peers(0)->set_lagging(true);
+  EXPECT_EQ(HealthOf(Healthy(), {leader}).may_fail(), 0U);
+  EXPECT_THAT(HealthOf(Healthy(), {leader}).troubles(),
+              ElementsAre(HasSubstr("replica 3: does not acknowledge")));
+  v1::ReplicaStatus full;
+  full.set_replica_id(3);
+  full.mutable_disk()->set_reserve_bytes(1);
+  EXPECT_EQ(HealthOf(Healthy(), {full}).may_fail(), 0U);
+}
+
+TEST(ClusterHealthTest, FailingReadsAndFilesAreReported) {
+  v1::ReplicaStatus replica;
+  replica.set_replica_id(2);
+  replica.set_read_error("no read");
+  replica.add_file_errors("crl.pem is not in force");
+  EXPECT_THAT(HealthOf(Healthy(), {replica}).troubles(),
+              ElementsAre("replica 2: not ready: no read", "replica 2: crl.pem is not in force"));
 }
 
 }  // namespace

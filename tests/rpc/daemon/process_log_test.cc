@@ -4,7 +4,10 @@
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
+#include <array>
+#include <csignal>
 #include <cstdlib>
 #include <fstream>
 #include <string>
@@ -47,6 +50,7 @@ bool LogFileGetsALine(const std::string& format) {
   google::InitGoogleLogging("host");
   SetLogFormat(format);
   LOG(INFO) << "marker";
+  FlushLog();
   google::FlushLogFiles(google::GLOG_INFO);
   std::string text;
   std::getline(std::ifstream(FLAGS_log_dir + "/host.INFO"), text, '\0');
@@ -58,6 +62,48 @@ TEST(ProcessLogTest, FormatAppliesToStandardErrorAndKeepsLogFiles) {
   EXPECT_EXIT(std::_Exit(LogFileGetsALine("json") ? 0 : 1), testing::ExitedWithCode(0),
               R"("message":"marker")");
   EXPECT_EXIT(std::_Exit(LogFileGetsALine("text") ? 0 : 1), testing::ExitedWithCode(0), "] marker");
+}
+
+// Logs into a pipe until lines are dropped, and returns the end that nobody has read.
+int OverflowLog(const std::string& format) {
+  std::array<int, 2> ends;
+  CHECK_EQ(pipe(ends.data()), 0);
+  dup2(ends[1], STDERR_FILENO);
+  InitProgramLog("test");
+  SetLogFormat(format);
+  while (DroppedLogLines() == 0) LOG(ERROR) << std::string(1000, 'x');
+  return ends[0];
+}
+
+[[noreturn]] void ExitAtDropNotice(int reader) {
+  std::ifstream log("/proc/self/fd/" + std::to_string(reader));
+  for (std::string line; std::getline(log, line);) {
+    if (line.find("1 log line(s) were dropped") != std::string::npos) std::_Exit(0);
+  }
+  std::_Exit(1);
+}
+
+TEST(ProcessLogTest, BlockedReaderStopsNoThreadAndLearnsOfTheDrops) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  for (const std::string& format : kLogFormats) {
+    EXPECT_EXIT(ExitAtDropNotice(OverflowLog(format)), testing::ExitedWithCode(0), "");
+  }
+}
+
+TEST(ProcessLogTest, FatalErrorIsWrittenButDoesNotWaitForABlockedReader) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  EXPECT_DEATH(
+      {
+        InitProgramLog("test");
+        LOG(FATAL) << "marker";
+      },
+      "] marker");
+  EXPECT_EXIT(
+      {
+        OverflowLog("text");
+        LOG(FATAL) << "marker";
+      },
+      testing::KilledBySignal(SIGABRT), "");
 }
 
 }  // namespace

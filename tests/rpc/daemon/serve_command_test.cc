@@ -26,6 +26,7 @@
 #include "rpc/proto/membership.grpc.pb.h"
 #include "rpc/proto/placement.grpc.pb.h"
 #include "tests/raft/storage/volatile_directory.h"
+#include "tests/rpc/conformance/raw_client.h"
 #include "tests/rpc/monitoring/http_client.h"
 #include "tests/rpc/net/test_authority.h"
 
@@ -47,12 +48,12 @@ class ServeCommandTest : public ::testing::Test {
                            << more;
   }
 
-  void Start() {
-    auto started =
-        ChildProcess::Start({absl::StrCat(std::getenv("TEST_SRCDIR"), "/",
-                                          std::getenv("TEST_WORKSPACE"), "/rpc/daemon/blixardd"),
-                             "serve", "--config", config_},
-                            log_);
+  void Start(int shutdown_delay_ms = 0) {
+    auto started = ChildProcess::Start(
+        {absl::StrCat(std::getenv("TEST_SRCDIR"), "/", std::getenv("TEST_WORKSPACE"),
+                      "/rpc/daemon/blixardd"),
+         "serve", "--config", config_, absl::StrCat("--shutdown-delay-ms=", shutdown_delay_ms)},
+        log_);
     ASSERT_TRUE(started.ok()) << started.status();
     process_.emplace(*std::move(started));
     AwaitLog("health and metrics at");
@@ -72,6 +73,14 @@ class ServeCommandTest : public ::testing::Test {
 
   std::string Get(const std::string& path, const TlsFiles& tls = {}) const {
     return Fetch(http_.address(), absl::StrCat("GET ", path, " HTTP/1.1\r\n\r\n"), tls);
+  }
+
+  void AwaitPage(const std::string& path, const std::string& text) const {
+    const absl::Time deadline = absl::Now() + kPatience;
+    while (!absl::StrContains(Get(path), text)) {
+      ASSERT_LT(absl::Now(), deadline) << text << " is not in " << Get(path);
+      absl::SleepFor(absl::Milliseconds(50));
+    }
   }
 
   const VolatileDirectory directory_;
@@ -197,6 +206,50 @@ TEST_F(ServeCommandTest, TakesUpNewSettingsWhileItRuns) {
       EXPECT_EQ(record.fields().count(name), 1u) << name << " in " << line;
     }
   }
+}
+
+RawClient::Response CheckHealth(RawClient& client, const std::string& service) {
+  const std::string request = std::string{'\n', static_cast<char>(service.size())} + service;
+  return client.Call("", Framed(request), {{":path", "/grpc.health.v1.Health/Check"}});
+}
+
+TEST_F(ServeCommandTest, ChecksEveryServiceAndCountsCallsByMethodAndCode) {
+  Configure("");
+  Start();
+  RawClient client(port_.address());
+  client.SendPreface();
+  EXPECT_EQ(CheckHealth(client, "blixard.v1.Nodes").body, Framed("\x08\x01"));
+  EXPECT_EQ(CheckHealth(client, "blixard.v1.Operations").body, Framed("\x08\x01"));
+  CheckHealth(client, "other");
+  client.Call("Missing", Framed(""));
+  AwaitPage("/metrics", R"(blixard_calls_total{method="unknown",code="UNIMPLEMENTED"} 1)");
+  AwaitPage("/metrics", R"({method="grpc.health.v1.Health/Check",code="OK"} 2)");
+  AwaitPage("/metrics", R"({method="grpc.health.v1.Health/Check",code="NOT_FOUND"} 1)");
+}
+
+TEST_F(ServeCommandTest, ServesOnWhileUnreadyAfterSigterm) {
+  Configure("");
+  Start(600'000);
+  AwaitPage("/readyz", "reads: yes");
+  process_->Signal(SIGTERM);
+  AwaitPage("/readyz", "shutting down");
+  RawClient client(port_.address());
+  client.SendPreface();
+  EXPECT_EQ(CheckHealth(client, "reads").body, Framed("\x08\x02"));
+  EXPECT_EQ(client.Call("", Framed(""), {{":path", "/blixard.v1.Placement/ListVms"}}).outcome, "0");
+  process_->Signal(SIGKILL);
+}
+
+TEST_F(ServeCommandTest, AnnouncesItsShutdownWithAFirstGoAway) {
+  Configure("");
+  Start(250);
+  RawClient client(port_.address());
+  client.SendPreface();
+  ASSERT_TRUE(client.Sync());
+  process_->Signal(SIGTERM);
+  EXPECT_THAT(client.AwaitFrame(NGHTTP2_GOAWAY).value().payload, StartsWith("\x7f\xff\xff\xff"));
+  EXPECT_TRUE(client.AwaitFrame(NGHTTP2_GOAWAY).has_value());
+  EXPECT_EQ(process_->Wait(kPatience), 0) << Log();
 }
 
 }  // namespace

@@ -2,6 +2,39 @@
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
+  - name: self checks
+    interval: 1m
+    input_series:
+      - {series: 'blixard_has_leader{instance="a"}', values: '1x20'}
+      - {series: 'blixard_ready{instance="a"}', values: '1x9 0x10'}
+      - {series: 'blixard_audit_log_failing{instance="a"}', values: '0x9 1x10'}
+      - {series: 'blixard_reload_failing_files{instance="a"}', values: '0x9 1x10'}
+      - {series: 'blixard_stderr_lines_dropped_total{instance="a"}', values: '0x9 1x10'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: BlixardNotReady, exp_alerts: []}
+      - eval_time: 17m
+        alertname: BlixardNotReady
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations: {summary: "a knows the leader, but cannot serve reads"}
+      - {eval_time: 9m, alertname: BlixardAuditLogFails, exp_alerts: []}
+      - eval_time: 17m
+        alertname: BlixardAuditLogFails
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations: {summary: "a cannot write its audit log"}
+      - {eval_time: 9m, alertname: BlixardReloadFails, exp_alerts: []}
+      - eval_time: 17m
+        alertname: BlixardReloadFails
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations: {summary: "a cannot load a certificate, CRL or token file"}
+      - {eval_time: 9m, alertname: BlixardDropsLogLines, exp_alerts: []}
+      - eval_time: 17m
+        alertname: BlixardDropsLogLines
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations: {summary: "a drops log lines: check the reader of its standard error"}
   - name: what pages
     interval: 1m
     input_series:
@@ -127,7 +160,7 @@ tests:
         alertname: BlixardStalled
         exp_alerts:
           - exp_labels: {severity: page, job: vms, instance: a}
-            exp_annotations: {summary: "a is stalled: a log write, plan or apply does not finish"}
+            exp_annotations: {summary: "a is stalled: a log write, plan, apply or controller does not finish"}
       - {eval_time: 2m, alertname: BlixardStalled, exp_alerts: []}
   - interval: 1m
     input_series:

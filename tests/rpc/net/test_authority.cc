@@ -97,7 +97,8 @@ TlsFiles TestAuthority::Issue(const std::string& name, const std::string& names,
   return files;
 }
 
-std::string TestAuthority::Crl(const std::vector<std::string>& certificates) const {
+std::string TestAuthority::Crl(const std::vector<std::string>& certificates,
+                               const CrlExtensions& extensions) const {
   const CrlPtr crl(X509_CRL_new());
   X509_CRL_set_issuer_name(crl.get(), X509_get_subject_name(certificate_));
   X509_CRL_set1_lastUpdate(crl.get(), X509_get0_notBefore(certificate_));
@@ -106,7 +107,25 @@ std::string TestAuthority::Crl(const std::vector<std::string>& certificates) con
     X509_REVOKED* const entry = X509_REVOKED_new();
     X509_REVOKED_set_serialNumber(entry, X509_get_serialNumber(chain.front().get()));
     X509_REVOKED_set_revocationDate(entry, X509_getm_notBefore(certificate_));
+    if (extensions.reason >= 0) {
+      const OpenSslPtr<ASN1_ENUMERATED, ASN1_ENUMERATED_free> reason(ASN1_ENUMERATED_new());
+      ASN1_ENUMERATED_set(reason.get(), extensions.reason);
+      X509_REVOKED_add1_ext_i2d(entry, NID_crl_reason, reason.get(), 0, 0);
+    }
+    if (extensions.is_indirect && path == certificates.front()) {
+      const OpenSslPtr<GENERAL_NAMES, GENERAL_NAMES_free> names(GENERAL_NAMES_new());
+      GENERAL_NAME* const name = GENERAL_NAME_new();
+      GENERAL_NAME_set0_value(name, GEN_DIRNAME,
+                              X509_NAME_dup(X509_get_issuer_name(chain.front().get())));
+      sk_GENERAL_NAME_push(names.get(), name);
+      X509_REVOKED_add1_ext_i2d(entry, NID_certificate_issuer, names.get(), 1, 0);
+    }
     X509_CRL_add0_revoked(crl.get(), entry);
+  }
+  if (extensions.number > 0) {
+    const OpenSslPtr<ASN1_INTEGER, ASN1_INTEGER_free> number(ASN1_INTEGER_new());
+    ASN1_INTEGER_set(number.get(), extensions.number);
+    X509_CRL_add1_ext_i2d(crl.get(), NID_crl_number, number.get(), 0, 0);
   }
   CHECK_GT(X509_CRL_sign(crl.get(), key_, EVP_sha256()), 0);
   const std::string path = PathOf(name_ + "-crl");

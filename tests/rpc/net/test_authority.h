@@ -12,6 +12,12 @@
 
 namespace blixard::rpc {
 
+struct CrlExtensions {
+  long number = 0;           // 0: none
+  long reason = -1;          // of each entry; -1: none
+  bool is_indirect = false;  // the first entry names the issuer of its certificate
+};
+
 class TestAuthority {
  public:
   // Its certificate is `name`.pem in `directory`, where all files go.
@@ -31,7 +37,8 @@ class TestAuthority {
                  const std::string& usage = "") const;
 
   // Returns a CRL in PEM that revokes the first certificate of each of these files.
-  std::string Crl(const std::vector<std::string>& certificates) const;
+  std::string Crl(const std::vector<std::string>& certificates,
+                  const CrlExtensions& extensions = {}) const;
 
  private:
   std::string PathOf(const std::string& name) const { return directory_ + "/" + name + ".pem"; }

@@ -3,6 +3,7 @@
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 #include <cstdio>
 #include <fstream>
@@ -223,12 +224,21 @@ TEST_F(TlsIdentityTest, CiphersProhibitedByHttp2AreRejected) {
 
 TEST_F(TlsIdentityTest, CrlRejectsALeafOrAnIntermediateAtBothEnds) {
   const TlsFiles remote = Trusting(all_, replicas_.Issue("remote", kLoopback));
+  const auto numbered = [&](long number, long reason) {
+    return replicas_.Crl({remote.certificate}, {.number = number, .reason = reason});
+  };
+  const std::string release = numbered(2, CRL_REASON_REMOVE_FROM_CRL);
+  const std::string other = replicas_.Issue("other", kLoopback).certificate;
   struct Case {
     std::string crl;
     bool is_accepted;
   };
   for (const Case& c : std::vector<Case>{
            {replicas_.Crl({}), true},
+           {release + numbered(1, CRL_REASON_CERTIFICATE_HOLD), true},
+           {numbered(3, CRL_REASON_CERTIFICATE_HOLD) + release, false},
+           {numbered(1, CRL_REASON_KEY_COMPROMISE) + release, false},
+           {clients_.Crl({other, remote.certificate}, {.is_indirect = true}), false},
            {clients_.Crl({remote.certificate}), true},  // the same serial of another CA
            {clients_.Crl({}) + replicas_.Crl({remote.certificate}), false},
            {root_.Crl({replicas_.path()}), false}}) {
@@ -269,6 +279,14 @@ TEST_F(TlsIdentityTest, OnlyACompleteRenewalCountsAsAChange) {
   EXPECT_TRUE(watch.HasChanged());
   EXPECT_FALSE(watch.HasChanged());
   EXPECT_NE(ChannelCredentials(files), credentials);
+}
+
+TEST_F(TlsIdentityTest, CloseEndsTheSessionWithoutAnError) {
+  Handshake ends(ClientContext(local_), local_);
+  ends.server.Close();
+  Transfer(ends.server, ends.client);
+  EXPECT_EQ(SSL_get_shutdown(ends.client.get()), SSL_RECEIVED_SHUTDOWN);
+  EXPECT_EQ(ends.client.error(), "");
 }
 
 }  // namespace

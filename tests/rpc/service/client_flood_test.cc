@@ -112,5 +112,25 @@ TEST_F(ClientFloodTest, AuditLogShowsALargeAcceptedRequest) {
               ::testing::HasSubstr("\"label-39\":\"xxx"));
 }
 
+TEST_F(ClientFloodTest, AuditLogSamplesRepeatedRejectionsButNoOtherOutcome) {
+  Secure();
+  Start();
+  constexpr size_t kCalls = 3 * size_t{DenialSampler::kMaxPerHost};
+  const auto tenant = Stub(leader_, WithCertificate("ci", "tenant:red"));
+  for (size_t i = 0; i < kCalls; ++i) {
+    grpc::ClientContext context;
+    v1::CreateVmResponse response;
+    ASSERT_EQ(tenant->CreateVm(&context, VmNamed("not valid", "red"), &response).error_code(),
+              grpc::StatusCode::INVALID_ARGUMENT);
+  }
+  ASSERT_FALSE(CreateOn(*tenant, "blue").ok());
+  ASSERT_TRUE(CreateOn(*tenant, "red").ok());
+  const auto records = StopAndReadAudit("CreateVm");
+  ASSERT_GT(records.size(), DenialSampler::kMaxPerHost);
+  EXPECT_LT(records.size(), kCalls);
+  EXPECT_EQ(records[records.size() - 2].outcome(), "PERMISSION_DENIED");
+  EXPECT_EQ(records.back().outcome(), "OK");
+}
+
 }  // namespace
 }  // namespace blixard::rpc

@@ -118,5 +118,17 @@ TEST_F(GrpcWireTest, ProxyErrorPageIsReportedByStatus) {
   EXPECT_EQ(Respond("502", "<html>Bad Gateway"), "HTTP status 502");
 }
 
+TEST(KeepaliveOverdueTest, UnansweredProbeIsOverdueBeforeItTimesOut) {
+  Keepalive keepalive;
+  keepalive.OnHandshakeDone();
+  keepalive.Tick({});
+  const Keepalive::Time sent(Keepalive::kIdleTime);
+  ASSERT_EQ(keepalive.Tick(sent), Keepalive::Action::kSendProbe);
+  EXPECT_FALSE(keepalive.IsOverdue(sent));
+  EXPECT_TRUE(keepalive.IsOverdue(sent + Keepalive::kProbeOverdue));
+  keepalive.OnReceived();
+  EXPECT_FALSE(keepalive.IsOverdue(sent + Keepalive::kProbeOverdue));
+}
+
 }  // namespace
 }  // namespace blixard::rpc

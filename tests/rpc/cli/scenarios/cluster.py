@@ -61,7 +61,8 @@ class ClusterTest(unittest.TestCase):
 
     def start(self, data="data"):
         self.server = self.spawn(self.daemon, f"serve --id 1 --peer 1={self.address} --reuse-port --data-dir {data} "
-                                              f"--tick-ms 10 --log-level error {self.daemon_flags}")
+                                              "--tick-ms 10 --log-level error --shutdown-delay-ms 0 "
+                                              f"{self.daemon_flags}")
         self.wait_until_ready()
 
     def wait_until_ready(self):
