@@ -22,7 +22,7 @@ namespace blixard::rpc {
 class SelfCheck {
  public:
   using Clock = std::chrono::steady_clock;
-  static constexpr std::chrono::milliseconds kPollInterval{100};
+  static constexpr std::chrono::milliseconds kPollInterval{300};
 
   struct Options {
     Clock::duration timeout;  // for a read, and for a peer's acknowledgement
