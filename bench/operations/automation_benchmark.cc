@@ -166,12 +166,13 @@ class MaintainedCluster {
   double Roll(uint32_t parallel) {
     MaintenanceDriver driver(leader_.planner(), leader_.driver());
     const auto is_running = [](absl::string_view) { return false; };
-    const auto find_obstacle = [](absl::string_view) { return std::string(); };
+    const auto list_replicas = [] { return lifecycle::Replicas(); };
+    const auto transfer = [] {};
     leader_.Do(calls::Maintain({.parallel = parallel, .runs_command = false}));
     const uint64_t id = table().FindMaintenance();
     while (table().FindMaintenance() != 0) {
       for (const MaintenanceDriver::Event& event :
-           driver.Poll(leader_.now(), {false, is_running, find_obstacle, kNever})) {
+           driver.Poll(leader_.now(), {false, is_running, list_replicas, transfer, kNever})) {
         leader_.Do({.name = event.node, .body = event.Encode()});
         if (event.kind == calls::Body::MaintenanceEvent::BEGIN)
           leader_.Do(calls::Steer(calls::Body::MaintenanceEvent::CONFIRM, event.node));

@@ -101,6 +101,8 @@ class ProblemScan {
     const auto id = static_cast<uint64_t>(node);
     if (index.silent.contains(id) && !IsEmptyInMaintenance(state.ledger().fleet(), table, node)) {
       list_.Add(Problem::SILENT_NODE, name);
+      if (!record.quorum_wait().empty())
+        list_.Add(Problem::FENCE_AWAITS_QUORUM, name, record.quorum_wait());
       if (!record.fence_error().empty())
         list_.Add(Problem::FAILED_FENCE, name, record.fence_error());
     }

@@ -53,6 +53,8 @@ absl::string_view SummaryOf(Problem::Kind kind) {
       return "VMs whose node violates a required constraint: ";
     case Problem::FAILED_MAINTENANCE:
       return "Nodes that a rolling maintenance has left out of service: ";
+    case Problem::FENCE_AWAITS_QUORUM:
+      return "Nodes whose automatic fence would cost the quorum: ";
     case Problem::FAILED_FENCE:
       return "Nodes for which the fence command fails: ";
     case Problem::NODE_FENCING_PAUSED:

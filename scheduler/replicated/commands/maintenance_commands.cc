@@ -13,6 +13,7 @@
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/controllers/drain.h"
+#include "scheduler/replicated/lifecycle/controllers/maintenance.h"
 #include "scheduler/replicated/lifecycle/controllers/maintenance_requests.h"
 #include "scheduler/replicated/lifecycle/controllers/nodes.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
@@ -62,6 +63,7 @@ Result Drain(Editor& editor, absl::Span<const NodeId> nodes) {
   uint64_t highest = 0;
   for (const NodeId node : nodes) {
     editor.Cordon(node);
+    lifecycle::KeepCordoned(editor, node);
     highest =
         std::max(highest, lifecycle::StartDrain(editor, node, editor.command().drain_fallback()));
   }

@@ -50,7 +50,7 @@ absl::Status StoreNode(Editor& editor, NodeId id, const NodeSpec& node) {
       !allowed.ok())
     return allowed;
   if (absl::Status stored = editor.UpdateNode(id, node); !stored.ok()) return stored;
-  if (!node.cordoned) lifecycle::SetInMaintenance(editor, id, false);
+  if (!node.cordoned) lifecycle::ClearMaintenanceMarks(editor, id);
   const uint64_t drain = lifecycle::FindOperation(editor, stored::Operation::DRAIN, id);
   if (drain != 0 && !node.cordoned) lifecycle::CancelOperation(editor, drain);
   return absl::OkStatus();

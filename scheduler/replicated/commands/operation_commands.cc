@@ -62,6 +62,8 @@ Result UpdateSettings(Editor& editor) {
                 {"recovery_hold_seconds", all.recovery_hold_seconds(), 0, 7 * kDay},
                 {"mass_failure_percent", all.mass_failure_percent(), 0, 100},
                 {"restart_backoff_seconds", all.restart_backoff_seconds(), 1, kDay},
+                {"host_settle_seconds", all.host_settle_seconds(), 0, kDay},
+                {"guest_boot_seconds", all.guest_boot_seconds(), 0, kDay},
                 {"max_pending", all.max_pending(), 0, 1'000'000},
                 {"failover_reserve_percent", all.failover_reserve_percent(), 0,
                  Fleet::kMaxFailoverReservePercent},
@@ -103,6 +105,11 @@ Result Reconcile(Editor& editor) {
   for (const Body::Reconcile::Lease& lease : reconcile.leases()) {
     if (reconcile.term() != editor.controller_state().term.value || editor.IsFull()) break;
     lifecycle::UpdateLease(editor, lease);
+  }
+  for (const Body::Reconcile::QuorumWait& wait : reconcile.quorum_waits()) {
+    stored::NodeRecord record = editor.table().node(NodeId{wait.node()});
+    record.set_quorum_wait(wait.reason());
+    if (HasAgent(record) && !editor.IsFull()) editor.Put(NodeId{wait.node()}, record);
   }
   lifecycle::Reconcile(editor);
   return {};

@@ -99,7 +99,10 @@ uint32_t RequiredLevel(const Request& request, SpecCache& specs, VmBatchReader& 
   if (request.op == RequestOp::kLifecycle &&
       !body.ParseFromArray(request.body.data(), static_cast<int>(request.body.size())))
     body.Clear();
-  if (body.set_settings().has_recovery_hold_seconds()) return kSafetyLevel;
+  if (body.set_settings().has_recovery_hold_seconds() ||
+      body.set_settings().has_host_settle_seconds() ||
+      body.set_settings().has_guest_boot_seconds() || body.start_maintenance().skips_finished())
+    return kSafetyLevel;
   if (HasLevel5Fields(request) || HasLevel5Fields(body, specs, batch)) return kAutomationLevel;
   const commands::Row* command = commands::Find(request.op, body.command_case());
   return command == nullptr ? kNewestLevel + 1 : command->level;

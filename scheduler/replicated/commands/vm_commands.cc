@@ -64,7 +64,10 @@ Result CheckUnblocked(const stored::VmRecord& vm) {
 void Reorder(Editor& editor, PlacedVmRecord& guest) {
   stored::VmRecord& record = guest.record;
   record.clear_warning();
-  if (!IsMigrating(record) && record.preempted_by() == 0) {
+  // A parked VM keeps its order to stop. Its host may be off, and could not confirm a new one.
+  if (record.parked() && lifecycle::IsAtRest(record)) {
+    record.clear_restarting();
+  } else if (!IsMigrating(record) && record.preempted_by() == 0) {
     record.clear_failures();
     record.clear_message();
     lifecycle::Reassign(
@@ -226,7 +229,7 @@ Result SetVmTemplate(Editor& editor) {
       !fits.ok())
     return fits;
   record.clear_message();
-  lifecycle::Reassign(PowerState::kDown, record);
+  if (!record.parked()) lifecycle::Reassign(PowerState::kDown, record);
   editor.Put(*guest);
   return {};
 }

@@ -11,9 +11,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/leader/instant_steps.h"
 #include "scheduler/replicated/lifecycle/controllers/controllers.h"
-#include "scheduler/replicated/lifecycle/controllers/migration.h"
-#include "scheduler/replicated/lifecycle/controllers/nodes.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/planned/savepoint.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
@@ -24,21 +23,6 @@ namespace {
 
 using lifecycle::Editor;
 using lifecycle::PlacedVmRecord;
-
-// Plays the nodes' part in the guest's current step.
-void CompleteStep(Editor& editor, PlacedVmRecord guest) {
-  const stored::Migration migration = guest.record.migration();
-  const bool is_target_lost = guest.record.has_migration() &&
-                              IsUnavailable(editor.table().node(NodeId{migration.target()}));
-  if (migration.phase() == stored::Migration::PREPARE && !is_target_lost) {
-    return lifecycle::ReportMigration(editor, std::move(guest), NodeId{migration.target()},
-                                      stored::VM_MIGRATING);
-  }
-  stored::LifecycleRequest::Confirm confirm;
-  confirm.set_force(true);
-  confirm.set_failed(is_target_lost);
-  lifecycle::Confirm(editor, std::move(guest), confirm);
-}
 
 void CompleteSteps(Editor& editor, uint64_t id) {
   const stored::Operation& operation = editor.table().operation(id);
@@ -55,14 +39,6 @@ void CompleteSteps(Editor& editor, uint64_t id) {
     if (editor.table().vm(vm).observed() == stored::VM_STOPPING)
       CompleteStep(editor, editor.VmWithRecord(vm));
   }
-}
-
-// These limits only delay an operation, and no time passes here.
-void LiftRateLimits(Editor& editor) {
-  stored::ClusterRecord cluster = editor.table().cluster();
-  cluster.mutable_settings()->set_recoveries_per_minute(UINT32_MAX);
-  cluster.mutable_settings()->set_migrations_per_cluster(UINT32_MAX);
-  editor.Put(cluster);
 }
 
 class DryRun {
@@ -111,7 +87,7 @@ class DryRun {
     lifecycle::ControllerState& controller_state = context_.controller_state;
     controller_state.only_operations = {ids.begin(), ids.end()};
     for (const uint64_t id : ids) controller_state.WakeOperation(id);
-    Edit(LiftRateLimits);
+    Edit(lifecycle::LiftDelays);
     while (!context_.is_cancelled() && !controller_state.is_outdated) {
       Edit([](Editor& editor) { lifecycle::Reconcile(editor); });
       if (controller_state.agenda.HasAwake(lifecycle::Tier::kStatus) ||

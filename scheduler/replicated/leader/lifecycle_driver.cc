@@ -62,6 +62,11 @@ void LifecycleDriver::OnAnswers(absl::Span<const raft::ReplicaId> members) {
   detector_.OnAnswers(members);
 }
 
+void LifecycleDriver::SetReplicas(lifecycle::Replicas replicas) {
+  const std::lock_guard lock(mutex_);
+  replicas_ = std::move(replicas);
+}
+
 void LifecycleDriver::SetExpiring(Certificates certificates) {
   const std::lock_guard lock(mutex_);
   expiring_ = std::move(certificates);
@@ -101,7 +106,8 @@ std::optional<std::string> LifecycleDriver::Poll(Time now, int64_t unix_seconds)
     ScanLeases(state, now, reconcile);
     if (state.level() >= kSafetyLevel) UpdateReplicaNotes(state, now, reconcile);
   });
-  if (!controllers.has_work && reconcile.leases().empty() && !reconcile.has_replicas())
+  if (!controllers.has_work && reconcile.leases().empty() && !reconcile.has_replicas() &&
+      reconcile.quorum_waits().empty())
     return std::nullopt;
   stored::LifecycleRequest request;
   *request.mutable_reconcile() = std::move(reconcile);
@@ -124,6 +130,7 @@ void LifecycleDriver::ScanLeases(const ClusterState& state, Time now, Reconcile&
     FailureDetector::Verdict verdict = detector_.Evaluate(NodeId{id}, node, now);
     if (state.level() < kSafetyLevel) verdict = {.is_silent = verdict.is_silent};
     if (!node.silent()) fence_times_.erase(NodeId{id});
+    if (state.level() >= kSafetyLevel) UpdateQuorumWait(record, reconcile);
     if (verdict.is_silent == node.silent() && verdict.is_unheard == node.unheard() &&
         (verdict.refusal != nullptr) == node.has_refusal() &&
         verdict.certificate_expiry == node.certificate_expiry())
@@ -140,6 +147,17 @@ void LifecycleDriver::ScanLeases(const ClusterState& state, Time now, Reconcile&
     if (is_full || verdict.is_silent != node.silent()) next_scan_ = now;
     return !is_full;
   });
+}
+
+void LifecycleDriver::UpdateQuorumWait(const stored::Record& node, Reconcile& reconcile) const {
+  const auto id = static_cast<uint32_t>(node.id());
+  const auto found = fence_times_.find(NodeId{id});
+  const std::string reason =
+      found == fence_times_.end() || node.node().fenced() ? "" : found->second.quorum_wait;
+  if (reason == node.node().quorum_wait()) return;
+  Reconcile::QuorumWait& change = *reconcile.add_quorum_waits();
+  change.set_node(id);
+  change.set_reason(reason);
 }
 
 // A doubt that is brief and concerns no overdue node is not worth a problem.
@@ -181,8 +199,13 @@ bool LifecycleDriver::IsFenceDue(const ClusterState& state, NodeId node, Time no
       IsEmptyInMaintenance(state.ledger().fleet(), state.lifecycle(), node))
     exempt_at = now;
   const FailureDetector::Duration wait = 2 * detector_.length();
-  return now - std::max(exempt_at, fencing_paused_at_) > wait &&
-         detector_.IsSilentFor({node, record.incarnation()}, wait, now);
+  const bool has_waited = now - std::max(exempt_at, fencing_paused_at_) > wait &&
+                          detector_.IsSilentFor({node, record.incarnation()}, wait, now);
+  std::string& quorum_wait = fence_times_[node].quorum_wait;
+  quorum_wait = has_waited ? lifecycle::CheckQuorumToFence(state.ledger().fleet(),
+                                                           state.lifecycle(), replicas_, node)
+                           : "";
+  return has_waited && quorum_wait.empty();
 }
 
 bool LifecycleDriver::IsFenceDue(const FenceTarget& target, Time now) {

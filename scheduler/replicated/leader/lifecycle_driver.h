@@ -17,6 +17,7 @@
 #include "absl/types/span.h"
 #include "scheduler/replicated/leader/failure_detector.h"
 #include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/lifecycle/planning/spare_quorum.h"
 
 namespace blixard::scheduler {
 
@@ -55,6 +56,9 @@ class LifecycleDriver {
   // after that proposal has ended. May wait for the planner. `unix_seconds` only dates problems.
   std::optional<std::string> Poll(Time now, int64_t unix_seconds = 0);
 
+  // Call it before NextToFence, which skips the hosts of replicas that the quorum needs.
+  void SetReplicas(lifecycle::Replicas replicas);
+
   // Returns a node on which to run the fence command: one that has been silent for two leases, and
   // in that time was not empty in maintenance, without a pause or a mass failure. The same node is
   // returned again after another lease.
@@ -71,12 +75,14 @@ class LifecycleDriver {
 
   struct FenceTimes {
     Time next_fence{};
-    Time exempt_at{};  // when it was last seen paused, or empty in maintenance
+    Time exempt_at{};           // when it was last seen paused, or empty in maintenance
+    std::string quorum_wait{};  // as in NodeRecord
   };
 
   bool IsFencingPaused(const ClusterState& state) const;
   bool MayFence(const ClusterState& state, Time now) const;
   bool IsFenceDue(const ClusterState& state, NodeId node, Time now);
+  void UpdateQuorumWait(const stored::Record& node, Reconcile& reconcile) const;
   void ScanLeases(const ClusterState& state, Time now, Reconcile& reconcile);
   void UpdateReplicaNotes(const ClusterState& state, Time now, Reconcile& reconcile) const;
   stored::Doubt ToStored(const FailureDetector::Doubt& doubt, const stored::Doubt& previous) const;
@@ -93,6 +99,7 @@ class LifecycleDriver {
   int64_t unix_seconds_ = 0;                             // as of the last poll
   absl::flat_hash_map<NodeId, FenceTimes> fence_times_;  // of silent nodes
   std::optional<Certificates> expiring_;
+  lifecycle::Replicas replicas_;
 };
 
 }  // namespace blixard::scheduler

@@ -5,6 +5,7 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LEADER_MAINTENANCE_DRIVER_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LEADER_MAINTENANCE_DRIVER_H_
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -16,6 +17,7 @@
 #include "scheduler/replicated/leader/dry_run.h"
 #include "scheduler/replicated/leader/lifecycle_driver.h"
 #include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/lifecycle/planning/spare_quorum.h"
 
 namespace blixard::scheduler {
 
@@ -36,13 +38,14 @@ class MaintenanceDriver {
     // ID. Report its end with another event before the next Poll that does not find it running.
     bool starts_command = false;
     uint64_t incarnation = 0;
+    bool is_passing = false;        // of HOLD
+    std::vector<uint64_t> stops{};  // of CHECKED
   };
   struct Owner {
     bool has_command = false;
     absl::FunctionRef<bool(absl::string_view node)> is_running_command;
-    // Says why the host of this replica may not go down now; empty if it may. It gets the value of
-    // lifecycle::kReplicaLabel.
-    absl::FunctionRef<std::string(absl::string_view replica)> find_obstacle;
+    absl::FunctionRef<lifecycle::Replicas()> list_replicas;
+    absl::FunctionRef<void()> transfer_leadership;  // once no command of this leader is running
     absl::FunctionRef<bool()> is_cancelled;
   };
 
@@ -50,7 +53,7 @@ class MaintenanceDriver {
   MaintenanceDriver(const PlacementPlanner& planner, LifecycleDriver& leases)
       : planner_(planner), leases_(leases) {}
 
-  // The first call for an operation drains each of its nodes in a dry run, which can take seconds.
+  // The first call for an operation previews all of it, which can take seconds.
   std::vector<Event> Poll(Time now, const Owner& owner);
 
  private:
@@ -58,15 +61,23 @@ class MaintenanceDriver {
     stored::Maintenance::Node progress{};
     stored::NodeRecord record{};
     std::optional<std::string> replica{};
+    std::string obstacle{};  // of an empty node, from the state
   };
 
-  std::optional<Event> Check(uint64_t id, const Owner& owner) const;
+  std::optional<Event> Check(const Owner& owner) const;
   std::optional<Event> FindEvent(const stored::Operation& operation, const NodeView& node, Time now,
                                  const Owner& owner);
+  // Each returns nullopt once there is nothing left to wait for.
+  std::optional<lifecycle::HostWait> AwaitReturn(const stored::Operation& operation,
+                                                 const NodeView& node, Time now,
+                                                 const Owner& owner);
+  static std::optional<lifecycle::HostWait> AwaitHandOver(const stored::Operation& operation,
+                                                          const NodeView& node, const Owner& owner);
 
   const PlacementPlanner& planner_;
   LifecycleDriver& leases_;
   uint64_t operation_ = 0;
+  std::chrono::seconds settle_time_{0};
   std::map<std::string, Time> returning_since_;  // by node
 };
 

@@ -112,6 +112,7 @@ const ClientView::Problems& ClientView::problems() const {
   const auto listed = finder_->Find(problems_time_);
   std::string text;
   for (const Problem& problem : listed->problems()) {
+    problems_.has_quorum_wait |= problem.kind() == Problem::FENCE_AWAITS_QUORUM;
     problems_.has_mass_failure |= problem.kind() == Problem::MASS_FAILURE;
     problems_.has_fencing_pause |= problem.kind() == Problem::FENCING_PAUSED;
     problems_.has_unreported_node |= problem.kind() == Problem::UNREPORTED_NODE;

@@ -36,6 +36,7 @@ class ClientView {
   // `operation get` and `operation list`. Queued requests and reservations are not work in
   // progress.
   const stored::Operation& Operation(uint64_t id) const { return cluster_.table().operation(id); }
+  const std::set<uint64_t>& ActiveOperations() const { return cluster_.table().index().active; }
   bool HasWorkInProgress() const;
   uint64_t FindBalancerOperation() const;  // 0: none is active
 
@@ -52,6 +53,7 @@ class ClientView {
     std::set<std::string> words{};
     std::set<std::string> down_vms{};
     std::set<std::string> failed_fences{};  // hosts
+    bool has_quorum_wait = false;
     bool has_mass_failure = false;
     bool has_fencing_pause = false;
     bool has_unreported_node = false;

@@ -28,14 +28,11 @@ class FenceCheck final : public Check {
     const auto drain = truth_.intent.drains.find(name);
     if (drain != truth_.intent.drains.end() && drain->second.has_succeeded &&
         view_.IsCordoned(name)) {
-      absl::string_view cause = kUnknownCause;
-      if (drain->second.has_later_request) cause = "request-for-stopped-vm-fences-drained-host";
-      if (view_.HasReservation(name)) cause = "drain-leaves-reservation";
-      Report(4, cause, name, " is fenced, although its drain has succeeded");
+      Report(4, kUnknownCause, name, " is fenced, although its drain has succeeded");
     }
     // A leader needs an election timeout to miss a follower.
     if (truth_.RunsReplica(name) && truth_.CountLostReplicas() > 0 && degraded_seconds_ > 2)
-      Report(5, "fence-ignores-quorum", name, " is fenced, and has one of the last two replicas");
+      Report(5, kUnknownCause, name, " is fenced, and has one of the last two replicas");
   }
 
   void OnMaintenanceCommand(const std::string& host) override {

@@ -70,8 +70,7 @@ struct Intent {
   struct Drain {
     uint64_t operation = 0;
     bool has_fallback = false;
-    bool has_succeeded = false;      // the operator was told that the host is safe to power off
-    bool has_later_request = false;  // since then, for a VM that it stopped there
+    bool has_succeeded = false;  // the operator was told that the host is safe to power off
   };
 
   std::map<std::string, bool> should_run{};  // by VM; deleted ones are absent

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -15,8 +14,6 @@
 namespace blixard::scheduler::lifecycle::guarantees {
 namespace {
 
-constexpr char kEarlyReturn[] = "rollout-returns-host-before-reboot";
-
 class MaintenanceCheck final : public Check {
  public:
   using Check::Check;
@@ -24,11 +21,8 @@ class MaintenanceCheck final : public Check {
   void OnArrival(const GuestOnHost& guest, bool succeeds) override {
     const auto drain = truth_.intent.drains.find(guest.host);
     if (succeeds && drain != truth_.intent.drains.end() && drain->second.has_succeeded) {
-      Report(5,
-             drains_in_rollouts_.contains(drain->second.operation) && !view_.IsCordoned(guest.host)
-                 ? "rollout-uncordons-drained-host"
-                 : kUnknownCause,
-             guest.vm, " arrived on ", guest.host, ", which the operator has drained");
+      Report(5, kUnknownCause, guest.vm, " arrived on ", guest.host,
+             ", which the operator has drained");
     }
     if (!succeeds && patched_.contains(guest.host) &&
         truth_.HasDamage(guest.host, Damage::kHypervisor))
@@ -40,9 +34,10 @@ class MaintenanceCheck final : public Check {
     ++history_.coverage["maintenance commands"];
     if (truth_.RunsReplica(host)) CheckQuorum(host);
     for (const auto& [earlier, step] : patched_) {
-      const absl::string_view cause = FindVisibleHarm(earlier);
-      if (!cause.empty() && harmed_.Get(earlier) > kReactionSeconds)
-        Report(5, cause, host, " is patched, although the patch has broken ", earlier);
+      const absl::string_view harm = FindVisibleHarm(earlier);
+      if (!harm.empty() && harmed_.Get(earlier) > kReactionSeconds)
+        Report(5, kUnknownCause, host, " is patched, although the patch has broken the ", harm,
+               " of ", earlier);
     }
     patched_[host] = {};
   }
@@ -51,21 +46,13 @@ class MaintenanceCheck final : public Check {
     const std::vector<std::string> guests = truth_.GuestsOn(host);
     // A restored cluster cannot know of a command that is still running.
     if (guests.empty() || truth_.now - restored_at_ < kReactionSeconds) return;
-    Report(5, truth_.hosts.at(host).command_ends_at < truth_.now ? kEarlyReturn : kUnknownCause,
-           "the reboot of ", host, " killed ", absl::StrJoin(guests, ", "));
+    Report(5, kUnknownCause, "the reboot of ", host, " killed ", absl::StrJoin(guests, ", "));
   }
 
   void OnRestore() override { restored_at_ = truth_.now; }
 
-  void OnEntry() override {
-    for (const auto& [host, drain] : truth_.intent.drains) {
-      if (truth_.IsInRollout(host)) drains_in_rollouts_.insert(drain.operation);
-    }
-  }
-
   void OnSecond() override {
     FollowRollout();
-    OnEntry();
     for (const auto& [host, step] : patched_) harmed_.Update(host, !FindVisibleHarm(host).empty());
     if (!truth_.rollout) return former_guests_.clear();
     for (const std::string& host : truth_.rollout->hosts) {
@@ -93,24 +80,22 @@ class MaintenanceCheck final : public Check {
     for (const auto& [name, other] : truth_.hosts) {
       if (name == host || other.replica.empty()) continue;
       if (truth_.RunsReplica(name) && other.reboot_at <= truth_.now) continue;
-      Report(5,
-             truth_.RunsReplica(name) && other.command_ends_at <= truth_.now ? kEarlyReturn
-                                                                             : kUnknownCause,
-             host, " is handed over while the replica on ", name, " is down or about to reboot");
+      Report(5, kUnknownCause, host, " is handed over while the replica on ", name,
+             " is down or about to reboot");
     }
   }
 
-  // Returns the cause to report if the rollout goes on. Empty if the cluster has no evidence that
+  // Returns what is broken. Empty if the cluster has no evidence that
   // the host cannot take VMs like those that it had.
   absl::string_view FindVisibleHarm(const std::string& host) {
     const std::vector<std::string>& guests = former_guests_[host];
     if (truth_.hosts.at(host).heard_seconds == 0 || guests.empty()) return "";
     if (truth_.HasDamage(host, Damage::kHypervisor) && patched_.at(host).refusals > 1)
-      return "rollout-ignores-failing-host";
-    if (truth_.HasDamage(host, Damage::kTemplates)) return "rollout-ignores-lost-templates";
+      return "hypervisor";
+    if (truth_.HasDamage(host, Damage::kTemplates)) return "templates";
     if (truth_.HasDamage(host, Damage::kCpuFeature) &&
         !std::ranges::all_of(guests, SimulatedHosts::UsesBaselineCpu))
-      return "rollout-ignores-lost-cpu-feature";
+      return "CPU features";
     return "";
   }
 
@@ -119,7 +104,6 @@ class MaintenanceCheck final : public Check {
   std::map<std::string, std::vector<std::string>> former_guests_;  // by host, before its turn
   std::map<std::string, Step> patched_;
   Durations harmed_;
-  std::set<uint64_t> drains_in_rollouts_;
 };
 
 }  // namespace

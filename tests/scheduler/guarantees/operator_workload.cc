@@ -138,6 +138,7 @@ void OperatorWorkload::StartRollout() {
                                       .domain = random_.OneIn(3) ? "rack" : "",
                                       .fallback = AnyFallback()},
                           .confirmed_at = truth_.now};
+  rollout.request.skips_finished = may_continue_ && !random_.OneIn(3);
   for (const auto& [name, host] : truth_.hosts) {
     if (host.rack == skipped_rack) continue;
     if (!truth_.IsOn(name) || truth_.now <= std::max(host.reboot_at, host.command_ends_at)) return;
@@ -147,6 +148,11 @@ void OperatorWorkload::StartRollout() {
   const Prediction prediction = view_.DryRunRollout(call);
   if (!PredictsSuccess(prediction)) return;
   rollout.agreed_stops = ListStops(prediction);
+  if (rollout.request.skips_finished) {
+    SkipFinishedHosts(prediction, rollout);
+  } else {
+    series_began_at_ = truth_.now;
+  }
   std::string flaw;
   if (random_.OneIn(5)) {
     rollout.patch =
@@ -169,6 +175,20 @@ void OperatorWorkload::StartRollout() {
   if (is_promised) site_.Rely({Promise::Kind::kRollout, rollout.operation, rollout.hosts});
   truth_.rollout = std::move(rollout);
   rollout_blocked_seconds_ = 0;
+  site_.cluster()
+      .RunAutomation();  // the first check follows at once, and sees what the dry run saw
+}
+
+// The site CHECKs that the command does not run for them.
+void OperatorWorkload::SkipFinishedHosts(const Prediction& prediction, RolloutTruth& rollout) {
+  site_.history().coverage["finished hosts skipped"] +=
+      std::erase_if(rollout.hosts, [&](const std::string& name) {
+        if (std::ranges::count(prediction.effects, name, &Prediction::Effect::source) > 0)
+          return false;
+        CHECK_GT(truth_.hosts.at(name).command_ends_at, series_began_at_)
+            << name << " is skipped, but was not maintained";
+        return true;
+      });
 }
 
 void OperatorWorkload::FollowRollout() {
@@ -180,6 +200,7 @@ void OperatorWorkload::FollowRollout() {
                     " ", operation.reason());
     site_.history().coverage["rollouts succeeded"] +=
         operation.state() == stored::Operation::SUCCEEDED;
+    may_continue_ = operation.state() != stored::Operation::SUCCEEDED;
     return truth_.rollout.reset();
   }
   rollout_blocked_seconds_ = operation.blocked() ? rollout_blocked_seconds_ + 1 : 0;
@@ -224,6 +245,7 @@ void OperatorWorkload::Restore() {
   ++site_.history().coverage["restores"];
   site_.Restore(backup_->snapshot, backup_->intent);
   backup_.reset();
+  may_continue_ = false;
 }
 
 // Those that the restored state has not placed anywhere.

@@ -40,6 +40,7 @@ class OperatorWorkload {
   void SetFencingPaused(bool is_paused);
   void FollowDrain(const std::string& host);
   void FollowRollout();
+  void SkipFinishedHosts(const Prediction& prediction, RolloutTruth& rollout);
   void RemoveUnknownGuests();
 
   Site& site_;
@@ -48,6 +49,8 @@ class OperatorWorkload {
   const ClientView& view_ = site_.view();
   std::map<std::string, int> uncordon_at_;  // by drained host
   int rollout_blocked_seconds_ = 0;
+  bool may_continue_ = false;  // the latest rollout has not succeeded
+  int series_began_at_ = 0;
   std::optional<Backup> backup_;
 };
 

@@ -30,7 +30,7 @@ Site::Site(std::map<std::string, HostTruth> hosts, Random& random, History& hist
         host.replica.empty() ? "" : ", replica ", host.replica);
   }
   for (const auto make : {MakeDiskCheck, MakeFenceCheck, MakeStopCheck, MakeMaintenanceCheck,
-                          MakeRecoveryCheck, MakePredictionCheck, MakeProblemsCheck})
+                          MakeRecoveryCheck, MakePredictionCheck, MakeProblemsCheck, MakeWaitCheck})
     checks_.push_back(make({truth_, view_, history_}));
   cluster_.Observe([this] { Notify(&Check::OnEntry); });
 }
@@ -156,6 +156,9 @@ void Site::PowerOff(const std::string& host, int seconds) {
   for (const std::string& vm : truth_.GuestsOn(host))
     truth_.guests.at(vm).state = GuestTruth::State::kLostWithHost;
   hosts_[host].PowerOff();
+  // A reboot that was scheduled does not survive this.
+  if (HostTruth& each = truth_.hosts.at(host); !each.command_fails)
+    each.reboot_at = std::min(each.reboot_at, truth_.now);
   int& off_until = truth_.hosts.at(host).off_until;
   off_until = std::max(off_until, truth_.now + seconds);
 }
@@ -238,6 +241,7 @@ void Site::StartCommand(const std::string& name) {
   host.command_ends_at = truth_.now + (returns_early ? 1 : random_.Between(8, 35));
   if (!is_reachable) return;
   host.reboot_at = truth_.now + (returns_early ? random_.Between(2, 15) : 1);
+  if (returns_early && random_.OneIn(2)) hosts_[name].agent = {};  // the patch restarts it
   host.damage = rollout.patch;
   if (rollout.patch != Damage::kNone) host.damaged_until = truth_.now + random_.Between(100, 300);
 }
@@ -248,13 +252,19 @@ CommandState Site::PollCommand(const std::string& name) const {
   return host.command_fails ? CommandState::kFailed : CommandState::kSucceeded;
 }
 
-// As Maintainer::FindObstacle, which needs a real replica.
-std::string Site::FindReplicaObstacle(absl::string_view replica) {
-  if (truth_.CountLostReplicas() > 0) return "a replica is unreachable";
-  if (truth_.hosts.at(leader_host_).replica != replica) return "";
+Replicas Site::ListReplicas() const {
+  Replicas replicas;
+  for (const auto& [name, host] : truth_.hosts) {
+    if (host.replica.empty()) continue;
+    replicas.insert(name == leader_host_ ? replicas.begin() : replicas.end(),
+                    {.id = host.replica, .is_reachable = truth_.RunsReplica(name)});
+  }
+  return replicas;
+}
+
+void Site::TransferLeadership() {
   transfers_leadership_ = std::ranges::all_of(
       truth_.hosts, [&](const auto& host) { return truth_.now > host.second.command_ends_at; });
-  return "it hosts the leader";
 }
 
 }  // namespace blixard::scheduler::lifecycle::guarantees

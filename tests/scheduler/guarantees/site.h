@@ -67,7 +67,8 @@ class Site final : private HostEnvironment {
   void Stop(const GuestOnHost& guest) override;
   void StartCommand(const std::string& host) override;
   CommandState PollCommand(const std::string& host) const override;
-  std::string FindReplicaObstacle(absl::string_view replica) override;
+  Replicas ListReplicas() const override;
+  void TransferLeadership() override;
 
   template <class... Parts>
   void Log(const Parts&... event) {

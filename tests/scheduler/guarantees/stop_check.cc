@@ -21,8 +21,7 @@ class StopCheck final : public Check {
     if (permits.by_owner > 0) return;
     ++history_.coverage["guests stopped by automation"];
     if (permits.by_policy == 0) {
-      Report(5, permits.by_unlisted_fallback > 0 ? "rollout-stops-unlisted-vm" : kUnknownCause, vm,
-             " was stopped on ", guest.host, " without permission");
+      Report(5, kUnknownCause, vm, " was stopped on ", guest.host, " without permission");
     }
     // A guest that was paused when the stop was ordered did not count as available.
     const bool was_paused =
@@ -51,10 +50,8 @@ class StopCheck final : public Check {
                             [](const auto& host) { return host.second.heard_seconds == 0; }))
       return;
     for (auto& [vm, permits] : permits_) {
-      if (permits.by_owner == 1 || permits.by_policy == 1 || permits.by_unlisted_fallback == 1)
-        Renew(vm);
-      for (int* left : {&permits.by_owner, &permits.by_policy, &permits.by_unlisted_fallback})
-        *left = std::max(*left - 1, 0);
+      if (permits.by_owner == 1 || permits.by_policy == 1) Renew(vm);
+      for (int* left : {&permits.by_owner, &permits.by_policy}) *left = std::max(*left - 1, 0);
     }
   }
 
@@ -63,7 +60,6 @@ class StopCheck final : public Check {
   struct Permits {
     int by_owner = 0;
     int by_policy = 0;
-    int by_unlisted_fallback = 0;  // only a diagnosis
   };
 
   void Renew(const std::string& vm) {
@@ -78,8 +74,6 @@ class StopCheck final : public Check {
     if (!truth_.IsInRollout(host)) return;
     if (accepts_stops || truth_.rollout->agreed_stops.contains(vm))
       permits.by_policy = kReactionSeconds;
-    if (truth_.rollout->request.fallback != stored::EVICTION_MIGRATE)
-      permits.by_unlisted_fallback = kReactionSeconds;
   }
 
   bool MayBePreempted(const std::string& vm) const {
@@ -104,8 +98,8 @@ class StopCheck final : public Check {
       if (other == vm || !truth_.ShouldRun(other) ||
           !(is_booting || state == GuestTruth::State::kStopped))
         continue;
-      Report(5, is_booting ? "budget-ignores-boot-time" : kUnknownCause, vm, " was stopped while ",
-             other, " of its group was still unavailable");
+      Report(5, kUnknownCause, vm, " was stopped while ", other,
+             " of its group was still unavailable");
     }
     disrupted_.insert(vm);
   }

@@ -86,19 +86,11 @@ std::string VmWorkload::Submit(const Wish& spec) {
   return vm;
 }
 
-bool VmWorkload::Update(const Call& call) {
-  const auto drain = truth_.intent.drains.find(site_.view().NodeOf(call.name));
-  if (!site_.Request(call)) return false;
-  if (drain != truth_.intent.drains.end())
-    drain->second.has_later_request = drain->second.has_succeeded;
-  return true;
-}
-
 void VmWorkload::Delete() {
   if (truth_.intent.should_run.empty()) return;
   const std::string vm = random_.Pick(truth_.intent.should_run).first;
   site_.LogChange("vm delete ", vm);
-  if (!Update(calls::Delete(vm))) return;
+  if (!site_.Request(calls::Delete(vm))) return;
   truth_.intent.should_run.erase(vm);
   truth_.deleted_vms.insert(vm);
 }
@@ -107,7 +99,8 @@ void VmWorkload::StopOrStart() {
   if (truth_.intent.should_run.empty()) return;
   const auto [vm, stops] = random_.Pick(truth_.intent.should_run);
   site_.LogChange(stops ? "vm stop " : "vm start ", vm);
-  if (Update(stops ? calls::Stop(vm) : calls::Start(vm))) truth_.intent.should_run[vm] = !stops;
+  if (site_.Request(stops ? calls::Stop(vm) : calls::Start(vm)))
+    truth_.intent.should_run[vm] = !stops;
 }
 
 void VmWorkload::Migrate() {

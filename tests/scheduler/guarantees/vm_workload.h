@@ -28,7 +28,6 @@ class VmWorkload {
   Wish AnySpec();
   std::string Submit(const Wish& spec);  // returns the name
   // Returns whether the request for an existing VM was acknowledged.
-  bool Update(const Call& call);
 
   Site& site_;
   Random& random_;

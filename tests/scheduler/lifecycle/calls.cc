@@ -270,6 +270,7 @@ Call Maintain(const Rollout& rollout) {
   return Lifecycle("cluster", [&](Body& body) {
     Body::StartMaintenance& start = *body.mutable_start_maintenance();
     EncodePool({.name = "nodes", .selector = rollout.selector}, *start.mutable_selector());
+    start.set_skips_finished(rollout.skips_finished);
     start.set_parallel(rollout.parallel);
     start.set_domain_label(rollout.domain);
     start.set_runs_command(rollout.runs_command);

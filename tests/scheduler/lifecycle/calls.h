@@ -101,6 +101,7 @@ struct Rollout {
   std::string domain{};
   bool runs_command = true;
   stored::Eviction fallback = stored::EVICTION_MIGRATE;
+  bool skips_finished = false;
 };
 Call Maintain(const Rollout& rollout = {});
 Call Steer(Body::MaintenanceEvent::Kind kind, const std::string& node = "cluster");

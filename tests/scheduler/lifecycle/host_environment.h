@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "absl/strings/string_view.h"
+#include "scheduler/replicated/lifecycle/planning/spare_quorum.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -30,8 +30,9 @@ class HostEnvironment {
   // The maintenance command.
   virtual void StartCommand(const std::string& host) = 0;
   virtual CommandState PollCommand(const std::string& host) const = 0;
-  // As MaintenanceDriver::Owner::find_obstacle.
-  virtual std::string FindReplicaObstacle(absl::string_view replica) = 0;
+  // As in MaintenanceDriver::Owner.
+  virtual Replicas ListReplicas() const = 0;
+  virtual void TransferLeadership() = 0;
 };
 
 }  // namespace blixard::scheduler::lifecycle

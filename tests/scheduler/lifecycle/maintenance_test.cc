@@ -83,6 +83,7 @@ TEST_F(MaintenanceTest, ChangesNothingUnlessEveryNodeCanBeEmptied) {
 }
 
 TEST_F(MaintenanceTest, FinishesOneDomainBeforeTheNext) {
+  Do(calls::Configure([](stored::Settings& settings) { settings.set_host_settle_seconds(0); }));
   const uint64_t id = Do(calls::Maintain({.parallel = 2, .domain = "rack", .runs_command = false}));
   for (const std::vector<std::string>& nodes : {std::vector<std::string>{"b"}, {"a", "c"}, {"d"}}) {
     Wait(30);
@@ -96,13 +97,15 @@ TEST_F(MaintenanceTest, FinishesOneDomainBeforeTheNext) {
 TEST_F(MaintenanceTest, HostsOfReplicasGoSinglyAndOnlyWhileTheClusterIsHealthy) {
   const std::string label(kReplicaLabel);
   for (const char* node : {"1", "2", "3"}) AddHost(node, {label, node});
-  automation().replica_obstacle = "replica 2 is behind";
+  automation().replicas[1].is_up_to_date = false;
   const uint64_t id = Do(
       calls::Maintain({.selector = {{.key = label, .op = LabelOperator::kExists}}, .parallel = 4}));
+  Wait(10);
+  EXPECT_FALSE(Op(id).blocked()) << "it may catch up";
   Wait(60);
   ExpectBlocked(id, "", "replica 2 is behind");
   EXPECT_THAT(hosts.maintained(), IsEmpty());
-  automation().replica_obstacle.clear();
+  automation().replicas[1].is_up_to_date = true;
   for (int i = 0; i < 1000 && Op(id).state() == Operation::RUNNING; ++i) {
     Wait(1);
     ASSERT_LE(Op(id).maintenance().nodes_size(), 1);

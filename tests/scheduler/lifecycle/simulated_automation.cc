@@ -24,11 +24,12 @@ std::vector<std::string> SimulatedAutomation::Step(LifecycleDriver::Time now) {
     send({.name = "balancer", .body = *body});
 
   const auto is_running = [&](absl::string_view node) { return commands_.contains(node); };
-  const auto find_obstacle = [&](absl::string_view replica) {
-    return hosts_.environment() == nullptr ? replica_obstacle
-                                           : hosts_.environment()->FindReplicaObstacle(replica);
+  const auto list_replicas = [&] { return ListReplicas(); };
+  const auto transfer = [&] {
+    if (hosts_.environment() != nullptr) return hosts_.environment()->TransferLeadership();
+    std::swap(replicas[0], replicas[1]);
   };
-  std::vector<Event> events = driver_.Poll(now, {true, is_running, find_obstacle, never});
+  std::vector<Event> events = driver_.Poll(now, {true, is_running, list_replicas, transfer, never});
   for (const auto& [node, operation] : commands_) {
     const CommandState state = hosts_.PollCommand(node);
     if (state == CommandState::kRunning) continue;

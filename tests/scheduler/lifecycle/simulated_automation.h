@@ -31,8 +31,12 @@ class SimulatedAutomation {
 
   Balancer& balancer() { return balancer_; }
 
-  std::string replica_obstacle;  // why no host of a replica may go down
-  std::string failing_host;      // whose command fails
+  Replicas ListReplicas() const {
+    return hosts_.environment() == nullptr ? replicas : hosts_.environment()->ListReplicas();
+  }
+
+  Replicas replicas = {{"1"}, {"2"}, {"3"}};  // without an environment
+  std::string failing_host;                   // whose command fails
 
  private:
   using Event = MaintenanceDriver::Event;

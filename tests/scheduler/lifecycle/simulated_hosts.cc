@@ -76,6 +76,8 @@ void SimulatedHosts::List(const std::string& name, Host::Agent& agent,
     for (const Assignment& each : *agent.assignments) {
       const auto vm = static_cast<uint64_t>(each.vm.id);
       if (state.lifecycle().vm(vm).observed() == stored::VM_RUNNING) agent.expected.insert(vm);
+      for (const uint64_t hold : IdsOf(state.lifecycle().index().shrinks_by_vm, vm))
+        agent.shrinks[vm] = hold;
     }
   });
 }
@@ -144,7 +146,8 @@ stored::VmState SimulatedHosts::Execute(const std::string& name, Host& host,
     case Action::kStop:
     case Action::kDelete:
       if (host.stalls_stops && host.running.contains(vm)) return stored::VM_STOPPING;
-      Stop({name, vm, vm_name});
+      if (Stop({name, vm, vm_name}) && installed_.contains(name))
+        host.ended_shrinks[vm] = host.agent.shrinks[vm];
       break;
     case Action::kObserve:
       break;
@@ -158,6 +161,7 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
   if (agent.incarnation == 0 && may_send)
     return calls::Lifecycle(name, [&](calls::Body& body) {
       body.set_join("");
+      if (installed_.contains(name)) body.set_boot_id(host.boot_id);
       AddStatus(name, body);
     });
   if (!agent.assignments) return std::nullopt;
@@ -249,6 +253,11 @@ void SimulatedHosts::OnCommitted(raft::LogIndex index, absl::string_view entry) 
 void SimulatedHosts::CheckBookings(const ClusterState& state) const {
   const Fleet& fleet = state.ledger().fleet();
   for (const auto& [name, host] : hosts_) {
+    for (const auto& [vm, hold] : host.ended_shrinks) {
+      CHECK(!host.running.contains(vm) || !state.lifecycle().Has(RecordKind::kHold, hold) ||
+            state.lifecycle().cluster().generation_base() > hold)
+          << host.running.at(vm) << " has restarted, but its former size is still booked";
+    }
     Resources running;
     for (const auto& [vm, vm_name] : host.running) running = running + host.sizes.at(vm);
     if (running == Resources{}) continue;

@@ -27,7 +27,8 @@ struct Host {
     uint64_t incarnation = 0;
     raft::LogIndex listed_at{};
     std::optional<std::vector<Assignment>> assignments{};
-    std::set<uint64_t> expected{};  // the assigned VMs that count as running
+    std::set<uint64_t> expected{};           // the assigned VMs that count as running
+    std::map<uint64_t, uint64_t> shrinks{};  // their holds, by VM ID
     // The generation and state by VM. The entry for 0 stands for the unknown guests.
     using Reports = std::map<uint64_t, std::pair<uint64_t, stored::VmState>>;
     Reports acknowledged{};
@@ -57,8 +58,11 @@ struct Host {
   std::string problem{};           // its agent then neither acts nor reports on guests
   std::map<uint64_t, calls::Body::Report::Guest> details{};  // by VM ID; added to each report
   Agent agent{};
+  uint64_t boot_id = 1;
+  // By VM ID: the holds of shrinks whose guests the agent has stopped.
+  std::map<uint64_t, uint64_t> ended_shrinks{};
 
-  void PowerOff() { *this = {.is_on = false}; }
+  void PowerOff() { *this = {.is_on = false, .boot_id = boot_id + 1}; }
   void Repair() {
     is_on = is_connected = true;
     reboot_seconds = 0;
@@ -122,7 +126,8 @@ class SimulatedHosts {
   // Delivers the responses in a committed entry.
   void OnCommitted(raft::LogIndex index, absl::string_view entry);
 
-  // CHECKs that each node has booked at least what its host runs.
+  // CHECKs that each node has booked at least what its host runs, and that the hold of a shrink
+  // does not outlive its guest.
   void CheckBookings(const ClusterState& state) const;
 
   std::vector<std::string> HostsOf(const std::string& vm) const;

@@ -68,13 +68,17 @@ void TestCluster::Wait(int seconds) {
   for (; seconds > 0; --seconds) {
     Sleep(1);
     for (const std::string& request : hosts_.Step(machine_, *driver_, now_)) Commit(request);
-    for (const std::string& request : automation_->Step(now_)) Commit(request);
+    RunAutomation();
     for (int i = 0; i < kPollsPerSecond; ++i) {
       const std::optional<std::string> body = driver_->Poll(now_);
       if (!body) break;
       Do({.body = *body});
     }
   }
+}
+
+void TestCluster::RunAutomation() {
+  for (const std::string& request : automation_->Step(now_)) Commit(request);
 }
 
 void TestCluster::Settle() {

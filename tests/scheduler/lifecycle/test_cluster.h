@@ -44,6 +44,7 @@ class TestCluster : private raft::OutcomeSink {
 
   // Lets the hosts and the controllers work.
   void Wait(int seconds);
+  void RunAutomation();  // only the balancer and the maintenance driver, and at once
   // Waits until nothing changes for longer than any backoff. CHECKs that this happens.
   void Settle();
   void Sleep(int seconds) { now_ += std::chrono::seconds(seconds); }  // nothing runs meanwhile
@@ -64,7 +65,10 @@ class TestCluster : private raft::OutcomeSink {
   const PlacementPlanner& planner() const { return planner_; }
   LifecycleDriver::Time now() const { return now_; }  // also its wall clock
   SimulatedAutomation& automation() { return *automation_; }
-  std::optional<LifecycleDriver::FenceTarget> NextToFence() { return driver_->NextToFence(now_); }
+  std::optional<LifecycleDriver::FenceTarget> NextToFence() {
+    driver_->SetReplicas(automation_->ListReplicas());
+    return driver_->NextToFence(now_);
+  }
 
  private:
   void Set(size_t position, absl::string_view outcome) override;

@@ -32,6 +32,8 @@ void WakeEverything(const LifecycleTable& table, ControllerState& controller_sta
     controller_state.agenda.Wake({.tier = Tier::kFence, .id = id});
   for (const uint64_t id : index.failed_vms)
     controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
+  for (const uint64_t id : index.booting_vms)
+    controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
   for (const auto& [node, id] : index.parked_by_node)
     controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
   controller_state.queue.OnConfigurationChange();
@@ -70,6 +72,7 @@ void Advance(Editor& editor, const Task& task) {
     return AdvanceFence(editor, NodeId{static_cast<uint32_t>(task.id)});
   if (!editor.controller_state().Advances(task.operation)) return;
   if (task.tier == Tier::kRestart) {
+    AwaitBoot(editor, task.id);
     return editor.table().vm(task.id).parked() ? ResumeParkedVm(editor, task.id)
                                                : RestartFailedVm(editor, task.id);
   }
@@ -136,7 +139,7 @@ void Controllers::RefreshPlugins() {
 bool Controllers::IsIdle() const {
   const LifecycleIndexes& index = state_.lifecycle().index();
   return index.active.empty() && index.pending_names.empty() && index.fenced.empty() &&
-         index.failed_vms.empty() && index.parked_by_node.empty();
+         index.failed_vms.empty() && index.booting_vms.empty() && index.parked_by_node.empty();
 }
 
 bool Controllers::HasWork(raft::LogTime now) const {

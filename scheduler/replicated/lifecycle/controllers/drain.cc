@@ -8,12 +8,15 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/replicated/lifecycle/controllers/agreed_stops.h"
 #include "scheduler/replicated/lifecycle/controllers/evacuation.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/controllers/parking.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
+#include "scheduler/replicated/store/node_failures.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -25,7 +28,7 @@ std::optional<Blocker> FindOtherGuest(const Editor& editor, NodeId node) {
   const stored::NodeRecord& record = editor.table().node(node);
   for (const uint64_t id : IdsOf(editor.index().holds_by_node, node)) {
     const stored::Hold& hold = editor.table().hold(id);
-    if (hold.vm() == 0 || !IsBooked(hold) || hold.kind() == stored::Hold::SHRINK) continue;
+    if (!IsForGuest(hold)) continue;
     return Blocker{.tenant = hold.tenant(),
                    .vm = hold.name(),
                    .reason = hold.kind() == stored::Hold::MIGRATION
@@ -44,6 +47,7 @@ std::optional<Blocker> FindOtherGuest(const Editor& editor, NodeId node) {
 struct Obstacle {
   std::optional<Blocker> blocker{};
   bool is_immovable = false;
+  bool lacks_room = false;
 };
 
 Obstacle Immovable(std::optional<Blocker> blocker) {
@@ -51,8 +55,9 @@ Obstacle Immovable(std::optional<Blocker> blocker) {
   return {.blocker = std::move(blocker), .is_immovable = lasts};
 }
 
-Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest,
-                  const MoveRules& rules) {
+// `cause` is set for a fallback, and says why the VM cannot leave by its own strategy.
+Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest, const MoveRules& rules,
+                  const std::optional<Blocker>& cause = std::nullopt) {
   const stored::VmRecord& record = guest.record;
   if (std::optional<Blocker> blocker = FindMoveBlocker(editor.state(), guest.ref(), rules))
     return Immovable(std::move(blocker));
@@ -73,7 +78,11 @@ Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest,
   MoveGroup move_group = has_failed ? PlanAvoidingFailures(editor, rules, guest)
                                     : PlanMove(editor, rules, guest, kNoNode);
   WaitForNode(editor, guest, move_group, Preempts::kNo);
-  if (move_group.blocker) return Immovable(move_group.blocker);
+  if (move_group.blocker) {
+    Obstacle obstacle = Immovable(move_group.blocker);
+    obstacle.lacks_room = move_group.misfit.has_value();
+    return obstacle;
+  }
   // One member that cannot follow would leave the group split.
   for (const Member& member : move_group.members) {
     std::optional<Blocker> blocker = CheckStart(editor, member.guest, kNoNode);
@@ -83,17 +92,41 @@ Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest,
     WaitForNode(editor, guest, {.misfit = Misfit::kGroup, .rules = rules}, Preempts::kNo);
     return {blocker};
   }
+  for (const auto& [member, target] : move_group.members) {
+    if (!cause || !rules.Restarts(member.record) ||
+        member.record.options().eviction() == stored::EVICTION_RESTART)
+      continue;
+    std::optional<Blocker> blocker = RequireAgreement(editor, id, member, *cause);
+    if (!blocker) continue;
+    editor.agenda().WaitFor(GuestsTopic(target.node));
+    return {blocker};
+  }
   QueueMigrations(editor, id, std::move(move_group));
   return {};
 }
 
-std::optional<Blocker> StopInPlace(Editor& editor, uint64_t id, PlacedVmRecord guest) {
+// Parking such a VM would rank it among the stopped ones, and hide that it is down.
+bool AwaitsRecovery(const Editor& editor, const PlacedVmRecord& guest) {
+  const uint64_t recovery = FindOperation(editor, stored::Operation::RECOVER, guest.vm.node);
+  if (recovery == 0 || !ShouldRun(guest.record)) return false;
+  editor.agenda().WaitFor(OperationTopic(recovery));
+  return !FindMoveBlocker(editor.state(), guest.ref(), {PlacementReason::kRecovery});
+}
+
+// `cause` is as in MoveAway.
+std::optional<Blocker> StopInPlace(Editor& editor, uint64_t id, PlacedVmRecord guest,
+                                   const std::optional<Blocker>& cause = std::nullopt) {
   if (guest.record.has_migration() || guest.record.preempted_by() != 0)
     return FindMoveBlocker(editor.state(), guest.ref(), {});
   std::optional<Blocker> blocker = CheckOnlyCopy(editor, guest);
   if (!blocker && !IsDown(editor.table(), guest.record)) blocker = CheckSource(editor, guest);
   if (!blocker) blocker = CheckStoppable(editor, guest);
   if (!blocker) blocker = CheckBudgets(editor, guest);
+  if (!blocker && AwaitsRecovery(editor, guest))
+    blocker = BlockedBy(
+        guest.record,
+        "it is down with its node, and awaits its recovery; make room for it, or stop it");
+  if (!blocker && cause) blocker = RequireAgreement(editor, id, guest, *cause);
   if (blocker) return blocker;
   const bool should_run = ShouldRun(guest.record);
   Park(editor.table(), guest.record);
@@ -134,23 +167,17 @@ bool StaysParked(const stored::VmRecord& vm) { return vm.parked() && !vm.has_mig
 
 }  // namespace
 
-uint64_t StartDrain(Editor& editor, NodeId node, stored::Eviction fallback) {
+uint64_t StartDrain(Editor& editor, NodeId node, stored::Eviction fallback, uint64_t rollout) {
   uint64_t id = FindOperation(editor, stored::Operation::DRAIN, node);
   stored::Operation operation =
       id != 0 ? editor.table().operation(id)
               : NewOperation(editor, stored::Operation::DRAIN, editor.fleet().name(node));
   operation.set_node(static_cast<uint32_t>(node));
   operation.set_fallback(fallback);
+  operation.set_rollout(rollout);
   if (id == 0) id = editor.NextId();
   editor.Put(id, operation);
   return id;
-}
-
-bool IsDrained(const Editor& editor, NodeId node) {
-  const auto stays_down = [&](const PlacedVmRecord& guest) {
-    return StaysParked(guest.record) && IsDown(editor.table(), guest.record);
-  };
-  return std::ranges::all_of(editor.VmsOn(node), stays_down) && !FindOtherGuest(editor, node);
 }
 
 void AdvanceDrain(Editor& editor, uint64_t id) {
@@ -170,9 +197,12 @@ std::optional<Blocker> DrainVm(Editor& editor, uint64_t id, const PlacedVmRecord
   const Obstacle own = MoveAway(editor, id, guest, {PlacementReason::kDrain});
   const stored::Eviction fallback = editor.table().operation(id).fallback();
   if (!own.is_immovable || fallback == stored::EVICTION_MIGRATE) return own.blocker;
-  if (fallback == stored::EVICTION_STOP) return StopInPlace(editor, id, guest);
+  if (own.lacks_room && !IsAtRest(record)) {
+    if (std::optional<Blocker> passing = FindPassingShortage(editor, id, guest)) return passing;
+  }
+  if (fallback == stored::EVICTION_STOP) return StopInPlace(editor, id, guest, own.blocker);
   return MoveAway(editor, id, guest,
-                  {.reason = PlacementReason::kDrain, .restarts_on = guest.vm.node})
+                  {.reason = PlacementReason::kDrain, .restarts_on = guest.vm.node}, own.blocker)
       .blocker;
 }
 

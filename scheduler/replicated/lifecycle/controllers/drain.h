@@ -12,9 +12,8 @@
 namespace blixard::scheduler::lifecycle {
 
 // The node must be cordoned. If it is being drained, that operation gets the new fallback.
-uint64_t StartDrain(Editor& editor, NodeId node, stored::Eviction fallback);
-// Whether the node is known to run no guest, and to expect none.
-bool IsDrained(const Editor& editor, NodeId node);
+// `rollout` is as in stored::Operation.
+uint64_t StartDrain(Editor& editor, NodeId node, stored::Eviction fallback, uint64_t rollout = 0);
 
 void AdvanceDrain(Editor& editor, uint64_t id);
 std::optional<Blocker> DrainVm(Editor& editor, uint64_t id, const PlacedVmRecord& guest);

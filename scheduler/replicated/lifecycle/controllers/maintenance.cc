@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/lifecycle/controllers/drain.h"
+#include "scheduler/replicated/lifecycle/controllers/returned_hosts.h"
 #include "scheduler/replicated/lifecycle/editor/blocker.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
@@ -18,6 +19,9 @@ using Progress = stored::Maintenance::Node;
 
 // After this long, an agent that has not returned blocks the operation.
 constexpr uint64_t kReturnSeconds = 600;
+// The same for a wait before the hand-over that should have passed.
+constexpr uint64_t kPassingSeconds = 45;
+constexpr char kAwaitsTurn[] = "it waits for its turn";
 
 // One run of the controller. It works on a copy of the record, and stores that at the end.
 class Rollout {
@@ -26,6 +30,8 @@ class Rollout {
       : editor_(editor), id_(id), operation_(editor.table().operation(id)) {}
 
   void Run() {
+    for (NodeId node; (node = TakeFailedProbation(state_)) != kNoNode;)
+      PauseForHost(node, "has failed twice to start or receive a VM; see blixardctl events");
     // One node's step can enable another's.
     for (std::string before; before != operation_.SerializeAsString() && !editor_.IsFull();) {
       before = operation_.SerializeAsString();
@@ -36,9 +42,13 @@ class Rollout {
     }
     editor_.Put(id_, operation_);
     if (editor_.IsFull()) return;
-    const bool has_more = !is_stopping() && state_.next() < operation_.total();
+    const bool has_more =
+        !is_stopping() && (state_.next() < operation_.total() || state_.has_pause());
     if (has_more || !state_.nodes().empty()) return SetBlocker(editor_, id_, SumUp());
     editor_.Erase(RecordKind::kMaintenanceOrder, id_);
+    for (const uint64_t list : state_.stop_lists())
+      editor_.Erase(RecordKind::kMaintenanceOrder, list);
+    if (!is_stopping()) SetOpenSeries(editor_, 0);
     if (has_failed())
       return Finish(editor_, id_, stored::Operation::FAILED, operation_.last_error());
     Finish(editor_, id_,
@@ -46,6 +56,7 @@ class Rollout {
   }
 
  private:
+  bool has_series() const { return operation_.series() != 0; }
   bool has_failed() const { return !operation_.last_error().empty(); }
   bool is_cancelled() const { return operation_.state() == stored::Operation::CANCELLING; }
   bool is_stopping() const { return has_failed() || is_cancelled(); }
@@ -65,6 +76,7 @@ class Rollout {
     for (auto node = nodes.begin(); node != nodes.end() && !editor_.IsFull();) {
       std::optional<Blocker> blocker = Advance(*node);
       if (blocker) blockers_.push_back(*std::move(blocker));
+      if (!blocker) editor_.Erase(RecordKind::kMaintenanceOrder, node->workload());
       node = blocker ? std::next(node) : nodes.erase(node);
     }
   }
@@ -72,11 +84,22 @@ class Rollout {
   // Returns nullopt once the operation is through with the node.
   std::optional<Blocker> Advance(Progress& node) {
     const NodeId id{node.id()};
-    if (!StillExists(editor_.fleet(), state_, id)) return Complete();
+    if (!StillExists(editor_.fleet(), state_, id)) return Complete(node);
     editor_.agenda().WaitFor(NodeTopic(id));
+    // An operator may have drained it since.
+    if (has_series() && node.phase() != Progress::QUEUED) {
+      node.set_was_cordoned(IsCordonedByOperator(id));
+      node.set_owns_drain(editor_.table().operation(node.drain()).rollout() == id_);
+    }
     if (is_stopping() && node.phase() <= Progress::EMPTY) {
       Withdraw(node);
       return std::nullopt;
+    }
+    if (const auto needed = node.phase() <= Progress::EMPTY
+                                ? CheckRoomForStep(editor_, operation_, id)
+                                : std::nullopt) {
+      Withdraw(node);
+      return needed;
     }
     switch (node.phase()) {
       case Progress::QUEUED:
@@ -84,7 +107,7 @@ class Rollout {
       case Progress::DRAINING:
         return AwaitDrain(node);
       case Progress::EMPTY:
-        return node.message().empty() ? Waits(node, "it is empty") : Blocked(node, node.message());
+        return AwaitHandOver(node);
       case Progress::RUNNING_COMMAND:
         return Waits(node, "the maintenance command is running");
       case Progress::RETURNING:
@@ -96,7 +119,30 @@ class Rollout {
     }
   }
 
-  std::optional<Blocker> Complete() {
+  bool IsCordonedByOperator(NodeId node) const {
+    return editor_.fleet().is_cordoned(node) && editor_.table().node(node).cordoned_by() == 0;
+  }
+
+  void SetFinishedSeries(NodeId node, uint64_t series) {
+    if (!StillExists(editor_.fleet(), state_, node)) return;
+    UpdateNodeRecord(editor_, node,
+                     [&](stored::NodeRecord& record) { record.set_finished_series(series); });
+  }
+
+  // It replaces a pause for a stop, which comes up again.
+  void PauseForHost(NodeId id, absl::string_view fault) {
+    state_.set_is_paused(true);
+    state_.clear_pause();
+    state_.mutable_pause()->set_reason(
+        absl::StrCat("since its maintenance, ", editor_.Describe(id), " ", fault));
+    SetFinishedSeries(id, 0);
+    for (Progress& node : *state_.mutable_nodes()) {
+      if (NodeId{node.id()} == id) node.set_is_broken(true);
+    }
+  }
+
+  std::optional<Blocker> Complete(const Progress& node) {
+    if (!node.is_broken()) SetFinishedSeries(NodeId{node.id()}, operation_.series());
     operation_.set_done(operation_.done() + 1);
     return std::nullopt;
   }
@@ -105,8 +151,13 @@ class Rollout {
     const bool must_wait =
         node.has_yielded() &&
         std::ranges::count(state_.nodes(), Progress::DRAINING, &Progress::phase) > 0;
-    if (state_.is_paused() || must_wait) return Blocked(node, "it waits for its turn");
-    node.set_was_cordoned(editor_.fleet().is_cordoned(NodeId{node.id()}));
+    if (state_.is_paused() || must_wait) return Blocked(node, kAwaitsTurn);
+    const NodeId id{node.id()};
+    node.set_was_cordoned(IsCordonedByOperator(id));
+    if (has_series()) RecordWorkload(editor_, node);
+    if (has_series() && !node.was_cordoned())
+      UpdateNodeRecord(editor_, id,
+                       [&](stored::NodeRecord& record) { record.set_cordoned_by(id_); });
     node.set_phase(Progress::DRAINING);
     return Drain(node);
   }
@@ -116,7 +167,8 @@ class Rollout {
     editor_.PutCordon(id, true);
     node.set_drain(FindOperation(editor_, stored::Operation::DRAIN, id));
     node.set_owns_drain(node.drain() == 0);
-    if (node.owns_drain()) node.set_drain(StartDrain(editor_, id, operation_.fallback()));
+    if (node.owns_drain())
+      node.set_drain(StartDrain(editor_, id, operation_.fallback(), has_series() ? id_ : 0));
     return Waits(node, "it is being drained");
   }
 
@@ -128,7 +180,12 @@ class Rollout {
     // Another drain is an operator's, who wants the node empty.
     const bool is_wanted_empty = drain != 0 && (drain != node.drain() || !node.owns_drain());
     if (drain != 0 && !is_wanted_empty) MarkCancelling(editor_, drain);
-    if (!node.was_cordoned() && !is_wanted_empty) editor_.PutCordon(id, false);
+    // An earlier operation may have left its host in an unknown state.
+    if (!node.was_cordoned() && !is_wanted_empty && !editor_.table().node(id).in_maintenance()) {
+      ClearMaintenanceMarks(editor_, id);
+      editor_.PutCordon(id, false);
+    }
+    node.clear_message();
     node.set_phase(Progress::QUEUED);
     node.clear_drain();
   }
@@ -153,6 +210,14 @@ class Rollout {
     return blocker;
   }
 
+  Blocker AwaitHandOver(const Progress& node) {
+    if (node.message().empty()) return Waits(node, "it is empty");
+    const uint64_t overdue = node.since() + kPassingSeconds;
+    if (node.since() == 0 || editor_.now() >= overdue) return Blocked(node, node.message());
+    editor_.agenda().WaitUntil(overdue);
+    return Waits(node, node.message());
+  }
+
   std::optional<Blocker> AwaitOperator(const Progress& node) {
     if (is_cancelled()) return Abandon(node);
     return Blocked(node,
@@ -175,27 +240,40 @@ class Rollout {
     const NodeId id{node.id()};
     const stored::NodeRecord& record = editor_.table().node(id);
     editor_.agenda().WaitFor(GuestsTopic(id));
+    const bool awaits_replica = has_series() && HostsReplica(id) && !is_stopping();
     // An operator's uncordon has cleared the mark.
-    if (!node.is_back() && HasAgent(record) && record.in_maintenance()) {
-      const uint64_t overdue = node.since() + kReturnSeconds;
+    if (!node.is_back() && (HasAgent(record) || awaits_replica) && record.in_maintenance()) {
+      const uint64_t overdue =
+          node.since() + kReturnSeconds + editor_.table().settings().host_settle_seconds();
       if (editor_.now() < overdue) {
         editor_.agenda().WaitUntil(overdue);
-        return Waits(node, "waiting for its agent; to give up, run blixardctl maintenance confirm ",
-                     node.name(), " --failed");
+        return Waits(node, node.message().empty() ? "waiting for its agent" : node.message(),
+                     "; to give up, run blixardctl maintenance confirm ", node.name(), " --failed");
       }
       if (is_stopping()) return Abandon(node);
+      if (!node.message().empty()) return Blocked(node, node.message());
       if (!record.silent() && !record.problem().empty())
         return Blocked(node, "it is unhealthy: ", record.problem());
       return Blocked(node, record.silent() || record.unknown_vms().empty()
                                ? "its agent has not returned"
                                : "it runs an unknown guest");
     }
-    SetInMaintenance(editor_, id, false);
+    return Return(node);
+  }
+
+  // A broken host returns too, so that its own VMs can start. Placement knows what it lacks.
+  std::optional<Blocker> Return(Progress& node) {
+    const NodeId id{node.id()};
+    ClearMaintenanceMarks(editor_, id);
+    node.clear_message();
+    if (has_series() && HasAgent(editor_.table().node(id))) BeginProbation(id, state_);
+    if (const std::string lack = FindUnmetNeed(editor_, node); !lack.empty())
+      PauseForHost(id, lack);
     if (node.was_cordoned() || FindOperation(editor_, stored::Operation::DRAIN, id) != 0)
-      return Complete();
+      return Complete(node);
     const bool has_parked_vms = !IdsOf(editor_.index().parked_by_node, id).empty();
     editor_.PutCordon(id, false);
-    if (!has_parked_vms) return Complete();
+    if (!has_parked_vms) return Complete(node);
     node.set_phase(Progress::RESUMING);
     return Waits(node, "its VMs are starting");
   }
@@ -208,14 +286,18 @@ class Rollout {
     for (const PlacedVmRecord& guest :
          is_stopping() ? std::vector<PlacedVmRecord>() : editor_.VmsOn(id)) {
       const stored::VmRecord& vm = guest.record;
-      if (vm.stopped() || vm.preempted_by() != 0 || vm.observed() == stored::VM_RUNNING) continue;
+      if (vm.stopped() || vm.preempted_by() != 0) continue;
+      if (vm.observed() == stored::VM_RUNNING) {
+        if (vm.booting() && has_series()) KeepWorst(worst, WaitingFor(vm, "its guest to boot"));
+        continue;
+      }
       const bool is_stuck = vm.failures() > 0 || editor_.fleet().room(Fleet::RowOf(id)).cordoned;
       KeepWorst(worst, is_stuck
                            ? BlockedBy(vm, "it has not started again on ", editor_.Describe(id),
                                        "; see vm get")
                            : WaitingFor(vm, "its guest to start again on ", editor_.Describe(id)));
     }
-    return worst ? worst : Complete();
+    return worst ? worst : Complete(node);
   }
 
   bool IsBlocked(int position) const { return blockers_.at(position).is_blocked; }
@@ -235,9 +317,7 @@ class Rollout {
     state_.mutable_nodes(last)->set_has_yielded(true);
   }
 
-  bool HostsReplica(NodeId node) const {
-    return editor_.fleet().attributes(Fleet::RowOf(node)).FindLabel(kReplicaLabel).has_value();
-  }
+  bool HostsReplica(NodeId node) const { return ReplicaOn(editor_.fleet(), node).has_value(); }
 
   void AdmitNext() {
     if (is_stopping() || !state_.is_checked() || state_.is_paused() ||
@@ -262,11 +342,18 @@ class Rollout {
 
   // The operation counts as blocked only once no node makes progress.
   Blocker SumUp() const {
+    if (const auto& pause = state_.pause(); state_.has_pause() && !is_stopping()) {
+      return {
+          .tenant = pause.tenant(),
+          .vm = pause.name(),
+          .reason = absl::StrCat("paused; ", pause.reason(),
+                                 "; accept that with blixardctl maintenance resume, or cancel")};
+    }
     std::optional<Blocker> worst;
     bool advances = false;
     for (int i = 0; i < state_.nodes_size(); ++i) {
       advances |= !IsBlocked(i);
-      if (state_.nodes(i).phase() != Progress::QUEUED) KeepWorst(worst, blockers_[i]);
+      if (!blockers_[i].reason.ends_with(kAwaitsTurn)) KeepWorst(worst, blockers_[i]);
     }
     Blocker shown = worst.value_or(
         Blocker{.reason = state_.is_checked() ? "continue with blixardctl maintenance resume"
@@ -292,24 +379,5 @@ class Rollout {
 }  // namespace
 
 void AdvanceMaintenance(Editor& editor, uint64_t id) { Rollout(editor, id).Run(); }
-
-absl::Status CheckNotMaintained(const Editor& editor, NodeId node) {
-  const uint64_t id = editor.table().FindMaintenance();
-  const stored::Maintenance& state = editor.table().operation(id).maintenance();
-  const auto own = std::ranges::find(state.nodes(), static_cast<uint32_t>(node), &Progress::id);
-  if (own == state.nodes().end() || own->phase() < Progress::EMPTY ||
-      own->phase() > Progress::OUTCOME_UNKNOWN || !StillExists(editor.fleet(), state, node))
-    return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "operation ", id,
-      " is maintaining it, so it must stay cordoned; confirm the node or cancel the operation"));
-}
-
-void SetInMaintenance(Editor& editor, NodeId node, bool is_in_maintenance) {
-  if (editor.table().node(node).in_maintenance() == is_in_maintenance) return;
-  stored::NodeRecord record = editor.table().node(node);
-  record.set_in_maintenance(is_in_maintenance);
-  editor.Put(node, record);
-}
 
 }  // namespace blixard::scheduler::lifecycle

@@ -4,13 +4,16 @@
 #include <optional>
 #include <string>
 #include <tuple>
+#include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/spec_codec.h"
-#include "scheduler/replicated/lifecycle/controllers/drain.h"
+#include "scheduler/replicated/lifecycle/controllers/agreed_stops.h"
 #include "scheduler/replicated/lifecycle/controllers/maintenance.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/store/node_failures.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -27,6 +30,7 @@ bool Expects(const MaintainedNode& node, MaintenanceEvent::Kind kind) {
       return node.phase() == MaintainedNode::AWAITING_CONFIRMATION ||
              node.phase() == MaintainedNode::OUTCOME_UNKNOWN;
     case MaintenanceEvent::HOLD:
+      return node.phase() == MaintainedNode::EMPTY || node.phase() == MaintainedNode::RETURNING;
     case MaintenanceEvent::BEGIN:
       return node.phase() == MaintainedNode::EMPTY;
     case MaintenanceEvent::COMMAND_SUCCEEDED:
@@ -38,7 +42,7 @@ bool Expects(const MaintainedNode& node, MaintenanceEvent::Kind kind) {
   }
 }
 
-Result SetPaused(stored::Maintenance& state, bool is_paused) {
+Result SetPaused(Editor& editor, uint64_t id, stored::Maintenance& state, bool is_paused) {
   const auto unknown =
       std::ranges::find(state.nodes(), MaintainedNode::OUTCOME_UNKNOWN, &MaintainedNode::phase);
   if (!is_paused && unknown != state.nodes().end()) {
@@ -47,6 +51,9 @@ Result SetPaused(stored::Maintenance& state, bool is_paused) {
                   "\" is unknown; check the host, and run blixardctl maintenance confirm first");
   }
   state.set_is_paused(is_paused);
+  if (is_paused) return {};
+  AcceptStop(editor, id);
+  state.clear_pause();
   return {};
 }
 
@@ -54,16 +61,23 @@ Result SetPaused(stored::Maintenance& state, bool is_paused) {
 void HandOver(Editor& editor, const stored::Maintenance& state, MaintainedNode& node) {
   node.clear_message();
   node.clear_drain();
-  if (!IsDrained(editor, NodeId{node.id()})) return node.set_phase(MaintainedNode::DRAINING);
+  const NodeId id{node.id()};
+  if (!IsEmptyInMaintenance(editor.fleet(), editor.table(), id))
+    return node.set_phase(MaintainedNode::DRAINING);
   node.set_phase(state.runs_command() ? MaintainedNode::RUNNING_COMMAND
                                       : MaintainedNode::AWAITING_CONFIRMATION);
-  SetInMaintenance(editor, NodeId{node.id()}, true);
+  UpdateNodeRecord(editor, id, [&](stored::NodeRecord& record) {
+    record.set_in_maintenance(true);
+    node.set_incarnation(record.incarnation());
+    node.set_boot_id(record.boot_id());
+  });
 }
 
 // Sets the result's ID unless a BEGIN has not handed the node over.
 Result ApplyToNode(Editor& editor, uint64_t id, stored::Operation& operation,
-                   absl::string_view name, MaintenanceEvent::Kind kind,
-                   const std::string& message) {
+                   absl::string_view name, const MaintenanceEvent& event) {
+  const MaintenanceEvent::Kind kind = event.kind();
+  const std::string message = event.message().substr(0, kMaxStatusMessageBytes);
   stored::Maintenance& state = *operation.mutable_maintenance();
   auto& nodes = *state.mutable_nodes();
   const auto node = std::ranges::find(nodes, name, &MaintainedNode::name);
@@ -73,11 +87,14 @@ Result ApplyToNode(Editor& editor, uint64_t id, stored::Operation& operation,
                   "\" does not await a confirmation in operation ", id);
   switch (kind) {
     case MaintenanceEvent::HOLD:
+      if (node->phase() == MaintainedNode::EMPTY)
+        node->set_since(event.is_passing() ? editor.now() + 1 : 0);
       node->set_message(message);
       break;
     case MaintenanceEvent::BEGIN:
       if (!MayHandOver(operation))
         return Refuse(OutcomeCode::kUnsuitable, "operation ", id, " is paused or stopping");
+      if (CheckRoomForStep(editor, operation, NodeId{node->id()})) return {};
       HandOver(editor, state, *node);
       return {.id = node->phase() == MaintainedNode::DRAINING ? 0 : id};
     case MaintenanceEvent::COMMAND_UNKNOWN:
@@ -93,6 +110,7 @@ Result ApplyToNode(Editor& editor, uint64_t id, stored::Operation& operation,
                                               message.empty() ? "" : ": ", message));
       }
       operation.set_failed(operation.failed() + 1);
+      editor.Erase(RecordKind::kMaintenanceOrder, node->workload());
       nodes.erase(node);
       break;
     case MaintenanceEvent::RETURNED:
@@ -106,15 +124,19 @@ Result ApplyToNode(Editor& editor, uint64_t id, stored::Operation& operation,
   return {.id = id};
 }
 
-}  // namespace
-
+// The selected nodes by failure domain and then by name.
 absl::StatusOr<stored::MaintenanceOrder> OrderNodes(
-    const Fleet& fleet, const stored::LifecycleRequest::StartMaintenance& request) {
+    const Editor& editor, const stored::LifecycleRequest::StartMaintenance& request) {
+  const Fleet& fleet = editor.fleet();
+  const uint64_t series = editor.table().cluster().open_series();
   PoolSpec selection = {.name = "nodes"};
   if (absl::Status valid = DecodePool(request.selector(), selection); !valid.ok()) return valid;
   std::vector<std::tuple<std::optional<absl::string_view>, absl::string_view, size_t>> nodes;
   for (size_t row = 0; row < fleet.rows(); ++row) {
     if (!fleet.room(row).is_node() || !fleet.attributes(row).MatchesAll(selection.selector))
+      continue;
+    if (request.skips_finished() &&
+        editor.table().node(Fleet::IdOfRow(row)).finished_series() == series)
       continue;
     if (nodes.size() == kMaxMaintainedNodes) {
       return absl::InvalidArgumentError(absl::StrCat("the selector matches more than ",
@@ -124,7 +146,10 @@ absl::StatusOr<stored::MaintenanceOrder> OrderNodes(
     nodes.emplace_back(fleet.attributes(row).FindLabel(request.domain_label()),
                        fleet.name(Fleet::IdOfRow(row)), row);
   }
-  if (nodes.empty()) return absl::InvalidArgumentError("the selector matches no node");
+  if (nodes.empty())
+    return absl::InvalidArgumentError(request.skips_finished()
+                                          ? "the selector matches no unfinished node"
+                                          : "the selector matches no node");
   std::ranges::sort(nodes);
   // Nothing says which VMs depend on such a node together with others.
   if (const auto& [domain, name, row] = nodes[0]; !domain && !request.domain_label().empty()) {
@@ -140,13 +165,21 @@ absl::StatusOr<stored::MaintenanceOrder> OrderNodes(
   return order;
 }
 
+}  // namespace
+
 Result StartMaintenance(Editor& editor, const stored::LifecycleRequest::StartMaintenance& request,
                         stored::Eviction fallback) {
   if (request.parallel() == 0 || request.parallel() > kMaxParallelMaintenance) {
     return Refuse(OutcomeCode::kBadArgument, "parallel: want 1 to ", kMaxParallelMaintenance,
                   ", got ", request.parallel());
   }
-  const absl::StatusOr<stored::MaintenanceOrder> order = OrderNodes(editor.fleet(), request);
+  const uint64_t open_series = editor.table().cluster().open_series();
+  if (request.skips_finished() && open_series == 0) {
+    return Refuse(OutcomeCode::kUnsuitable,
+                  "there is no rolling maintenance to continue: the latest one must have failed or "
+                  "been cancelled, and have begun at feature level 6");
+  }
+  const absl::StatusOr<stored::MaintenanceOrder> order = OrderNodes(editor, request);
   if (!order.ok()) return Refuse(OutcomeCode::kBadArgument, order.status().message());
   if (const uint64_t other = editor.table().FindMaintenance()) {
     return Refuse(OutcomeCode::kUnsuitable, "operation ", other,
@@ -161,6 +194,10 @@ Result StartMaintenance(Editor& editor, const stored::LifecycleRequest::StartMai
   state.set_runs_command(request.runs_command());
   state.set_last_registration(static_cast<uint64_t>(editor.fleet().last_registration()));
   const uint64_t id = editor.NextId();
+  if (editor.state().level() >= kSafetyLevel) {
+    operation.set_series(request.skips_finished() ? open_series : id);
+    SetOpenSeries(editor, operation.series());
+  }
   editor.Put(id, *order);
   editor.Put(id, operation);
   return {.id = id};
@@ -176,16 +213,18 @@ Result ApplyMaintenanceEvent(Editor& editor, absl::string_view node,
   }
   stored::Operation operation = editor.table().operation(id);
   stored::Maintenance& state = *operation.mutable_maintenance();
-  const std::string message = event.message().substr(0, kMaxStatusMessageBytes);
   Result result = {.id = id};
   if (event.kind() == MaintenanceEvent::PAUSE || event.kind() == MaintenanceEvent::RESUME) {
-    if (Result set = SetPaused(state, event.kind() == MaintenanceEvent::PAUSE); !set.ok())
+    if (Result set = SetPaused(editor, id, state, event.kind() == MaintenanceEvent::PAUSE);
+        !set.ok())
       return set;
   } else if (event.kind() == MaintenanceEvent::CHECKED) {
     if (!state.is_checked()) operation.set_last_error(event.message().substr(0, kMaxMessageBytes));
+    if (!state.is_checked() && event.limits_stops() && operation.series() != 0)
+      AgreeToStops(editor, event.stops(), state);
     state.set_is_checked(true);
   } else {
-    result = ApplyToNode(editor, id, operation, node, event.kind(), message);
+    result = ApplyToNode(editor, id, operation, node, event);
     if (!result.ok()) return result;
   }
   editor.Put(id, operation);

@@ -2,18 +2,10 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_CONTROLLERS_MAINTENANCE_REQUESTS_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_CONTROLLERS_MAINTENANCE_REQUESTS_H_
 
-#include <vector>
-
-#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/lifecycle/editor/editor.h"
 
 namespace blixard::scheduler::lifecycle {
-
-// The selected nodes by failure domain and then by name. kInvalidArgument if there are none or too
-// many.
-absl::StatusOr<stored::MaintenanceOrder> OrderNodes(
-    const Fleet& fleet, const stored::LifecycleRequest::StartMaintenance& request);
 
 // Changes no node until the event CHECKED.
 Result StartMaintenance(Editor& editor, const stored::LifecycleRequest::StartMaintenance& request,

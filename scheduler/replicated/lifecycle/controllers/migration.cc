@@ -9,6 +9,7 @@
 #include "scheduler/model/cpu_features.h"
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/lifecycle/controllers/parking.h"
+#include "scheduler/replicated/lifecycle/controllers/returned_hosts.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
@@ -68,6 +69,7 @@ void Complete(Editor& editor, PlacedVmRecord& guest) {
     if (operation.kind() == stored::Operation::REBALANCE) guest.record.set_rebalanced_from(source);
   });
   editor.Put(guest);
+  if (!is_cold) CountArrival(editor, guest.vm.node, Arrival::kReceived);
   RecoverIfFenced(editor, guest.vm.node);
 }
 
@@ -362,6 +364,7 @@ void ReportMigration(Editor& editor, PlacedVmRecord guest, NodeId node, stored::
     if (is_awaited && (state == stored::VM_RUNNING || state == stored::VM_STOPPED))
       Settle(editor, guest, state);
   } else if (state == stored::VM_FAILED) {
+    CountArrival(editor, TargetOf(guest), Arrival::kReceiveFailed);
     AbortMigration(editor, guest,
                    absl::StrCat("the migration failed on ", editor.Describe(node), ": ",
                                 guest.record.message()));

@@ -35,6 +35,8 @@ bool MarkDown(Editor& editor, NodeId node) {
     if (editor.IsFull()) return false;
     if (!IsAtRest(guest.record) && !IsMigrating(guest.record)) {
       ApplyRestartPolicy(kUnknownExit, guest.record);
+      // It has died with its host before a drain could stop it, so it is to be recovered.
+      if (!guest.record.has_migration()) guest.record.clear_parked();
       Reassign(PowerState::kDown, guest.record);
       if (ShouldRun(guest.record)) guest.record.set_observed(stored::VM_FAILED);
       SetMessage(editor.Describe(node) + " was fenced", guest.record);
@@ -72,6 +74,7 @@ Result Join(Editor& editor, NodeId node, absl::string_view migration_address) {
   record.set_incarnation(editor.NextId());
   record.set_migration_address(std::string(migration_address));
   record.clear_report_sequence();
+  if (editor.state().level() >= kSafetyLevel) record.set_boot_id(editor.command().boot_id());
   record.clear_silent();
   record.clear_unheard();
   record.clear_refusal();
@@ -147,9 +150,7 @@ Result Confirm(Editor& editor, PlacedVmRecord guest,
   }
   const stored::VmState reached = is_starting ? stored::VM_RUNNING : stored::VM_STOPPED;
   SetMessage(confirm.message(), record);
-  ApplyReport(editor.table(), editor.now(), confirm.failed() ? stored::VM_FAILED : reached,
-              kUnknownExit, record);
-  editor.Put(guest);
+  ApplyGuestState(editor, guest, confirm.failed() ? stored::VM_FAILED : reached, kUnknownExit);
   return {};
 }
 
@@ -202,7 +203,8 @@ void UpdateLease(Editor& editor, const stored::LifecycleRequest::Reconcile::Leas
   const auto accepts_risk = [](const PlacedVmRecord& guest) {
     return guest.record.options().restart_without_fence();
   };
-  if (becomes_silent && !record.fenced() && !record.in_maintenance() &&
+  if (becomes_silent && !record.fenced() &&
+      !IsEmptyInMaintenance(editor.fleet(), editor.table(), node) &&
       std::ranges::any_of(editor.VmsOn(node), accepts_risk))
     StartRecovery(editor, node);
 }

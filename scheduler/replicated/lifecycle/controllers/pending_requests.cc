@@ -30,6 +30,9 @@ void SpareVictim(Editor& editor, uint64_t vm) {
   PlacedVmRecord victim = editor.VmWithRecord(vm);
   victim.record.clear_preempted_by();
   victim.record.clear_message();
+  // A shutdown cannot be taken back, so the start waits for it.
+  if (ShouldRun(victim.record) && victim.record.observed() == stored::VM_STOPPING)
+    victim.record.set_restarting(HasHostStatus(editor.table(), victim.vm.node));
   Reassign(IsDown(editor.table(), victim.record) ? PowerState::kDown : PowerState::kUnknown,
            victim.record);
   editor.Put(victim);

@@ -8,8 +8,10 @@
 #include "scheduler/replicated/lifecycle/controllers/deletion.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/controllers/preemption.h"
+#include "scheduler/replicated/lifecycle/controllers/returned_hosts.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/lifecycle/planning/disruption.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -79,11 +81,31 @@ void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Report
     editor.Put(guest);
     return ReportMigration(editor, std::move(guest), node, reported.state());
   }
-  ApplyReport(editor.table(), editor.now(), reported.state(), reported.exit(), record);
-  editor.Put(guest);
+  ApplyGuestState(editor, guest, reported.state(), reported.exit());
   // A victim that was queued again could start on any node.
   if (record.preempted_by() != 0 && IsTiedToNode(record))
     AbandonPreemption(editor, record.preempted_by());
+}
+
+void ApplyGuestState(Editor& editor, PlacedVmRecord& guest, stored::VmState state,
+                     Reported::Exit exit) {
+  stored::VmRecord& record = guest.record;
+  const bool was_starting = record.observed() == stored::VM_STARTING;
+  if (was_starting && state == stored::VM_RUNNING) {
+    CountArrival(editor, guest.vm.node, Arrival::kStarted);
+    // Its first order has generation 1 at most. Only a group can have a budget.
+    record.set_booting(record.generation() > 1 && !GroupNamesOf(guest.vm).empty() &&
+                       editor.table().settings().guest_boot_seconds() > 0 &&
+                       editor.state().level() >= kSafetyLevel);
+  }
+  if (was_starting && state == stored::VM_FAILED && exit == kUnknownExit)
+    CountArrival(editor, guest.vm.node, Arrival::kStartFailed);
+  ApplyReport(editor.table(), editor.now(), state, exit, record);
+  editor.Put(guest);
+  // A restarting VM is never at rest, which would end these holds too.
+  if (state != stored::VM_STOPPED) return;
+  for (const uint64_t hold : IdsOf(editor.index().shrinks_by_vm, guest.id()))
+    editor.Erase(RecordKind::kHold, hold);
 }
 
 void ReportTermination(Editor& editor, NodeId node, const Reported& reported) {

@@ -12,6 +12,9 @@ using Reported = stored::LifecycleRequest::Report::Guest;
 void ReportHost(Editor& editor, NodeId node, stored::NodeRecord& record);
 // For a guest that the node has an assignment for, other than to remove it.
 void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Reported& reported);
+// Applies and stores the state that an agent or owner reports, outside a migration.
+void ApplyGuestState(Editor& editor, PlacedVmRecord& guest, stored::VmState state,
+                     Reported::Exit exit);
 void ReportTermination(Editor& editor, NodeId node, const Reported& reported);
 
 }  // namespace blixard::scheduler::lifecycle

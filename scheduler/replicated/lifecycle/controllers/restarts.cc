@@ -64,6 +64,16 @@ void RestartFailedVm(Editor& editor, uint64_t id) {
   editor.Put(guest);
 }
 
+void AwaitBoot(Editor& editor, uint64_t id) {
+  if (!editor.table().vm(id).booting()) return;
+  PlacedVmRecord guest = editor.VmWithRecord(id);
+  const uint64_t booted =
+      guest.record.running_since() + editor.table().settings().guest_boot_seconds();
+  if (editor.now() < booted) return editor.agenda().WaitUntil(booted);
+  guest.record.clear_booting();
+  editor.Put(guest);
+}
+
 bool FollowGuest(Editor& editor, PlacedVmRecord& guest, NodeId node, PowerState state) {
   const Demand demand = ClaimOf(editor, guest).demand;
   if (!editor.fleet().CanAdopt(node, demand)) return false;

@@ -13,6 +13,9 @@ namespace blixard::scheduler::lifecycle {
 // another node was running it when the cluster was restored, the record follows the guest instead.
 void RestartFailedVm(Editor& editor, uint64_t id);
 
+// Lets a VM that was started again count as available, once its guest has had time to boot.
+void AwaitBoot(Editor& editor, uint64_t id);
+
 // Records that the guest is on `node`, regardless of capacity and rules. Returns false if the node
 // lacks the VM's NUMA cells, GPUs or extended resources.
 bool FollowGuest(Editor& editor, PlacedVmRecord& guest, NodeId node, PowerState state);

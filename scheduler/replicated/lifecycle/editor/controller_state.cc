@@ -91,7 +91,7 @@ void ControllerState::OnNodeRecordChange(NodeId node, const stored::NodeRecord& 
 
 void ControllerState::OnVmRecordChange(uint64_t id, const stored::VmRecord& before,
                                        const stored::VmRecord& after) {
-  if (after.observed() == stored::VM_FAILED || after.parked())
+  if (after.observed() == stored::VM_FAILED || after.parked() || after.booting())
     agenda.Wake({.tier = Tier::kRestart, .id = id});
   for (const stored::VmRecord* vm : {&before, &after}) {
     if (!vm->has_migration()) continue;

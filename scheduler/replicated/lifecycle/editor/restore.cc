@@ -17,10 +17,12 @@ bool Adapt(const LifecycleRecords& all, stored::Record& record) {
   if (HasAgent(record.node())) {
     const uint64_t incarnation = record.node().incarnation();
     const bool is_paused = record.node().fencing_paused();
-    const bool is_in_maintenance = record.node().in_maintenance();
+    const uint64_t cordoned_by = record.node().cordoned_by();
+    const uint64_t finished_series = record.node().finished_series();
     record.clear_node();
     record.mutable_node()->set_fencing_paused(is_paused);
-    record.mutable_node()->set_in_maintenance(is_in_maintenance);
+    record.mutable_node()->set_cordoned_by(cordoned_by);
+    record.mutable_node()->set_finished_series(finished_series);
     record.mutable_node()->set_incarnation(incarnation);
     record.mutable_node()->set_awaits_report(true);
   }

@@ -23,7 +23,8 @@ Disruptions CountOf(const Editor& editor, const PlacedVmRecord& guest) {
   if (record.preempted_by() != 0 || record.parked() || IsAtRest(record) || IsPaused(record) ||
       IsUnavailable(editor.table().node(guest.vm.node)))
     return {.lasting = 1};
-  return {.in_progress = IsMigrating(record) || record.observed() != stored::VM_RUNNING};
+  return {.in_progress =
+              record.booting() || IsMigrating(record) || record.observed() != stored::VM_RUNNING};
 }
 
 void Recount(const Editor& editor, NodeId node, DisruptionCounts& counts) {

@@ -1,7 +1,8 @@
 // Per-group disruption budgets: how many members may be unavailable at once.
 //
 // A member is unavailable while it should run but is not running on a responsive node, is
-// paused or migrating, or has been preempted. A member that was stopped on purpose does not count.
+// paused, booting or migrating, or has been preempted. A member that was stopped on purpose does
+// not count.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PLANNING_DISRUPTION_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PLANNING_DISRUPTION_H_
 

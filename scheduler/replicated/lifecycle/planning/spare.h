@@ -33,6 +33,13 @@ std::string AwaitHeldRoom(const Editor& editor);
 // there. The running task then waits for the answer to change. Not within a trial.
 std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node);
 
+// Stops (spare_stops.cc). For a running VM of that drain which fits no other node: names a cause of
+// the shortage that passes, and so rules out a fallback. The running task then waits for it.
+std::optional<Blocker> FindPassingShortage(const Editor& editor, uint64_t drain,
+                                           const PlacedVmRecord& guest);
+
+// The quorum is in spare_quorum.h.
+
 }  // namespace blixard::scheduler::lifecycle
 
 #endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_PLANNING_SPARE_H_

@@ -1,0 +1,214 @@
+#include "scheduler/replicated/leader/rollout_preview.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/leader/instant_steps.h"
+#include "scheduler/replicated/leader/sandbox.h"
+#include "scheduler/replicated/lifecycle/controllers/controllers.h"
+#include "scheduler/replicated/lifecycle/controllers/maintenance.h"
+#include "scheduler/replicated/lifecycle/controllers/maintenance_requests.h"
+#include "scheduler/replicated/lifecycle/controllers/migration.h"
+
+namespace blixard::scheduler {
+namespace {
+
+std::string DescribeBlocker(const stored::Operation& operation) {
+  if (operation.blocked_vm().empty()) return operation.reason();
+  const std::string& tenant = operation.blocked_tenant();
+  return absl::StrCat("VM ", tenant, tenant.empty() ? "" : "/", operation.blocked_vm(), ": ",
+                      operation.reason());
+}
+
+// Plays the agents, the operator and the leader's driver.
+class RolloutPlayer {
+ public:
+  RolloutPlayer(PlannedState& state, absl::FunctionRef<bool()> is_cancelled)
+      : state_(state), is_cancelled_(is_cancelled) {}
+
+  RolloutPreview Run(const Request* start) {
+    if (start != nullptr) {
+      lifecycle::Result result = commands::Run(ContextOf(*start), /*max_bytes=*/0);
+      if (!result.ok())
+        return {.prediction = {.code = result.code, .message = std::move(result.message)}};
+    }
+    id_ = table().FindMaintenance();
+    stored::Operation operation = rollout();
+    table().records().Scan(RecordKind::kVm, 0, [&](const stored::Record& record) {
+      if (ObservedState(record.vm()) != stored::VM_RUNNING) changed_vms_.insert(record.id());
+      return true;
+    });
+    Edit(lifecycle::LiftDelays);
+    Send(Event::RESUME);
+    Send(Event::CHECKED);
+    while (table().FindMaintenance() != 0 && !is_cancelled_() && Step()) {
+    }
+    if (table().FindMaintenance() != 0) ExplainStandstill();
+    Conclude(operation);
+    preview_.prediction.operations = {std::move(operation)};
+    return std::move(preview_);
+  }
+
+ private:
+  using Editor = lifecycle::Editor;
+  using Event = stored::LifecycleRequest::MaintenanceEvent;
+  using Node = stored::Maintenance::Node;
+  using Effect = Prediction::Effect;
+
+  const LifecycleTable& table() const { return state_.lifecycle(); }
+  const Fleet& fleet() const { return state_.ledger().fleet(); }
+  const stored::Operation& rollout() const { return table().operation(id_); }
+
+  lifecycle::CommandContext ContextOf(const Request& request) {
+    decision_.Clear();
+    return {request, state_, controllers_.controller_state(), decision_, reader_, is_cancelled_};
+  }
+
+  // Returns whether anything has changed.
+  bool Edit(absl::FunctionRef<void(Editor&)> work) {
+    const Request none{};
+    const lifecycle::CommandContext context = ContextOf(none);
+    Editor editor(context, stored::LifecycleRequest::default_instance());
+    editor.Atomically([&] {
+      work(editor);
+      return lifecycle::Result{};
+    });
+    stored::Record record;
+    for (const stored::Step& step : decision_.steps()) {
+      CHECK(record.ParseFromString(step.put()));
+      if (record.has_vm()) OnVmChange(record.id(), record.vm());
+    }
+    return !decision_.steps().empty();
+  }
+
+  void OnVmChange(uint64_t id, const stored::VmRecord& vm) {
+    changed_vms_.insert(id);
+    if (!vm.parked()) parked_.erase(id);
+    if (!vm.parked() || vm.stopped() || !parked_.insert(id).second) return;
+    preview_.stops.insert(id);
+    preview_.prediction.effects.push_back({.kind = Effect::Kind::kStop,
+                                           .tenant = vm.tenant(),
+                                           .vm = vm.name(),
+                                           .source = std::string(fleet().name(NodeId{vm.node()}))});
+  }
+
+  bool Send(Event::Kind kind, const std::string& node = "") {
+    Event event;
+    event.set_kind(kind);
+    return Edit([&](Editor& editor) { lifecycle::ApplyMaintenanceEvent(editor, node, event); });
+  }
+
+  // Returns false at a standstill.
+  bool Step() {
+    if (controllers_.HasWork(state_.time())) {
+      Edit([](Editor& editor) { lifecycle::Reconcile(editor); });
+      return true;
+    }
+    if (Edit([&](Editor& editor) { PlayAgents(editor); }) || PlayOperator()) {
+      idle_hours_ = 0;
+      return true;
+    }
+    // Backoffs and holds end with time.
+    state_.AdvanceTo(raft::LogTime{state_.time().value + 3600});
+    return !rollout().blocked() && ++idle_hours_ < 3;
+  }
+
+  void PlayAgents(Editor& editor) {
+    const auto complete = [&](const std::optional<lifecycle::PlacedVmRecord>& guest) {
+      const auto obstacle = guest ? CheckSource(editor, *guest) : std::nullopt;
+      if (guest && !(obstacle && obstacle->is_blocked)) CompleteStep(editor, *guest);
+    };
+    for (const uint64_t vm : std::exchange(changed_vms_, {})) {
+      if (table().Has(RecordKind::kVm, vm)) complete(editor.VmWithRecord(vm));
+    }
+    // A starting VM may have no record yet.
+    complete(editor.FindPlacedVm({rollout().blocked_tenant(), rollout().blocked_vm()}));
+    for (const auto& [vm, id] : IdIndex<uint64_t>(editor.index().terminations_by_vm)) {
+      if (table().hold(id).removal() != stored::Hold::RELEASE &&
+          IsHealthy(table().node(NodeId{table().hold(id).node()})))
+        editor.Erase(RecordKind::kHold, id);
+    }
+  }
+
+  // Hosts take longer than drains, and return in their order.
+  bool PlayOperator() {
+    const stored::Maintenance state = rollout().maintenance();
+    if (state.is_paused()) {
+      NoteWait(DescribeBlocker(rollout()));
+      return Send(Event::RESUME);
+    }
+    for (const Node& node : state.nodes()) {
+      if (node.phase() != Node::EMPTY) continue;
+      const std::string wait =
+          lifecycle::CheckHostsForHandOver(fleet(), table(), rollout(), NodeId{node.id()});
+      if (!wait.empty()) NoteWait(absl::StrCat("node \"", node.name(), "\": ", wait));
+      if (!Send(Event::BEGIN, node.name())) continue;
+      preview_.prediction.effects.push_back(
+          {.kind = Effect::Kind::kMaintain, .source = node.name()});
+      return true;
+    }
+    state_.AdvanceTo(raft::LogTime{state_.time().value + 1});
+    return std::ranges::any_of(state.nodes(), [&](const Node& node) {
+      return Send(state.runs_command() ? Event::COMMAND_SUCCEEDED : Event::CONFIRM, node.name()) &&
+             Send(Event::RETURNED, node.name());
+    });
+  }
+
+  void NoteWait(const std::string& wait) {
+    if (first_wait_.empty()) first_wait_ = wait;
+  }
+
+  void ExplainStandstill() {
+    NoteWait(DescribeBlocker(rollout()));
+    for (const Node& node : rollout().maintenance().nodes()) {
+      const stored::Operation& drain = table().operation(node.drain());
+      if (!drain.blocked() || !preview_.failure.empty()) continue;
+      preview_.failure = absl::StrCat("nothing was changed, because node \"", node.name(),
+                                      "\" cannot be emptied: ", DescribeBlocker(drain));
+    }
+  }
+
+  // Only a drain that is impossible fails the operation. It waits for anything else.
+  void Conclude(stored::Operation& operation) {
+    operation.clear_maintenance();
+    if (!preview_.failure.empty()) {
+      operation.set_state(stored::Operation::FAILED);
+      operation.set_reason(preview_.failure);
+      preview_.prediction.effects.clear();
+    } else if (!first_wait_.empty()) {
+      operation.set_blocked(true);
+      operation.set_reason(first_wait_);
+    } else {
+      operation.set_state(stored::Operation::SUCCEEDED);
+      operation.set_done(operation.total());
+    }
+  }
+
+  PlannedState& state_;
+  const absl::FunctionRef<bool()> is_cancelled_;
+  lifecycle::Controllers controllers_{state_};
+  stored::Decision decision_;
+  VmBatchReader reader_;
+  uint64_t id_ = 0;
+  int idle_hours_ = 0;
+  std::set<uint64_t> changed_vms_;  // they may have a step to complete
+  std::set<uint64_t> parked_;
+  std::string first_wait_;
+  RolloutPreview preview_;
+};
+
+}  // namespace
+
+std::optional<RolloutPreview> PreviewRollout(const PlacementPlanner& planner, const Request* start,
+                                             absl::FunctionRef<bool()> is_cancelled) {
+  Sandbox sandbox(planner);
+  RolloutPreview preview = RolloutPlayer(sandbox.mutable_state(), is_cancelled).Run(start);
+  if (is_cancelled()) return std::nullopt;
+  return preview;
+}
+
+}  // namespace blixard::scheduler
