@@ -6,7 +6,6 @@
 #include <set>
 #include <string>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "tests/scheduler/guarantees/check.h"
@@ -27,8 +26,6 @@ class PredictionCheck final : public Check {
     open_ = {.promise = promise, .changes = truth_.changes, .made_at = truth_.now};
     for (const auto& [vm, should_run] : truth_.intent.should_run)
       open_->nodes[vm] = view_.NodeOf(vm);
-    open_->had_reservation = std::ranges::any_of(
-        promise.hosts, [&](const std::string& host) { return had_reservation_[host]; });
   }
 
   // On healthy hosts, only a missing disk makes this fail. That is reported under guarantee 3.
@@ -45,12 +42,10 @@ class PredictionCheck final : public Check {
     const bool lists_stops =
         promise.kind == Promise::Kind::kDrain || promise.kind == Promise::Kind::kPlacement;
     if (lists_stops && promise.hosts.contains(guest.host) && !promise.stops.contains(guest.vm))
-      Break(guest.vm, guest.vm + " was stopped, which the dry run did not list");
+      Break(guest.vm + " was stopped, which the dry run did not list");
   }
 
   void OnSecond() override {
-    for (const auto& [name, host] : truth_.hosts)
-      had_reservation_[name] = view_.HasReservation(name);
     if (!IsOpen()) return;
     if (open_->promise.kind == Promise::Kind::kFailover) return CheckFailover();
     if (open_->promise.kind == Promise::Kind::kPlacement) return CheckPlacement();
@@ -60,8 +55,7 @@ class PredictionCheck final : public Check {
     open_->blocked_seconds = operation.blocked() ? open_->blocked_seconds + 1 : 0;
     if (IsFinished(operation) || open_->blocked_seconds > kBlockedSeconds ||
         age() > kDrainSecondsPerHost * std::ssize(promise.hosts))
-      Break(operation.blocked_vm(),
-            absl::StrCat("operation ", promise.operation, " does not succeed as its dry run did: ",
+      Break(absl::StrCat("operation ", promise.operation, " does not succeed as its dry run did: ",
                          operation.blocked_vm(), ": ", operation.reason()));
   }
 
@@ -71,7 +65,6 @@ class PredictionCheck final : public Check {
     int changes = 0;
     int made_at = 0;
     int blocked_seconds = 0;
-    bool had_reservation = false;                // on one of the promise's hosts
     std::map<std::string, std::string> nodes{};  // by VM, when the promise was made
   };
 
@@ -93,8 +86,7 @@ class PredictionCheck final : public Check {
   void CheckPlacement() {
     const std::string& vm = open_->promise.vm;
     if (truth_.IsRunning(vm)) return Keep("placements as predicted");
-    if (age() > 2 * kReactionSeconds)
-      Break(vm, vm + " does not start, although its dry run placed it");
+    if (age() > 2 * kReactionSeconds) Break(vm + " does not start, although its dry run placed it");
   }
 
   void CheckFailover() {
@@ -107,7 +99,7 @@ class PredictionCheck final : public Check {
       if (age() <= kFailoverSeconds) return;
       // The check promises room. Guarantee 6 covers a fence that is deferred.
       if (!view_.Node(node).fenced()) return open_.reset();
-      return Break(vm, "the loss of " + node + " was called absorbed, but " + vm + " is down");
+      return Break("the loss of " + node + " was called absorbed, but " + vm + " is down");
     }
     Keep("failovers as predicted");
   }
@@ -117,49 +109,12 @@ class PredictionCheck final : public Check {
     open_.reset();
   }
 
-  // `vm` is the one that did not get its place, if any.
-  void Break(const std::string& vm, const std::string& message) {
-    Report(7, Diagnose(vm), message);
+  void Break(const std::string& message) {
+    Report(7, kUnknownCause, message);
     open_.reset();
   }
 
-  absl::string_view Diagnose(const std::string& vm) const {
-    const Promise& promise = open_->promise;
-    const stored::Operation& operation = view_.Operation(promise.operation);
-    if (absl::StrContains(operation.reason(), "still in maintenance"))
-      return "dry-run-ignores-replica-in-maintenance";
-    if (absl::StrContains(operation.reason(), "nothing was changed") &&
-        promise.hosts.size() < truth_.hosts.size())
-      return "dry-run-ignores-preferred-targets";
-    if (vm.empty()) return kUnknownCause;
-    // Who has arrived on the hosts that the VM could have used.
-    bool has_admitted = false;
-    bool has_moved = false;
-    bool has_moved_from_other_host = false;
-    for (const auto& [other, before] : open_->nodes) {
-      const std::string node = view_.NodeOf(other);
-      if (node.empty() || node == before || !truth_.IsCompatible(vm, node)) continue;
-      (before.empty() ? has_admitted : has_moved) = true;
-      has_moved_from_other_host |= !before.empty() && before != view_.NodeOf(vm);
-    }
-    if (promise.kind == Promise::Kind::kFailover) {
-      if (has_admitted) return "queue-takes-room-of-failover";
-      if (has_moved_from_other_host) return "domain-recovers-host-by-host";
-    } else if (promise.kind == Promise::Kind::kRollout &&
-               absl::StrContains(operation.reason(), "no other node fits")) {
-      if (has_admitted) return "queue-takes-room-of-rollout";
-      if (has_moved && operation.done() > 0) return "dry-run-ignores-earlier-drains";
-      if (has_moved_from_other_host) return "dry-run-ignores-parallel-drains";
-    } else if (promise.kind == Promise::Kind::kRollout && truth_.rollout &&
-               truth_.rollout->request.parallel > 1 &&
-               absl::StrContains(operation.reason(), "disruption budget")) {
-      return "dry-run-ignores-parallel-drains";
-    }
-    return open_->had_reservation ? "reservation-moves-before-vms" : kUnknownCause;
-  }
-
   std::optional<Open> open_;
-  std::map<std::string, bool> had_reservation_;  // by host, before this second's requests
 };
 
 }  // namespace

@@ -151,7 +151,7 @@ void ControllerState::OnVmRecordChange(uint64_t id, const stored::VmRecord& befo
                                        const stored::VmRecord& after) {
   if (before.node() == after.node() && !after.has_migration()) OnSourceChange(NodeId{after.node()});
   if (after.presumed_ended()) agenda.Wake({.tier = Tier::kRestart, .id = id});
-  if (after.observed() == stored::VM_FAILED || after.parked())
+  if (after.observed() == stored::VM_FAILED || after.parked() || after.booting())
     agenda.Wake({.tier = Tier::kRestart, .id = id});
   for (const stored::VmRecord* vm : {&before, &after}) {
     if (!vm->has_migration()) continue;
@@ -226,6 +226,7 @@ void ControllerState::OnRecordChange(const stored::Record& before, const stored:
     case RecordKind::kUserData:
     case RecordKind::kCpuFeatures:
     case RecordKind::kMaintenanceOrder:
+    case RecordKind::kEvent:
     case RecordKind::VALUE_NOT_SET:
       return;
   }

@@ -30,6 +30,8 @@ Event::Kind EventKindOf(stored::VmState state) {
 
 Event::Kind EventKindOf(NodeState state) {
   switch (state) {
+    case NodeState::kUnheard:
+      return Event::UNHEARD;
     case NodeState::kSilent:
       return Event::SILENT;
     case NodeState::kFenced:
