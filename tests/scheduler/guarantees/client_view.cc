@@ -52,13 +52,6 @@ uint32_t ClientView::FreeVcpus(const std::string& host) const {
          1000;
 }
 
-bool ClientView::HasReservation(const std::string& host) const {
-  const LifecycleTable& table = cluster_.table();
-  return std::ranges::any_of(
-      IdsOf(table.index().holds_by_node, fleet().Find(host)),
-      [&](uint64_t id) { return table.hold(id).kind() == stored::Hold::RESERVATION; });
-}
-
 bool ClientView::HasWorkInProgress() const {
   return std::ranges::any_of(cluster_.table().index().active, [&](uint64_t id) {
     const stored::Operation::Kind kind = Operation(id).kind();

@@ -31,14 +31,12 @@ class ClientView {
   bool IsCordoned(const std::string& host) const;
   bool IsSchedulable(const std::string& host) const;
   uint32_t FreeVcpus(const std::string& host) const;
-  bool HasReservation(const std::string& host) const;
 
   // `operation get` and `operation list`. Queued requests and reservations are not work in
   // progress.
   const stored::Operation& Operation(uint64_t id) const { return cluster_.table().operation(id); }
   const std::set<uint64_t>& ActiveOperations() const { return cluster_.table().index().active; }
   bool HasWorkInProgress() const;
-  const std::set<uint64_t>& ActiveOperations() const { return cluster_.table().index().active; }
   uint64_t FindBalancerOperation() const;  // 0: none is active
 
   // `cluster capacity --lose LABEL`; an empty label stands for nodes.

@@ -36,85 +36,87 @@ void WakeEverything(const LifecycleTable& table, ControllerState& controller_sta
   for (const auto& [id, node] : index.nodes_by_unknown_vm) {
     if (table.vm(id).presumed_ended())
       controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
-    for (const uint64_t id : index.booting_vms)
-      for (const auto& [node, id] : index.parked_by_node)
-        controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
-    controller_state.queue.OnConfigurationChange();
   }
+  for (const uint64_t id : index.booting_vms)
+    controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
+  for (const auto& [node, id] : index.parked_by_node)
+    controller_state.agenda.Wake({.tier = Tier::kRestart, .id = id});
+  controller_state.queue.OnConfigurationChange();
+}
 
-  void WaitOutSuspension(Editor & editor, const Task& task) {
-    editor.agenda().WaitUntil(editor.controller_state().SuspendedUntil(task));
-    const uint64_t id = task.operation;
-    if (!editor.table().Has(RecordKind::kOperation, id) || IsFinished(editor.table().operation(id)))
-      return;
-    if (task.id == 0)
-      return SetBlocker(editor, id, Blocker{.reason = std::string(kInvalidTransition)});
-    EvacuateVm(editor, task, [](Editor&, uint64_t, const PlacedVmRecord& guest) {
-      return std::optional(BlockedBy(guest.record, kInvalidTransition));
-    });
+void WaitOutSuspension(Editor& editor, const Task& task) {
+  editor.agenda().WaitUntil(editor.controller_state().SuspendedUntil(task));
+  const uint64_t id = task.operation;
+  if (!editor.table().Has(RecordKind::kOperation, id) || IsFinished(editor.table().operation(id)))
+    return;
+  if (task.id == 0)
+    return SetBlocker(editor, id, Blocker{.reason = std::string(kInvalidTransition)});
+  EvacuateVm(editor, task, [](Editor&, uint64_t, const PlacedVmRecord& guest) {
+    return std::optional(BlockedBy(guest.record, kInvalidTransition));
+  });
+}
+
+// A suspended request waits on the agenda, so that it does not hold up its class in the queue.
+void RunRequest(Editor& editor, uint64_t id) {
+  const Task task = {.tier = Tier::kQueue, .operation = id};
+  if (editor.controller_state().SuspendedUntil(task) <= editor.now())
+    return editor.RunTask(task, [&] { AdvanceRequest(editor, id); });
+  editor.controller_state().queue.Remove(id);
+  editor.agenda().Wake(task);
+}
+
+void Advance(Editor& editor, const Task& task) {
+  if (editor.controller_state().SuspendedUntil(task) > editor.now())
+    return WaitOutSuspension(editor, task);
+  if (task.tier == Tier::kQueue) {
+    if (editor.table().Has(RecordKind::kSubmission, task.operation))
+      editor.controller_state().Requeue(task.operation);
+    return;
   }
-
-  // A suspended request waits on the agenda, so that it does not hold up its class in the queue.
-  void RunRequest(Editor & editor, uint64_t id) {
-    const Task task = {.tier = Tier::kQueue, .operation = id};
-    if (editor.controller_state().SuspendedUntil(task) <= editor.now())
-      return editor.RunTask(task, [&] { AdvanceRequest(editor, id); });
-    editor.controller_state().queue.Remove(id);
-    editor.agenda().Wake(task);
+  if (task.tier == Tier::kFence)
+    return AdvanceFence(editor, NodeId{static_cast<uint32_t>(task.id)});
+  if (!editor.controller_state().Advances(task.operation)) return;
+  if (task.tier == Tier::kRestart) {
+    AwaitBoot(editor, task.id);
+    return editor.table().vm(task.id).parked() ? ResumeParkedVm(editor, task.id)
+                                               : RestartFailedVm(editor, task.id);
   }
+  if (task.id != 0 || task.tier == Tier::kRebalance) UpdateHeldRoom(editor, task.tier);
+  AdvanceOperation(editor, task);
+}
 
-  void Advance(Editor & editor, const Task& task) {
-    if (editor.controller_state().SuspendedUntil(task) > editor.now())
-      return WaitOutSuspension(editor, task);
-    if (task.tier == Tier::kQueue) {
-      if (editor.table().Has(RecordKind::kSubmission, task.operation))
-        editor.controller_state().Requeue(task.operation);
-      return;
+// Marks the nodes whose agents are expected as unavailable, and returns them.
+std::vector<NodeId> HideNewNodes(const Editor& editor) {
+  std::vector<NodeId> hidden;
+  for (const auto& [node, until] : editor.controller_state().expected_agents()) {
+    if (!editor.fleet().Contains(node) || editor.fleet().is_unavailable(node)) continue;
+    editor.state().ledger().SetUnavailable(node, true);
+    hidden.push_back(node);
+  }
+  return hidden;
+}
+
+// Returns false if nothing up to `last` is awake.
+bool RunNext(Editor& editor, Tier last) {
+  ControllerState& controller_state = editor.controller_state();
+  const std::optional<Task> task = controller_state.agenda.Next(controller_state.released);
+  if (!task || task->tier > Tier::kQueue) {
+    if (const uint64_t id =
+            controller_state.queue.Next(editor.state().ledger(), controller_state.released)) {
+      controller_state.Advances(id) ? RunRequest(editor, id) : controller_state.queue.Remove(id);
+      return true;
     }
-    if (task.tier == Tier::kFence)
-      return AdvanceFence(editor, NodeId{static_cast<uint32_t>(task.id)});
-    if (!editor.controller_state().Advances(task.operation)) return;
-    if (task.tier == Tier::kRestart) {
-      AwaitBoot(editor, task.id);
-      return editor.table().vm(task.id).parked() ? ResumeParkedVm(editor, task.id)
-                                                 : RestartFailedVm(editor, task.id);
-    }
-    if (task.id != 0 || task.tier == Tier::kRebalance) UpdateHeldRoom(editor, task.tier);
-    AdvanceOperation(editor, task);
+    if (!controller_state.has_new_capacity()) controller_state.released.Clear();
+    if (!task || task->tier > last) return false;
   }
-
-  // Marks the nodes whose agents are expected as unavailable, and returns them.
-  std::vector<NodeId> HideNewNodes(const Editor& editor) {
-    std::vector<NodeId> hidden;
-    for (const auto& [node, until] : editor.controller_state().expected_agents()) {
-      if (!editor.fleet().Contains(node) || editor.fleet().is_unavailable(node)) continue;
-      editor.state().ledger().SetUnavailable(node, true);
-      hidden.push_back(node);
-    }
-    return hidden;
-  }
-
-  // Returns false if nothing up to `last` is awake.
-  bool RunNext(Editor & editor, Tier last) {
-    ControllerState& controller_state = editor.controller_state();
-    const std::optional<Task> task = controller_state.agenda.Next(controller_state.released);
-    if (!task || task->tier > Tier::kQueue) {
-      if (const uint64_t id =
-              controller_state.queue.Next(editor.state().ledger(), controller_state.released)) {
-        controller_state.Advances(id) ? RunRequest(editor, id) : controller_state.queue.Remove(id);
-        return true;
-      }
-      if (!controller_state.has_new_capacity()) controller_state.released.Clear();
-      if (!task || task->tier > last) return false;
-    }
-    // One change can enable another, so a task runs until it changes nothing.
-    controller_state.agenda.Run(*task, [&] {
-      const uint64_t changes = editor.changes();
-      editor.RunTask(*task, [&] { Advance(editor, *task); });
-      return editor.changes() != changes || editor.IsFull();
-    });
-    return true;
-  }
+  // One change can enable another, so a task runs until it changes nothing.
+  controller_state.agenda.Run(*task, [&] {
+    const uint64_t changes = editor.changes();
+    editor.RunTask(*task, [&] { Advance(editor, *task); });
+    return editor.changes() != changes || editor.IsFull();
+  });
+  return true;
+}
 
 }  // namespace
 
