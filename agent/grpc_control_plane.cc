@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <fstream>
 
 #include "absl/types/span.h"
 #include "rpc/client/operations_client.h"
@@ -108,6 +109,13 @@ v1::GuestStatus ToProto(const GuestStatus& guest) {
   status.set_migration_blocker(ToMessage(guest.migration_blocker));
   if (guest.migration_percent) status.set_migration_percent(*guest.migration_percent);
   return status;
+}
+
+// The first 32 bits of the kernel's random ID, or 0. A collision only makes a host settle.
+uint64_t ReadBootId() {
+  uint64_t id = 0;
+  std::ifstream("/proc/sys/kernel/random/boot_id") >> std::hex >> id;
+  return id;
 }
 
 v1::HostStatus ToProto(const HostStatus& host, const NodeIdentity& node) {
@@ -314,6 +322,7 @@ absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus
   if (has_level_risen_.exchange(false)) RegisterAgain();
   v1::JoinNodeRequest request;
   request.set_node(node_.name);
+  request.set_boot_id(ReadBootId());
   request.set_migration_address(node_.migration_address);
   *request.mutable_host() = ToProto(host, node_);
   const auto response = calls_.Ask(request);

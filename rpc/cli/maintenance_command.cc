@@ -22,6 +22,7 @@ struct RolloutFlags {
   uint32_t parallel = 1;
   std::string domain;
   bool run_command = false;
+  bool skip_finished = false;
   v1::EvictionStrategy fallback = v1::EVICTION_STRATEGY_MIGRATE;
   std::string node;
   bool failed = false;
@@ -41,6 +42,7 @@ absl::Status StartRollout(const RolloutFlags& flags, const CommandContext& conte
   request.set_parallel(flags.parallel);
   request.set_domain_label(flags.domain);
   request.set_run_command(flags.run_command);
+  request.set_skip_finished(flags.skip_finished);
   request.set_fallback(flags.fallback);
   return RunWrite(context, flags.run, request, "", RunFlags::Until::kHandedOver);
 }
@@ -54,7 +56,12 @@ absl::StatusOr<v1::OperationResponse> FindRollout(const CommandContext& context,
   const auto all = OperationCalls{context}.List(request);
   if (!all.ok()) return all.status();
   v1::OperationResponse response;
-  if (!all->operations().empty()) *response.mutable_operation() = *all->operations().rbegin();
+  if (all->operations().empty()) return response;
+  v1::GetOperationRequest get;  // a listing omits the finished nodes
+  get.set_id(all->operations().rbegin()->id());
+  const auto latest = OperationCalls{context}.Ask(get);
+  if (!latest.ok()) return latest.status();
+  *response.mutable_operation() = latest->operation();
   return response;
 }
 
@@ -113,6 +120,9 @@ void AddStartFlags(CLI::App& start, RolloutFlags& flags) {
   start.add_flag("--run-command", flags.run_command,
                  "Run the replicas' --maintenance-command for each node. Default: wait for "
                  "blixardctl maintenance confirm");
+  start.add_flag(
+      "--skip-finished", flags.skip_finished,
+      "Continue a failed or cancelled maintenance: leave out the nodes that it has finished");
   AddFallbackFlag(start, flags.fallback);
   flags.run.AddAll(start);
 }
@@ -154,7 +164,9 @@ void AddMaintenanceCommand(CLI::App& app, CommandContext& context) {
                            "Drains and commands in progress go on, and finished nodes return.", "",
                            PauseRollout<false>));
   flags->run.AddAll(add("resume", "Continue a paused rolling maintenance",
-                        "Then waits as start does.", "", PauseRollout<true>));
+                        "If it has paused itself, this accepts the stop or the broken host that "
+                        "maintenance status names. Then waits as start does.",
+                        "", PauseRollout<true>));
   flags->run.AddDryRun(add("cancel", "End a rolling maintenance",
                            "Waits for commands in progress. Nodes that were not handed over are "
                            "uncordoned; those that await confirmation stay cordoned.",

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -68,22 +69,14 @@ constexpr auto kListenInterval = std::chrono::milliseconds(200);
 
 // An agent sends four heartbeats per lease. With a long lease, a pause of kListenTime proves
 // nothing.
-absl::Status CheckHeartbeatIsOverdue(const std::string& name, std::chrono::seconds pause,
-                                     const CommandContext& context) {
-  const auto settings = OperationCalls{context}.Ask(v1::GetSettingsRequest());
-  if (!settings.ok()) return settings.status();
-  const std::chrono::seconds overdue(settings->settings().lease_seconds() / 3);
-  if (pause >= overdue) return absl::OkStatus();
-  return absl::FailedPreconditionError(fmt::format(
-      "cannot fence node \"{}\" yet: its next heartbeat is not overdue for another {} s, "
-      "so it may be running; try again then, or add --force",
-      name, (overdue - pause).count()));
+std::chrono::seconds OverdueAfter(std::chrono::seconds lease) {
+  return std::max(kListenTime, lease / 3);
 }
 
 // Returns whether the node's agent has stopped sending heartbeats, or false if that is not known
 // yet. Fails if one has arrived since `start`.
 absl::StatusOr<bool> IsSilent(const std::string& name, std::chrono::steady_clock::time_point start,
-                              const CommandContext& context) {
+                              std::chrono::seconds lease, const CommandContext& context) {
   const auto node = FindNode(context, name, v1::CONSISTENCY_LINEARIZABLE);
   if (!node.ok()) return node.status();
   const v1::NodeStatus& status = node->node().status();
@@ -94,16 +87,16 @@ absl::StatusOr<bool> IsSilent(const std::string& name, std::chrono::steady_clock
   v1::GetHeartbeatRequest request;
   request.set_node(name);
   const auto heartbeat = OperationCalls{context}.Ask(request);
-  if (absl::IsUnimplemented(heartbeat.status()) || absl::IsFailedPrecondition(heartbeat.status())) {
-    return absl::FailedPreconditionError(fmt::format(
-        "cannot fence node \"{}\" yet: a replica is too old to tell whether its agent still sends "
-        "heartbeats; wait until the node is silent, or add --force",
-        name));
-  }
-  if (absl::IsAborted(heartbeat.status())) {
+  const bool is_old =
+      absl::IsUnimplemented(heartbeat.status()) || absl::IsFailedPrecondition(heartbeat.status());
+  if (is_old || absl::IsAborted(heartbeat.status())) {
+    if (listened < 2 * lease) return false;  // a host that is off becomes silent meanwhile
     return absl::FailedPreconditionError(
-        fmt::format("cannot fence node \"{}\" yet: {}; try again later, or add --force", name,
-                    std::string(heartbeat.status().message())));
+        fmt::format("cannot fence node \"{}\" yet: it is not silent after two leases, and {}; try "
+                    "again later, or add --force",
+                    name,
+                    is_old ? "a replica is too old to tell whether its agent still sends heartbeats"
+                           : std::string(heartbeat.status().message())));
   }
   if (!heartbeat.ok()) return heartbeat.status();
   // The age is rounded down.
@@ -115,26 +108,26 @@ absl::StatusOr<bool> IsSilent(const std::string& name, std::chrono::steady_clock
         "power the node off first, or add --force",
         name));
   }
-  if (listened < kListenTime) return false;
-  const absl::Status overdue = CheckHeartbeatIsOverdue(
-      name, std::chrono::duration_cast<std::chrono::seconds>(pause), context);
-  return overdue.ok() ? absl::StatusOr<bool>(true) : overdue;
+  return listened >= kListenTime && pause >= OverdueAfter(lease);
 }
 
 // Listens to all nodes at the same time.
 absl::Status AwaitSilence(std::vector<std::string> names, const CommandContext& context) {
+  const auto settings = OperationCalls{context}.Ask(v1::GetSettingsRequest());
+  if (!settings.ok()) return settings.status();
+  const std::chrono::seconds lease(settings->settings().lease_seconds());
   const auto start = std::chrono::steady_clock::now();
   for (bool is_first = true;; is_first = false) {
     for (const std::string& name : std::exchange(names, {})) {
-      const absl::StatusOr<bool> is_silent = IsSilent(name, start, context);
+      const absl::StatusOr<bool> is_silent = IsSilent(name, start, lease, context);
       if (!is_silent.ok()) return is_silent.status();
       if (!*is_silent) names.push_back(name);
     }
     if (names.empty()) return absl::OkStatus();
     if (is_first) {
-      PrintWarning(fmt::format("{} {} not silent yet; listening for heartbeats for up to {} s",
+      PrintWarning(fmt::format("{} {} not silent yet; listening for heartbeats for about {} s",
                                NameNodes(names), names.size() == 1 ? "is" : "are",
-                               kListenTime.count()));
+                               OverdueAfter(lease).count()));
     }
     std::this_thread::sleep_for(kListenInterval);
   }
@@ -259,7 +252,8 @@ void AddNodeLifecycle(CLI::App& node, CommandContext& context) {
   CLI::App& fence =
       add("fence", "Declare nodes powered off and restart their VMs elsewhere",
           "Power the node off first: this command does not. If its agent is not "
-          "silent yet, waits up to 15 s and refuses if a heartbeat arrives. Exits with "
+          "silent yet, waits 15 s or a third of the lease, and refuses if a heartbeat arrives. "
+          "Exits with "
           "code 1 if a VM cannot be recovered yet; the fence still holds. Name all "
           "nodes that failed together, up to 500, so that their VMs restart in order of priority.");
   fence.add_option("--incarnation", flags->incarnation,

@@ -15,6 +15,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "rpc/cli/operation_text.h"
@@ -272,6 +273,11 @@ void PrintResult(const RunFlags& flags, const std::string& done,
   std::ranges::for_each(response.operations(), print);
   for (const auto& node : response.operation().maintenance().nodes())
     PrintLine("  " + DescribePhase(node));
+  if (const auto& finished = response.operation().maintenance().finished_nodes();
+      !finished.empty()) {
+    PrintLine("  finished nodes: " + absl::StrJoin(finished, ", "));
+    PrintLine("To continue without them, run blixardctl maintenance start with --skip-finished.");
+  }
   for (const v1::Step& step : response.steps()) PrintLine("  " + DescribeStep(step));
   if (response.omitted_steps() > 0)
     PrintLine(fmt::format("  and {} more", response.omitted_steps()));

@@ -63,6 +63,11 @@ constexpr Setting kSettings[] = {
      "Percentage of silent agents that pauses automatic fencing and recovery; 100 never pauses"},
     {"restart-backoff-seconds",
      "Seconds before a failed VM first restarts; the delay doubles up to 64 times that"},
+    {"host-settle-seconds",
+     "Seconds for which a rolling maintenance leaves a returned host empty, unless it has "
+     "rebooted"},
+    {"guest-boot-seconds",
+     "Seconds for which a VM that was started again counts against its disruption budgets"},
     {"max-pending", "Maximum number of VMs in the pending queue"},
     {"failover-reserve-percent",
      "Percentage of the schedulable vCPUs and memory that new VMs and growth must leave free, up "

@@ -48,7 +48,9 @@ inline uint32_t LevelOfFields(const v1::PatchVmRequest& patch) {
 
 inline uint32_t LevelOfFields(const v1::UpdateSettingsRequest& request) {
   const v1::ClusterSettings& settings = request.settings();
-  if (settings.has_recovery_hold_seconds()) return 6;
+  if (settings.has_recovery_hold_seconds() || settings.has_host_settle_seconds() ||
+      settings.has_guest_boot_seconds())
+    return 6;
   const bool is_new = settings.has_failover_reserve_percent() || settings.has_balancer_mode() ||
                       settings.has_load_interval_seconds() ||
                       settings.has_load_threshold_percent() || settings.has_balancer_min_gain() ||
@@ -83,6 +85,7 @@ uint32_t LevelOfFields(const Message& message) {
     level = message.options().has_eviction() ? 5 : level;
   if constexpr (requires { message.fallback(); })
     level = message.fallback() != v1::EVICTION_STRATEGY_MIGRATE ? 5 : level;
+  if constexpr (requires { message.skip_finished(); }) level = message.skip_finished() ? 6 : level;
   return level;
 }
 

@@ -86,6 +86,7 @@ void TranslateGuest(const v1::GuestReport& reported,
 absl::Status Translate(const v1::JoinNodeRequest& message, LifecycleWrite& write) {
   write.name = message.node();
   write.command.set_join(message.migration_address());
+  write.command.set_boot_id(message.boot_id());
   if (message.has_host()) TranslateHost(message.host(), write.command);
   return absl::OkStatus();
 }

@@ -82,6 +82,11 @@ void ControllerThreads::FenceNext() {
   const auto is_cancelled = [this] { return is_stopping_.load() || !parts_.forwarder.IsLeader(); };
   if (is_cancelled()) return;
   ExtendLeasesIfOverloaded();
+  const auto has_silent_node = [](const scheduler::ClusterState& state, raft::LogIndex) {
+    return !state.lifecycle().index().silent.empty();
+  };
+  if (!parts_.planner.applied().Read(has_silent_node)) return;
+  driver_.SetReplicas(survey_.Take());
   const auto target = driver_.NextToFence(std::chrono::steady_clock::now());
   if (!target.has_value()) return;
   LOG(WARNING) << "node " << target->node << " is silent; running "

@@ -12,6 +12,7 @@
 #include "rpc/monitoring/watchdog.h"
 #include "rpc/operations/maintainer.h"
 #include "rpc/operations/node_command.h"
+#include "rpc/operations/replica_survey.h"
 #include "rpc/operations/service_parts.h"
 #include "rpc/service/auditor.h"
 #include "scheduler/replicated/leader/balancer.h"
@@ -54,6 +55,7 @@ class ControllerThreads {
   std::atomic<uint64_t> fences_succeeded_{0};
   std::atomic<uint64_t> fences_failed_{0};
   std::atomic<uint64_t> balancer_moves_{0};
+  ReplicaSurvey survey_{parts_.replica};  // used only by the fencer
   // Last, because they use the other members.
   std::optional<RepeatingThread> fencer_;
   Maintainer maintainer_;

@@ -6,7 +6,6 @@
 #include <chrono>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "rpc/operations/internal_proposal.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/status/error_status.h"
@@ -17,21 +16,6 @@ namespace {
 using StoredEvent = scheduler::stored::LifecycleRequest::MaintenanceEvent;
 
 constexpr auto kMaintenancePollInterval = std::chrono::milliseconds(100);
-
-// Says why the cluster could not spare one voter; empty if it can.
-std::string FindHealthProblem(const raft::ReplicaStatus& status, raft::LogIndex barrier) {
-  if (!status.is_current || !status.stall.empty() || status.node.role != raft::Role::kLeader)
-    return "the leader is stalled or changing";
-  size_t voters = 1;
-  for (const raft::PeerStatus& peer : status.node.peers) {
-    if (!peer.is_voter) continue;
-    ++voters;
-    const auto id = static_cast<uint64_t>(peer.id);
-    if (!peer.recent_active) return absl::StrCat("replica ", id, " is unreachable");
-    if (peer.lost_data || peer.match < barrier) return absl::StrCat("replica ", id, " is behind");
-  }
-  return voters >= 3 ? "" : "it has fewer than three voters, so it cannot spare one";
-}
 
 }  // namespace
 
@@ -50,19 +34,16 @@ void Maintainer::Poll() {
     Watchdog::ReportProgress();  // a long dry run calls this regularly
     return is_stopping_.load() || !parts_.forwarder.IsLeader();
   };
-  bool awaits_health = false;
   const auto is_running = [this](absl::string_view node) { return commands_.contains(node); };
-  const auto find_obstacle = [&](absl::string_view replica) {
-    awaits_health = true;
-    return FindObstacle(replica);
-  };
+  const auto list_replicas = [this] { return survey_.Take(); };
+  const auto transfer = [this] { TransferLeadership(); };
   const std::vector<Event> events =
       is_cancelled()
           ? std::vector<Event>()
-          : driver_.Poll(std::chrono::steady_clock::now(),
-                         {command_.is_enabled(), is_running, find_obstacle, is_cancelled});
-  if (!awaits_health) health_barrier_.reset();
+          : driver_.Poll(std::chrono::steady_clock::now(), {command_.is_enabled(), is_running,
+                                                            list_replicas, transfer, is_cancelled});
   for (const Event& event : events) {
+    if (event.kind != StoredEvent::HOLD) survey_.Restart();
     if (ProposeInternally(parts_, event.node, event.Encode()).value_or(0) == 0 ||
         !event.starts_command)
       continue;
@@ -108,24 +89,12 @@ Maintainer::Event Maintainer::RunCommand(Event begun) {
           .message = std::string(status.message())};
 }
 
-std::string Maintainer::FindObstacle(absl::string_view replica) {
+void Maintainer::TransferLeadership() {
+  if (!commands_.empty()) return;  // the reboot would kill them
   const raft::ReplicaStatus status = parts_.replica.Status();
-  const auto is_named = [&](const auto& member) {
-    return replica == absl::StrCat(static_cast<uint64_t>(member.id));
-  };
-  if (!is_named(status.node) && std::ranges::none_of(status.node.peers, is_named))
-    return absl::StrCat("its label blixard/replica=", replica,
-                        " is not the ID of a replica; correct or remove it");
-  if (!health_barrier_) health_barrier_ = status.node.commit_index;
-  if (const std::string problem = FindHealthProblem(status, *health_barrier_); !problem.empty())
-    return "it hosts a replica, and the cluster is not healthy: " + problem;
-  if (!is_named(status.node)) return "";
-  // The reboot would kill this leader's commands.
-  if (commands_.empty()) {
-    const auto successor = std::ranges::find(status.node.peers, true, &raft::PeerStatus::is_voter);
+  const auto successor = std::ranges::find(status.node.peers, true, &raft::PeerStatus::is_voter);
+  if (successor != status.node.peers.end())
     parts_.replica.Request({.kind = raft::ReplicaRequest::Kind::kTransfer, .to = successor->id});
-  }
-  return "it hosts the leader, which transfers its leadership first";
 }
 
 }  // namespace blixard::rpc

@@ -7,13 +7,12 @@
 #include <cstdint>
 #include <future>
 #include <map>
-#include <optional>
 #include <string>
 
-#include "raft/core/types.h"
 #include "rpc/monitoring/repeating_thread.h"
 #include "rpc/monitoring/watchdog.h"
 #include "rpc/operations/node_command.h"
+#include "rpc/operations/replica_survey.h"
 #include "rpc/operations/service_parts.h"
 #include "rpc/service/auditor.h"
 #include "scheduler/replicated/leader/maintenance_driver.h"
@@ -37,7 +36,7 @@ class Maintainer {
   void Poll();
   void ReportFinishedCommands();
   Event RunCommand(Event begun);
-  std::string FindObstacle(absl::string_view replica);
+  void TransferLeadership();
 
   const ServiceParts parts_;
   const NodeCommand command_;
@@ -47,7 +46,7 @@ class Maintainer {
 
   // Used only by the thread.
   scheduler::MaintenanceDriver driver_;
-  std::optional<raft::LogIndex> health_barrier_;  // what each voter must have stored
+  ReplicaSurvey survey_{parts_.replica};
   std::map<std::string, std::shared_future<Event>, std::less<>> commands_;  // by node
 
   RepeatingThread thread_;  // last, because it uses the other members

@@ -16,6 +16,7 @@ absl::Status Translate(const v1::StartMaintenanceRequest& message, LifecycleWrit
     return absl::InvalidArgumentError("selector is required; an empty one selects all nodes");
   auto& start = *write.command.mutable_start_maintenance();
   start.set_parallel(std::max(message.parallel(), 1U));
+  start.set_skips_finished(message.skip_finished());
   start.set_domain_label(message.domain_label());
   start.set_runs_command(message.run_command());
   const scheduler::PoolSpec nodes = {.name = "nodes",

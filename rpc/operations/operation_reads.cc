@@ -17,6 +17,7 @@
 #include "rpc/service/specs.h"
 #include "rpc/status/valid_text.h"
 #include "scheduler/model/group_name.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/node_failures.h"
@@ -97,6 +98,20 @@ void DescribeMaintenance(const stored::Maintenance& state, v1::Maintenance& mess
     added.set_drain(node.drain());
     added.set_message(ValidText(node.message()));
   }
+}
+
+// For an ended rolling maintenance that can be continued.
+void AddFinishedNodes(const ClusterState& state, const stored::Operation& operation,
+                      v1::Operation& message) {
+  const uint64_t series = state.lifecycle().cluster().open_series();
+  if (series == 0 || operation.series() != series || !scheduler::IsFinished(operation)) return;
+  state.lifecycle().records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
+    const scheduler::NodeId node{static_cast<uint32_t>(record.id())};
+    if (record.node().finished_series() == series)
+      message.mutable_maintenance()->add_finished_nodes(
+          std::string(state.ledger().fleet().name(node)));
+    return message.maintenance().finished_nodes_size() < int{scheduler::kMaxMaintainedNodes};
+  });
 }
 
 void DescribeReserve(const scheduler::Fleet& fleet, v1::GetSettingsResponse& response) {
@@ -210,6 +225,7 @@ absl::Status ReadState(const ClusterState& state, const v1::GetOperationRequest&
     return absl::NotFoundError(absl::StrCat("operation ", request.id(), " not found"));
   }
   *response.mutable_operation() = DescribeFor(request, state, request.id());
+  AddFinishedNodes(state, table.operation(request.id()), *response.mutable_operation());
   return absl::OkStatus();
 }
 

@@ -33,7 +33,7 @@ def spread_out(lab):
     lab.call("cluster", "settings", "--balancer-mode=apply", "--load-aware-placement=on")
     wait_for("a host per burner",
              lambda: lab.show_progress() and len({lab.placements()[name] for name in BURNERS}) == 3)
-    lab.call("cluster", "settings", "--balancer-mode=off")
+    lab.call("cluster", "settings", "--balancer-mode=off", "--host-settle-seconds=0")  # all share one boot ID
 
 
 def reboot_all(lab, command):

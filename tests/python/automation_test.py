@@ -38,9 +38,14 @@ class AutomationTest(ClusterTest):
             done.set()
             agent.join()
         self.ctl("node unfence a", "is not fenced")
-        self.client.update_settings(settings={"lease_seconds": 600})
-        self.ctl("node fence a", "not overdue", code=1)
         self.ctl("node fence a --force", "node a fenced")
+
+    def test_fence_waits_until_a_heartbeat_of_a_long_lease_is_overdue(self):
+        self.start(1)
+        self.client.update_settings(settings={"lease_seconds": 51})
+        self.heartbeat("a", self.join("a"))
+        self.ctl("node fence a", "node a fenced")
+        self.assertGreaterEqual(self.client.get_heartbeat(node="a").age_ms, 16_999)
 
     def test_fence_waits_only_until_the_node_is_silent(self):
         self.start(1)

@@ -2,7 +2,7 @@
 import tempfile
 from pathlib import Path
 
-from blixard import errors, v1
+from blixard import _status, errors, v1
 from cluster import LARGE, SMALL, TOKENS, ClusterTest, eventually
 
 
@@ -97,8 +97,17 @@ class BalancingTest(ClusterTest):
         self.ctl("node uncordon a", "must stay cordoned", code=1)
         self.ctl("maintenance confirm a --auto-confirm", "maintenance confirm b")
         self.ctl("maintenance confirm b --failed --message 'no disk'")
-        self.ctl("maintenance status", "failed", "no disk")
+        self.ctl("maintenance status", "failed", "no disk", "finished nodes: a")
         self.assertEqual([node.traits.cordoned for node in self.client.list_nodes()], [False, True])
+        self.ctl("maintenance start --all-nodes --skip-finished", "maintenance confirm b")
+        self.ctl("maintenance confirm b", "succeeded, 1 of 1")
+        self.assertEqual([node.traits.cordoned for node in self.client.list_nodes()], [False, False])
+        self.ctl("maintenance start --all-nodes --skip-finished", "no rolling maintenance to continue", code=1)
+
+    def test_refusal_is_described_for_every_reason(self):
+        for reason in [*v1.Reason.values(), 99]:
+            no_fit = v1.NoFit(nodes=1, filters=[{"name": "san", "nodes": 1, "reason": reason}])
+            self.assertIn('"san"', _status._describe(no_fit))
 
     def test_parallel_maintenance_keeps_the_load_spread_and_needs_its_command(self):
         self.start(1)

@@ -8,7 +8,6 @@ from .violation import REPLICA_LOST, REPLICA_TROUBLE, Violation, shares_node_nam
 
 HEALTHY_S = 2 * LEASE_S  # a fence is due only after this much silence
 JOIN_S = 8  # from the start of an agent to its first heartbeat
-RESERVATION_S = 60
 IN_FLIGHT_S = 10  # for which a guest may still start after its stop was decided
 RECONNECT_S = 15  # for TCP's backoff after a partition
 NOTICE_S = 5  # for the leader to notice a lost voter, or to act on a decision
@@ -67,7 +66,7 @@ def check_fences(history: History) -> Iterator[Violation]:
         elif was_heard_recently(history, host, at):
             cause, fact = "unexplained-early-fence", "which had not been silent for two leases"
         elif was_drained(history, host, at):
-            cause, fact = explain_drained_fence(history, host, at), "which was off after a successful drain"
+            cause, fact = "unexplained-fence-of-drained-host", "which was off after a successful drain"
         elif was_in_maintenance(history, host, at):
             cause, fact = "unexplained-fence-in-maintenance", "whose maintenance command was running"
         else:
@@ -75,22 +74,6 @@ def check_fences(history: History) -> Iterator[Violation]:
         if any(abs(at - each.end) < 2 for each in history.find(Kind.LOG_BLOCKED, subject=fence["caller"])):
             cause = "stale-fence-after-blocked-log"
         yield Violation(4, cause, at, f"{fence['caller']} fenced {host}, {fact}")
-
-
-def explain_drained_fence(history: History, host: str, at: float) -> str:
-    drained = history.find(Kind.DRAINED, subject=host, end=at)[-1]
-    reservations = history.find(Kind.RESERVE, subject=host, end=drained.start)
-    # A reservation's time stands still without a leader, and a restore sets it back.
-    if any(each["outcome"] != Outcome.FAILED and (at - each.end < RESERVATION_S + NOTICE_S
-                                                  or history.find(*REPLICA_TROUBLE, start=each.start, end=at))
-           for each in reservations):
-        return "drained-host-with-reservation-fenced"
-    stopped = {name for status in history.statuses if drained.start - NOTICE_S < status.start < at
-               for name, vm in status.vms.items() if vm["node"] == host}
-    requests = history.find(Kind.START, Kind.STOP, Kind.RESTART, Kind.DELETE, start=drained.start - 2, end=at)
-    if any(each.subject in stopped and each["outcome"] != Outcome.FAILED for each in requests):
-        return "drained-host-with-changed-vm-fenced"
-    return "unexplained-fence-of-drained-host"
 
 
 def find_early_return(history: History, power_off: Span) -> list[Span]:
@@ -125,9 +108,8 @@ def check_quorum(history: History) -> Iterator[Violation]:
         troubled = {each.subject for each in history.find(*REPLICA_TROUBLE, start=since, end=off.start)
                     if each["peer"] not in lost}
         if len(lost) == 1 and troubled == lost and off["replica"] not in lost:
-            cause = "fence-ignores-quorum" if off["by"] == "fence" else "unexplained-quorum-loss"
-            yield Violation(5, cause, off.start, f"the {off['by']} command powered off {off.subject} with "
-                            f"{off['replica']}, while {lost.pop()} was lost")
+            yield Violation(5, "unexplained-quorum-loss", off.start, f"the {off['by']} command powered off "
+                            f"{off.subject} with {off['replica']}, while {lost.pop()} was lost")
 
 
 def find_end_of_consent(history: History, request: Span, guest: Span) -> float:
@@ -184,10 +166,7 @@ def check_hand_overs(history: History) -> Iterator[Violation]:
                       or history.find(Kind.AGENT_DOWN, Kind.AGENT_RESTART, subject=off.subject, start=early[0].start,
                                       end=off.start)):
             continue
-        is_refilled = early and all(guest.start > early[0].start for guest in history.find(
-            Kind.GUEST, start=off.start, end=off.start) if guest["host"] == off.subject and guest.subject in guests)
-        cause = "host-refilled-before-reboot" if is_refilled else "unexplained-guests-after-drain"
-        yield Violation(5, cause, off.start,
+        yield Violation(5, "unexplained-guests-after-drain", off.start,
                         f"the {off['by']} of {off.subject} killed {', '.join(guests)}", tuple(map(name_of, guests)))
 
 
@@ -207,5 +186,5 @@ def check_rollouts(history: History) -> Iterator[Violation]:
                          for guest in history.find(Kind.GUEST, start=rollout.end))
         if (had_guests and history.covering(Kind.TEMPLATES_LOST, subject=host, start=harmful.end, end=following.start)
                 and not history.find(Kind.RESUME, Kind.COPIED, start=harmful.start, end=following.start)):
-            yield Violation(5, "rollout-continues-after-bad-patch", following.start,
+            yield Violation(5, "unexplained-spread-of-bad-patch", following.start,
                             f"{following.subject} was patched after {host} had returned without its templates")

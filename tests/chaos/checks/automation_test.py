@@ -35,17 +35,13 @@ class FenceTest(CheckTest):
     def test_drained_host_may_stay_off(self) -> None:
         parts = self.fence, span(Kind.DRAINED, "a", 38), span(Kind.AGENT_DOWN, "a", 38)
         self.fires("4 unexplained-fence-of-drained-host", *parts)
-        self.fires("4 drained-host-with-reservation-fenced", *parts, call(Kind.RESERVE, "a", 10))
-        self.fires("4 unexplained-fence-of-drained-host", *parts, call(Kind.RESERVE, "a", -30))
-        self.fires("4 drained-host-with-changed-vm-fenced", *parts, call(Kind.STOP, "vm", 39),
-                   statuses(38, 40, node={"cordoned": True}, vm={}))
         self.quiet(*parts, restore(39, backup=1))
 
     def test_fence_spares_the_quorum(self) -> None:
         off = span(Kind.POWER_OFF, "a", 50, by="fence", replica="r1")
         lost = span(Kind.REPLICA_DOWN, "r2", 30)
-        self.fires("5 fence-ignores-quorum", off, lost, span(Kind.REPLICA_DOWN, "r1", 50.001))
-        self.fires("5 fence-ignores-quorum", off, span(Kind.FROZEN, "r2", 30))
+        self.fires("5 unexplained-quorum-loss", off, lost, span(Kind.REPLICA_DOWN, "r1", 50.001))
+        self.fires("5 unexplained-quorum-loss", off, span(Kind.FROZEN, "r2", 30))
         self.quiet(off, span(Kind.FROZEN, "r2", 30), span(Kind.REPLICA_DOWN, "r2", 35, 36))
         self.quiet(off)
         self.quiet(off, span(Kind.REPLICA_DOWN, "r2", 49))
@@ -69,7 +65,7 @@ class MaintenanceTest(CheckTest):
         off = span(Kind.POWER_OFF, "a", 50, by="maintenance", guests=["vm#1"])
         early = span(Kind.MAINTENANCE_COMMAND, "a", 42, 42, patch="return_early")
         self.fires("5 unexplained-guests-after-drain", off)
-        self.fires("5 host-refilled-before-reboot", off, early, guest("a", 45, 50.1))
+        self.fires("5 unexplained-guests-after-drain", off, early, guest("a", 45, 50.1))
         self.fires("5 unexplained-guests-after-drain", off, early, guest("a", 1, 50.1))
         self.quiet(off, early, span(Kind.AGENT_DOWN, "a", 43, 44))
         self.quiet(span(Kind.POWER_OFF, "a", 50, by="maintenance", guests=[]), early)
@@ -77,6 +73,6 @@ class MaintenanceTest(CheckTest):
     def test_rollout_stops_after_a_bad_patch(self) -> None:
         parts = (call(Kind.ROLLOUT, "", 5, hosts=["a", "b"], parallel=1), guest("a", 1, 8, ended_by="migration"),
                  span(Kind.MAINTENANCE_COMMAND, "a", 10, 12, patch="damage"), span(Kind.MAINTENANCE_COMMAND, "b", 20))
-        self.fires("5 rollout-continues-after-bad-patch", *parts, span(Kind.TEMPLATES_LOST, "a", 10))
+        self.fires("5 unexplained-spread-of-bad-patch", *parts, span(Kind.TEMPLATES_LOST, "a", 10))
         self.quiet(*parts, span(Kind.TEMPLATES_LOST, "a", 10, 15))
         self.quiet(*parts, span(Kind.TEMPLATES_LOST, "a", 10), call(Kind.RESUME, "a", 15))

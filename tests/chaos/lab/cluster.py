@@ -70,6 +70,7 @@ class Cluster:
         with client.attempt():
             client.api.update_settings(settings={
                 "lease_seconds": LEASE_S, "restart_backoff_seconds": 1, "failover_reserve_percent": 0,
+                "host_settle_seconds": 15,  # all hosts share one boot ID, and a late reboot comes within 12 s
                 "mass_failure_percent": self.layout.mass_failure_percent})
             registered = {node.name for node in client.api.list_nodes()}
             if REGISTER not in registered:

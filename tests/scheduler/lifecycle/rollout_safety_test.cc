@@ -1,0 +1,290 @@
+// What fences, drains and rollouts check before they take something down.
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "scheduler/replicated/leader/maintenance_driver.h"
+#include "tests/scheduler/lifecycle/fixture.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// The hosts a, b and c run the replicas 1, 2 and 3.
+class RolloutSafetyTest : public LifecycleTest {
+ protected:
+  using Steering = calls::Body::MaintenanceEvent;
+  static constexpr stored::Eviction kStop = stored::EVICTION_STOP;
+
+  RolloutSafetyTest() {
+    for (const std::string name : {"a", "b", "c", "d"}) {
+      NodeSpec node = {.name = name, .capacity = Size(8)};
+      if (name != "d")
+        node.labels = {{std::string(kReplicaLabel), std::to_string(name[0] - 'a' + 1)}};
+      Do(calls::AddNode(node));
+      hosts[name] = {};
+      hosts.Install(name, "t");
+      hosts.SetCpu(name, "avx,base");
+    }
+    Wait(3);
+  }
+
+  void Add(const std::string& vm, Wish wish) {
+    wish.template_name = "t";
+    Boot(vm, wish);
+  }
+  void WaitUntil(const std::function<bool()>& condition) {
+    for (int i = 0; i < 1000 && !condition(); ++i) Wait(1);
+    ASSERT_TRUE(condition()) << Op(table().FindMaintenance()).reason();
+  }
+  void AwaitHandOver(const std::string& node) {
+    WaitUntil([&] { return Node(node).in_maintenance(); });
+  }
+  void AwaitSuccess(uint64_t id) {
+    WaitUntil([&] { return Op(id).state() == stored::Operation::SUCCEEDED; });
+  }
+  bool IsCordoned(const std::string& node) const {
+    return state().ledger().fleet().is_cordoned(IdOf(node));
+  }
+  // The first node for which the fence command starts within five leases, if any.
+  std::string FindFenced() {
+    for (int i = 0; i < 5 * kLease; ++i, Wait(1)) {
+      if (const auto target = NextToFence()) return target->node;
+    }
+    return "";
+  }
+  stored::Operation Preview(const calls::Rollout& rollout) const {
+    const std::string request = calls::Maintain(rollout).Encode({1, 1});
+    return PredictMaintenance(planner(), DecodeRequest(request).value(), [] { return false; })
+        .value()
+        .operations.at(0);
+  }
+  // Applies `damage` to the first host during its reboot.
+  uint64_t RollOutBadPatch(const std::function<void()>& damage) {
+    for (const std::string node : {"a", "b"}) {
+      for (const char* suffix : {"-x", "-y"}) Add(node + suffix, {.node = node});
+    }
+    const uint64_t id = Do(calls::Maintain());
+    AwaitHandOver("a");
+    damage();
+    Wait(200);
+    EXPECT_THAT(hosts.maintained(), testing::ElementsAre("a"));
+    return id;
+  }
+};
+
+TEST_F(RolloutSafetyTest, FenceWaitsForTheQuorumAndDelaysNoOther) {
+  Do(calls::Configure([](stored::Settings& settings) { settings.set_mass_failure_percent(100); }));
+  automation().replicas[2].is_reachable = false;
+  hosts["b"].is_connected = false;
+  EXPECT_EQ(FindFenced(), "");
+  EXPECT_THAT(Node("b").quorum_wait(), testing::HasSubstr("replica 3 is unreachable"));
+  hosts["c"].PowerOff();
+  EXPECT_EQ(FindFenced(), "c") << "its voter is lost already";
+  automation().replicas[2].is_reachable = true;
+  EXPECT_EQ(FindFenced(), "b");
+  Wait(5);
+  EXPECT_EQ(Node("b").quorum_wait(), "");
+}
+
+TEST_F(RolloutSafetyTest, FenceDoesNotCountOnAHostThatIsHandedOver) {
+  Do(calls::Maintain({.runs_command = false}));
+  AwaitHandOver("a");
+  hosts["c"].is_connected = false;
+  EXPECT_EQ(FindFenced(), "");
+  Do(calls::Fence("c", Node("c").incarnation()));
+}
+
+TEST_F(RolloutSafetyTest, HandOverWaitsForTheHostOfAReplicaThatMayBeFenced) {
+  hosts["c"].is_connected = false;
+  Wait(2 * kLease);
+  EXPECT_TRUE(Preview({}).blocked());
+  const uint64_t id = Do(calls::Maintain());
+  Wait(10);
+  ExpectBlocked(id, "", R"(node "c", which has failed)");
+  hosts["c"].Repair();
+  AwaitSuccess(id);
+}
+
+TEST_F(RolloutSafetyTest, PausesForALostTemplate) {
+  const uint64_t id = RollOutBadPatch([&] { hosts.RemoveTemplates("a"); });
+  ExpectBlocked(id, "", R"(node "a" lacks template "t")");
+  Do(calls::Steer(Steering::RESUME));
+  AwaitSuccess(id);
+}
+
+TEST_F(RolloutSafetyTest, PausesOnlyForACpuFeatureThatItsGuestsUsed) {
+  Add("baseline1", {.node = "a"});
+  const uint64_t harmless = Do(calls::Maintain());
+  AwaitHandOver("a");
+  hosts.SetCpu("a", "base");
+  AwaitSuccess(harmless);
+
+  Add("v", {.node = "b"});
+  const uint64_t id = Do(calls::Maintain());
+  AwaitHandOver("b");
+  hosts.SetCpu("b", "base");
+  Wait(100);
+  ExpectBlocked(id, "", R"(node "b" lacks CPU feature "avx")");
+}
+
+TEST_F(RolloutSafetyTest, PausesForAHostThatCannotReceiveAndDoesNotCountItAsFinished) {
+  const uint64_t id = RollOutBadPatch([&] { hosts["a"].fails_transfers = true; });
+  ExpectBlocked(id, "", R"(node "a" has failed twice)");
+  Do(calls::Cancel(id));
+  EXPECT_EQ(Preview({.skips_finished = true}).total(), 4U);
+}
+
+TEST_F(RolloutSafetyTest, HostSettlesUnlessItHasRebooted) {
+  Do(calls::Maintain({.runs_command = false}));
+  AwaitHandOver("a");
+  hosts["a"].agent = {};  // a restart of the agent is no reboot
+  Do(calls::Steer(Steering::CONFIRM, "a"));
+  Wait(29);
+  EXPECT_TRUE(IsCordoned("a"));
+  AwaitHandOver("b");
+  hosts["b"].PowerOff();
+  hosts["b"].Repair();
+  Do(calls::Steer(Steering::CONFIRM, "b"));
+  Wait(6);
+  EXPECT_FALSE(IsCordoned("b"));
+}
+
+TEST_F(RolloutSafetyTest, HostReturnsOnlyWithItsReplica) {
+  const uint64_t id = Do(calls::Maintain());
+  AwaitHandOver("a");
+  automation().replicas = {{"2"}, {.id = "1", .is_reachable = false}, {"3"}};
+  Wait(100);
+  EXPECT_TRUE(IsCordoned("a"));
+  EXPECT_FALSE(Op(id).blocked());
+  automation().replicas[1].is_reachable = true;
+  AwaitSuccess(id);
+}
+
+TEST_F(RolloutSafetyTest, BootingMemberUsesItsBudget) {
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kApart}));
+  Do(calls::SetBudget("g", 1));
+  Add("x", {.node = "a", .group = "g"});
+  Add("y", {.node = "b", .group = "g"});
+  Do(calls::Restart("x"));
+  Wait(3);
+  EXPECT_EQ(DryRun(calls::Drain("b")).operations.at(0).state(), stored::Operation::SUCCEEDED);
+  const uint64_t id = Do(calls::Drain("b"));
+  Elect();
+  Wait(25);
+  EXPECT_EQ(hosts.transfers(), 0U);
+  EXPECT_FALSE(Op(id).blocked());
+  AwaitSuccess(id);
+}
+
+TEST_F(RolloutSafetyTest, PausesBeforeEachStopThatItsCheckDidNotList) {
+  Add("listed", {.node = "a", .pinned = true});
+  const uint64_t id = Do(calls::Maintain({.fallback = kStop}));
+  AwaitHandOver("a");
+  for (const char* vm : {"x", "y"}) Add(vm, {.node = "c", .pinned = true});
+  for (const char* vm : {"x", "y"}) {
+    Wait(100);
+    ExpectBlocked(id, vm, "did not list its stop");
+    ExpectRunsOnlyOn(vm, "c");
+    Elect();
+    Do(calls::Steer(Steering::RESUME));
+  }
+  AwaitSuccess(id);
+  table().records().Scan(RecordKind::kMaintenanceOrder, 0, [](const stored::Record& record) {
+    ADD_FAILURE() << "record " << record.id() << " has outlived its operation";
+    return true;
+  });
+}
+
+TEST_F(RolloutSafetyTest, ParallelDrainsTakeTurnsInsteadOfFallingBack) {
+  for (const std::string node : {"a", "c", "d"}) Add("on-" + node, {.vcpus = 8, .node = node});
+  AwaitSuccess(Do(calls::Maintain({.parallel = 2, .fallback = kStop})));
+  for (const char* vm : {"on-a", "on-c", "on-d"}) EXPECT_EQ(hosts.starts(vm), 1);
+}
+
+TEST_F(RolloutSafetyTest, FallbackWaitsForRoomThatIsOnItsWay) {
+  for (const std::string node : {"a", "b", "c", "d"}) Add("on-" + node, {.vcpus = 8, .node = node});
+  hosts["d"].stalls_stops = true;
+  Do(calls::Delete("on-d"));
+  const uint64_t id = Do(calls::Drain("a", kStop));
+  EXPECT_THAT(Op(id).reason(), testing::HasSubstr(R"(to make room on node "d")"));
+  hosts["d"].is_connected = false;
+  Wait(2 * kLease);
+  ExpectBlocked(id, "on-a", R"(while node "d" is not heard)");
+  Do(calls::SetCordoned("d", true));
+  AwaitSuccess(id);
+  EXPECT_TRUE(Status("on-a").is_parked);
+}
+
+TEST_F(RolloutSafetyTest, ContinuesAfterAFailureAndReturnsTheFailedHost) {
+  ExpectRefused(calls::Maintain({.skips_finished = true}), OutcomeCode::kUnsuitable, "to continue");
+  Add("v", {.node = "b", .eviction = kStop});
+  automation().failing_host = "b";
+  const uint64_t id = Do(calls::Maintain());
+  WaitUntil([&] { return IsFinished(Op(id)); });
+  Elect();
+  AwaitSuccess(Do(calls::Maintain({.skips_finished = true})));
+  EXPECT_THAT(hosts.maintained(), testing::ElementsAre("a", "b", "b", "c", "d"));
+  ExpectRunsOnlyOn("v", "b");
+}
+
+TEST_F(RolloutSafetyTest, LeavesAHostCordonedThatAnOperatorDrainsDuringItsTurn) {
+  const uint64_t id = Do(calls::Maintain());
+  AwaitHandOver("a");
+  Do(calls::Drain("a"));
+  AwaitSuccess(id);
+  EXPECT_TRUE(IsCordoned("a"));
+}
+
+TEST_F(RolloutSafetyTest, DrainedHostMayStayOffAndHoldsUpItsCommand) {
+  Add("v", {.node = "d", .eviction = kStop});
+  Do(calls::Reserve(1, {.node = "d", .tenant = "blue", .wait_seconds = 3600}));
+  AwaitSuccess(Do(calls::Drain("d")));
+  hosts["d"].PowerOff();
+  Do(calls::Stop("v"));
+  EXPECT_EQ(FindFenced(), "");
+  EXPECT_THAT(Preview({}).reason(), testing::HasSubstr("may be off"));
+  const uint64_t id = Do(calls::Maintain());
+  Wait(200);
+  ExpectBlocked(id, "", "may be off");
+  hosts["d"].Repair();
+  AwaitSuccess(id);
+}
+
+TEST_F(RolloutSafetyTest, RestoredMaintenanceExemptsNoHost) {
+  Add("v", {.node = "b"});
+  const uint64_t id = Do(calls::Maintain());
+  AwaitHandOver("a");
+  const std::string backup = Snapshot();
+  AwaitSuccess(id);
+  RestoreBackup(backup);
+  Wait(30);
+  ExpectRunsOnlyOn("v", "a");
+  EXPECT_FALSE(Node("a").in_maintenance());
+  hosts["a"].PowerOff();
+  EXPECT_EQ(FindFenced(), "a");
+}
+
+TEST_F(RolloutSafetyTest, VmThatDiesBeforeItsStopAwaitsRecovery) {
+  for (const std::string node : {"a", "b", "c", "d"}) Add("on-" + node, {.vcpus = 8, .node = node});
+  hosts["d"].PowerOff();
+  const uint64_t id = Do(calls::Drain("d", kStop));
+  PowerOffAndFence("d");
+  Wait(5);
+  EXPECT_EQ(Status("on-d").observed, stored::VM_FAILED);
+  Do(calls::Delete("on-a"));
+  AwaitSuccess(id);
+  Wait(3);
+  ExpectRunsOnlyOn("on-d", "a");
+}
+
+TEST_F(RolloutSafetyTest, RestartFreesWhatAShrinkGaveUp) {
+  Add("v", {.vcpus = 2, .node = "a"});
+  Do(calls::Resize("v", Size(1)));
+  Do(calls::Restart("v"));
+  EXPECT_EQ(UsedVcpus("a"), 2U);
+  Wait(5);
+  EXPECT_EQ(UsedVcpus("a"), 1U);
+}
+
+}  // namespace
+}  // namespace blixard::scheduler::lifecycle
