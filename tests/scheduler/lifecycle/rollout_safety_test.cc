@@ -91,7 +91,8 @@ TEST_F(RolloutSafetyTest, FenceDoesNotCountOnAHostThatIsHandedOver) {
   AwaitHandOver("a");
   hosts["c"].is_connected = false;
   EXPECT_EQ(FindFenced(), "");
-  Do(calls::Fence("c", Node("c").incarnation()));
+  for (ReplicaHealth& replica : automation().replicas) replica.is_reachable = replica.id != "3";
+  EXPECT_EQ(FindFenced(), "c") << "its voter is lost already";
 }
 
 TEST_F(RolloutSafetyTest, HandOverWaitsForTheHostOfAReplicaThatMayBeFenced) {
