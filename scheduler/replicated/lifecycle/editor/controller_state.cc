@@ -96,10 +96,10 @@ void ControllerState::OnSourceChange(NodeId node) {
 }
 
 void ControllerState::OnBooking(NodeId node) {
-  if (held_room.validity != HeldRoom::Validity::kCurrent || held_room.forecast().sources.empty())
-    return;
+  if (held_room.forecast().sources.empty()) return;
   if (node == held_room.forecast().next_drain || !held_room.verdicts.empty() ||
-      held_room.IsOverdrawn(state_.ledger().fleet(), node))
+      (held_room.validity == HeldRoom::Validity::kCurrent &&
+       held_room.IsOverdrawn(state_.ledger().fleet(), node)))
     OutdateHeldRoom();
 }
 
@@ -117,12 +117,16 @@ void ControllerState::OnOperationChange(const stored::Operation& before,
   if (has_new_state) OutdateHeldRoom();
 }
 
-// Whatever has asked since the last call has either replaced the forecast or set its expiry.
 void ControllerState::OutdateHeldRoom(HeldRoom::Validity validity) {
+  if (held_room.expires <= state_.time().value) {
+    held_room.expires = UINT64_MAX;
+    validity = HeldRoom::Validity::kVoid;
+  }
+  // A rollout's own step outdates the forecast that it then waits on.
+  agenda.Notify(kHeldRoomTopic);
+  // Other work that has asked since has either replaced the forecast or set its expiry.
   if (validity <= held_room.validity) return;
   held_room.validity = validity;
-  if (validity == HeldRoom::Validity::kVoid) held_room.expires = UINT64_MAX;
-  agenda.Notify(kHeldRoomTopic);
   if (held_room.rows().empty()) return;
   queue.OnRelease();
   if (held_room.Outranks(RankOf(Tier::kDrain)))
@@ -282,7 +286,7 @@ void ControllerState::CountFailedRetries(uint64_t count) {
 void ControllerState::BeginRound() {
   has_mass_failure_.reset();
   agenda.WakeDue(state_.time().value);
-  if (held_room.expires <= state_.time().value) OutdateHeldRoom(HeldRoom::Validity::kVoid);
+  if (held_room.expires <= state_.time().value) OutdateHeldRoom();
   if (!HasEvents()) return;
   released.Measure(state_.ledger().fleet());
   if (has_new_capacity_ || has_new_victims_) {

@@ -58,7 +58,7 @@ void UpdateHeldRoom(const Editor& editor, Tier tier) {
   using Validity = HeldRoom::Validity;
   ControllerState& controller_state = editor.controller_state();
   HeldRoom& held = controller_state.held_room;
-  if (held.expires <= editor.now()) controller_state.OutdateHeldRoom(Validity::kVoid);
+  if (held.expires <= editor.now()) controller_state.OutdateHeldRoom();
   const bool needs_drains = tier > Tier::kDrain;
   const bool is_complete = held.forecast().has_drains || !needs_drains;
   if (held.validity == Validity::kCurrent && is_complete) return;
