@@ -35,7 +35,7 @@ groups:
           summary: "{{ $labels.instance }} is stalled: a log write, plan or apply does not finish"
       - alert: BlixardVmsAtRisk
         # By then, automatic fencing has had time to act on a silent node.
-        expr: max by (job, kind) (blixard_problems{kind=~"mass_failure|duplicated_vm|silent_node"}) > 0
+        expr: max by (job, kind) (blixard_problems{kind=~"mass_failure|duplicated_vm|down_vm|silent_node"}) > 0
         for: 5m
         labels: {severity: page}
         annotations:
@@ -85,7 +85,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects writes: a queue or its disk is full"
       - alert: BlixardNeedsAttention
-        expr: max by (job, kind) (blixard_problems{kind!~"mass_failure|duplicated_vm|silent_node"}) > 0
+        expr: max by (job, kind) (blixard_problems{kind!~"mass_failure|duplicated_vm|down_vm|silent_node"}) > 0
         for: 15m
         labels: {severity: ticket}
         annotations:

@@ -51,6 +51,7 @@ int main(int argc, char** argv) {
   blixard::rpc::AddClusterSettings(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddClusterAutomation(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddContextCommand(app, context);
+  blixard::rpc::AddEventsCommand(app, context);
   blixard::rpc::AddGroupCommand(app, context);
   blixard::rpc::AddGroupBudget(*app.get_subcommand("group"), context);
   blixard::rpc::AddMaintenanceCommand(app, context);

@@ -51,6 +51,8 @@ absl::Status Health(CommandContext& context) {
     for (const std::string& note : survey.notes) std::cout << "note: " << EscapeText(note) << "\n";
   }
   std::cout << (context.json() ? ToJson(health) + "\n" : Format(Escaped(health)));
+  if (!context.json() && health.leader_id() != 0)
+    std::cout << "for nodes and VMs, see blixardctl cluster problems\n";
   const bool is_silent = std::ranges::none_of(survey.answers, [](const ReplicaAnswer& answer) {
     return answer.status.ok() || IsDenied(answer);
   });

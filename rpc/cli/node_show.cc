@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "rpc/cli/ask.h"
+#include "rpc/cli/events_command.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/listing_flags.h"
@@ -121,8 +122,15 @@ void PrintNode(const v1::GetNodeResponse& response) {
 }
 
 absl::Status GetNode(const NodeShowFlags& flags, const CommandContext& context) {
-  return PrintResponse(context, FindNode(context, flags.name, flags.reads.consistency()),
-                       PrintNode);
+  const auto print = [&](const v1::GetNodeResponse& found) {
+    PrintNode(found);
+    v1::ListEventsRequest events;
+    events.set_consistency(flags.reads.consistency());
+    events.set_node(flags.name);
+    events.set_nodes_only(true);
+    PrintLatestEvents(context, events);
+  };
+  return PrintResponse(context, FindNode(context, flags.name, flags.reads.consistency()), print);
 }
 
 std::vector<std::string> StatesOf(const v1::Node& node) {

@@ -170,6 +170,8 @@ void PrintStatus(const v1::Node& node) {
   PrintField("agent", status.incarnation() == 0
                           ? "none"
                           : absl::StrCat("incarnation ", status.incarnation()));
+  PrintField("fence error", status.fence_error());
+  if (status.fencing_paused()) PrintField("fencing", "paused");
   PrintField("operations", absl::StrJoin(status.operations(), ", "));
   if (status.holds() > 0) PrintField("holds", absl::StrCat(status.holds()));
   PrintField("unknown VMs", absl::StrJoin(status.unknown_vms(), ", "));

@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
+#include "rpc/cli/events_command.h"
 #include "rpc/cli/group_rules.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/listing_flags.h"
@@ -174,7 +175,15 @@ absl::Status ListVms(const VmListFlags& flags, const CommandContext& context) {
 }  // namespace
 
 absl::Status GetVm(const VmFlags& flags, const CommandContext& context) {
-  return PrintResponse(context, FindVm(flags, context), PrintVm);
+  return PrintResponse(context, FindVm(flags, context), [&](const v1::GetVmResponse& found) {
+    PrintVm(found);
+    if (found.vm().vm_id() == 0) return;
+    v1::ListEventsRequest events;
+    events.set_consistency(flags.reads.consistency());
+    events.set_tenant(flags.tenant);
+    events.set_vm_id(found.vm().vm_id());
+    PrintLatestEvents(context, events);
+  });
 }
 
 void AddVmList(CLI::App& vm, CommandContext& context) {

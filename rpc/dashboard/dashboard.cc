@@ -34,7 +34,7 @@ constexpr auto kSummaryAgePerNode = std::chrono::microseconds(20);
 constexpr auto kMaxSummaryAge = std::chrono::seconds(10);
 constexpr size_t kMaxSummaries = 8;
 
-constexpr std::array<std::pair<absl::string_view, Listing*>, 10> kListings = {{
+constexpr std::array<std::pair<absl::string_view, Listing*>, 11> kListings = {{
     {"nodes", ListNodes},
     {"vms", ListVms},
     {"node", ShowNode},
@@ -42,6 +42,7 @@ constexpr std::array<std::pair<absl::string_view, Listing*>, 10> kListings = {{
     {"pending", ListPendingVms},
     {"operations", ListOperations},
     {"history", ListHistory},
+    {"events", ListEvents},
     {"migrations", ListMigrations},
     {"tenants", ListTenants},
     {"groups", ListGroups},

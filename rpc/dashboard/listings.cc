@@ -115,6 +115,21 @@ absl::Status ListHistory(const PlacementStateMachine& machine, const Parameters&
   return absl::OkStatus();
 }
 
+absl::Status ListEvents(const PlacementStateMachine& machine, const Parameters& parameters,
+                        Response& response) {
+  v1::ListEventsRequest request;
+  if (const auto tenant = parameters.Find("tenant")) request.set_tenant(*tenant);
+  request.set_vm(parameters.Get("vm"));
+  request.set_node(parameters.Get("node"));
+  request.set_last(kPageRows);
+  v1::ListEventsResponse page;
+  absl::Status status = machine.Read([&](const ClusterState& state, raft::LogIndex) {
+    return rpc::ReadState(state, request, page);
+  });
+  response.mutable_events()->Add(page.events().rbegin(), page.events().rend());
+  return status;
+}
+
 // The index is not ordered by one number, so here a page is an offset.
 absl::Status ListMigrations(const PlacementStateMachine& machine, const Parameters& parameters,
                             Response& response) {

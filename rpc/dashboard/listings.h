@@ -22,6 +22,8 @@ Listing ShowVm;    // by `tenant` and `name`; placed or pending
 Listing ListPendingVms;  // a gang is never split, so a page can be longer than kPageRows
 Listing ListOperations;  // unfinished ones, except for pending requests
 Listing ListHistory;     // the operations that finished last; one page only
+// Newest first, of everything, of the VM `vm` of `tenant`, or on `node`. One page only.
+Listing ListEvents;
 Listing ListMigrations;
 Listing ListTenants;
 Listing ListGroups;

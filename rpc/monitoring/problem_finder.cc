@@ -110,7 +110,7 @@ class ProblemScan {
     if (index.fenced.contains(id))
       list_.Add(Problem::FENCED_NODE, name, DescribeRecovery(table, node));
     if (index.unhealthy.contains(id))
-      list_.Add(Problem::UNHEALTHY_NODE, name, table.node(node).problem());
+      list_.Add(Problem::UNHEALTHY_NODE, name, scheduler::ProblemOf(record));
     if (index.awaiting_report.contains(id)) list_.Add(Problem::UNREPORTED_NODE, name);
     if (const auto& unknown = table.node(node).unknown_vms(); !unknown.empty()) {
       const auto end = unknown.begin() + std::min(unknown.size(), kMaxGuestIds);

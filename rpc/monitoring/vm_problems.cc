@@ -1,5 +1,7 @@
 #include "rpc/monitoring/vm_problems.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
@@ -146,8 +148,15 @@ void VmProblems::CheckRuns(const ClusterState& state, const scheduler::Vm& vm, T
 
 std::string ExplainFailedMaintenance(const ClusterState& state, scheduler::NodeId node) {
   const scheduler::LifecycleTable& table = state.lifecycle();
-  if (!table.node(node).in_maintenance() || table.FindMaintenance() != 0) return "";
-  return "check its host, and then uncordon it";
+  const scheduler::stored::NodeRecord& record = table.node(node);
+  if (record.cordoned_by() == 0 && !record.in_maintenance()) return "";
+  const auto& in_progress = table.operation(table.FindMaintenance()).maintenance().nodes();
+  if (std::ranges::count(in_progress, static_cast<uint32_t>(node),
+                         &scheduler::stored::Maintenance::Node::id) > 0)
+    return "";
+  return absl::StrCat(
+      record.cordoned_by() == 0 ? "" : absl::StrCat("see operation ", record.cordoned_by(), "; "),
+      "check its host, and then uncordon it");
 }
 
 }  // namespace blixard::rpc

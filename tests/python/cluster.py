@@ -40,8 +40,8 @@ def eventually(probe):
 
 
 class ClusterTest(unittest.TestCase):
-    def start(self, count, *flags, **credentials):
-        """Starts `count` replicas and connects `self.client` to them."""
+    def start(self, count, *flags, log=None, **credentials):
+        """Starts `count` replicas and connects `self.client` to them. The file `log` gets all that they log."""
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.addresses = [self._reserve_address() for _ in range(count)]
         peers = [f"--peer={i}={address}" for i, address in enumerate(self.addresses, 1)]
@@ -50,7 +50,8 @@ class ClusterTest(unittest.TestCase):
         for i, address in enumerate(self.addresses, 1):
             self.replicas[address] = self.enterContext(subprocess.Popen([
                 os.environ["BLIXARDD"], "serve", f"--id={i}", f"--data-dir={directory / str(i)}", "--reuse-port",
-                f"--http={self.http[address]}", "--log-level=error", *peers, *flags]))
+                f"--http={self.http[address]}", f"--log-level={'info' if log else 'error'}", *peers, *flags],
+                stderr=log))
             self.addCleanup(self.replicas[address].kill)
         self.client = self.connect(**credentials)
         eventually(lambda: self.client.get_feature_level() >= 4)

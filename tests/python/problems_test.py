@@ -27,7 +27,7 @@ class ProblemsTest(ClusterTest):
         self.ctl("cluster problems", found.summary, text, code=1)
         eventually(lambda: f'blixard_problems{{kind="{kind.lower()}"}} {found.count}\n' in self.get("metrics"))
         self.assertIn(found.summary, json.dumps(json.loads(self.get("dashboard/api/overview"))["overview"]))
-        self.ctl("cluster health")
+        self.ctl("cluster health", "see blixardctl cluster problems")
 
     def expect_none(self):
         eventually(lambda: not self.client.list_problems().problems)
@@ -48,6 +48,27 @@ class ProblemsTest(ClusterTest):
         self.expect_none()
         self.ctl("node set b --label zone=x")
         self.expect("VIOLATED_GROUP", "g: 2 members in x, where 1 may be")
+
+    def test_required_constraints(self):
+        eventually(lambda: self.client.get_feature_level() >= 5)
+        self.client.set_pool(name="net", selector={"expressions": [{"key": "zone", "values": ["y"]}]})
+        self.ctl("vm create blue/v --vcpu 1 --memory 1 --require zone=x --prefer rack=1")
+        self.ctl("vm create w --vcpu 1 --memory 1 --pool net")
+        self.expect_none()
+        self.ctl("vm set blue/v --require zone=y")
+        self.expect("MISPLACED_VM", "blue/v: node a does not match its selector for the label zone")
+        self.ctl("node set a --label zone=y")
+        self.expect_none()
+        self.ctl("node set b --label zone=z")
+        self.expect("MISPLACED_VM", "w: node b does not reach its pool net")
+
+    def test_paused_fencing_of_a_node(self):
+        eventually(lambda: self.client.get_feature_level() >= 5)
+        self.client.pause_fencing(node="a")
+        self.expect("NODE_FENCING_PAUSED", "\n  a\n")
+        self.assertRegex(self.ctl("node get a"), "fencing: +paused")
+        self.client.pause_fencing(node="a", resume=True)
+        self.expect_none()
 
     def test_blocked_operation(self):
         self.ctl("vm create v --vcpu 1 --memory 1 --require zone=x")

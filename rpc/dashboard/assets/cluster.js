@@ -1,14 +1,18 @@
 // The views of the whole cluster: overview, activity, groups, tenants and memory.
 import { h } from './dom.js';
 import { heatMap } from './heat_map.js';
-import { VM_CELLS } from './objects.js';
+import { VM_CELLS, eventsSection } from './objects.js';
 import {
   bar, bytes, chart, columns, duration, enumText, facts, gib, lines, link, mib, milli, millis, nodeLink, note, number,
   pager, prose, section, table, vmLink,
 } from './widgets.js';
 
+const NODE_PROBLEMS = [
+  'UNKNOWN_GUESTS', 'FAILED_MAINTENANCE', 'FAILED_FENCE', 'NODE_FENCING_PAUSED', 'UNABSORBED_LOSS',
+];
+
 function subjectLink(kind, { name, tenant }) {
-  if (kind.endsWith('_NODE') || kind === 'UNKNOWN_GUESTS') return nodeLink(name);
+  if (kind.endsWith('_NODE') || NODE_PROBLEMS.includes(kind)) return nodeLink(name);
   if (kind.endsWith('_VM')) return vmLink(name, tenant);
   if (kind.endsWith('_POOL')) return name;
   return link(tenant ? `${tenant}/${name}` : name, kind.endsWith('_GROUP') ? 'groups' : 'activity');
@@ -104,8 +108,8 @@ const MIGRATION_CELLS = {
 };
 
 export async function activityView(query, route) {
-  const names = ['operations', 'migrations', 'pending', 'history'];
-  const [operations, migrations, pending, history] =
+  const names = ['operations', 'migrations', 'pending', 'history', 'events'];
+  const [operations, migrations, pending, history, events] =
     await Promise.all(names.map((name) => query(name, { page: route.parameters[name] })));
   const pendingCells = {
     ...VM_CELLS,
@@ -120,6 +124,7 @@ export async function activityView(query, route) {
       pager(route, 'migrations', migrations)),
     section('Pending VMs', table(pending.vms, 'No VM is pending.', pendingCells), pager(route, 'pending', pending)),
     section('Recently finished', table(history.operations, 'No operation has finished.', OPERATION_CELLS)),
+    eventsSection(events),
   ];
 }
 

@@ -1,7 +1,7 @@
 // The views of one node and of one VM.
 import { h } from './dom.js';
 import {
-  bar, columns, enumText, facts, gib, lines, link, mib, milli, nodeLink, number, pager, section, table, vmLink,
+  bar, columns, enumText, facts, gib, lines, link, mib, milli, nodeLink, number, pager, prose, section, table, vmLink,
 } from './widgets.js';
 
 const PAUSES = { PAUSED: 'paused', IO_ERROR: 'paused by an I/O error', SUSPENDED: 'suspended' };
@@ -37,6 +37,15 @@ export const vmLoadCells = (loads) => loads && {
 const loadSection = (cells, row, more) => cells && section('Measured load',
   facts({ ...Object.fromEntries(Object.entries(cells).map(([name, cell]) => [name, cell(row, 0)])), ...more }));
 
+export const eventsSection = ({ events }) => section('Latest events', table(events, 'No event is recorded.', {
+  Time: ({ unixMs }) => new Date(Number(unixMs)).toLocaleString(),
+  VM: ({ vm, tenant }) => vmLink(vm, tenant),
+  Event: ({ kind }) => enumText(kind),
+  Node: ({ node, target }) => [nodeLink(node), target && [' → ', nodeLink(target)]],
+  Cause: ({ cause, operation }) => enumText(cause) + (operation ? `, operation ${operation}` : ''),
+  Message: ({ message }) => prose(message),
+}));
+
 function nodeFacts(node) {
   const { traits = {}, status = {} } = node;
   const taints = (traits.taints ?? []).map(({ key, value, onlyIfNeedBe }) =>
@@ -45,6 +54,8 @@ function nodeFacts(node) {
     ID: node.nodeId,
     State: nodeState(node),
     Problem: status.host?.problem,
+    'Fence error': status.fenceError,
+    Fencing: status.fencingPaused && 'paused',
     'Managed by': status.incarnation ? `an agent (incarnation ${status.incarnation})` : 'its owner',
     Hardware: `${milli(node.capacity.vcpuMilli)} vCPUs, ${mib(node.capacity.memoryMib)}`,
     Labels: labels(traits.labels),
@@ -89,6 +100,7 @@ export async function nodeView(query, route) {
       State: vmState,
       Cells: (vm) => vm.cells?.join(', '), GPUs: (vm) => vm.gpus?.join(', '),
     }), pager(route, 'page', response)),
+    eventsSection(await query('events', { node: node.name })),
   ];
 }
 
@@ -138,5 +150,6 @@ export async function vmView(query, { parameters: { tenant, name } }) {
   return [
     h('h1', {}, `VM ${vm.name}`),
     columns(section('Status', vmStatus(vm)), section('Spec', vmSpec(vm)), loadSection(vmLoadCells(vmLoads), vm)),
+    eventsSection(await query('events', { tenant, vm: name })),
   ];
 }

@@ -10,7 +10,8 @@ HOST_TROUBLE = (*UNHEARD, Kind.STORAGE_LOST, Kind.TEMPLATES_LOST, Kind.HYPERVISO
 # None of these says that fencing waits for the quorum, or for a replica that refuses agents. A newer kind may.
 OTHER_KINDS = {"MASS_FAILURE", "DUPLICATED_VM", "SILENT_NODE", "FENCED_NODE", "UNHEALTHY_NODE", "UNREPORTED_NODE",
                "OVERFULL_NODE", "OVERFULL_POOL", "FAILED_VM", "PAUSED_VM", "BLOCKED_VM", "VIOLATED_GROUP",
-               "BLOCKED_OPERATION", "EXHAUSTED_RESERVE", "UNKNOWN_GUESTS"}
+               "BLOCKED_OPERATION", "EXHAUSTED_RESERVE", "UNKNOWN_GUESTS", "DOWN_VM", "MISPLACED_VM",
+               "FAILED_MAINTENANCE", "UNABSORBED_LOSS"}
 
 
 def is_named(status: Status, name: str, *kinds: str) -> bool:

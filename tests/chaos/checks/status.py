@@ -109,9 +109,7 @@ def check_down_vms(history: History) -> Iterator[Violation]:
             return vm["observed"] != "PENDING" and (bound == STEP_S or vm["observed"] in ("RUNNING", "FAILED"))
         for first, last in find_sustained(history, bound, is_silently_down):
             vm = last.vms[name]
-            if vm["stopped_by_drain"]:
-                cause = "failed-maintenance-not-listed"
-            elif history.find(*UNHEARD, subject=vm["node"], start=first.start, end=last.end):
+            if history.find(*UNHEARD, subject=vm["node"], start=first.start, end=last.end):
                 cause = explain_delay(history, vm["node"], first, last)
             else:
                 cause = ""

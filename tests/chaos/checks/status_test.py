@@ -64,7 +64,7 @@ class ProblemsTest(CheckTest):
     def test_downtime_is_planned_until_the_maintenance_fails(self) -> None:
         parked = statuses(5, 40, vm={"observed": "STOPPED", "stopped_by_drain": True})
         self.quiet(parked, span(Kind.MAINTENANCE_COMMAND, "a", 1, 2, code=0))
-        self.fires("8 failed-maintenance-not-listed", parked, span(Kind.MAINTENANCE_COMMAND, "a", 1, 2, code=1))
+        self.fires("8 unexplained-silent-down-vm", parked, span(Kind.MAINTENANCE_COMMAND, "a", 1, 2, code=1))
 
     def test_host_without_storage_is_listed(self) -> None:
         parts = (span(Kind.STORAGE_LOST, "a", 0, guests=["x#1", "y#2"]), span(Kind.PAUSED, "x#1", 0),

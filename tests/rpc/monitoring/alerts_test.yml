@@ -146,6 +146,7 @@ tests:
       - {series: 'blixard_problems{job="vms", instance="a", kind="silent_node"}', values: '0x5 2x65'}
       - {series: 'blixard_problems{job="vms", instance="b", kind="silent_node"}', values: '0x5 2x65'}
       - {series: 'blixard_problems{job="vms", instance="a", kind="failed_vm"}', values: '1x70'}
+      - {series: 'blixard_problems{job="vms", instance="a", kind="down_vm"}', values: '0x5 1x65'}
       - {series: 'blixard_problems{job="vms", instance="a", kind="paused_vm"}', values: '0x70'}
       - {series: 'blixard_pending_vms{job="vms", instance="a"}', values: '3x70'}
     alert_rule_test:
@@ -155,6 +156,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: vms, kind: silent_node}
             exp_annotations: {summary: "silent_node: 2; see blixardctl cluster problems"}
+          - exp_labels: {severity: page, job: vms, kind: down_vm}
+            exp_annotations: {summary: "down_vm: 1; see blixardctl cluster problems"}
       - eval_time: 30m
         alertname: BlixardNeedsAttention
         exp_alerts:

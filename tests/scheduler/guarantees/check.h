@@ -91,6 +91,7 @@ std::unique_ptr<Check> MakeStopCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeMaintenanceCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeRecoveryCheck(const Check::Context& context);
 std::unique_ptr<Check> MakePredictionCheck(const Check::Context& context);
+std::unique_ptr<Check> MakeEventsCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeProblemsCheck(const Check::Context& context);
 
 }  // namespace blixard::scheduler::lifecycle::guarantees

@@ -1,4 +1,4 @@
-// Guarantee 8: `cluster problems` names a VM that stays down, or the cause.
+// Guarantee 8: `cluster problems` names a VM that stays down, or the cause, and no VM that is fine.
 #include <map>
 #include <memory>
 #include <string>
@@ -19,15 +19,17 @@ class ProblemsCheck final : public Check {
     for (const auto& [vm, should_run] : truth_.intent.should_run) {
       const int seconds =
           unlisted_.Update(vm, should_run && !truth_.IsServing(vm) && !IsExplained(vm));
-      // By the end, the cause may be gone and the guest booting.
-      if (seconds == kUnlistedSeconds / 2) causes_[vm] = Diagnose(vm);
-      if (seconds != kUnlistedSeconds) continue;
-      Report(8, causes_[vm] == kUnknownCause ? Diagnose(vm) : causes_[vm], vm, " on ",
-             view_.NodeOf(vm), " has been down for five minutes, and no problem names either");
+      if (seconds == kUnlistedSeconds)
+        Report(8, kUnknownCause, vm, " on ", view_.NodeOf(vm),
+               " has been down for five minutes, and no problem names either");
+      if (fine_.Update(vm, IsFine(vm)) % (2 * kReactionSeconds) == 2 * kReactionSeconds - 1 &&
+          view_.problems().down_vms.contains(vm))
+        Report(8, kUnknownCause, vm,
+               " is listed as down, although it runs or was stopped on purpose");
     }
   }
 
-  void OnRestore() override { unlisted_ = {}; }
+  void OnRestore() override { unlisted_ = fine_ = {}; }
 
  private:
   bool IsExplained(const std::string& vm) const {
@@ -40,19 +42,18 @@ class ProblemsCheck final : public Check {
            (!status.target.empty() && problems.Names(status.target));
   }
 
-  absl::string_view Diagnose(const std::string& vm) const {
+  bool IsFine(const std::string& vm) const {
     const std::string node = view_.NodeOf(vm);
-    if (view_.Status(vm).is_parked && view_.IsCordoned(node)) {
-      const bool is_lost = truth_.guests.at(vm).state == GuestTruth::State::kLostWithHost;
-      return is_lost ? "drain-keeps-lost-vm-stopped" : "vm-stopped-by-ended-rollout";
-    }
-    if (view_.Node(node).in_maintenance() && view_.Node(node).silent())
-      return "stale-maintenance-mark";
-    return kUnknownCause;
+    if (!truth_.ShouldRun(vm) || node.empty()) return true;
+    const VmStatus status = view_.Status(vm);
+    if (!status.target.empty()) return false;
+    if (status.is_parked)
+      return truth_.intent.drains.contains(node) && !view_.Node(node).in_maintenance();
+    return truth_.IsServing(vm) && truth_.guests.at(vm).host == node && truth_.IsSettled(node);
   }
 
   Durations unlisted_;
-  std::map<std::string, absl::string_view> causes_;
+  Durations fine_;
 };
 
 }  // namespace

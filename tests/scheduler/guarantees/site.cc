@@ -29,8 +29,9 @@ Site::Site(std::map<std::string, HostTruth> hosts, Random& random, History& hist
         ", templates ", absl::StrJoin(host.templates, ","),
         host.replica.empty() ? "" : ", replica ", host.replica);
   }
-  for (const auto make : {MakeDiskCheck, MakeFenceCheck, MakeStopCheck, MakeMaintenanceCheck,
-                          MakeRecoveryCheck, MakePredictionCheck, MakeProblemsCheck})
+  for (const auto make :
+       {MakeDiskCheck, MakeFenceCheck, MakeStopCheck, MakeMaintenanceCheck, MakeRecoveryCheck,
+        MakePredictionCheck, MakeProblemsCheck, MakeEventsCheck})
     checks_.push_back(make({truth_, view_, history_}));
   cluster_.Observe([this] { Notify(&Check::OnEntry); });
 }

@@ -30,6 +30,8 @@ Event::Kind EventKindOf(stored::VmState state) {
 
 Event::Kind EventKindOf(NodeState state) {
   switch (state) {
+    case NodeState::kUnheard:
+      return Event::UNHEARD;
     case NodeState::kSilent:
       return Event::SILENT;
     case NodeState::kFenced:
@@ -113,7 +115,7 @@ void EventRecorder::OnNodeChange(NodeId id, const stored::NodeRecord& after) {
   if (StateOf(after) == StateOf(before) || kind == Event::KIND_UNSPECIFIED) return;
   // A controller changes a node's state only because of what its agent has reported.
   Add(kind, task_ != nullptr ? Origin{Event::REPORT} : CurrentOrigin(), id,
-      kind == Event::UNHEALTHY ? after.problem() : "");
+      kind == Event::UNHEALTHY ? ProblemOf(after) : "");
 }
 
 void EventRecorder::OnOperationChange(uint64_t id, const stored::Operation& after) {
@@ -155,7 +157,7 @@ void EventRecorder::OnMaintenanceChange(uint64_t id, const stored::Operation& af
     const bool is_requested =
         command_.maintenance_event().kind() == stored::LifecycleRequest::MaintenanceEvent::PAUSE;
     Add(Event::MAINTENANCE_PAUSED, {is_requested ? Event::REQUEST : Event::MAINTENANCE, id},
-        kNoNode);
+        kNoNode, after.maintenance().pause().reason());
   }
 }
 

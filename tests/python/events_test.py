@@ -1,0 +1,82 @@
+"""The history of events in the API, blixardctl, the dashboard and the log."""
+import json
+import tempfile
+from pathlib import Path
+from urllib.request import ProxyHandler, build_opener
+
+import blixard
+from blixard import v1
+from cluster import LARGE, SMALL, TINY, TOKENS, ClusterTest, eventually
+
+
+class EventsTest(ClusterTest):
+    def add_nodes(self):
+        eventually(lambda: self.client.get_feature_level() >= 6)
+        for name in "ab":
+            self.client.register_node(name=name, capacity=LARGE)
+
+    def test_move_is_shown_everywhere_and_survives_the_leader(self):
+        log = self.enterContext(tempfile.NamedTemporaryFile("a"))
+        self.start(3, log=log)
+        self.add_nodes()
+        self.client.create_vm(tenant="shop", name="v", resources=SMALL, node="a")
+        self.assertEqual(list(self.client.list_events()), [])
+        drain = self.client.drain_node(name="a")
+        self.ctl("vm confirm shop/v")
+        self.client.wait(drain)
+        move = f"moved from a to b (drain, operation {drain.operation.id})"
+        eventually(lambda: f"VM shop/v {move}" in Path(log.name).read_text())
+        url = f"http://{self.http[self.leader()]}/dashboard/api/events?node=b"
+        with build_opener(ProxyHandler({})).open(url) as response:
+            self.assertEqual([event["kind"] for event in json.load(response)["events"]], ["MOVED"])
+
+        eventually(lambda: self.client.get_operation(id=drain.operation.id).age_seconds >= 2)
+        self.kill(self.leader())
+        self.client.register_node(name="c", capacity=LARGE)
+        self.assertGreaterEqual(self.client.get_operation(id=drain.operation.id).age_seconds, 2)
+        for command in ("vm get shop/v", "events --vm shop/v", "events --node b --since 1h"):
+            self.assertNotIn("drained", self.ctl(command, move))
+        for command in ("node get a", "events --last 1"):
+            self.assertNotIn(move, self.ctl(command, "drained"))
+        for flags in ("--vm v", "--node c", "--until 1h", "--since 2999-01-01T00:00:00Z"):
+            self.assertNotIn("drain", self.ctl(f"events {flags}"))
+        for flags in ("--since yesterday", "--until=-1h", "--last 0", "--vm a/b/c"):
+            self.ctl(f"events {flags}", code=2)
+        self.assertEqual(Path(log.name).read_text().count(move), 1)
+
+    def test_tenant_sees_only_its_own(self):
+        self.start_with_tls()
+        self.add_nodes()
+        for tenant in ("shop", "default"):
+            self.client.create_vm(tenant=tenant, name=tenant, resources=SMALL, node="a")
+        self.client.wait(self.client.fence_node(name="a"))
+        for tenant, other in (("shop", "default"), ("default", "shop")):
+            client = self.connect(tls_ca=self.ca, token=TOKENS[f"tenant:{tenant}"])
+            self.assertEqual({event.vm for event in client.list_events(tenant=tenant, node="a")}, {tenant})
+            for filters in ({}, {"tenant": other}):
+                self.assertRaises(blixard.PermissionDeniedError, client.list_events, **filters)
+        viewer = self.connect(tls_ca=self.ca, token=TOKENS["viewer"])
+        self.assertEqual({event.vm for event in viewer.list_events()}, {"", "shop", "default"})
+
+    def test_pages_have_every_event_once(self):
+        self.start(1)
+        self.add_nodes()
+        self.ctl("cluster settings --recoveries-per-minute 1000")
+        self.client.place_vms(vms=[{"name": f"v{i}", "resources": TINY, "node": "a"} for i in range(400)])
+        self.client.wait(self.client.fence_node(name="a"))
+        self.assertEqual([event.id for event in self.client.list_events()], list(range(1, 1202)))
+        self.assertRaises(blixard.InvalidArgumentError, self.client.list_events, last=1001)
+
+    def test_remaining_time_falls_without_writes(self):
+        self.start(1)
+        self.add_nodes()
+        slot = self.client.reserve_capacity(slot={"name": "r", "resources": SMALL}, count=1, seconds=3600)
+        eventually(lambda: self.client.get_operation(id=slot.operation.id).remaining_seconds < 3599)
+
+    def test_failing_fence_command(self):
+        self.start(1, "--fence-command=/bin/false")
+        self.add_nodes()
+        self.ctl("cluster settings --lease-seconds 2")
+        self.call(self.addresses[0], "Nodes/JoinNode", v1.JoinNodeRequest(node="a"), v1.JoinNodeResponse)
+        eventually(lambda: v1.Problem.FAILED_FENCE in [each.kind for each in self.client.list_problems().problems])
+        self.ctl("node get a", "fence error:", "fence failed (heartbeat): the command")

@@ -1,0 +1,103 @@
+// The list of problems, on virtual time.
+#include "rpc/monitoring/problem_finder.h"
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "tests/scheduler/lifecycle/fixture.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+class ProblemFinderTest : public LifecycleTest {
+ protected:
+  // Takes a second, so that no result is reused.
+  std::vector<std::string> List() {
+    Sleep(1);
+    finder.ForecastLosses(now(), [] { return false; });
+    std::vector<std::string> all;
+    const auto found = finder.Find(now());
+    for (const v1::Problem& problem : found->problems()) {
+      all.push_back(v1::Problem::Kind_Name(problem.kind()));
+      for (const auto& subject : problem.subjects()) all.back() += " " + subject.name();
+    }
+    return all;
+  }
+
+  rpc::ProblemFinder finder{planner()};
+};
+
+TEST_F(ProblemFinderTest, StepGetsFiveMinutesWithoutAnyWriteOrReader) {
+  AddHosts("a");
+  Boot("restarts", {});
+  Boot("stops", {});
+  Do(calls::Restart("restarts"));
+  Do(calls::Stop("stops"));
+  Do(calls::Place("plain"));
+  Do(calls::Submit("queued", {.vcpus = 8, .wait = true}));
+  finder.TimeSteps(now());
+  Sleep(298);
+  EXPECT_THAT(List(), IsEmpty());
+  EXPECT_THAT(List(), ElementsAre("DOWN_VM restarts plain"));
+  Wait(5);
+  Do(calls::Restart("restarts"));
+  EXPECT_THAT(List(), IsEmpty());
+}
+
+TEST_F(ProblemFinderTest, DrainedHostMayBeOff) {
+  AddHosts("ab");
+  Boot("v", {.node = "a", .eviction = stored::EVICTION_STOP});
+  Do(calls::Drain("a"));
+  Settle();
+  hosts["a"].PowerOff();
+  finder.TimeSteps(now());
+  Wait(400);
+  EXPECT_THAT(List(), IsEmpty());
+  Do(calls::SetCordoned("a", false));
+  EXPECT_THAT(List(), ElementsAre("SILENT_NODE a", "DOWN_VM v"));
+}
+
+TEST_F(ProblemFinderTest, FailedMaintenanceLastsUntilTheUncordon) {
+  AddHosts("ab");
+  Boot("v", {.node = "a", .eviction = stored::EVICTION_STOP});
+  Do(calls::Maintain({.runs_command = false}));
+  Settle();
+  EXPECT_THAT(List(), testing::Each(testing::StartsWith("BLOCKED_OPERATION")));
+  Do(calls::Steer(calls::Body::MaintenanceEvent::CONFIRM_FAILURE, "a"));
+  EXPECT_THAT(List(), ElementsAre("DOWN_VM v", "FAILED_MAINTENANCE a"));
+  Do(calls::SetCordoned("a", false));
+  EXPECT_THAT(List(), IsEmpty());
+}
+
+TEST_F(ProblemFinderTest, FenceErrorEndsWithTheSilence) {
+  AddHosts("abc");
+  Boot("v", {.node = "a", .pinned = true});
+  hosts["a"].is_connected = false;
+  Wait(2 * kLease);
+  Do(calls::FailFence("a", Node("a").incarnation()));
+  EXPECT_THAT(List(), ElementsAre("SILENT_NODE a", "FAILED_FENCE a"));
+  hosts["a"].is_connected = true;
+  Wait(kLease);
+  EXPECT_EQ(Node("a").fence_error(), "");
+  PowerOffAndFence("a");
+  EXPECT_THAT(List(), testing::Contains("DOWN_VM v"));
+}
+
+TEST_F(ProblemFinderTest, ScatteredReserveDoesNotAbsorbALargeVm) {
+  AddNodes("abc");
+  Boot("large", {.vcpus = 8, .node = "a"});
+  Boot("pinned", {.node = "b", .pinned = true});
+  Boot("small", {.node = "c"});
+  EXPECT_THAT(List(), IsEmpty());
+  Do(calls::SetFailoverReserve(34));
+  EXPECT_THAT(List(), ElementsAre("UNABSORBED_LOSS a"));
+  Do(calls::Delete("small"));
+  EXPECT_THAT(List(), IsEmpty());
+}
+
+}  // namespace
+}  // namespace blixard::scheduler::lifecycle

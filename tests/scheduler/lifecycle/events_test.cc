@@ -1,0 +1,133 @@
+// The history of events.
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
+#include "tests/scheduler/lifecycle/fixture.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+using testing::ElementsAre;
+
+class EventsTest : public LifecycleTest {
+ protected:
+  EventsTest()
+      : LifecycleTest({.aborts = false,
+                       .inject_failure = [this](absl::string_view) { return refuses_changes; }}) {}
+
+  // Of a VM or a node.
+  std::vector<std::string> EventsOf(const std::string& name) const {
+    std::vector<std::string> all;
+    table().records().Scan(RecordKind::kEvent, 0, [&](const stored::Record& record) {
+      const stored::Event& event = record.event();
+      if ((event.vm().empty() ? event.node() : event.vm()) != name) return true;
+      all.push_back(absl::StrCat(stored::Event::Kind_Name(event.kind()), " ", event.node(),
+                                 event.target(), " ", stored::Event::Cause_Name(event.cause())));
+      if (event.operation() != 0)
+        absl::StrAppend(&all.back(), " ",
+                        stored::Operation::Kind_Name(Op(event.operation()).kind()));
+      return true;
+    });
+    return all;
+  }
+
+  bool refuses_changes = false;
+};
+
+TEST_F(EventsTest, PlainVmsDryRunsAndRefusedChangesRecordNothing) {
+  AddNodes("ab");
+  Do(calls::Place("v"));
+  DryRun(calls::Drain(NodeOf("v")));
+  refuses_changes = true;
+  EXPECT_NE(Try(calls::Stop("v")).code, OutcomeCode::kOk);
+  Do(calls::Delete("v"));
+  EXPECT_TRUE(table().records().empty());
+}
+
+TEST_F(EventsTest, RecoveryIsRecordedAcrossAnElection) {
+  AddHosts("ab");
+  Boot("v", {.node = "a"});
+  hosts["a"].PowerOff();
+  Wait(2 * kLease);
+  for (int i = 0; i < 2; ++i) Do(calls::FailFence("a", Node("a").incarnation()));
+  Do(calls::AutoFence("a", Node("a").incarnation()));
+  Elect();
+  Wait(5);
+  EXPECT_THAT(EventsOf("a"), ElementsAre("JOINED a REPORT", "SILENT a HEARTBEAT",
+                                         "FENCE_FAILED a HEARTBEAT", "FENCED a HEARTBEAT RECOVER"));
+  EXPECT_THAT(EventsOf("v"),
+              ElementsAre("STARTED a REQUEST", "FAILED a FENCE", "MOVED ab RECOVERY RECOVER",
+                          "STARTING b RECOVERY RECOVER", "STARTED b RECOVERY RECOVER"));
+}
+
+TEST_F(EventsTest, CrashAndRestartOutliveTheVm) {
+  AddHosts("a");
+  Boot("v", {});
+  hosts["a"].running.clear();
+  Settle();
+  Do(calls::Delete("v"));
+  EXPECT_THAT(EventsOf("v"),
+              ElementsAre("STARTED a REQUEST", "FAILED a REPORT", "STARTING a RESTART_POLICY",
+                          "STARTED a RESTART_POLICY", testing::StartsWith("DELETED a REQUEST")));
+}
+
+TEST_F(EventsTest, PreemptionNamesItsOperation) {
+  AddHosts("a");
+  Boot("low", {.vcpus = 8, .preemptible = true});
+  Boot("high", {.vcpus = 8, .priority = 1, .preempt = true});
+  Settle();
+  EXPECT_THAT(EventsOf("low"),
+              ElementsAre("STARTED a REQUEST", "STOPPING a PREEMPTION PLACE",
+                          "STOPPED a PREEMPTION PLACE", "PREEMPTED a PREEMPTION PLACE"));
+  EXPECT_THAT(EventsOf("high"), ElementsAre("PLACED a QUEUE PLACE", "STARTED a QUEUE PLACE"));
+}
+
+TEST_F(EventsTest, MaintenanceIsTheCauseOfItsMoves) {
+  AddHosts("ab");
+  Boot("v", {.node = "a"});
+  automation().failing_host = "b";
+  Do(calls::Maintain());
+  Settle();
+  EXPECT_THAT(EventsOf("v"), ElementsAre("STARTED a REQUEST", "MOVED ab MAINTENANCE DRAIN",
+                                         "MOVED ba MAINTENANCE DRAIN"));
+  EXPECT_THAT(EventsOf("a"), testing::IsSupersetOf({"DRAIN_STARTED a MAINTENANCE DRAIN",
+                                                    "DRAINED a MAINTENANCE DRAIN",
+                                                    "MAINTENANCE_STARTED a MAINTENANCE MAINTAIN",
+                                                    "MAINTAINED a MAINTENANCE MAINTAIN"}));
+  EXPECT_THAT(EventsOf("b"), testing::Contains("MAINTENANCE_FAILED b MAINTENANCE MAINTAIN"));
+}
+
+TEST_F(EventsTest, BusyVmDisplacesOnlyItsOwnEvents) {
+  AddNodes("ab");
+  Do(calls::Place("quiet", {.node = "a"}));
+  Do(calls::Migrate("quiet"));
+  Do(calls::Abort("quiet"));
+  Do(calls::Place("busy"));
+  for (size_t i = 0; i < kKeptEventsPerSubject; ++i) {
+    Do(i % 2 == 0 ? calls::Stop("busy") : calls::Start("busy"));
+    Do(calls::Confirm("busy"));
+  }
+  EXPECT_EQ(EventsOf("busy").size(), kKeptEventsPerSubject);
+  EXPECT_THAT(EventsOf("quiet"), ElementsAre("MIGRATION_FAILED ab REQUEST MIGRATE"));
+}
+
+TEST_F(EventsTest, OldestEventsGoFirst) {
+  constexpr uint32_t kVms = 250;
+  AddNodes("ab", kVms);
+  Do(calls::Configure(
+      [](stored::Settings& settings) { settings.set_recoveries_per_minute(100'000); }));
+  for (uint32_t i = 0; i < kVms; ++i) Do(calls::Place(absl::StrCat("v", i), {.node = "a"}));
+  for (int round = 0; round < 30; ++round) {
+    const std::string node = NodeOf("v0");
+    Do(calls::Fence(node, 0));
+    Wait(1);
+    Do(calls::Lifecycle(node, [](calls::Body& body) { body.set_unfence(true); }));
+  }
+  EXPECT_EQ(table().index().events_by_subject.size(), kKeptEvents);
+  EXPECT_TRUE(table().Has(RecordKind::kEvent, table().last_event() - kKeptEvents + 1));
+}
+
+}  // namespace
+}  // namespace blixard::scheduler::lifecycle
