@@ -182,6 +182,10 @@ int Serve(CLI::App& app, Flags& flags) {
   flags.client.call_timeout = absl::Seconds(10);
   const auto client = rpc::PlacementClient::Create(flags.client);
   if (!client.ok()) return FailUsage(client.status());
+  if (const absl::Status valid = flags.client.tls.Validate(); !valid.ok()) {
+    if (flags.check_config) return FailUsage(valid);
+    LOG(WARNING) << valid.message() << "; connecting anyway, so that this host is not fenced";
+  }
 
   TemplateDirectory templates(
       {.path = std::filesystem::absolute(flags.libvirt.template_directory),

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <set>
 
+#include "absl/time/time.h"
 #include "rpc/cli/failure_tolerance.h"
 
 namespace blixard::rpc {
@@ -110,6 +111,17 @@ void AddOverloads(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHea
     health.add_troubles(fmt::format("replica {}: overloaded{}: {}", replica.replica_id(),
                                     pauses ? ", so automatic fencing is paused" : "",
                                     replica.overload()));
+  }
+}
+
+void AddExpiries(const std::vector<v1::ReplicaStatus>& replicas, v1::ClusterHealth& health) {
+  for (const v1::ReplicaStatus& replica : replicas) {
+    for (const v1::ExpiringCertificate& certificate : replica.expiring_certificates()) {
+      const absl::Time expiry = absl::FromUnixSeconds(certificate.expiry());
+      health.add_warnings(fmt::format(
+          "replica {}: {} is valid only until {}", replica.replica_id(), certificate.name(),
+          absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", expiry, absl::UTCTimeZone())));
+    }
   }
 }
 
@@ -238,6 +250,7 @@ v1::ClusterHealth HealthOf(const v1::ClusterStatus& status,
   AddStalls(replicas, health);
   AddSelfChecks(replicas, health);
   AddOverloads(replicas, health);
+  AddExpiries(replicas, health);
   health.set_healthy(health.troubles().empty());
   if (!health.healthy()) AddPeerErrors(replicas, health);
   return health;
@@ -274,6 +287,7 @@ bool IsDenied(const ReplicaAnswer& answer) {
 std::string Format(const v1::ClusterHealth& health) {
   std::string text;
   for (const std::string& trouble : health.troubles()) text += trouble + "\n";
+  for (const std::string& warning : health.warnings()) text += "warning: " + warning + "\n";
   if (health.leader_id() == 0) return text;
   return text + fmt::format(
                     "{}replica {} is the leader; {} of {} voters reachable, failure tolerance {}\n",

@@ -209,7 +209,8 @@ void AddNodeList(CLI::App& node, CommandContext& context) {
   const auto by = [](auto key) { return ListingFlags<v1::Node>::By(key); };
   flags->listing.AddTo(
       list,
-      {"ready", "silent", "fenced", "awaiting-report", "unhealthy", "cordoned", "maintenance"},
+      {"ready", "unheard", "silent", "fenced", "awaiting-report", "unhealthy", "cordoned",
+       "maintenance"},
       {{"name", by([](const v1::Node& each) { return std::string_view(each.name()); })},
        {"state", by(StatesOf)},
        {"vms", by([](const v1::Node& each) { return each.vms(); })},

@@ -36,13 +36,13 @@ const Endpoints::Endpoint* Endpoints::Leader() {
   return &list_[leader_];
 }
 
-Endpoints::Meaning Endpoints::Learn(const Endpoint* asked, const grpc::Status& error) {
-  SetCannotConnect(asked, error);
+Endpoints::Meaning Endpoints::Learn(const Endpoint* asked, const grpc::Status& error,
+                                    Clock::time_point now) {
   const Meaning meaning = Classify(error);
   if (meaning == Meaning::kRedirected) {
     FollowHint(asked, FindNotLeader(error).value_or(v1::NotLeader()).leader_address());
   }
-  if (meaning == Meaning::kNotLeading || meaning == Meaning::kUnclear) TryNext(asked);
+  if (RecordFailure(asked, error, meaning, now)) TryNext(asked);
   return meaning;
 }
 
@@ -63,11 +63,32 @@ Endpoints::Meaning Endpoints::Classify(const grpc::Status& error) {
   }
 }
 
-void Endpoints::SetCannotConnect(const Endpoint* asked, const grpc::Status& error) {
-  std::lock_guard lock(mutex_);
-  for (Endpoint& endpoint : list_) {
-    if (&endpoint == asked) endpoint.cannot_connect = IsConnectError(error.error_message());
-  }
+Endpoints::Endpoint& Endpoints::Find(const Endpoint* asked) {
+  return *std::ranges::find(list_, asked, [](const Endpoint& each) { return &each; });
+}
+
+bool Endpoints::RecordFailure(const Endpoint* asked, const grpc::Status& error, Meaning meaning,
+                              Clock::time_point now) {
+  // A move costs a handshake, so a momentary overload must not move a whole fleet.
+  constexpr auto kPatience = std::chrono::seconds(1);
+  constexpr auto kAvoidance = std::chrono::minutes(5);
+  const std::lock_guard lock(mutex_);
+  Endpoint& endpoint = Find(asked);
+  endpoint.cannot_connect = IsConnectError(error.error_message());
+  if (!endpoint.failing_since) endpoint.failing_since = now;
+  const bool is_repeated = seed_ && now - *endpoint.failing_since >= kPatience;
+  if (!is_repeated && meaning != Meaning::kNotLeading && meaning != Meaning::kUnclear) return false;
+  endpoint.failing_since.reset();
+  endpoint.avoided_until = now + kAvoidance;
+  return true;
+}
+
+void Endpoints::OnSuccess(const Endpoint* asked) {
+  if (!seed_) return;
+  const std::lock_guard lock(mutex_);
+  Endpoint& endpoint = Find(asked);
+  endpoint.failing_since.reset();
+  if (asked == &list_[leader_]) endpoint.avoided_until = {};
 }
 
 absl::Status Endpoints::CheckHandshakes(LastAnswer& last_answer) {
@@ -126,7 +147,7 @@ void Endpoints::TryNext(const Endpoint* asked) {
   leader_ = next.value_or(leader_);
 }
 
-void Endpoints::PreferAmong(const std::vector<std::string>& addresses) {
+void Endpoints::PreferAmong(const std::vector<std::string>& addresses, Clock::time_point now) {
   const std::lock_guard lock(mutex_);
   if (std::ranges::none_of(list_,
                            [](const Endpoint& each) { return each.is_given && each.is_member; }))
@@ -134,7 +155,8 @@ void Endpoints::PreferAmong(const std::vector<std::string>& addresses) {
   std::optional<size_t> best;
   for (const std::string& address : addresses) {
     const size_t found = FindOrAdd(address);
-    if (found < list_.size() && (!best || RankOf(found) < RankOf(*best))) best = found;
+    if (found == list_.size() || now < list_[found].avoided_until) continue;
+    if (!best || RankOf(found) < RankOf(*best)) best = found;
   }
   leader_ = best.value_or(leader_);
 }

@@ -5,6 +5,7 @@
 #include <grpcpp/channel.h>
 #include <grpcpp/support/status.h>
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -26,6 +27,8 @@ namespace blixard::rpc {
 // Thread-safe. Endpoints are only added, so pointers to them stay valid.
 class Endpoints {
  public:
+  using Clock = std::chrono::steady_clock;
+
   struct Endpoint {
     std::string address;
     std::shared_ptr<grpc::Channel> channel;
@@ -34,7 +37,9 @@ class Endpoints {
     // Whether it is worth a try: one that the caller named, or a member as of the last list.
     bool is_given = false;
     bool is_member = false;
-    bool cannot_connect = false;  // as of the latest error
+    bool cannot_connect = false;                       // as of the latest error
+    std::optional<Clock::time_point> failing_since{};  // without a success or a move
+    Clock::time_point avoided_until{};                 // by PreferAmong
   };
 
   // At least one address. They are tried in their order, or with a `seed` in an order that is
@@ -56,7 +61,10 @@ class Endpoints {
   static Meaning Classify(const grpc::Status& error);
 
   // `asked` ended an attempt with `error`. Unless that is final, Leader() is whom to ask next.
-  Meaning Learn(const Endpoint* asked, const grpc::Status& error);
+  // With a seed, errors of any kind that go on for a second also lead to the next endpoint.
+  Meaning Learn(const Endpoint* asked, const grpc::Status& error,
+                Clock::time_point now = Clock::now());
+  void OnSuccess(const Endpoint* asked);
 
   // Call it after a failed attempt; it does not block. While no endpoint can be connected to, it
   // looks for a mismatch of the TLS settings, and notes one in `last_answer`. kUnavailable once
@@ -71,8 +79,8 @@ class Endpoints {
   void FollowMembers(const std::vector<std::string>& addresses);
   // Moves to the first of these members in this object's order, so that a member that is new or
   // back gets its share of the clients. Does nothing unless the caller has named a member: the
-  // others may be behind a load balancer.
-  void PreferAmong(const std::vector<std::string>& addresses);
+  // others may be behind a load balancer. Skips members that it has recently left after an error.
+  void PreferAmong(const std::vector<std::string>& addresses, Clock::time_point now = Clock::now());
   // `asked` did not answer, or knew of no leader: try the next one, unless another call already
   // has.
   void TryNext(const Endpoint* asked);
@@ -80,7 +88,10 @@ class Endpoints {
  private:
   static constexpr size_t kMaxEndpoints = 64;
 
-  void SetCannotConnect(const Endpoint* asked, const grpc::Status& error);
+  // Returns whether to try the next endpoint.
+  bool RecordFailure(const Endpoint* asked, const grpc::Status& error, Meaning meaning,
+                     Clock::time_point now);
+  Endpoint& Find(const Endpoint* asked);       // mutex_ held
   size_t FindOrAdd(const std::string& given);  // mutex_ held; list_.size() = no room
 
   uint64_t RankOf(size_t position) const;  // the lowest is tried first

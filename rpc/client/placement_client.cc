@@ -127,10 +127,12 @@ std::vector<std::string> AddressesOf(const v1::ListMembersResponse& members) {
   return addresses;
 }
 
-std::vector<std::string> ActiveAddressesOf(const v1::ListMembersResponse& members) {
+std::vector<std::string> ServingAddressesOf(const v1::ListMembersResponse& members) {
   std::vector<std::string> addresses;
   for (const v1::Member& member : members.members()) {
-    if (!member.address().empty() && (member.active() || member.leads()))
+    const bool keeps_up =
+        member.active() && !member.lost_data() && !member.lagging() && member.state() != "snapshot";
+    if (!member.address().empty() && (keeps_up || member.leads()))
       addresses.push_back(member.address());
   }
   return addresses;
@@ -297,6 +299,7 @@ class PlacementClient::Impl {
 
     void Answer(const grpc::Status& status) {
       if (status.ok()) {
+        client_.endpoints_.OnSuccess(endpoint_);
         client_.LearnMembers(*endpoint_,
                              kIsUntyped<Request> ? kAgentsLearnMembersEvery : kLearnMembersEvery);
         return End(std::move(response_));
@@ -382,7 +385,7 @@ class PlacementClient::Impl {
         [this, listing](const grpc::Status& status) {
           if (status.ok()) endpoints_.FollowMembers(AddressesOf(listing->response));
           if (status.ok() && !seeks_leader())
-            endpoints_.PreferAmong(ActiveAddressesOf(listing->response));
+            endpoints_.PreferAmong(ServingAddressesOf(listing->response));
           delete listing;
           open_.EndCall();
         });
@@ -409,7 +412,11 @@ absl::StatusOr<std::unique_ptr<PlacementClient>> PlacementClient::Create(
   for (const std::string& endpoint : options.endpoints) {
     if (absl::Status valid = CheckHostPort("endpoints", endpoint); !valid.ok()) return valid;
   }
-  if (absl::Status valid = options.tls.Validate(); !valid.ok()) return valid;
+  // An agent that did not start would get its host fenced.
+  absl::Status valid = options.routing == Routing::kAnyReplica
+                           ? options.tls.ValidateAllowingExpiry()
+                           : options.tls.Validate();
+  if (!valid.ok()) return valid;
   return std::unique_ptr<PlacementClient>(new PlacementClient(std::make_unique<Impl>(options)));
 }
 

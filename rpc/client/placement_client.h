@@ -49,7 +49,8 @@ BLIXARD_PLACEMENT_CALL(PlaceVms)
 enum class Routing : uint8_t {
   kLeader,
   // For node agents. Each client prefers a random member, which forwards its writes, and moves only
-  // if that member fails it. It then pauses for up to ten times `retry_pause`.
+  // if that member fails it. It then pauses for up to ten times `retry_pause`. It also starts with
+  // an expired certificate.
   kAnyReplica,
 };
 

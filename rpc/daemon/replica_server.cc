@@ -165,10 +165,12 @@ struct ReplicaServer::Parts {
                   .after_requests = [this] { on_disk->replica().CarryOut(); }},
         .load = &admission->load()};
     if (access != nullptr) {
+      server_options.accepts_expired_agents = true;
       server_options.hooks.check_access = [this](const CallOrigin& origin,
                                                  const RequestHead& head) {
         grpc::Status allowed =
             access->Check(head.path(), origin.certificate, head.Find("authorization"));
+        if (!allowed.ok()) admission->RecordDenial(origin, head);
         if (!allowed.ok() && auditor.has_value()) auditor->RecordDenied(origin, head, allowed);
         return allowed;
       };
@@ -194,6 +196,7 @@ struct ReplicaServer::Parts {
     server_options.max_connections = kMaxRaftConnections;
     server_options.tls.tokens.clear();  // every caller needs a certificate
     server_options.load = nullptr;      // no agent is turned away here
+    server_options.accepts_expired_agents = false;
     auto started = GrpcServer::Start(server_options, {peer_service->Methods()});
     if (!started.ok()) return started.status();
     raft_server = *std::move(started);
@@ -260,6 +263,16 @@ struct ReplicaServer::Parts {
     health->Update(HealthOf(status, self_check->Results().read));
     log->Update(std::move(status));
     self_check->ObserveFiles(ReloadCredentials(options.tls, FileWatch::Reload::kIfDue));
+    ObserveCertificates();
+  }
+
+  void ObserveCertificates() {
+    if (credentials == nullptr) return;
+    CertificatesInUse now = credentials->InUse();
+    if (now == certificates) return;
+    self_check->ObserveCertificates(
+        ListExpiries(now.chain, now.authorities + "\n" + now.peer_authorities));
+    certificates = std::move(now);
   }
 
   // Returns false if this replica may still lead.
@@ -321,8 +334,7 @@ struct ReplicaServer::Parts {
          .port = options.reuse_port ? TcpSocket::Port::kShared : TcpSocket::Port::kOwn,
          .tls = options.tls.files},
         {.port = ParseHostPort(options.listen)->port,
-         .snapshots = options.data_directory + "/snapshots",
-         .certificate = options.tls.files.certificate},
+         .snapshots = options.data_directory + "/snapshots"},
         WhoMayReadMetrics(), [this] { return Read(); }, *site);
     if (!opened.ok()) return opened.status();
     monitoring = *std::move(opened);
@@ -349,6 +361,7 @@ struct ReplicaServer::Parts {
   std::unique_ptr<raft::ReplicaOnDisk> on_disk;
   std::unique_ptr<Access> access;                  // null without TLS
   std::unique_ptr<ServerCredentials> credentials;  // likewise
+  CertificatesInUse certificates;                  // as last observed
   std::unique_ptr<AuditLog> audit_log;
   std::optional<SelfCheck> self_check;
   std::optional<Admission> admission;
@@ -419,6 +432,7 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
       SelfCheck::Options{.timeout = WatchTimeout(all->raft_config),
                          .stall_timeout = std::chrono::seconds(options.stall_timeout_s),
                          .audit_log = all->audit_log.get()});
+  all->ObserveCertificates();
   const auto find_address = [all](raft::ReplicaId id) { return all->transport->AddressOf(id); };
   all->forwarder.emplace(ForwarderOptions{.cluster = options.cluster,
                                           .self = options.id,
@@ -472,6 +486,7 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
       },
       options.tls.ToPeers(),
       [all](const v1::ReplicaStatus& self, const auto& peers) {
+        all->lifecycle->Observe(self, peers);
         if (all->site.has_value()) all->site->Observe(self, peers);
       });
   if (absl::Status opened = all->OpenMonitoring(); !opened.ok()) return opened;

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "raft/runtime/replica_status.h"
+#include "rpc/net/certificates.h"
 
 namespace blixard::rpc {
 
@@ -29,6 +30,7 @@ struct SelfCheckResults {
   std::vector<std::string> reload_errors = {};  // one per credential file that is not in force
   absl::Status audit = {};
   uint64_t dropped_audit_records = 0;
+  std::vector<CertificateExpiry> certificates = {};  // in use, the earliest first
 };
 
 // `read` is SelfCheckResults::read.

@@ -18,6 +18,7 @@ OperationCounts CountOperations(const scheduler::ClusterState& state) {
                             .agents = static_cast<uint64_t>(index.agents),
                             .unhealthy_nodes = index.unhealthy.size(),
                             .silent_nodes = index.silent.size(),
+                            .unheard_nodes = index.unheard.size(),
                             .fenced_nodes = index.fenced.size(),
                             .unreported_nodes = index.awaiting_report.size(),
                             .has_mass_failure = HasMassFailure(state),

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "rpc/proto/operations.pb.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
 #include "scheduler/replicated/leader/balancer.h"
@@ -33,6 +34,7 @@ struct OperationCounts {
   uint64_t agents = 0;
   uint64_t unhealthy_nodes = 0;
   uint64_t silent_nodes = 0;
+  uint64_t unheard_nodes = 0;
   uint64_t fenced_nodes = 0;
   uint64_t unreported_nodes = 0;
   bool has_mass_failure = false;
@@ -51,6 +53,7 @@ struct OperationCounts {
 
   // Of this process.
   uint64_t heartbeats = 0;
+  absl::Time agent_certificate_expiry = absl::InfiniteFuture();  // the earliest
   uint64_t connected_agents = 0;
   uint64_t fences_succeeded = 0;
   uint64_t fences_failed = 0;

@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "rpc/monitoring/detection_problems.h"
 #include "rpc/monitoring/unabsorbed_losses.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
@@ -78,6 +79,7 @@ class ProblemScan {
   bool CheckCluster(const ClusterState& state) {
     const scheduler::Fleet& fleet = state.ledger().fleet();
     if (HasMassFailure(state)) list_.Add(Problem::MASS_FAILURE);
+    AddReplicaNotes(state, list_);
     if (state.lifecycle().cluster().fencing_paused()) list_.Add(Problem::FENCING_PAUSED);
     const auto is_exhausted = [&](size_t dimension) {
       return fleet.failover_reserve(dimension).free < fleet.failover_reserve(dimension).reserved;
@@ -104,6 +106,7 @@ class ProblemScan {
       if (!record.fence_error().empty())
         list_.Add(Problem::FAILED_FENCE, name, record.fence_error());
     }
+    AddLeaseProblems(state, node, list_);
     if (record.fencing_paused()) list_.Add(Problem::NODE_FENCING_PAUSED, name);
     if (const std::string why = ExplainFailedMaintenance(state, node); !why.empty())
       list_.Add(Problem::FAILED_MAINTENANCE, name, why);

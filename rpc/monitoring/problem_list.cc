@@ -21,6 +21,15 @@ absl::string_view SummaryOf(Problem::Kind kind) {
       return "VMs of which two copies have run: ";
     case Problem::SILENT_NODE:
       return "Silent nodes: ";
+    case Problem::UNHEARD_NODE:
+      return "Unheard nodes: ";
+    case Problem::REFUSED_NODE:
+      return "Nodes that are not fenced because a replica refuses their agent: ";
+    case Problem::DETECTION_PAUSED:
+      return "Automatic fencing waits, because the cluster cannot tell a dead host from a refused "
+             "one";
+    case Problem::EXPIRING_CERTIFICATE:
+      return "Certificates that expire soon or have expired: ";
     case Problem::FENCED_NODE:
       return "Fenced nodes: ";
     case Problem::UNHEALTHY_NODE:

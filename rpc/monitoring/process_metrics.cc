@@ -22,7 +22,6 @@
 #include "absl/time/time.h"
 #include "memory_optimization/allocation_tracker.h"
 #include "memory_optimization/pool_registry.h"
-#include "rpc/net/certificates.h"
 
 namespace blixard::rpc {
 namespace {
@@ -141,14 +140,6 @@ void AddSystem(const ProcessSources& sources, MetricFamilies& all) {
                         BytesOfFiles(sources.snapshots)));
 }
 
-void AddCertificate(const std::string& path, MetricFamilies& all) {
-  const std::optional<absl::Time> expiry = path.empty() ? std::nullopt : ExpiryOf(path);
-  if (!expiry.has_value()) return;
-  all.push_back(GaugeOf({"blixard_certificate_expiry_time_seconds",
-                         "Expiry of the replica's certificate, in seconds since the Unix epoch"},
-                        Number(absl::ToUnixSeconds(*expiry))));
-}
-
 void AddPools(MetricFamilies& all) {
   Samples objects;
   Samples peaks;
@@ -207,7 +198,6 @@ std::map<std::string, memory::PoolStats, std::less<>> SumPools() {
 MetricFamilies ProcessMetrics(const ProcessSources& sources) {
   MetricFamilies all;
   AddSystem(sources, all);
-  AddCertificate(sources.certificate, all);
   AddPools(all);
   AddAllocations(all);
   return all;

@@ -13,9 +13,8 @@
 namespace blixard::rpc {
 
 struct ProcessSources {
-  uint16_t port = 0;             // where clients and peers connect to
-  std::string snapshots = {};    // the directory
-  std::string certificate = {};  // the file; empty: there is no TLS
+  uint16_t port = 0;           // where clients and peers connect to
+  std::string snapshots = {};  // the directory
 };
 
 // The pools of the process by name. Pools that share a name are added up.

@@ -2,6 +2,7 @@
 
 #include <prometheus/metric_type.h>
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -196,6 +197,7 @@ void AddOperations(const OperationCounts& counts, MetricFamilies& all) {
   all.push_back(
       GaugeOf({"blixard_unready_nodes", "Nodes that are not ready, by state"},
               Samples{{{{"state", "silent"}}, Number(counts.silent_nodes)},
+                      {{{"state", "unheard"}}, Number(counts.unheard_nodes)},
                       {{{"state", "fenced"}}, Number(counts.fenced_nodes)},
                       {{{"state", "unhealthy"}}, Number(counts.unhealthy_nodes)},
                       {{{"state", "awaiting_report"}}, Number(counts.unreported_nodes)}}));
@@ -222,6 +224,26 @@ void AddProblems(const v1::ListProblemsResponse& found, MetricFamilies& all) {
   }
   all.push_back(
       GaugeOf({"blixard_problems", "What blixardctl cluster problems lists, by kind"}, samples));
+}
+
+void AddCertificates(const Reading& reading, MetricFamilies& all) {
+  const auto add = [&](const char* name, const char* help, absl::Time expiry) {
+    if (expiry != absl::InfiniteFuture())
+      all.push_back(GaugeOf({name, help}, Number(absl::ToUnixSeconds(expiry))));
+  };
+  absl::Time chain = absl::InfiniteFuture();
+  absl::Time authority = absl::InfiniteFuture();
+  for (const CertificateExpiry& certificate : reading.checks.certificates) {
+    absl::Time& earliest = certificate.is_authority ? authority : chain;
+    earliest = std::min(earliest, certificate.expires_at);
+  }
+  add("blixard_certificate_expiry_time_seconds",
+      "Earliest expiry in the certificate chain that the replica uses, as Unix time", chain);
+  add("blixard_ca_expiry_time_seconds", "Earliest expiry of the CAs in use, as Unix time",
+      authority);
+  add("blixard_node_certificate_expiry_time_seconds",
+      "Earliest expiry of the certificates of this replica's agents, as Unix time",
+      reading.operations.agent_certificate_expiry);
 }
 
 // In cores and bytes.
@@ -358,6 +380,7 @@ MetricFamilies ReplicaMetrics(const Reading& reading) {
   if (reading.changes != nullptr) AddChanges(*reading.changes, all);
   all.push_back(GaugeOf({"blixard_nodes", "Nodes registered"}, reading.state.nodes));
   all.push_back(GaugeOf({"blixard_vms", "VMs placed"}, Number(reading.state.vms)));
+  AddCertificates(reading, all);
   return all;
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "rpc/net/watched_file.h"
@@ -39,12 +40,31 @@ absl::Status CheckAnyIsValid(std::span<const X509Ptr> certificates, const std::s
                                                  path, " is ", ValidityOf(certificates.front())));
 }
 
+std::vector<X509Ptr> ParseLatestCertificates(absl::string_view pem) {
+  std::vector<X509Ptr> latest;
+  for (X509Ptr& next : ParseCertificates(pem)) {
+    const auto same = std::ranges::find_if(latest, [&](const X509Ptr& other) {
+      return X509_subject_name_cmp(other.get(), next.get()) == 0 &&
+             ASN1_STRING_cmp(X509_get0_pubkey_bitstr(other.get()),
+                             X509_get0_pubkey_bitstr(next.get())) == 0;
+    });
+    if (same == latest.end()) {
+      latest.push_back(std::move(next));
+    } else if (NotAfter(same->get()) < NotAfter(next.get())) {
+      *same = std::move(next);
+    }
+  }
+  return latest;
+}
+
 // Asked for a password it gives none: a daemon has nobody to ask.
 int NoPassword(char*, int, int, void*) { return 0; }
 
 }  // namespace
 
 absl::Status ShownCertificate::Recheck() const {
+  if (expires_at == absl::InfinitePast())
+    return absl::UnauthenticatedError(absl::StrCat(kChainErrorPrefix, "is not valid yet"));
   if (absl::Now() >= expires_at) {
     return absl::UnauthenticatedError(absl::StrCat(
         kChainErrorPrefix, "expired at ", absl::FormatTime(expires_at, absl::UTCTimeZone()),
@@ -101,10 +121,22 @@ absl::Status CheckKey(const std::string& path, const std::string& certificate_pa
       "the private key in ", path, " does not match the certificate ", certificate_path));
 }
 
-std::optional<absl::Time> ExpiryOf(const std::string& path) {
-  const std::vector<X509Ptr> certificates = ParseCertificates(ReadSmallFile(path).value_or(""));
-  if (certificates.empty()) return std::nullopt;
-  return NotAfter(certificates.front().get());
+std::vector<CertificateExpiry> ListExpiries(absl::string_view chain,
+                                            absl::string_view authorities) {
+  constexpr size_t kMaxNameBytes = 64;
+  std::vector<CertificateExpiry> expiries;
+  for (const bool is_authority : {false, true}) {
+    for (const X509Ptr& each : ParseLatestCertificates(is_authority ? authorities : chain)) {
+      const std::string name = absl::CHexEscape(CommonNameOf(each.get())).substr(0, kMaxNameBytes);
+      expiries.push_back(
+          {.name = absl::StrCat(is_authority ? "CA" : "certificate", " \"", name, "\""),
+           .is_authority = is_authority,
+           .expires_at = NotAfter(each.get()),
+           .warn_at = WarningTime(each.get())});
+    }
+  }
+  std::ranges::sort(expiries, {}, &CertificateExpiry::expires_at);
+  return expiries;
 }
 
 }  // namespace blixard::rpc

@@ -3,11 +3,11 @@
 #define BLIXARD_RPC_NET_CERTIFICATES_H_
 
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 
 namespace blixard::rpc {
@@ -30,8 +30,9 @@ struct ShownCertificate {
   std::string name = {};               // its common name
   std::vector<std::string> uris = {};  // among its alternative names
   std::string chain = {};              // PEM: its own, then those between it and its authority
-  absl::Time expires_at = absl::InfiniteFuture();  // the earliest expiry in the verified chain
-  std::string local_certificate = {};              // PEM: the leaf that this side presented
+  // The earliest expiry in the verified chain; InfinitePast if it was not valid yet.
+  absl::Time expires_at = absl::InfiniteFuture();
+  std::string local_certificate = {};  // PEM: the leaf that this side presented
   std::shared_ptr<const VerifiedChain> verified = nullptr;  // null without a certificate
   absl::Time warn_at = absl::InfiniteFuture();              // from then on, the chain expires soon
 
@@ -52,8 +53,16 @@ void WarnOfInvalidCertificates(const std::string& path);
 // The same, for the key of the first certificate in the other file.
 absl::Status CheckKey(const std::string& path, const std::string& certificate_path);
 
-// When the first certificate in the file ceases to be valid; nothing: there is none.
-std::optional<absl::Time> ExpiryOf(const std::string& path);
+struct CertificateExpiry {
+  std::string name{};  // for messages
+  bool is_authority = false;
+  absl::Time expires_at{};
+  absl::Time warn_at{};
+};
+
+// Of a server's own chain and of its CAs, both PEM, the earliest first. Leaves out a certificate
+// whose renewal, with the same subject and key, is in the same argument.
+std::vector<CertificateExpiry> ListExpiries(absl::string_view chain, absl::string_view authorities);
 
 }  // namespace blixard::rpc
 

@@ -21,6 +21,8 @@ struct CertificatesInUse {
   std::string chain;  // leaf first
   std::string authorities;
   std::string peer_authorities;
+
+  bool operator==(const CertificatesInUse&) const = default;
 };
 
 // Agrees with the server's listeners and peer links as long as ReloadCredentials is called

@@ -118,31 +118,40 @@ absl::Status Named(absl::string_view name, const absl::Status& status) {
   return {status.code(), absl::StrCat(name, ": ", status.message())};
 }
 
-}  // namespace
-
-absl::Status TlsFiles::Validate() const {
-  if (!IsSet()) return absl::OkStatus();
-  if (!token.empty()) {
-    const absl::Status read = WatchedFile<std::string>::Open(token, ParseToken).status();
+absl::Status ValidateFiles(const TlsFiles& files,
+                           absl::Status (*check_chain)(const std::string& path)) {
+  if (!files.IsSet()) return absl::OkStatus();
+  if (!files.token.empty()) {
+    const absl::Status read = WatchedFile<std::string>::Open(files.token, ParseToken).status();
     if (!read.ok()) return Named("token-file", read);
   }
-  for (const auto& [name, path] :
-       {std::pair("tls-ca", &authority), {"tls-cert", &certificate}, {"tls-key", &key}}) {
-    const bool token_suffices =
-        !token.empty() && path != &authority && certificate.empty() && key.empty();
+  for (const auto& [name, path] : {std::pair("tls-ca", &files.authority),
+                                   {"tls-cert", &files.certificate},
+                                   {"tls-key", &files.key}}) {
+    const bool token_suffices = !files.token.empty() && path != &files.authority &&
+                                files.certificate.empty() && files.key.empty();
     if (!path->empty() || token_suffices) continue;
-    if (!token.empty() && path == &authority) {
+    if (!files.token.empty() && path == &files.authority) {
       return absl::InvalidArgumentError(
           "tls-ca: required with a token, because tokens are only sent over TLS");
     }
     return absl::InvalidArgumentError(absl::StrCat(
         name, ": required, because tls-ca, tls-cert and tls-key must be set together"));
   }
-  absl::Status valid = Named("tls-ca", CheckCaBundle(authority));
-  if (valid.ok() && !crl.empty()) valid = Named("tls-crl", RevocationList::Read(crl).status());
-  if (!valid.ok() || certificate.empty()) return valid;
-  valid = Named("tls-cert", CheckCertificateChain(certificate));
-  return valid.ok() ? Named("tls-key", CheckKey(key, certificate)) : valid;
+  absl::Status valid = Named("tls-ca", CheckCaBundle(files.authority));
+  if (valid.ok() && !files.crl.empty())
+    valid = Named("tls-crl", RevocationList::Read(files.crl).status());
+  if (!valid.ok() || files.certificate.empty()) return valid;
+  valid = Named("tls-cert", check_chain(files.certificate));
+  return valid.ok() ? Named("tls-key", CheckKey(files.key, files.certificate)) : valid;
+}
+
+}  // namespace
+
+absl::Status TlsFiles::Validate() const { return ValidateFiles(*this, CheckCertificateChain); }
+
+absl::Status TlsFiles::ValidateAllowingExpiry() const {
+  return ValidateFiles(*this, [](const std::string& path) { return ReadSmallFile(path).status(); });
 }
 
 TlsFilesWatch::TlsFilesWatch(TlsFiles files)

@@ -38,6 +38,7 @@ struct TlsFiles {
   // As a client's. kInvalidArgument naming the file that is missing, holds something else, or a
   // certificate that is not valid now or not of this key.
   absl::Status Validate() const;
+  absl::Status ValidateAllowingExpiry() const;  // of `certificate`
 };
 
 // Tells when a gRPC channel should be replaced: an open connection keeps the certificates of its

@@ -237,7 +237,10 @@ ShownCertificate CertificateOf(const SSL* connection) {
   for (int i = 0; i < sk_X509_num(between); ++i) shown.chain += ToPem(sk_X509_value(between, i));
   const STACK_OF(X509)* const verified = SSL_get0_verified_chain(connection);
   for (int i = 0; i < sk_X509_num(verified); ++i) {
-    shown.expires_at = std::min(shown.expires_at, NotAfter(sk_X509_value(verified, i)));
+    const X509* const link = sk_X509_value(verified, i);
+    const bool is_early = absl::Now() < NotBefore(link);
+    shown.expires_at = std::min(shown.expires_at, is_early ? absl::InfinitePast() : NotAfter(link));
+    shown.warn_at = std::min(shown.warn_at, WarningTime(link));
   }
   shown.local_certificate = ToPem(SSL_get_certificate(connection));
   shown.verified = FollowChain(SSL_get_SSL_CTX(connection), verified);

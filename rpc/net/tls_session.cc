@@ -6,7 +6,10 @@
 #include <openssl/err.h>
 #include <openssl/x509_vfy.h>
 
+#include <algorithm>
 #include <cstdint>
+
+#include "rpc/net/x509.h"
 
 namespace blixard::rpc {
 namespace {
@@ -42,6 +45,18 @@ std::string DescribeFailure(const SSL* ssl) {
   return reason == nullptr ? "protocol error" : reason;
 }
 
+int VerifyAcceptingExpiredAgents(int is_valid, X509_STORE_CTX* chain) {
+  const int error = X509_STORE_CTX_get_error(chain);
+  if (error != X509_V_ERR_CERT_HAS_EXPIRED && error != X509_V_ERR_CERT_NOT_YET_VALID)
+    return is_valid;
+  const auto may_be_agent = [](const std::string& uri) {
+    return uri.starts_with("blixard:node:") || uri == "blixard:operator";
+  };
+  if (std::ranges::none_of(UrisOf(X509_STORE_CTX_get0_cert(chain)), may_be_agent)) return 0;
+  X509_STORE_CTX_set_error(chain, X509_V_OK);
+  return 1;
+}
+
 }  // namespace
 
 TlsSession::TlsSession(const std::shared_ptr<SSL_CTX>& context, const std::string& host)
@@ -64,6 +79,10 @@ TlsSession::TlsSession(const std::shared_ptr<SSL_CTX>& context, const std::strin
   }
   std::string nothing;
   Decrypt("", nothing);  // the client speaks first
+}
+
+void TlsSession::AcceptExpiredAgents() {
+  SSL_set_verify(ssl_.get(), SSL_get_verify_mode(ssl_.get()), VerifyAcceptingExpiredAgents);
 }
 
 bool TlsSession::Decrypt(absl::string_view received, std::string& text) {

@@ -21,6 +21,11 @@ class TlsSession {
   // The server's, or with `host` the side of a peer, which wants a certificate for that host.
   explicit TlsSession(const std::shared_ptr<SSL_CTX>& context, const std::string& host = "");
 
+  // Lets the handshake complete for a certificate with the role node or operator whose only fault
+  // is its validity period. Only a complete handshake proves that the agent holds the key, and so
+  // that its host is alive. ShownCertificate::Recheck fails for such a connection.
+  void AcceptExpiredAgents();
+
   // Appends what `received` says to `text`. False: the connection is of no use any more; what
   // TakeOutput has then tells the client why.
   bool Decrypt(absl::string_view received, std::string& text);

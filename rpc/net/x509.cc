@@ -4,6 +4,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <ctime>
 
 #include "absl/status/status.h"
@@ -87,6 +88,11 @@ std::vector<std::string> UrisOf(const X509* certificate) {
 absl::Time NotBefore(const X509* certificate) { return ToTime(X509_get0_notBefore(certificate)); }
 
 absl::Time NotAfter(const X509* certificate) { return ToTime(X509_get0_notAfter(certificate)); }
+
+absl::Time WarningTime(const X509* certificate) {
+  const absl::Duration lifetime = NotAfter(certificate) - NotBefore(certificate);
+  return NotAfter(certificate) - std::clamp(lifetime / 4, absl::Hours(2), absl::Hours(14 * 24));
+}
 
 bool HasIssued(const X509* issuer, X509* certificate) {
   ERR_set_mark();

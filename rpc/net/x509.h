@@ -33,6 +33,9 @@ std::string CommonNameOf(const X509* certificate);         // empty if there is 
 std::vector<std::string> UrisOf(const X509* certificate);  // subject alternative names
 absl::Time NotBefore(const X509* certificate);
 absl::Time NotAfter(const X509* certificate);
+// From this time on, the certificate expires soon: for the last quarter of its lifetime, so that
+// short-lived ones are renewed before, but for at least two hours and at most two weeks.
+absl::Time WarningTime(const X509* certificate);
 
 // Checks the name and the signature, but not the validity period.
 bool HasIssued(const X509* issuer, X509* certificate);

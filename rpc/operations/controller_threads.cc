@@ -7,8 +7,11 @@
 #include <string>
 #include <utility>
 
+#include "absl/time/clock.h"
+#include "raft/runtime/blocking_calls.h"
 #include "rpc/operations/internal_proposal.h"
 #include "rpc/operations/plans.h"
+#include "rpc/operations/replica_reports.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/server/call_context.h"
 #include "rpc/server/handler.h"
@@ -61,17 +64,26 @@ void ControllerThreads::Balance() {
   auditor_->RecordInternal("Balancer", described, grpc::Status::OK);
 }
 
-// The server cannot tell which nodes it has turned away, so all of them get a full lease.
-void ControllerThreads::ExtendLeasesIfOverloaded() {
-  const auto now = std::chrono::steady_clock::now();
-  if (parts_.admission.load().IsOverloaded(now)) driver_.ExtendLeases(now);
+void ControllerThreads::RecordOwnRefusals() {
+  if (parts_.forwarder.IsLeader()) RecordRefusals(TakeReport(parts_), driver_);
+}
+
+// Any delay since the choice, e.g. in logging, may have let the host return or another replica
+// lead.
+bool ControllerThreads::ConfirmFence(const scheduler::LifecycleDriver::FenceTarget& target) {
+  const Watchdog::Exemption reading;
+  if (!raft::AwaitReadable(parts_.replica, absl::Seconds(3)).ok()) return false;
+  RecordOwnRefusals();
+  return driver_.IsFenceDue(target, std::chrono::steady_clock::now()) &&
+         parts_.forwarder.IsLeader();
 }
 
 // After a failed proposal, the next poll finds the same work again.
 void ControllerThreads::Reconcile() {
   for (int i = 0; i < kMaxProposalsPerPoll; ++i) {
-    ExtendLeasesIfOverloaded();
-    const std::optional<std::string> body = driver_.Poll(std::chrono::steady_clock::now());
+    RecordOwnRefusals();
+    const std::optional<std::string> body =
+        driver_.Poll(std::chrono::steady_clock::now(), absl::ToUnixSeconds(absl::Now()));
     if (!body.has_value() || !ProposeInternally(parts_, "cluster", *body).ok()) return;
     // Under load there are always new releases, and each round for them scans the pending queue.
     if (!parts_.planner.GetControllerStatus().has_backlog) return;
@@ -81,11 +93,17 @@ void ControllerThreads::Reconcile() {
 void ControllerThreads::FenceNext() {
   const auto is_cancelled = [this] { return is_stopping_.load() || !parts_.forwarder.IsLeader(); };
   if (is_cancelled()) return;
-  ExtendLeasesIfOverloaded();
+  RecordOwnRefusals();
   const auto target = driver_.NextToFence(std::chrono::steady_clock::now());
   if (!target.has_value()) return;
   LOG(WARNING) << "node " << target->node << " is silent; running "
                << (fence_.callback ? "the fence callback" : fence_.program);
+  if (!ConfirmFence(*target)) {
+    LOG(WARNING)
+        << "node " << target->node
+        << " was not fenced: the fence is no longer due, or no quorum has confirmed this leader";
+    return;
+  }
   absl::Status fenced = fence_.Run(target->node, target->incarnation, is_cancelled);
   if (fenced.ok()) {
     scheduler::stored::LifecycleRequest command;

@@ -40,7 +40,8 @@ class ControllerThreads {
   const Maintainer& maintainer() const { return maintainer_; }
 
  private:
-  void ExtendLeasesIfOverloaded();
+  void RecordOwnRefusals();
+  bool ConfirmFence(const scheduler::LifecycleDriver::FenceTarget& target);
   void Reconcile();
   void FenceNext();
   void Balance();

@@ -11,15 +11,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
+#include "rpc/operations/replica_reports.h"
 #include "rpc/proto/forwarding.pb.h"
 #include "scheduler/replicated/format/feature_levels.h"
-#include "scheduler/replicated/leader/lifecycle_driver.h"
+#include "scheduler/replicated/leader/failure_detector.h"
 
 namespace blixard::rpc {
 namespace {
 
 constexpr auto kBatchInterval = std::chrono::milliseconds(100);
-constexpr auto kKeepaliveInterval = scheduler::LifecycleDriver::kRelayTimeout / 4;
+constexpr auto kKeepaliveInterval = scheduler::FailureDetector::kReportTimeout / 4;
 constexpr size_t kMaxBatchHeartbeats = 4096;
 // A heartbeat outlasts an election with the default timeouts, so that its agent stays here. It
 // fails before the clients' attempt timeout of 3 s, with the reason.
@@ -66,29 +67,27 @@ void HeartbeatRelay::Flush() {
     return;
   }
   const Clock::time_point now = Clock::now();
-  const bool is_overloaded = parts_.admission.load().IsOverloaded(now) &&
-                             parts_.planner.applied().level() >= scheduler::kAutomationLevel;
-  const bool is_due = last_call_ ? now - *last_call_ >= kKeepaliveInterval : is_overloaded;
+  const bool is_due = last_call_ ? now - *last_call_ >= kKeepaliveInterval : MustReport(parts_);
   if (waiting.empty() && !is_due) return;
   last_call_ = now;
   absl::Span<const Heartbeat> rest = waiting;
   do {
     const absl::Span<const Heartbeat> batch = rest.subspan(0, kMaxBatchHeartbeats);
-    if (const grpc::Status sent = Send(batch, is_overloaded); !sent.ok())
-      return RetryOrFail(rest, sent);
+    if (const grpc::Status sent = Send(batch); !sent.ok()) return RetryOrFail(rest, sent);
     rest.remove_prefix(batch.size());
   } while (!rest.empty());
 }
 
-grpc::Status HeartbeatRelay::Send(absl::Span<const Heartbeat> batch, bool is_overloaded) {
-  v1::RelayRequest request;
-  request.set_cluster_id(static_cast<uint64_t>(parts_.forwarder.options().cluster));
-  request.set_replica_id(static_cast<uint64_t>(parts_.forwarder.options().self));
-  request.set_overloaded(is_overloaded);
+grpc::Status HeartbeatRelay::Send(absl::Span<const Heartbeat> batch) {
+  v1::RelayRequest request = TakeReport(parts_);
+  // An older leader knows no other way to excuse a node.
+  if (!request.refusals().empty() && parts_.planner.applied().level() < scheduler::kSafetyLevel)
+    request.set_overloaded(true);
   for (const Heartbeat& heartbeat : batch) {
     v1::RelayRequest::Heartbeat& added = *request.add_heartbeats();
     added.set_node(heartbeat.request->node());
     added.set_incarnation(heartbeat.request->incarnation());
+    added.set_certificate_expiry(FindNearExpiry(heartbeat.call->context()));
   }
   static const std::string& path = *new std::string("/blixard.v1.PeerHeartbeats/Relay");
   v1::RelayResponse response;

@@ -1,7 +1,7 @@
 // Passes the heartbeats that a follower or learner receives to the leader, in batches.
 //
 // The leader's cost then follows the number of replicas rather than of agents. A heartbeat is
-// acknowledged only once the leader has counted it.
+// acknowledged only once the leader has counted it. Each batch also reports the refused agents.
 #ifndef BLIXARD_RPC_OPERATIONS_HEARTBEAT_RELAY_H_
 #define BLIXARD_RPC_OPERATIONS_HEARTBEAT_RELAY_H_
 
@@ -44,7 +44,7 @@ class HeartbeatRelay {
 
  private:
   void Flush();
-  grpc::Status Send(absl::Span<const Heartbeat> batch, bool is_overloaded);
+  grpc::Status Send(absl::Span<const Heartbeat> batch);
   void RetryOrFail(absl::Span<const Heartbeat> batch, const grpc::Status& error);
 
   const ServiceParts parts_;

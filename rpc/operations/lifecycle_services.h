@@ -8,6 +8,7 @@
 #include "rpc/operations/controller_threads.h"
 #include "rpc/operations/node_service.h"
 #include "rpc/operations/operations_service.h"
+#include "rpc/operations/replica_reports.h"
 #include "rpc/operations/status_thread.h"
 #include "rpc/server/service_methods.h"
 #include "scheduler/replicated/leader/lifecycle_driver.h"
@@ -37,6 +38,10 @@ class LifecycleServices {
     status_.reset();
   }
 
+  void Observe(const v1::ReplicaStatus& self, absl::Span<const v1::ReplicaStatus> peers) {
+    RecordStatuses(parts_, self, peers, driver_);
+  }
+
   const scheduler::Balancer& balancer() const { return balancer_; }
   ProblemFinder& problems() const { return operations_.problems(); }
 
@@ -48,6 +53,7 @@ class LifecycleServices {
         });
     counts.problems = operations_.problems().Find();
     counts.heartbeats = nodes_.heartbeats();
+    counts.agent_certificate_expiry = nodes_.FindEarliestExpiry();
     counts.connected_agents = nodes_.CountAgents();
     counts.fences_succeeded = controllers_->fences_succeeded();
     counts.fences_failed = controllers_->fences_failed();

@@ -14,6 +14,7 @@
 #include "rpc/operations/lifecycle_outcomes.h"
 #include "rpc/operations/lifecycle_writes.h"
 #include "rpc/operations/load_calls.h"
+#include "rpc/operations/replica_reports.h"
 #include "rpc/service/access.h"
 #include "rpc/service/change_outcomes.h"
 #include "rpc/service/change_requests.h"
@@ -98,6 +99,12 @@ bool NodeService::Admit(ServerCall& call, absl::string_view node) {
   grpc::Status status = gate_.Admit(call.context());
   if (status.ok()) status = CheckNode(call.context().node, node);
   if (status.ok()) status = ToGrpcStatus(scheduler::ValidateName({.field = "node", .value = node}));
+  // Agents of 0.3.0 leave a replica only for this code.
+  if (status.ok() && parts_.planner.applied().level() == 0 && !parts_.forwarder.IsLeader()) {
+    status = {grpc::StatusCode::UNAVAILABLE,
+              "this replica is at feature level 0: it has lost its data, has not caught up, or the "
+              "cluster is not upgraded yet (see blixardctl cluster members); try another replica"};
+  }
   if (status.ok()) status = gate_.CheckLevel(scheduler::kLifecycleLevel);
   return !FinishOnError(call, status);
 }
@@ -108,6 +115,10 @@ void NodeService::Write(ServerCall& call, const Request& request, Response& resp
   std::string body;
   absl::StatusOr<scheduler::Request> converted = ToLifecycleRequest(request, body);
   if (!converted.ok()) return parts_.calls.RejectInvalid(call, converted.status());
+  // The write may be refused, as on a full disk. If it succeeds, the new incarnation ends this.
+  if constexpr (std::is_same_v<Request, v1::JoinNodeRequest>)
+    driver_.OnRefusal(request.node(), "the leader has not committed its join",
+                      std::chrono::steady_clock::now());
   parts_.calls.Propose(*converted,
                        {.call = &call, .response = &response, .answer = AnswerWrite<Response>});
 }
@@ -146,8 +157,20 @@ void NodeService::ProposeHardware(ServerCall& call, const v1::RegisterHostReques
 
 void NodeService::Heartbeat(ServerCall& call, const v1::HeartbeatRequest& request,
                             v1::HeartbeatResponse& response) {
-  if (!Admit(call, request.node()) || relay_.Add({&call, &request, &response})) return;
-  ServeHeartbeat(call, request, response);
+  if (!Admit(call, request.node())) return;
+  if (const absl::Time expiry = call.context().origin().certificate.expires_at;
+      expiry != absl::InfiniteFuture())
+    parts_.admission.agents().RecordHeartbeat(request.node(), expiry,
+                                              std::chrono::steady_clock::now());
+  if (!relay_.Add({&call, &request, &response})) ServeHeartbeat(call, request, response);
+}
+
+absl::Time NodeService::FindEarliestExpiry() const {
+  const auto lease = parts_.planner.applied().Read(
+      [](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
+        return std::chrono::seconds(state.lifecycle().settings().lease_seconds());
+      });
+  return parts_.admission.agents().FindEarliestExpiry(std::chrono::steady_clock::now() - lease);
 }
 
 void NodeService::Relay(ServerCall& call, const v1::RelayRequest& request,
@@ -159,33 +182,50 @@ void NodeService::Relay(ServerCall& call, const v1::RelayRequest& request,
   const auto now = std::chrono::steady_clock::now();
   const raft::ReplicaId sender{request.replica_id()};
   driver_.OnRelay(sender, now);
-  // The sender cannot tell which agents it has turned away.
-  if (request.overloaded()) driver_.ExtendLeases(now);
+  RecordRefusals(request, driver_);
   for (int i = 0; i < request.heartbeats_size(); ++i) {
     const v1::RelayRequest::Heartbeat& heartbeat = request.heartbeats(i);
-    const auto lease = driver_.Heartbeat(heartbeat.node(), heartbeat.incarnation(), now, sender);
+    const auto lease = driver_.Heartbeat(heartbeat.node(), heartbeat.incarnation(), now, sender,
+                                         heartbeat.certificate_expiry());
     lease.ok() ? response.set_lease_seconds(static_cast<uint32_t>(lease->count()))
                : response.add_rejected(i);
   }
   heartbeats_ += request.heartbeats_size() - response.rejected_size();
-  call.Finish(grpc::Status::OK);
+  if (response.lease_seconds() == 0) return call.Finish(grpc::Status::OK);
+  Acknowledge(call, std::chrono::seconds(response.lease_seconds()));
+}
+
+// A leader that hangs does not learn that it was deposed, and would keep its agents from the new
+// one. So it acknowledges heartbeats only shortly after a quorum has confirmed it.
+void NodeService::Acknowledge(ServerCall& call, std::chrono::seconds lease) {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < confirmed_until_.load()) return call.Finish(grpc::Status::OK);
+  const auto until = now + std::chrono::milliseconds(lease) / 8;
+  reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, until] {
+    if (!parts_.forwarder.IsLeader())
+      return call.Finish(parts_.forwarder.RefusalStatus(call.context()));
+    confirmed_until_ = until;
+    call.Finish(grpc::Status::OK);
+  });
 }
 
 void NodeService::ServeHeartbeat(ServerCall& call, const v1::HeartbeatRequest& request,
                                  v1::HeartbeatResponse& response) {
   if (gate_.ForwardOrRefuse(call, request, response)) return;
-  if (RenewLease(request, response).ok()) return call.Finish(grpc::Status::OK);
+  if (RenewLease(call.context(), request, response).ok())
+    return Acknowledge(call, std::chrono::seconds(response.lease_seconds()));
   // A new leader may not have applied the node's join yet, so only current state may reject it.
   reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, &request, &response] {
     if (!gate_.ForwardOrRefuse(call, request, response))
-      call.Finish(ToGrpcStatus(RenewLease(request, response)));
+      call.Finish(ToGrpcStatus(RenewLease(call.context(), request, response)));
   });
 }
 
-absl::Status NodeService::RenewLease(const v1::HeartbeatRequest& request,
+absl::Status NodeService::RenewLease(const CallContext& call, const v1::HeartbeatRequest& request,
                                      v1::HeartbeatResponse& response) {
   const auto lease =
-      driver_.Heartbeat(request.node(), request.incarnation(), std::chrono::steady_clock::now());
+      driver_.Heartbeat(request.node(), request.incarnation(), std::chrono::steady_clock::now(),
+                        raft::kNoReplica, FindNearExpiry(call));
   if (!lease.ok()) return lease.status();
   ++heartbeats_;
   response.set_lease_seconds(static_cast<uint32_t>(lease->count()));

@@ -3,10 +3,12 @@
 #define BLIXARD_RPC_OPERATIONS_NODE_SERVICE_H_
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "rpc/operations/assignment_polls.h"
 #include "rpc/operations/heartbeat_relay.h"
 #include "rpc/operations/service_parts.h"
@@ -32,6 +34,7 @@ class NodeService {
 
   uint64_t heartbeats() const { return heartbeats_.load(); }  // that renewed a lease here
   size_t CountAgents() const { return polls_.size(); }        // each keeps one poll open
+  absl::Time FindEarliestExpiry() const;                      // of their certificates
 
  private:
   void RegisterHost(ServerCall& call, const v1::RegisterHostRequest& request,
@@ -53,13 +56,16 @@ class NodeService {
   void ProposeHardware(ServerCall& call, const v1::RegisterHostRequest& request);
   void ServeHeartbeat(ServerCall& call, const v1::HeartbeatRequest& request,
                       v1::HeartbeatResponse& response);
-  absl::Status RenewLease(const v1::HeartbeatRequest& request, v1::HeartbeatResponse& response);
+  void Acknowledge(ServerCall& call, std::chrono::seconds lease);
+  absl::Status RenewLease(const CallContext& call, const v1::HeartbeatRequest& request,
+                          v1::HeartbeatResponse& response);
 
   const ServiceParts parts_;
   const RequestGate gate_;
   scheduler::LifecycleDriver& driver_;
   scheduler::Balancer& balancer_;
   std::atomic<uint64_t> heartbeats_{0};
+  std::atomic<std::chrono::steady_clock::time_point> confirmed_until_{};  // its leadership
   AssignmentPolls polls_;
   ReadQueue reads_;
   HeartbeatRelay relay_;

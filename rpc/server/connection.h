@@ -84,6 +84,7 @@ class Connection final : public SocketListener {
   int32_t last_stream_ = 0;       // at the last tick
   Clock::time_point traffic_at_ = Clock::now();
   Clock::time_point used_at_;
+  std::optional<Clock::time_point> renew_at_;  // set once its certificate expires soon
   std::optional<Clock::time_point> pinged_at_;
   Shutdown shutdown_ = Shutdown::kNone;
 };

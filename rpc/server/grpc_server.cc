@@ -47,7 +47,8 @@ struct GrpcServer::Parts {
     reflection.SetServices(names);
   }
 
-  absl::Status StartThreads(TlsMode mode) {
+  absl::Status StartThreads(const GrpcServerOptions& options) {
+    const TlsMode mode = options.tls.mode;
     auto peers = ServerThread::Start(rules, nullptr);
     if (!peers.ok()) return peers.status();
     peer_thread = *std::move(peers);
@@ -59,7 +60,8 @@ struct GrpcServer::Parts {
       auto handshakes = HandshakeThread::Start(
           {.allows_plaintext = mode == TlsMode::kBoth,
            .timeout = rules.timeouts.handshake,
-           .on_ready = [&thread](NewConnection ready) { thread.Take(std::move(ready)); }},
+           .on_ready = [&thread](NewConnection ready) { thread.Take(std::move(ready)); },
+           .accepts_expired_agents = options.accepts_expired_agents},
           rules.load);
       if (!handshakes.ok()) return handshakes.status();
       handshake_threads.push_back(*std::move(handshakes));
@@ -116,7 +118,7 @@ absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(
     }
     auto poller = SocketPoller::Create(kNeverSpin);
     if (!poller.ok()) return poller.status();
-    if (absl::Status started = parts->StartThreads(options.tls.mode); !started.ok()) return started;
+    if (absl::Status started = parts->StartThreads(options); !started.ok()) return started;
     parts->loop.emplace(*std::move(listening), *std::move(poller),
                         [all = parts.get()](TcpSocket socket) { all->Take(std::move(socket)); });
     return std::unique_ptr<GrpcServer>(new GrpcServer(std::move(parts)));

@@ -50,6 +50,7 @@ class HandshakeThread::Handshake final : public SocketListener {
   void Begin() {
     Dequeue();
     connection_.tls = std::make_unique<TlsSession>(context_);
+    if (owner_.options_.accepts_expired_agents) connection_.tls->AcceptExpiredAgents();
     Advance();
   }
 

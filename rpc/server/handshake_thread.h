@@ -31,6 +31,7 @@ class HandshakeThread {
     std::chrono::milliseconds timeout = {};  // from accept
     // Gets each connection that is ready for HTTP/2, on this thread.
     std::function<void(NewConnection)> on_ready = nullptr;
+    bool accepts_expired_agents = false;
   };
 
   // `load` outlives the thread. Errors: kResourceExhausted without file descriptors.

@@ -22,13 +22,12 @@ void AgentTable::RecordHeartbeat(absl::string_view node, absl::Time certificate_
     agents_[node] = {now, certificate_expiry};
 }
 
-AgentTable::Summary AgentTable::Summarize(Clock::time_point since) {
+absl::Time AgentTable::FindEarliestExpiry(Clock::time_point since) {
   const std::lock_guard lock(mutex_);
   absl::erase_if(agents_, [&](const auto& entry) { return entry.second.heard_at < since; });
-  Summary summary = {.agents = agents_.size()};
-  for (const auto& [node, agent] : agents_)
-    summary.certificate_expiry = std::min(summary.certificate_expiry, agent.certificate_expiry);
-  return summary;
+  absl::Time earliest = absl::InfiniteFuture();
+  for (const auto& [node, agent] : agents_) earliest = std::min(earliest, agent.certificate_expiry);
+  return earliest;
 }
 
 }  // namespace blixard::rpc

@@ -22,7 +22,7 @@ class AgentTable {
   using Refusals = std::map<std::string, const char*>;
 
   static constexpr size_t kMaxRefusals = 4096;           // further ones count as anonymous
-  static constexpr size_t kMaxAgents = size_t{1} << 18;  // further ones are not counted
+  static constexpr size_t kMaxAgents = size_t{1} << 18;  // further ones are ignored
 
   // `reason` is a string literal.
   void RecordRefusal(absl::string_view node, const char* reason);
@@ -31,12 +31,8 @@ class AgentTable {
   void RecordHeartbeat(absl::string_view node, absl::Time certificate_expiry,
                        Clock::time_point now);
 
-  struct Summary {
-    size_t agents = 0;
-    absl::Time certificate_expiry = absl::InfiniteFuture();  // the earliest
-  };
-  // Forgets the agents without a heartbeat since `since`.
-  Summary Summarize(Clock::time_point since);
+  // Among the agents with a heartbeat since `since`; it forgets the others.
+  absl::Time FindEarliestExpiry(Clock::time_point since);
 
  private:
   struct Agent {

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "absl/time/clock.h"
 #include "memory_optimization/pool_registry.h"
 #include "raft/core/configuration.h"
 #include "raft/core/node_status.h"
@@ -132,6 +133,12 @@ void FillIn(const SelfCheckResults& checks, v1::ReplicaStatus* response) {
   if (checks.is_cut_off) response->set_read_error(std::string(checks.read.message()));
   for (const std::string& error : checks.reload_errors) response->add_file_errors(ValidText(error));
   if (!checks.audit.ok()) response->add_file_errors(ValidText(checks.audit.message()));
+  for (const CertificateExpiry& certificate : checks.certificates) {
+    if (absl::Now() < certificate.warn_at) continue;
+    v1::ExpiringCertificate& added = *response->add_expiring_certificates();
+    added.set_name(certificate.name);
+    added.set_expiry(absl::ToUnixSeconds(certificate.expires_at));
+  }
   for (v1::PeerProgress& peer : *response->mutable_peers()) {
     peer.set_lagging(peer.match_index() < response->last_index() &&
                      checks.lagging.contains(raft::ReplicaId{peer.replica_id()}));

@@ -36,6 +36,11 @@ void SelfCheck::ObserveFiles(FileErrors errors) {
   file_errors_ = std::move(errors);
 }
 
+void SelfCheck::ObserveCertificates(std::vector<CertificateExpiry> certificates) {
+  const std::lock_guard lock(mutex_);
+  certificates_ = std::move(certificates);
+}
+
 SelfCheckResults SelfCheck::Results(Clock::time_point now) const {
   SelfCheckResults results = {.stall = watchdog_.FindStall()};
   if (options_.audit_log != nullptr) {
@@ -55,6 +60,7 @@ SelfCheckResults SelfCheck::Results(Clock::time_point now) const {
   for (const auto& [path, error] : file_errors_) {
     results.reload_errors.push_back(absl::StrCat(path, " is not in force: ", error));
   }
+  results.certificates = certificates_;
   return results;
 }
 

@@ -6,11 +6,13 @@
 #include <map>
 #include <mutex>
 #include <utility>
+#include <vector>
 
 #include "raft/core/node_status.h"
 #include "raft/core/types.h"
 #include "rpc/monitoring/health.h"
 #include "rpc/monitoring/watchdog.h"
+#include "rpc/net/certificates.h"
 #include "rpc/net/watched_file.h"
 #include "rpc/service/audit_log.h"
 #include "rpc/service/freshness_probe.h"
@@ -42,6 +44,8 @@ class SelfCheck {
   // Call both about once a second.
   void ObservePeers(const raft::NodeStatus& node, Clock::time_point now);
   void ObserveFiles(FileErrors errors);
+  // Call it when those in use have changed.
+  void ObserveCertificates(std::vector<CertificateExpiry> certificates);
 
   SelfCheckResults Results(Clock::time_point now = Clock::now()) const;
 
@@ -64,6 +68,7 @@ class SelfCheck {
   Clock::time_point peers_observed_at_;
   std::map<raft::ReplicaId, Awaited> awaited_;
   FileErrors file_errors_;
+  std::vector<CertificateExpiry> certificates_;
 };
 
 }  // namespace blixard::rpc

@@ -4,7 +4,7 @@ import { heatMap } from './heat_map.js';
 import { VM_CELLS, cpuBar, memoryBar, nodeLoadCells, nodeState, vmLoadCells, vmState } from './objects.js';
 import { field, form, nodeLink, number, pager, prose, section, table } from './widgets.js';
 
-const NODE_STATES = ['ready', 'cordoned', 'silent', 'fenced', 'unhealthy', 'awaiting report'];
+const NODE_STATES = ['ready', 'cordoned', 'unheard', 'silent', 'fenced', 'unhealthy', 'awaiting report'];
 const VM_STATES = ['running', 'starting', 'stopping', 'stopped', 'migrating', 'paused', 'failed'];
 
 const nodeTable = (response, sorting) => table(response.nodes, 'No node matches.', {

@@ -110,6 +110,27 @@ TEST(EndpointsTest, LearnsFromErrorsWhomToAsk) {
   EXPECT_EQ(endpoints.Leader()->address, "b:1");
 }
 
+TEST(EndpointsTest, AgentLeavesAReplicaThatKeepsFailingAndAvoidsIt) {
+  const std::vector<std::string> members = {"a:1", "b:1", "c:1"};
+  const auto at = [](int second) {
+    return Endpoints::Clock::time_point(std::chrono::seconds(second));
+  };
+  for (const auto code : {grpc::RESOURCE_EXHAUSTED, grpc::UNAUTHENTICATED, grpc::INTERNAL}) {
+    Endpoints endpoints(members, {}, /*seed=*/1);
+    endpoints.FollowMembers(members);
+    const Endpoints::Endpoint* const first = endpoints.Leader();
+    endpoints.Learn(first, {code, ""}, at(0));
+    endpoints.OnSuccess(first);
+    endpoints.Learn(first, {code, ""}, at(5));
+    EXPECT_EQ(endpoints.Leader(), first);
+    endpoints.Learn(first, {code, ""}, at(6));
+    endpoints.PreferAmong(members, at(7));
+    EXPECT_NE(endpoints.Leader(), first);
+    endpoints.PreferAmong(members, at(600));
+    EXPECT_EQ(endpoints.Leader(), first);
+  }
+}
+
 TEST(EndpointsTest, HintsDoNotGrowTheListForEver) {
   Endpoints endpoints({"a:1"});
   std::set<std::string> seen;

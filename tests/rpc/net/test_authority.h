@@ -17,7 +17,7 @@ class TestAuthority {
   // Its certificate is `name`.pem in `directory`, where all files go.
   // With a `parent` it is an intermediate CA, which is appended to the certificates it issues.
   TestAuthority(std::string directory, std::string name, const TestAuthority* parent = nullptr,
-                long seconds = 3600);
+                long seconds = 86'400);
   ~TestAuthority();
   TestAuthority(const TestAuthority&) = delete;
   TestAuthority& operator=(const TestAuthority&) = delete;
@@ -27,7 +27,7 @@ class TestAuthority {
   // Makes `name`.pem and `name`.key. `names` as in OpenSSL's subjectAltName: "IP:127.0.0.1".
   // Valid for `seconds` from now on; below 0 it has expired. The authority of the result is not
   // set. `usage` is an extendedKeyUsage, e.g. "serverAuth".
-  TlsFiles Issue(const std::string& name, const std::string& names, long seconds = 3600,
+  TlsFiles Issue(const std::string& name, const std::string& names, long seconds = 86'400,
                  const std::string& usage = "") const;
 
   // Returns a CRL in PEM that revokes the first certificate of each of these files.

@@ -172,6 +172,19 @@ TEST_F(TlsIdentityTest, ClientVerifiesServerAgainstIntermediate) {
   EXPECT_FALSE(Handshake(ClientContext(client), Trusting(replicas_.path(), local_)).ok());
 }
 
+TEST_F(TlsIdentityTest, ExpiriesCoverTheWholeChainAndEachCaOnce) {
+  const TestAuthority brief(directory_.path(), "brief", &root_, 60);
+  const std::string chain =
+      ReadSmallFile(brief.Issue("leaf", kLoopback, 365L * 86'400).certificate).value();
+  const std::string root = ReadSmallFile(root_.path()).value();
+  const std::vector<CertificateExpiry> expiries = ListExpiries(chain, root + root);
+  ASSERT_EQ(expiries.size(), 3U);
+  EXPECT_EQ(expiries[0].name, "certificate \"brief\"");
+  EXPECT_EQ(expiries[0].expires_at - expiries[0].warn_at, absl::Hours(2));
+  EXPECT_TRUE(expiries[1].is_authority);
+  EXPECT_EQ(expiries[2].expires_at - expiries[2].warn_at, absl::Hours(14 * 24));
+}
+
 TEST_F(TlsIdentityTest, ExpiredCaMattersOnlyWhenUsed) {
   const TestAuthority expired(directory_.path(), "expired", &root_, -60);
   const TlsFiles files = Trusting(Bundle({expired.path(), all_}), local_);
@@ -185,7 +198,8 @@ TEST_F(TlsIdentityTest, ExpiredCaMattersOnlyWhenUsed) {
 TEST_F(TlsIdentityTest, ConnectionExpiresWithEarliestCertificateOfChain) {
   const TestAuthority brief(directory_.path(), "brief", &root_, 1800);
   const Handshake ends(ClientContext(Trusting(all_, brief.Issue("anna", ""))), local_);
-  EXPECT_EQ(CertificateOf(ends.server.get()).expires_at, ExpiryOf(brief.path()));
+  EXPECT_EQ(CertificateOf(ends.server.get()).expires_at,
+            ListExpiries("", ReadSmallFile(brief.path()).value()).at(0).expires_at);
 }
 
 TEST_F(TlsIdentityTest, BothSidesReportWhyHandshakeFailed) {

@@ -124,6 +124,19 @@ TEST_F(HeartbeatRelayTest, ReplicaThatIsCutOffSendsItsAgentsAway) {
   }
 }
 
+TEST_F(HeartbeatRelayTest, LeaderWithoutAQuorumAcknowledgesNoHeartbeat) {
+  StartEmpty();
+  const std::string a = Join("a");
+  {
+    // At the same time, so that the heartbeat arrives before the leader steps down.
+    const auto other =
+        std::async(std::launch::async, [this] { servers_[(leader_ + 2) % 3].reset(); });
+    servers_[follower()].reset();
+  }
+  EXPECT_EQ(Send<v1::HeartbeatRequest>(leader_, a).get().status().code(),
+            absl::StatusCode::kUnavailable);
+}
+
 TEST_F(HeartbeatRelayTest, NoNodeIsFencedWhileAFollowerRejectsConnections) {
   options_.fence_command = "/bin/true";
   options_.max_connections = 16;
@@ -139,7 +152,7 @@ TEST_F(HeartbeatRelayTest, NoNodeIsFencedWhileAFollowerRejectsConnections) {
     operator_->Do<v1::UpdateSettingsRequest>("settings { lease_seconds: 3 }");
     Join("a");
     absl::SleepFor(absl::Seconds(7));  // more than two leases
-    EXPECT_EQ(NodeOf("a").status().state(), v1::NodeStatus::READY);
+    EXPECT_TRUE(Reaches("a", v1::NodeStatus::UNHEARD));
   }
   EXPECT_TRUE(Reaches("a", v1::NodeStatus::FENCED));
 }

@@ -43,7 +43,7 @@ TEST_F(OverloadedLeaderTest, FencesNoNodeUntilItStopsRejectingConnections) {
     });
     agents_.erase("a");
     absl::SleepFor(absl::Seconds(7));  // more than two leases
-    EXPECT_EQ(NodeOf("a").status().state(), v1::NodeStatus::READY);
+    EXPECT_TRUE(Reaches("a", v1::NodeStatus::UNHEARD));
     EXPECT_TRUE(ReportsOverload());
   }
   EXPECT_TRUE(Reaches("a", v1::NodeStatus::FENCED));
@@ -54,11 +54,11 @@ TEST_F(OverloadedLeaderTest, FencesNoNodeWhoseAgentIsOverItsClientLimit) {
   StartEmpty();
   operator_->Do<v1::UpdateSettingsRequest>(
       "settings { lease_seconds: 3 mass_failure_percent: 100 }");
-  StartAgent("a");
+  agents_.try_emplace("a", As("node:a"), "a", guests_);  // it stays with the leader
   ASSERT_TRUE(Reaches("a", v1::NodeStatus::READY));
   for (const auto& server : servers_) server->Change(ClientLimit{.calls = 1});  // the long poll
   absl::SleepFor(absl::Seconds(7));  // more than two leases
-  EXPECT_EQ(NodeOf("a").status().state(), v1::NodeStatus::READY);
+  EXPECT_TRUE(Reaches("a", v1::NodeStatus::UNHEARD));
   EXPECT_TRUE(ReportsOverload());
 }
 

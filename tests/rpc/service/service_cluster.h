@@ -39,7 +39,8 @@ class ServiceCluster : public ::testing::Test {
   void SetTokenRole(const std::string& role) const;  // empty: removes the token
   TlsFiles WithToken() const;
   TlsFiles WithCertificate(const std::string& name, const std::string& role,
-                           long seconds = 3600) const;
+                           long seconds = 86'400) const;
+  const TestAuthority& client_authority() const { return clients_; }
 
   std::shared_ptr<grpc::Channel> Channel(size_t replica, const TlsFiles& tls = {}) const;
   std::unique_ptr<v1::Placement::Stub> Stub(size_t replica, const TlsFiles& tls = {}) const;

@@ -114,6 +114,7 @@ const ClientView::Problems& ClientView::problems() const {
   for (const Problem& problem : listed->problems()) {
     problems_.has_mass_failure |= problem.kind() == Problem::MASS_FAILURE;
     problems_.has_fencing_pause |= problem.kind() == Problem::FENCING_PAUSED;
+    problems_.has_detection_pause |= problem.kind() == Problem::DETECTION_PAUSED;
     problems_.has_unreported_node |= problem.kind() == Problem::UNREPORTED_NODE;
     absl::StrAppend(&text, problem.summary(), " ");
     for (const Problem::Subject& subject : problem.subjects()) {

@@ -54,6 +54,7 @@ class ClientView {
     std::set<std::string> failed_fences{};  // hosts
     bool has_mass_failure = false;
     bool has_fencing_pause = false;
+    bool has_detection_pause = false;
     bool has_unreported_node = false;
   };
   const Problems& problems() const;

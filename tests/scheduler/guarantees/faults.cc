@@ -1,5 +1,6 @@
 #include "tests/scheduler/guarantees/faults.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,25 @@ void KillAgent(Site& site, Random& random) {
 
 void PartitionHost(Site& site, Random& random) {
   BreakAnyHost(site, random, &HostTruth::partitioned_until, "network");
+}
+
+void ExpireCertificate(Site& site, Random& random) {
+  BreakAnyHost(site, random, &HostTruth::refused_until, "valid certificate");
+}
+
+void ShutOutAgent(Site& site, Random& random) {
+  GroundTruth& truth = site.truth();
+  const bool is_empty = random.OneIn(2);
+  site.LogChange("fault: a replica is ", is_empty ? "on an empty volume" : "overloaded");
+  BreakAnyHost(site, random, &HostTruth::shut_out_until, "place at that replica");
+  int& until = is_empty ? truth.empty_replica_until : truth.overloaded_until;
+  for (const auto& [name, host] : truth.hosts) until = std::max(until, host.shut_out_until);
+}
+
+void OverloadInBursts(Site& site, Random& random) {
+  const int seconds = random.Between(100, 450);
+  site.truth().bursts_until = site.truth().now + seconds;
+  site.LogChange("fault: brief overloads recur for ", seconds, " s");
 }
 
 void LoseStorage(Site& site, Random& random) {
@@ -74,8 +94,9 @@ void StopReplicas(Site& site, Random& random) {
 }  // namespace
 
 std::vector<Fault> ListFaults() {
-  return {LosePower,     LosePower,   LosePower,     LosePower, KillAgent,  KillAgent,
-          PartitionHost, LoseStorage, LoseTemplates, LoseBmc,   CrashGuest, StopReplicas};
+  return {LosePower,  LosePower,     LosePower,         LosePower,     KillAgent,
+          KillAgent,  PartitionHost, LoseStorage,       LoseTemplates, LoseBmc,
+          CrashGuest, StopReplicas,  ExpireCertificate, ShutOutAgent,  OverloadInBursts};
 }
 
 }  // namespace blixard::scheduler::lifecycle::guarantees

@@ -3,6 +3,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "tests/scheduler/guarantees/check.h"
 
@@ -16,8 +17,8 @@ class FenceCheck final : public Check {
   void OnFenceCommand(const std::string& name) override {
     const HostTruth& host = truth_.hosts.at(name);
     ++history_.coverage["fence commands"];
-    if (host.unheard_seconds < 2 * kLeaseSeconds) {
-      Report(4, kUnknownCause, name, " is fenced after only ", host.unheard_seconds,
+    if (host.silent_seconds < 2 * kLeaseSeconds) {
+      Report(4, kUnknownCause, name, " is fenced after only ", host.silent_seconds,
              " s in which a leader could have heard it");
     }
     if (HasMassFailure()) Report(4, kUnknownCause, name, " is fenced during a mass failure");
@@ -43,10 +44,24 @@ class FenceCheck final : public Check {
   }
 
   void OnSecond() override {
+    for (const auto& [name, host] : truth_.hosts) CheckMarks(name, host);
     degraded_seconds_ = truth_.CountLostReplicas() > 0 ? degraded_seconds_ + 1 : 0;
   }
 
  private:
+  // Silence permits restarts without a fence, so it needs the same evidence.
+  void CheckMarks(const std::string& name, const HostTruth& host) {
+    const stored::NodeRecord& node = view_.Node(name);
+    if (node.unheard()) ++history_.coverage["seconds with an unheard node"];
+    if (!std::exchange(was_silent_[name], node.silent()) && node.silent() &&
+        host.silent_seconds < kLeaseSeconds)
+      Report(4, kUnknownCause, name, " is silent after only ", host.silent_seconds,
+             " s in which a leader could have heard it");
+    if (node.incarnation() != 0 && truth_.IsOverdue(name) && view_.IsSchedulable(name))
+      Report(6, kUnknownCause, name, " is ready after ", host.unheard_seconds,
+             " s without a heartbeat");
+  }
+
   // By the default limit of 40 %. It leaves out cordoned hosts, which may be off on purpose.
   bool HasMassFailure() const {
     int failed = 0;
@@ -56,6 +71,7 @@ class FenceCheck final : public Check {
   }
 
   std::map<std::string, uint64_t> handed_over_by_;
+  std::map<std::string, bool> was_silent_;
   int degraded_seconds_ = 0;
 };
 

@@ -8,9 +8,10 @@ namespace blixard::scheduler::lifecycle::guarantees {
 
 int GroundTruth::HealthyFrom(const std::string& host) const {
   const HostTruth& each = hosts.at(host);
-  return std::max({each.off_until, each.agent_dead_until, each.partitioned_until,
-                   each.storage_lost_until, each.templates_lost_until, each.fence_fails_until,
-                   each.damaged_until, each.reboot_at, each.command_ends_at});
+  return std::max({each.off_until, each.agent_dead_until, each.refused_until, each.shut_out_until,
+                   each.partitioned_until, each.storage_lost_until, each.templates_lost_until,
+                   each.fence_fails_until, each.damaged_until, each.reboot_at,
+                   each.command_ends_at});
 }
 
 bool GroundTruth::IsSettled(const std::string& host) const {

@@ -35,6 +35,8 @@ struct HostTruth {
   int off_until = 0;
   int agent_dead_until = 0;
   int partitioned_until = 0;
+  int refused_until = 0;   // by a replica that knows which node it is
+  int shut_out_until = 0;  // by an overloaded or empty replica
   int storage_lost_until = 0;
   int templates_lost_until = 0;
   int fence_fails_until = 0;
@@ -49,6 +51,7 @@ struct HostTruth {
   // Consecutive seconds with and without a heartbeat. Those without a leader count as neither.
   int heard_seconds = 0;
   int unheard_seconds = 0;
+  int silent_seconds = 0;  // those of them in which the cluster could have heard it
 };
 
 // The current or latest guest of a VM.
@@ -119,6 +122,11 @@ struct GroundTruth {
 
   int now = 0;
   int leader_seconds = 0;  // how long the current leader has served; 0 without one
+  // Faults of replicas that may shut out any agent.
+  int overloaded_until = 0;
+  int bursts_until = 0;  // brief overloads, less than two leases apart
+  int empty_replica_until = 0;
+  int deaf_at = -kLeaseSeconds;  // the last second with one of them
   // Requests, faults and plans of the balancer: what no prediction can foresee.
   int changes = 0;
   int changed_at = 0;

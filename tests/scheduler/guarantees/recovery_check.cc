@@ -31,7 +31,8 @@ class RecoveryCheck final : public Check {
       const bool is_down = should_run && !truth_.IsRunning(vm);
       const bool is_lost = is_down && IsOnDeadHost(vm);
       if (is_lost) CheckNoticed(vm);
-      if (unrecovered_.Update(vm, is_lost && IsRecoveryDue(vm)) == kRecoverySeconds)
+      const bool is_due = is_lost && IsRecoveryDue(vm);
+      if (!(is_due && AwaitsDetection(vm)) && unrecovered_.Update(vm, is_due) == kRecoverySeconds)
         Report(6, DiagnoseUnnoticed(vm), vm, " of the dead host ", view_.NodeOf(vm),
                " is not recovered: ", view_.Status(vm).message);
       if (unstarted_.Update(vm, is_down && IsRestartDue(vm)) == kRestartSeconds)
@@ -111,6 +112,12 @@ class RecoveryCheck final : public Check {
 
   bool HasFenceFailed(const std::string& host) const {
     return truth_.hosts.at(host).fence_fails_until > truth_.now - kRecoverySeconds;
+  }
+
+  // This suspends the bound, and does not restart it.
+  bool AwaitsDetection(const std::string& vm) const {
+    return !view_.Node(view_.NodeOf(vm)).fenced() && view_.problems().has_detection_pause &&
+           truth_.now - truth_.deaf_at < kLeaseSeconds;
   }
 
   void CheckNoticed(const std::string& vm) {

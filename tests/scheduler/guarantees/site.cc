@@ -39,12 +39,15 @@ void Site::Tick() {
   ++truth_.now;
   for (const auto& [name, host] : truth_.hosts) ApplyFaults(name);
   if (!UpdateLeader()) return cluster_.Sleep(1);
+  ReportRefusals();
   cluster_.Wait(1);
   for (auto& [name, host] : truth_.hosts) {
     const bool is_heard = hosts_[name].is_connected && hosts_[name].agent.incarnation != 0;
     if (is_heard && host.unheard_seconds > kLeaseSeconds) Log(name, " is back");
     host.heard_seconds = is_heard ? host.heard_seconds + 1 : 0;
     host.unheard_seconds = is_heard ? 0 : host.unheard_seconds + 1;
+    host.silent_seconds =
+        is_heard || IsRefused(name) ? 0 : host.silent_seconds + (truth_.deaf_at != truth_.now);
   }
   const uint64_t balancing = view_.FindBalancerOperation();
   if (std::exchange(balancing_, balancing) != balancing && balancing != 0)
@@ -68,7 +71,8 @@ void Site::ApplyFaults(const std::string& name) {
   }
   Host& host = hosts_[name];
   host.is_on = truth_.IsOn(name);
-  host.is_connected = now >= std::max(faults.agent_dead_until, faults.partitioned_until);
+  host.is_connected = now >= std::max({faults.agent_dead_until, faults.partitioned_until,
+                                       faults.refused_until, faults.shut_out_until});
   if (now < faults.agent_dead_until) host.agent = {};
   for (auto& [id, details] : host.details) details.mutable_status()->clear_pause();
   if (truth_.HasLostStorage(name)) {
@@ -80,6 +84,27 @@ void Site::ApplyFaults(const std::string& name) {
     for (const std::string& each : faults.templates) hosts_.Install(name, each);
   }
   hosts_.SetCpu(name, truth_.HasDamage(name, Damage::kCpuFeature) ? "base" : faults.cpu);
+}
+
+bool Site::IsRefused(const std::string& name) const {
+  const HostTruth& host = truth_.hosts.at(name);
+  return truth_.now < host.refused_until &&
+         truth_.now >= std::max({host.off_until, host.agent_dead_until, host.partitioned_until});
+}
+
+// As the replicas' reports, and the leader's polls of the members.
+void Site::ReportRefusals() {
+  const int now = truth_.now;
+  for (const auto& [name, host] : truth_.hosts) {
+    if (IsRefused(name)) cluster_.RefuseAgent(name);
+  }
+  const bool is_overloaded = now < truth_.overloaded_until ||
+                             (now < truth_.bursts_until && now % (3 * kLeaseSeconds / 2) == 0);
+  if (is_overloaded) cluster_.RefuseAgent("");
+  std::vector<raft::ReplicaId> unreporting;
+  if (now < truth_.empty_replica_until) unreporting.push_back(raft::ReplicaId{4});  // a learner
+  for (int poll = 0; poll < 2; ++poll) cluster_.leases().OnAnswers(unreporting);
+  if (is_overloaded || !unreporting.empty()) truth_.deaf_at = now;
 }
 
 // Returns whether there is a leader in this second.
@@ -141,6 +166,7 @@ std::optional<uint64_t> Site::Request(const Call& call) {
 }
 
 bool Site::IsAtRest() const {
+  if (truth_.now < std::max(truth_.bursts_until, truth_.deaf_at + kLeaseSeconds)) return false;
   return truth_.now - truth_.changed_at >= kReactionSeconds && !view_.HasWorkInProgress() &&
          std::ranges::all_of(truth_.hosts,
                              [&](const auto& host) { return truth_.IsSettled(host.first); }) &&

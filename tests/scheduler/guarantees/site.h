@@ -81,6 +81,8 @@ class Site final : private HostEnvironment {
   bool Admit(const GuestOnHost& guest, absl::string_view verb);
   void ApplyFaults(const std::string& name);
   bool UpdateLeader();
+  bool IsRefused(const std::string& name) const;
+  void ReportRefusals();
   void RunFenceCommand();
 
   Random& random_;

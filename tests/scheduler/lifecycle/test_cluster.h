@@ -64,6 +64,14 @@ class TestCluster : private raft::OutcomeSink {
   const PlacementPlanner& planner() const { return planner_; }
   LifecycleDriver::Time now() const { return now_; }  // also its wall clock
   SimulatedAutomation& automation() { return *automation_; }
+  LifecycleDriver& leases() { return *driver_; }
+  // An empty `node` is an anonymous refusal.
+  void RefuseAgent(absl::string_view node) {
+    driver_->OnRefusal(node, "replica 2 refuses it", now_);
+  }
+  bool IsFenceDue(const LifecycleDriver::FenceTarget& target) {
+    return driver_->IsFenceDue(target, now_);
+  }
   std::optional<LifecycleDriver::FenceTarget> NextToFence() { return driver_->NextToFence(now_); }
 
  private:
