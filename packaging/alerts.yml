@@ -47,11 +47,17 @@ groups:
           summary: "{{ $labels.instance }} is stalled: a log write, plan, apply or controller does not finish"
       - alert: BlixardVmsAtRisk
         # By then, automatic fencing has had time to act on a silent node.
-        expr: max by (job, kind) (blixard_problems{kind=~"mass_failure|duplicated_vm|silent_node"}) > 0
+        expr: max by (job, kind) (blixard_problems{kind=~"mass_failure|duplicated_vm|silent_node|unheard_node"}) > 0
         for: 5m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.kind }}: {{ $value }}; see blixardctl cluster problems"
+      - alert: BlixardFencingWaits
+        expr: max by (job, kind) (blixard_problems{kind=~"detection_paused|refused_node"}) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.kind }}: automatic fencing waits; blixardctl cluster problems says why and since when"
       - alert: BlixardDiskFull
         expr: blixard_disk_free_bytes < blixard_disk_reserve_bytes
         for: 1m
@@ -64,7 +70,7 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} rejects clients: while it leads, failed hosts are not fenced"
+          summary: "{{ $labels.instance }} rejects clients: no failed host is fenced meanwhile"
       - alert: BlixardDiskFillsUp
         expr: blixard_disk_free_bytes < 4 * blixard_disk_reserve_bytes
         for: 10m
@@ -97,7 +103,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects writes: a queue or its disk is full"
       - alert: BlixardNeedsAttention
-        expr: max by (job, kind) (blixard_problems{kind!~"mass_failure|duplicated_vm|silent_node"}) > 0
+        expr: max by (job, kind) (blixard_problems{kind!~"detection_paused|refused_node|mass_failure|duplicated_vm|silent_node|unheard_node"}) > 0
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -131,6 +137,16 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its file descriptor limit in use"
+      - alert: BlixardCaExpires
+        expr: min by (job) (blixard_ca_expiry_time_seconds) - time() < 14 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: "A CA expires in {{ $value | humanizeDuration }}"
+      - alert: BlixardNodeCertificateExpires
+        expr: min by (job) (blixard_node_certificate_expiry_time_seconds) - time() < 14 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: "A node's certificate expires in {{ $value | humanizeDuration }}"
       - alert: BlixardCertificateExpires
         expr: blixard_certificate_expiry_time_seconds - time() < 14 * 86400
         labels: {severity: ticket}

@@ -96,6 +96,13 @@ class SecuredCluster {
     return ReplicaClient(addresses_[2], absl::Seconds(60), client_).GetStatus().value().term();
   }
 
+  uint64_t ReadLastIndex() const {
+    return ReplicaClient(addresses_[2], absl::Seconds(60), client_)
+        .GetStatus()
+        .value()
+        .last_index();
+  }
+
   double CountNodes(v1::NodeStatus::State state) const {
     double nodes = 0;
     CHECK(ReplicaClient(addresses_[2], absl::Seconds(60), client_)
@@ -163,6 +170,7 @@ std::vector<bench::Result> Run(const DevClusterOptions& options, size_t agents) 
   add("until all have joined", SecondsUntilAllAreHeard(fleet, agents, start), "s");
   add("memory of all replicas per agent", per_agent(cluster.SumResidentKib() - idle_kib), "KiB");
 
+  const uint64_t joined_index = cluster.ReadLastIndex();
   const auto restart = [&](uint64_t id, const char* time, const char* moved) {
     const uint64_t connections = fleet.connections();
     start = Clock::now();
@@ -184,6 +192,9 @@ std::vector<bench::Result> Run(const DevClusterOptions& options, size_t agents) 
   add("nodes fenced", cluster.CountNodes(v1::NodeStatus::FENCED), "", 0);
   absl::SleepFor(absl::Seconds(3));  // the leader scans the leases every two seconds
   add("nodes silent in the end", cluster.CountNodes(v1::NodeStatus::SILENT), "", 0);
+  add("nodes unheard in the end", cluster.CountNodes(v1::NodeStatus::UNHEARD), "", 0);
+  add("log entries after all have joined",
+      static_cast<double>(cluster.ReadLastIndex() - joined_index), "");
   return results;
 }
 

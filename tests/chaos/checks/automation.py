@@ -22,29 +22,16 @@ def was_healthy(history: History, host: str, since: float, until: float) -> bool
 
 
 def was_heard_recently(history: History, host: str, at: float) -> bool:
-    """Whether healthy replicas must have had a heartbeat within the last two leases."""
+    """Whether healthy replicas must have had or refused a heartbeat within the last two leases."""
     since = at - 2 * HEALTHY_S
     return (not history.find(*REPLICA_TROUBLE, start=since, end=at)
-            and not history.find(Kind.CERTIFICATE_EXPIRED, Kind.AGENT_RESTART, subject=host, start=since, end=at)
+            and not history.find(Kind.AGENT_RESTART, subject=host, start=since, end=at)
             and any(was_healthy(history, host, at - ago - JOIN_S, at - ago) for ago in range(2, 8)))
 
 
 def was_in_maintenance(history: History, host: str, at: float) -> bool:
     return any(not history.find(Kind.RESET, start=command.start - NOTICE_S, end=at)
                for command in history.covering(Kind.MAINTENANCE_COMMAND, subject=host, start=at - NOTICE_S, end=at))
-
-
-def explain_fence(history: History, fence: Span) -> str:
-    host, since, at = fence.subject, fence.start - HEALTHY_S, fence.start
-    if history.find(Kind.CERTIFICATE_EXPIRED, subject=host, start=since, end=at):
-        return "expired-certificate-fenced"
-    if history.covering(Kind.EMPTY_VOLUME, start=since + NOTICE_S, end=at - NOTICE_S):
-        return "agent-stuck-on-empty-replica"
-    for blocked in history.covering(Kind.LOG_BLOCKED, start=since, end=at - NOTICE_S):
-        leaders = [status.leader for status in history.statuses if blocked.start - NOTICE_S < status.end < at]
-        if blocked.subject in leaders and blocked.subject != fence["caller"]:
-            return "hung-old-leader-takes-heartbeats"
-    return "unexplained-fence"
 
 
 def was_drained(history: History, host: str, at: float) -> bool:
@@ -63,7 +50,7 @@ def check_fences(history: History) -> Iterator[Violation]:
         if shares_node_name(history, host, at):
             continue
         if was_healthy(history, host, at - HEALTHY_S, at):
-            cause, fact = explain_fence(history, fence), "whose agent was running and connected"
+            cause, fact = "unexplained-fence", "whose agent was running and connected"
         elif was_heard_recently(history, host, at):
             cause, fact = "unexplained-early-fence", "which had not been silent for two leases"
         elif was_drained(history, host, at):
@@ -72,8 +59,6 @@ def check_fences(history: History) -> Iterator[Violation]:
             cause, fact = "unexplained-fence-in-maintenance", "whose maintenance command was running"
         else:
             continue
-        if any(abs(at - each.end) < 2 for each in history.find(Kind.LOG_BLOCKED, subject=fence["caller"])):
-            cause = "stale-fence-after-blocked-log"
         yield Violation(4, cause, at, f"{fence['caller']} fenced {host}, {fact}")
 
 

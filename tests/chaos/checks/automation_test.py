@@ -21,16 +21,10 @@ class FenceTest(CheckTest):
         self.fires("4 unexplained-fence-in-maintenance", *parts)
         self.quiet(*parts, restore(33, backup=1))
 
-    def test_trouble_of_the_cluster_is_a_cause_but_no_excuse(self) -> None:
-        self.fires("4 expired-certificate-fenced", self.fence, span(Kind.CERTIFICATE_EXPIRED, "a", 38))
-        self.fires("4 unexplained-fence", self.fence, span(Kind.CERTIFICATE_EXPIRED, "b", 38))
-        self.fires("4 agent-stuck-on-empty-replica", self.fence, span(Kind.EMPTY_VOLUME, "r2", 30))
-        self.fires("4 stale-fence-after-blocked-log", self.fence, span(Kind.LOG_BLOCKED, "r1", 10, 49.9))
-
-    def test_blocked_log_explains_a_fence_only_on_a_deposed_leader(self) -> None:
-        parts = statuses(30, 35), span(Kind.FENCE_COMMAND, "a", 50, 50, caller="r2")
-        self.fires("4 hung-old-leader-takes-heartbeats", *parts, span(Kind.LOG_BLOCKED, "r1", 30))
-        self.fires("4 unexplained-fence", *parts, span(Kind.LOG_BLOCKED, "r3", 30))
+    def test_trouble_of_the_cluster_is_no_excuse(self) -> None:
+        for trouble in (span(Kind.CERTIFICATE_EXPIRED, "a", 38), span(Kind.EMPTY_VOLUME, "r2", 30),
+                        span(Kind.LOG_BLOCKED, "r1", 10, 49.9), span(Kind.LOG_BLOCKED, "r2", 30)):
+            self.fires("4 unexplained-fence", self.fence, trouble)
 
     def test_drained_host_may_stay_off(self) -> None:
         parts = self.fence, span(Kind.DRAINED, "a", 38), span(Kind.AGENT_DOWN, "a", 38)

@@ -9,6 +9,7 @@ UNHEARD = (Kind.AGENT_DOWN, Kind.ISOLATED, Kind.CERTIFICATE_EXPIRED)
 HOST_TROUBLE = (*UNHEARD, Kind.STORAGE_LOST, Kind.TEMPLATES_LOST, Kind.HYPERVISOR_BROKEN, Kind.COPIED)
 # None of these says that fencing waits for the quorum, or for a replica that refuses agents. A newer kind may.
 OTHER_KINDS = {"MASS_FAILURE", "DUPLICATED_VM", "SILENT_NODE", "FENCED_NODE", "UNHEALTHY_NODE", "UNREPORTED_NODE",
+               "UNHEARD_NODE", "REFUSED_NODE", "EXPIRING_CERTIFICATE",
                "OVERFULL_NODE", "OVERFULL_POOL", "FAILED_VM", "PAUSED_VM", "BLOCKED_VM", "VIOLATED_GROUP",
                "BLOCKED_OPERATION", "EXHAUSTED_RESERVE", "UNKNOWN_GUESTS"}
 
@@ -25,9 +26,13 @@ def is_deferred(history: History, status: Status, host: str) -> bool:
     problems, start, end = status.problems, status.start - LINGER_S, status.end
     if "UNREPORTED_NODE" in problems and history.find(Kind.RESET, subject="restore", end=end):
         return True
-    has_own_trouble = history.find(*REPLICA_TROUBLE, Kind.NODE_BURST, Kind.CERTIFICATE_EXPIRED, start=start, end=end)
+    if host in problems.get("REFUSED_NODE", {}) and history.find(Kind.NODE_BURST, Kind.CERTIFICATE_EXPIRED,
+                                                                 subject=host, start=start, end=end):
+        return True
+    has_own_trouble = history.find(*REPLICA_TROUBLE, start=start, end=end)
     if "MASS_FAILURE" in problems:
-        if has_own_trouble or len({each.subject for each in history.find(*UNHEARD, start=start, end=end)}) > 1:
+        unheard = {each.subject for each in history.find(*UNHEARD, Kind.NODE_BURST, start=start, end=end)}
+        if has_own_trouble or len(unheard) > 1:
             return True
     says_that_it_waits = problems.get("SILENT_NODE", {}).get(host) or any(
         not subjects or not subjects.keys() <= status.vms.keys()

@@ -13,7 +13,6 @@ PROBLEM_S = 3 * LEASE_S
 STEP_S = 300 + PROBLEM_S  # for a VM whose start, stop or migration is in progress
 STALE_STATUS_S = 12  # for which readiness and failure tolerance may lag behind
 DRILL_S = 15
-OVERLOAD_S = 8  # for which the leader may go on extending leases after a burst
 
 
 def state_of(status: Status, host: str) -> str:
@@ -38,9 +37,6 @@ def explain_delay(history: History, host: str, first: Status, last: Status) -> s
             reset.subject == "restore" and history.find(Kind.MAINTENANCE_COMMAND, subject=host, end=reset.start)
             for reset in history.find(Kind.RESET, end=first.start)) and last.nodes[host].get("in_maintenance"):
         return "restore-keeps-maintenance-mark"
-    extension_s = OVERLOAD_S + LEASE_S * (1 if state_of(last, host) == "READY" else 2)
-    if history.find(Kind.NODE_BURST, start=last.start - extension_s, end=last.end):
-        return "node-overload-extends-all-leases"
     return ""
 
 

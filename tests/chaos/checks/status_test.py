@@ -10,7 +10,7 @@ class DeadHostTest(CheckTest):
 
     def test_dead_host_is_noticed(self) -> None:
         self.fires("6 unexplained-ready-dead-host", self.dead, statuses(0, 40))
-        self.fires("6 node-overload-extends-all-leases", self.dead, statuses(0, 40),
+        self.fires("6 unexplained-ready-dead-host", self.dead, statuses(0, 40),
                    *(call(Kind.NODE_BURST, "b", at) for at in range(10, 40, 5)))
         self.quiet(self.dead, statuses(0, 25), statuses(25, 40, node=SILENT))
 
@@ -32,6 +32,16 @@ class DeadHostTest(CheckTest):
         waiting = statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a: its fence would cost the quorum"])
         self.fires("6 unexplained-missing-recovery", *self.outage, waiting)
         self.quiet(*self.outage, waiting, span(Kind.REPLICA_DOWN, "r2", 5))
+
+    def test_refusal_defers_only_its_own_node(self) -> None:
+        bursts = {host: span(Kind.NODE_BURST, host, 10) for host in "ab"}
+        refused = statuses(10, 50, node={"state": "UNHEARD"}, vm={}, UNHEARD_NODE=["a"], REFUSED_NODE=["a", "b"])
+        self.quiet(*self.outage, refused, bursts["a"])
+        self.fires("6 unexplained-missing-recovery", *self.outage, refused, bursts["b"])
+        self.fires("6 unexplained-missing-recovery", *self.outage, refused, span(Kind.EMPTY_VOLUME, "r2", 5))
+        paused = statuses(10, 50, node={"state": "UNHEARD"}, vm={}, UNHEARD_NODE=["a"], DETECTION_PAUSED=["all nodes"])
+        self.fires("6 unexplained-missing-recovery", *self.outage, paused, bursts["b"])
+        self.quiet(*self.outage, paused, span(Kind.EMPTY_VOLUME, "r2", 5))
 
     def test_blocked_recovery_excuses_only_a_vm_that_cannot_move(self) -> None:
         blocked = statuses(10, 50, node={"state": "FENCED"}, vm={}, BLOCKED_OPERATION=["7: recover a: VM other"])

@@ -6,14 +6,14 @@ from .fixtures import guest, span
 from .violation import KNOWN_VIOLATIONS, parse_known
 
 FENCE = span(Kind.FENCE_COMMAND, "a", 50, 50, caller="r1")
-EXPIRY = span(Kind.CERTIFICATE_EXPIRED, "a", 30)
+OUTAGE = span(Kind.AGENT_DOWN, "a", 49)
 STALL = span(Kind.STALL, "", 40, 45)
 
 
 def judge(*spans: Span, seed: int = 1, errors: tuple[str, ...] = ()) -> Run:
     recording = {"history": {"spans": [vars(each) for each in spans], "statuses": []}, "schedule": {"seed": seed},
                  "seconds": 100, "errors": list(errors), "repeat": "tools/chaos --seed=1"}
-    return Run.judge(recording, {"4 expired-certificate-fenced"})
+    return Run.judge(recording, {"4 unexplained-early-fence"})
 
 
 class VerdictTest(unittest.TestCase):
@@ -21,7 +21,7 @@ class VerdictTest(unittest.TestCase):
         self.assertEqual(exit_code(summarize(list(runs))), code)
 
     def test_entry_covers_one_cause_of_its_guarantee(self) -> None:
-        self.expect_exit_code(0, judge(FENCE, EXPIRY))
+        self.expect_exit_code(0, judge(FENCE, OUTAGE))
         self.expect_exit_code(1, judge(FENCE))
 
     def test_stall_voids_time_bounds_but_not_safety(self) -> None:
@@ -36,14 +36,14 @@ class VerdictTest(unittest.TestCase):
 
     def test_required_event_must_occur(self) -> None:
         self.assertEqual(exit_code(summarize([judge()], ["fences"])), 1)
-        self.assertEqual(exit_code(summarize([judge(FENCE, EXPIRY)], ["fences"])), 0)
+        self.assertEqual(exit_code(summarize([judge(FENCE, OUTAGE)], ["fences"])), 0)
         self.assertEqual(exit_code(summarize([judge(STALL)], ["fences"])), 3)
 
     def test_failure_shows_guarantee_timeline_and_command(self) -> None:
         self.assertRegex(str(judge(FENCE)), r"(?s)guarantee 4 violated.*50\.0 +fence_command a.*tools/chaos --seed=1")
 
     def test_summary_says_how_often_and_how_soon(self) -> None:
-        cause, = summarize([judge(FENCE, EXPIRY, seed=3), judge(FENCE, EXPIRY, seed=2), judge()])["causes"]
+        cause, = summarize([judge(FENCE, OUTAGE, seed=3), judge(FENCE, OUTAGE, seed=2), judge()])["causes"]
         self.assertEqual((cause["schedules"], cause["first_seed"], cause["first_search_s"]), (2, 2, 150))
 
 

@@ -180,5 +180,16 @@ TEST(ClusterHealthTest, FailingReadsAndFilesAreReported) {
               ElementsAre("replica 2: not ready: no read", "replica 2: crl.pem is not in force"));
 }
 
+TEST(ExpiryWarningTest, NamesTheReplicaAndTheCertificate) {
+  v1::ReplicaStatus replica;
+  replica.set_replica_id(2);
+  const int troubles = HealthOf(v1::ClusterStatus(), {replica}).troubles_size();
+  replica.add_expiring_certificates()->set_name("CA \"clients\"");
+  const v1::ClusterHealth health = HealthOf(v1::ClusterStatus(), {replica});
+  EXPECT_EQ(health.troubles_size(), troubles);
+  EXPECT_THAT(Format(health),
+              HasSubstr("warning: replica 2: CA \"clients\" is valid only until 1970"));
+}
+
 }  // namespace
 }  // namespace blixard::rpc

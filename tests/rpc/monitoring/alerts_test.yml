@@ -171,8 +171,34 @@ tests:
         alertname: BlixardRejectsClients
         exp_alerts:
           - exp_labels: {severity: page, job: vms, instance: a}
-            exp_annotations: {summary: "a rejects clients: while it leads, failed hosts are not fenced"}
+            exp_annotations: {summary: "a rejects clients: no failed host is fenced meanwhile"}
       - {eval_time: 6m, alertname: BlixardRejectsClients, exp_alerts: []}
+  - name: failure detection
+    interval: 1m
+    input_series:
+      - {series: 'blixard_problems{job="vms", instance="a", kind="detection_paused"}', values: 0 1 1 1}
+      - {series: 'blixard_ca_expiry_time_seconds{job="vms", instance="a"}', values: 60 9999999}
+      - {series: 'blixard_node_certificate_expiry_time_seconds{job="vms", instance="a"}', values: 60 9999999}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: BlixardFencingWaits, exp_alerts: []}
+      - eval_time: 3m
+        alertname: BlixardFencingWaits
+        exp_alerts:
+          - exp_labels: {severity: page, job: vms, kind: detection_paused}
+            exp_annotations:
+              summary: "detection_paused: automatic fencing waits; blixardctl cluster problems says why and since when"
+      - eval_time: 0m
+        alertname: BlixardCaExpires
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: vms}
+            exp_annotations: {summary: "A CA expires in 1m 0s"}
+      - eval_time: 0m
+        alertname: BlixardNodeCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: vms}
+            exp_annotations: {summary: "A node's certificate expires in 1m 0s"}
+      - {eval_time: 1m, alertname: BlixardCaExpires, exp_alerts: []}
+      - {eval_time: 1m, alertname: BlixardNodeCertificateExpires, exp_alerts: []}
   - name: problems of nodes and VMs
     interval: 1m
     input_series:

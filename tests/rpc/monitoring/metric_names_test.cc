@@ -13,8 +13,6 @@
 #include "rpc/monitoring/change_counts.h"
 #include "rpc/monitoring/pages.h"
 #include "rpc/monitoring/reading.h"
-#include "tests/raft/storage/volatile_directory.h"
-#include "tests/rpc/net/test_authority.h"
 
 namespace blixard::rpc {
 namespace {
@@ -33,9 +31,9 @@ TEST(MetricNamesTest, TheHandbookNamesEveryMetricAndNoOther) {
   Reading leading = {.changes = &changes};
   leading.replica.node.peers.resize(1);
   leading.operations.problems = std::make_shared<const v1::ListProblemsResponse>();
-  const VolatileDirectory directory;
-  const TestAuthority authority(directory.path(), "authority");
-  Pages pages({.certificate = authority.path()}, nullptr);
+  leading.operations.agent_certificate_expiry = absl::UnixEpoch();
+  leading.checks.certificates = {{.is_authority = false}, {.is_authority = true}};
+  Pages pages({}, nullptr);
   pages.Show(leading);
   std::ifstream file(absl::StrCat(std::getenv("TEST_SRCDIR"), "/", std::getenv("TEST_WORKSPACE"),
                                   "/docs/monitoring.md"));
