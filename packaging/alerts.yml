@@ -22,6 +22,18 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Replica {{ $labels.peer }} is unreachable from the leader"
+      - alert: BlixardNotReady
+        expr: blixard_ready == 0 and blixard_has_leader == 1
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} knows the leader, but cannot serve reads"
+      - alert: BlixardAuditLogFails
+        expr: blixard_audit_log_failing == 1 or increase(blixard_audit_records_dropped_total[15m]) > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its audit log"
       - alert: BlixardLostData
         expr: blixard_lost_data == 1
         labels: {severity: page}
@@ -32,14 +44,20 @@ groups:
         expr: blixard_stalled == 1
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} is stalled: a log write, plan or apply does not finish"
+          summary: "{{ $labels.instance }} is stalled: a log write, plan, apply or controller does not finish"
       - alert: BlixardVmsAtRisk
         # By then, automatic fencing has had time to act on a silent node.
-        expr: max by (job, kind) (blixard_problems{kind=~"mass_failure|duplicated_vm|down_vm|silent_node"}) > 0
+        expr: max by (job, kind) (blixard_problems{kind=~"mass_failure|duplicated_vm|down_vm|silent_node|unheard_node"}) > 0
         for: 5m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.kind }}: {{ $value }}; see blixardctl cluster problems"
+      - alert: BlixardFencingWaits
+        expr: max by (job, kind) (blixard_problems{kind=~"detection_paused|refused_node"}) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.kind }}: automatic fencing waits; blixardctl cluster problems says why and since when"
       - alert: BlixardDiskFull
         expr: blixard_disk_free_bytes < blixard_disk_reserve_bytes
         for: 1m
@@ -52,7 +70,7 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} rejects clients: while it leads, failed hosts are not fenced"
+          summary: "{{ $labels.instance }} rejects clients: no failed host is fenced meanwhile"
       - alert: BlixardDiskFillsUp
         expr: blixard_disk_free_bytes < 4 * blixard_disk_reserve_bytes
         for: 10m
@@ -85,7 +103,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects writes: a queue or its disk is full"
       - alert: BlixardNeedsAttention
-        expr: max by (job, kind) (blixard_problems{kind!~"mass_failure|duplicated_vm|down_vm|silent_node"}) > 0
+        expr: max by (job, kind) (blixard_problems{kind!~"detection_paused|refused_node|mass_failure|duplicated_vm|down_vm|silent_node|unheard_node"}) > 0
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -96,6 +114,18 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The pending queue has not been empty for an hour; see blixardctl vm pending"
+      - alert: BlixardReloadFails
+        expr: blixard_reload_failing_files > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot load a certificate, CRL or token file"
+      - alert: BlixardDropsLogLines
+        expr: increase(blixard_stderr_lines_dropped_total[15m]) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} drops log lines: check the reader of its standard error"
       - alert: BlixardSnapshotsFail
         expr: increase(blixard_snapshots_total{event="failed"}[1h]) > 0
         labels: {severity: ticket}
@@ -107,6 +137,16 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its file descriptor limit in use"
+      - alert: BlixardCaExpires
+        expr: min by (job) (blixard_ca_expiry_time_seconds) - time() < 14 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: "A CA expires in {{ $value | humanizeDuration }}"
+      - alert: BlixardNodeCertificateExpires
+        expr: min by (job) (blixard_node_certificate_expiry_time_seconds) - time() < 14 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: "A node's certificate expires in {{ $value | humanizeDuration }}"
       - alert: BlixardCertificateExpires
         expr: blixard_certificate_expiry_time_seconds - time() < 14 * 86400
         labels: {severity: ticket}

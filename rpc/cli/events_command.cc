@@ -14,6 +14,7 @@
 #include "rpc/cli/commands.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/operation_runner.h"
+#include "rpc/cli/patching.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/text_table.h"

@@ -50,8 +50,8 @@ class ClusterTest(unittest.TestCase):
         for i, address in enumerate(self.addresses, 1):
             self.replicas[address] = self.enterContext(subprocess.Popen([
                 os.environ["BLIXARDD"], "serve", f"--id={i}", f"--data-dir={directory / str(i)}", "--reuse-port",
-                f"--http={self.http[address]}", f"--log-level={'info' if log else 'error'}", *peers, *flags],
-                stderr=log))
+                f"--http={self.http[address]}", f"--log-level={'info' if log else 'error'}", "--shutdown-delay-ms=0",
+                *peers, *flags], stderr=log))
             self.addCleanup(self.replicas[address].kill)
         self.client = self.connect(**credentials)
         eventually(lambda: self.client.get_feature_level() >= 4)

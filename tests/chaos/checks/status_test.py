@@ -10,7 +10,7 @@ class DeadHostTest(CheckTest):
 
     def test_dead_host_is_noticed(self) -> None:
         self.fires("6 unexplained-ready-dead-host", self.dead, statuses(0, 40))
-        self.fires("6 node-overload-extends-all-leases", self.dead, statuses(0, 40),
+        self.fires("6 unexplained-ready-dead-host", self.dead, statuses(0, 40),
                    *(call(Kind.NODE_BURST, "b", at) for at in range(10, 40, 5)))
         self.quiet(self.dead, statuses(0, 25), statuses(25, 40, node=SILENT))
 
@@ -21,7 +21,7 @@ class DeadHostTest(CheckTest):
     def test_vms_recover_unless_a_problem_defers_that(self) -> None:
         stranded = statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a"])
         self.fires("6 unexplained-missing-recovery", *self.outage, stranded)
-        self.fires("6 blocked-log-stops-fencing", *self.outage, stranded, span(Kind.LOG_BLOCKED, "r1", 5))
+        self.fires("6 unexplained-missing-recovery", *self.outage, stranded, span(Kind.LOG_BLOCKED, "r1", 5))
         self.fires("6 unexplained-missing-recovery", *self.outage, stranded, span(Kind.LOG_BLOCKED, "r2", 5))
         self.quiet(*self.outage, stranded, guest("b", 25))
 
@@ -32,6 +32,16 @@ class DeadHostTest(CheckTest):
         waiting = statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a: its fence would cost the quorum"])
         self.fires("6 unexplained-missing-recovery", *self.outage, waiting)
         self.quiet(*self.outage, waiting, span(Kind.REPLICA_DOWN, "r2", 5))
+
+    def test_refusal_defers_only_its_own_node(self) -> None:
+        bursts = {host: span(Kind.NODE_BURST, host, 10) for host in "ab"}
+        refused = statuses(10, 50, node={"state": "UNHEARD"}, vm={}, UNHEARD_NODE=["a"], REFUSED_NODE=["a", "b"])
+        self.quiet(*self.outage, refused, bursts["a"])
+        self.fires("6 unexplained-missing-recovery", *self.outage, refused, bursts["b"])
+        self.fires("6 unexplained-missing-recovery", *self.outage, refused, span(Kind.EMPTY_VOLUME, "r2", 5))
+        paused = statuses(10, 50, node={"state": "UNHEARD"}, vm={}, UNHEARD_NODE=["a"], DETECTION_PAUSED=["all nodes"])
+        self.fires("6 unexplained-missing-recovery", *self.outage, paused, bursts["b"])
+        self.quiet(*self.outage, paused, span(Kind.EMPTY_VOLUME, "r2", 5))
 
     def test_blocked_recovery_excuses_only_a_vm_that_cannot_move(self) -> None:
         blocked = statuses(10, 50, node={"state": "FENCED"}, vm={}, BLOCKED_OPERATION=["7: recover a: VM other"])
@@ -81,11 +91,11 @@ class ReplicaTest(CheckTest):
     def test_ready_replica_serves(self) -> None:
         wrong = failed_reads(20, ready=True)
         self.fires("8 unexplained-readiness", *wrong)
-        self.fires("8 ready-with-blocked-log", *wrong, span(Kind.LOG_BLOCKED, "r2", 0))
-        self.fires("8 ready-with-empty-volume", *wrong, span(Kind.EMPTY_VOLUME, "r2", 0))
+        self.fires("8 unexplained-readiness", *wrong, span(Kind.LOG_BLOCKED, "r2", 0))
+        self.fires("8 unexplained-readiness", *wrong, span(Kind.EMPTY_VOLUME, "r2", 0))
         self.fires("8 unexplained-readiness", *wrong, statuses(0, 20), span(Kind.LINK_CUT, "r2", 0, peer="r3"))
-        self.fires("8 ready-with-full-disk", *wrong, span(Kind.DISK_FULL, "r2", 0))
-        self.fires("8 ready-without-link-to-leader", *wrong, span(Kind.LINK_CUT, "r2", 0, peer="r1"))
+        self.fires("8 unexplained-readiness", *wrong, span(Kind.DISK_FULL, "r2", 0))
+        self.fires("8 unexplained-readiness", *wrong, span(Kind.LINK_CUT, "r2", 0, peer="r1"))
         self.quiet(*wrong, call(Kind.READ_SET, "r2", 9.5, ready=True, elements=[]))
         self.quiet(*failed_reads(20, ready=False))
 
@@ -103,9 +113,9 @@ class ReplicaTest(CheckTest):
     def test_tolerated_failure_is_survived(self) -> None:
         drill = span(Kind.DRILL, "r1", 31, 47, asked=30)
         self.fires("8 unexplained-tolerance", drill, span(Kind.DISK_FULL, "r2", 10, 30.5))
-        self.fires("8 tolerance-counts-full-disk", drill, span(Kind.DISK_FULL, "r2", 10))
-        self.fires("8 tolerance-ignores-cut-between-followers", drill, span(Kind.LINK_CUT, "r2", 10, peer="r3"))
-        self.fires("8 blocked-log-stops-writes", drill, span(Kind.LOG_BLOCKED, "r2", 10))
+        self.fires("8 unexplained-tolerance", drill, span(Kind.DISK_FULL, "r2", 10))
+        self.fires("8 unexplained-tolerance", drill, span(Kind.LINK_CUT, "r2", 10, peer="r3"))
+        self.fires("8 unexplained-tolerance", drill, span(Kind.LOG_BLOCKED, "r2", 10))
         self.quiet(drill, span(Kind.REPLICA_DOWN, "r2", 32))
         self.quiet(drill, span(Kind.DISK_FULL, "r2", 10), call(Kind.IMPORT, "", 29))
         self.quiet(drill, call(Kind.ADD, "x", 40))

@@ -3,6 +3,7 @@
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 #include <cstdio>
 #include <fstream>
@@ -172,6 +173,19 @@ TEST_F(TlsIdentityTest, ClientVerifiesServerAgainstIntermediate) {
   EXPECT_FALSE(Handshake(ClientContext(client), Trusting(replicas_.path(), local_)).ok());
 }
 
+TEST_F(TlsIdentityTest, ExpiriesCoverTheWholeChainAndEachCaOnce) {
+  const TestAuthority brief(directory_.path(), "brief", &root_, 60);
+  const std::string chain =
+      ReadSmallFile(brief.Issue("leaf", kLoopback, 365L * 86'400).certificate).value();
+  const std::string root = ReadSmallFile(root_.path()).value();
+  const std::vector<CertificateExpiry> expiries = ListExpiries(chain, root + root);
+  ASSERT_EQ(expiries.size(), 3U);
+  EXPECT_EQ(expiries[0].name, "certificate \"brief\"");
+  EXPECT_EQ(expiries[0].expires_at - expiries[0].warn_at, absl::Hours(2));
+  EXPECT_TRUE(expiries[1].is_authority);
+  EXPECT_EQ(expiries[2].expires_at - expiries[2].warn_at, absl::Hours(14 * 24));
+}
+
 TEST_F(TlsIdentityTest, ExpiredCaMattersOnlyWhenUsed) {
   const TestAuthority expired(directory_.path(), "expired", &root_, -60);
   const TlsFiles files = Trusting(Bundle({expired.path(), all_}), local_);
@@ -185,7 +199,8 @@ TEST_F(TlsIdentityTest, ExpiredCaMattersOnlyWhenUsed) {
 TEST_F(TlsIdentityTest, ConnectionExpiresWithEarliestCertificateOfChain) {
   const TestAuthority brief(directory_.path(), "brief", &root_, 1800);
   const Handshake ends(ClientContext(Trusting(all_, brief.Issue("anna", ""))), local_);
-  EXPECT_EQ(CertificateOf(ends.server.get()).expires_at, ExpiryOf(brief.path()));
+  EXPECT_EQ(CertificateOf(ends.server.get()).expires_at,
+            ListExpiries("", ReadSmallFile(brief.path()).value()).at(0).expires_at);
 }
 
 TEST_F(TlsIdentityTest, BothSidesReportWhyHandshakeFailed) {
@@ -223,12 +238,21 @@ TEST_F(TlsIdentityTest, CiphersProhibitedByHttp2AreRejected) {
 
 TEST_F(TlsIdentityTest, CrlRejectsALeafOrAnIntermediateAtBothEnds) {
   const TlsFiles remote = Trusting(all_, replicas_.Issue("remote", kLoopback));
+  const auto numbered = [&](long number, long reason) {
+    return replicas_.Crl({remote.certificate}, {.number = number, .reason = reason});
+  };
+  const std::string release = numbered(2, CRL_REASON_REMOVE_FROM_CRL);
+  const std::string other = replicas_.Issue("other", kLoopback).certificate;
   struct Case {
     std::string crl;
     bool is_accepted;
   };
   for (const Case& c : std::vector<Case>{
            {replicas_.Crl({}), true},
+           {release + numbered(1, CRL_REASON_CERTIFICATE_HOLD), true},
+           {numbered(3, CRL_REASON_CERTIFICATE_HOLD) + release, false},
+           {numbered(1, CRL_REASON_KEY_COMPROMISE) + release, false},
+           {clients_.Crl({other, remote.certificate}, {.is_indirect = true}), false},
            {clients_.Crl({remote.certificate}), true},  // the same serial of another CA
            {clients_.Crl({}) + replicas_.Crl({remote.certificate}), false},
            {root_.Crl({replicas_.path()}), false}}) {
@@ -269,6 +293,14 @@ TEST_F(TlsIdentityTest, OnlyACompleteRenewalCountsAsAChange) {
   EXPECT_TRUE(watch.HasChanged());
   EXPECT_FALSE(watch.HasChanged());
   EXPECT_NE(ChannelCredentials(files), credentials);
+}
+
+TEST_F(TlsIdentityTest, CloseEndsTheSessionWithoutAnError) {
+  Handshake ends(ClientContext(local_), local_);
+  ends.server.Close();
+  Transfer(ends.server, ends.client);
+  EXPECT_EQ(SSL_get_shutdown(ends.client.get()), SSL_RECEIVED_SHUTDOWN);
+  EXPECT_EQ(ends.client.error(), "");
 }
 
 }  // namespace

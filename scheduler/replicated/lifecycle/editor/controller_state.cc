@@ -159,6 +159,7 @@ void ControllerState::OnRecordChange(const stored::Record& before, const stored:
     case RecordKind::kUserData:
     case RecordKind::kCpuFeatures:
     case RecordKind::kMaintenanceOrder:
+    case RecordKind::kEvent:
     case RecordKind::VALUE_NOT_SET:
       return;
   }
