@@ -171,14 +171,41 @@ tests:
         alertname: BlixardRejectsClients
         exp_alerts:
           - exp_labels: {severity: page, job: vms, instance: a}
-            exp_annotations: {summary: "a rejects clients: while it leads, failed hosts are not fenced"}
+            exp_annotations: {summary: "a rejects clients: no failed host is fenced meanwhile"}
       - {eval_time: 6m, alertname: BlixardRejectsClients, exp_alerts: []}
+  - name: failure detection
+    interval: 1m
+    input_series:
+      - {series: 'blixard_problems{job="vms", instance="a", kind="detection_paused"}', values: 0 1 1 1}
+      - {series: 'blixard_ca_expiry_time_seconds{job="vms", instance="a"}', values: 60 9999999}
+      - {series: 'blixard_node_certificate_expiry_time_seconds{job="vms", instance="a"}', values: 60 9999999}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: BlixardFencingWaits, exp_alerts: []}
+      - eval_time: 3m
+        alertname: BlixardFencingWaits
+        exp_alerts:
+          - exp_labels: {severity: page, job: vms, kind: detection_paused}
+            exp_annotations:
+              summary: "detection_paused: automatic fencing waits; blixardctl cluster problems says why and since when"
+      - eval_time: 0m
+        alertname: BlixardCaExpires
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: vms}
+            exp_annotations: {summary: "A CA expires in 1m 0s"}
+      - eval_time: 0m
+        alertname: BlixardNodeCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: vms}
+            exp_annotations: {summary: "A node's certificate expires in 1m 0s"}
+      - {eval_time: 1m, alertname: BlixardCaExpires, exp_alerts: []}
+      - {eval_time: 1m, alertname: BlixardNodeCertificateExpires, exp_alerts: []}
   - name: problems of nodes and VMs
     interval: 1m
     input_series:
       - {series: 'blixard_problems{job="vms", instance="a", kind="silent_node"}', values: '0x5 2x65'}
       - {series: 'blixard_problems{job="vms", instance="b", kind="silent_node"}', values: '0x5 2x65'}
       - {series: 'blixard_problems{job="vms", instance="a", kind="failed_vm"}', values: '1x70'}
+      - {series: 'blixard_problems{job="vms", instance="a", kind="down_vm"}', values: '0x5 1x65'}
       - {series: 'blixard_problems{job="vms", instance="a", kind="paused_vm"}', values: '0x70'}
       - {series: 'blixard_pending_vms{job="vms", instance="a"}', values: '3x70'}
     alert_rule_test:
@@ -188,6 +215,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: vms, kind: silent_node}
             exp_annotations: {summary: "silent_node: 2; see blixardctl cluster problems"}
+          - exp_labels: {severity: page, job: vms, kind: down_vm}
+            exp_annotations: {summary: "down_vm: 1; see blixardctl cluster problems"}
       - eval_time: 30m
         alertname: BlixardNeedsAttention
         exp_alerts:

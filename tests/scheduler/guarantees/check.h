@@ -93,6 +93,7 @@ std::unique_ptr<Check> MakeRecoveryCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeHeldRoomCheck(const Check::Context& context);
 std::unique_ptr<Check> MakePredictionCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeWaitCheck(const Check::Context& context);
+std::unique_ptr<Check> MakeEventsCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeProblemsCheck(const Check::Context& context);
 
 }  // namespace blixard::scheduler::lifecycle::guarantees

@@ -108,6 +108,7 @@ const ClientView::Problems& ClientView::problems() const {
     problems_.has_quorum_wait |= problem.kind() == Problem::FENCE_AWAITS_QUORUM;
     problems_.has_mass_failure |= problem.kind() == Problem::MASS_FAILURE;
     problems_.has_fencing_pause |= problem.kind() == Problem::FENCING_PAUSED;
+    problems_.has_detection_pause |= problem.kind() == Problem::DETECTION_PAUSED;
     problems_.has_unreported_node |= problem.kind() == Problem::UNREPORTED_NODE;
     absl::StrAppend(&text, problem.summary(), " ");
     for (const Problem::Subject& subject : problem.subjects()) {

@@ -55,6 +55,7 @@ class ClientView {
     bool has_quorum_wait = false;
     bool has_mass_failure = false;
     bool has_fencing_pause = false;
+    bool has_detection_pause = false;
     bool has_unreported_node = false;
   };
   const Problems& problems() const;

@@ -157,7 +157,7 @@ void EventRecorder::OnMaintenanceChange(uint64_t id, const stored::Operation& af
     const bool is_requested =
         command_.maintenance_event().kind() == stored::LifecycleRequest::MaintenanceEvent::PAUSE;
     Add(Event::MAINTENANCE_PAUSED, {is_requested ? Event::REQUEST : Event::MAINTENANCE, id},
-        kNoNode);
+        kNoNode, after.maintenance().pause().reason());
   }
 }
 
