@@ -120,6 +120,29 @@ void MeasureRecoveries(uint32_t nodes, std::vector<Result>& results) {
   CHECK_EQ(leader.index().failed_vms.size(), 4 * failed - kRounds);
 }
 
+// A change of the settings makes the next placement compute a new forecast.
+void MeasureHeldRoom(uint32_t nodes, uint32_t silent, std::vector<Result>& results) {
+  Leader leader;
+  leader.Fill(nodes, 32, 20);
+  const auto configure = [&](int round) {
+    leader.Do(Configure([&](stored::Settings& all) {
+      all.set_mass_failure_percent(100);
+      all.set_recovery_hold_seconds(1000 + round);
+    }));
+  };
+  for (uint32_t i = 0; i < silent; ++i)
+    leader.Do(Lifecycle(absl::StrCat("n", i), [](Body& body) { body.set_join(""); }));
+  while (leader.index().silent.size() < silent) leader.Settle();
+  const std::string name = absl::StrCat(silent, " of ", nodes, " nodes silent");
+  const double first = MedianMs([&](int round) {
+    configure(round);
+    leader.Do(Place(absl::StrCat("first", round)));
+  });
+  const double later = MedianMs([&](int round) { leader.Do(Place(absl::StrCat("later", round))); });
+  results.push_back(AtMostMs("forecast of held room, " + name, first, 100));
+  results.push_back(AtMostMs("place a VM, " + name, later, 0.1));
+}
+
 void MeasureDryRuns(uint32_t nodes, std::vector<Result>& results) {
   Leader leader;
   leader.Fill(nodes, 64, 50);
@@ -186,6 +209,7 @@ int Main(int argc, char** argv) {
   std::vector<Result> results;
   MeasureDrains(results);
   MeasureRecoveries(quick ? 1000 : 10'000, results);
+  for (const uint32_t silent : {1, 300}) MeasureHeldRoom(quick ? 1000 : 10'000, silent, results);
   MeasureDryRuns(quick ? 2000 : 20'000, results);
   MeasureConsolidation(results);
   (output == "json" ? bench::PrintJson : bench::PrintText)(results, stdout);

@@ -55,7 +55,7 @@ def _planted_bugs_impl(ctx):
 planted_bugs = repository_rule(implementation = _planted_bugs_impl, local = True)
 
 def _row(number, bug):
-    part = bug.edits[0][0].split(":")[0].split("/")[1]
+    part = "replicated" if number > len(RAFT_BUGS) else bug.edits[0][0].split(":")[0].split("/")[1]
     return '{.number = %d, .name = "%s", .part = MutatedPart::k%s, .bug = "%s", .tests = "%s", .hangs = %s},\n' % (
         number,
         bug.name,
