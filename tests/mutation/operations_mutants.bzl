@@ -606,6 +606,14 @@ OPERATIONS_MUTANTS = [
         test = "HeldRoomTest.RestoreFollowsAGuestWhateverItsRestartPolicy",
     ),
     _mutant(
+        "kH19PreemptsForHeldRoom",
+        "a request preempts although only held room is in its way",
+        "lifecycle/controllers:preemption.cc",
+        ".ignores_held_room = true",
+        ".ignores_held_room = !BUG",
+        test = "HeldRoomTest.RequestPreemptsNoVmForHeldRoom",
+    ),
+    _mutant(
         "kG8HidesPausedVms",
         "a guest with I/O errors is not a problem",
         "rpc/monitoring:vm_problems.cc",

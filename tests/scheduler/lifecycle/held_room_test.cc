@@ -155,6 +155,21 @@ TEST_F(HeldRoomTest, FallbackStopsNoVmForHeldRoom) {
   ExpectRunsOnlyOn("healthy", "c");
 }
 
+TEST_F(HeldRoomTest, RequestPreemptsNoVmForHeldRoom) {
+  AddHosts("ab");
+  Boot("lost", {.vcpus = 4, .node = "a"});
+  Boot("spot", {.vcpus = 4, .node = "b", .preemptible = true});
+  Silence("a");
+  const uint64_t id =
+      Do(calls::Submit("new", {.vcpus = 4, .priority = 1, .wait = true, .preempt = true}));
+  Wait(5);
+  ExpectWaitsFor(id, "a");
+  ExpectRunsOnlyOn("spot", "b");
+  PowerOffAndFence("a");
+  Wait(5);
+  EXPECT_EQ(NodeOf("lost") + NodeOf("new"), "bb");
+}
+
 TEST_F(HeldRoomTest, FailureDoesNotOpenTheReserve) {
   Do(calls::SetFailoverReserve(25));
   AddHosts("abcd");

@@ -113,6 +113,12 @@ const stored::Hold* FindStoppingGuest(const Editor& editor, NodeId node) {
   return nullptr;
 }
 
+bool FitsWithoutVictims(const Editor& editor, const stored::Submission& request,
+                        const PlacementPurpose& purpose) {
+  ResolvedGang gang(editor, request, purpose);
+  return gang.status().ok() && PlaceAll(editor.state().engine(), gang.vms()).back().is_placed();
+}
+
 // What the request could do without its nomination.
 struct Alternative {
   bool fits = false;
@@ -124,15 +130,18 @@ Alternative FindAlternative(const Editor& editor, uint64_t id, bool may_change_v
   Transaction trial(editor.state().engine().journal);
   for (const uint64_t hold : IdsOf(editor.index().holds_by_operation, id))
     ReleaseHold(editor.table().hold(hold), editor.state().specs(), trial);
-  if (ResolvedGang gang(editor, request);
-      gang.status().ok() && PlaceAll(editor.state().engine(), gang.vms()).back().is_placed())
-    return {.fits = true};
+  if (FitsWithoutVictims(editor, request, PurposeOf(request))) return {.fits = true};
   return {.nomination = may_change_victims ? FindVictims(editor, request) : std::nullopt};
 }
 
 }  // namespace
 
 std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submission& request) {
+  // No VM is stopped for a shortage that may pass.
+  if (editor.controller_state().held_room.Outranks(RankOf(Tier::kQueue)) &&
+      FitsWithoutVictims(editor, request,
+                         {.move = PurposeOf(request).move, .ignores_held_room = true}))
+    return std::nullopt;
   ResolvedGang gang(editor, request);
   if (!gang.status().ok()) return std::nullopt;
   std::vector<Preemptor> preemptors;
