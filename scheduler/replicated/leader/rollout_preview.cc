@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "memory_optimization/split_mix.h"
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/leader/instant_steps.h"
 #include "scheduler/replicated/leader/sandbox.h"
@@ -17,6 +19,8 @@
 namespace blixard::scheduler {
 namespace {
 
+constexpr char kUnchanged[] = "nothing was changed, because ";
+
 std::string DescribeBlocker(const stored::Operation& operation) {
   if (operation.blocked_vm().empty()) return operation.reason();
   const std::string& tenant = operation.blocked_tenant();
@@ -27,8 +31,12 @@ std::string DescribeBlocker(const stored::Operation& operation) {
 // Plays the agents, the operator and the leader's driver.
 class RolloutPlayer {
  public:
-  RolloutPlayer(PlannedState& state, absl::FunctionRef<bool()> is_cancelled)
-      : state_(state), is_cancelled_(is_cancelled) {}
+  // In timing 0, drains end before any host returns, and hosts return in their order. Any other
+  // value seeds a random timing.
+  RolloutPlayer(PlannedState& state, uint64_t timing, absl::FunctionRef<bool()> is_cancelled)
+      : state_(state), is_cancelled_(is_cancelled), is_random_(timing != 0), random_(timing) {}
+
+  bool is_parallel() const { return is_parallel_; }
 
   RolloutPreview Run(const Request* start) {
     if (start != nullptr) {
@@ -38,6 +46,7 @@ class RolloutPlayer {
     }
     id_ = table().FindMaintenance();
     stored::Operation operation = rollout();
+    is_parallel_ = operation.maintenance().parallel() > 1;
     table().records().Scan(RecordKind::kVm, 0, [&](const stored::Record& record) {
       if (ObservedState(record.vm()) != stored::VM_RUNNING) changed_vms_.insert(record.id());
       return true;
@@ -108,6 +117,7 @@ class RolloutPlayer {
       Edit([](Editor& editor) { lifecycle::Reconcile(editor); });
       return true;
     }
+    if (is_random_ && random_.Below(3) == 0 && PlayOperator()) return true;
     if (Edit([&](Editor& editor) { PlayAgents(editor); }) || PlayOperator()) {
       idle_hours_ = 0;
       return true;
@@ -134,9 +144,10 @@ class RolloutPlayer {
     }
   }
 
-  // Hosts take longer than drains, and return in their order.
   bool PlayOperator() {
-    const stored::Maintenance state = rollout().maintenance();
+    stored::Maintenance state = rollout().maintenance();
+    if (is_random_ && state.nodes_size() > 1)
+      state.mutable_nodes()->SwapElements(0, static_cast<int>(random_.Below(state.nodes_size())));
     if (state.is_paused()) {
       NoteWait(DescribeBlocker(rollout()));
       return Send(Event::RESUME);
@@ -167,7 +178,7 @@ class RolloutPlayer {
     for (const Node& node : rollout().maintenance().nodes()) {
       const stored::Operation& drain = table().operation(node.drain());
       if (!drain.blocked() || !preview_.failure.empty()) continue;
-      preview_.failure = absl::StrCat("nothing was changed, because node \"", node.name(),
+      preview_.failure = absl::StrCat(kUnchanged, "node \"", node.name(),
                                       "\" cannot be emptied: ", DescribeBlocker(drain));
     }
   }
@@ -190,6 +201,9 @@ class RolloutPlayer {
 
   PlannedState& state_;
   const absl::FunctionRef<bool()> is_cancelled_;
+  const bool is_random_;
+  memory::SplitMix random_;
+  bool is_parallel_ = false;
   lifecycle::Controllers controllers_{state_};
   stored::Decision decision_;
   VmBatchReader reader_;
@@ -201,12 +215,37 @@ class RolloutPlayer {
   RolloutPreview preview_;
 };
 
+// Where parallel drains put their VMs depends on which host is back first. A dry run promises
+// success, so it samples other timings, as far as the size of the cluster allows.
+void TryOtherTimings(const PlacementPlanner& planner, const Request& start, size_t nodes,
+                     absl::FunctionRef<bool()> is_cancelled, stored::Operation& predicted) {
+  constexpr size_t kMaxTimings = 12;
+  constexpr size_t kMaxPlayedNodes = 400;
+  for (size_t timing = 1; timing <= std::min(kMaxTimings, kMaxPlayedNodes / nodes); ++timing) {
+    if (predicted.state() != stored::Operation::SUCCEEDED) return;
+    Sandbox sandbox(planner);
+    const std::string failure =
+        RolloutPlayer(sandbox.mutable_state(), timing, is_cancelled).Run(&start).failure;
+    if (failure.empty()) continue;
+    predicted.set_state(stored::Operation::RUNNING);
+    predicted.clear_done();
+    predicted.set_blocked(true);
+    predicted.set_reason(absl::StrCat("depending on which host returns first, ",
+                                      absl::StripPrefix(failure, kUnchanged),
+                                      "; try a lower --parallel"));
+  }
+}
+
 }  // namespace
 
 std::optional<RolloutPreview> PreviewRollout(const PlacementPlanner& planner, const Request* start,
                                              absl::FunctionRef<bool()> is_cancelled) {
   Sandbox sandbox(planner);
-  RolloutPreview preview = RolloutPlayer(sandbox.mutable_state(), is_cancelled).Run(start);
+  RolloutPlayer player(sandbox.mutable_state(), /*timing=*/0, is_cancelled);
+  RolloutPreview preview = player.Run(start);
+  if (start != nullptr && player.is_parallel())
+    TryOtherTimings(planner, *start, sandbox.state().ledger().fleet().size(), is_cancelled,
+                    preview.prediction.operations[0]);
   if (is_cancelled()) return std::nullopt;
   return preview;
 }

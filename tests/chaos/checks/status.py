@@ -31,22 +31,13 @@ def is_down(history: History, status: Status, identity: str) -> bool:
     return bool(vm and vm["identity"] == identity and vm["desired"] == "RUNNING" and len(guests) == len(pauses))
 
 
-def explain_delay(history: History, host: str, first: Status, last: Status) -> str:
-    """Returns why a dead host is neither noticed nor fenced, or an empty string."""
-    if state_of(last, host) != "READY" and any(
-            reset.subject == "restore" and history.find(Kind.MAINTENANCE_COMMAND, subject=host, end=reset.start)
-            for reset in history.find(Kind.RESET, end=first.start)) and last.nodes[host].get("in_maintenance"):
-        return "restore-keeps-maintenance-mark"
-    return ""
-
-
 def check_detection(history: History) -> Iterator[Violation]:
     for down in history.find(Kind.AGENT_DOWN, Kind.ISOLATED):
         host = down.subject
         for first, last in find_sustained(history, DETECTION_S, lambda status: (
                 lasts(down, status) and state_of(status, host) == "READY"
                 and not shares_node_name(history, host, status.end))):
-            yield Violation(6, explain_delay(history, host, first, last) or "unexplained-ready-dead-host", last.end,
+            yield Violation(6, "unexplained-ready-dead-host", last.end,
                             f"{host} is still ready, although it has been unreachable since {down.start:.1f} s")
 
 
@@ -60,8 +51,7 @@ def check_recovery(history: History) -> Iterator[Violation]:
                 return (lasts(down, status) and (state_of(status, host) == "FENCED") == is_fenced
                         and awaits_recovery(history, status, guest))
             for first, last in find_sustained(history, RECOVERY_S, is_stranded):
-                cause = "" if is_fenced else explain_delay(history, host, first, last)
-                yield Violation(6, cause or "unexplained-missing-recovery", last.end,
+                yield Violation(6, "unexplained-missing-recovery", last.end,
                                 f"{guest.subject} is still on {host}, which is {state_of(last, host)} and has been "
                                 f"dead since {down.start:.1f} s; no problem defers its recovery",
                                 (name_of(guest.subject),))
@@ -103,11 +93,7 @@ def check_down_vms(history: History) -> Iterator[Violation]:
             return vm["observed"] != "PENDING" and (bound == STEP_S or vm["observed"] in ("RUNNING", "FAILED"))
         for first, last in find_sustained(history, bound, is_silently_down):
             vm = last.vms[name]
-            if history.find(*UNHEARD, subject=vm["node"], start=first.start, end=last.end):
-                cause = explain_delay(history, vm["node"], first, last)
-            else:
-                cause = ""
-            yield Violation(8, cause or "unexplained-silent-down-vm", last.end,
+            yield Violation(8, "unexplained-silent-down-vm", last.end,
                             f"{identity} has been down since before {first.start:.1f} s and is listed as "
                             f"{vm['observed']} on {vm['node']}, but no problem names it or a cause", (name,))
 

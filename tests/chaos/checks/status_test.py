@@ -54,7 +54,7 @@ class DeadHostTest(CheckTest):
                    call(Kind.NODE_BURST, "b", 11))
 
     def test_restored_maintenance_hides_a_dead_host(self) -> None:
-        self.fires("6 restore-keeps-maintenance-mark, 8 restore-keeps-maintenance-mark", *self.outage,
+        self.fires("6 unexplained-missing-recovery, 8 unexplained-silent-down-vm", *self.outage,
                    span(Kind.MAINTENANCE_COMMAND, "a", 1, 4), restore(6, backup=2),
                    statuses(10, 50, node={**SILENT, "in_maintenance": True}, vm={}))
 

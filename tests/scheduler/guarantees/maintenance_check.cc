@@ -24,6 +24,10 @@ class MaintenanceCheck final : public Check {
       Report(5, kUnknownCause, guest.vm, " arrived on ", guest.host,
              ", which the operator has drained");
     }
+    if (succeeds && !truth_.IsRunning(guest.vm)) {
+      uses_cpu_feature_[guest.vm] = !SimulatedHosts::UsesBaselineCpu(guest.vm) &&
+                                    !truth_.HasDamage(guest.host, Damage::kCpuFeature);
+    }
     if (!succeeds && patched_.contains(guest.host) &&
         truth_.HasDamage(guest.host, Damage::kHypervisor))
       ++patched_[guest.host].refusals;
@@ -56,8 +60,11 @@ class MaintenanceCheck final : public Check {
     for (const auto& [host, step] : patched_) harmed_.Update(host, !FindVisibleHarm(host).empty());
     if (!truth_.rollout) return former_guests_.clear();
     for (const std::string& host : truth_.rollout->hosts) {
-      if (!patched_.contains(host) && !view_.IsCordoned(host))
+      if (!patched_.contains(host) && !view_.IsCordoned(host)) {
         former_guests_[host] = truth_.GuestsOn(host);
+        for (const std::string& vm : former_guests_[host])
+          used_cpu_feature_[host][vm] = uses_cpu_feature_[vm];
+      }
       std::erase_if(former_guests_[host],
                     [&](const std::string& vm) { return !truth_.ShouldRun(vm); });
     }
@@ -94,7 +101,8 @@ class MaintenanceCheck final : public Check {
       return "hypervisor";
     if (truth_.HasDamage(host, Damage::kTemplates)) return "templates";
     if (truth_.HasDamage(host, Damage::kCpuFeature) &&
-        !std::ranges::all_of(guests, SimulatedHosts::UsesBaselineCpu))
+        std::ranges::any_of(guests,
+                            [&](const std::string& vm) { return used_cpu_feature_[host][vm]; }))
       return "CPU features";
     return "";
   }
@@ -103,6 +111,10 @@ class MaintenanceCheck final : public Check {
   int restored_at_ = 0;
   std::map<std::string, std::vector<std::string>> former_guests_;  // by host, before its turn
   std::map<std::string, Step> patched_;
+  // Whether a guest has booted with the feature that a bad patch removes: by VM, and as of its time
+  // on each host.
+  std::map<std::string, bool> uses_cpu_feature_;
+  std::map<std::string, std::map<std::string, bool>> used_cpu_feature_;
   Durations harmed_;
 };
 

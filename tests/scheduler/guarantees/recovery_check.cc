@@ -30,11 +30,15 @@ class RecoveryCheck final : public Check {
     }
     for (const auto& [vm, should_run] : truth_.intent.should_run) {
       const bool is_down = should_run && !truth_.IsRunning(vm);
+      const std::string& host = truth_.guests.at(vm).host;
+      bool& is_kept = kept_stopped_[vm];
+      is_kept = is_down && !host.empty() && view_.Status(vm).is_parked &&
+                (is_kept || truth_.hosts.at(host).heard_seconds > 0);
       const bool is_lost = is_down && IsOnDeadHost(vm);
       if (is_lost) CheckNoticed(vm);
       const bool is_due = is_lost && IsRecoveryDue(vm);
       if (!(is_due && AwaitsDetection(vm)) && unrecovered_.Update(vm, is_due) == kRecoverySeconds)
-        Report(6, DiagnoseUnnoticed(vm), vm, " of the dead host ", view_.NodeOf(vm),
+        Report(6, kUnknownCause, vm, " of the dead host ", view_.NodeOf(vm),
                " is not recovered: ", view_.Status(vm).message);
       if (unstarted_.Update(vm, is_down && IsRestartDue(vm)) == kRestartSeconds)
         Report(6, kUnknownCause, vm, " is not started on the healthy host ", view_.NodeOf(vm), ": ",
@@ -79,6 +83,7 @@ class RecoveryCheck final : public Check {
     const GuestTruth& guest = truth_.guests.at(vm);
     return guest.state == GuestTruth::State::kLostWithHost && !truth_.IsOn(guest.host) &&
            view_.NodeOf(vm) == guest.host &&
+           !(kept_stopped_.contains(vm) && kept_stopped_.at(vm)) &&
            !(view_.Status(vm).is_parked && truth_.IsUnderMaintenance(guest.host));
   }
 
@@ -123,14 +128,7 @@ class RecoveryCheck final : public Check {
   void CheckNoticed(const std::string& vm) {
     const std::string& host = truth_.guests.at(vm).host;
     if (!truth_.IsOverdue(host) || view_.problems().Names(host)) return;
-    Report(6, DiagnoseUnnoticed(vm), host, " died with ", vm, ", and is not listed as a problem");
-  }
-
-  absl::string_view DiagnoseUnnoticed(const std::string& vm) const {
-    if (view_.Status(vm).is_parked) return "drain-keeps-lost-vm-stopped";
-    const stored::NodeRecord& node = view_.Node(truth_.guests.at(vm).host);
-    return is_restored_ && node.in_maintenance() && !node.fenced() ? "stale-maintenance-mark"
-                                                                   : kUnknownCause;
+    Report(6, kUnknownCause, host, " died with ", vm, ", and is not listed as a problem");
   }
 
   bool IsRecoveryDue(const std::string& vm) const {
@@ -202,6 +200,8 @@ class RecoveryCheck final : public Check {
   }
 
   bool is_restored_ = false;
+  // By VM: a drain has kept it stopped on a live host, so that no later outage is why it is down.
+  std::map<std::string, bool> kept_stopped_;
   Durations unrecovered_;
   Durations unstarted_;
   Durations silent_;

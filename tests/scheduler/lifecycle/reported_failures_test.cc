@@ -216,7 +216,7 @@ TEST_F(ReportedFailureTest, DrainNamesTheBudgetAndMovesMembersThatAreDown) {
   ExpectRunsOnlyOn("down", "b");
   ExpectBlocked(drain, "up", "disruption budget of group \"g\"");
   Do(SetBudget("g", 1));
-  Wait(10);
+  Wait(40);  // the other member has to boot
   EXPECT_EQ(Op(drain).state(), Operation::SUCCEEDED);
 }
 

@@ -74,7 +74,11 @@ Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest, cons
   if (keeps_failing && has_fallback && rules.restarts_on == kNoNode)
     return Immovable(BlockedBy(record, "its migrations keep failing: ", record.message()));
   if (std::optional<Blocker> blocker = CheckStart(editor, guest, kNoNode)) return {blocker};
-  if (std::optional<Blocker> blocker = CheckBudgets(editor, guest)) return {blocker};
+  // A rollout queues the migration meanwhile, so that VMs get their targets in the order of its
+  // check.
+  if (std::optional<Blocker> blocker = CheckBudgets(editor, guest);
+      blocker && (blocker->is_blocked || editor.table().operation(id).rollout() == 0))
+    return {blocker};
   MoveGroup move_group = has_failed ? PlanAvoidingFailures(editor, rules, guest)
                                     : PlanMove(editor, rules, guest, kNoNode);
   WaitForNode(editor, guest, move_group, Preempts::kNo);
