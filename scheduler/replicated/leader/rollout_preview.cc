@@ -15,6 +15,7 @@
 #include "scheduler/replicated/lifecycle/controllers/maintenance.h"
 #include "scheduler/replicated/lifecycle/controllers/maintenance_requests.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -49,6 +50,7 @@ class RolloutPlayer {
     is_parallel_ = operation.maintenance().parallel() > 1;
     table().records().Scan(RecordKind::kVm, 0, [&](const stored::Record& record) {
       if (ObservedState(record.vm()) != stored::VM_RUNNING) changed_vms_.insert(record.id());
+      if (record.vm().parked()) parked_.insert(record.id());
       return true;
     });
     Edit(lifecycle::LiftDelays);
@@ -98,7 +100,7 @@ class RolloutPlayer {
     changed_vms_.insert(id);
     if (!vm.parked()) parked_.erase(id);
     if (!vm.parked() || vm.stopped() || !parked_.insert(id).second) return;
-    preview_.stops.insert(id);
+    if (VmId{id} < first_new_vm_) preview_.stops.insert(id);
     preview_.prediction.effects.push_back({.kind = Effect::Kind::kStop,
                                            .tenant = vm.tenant(),
                                            .vm = vm.name(),
@@ -173,11 +175,23 @@ class RolloutPlayer {
     if (first_wait_.empty()) first_wait_ = wait;
   }
 
+  bool AwaitsPassingShortage(uint64_t id) {
+    const stored::Operation& drain = table().operation(id);
+    if (drain.fallback() == stored::EVICTION_MIGRATE) return false;
+    std::optional<lifecycle::Blocker> passing;
+    Edit([&](Editor& editor) {
+      if (const auto guest = editor.FindPlacedVm({drain.blocked_tenant(), drain.blocked_vm()}))
+        passing = FindPassingShortage(editor, id, *guest);
+    });
+    return passing && passing->reason == drain.reason();
+  }
+
   void ExplainStandstill() {
     NoteWait(DescribeBlocker(rollout()));
     for (const Node& node : rollout().maintenance().nodes()) {
       const stored::Operation& drain = table().operation(node.drain());
-      if (!drain.blocked() || !preview_.failure.empty()) continue;
+      if (!drain.blocked() || !preview_.failure.empty() || AwaitsPassingShortage(node.drain()))
+        continue;
       preview_.failure = absl::StrCat(kUnchanged, "node \"", node.name(),
                                       "\" cannot be emptied: ", DescribeBlocker(drain));
     }
@@ -207,6 +221,7 @@ class RolloutPlayer {
   lifecycle::Controllers controllers_{state_};
   stored::Decision decision_;
   VmBatchReader reader_;
+  const VmId first_new_vm_ = state_.next_vm_id();  // other VMs may really get these IDs
   uint64_t id_ = 0;
   int idle_hours_ = 0;
   std::set<uint64_t> changed_vms_;  // they may have a step to complete

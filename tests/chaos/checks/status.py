@@ -3,7 +3,7 @@ import itertools
 from collections.abc import Iterator
 
 from ..history import LEASE_S, History, Kind, Span, Status, name_of
-from .problems import UNHEARD, is_deferred, is_named, is_recovery_blocked
+from .problems import is_deferred, is_named, is_recovery_blocked
 from .violation import REPLICA_LOST, REPLICA_TROUBLE, Violation, find_sustained, shares_node_name
 
 # The loss of the replica that relays a node's heartbeats adds one lease to each of the first two.

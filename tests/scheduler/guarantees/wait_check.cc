@@ -65,7 +65,8 @@ class WaitCheck final : public Check {
                (!truth_.IsSettled(name) || view_.IsCordoned(name));
       });
       history_.coverage["seconds of fences that wait for the quorum"] += problems.has_quorum_wait;
-      is_due = !problems.has_mass_failure && !problems.has_fencing_pause &&
+      is_due = !problems.has_detection_pause && !view_.Node(host).has_refusal() &&
+               !problems.has_mass_failure && !problems.has_fencing_pause &&
                !(problems.has_quorum_wait && is_quorum_at_risk);
     }
     if (unfenced_.Update(host, is_due) == 2 * kLeaseSeconds + kReactionSeconds)

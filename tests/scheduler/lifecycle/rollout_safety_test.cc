@@ -216,6 +216,18 @@ TEST_F(RolloutSafetyTest, FallbackWaitsForRoomThatIsOnItsWay) {
   EXPECT_TRUE(Status("on-a").is_parked);
 }
 
+TEST_F(RolloutSafetyTest, FirstCheckDoesNotFailForAShortageThatPasses) {
+  for (const std::string node : {"a", "b", "c"}) Add("on-" + node, {.vcpus = 8, .node = node});
+  hosts["d"].is_connected = false;
+  Wait(2 * kLease);
+  const uint64_t id = Do(calls::Maintain({.fallback = kStop}));
+  Wait(10);
+  ExpectBlocked(id, "on-a", "is not heard");
+  hosts["d"].Repair();
+  AwaitSuccess(id);
+  EXPECT_EQ(hosts.starts("on-a"), 1);
+}
+
 TEST_F(RolloutSafetyTest, ContinuesAfterAFailureAndReturnsTheFailedHost) {
   ExpectRefused(calls::Maintain({.skips_finished = true}), OutcomeCode::kUnsuitable, "to continue");
   Add("v", {.node = "b", .eviction = kStop});

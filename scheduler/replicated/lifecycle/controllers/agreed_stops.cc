@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "scheduler/replicated/lifecycle/editor/progress.h"
-#include "scheduler/replicated/lifecycle/editor/vm_states.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -34,7 +33,7 @@ void AgreeToStops(Editor& editor, absl::Span<const uint64_t> vms, stored::Mainte
 std::optional<Blocker> RequireAgreement(Editor& editor, uint64_t drain, const PlacedVmRecord& guest,
                                         const Blocker& obstacle) {
   const uint64_t id = editor.table().operation(drain).rollout();
-  if (!ShouldRun(guest.record) || IsAgreed(editor.table(), id, guest)) return std::nullopt;
+  if (guest.record.stopped() || IsAgreed(editor.table(), id, guest)) return std::nullopt;
   editor.agenda().WaitFor(OperationTopic(id));
   Blocker blocker = BlockedBy(guest.record, "the first check did not list its stop on ",
                               editor.Describe(guest.vm.node), " (", obstacle.reason, ")");
