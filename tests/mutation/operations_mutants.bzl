@@ -299,6 +299,14 @@ OPERATIONS_MUTANTS = [
         "if (BUG || state != stored::VM_STOPPED)",
         test = "RolloutSafetyTest.RestartFreesWhatAShrinkGaveUp",
     ),
+    _mutant(
+        "kU20StopsBeforeYielding",
+        "a parallel drain stops a VM, yields, and stops it again",
+        "lifecycle/controllers:drain.cc",
+        "if (!blocker) blocker = AwaitEarlierDrain(",
+        "if (!BUG && !blocker) blocker = AwaitEarlierDrain(",
+        test = "RolloutSafetyTest.DrainThatYieldsHasStoppedNothing",
+    ),
 
     # Guarantees 3 to 8. The known violations must not hide these.
     _mutant(

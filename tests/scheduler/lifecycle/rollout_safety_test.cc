@@ -202,6 +202,19 @@ TEST_F(RolloutSafetyTest, ParallelDrainsTakeTurnsInsteadOfFallingBack) {
   for (const char* vm : {"on-a", "on-c", "on-d"}) EXPECT_EQ(hosts.starts(vm), 1);
 }
 
+TEST_F(RolloutSafetyTest, DrainThatYieldsHasStoppedNothing) {
+  for (const std::string node : {"a", "b"}) Add("on-" + node, {.vcpus = 8, .node = node});
+  Add("large", {.vcpus = 4, .node = "c"});
+  Add("small", {.node = "d"});
+  Add("pinned", {.node = "d", .pinned = true});
+  AwaitSuccess(Do(calls::Maintain(
+      {.selector = {{std::string(kReplicaLabel), LabelOperator::kNotIn, {"1", "2"}}},
+       .parallel = 2,
+       .fallback = kStop})));
+  EXPECT_EQ(hosts.starts("pinned"), 2);
+  EXPECT_EQ(hosts.starts("large") + hosts.starts("small"), 2);
+}
+
 TEST_F(RolloutSafetyTest, FallbackWaitsForRoomThatIsOnItsWay) {
   for (const std::string node : {"a", "b", "c", "d"}) Add("on-" + node, {.vcpus = 8, .node = node});
   hosts["d"].stalls_stops = true;

@@ -117,6 +117,22 @@ bool AwaitsRecovery(const Editor& editor, const PlacedVmRecord& guest) {
   return !FindMoveBlocker(editor.state(), guest.ref(), {PlacementReason::kRecovery});
 }
 
+// A rollout's later drain may have to yield to an earlier one, and would then stop the VM twice.
+std::optional<Blocker> AwaitEarlierDrain(const Editor& editor, uint64_t id,
+                                         const PlacedVmRecord& guest) {
+  using Node = stored::Maintenance::Node;
+  const uint64_t rollout = editor.table().operation(id).rollout();
+  const auto& nodes = editor.table().operation(rollout).maintenance().nodes();
+  const auto first = std::ranges::find(nodes, Node::DRAINING, &Node::phase);
+  if (guest.record.stopped() || first == nodes.end() || first->drain() == id) return std::nullopt;
+  editor.agenda().WaitFor(OperationTopic(rollout));
+  editor.agenda().WaitFor(OperationTopic(first->drain()));
+  Blocker blocker =
+      WaitingFor(guest.record, "the drain of node \"", first->name(), "\" to end before its stop");
+  blocker.is_blocked = editor.table().operation(first->drain()).blocked();
+  return blocker;
+}
+
 // `cause` is as in MoveAway.
 std::optional<Blocker> StopInPlace(Editor& editor, uint64_t id, PlacedVmRecord guest,
                                    const std::optional<Blocker>& cause = std::nullopt) {
@@ -130,6 +146,7 @@ std::optional<Blocker> StopInPlace(Editor& editor, uint64_t id, PlacedVmRecord g
     blocker = BlockedBy(
         guest.record,
         "it is down with its node, and awaits its recovery; make room for it, or stop it");
+  if (!blocker) blocker = AwaitEarlierDrain(editor, id, guest);
   if (!blocker && cause) blocker = RequireAgreement(editor, id, guest, *cause);
   if (blocker) return blocker;
   const bool should_run = ShouldRun(guest.record);
