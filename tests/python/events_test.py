@@ -4,8 +4,7 @@ import tempfile
 from pathlib import Path
 from urllib.request import ProxyHandler, build_opener
 
-import blixard
-from blixard import v1
+from blixard import errors, v1
 from cluster import LARGE, SMALL, TINY, TOKENS, ClusterTest, eventually
 
 
@@ -14,6 +13,10 @@ class EventsTest(ClusterTest):
         eventually(lambda: self.client.get_feature_level() >= 6)
         for name in "ab":
             self.client.register_node(name=name, capacity=LARGE)
+
+    def connect_as(self, role):
+        (self.files / role).write_text(TOKENS[role])
+        return self.connect(tls_ca=self.ca, token_file=self.files / role)
 
     def test_move_is_shown_everywhere_and_survives_the_leader(self):
         log = self.enterContext(tempfile.NamedTemporaryFile("a"))
@@ -51,11 +54,11 @@ class EventsTest(ClusterTest):
             self.client.create_vm(tenant=tenant, name=tenant, resources=SMALL, node="a")
         self.client.wait(self.client.fence_node(name="a"))
         for tenant, other in (("shop", "default"), ("default", "shop")):
-            client = self.connect(tls_ca=self.ca, token=TOKENS[f"tenant:{tenant}"])
+            client = self.connect_as(f"tenant:{tenant}")
             self.assertEqual({event.vm for event in client.list_events(tenant=tenant, node="a")}, {tenant})
             for filters in ({}, {"tenant": other}):
-                self.assertRaises(blixard.PermissionDeniedError, client.list_events, **filters)
-        viewer = self.connect(tls_ca=self.ca, token=TOKENS["viewer"])
+                self.assertRaises(errors.PermissionDeniedError, client.list_events, **filters)
+        viewer = self.connect_as("viewer")
         self.assertEqual({event.vm for event in viewer.list_events()}, {"", "shop", "default"})
 
     def test_pages_have_every_event_once(self):
@@ -65,7 +68,7 @@ class EventsTest(ClusterTest):
         self.client.place_vms(vms=[{"name": f"v{i}", "resources": TINY, "node": "a"} for i in range(400)])
         self.client.wait(self.client.fence_node(name="a"))
         self.assertEqual([event.id for event in self.client.list_events()], list(range(1, 1202)))
-        self.assertRaises(blixard.InvalidArgumentError, self.client.list_events, last=1001)
+        self.assertRaises(errors.InvalidArgumentError, self.client.list_events, last=1001)
 
     def test_remaining_time_falls_without_writes(self):
         self.start(1)

@@ -33,7 +33,9 @@ class ProblemFinderTest : public LifecycleTest {
 
 TEST_F(ProblemFinderTest, StepGetsFiveMinutesWithoutAnyWriteOrReader) {
   AddHosts("a");
-  Boot("restarts", {});
+  hosts.Install("a", "debian");
+  Wait(2);
+  Boot("restarts", {.template_name = "debian"});
   Boot("stops", {});
   Do(calls::Restart("restarts"));
   Do(calls::Stop("stops"));
