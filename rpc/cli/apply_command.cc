@@ -17,6 +17,7 @@
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/operation_runner.h"
 #include "rpc/cli/placement_words.h"
+#include "rpc/cli/problems_command.h"
 #include "rpc/cli/progress.h"
 #include "rpc/inventory/executor.h"
 #include "rpc/inventory/plan/usage.h"
@@ -209,6 +210,8 @@ absl::Status Apply(const ApplyFlags& flags, const CommandContext& context) {
        .verbose = flags.verbose,
        .retry = "applying again is safe"},
       context);
+  if (!dry_run && report.updated() > 0)
+    WarnOfMisplacedVms(context, [](const auto&) { return true; });
   if (!kIsDiff || !printed.ok() || report.changes().empty()) return printed;
   return absl::FailedPreconditionError("the cluster differs from the file");
 }

@@ -17,6 +17,7 @@
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/node_show.h"
 #include "rpc/cli/patching.h"
+#include "rpc/cli/problems_command.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/spec_flags.h"
 #include "rpc/cli/targets.h"
@@ -132,8 +133,14 @@ absl::Status SetNode(const NodeSetFlags& flags, const CommandContext& context) {
     removed_taints.push_back(*pattern);
   }
   const auto send = [&] { return Send(*patch, removed_taints, context); };
-  return WarnOfViolations(
+  absl::Status status = WarnOfViolations(
       context, "", [&] { return flags.if_version != 0 ? send() : RetryOnConflict(context, send); });
+  if (status.ok() && patch->labels_size() + patch->remove_labels_size() > 0) {
+    WarnOfMisplacedVms(context, [&](const v1::Problem::Subject& vm) {
+      return vm.message().starts_with("node " + patch->name() + " ");
+    });
+  }
+  return status;
 }
 
 void AddRemovalFlags(CLI::App& set, NodeSetFlags& flags) {

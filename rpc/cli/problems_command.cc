@@ -1,4 +1,6 @@
 // blixardctl cluster problems.
+#include "rpc/cli/problems_command.h"
+
 #include <memory>
 #include <string>
 
@@ -39,6 +41,19 @@ absl::Status ListProblems(const ReadFlags& flags, const CommandContext& context)
 }
 
 }  // namespace
+
+void WarnOfMisplacedVms(const CommandContext& context,
+                        absl::FunctionRef<bool(const v1::Problem::Subject&)> is_affected) {
+  const auto all = OperationCalls{context}.Ask(v1::ListProblemsRequest());
+  if (!all.ok()) return;
+  for (const v1::Problem& problem : all->problems()) {
+    if (problem.kind() != v1::Problem::MISPLACED_VM) continue;
+    for (const v1::Problem::Subject& vm : problem.subjects()) {
+      if (is_affected(vm))
+        PrintWarning(absl::StrCat("VM ", GroupName(vm.tenant(), vm.name()), ": ", vm.message()));
+    }
+  }
+}
 
 void AddClusterProblems(CLI::App& cluster, CommandContext& context) {
   const auto flags = std::make_shared<ReadFlags>();

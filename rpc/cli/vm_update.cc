@@ -17,6 +17,7 @@
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/patching.h"
 #include "rpc/cli/placement_words.h"
+#include "rpc/cli/problems_command.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/spec_flags.h"
 #include "rpc/cli/text_output.h"
@@ -24,6 +25,7 @@
 #include "rpc/cli/vm_show.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/proto/placement.pb.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
 namespace {
@@ -181,7 +183,13 @@ absl::Status SetVm(const VmSetFlags& flags, const CommandContext& context) {
   if (!patch.ok()) return patch.status();
   const auto send = [&] { return Send(*patch, flags, context); };
   const auto change = [&] {
-    return flags.if_version != 0 ? send() : RetryOnConflict(context, send);
+    absl::Status status = flags.if_version != 0 ? send() : RetryOnConflict(context, send);
+    if (status.ok() && patch->required_size() + patch->alternatives_size() > 0) {
+      WarnOfMisplacedVms(context, [&](const v1::Problem::Subject& vm) {
+        return vm.name() == patch->name() && vm.tenant() == scheduler::TenantKey(patch->tenant());
+      });
+    }
+    return status;
   };
   if (patch->groups().empty() && patch->remove_groups().empty()) return change();
   return WarnOfViolations(context, flags.vm.tenant, change);

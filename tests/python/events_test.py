@@ -56,8 +56,8 @@ class EventsTest(ClusterTest):
         for tenant, other in (("shop", "default"), ("default", "shop")):
             client = self.connect_as(f"tenant:{tenant}")
             self.assertEqual({event.vm for event in client.list_events(tenant=tenant, node="a")}, {tenant})
-            for filters in ({}, {"tenant": other}):
-                self.assertRaises(errors.PermissionDeniedError, client.list_events, **filters)
+            self.assertEqual({event.vm for event in client.list_events()}, {tenant})
+            self.assertRaises(errors.PermissionDeniedError, client.list_events, tenant=other)
         viewer = self.connect_as("viewer")
         self.assertEqual({event.vm for event in viewer.list_events()}, {"", "shop", "default"})
 

@@ -55,11 +55,11 @@ class ProblemsTest(ClusterTest):
         self.ctl("vm create blue/v --vcpu 1 --memory 1 --require zone=x --prefer rack=1")
         self.ctl("vm create w --vcpu 1 --memory 1 --pool net")
         self.expect_none()
-        self.ctl("vm set blue/v --require zone=y")
+        self.ctl("vm set blue/v --require zone=y", "warning: VM blue/v: node a does not match")
         self.expect("MISPLACED_VM", "blue/v: node a does not match its selector for the label zone")
         self.ctl("node set a --label zone=y")
         self.expect_none()
-        self.ctl("node set b --label zone=z")
+        self.ctl("node set b --label zone=z", "warning: VM w: node b")
         self.expect("MISPLACED_VM", "w: node b does not reach its pool net")
 
     def test_paused_fencing_of_a_node(self):

@@ -87,6 +87,7 @@ TEST_F(OperationsServiceTest, TenantsManageOnlyTheirOwnVmsAndRequests) {
   EXPECT_EQ(red.Do<v1::ListPendingVmsRequest>("tenant: 'red'").vms_size(), 1);
   EXPECT_EQ(blue.Do<v1::ListPendingVmsRequest>("tenant: 'blue'").vms_size(), 0);
   EXPECT_EQ(blue.Code<v1::ListOperationsRequest>(""), Code::kPermissionDenied);
+  EXPECT_EQ(blue.Code<v1::ListEventsRequest>(""), Code::kPermissionDenied);
   EXPECT_EQ(blue.Code<v1::GetOperationRequest>("tenant: 'blue'" + id), Code::kNotFound);
   EXPECT_EQ(blue.Code<v1::CancelOperationRequest>("tenant: 'blue'" + id), Code::kNotFound);
   EXPECT_EQ(blue.Code<v1::CancelOperationRequest>(id), Code::kPermissionDenied);

@@ -28,14 +28,19 @@ class ProblemFinderTest : public LifecycleTest {
     return all;
   }
 
+  // A drain stops it.
+  void BootOnA(const std::string& vm) {
+    hosts.Install("a", "debian");
+    Wait(2);
+    Boot(vm, {.node = "a", .template_name = "debian", .eviction = stored::EVICTION_STOP});
+  }
+
   rpc::ProblemFinder finder{planner()};
 };
 
 TEST_F(ProblemFinderTest, StepGetsFiveMinutesWithoutAnyWriteOrReader) {
   AddHosts("a");
-  hosts.Install("a", "debian");
-  Wait(2);
-  Boot("restarts", {.template_name = "debian"});
+  BootOnA("restarts");
   Boot("stops", {});
   Do(calls::Restart("restarts"));
   Do(calls::Stop("stops"));
@@ -52,7 +57,7 @@ TEST_F(ProblemFinderTest, StepGetsFiveMinutesWithoutAnyWriteOrReader) {
 
 TEST_F(ProblemFinderTest, DrainedHostMayBeOff) {
   AddHosts("ab");
-  Boot("v", {.node = "a", .eviction = stored::EVICTION_STOP});
+  BootOnA("v");
   Do(calls::Drain("a"));
   Settle();
   hosts["a"].PowerOff();
@@ -65,7 +70,7 @@ TEST_F(ProblemFinderTest, DrainedHostMayBeOff) {
 
 TEST_F(ProblemFinderTest, FailedMaintenanceLastsUntilTheUncordon) {
   AddHosts("ab");
-  Boot("v", {.node = "a", .eviction = stored::EVICTION_STOP});
+  BootOnA("v");
   Do(calls::Maintain({.runs_command = false}));
   Settle();
   EXPECT_THAT(List(), testing::Each(testing::StartsWith("BLOCKED_OPERATION")));

@@ -1,4 +1,5 @@
 // The history of events.
+#include <map>
 #include <string>
 #include <vector>
 
@@ -114,16 +115,19 @@ TEST_F(EventsTest, BusyVmDisplacesOnlyItsOwnEvents) {
 }
 
 TEST_F(EventsTest, OldestEventsGoFirst) {
-  constexpr uint32_t kVms = 250;
-  AddNodes("ab", kVms);
+  const std::vector<std::string> halves = {"abcdefghijklmnopqrst", "ABCDEFGHIJKLMNOPQRST"};
+  AddNodes(halves[0], 12);
+  for (int i = 0; i < 240; ++i) Do(calls::Place(absl::StrCat("v", i)));
+  AddNodes(halves[1], 12);
   Do(calls::Configure(
       [](stored::Settings& settings) { settings.set_recoveries_per_minute(100'000); }));
-  for (uint32_t i = 0; i < kVms; ++i) Do(calls::Place(absl::StrCat("v", i), {.node = "a"}));
-  for (int round = 0; round < 30; ++round) {
-    const std::string node = NodeOf("v0");
-    Do(calls::Fence(node, 0));
+  for (int round = 0; round < 28; ++round) {  // each has three events per VM
+    std::map<std::string, uint64_t> nodes;
+    for (const char node : halves[round % 2]) nodes[{node}] = 0;
+    Do(calls::FenceNodes(nodes));
     Wait(1);
-    Do(calls::Lifecycle(node, [](calls::Body& body) { body.set_unfence(true); }));
+    for (const auto& [node, incarnation] : nodes)
+      Do(calls::Lifecycle(node, [](calls::Body& body) { body.set_unfence(true); }));
   }
   EXPECT_EQ(table().index().events_by_subject.size(), kKeptEvents);
   EXPECT_TRUE(table().Has(RecordKind::kEvent, table().last_event() - kKeptEvents + 1));
