@@ -51,7 +51,11 @@ void HeldRoom::Replace(Forecast forecast) {
   for (size_t i = 0; i < forecast_.vms.size(); ++i) {
     const Forecast::Vm& vm = forecast_.vms[i];
     by_vm_[vm.id] = i;
-    by_row_[Fleet::RowOf(vm.target.node)].push_back(i);
+    Row& row = by_row_[Fleet::RowOf(vm.target.node)];
+    row.holds.push_back(i);
+    if (!vm.is_standby) row.total = row.total + AmountsOf(vm.demand);
+    row.summed_rank =
+        vm.is_standby || vm.demand.needs_parts() ? INT64_MIN : std::min(row.summed_rank, vm.rank);
     Exclude(rows_, Fleet::RowOf(vm.target.node));
     ranks_.insert(vm.rank);
     CountDisplaced(vm, 1);
@@ -65,7 +69,9 @@ bool HeldRoom::Consume(uint64_t vm, NodeId target) {
   const auto found = by_vm_.extract(vm);
   if (!found) return false;
   const Forecast::Vm& held = forecast_.vms[found.mapped()];
-  std::erase(by_row_.at(Fleet::RowOf(held.target.node)), found.mapped());
+  Row& row = by_row_.at(Fleet::RowOf(held.target.node));
+  std::erase(row.holds, found.mapped());
+  if (!held.is_standby) row.total = row.total - AmountsOf(held.demand);
   ranks_.erase(ranks_.find(held.rank));
   CountDisplaced(held, -1);
   return held.target.node == target && !held.is_standby;
@@ -75,16 +81,17 @@ bool HeldRoom::IsNeeded(const Fleet& fleet, size_t row, const Demand& demand, in
   if (Fleet::IdOfRow(row) == forecast_.next_drain && rank < RankOf(Tier::kDrain) &&
       !forecast_.free_after_drain.Covers(AmountsOf(demand)))
     return true;
-  const auto holds = by_row_.find(row);
-  if (holds == by_row_.end()) return false;
-  const auto fits_with = [&](const auto& counts) {
-    return FitsWithHolds(fleet, row, demand, forecast_, holds->second, counts);
-  };
-  if (!fits_with([&](const Forecast::Vm& vm) { return vm.rank > rank && !vm.is_standby; }))
-    return true;
+  const auto found = by_row_.find(row);
+  if (found == by_row_.end()) return false;
+  const Row& held = found->second;
+  const Amounts free = AvailableAmounts(fleet, row);
+  if (rank < held.summed_rank)
+    return !free.Covers(held.total) || !(free - held.total).Covers(AmountsOf(demand));
+  const auto counts = [&](const Forecast::Vm& vm) { return vm.rank > rank && !vm.is_standby; };
+  if (!FitsWithHolds(fleet, row, demand, forecast_, held.holds, counts)) return true;
   // Each standby counts alone.
-  const Amounts left = AvailableAmounts(fleet, row) - AmountsOf(demand);
-  return std::ranges::any_of(holds->second, [&](size_t position) {
+  const Amounts left = free - AmountsOf(demand);
+  return std::ranges::any_of(held.holds, [&](size_t position) {
     const Forecast::Vm& vm = forecast_.vms[position];
     return vm.is_standby && vm.rank > rank && !left.Covers(AmountsOf(vm.demand));
   });

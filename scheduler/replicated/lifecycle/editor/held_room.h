@@ -74,12 +74,19 @@ class HeldRoom final : public HeldCapacity {
   std::map<NodeId, std::optional<Blocker>> verdicts;  // of CheckRoomToTakeDown, until Replace
 
  private:
+  struct Row {
+    std::vector<size_t> holds{};
+    // `total` alone decides for ranks below `summed_rank`, which saves a pass over the holds.
+    Amounts total{};
+    int64_t summed_rank = INT64_MAX;
+  };
+
   void CountDisplaced(const Forecast::Vm& vm, int64_t sign);
 
   Forecast forecast_;
   // Positions in the forecast.
   absl::flat_hash_map<uint64_t, size_t> by_vm_;
-  absl::flat_hash_map<size_t, std::vector<size_t>> by_row_;
+  absl::flat_hash_map<size_t, Row> by_row_;
   std::vector<uint64_t> rows_;
   std::multiset<int64_t> ranks_;
   std::array<int64_t, 2> displaced_{};
