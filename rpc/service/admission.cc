@@ -1,5 +1,7 @@
 #include "rpc/service/admission.h"
 
+#include <glog/logging.h>
+
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -65,8 +67,13 @@ void Admission::RecordDenial(const CallOrigin& origin, const RequestHead& head) 
   if (access_ == nullptr || !IsAgentMethod(head.path())) return;
   const absl::StatusOr<CallerView> caller =
       access_->IdentifyExpired(origin.certificate, head.Find("authorization"));
-  if (caller.ok() && MayCall(caller->role, head.path()))
-    agents_.RecordRefusal(caller->node, "its certificate has expired or is not valid yet");
+  if (!caller.ok() || !MayCall(caller->role, head.path())) return;
+  LOG_EVERY_T(WARNING, 5) << "refusing the agent "
+                          << (caller->node.empty() ? ""
+                                                   : absl::StrCat("of node ", caller->node, " "))
+                          << "at " << origin.address << ": "
+                          << origin.certificate.Recheck().message();
+  agents_.RecordRefusal(caller->node, "its certificate has expired or is not valid yet");
 }
 
 grpc::Status Admission::Recheck(const CallContext& call) const {
