@@ -89,11 +89,11 @@ def check_availability(history: History) -> Iterator[Violation]:
 
 
 def check_crashes(history: History) -> Iterator[Violation]:
-    """A program may exit with an error if its volume or its certificate is bad. It may never crash."""
+    """A program may exit with an error if its volume is bad. It may never crash."""
     for crash in history.find(Kind.CRASH):
         since, at, code = crash.start - 2, crash.start, crash["code"]
         has_reason = history.find(Kind.EMPTY_VOLUME, Kind.FOREIGN_VOLUME, Kind.STALE_VOLUME, Kind.DISK_FULL,
-                                  Kind.CERTIFICATE_EXPIRED, subject=crash.subject, start=since, end=at)
+                                  subject=crash.subject, start=since, end=at)
         if code == -signal.SIGKILL or (code > 0 and has_reason):
             continue
         yield Violation(0, "unexplained-crash", at, f"{crash.subject} has exited with code {code}")

@@ -7,18 +7,13 @@ from .violation import REPLICA_TROUBLE
 LINGER_S = 5 * LEASE_S  # for which a problem may outlast its cause
 UNHEARD = (Kind.AGENT_DOWN, Kind.ISOLATED, Kind.CERTIFICATE_EXPIRED)
 HOST_TROUBLE = (*UNHEARD, Kind.STORAGE_LOST, Kind.TEMPLATES_LOST, Kind.HYPERVISOR_BROKEN, Kind.COPIED)
-# None of these says that fencing waits for the quorum, or for a replica that refuses agents. A newer kind may.
-OTHER_KINDS = {"MASS_FAILURE", "DUPLICATED_VM", "SILENT_NODE", "FENCED_NODE", "UNHEALTHY_NODE", "UNREPORTED_NODE",
-               "UNHEARD_NODE", "REFUSED_NODE", "EXPIRING_CERTIFICATE",
-               "OVERFULL_NODE", "OVERFULL_POOL", "FAILED_VM", "PAUSED_VM", "BLOCKED_VM", "VIOLATED_GROUP",
-               "BLOCKED_OPERATION", "EXHAUSTED_RESERVE", "UNKNOWN_GUESTS", "DOWN_VM", "MISPLACED_VM",
-               "FAILED_MAINTENANCE", "UNABSORBED_LOSS"}
+WARNINGS = ("EXPIRING_CERTIFICATE", "UNABSORBED_LOSS", "MISPLACED_VM")  # they also name what is running well
 
 
 def is_named(status: Status, name: str, *kinds: str) -> bool:
-    """Whether a problem of these kinds, or of any, has the name as its subject or in its message."""
+    """Whether a problem of these kinds, or of any but the warnings, has the name as subject or in its message."""
     return any(name in (subject, *re.findall(r"[\w-]+", message))
-               for kind, subjects in status.problems.items() if not kinds or kind in kinds
+               for kind, subjects in status.problems.items() if (kind in kinds if kinds else kind not in WARNINGS)
                for subject, message in subjects.items())
 
 
@@ -35,10 +30,11 @@ def is_deferred(history: History, status: Status, host: str) -> bool:
         unheard = {each.subject for each in history.find(*UNHEARD, Kind.NODE_BURST, start=start, end=end)}
         if has_own_trouble or len(unheard) > 1:
             return True
-    says_that_it_waits = problems.get("SILENT_NODE", {}).get(host) or any(
-        not subjects or not subjects.keys() <= status.vms.keys()
-        for kind, subjects in problems.items() if kind not in OTHER_KINDS)
-    return bool(has_own_trouble and says_that_it_waits)
+    if host in problems.get("FENCE_AWAITS_QUORUM", {}):
+        # The replica of a host that was handed over may be lost at any moment.
+        if has_own_trouble or any(node.get("in_maintenance") for node in status.nodes.values()):
+            return True
+    return bool(has_own_trouble and "DETECTION_PAUSED" in problems)
 
 
 def has_spare_host(history: History, status: Status) -> bool:

@@ -3,7 +3,7 @@ import itertools
 from collections.abc import Iterator
 
 from ..history import LEASE_S, History, Kind, Span, Status, name_of
-from .problems import is_deferred, is_named, is_recovery_blocked
+from .problems import UNHEARD, WARNINGS, is_deferred, is_named, is_recovery_blocked
 from .violation import REPLICA_LOST, REPLICA_TROUBLE, Violation, find_sustained, shares_node_name
 
 # The loss of the replica that relays a node's heartbeats adds one lease to each of the first two.
@@ -32,7 +32,7 @@ def is_down(history: History, status: Status, identity: str) -> bool:
 
 
 def check_detection(history: History) -> Iterator[Violation]:
-    for down in history.find(Kind.AGENT_DOWN, Kind.ISOLATED):
+    for down in history.find(*UNHEARD):
         host = down.subject
         for first, last in find_sustained(history, DETECTION_S, lambda status: (
                 lasts(down, status) and state_of(status, host) == "READY"
@@ -107,10 +107,10 @@ def check_lost_storage(history: History) -> Iterator[Violation]:
             paused = [each for each in lost["guests"] if name_of(each) in status.problems.get("PAUSED_VM", {})
                       and history.covering(Kind.PAUSED, subject=each, start=status.start, end=status.end)]
             return (lasts(lost, status) and len(paused) > 1 and state_of(status, host) == "READY"
-                    and not any(host in subjects for subjects in status.problems.values())
+                    and not any(host in subjects for kind, subjects in status.problems.items() if kind not in WARNINGS)
                     and not shares_node_name(history, host, status.end))
         for _, last in find_sustained(history, PROBLEM_S, is_overlooked):
-            yield Violation(8, "host-without-storage-stays-ready", last.end,
+            yield Violation(8, "unexplained-ready-host-without-storage", last.end,
                             f"{host} is ready, although all of its guests have had I/O errors since {lost.start:.1f} s")
 
 

@@ -29,9 +29,17 @@ class DeadHostTest(CheckTest):
         paused = statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a"], MASS_FAILURE=[], FAILED_VM=["vm"])
         self.fires("6 unexplained-missing-recovery", *self.outage, paused)
         self.quiet(*self.outage, paused, span(Kind.AGENT_DOWN, "b", 10))
-        waiting = statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a: its fence would cost the quorum"])
+        waiting = statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a"], FENCE_AWAITS_QUORUM=["a"])
         self.fires("6 unexplained-missing-recovery", *self.outage, waiting)
         self.quiet(*self.outage, waiting, span(Kind.REPLICA_DOWN, "r2", 5))
+        self.fires("6 unexplained-missing-recovery", *self.outage, waiting, span(Kind.LOG_BLOCKED, "r2", 5))
+
+    def test_wait_for_the_quorum_defers_no_other_fence(self) -> None:
+        self.fires("6 unexplained-missing-recovery", *self.outage, span(Kind.REPLICA_DOWN, "r2", 5),
+                   statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a"], FENCE_AWAITS_QUORUM=["b"]))
+
+    def test_refused_host_does_not_stay_ready(self) -> None:
+        self.fires("6 unexplained-ready-dead-host", span(Kind.CERTIFICATE_EXPIRED, "a", 10), statuses(0, 40))
 
     def test_refusal_defers_only_its_own_node(self) -> None:
         bursts = {host: span(Kind.NODE_BURST, host, 10) for host in "ab"}
@@ -62,6 +70,7 @@ class DeadHostTest(CheckTest):
 class ProblemsTest(CheckTest):
     def test_down_vm_is_listed(self) -> None:
         self.fires("8 unexplained-silent-down-vm", statuses(0, 30, vm={}, BLOCKED_OPERATION=["7: drain b: VM other"]))
+        self.fires("8 unexplained-silent-down-vm", statuses(0, 30, vm={}, EXPIRING_CERTIFICATE=["a"]))
         self.quiet(statuses(0, 30, vm={}, FAILED_VM=["vm"]))
         self.quiet(statuses(0, 30, vm={}, UNHEALTHY_NODE=["a"]))
         self.quiet(statuses(0, 30, vm={"desired": "STOPPED"}))
@@ -79,7 +88,7 @@ class ProblemsTest(CheckTest):
     def test_host_without_storage_is_listed(self) -> None:
         parts = (span(Kind.STORAGE_LOST, "a", 0, guests=["x#1", "y#2"]), span(Kind.PAUSED, "x#1", 0),
                  span(Kind.PAUSED, "y#2", 0))
-        self.fires("8 host-without-storage-stays-ready", *parts, statuses(0, 30, PAUSED_VM=["x", "y"]))
+        self.fires("8 unexplained-ready-host-without-storage", *parts, statuses(0, 30, PAUSED_VM=["x", "y"]))
         self.quiet(*parts, statuses(0, 30, PAUSED_VM=["x", "y"], UNHEALTHY_NODE=["a"]))
 
 

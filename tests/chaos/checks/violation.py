@@ -10,8 +10,7 @@ KNOWN_VIOLATIONS = Path(__file__).parents[1] / "known_violations.txt"
 
 # A replica certainly cannot vote during the first kinds, and may be unable to during the others.
 REPLICA_LOST = (Kind.REPLICA_DOWN, Kind.EMPTY_VOLUME, Kind.FOREIGN_VOLUME)
-REPLICA_TROUBLE = (*REPLICA_LOST, Kind.FROZEN, Kind.LINK_CUT, Kind.STALE_VOLUME, Kind.DISK_FULL, Kind.LOG_BLOCKED,
-                   Kind.CRASH)
+REPLICA_TROUBLE = (*REPLICA_LOST, Kind.FROZEN, Kind.LINK_CUT, Kind.STALE_VOLUME, Kind.DISK_FULL, Kind.CRASH)
 
 
 @dataclasses.dataclass(frozen=True)

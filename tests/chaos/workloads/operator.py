@@ -2,7 +2,6 @@
 from blixard import v1
 
 from ..activity import Skipped, Workload
-from ..checks.automation import RESERVATION_S
 from ..checks.status import DRILL_S
 from ..history import Kind
 from ..lab.clients import operation
@@ -10,6 +9,7 @@ from ..lab.cluster import size
 from ..observers import add_element
 
 FALLBACKS = [v1.EVICTION_STRATEGY_MIGRATE, v1.EVICTION_STRATEGY_RESTART] + 3 * [v1.EVICTION_STRATEGY_STOP]
+RESERVATION_S = 60
 PATIENCE_S = 12  # with an operation that makes no progress
 
 
