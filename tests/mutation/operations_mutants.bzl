@@ -382,6 +382,14 @@ OPERATIONS_MUTANTS = [
         test = _GUARANTEES,
     ),
     _mutant(
+        "kS8RefusedNodeStaysSilent",
+        "a node stays silent although a replica has identified its agent",
+        "leader:failure_detector.cc",
+        "record.silent() && !is_alive",
+        "record.silent() && (BUG || !is_alive)",
+        test = _GUARANTEES,
+    ),
+    _mutant(
         "kG3StopsWithoutFallback",
         "a drain without a fallback stops a VM that cannot move",
         "lifecycle/controllers:drain.cc",

@@ -65,7 +65,8 @@ void FailureDetector::Tick(Time now) {
   }
 }
 
-// A granted lease keeps a node from being marked, but only a heartbeat removes a mark.
+// A granted lease keeps a node from being marked, but only a heartbeat removes a mark. A refusal
+// turns a silent node into an unheard one, since its VMs must not restart while it is alive.
 FailureDetector::Verdict FailureDetector::Evaluate(NodeId node, const stored::NodeRecord& record,
                                                    Time now) {
   const Agent agent = {node, record.incarnation()};
@@ -75,7 +76,8 @@ FailureDetector::Verdict FailureDetector::Evaluate(NodeId node, const stored::No
   const bool is_heard = lease.heard_at && now - *lease.heard_at <= length_;
   const bool is_granted = now - std::max(lease.start.real, granted_.real) <= length_;
   if (is_heard || (is_granted && !IsOverdue(record))) return verdict;
-  verdict.is_silent = record.silent() || IsSilentFor(agent, length_, now);
+  const bool is_alive = lease.refusal && now - lease.refusal->last <= length_;
+  verdict.is_silent = (record.silent() && !is_alive) || IsSilentFor(agent, length_, now);
   verdict.is_unheard = !verdict.is_silent;
   if (lease.refusal && now - lease.refusal->last <= 2 * length_) verdict.refusal = &*lease.refusal;
   return verdict;

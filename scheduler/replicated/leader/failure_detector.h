@@ -71,6 +71,8 @@ class FailureDetector {
   bool IsSilentFor(const Agent& agent, Duration time, Time now) const;
   // Null unless the detector is in doubt about every node.
   const Doubt* FindDoubt(Time now) const { return Holds(doubt_, now) ? &*doubt_ : nullptr; }
+  // Whether it has listened for too short a time to know that an earlier doubt has ended.
+  bool IsWarmingUp(Time now) const { return now - granted_.real <= length_ / 2; }
   // Errors: kAborted if a heartbeat is due and may have been refused.
   absl::StatusOr<std::optional<Time>> FindLastHeartbeat(const Agent& agent, Time now) const;
 

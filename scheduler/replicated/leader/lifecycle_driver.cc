@@ -16,6 +16,7 @@ namespace {
 // A scan of all leases is O(nodes), so it runs only a few times per lease.
 constexpr int kScansPerLease = 20;
 constexpr int kMaxLeasesPerRequest = 1000;
+constexpr int kLeasesPerDecision = 100;  // more may not fit, and the rest must not wait for a scan
 
 std::chrono::milliseconds LeaseOf(const LifecycleTable& table) {
   return std::chrono::seconds(table.settings().lease_seconds());
@@ -128,11 +129,14 @@ void LifecycleDriver::ScanLeases(const ClusterState& state, Time now, Reconcile&
     if (!HasAgent(node)) return true;
     const auto id = static_cast<uint32_t>(record.id());
     FailureDetector::Verdict verdict = detector_.Evaluate(NodeId{id}, node, now);
-    if (state.level() < kSafetyLevel) verdict = {.is_silent = verdict.is_silent};
+    const bool is_overdue = verdict.is_silent || verdict.is_unheard;
+    if (state.level() < kSafetyLevel)
+      verdict = {.is_silent = verdict.is_silent || (is_overdue && node.silent())};
+    const bool keeps_refusal = is_overdue && node.has_refusal() && detector_.IsWarmingUp(now);
     if (!node.silent()) fence_times_.erase(NodeId{id});
     if (state.level() >= kSafetyLevel) UpdateQuorumWait(record, reconcile);
     if (verdict.is_silent == node.silent() && verdict.is_unheard == node.unheard() &&
-        (verdict.refusal != nullptr) == node.has_refusal() &&
+        (verdict.refusal != nullptr || keeps_refusal) == node.has_refusal() &&
         verdict.certificate_expiry == node.certificate_expiry())
       return true;
     Reconcile::Lease& change = *reconcile.add_leases();
@@ -140,12 +144,13 @@ void LifecycleDriver::ScanLeases(const ClusterState& state, Time now, Reconcile&
     change.set_incarnation(node.incarnation());
     change.set_silent(verdict.is_silent);
     change.set_unheard(verdict.is_unheard);
+    if (keeps_refusal) *change.mutable_refusal() = node.refusal();
     if (verdict.refusal != nullptr)
       *change.mutable_refusal() = ToStored(*verdict.refusal, node.refusal());
     change.set_certificate_expiry(verdict.certificate_expiry);
-    const bool is_full = reconcile.leases_size() == kMaxLeasesPerRequest;
-    if (is_full || verdict.is_silent != node.silent()) next_scan_ = now;
-    return !is_full;
+    if (reconcile.leases_size() > kLeasesPerDecision || verdict.is_silent != node.silent())
+      next_scan_ = now;
+    return reconcile.leases_size() < kMaxLeasesPerRequest;
   });
 }
 
@@ -168,6 +173,7 @@ void LifecycleDriver::UpdateReplicaNotes(const ClusterState& state, Time now,
   const bool has_overdue = !index.silent.empty() || !index.unheard.empty() ||
                            std::ranges::any_of(reconcile.leases(), &Reconcile::Lease::unheard);
   stored::ReplicaNotes notes;
+  if (previous.has_doubt() && detector_.IsWarmingUp(now)) *notes.mutable_doubt() = previous.doubt();
   const FailureDetector::Doubt* const doubt = detector_.FindDoubt(now);
   if (doubt != nullptr && index.agents > 0 &&
       (has_overdue || previous.has_doubt() || doubt->last - doubt->since > detector_.length()))

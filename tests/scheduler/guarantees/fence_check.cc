@@ -54,6 +54,13 @@ class FenceCheck final : public Check {
         host.silent_seconds < kLeaseSeconds)
       Report(4, kUnknownCause, name, " is silent after only ", host.silent_seconds,
              " s in which a leader could have heard it");
+    int& alive = alive_seconds_[name];
+    alive = node.silent() && !node.fenced() && host.silent_seconds == 0 &&
+                    truth_.leader_seconds > 0 && truth_.deaf_at != truth_.now
+                ? alive + 1
+                : 0;
+    if (alive == kLeaseSeconds / 4)
+      Report(4, kUnknownCause, name, " stays silent, although its agent reaches a replica");
     if (node.incarnation() != 0 && truth_.IsOverdue(name) && view_.IsSchedulable(name))
       Report(6, kUnknownCause, name, " is ready after ", host.unheard_seconds,
              " s without a heartbeat");
@@ -69,6 +76,7 @@ class FenceCheck final : public Check {
 
   std::map<std::string, uint64_t> handed_over_by_;
   std::map<std::string, bool> was_silent_;
+  std::map<std::string, int> alive_seconds_;  // while marked as silent
   int degraded_seconds_ = 0;
 };
 

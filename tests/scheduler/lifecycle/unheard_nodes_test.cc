@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cstddef>
 #include <string>
 
 #include "scheduler/replicated/store/node_failures.h"
@@ -41,6 +42,31 @@ TEST_F(UnheardNodesTest, RefusalExcusesOnlyItsOwnNode) {
   ExpectRunsOnlyOn("vm", "a");
 }
 
+TEST_F(UnheardNodesTest, SilentNodeIsOnlyUnheardWhileItIsRefused) {
+  hosts["a"].is_connected = false;
+  Wait(kLease + 3);
+  ASSERT_EQ(StateOf(Node("a")), NodeState::kSilent);
+  RefuseFor(3, "");
+  EXPECT_EQ(StateOf(Node("a")), NodeState::kSilent) << "that is no sign of life";
+  RefuseFor(3, "a");
+  EXPECT_EQ(StateOf(Node("a")), NodeState::kUnheard);
+  Wait(kLease + 3);
+  EXPECT_EQ(StateOf(Node("a")), NodeState::kSilent);
+}
+
+TEST_F(UnheardNodesTest, NewLeaderKeepsTheReasonsUntilItKnowsBetter) {
+  hosts["a"].is_connected = false;
+  RefuseFor(kLease + 3, "a");
+  RefuseFor(3, "");
+  const auto since = Node("a").refusal().since();
+  Elect();
+  Wait(3);
+  EXPECT_TRUE(IsDoubtListed());
+  RefuseFor(kLease, "a");
+  EXPECT_EQ(Node("a").refusal().since(), since);
+  EXPECT_FALSE(IsDoubtListed());
+}
+
 TEST_F(UnheardNodesTest, BriefOverloadsDelayAFenceWithoutRestartingItsWait) {
   hosts["a"].PowerOff();
   for (int burst = 0; burst < 3; ++burst) {
@@ -60,6 +86,22 @@ TEST_F(UnheardNodesTest, LastingOverloadIsLoggedOnceAndCountsTowardAMassFailure)
   RefuseFor(3 * kLease, "");
   EXPECT_EQ(machine().applied_index(), marked);
   EXPECT_EQ(StateOf(Node("a")), NodeState::kUnheard);
+}
+
+TEST_F(UnheardNodesTest, MarksThatExceedOneDecisionAreNotDelayed) {
+  constexpr size_t kNodes = 400;
+  for (size_t i = 0; i < kNodes; ++i) {
+    Do(calls::AddNode({.name = std::to_string(i), .capacity = Size(1)}));
+    hosts[std::to_string(i)] = {};
+  }
+  Wait(2);
+  for (int second = 0; second < 2 * kLease && table().index().unheard.empty(); ++second, Wait(1)) {
+    for (size_t i = 0; i < kNodes; ++i) {
+      hosts[std::to_string(i)].is_connected = false;
+      leases().OnRefusal(std::to_string(i), std::string(100, 'x'), now());
+    }
+  }
+  EXPECT_EQ(table().index().unheard.size(), kNodes);
 }
 
 TEST_F(UnheardNodesTest, MemberThatAnswersWithoutReportingDefersFences) {

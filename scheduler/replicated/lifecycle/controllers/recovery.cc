@@ -239,7 +239,7 @@ void PruneNominations(Editor& editor, uint64_t id) {
 
 void AdvanceRecovery(Editor& editor, uint64_t id) {
   const NodeId node{editor.table().operation(id).node()};
-  if (!IsUnavailable(editor.table().node(node))) {
+  if (!editor.table().node(node).silent() && !editor.table().node(node).fenced()) {
     EndPreemption(editor, id);
     return Finish(editor, id, stored::Operation::SUCCEEDED,
                   "the node is back and keeps its remaining VMs");
