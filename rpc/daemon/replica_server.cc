@@ -170,9 +170,9 @@ struct ReplicaServer::Parts {
                                                  const RequestHead& head) {
         grpc::Status allowed =
             access->Check(head.path(), origin.certificate, head.Find("authorization"));
-        if (!allowed.ok()) admission->RecordDenial(origin, head);
-        if (!allowed.ok() && auditor.has_value()) auditor->RecordDenied(origin, head, allowed);
-        return allowed;
+        if (allowed.ok()) return allowed;
+        if (auditor.has_value()) auditor->RecordDenied(origin, head, allowed);
+        return admission->Deny(origin, head, allowed);
       };
       server_options.hooks.recheck_access = [this](const CallContext& call) {
         return admission->Recheck(call);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <type_traits>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -61,6 +62,26 @@ grpc::Status AnswerRegistration(absl::string_view bytes, const scheduler::Reques
   return raced ? BusyStatus("the node changed concurrently; nothing was done, retry") : status;
 }
 
+// The leader checks a forwarded token against its own file. If that fails, only this replica knows
+// which node is alive. Deletes itself when it is finished.
+class ForwardedJoin final : public ServerCall {
+ public:
+  ForwardedJoin(ServerCall& call, AgentTable& agents) : call_(call), agents_(agents) {}
+
+  CallContext& context() override { return call_.context(); }
+  void Finish(grpc::Status status) override {
+    if (status.error_code() == grpc::StatusCode::UNAUTHENTICATED ||
+        status.error_code() == grpc::StatusCode::PERMISSION_DENIED)
+      agents_.RecordRefusal(context().node, "the leader's token file does not admit it");
+    call_.Finish(std::move(status));
+    delete this;
+  }
+
+ private:
+  ServerCall& call_;
+  AgentTable& agents_;
+};
+
 }  // namespace
 
 NodeService::NodeService(const ServiceParts& parts, scheduler::LifecycleDriver& driver,
@@ -111,12 +132,18 @@ bool NodeService::Admit(ServerCall& call, absl::string_view node) {
 
 template <class Request, class Response>
 void NodeService::Write(ServerCall& call, const Request& request, Response& response) {
-  if (!Admit(call, request.node()) || gate_.ForwardOrRefuse(call, request, response)) return;
+  constexpr bool kIsJoin = std::is_same_v<Request, v1::JoinNodeRequest>;
+  if (!Admit(call, request.node())) return;
+  if (kIsJoin && parts_.forwarder.ShouldForward(call.context())) {
+    return parts_.forwarder.Forward(*new ForwardedJoin(call, parts_.admission.agents()), request,
+                                    response);
+  }
+  if (gate_.ForwardOrRefuse(call, request, response)) return;
   std::string body;
   absl::StatusOr<scheduler::Request> converted = ToLifecycleRequest(request, body);
   if (!converted.ok()) return parts_.calls.RejectInvalid(call, converted.status());
   // The write may be refused, as on a full disk. If it succeeds, the new incarnation ends this.
-  if constexpr (std::is_same_v<Request, v1::JoinNodeRequest>)
+  if constexpr (kIsJoin)
     driver_.OnRefusal(request.node(), "the leader has not committed its join",
                       std::chrono::steady_clock::now());
   parts_.calls.Propose(*converted,

@@ -63,7 +63,22 @@ grpc::Status Admission::Admit(CallContext& call) {
   return RefusedStatus(client, decision);
 }
 
-void Admission::RecordDenial(const CallOrigin& origin, const RequestHead& head) {
+// Only this replica's token file may lack the token, and agents of 0.3.0 leave a replica only when
+// it is unavailable. An untrusted certificate ends the connection, which has the same effect.
+grpc::Status Admission::Deny(const CallOrigin& origin, const RequestHead& head,
+                             const grpc::Status& denial) {
+  RecordExpiredAgent(origin, head);
+  const bool needs_lease =
+      head.path() == "/blixard.v1.Nodes/Heartbeat" || head.path() == "/blixard.v1.Nodes/JoinNode";
+  if (!needs_lease || denial.error_code() != grpc::StatusCode::UNAUTHENTICATED ||
+      head.Find("authorization").empty() || !origin.forwarded_by.empty() ||
+      !agents_.CountDenial(origin.address))
+    return denial;
+  return {grpc::StatusCode::UNAVAILABLE, denial.error_message() + "; try another replica"};
+}
+
+// An agent whose certificate has only expired is alive.
+void Admission::RecordExpiredAgent(const CallOrigin& origin, const RequestHead& head) {
   if (access_ == nullptr || !IsAgentMethod(head.path())) return;
   const absl::StatusOr<CallerView> caller =
       access_->IdentifyExpired(origin.certificate, head.Find("authorization"));

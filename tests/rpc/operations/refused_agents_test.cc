@@ -118,6 +118,39 @@ TEST_F(RefusedAgentsTest, EmptyReplicaSendsAgentsAwayAndPausesDetection) {
   EXPECT_TRUE(Reaches("b", v1::NodeStatus::FENCED));
 }
 
+TEST_F(RefusedAgentsTest, ReplicaWithAnOutdatedTokenFileCausesNoFence) {
+  SetTokenRole("node:a");
+  StartFencing();
+  operator_->Do<v1::UpdateSettingsRequest>("settings { lease_seconds: 600 }");
+  const std::string heartbeat = Join("a");
+  const size_t outdated = follower();
+  servers_[outdated].reset();
+  options_.id = raft::ReplicaId{outdated + 1};
+  options_.listen = ports_[outdated].address();
+  options_.data_directory = absl::StrCat(directory_.path(), "/", outdated);
+  options_.tls.tokens += ".outdated";
+  SetTokenRole("");
+  servers_[outdated] = ReplicaServer::Start(options_, nullptr).value();
+
+  // As the agents of 0.3.0, this client stays with a replica that denies it.
+  ClientOptions options = With(WithToken());
+  options.endpoints = {ports_[outdated].address(), ports_[leader_].address()};
+  TextClient old(options);
+  EXPECT_EQ(old.Code<v1::HeartbeatRequest>(heartbeat), absl::StatusCode::kUnauthenticated);
+  EXPECT_TRUE(Eventually([&] { return old.Try<v1::HeartbeatRequest>(heartbeat).ok(); }));
+
+  TransferLeadership(outdated);
+  senders_.emplace_back(std::chrono::milliseconds(200),
+                        [&agent = Connect(follower(), WithToken())] {
+                          agent.Try<v1::JoinNodeRequest>("node: 'a'").IgnoreError();
+                        });
+  EXPECT_TRUE(Eventually([&] {
+    return absl::StrContains(
+        operator_->Try<v1::GetHeartbeatRequest>("node: 'a'").status().message(),
+        "the leader's token file");
+  }));
+}
+
 TEST_F(RefusedAgentsTest, CertificatesThatExpireSoonAreProblemsUntilRenewed) {
   const TestAuthority brief(directory_.path(), "brief", nullptr, 3600);
   std::ofstream(options_.tls.files.authority, std::ios::app) << std::ifstream(brief.path()).rdbuf();
