@@ -36,13 +36,19 @@ absl::StatusOr<std::string> ReadUserData(const std::string& path) {
   return data;
 }
 
-// Agents look for new templates once a second, so one that was just installed gets a moment.
+// How often to send a request that is refused for a reason that passes, at two per second.
+int CountAttempts(const std::string& no_fit) {
+  // By default, an agent kills a guest after 60 s.
+  if (absl::StrContains(no_fit, "a deleted VM that claims it is still stopping")) return 180;
+  // Agents look for new templates once a second, so one that was just installed gets a moment.
+  return absl::StrContains(no_fit, " template \"") ? 7 : 1;
+}
+
 template <class Request>
 absl::StatusOr<v1::OperationResponse> SendSubmission(const CommandContext& context,
                                                      const SubmitFlags& flags,
                                                      const v1::PlaceVmsRequest& batch,
                                                      Request request) {
-  constexpr int kAttempts = 7;
   request.set_tenant(batch.tenant());
   *request.mutable_vms() = batch.vms();
   if (batch.has_like()) *request.mutable_like() = batch.like();
@@ -53,9 +59,7 @@ absl::StatusOr<v1::OperationResponse> SendSubmission(const CommandContext& conte
   request.set_preempt(flags.preempt);
   for (int attempt = 1;; ++attempt) {
     auto response = OperationCalls{context}.Ask(request);
-    if (!response.ok() || attempt == kAttempts ||
-        !absl::StrContains(response->no_fit(), " template \""))
-      return response;
+    if (!response.ok() || attempt >= CountAttempts(response->no_fit())) return response;
     absl::SleepFor(absl::Milliseconds(500));
   }
 }

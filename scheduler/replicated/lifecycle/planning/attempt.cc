@@ -50,11 +50,15 @@ Attempt ExplainNoFit(const Editor& editor, const stored::Submission& request, co
             .is_specific = true};
   }
   const Misfit reason = MostCommonReason(selected.nodes > 0 ? selected : refusal);
+  const auto full = std::ranges::find(refusal.filters, Misfit::kPoolCapacity, &FilterCount::reason);
+  const bool names_pool =
+      full != refusal.filters.end() && (has_node ? on_its_node : reason) == Misfit::kPoolCapacity;
   const BlockedVm searched = {.misfit = reason, .message = DescribeMainFilter(refusal, reason)};
   return {
       .result = Refuse(OutcomeCode::kNoFit, has_node ? "its node does not fit: " : "no node fits: ",
                        ExplainMisfit(editor, has_node ? checked : searched,
-                                     {.spec = vm.claim.vm, .submission = &request}, vm.node)),
+                                     {.spec = vm.claim.vm, .submission = &request}, vm.node),
+                       names_pool ? DescribeDeletedClaim(editor, full->name) : ""),
       .wake_on = wake_on,
       .is_specific = is_filtered};
 }

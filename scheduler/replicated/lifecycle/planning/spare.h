@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/strings/string_view.h"
 #include "scheduler/replicated/lifecycle/editor/blocker.h"
 #include "scheduler/replicated/lifecycle/editor/editor.h"
 
@@ -28,6 +29,9 @@ bool CanDisplaceHolds(const Editor& editor);
 // For a VM that fits only held room, e.g. `capacity that is held for the VMs of node "a" ...`. The
 // running task then waits for the holds to change. Such a shortage passes, so no fallback applies.
 std::string AwaitHeldRoom(const Editor& editor);
+
+// A suffix for a refusal that concerns the pool; empty unless a deleted VM still claims it.
+std::string DescribeDeletedClaim(const Editor& editor, absl::string_view pool);
 
 // Says why a rollout must leave the node in service, or return it: a VM of a failed node fits only
 // there. The running task then waits for the answer to change. Not within a trial.
