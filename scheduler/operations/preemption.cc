@@ -73,11 +73,9 @@ class Attempt {
       const auto shares_group = [&](const Preemptor& member) {
         return IsInAny(vm->claim, GroupsOf(member.claim));
       };
-      const bool is_for_reserve = gang[0].claim.must_spare_failover_reserve() &&
-                                  fleet.FindUseOfReserve(vm->claim.demand.resources);
-      // A custom filter or held capacity may have been the reason for the eviction.
-      const bool is_spared = !is_for_reserve && !engine_.plugins.reads_usage() &&
-                             gang[0].claim.FindHeldCapacity() == nullptr &&
+      // A custom filter may have been the reason for the eviction.
+      const bool is_spared = !TakesWhatIsSetAside(gang[0].claim, *vm) &&
+                             !engine_.plugins.reads_usage() &&
                              FitsAsGiven(fleet, vm->claim.demand, vm->holding) &&
                              std::ranges::none_of(gang, shares_group);
       // Victims have kept their quota so far, so that the gang could not use it.
@@ -91,6 +89,23 @@ class Attempt {
   }
 
  private:
+  // Whether sparing the victim would cost held capacity or the failover reserve, which the
+  // preemptor must leave free.
+  bool TakesWhatIsSetAside(const Claim& preemptor, const ResidentVm& victim) {
+    const Fleet& fleet = engine_.ledger.fleet();
+    const NodeId node = victim.holding.node;
+    const Exclusion* rule = preemptor.FindHeldCapacity();
+    if (rule != nullptr &&
+        rule->held->IsNeeded(fleet, Fleet::RowOf(node), victim.claim.demand, rule->rank))
+      return true;
+    const Claim growth = {.vm = preemptor.vm,
+                          .demand = {.resources = victim.claim.demand.resources},
+                          .tenant = preemptor.tenant,
+                          .exclusions = rule};
+    return preemptor.must_spare_failover_reserve() && fleet.failover_reserve_percent() > 0 &&
+           CheckNode(engine_, growth, node, CheckFor::kResize) != Misfit::kNone;
+  }
+
   bool IsAllowed(const ResidentVm& victim, const Victims& chosen) const {
     return std::ranges::all_of(GroupsOf(victim.claim), [&](GroupTable::GroupId group) {
       const auto earlier = disrupted_.find(group);

@@ -99,8 +99,10 @@ Decision PlanResize(Engine& engine, const Claim& from, const Holding& holding, c
     return {.verdict = Verdict::kOverQuota, .excess = *excess};
   }
   const size_t row = Fleet::RowOf(holding.node);
-  const Claim growth = {
-      .vm = to.vm, .demand = GrowingAmounts(from.demand, to.demand), .tenant = to.tenant};
+  const Claim growth = {.vm = to.vm,
+                        .demand = GrowingAmounts(from.demand, to.demand),
+                        .tenant = to.tenant,
+                        .exclusions = to.FindHeldCapacity()};
   const ResizedParts parts =
       ResizeParts(engine.ledger.fleet().parts(row), from.demand, holding, to.demand);
   Misfit misfit = CheckNode(engine, growth, holding.node, CheckFor::kResize);

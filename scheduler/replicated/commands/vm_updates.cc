@@ -74,13 +74,16 @@ Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownV
   const absl::string_view tenant = editor.request().tenant;
   const DecodedVm before(vm.resources, vm.needs);
   const Claim from = transaction.Resolve(before.For(tenant, vm.until)).value();
-  const absl::StatusOr<Claim> to = transaction.Resolve(after.For(tenant, vm.until));
+  absl::StatusOr<Claim> to = transaction.Resolve(after.For(tenant, vm.until));
   if (const absl::Status found = editor.fleet().CheckPoolsExist(after.config().spec); !found.ok())
     return Refuse(OutcomeCode::kNoPool, found.message());
   if (!to.ok()) {
     return Refuse(absl::IsNotFound(to.status()) ? OutcomeCode::kNoGroup : OutcomeCode::kBadArgument,
                   to.status().message());
   }
+  // PlanResize counts the held VMs only against the failover reserve.
+  const Exclusion held_vms = {.rows = &held.rows(), .held = &held};
+  to->exclusions = &held_vms;
   // The VM may grow back into what it gave up.
   for (const uint64_t hold : IdsOf(editor.index().shrinks_by_vm, static_cast<uint64_t>(vm.id)))
     ReleaseHold(editor.table().hold(hold), editor.state().specs(), transaction);

@@ -22,6 +22,7 @@
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/request_builder.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/record_fields.h"
 
@@ -110,8 +111,10 @@ std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
                                                     ? PlacementReason::kRebalance
                                                     : PlacementReason::kRecovery,
                                       .stage = lifecycle::MoveRules::Stage::kForecast};
-  lifecycle::RequestBuilder& requests =
-      parts_->requests.emplace_back(editor, lifecycle::PlacementPurpose{.move = rules});
+  if (purpose == Purpose::kRebalance) UpdateHeldRoom(editor, lifecycle::Tier::kRebalance);
+  lifecycle::RequestBuilder& requests = parts_->requests.emplace_back(
+      editor, lifecycle::PlacementPurpose{.move = rules,
+                                          .ignores_held_room = purpose != Purpose::kRebalance});
   const std::set<GroupTable::GroupId> exhausted = purpose == Purpose::kRebalance
                                                       ? FindExhaustedBudgets(editor)
                                                       : std::set<GroupTable::GroupId>();

@@ -72,7 +72,8 @@ class RecoveryCheck final : public Check {
   void OnMaintenanceCommand(const std::string& host) override {
     if (truth_.intent.drains.contains(host)) return;
     for (const auto& [vm, should_run] : truth_.intent.should_run) {
-      if (NeedsRoomOn(vm, host) && view_.FreeVcpus(host) >= truth_.specs.at(vm).vcpus)
+      if (IsUnconstrained(vm) && NeedsRoomOn(vm, host) &&
+          view_.FreeVcpus(host) >= truth_.specs.at(vm).vcpus)
         Report(6, kUnknownCause, host, " is handed over, although only it has room for ", vm);
     }
   }
@@ -95,7 +96,17 @@ class RecoveryCheck final : public Check {
 
   bool HasRoom(const std::string& vm, const std::string& host) const {
     return view_.FreeVcpus(host) >= truth_.specs.at(vm).vcpus && view_.IsSchedulable(host) &&
-           truth_.IsCompatible(vm, host);
+           truth_.IsCompatible(vm, host) && !(IsAntiAffine(vm) && HasAntiAffineVm(host));
+  }
+
+  bool IsAntiAffine(const std::string& vm) const {
+    return truth_.specs.at(vm).group == kBudgetedGroup;
+  }
+
+  bool HasAntiAffineVm(const std::string& host) const {
+    return std::ranges::any_of(truth_.intent.should_run, [&](const auto& vm) {
+      return IsAntiAffine(vm.first) && view_.NodeOf(vm.first) == host;
+    });
   }
 
   // Each listed reason counts only if the ground truth can explain it.
@@ -162,7 +173,9 @@ class RecoveryCheck final : public Check {
 
   // Whether the VM awaits a recovery that the cluster can foresee, and has no other host to go to.
   bool NeedsRoomOn(const std::string& vm, const std::string& host) const {
-    if (!truth_.ShouldRun(vm) || !IsUnconstrained(vm) || !IsOnDeadHost(vm)) return false;
+    const Wish& needs = truth_.specs.at(vm);
+    if (!truth_.ShouldRun(vm) || needs.pinned || needs.local_disks || !IsOnDeadHost(vm))
+      return false;
     const std::string& dead = truth_.guests.at(vm).host;
     const bool is_foreseen =
         view_.Node(dead).fenced() ||
@@ -187,10 +200,12 @@ class RecoveryCheck final : public Check {
     if (failing_storage_.Get(host) > kReactionSeconds && truth_.HasLostStorage(host))
       Report(6, kUnknownCause, vm, " is placed on ", host, ", where every guest has I/O errors");
     const bool is_recovery = !previous.empty() && view_.Node(previous).fenced();
-    // A member of a group may be pulled along, and an operator's migration ranks first.
-    if (!spec.group.empty() || !(previous.empty() || is_recovery)) return;
+    // A VM with affinity may be pulled along, and an operator's migration ranks first.
+    if (!(spec.group.empty() || IsAntiAffine(vm)) || !(previous.empty() || is_recovery)) return;
     for (const auto& [lost, should_run] : truth_.intent.should_run) {
       const Wish& needs = truth_.specs.at(lost);
+      // One member's placement proves that the group's rule allowed the host.
+      if (!needs.group.empty() && needs.group != spec.group) continue;
       if (needs.priority <= spec.priority || view_.FreeVcpus(host) + spec.vcpus < needs.vcpus ||
           !NeedsRoomOn(lost, host))
         continue;

@@ -188,6 +188,73 @@ TEST_F(HeldRoomTest, HeldVmsCountAgainstTheReserve) {
   Boot("lost", {.vcpus = 6, .node = "a"});
   Silence("a");
   EXPECT_EQ(CountFitting(1), 24U - 8 - 6);
+  Boot("large", {.vcpus = 8});
+  Boot("small", {});
+  Do(calls::Resize("small", Size(2)));
+  EXPECT_EQ(Try(calls::Resize("small", Size(3))).code, OutcomeCode::kNoFit);
+}
+
+TEST_F(HeldRoomTest, AntiAffineVmLeavesTheDomainThatALostOneNeeds) {
+  for (const std::string node : {"a1", "b1", "c1", "c2"}) {
+    Do(calls::AddNode({.name = node, .capacity = Size(8), .labels = {{"rack", {node[0]}}}}));
+    hosts[node] = {};
+  }
+  Wait(2);
+  Do(calls::AddGroup("db", {.key = "rack"}));
+  Boot("lost", {.node = "a1", .group = "db"});
+  Boot("healthy", {.node = "b1", .group = "db"});
+  hosts["a1"].PowerOff();
+  Wait(kLease + 5);
+  const uint64_t request = Do(calls::Submit("new", {.group = "db", .wait = true}));
+  const uint64_t drain = Do(calls::Drain("b1"));
+  Wait(10);
+  ExpectWaitsFor(request, "a1");
+  ExpectWaitsFor(drain, "a1");
+  PowerOffAndFence("a1");
+  EXPECT_THAT(NodeOf("lost"), testing::StartsWith("c"));
+}
+
+TEST_F(HeldRoomTest, HoldFollowsTheOtherMembersOfItsGroup) {
+  AddHosts("abc");
+  Do(calls::AddGroup("db", {}));
+  Boot("lost", {.node = "a", .group = "db"});
+  Boot("resident", {.vcpus = 4, .node = "b"});
+  Silence("a");
+  Boot("member", {.node = "b", .group = "db"});
+  ExpectRefused(calls::Submit("large", {.vcpus = 8}), OutcomeCode::kNoFit, "held");
+}
+
+TEST_F(HeldRoomTest, RoomIsHeldForAVmThatFitsOnlyIfAnotherReturns) {
+  AddHosts("abc");
+  Boot("first", {.vcpus = 4, .node = "a", .priority = 5});
+  Boot("second", {.vcpus = 8, .node = "b"});
+  Silence("ab");
+  EXPECT_EQ(CountFitting(1), 0U);
+}
+
+TEST_F(HeldRoomTest, RebalancingPlansNoMoveIntoHeldRoom) {
+  AddHosts("abc");
+  Boot("lost", {.vcpus = 8, .node = "a"});
+  for (const char* vm : {"x", "y"}) Boot(vm, {.vcpus = 4, .node = "b"});
+  Silence("a");
+  EXPECT_TRUE(calls::PlanSteps(planner(), RebalanceGoal::kBalance).empty());
+  Wait(kHoldSeconds);
+  Do(calls::Relabel("lost"));
+  EXPECT_EQ(calls::PlanSteps(planner(), RebalanceGoal::kBalance).size(), 1U);
+}
+
+TEST_F(HeldRoomTest, GangSparesAVictimThatItDoesNotNeed) {
+  AddHosts("a");
+  AddHosts("bc", 1);
+  Boot("lost", {.node = "b"});
+  Boot("small", {.vcpus = 2, .node = "a", .priority = -1, .preemptible = true});
+  Boot("large", {.vcpus = 6, .node = "a", .preemptible = true});
+  Silence("b");
+  Do(calls::SubmitGang({"x", "y"}, {.vcpus = 2, .priority = 1, .wait = true, .preempt = true}));
+  Wait(10);
+  ExpectRunsOnlyOn("y", "a");
+  ExpectRunsOnlyOn("small", "a");
+  EXPECT_EQ(hosts.starts("small"), 1);
 }
 
 TEST_F(HeldRoomTest, DrainKeepsItsRoomWhileItWaitsForASlot) {
@@ -249,10 +316,21 @@ TEST_F(HeldRoomTest, HostWithoutStorageTakesNoVms) {
   ExpectRunsOnlyOn("x", "b");
 }
 
+TEST_F(HeldRoomTest, FailedStartConfirmsThatTheOnlyGuestHasLostItsStorage) {
+  AddHostsWithTemplate("ab");
+  Boot("x", {.node = "a", .template_name = "t"});
+  hosts["a"].details[VmIdOf("x")].mutable_status()->set_pause(2);
+  hosts["a"].fails_starts = true;
+  Boot("y", {.node = "a", .template_name = "t"});
+  Wait(20);
+  ExpectRunsOnlyOn("y", "b");
+  EXPECT_EQ(StateOf(Node("a")), NodeState::kUnhealthy);
+}
+
 TEST_F(HeldRoomTest, VmWithATemplateStaysWithinReachOfItsDisks) {
   for (const char* name : {"a", "b"})
     Do(calls::AddNode({.name = name, .capacity = Size(8), .labels = {{"site", name}}}));
-  Do(calls::Submit("older", {.node = "a", .template_name = "t"}));
+  Do(calls::Submit("older", {.node = "a", .preemptible = true, .template_name = "t"}));
   Do(calls::SetPool({.name = "san",
                      .selector = {{"site", LabelOperator::kIn, {"a"}}},
                      .is_default_storage = true}));
@@ -263,6 +341,11 @@ TEST_F(HeldRoomTest, VmWithATemplateStaysWithinReachOfItsDisks) {
   for (const char* vm : {"older", "newer"})
     ExpectRefused(calls::Migrate(vm), OutcomeCode::kUnsuitable, "\"san\" not reachable");
   Do(calls::Migrate("diskless"));
+  Do(calls::Submit("urgent", {.vcpus = 6, .node = "a", .priority = 1, .preempt = true}));
+  Do(calls::Confirm("older"));
+  Wait(2);
+  EXPECT_EQ(NodeOf("urgent"), "a");
+  EXPECT_EQ(NodeOf("older"), "");
 }
 
 TEST_F(HeldRoomTest, DeletedVmKeepsItsLicenceUntilItsGuestHasStopped) {
@@ -271,6 +354,10 @@ TEST_F(HeldRoomTest, DeletedVmKeepsItsLicenceUntilItsGuestHasStopped) {
   Boot("old", {.node = "a", .pool = "licence"});
   hosts["a"].is_connected = false;
   Do(calls::Delete("old"));
+  const Call create = calls::Submit("new", {.pool = "licence"});
+  ExpectRefused(create, OutcomeCode::kNoFit, "a deleted VM that claims it is still stopping");
+  Wait(kLease + 5);
+  ExpectRefused(create, OutcomeCode::kNoFit, "until node \"a\" is back or fenced");
   Boot("new", {.node = "b", .wait = true, .pool = "licence"});
   EXPECT_EQ(NodeOf("new"), "");
   hosts["a"].Repair();

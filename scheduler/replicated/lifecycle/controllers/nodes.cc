@@ -56,20 +56,22 @@ bool MarkDown(Editor& editor, NodeId node) {
   return is_reconciled;
 }
 
-// One paused guest may have a bad disk of its own, so it takes two to set the mark.
+// One paused guest may have a bad disk of its own, so it takes a second, or a failed start.
 bool HasLostStorage(const Editor& editor, NodeId node) {
   constexpr uint32_t kIoError = 2;  // GuestStatus.Pause in the API
   const bool is_marked = editor.table().node(node).storage_lost();
   if (editor.state().level() < kSafetyLevel || (editor.index().paused_vms == 0 && !is_marked))
     return false;
   int paused = 0;
+  bool has_failed_start = false;
   for (const PlacedVmRecord& guest : editor.VmsOn(node)) {
     const stored::VmRecord& vm = guest.record;
     if (vm.observed() == stored::VM_RUNNING && vm.has_status() && !IsPaused(vm) && !IsMigrating(vm))
       return false;
     paused += !IsAtRest(vm) && vm.status().pause() == kIoError;
+    has_failed_start |= vm.observed() == stored::VM_FAILED && vm.failed_starts() > 0;
   }
-  return paused >= (is_marked ? 1 : 2);
+  return paused >= (is_marked || has_failed_start ? 1 : 2);
 }
 
 void LiftFence(Editor& editor, NodeId node) {

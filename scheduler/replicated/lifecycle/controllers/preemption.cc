@@ -78,10 +78,24 @@ void OrderStops(Editor& editor, uint64_t id, Nomination& nomination) {
   }
 }
 
-void Evict(Editor& editor, const PlacedVmRecord& victim) {
-  const DecodedVm spec(victim.vm.resources, victim.vm.needs, victim.vm.lifetime_s);
+// A VM whose disks are on its node's default pool joins it, since it is about to lose its node.
+std::string EncodeNeedsOfVictim(const Editor& editor, const PlacedVmRecord& victim,
+                                const DecodedVm& spec) {
   std::string needs;
   EncodeNeedsOf(spec.config(), needs);
+  Transaction trial(editor.state().engine().journal);
+  const Claim booking = trial.Resolve(spec.For(victim.record.tenant())).value();
+  RequestBuilder requests(editor, {.move = {PlacementReason::kPreempted}});
+  const PoolId pool = requests.Build(trial.arena(), booking, victim).demand.storage_pool;
+  if (pool == booking.demand.storage_pool) return needs;
+  const NewVm joining = {.needs = needs, .storage_pool = editor.fleet().pools().at(pool).spec.name};
+  std::string joined;
+  return editor.state().specs().EncodeInPool(victim.vm.resources, joining, joined) ? joined : needs;
+}
+
+void Evict(Editor& editor, const PlacedVmRecord& victim) {
+  const DecodedVm spec(victim.vm.resources, victim.vm.needs, victim.vm.lifetime_s);
+  const std::string needs = EncodeNeedsOfVictim(editor, victim, spec);
   const bool is_manual = spec.config().spec.policy == kManualPolicy;
   stored::Submission request;
   VmBatchWriter(1, 1, *request.mutable_batch())

@@ -73,6 +73,7 @@ void ControllerState::OnNodeChange(NodeId node) {
 
 void ControllerState::OnGroupChange(absl::string_view group) {
   agenda.Notify(GroupTopic(group));
+  if (held_room.HasMemberOf(state_.ledger().groups(), group)) OutdateHeldRoom();
   const bool has_victims = indexes.preemptible && indexes.preemptible->size() > 0;
   if (has_victims && indexes.disruptions.groups.contains(group)) OnVictimsChange();  // its budget
 }

@@ -36,6 +36,15 @@ bool FitsWithHolds(const Fleet& fleet, size_t row, const Demand& demand, const F
          });
 }
 
+void ExcludeDomainOf(const GroupTable::RuleView& rule, size_t row, std::vector<uint64_t>& rows) {
+  Exclude(rows, row);
+  if (rule.topology == nullptr || rule.DomainOf(row) == NodePartition::kNoDomain) return;
+  for (const auto& [position, bits] : rule.topology->words(rule.DomainOf(row))) {
+    rows.resize(std::max<size_t>(rows.size(), position + 1));
+    rows[position] |= bits;
+  }
+}
+
 }  // namespace
 
 void HeldRoom::Replace(Forecast forecast) {
@@ -45,12 +54,14 @@ void HeldRoom::Replace(Forecast forecast) {
   verdicts.clear();
   by_vm_.clear();
   by_row_.clear();
+  by_group_.clear();
   rows_.clear();
   ranks_.clear();
   displaced_ = {};
   for (size_t i = 0; i < forecast_.vms.size(); ++i) {
     const Forecast::Vm& vm = forecast_.vms[i];
     by_vm_[vm.id] = i;
+    for (const GroupTable::GroupId group : vm.groups) by_group_[group].push_back(i);
     Row& row = by_row_[Fleet::RowOf(vm.target.node)];
     row.holds.push_back(i);
     if (!vm.is_standby) row.total = row.total + AmountsOf(vm.demand);
@@ -72,6 +83,8 @@ bool HeldRoom::Consume(uint64_t vm, NodeId target) {
   Row& row = by_row_.at(Fleet::RowOf(held.target.node));
   std::erase(row.holds, found.mapped());
   if (!held.is_standby) row.total = row.total - AmountsOf(held.demand);
+  for (const GroupTable::GroupId group : held.groups)
+    std::erase(by_group_.at(group), found.mapped());
   ranks_.erase(ranks_.find(held.rank));
   CountDisplaced(held, -1);
   return held.target.node == target && !held.is_standby;
@@ -102,6 +115,29 @@ bool HeldRoom::IsOverdrawn(const Fleet& fleet, NodeId node) const {
   return !by_vm_.empty() && !fleet.room(row).cordoned && IsNeeded(fleet, row, {}, INT64_MIN);
 }
 
+bool HeldRoom::HasMemberOf(const GroupTable& groups, absl::string_view group) const {
+  if (by_group_.empty()) return false;
+  const absl::StatusOr<GroupTable::GroupId> id = groups.Find(group);
+  return id.ok() && by_group_.contains(*id) && !by_group_.at(*id).empty();
+}
+
+std::vector<uint64_t> HeldRoom::FindHeldDomains(const GroupTable& groups, const Claim& claim,
+                                                int64_t rank) const {
+  std::vector<uint64_t> rows;
+  for (const GroupTable::GroupId group : GroupsOf(claim)) {
+    const auto members = by_group_.find(group);
+    for (size_t i = 0; members != by_group_.end() && i < groups.rule_count(group); ++i) {
+      const GroupTable::RuleView view = groups.rule(group, i);
+      if (!view.rule.required || view.rule.kind != GroupRuleKind::kApart) continue;
+      for (const size_t position : members->second) {
+        const Forecast::Vm& member = forecast_.vms[position];
+        if (member.rank > rank) ExcludeDomainOf(view, Fleet::RowOf(member.target.node), rows);
+      }
+    }
+  }
+  return rows;
+}
+
 const Forecast::Vm* HeldRoom::Find(uint64_t vm) const {
   const auto found = by_vm_.find(vm);
   return found == by_vm_.end() ? nullptr : &forecast_.vms[found->second];
@@ -117,6 +153,17 @@ void HeldRoom::CountDisplaced(const Forecast::Vm& vm, int64_t sign) {
   if (!vm.is_displaced || vm.is_standby) return;
   displaced_[0] += sign * vm.demand.resources.vcpu_milli;
   displaced_[1] += sign * vm.demand.resources.memory_mib;
+}
+
+HeldRoomAndDomains::HeldRoomAndDomains(const HeldRoom& room, std::vector<uint64_t> domains)
+    : room_(room), domains_(std::move(domains)), rows_(room.rows()) {
+  rows_.resize(std::max(rows_.size(), domains_.size()));
+  for (size_t i = 0; i < domains_.size(); ++i) rows_[i] |= domains_[i];
+}
+
+bool HeldRoomAndDomains::IsNeeded(const Fleet& fleet, size_t row, const Demand& demand,
+                                  int64_t rank) const {
+  return Exclusion{.rows = &domains_}.Contains(row) || room_.IsNeeded(fleet, row, demand, rank);
 }
 
 }  // namespace blixard::scheduler::lifecycle

@@ -12,7 +12,9 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/strings/string_view.h"
 #include "scheduler/operations/amounts.h"
+#include "scheduler/operations/ties.h"
 #include "scheduler/replicated/lifecycle/editor/agenda.h"
 #include "scheduler/replicated/lifecycle/editor/blocker.h"
 #include "scheduler/state/ledger.h"
@@ -30,6 +32,7 @@ struct Forecast {
     NodeId source = kNoNode;
     int64_t rank = 0;
     Demand demand{};
+    GroupIds groups{};  // those with a required rule
     Holding target{};
     bool is_displaced = false;  // its node is unschedulable
     // It fits only if a VM of higher rank does not come, so it shares that VM's room.
@@ -60,6 +63,11 @@ class HeldRoom final : public HeldCapacity {
   std::array<int64_t, 2> displaced() const override { return displaced_; }
   // Whether the node no longer has what is held on it.
   bool IsOverdrawn(const Fleet& fleet, NodeId node) const;
+  bool HasMemberOf(const GroupTable& groups, absl::string_view group) const;
+  // The rows on which a VM of that rank would, by anti-affinity, keep a held VM from its target.
+  // Allocates only if there are any.
+  std::vector<uint64_t> FindHeldDomains(const GroupTable& groups, const Claim& claim,
+                                        int64_t rank) const;
   bool Outranks(int64_t rank) const { return !ranks_.empty() && *ranks_.rbegin() > rank; }
   const Forecast::Vm* Find(uint64_t vm) const;                 // null if nothing is held for it
   NodeId FindTarget(const Fleet& fleet, uint64_t vm) const;    // kNoNode also for a standby
@@ -87,9 +95,26 @@ class HeldRoom final : public HeldCapacity {
   // Positions in the forecast.
   absl::flat_hash_map<uint64_t, size_t> by_vm_;
   absl::flat_hash_map<size_t, Row> by_row_;
+  absl::flat_hash_map<GroupTable::GroupId, std::vector<size_t>> by_group_;
   std::vector<uint64_t> rows_;
   std::multiset<int64_t> ranks_;
   std::array<int64_t, 2> displaced_{};
+};
+
+// The held room as it concerns a VM that must also stay out of some rows altogether.
+class HeldRoomAndDomains final : public HeldCapacity {
+ public:
+  // `room` must outlive this object. `domains` is a result of its FindHeldDomains.
+  HeldRoomAndDomains(const HeldRoom& room, std::vector<uint64_t> domains);
+
+  bool IsNeeded(const Fleet& fleet, size_t row, const Demand& demand, int64_t rank) const override;
+  std::array<int64_t, 2> displaced() const override { return room_.displaced(); }
+  const std::vector<uint64_t>& rows() const { return rows_; }  // of both
+
+ private:
+  const HeldRoom& room_;
+  const std::vector<uint64_t> domains_;
+  std::vector<uint64_t> rows_;
 };
 
 }  // namespace blixard::scheduler::lifecycle

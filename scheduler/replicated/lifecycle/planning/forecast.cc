@@ -24,9 +24,23 @@ namespace {
 constexpr uint64_t kMassFailureRecheckSeconds = 60;
 
 bool RunsAfterFence(stored::VmRecord vm) {
-  if (!IsAtRest(vm)) ApplyRestartPolicy(kUnknownExit, vm);
+  if (!IsAtRest(vm)) {
+    ApplyRestartPolicy(kUnknownExit, vm);
+    vm.clear_parked();
+  }
   vm.clear_restarting();
   return ShouldRun(vm);
+}
+
+GroupIds FindBindingGroups(const GroupTable& groups, const Claim& claim) {
+  GroupIds binding;
+  for (const GroupTable::GroupId group : GroupsOf(claim)) {
+    bool is_required = false;
+    for (size_t i = 0; i < groups.rule_count(group); ++i)
+      is_required |= groups.rule(group, i).rule.required;
+    if (is_required) binding.push_back(group);
+  }
+  return binding;
 }
 
 // The node that the rolling maintenance drains next, or kNoNode if it does not advance.
@@ -162,11 +176,10 @@ class Forecaster {
 
   // Adds the node's VMs that should run, can leave and have no room booked yet.
   void List(NodeId node, PlacementReason reason, std::vector<ResidentVm>& vms) {
-    if (listed_ >= kMaxForecastVms || !forecast_.sources.insert(node).second) return;
+    if (guests_.size() >= kMaxForecastVms || !forecast_.sources.insert(node).second) return;
     const bool is_recovery = reason == PlacementReason::kRecovery;
     ++held_.effort;
     for (PlacedVmRecord& each : editor_.VmsOn(node)) {
-      ++listed_;
       ++held_.effort;
       const stored::VmRecord& record = each.record;
       const bool will_run =
@@ -229,6 +242,7 @@ class Forecaster {
                                .source = unit[i].holding.node,
                                .rank = RankOf(tier, unit[i].priority),
                                .demand = unit[i].claim.demand,
+                               .groups = FindBindingGroups(engine_.ledger.groups(), unit[i].claim),
                                .target = decisions[i].holding,
                                .is_displaced = unit[i].holding.node != forecast_.next_drain});
     }
@@ -258,7 +272,6 @@ class Forecaster {
   std::deque<DecodedVm> specs_;
   Transaction trial_{engine_.journal};
   std::set<uint64_t> nominated_;
-  size_t listed_ = 0;
   Forecast forecast_;
 };
 

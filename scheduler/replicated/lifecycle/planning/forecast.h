@@ -12,8 +12,8 @@
 
 namespace blixard::scheduler::lifecycle {
 
-// A forecast takes no further nodes once it has this many VMs. The others get their turn as those
-// VMs leave.
+// A forecast takes no further nodes once it has this many VMs that can move. The others get their
+// turn as those VMs leave.
 inline constexpr size_t kMaxForecastVms = 4096;
 
 struct ForecastOptions {

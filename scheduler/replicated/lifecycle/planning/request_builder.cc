@@ -184,7 +184,16 @@ void RequestBuilder::SpareHeldRoom(const VmRef& vm, Claim& claim) {
   const HeldRoom& held = editor_.controller_state().held_room;
   const int64_t rank = RankOfRequest(claim.reason, vm);
   if (purpose_.ignores_held_room || !held.Outranks(rank)) return;
-  Add({.name = kHeldRoomRule, .rows = &held.rows(), .held = &held, .rank = rank}, claim);
+  Exclusion rule = {.name = kHeldRoomRule, .rows = &held.rows(), .held = &held, .rank = rank};
+  const std::vector<uint64_t> domains =
+      held.FindHeldDomains(editor_.state().ledger().groups(), claim, rank);
+  if (!domains.empty()) {
+    const HeldRoomAndDomains& both =
+        held_by_domains_.try_emplace(domains, held, domains).first->second;
+    rule.rows = &both.rows();
+    rule.held = &both;
+  }
+  Add(rule, claim);
 }
 
 void RequestBuilder::AddRulesOfMove(const VmRef& vm, Claim& claim) {

@@ -43,7 +43,7 @@ inline PlacementPurpose PurposeOf(const stored::Submission& request) {
 }
 
 // Serves one plan, and owns what its requests point to. It allocates nothing unless an agent is
-// unfit or an affinity group is migrating. Not thread-safe.
+// unfit, an affinity group is migrating, or room is held for an anti-affine VM. Not thread-safe.
 //
 // Callers may have released or booked VMs in a trial transaction. So a rule must not fill a cache
 // of the controller state from the ledger's usage, which would outlive the rollback.
@@ -77,6 +77,7 @@ class RequestBuilder {
   std::map<std::tuple<const void*, const void*, int64_t>, Exclusion> others_;
   std::set<UnfitRows::Rows> unfit_rows_;
   std::map<GroupTable::GroupId, std::vector<uint64_t>> rows_left_by_group_;
+  std::map<std::vector<uint64_t>, HeldRoomAndDomains> held_by_domains_;
 };
 
 // Whether the request has a rule that can end without a change of any node, other than held room.
