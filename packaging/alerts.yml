@@ -103,7 +103,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects writes: a queue or its disk is full"
       - alert: BlixardNeedsAttention
-        expr: max by (job, kind) (blixard_problems{kind!~"detection_paused|refused_node|mass_failure|duplicated_vm|down_vm|silent_node|unheard_node"}) > 0
+        # A VM that keeps crashing runs in between, which must not restart the wait.
+        expr: >
+          max by (job, kind) (
+            max_over_time(blixard_problems{kind="failed_vm"}[5m])
+            or blixard_problems{kind!~"detection_paused|refused_node|mass_failure|duplicated_vm|down_vm|silent_node|unheard_node"}
+          ) > 0
         for: 15m
         labels: {severity: ticket}
         annotations:

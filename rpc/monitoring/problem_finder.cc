@@ -52,6 +52,25 @@ std::string DescribeRecovery(const scheduler::LifecycleTable& table, scheduler::
   return "";
 }
 
+// Empty unless more is booked on the node than it has.
+std::string DescribeExcess(const scheduler::Fleet& fleet, size_t row) {
+  constexpr std::array kUnits = {" thousandths of a vCPU", " MiB of memory", " GiB of disk"};
+  const scheduler::NodeRoom& room = fleet.room(row);
+  std::vector<std::string> excess;
+  for (size_t i = 0; i < room.free.size(); ++i) {
+    if (room.free[i] < 0) excess.push_back(absl::StrCat(-int64_t{room.free[i]}, kUnits[i]));
+  }
+  if (std::ranges::any_of(fleet.parts(row).others,
+                          [](const auto& each) { return each.free < 0; })) {
+    const scheduler::NodeUsage usage = fleet.ComputeUsage(scheduler::Fleet::IdOfRow(row));
+    for (const scheduler::NodeUsage::Other& each : usage.others) {
+      if (each.used > each.allocatable)
+        excess.push_back(absl::StrCat(each.used - each.allocatable, " of ", each.name));
+    }
+  }
+  return absl::StrJoin(excess, ", ");
+}
+
 class ProblemScan {
  public:
   explicit ProblemScan(ProblemList& list) : list_(list) {}
@@ -69,7 +88,6 @@ class ProblemScan {
       while (!machine.Read(step)) {
       }
     }
-    list_.CopyTo(response_);
     return std::move(response_);
   }
 
@@ -126,7 +144,6 @@ class ProblemScan {
   }
 
   bool CheckNodes(const ClusterState& state) {
-    constexpr std::array kUnits = {" thousandths of a vCPU", " MiB of memory", " GiB of disk"};
     const scheduler::Fleet& fleet = state.ledger().fleet();
     for (; position_ < fleet.rows() && ++work_ < pause_at_; ++position_) {
       const scheduler::NodeRoom& room = fleet.room(position_);
@@ -134,12 +151,8 @@ class ProblemScan {
       if (!room.is_node()) continue;
       if (state.lifecycle().Has(scheduler::RecordKind::kNode, static_cast<uint64_t>(node)))
         CheckState(state, node, fleet.name(node));
-      if (std::ranges::min(room.free) >= 0) continue;
-      std::vector<std::string> excess;
-      for (size_t i = 0; i < room.free.size(); ++i) {
-        if (room.free[i] < 0) excess.push_back(absl::StrCat(-int64_t{room.free[i]}, kUnits[i]));
-      }
-      list_.Add(Problem::OVERFULL_NODE, fleet.name(node), "by " + absl::StrJoin(excess, ", "));
+      if (const std::string excess = DescribeExcess(fleet, position_); !excess.empty())
+        list_.Add(Problem::OVERFULL_NODE, fleet.name(node), "by " + excess);
     }
     return position_ >= fleet.rows();
   }
@@ -212,9 +225,12 @@ std::shared_ptr<const v1::ListProblemsResponse> ProblemFinder::Find(Time now) {
   const std::lock_guard lock(mutex_);
   if (latest_ != nullptr && now < expiry_) return latest_;
   ProblemList list = losses_;
-  const size_t vms = vms_.Scan(now, &list);
   ProblemScan scan(list);
-  latest_ = std::make_shared<const v1::ListProblemsResponse>(scan.Run(planner_.applied()));
+  // This comes first, so that nothing in the list is older than the response's index.
+  v1::ListProblemsResponse response = scan.Run(planner_.applied());
+  const size_t vms = vms_.Scan(now, &list);
+  list.CopyTo(response);
+  latest_ = std::make_shared<const v1::ListProblemsResponse>(std::move(response));
   expiry_ = now + std::min<std::chrono::microseconds>(kAgePerWork * (vms + scan.work()), kMaxAge);
   return latest_;
 }

@@ -25,8 +25,8 @@ class ProblemFinder {
   // delayed. A result is reused for a time that grows with the cost of its scan. Thread-safe.
   std::shared_ptr<const v1::ListProblemsResponse> Find(Time now = std::chrono::steady_clock::now());
 
-  // The work that cannot wait for a reader. One thread calls both a few times a second, and they
-  // limit their own rates. A forecast can take seconds.
+  // The work that cannot wait for a reader. Each is called by one thread a few times a second, and
+  // limits its own rate. A forecast can take seconds.
   void TimeSteps(Time now);
   void ForecastLosses(Time now, absl::FunctionRef<bool()> is_cancelled);
 

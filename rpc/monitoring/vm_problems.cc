@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "rpc/proto/placement.pb.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
@@ -25,6 +26,19 @@ std::string ReadText(const ClusterState& state, scheduler::TextNumber number) {
   return text;
 }
 
+// Any other pause is the wish of the guest or of its host's administrator.
+bool AwaitsStorage(const VmRecord& record) {
+  return scheduler::IsPaused(record) && record.status().pause() == v1::GuestStatus::IO_ERROR;
+}
+
+// An agent answers the first order for a VM without a template only with a message, since an
+// imported guest may well be running. A later order means that the guest has been down.
+bool IsUnmanaged(const VmRecord& record) {
+  return record.options().template_name().empty() && record.generation() <= 1 &&
+         record.observed() == scheduler::stored::VM_STARTING &&
+         record.message_node() == record.node();
+}
+
 bool IsKnownToRun(const scheduler::LifecycleTable& table, const scheduler::Vm& vm,
                   const VmRecord& record) {
   if (record.name().empty())
@@ -33,7 +47,8 @@ bool IsKnownToRun(const scheduler::LifecycleTable& table, const scheduler::Vm& v
   const bool is_between_nodes =
       record.migration().phase() > scheduler::stored::Migration::TRANSFER &&
       !record.migration().runs_at_source();
-  return record.observed() == scheduler::stored::VM_RUNNING && !is_between_nodes;
+  return record.observed() == scheduler::stored::VM_RUNNING && !is_between_nodes &&
+         !AwaitsStorage(record);
 }
 
 void AddReportedProblems(const VmRecord& vm, ProblemList& list) {
@@ -84,9 +99,9 @@ void AddIfMisplaced(const ClusterState& state, const scheduler::Vm& vm, NeedsByT
            ReadText(state, vm.texts.tenant));
 }
 
-std::string DescribeStuckStep(const ClusterState& state, const scheduler::VmKey& vm) {
+std::string DescribeOutage(const ClusterState& state, const scheduler::VmKey& vm) {
   const std::string message = scheduler::lifecycle::FindVmStatus(state, vm).value().message;
-  return absl::StrCat("it has not come up in ", kMaxStepTime.count(), " minutes",
+  return absl::StrCat("it has not run for ", kMaxStepTime.count(), " minutes",
                       message.empty() ? "" : ": ", message);
 }
 
@@ -123,6 +138,7 @@ void VmProblems::CheckRuns(const ClusterState& state, const scheduler::Vm& vm, T
   const VmRecord& record = table.vm(id);
   if (list != nullptr) AddReportedProblems(record, *list);
   if (record.stopped() || IsKnownToRun(table, vm, record)) return;
+  if (IsUnmanaged(record) && !scheduler::IsUnavailable(table.node(node))) return;
   const bool awaits_uncordon =
       record.parked() && !record.has_migration() && fleet.is_cordoned(node);
   if (awaits_uncordon && ExplainFailedMaintenance(state, node).empty()) return;
@@ -140,9 +156,10 @@ void VmProblems::CheckRuns(const ClusterState& state, const scheduler::Vm& vm, T
     add("a rolling maintenance has left it stopped; uncordon node ", fleet.name(node));
   } else if (!scheduler::IsHealthy(table.node(node))) {
     add("its node is unavailable");
-  } else if (record.observed() != scheduler::stored::VM_FAILED &&
-             now - outage.since >= kMaxStepTime) {
-    add(DescribeStuckStep(state, {tenant, vm.name.view()}));
+  } else if (AwaitsStorage(record)) {
+    add("its guest has paused with an I/O error");
+  } else if (now - outage.since >= kMaxStepTime) {
+    add(DescribeOutage(state, {tenant, vm.name.view()}));
   }
 }
 

@@ -623,10 +623,10 @@ OPERATIONS_MUTANTS = [
     ),
     _mutant(
         "kG8HidesPausedVms",
-        "a guest with I/O errors is not a problem",
+        "a guest with I/O errors does not count as down",
         "rpc/monitoring:vm_problems.cc",
-        "if (scheduler::IsPaused(vm))",
-        "if (!BUG && scheduler::IsPaused(vm))",
+        "return scheduler::IsPaused(record) &&",
+        "return !BUG && scheduler::IsPaused(record) &&",
         test = _GUARANTEES,
     ),
 ]

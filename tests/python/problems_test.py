@@ -41,6 +41,13 @@ class ProblemsTest(ClusterTest):
         self.ctl("vm delete big")
         self.expect_none()
 
+    def test_overfull_extended_resource(self):
+        self.ctl("node set a --resource fpga=2")
+        self.ctl("vm create v --vcpu 1 --memory 1 --resource fpga=2")
+        self.expect_none()
+        self.ctl("node set a --resource fpga=1")
+        self.expect("OVERFULL_NODE", "a: by 1 of fpga")
+
     def test_violated_rule(self):
         self.ctl("group add g --apart zone")
         for name in "vw":

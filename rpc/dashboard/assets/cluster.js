@@ -9,13 +9,14 @@ import {
 
 const NODE_PROBLEMS = [
   'UNKNOWN_GUESTS', 'FAILED_MAINTENANCE', 'FAILED_FENCE', 'NODE_FENCING_PAUSED', 'UNABSORBED_LOSS',
+  'FENCE_AWAITS_QUORUM',
 ];
 
 function subjectLink(kind, { name, tenant }) {
   if (kind.endsWith('_NODE') || NODE_PROBLEMS.includes(kind)) return nodeLink(name);
   if (kind.endsWith('_VM')) return vmLink(name, tenant);
-  if (kind.endsWith('_POOL')) return name;
-  return link(tenant ? `${tenant}/${name}` : name, kind.endsWith('_GROUP') ? 'groups' : 'activity');
+  if (kind.endsWith('_GROUP')) return link(tenant ? `${tenant}/${name}` : name, 'groups');
+  return kind.endsWith('_OPERATION') ? link(name, 'activity') : name;
 }
 
 function problemText({ kind = 'MASS_FAILURE', summary, count, subjects = [] }) {

@@ -199,6 +199,17 @@ tests:
             exp_annotations: {summary: "A node's certificate expires in 1m 0s"}
       - {eval_time: 1m, alertname: BlixardCaExpires, exp_alerts: []}
       - {eval_time: 1m, alertname: BlixardNodeCertificateExpires, exp_alerts: []}
+  - name: a crash loop, and a single crash
+    interval: 1m
+    input_series:
+      - {series: 'blixard_problems{job="loop", instance="a", kind="failed_vm"}', values: '1x9 0 0 1x9 0 0 1x9'}
+      - {series: 'blixard_problems{job="once", instance="a", kind="failed_vm"}', values: '1 1 0x30'}
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: BlixardNeedsAttention
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: loop, kind: failed_vm}
+            exp_annotations: {summary: "failed_vm: 1; see blixardctl cluster problems"}
   - name: problems of nodes and VMs
     interval: 1m
     input_series:

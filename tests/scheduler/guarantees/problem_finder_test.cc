@@ -55,6 +55,48 @@ TEST_F(ProblemFinderTest, StepGetsFiveMinutesWithoutAnyWriteOrReader) {
   EXPECT_THAT(List(), IsEmpty());
 }
 
+TEST_F(ProblemFinderTest, FailedAttemptsDoNotEndAnOutage) {
+  AddHosts("a");
+  hosts["a"].fails_starts = true;
+  BootOnA("v");
+  EXPECT_THAT(List(), ElementsAre("FAILED_VM v"));
+  Wait(400);
+  EXPECT_THAT(List(), ElementsAre("FAILED_VM v", "DOWN_VM v"));
+}
+
+TEST_F(ProblemFinderTest, GuestWithoutItsDiskIsDown) {
+  AddHosts("a");
+  BootOnA("broken");
+  BootOnA("sleeps");
+  hosts["a"].details[VmIdOf("broken")].mutable_status()->set_pause(v1::GuestStatus::IO_ERROR);
+  hosts["a"].details[VmIdOf("sleeps")].mutable_status()->set_pause(v1::GuestStatus::SUSPENDED);
+  Wait(2);
+  EXPECT_THAT(List(), ElementsAre("PAUSED_VM broken sleeps", "DOWN_VM broken"));
+}
+
+TEST_F(ProblemFinderTest, UnmanagedVmIsDownOnlyAfterItsHostWas) {
+  AddHosts("ab");
+  Do(calls::Adopt("v", "a"));
+  const auto decline = [&](const std::string& node) {
+    Do(calls::Lifecycle(node, [&](calls::Body& body) {
+      body.mutable_report()->set_incarnation(Node(node).incarnation());
+      body.mutable_report()->set_sequence(Node(node).report_sequence() + 1);
+      calls::Body::Report::Guest& guest = *body.mutable_report()->add_guests();
+      guest.set_vm(VmIdOf("v"));
+      guest.set_generation(GenerationOf(table(), table().vm(VmIdOf("v"))));
+      guest.set_message("the VM has no template");
+    }));
+    List();
+    Sleep(300);
+  };
+  decline("a");
+  EXPECT_THAT(List(), IsEmpty());
+  PowerOffAndFence("a");
+  ASSERT_EQ(NodeOf("v"), "b");
+  decline("b");
+  EXPECT_THAT(List(), ElementsAre("FENCED_NODE a", "DOWN_VM v"));
+}
+
 TEST_F(ProblemFinderTest, DrainedHostMayBeOff) {
   AddHosts("ab");
   BootOnA("v");

@@ -22,6 +22,11 @@ class ProblemsCheck final : public Check {
       if (seconds == kUnlistedSeconds)
         Report(8, kUnknownCause, vm, " on ", view_.NodeOf(vm),
                " has been down for five minutes, and no problem names either");
+      // Only this kind pages.
+      if (broken_.Update(vm, should_run && IsBroken(vm)) == kUnlistedSeconds &&
+          !view_.problems().down_vms.contains(vm))
+        Report(8, kUnknownCause, vm,
+               " has been broken for five minutes, but is not listed as down");
       if (fine_.Update(vm, IsFine(vm)) % (2 * kReactionSeconds) == 2 * kReactionSeconds - 1 &&
           view_.problems().down_vms.contains(vm))
         Report(8, kUnknownCause, vm,
@@ -29,7 +34,7 @@ class ProblemsCheck final : public Check {
     }
   }
 
-  void OnRestore() override { unlisted_ = fine_ = {}; }
+  void OnRestore() override { unlisted_ = broken_ = fine_ = {}; }
 
  private:
   bool IsExplained(const std::string& vm) const {
@@ -40,6 +45,16 @@ class ProblemsCheck final : public Check {
     const ClientView::Problems& problems = view_.problems();
     return problems.Names(vm) || problems.Names(node) || problems.has_unreported_node ||
            (!status.target.empty() && problems.Names(status.target));
+  }
+
+  // Its guest does not start, or has paused on a host that can report that.
+  bool IsBroken(const std::string& vm) const {
+    if (truth_.IsServing(vm)) return false;
+    const stored::VmState observed = view_.Status(vm).observed;
+    if (observed == stored::VM_STARTING || observed == stored::VM_FAILED) return true;
+    const std::string& host = truth_.guests.at(vm).host;
+    return observed == stored::VM_RUNNING && truth_.IsRunning(vm) && host == view_.NodeOf(vm) &&
+           truth_.IsSettled(host);
   }
 
   bool IsFine(const std::string& vm) const {
@@ -53,6 +68,7 @@ class ProblemsCheck final : public Check {
   }
 
   Durations unlisted_;
+  Durations broken_;
   Durations fine_;
 };
 
