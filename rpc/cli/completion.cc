@@ -124,7 +124,7 @@ WordList ListValues(CLI::App& app, const Position& position, const std::string& 
   const std::map<std::string, std::string> kinds = {
       {"--context", "context"},    {"--group", "group"}, {"--node", "node"},
       {"--on-nodes-like", "node"}, {"--pool", "pool"},   {"--storage-pool", "pool"},
-      {"--tenant", "tenant"},      {"--to", "node"}};
+      {"--tenant", "tenant"},      {"--to", "node"},     {"--vm", "vm"}};
   const std::string flag = position.awaited->get_name();
   if (kinds.contains(flag)) return ListNames(app, position, kinds.at(flag));
   if (flag == "--policy") return absl::StrSplit(scheduler::PolicyNames(), ", ");

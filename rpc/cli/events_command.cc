@@ -63,18 +63,32 @@ TextTable TabulateEvents(const v1::ListEventsResponse& all) {
   return table;
 }
 
+void WarnIfNotRecording(const CommandContext& context) {
+  constexpr uint32_t kEventsLevel = 6;
+  const auto level = context.Ask(v1::GetFeatureLevelRequest());
+  if (level.ok() && level->feature_level() < kEventsLevel)
+    PrintWarning("the cluster records events only from feature level 6 on; finish its upgrade");
+}
+
 absl::Status ListEvents(const EventFlags& flags, const CommandContext& context) {
   v1::ListEventsRequest request;
   request.set_consistency(flags.reads.consistency());
   if (!flags.tenant.empty()) request.set_tenant(flags.tenant);
   const size_t slash = flags.vm.find('/');
   if (slash != std::string::npos) request.set_tenant(flags.vm.substr(0, slash));
+  // As in other commands, a name overrides the context's tenant, but must agree with a flag.
+  if (flags.tenant != context.tenant && !flags.tenant.empty() && flags.tenant != request.tenant())
+    return absl::InvalidArgumentError(
+        absl::StrCat(flags.vm, " contradicts --tenant ", flags.tenant));
   request.set_vm(flags.vm.substr(slash + 1));
   request.set_node(flags.node);
   request.set_since_unix_ms(ParseEventTime(flags.since).value_or(0));
   request.set_until_unix_ms(ParseEventTime(flags.until).value_or(0));
   request.set_last(flags.last);
-  return PrintListing(context, OperationCalls{context}.List(request), TabulateEvents);
+  const auto all = OperationCalls{context}.List(request);
+  if (all.ok() && all->events().empty() && request.consistency() != v1::CONSISTENCY_STALE)
+    WarnIfNotRecording(context);
+  return PrintListing(context, all, TabulateEvents);
 }
 
 }  // namespace
@@ -121,7 +135,7 @@ void AddEventsCommand(CLI::App& app, CommandContext& context) {
       ->check(CLI::Range(1, 1000));
   flags->reads.AddTo(command);
   command.footer(
-      "The oldest event comes first. The cluster keeps the last 20000, and at most 100 of one VM "
+      "The oldest event comes first. The cluster keeps 20000, and at most 100 of one VM "
       "or node, also after its deletion.\n\n"
       "Examples:\n  blixardctl events --vm web-1\n  blixardctl events --node rack1-a --since 2h");
   RunStep(command, flags, context, ListEvents);

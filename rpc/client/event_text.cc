@@ -23,7 +23,7 @@ std::string SummarizeEvent(const v1::Event& event) {
   std::string text = EventWords(v1::Event::Kind_Name(event.kind()));
   if (!event.target().empty()) {
     absl::StrAppend(&text, " from ", event.node(), " to ", event.target());
-  } else if (!event.vm().empty()) {
+  } else if (!event.vm().empty() && !event.node().empty()) {
     absl::StrAppend(&text, " on ", event.node());
   }
   absl::StrAppend(&text, " (", EventWords(v1::Event::Cause_Name(event.cause())));

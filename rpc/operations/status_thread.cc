@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 #include <vector>
 
 #include "glog/logging.h"
@@ -11,17 +12,31 @@
 #include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::rpc {
+namespace {
+
+constexpr std::chrono::milliseconds kStatusPollInterval{200};
+
+}  // namespace
 
 StatusThread::StatusThread(const scheduler::PlacementPlanner& planner, ProblemFinder& problems)
     : planner_(planner),
       problems_(problems),
-      thread_(std::chrono::milliseconds(200), [this] { Poll(); }) {}
+      forecasts_(kStatusPollInterval, [this] { Forecast(); }),
+      polls_(std::in_place, kStatusPollInterval, [this] { Poll(); }) {}
+
+StatusThread::~StatusThread() {
+  polls_.reset();
+  LogEvents();  // no other replica would log the last ones
+}
 
 void StatusThread::Poll() {
   LogEvents();
-  const auto now = std::chrono::steady_clock::now();
-  problems_.TimeSteps(now);
-  problems_.ForecastLosses(now, [this] { return thread_.stopping(); });
+  problems_.TimeSteps(std::chrono::steady_clock::now());
+}
+
+void StatusThread::Forecast() {
+  problems_.ForecastLosses(std::chrono::steady_clock::now(),
+                           [this] { return forecasts_.stopping(); });
 }
 
 // Only the replica that recorded an event logs it, once it is committed. So neither followers nor

@@ -43,7 +43,7 @@ class EventsTest(ClusterTest):
             self.assertNotIn(move, self.ctl(command, "drained"))
         for flags in ("--vm v", "--node c", "--until 1h", "--since 2999-01-01T00:00:00Z"):
             self.assertNotIn("drain", self.ctl(f"events {flags}"))
-        for flags in ("--since yesterday", "--until=-1h", "--last 0", "--vm a/b/c"):
+        for flags in ("--since yesterday", "--until=-1h", "--last 0", "--vm a/b/c", "--vm a/v --tenant b"):
             self.ctl(f"events {flags}", code=2)
         self.assertEqual(Path(log.name).read_text().count(move), 1)
 

@@ -147,9 +147,10 @@ function vmSpec({ resources, needs = {}, labels: vmLabels }) {
 
 export async function vmView(query, { parameters: { tenant, name } }) {
   const { vms: [vm], vmLoads } = await query('vm', { tenant, name });
+  const { events = [] } = await query('events', { tenant, vm: name });  // also those of deleted namesakes
   return [
     h('h1', {}, `VM ${vm.name}`),
     columns(section('Status', vmStatus(vm)), section('Spec', vmSpec(vm)), loadSection(vmLoadCells(vmLoads), vm)),
-    eventsSection(await query('events', { tenant, vm: name })),
+    eventsSection({ events: events.filter(({ vmId }) => vmId === vm.vmId) }),
   ];
 }

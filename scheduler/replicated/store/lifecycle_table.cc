@@ -74,6 +74,15 @@ struct Indexer {
     index.user_data_bytes += sign * bytes;
     Count(index.user_data_bytes_by_tenant, secret.tenant(), bytes);
   }
+  void Visit(const stored::Event& event) const {
+    const std::string owner = event.vm_id() == 0 ? "" : event.tenant() + "/";
+    const int64_t before = index.event_counts[owner];
+    List(index.events_by_subject, event.subject());
+    List(index.events_by_owner, owner);
+    Count(index.event_counts, owner);
+    index.event_owners.erase({before, owner});
+    if (before + sign > 0) index.event_owners.emplace(before + sign, owner);
+  }
   void Visit(const stored::HostRecord& host) const {
     index.hosts += sign;
     for (const stored::HostRecord::Template& each : host.templates()) {
@@ -160,7 +169,7 @@ struct Indexer {
     if (record.has_operation()) Visit(record.operation());
     if (record.has_submission()) Visit(record.submission());
     if (record.has_policy()) Visit(record.policy());
-    if (record.has_event()) List(index.events_by_subject, record.event().subject());
+    if (record.has_event()) Visit(record.event());
     if (record.has_host()) Visit(record.host());
     if (record.has_user_data()) Visit(record.user_data());
     if (record.has_cpu_features() && sign > 0) index.cpus_by_features[record.cpu_features()] = id;

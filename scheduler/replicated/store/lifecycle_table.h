@@ -76,8 +76,11 @@ struct LifecycleIndexes {
   IdIndex<uint64_t> deletions_by_vm{};
   IdIndex<uint64_t> deadlines{};
   IdIndex<uint64_t> history{};  // finished operations, oldest first
-  // Events.
+  // Events. An owner is a tenant, or all nodes together.
   IdIndex<uint64_t> events_by_subject{};
+  IdIndex<std::string> events_by_owner{};
+  Counts event_counts{};                                     // by owner
+  std::set<std::pair<int64_t, std::string>> event_owners{};  // by their counts
   // The pending queue.
   absl::flat_hash_map<std::string, uint64_t> pending_names{};  // "tenant/name" of each VM
   Counts pending_by_tenant{};

@@ -83,6 +83,38 @@ TEST_F(EventsTest, PreemptionNamesItsOperation) {
               ElementsAre("STARTED a REQUEST", "STOPPING a PREEMPTION PLACE",
                           "STOPPED a PREEMPTION PLACE", "PREEMPTED a PREEMPTION PLACE"));
   EXPECT_THAT(EventsOf("high"), ElementsAre("PLACED a QUEUE PLACE", "STARTED a QUEUE PLACE"));
+  Do(calls::Delete("high"));
+  Settle();
+  EXPECT_THAT(EventsOf("low"), testing::Not(testing::Contains(testing::StartsWith("DELETED"))));
+  Boot("next", {.vcpus = 8, .priority = 1, .preempt = true});
+  Settle();
+  Do(calls::Delete("low"));
+  EXPECT_THAT(EventsOf("low").back(), testing::StartsWith("DELETED  REQUEST"));
+}
+
+TEST_F(EventsTest, StopDuringAMigrationIsARequest) {
+  AddHosts("ab");
+  Boot("v", {.node = "a"});
+  hosts["a"].stalls_transfers = true;
+  Do(calls::Migrate("v"));
+  Wait(5);
+  Do(calls::Stop("v"));
+  Settle();
+  EXPECT_THAT(EventsOf("v"), ElementsAre("STARTED a REQUEST", "MIGRATION_FAILED ab REQUEST MIGRATE",
+                                         "STOPPING a REQUEST", "STOPPED a REQUEST"));
+}
+
+TEST_F(EventsTest, MaintenanceIsTheCauseOfItsStopsAndStarts) {
+  AddHosts("a");
+  hosts.Install("a", "debian");
+  Wait(2);
+  Boot("v", {.template_name = "debian", .eviction = stored::EVICTION_STOP});
+  Do(calls::Maintain());
+  Settle();
+  EXPECT_THAT(EventsOf("v"),
+              ElementsAre("STARTED a REQUEST", "STOPPING a MAINTENANCE DRAIN",
+                          "STOPPED a MAINTENANCE DRAIN", "STARTING a MAINTENANCE MAINTAIN",
+                          "STARTED a MAINTENANCE MAINTAIN"));
 }
 
 TEST_F(EventsTest, MaintenanceIsTheCauseOfItsMoves) {
@@ -114,23 +146,42 @@ TEST_F(EventsTest, BusyVmDisplacesOnlyItsOwnEvents) {
   EXPECT_THAT(EventsOf("quiet"), ElementsAre("MIGRATION_FAILED ab REQUEST MIGRATE"));
 }
 
-TEST_F(EventsTest, OldestEventsGoFirst) {
-  const std::vector<std::string> halves = {"abcdefghijklmnopqrst", "ABCDEFGHIJKLMNOPQRST"};
-  AddNodes(halves[0], 12);
-  for (int i = 0; i < 240; ++i) Do(calls::Place(absl::StrCat("v", i)));
-  AddNodes(halves[1], 12);
-  Do(calls::Configure(
-      [](stored::Settings& settings) { settings.set_recoveries_per_minute(100'000); }));
-  for (int round = 0; round < 28; ++round) {  // each has three events per VM
-    std::map<std::string, uint64_t> nodes;
-    for (const char node : halves[round % 2]) nodes[{node}] = 0;
-    Do(calls::FenceNodes(nodes));
-    Wait(1);
-    for (const auto& [node, incarnation] : nodes)
-      Do(calls::Lifecycle(node, [](calls::Body& body) { body.set_unfence(true); }));
+class FullHistoryTest : public EventsTest {
+ protected:
+  void Overflow(int tenants) {
+    const std::vector<std::string> halves = {"abcdefghijklmnopqrst", "ABCDEFGHIJKLMNOPQRST"};
+    AddNodes(halves[0], 12);
+    for (int i = 0; i < 240; ++i)
+      Do(calls::Place(absl::StrCat("v", i), {.tenant = absl::StrCat("t", i % tenants)}));
+    AddNodes(halves[1], 12);
+    Do(calls::Configure(
+        [](stored::Settings& settings) { settings.set_recoveries_per_minute(100'000); }));
+    for (int round = 0; round < 28; ++round) {  // each has three events per VM
+      std::map<std::string, uint64_t> nodes;
+      for (const char node : halves[round % 2]) nodes[{node}] = 0;
+      Do(calls::FenceNodes(nodes));
+      Wait(1);
+      for (const auto& [node, incarnation] : nodes)
+        Do(calls::Lifecycle(node, [](calls::Body& body) { body.set_unfence(true); }));
+    }
+    EXPECT_EQ(table().index().events_by_subject.size(), kKeptEvents);
   }
-  EXPECT_EQ(table().index().events_by_subject.size(), kKeptEvents);
+};
+
+TEST_F(FullHistoryTest, OldestEventsGoFirst) {
+  Overflow(/*tenants=*/20);
   EXPECT_TRUE(table().Has(RecordKind::kEvent, table().last_event() - kKeptEvents + 1));
+}
+
+TEST_F(FullHistoryTest, BusyTenantDisplacesOnlyItsOwnEvents) {
+  AddNodes("z");
+  Do(calls::Place("quiet"));
+  Do(calls::Stop("quiet"));
+  Do(calls::Delete("quiet"));
+  Do(calls::Fence("z", 0));
+  Overflow(/*tenants=*/1);
+  EXPECT_THAT(EventsOf("quiet"), ElementsAre("STOPPING z REQUEST", "DELETED z REQUEST"));
+  EXPECT_EQ(EventsOf("z").size(), 1);
 }
 
 }  // namespace

@@ -26,6 +26,10 @@ uint64_t FindDisplacedEvent(const LifecycleTable& table, uint64_t subject) {
   const std::vector<uint64_t> own = IdsOf(table.index().events_by_subject, subject);
   if (own.size() >= kKeptEventsPerSubject) return own[0];
   if (table.index().events_by_subject.size() < kKeptEvents) return 0;
+  // One busy tenant must not erase the history of the others, or that of the nodes.
+  const auto& [count, owner] = *table.index().event_owners.rbegin();
+  if (std::cmp_greater(count, kKeptEvents / 10))
+    return table.index().events_by_owner.lower_bound({owner, 0})->second;
   uint64_t oldest = 0;
   table.records().Scan(RecordKind::kEvent, 0, [&](const stored::Record& record) {
     oldest = record.id();
@@ -195,6 +199,7 @@ uint64_t Editor::InternCpu(const std::string& features) {
 void Editor::Erase(RecordKind kind, uint64_t id) {
   const stored::Record* before = table().records().Find(kind, id);
   if (before == nullptr) return;
+  if (before->has_submission()) recorder_.OnRequestEnd(id);
   if (before->has_vm() && controller_state().indexes.preemptible)
     controller_state().indexes.preemptible->Remove(id);
   CHECK(BookRecord(before, nullptr, state().specs(), state().engine().journal));

@@ -46,6 +46,11 @@ Event::Kind EventKindOf(NodeState state) {
   return Event::KIND_UNSPECIFIED;
 }
 
+uint64_t FindDeletionOf(const LifecycleTable& table, uint64_t vm) {
+  const std::vector<uint64_t> deletions = IdsOf(table.index().deletions_by_vm, vm);
+  return deletions.empty() ? 0 : deletions[0];
+}
+
 bool HasHandedOver(const stored::Operation& maintenance, uint32_t node) {
   return std::ranges::any_of(maintenance.maintenance().nodes(), [&](const auto& each) {
     return each.id() == node && each.phase() > stored::Maintenance::Node::EMPTY;
@@ -100,9 +105,19 @@ void EventRecorder::OnPreemption(uint64_t id, const stored::VmRecord& vm) {
 }
 
 void EventRecorder::OnDeletion(uint64_t id) {
-  if (!is_enabled_ || !table().Has(RecordKind::kVm, id)) return;
-  const std::vector<uint64_t> deletions = IdsOf(table().index().deletions_by_vm, id);
-  Add(Event::DELETED, {.operation = deletions.empty() ? 0 : deletions[0]}, id, table().vm(id));
+  if (is_enabled_ && table().Has(RecordKind::kVm, id))
+    Add(Event::DELETED, {.operation = FindDeletionOf(table(), id)}, id, table().vm(id));
+}
+
+// A preempted VM exists only as its request, so it is gone unless it has just been placed.
+void EventRecorder::OnRequestEnd(uint64_t operation) {
+  const stored::Submission& request = table().submission(operation);
+  if (!is_enabled_ || request.vm() == 0) return;
+  stored::VmRecord vm;
+  vm.set_tenant(request.tenant());
+  vm.set_name(table().operation(operation).subject());
+  if (!state_.FindVm({vm.tenant(), vm.name()}))
+    Add(Event::DELETED, {.operation = FindDeletionOf(table(), request.vm())}, request.vm(), vm);
 }
 
 void EventRecorder::OnNodeChange(NodeId id, const stored::NodeRecord& after) {
@@ -152,20 +167,31 @@ void EventRecorder::OnMaintenanceChange(uint64_t id, const stored::Operation& af
           has_failed ? command_.maintenance_event().message()
                      : "the operation ended before its return");
     }
+    events_.back().set_node(each.name());  // the node may have been removed
   }
-  if (after.maintenance().is_paused() && !before.maintenance().is_paused()) {
-    const bool is_requested =
-        command_.maintenance_event().kind() == stored::LifecycleRequest::MaintenanceEvent::PAUSE;
-    Add(Event::MAINTENANCE_PAUSED, {is_requested ? Event::REQUEST : Event::MAINTENANCE, id},
-        kNoNode, after.maintenance().pause().reason());
-  }
+  if (after.maintenance().is_paused()) OnMaintenancePause(id, after.maintenance());
+}
+
+void EventRecorder::OnMaintenancePause(uint64_t id, const stored::Maintenance& after) {
+  using Request = stored::LifecycleRequest::MaintenanceEvent;
+  const stored::Maintenance& before = table().operation(id).maintenance();
+  if (before.is_paused() && before.pause().reason() == after.pause().reason()) return;
+  const Request& request = command_.maintenance_event();
+  Add(Event::MAINTENANCE_PAUSED,
+      {request.kind() == Request::PAUSE && task_ == nullptr ? Event::REQUEST : Event::MAINTENANCE,
+       id},
+      kNoNode,
+      request.kind() == Request::COMMAND_UNKNOWN && !after.has_pause()
+          ? "the outcome of the command is unknown: " + request.message()
+          : after.pause().reason());
 }
 
 EventRecorder::Origin EventRecorder::CurrentOrigin() const {
   if (task_ != nullptr) {
     if (task_->tier == Tier::kFence) return {Event::FENCE};
     if (task_->tier != Tier::kRestart) return OriginOf(task_->operation);
-    return {table().vm(task_->id).parked() ? Event::UNCORDON : Event::RESTART_POLICY};
+    const stored::VmRecord& vm = table().vm(task_->id);
+    return vm.parked() ? OriginOfUncordon(vm.node()) : Origin{Event::RESTART_POLICY};
   }
   if (command_.has_report() || command_.has_confirm() || command_.has_join())
     return {Event::REPORT};
@@ -180,8 +206,10 @@ EventRecorder::Origin EventRecorder::OriginOf(uint64_t operation) const {
   switch (table().operation(operation).kind()) {
     case stored::Operation::DRAIN: {
       const auto& nodes = table().operation(table().FindMaintenance()).maintenance().nodes();
-      return {std::ranges::any_of(nodes, is_its_drain) ? Event::MAINTENANCE : Event::DRAIN,
-              operation};
+      // A rollout from before level 6 does not mark its drains.
+      const bool is_of_rollout =
+          table().operation(operation).rollout() != 0 || std::ranges::any_of(nodes, is_its_drain);
+      return {is_of_rollout ? Event::MAINTENANCE : Event::DRAIN, operation};
     }
     case stored::Operation::REBALANCE:
       return {table().operation(operation).automatic() ? Event::BALANCER : Event::REBALANCE,
@@ -195,6 +223,12 @@ EventRecorder::Origin EventRecorder::OriginOf(uint64_t operation) const {
     default:
       return {Event::REQUEST, operation};
   }
+}
+
+EventRecorder::Origin EventRecorder::OriginOfUncordon(uint32_t node) const {
+  const uint64_t rollout = table().FindMaintenance();
+  return HasHandedOver(table().operation(rollout), node) ? Origin{Event::MAINTENANCE, rollout}
+                                                         : Origin{Event::UNCORDON};
 }
 
 EventRecorder::Origin EventRecorder::OriginOfMove(const stored::VmRecord& vm, NodeId target) const {
@@ -218,6 +252,8 @@ EventRecorder::Origin EventRecorder::OriginOfOrder(uint64_t vm) const {
 
 EventRecorder::Origin EventRecorder::OriginOfState(uint64_t id, const stored::VmRecord& before,
                                                    const stored::VmRecord& after) const {
+  // A client's stop takes effect only when the migration ends.
+  if (IsMigrating(before) && before.stopped() && after.observed() == stored::VM_STOPPING) return {};
   if (after.node() != before.node()) return OriginOfMove(before, NodeId{after.node()});
   if (after.preempted_by() != before.preempted_by())
     return {Event::PREEMPTION, std::max(after.preempted_by(), before.preempted_by())};

@@ -26,6 +26,7 @@ class EventRecorder {
   void OnMove(uint64_t id, const stored::VmRecord& vm, NodeId target);
   void OnPreemption(uint64_t id, const stored::VmRecord& vm);
   void OnDeletion(uint64_t id);
+  void OnRequestEnd(uint64_t operation);
   void OnNodeChange(NodeId id, const stored::NodeRecord& after);
   void OnOperationChange(uint64_t id, const stored::Operation& after);
 
@@ -43,11 +44,13 @@ class EventRecorder {
   };
   Origin CurrentOrigin() const;
   Origin OriginOf(uint64_t operation) const;
+  Origin OriginOfUncordon(uint32_t node) const;
   Origin OriginOfMove(const stored::VmRecord& vm, NodeId target) const;
   Origin OriginOfOrder(uint64_t vm) const;
   Origin OriginOfState(uint64_t id, const stored::VmRecord& before,
                        const stored::VmRecord& after) const;
   void OnMaintenanceChange(uint64_t id, const stored::Operation& after);
+  void OnMaintenancePause(uint64_t id, const stored::Maintenance& after);
 
   stored::Event& Add(stored::Event::Kind kind, Origin origin, NodeId node,
                      absl::string_view message = "");
