@@ -199,6 +199,9 @@ absl::Status Apply(const ApplyFlags& flags, const CommandContext& context) {
   if (absl::Status confirmed = dry_run ? absl::OkStatus() : ConfirmPruning(*plan, flags, context);
       !confirmed.ok())
     return confirmed;
+  if (!dry_run) {
+    if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
+  }
   const auto client = context.Connect();
   if (!client.ok()) return client.status();
   const v1::ImportReport report = ExecutePhases(*plan, **client, dry_run);
@@ -210,8 +213,6 @@ absl::Status Apply(const ApplyFlags& flags, const CommandContext& context) {
        .verbose = flags.verbose,
        .retry = "applying again is safe"},
       context);
-  if (!dry_run && report.updated() > 0)
-    WarnOfMisplacedVms(context, [](const auto&) { return true; });
   if (!kIsDiff || !printed.ok() || report.changes().empty()) return printed;
   return absl::FailedPreconditionError("the cluster differs from the file");
 }

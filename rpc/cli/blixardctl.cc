@@ -74,6 +74,9 @@ int main(int argc, char** argv) {
     blixard::rpc::CheckOutputFormat(app, context);
     blixard::rpc::CompleteConnection(app, context);
   });
+  app.callback([&] {
+    if (context.epilogue) context.epilogue();
+  });
   if (argc > 1 && std::string_view(argv[1]) == "__complete") {
     blixard::rpc::PrintCompletions(app, {argv + 2, argv + argc});
     return 0;

@@ -4,6 +4,7 @@
 
 #include <google/protobuf/message.h>
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -31,6 +32,7 @@ struct CommandContext {
   double timeout_s = 30;
   TlsFiles tls;
   int exit_code = kExitOk;
+  mutable std::function<void()> epilogue;  // if set, runs once after all steps of the command
 
   // What people call the cluster.
   std::string cluster() const { return name.empty() ? absl::StrJoin(endpoints, ",") : name; }

@@ -21,6 +21,7 @@
 #include "rpc/cli/change_report.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/json.h"
+#include "rpc/cli/problems_command.h"
 #include "rpc/cli/progress.h"
 #include "rpc/inventory/cluster_view.h"
 #include "rpc/inventory/executor.h"
@@ -71,6 +72,9 @@ absl::Status Import(const ImportFlags& flags, const CommandContext& context) {
           ? inventory::PlanNodes(*std::move(items), *cluster, flags.overcommit)
           : inventory::PlanVms(*std::move(items), *cluster, flags.vms);
   if (!plan.ok()) return plan.status();
+  if (!flags.dry_run) {
+    if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
+  }
 
   Progress progress("importing", Progress::IsTerminal());
   inventory::ExecuteOptions options = {.dry_run = flags.dry_run};

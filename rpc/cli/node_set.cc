@@ -132,15 +132,12 @@ absl::Status SetNode(const NodeSetFlags& flags, const CommandContext& context) {
     if (!pattern.ok()) return OfFlag("--remove-taint", pattern.status());
     removed_taints.push_back(*pattern);
   }
-  const auto send = [&] { return Send(*patch, removed_taints, context); };
-  absl::Status status = WarnOfViolations(
-      context, "", [&] { return flags.if_version != 0 ? send() : RetryOnConflict(context, send); });
-  if (status.ok() && patch->labels_size() + patch->remove_labels_size() > 0) {
-    WarnOfMisplacedVms(context, [&](const v1::Problem::Subject& vm) {
-      return vm.message().starts_with("node " + patch->name() + " ");
-    });
+  if (patch->labels_size() + patch->remove_labels_size() > 0) {
+    if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
   }
-  return status;
+  const auto send = [&] { return Send(*patch, removed_taints, context); };
+  return WarnOfViolations(
+      context, "", [&] { return flags.if_version != 0 ? send() : RetryOnConflict(context, send); });
 }
 
 void AddRemovalFlags(CLI::App& set, NodeSetFlags& flags) {

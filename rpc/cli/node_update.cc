@@ -17,6 +17,7 @@
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/node_show.h"
 #include "rpc/cli/patching.h"
+#include "rpc/cli/problems_command.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/spec_flags.h"
 #include "rpc/cli/targets.h"
@@ -147,6 +148,7 @@ absl::Status TryUpdate(const UpdateFlags& flags, const CommandContext& context) 
 }
 
 absl::Status Update(const UpdateFlags& flags, const CommandContext& context) {
+  if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
   return WarnOfViolations(context, "", [&] {
     return RetryOnConflict(context, [&] { return TryUpdate(flags, context); });
   });

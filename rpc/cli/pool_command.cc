@@ -21,6 +21,7 @@
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/operation_runner.h"
 #include "rpc/cli/placement_words.h"
+#include "rpc/cli/problems_command.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/targets.h"
 #include "rpc/cli/text_output.h"
@@ -58,6 +59,9 @@ absl::Status SetPool(const PoolFlags& flags, const CommandContext& context) {
   if (flags.overcommit)
     request.set_overcommit(static_cast<uint32_t>(std::lround(*flags.overcommit * 1000)));
   if (flags.default_storage) request.set_default_storage(*flags.default_storage);
+  if (request.has_selector() && !flags.run.dry_run) {
+    if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
+  }
   return RunWrite(context, flags.run, request, fmt::format("pool {} set", flags.name));
 }
 

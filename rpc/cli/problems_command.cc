@@ -1,8 +1,13 @@
 // blixardctl cluster problems.
 #include "rpc/cli/problems_command.h"
 
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
+#include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
@@ -15,13 +20,17 @@
 namespace blixard::rpc {
 namespace {
 
+std::string DescribeSubject(const v1::Problem::Subject& subject) {
+  return absl::StrCat(GroupName(subject.tenant(), subject.name()),
+                      subject.message().empty() ? "" : ": ", subject.message());
+}
+
 void PrintProblems(const v1::ListProblemsResponse& all) {
   if (all.problems().empty()) PrintLine("no problems");
   for (const v1::Problem& problem : all.problems()) {
     PrintLine(problem.summary());
     for (const v1::Problem::Subject& subject : problem.subjects())
-      PrintLine(absl::StrCat("  ", GroupName(subject.tenant(), subject.name()),
-                             subject.message().empty() ? "" : ": ", subject.message()));
+      PrintLine("  " + DescribeSubject(subject));
     const uint64_t more = problem.count() - problem.subjects_size();
     if (!problem.subjects().empty() && more > 0) PrintLine(absl::StrCat("  and ", more, " more"));
   }
@@ -40,19 +49,53 @@ absl::Status ListProblems(const ReadFlags& flags, const CommandContext& context)
                                  : absl::FailedPreconditionError("the cluster needs attention");
 }
 
+v1::Problem FindMisplacedVms(const v1::ListProblemsResponse& all) {
+  const auto found =
+      std::ranges::find(all.problems(), v1::Problem::MISPLACED_VM, &v1::Problem::kind);
+  return found == all.problems().end() ? v1::Problem() : *found;
+}
+
+// A replica reuses its list for a while, so this waits for one that reflects all earlier writes.
+absl::StatusOr<v1::ListProblemsResponse> AwaitCurrentProblems(const CommandContext& context) {
+  const auto deadline =
+      std::chrono::steady_clock::now() + std::chrono::duration<double>(context.timeout_s);
+  const auto current = OperationCalls{context}.Ask(v1::GetSettingsRequest());
+  if (!current.ok()) return current.status();
+  while (std::chrono::steady_clock::now() < deadline) {
+    auto all = OperationCalls{context}.Ask(v1::ListProblemsRequest());
+    if (!all.ok() || all->applied_index() >= current->applied_index()) return all;
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  }
+  return absl::DeadlineExceededError("the list of problems is not up to date yet");
+}
+
+void WarnOfMisplacedVms(const CommandContext& context, const v1::Problem& before) {
+  const auto all = AwaitCurrentProblems(context);
+  if (!all.ok())
+    return PrintWarning(
+        absl::StrCat("cannot check the constraints of VMs: ", all.status().message()));
+  std::set<std::string> known;
+  for (const v1::Problem::Subject& vm : before.subjects()) known.insert(DescribeSubject(vm));
+  const v1::Problem after = FindMisplacedVms(*all);
+  for (const v1::Problem::Subject& vm : after.subjects()) {
+    if (!known.contains(DescribeSubject(vm))) PrintWarning("VM " + DescribeSubject(vm));
+  }
+  if (after.count() > std::max<uint64_t>(before.count(), after.subjects_size()))
+    PrintWarning(after.summary());
+}
+
 }  // namespace
 
-void WarnOfMisplacedVms(const CommandContext& context,
-                        absl::FunctionRef<bool(const v1::Problem::Subject&)> is_affected) {
-  const auto all = OperationCalls{context}.Ask(v1::ListProblemsRequest());
-  if (!all.ok()) return;
-  for (const v1::Problem& problem : all->problems()) {
-    if (problem.kind() != v1::Problem::MISPLACED_VM) continue;
-    for (const v1::Problem::Subject& vm : problem.subjects()) {
-      if (is_affected(vm))
-        PrintWarning(absl::StrCat("VM ", GroupName(vm.tenant(), vm.name()), ": ", vm.message()));
-    }
-  }
+absl::Status WatchForMisplacedVms(const CommandContext& context) {
+  if (context.epilogue) return absl::OkStatus();
+  const auto before = OperationCalls{context}.Ask(v1::ListProblemsRequest());
+  if (absl::IsUnavailable(before.status()) || absl::IsDeadlineExceeded(before.status()))
+    return before.status();
+  context.epilogue = [&context, before] {
+    if (before.ok() && context.exit_code != kExitUnavailable)
+      WarnOfMisplacedVms(context, FindMisplacedVms(*before));
+  };
+  return absl::OkStatus();
 }
 
 void AddClusterProblems(CLI::App& cluster, CommandContext& context) {

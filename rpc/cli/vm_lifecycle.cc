@@ -15,6 +15,7 @@
 #include "rpc/cli/operation_text.h"
 #include "rpc/cli/patching.h"
 #include "rpc/cli/placement_words.h"
+#include "rpc/cli/problems_command.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/text_table.h"
 #include "rpc/cli/vm_flags.h"
@@ -139,6 +140,9 @@ absl::Status Migrate(const LifecycleFlags& flags, const CommandContext& context)
   request.set_target(flags.vm.node);
   request.set_already_done(flags.already_done);
   request.set_disks_moved(flags.disks_moved);
+  if (flags.already_done && !flags.run.dry_run) {
+    if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
+  }
   return RunWrite(context, flags.run, request,
                   flags.already_done ? flags.Say("recorded on " + flags.vm.node) : "",
                   RunFlags::Until::kHandedOver);

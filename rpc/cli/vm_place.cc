@@ -19,6 +19,7 @@
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/node_names.h"
 #include "rpc/cli/placement_words.h"
+#include "rpc/cli/problems_command.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/submit_flags.h"
 #include "rpc/cli/text_output.h"
@@ -191,6 +192,9 @@ absl::Status AdoptVm(const VmFlags& flags, const CommandContext& context) {
   request.set_runs(true);
   AppendTo(request.mutable_cells(), flags.on_cells);
   AppendTo(request.mutable_gpus(), flags.on_gpus);
+  if (request.needs().ByteSizeLong() > 0) {
+    if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
+  }
   const auto send = [&] {
     return (flags.submit.any() ? SubmitAdoption : SendCreate)(request, flags, context);
   };

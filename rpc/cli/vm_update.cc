@@ -25,7 +25,6 @@
 #include "rpc/cli/vm_show.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/proto/placement.pb.h"
-#include "scheduler/state/tenants.h"
 
 namespace blixard::rpc {
 namespace {
@@ -181,15 +180,12 @@ absl::Status Send(v1::PatchVmRequest patch, const VmSetFlags& flags,
 absl::Status SetVm(const VmSetFlags& flags, const CommandContext& context) {
   const absl::StatusOr<v1::PatchVmRequest> patch = MakePatch(flags);
   if (!patch.ok()) return patch.status();
+  if (patch->required_size() + patch->alternatives_size() > 0) {
+    if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
+  }
   const auto send = [&] { return Send(*patch, flags, context); };
   const auto change = [&] {
-    absl::Status status = flags.if_version != 0 ? send() : RetryOnConflict(context, send);
-    if (status.ok() && patch->required_size() + patch->alternatives_size() > 0) {
-      WarnOfMisplacedVms(context, [&](const v1::Problem::Subject& vm) {
-        return vm.name() == patch->name() && vm.tenant() == scheduler::TenantKey(patch->tenant());
-      });
-    }
-    return status;
+    return flags.if_version != 0 ? send() : RetryOnConflict(context, send);
   };
   if (patch->groups().empty() && patch->remove_groups().empty()) return change();
   return WarnOfViolations(context, flags.vm.tenant, change);
@@ -235,7 +231,7 @@ void AddVmSet(CLI::App& vm, CommandContext& context) {
   AddVersionFlag(set, flags->if_version);
   set.footer(
       "The VM stays on its node, where only the amounts that grow must fit. Removals apply first. "
-      "Selectors and tolerations replace those with the same key, and are not checked against the "
+      "Selectors and tolerations replace those with the same key, and need not match the "
       "current node. Joining a group against its rules succeeds with a warning.\n\n"
       "Examples:\n"
       "  blixardctl vm set web-1 --memory-gib 8 --label tier=gold --remove-label canary\n"

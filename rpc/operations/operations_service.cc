@@ -47,7 +47,8 @@ OperationsService::OperationsService(const ServiceParts& parts, scheduler::Lifec
       driver_(driver),
       balancer_(balancer),
       reads_(parts.confirm_read(), kMaxQueuedReads),
-      plans_(parts.confirm_read(), kMaxQueuedPlans) {}
+      plans_(parts.confirm_read(), kMaxQueuedPlans),
+      scans_(parts.confirm_read(), kMaxQueuedReads) {}
 
 // Heartbeats are in the leader's memory, not in the replicated state.
 template <>
@@ -72,7 +73,7 @@ template <>
 void OperationsService::Query(ServerCall& call, const v1::ListProblemsRequest& request,
                               v1::ListProblemsResponse& response) {
   if (FinishOnError(call, gate_.Admit(call.context(), request))) return;
-  plans_.Start(call, request.consistency(), [this, &call, &response] {
+  scans_.Start(call, request.consistency(), [this, &call, &response] {
     response = *problems_.Find();
     call.Finish(grpc::Status::OK);
   });

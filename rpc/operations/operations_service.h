@@ -49,6 +49,7 @@ class OperationsService {
   std::atomic<bool> has_maintenance_command_ = true;
   ReadQueue reads_;
   ReadQueue plans_;
+  ReadQueue scans_;  // for the list of problems, which must not wait behind a long plan
 };
 
 }  // namespace blixard::rpc

@@ -47,6 +47,20 @@ class EventsTest(ClusterTest):
             self.ctl(f"events {flags}", code=2)
         self.assertEqual(Path(log.name).read_text().count(move), 1)
 
+    def test_clean_stop_logs_the_last_events(self):
+        log = self.enterContext(tempfile.NamedTemporaryFile("a"))
+        self.start(1, log=log)
+        self.add_nodes()
+        self.client.create_vm(name="v", resources=SMALL, node="a")
+        self.client.wait(self.client.fence_node(name="a"))
+        eventually(lambda: "VM v moved from a to b" in Path(log.name).read_text())
+        self.client.register_node(name="c", capacity=LARGE)
+        self.client.wait(self.client.fence_node(name="b"))
+        replica = self.replicas[self.addresses[0]]
+        replica.terminate()
+        replica.wait()
+        self.assertEqual(Path(log.name).read_text().count("VM v moved from b to c"), 1)
+
     def test_tenant_sees_only_its_own(self):
         self.start_with_tls()
         self.add_nodes()

@@ -69,6 +69,24 @@ class ProblemsTest(ClusterTest):
         self.ctl("node set b --label zone=z", "warning: VM w: node b")
         self.expect("MISPLACED_VM", "w: node b does not reach its pool net")
 
+    def test_command_warns_only_of_the_vms_that_it_misplaces(self):
+        eventually(lambda: self.client.get_feature_level() >= 5)
+        self.ctl("pool set net")
+        for name in "uvw":
+            self.ctl(f"vm create {name} --vcpu 0.1 --memory 0.125 --node a --require zone=x")
+        self.ctl("vm create p --vcpu 0.1 --memory 0.125 --pool net")
+        manifest = "vms: [{name: w, vcpu: 0.1, memory: 0.125, require: zone=y}]"
+        for command, vm in (("pool set net --nodes zone=z", "p"), ("vm migrate u --to b --already-done", "u"),
+                            ("vm adopt old --vcpu 1 --memory 1 --node b --require zone=x", "old"),
+                            ("apply -f -", "w"), ("node update a --label zone=z", "v")):
+            self.assertEqual(re.findall(r"warning: VM (\w+): node", self.ctl(command, stdin=manifest)), [vm], command)
+
+    def test_warning_does_not_come_from_a_reused_list(self):
+        least = {"vcpu_milli": 1, "memory_mib": 1}
+        for batch in range(8):
+            self.client.place_vms(vms=[{"name": f"v{batch}-{i}", "resources": least} for i in range(1000)])
+        self.ctl("vm set v0-0 v0-1 --require zone=z", "warning: VM v0-0", "warning: VM v0-1")
+
     def test_paused_fencing_of_a_node(self):
         eventually(lambda: self.client.get_feature_level() >= 5)
         self.client.pause_fencing(node="a")
