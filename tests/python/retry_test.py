@@ -86,6 +86,12 @@ class RetryTest(unittest.TestCase):
                 client.place_vms(vms=[{"needs": {"tolerations": [{"effect": "NO_SCHEDULE"}]}}])
             self.assertEqual(len(script.requests), 1)
 
+    def test_write_waits_for_the_first_level_of_a_new_cluster(self):
+        script = Script(v1.PlaceVmsResponse())
+        levels = Script(*(v1.GetFeatureLevelResponse(feature_level=level) for level in (0, 0, 5)))
+        self.serve(PlaceVms=script, GetFeatureLevel=levels).place_vms(vms=[{"needs": {"local_disks": True}}])
+        self.assertEqual(len(script.requests), 1)
+
     def test_tenant_lookup_counts_against_the_timeout(self):
         def slow_lookup(request, context):
             time.sleep(1)  # gRPC reuses the header of an earlier timeout that is only slightly longer
