@@ -74,6 +74,7 @@ bool ControllerThreads::ConfirmFence(const scheduler::LifecycleDriver::FenceTarg
   const Watchdog::Exemption reading;
   if (!raft::AwaitReadable(parts_.replica, absl::Seconds(3)).ok()) return false;
   RecordOwnRefusals();
+  driver_.SetReplicas(survey_.Take());
   return driver_.IsFenceDue(target, std::chrono::steady_clock::now()) &&
          parts_.forwarder.IsLeader();
 }
@@ -115,13 +116,17 @@ void ControllerThreads::FenceNext() {
     command.mutable_fence()->set_incarnation(target->incarnation);
     command.mutable_fence()->set_automatic(true);
     fenced = ProposeInternally(parts_, target->node, command.SerializeAsString()).status();
-  } else if (!is_cancelled() && parts_.planner.applied().level() >= scheduler::kSafetyLevel) {
+  } else if (!is_cancelled()) {
     scheduler::stored::LifecycleRequest command;
     command.mutable_fence_failure()->set_incarnation(target->incarnation);
     command.mutable_fence_failure()->set_error(
         std::string(fenced.message().substr(0, scheduler::kMaxStatusMessageBytes)));
+    if (parts_.planner.applied().level() < scheduler::kSafetyLevel) command.mutable_reconcile();
     ProposeInternally(parts_, target->node, command.SerializeAsString()).IgnoreError();
   }
+  // Even a failed command may have powered a replica off. So each outcome commits an entry, and the
+  // next fence counts only on the replicas that have stored it.
+  survey_.Restart();
   ++(fenced.ok() ? fences_succeeded_ : fences_failed_);
   LOG(WARNING) << "node " << target->node << (fenced.ok() ? " is fenced" : " was not fenced: ")
                << fenced.message();
