@@ -2,6 +2,7 @@
 import tempfile
 from pathlib import Path
 
+import grpc
 from blixard import _status, errors, v1
 from cluster import LARGE, SMALL, TOKENS, ClusterTest, eventually
 
@@ -76,6 +77,7 @@ class BalancingTest(ClusterTest):
         command.write_text(f'#!/bin/sh\ncd {self.scratch}\necho "$1" >>log\n{script}\n')
         command.chmod(0o755)
         self.start(3, f"--maintenance-command={command}", *flags)
+        self.ctl("cluster settings --host-settle-seconds 0")
         for number in "123":
             self.ctl(f"node register {number} --vcpu 8 --memory-gib 8 --label blixard/replica={number}")
 
@@ -140,6 +142,24 @@ class BalancingTest(ClusterTest):
         (self.scratch / "fail").touch()
         self.ctl("maintenance start --all-nodes --run-command", "no firmware", code=1)
         self.assertEqual(self.maintained(), ["1", "2", "3", "1"])
+
+    def test_fence_does_not_count_on_a_replica_that_a_failed_fence_has_stopped(self):
+        command = self.scratch / "fence"
+        command.write_text(f'#!/bin/sh\ncd {self.scratch}\nmv "pid$1" "off$1" && kill -9 $(cat "off$1")\nexit 1\n')
+        command.chmod(0o755)
+        self.start_with_command("", f"--fence-command={command}")
+        self.ctl("cluster settings --mass-failure-percent 100")
+        leader = self.leader()
+        with grpc.insecure_channel(leader) as channel:
+            for number, address in enumerate(self.addresses, 1):
+                if address != leader:
+                    (self.scratch / f"pid{number}").write_text(str(self.replicas[address].pid))
+                    join = v1.JoinNodeRequest(node=str(number))
+                    channel.unary_unary("/blixard.v1.Nodes/JoinNode")(join.SerializeToString())
+        self.ctl("cluster settings --lease-seconds 2")
+        eventually(lambda: list(self.scratch.glob("off*")) and v1.Problem.FENCE_AWAITS_QUORUM in [
+            each.kind for each in self.client.list_problems().problems])
+        self.assertEqual(len(list(self.scratch.glob("off*"))), 1)
 
     def test_timeout_pauses_and_an_unhealthy_cluster_holds_the_next_host(self):
         self.start_with_command("exec sleep 60", "--maintenance-timeout-s=1")

@@ -82,9 +82,9 @@ std::optional<MaintenanceDriver::Event> MaintenanceDriver::Check(const Owner& ow
 std::optional<lifecycle::HostWait> MaintenanceDriver::AwaitReturn(
     const stored::Operation& operation, const NodeView& node, Time now, const Owner& owner) {
   const stored::NodeRecord& record = node.record;
+  const Time since = returning_since_.try_emplace(node.progress.name(), now).first->second;
   if (HasAgent(record)) {
     // The lease of a host that has just been rebooted may not have run out.
-    const Time since = returning_since_.try_emplace(node.progress.name(), now).first->second;
     const std::optional<Time> heard =
         leases_.FindLastHeartbeat(node.progress.name()).value_or(std::nullopt);
     const bool is_ready = StateOf(record) == NodeState::kReady && record.report_sequence() > 0 &&
@@ -93,6 +93,9 @@ std::optional<lifecycle::HostWait> MaintenanceDriver::AwaitReturn(
     if (!HasRebooted(node.progress, record) && heard <= since + settle_time_)
       return lifecycle::HostWait{
           absl::StrCat("it has not rebooted, so it settles for ", settle_time_.count(), " s")};
+  } else if (operation.maintenance().runs_command() && now < since + settle_time_) {
+    return lifecycle::HostWait{
+        absl::StrCat("it has no agent, so it settles for ", settle_time_.count(), " s")};
   }
   const bool is_stopping =
       operation.state() != stored::Operation::RUNNING || !operation.last_error().empty();

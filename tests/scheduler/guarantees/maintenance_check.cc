@@ -57,7 +57,10 @@ class MaintenanceCheck final : public Check {
 
   void OnSecond() override {
     FollowRollout();
-    for (const auto& [host, step] : patched_) harmed_.Update(host, !FindVisibleHarm(host).empty());
+    for (auto& [host, step] : patched_) {
+      step.was_drained |= truth_.intent.drains.contains(host);
+      harmed_.Update(host, !FindVisibleHarm(host).empty());
+    }
     if (!truth_.rollout) return former_guests_.clear();
     for (const std::string& host : truth_.rollout->hosts) {
       if (!patched_.contains(host) && !view_.IsCordoned(host)) {
@@ -72,7 +75,8 @@ class MaintenanceCheck final : public Check {
 
  private:
   struct Step {
-    int refusals = 0;  // starts and migrations that have failed since the patch
+    int refusals = 0;          // starts and migrations that have failed since the patch
+    bool was_drained = false;  // by the operator, who then decides on its return
   };
 
   // An operator who resumes a rollout accepts what it has done so far.
@@ -95,6 +99,9 @@ class MaintenanceCheck final : public Check {
   // Returns what is broken. Empty if the cluster has no evidence that
   // the host cannot take VMs like those that it had.
   absl::string_view FindVisibleHarm(const std::string& host) {
+    if (!truth_.IsOn(host) && view_.Node(host).silent() && !view_.IsCordoned(host) &&
+        !patched_.at(host).was_drained)
+      return "kernel";
     const std::vector<std::string>& guests = former_guests_[host];
     if (truth_.hosts.at(host).heard_seconds == 0 || guests.empty()) return "";
     if (truth_.HasDamage(host, Damage::kHypervisor) && patched_.at(host).refusals > 1)

@@ -58,6 +58,14 @@ class RolloutSafetyTest : public LifecycleTest {
         .value()
         .operations.at(0);
   }
+  // The second host then awaits its confirmation.
+  uint64_t ReturnFirstHost() {
+    const uint64_t id = Do(calls::Maintain({.runs_command = false}));
+    AwaitHandOver("a");
+    Do(calls::Steer(Steering::CONFIRM, "a"));
+    AwaitHandOver("b");
+    return id;
+  }
   // Applies `damage` to the first host during its reboot.
   uint64_t RollOutBadPatch(const std::function<void()>& damage) {
     for (const std::string node : {"a", "b"}) {
@@ -133,6 +141,75 @@ TEST_F(RolloutSafetyTest, PausesForAHostThatCannotReceiveAndDoesNotCountItAsFini
   ExpectBlocked(id, "", R"(node "a" has failed twice)");
   Do(calls::Cancel(id));
   EXPECT_EQ(Preview({.skips_finished = true}).total(), 4U);
+}
+
+TEST_F(RolloutSafetyTest, PausesForAHostWhoseMigrationsTimeOut) {
+  Do(calls::Configure(
+      [](stored::Settings& settings) { settings.set_migration_timeout_seconds(20); }));
+  const uint64_t id = RollOutBadPatch([&] { hosts["b"].stalls_transfers = true; });
+  ExpectBlocked(id, "", R"(node "a" has failed twice)");
+}
+
+TEST_F(RolloutSafetyTest, PausesForAHostWhoseGuestsCrashButNotForOneGuest) {
+  for (const char* vm : {"x", "y"}) Add(vm, {.node = "b"});
+  const uint64_t id = ReturnFirstHost();
+  for (const char* vm : {"x", "x", "x", "y"}) {
+    EXPECT_FALSE(Op(id).maintenance().is_paused());
+    ASSERT_EQ(hosts["a"].running.erase(VmIdOf(vm)), 1U);
+    Wait(60);
+  }
+  ExpectBlocked(id, "", R"(node "a" has failed twice)");
+}
+
+TEST_F(RolloutSafetyTest, PausesForAHostThatDiesAfterItsReturn) {
+  const uint64_t id = ReturnFirstHost();
+  hosts["d"].PowerOff();
+  Wait(2 * kLease);
+  EXPECT_FALSE(Op(id).maintenance().is_paused()) << "that host has no patch";
+  hosts["a"].PowerOff();
+  Wait(2 * kLease);
+  ExpectBlocked(id, "", R"(node "a" has gone silent)");
+  Do(calls::Steer(Steering::RESUME));
+  Wait(5);
+  EXPECT_FALSE(Op(id).maintenance().is_paused());
+}
+
+TEST_F(RolloutSafetyTest, PausesForAHostThatTurnsUnhealthyUnlessItIsCordoned) {
+  const uint64_t id = ReturnFirstHost();
+  Do(calls::SetCordoned("a", true));
+  hosts["a"].problem = "libvirt is down";
+  Wait(5);
+  EXPECT_FALSE(Op(id).maintenance().is_paused());
+  Do(calls::SetCordoned("a", false));
+  Wait(1);
+  ExpectBlocked(id, "", "libvirt is down");
+}
+
+TEST_F(RolloutSafetyTest, HostWithoutAnAgentSettlesAfterItsCommand) {
+  AddNodes("0");
+  hosts["0"].PowerOff();
+  Do(calls::Maintain());
+  AwaitHandOver("0");
+  hosts["0"].reboot_seconds = 0;
+  Wait(29);
+  EXPECT_TRUE(IsCordoned("0"));
+  AwaitHandOver("a");
+}
+
+TEST_F(RolloutSafetyTest, FallbackWaitsForAHostThatARolloutIsStillDraining) {
+  for (const std::string node : {"a", "c", "d"}) Add("on-" + node, {.vcpus = 8, .node = node});
+  hosts.SetTransferSeconds(2);
+  Do(calls::Maintain({.selector = {{std::string(kReplicaLabel), LabelOperator::kIn, {"1"}}}}));
+  WaitUntil([&] { return IsCordoned("a"); });
+  AwaitSuccess(Do(calls::Drain("d", kStop)));
+  ExpectRunsOnlyOn("on-d", "a");
+}
+
+TEST_F(RolloutSafetyTest, FenceNamesTheLabelOfARemovedReplica) {
+  automation().replicas.pop_back();
+  hosts["c"].PowerOff();
+  EXPECT_EQ(FindFenced(), "");
+  EXPECT_THAT(Node("c").quorum_wait(), testing::HasSubstr("correct or remove it"));
 }
 
 TEST_F(RolloutSafetyTest, HostSettlesUnlessItHasRebooted) {

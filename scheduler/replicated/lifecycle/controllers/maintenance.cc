@@ -30,8 +30,8 @@ class Rollout {
       : editor_(editor), id_(id), operation_(editor.table().operation(id)) {}
 
   void Run() {
-    for (NodeId node; (node = TakeFailedProbation(state_)) != kNoNode;)
-      PauseForHost(node, "has failed twice to start or receive a VM; see blixardctl events");
+    while (const std::optional<BrokenHost> host = TakeFailedProbation(editor_, state_))
+      PauseForHost(host->node, host->fault);
     // One node's step can enable another's.
     for (std::string before; before != operation_.SerializeAsString() && !editor_.IsFull();) {
       before = operation_.SerializeAsString();
@@ -241,8 +241,9 @@ class Rollout {
     const stored::NodeRecord& record = editor_.table().node(id);
     editor_.agenda().WaitFor(GuestsTopic(id));
     const bool awaits_replica = has_series() && HostsReplica(id) && !is_stopping();
+    const bool settles = HasAgent(record) || (has_series() && state_.runs_command());
     // An operator's uncordon has cleared the mark.
-    if (!node.is_back() && (HasAgent(record) || awaits_replica) && record.in_maintenance()) {
+    if (!node.is_back() && (settles || awaits_replica) && record.in_maintenance()) {
       const uint64_t overdue =
           node.since() + kReturnSeconds + editor_.table().settings().host_settle_seconds();
       if (editor_.now() < overdue) {
@@ -266,7 +267,7 @@ class Rollout {
     const NodeId id{node.id()};
     ClearMaintenanceMarks(editor_, id);
     node.clear_message();
-    if (has_series() && HasAgent(editor_.table().node(id))) BeginProbation(id, state_);
+    if (has_series()) BeginProbation(editor_, id, state_);
     if (const std::string lack = FindUnmetNeed(editor_, node); !lack.empty())
       PauseForHost(id, lack);
     if (node.was_cordoned() || FindOperation(editor_, stored::Operation::DRAIN, id) != 0)

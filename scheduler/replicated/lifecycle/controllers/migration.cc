@@ -21,6 +21,8 @@ namespace {
 
 using stored::Migration;
 
+constexpr char kMigrationTimedOut[] = "the migration timed out";
+
 NodeId TargetOf(const PlacedVmRecord& guest) { return NodeId{guest.record.migration().target()}; }
 
 // The end whose report the current phase needs.
@@ -85,6 +87,8 @@ void RollBack(Editor& editor, PlacedVmRecord& guest) {
     if (migration.runs_at_source()) {
       Reassign(IsAtRest(record) ? PowerState::kDown : PowerState::kRunning, record);
     } else {
+      if (!editor.table().node(guest.vm.node).fenced())
+        CountArrival(editor, target.node, Arrival::kReceiveFailed);
       MarkFailed(editor.table(), editor.now(), kUnknownExit, record);
     }
   }
@@ -192,8 +196,7 @@ std::optional<std::string> FindReasonToAbort(const Editor& editor, const PlacedV
   const NodeId target = TargetOf(guest);
   if (migration.phase() > Migration::TRANSFER) return std::nullopt;
   if (IsCancelled(editor, migration)) return "the migration was cancelled";
-  if (migration.deadline() != 0 && editor.now() >= migration.deadline())
-    return "the migration timed out";
+  if (migration.deadline() != 0 && editor.now() >= migration.deadline()) return kMigrationTimedOut;
   if (IsUnavailable(editor.table().node(target)))
     return editor.Describe(target) + " became unavailable";
   // A transfer needs only libvirt, so a template that is being edited does not abort it.
@@ -242,8 +245,10 @@ std::optional<Blocker> AdvanceMigration(Editor& editor, PlacedVmRecord guest) {
   const stored::VmRecord& record = guest.record;
   editor.WaitFor(guest);
   editor.agenda().WaitFor(NodeTopic(TargetOf(guest)));
-  if (const std::optional<std::string> why = FindReasonToAbort(editor, guest))
+  if (const std::optional<std::string> why = FindReasonToAbort(editor, guest)) {
+    if (*why == kMigrationTimedOut) CountArrival(editor, TargetOf(guest), Arrival::kReceiveFailed);
     AbortMigration(editor, guest, *why);
+  }
   if (record.has_migration() && !IsMigrating(record)) {
     if (std::optional<Blocker> blocker = Start(editor, guest)) return blocker;
   }

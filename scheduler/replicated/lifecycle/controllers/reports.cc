@@ -100,7 +100,12 @@ void ApplyGuestState(Editor& editor, PlacedVmRecord& guest, stored::VmState stat
   }
   if (was_starting && state == stored::VM_FAILED && exit == kUnknownExit)
     CountArrival(editor, guest.vm.node, Arrival::kStartFailed);
+  const bool has_crashed =
+      IsOrderedToRun(record) && (state == stored::VM_FAILED || state == stored::VM_STOPPED) &&
+      (was_starting ? exit == Reported::ABORTED : exit != Reported::POWERED_OFF);
   ApplyReport(editor.table(), editor.now(), state, exit, record);
+  // A VM that keeps crashing says nothing more about its host.
+  if (has_crashed && record.failures() <= 1) CountArrival(editor, guest.vm.node, Arrival::kCrashed);
   editor.Put(guest);
   // A restarting VM is never at rest, which would end these holds too.
   if (state != stored::VM_STOPPED) return;

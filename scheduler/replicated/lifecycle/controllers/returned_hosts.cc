@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "scheduler/model/cpu_features.h"
+#include "scheduler/replicated/lifecycle/controllers/maintenance.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
@@ -50,6 +52,19 @@ std::string KeepUsedFeatures(absl::string_view host, const std::set<std::string>
   std::vector<std::string> features = SplitCpuFeatures(host);
   std::erase_if(features, [&](const std::string& each) { return !used.contains(each); });
   return absl::StrJoin(features, ",");
+}
+
+std::string FindProbationFault(const Editor& editor, const Probation& probation) {
+  if (probation.failures() >= kFailuresOnProbation)
+    return "has failed twice to start, receive or run a VM; see blixardctl events";
+  const NodeId node{probation.node()};
+  const stored::NodeRecord& record = editor.table().node(node);
+  const NodeState state = StateOf(record);
+  // An operator may have taken it down.
+  if (editor.fleet().is_cordoned(node)) return "";
+  if (state == NodeState::kUnhealthy) return absl::StrCat("is unhealthy: ", ProblemOf(record));
+  if (state == NodeState::kFenced) return "has been fenced";
+  return state == NodeState::kSilent ? "has gone silent" : "";
 }
 
 }  // namespace
@@ -103,7 +118,9 @@ std::string FindUnmetNeed(const Editor& editor, const stored::Maintenance::Node&
   return FindLack(table, id, {.capabilities = workload.capabilities()});
 }
 
-void BeginProbation(NodeId node, stored::Maintenance& rollout) {
+void BeginProbation(const Editor& editor, NodeId node, stored::Maintenance& rollout) {
+  const stored::NodeRecord& record = editor.table().node(node);
+  if (!HasAgent(record) || StateOf(record) != NodeState::kReady) return;
   auto& probations = *rollout.mutable_probations();
   if (probations.size() == kMaxProbations) probations.erase(probations.begin());
   probations.Add()->set_node(static_cast<uint32_t>(node));
@@ -113,10 +130,10 @@ void CountArrival(Editor& editor, NodeId node, Arrival arrival) {
   const uint64_t id = editor.table().FindMaintenance();
   const auto& all = editor.table().operation(id).maintenance().probations();
   const auto found = std::ranges::find(all, static_cast<uint32_t>(node), &Probation::node);
+  if (found == all.end() || found->failures() >= kFailuresOnProbation) return;
   const bool is_start = arrival == Arrival::kStarted || arrival == Arrival::kStartFailed;
   // After one success, a failure is more likely the fault of the VM.
-  if (found == all.end() || (is_start ? found->has_started() : found->has_received()) ||
-      found->failures() >= kFailuresOnProbation)
+  if (arrival != Arrival::kCrashed && (is_start ? found->has_started() : found->has_received()))
     return;
   const auto position = static_cast<int>(found - all.begin());
   Update(editor, id, [&](stored::Operation& rollout) {
@@ -128,13 +145,18 @@ void CountArrival(Editor& editor, NodeId node, Arrival arrival) {
   editor.controller_state().WakeOperation(id);
 }
 
-NodeId TakeFailedProbation(stored::Maintenance& rollout) {
+std::optional<BrokenHost> TakeFailedProbation(const Editor& editor, stored::Maintenance& rollout) {
+  editor.agenda().WaitFor(kAnyNodeTopic);
   auto& probations = *rollout.mutable_probations();
-  const auto failed = std::ranges::find(probations, kFailuresOnProbation, &Probation::failures);
-  if (failed == probations.end()) return kNoNode;
-  const NodeId node{failed->node()};
-  probations.erase(failed);
-  return node;
+  for (auto each = probations.begin(); each != probations.end(); ++each) {
+    const NodeId node{each->node()};
+    if (!StillExists(editor.fleet(), rollout, node)) continue;
+    std::string fault = FindProbationFault(editor, *each);
+    if (fault.empty()) continue;
+    probations.erase(each);
+    return BrokenHost{.node = node, .fault = std::move(fault)};
+  }
+  return std::nullopt;
 }
 
 }  // namespace blixard::scheduler::lifecycle

@@ -28,6 +28,11 @@ bool WasPoweredOff(const stored::NodeRecord& node) {
   return node.fenced() && node.fenced_incarnation() == node.incarnation();
 }
 
+std::string DescribeWrongLabel(absl::string_view id) {
+  return absl::StrCat("its label ", kReplicaLabel, "=", id,
+                      " is not the ID of a replica; correct or remove it");
+}
+
 }  // namespace
 
 std::string FindReplicaProblem(const Replicas& replicas, absl::string_view id) {
@@ -62,6 +67,7 @@ std::string CheckQuorumToFence(const Fleet& fleet, const LifecycleTable& table,
     if (!problem.empty()) cause = problem;
   }
   if (2 * remaining > std::ranges::count_if(replicas, &ReplicaHealth::is_voter)) return "";
+  if (own == replicas.end()) return DescribeWrongLabel(*id);
   return absl::StrCat(
       "it hosts replica ", *id, ", and ", cause,
       "; repair that or its agent, or stop its guests and run blixardctl node fence");
@@ -87,9 +93,7 @@ std::string CheckOtherReplicaHosts(const Fleet& fleet, const LifecycleTable& tab
 HostWait CheckQuorumToHandOver(const Replicas& replicas, absl::string_view id) {
   const std::string unhealthy = "it hosts a replica, and the cluster is not healthy: ";
   if (replicas.empty()) return {.reason = unhealthy + kUnknownHealth, .is_passing = true};
-  if (std::ranges::count(replicas, id, &ReplicaHealth::id) == 0)
-    return {absl::StrCat("its label ", kReplicaLabel, "=", id,
-                         " is not the ID of a replica; correct or remove it")};
+  if (std::ranges::count(replicas, id, &ReplicaHealth::id) == 0) return {DescribeWrongLabel(id)};
   for (const ReplicaHealth& each : replicas) {
     const std::string problem = FindReplicaProblem(replicas, each.id);
     if (!problem.empty()) return {.reason = unhealthy + problem, .is_passing = true};

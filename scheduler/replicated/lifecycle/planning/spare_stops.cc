@@ -70,8 +70,15 @@ std::optional<Blocker> FindPassingShortage(const Editor& editor, uint64_t drain,
     // The room on a node that is still being drained is not known yet, so parallel drains take
     // turns.
     if (table.operation(drain).rollout() != 0) return AwaitReturn(guest, node);
-    if (node.phase() > stored::Maintenance::Node::EMPTY)
+    if (node.phase() >= stored::Maintenance::Node::EMPTY) {
       absent[NodeId{node.id()}] = AwaitReturn(guest, node);
+      continue;
+    }
+    // A blocked drain may need this very node, so it is not waited for.
+    editor.agenda().WaitFor(OperationTopic(node.drain()));
+    if (!table.operation(node.drain()).blocked())
+      return WaitingFor(guest.record, "the maintenance of node \"", node.name(),
+                        "\", which may make room");
   }
   for (const auto* overdue : {&editor.index().silent, &editor.index().unheard}) {
     for (const uint64_t id : *overdue) {
