@@ -2,15 +2,22 @@
 #ifndef BLIXARD_RPC_SERVER_CALL_CONTEXT_H_
 #define BLIXARD_RPC_SERVER_CALL_CONTEXT_H_
 
+#include <grpcpp/support/status.h>
+
 #include <atomic>
 #include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "rpc/net/certificates.h"
 #include "rpc/server/client_limits.h"
 #include "rpc/server/request_head.h"
+
+namespace google::protobuf {
+class Message;
+}  // namespace google::protobuf
 
 namespace blixard::rpc {
 
@@ -53,6 +60,14 @@ class CallContext {
 
   // The latest request was forwarded, and the leader has audited its outcome.
   std::atomic<bool> is_audited_by_leader{false};
+
+  // For the audit log: the results that a failing stream does not send, in the order of their
+  // requests. Set before Finish.
+  struct UnsentResult {
+    grpc::Status status;
+    const google::protobuf::Message* response;  // owned by the stream's handler
+  };
+  std::vector<UnsentResult> unsent_results;
 
  private:
   const CallOrigin& origin_;

@@ -2,12 +2,15 @@
 
 #include <fcntl.h>
 #include <glog/logging.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <chrono>
+#include <filesystem>
 #include <fstream>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -18,11 +21,25 @@ namespace {
 
 constexpr mode_t kForOwnerAndGroup = 0640;
 constexpr std::chrono::seconds kAuditWriteTimeout{10};
+// How long a pipe may be full or lack a reader. A wait without an end would block the shutdown.
+constexpr int kPipeTimeoutMs = 1000;
 
 std::string ErrorText() { return std::generic_category().message(errno); }
 
+// Fails with ENXIO for a named pipe without a reader.
 int OpenFile(const std::string& path) {
-  return open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, kForOwnerAndGroup);
+  constexpr int kPauseMs = 10;
+  for (int waited_ms = 0;; waited_ms += kPauseMs) {
+    const int file = open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK,
+                          kForOwnerAndGroup);
+    if (file >= 0 || errno != ENXIO || waited_ms >= kPipeTimeoutMs) return file;
+    std::this_thread::sleep_for(std::chrono::milliseconds(kPauseMs));
+  }
+}
+
+bool AwaitWritable(int file) {
+  pollfd output = {.fd = file, .events = POLLOUT, .revents = 0};
+  return poll(&output, 1, kPipeTimeoutMs) == 1;
 }
 
 // Without the time, which a failed write can change too.
@@ -42,12 +59,14 @@ bool EndsWithTornLine(const std::string& path) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<AuditLog>> AuditLog::Open(const std::string& path) {
+  std::error_code ignored;
+  const bool is_pipe = std::filesystem::is_fifo(path, ignored);  // its reader may start later
   const int file = OpenFile(path);
-  if (file < 0) {
+  if (file < 0 && !(is_pipe && errno == ENXIO)) {
     return absl::InvalidArgumentError(
         absl::StrCat("audit-log: cannot open ", path, " for writing: ", ErrorText()));
   }
-  close(file);
+  if (file >= 0) close(file);
   return std::unique_ptr<AuditLog>(new AuditLog(path));
 }
 
@@ -100,6 +119,7 @@ int AuditLog::AppendTo(int file, LineQueue::Lines& lines) {
   while (!lines.empty()) {
     const std::string& line = lines.front();
     const ssize_t written = write(file, line.data() + written_bytes_, line.size() - written_bytes_);
+    if (written < 0 && errno == EAGAIN && AwaitWritable(file)) continue;
     if (written <= 0) return written < 0 ? errno : EIO;
     written_bytes_ += static_cast<size_t>(written);
     if (written_bytes_ < line.size()) continue;

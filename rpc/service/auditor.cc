@@ -18,6 +18,7 @@
 #include "rpc/proto/output.pb.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/proto/server_messages.pb.h"
+#include "rpc/service/forwarder.h"
 #include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
@@ -82,6 +83,7 @@ std::string CallerName(const Access* access, const CallContext& call) {
 }
 
 bool MayHaveExecuted(const grpc::Status& status) {
+  if (IsForwardingRefusal(status)) return false;
   return status.ok() || status.error_code() == grpc::StatusCode::UNAVAILABLE ||
          status.error_code() == grpc::StatusCode::CANCELLED ||
          status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED;
@@ -114,8 +116,16 @@ class Auditor::Observer final : public CallObserver {
   void OnEnd(const grpc::Status& status) override {
     const bool is_rejection = !MayHaveExecuted(status);
     if (requests_.empty() && is_rejection) Record(status, "null", "null");
-    for (const AuditedRequest& request : requests_) {
-      Record(status, is_rejection && request.is_long() ? "null" : request.Json(), "null");
+    const auto& unsent = call_.unsent_results;
+    for (size_t i = 0; i < requests_.size(); ++i) {
+      const AuditedRequest& request = requests_[i];
+      // A stream may have executed the requests that follow a rejected one.
+      if (i < unsent.size() && MayHaveExecuted(unsent[i].status)) {
+        Record(unsent[i].status, request.Json(),
+               unsent[i].status.ok() ? ToJson(*unsent[i].response) : "null");
+      } else {
+        Record(status, is_rejection && request.is_long() ? "null" : request.Json(), "null");
+      }
     }
   }
 

@@ -99,6 +99,8 @@ void BatchStream::OnCancel() {
 void BatchStream::EndWhenDrained(const grpc::Status& status) {
   if (in_flight_ > 0) return;
   has_finished_ = true;
+  for (size_t i = 0; i < count_; ++i)
+    stream_.context().unsent_results.push_back({at(i).status, &at(i).response});
   // NotLeader promises that no batch without a response was executed.
   for (size_t i = 1; i < count_ && FindNotLeader(status).has_value(); ++i) {
     if (FindNotLeader(at(i).status).has_value()) continue;

@@ -27,10 +27,11 @@ constexpr auto kSweepInterval = std::chrono::milliseconds(500);
 constexpr int kMaxSweepsAfterLeaderChange = 2;
 constexpr auto kReconnectInterval = std::chrono::milliseconds(100);
 
-grpc::Status NoLeaderStatus() {
-  return {grpc::StatusCode::UNAVAILABLE,
-          "there is no leader, or leadership is changing; the request was not executed, retry it"};
-}
+constexpr char kNoLeaderMessage[] =
+    "there is no leader, or leadership is changing; the request was not executed, retry it";
+constexpr char kHopRejectedPrefix[] = "the request was not executed, retry it; ";
+
+grpc::Status NoLeaderStatus() { return {grpc::StatusCode::UNAVAILABLE, kNoLeaderMessage}; }
 
 // The leader rejected this replica's certificate, and never looked at the client's credentials.
 bool IsHopRejected(const grpc::Status& status) {
@@ -71,8 +72,7 @@ grpc::Status ClientStatus(const grpc::Status& status, const v1::NotLeader& leade
         absl::StrCat("replica ", leader.leader_id(),
                      " rejected the forwarding replica's certificate: ", status.error_message());
     LOG_EVERY_T(WARNING, 10) << "cannot forward: " << reason;
-    return {grpc::StatusCode::UNAVAILABLE,
-            absl::StrCat("the request was not executed, retry it; ", reason)};
+    return {grpc::StatusCode::UNAVAILABLE, absl::StrCat(kHopRejectedPrefix, reason)};
   }
   if (IsForwardingUnsupported(status)) return NotLeaderStatus(leader);
   if (FindNotLeader(status).has_value()) return NoLeaderStatus();
@@ -86,6 +86,12 @@ grpc::Status ClientStatus(const grpc::Status& status, const v1::NotLeader& leade
 }
 
 }  // namespace
+
+bool IsForwardingRefusal(const grpc::Status& status) {
+  return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
+         (status.error_message() == kNoLeaderMessage ||
+          absl::StartsWith(status.error_message(), kHopRejectedPrefix));
+}
 
 struct Forwarder::Hop {
   ServerCall* call = nullptr;  // valid while the hop is in hops_

@@ -22,6 +22,9 @@
 
 namespace blixard::rpc {
 
+// Whether `status` is an UNAVAILABLE of a Forwarder that rules out that the request was executed.
+bool IsForwardingRefusal(const grpc::Status& status);
+
 struct ForwarderOptions {
   raft::ClusterId cluster{0};
   raft::ReplicaId self = raft::kNoReplica;

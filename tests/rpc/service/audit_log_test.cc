@@ -1,5 +1,6 @@
 #include "rpc/service/audit_log.h"
 
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/resource.h>
@@ -28,6 +29,21 @@ TEST(AuditLogTest, WriteReturnsWhileTheFileBlocks) {
   std::string line;
   std::getline(std::ifstream(path), line);
   EXPECT_EQ(line, "record");
+}
+
+TEST(AuditLogTest, BlockedPipeIsReportedAndHoldsUpNeitherStartNorShutdown) {
+  const VolatileDirectory directory;
+  const std::string path = directory.path() + "/audit";
+  ASSERT_EQ(mkfifo(path.c_str(), 0600), 0);
+  const auto write_until_failure = [&] {
+    const auto log = AuditLog::Open(path).value();
+    log->Write(std::string(size_t{2} << 20, 'x'));
+    while (log->Check().ok()) usleep(10'000);
+  };
+  write_until_failure();
+  const int stuck_reader = open(path.c_str(), O_RDONLY | O_NONBLOCK);
+  write_until_failure();
+  close(stuck_reader);
 }
 
 // Writes two records while the file can take only "fir".

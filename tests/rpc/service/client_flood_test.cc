@@ -3,6 +3,7 @@
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <fstream>
 #include <iterator>
@@ -130,6 +131,42 @@ TEST_F(ClientFloodTest, AuditLogSamplesRepeatedRejectionsButNoOtherOutcome) {
   EXPECT_LT(records.size(), kCalls);
   EXPECT_EQ(records[records.size() - 2].outcome(), "PERMISSION_DENIED");
   EXPECT_EQ(records.back().outcome(), "OK");
+}
+
+TEST_F(ClientFloodTest, AuditLogSamplesRejectionsForLackOfALeader) {
+  Secure();
+  Start();
+  servers_[leader_].reset();
+  servers_[(leader_ + 2) % 3].reset();
+  ASSERT_TRUE(Eventually([&] { return servers_[follower()]->leader() == raft::kNoReplica; }));
+  constexpr size_t kCalls = 3 * size_t{DenialSampler::kMaxPerHost};
+  const auto stub = Stub(follower(), WithToken());
+  for (size_t i = 0; i < kCalls; ++i)
+    ASSERT_EQ(CreateOn(*stub, "").error_code(), grpc::StatusCode::UNAVAILABLE);
+  EXPECT_LT(StopAndReadAudit("CreateVm").size(), kCalls);
+}
+
+TEST_F(ClientFloodTest, AuditLogKeepsTheBatchesThatRanAfterARejectedOne) {
+  options_.audit_log = directory_.path() + "/audit";
+  Start();
+  v1::CreateVmRequest first = VmNamed("first");
+  first.mutable_request_id()->set_client_id(7);
+  first.mutable_request_id()->set_sequence(1);
+  ASSERT_TRUE(Create(leader_, first).ok());
+  // Only planning rejects the reused ID, and by then the next batch has usually been proposed.
+  v1::PlaceVmsRequest rejected = BatchNamed("rejected");
+  *rejected.mutable_request_id() = first.request_id();
+  RawClient client(ports_[leader_].address());
+  client.SendPreface();
+  int attempt = 0;
+  ASSERT_TRUE(Eventually([&] {
+    const std::string name = absl::StrCat("v", ++attempt);
+    const std::string body =
+        Framed(rejected.SerializeAsString()) + Framed(BatchNamed(name).SerializeAsString());
+    EXPECT_NE(client.Call("", body, {{":path", "/blixard.v1.Placement/PlaceVms"}}).outcome, "0");
+    return Create(leader_, VmNamed(name)).error_code() == grpc::StatusCode::ALREADY_EXISTS;
+  }));
+  EXPECT_EQ(std::ranges::count(StopAndReadAudit("PlaceVms"), "OK", &v1::AuditRecord::outcome), 1);
 }
 
 }  // namespace
