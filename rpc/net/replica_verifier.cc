@@ -1,5 +1,6 @@
 #include "rpc/net/replica_verifier.h"
 
+#include <functional>
 #include <utility>
 
 namespace blixard::rpc {
@@ -10,10 +11,17 @@ constexpr size_t kMaxResults = 128;
 // A result depends on the time, since a CA may expire or become valid.
 constexpr auto kResultLifetime = std::chrono::seconds(30);
 
+absl::StatusOr<TrustStore> LoadPeerAuthorities(const std::string& path) {
+  const absl::StatusOr<std::string> pem = ReadCaBundle(path);
+  if (!pem.ok()) return pem.status();
+  return TrustStore::Parse(*pem);
+}
+
 }  // namespace
 
 ReplicaVerifier::ReplicaVerifier(const std::string& peer_ca_path)
-    : file_(WatchedFile<TrustStore>::Open(peer_ca_path, TrustStore::Parse)) {}
+    : file_(WatchedFile<TrustStore>::OpenTogether(
+          {peer_ca_path}, std::bind_front(LoadPeerAuthorities, peer_ca_path))) {}
 
 absl::Status ReplicaVerifier::Verify(const ShownCertificate& certificate) {
   if (!file_.ok()) return absl::UnauthenticatedError("tls-peer-ca could not be loaded");

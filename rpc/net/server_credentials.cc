@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "rpc/net/trust_watch.h"
-
 namespace blixard::rpc {
 
 FileErrors ReloadCredentials(const ServerTls& tls, FileWatch::Reload reload) {
@@ -16,18 +14,19 @@ FileErrors ReloadCredentials(const ServerTls& tls, FileWatch::Reload reload) {
 absl::StatusOr<std::unique_ptr<ServerCredentials>> ServerCredentials::Open(const ServerTls& tls) {
   auto context = TlsContext::Open(tls.files, TlsContext::Use::kGrpc);
   if (!context.ok()) return context.status();
-  auto peer_trust = TrustWatch::Open({.authority = tls.peer_authority});
-  if (!peer_trust.ok()) return peer_trust.status();
+  auto peer_context = TlsContext::Open(tls.ToPeers(), TlsContext::Use::kPeer);
+  if (!peer_context.ok()) return peer_context.status();
+  internal::PinChannelCredentials(tls.ToPeers());
   std::unique_ptr<ServerCredentials> credentials(new ServerCredentials());
   credentials->context_ = *std::move(context);
-  credentials->peer_trust_ = *std::move(peer_trust);
+  credentials->peer_context_ = *std::move(peer_context);
   return credentials;
 }
 
 CertificatesInUse ServerCredentials::InUse() const {
   return {.chain = context_->ChainInUse(),
           .authorities = context_->AuthoritiesInUse(),
-          .peer_authorities = peer_trust_->authorities()->pem};
+          .peer_authorities = peer_context_->AuthoritiesInUse()};
 }
 
 }  // namespace blixard::rpc

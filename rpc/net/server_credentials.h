@@ -26,7 +26,7 @@ struct CertificatesInUse {
 };
 
 // Agrees with the server's listeners and peer links as long as ReloadCredentials is called
-// regularly. Thread-safe.
+// regularly. Keeps the last valid contents for later connections to peers. Thread-safe.
 class ServerCredentials {
  public:
   // `tls` is not off. Errors: those of TlsContext::Open.
@@ -38,7 +38,7 @@ class ServerCredentials {
   ServerCredentials() = default;
 
   std::unique_ptr<TlsContext> context_;
-  std::shared_ptr<TrustWatch> peer_trust_;
+  std::unique_ptr<TlsContext> peer_context_;
 };
 
 }  // namespace blixard::rpc

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -77,37 +78,112 @@ std::shared_ptr<grpc::ChannelCredentials> WithToken(
       grpc::MetadataCredentialsFromPlugin(std::make_unique<SentToken>(*std::move(file))));
 }
 
-absl::Status VerifyServer(const TlsFiles& files, WatchedFile<RevocationList>* crl,
-                          absl::string_view chain) {
-  absl::StatusOr<TrustStore> store = TrustStore::Read(files.authority);
+bool HasValidIdentity(const TlsFiles& files) {
+  return files.certificate.empty() || (CheckCertificateChain(files.certificate).ok() &&
+                                       CheckKey(files.key, files.certificate).ok());
+}
+
+// The last valid contents of the files.
+struct PinnedPem {
+  void Update(const TlsFiles& files) {
+    authorities = ReadCaBundle(files.authority).value_or(authorities);
+    if (!HasValidIdentity(files)) return;
+    const absl::StatusOr<std::string> key = ReadSmallFile(files.key);
+    const absl::StatusOr<std::string> chain = ReadSmallFile(files.certificate);
+    if (key.ok() && chain.ok()) identity = {*key, *chain};
+  }
+
+  std::string authorities;
+  grpc::experimental::IdentityKeyCertPair identity;
+};
+
+absl::Status VerifyServer(const TlsFiles& files, const std::optional<PinnedPem>& pinned,
+                          WatchedFile<RevocationList>* crl, absl::string_view chain) {
+  absl::StatusOr<TrustStore> store =
+      pinned ? TrustStore::Parse(pinned->authorities) : TrustStore::Read(files.authority);
   if (!store.ok()) return store.status();
   if (crl != nullptr) store->Revoke(*crl->Get());
   if (!files.require_replica) return store->VerifyServer(chain);
-  return store->VerifyReplica(chain, ReadSmallFile(files.certificate).value_or(""));
+  return store->VerifyReplica(chain, pinned ? pinned->identity.certificate_chain
+                                            : ReadSmallFile(files.certificate).value_or(""));
 }
 
 // Null, so that no connection is made, if the token cannot be read.
 std::shared_ptr<grpc::ChannelCredentials> MakeCredentials(
-    const TlsFiles& files, const std::shared_ptr<WatchedFile<RevocationList>>& crl) {
+    const TlsFiles& files, const std::optional<PinnedPem>& pinned,
+    const std::shared_ptr<WatchedFile<RevocationList>>& crl) {
   grpc::experimental::TlsChannelCredentialsOptions options;
-  options.set_certificate_provider(Watch(files));
+  if (pinned) {
+    options.set_certificate_provider(
+        std::make_shared<grpc::experimental::StaticDataCertificateProvider>(
+            pinned->authorities, std::vector{pinned->identity}));
+  } else {
+    options.set_certificate_provider(Watch(files));
+  }
   options.watch_root_certs();  // or gRPC would load the system's roots
   VerifyServersWith(
-      [files, crl](absl::string_view chain) { return VerifyServer(files, crl.get(), chain); },
+      [files, pinned, crl](absl::string_view chain) {
+        return VerifyServer(files, pinned, crl.get(), chain);
+      },
       options);
   if (!files.certificate.empty()) options.watch_identity_key_cert_pairs();
   return WithToken(grpc::experimental::TlsCredentials(options), files.token);
 }
 
-struct CachedCredentials {
-  explicit CachedCredentials(const TlsFiles& files) : watch(files) {}
+// Thread-safe.
+class CachedCredentials {
+ public:
+  static CachedCredentials& Of(const TlsFiles& files) {
+    static std::mutex mutex;
+    static auto* const known = new std::map<TlsFiles, CachedCredentials>;
+    const std::lock_guard lock(mutex);
+    return known->try_emplace(files, files).first->second;
+  }
 
-  TlsFilesWatch watch;
-  std::shared_ptr<WatchedFile<RevocationList>> crl;  // keeps the last valid CRL across renewals
-  std::shared_ptr<grpc::ChannelCredentials> credentials;
+  explicit CachedCredentials(const TlsFiles& files) : files_(files), watch_(files) {}
+
+  // gRPC reloads the files too, but a channel made before that would keep the old certificate.
+  std::shared_ptr<grpc::ChannelCredentials> Get() {
+    const std::lock_guard lock(mutex_);
+    if ((watch_.HasChanged() && CanRenew()) || credentials_ == nullptr) Renew();
+    return credentials_;
+  }
+
+  void Pin() {
+    const std::lock_guard lock(mutex_);
+    if (!pinned_) pinned_.emplace();
+    Renew();
+  }
+
+ private:
+  // Unless they are pinned, gRPC reads these files itself.
+  bool CanRenew() const {
+    return pinned_ || (CheckCaBundle(files_.authority).ok() && HasValidIdentity(files_));
+  }
+
+  void Renew() {
+    if (crl_ != nullptr) {
+      crl_->Check(FileWatch::Reload::kNow).IgnoreError();
+    } else if (!files_.crl.empty()) {
+      auto opened = WatchedFile<RevocationList>::Open(files_.crl, RevocationList::Parse);
+      if (!opened.ok()) return;  // no connection is made
+      crl_ = *std::move(opened);
+    }
+    if (pinned_) pinned_->Update(files_);
+    if (auto made = MakeCredentials(files_, pinned_, crl_)) credentials_ = std::move(made);
+  }
+
+  const TlsFiles files_;
+  std::mutex mutex_;
+  // Guarded by mutex_.
+  TlsFilesWatch watch_;
+  std::optional<PinnedPem> pinned_;
+  std::shared_ptr<WatchedFile<RevocationList>> crl_;  // keeps the last valid CRL across renewals
+  std::shared_ptr<grpc::ChannelCredentials> credentials_;
 };
 
-// The CRL comes last.
+enum VersionIndex { kCaVersion, kCertificateVersion, kKeyVersion, kCrlVersion };
+
 std::vector<FileVersion> VersionsOf(const TlsFiles& files) {
   return {FileVersion::Of(files.authority), FileVersion::Of(files.certificate),
           FileVersion::Of(files.key), FileVersion::Of(files.crl)};
@@ -163,32 +239,21 @@ bool TlsFilesWatch::HasChanged() {
   if (!files_.IsSet()) return false;
   std::vector<FileVersion> now = VersionsOf(files_);
   if (now == versions_) return false;
-  // gRPC reads the other files itself, so a new channel needs all of them to be valid.
-  TlsFiles others = files_;
-  others.crl.clear();
-  if (!others.Validate().ok()) return false;
-  if (!files_.crl.empty() && !RevocationList::Read(files_.crl).ok()) now.back() = versions_.back();
+  const auto postpone = [&](VersionIndex file) { now[file] = versions_[file]; };
+  if (!ReadCaBundle(files_.authority).ok()) postpone(kCaVersion);
+  if (!HasValidIdentity(files_)) {
+    postpone(kCertificateVersion);
+    postpone(kKeyVersion);
+  }
+  if (!files_.crl.empty() && !RevocationList::Read(files_.crl).ok()) postpone(kCrlVersion);
   return std::exchange(versions_, now) != now;
 }
 
 std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials(const TlsFiles& files) {
-  if (!files.IsSet()) return grpc::InsecureChannelCredentials();
-  static std::mutex mutex;
-  static auto* const known = new std::map<TlsFiles, CachedCredentials>();
-  const std::lock_guard lock(mutex);
-  CachedCredentials& cached = known->try_emplace(files, files).first->second;
-  // gRPC reloads the files too, but a channel made before that would keep the old certificate.
-  if (!cached.watch.HasChanged() && cached.credentials != nullptr) return cached.credentials;
-  if (cached.crl != nullptr) {
-    cached.crl->Check(FileWatch::Reload::kNow).IgnoreError();
-  } else if (!files.crl.empty()) {
-    auto opened = WatchedFile<RevocationList>::Open(files.crl, RevocationList::Parse);
-    if (!opened.ok()) return nullptr;  // no connection is made
-    cached.crl = *std::move(opened);
-  }
-  cached.credentials = MakeCredentials(files, cached.crl);
-  return cached.credentials;
+  return files.IsSet() ? CachedCredentials::Of(files).Get() : grpc::InsecureChannelCredentials();
 }
+
+void internal::PinChannelCredentials(const TlsFiles& files) { CachedCredentials::Of(files).Pin(); }
 
 absl::Status ServerTls::Validate() const {
   if (mode == TlsMode::kOff) {
@@ -206,7 +271,9 @@ absl::Status ServerTls::Validate() const {
         "tls-peer-ca: required unless tls = off; set it to the CA that issues the replica "
         "certificates");
   }
-  return Named("tls-peer-ca", CheckCaBundle(peer_authority));
+  absl::Status valid = Named("tls-ca", ReadCaBundle(files.authority).status());
+  valid.Update(Named("tls-peer-ca", ReadCaBundle(peer_authority).status()));
+  return valid;
 }
 
 }  // namespace blixard::rpc

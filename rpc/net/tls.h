@@ -48,8 +48,8 @@ class TlsFilesWatch {
   explicit TlsFilesWatch(TlsFiles files);
   ~TlsFilesWatch();
 
-  // True once after each change of the CA, certificate, key or CRL, as soon as the files are valid.
-  // An invalid CRL does not hold back the others.
+  // True once after each change of the CA, the CRL, or the certificate with its key, as soon as it
+  // is valid. An invalid file does not hold back the others.
   bool HasChanged();
 
  private:
@@ -60,6 +60,12 @@ class TlsFilesWatch {
 // The same for the same files, so that they are watched once. They have the files' current content,
 // unless that is invalid.
 std::shared_ptr<grpc::ChannelCredentials> ChannelCredentials(const TlsFiles& files);
+
+namespace internal {
+// gRPC's own reloading also loads invalid files. From now on, channels with these `files` instead
+// keep the last contents that were valid at their creation, so their owners need a TlsFilesWatch.
+void PinChannelCredentials(const TlsFiles& files);
+}  // namespace internal
 
 // Whom a server lets in.
 enum class TlsMode {

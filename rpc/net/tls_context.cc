@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
+#include <mutex>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -180,17 +182,40 @@ absl::StatusOr<std::shared_ptr<SSL_CTX>> MakeContext(const TlsFiles& files, TlsC
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<TlsContext>> TlsContext::Open(const TlsFiles& files, Use use) {
-  if (absl::Status valid = files.Validate(); !valid.ok()) return valid;
-  auto trust = TrustWatch::Open(files);
-  if (!trust.ok()) return trust.status();
-  auto identity = WatchedFile<Identity>::OpenTogether({files.certificate, files.key},
-                                                      [files] { return LoadIdentity(files); });
-  if (!identity.ok()) return identity.status();
   std::unique_ptr<TlsContext> opened(new TlsContext(files, use));
-  opened->trust_ = *std::move(trust);
-  opened->identity_files_ = *std::move(identity);
-  if (absl::Status made = opened->Update(); !made.ok()) return made;
+  absl::Status status = use == Use::kPeer ? opened->ShareWatches() : opened->OpenWatches();
+  if (status.ok()) status = opened->Update();
+  if (!status.ok()) return status;
   return opened;
+}
+
+absl::Status TlsContext::OpenWatches() {
+  if (absl::Status valid = files_.Validate(); !valid.ok()) return valid;
+  auto trust = TrustWatch::Open(files_);
+  if (!trust.ok()) return trust.status();
+  auto identity = WatchedFile<Identity>::OpenTogether(
+      {files_.certificate, files_.key}, [files = files_] { return LoadIdentity(files); });
+  if (!identity.ok()) return identity.status();
+  trust_ = *std::move(trust);
+  identity_files_ = *std::move(identity);
+  return absl::OkStatus();
+}
+
+absl::Status TlsContext::ShareWatches() {
+  struct Watches {
+    std::weak_ptr<TrustWatch> trust;
+    std::weak_ptr<WatchedFile<Identity>> identity;
+  };
+  static std::mutex mutex;
+  static auto* const known = new std::map<TlsFiles, Watches>;
+  const std::lock_guard lock(mutex);
+  Watches& shared = (*known)[files_];
+  trust_ = shared.trust.lock();
+  identity_files_ = shared.identity.lock();
+  if (trust_ != nullptr && identity_files_ != nullptr) return absl::OkStatus();
+  if (absl::Status opened = OpenWatches(); !opened.ok()) return opened;
+  shared = {trust_, identity_files_};
+  return absl::OkStatus();
 }
 
 absl::Status TlsContext::Update() {

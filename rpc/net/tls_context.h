@@ -31,7 +31,8 @@ class TlsContext {
     kPeer                  // the side of a client, which shows its own
   };
 
-  // As TlsFiles::Validate.
+  // Errors: those of TlsFiles::Validate. Peer links open at any time, so a context for kPeer
+  // instead starts with the contents that another one has in force for the same files.
   static absl::StatusOr<std::unique_ptr<TlsContext>> Open(const TlsFiles& files, Use use);
 
   // For a connection that begins now. The CAs, the CRL and the certificate with its key are
@@ -46,6 +47,8 @@ class TlsContext {
   using Identity = std::shared_ptr<SSL_CTX>;  // holds only the chain and the key
 
   TlsContext(const TlsFiles& files, Use use) : files_(files), use_(use) {}
+  absl::Status OpenWatches();
+  absl::Status ShareWatches();
   absl::Status Update();
 
   const TlsFiles files_;

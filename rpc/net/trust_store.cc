@@ -1,6 +1,7 @@
 #include "rpc/net/trust_store.h"
 
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
@@ -10,6 +11,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "rpc/net/certificates.h"
 #include "rpc/net/watched_file.h"
 
 namespace blixard::rpc {
@@ -109,6 +111,16 @@ absl::Status ForEachCrlEntry(X509_CRL* crl, const auto& visit) {
   return absl::OkStatus();
 }
 
+bool IsCompletePem(const std::string& pem) {
+  const OpenSslPtr<BIO, BIO_free> source(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  STACK_OF(X509_INFO)* const blocks =
+      PEM_X509_INFO_read_bio(source.get(), nullptr, nullptr, const_cast<char*>(""));
+  ERR_clear_error();
+  if (blocks == nullptr) return false;
+  sk_X509_INFO_pop_free(blocks, X509_INFO_free);
+  return true;
+}
+
 bool IsRevoked(const X509_STORE_CTX* verified, const RevocationList& revoked) {
   const STACK_OF(X509)* const chain = X509_STORE_CTX_get0_chain(verified);
   for (int i = 0; i < sk_X509_num(chain); ++i) {
@@ -175,6 +187,13 @@ absl::StatusOr<RevocationList> RevocationList::Read(const std::string& path) {
   const absl::StatusOr<std::string> pem = ReadSmallFile(path);
   if (!pem.ok()) return pem.status();
   return Parse(*pem);
+}
+
+absl::StatusOr<std::string> ReadCaBundle(const std::string& path) {
+  if (absl::Status valid = CheckCaBundle(path); !valid.ok()) return valid;
+  absl::StatusOr<std::string> pem = ReadSmallFile(path);
+  if (!pem.ok() || (!ParseCertificates(*pem).empty() && IsCompletePem(*pem))) return pem;
+  return absl::InvalidArgumentError(absl::StrCat("a certificate in ", path, " is malformed"));
 }
 
 absl::StatusOr<TrustStore> TrustStore::Parse(absl::string_view pem) {

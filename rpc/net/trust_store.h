@@ -33,6 +33,10 @@ class RevocationList {
   std::set<std::string> keys_;
 };
 
+// Returns the PEM of a CA file. Errors: those of CheckCaBundle, and a partly written file, which
+// would lock out the holders of the missing CAs' certificates.
+absl::StatusOr<std::string> ReadCaBundle(const std::string& path);
+
 // The CAs of a PEM bundle. Each one is a trust anchor, whether root or intermediate. Thread-safe.
 class TrustStore {
  public:

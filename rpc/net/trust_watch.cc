@@ -1,8 +1,5 @@
 #include "rpc/net/trust_watch.h"
 
-#include <openssl/err.h>
-#include <openssl/pem.h>
-
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -24,24 +21,11 @@ std::string CaKeyOf(const X509* certificate) {
                         static_cast<size_t>(ASN1_STRING_length(key))));
 }
 
-bool IsCompletePem(const std::string& pem) {
-  const OpenSslPtr<BIO, BIO_free> source(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-  STACK_OF(X509_INFO)* const blocks =
-      PEM_X509_INFO_read_bio(source.get(), nullptr, nullptr, const_cast<char*>(""));
-  ERR_clear_error();
-  if (blocks == nullptr) return false;
-  sk_X509_INFO_pop_free(blocks, X509_INFO_free);
-  return true;
-}
-
-absl::StatusOr<CaBundle> ParseCaBundle(const std::string& path, absl::string_view pem) {
-  if (absl::Status valid = CheckCaBundle(path); !valid.ok()) return valid;
-  CaBundle bundle = {.pem = std::string(pem), .keys = {}};
-  for (const X509Ptr& ca : ParseCertificates(pem)) bundle.keys.insert(CaKeyOf(ca.get()));
-  // A partly written file would lock out the clients of the missing CAs.
-  if (bundle.keys.empty() || !IsCompletePem(bundle.pem)) {
-    return absl::InvalidArgumentError(absl::StrCat("a certificate in ", path, " is malformed"));
-  }
+absl::StatusOr<CaBundle> LoadCaBundle(const std::string& path) {
+  const absl::StatusOr<std::string> pem = ReadCaBundle(path);
+  if (!pem.ok()) return pem.status();
+  CaBundle bundle = {.pem = *pem, .keys = {}};
+  for (const X509Ptr& ca : ParseCertificates(*pem)) bundle.keys.insert(CaKeyOf(ca.get()));
   return bundle;
 }
 
@@ -86,8 +70,8 @@ class TrustWatch::Chain final : public VerifiedChain {
 
 absl::StatusOr<std::shared_ptr<TrustWatch>> TrustWatch::Open(const TlsFiles& files) {
   std::shared_ptr<TrustWatch> watch(new TrustWatch);
-  auto cas =
-      WatchedFile<CaBundle>::Open(files.authority, std::bind_front(ParseCaBundle, files.authority));
+  auto cas = WatchedFile<CaBundle>::OpenTogether({files.authority},
+                                                 std::bind_front(LoadCaBundle, files.authority));
   if (!cas.ok()) return cas.status();
   watch->cas_ = *std::move(cas);
   if (files.crl.empty()) return watch;

@@ -64,10 +64,14 @@ TEST(ServerCredentialsTest, InvalidFileIsReportedAndHoldsBackNoOther) {
               testing::ElementsAre(testing::Key(ca.path()), testing::Key(tls.files.crl)));
   EXPECT_EQ(ToPem(SSL_CTX_get0_certificate(listener->Get().get())), renewed);
   EXPECT_EQ(credentials->InUse().authorities, authorities);
+  const auto new_link = TlsContext::Open(tls.ToPeers(), TlsContext::Use::kPeer);
+  ASSERT_TRUE(new_link.ok()) << new_link.status();
+  EXPECT_EQ((*new_link)->ChainInUse(), renewed);
 
   std::ofstream(tls.files.crl) << ca.Crl({});
   std::ofstream(ca.path()) << authorities << authorities;
   ca.Issue("own", "", -1);
+  EXPECT_TRUE(channels.HasChanged());
   EXPECT_THAT(ReloadCredentials(tls, FileWatch::Reload::kNow),
               testing::ElementsAre(testing::Key(tls.files.certificate)));
   EXPECT_EQ(credentials->InUse().chain, renewed);

@@ -135,5 +135,23 @@ TEST_F(CertificateRotationTest, ForwardingAndStatusPollsFollowTheReplicaCa) {
   EXPECT_TRUE(Eventually([&] { return polls > polls_before + 1; }));
 }
 
+TEST_F(CertificateRotationTest, ForwardingKeepsThePreviousContentsOfInvalidFiles) {
+  const std::string peer_ca = directory_.path() + "/peers.pem";
+  const std::string unrelated = Read(second_replicas_.path());
+  const std::string bundle = unrelated + Read(options_.tls.peer_authority);
+  const TlsFiles client = SecondClient("writer");
+  Replace(peer_ca, bundle);
+  options_.tls.peer_authority = peer_ca;
+  Start();
+  Replace(peer_ca, bundle.substr(0, unrelated.size() + 100));
+  EXPECT_THAT(options_.tls.Validate().ToString(), ::testing::HasSubstr("malformed"));
+  second_replicas_.Issue("replica", "IP:127.0.0.1", -1);
+  ASSERT_EQ(FileWatch::CheckAll({peer_ca, options_.tls.files.certificate}, FileWatch::Reload::kNow)
+                .size(),
+            2U);
+  TransferLeadership(follower());
+  EXPECT_EQ(Create(follower(), VmNamed("vm"), client).error_message(), "");
+}
+
 }  // namespace
 }  // namespace blixard::rpc
