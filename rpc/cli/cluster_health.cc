@@ -155,6 +155,9 @@ void AddTolerance(std::set<uint64_t> working, const std::vector<v1::ReplicaStatu
     // any.
     if (replica.disk().free_bytes() < replica.disk().reserve_bytes())
       working.erase(replica.replica_id());
+    // This covers the leader too, and a replica that is shutting down.
+    if (!replica.stall().empty() || !replica.read_error().empty())
+      working.erase(replica.replica_id());
     for (const v1::PeerError& peer : replica.peer_errors())
       broken.emplace(replica.replica_id(), peer.replica_id());
   }

@@ -12,7 +12,7 @@
 namespace blixard::rpc {
 
 // Health::runs is asked for with an empty name or a full service name, the others as "reads" and
-// "writes". "connections" is served unless the server is overloaded. Not thread-safe.
+// "writes". "connections" is served unless the server is overloaded. Thread-safe.
 class HealthReport {
  public:
   // `server` and `load` outlive this.

@@ -71,6 +71,7 @@ namespace {
 constexpr auto kShutdownGrace = std::chrono::milliseconds(500);
 // Between the two GOAWAY frames: a round trip, and the calls that are in flight.
 constexpr auto kDrainTime = std::chrono::milliseconds(250);
+constexpr auto kFailurePollInterval = std::chrono::milliseconds(20);
 constexpr size_t kMaxRaftConnections = 256;  // one per peer
 
 // Long enough for a failover with a split vote, so that watches survive an ordinary election.
@@ -249,9 +250,11 @@ struct ReplicaServer::Parts {
     raft::Replica& replica = on_disk->replica();
     const auto now = std::chrono::steady_clock::now();
     self_check->Poll(replica.leader(), now);
-    if (replica.leader() != options.id || now < next_transfer_at ||
-        self_check->watchdog().FindStall().empty())
-      return;
+    const std::string stall = self_check->watchdog().FindStall();
+    if (stall.empty()) return;
+    const absl::Status stalled = absl::UnavailableError(stall);
+    health->Update({.runs = stalled, .reads = stalled, .writes = stalled});  // PollStatus may hang
+    if (replica.leader() != options.id || now < next_transfer_at) return;
     // Not more often, because the other replicas may be stalled too.
     next_transfer_at = now + std::chrono::seconds(options.stall_timeout_s);
     replica.Request({.kind = raft::ReplicaRequest::Kind::kTransfer});
@@ -287,13 +290,16 @@ struct ReplicaServer::Parts {
 
   // Moves the clients and the leadership elsewhere, while the replica still serves.
   void Withdraw() {
+    self_check->BeginStop();
     server->StopServing();
     if (monitoring != nullptr) monitoring->BeginStop();
     const std::chrono::milliseconds delay(options.shutdown_delay_ms);
     const auto delay_end = std::chrono::steady_clock::now() + delay;
     const bool has_handed_over = HandOver();
-    if (delay.count() == 0 || !has_started || failed.load()) return;
-    std::this_thread::sleep_until(delay_end);
+    if (delay.count() == 0 || !has_started) return;
+    while (!failed.load() && std::chrono::steady_clock::now() < delay_end)
+      std::this_thread::sleep_for(kFailurePollInterval);
+    if (failed.load()) return;        // its state may be wrong
     if (has_handed_over) HandOver();  // it may have been elected meanwhile
     server->Drain();
     std::this_thread::sleep_for(std::min(delay, kDrainTime));
@@ -377,10 +383,10 @@ struct ReplicaServer::Parts {
   std::shared_ptr<LocalChannel> local_channel;
   std::unique_ptr<GrpcServer> raft_server;                 // only with a separate Raft address
   std::chrono::steady_clock::time_point next_transfer_at;  // only used by self_checker
-  std::optional<RepeatingThread> self_checker;
   std::optional<HealthReport> health;
+  std::optional<RepeatingThread> self_checker;
   std::optional<StatusLog> log;
-  std::optional<RepeatingThread> status_poller;  // updates these two
+  std::optional<RepeatingThread> status_poller;  // updates health and log
   std::optional<dashboard::Dashboard> site;      // only with an HTTP port
   std::optional<StateWatch> watch;
   std::unique_ptr<MonitoringPort> monitoring;
@@ -474,7 +480,9 @@ absl::StatusOr<std::unique_ptr<ReplicaServer>> ReplicaServer::Start(
   all->health.emplace(*all->server, all->admission->load());
   all->log.emplace(find_address);
   all->self_checker.emplace(SelfCheck::kPollInterval, [all] { all->CheckSelf(); });
-  all->status_poller.emplace(std::chrono::seconds(1), [all] { all->PollStatus(); });
+  all->status_poller.emplace(
+      std::chrono::seconds(1),
+      all->self_check->watchdog().Watch("the status poller", [all] { all->PollStatus(); }));
   all->CreateDashboard();
   all->watch.emplace(
       [all, &replica](v1::ReplicaStatus& status) {

@@ -23,7 +23,7 @@ struct Health {
 // What a replica has measured beyond its Raft status (rpc/service/self_check.h).
 struct SelfCheckResults {
   absl::Status read = {};   // OK if a linearizable read has just succeeded
-  bool is_cut_off = false;  // `read` keeps failing, although a leader is known
+  bool is_cut_off = false;  // `read` keeps failing under a known leader, or for a shutdown
   std::string stall = {};   // of a controller thread
   std::set<raft::ReplicaId> lagging =
       {};  // on a leader: peers that do not acknowledge entries in time

@@ -21,11 +21,11 @@ std::function<void()> Watchdog::Watch(std::string name, std::function<void()> st
   };
 }
 
-void Watchdog::Exempt(int change) {
+void Watchdog::Exempt(int change, std::chrono::milliseconds grace) {
   if (current_ == nullptr) return;
   const std::lock_guard lock(current_->owner->mutex_);
   current_->exemptions += change;
-  current_->age = {};
+  current_->age = -grace;
 }
 
 void Watchdog::Advance(std::chrono::milliseconds elapsed) {

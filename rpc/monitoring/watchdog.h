@@ -28,8 +28,8 @@ class Watchdog {
   // Returns a function that runs `step` under watch, for use by one thread.
   std::function<void()> Watch(std::string name, std::function<void()> step);
 
-  // Restarts the timeout of this thread's step, if it is watched.
-  static void ReportProgress() { Exempt(0); }
+  // Restarts the timeout of this thread's step, if it is watched. It begins after `grace`.
+  static void ReportProgress(std::chrono::milliseconds grace = {}) { Exempt(0, grace); }
 
   void Advance(std::chrono::milliseconds elapsed);
 
@@ -44,7 +44,7 @@ class Watchdog {
     std::chrono::milliseconds age{0};
   };
 
-  static void Exempt(int change);
+  static void Exempt(int change, std::chrono::milliseconds grace = {});
   static thread_local Watched* current_;
 
   const std::chrono::milliseconds timeout_;

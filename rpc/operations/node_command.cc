@@ -7,6 +7,7 @@
 #include <string>
 #include <system_error>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -32,7 +33,9 @@ absl::Status NodeCommand::Validate(absl::string_view flag) const {
 
 absl::Status NodeCommand::Run(const std::string& node, uint64_t incarnation,
                               absl::FunctionRef<bool()> is_cancelled) const {
-  const Watchdog::Exemption waiting;  // the command has its own timeout
+  // A callback that ignores its timeout, or a program that cannot be killed, blocks all later runs.
+  Watchdog::ReportProgress(absl::ToChronoMilliseconds(timeout));
+  const absl::Cleanup end_grace = [] { Watchdog::ReportProgress(); };
   if (callback) {
     const SteadyTime deadline = After(timeout);
     return callback(node, incarnation,

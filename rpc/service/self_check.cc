@@ -41,6 +41,11 @@ void SelfCheck::ObserveCertificates(std::vector<CertificateExpiry> certificates)
   certificates_ = std::move(certificates);
 }
 
+void SelfCheck::BeginStop() {
+  const std::lock_guard lock(mutex_);
+  is_stopping_ = true;
+}
+
 SelfCheckResults SelfCheck::Results(Clock::time_point now) const {
   SelfCheckResults results = {.stall = watchdog_.FindStall()};
   if (options_.audit_log != nullptr) {
@@ -48,7 +53,10 @@ SelfCheckResults SelfCheck::Results(Clock::time_point now) const {
     results.dropped_audit_records = options_.audit_log->dropped();
   }
   const std::lock_guard lock(mutex_);
-  if (read_at_ < now - options_.timeout) {
+  if (is_stopping_) {
+    results.read = absl::UnavailableError("the replica is shutting down");
+    results.is_cut_off = true;
+  } else if (read_at_ < now - options_.timeout) {
     results.read = absl::UnavailableError(
         absl::StrCat("no linearizable read has succeeded in the last ",
                      absl::FormatDuration(absl::FromChrono(options_.timeout))));

@@ -46,6 +46,8 @@ class SelfCheck {
   void ObserveFiles(FileErrors errors);
   // Call it when those in use have changed.
   void ObserveCertificates(std::vector<CertificateExpiry> certificates);
+  // From now on, the replica is not ready.
+  void BeginStop();
 
   SelfCheckResults Results(Clock::time_point now = Clock::now()) const;
 
@@ -64,6 +66,7 @@ class SelfCheck {
   // Guarded by mutex_.
   Clock::time_point read_at_ = Clock::time_point::min();  // when the last successful read began
   Clock::time_point leader_since_ = Clock::time_point::max();
+  bool is_stopping_ = false;
   raft::Term term_;
   Clock::time_point peers_observed_at_;
   std::map<raft::ReplicaId, Awaited> awaited_;

@@ -171,6 +171,17 @@ TEST(ClusterHealthTest, VoterThatCannotStoreEntriesIsNotCountedOn) {
   EXPECT_EQ(HealthOf(Healthy(), {full}).may_fail(), 0U);
 }
 
+TEST(ClusterHealthTest, UnreadyVoterAndStalledLeaderAreNotCountedOn) {
+  v1::ReplicaStatus stopping;
+  stopping.set_replica_id(2);
+  stopping.set_read_error("the replica is shutting down");
+  EXPECT_EQ(HealthOf(Healthy(), {stopping}).may_fail(), 0U);
+  v1::ReplicaStatus leader;
+  leader.set_replica_id(1);
+  leader.set_stall("a log write has not finished");
+  EXPECT_EQ(HealthOf(Healthy(), {leader}).may_fail(), 0U);
+}
+
 TEST(ClusterHealthTest, FailingReadsAndFilesAreReported) {
   v1::ReplicaStatus replica;
   replica.set_replica_id(2);

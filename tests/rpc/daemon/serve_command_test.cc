@@ -237,6 +237,9 @@ TEST_F(ServeCommandTest, ServesOnWhileUnreadyAfterSigterm) {
   client.SendPreface();
   EXPECT_EQ(CheckHealth(client, "reads").body, Framed("\x08\x02"));
   EXPECT_EQ(client.Call("", Framed(""), {{":path", "/blixard.v1.Placement/ListVms"}}).outcome, "0");
+  EXPECT_THAT(client.Call("", Framed(""), {{":path", "/blixard.v1.Cluster/GetStatus"}}).body,
+              HasSubstr("shutting down"));
+  AwaitPage("/metrics", "\nblixard_ready 0");
   process_->Signal(SIGKILL);
 }
 

@@ -3,20 +3,24 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <future>
 #include <thread>
 
 #include "absl/strings/match.h"
+#include "rpc/monitoring/watchdog.h"
+#include "rpc/operations/node_command.h"
+#include "tests/rpc/conformance/raw_client.h"
 #include "tests/rpc/operations/operations_cluster.h"
 
 namespace blixard::rpc {
 namespace {
 
-// While it exists, it blocks the first thread that announces a fence, and no other.
-class FencerTrap : public google::LogSink {
+// While it exists, it blocks the first thread that logs `text`, and no other.
+class LogTrap : public google::LogSink {
  public:
-  FencerTrap() { google::AddLogSink(this); }
-  ~FencerTrap() override {
+  explicit LogTrap(absl::string_view text) : text_(text) { google::AddLogSink(this); }
+  ~LogTrap() override {
     release_.set_value();
     google::RemoveLogSink(this);
   }
@@ -24,7 +28,7 @@ class FencerTrap : public google::LogSink {
   using google::LogSink::send;
   void send(google::LogSeverity, const char*, const char*, int, const google::LogMessageTime&,
             const char* message, size_t size) override {
-    if (!has_caught() && absl::StrContains({message, size}, "is silent; running"))
+    if (!has_caught() && absl::StrContains({message, size}, text_))
       caught_ = std::this_thread::get_id();
   }
   void WaitTillSent() override {
@@ -33,6 +37,7 @@ class FencerTrap : public google::LogSink {
   bool has_caught() const { return caught_.load() != std::thread::id(); }
 
  private:
+  const absl::string_view text_;
   std::atomic<std::thread::id> caught_;
   std::promise<void> release_;
   std::future<void> released_ = release_.get_future();
@@ -48,7 +53,7 @@ TEST_F(ControllerStallTest, LeaderWithAHungControllerIsNotLiveAndItsSuccessorFen
       "settings { lease_seconds: 3 mass_failure_percent: 100 }");
   const auto all_live = [this] { return std::ranges::all_of(servers_, &ReplicaServer::IsLive); };
   {
-    FencerTrap trap;
+    LogTrap trap("is silent; running");
     StartAgent("a");
     StartAgent("b");
     agents_.erase("a");
@@ -56,6 +61,33 @@ TEST_F(ControllerStallTest, LeaderWithAHungControllerIsNotLiveAndItsSuccessorFen
     EXPECT_TRUE(Reaches("a", v1::NodeStatus::FENCED));
   }
   EXPECT_TRUE(Eventually(all_live));
+}
+
+TEST_F(ControllerStallTest, HealthChecksFailWhileTheirPollerHangs) {
+  options_.stall_timeout_s = 3;
+  LogTrap trap("replica 1: ");
+  StartEmpty();
+  EXPECT_TRUE(Eventually([this] {
+    RawClient client(ports_[0].address());
+    client.SendPreface();
+    return client.Call("", Framed(""), {{":path", "/grpc.health.v1.Health/Check"}}).body ==
+           Framed("\x08\x02");
+  }));
+}
+
+TEST(NodeCommandStallTest, CommandIsAStallOnlyAfterItsOwnTimeout) {
+  Watchdog watchdog(std::chrono::seconds(10));
+  NodeCommand command;
+  command.timeout = absl::Seconds(60);
+  command.callback = [&](auto&&...) {
+    watchdog.Advance(std::chrono::seconds(70));
+    EXPECT_EQ(watchdog.FindStall(), "");
+    watchdog.Advance(std::chrono::seconds(1));
+    EXPECT_NE(watchdog.FindStall(), "");
+    return absl::OkStatus();
+  };
+  watchdog.Watch("the fencer",
+                 [&] { EXPECT_TRUE(command.Run("a", 1, [] { return false; }).ok()); })();
 }
 
 }  // namespace
