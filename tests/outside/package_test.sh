@@ -8,6 +8,7 @@ dpkg-deb --contents "$package"
 
 cat >"$TEST_TMPDIR/steps" <<'TEXT'
 apt-get install --yes --no-install-recommends /packages/blixard_*.deb
+test -f /etc/logrotate.d/blixard
 setpriv --reuid=blixard --regid=blixard --init-groups blixardd serve --config /etc/blixard/blixardd.conf &
 export BLIXARD_ENDPOINTS=127.0.0.1:7000
 blixardctl node register n1 --vcpu 4 --memory-gib 8

@@ -5,9 +5,11 @@
 #include <atomic>
 #include <chrono>
 #include <future>
+#include <string>
 #include <thread>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "rpc/monitoring/watchdog.h"
 #include "rpc/operations/node_command.h"
 #include "tests/rpc/conformance/raw_client.h"
@@ -65,10 +67,12 @@ TEST_F(ControllerStallTest, LeaderWithAHungControllerIsNotLiveAndItsSuccessorFen
 
 TEST_F(ControllerStallTest, HealthChecksFailWhileTheirPollerHangs) {
   options_.stall_timeout_s = 3;
-  LogTrap trap("replica 1: ");
   StartEmpty();
+  const std::string line = absl::StrCat("replica ", follower() + 1, ": this replica is the leader");
+  LogTrap trap(line);
+  TransferLeadership(follower());
   EXPECT_TRUE(Eventually([this] {
-    RawClient client(ports_[0].address());
+    RawClient client(ports_[leader_].address());
     client.SendPreface();
     return client.Call("", Framed(""), {{":path", "/grpc.health.v1.Health/Check"}}).body ==
            Framed("\x08\x02");
