@@ -49,10 +49,11 @@ absl::Status Health(CommandContext& context) {
   const v1::ClusterHealth health = HealthOf(survey);
   if (!context.json()) {
     for (const std::string& note : survey.notes) std::cout << "note: " << EscapeText(note) << "\n";
+    // Before the summary, which scripts expect on the last line.
+    if (health.leader_id() != 0)
+      std::cout << "for nodes and VMs, see blixardctl cluster problems\n";
   }
   std::cout << (context.json() ? ToJson(health) + "\n" : Format(Escaped(health)));
-  if (!context.json() && health.leader_id() != 0)
-    std::cout << "for nodes and VMs, see blixardctl cluster problems\n";
   const bool is_silent = std::ranges::none_of(survey.answers, [](const ReplicaAnswer& answer) {
     return answer.status.ok() || IsDenied(answer);
   });

@@ -18,7 +18,7 @@ constexpr size_t kPooledReads = 16'384;
 
 grpc::Status UnconfirmedReadStatus() {
   return {grpc::StatusCode::UNAVAILABLE,
-          "no leader confirmed the read in time; an election may be in progress. Retry here or on "
+          "no leader confirmed the read in time, or this replica cannot catch up. Retry here or on "
           "another replica, or allow a stale read (--stale, CONSISTENCY_STALE)"};
 }
 
