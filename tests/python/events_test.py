@@ -43,9 +43,23 @@ class EventsTest(ClusterTest):
             self.assertNotIn(move, self.ctl(command, "drained"))
         for flags in ("--vm v", "--node c", "--until 1h", "--since 2999-01-01T00:00:00Z"):
             self.assertNotIn("drain", self.ctl(f"events {flags}"))
-        for flags in ("--since yesterday", "--until=-1h", "--last 0", "--vm a/b/c"):
+        for flags in ("--since yesterday", "--until=-1h", "--last 0", "--vm a/b/c", "--vm a/v --tenant b"):
             self.ctl(f"events {flags}", code=2)
         self.assertEqual(Path(log.name).read_text().count(move), 1)
+
+    def test_clean_stop_logs_the_last_events(self):
+        log = self.enterContext(tempfile.NamedTemporaryFile("a"))
+        self.start(1, log=log)
+        self.add_nodes()
+        self.client.create_vm(name="v", resources=SMALL, node="a")
+        self.client.wait(self.client.fence_node(name="a"))
+        eventually(lambda: "VM v moved from a to b" in Path(log.name).read_text())
+        self.client.register_node(name="c", capacity=LARGE)
+        self.client.wait(self.client.fence_node(name="b"))
+        replica = self.replicas[self.addresses[0]]
+        replica.terminate()
+        replica.wait()
+        self.assertEqual(Path(log.name).read_text().count("VM v moved from b to c"), 1)
 
     def test_tenant_sees_only_its_own(self):
         self.start_with_tls()
