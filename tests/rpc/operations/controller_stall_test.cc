@@ -67,7 +67,7 @@ TEST_F(ControllerStallTest, LeaderWithAHungControllerIsNotLiveAndItsSuccessorFen
 
 TEST_F(ControllerStallTest, HealthChecksFailWhileTheirPollerHangs) {
   options_.stall_timeout_s = 3;
-  StartEmpty();
+  Start();
   const std::string line = absl::StrCat("replica ", follower() + 1, ": this replica is the leader");
   LogTrap trap(line);
   TransferLeadership(follower());
