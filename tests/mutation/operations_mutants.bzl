@@ -363,6 +363,30 @@ OPERATIONS_MUTANTS = [
         "(BUG || editor_.table().node(node).cordoned_by() == 0)",
         test = "RolloutSafetyTest.ContinuesAfterAFailureAndReturnsTheFailedHost",
     ),
+    _mutant(
+        "kU28MissesReboot",
+        "guests count as available right after their host has rebooted",
+        "lifecycle/controllers:reports.cc",
+        "ReportBoot(editor, node);",
+        "{ if (!BUG) ReportBoot(editor, node); }",
+        test = "RolloutSafetyTest.MemberBootsAfterItsHostHasRebooted",
+    ),
+    _mutant(
+        "kU29BudgetReordersDrain",
+        "later VMs take the target of one that waits for its budget",
+        "lifecycle/controllers:drain.cc",
+        "!keeps_order",
+        "BUG || !keeps_order",
+        test = "RolloutSafetyTest.MemberKeepsItsTargetOnlyWhileTheWaitForItsBudgetPasses",
+    ),
+    _mutant(
+        "kU30BlockedDrainKeepsTarget",
+        "a drain that a budget blocks bars an explicit migration",
+        "lifecycle/controllers:migration.cc",
+        "kind == stored::Operation::DRAIN",
+        "!BUG && kind == stored::Operation::DRAIN",
+        test = "RolloutSafetyTest.MemberKeepsItsTargetOnlyWhileTheWaitForItsBudgetPasses",
+    ),
 
     # Guarantees 3 to 8. The known violations must not hide these.
     _mutant(

@@ -254,6 +254,45 @@ TEST_F(RolloutSafetyTest, BootingMemberUsesItsBudget) {
   AwaitSuccess(id);
 }
 
+TEST_F(RolloutSafetyTest, MemberBootsAfterItsHostHasRebooted) {
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kApart}));
+  Add("x", {.node = "a", .group = "g"});
+  hosts["a"].agent = {};
+  Wait(5);
+  EXPECT_FALSE(table().vm(VmIdOf("x")).booting());
+  hosts["a"].PowerOff();
+  hosts["a"].Repair();
+  Wait(25);
+  EXPECT_TRUE(table().vm(VmIdOf("x")).booting());
+  Wait(10);
+  EXPECT_FALSE(table().vm(VmIdOf("x")).booting());
+}
+
+TEST_F(RolloutSafetyTest, PausesForARebootThatComesAfterTheSettleTime) {
+  for (const char* vm : {"x", "y"}) Add(vm, {.node = "b"});
+  const uint64_t id = ReturnFirstHost();
+  hosts["a"].PowerOff();
+  hosts["a"].Repair();
+  Wait(5);
+  ExpectBlocked(id, "", R"(node "a" has failed twice)");
+}
+
+TEST_F(RolloutSafetyTest, MemberKeepsItsTargetOnlyWhileTheWaitForItsBudgetPasses) {
+  Do(calls::AddGroup("g", {.kind = GroupRuleKind::kApart}));
+  Do(calls::SetBudget("g", 1));
+  Add("x", {.node = "a", .group = "g"});
+  Add("y", {.node = "b", .group = "g"});
+  Do(calls::Restart("x"));
+  const uint64_t id = Do(calls::Drain("b"));
+  EXPECT_EQ(UsedVcpus("c") + UsedVcpus("d"), 1U);
+  Do(calls::SetBudget("g", 0));
+  Wait(2);
+  ExpectBlocked(id, "y", "budget");
+  EXPECT_EQ(UsedVcpus("c") + UsedVcpus("d"), 0U);
+  Do(calls::Migrate("y"));
+  AwaitSuccess(id);
+}
+
 TEST_F(RolloutSafetyTest, PausesBeforeEachStopThatItsCheckDidNotList) {
   Add("listed", {.node = "a", .pinned = true});
   const uint64_t id = Do(calls::Maintain({.fallback = kStop}));

@@ -74,10 +74,12 @@ Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest, cons
   if (keeps_failing && has_fallback && rules.restarts_on == kNoNode)
     return Immovable(BlockedBy(record, "its migrations keep failing: ", record.message()));
   if (std::optional<Blocker> blocker = CheckStart(editor, guest, kNoNode)) return {blocker};
-  // A rollout queues the migration meanwhile, so that VMs get their targets in the order of its
-  // check.
+  // The migration is queued during a passing wait, so that VMs get their targets in the order of
+  // the dry run. An owner who drains by hand sets that order instead.
+  const bool keeps_order =
+      editor.table().operation(id).rollout() != 0 || HasAgent(editor.table().node(guest.vm.node));
   if (std::optional<Blocker> blocker = CheckBudgets(editor, guest);
-      blocker && (blocker->is_blocked || editor.table().operation(id).rollout() == 0))
+      blocker && (blocker->is_blocked || !keeps_order))
     return {blocker};
   MoveGroup move_group = has_failed ? PlanAvoidingFailures(editor, rules, guest)
                                     : PlanMove(editor, rules, guest, kNoNode);

@@ -138,9 +138,15 @@ std::optional<Blocker> Start(Editor& editor, PlacedVmRecord& guest) {
   const NodeId target = TargetOf(guest);
   std::optional<Blocker> blocker = CheckStart(editor, guest, target);
   // An explicit migration is the operator's way past a budget.
-  if (!blocker &&
-      table.operation(guest.record.migration().operation()).kind() != stored::Operation::MIGRATE) {
+  const stored::Operation::Kind kind = table.operation(guest.record.migration().operation()).kind();
+  if (!blocker && kind != stored::Operation::MIGRATE) {
     blocker = CheckBudgets(editor, guest);
+    // A queued one would bar that way, and keep its target booked. The drain plans it again.
+    if (blocker && blocker->is_blocked && kind == stored::Operation::DRAIN &&
+        !guest.record.migration().follows_unit()) {
+      EndMigration(editor, guest);
+      editor.Put(guest);
+    }
   }
   if (blocker) return blocker;
   if (guest.record.migration().restarts() && !IsDown(table, guest.record)) {

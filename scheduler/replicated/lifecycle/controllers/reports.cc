@@ -52,11 +52,33 @@ void ApplyStatus(const Reported& reported, stored::VmRecord& vm) {
   *vm.mutable_status() = std::move(status);
 }
 
+// Only a group can have a budget.
+bool HasBootTime(const Editor& editor, const PlacedVmRecord& guest) {
+  return !GroupNamesOf(guest.vm).empty() && editor.table().settings().guest_boot_seconds() > 0 &&
+         editor.state().level() >= kSafetyLevel;
+}
+
+// After a reboot, the agent starts the guests again without reporting that they were down.
+void ReportBoot(Editor& editor, NodeId node) {
+  const uint64_t before = editor.table().node(node).boot_id();
+  const uint64_t after = editor.command().boot_id();
+  if (!HasAgent(editor.table().node(node)) || (after != 0 && after == before)) return;
+  for (PlacedVmRecord& guest : editor.VmsOn(node)) {
+    if (guest.record.observed() != stored::VM_RUNNING || editor.IsFull()) continue;
+    if (before != 0 && after != 0) CountArrival(editor, node, Arrival::kCrashed);
+    if (!HasBootTime(editor, guest)) continue;
+    guest.record.set_booting(true);
+    guest.record.set_running_since(editor.now());
+    editor.Put(guest);
+  }
+}
+
 }  // namespace
 
 void ReportHost(Editor& editor, NodeId node, stored::NodeRecord& record) {
   const stored::LifecycleRequest& command = editor.command();
   if (editor.state().level() < kAutomationLevel) return;
+  if (command.has_join()) ReportBoot(editor, node);
   if (command.has_host() || command.has_join()) record.set_problem(command.host_problem());
   if (command.has_host()) {
     editor.Put(node, command.host());
@@ -93,10 +115,8 @@ void ApplyGuestState(Editor& editor, PlacedVmRecord& guest, stored::VmState stat
   const bool was_starting = record.observed() == stored::VM_STARTING;
   if (was_starting && state == stored::VM_RUNNING) {
     CountArrival(editor, guest.vm.node, Arrival::kStarted);
-    // Its first order has generation 1 at most. Only a group can have a budget.
-    record.set_booting(record.generation() > 1 && !GroupNamesOf(guest.vm).empty() &&
-                       editor.table().settings().guest_boot_seconds() > 0 &&
-                       editor.state().level() >= kSafetyLevel);
+    // Its first order has generation 1 at most.
+    record.set_booting(record.generation() > 1 && HasBootTime(editor, guest));
   }
   if (was_starting && state == stored::VM_FAILED && exit == kUnknownExit)
     CountArrival(editor, guest.vm.node, Arrival::kStartFailed);
