@@ -1,4 +1,5 @@
 // Guarantee 8: `cluster problems` names a VM that stays down, or the cause, and no VM that is fine.
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <string>
@@ -22,9 +23,10 @@ class ProblemsCheck final : public Check {
       if (seconds == kUnlistedSeconds)
         Report(8, kUnknownCause, vm, " on ", view_.NodeOf(vm),
                " has been down for five minutes, and no problem names either");
+      const int broken_seconds = std::max(unstarted_.Update(vm, should_run && AwaitsStart(vm)),
+                                          paused_.Update(vm, should_run && AwaitsStorage(vm)));
       // Only this kind pages.
-      if (broken_.Update(vm, should_run && IsBroken(vm)) == kUnlistedSeconds &&
-          !view_.problems().down_vms.contains(vm))
+      if (broken_seconds == kUnlistedSeconds && !view_.problems().down_vms.contains(vm))
         Report(8, kUnknownCause, vm,
                " has been broken for five minutes, but is not listed as down");
       if (fine_.Update(vm, IsFine(vm)) % (2 * kReactionSeconds) == 2 * kReactionSeconds - 1 &&
@@ -34,7 +36,7 @@ class ProblemsCheck final : public Check {
     }
   }
 
-  void OnRestore() override { unlisted_ = broken_ = fine_ = {}; }
+  void OnRestore() override { unlisted_ = unstarted_ = paused_ = fine_ = {}; }
 
  private:
   bool IsExplained(const std::string& vm) const {
@@ -47,14 +49,17 @@ class ProblemsCheck final : public Check {
            (!status.target.empty() && problems.Names(status.target));
   }
 
-  // Its guest does not start, or has paused on a host that can report that.
-  bool IsBroken(const std::string& vm) const {
-    if (truth_.IsServing(vm)) return false;
+  bool AwaitsStart(const std::string& vm) const {
+    if (truth_.IsRunning(vm)) return false;
     const stored::VmState observed = view_.Status(vm).observed;
-    if (observed == stored::VM_STARTING || observed == stored::VM_FAILED) return true;
+    return observed == stored::VM_STARTING || observed == stored::VM_FAILED;
+  }
+
+  // On a host that can report that.
+  bool AwaitsStorage(const std::string& vm) const {
     const std::string& host = truth_.guests.at(vm).host;
-    return observed == stored::VM_RUNNING && truth_.IsRunning(vm) && host == view_.NodeOf(vm) &&
-           truth_.IsSettled(host);
+    return truth_.IsRunning(vm) && truth_.HasLostStorage(host) && truth_.IsSettled(host) &&
+           host == view_.NodeOf(vm) && view_.Status(vm).observed == stored::VM_RUNNING;
   }
 
   bool IsFine(const std::string& vm) const {
@@ -68,7 +73,8 @@ class ProblemsCheck final : public Check {
   }
 
   Durations unlisted_;
-  Durations broken_;
+  Durations unstarted_;
+  Durations paused_;
   Durations fine_;
 };
 
