@@ -327,6 +327,22 @@ TEST_F(HeldRoomTest, FailedStartConfirmsThatTheOnlyGuestHasLostItsStorage) {
   EXPECT_EQ(StateOf(Node("a")), NodeState::kUnhealthy);
 }
 
+TEST_F(HeldRoomTest, GuestOfAnUnsettledMigrationShowsLostStorageToo) {
+  AddHostsWithTemplate("ab");
+  Boot("x", {.node = "a", .template_name = "t"});
+  Boot("y", {.node = "b", .template_name = "t"});
+  hosts.SetTransferSeconds(3);
+  Do(calls::Migrate("y", "a"));
+  for (int i = 0; i < 20 && hosts["b"].sending.empty(); ++i) Wait(1);
+  hosts["b"].is_connected = false;
+  Wait(10);
+  ASSERT_THAT(hosts.HostsOf("y"), testing::ElementsAre("a"));
+  ASSERT_EQ(NodeOf("y"), "b");
+  for (const char* vm : {"x", "y"}) hosts["a"].details[VmIdOf(vm)].mutable_status()->set_pause(2);
+  Wait(2);
+  EXPECT_EQ(StateOf(Node("a")), NodeState::kUnhealthy);
+}
+
 TEST_F(HeldRoomTest, VmWithATemplateStaysWithinReachOfItsDisks) {
   for (const char* name : {"a", "b"})
     Do(calls::AddNode({.name = name, .capacity = Size(8), .labels = {{"site", name}}}));

@@ -57,12 +57,18 @@ bool MarkDown(Editor& editor, NodeId node) {
 }
 
 // One paused guest may have a bad disk of its own, so it takes a second, or a failed start.
-bool HasLostStorage(const Editor& editor, NodeId node) {
+bool HasLostStorage(const Editor& editor, NodeId node,
+                    const stored::LifecycleRequest::Report& report) {
   constexpr uint32_t kIoError = 2;  // GuestStatus.Pause in the API
   const bool is_marked = editor.table().node(node).storage_lost();
-  if (editor.state().level() < kSafetyLevel || (editor.index().paused_vms == 0 && !is_marked))
+  // No record has the status of a guest that has arrived by a migration that has yet to settle.
+  auto paused = std::ranges::count_if(report.guests(), [&](const Reported& guest) {
+    return guest.status().pause() == kIoError && guest.state() != stored::VM_STOPPED &&
+           NodeId{editor.table().vm(guest.vm()).migration().target()} == node;
+  });
+  if (editor.state().level() < kSafetyLevel ||
+      (paused + editor.index().paused_vms == 0 && !is_marked))
     return false;
-  int paused = 0;
   bool has_failed_start = false;
   for (const PlacedVmRecord& guest : editor.VmsOn(node)) {
     const stored::VmRecord& vm = guest.record;
@@ -140,7 +146,7 @@ Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Repor
       return Result{};
     });
   }
-  record.set_storage_lost(HasLostStorage(editor, node));
+  record.set_storage_lost(HasLostStorage(editor, node, report));
   editor.Put(node, record);
   return {};
 }
