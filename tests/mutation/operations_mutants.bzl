@@ -758,6 +758,14 @@ OPERATIONS_MUTANTS = [
         test = "HeldRoomTest.FailedStartConfirmsThatTheOnlyGuestHasLostItsStorage",
     ),
     _mutant(
+        "kH29RolloutEndsPreemption",
+        "a rollout cordons the node on which a recovery is preempting",
+        "lifecycle/planning:spare_room.cc",
+        "if (hold.kind() !=",
+        "if (BUG || hold.kind() !=",
+        test = "HeldRoomTest.RolloutLeavesANodeOnWhichARecoveryIsPreempting",
+    ),
+    _mutant(
         "kG8HidesPausedVms",
         "a guest with I/O errors does not count as down",
         "rpc/monitoring:vm_problems.cc",

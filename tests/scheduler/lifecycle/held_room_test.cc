@@ -295,6 +295,22 @@ TEST_F(HeldRoomTest, RolloutWaitsOnlyForAVmThatCanUseTheRoom) {
   EXPECT_THAT(hosts.maintained(), testing::ElementsAre("a", "b"));
 }
 
+TEST_F(HeldRoomTest, RolloutLeavesANodeOnWhichARecoveryIsPreempting) {
+  AddHosts("abc");
+  Boot("lost", {.vcpus = 8, .node = "c", .priority = 1});
+  Do(calls::Maintain());
+  for (int i = 0; i < 20 && hosts.maintained().empty(); ++i) Wait(1);
+  Do(calls::Steer(calls::Body::MaintenanceEvent::PAUSE));
+  Wait(120);
+  Boot("filler", {.vcpus = 8, .node = "a"});
+  Boot("spot", {.node = "b", .preemptible = true});
+  PowerOffAndFence("c");
+  const uint64_t id = Do(calls::Steer(calls::Body::MaintenanceEvent::RESUME));
+  EXPECT_THAT(Op(id).reason(), testing::HasSubstr("preempting VMs on node \"b\""));
+  Wait(20);
+  ExpectRunsOnlyOn("lost", "b");
+}
+
 TEST_F(HeldRoomTest, HostWithoutStorageTakesNoVms) {
   AddHostsWithTemplate("ab");
   const auto set_pause = [&](const char* vm, uint32_t pause) {

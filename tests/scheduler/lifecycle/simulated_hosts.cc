@@ -178,6 +178,12 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
   std::vector<uint64_t> unknown;
   std::map<uint64_t, std::string> seen = host.running;
   seen.emplace(host.claimed_vm, "");
+  // A hypervisor lists an incoming guest from the start of its transfer.
+  for (const auto& [source_name, source] : hosts_) {
+    for (const auto& [vm, target] : source.sending) {
+      if (target == name) seen.emplace(vm, "");
+    }
+  }
   for (const auto& [vm, vm_name] : seen) {
     if (states.contains(vm)) continue;
     unknown.push_back(vm);

@@ -47,6 +47,18 @@ std::string DescribeWayOut(const Editor& editor, NodeId failed) {
   return ", which is silent; fence it, bring it back or lower recovery-hold-seconds";
 }
 
+// A forecast leaves out a VM that is preempting, but a cordon would end its nomination.
+std::optional<Blocker> AwaitPreemptingRecovery(const Editor& editor, NodeId node) {
+  for (const uint64_t id : IdsOf(editor.index().holds_by_node, node)) {
+    const stored::Hold& hold = editor.table().hold(id);
+    if (hold.kind() != stored::Hold::NOMINATION || hold.vm() == 0) continue;
+    editor.agenda().WaitFor(GuestsTopic(node));
+    return WaitingFor(editor.table().vm(hold.vm()), "its recovery, which is preempting VMs on ",
+                      editor.Describe(node));
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 bool MayHoldRoom(const LifecycleTable& table) {
@@ -127,6 +139,7 @@ std::string DescribeDeletedClaim(const Editor& editor, absl::string_view pool) {
 std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node) {
   editor.agenda().WaitFor(kAnyNodeTopic);
   if (editor.index().silent.empty() && editor.index().fenced.empty()) return std::nullopt;
+  if (std::optional<Blocker> waiting = AwaitPreemptingRecovery(editor, node)) return waiting;
   UpdateHeldRoom(editor, Tier::kDrain);
   editor.agenda().WaitFor(kHeldRoomTopic);
   HeldRoom& held = editor.controller_state().held_room;
