@@ -295,6 +295,22 @@ TEST_F(HeldRoomTest, RolloutWaitsOnlyForAVmThatCanUseTheRoom) {
   EXPECT_THAT(hosts.maintained(), testing::ElementsAre("a", "b"));
 }
 
+TEST_F(HeldRoomTest, RolloutLeavesANodeOnWhichARecoveryIsPreempting) {
+  AddHosts("abc");
+  Boot("lost", {.vcpus = 8, .node = "c", .priority = 1});
+  Do(calls::Maintain());
+  for (int i = 0; i < 20 && hosts.maintained().empty(); ++i) Wait(1);
+  Do(calls::Steer(calls::Body::MaintenanceEvent::PAUSE));
+  Wait(120);
+  Boot("filler", {.vcpus = 8, .node = "a"});
+  Boot("spot", {.node = "b", .preemptible = true});
+  PowerOffAndFence("c");
+  const uint64_t id = Do(calls::Steer(calls::Body::MaintenanceEvent::RESUME));
+  EXPECT_THAT(Op(id).reason(), testing::HasSubstr("preempting VMs on node \"b\""));
+  Wait(20);
+  ExpectRunsOnlyOn("lost", "b");
+}
+
 TEST_F(HeldRoomTest, HostWithoutStorageTakesNoVms) {
   AddHostsWithTemplate("ab");
   const auto set_pause = [&](const char* vm, uint32_t pause) {
@@ -324,6 +340,22 @@ TEST_F(HeldRoomTest, FailedStartConfirmsThatTheOnlyGuestHasLostItsStorage) {
   Boot("y", {.node = "a", .template_name = "t"});
   Wait(20);
   ExpectRunsOnlyOn("y", "b");
+  EXPECT_EQ(StateOf(Node("a")), NodeState::kUnhealthy);
+}
+
+TEST_F(HeldRoomTest, GuestOfAnUnsettledMigrationShowsLostStorageToo) {
+  AddHostsWithTemplate("ab");
+  Boot("x", {.node = "a", .template_name = "t"});
+  Boot("y", {.node = "b", .template_name = "t"});
+  hosts.SetTransferSeconds(3);
+  Do(calls::Migrate("y", "a"));
+  for (int i = 0; i < 20 && hosts["b"].sending.empty(); ++i) Wait(1);
+  hosts["b"].is_connected = false;
+  Wait(10);
+  ASSERT_THAT(hosts.HostsOf("y"), testing::ElementsAre("a"));
+  ASSERT_EQ(NodeOf("y"), "b");
+  for (const char* vm : {"x", "y"}) hosts["a"].details[VmIdOf(vm)].mutable_status()->set_pause(2);
+  Wait(2);
   EXPECT_EQ(StateOf(Node("a")), NodeState::kUnhealthy);
 }
 
