@@ -7,7 +7,6 @@
 #define BLIXARD_TESTS_SCHEDULER_GUARANTEES_CHECK_H_
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -17,6 +16,7 @@
 #include "tests/scheduler/guarantees/client_view.h"
 #include "tests/scheduler/guarantees/ground_truth.h"
 #include "tests/scheduler/guarantees/history.h"
+#include "tests/scheduler/guarantees/name_map.h"
 #include "tests/scheduler/lifecycle/host_environment.h"
 
 namespace blixard::scheduler::lifecycle::guarantees {
@@ -76,13 +76,13 @@ class Durations {
   // Call it once per second and name.
   int Update(const std::string& name, bool holds) {
     if (holds) return ++seconds_[name];
-    seconds_.erase(name);
+    if (!seconds_.empty()) seconds_.erase(name);
     return 0;
   }
   int Get(const std::string& name) const { return seconds_.contains(name) ? seconds_.at(name) : 0; }
 
  private:
-  std::map<std::string, int> seconds_;
+  NameMap<int> seconds_;
 };
 
 std::unique_ptr<Check> MakeDiskCheck(const Check::Context& context);

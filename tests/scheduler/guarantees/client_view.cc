@@ -1,6 +1,7 @@
 #include "tests/scheduler/guarantees/client_view.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -8,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "absl/strings/str_split.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "glog/logging.h"
 #include "rpc/monitoring/problem_finder.h"
@@ -22,15 +23,23 @@ ClientView::ClientView(const TestCluster& cluster)
     : cluster_(cluster), finder_(std::make_unique<rpc::ProblemFinder>(cluster.planner())) {}
 ClientView::~ClientView() = default;
 
-std::string ClientView::NodeOf(const std::string& vm) const {
+ClientView::CachedVm& ClientView::LookUp(const std::string& vm) const {
+  CachedVm& cached = vms_[vm];
+  const raft::LogIndex index = cluster_.machine().applied_index();
+  if (std::exchange(cached.index, index) == index) return cached;
   const std::optional<VmPlacement> placed = cluster_.state().FindVm({"", vm});
-  return placed ? std::string(fleet().name(placed->node)) : "";
+  cached.node = placed ? std::string(fleet().name(placed->node)) : "";
+  cached.status.reset();
+  return cached;
 }
 
-VmStatus ClientView::Status(const std::string& vm) const {
-  std::optional<VmStatus> status = FindVmStatus(cluster_.state(), {"", vm});
+const std::string& ClientView::NodeOf(const std::string& vm) const { return LookUp(vm).node; }
+
+const VmStatus& ClientView::Status(const std::string& vm) const {
+  std::optional<VmStatus>& status = LookUp(vm).status;
+  if (!status) status = FindVmStatus(cluster_.state(), {"", vm});
   CHECK(status.has_value()) << "the cluster has lost VM " << vm;
-  return *std::move(status);
+  return *status;
 }
 
 const stored::NodeRecord& ClientView::Node(const std::string& host) const {
@@ -94,6 +103,16 @@ std::vector<stored::Record> ClientView::EventsAfter(uint64_t id) const {
 
 void ClientView::TimeSteps() const { finder_->TimeSteps(cluster_.now()); }
 
+bool ClientView::Problems::Names(const std::string& name) const {
+  const auto is_separator = [](char c) { return absl::StrContains(" \":;,", c); };
+  for (size_t at = text.find(name); at != std::string::npos; at = text.find(name, at + 1)) {
+    const size_t end = at + name.size();
+    if ((at == 0 || is_separator(text[at - 1])) && (end == text.size() || is_separator(text[end])))
+      return true;
+  }
+  return false;
+}
+
 const ClientView::Problems& ClientView::problems() const {
   using v1::Problem;
   const raft::LogIndex index = cluster_.machine().applied_index();
@@ -103,7 +122,7 @@ const ClientView::Problems& ClientView::problems() const {
   // Entries take no virtual time, so this lets the finder's cached result expire.
   problems_time_ = std::max(cluster_.now(), problems_time_ + std::chrono::milliseconds(1));
   const auto listed = finder_->Find(problems_time_);
-  std::string text;
+  std::string& text = problems_.text;
   for (const Problem& problem : listed->problems()) {
     problems_.has_quorum_wait |= problem.kind() == Problem::FENCE_AWAITS_QUORUM;
     problems_.has_mass_failure |= problem.kind() == Problem::MASS_FAILURE;
@@ -117,8 +136,6 @@ const ClientView::Problems& ClientView::problems() const {
       if (problem.kind() == Problem::FAILED_FENCE) problems_.failed_fences.insert(subject.name());
     }
   }
-  for (const absl::string_view word : absl::StrSplit(text, absl::ByAnyChar(" \":;,")))
-    problems_.words.emplace(word);
   return problems_;
 }
 

@@ -4,10 +4,12 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "tests/scheduler/guarantees/name_map.h"
 #include "tests/scheduler/lifecycle/test_cluster.h"
 
 namespace blixard::rpc {
@@ -22,9 +24,9 @@ class ClientView {
   explicit ClientView(const TestCluster& cluster);
   ~ClientView();
 
-  // `vm get`. The node is empty while the VM is queued.
-  std::string NodeOf(const std::string& vm) const;
-  VmStatus Status(const std::string& vm) const;
+  // `vm get`. The node is empty while the VM is queued. Both are valid until the next entry.
+  const std::string& NodeOf(const std::string& vm) const;
+  const VmStatus& Status(const std::string& vm) const;
 
   // `node get`. The bookings have a check of their own, in invariants.h.
   const stored::NodeRecord& Node(const std::string& host) const;
@@ -47,9 +49,9 @@ class ClientView {
   // `cluster problems`.
   struct Problems {
     // Whether a subject or a message has the name as a word.
-    bool Names(const std::string& name) const { return words.contains(name); }
+    bool Names(const std::string& name) const;
 
-    std::set<std::string> words{};
+    std::string text{};
     std::set<std::string> down_vms{};
     std::set<std::string> failed_fences{};  // hosts
     bool has_quorum_wait = false;
@@ -65,9 +67,18 @@ class ClientView {
   std::vector<stored::Record> EventsAfter(uint64_t id) const;
 
  private:
+  // The checks ask about every VM in every second, and most seconds have no entry.
+  struct CachedVm {
+    raft::LogIndex index{};
+    std::string node{};
+    std::optional<VmStatus> status{};
+  };
+
+  CachedVm& LookUp(const std::string& vm) const;
   const Fleet& fleet() const { return cluster_.state().ledger().fleet(); }
 
   const TestCluster& cluster_;
+  mutable NameMap<CachedVm> vms_;
   mutable Problems problems_;
   mutable raft::LogIndex problems_index_;
   mutable LifecycleDriver::Time problems_time_;

@@ -1,5 +1,4 @@
 // Guarantee 8: the events say what has happened to guests and hosts, and invent nothing.
-#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -132,12 +131,12 @@ class EventsCheck final : public Check {
   }
 
   // The ground truth.
-  std::map<std::string, std::set<std::string>> hosts_of_;  // where each VM has ever run
-  std::string fence_target_;                               // of the latest command
+  NameMap<std::set<std::string>> hosts_of_;  // where each VM has ever run
+  std::string fence_target_;                 // of the latest command
   Durations untold_;
   // What the events say.
   uint64_t last_id_ = 0;
-  std::map<std::string, std::string> running_on_;
+  NameMap<std::string> running_on_;
   std::set<std::string> fenced_;
   std::set<std::string> handed_over_;
 };

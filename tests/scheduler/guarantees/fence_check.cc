@@ -1,6 +1,5 @@
 // Guarantees 4 and 5: an automatic fence is due, and does not cost the quorum.
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -74,9 +73,9 @@ class FenceCheck final : public Check {
     return failed > 1 && 100 * failed > 40 * std::ssize(truth_.hosts);
   }
 
-  std::map<std::string, uint64_t> handed_over_by_;
-  std::map<std::string, bool> was_silent_;
-  std::map<std::string, int> alive_seconds_;  // while marked as silent
+  NameMap<uint64_t> handed_over_by_;
+  NameMap<bool> was_silent_;
+  NameMap<int> alive_seconds_;  // while marked as silent
   int degraded_seconds_ = 0;
 };
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/scheduler/guarantees/name_map.h"
 #include "tests/scheduler/lifecycle/calls.h"
 
 namespace blixard::scheduler::lifecycle::guarantees {
@@ -77,8 +78,8 @@ struct Intent {
     bool has_succeeded = false;  // the operator was told that the host is safe to power off
   };
 
-  std::map<std::string, bool> should_run{};  // by VM; deleted ones are absent
-  std::map<std::string, Drain> drains{};     // by host, until the operator uncordons it
+  NameMap<bool> should_run{};  // by VM; deleted ones are absent
+  NameMap<Drain> drains{};     // by host, until the operator uncordons it
   bool pauses_fencing = false;
 };
 
@@ -130,10 +131,10 @@ struct GroundTruth {
   // Requests, faults and plans of the balancer: what no prediction can foresee.
   int changes = 0;
   int changed_at = 0;
-  std::map<std::string, HostTruth> hosts{};
+  NameMap<HostTruth> hosts{};
   // Both have every VM that was ever requested.
-  std::map<std::string, Wish> specs{};
-  std::map<std::string, GuestTruth> guests{};
+  NameMap<Wish> specs{};
+  NameMap<GuestTruth> guests{};
   std::map<uint64_t, Disk> disks{};     // by the VM ID in their path
   std::set<std::string> deleted_vms{};  // also in a history that a restore has discarded
   Intent intent{};

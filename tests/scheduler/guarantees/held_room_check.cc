@@ -35,7 +35,7 @@ class HeldRoomCheck final : public Check {
     const std::string& reason = operation.reason();
     const bool is_for_room = absl::StrContains(reason, "capacity that is held") ||
                              absl::StrContains(reason, "needs the capacity of");
-    history_.coverage["seconds waited for held room"] += is_for_room;
+    if (is_for_room) ++history_.coverage["seconds waited for held room"];
     const auto is_cause = [&](const auto& host) {
       return absl::StrContains(reason, "\"" + host.first + "\", which") && MayHoldRoom(host.first);
     };

@@ -2,7 +2,6 @@
 // nor goes on after it has done harm.
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -116,12 +115,12 @@ class MaintenanceCheck final : public Check {
 
   int confirmed_at_ = 0;
   int restored_at_ = 0;
-  std::map<std::string, std::vector<std::string>> former_guests_;  // by host, before its turn
-  std::map<std::string, Step> patched_;
+  NameMap<std::vector<std::string>> former_guests_;  // by host, before its turn
+  NameMap<Step> patched_;
   // Whether a guest has booted with the feature that a bad patch removes: by VM, and as of its time
   // on each host.
-  std::map<std::string, bool> uses_cpu_feature_;
-  std::map<std::string, std::map<std::string, bool>> used_cpu_feature_;
+  NameMap<bool> uses_cpu_feature_;
+  NameMap<NameMap<bool>> used_cpu_feature_;
   Durations harmed_;
 };
 

@@ -1,6 +1,5 @@
 // Guarantee 7: what a dry run or `cluster capacity` has promised happens, unless something changes.
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -65,7 +64,7 @@ class PredictionCheck final : public Check {
     int changes = 0;
     int made_at = 0;
     int blocked_seconds = 0;
-    std::map<std::string, std::string> nodes{};  // by VM, when the promise was made
+    NameMap<std::string> nodes{};  // by VM, when the promise was made
   };
 
   bool IsOpen() const { return open_.has_value() && open_->changes == truth_.changes; }

@@ -1,6 +1,5 @@
 // Guarantee 8: `cluster problems` names a VM that stays down, or the cause, and no VM that is fine.
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <string>
 
@@ -18,18 +17,19 @@ class ProblemsCheck final : public Check {
 
   void OnSecond() override {
     for (const auto& [vm, should_run] : truth_.intent.should_run) {
-      const int seconds =
-          unlisted_.Update(vm, should_run && !truth_.IsServing(vm) && !IsExplained(vm));
+      const bool is_down = should_run && !truth_.IsServing(vm);
+      const int seconds = unlisted_.Update(vm, is_down && !IsExplained(vm));
       if (seconds == kUnlistedSeconds)
         Report(8, kUnknownCause, vm, " on ", view_.NodeOf(vm),
                " has been down for five minutes, and no problem names either");
-      const int broken_seconds = std::max(unstarted_.Update(vm, should_run && AwaitsStart(vm)),
-                                          paused_.Update(vm, should_run && AwaitsStorage(vm)));
+      const int broken_seconds = std::max(unstarted_.Update(vm, is_down && AwaitsStart(vm)),
+                                          paused_.Update(vm, is_down && AwaitsStorage(vm)));
       // Only this kind pages.
       if (broken_seconds == kUnlistedSeconds && !view_.problems().down_vms.contains(vm))
         Report(8, kUnknownCause, vm,
                " has been broken for five minutes, but is not listed as down");
-      if (fine_.Update(vm, IsFine(vm)) % (2 * kReactionSeconds) == 2 * kReactionSeconds - 1 &&
+      const int fine_seconds = fine_.Update(vm, !should_run || IsFine(vm, is_down));
+      if (fine_seconds % (2 * kReactionSeconds) == 2 * kReactionSeconds - 1 &&
           view_.problems().down_vms.contains(vm))
         Report(8, kUnknownCause, vm,
                " is listed as down, although it runs or was stopped on purpose");
@@ -40,8 +40,8 @@ class ProblemsCheck final : public Check {
 
  private:
   bool IsExplained(const std::string& vm) const {
-    const std::string node = view_.NodeOf(vm);
-    const VmStatus status = view_.Status(vm);
+    const std::string& node = view_.NodeOf(vm);
+    const VmStatus& status = view_.Status(vm);
     const bool is_planned = status.is_parked && truth_.IsUnderMaintenance(node);
     if (status.observed == stored::VM_PENDING || is_planned) return true;
     const ClientView::Problems& problems = view_.problems();
@@ -62,14 +62,15 @@ class ProblemsCheck final : public Check {
            host == view_.NodeOf(vm) && view_.Status(vm).observed == stored::VM_RUNNING;
   }
 
-  bool IsFine(const std::string& vm) const {
-    const std::string node = view_.NodeOf(vm);
-    if (!truth_.ShouldRun(vm) || node.empty()) return true;
-    const VmStatus status = view_.Status(vm);
+  // For a VM that should run.
+  bool IsFine(const std::string& vm, bool is_down) const {
+    const std::string& node = view_.NodeOf(vm);
+    if (node.empty()) return true;
+    const VmStatus& status = view_.Status(vm);
     if (!status.target.empty()) return false;
     if (status.is_parked)
       return truth_.intent.drains.contains(node) && !view_.Node(node).in_maintenance();
-    return truth_.IsServing(vm) && truth_.guests.at(vm).host == node && truth_.IsSettled(node);
+    return !is_down && truth_.guests.at(vm).host == node && truth_.IsSettled(node);
   }
 
   Durations unlisted_;

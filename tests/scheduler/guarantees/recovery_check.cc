@@ -2,7 +2,6 @@
 // room.
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -48,7 +47,7 @@ class RecoveryCheck final : public Check {
 
   void OnEntry() override {
     for (const auto& [vm, should_run] : truth_.intent.should_run) {
-      const std::string node = view_.NodeOf(vm);
+      const std::string& node = view_.NodeOf(vm);
       const std::string previous = std::exchange(nodes_[vm], node);
       // A migration or a preemption has booked the room earlier.
       if (!node.empty() && node != previous && view_.FreeVcpus(node) < free_vcpus_[node])
@@ -147,14 +146,14 @@ class RecoveryCheck final : public Check {
     if (!IsUnconstrained(vm) || IsDeferred(dead)) return false;
     // The room may be held for another host that has not been fenced yet.
     for (const auto& [other, should_run] : truth_.intent.should_run) {
-      const std::string node = view_.NodeOf(other);
+      const std::string& node = view_.NodeOf(other);
       if (should_run && !node.empty() && node != dead && truth_.hosts.at(node).heard_seconds == 0 &&
           !view_.Node(node).fenced() && silent_.Get(node) <= kRecoveryHoldSeconds &&
           truth_.specs.at(other).priority > truth_.specs.at(vm).priority)
         return false;
     }
     // It may have arrived at the target of its migration, so that node must answer or be fenced.
-    const std::string target = view_.Status(vm).target;
+    const std::string& target = view_.Status(vm).target;
     if (!target.empty() && !truth_.IsSettled(target) && !view_.Node(target).fenced()) return false;
     return std::ranges::any_of(truth_.hosts, [&](const auto& host) {
       return truth_.IsSettled(host.first) && HasRoom(vm, host.first);
@@ -162,7 +161,7 @@ class RecoveryCheck final : public Check {
   }
 
   bool IsRestartDue(const std::string& vm) const {
-    const std::string host = view_.NodeOf(vm);
+    const std::string& host = view_.NodeOf(vm);
     if (host.empty() || !truth_.IsSettled(host) || view_.IsCordoned(host) ||
         !truth_.IsCompatible(vm, host))
       return false;
@@ -216,14 +215,14 @@ class RecoveryCheck final : public Check {
 
   bool is_restored_ = false;
   // By VM: a drain has kept it stopped on a live host, so that no later outage is why it is down.
-  std::map<std::string, bool> kept_stopped_;
+  NameMap<bool> kept_stopped_;
   Durations unrecovered_;
   Durations unstarted_;
   Durations silent_;
   Durations failing_storage_;
   // As of the previous entry.
-  std::map<std::string, std::string> nodes_;  // by VM
-  std::map<std::string, uint32_t> free_vcpus_;
+  NameMap<std::string> nodes_;  // by VM
+  NameMap<uint32_t> free_vcpus_;
 };
 
 }  // namespace

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,14 +23,14 @@ constexpr int kMaxCalmSeconds = 300;
 
 using RandomAction = std::function<void()>;
 
-std::map<std::string, HostTruth> AnyHosts(Random& random) {
+NameMap<HostTruth> AnyHosts(Random& random) {
   const int count = random.Between(4, 7);
   const bool mixes_sizes = random.OneIn(3);
   const bool mixes_storage = random.OneIn(4);
   const bool mixes_cpus = random.OneIn(5);
   const bool mixes_templates = random.OneIn(3);
   int replicas = random.OneIn(4) ? 0 : 3;
-  std::map<std::string, HostTruth> hosts;
+  NameMap<HostTruth> hosts;
   for (int i = 0; i < count; ++i) {
     HostTruth host = {.vcpus = mixes_sizes && random.OneIn(2) ? 12U : 8U,
                       .rack = absl::StrCat(i / 2),

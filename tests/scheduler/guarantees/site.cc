@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,7 +14,7 @@
 
 namespace blixard::scheduler::lifecycle::guarantees {
 
-Site::Site(std::map<std::string, HostTruth> hosts, Random& random, History& history)
+Site::Site(NameMap<HostTruth> hosts, Random& random, History& history)
     : random_(random), history_(history), truth_{.hosts = std::move(hosts)} {
   hosts_.set_environment(*this);
   for (const auto& [name, host] : truth_.hosts) {
@@ -173,7 +172,7 @@ bool Site::IsAtRest() const {
                              [&](const auto& host) { return truth_.IsSettled(host.first); }) &&
          std::ranges::all_of(truth_.intent.should_run, [&](const auto& entry) {
            const auto& [vm, should_run] = entry;
-           const std::string node = view_.NodeOf(vm);
+           const std::string& node = view_.NodeOf(vm);
            return truth_.IsRunning(vm) ? should_run && node == truth_.guests.at(vm).host
                                        : !should_run || node.empty() || view_.Status(vm).is_parked;
          });

@@ -7,7 +7,6 @@
 #define BLIXARD_TESTS_SCHEDULER_GUARANTEES_SITE_H_
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,7 +24,7 @@ namespace blixard::scheduler::lifecycle::guarantees {
 class Site final : private HostEnvironment {
  public:
   // Registers the hosts as nodes. `random` and `history` must outlive the site.
-  Site(std::map<std::string, HostTruth> hosts, Random& random, History& history);
+  Site(NameMap<HostTruth> hosts, Random& random, History& history);
 
   void Tick();  // one second
 

@@ -1,6 +1,5 @@
 // Guarantee 5: an agent stops a guest only with permission, and within its disruption budget.
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -67,7 +66,7 @@ class StopCheck final : public Check {
     if (!truth_.ShouldRun(vm)) permits.by_owner = kReactionSeconds;
     if (MayBePreempted(vm)) permits.by_policy = kReactionSeconds;
     const bool accepts_stops = truth_.specs.at(vm).eviction != stored::EVICTION_MIGRATE;
-    const std::string host = truth_.IsRunning(vm) ? truth_.guests.at(vm).host : view_.NodeOf(vm);
+    const std::string& host = truth_.IsRunning(vm) ? truth_.guests.at(vm).host : view_.NodeOf(vm);
     const auto drain = truth_.intent.drains.find(host);
     if (drain != truth_.intent.drains.end() && (accepts_stops || drain->second.has_fallback))
       permits.by_policy = kReactionSeconds;
@@ -84,7 +83,7 @@ class StopCheck final : public Check {
       const Wish& spec = truth_.specs.at(name);
       if (spec.priority <= victim.priority || truth_.IsRunning(name)) return false;
       // Either it asked for that, or its host has failed.
-      const std::string node = view_.NodeOf(name);
+      const std::string& node = view_.NodeOf(name);
       return node.empty() ? spec.preempt : should_run && !truth_.IsSettled(node);
     });
   }
@@ -104,7 +103,7 @@ class StopCheck final : public Check {
     disrupted_.insert(vm);
   }
 
-  std::map<std::string, Permits> permits_;
+  NameMap<Permits> permits_;
   std::set<std::string> disrupted_;  // members that have not served since automation stopped them
 };
 
