@@ -58,8 +58,9 @@ class ProblemsCheck final : public Check {
   // On a host that can report that.
   bool AwaitsStorage(const std::string& vm) const {
     const std::string& host = truth_.guests.at(vm).host;
-    return truth_.IsRunning(vm) && truth_.HasLostStorage(host) && truth_.IsSettled(host) &&
-           host == view_.NodeOf(vm) && view_.Status(vm).observed == stored::VM_RUNNING;
+    return truth_.IsRunning(vm) && truth_.HasLostStorage(host) &&
+           truth_.hosts.at(host).heard_seconds > 0 && host == view_.NodeOf(vm) &&
+           view_.Status(vm).observed == stored::VM_RUNNING;
   }
 
   // For a VM that should run.
