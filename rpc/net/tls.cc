@@ -83,10 +83,28 @@ bool HasValidIdentity(const TlsFiles& files) {
                                        CheckKey(files.key, files.certificate).ok());
 }
 
+// A CA file that keeps its previous contents while it is invalid. Thread-safe.
+class CaFile {
+ public:
+  explicit CaFile(std::string path)
+      : path_(std::move(path)), pem_(ReadSmallFile(path_).value_or("")) {}
+
+  std::string Read() {
+    const std::lock_guard lock(mutex_);
+    pem_ = ReadCaBundle(path_).value_or(pem_);
+    return pem_;
+  }
+
+ private:
+  const std::string path_;
+  std::mutex mutex_;
+  std::string pem_;  // guarded by mutex_
+};
+
 // The last valid contents of the files.
 struct PinnedPem {
-  void Update(const TlsFiles& files) {
-    authorities = ReadCaBundle(files.authority).value_or(authorities);
+  void Update(const TlsFiles& files, CaFile& ca) {
+    authorities = ca.Read();
     if (!HasValidIdentity(files)) return;
     const absl::StatusOr<std::string> key = ReadSmallFile(files.key);
     const absl::StatusOr<std::string> chain = ReadSmallFile(files.certificate);
@@ -97,10 +115,9 @@ struct PinnedPem {
   grpc::experimental::IdentityKeyCertPair identity;
 };
 
-absl::Status VerifyServer(const TlsFiles& files, const std::optional<PinnedPem>& pinned,
+absl::Status VerifyServer(const TlsFiles& files, const std::optional<PinnedPem>& pinned, CaFile& ca,
                           WatchedFile<RevocationList>* crl, absl::string_view chain) {
-  absl::StatusOr<TrustStore> store =
-      pinned ? TrustStore::Parse(pinned->authorities) : TrustStore::Read(files.authority);
+  absl::StatusOr<TrustStore> store = TrustStore::Parse(pinned ? pinned->authorities : ca.Read());
   if (!store.ok()) return store.status();
   if (crl != nullptr) store->Revoke(*crl->Get());
   if (!files.require_replica) return store->VerifyServer(chain);
@@ -111,7 +128,7 @@ absl::Status VerifyServer(const TlsFiles& files, const std::optional<PinnedPem>&
 // Null, so that no connection is made, if the token cannot be read.
 std::shared_ptr<grpc::ChannelCredentials> MakeCredentials(
     const TlsFiles& files, const std::optional<PinnedPem>& pinned,
-    const std::shared_ptr<WatchedFile<RevocationList>>& crl) {
+    const std::shared_ptr<CaFile>& ca, const std::shared_ptr<WatchedFile<RevocationList>>& crl) {
   grpc::experimental::TlsChannelCredentialsOptions options;
   if (pinned) {
     options.set_certificate_provider(
@@ -122,8 +139,8 @@ std::shared_ptr<grpc::ChannelCredentials> MakeCredentials(
   }
   options.watch_root_certs();  // or gRPC would load the system's roots
   VerifyServersWith(
-      [files, pinned, crl](absl::string_view chain) {
-        return VerifyServer(files, pinned, crl.get(), chain);
+      [files, pinned, ca, crl](absl::string_view chain) {
+        return VerifyServer(files, pinned, *ca, crl.get(), chain);
       },
       options);
   if (!files.certificate.empty()) options.watch_identity_key_cert_pairs();
@@ -169,11 +186,12 @@ class CachedCredentials {
       if (!opened.ok()) return;  // no connection is made
       crl_ = *std::move(opened);
     }
-    if (pinned_) pinned_->Update(files_);
-    if (auto made = MakeCredentials(files_, pinned_, crl_)) credentials_ = std::move(made);
+    if (pinned_) pinned_->Update(files_, *ca_);
+    if (auto made = MakeCredentials(files_, pinned_, ca_, crl_)) credentials_ = std::move(made);
   }
 
   const TlsFiles files_;
+  const std::shared_ptr<CaFile> ca_ = std::make_shared<CaFile>(files_.authority);
   std::mutex mutex_;
   // Guarded by mutex_.
   TlsFilesWatch watch_;

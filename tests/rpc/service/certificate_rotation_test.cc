@@ -153,5 +153,21 @@ TEST_F(CertificateRotationTest, ForwardingKeepsThePreviousContentsOfInvalidFiles
   EXPECT_EQ(Create(follower(), VmNamed("vm"), client).error_message(), "");
 }
 
+// Otherwise an agent could not reconnect, and its host would be fenced.
+TEST_F(CertificateRotationTest, ClientKeepsThePreviousContentsOfAnInvalidCaFile) {
+  Start();
+  TlsFiles client = SecondClient("agent");
+  const std::string unrelated = Read(second_clients_.path());
+  const std::string bundle = unrelated + Read(client.authority);
+  client.authority = directory_.path() + "/agent-ca.pem";
+  Replace(client.authority, bundle);
+  const auto idle = Channel(leader_, client);  // connects at its first call
+  const auto other_idle = Channel(follower(), client);
+  Replace(client.authority, bundle.substr(0, unrelated.size() + 100));
+  EXPECT_EQ(GetStatus(idle).error_message(), "");
+  Replace(client.authority, unrelated);
+  EXPECT_FALSE(GetStatus(other_idle).ok());
+}
+
 }  // namespace
 }  // namespace blixard::rpc
