@@ -1,5 +1,4 @@
 // Guarantee 8: `cluster problems` names a VM that stays down, or the cause, and no VM that is fine.
-#include <algorithm>
 #include <map>
 #include <memory>
 #include <string>
@@ -23,12 +22,13 @@ class ProblemsCheck final : public Check {
       if (seconds == kUnlistedSeconds)
         Report(8, kUnknownCause, vm, " on ", view_.NodeOf(vm),
                " has been down for five minutes, and no problem names either");
-      const int broken_seconds = std::max(unstarted_.Update(vm, should_run && AwaitsStart(vm)),
-                                          paused_.Update(vm, should_run && AwaitsStorage(vm)));
+      const int unstarted = unstarted_.Update(vm, should_run && AwaitsStart(vm));
+      const int paused = paused_.Update(vm, should_run && AwaitsStorage(vm));
       // Only this kind pages.
-      if (broken_seconds == kUnlistedSeconds && !view_.problems().down_vms.contains(vm))
-        Report(8, kUnknownCause, vm,
-               " has been broken for five minutes, but is not listed as down");
+      if ((unstarted == kUnlistedSeconds || paused == 2 * kReactionSeconds) &&
+          !view_.problems().down_vms.contains(vm))
+        Report(8, kUnknownCause, vm, paused > 0 ? " has lost its storage" : " does not start",
+               ", but is not listed as down");
       if (fine_.Update(vm, IsFine(vm)) % (2 * kReactionSeconds) == 2 * kReactionSeconds - 1 &&
           view_.problems().down_vms.contains(vm))
         Report(8, kUnknownCause, vm,
