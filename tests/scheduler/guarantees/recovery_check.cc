@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -54,6 +55,7 @@ class RecoveryCheck final : public Check {
         CheckPlacement(vm, node, previous);
     }
     for (const auto& [name, host] : truth_.hosts) free_vcpus_[name] = view_.FreeVcpus(name);
+    std::erase_if(unreturned_, [&](const std::string& host) { return !view_.IsCordoned(host); });
   }
 
   void OnRestore() override {
@@ -69,7 +71,8 @@ class RecoveryCheck final : public Check {
   }
 
   void OnMaintenanceCommand(const std::string& host) override {
-    if (truth_.intent.drains.contains(host)) return;
+    // No recovery could use a host that an operator or an earlier rollout has left cordoned.
+    if (!unreturned_.insert(host).second || truth_.intent.drains.contains(host)) return;
     for (const auto& [vm, should_run] : truth_.intent.should_run) {
       if (IsUnconstrained(vm) && NeedsRoomOn(vm, host) &&
           view_.FreeVcpus(host) >= truth_.specs.at(vm).vcpus)
@@ -214,6 +217,7 @@ class RecoveryCheck final : public Check {
   }
 
   bool is_restored_ = false;
+  std::set<std::string> unreturned_;  // hosts that have been cordoned since their hand-over
   // By VM: a drain has kept it stopped on a live host, so that no later outage is why it is down.
   NameMap<bool> kept_stopped_;
   Durations unrecovered_;

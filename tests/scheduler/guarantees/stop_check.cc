@@ -64,7 +64,7 @@ class StopCheck final : public Check {
   void Renew(const std::string& vm) {
     Permits& permits = permits_[vm];
     if (!truth_.ShouldRun(vm)) permits.by_owner = kReactionSeconds;
-    if (MayBePreempted(vm)) permits.by_policy = kReactionSeconds;
+    if (MayBePreempted(vm) || MayFollowItsGroup(vm)) permits.by_policy = kReactionSeconds;
     const bool accepts_stops = truth_.specs.at(vm).eviction != stored::EVICTION_MIGRATE;
     const std::string& host = truth_.IsRunning(vm) ? truth_.guests.at(vm).host : view_.NodeOf(vm);
     const auto drain = truth_.intent.drains.find(host);
@@ -73,6 +73,17 @@ class StopCheck final : public Check {
     if (!truth_.IsInRollout(host)) return;
     if (accepts_stops || truth_.rollout->agreed_stops.contains(vm))
       permits.by_policy = kReactionSeconds;
+  }
+
+  // A recovery can split an affinity group. A drain of one member then moves the others too, each by
+  // its own eviction strategy.
+  bool MayFollowItsGroup(const std::string& vm) const {
+    const Wish& spec = truth_.specs.at(vm);
+    if (spec.eviction != stored::EVICTION_RESTART || spec.group != "together") return false;
+    return std::ranges::any_of(truth_.intent.should_run, [&](const auto& other) {
+      return truth_.specs.at(other.first).group == spec.group &&
+             truth_.IsUnderMaintenance(view_.NodeOf(other.first));
+    });
   }
 
   bool MayBePreempted(const std::string& vm) const {
