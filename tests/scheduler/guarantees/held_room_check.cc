@@ -49,8 +49,10 @@ class HeldRoomCheck final : public Check {
   bool MayHoldRoom(const std::string& host) const {
     // A fenced host's VMs wait only for the reports after a restore, or for a silent host's.
     if (view_.Node(host).fenced()) return view_.problems().has_unreported_node;
+    // Like every time bound, this one starts again with a new leader.
     if (silent_.Get(host) > 0)
-      return silent_.Get(host) <= kRecoveryHoldSeconds && !view_.problems().has_mass_failure;
+      return std::min(silent_.Get(host), truth_.leader_seconds) <= kRecoveryHoldSeconds &&
+             !view_.problems().has_mass_failure;
     if (truth_.intent.drains.contains(host)) return true;
     if (!truth_.IsInRollout(host)) return false;
     const stored::Operation& rollout = view_.Operation(truth_.rollout->operation);

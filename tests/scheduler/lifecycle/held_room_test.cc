@@ -79,6 +79,15 @@ TEST_F(HeldRoomTest, HoldSurvivesAnElectionAndThenLapses) {
   EXPECT_EQ(NodeOf("new"), "b");
 }
 
+TEST_F(HeldRoomTest, HoldLapsesUnderANewLeaderThatIsIdle) {
+  AddHosts("ab");
+  Boot("lost", {.vcpus = 8, .node = "a"});
+  Silence("a");
+  Elect();
+  Wait(kHoldSeconds + 2);
+  EXPECT_EQ(Try(calls::Submit("new", {})).code, OutcomeCode::kOk);
+}
+
 TEST_F(HeldRoomTest, HoldLapsesInAMassFailure) {
   SetMassFailurePercent(40);
   AddHosts("abc");

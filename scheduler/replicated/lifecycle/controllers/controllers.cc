@@ -151,7 +151,11 @@ bool Controllers::IsIdle() const {
 }
 
 bool Controllers::HasWork(raft::LogTime now) const {
-  return HasBacklog(now) || (is_up_to_date() && controller_state_->HasEvents());
+  if (HasBacklog(now)) return true;
+  // A new leader's log time stands still until its first entry, and holds for silent nodes lapse by
+  // that time.
+  return is_up_to_date() ? controller_state_->HasEvents()
+                         : !state_.lifecycle().index().silent.empty();
 }
 
 bool Controllers::HasBacklog(raft::LogTime now) const {
