@@ -21,6 +21,9 @@ namespace blixard::scheduler {
 namespace {
 
 constexpr char kUnchanged[] = "nothing was changed, because ";
+// The random timings up to this one vary only when hosts return. Later ones also vary how long each
+// migration takes, which decides the outcome only if drains compete for room.
+constexpr size_t kMaxHostTimings = 12;
 
 std::string DescribeBlocker(const stored::Operation& operation) {
   if (operation.blocked_vm().empty()) return operation.reason();
@@ -35,9 +38,14 @@ class RolloutPlayer {
   // In timing 0, drains end before any host returns, and hosts return in their order. Any other
   // value seeds a random timing.
   RolloutPlayer(PlannedState& state, uint64_t timing, absl::FunctionRef<bool()> is_cancelled)
-      : state_(state), is_cancelled_(is_cancelled), is_random_(timing != 0), random_(timing) {}
+      : state_(state),
+        is_cancelled_(is_cancelled),
+        is_random_(timing != 0),
+        delays_guests_(timing > kMaxHostTimings),
+        random_(timing) {}
 
   bool is_parallel() const { return is_parallel_; }
+  bool has_competed() const { return has_competed_; }  // a drain was blocked for a time
 
   RolloutPreview Run(const Request* start) {
     if (start != nullptr) {
@@ -92,6 +100,7 @@ class RolloutPlayer {
     for (const stored::Step& step : decision_.steps()) {
       CHECK(record.ParseFromString(step.put()));
       if (record.has_vm()) OnVmChange(record.id(), record.vm());
+      has_competed_ |= record.operation().rollout() != 0 && record.operation().blocked();
     }
     return !decision_.steps().empty();
   }
@@ -119,7 +128,8 @@ class RolloutPlayer {
       Edit([](Editor& editor) { lifecycle::Reconcile(editor); });
       return true;
     }
-    if (is_random_ && random_.Below(3) == 0 && PlayOperator()) return true;
+    if (is_random_ && random_.Below(delays_guests_ ? 8 : 3) == 0 && PlayOperator()) return true;
+    if (delays_guests_ && PlaySomeAgents()) return true;
     if (Edit([&](Editor& editor) { PlayAgents(editor); }) || PlayOperator()) {
       idle_hours_ = 0;
       return true;
@@ -127,6 +137,17 @@ class RolloutPlayer {
     // Backoffs and holds end with time.
     state_.AdvanceTo(raft::LogTime{state_.time().value + 3600});
     return !rollout().blocked() && ++idle_hours_ < 3;
+  }
+
+  // Leaves about half of the VMs' steps for later. Returns false if there were none.
+  bool PlaySomeAgents() {
+    if (changed_vms_.empty()) return false;
+    std::set<uint64_t> delayed;
+    for (const uint64_t vm : std::exchange(changed_vms_, {}))
+      (random_.Below(2) == 0 ? delayed : changed_vms_).insert(vm);
+    if (Edit([&](Editor& editor) { PlayAgents(editor); })) idle_hours_ = 0;
+    changed_vms_.merge(delayed);
+    return true;
   }
 
   void PlayAgents(Editor& editor) {
@@ -216,8 +237,10 @@ class RolloutPlayer {
   PlannedState& state_;
   const absl::FunctionRef<bool()> is_cancelled_;
   const bool is_random_;
+  const bool delays_guests_;
   memory::SplitMix random_;
   bool is_parallel_ = false;
+  bool has_competed_ = false;
   lifecycle::Controllers controllers_{state_};
   stored::Decision decision_;
   VmBatchReader reader_;
@@ -230,22 +253,25 @@ class RolloutPlayer {
   RolloutPreview preview_;
 };
 
-// Where parallel drains put their VMs depends on which host is back first. A dry run promises
-// success, so it samples other timings, as far as the size of the cluster allows.
+// Where parallel drains put their VMs depends on which host or migration is first. A dry run
+// promises success, so it samples other timings, as far as the size of the cluster allows.
 void TryOtherTimings(const PlacementPlanner& planner, const Request& start, size_t nodes,
                      absl::FunctionRef<bool()> is_cancelled, stored::Operation& predicted) {
-  constexpr size_t kMaxTimings = 12;
+  constexpr size_t kMaxTimings = 36;
   constexpr size_t kMaxPlayedNodes = 400;
+  bool has_competed = false;
   for (size_t timing = 1; timing <= std::min(kMaxTimings, kMaxPlayedNodes / nodes); ++timing) {
     if (predicted.state() != stored::Operation::SUCCEEDED) return;
+    if (timing > kMaxHostTimings && !has_competed) return;
     Sandbox sandbox(planner);
-    const std::string failure =
-        RolloutPlayer(sandbox.mutable_state(), timing, is_cancelled).Run(&start).failure;
+    RolloutPlayer player(sandbox.mutable_state(), timing, is_cancelled);
+    const std::string failure = player.Run(&start).failure;
+    has_competed |= player.has_competed();
     if (failure.empty()) continue;
     predicted.set_state(stored::Operation::RUNNING);
     predicted.clear_done();
     predicted.set_blocked(true);
-    predicted.set_reason(absl::StrCat("depending on which host returns first, ",
+    predicted.set_reason(absl::StrCat("depending on which host or migration finishes first, ",
                                       absl::StripPrefix(failure, kUnchanged),
                                       "; try a lower --parallel"));
   }

@@ -65,6 +65,15 @@ TEST(GuaranteesTest, OnlyKnownViolationsOccur) {
   ExpectCoverage(coverage, seeds.count);
 }
 
+// In these schedules, a parallel rollout blocks only if its migrations end in a certain order.
+TEST(GuaranteesTest, DryRunVariesTheOrderOfMigrations) {
+  for (const uint64_t seed : {11726, 13530}) {
+    const History history = RunSchedule(seed);
+    for (const Violation& violation : history.violations)
+      EXPECT_NE(violation.guarantee, 7) << "seed " << seed << ": " << violation.message;
+  }
+}
+
 TEST(GuaranteesTest, SeedDeterminesTheHistory) {
   for (uint64_t seed = 1; seed <= 5; ++seed)
     EXPECT_EQ(RunSchedule(seed).timeline, RunSchedule(seed).timeline);
