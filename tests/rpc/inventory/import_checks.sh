@@ -15,10 +15,11 @@ shows() {
   for text in "${@:2}"; do expect 0 "$text" echo "$json"; done
 }
 
-# import CODE SUMMARY node|vm ARGUMENT...: also checks that a dry run first prints the same report.
+# import CODE SUMMARY node|vm ARGUMENT...: also checks that a dry run first prints the same report. The import
+# itself then adds exactly the lines in $misplaced.
 import() {
   local dry
-  dry=$(ctl "$3" import "${@:4}" --verbose --dry-run 2>&1; echo "exit code $?")
+  dry=$(ctl "$3" import "${@:4}" --verbose --dry-run 2>&1; echo "${misplaced:+$misplaced$'\n'}exit code $?")
   report=$(ctl "$3" import "${@:4}" --verbose 2>&1; echo "exit code $?")
   reported "exit code $1" "$2"
   expect 0 "" diff <(sed 's/^dry run: //; /^blixardctl:/d' <<<"$dry") <(sed '/^blixardctl:/d' <<<"$report")

@@ -23,7 +23,8 @@ reported "not in the file: fresh"
 expect 0 "" ctl node set esx-a --label rack=7 --taint owner=db --gpu T4:1 --disk-gib 4000
 expect 0 "" ctl node cordon esx-a
 printf 'Host,Cluster,in Maintenance Mode,# Cores,# Memory\nesx-a,Other,False,16,65536\n' >vHost.csv
-import 0 "1 updated" node vHost.csv --format rvtools
+misplaced=$(printf 'warning: VM %s: node esx-a does not match its selector for the label cluster\n' \
+  Cafe-Zurich sql imported-3c5ac5cb) import 0 "1 updated" node vHost.csv --format rvtools
 reported "left cordoned" 'changed label cluster from "Main" to "Other"'
 shows "node get esx-a" '"cordoned":true' '"rack":"7"' '"key":"owner"' '"model":"T4"' '"disk_gib":4000' '"vcpu":4000' \
   '"vcpu_milli":16000' '"cluster":"Other"'

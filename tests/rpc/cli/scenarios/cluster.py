@@ -60,9 +60,9 @@ class ClusterTest(unittest.TestCase):
         return process
 
     def start(self, data="data"):
+        delay = "--shutdown-delay-ms 0" if self.daemon == ClusterTest.daemon else ""  # releases lack the flag
         self.server = self.spawn(self.daemon, f"serve --id 1 --peer 1={self.address} --reuse-port --data-dir {data} "
-                                              "--tick-ms 10 --log-level error --shutdown-delay-ms 0 "
-                                              f"{self.daemon_flags}")
+                                              f"--tick-ms 10 --log-level error {delay} {self.daemon_flags}")
         self.wait_until_ready()
 
     def wait_until_ready(self):
