@@ -127,7 +127,8 @@ class ProblemScan {
         list_.Add(Problem::FAILED_FENCE, name, record.fence_error());
     }
     AddLeaseProblems(state, node, list_);
-    if (record.fencing_paused()) list_.Add(Problem::NODE_FENCING_PAUSED, name);
+    if (record.fencing_paused() && !table.cluster().fencing_paused())
+      list_.Add(Problem::NODE_FENCING_PAUSED, name);
     if (const std::string why = ExplainFailedMaintenance(state, node); !why.empty())
       list_.Add(Problem::FAILED_MAINTENANCE, name, why);
     if (index.fenced.contains(id))

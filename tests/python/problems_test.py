@@ -92,6 +92,10 @@ class ProblemsTest(ClusterTest):
         self.client.pause_fencing(node="a")
         self.expect("NODE_FENCING_PAUSED", "\n  a\n")
         self.assertRegex(self.ctl("node get a"), "fencing: +paused")
+        self.client.pause_fencing()
+        eventually(lambda: [each.Kind.Name(each.kind) for each in self.client.list_problems().problems]
+                   == ["FENCING_PAUSED"])
+        self.client.pause_fencing(resume=True)
         self.client.pause_fencing(node="a", resume=True)
         self.expect_none()
 
