@@ -92,9 +92,9 @@ OPERATIONS_MUTANTS = [
     _mutant(
         "kF3FencesEmptyHost",
         "a drained host is powered off during its reboot",
-        "store:node_failures.cc",
-        "return fleet.is_cordoned(node) &&",
-        "return !BUG && fleet.is_cordoned(node) &&",
+        "leader:lifecycle_driver.cc",
+        "IsEmptyInMaintenance(state.ledger().fleet(), state.lifecycle(), node)",
+        "(!BUG && IsEmptyInMaintenance(state.ledger().fleet(), state.lifecycle(), node))",
     ),
     _mutant(
         "kF4ForgetsRecentFences",
