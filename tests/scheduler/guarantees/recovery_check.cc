@@ -50,8 +50,10 @@ class RecoveryCheck final : public Check {
     for (const auto& [vm, should_run] : truth_.intent.should_run) {
       const std::string& node = view_.NodeOf(vm);
       const std::string previous = std::exchange(nodes_[vm], node);
+      const std::string target = std::exchange(targets_[vm], FindOperatorsTarget(vm));
       // A migration or a preemption has booked the room earlier.
-      if (!node.empty() && node != previous && view_.FreeVcpus(node) < free_vcpus_[node])
+      if (!node.empty() && node != previous && node != target &&
+          view_.FreeVcpus(node) < free_vcpus_[node])
         CheckPlacement(vm, node, previous);
     }
     for (const auto& [name, host] : truth_.hosts) free_vcpus_[name] = view_.FreeVcpus(name);
@@ -81,6 +83,16 @@ class RecoveryCheck final : public Check {
   }
 
  private:
+  // Of a migration from a host that is not heard. The fence completes it, in the same entry as the
+  // recoveries.
+  std::string FindOperatorsTarget(const std::string& vm) const {
+    const std::string& node = view_.NodeOf(vm);
+    if (node.empty() || truth_.hosts.at(node).heard_seconds > 0) return "";
+    const VmStatus& status = view_.Status(vm);
+    return view_.Operation(status.operation).kind() == stored::Operation::MIGRATE ? status.target
+                                                                                  : "";
+  }
+
   // A VM that a maintenance keeps stopped would be down anyway.
   bool IsOnDeadHost(const std::string& vm) const {
     const GuestTruth& guest = truth_.guests.at(vm);
@@ -225,7 +237,8 @@ class RecoveryCheck final : public Check {
   Durations silent_;
   Durations failing_storage_;
   // As of the previous entry.
-  NameMap<std::string> nodes_;  // by VM
+  NameMap<std::string> nodes_;    // by VM
+  NameMap<std::string> targets_;  // by VM
   NameMap<uint32_t> free_vcpus_;
 };
 
