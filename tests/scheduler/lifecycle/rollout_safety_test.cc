@@ -383,7 +383,7 @@ TEST_F(RolloutSafetyTest, DrainedHostMayStayOffAndHoldsUpItsCommand) {
   AwaitSuccess(Do(calls::Drain("d")));
   hosts["d"].PowerOff();
   Do(calls::Stop("v"));
-  EXPECT_EQ(FindFenced(), "");
+  ASSERT_EQ(FindFenced(), "");
   EXPECT_THAT(Preview({}).reason(), testing::HasSubstr("may be off"));
   const uint64_t id = Do(calls::Maintain());
   Wait(200);
