@@ -152,6 +152,10 @@ class RecoveryCheck final : public Check {
 
   void CheckNoticed(const std::string& vm) {
     const std::string& host = truth_.guests.at(vm).host;
+    const stored::NodeRecord& node = view_.Node(host);
+    if (StateOf(node) == NodeState::kSilent && !node.fence_error().empty() &&
+        !view_.problems().failed_fences.contains(host))
+      Report(6, kUnknownCause, "the fence of ", host, " has failed, and no problem says so");
     if (!truth_.IsOverdue(host) || view_.problems().Names(host)) return;
     Report(6, kUnknownCause, host, " died with ", vm, ", and is not listed as a problem");
   }
