@@ -75,8 +75,8 @@ class StopCheck final : public Check {
       permits.by_policy = kReactionSeconds;
   }
 
-  // A recovery can split an affinity group. A drain of one member then moves the others too, each by
-  // its own eviction strategy.
+  // A recovery can split an affinity group. A drain of one member then moves the others too, each
+  // by its own eviction strategy.
   bool MayFollowItsGroup(const std::string& vm) const {
     const Wish& spec = truth_.specs.at(vm);
     if (spec.eviction != stored::EVICTION_RESTART || spec.group != "together") return false;
