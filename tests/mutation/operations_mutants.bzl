@@ -387,6 +387,19 @@ OPERATIONS_MUTANTS = [
         "!BUG && kind == stored::Operation::DRAIN",
         test = "RolloutSafetyTest.MemberKeepsItsTargetOnlyWhileTheWaitForItsBudgetPasses",
     ),
+    struct(
+        name = "kU31IgnoresReturnedHosts",
+        says = "a rollout never checks whether its last step worked",
+        tests = [_GUARANTEES],
+        edits = [
+            ("scheduler/replicated/lifecycle/controllers:returned_hosts.cc", text, instead)
+            for text, instead in [
+                ("if (fault.empty()) continue;", "if (BUG || fault.empty()) continue;"),
+                ("table.maintenance_order(node.workload()).workload();", "table.maintenance_order(BUG ? 0 : node.workload()).workload();"),
+            ]
+        ],
+        hangs = False,
+    ),
 
     # Guarantees 3 to 8. The known violations must not hide these.
     _mutant(
