@@ -73,7 +73,9 @@ FileWatch::~FileWatch() {
 absl::Status FileWatch::Check(Reload reload) {
   const std::lock_guard lock(mutex_);
   Update(reload);
-  return status_;
+  // A copy of status_ would share its message with other threads, through a reference count in
+  // Abseil's library that ThreadSanitizer cannot see.
+  return {status_.code(), status_.message()};
 }
 
 FileWatch::Untyped FileWatch::GetUntyped() {
