@@ -1,0 +1,29 @@
+// Makes a write conditional on what the caller has read:
+//
+//   *request.mutable_precondition() = PreconditionOf(vm);
+//
+// The write then fails with kAborted if the object has changed or was replaced. Below feature level
+// 6, a blocking call reads the object again just before it writes, which leaves a short race. A
+// call with a callback fails with kFailedPrecondition there.
+#ifndef BLIXARD_RPC_CLIENT_PRECONDITIONS_H_
+#define BLIXARD_RPC_CLIENT_PRECONDITIONS_H_
+
+#include "rpc/proto/operations.pb.h"
+#include "rpc/proto/placement.pb.h"
+
+namespace blixard::rpc {
+
+// Each takes an object exactly as a read has returned it. If an older server has given it no
+// version, the result has a hash of its spec, which only this library can check.
+v1::Precondition PreconditionOf(const v1::Vm& vm);  // placed or pending
+v1::Precondition PreconditionOf(const v1::Node& node);
+v1::Precondition PreconditionOf(const v1::Group& group);
+v1::Precondition PreconditionOf(const v1::Tenant& tenant);
+v1::Precondition PreconditionOf(const v1::Pool& pool);
+v1::Precondition PreconditionOf(const v1::DisruptionBudget& budget);
+v1::Precondition PreconditionOf(const v1::TenantLimits& limits);
+v1::Precondition PreconditionOf(const v1::GetSettingsResponse& settings);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_CLIENT_PRECONDITIONS_H_
