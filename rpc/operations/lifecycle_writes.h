@@ -11,6 +11,7 @@
 #include "rpc/proto/operations.pb.h"
 #include "rpc/service/write_head.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
+#include "scheduler/replicated/format/manifest_owner.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/state/tenants.h"
 
@@ -35,6 +36,11 @@ BLIXARD_DECLARE_WRITE(ReportGuests, false)
 template <class Message>
 absl::StatusOr<scheduler::Request> ToLifecycleRequest(const Message& message, std::string& body) {
   LifecycleWrite write;
+  if constexpr (requires { message.manifest(); }) {
+    if (absl::Status valid = scheduler::ValidateOwner(message.manifest()); !valid.ok())
+      return valid;
+    write.command.set_manifest(message.manifest());
+  }
   if (absl::Status valid = Translate(message, write); !valid.ok()) return valid;
   body = write.command.SerializeAsString();
   scheduler::Request request = HeadOf(scheduler::RequestOp::kLifecycle, message);

@@ -138,6 +138,7 @@ void AddPolicy(const ClusterState& state, const stored::Policy& policy,
     v1::DisruptionBudget& budget = *response.add_budgets();
     budget.set_group(std::string(group.name));
     budget.set_tenant(std::string(group.tenant));
+    if (!policy.set_by().empty()) budget.set_set_by(ValidText(policy.set_by()));
     budget.set_max_unavailable(policy.max_unavailable());
     return;
   }
@@ -272,13 +273,20 @@ absl::Status ReadState(const ClusterState& state, const v1::ListPendingVmsReques
   const auto add = [&](const stored::Record& record) -> size_t {
     if (request.has_tenant() && record.submission().tenant() != tenant) return 0;
     auto vms = scheduler::lifecycle::ListPendingVms(state, record.id());
+    // Specs are repeated for each VM of a gang, and could exceed the message size limit.
+    constexpr size_t kSpecBytesPerItem = 256;
+    size_t bytes = 0;
+    for (const scheduler::VmDetails& vm : vms) bytes += vm.needs.size() + vm.labels.size();
+    const bool has_specs = request.with_specs() && bytes <= kPageItems * kSpecBytesPerItem;
     for (scheduler::VmDetails& vm : vms) {
-      // Repeated for each VM of a gang, these could exceed the message size limit.
-      vm.needs.clear();
-      vm.labels.clear();
+      if (!has_specs) {
+        vm.needs.clear();
+        vm.labels.clear();
+      }
       AddPendingVm(state, vm, response);
+      if (has_specs) response.mutable_vms()->rbegin()->mutable_needs();
     }
-    return vms.size();
+    return vms.size() + (has_specs ? bytes / kSpecBytesPerItem : 0);
   };
   response.set_next_page_token(ScanPage(state, RecordKind::kSubmission, request.page_token(), add));
   return absl::OkStatus();
@@ -300,6 +308,10 @@ absl::Status ReadState(const ClusterState& state, const v1::GetSettingsRequest& 
   CHECK(response.mutable_settings()->ParseFromString(table.settings().SerializeAsString()));
   response.set_mass_failure(HasMassFailure(state));
   DescribeReserve(state.ledger().fleet(), response);
+  if (const std::string& author = table.cluster().mac_prefix_set_by(); !author.empty())
+    response.set_mac_prefix_set_by(ValidText(author));
+  if (const std::string& author = table.cluster().failover_reserve_set_by(); !author.empty())
+    response.set_failover_reserve_set_by(ValidText(author));
   response.set_fencing_paused(table.cluster().fencing_paused());
   table.records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
     const scheduler::NodeId node{static_cast<uint32_t>(record.id())};

@@ -21,6 +21,9 @@ void AddGuest(const scheduler::lifecycle::VmStatus& found, uint64_t id, v1::VmSt
   const scheduler::stored::GuestConfig& config = found.config;
   if (config.has_restart_policy() || config.has_keep_disks())
     CopyGuestOptions(config, *status.mutable_guest_options());
+  if (!config.pinned_by().empty()) status.set_pinned_by(ValidText(config.pinned_by()));
+  if (!config.protected_by().empty()) status.set_protected_by(ValidText(config.protected_by()));
+  if (!config.disks_kept_by().empty()) status.set_disks_kept_by(ValidText(config.disks_kept_by()));
   if (config.user_data() != 0) status.set_has_user_data(true);
   if (found.is_unblocked) status.set_unblocked(true);
   if (found.is_parked) status.set_stopped_by_drain(true);

@@ -52,25 +52,26 @@ scheduler::NodePatch ToPatch(const v1::PatchNodeRequest& message) {
   *traits.mutable_cell_resources() = message.cell_resources();
   *traits.mutable_gpu_cells() = message.gpu_cells();
   const scheduler::NodeSpec set = ToSpec(traits);
-  return {.if_version = message.if_version(),
-          .capacity = ToPatch(message.capacity()),
-          .reserved = ToPatch(message.reserved()),
-          .overcommit = ToPatch(message.overcommit()),
-          .disk_unknown = If(message.has_disk_unknown(), message.disk_unknown()),
-          .cordoned = If(message.has_cordoned(), message.cordoned()),
-          .labels = ToListPatch(ToLabels(message.labels()), message.remove_labels()),
-          .taints = ToListPatch(set.taints, message.remove_taints()),
-          .others = ToListPatch(set.others, message.remove_others()),
-          .cells = set.cells,
-          .even_cells = If(message.has_even_cells(), message.even_cells()),
-          .devices = ToListPatch(set.devices, message.remove_gpus()),
-          .fail_devices = ToMask(message.failed_gpus()),
-          .repair_devices = ToMask(message.remove_failed_gpus()),
-          .tenants = ToListPatch(set.tenants, message.remove_tenants()),
-          .replace_traits = If(message.has_replace_traits(), ToSpec(message.replace_traits())),
-          .cell_resources = set.cell_resources,
-          .device_cells =
-              If(message.remove_gpu_cells() || !set.device_cells.empty(), set.device_cells)};
+  return {
+      .if_version = message.if_version(),
+      .capacity = ToPatch(message.capacity()),
+      .reserved = ToPatch(message.reserved()),
+      .overcommit = ToPatch(message.overcommit()),
+      .disk_unknown = If(message.has_disk_unknown(), message.disk_unknown()),
+      .cordoned = If(message.has_cordoned(), message.cordoned()),
+      .labels = ToListPatch(ToLabels(message.labels()), message.remove_labels()),
+      .taints = ToListPatch(set.taints, message.remove_taints()),
+      .others = ToListPatch(set.others, message.remove_others()),
+      .cells = set.cells,
+      .even_cells = If(message.has_even_cells(), message.even_cells()),
+      .devices = ToListPatch(set.devices, message.remove_gpus()),
+      .fail_devices = ToMask(message.failed_gpus()),
+      .repair_devices = ToMask(message.remove_failed_gpus()),
+      .tenants = ToListPatch(set.tenants, message.remove_tenants()),
+      .replace_traits = If(message.has_replace_traits(), ToSpec(message.replace_traits())),
+      .cell_resources = set.cell_resources,
+      .device_cells = If(message.remove_gpu_cells() || !set.device_cells.empty(), set.device_cells),
+      .manifest = If(message.has_manifest(), message.manifest())};
 }
 
 scheduler::VmPatch ToPatch(const v1::PatchVmRequest& message) {
@@ -104,7 +105,8 @@ scheduler::VmPatch ToPatch(const v1::PatchVmRequest& message) {
       .storage_pool = If(message.has_storage_pool(), message.storage_pool()),
       .local_disks = If(message.has_local_disks(), message.local_disks()),
       .device_locality = If(message.has_gpu_locality(), set.vm.device_locality),
-      .huge_page_mib = If(message.has_huge_page_mib(), message.huge_page_mib())};
+      .huge_page_mib = If(message.has_huge_page_mib(), message.huge_page_mib()),
+      .manifest = If(message.has_manifest(), message.manifest())};
   patch.labels.remove_all = message.remove_all_labels();
   return patch;
 }

@@ -16,6 +16,7 @@
 #include "scheduler/core/names.h"
 #include "scheduler/core/node_spec.h"
 #include "scheduler/core/tenants.h"
+#include "scheduler/replicated/format/manifest_owner.h"
 #include "scheduler/replicated/format/object_version.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/store/cluster_state.h"
@@ -95,6 +96,11 @@ void FillIn(const scheduler::PageEnd& end, const Request& request, Response* res
   response->set_consistency(request.consistency());
 }
 
+void SetManifest(const LabelMap& labels, auto& object) {
+  if (const auto owner = labels.find(scheduler::kOwnerLabel); owner != labels.end())
+    object.set_manifest(owner->second);
+}
+
 // A second read, so a status can be slightly newer than the rest of its page.
 void AddStatuses(const scheduler::PlacementStateMachine& machine, auto& page) {
   machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex) {
@@ -127,6 +133,7 @@ void FillIn(const scheduler::VmDetails& vm, v1::Vm* message) {
   if (!vm.labels.empty()) {
     const auto labels = scheduler::DecodeLabels(vm.labels);
     if (labels.ok()) ToMessage(*labels, message->mutable_labels());
+    SetManifest(message->labels(), *message);
   }
 }
 
@@ -141,6 +148,7 @@ void FillIn(const scheduler::NodeDetails& node, v1::Node* message) {
   if (node.traits.empty()) return;
   scheduler::NodeSpec spec = {.name = std::string(node.name.view()), .capacity = node.capacity};
   if (scheduler::DecodeTraits(node.traits, spec).ok()) ToMessage(spec, message->mutable_traits());
+  SetManifest(message->traits().labels(), *message);
 }
 
 absl::Status CheckRead(const v1::GetVmRequest& request) {

@@ -21,6 +21,7 @@
 #include "scheduler/core/resources.h"
 #include "scheduler/core/tenants.h"
 #include "scheduler/core/vm_config.h"
+#include "scheduler/replicated/format/manifest_owner.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
 #include "scheduler/replicated/format/vm_batch.h"
@@ -49,9 +50,14 @@ absl::Status AppendLabels(const std::vector<scheduler::Label>& sorted, std::stri
 class VmEncoder {
  public:
   template <class Message>
-  absl::Status Encode(const Message& vm) {
+  absl::Status Encode(const Message& vm, bool is_adopted) {
     AssignNeeds(vm.resources(), vm.needs(), *config_);
     AssignLabels(vm.labels(), *config_);
+    // No manifest has created an adopted VM, wherever its labels were copied from.
+    if (is_adopted)
+      std::erase_if(config_->labels, [](const scheduler::Label& label) {
+        return label.key == scheduler::kOwnerLabel;
+      });
     absl::Status status = EncodeConfig();
     // Only validation bounds the size, so the pool must not keep the memory of an invalid VM.
     if (!status.ok()) (void)std::exchange(*config_, scheduler::VmConfig());
@@ -137,7 +143,7 @@ absl::Status ConvertCreateVm(const Message& message, std::string& body,
   request.tenant = scheduler::TenantKey(message.tenant());
   absl::Status status = CheckPlace(message, message.needs());
   VmEncoder encoder;
-  status.Update(encoder.Encode(message));
+  status.Update(encoder.Encode(message, message.runs()));
   if (!status.ok()) return status;
   scheduler::VmBatchWriter(1, 0, body).Add(encoder.ToNewVm(message));
   request.body = body;
@@ -203,7 +209,7 @@ absl::Status Convert(const v1::PlaceVmsRequest& message, std::string& body,
   VmEncoder like;
   VmEncoder own;
   if (message.has_like()) {
-    absl::Status valid = like.Encode(message.like());
+    absl::Status valid = like.Encode(message.like(), /*is_adopted=*/false);
     if (!valid.ok()) return Within("like.", valid);
   }
   scheduler::VmBatchWriter writer(vms, message.at_least(), body);
@@ -212,9 +218,10 @@ absl::Status Convert(const v1::PlaceVmsRequest& message, std::string& body,
     const bool is_like = !vm.has_resources() && message.has_like();
     const v1::NewVm& said = is_like ? message.like() : vm;
     absl::Status valid = CheckPlace(vm, said.needs());
-    if (!is_like) valid.Update(own.Encode(vm));
+    const bool shares_spec = is_like && !vm.runs();
+    if (!shares_spec) valid.Update(own.Encode(said, vm.runs()));
     if (!valid.ok()) return Within(absl::StrCat("vms[", i, "]."), valid);
-    writer.Add((is_like ? like : own).ToNewVm(vm));
+    writer.Add((shares_spec ? like : own).ToNewVm(vm));
   }
   request.body = body;
   return absl::OkStatus();

@@ -13,6 +13,7 @@
 #include "scheduler/replicated/commands/apply_patch.h"
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/commands/host_registration.h"
+#include "scheduler/replicated/commands/ownership.h"
 #include "scheduler/replicated/format/object_version.h"
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
@@ -109,6 +110,10 @@ Result UpdateNode(Editor& editor) {
     if (!valid.ok()) return ResultOfUpdate(valid);
     KeepNewerAttributes(before, node);
   }
+  if (const absl::Status owned =
+          SettleOwner(editor, {}, editor.fleet().spec(id).labels, node.labels);
+      !owned.ok())
+    return Refuse(OutcomeCode::kBadArgument, owned.message());
   node.cordoned = update->cordoned.value_or(node.cordoned);
   return ResultOfUpdate(StoreNode(editor, id, node));
 }
@@ -123,6 +128,8 @@ Result PatchNode(Editor& editor) {
       NodeVersion(ShownNode(editor.state(), id), node.capacity, TraitsOf(node));
   if (IsStale(patch->if_version, version)) return {.code = OutcomeCode::kStaleVersion};
   absl::Status status = ApplyPatch(*patch, UsedDevices(editor.fleet().ComputeUsage(id)), node);
+  status.Update(
+      SettleOwner(editor, OwnerChangeOf(*patch), editor.fleet().spec(id).labels, node.labels));
   if (status.ok()) status = StoreNode(editor, id, node);
   return absl::IsInvalidArgument(status) ? Refuse(OutcomeCode::kBadArgument, status.message())
                                          : ResultOfUpdate(status);

@@ -4,6 +4,7 @@
 
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/commands/ownership.h"
 #include "scheduler/replicated/lifecycle/controllers/controllers.h"
 #include "scheduler/replicated/lifecycle/controllers/nodes.h"
 #include "scheduler/replicated/lifecycle/controllers/operations.h"
@@ -83,6 +84,10 @@ Result UpdateSettings(Editor& editor) {
   }
   stored::ClusterRecord cluster = editor.table().cluster();
   cluster.mutable_settings()->MergeFrom(changes);
+  if (changes.has_mac_prefix())
+    cluster.set_mac_prefix_set_by(AuthorOf(editor, changes.mac_prefix() != 0));
+  if (changes.has_failover_reserve_percent())
+    cluster.set_failover_reserve_set_by(AuthorOf(editor, changes.failover_reserve_percent() != 0));
   editor.Put(cluster);
   return {};
 }

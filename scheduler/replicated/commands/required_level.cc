@@ -54,6 +54,13 @@ uint32_t LevelOfBatch(absl::string_view body, SpecCache& specs, VmBatchReader& b
   return level;
 }
 
+bool ChangesManifest(const Request& request) {
+  if (request.op == RequestOp::kPatchVm)
+    return DecodePatch<VmPatch>(request.body).value_or(VmPatch{}).manifest.has_value();
+  return request.op == RequestOp::kPatchNode &&
+         DecodePatch<NodePatch>(request.body).value_or(NodePatch{}).manifest.has_value();
+}
+
 bool HasLevel5Fields(const Request& request) {
   if (request.op == RequestOp::kPatchVm)
     return DecodePatch<VmPatch>(request.body).value_or(VmPatch{}).has_level5();
@@ -95,6 +102,7 @@ uint32_t RequiredLevel(const Request& request, SpecCache& specs, VmBatchReader& 
       break;
   }
   if (request.op < RequestOp::kSetQuota) return HasBody(request.op) ? 1 : 0;
+  if (ChangesManifest(request)) return kSafetyLevel;
   commands::Body body;
   if (request.op == RequestOp::kLifecycle &&
       !body.ParseFromArray(request.body.data(), static_cast<int>(request.body.size())))

@@ -5,6 +5,7 @@
 #include "absl/status/status.h"
 #include "scheduler/replicated/commands/apply_patch.h"
 #include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/commands/ownership.h"
 #include "scheduler/replicated/format/object_version.h"
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
@@ -54,6 +55,7 @@ Result SetPolicy(Editor& editor) {
   }
   record.mutable_policy()->MergeFrom(changes);
   record.mutable_policy()->set_name(name);
+  record.mutable_policy()->set_set_by(AuthorOf(editor, is_group));
   editor.Put(record.id() != 0 ? record.id() : editor.NextId(), record.policy());
   return {};
 }

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "scheduler/filter/plugins.h"
 #include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/commands/ownership.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/controllers/nodes.h"
 #include "scheduler/replicated/lifecycle/controllers/pending_requests.h"
@@ -200,14 +201,17 @@ Result SetGuestOptions(Editor& editor) {
   const stored::GuestConfig& options = editor.command().set_guest_options();
   std::optional<PlacedVmRecord> guest = editor.FindPlacedVm(KeyOfRequest(editor));
   if (!guest) {
-    return ChangePendingVm(
-        editor, [&](stored::Submission& request) { request.mutable_config()->MergeFrom(options); });
+    return ChangePendingVm(editor, [&](stored::Submission& request) {
+      request.mutable_config()->MergeFrom(options);
+      RecordAuthors(editor, options, request);
+    });
   }
   if (options.restart_policy() != stored::GuestConfig::ALWAYS) {
     Result fits = CheckHost(editor, *guest, {.capabilities = stored::HostRecord::RESTART_POLICY});
     if (!fits.ok()) return fits;
   }
   guest->record.mutable_config()->MergeFrom(options);
+  RecordAuthors(editor, options, guest->record);
   editor.Put(*guest);
   return {};
 }
@@ -278,6 +282,7 @@ Result SetVmOptions(Editor& editor) {
   if (!guest) {
     return ChangePendingVm(editor, [&](stored::Submission& request) {
       request.mutable_options()->MergeFrom(options);
+      RecordAuthors(editor, options, request);
     });
   }
   stored::VmRecord& record = guest->record;
@@ -286,6 +291,7 @@ Result SetVmOptions(Editor& editor) {
                   "\" while it is being migrated or preempted");
   }
   record.mutable_options()->MergeFrom(options);
+  RecordAuthors(editor, options, record);
   editor.Put(*guest);
   if (options.restart_without_fence() && editor.index().silent.contains(record.node()))
     StartRecovery(editor, guest->vm.node);

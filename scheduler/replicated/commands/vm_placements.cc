@@ -15,6 +15,7 @@
 #include "memory_optimization/scratch.h"
 #include "scheduler/planners/explain.h"
 #include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/commands/ownership.h"
 #include "scheduler/replicated/commands/rejections.h"
 #include "scheduler/replicated/lifecycle/controllers/submission.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
@@ -196,7 +197,10 @@ Result AdoptGuest(Editor& editor) {
 }
 
 Result SubmitVms(Editor& editor) {
-  return lifecycle::Submit(editor, editor.command().submit(), editor.command().user_data());
+  stored::Submission request = editor.command().submit();
+  RecordAuthors(editor, request.options(), request);
+  RecordAuthors(editor, request.config(), request);
+  return lifecycle::Submit(editor, std::move(request), editor.command().user_data());
 }
 
 }  // namespace blixard::scheduler::commands

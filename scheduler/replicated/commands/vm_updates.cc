@@ -14,6 +14,7 @@
 #include "scheduler/planners/place.h"
 #include "scheduler/replicated/commands/apply_patch.h"
 #include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/commands/ownership.h"
 #include "scheduler/replicated/commands/rejections.h"
 #include "scheduler/replicated/format/object_version.h"
 #include "scheduler/replicated/format/patches.h"
@@ -156,11 +157,14 @@ struct EncodedVm {
   std::string labels{};
 };
 
-absl::StatusOr<EncodedVm> Patched(const EncodedVm& vm, const VmPatch& patch) {
+absl::StatusOr<EncodedVm> Patched(const Editor& editor, const EncodedVm& vm, const VmPatch& patch) {
   VmNeeds needs = StoredNeeds(vm.resources, vm.needs);
   absl::StatusOr<std::vector<Label>> labels = DecodeLabels(vm.labels);
   if (!labels.ok()) return labels.status();
+  const std::vector<Label> before = *labels;
   ApplyPatch(patch, needs, *labels);
+  if (absl::Status owned = SettleOwner(editor, OwnerChangeOf(patch), before, *labels); !owned.ok())
+    return owned;
 
   EncodedVm patched = {.resources = needs.vm.resources};
   EncodeNeeds(needs, patched.needs);
@@ -171,6 +175,18 @@ absl::StatusOr<EncodedVm> Patched(const EncodedVm& vm, const VmPatch& patch) {
   status.Update(CheckSpecSize("labels", patched.labels.size()));
   if (!status.ok()) return status;
   return patched;
+}
+
+// Turns the encoded `labels` into `replacement`, but keeps the owner. Both are valid.
+absl::Status ReplaceLabels(const Editor& editor, absl::string_view replacement,
+                           std::string& labels) {
+  std::vector<Label> after = DecodeLabels(replacement).value();
+  absl::Status status = SettleOwner(editor, {}, DecodeLabels(labels).value(), after);
+  labels.clear();
+  EncodeLabels(after, labels);
+  status.Update(ValidateLabels("labels", after));
+  status.Update(CheckSpecSize("labels", labels.size()));
+  return status;
 }
 
 // `change` gets the VM as it waits, and returns it as it should be.
@@ -212,14 +228,23 @@ Result UpdateVm(Editor& editor) {
     return {.code = OutcomeCode::kInvalid};
   const std::optional<KnownVm> vm = editor.state().FindVm(KeyOf(editor));
   if (!vm) {
-    return ChangePendingSpec(editor, [&](EncodedVm pending) {
+    return ChangePendingSpec(editor, [&](EncodedVm pending) -> absl::StatusOr<EncodedVm> {
       pending.resources = update->resources.value_or(pending.resources);
       if (!pending.needs.empty()) SetEncodedResources(pending.resources, pending.needs);
-      if (update->labels) pending.labels = std::string(*update->labels);
+      if (!update->labels) return pending;
+      if (absl::Status valid = ReplaceLabels(editor, *update->labels, pending.labels); !valid.ok())
+        return valid;
       return pending;
     });
   }
-  const Editor::NewTexts texts = {.labels = update->labels};
+  Editor::NewTexts texts;
+  std::string labels;
+  if (update->labels) {
+    labels = editor.state().LabelsOf(KeyOf(editor), vm->id);
+    if (const absl::Status valid = ReplaceLabels(editor, *update->labels, labels); !valid.ok())
+      return Refuse(OutcomeCode::kBadArgument, valid.message());
+    texts.labels = labels;
+  }
   if (update->resources)
     return Rebook(editor, *vm, DecodedVm(*update->resources, vm->needs), texts);
   editor.UpdateVm(*vm, texts);
@@ -237,14 +262,14 @@ Result PatchVm(Editor& editor) {
     // A pending VM has no version.
     if (patch->if_version != 0 && editor.table().FindPending(key) != 0)
       return {.code = OutcomeCode::kStaleVersion};
-    return ChangePendingSpec(editor,
-                             [&](const EncodedVm& pending) { return Patched(pending, *patch); });
+    return ChangePendingSpec(
+        editor, [&](const EncodedVm& pending) { return Patched(editor, pending, *patch); });
   }
   EncodedVm before = {.resources = vm->resources, .labels = state.LabelsOf(key, vm->id)};
   EncodeNeedsOf(DecodedVm(vm->resources, vm->needs, vm->lifetime_s).config(), before.needs);
   if (IsStale(patch->if_version, VmVersion(vm->id, vm->resources, before.needs, before.labels)))
     return {.code = OutcomeCode::kStaleVersion};
-  const absl::StatusOr<EncodedVm> after = Patched(before, *patch);
+  const absl::StatusOr<EncodedVm> after = Patched(editor, before, *patch);
   if (!after.ok()) return Refuse(OutcomeCode::kBadArgument, after.status().message());
   Editor::NewTexts texts = {.needs = after->needs};
   if (after->labels != before.labels) texts.labels = after->labels;

@@ -19,9 +19,11 @@ void Fields(Archive& archive, Patch& patch) {
 // A NodeSpec extends to the end of the bytes, so it comes last.
 template <class Archive>
 void Fields(Archive& archive, typename Archive::template Of<NodePatch> patch) {
-  Each(archive, patch.if_version, patch.capacity, patch.reserved, patch.overcommit,
-       patch.disk_unknown, patch.cordoned, patch.labels, patch.taints, patch.others, patch.cells,
-       patch.even_cells, patch.devices, patch.fail_devices, patch.repair_devices, patch.tenants);
+  Each(archive, patch.if_version, patch.capacity, patch.reserved, patch.overcommit);
+  archive.TaggedExtension([&] { return patch.manifest.has_value(); }, patch.manifest);
+  Each(archive, patch.disk_unknown, patch.cordoned, patch.labels, patch.taints, patch.others,
+       patch.cells, patch.even_cells, patch.devices, patch.fail_devices, patch.repair_devices,
+       patch.tenants);
   archive.TaggedExtension([&] { return patch.has_level5(); }, patch.cell_resources,
                           patch.device_cells);
   archive(patch.replace_traits);
@@ -29,8 +31,9 @@ void Fields(Archive& archive, typename Archive::template Of<NodePatch> patch) {
 
 template <class Archive>
 void Fields(Archive& archive, typename Archive::template Of<VmPatch> patch) {
-  Each(archive, patch.if_version, patch.resources, patch.labels, patch.groups, patch.others,
-       patch.cells, patch.devices, patch.required, patch.preferred, patch.tolerations,
+  Each(archive, patch.if_version, patch.resources, patch.labels, patch.groups, patch.others);
+  archive.TaggedExtension([&] { return patch.manifest.has_value(); }, patch.manifest);
+  Each(archive, patch.cells, patch.devices, patch.required, patch.preferred, patch.tolerations,
        patch.alternatives, patch.policy, patch.lifetime_s);
   archive.Extension([&] { return patch.has_level5(); }, 0, patch.pools, patch.storage_pool,
                     patch.local_disks, patch.device_locality, patch.huge_page_mib);

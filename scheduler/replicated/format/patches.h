@@ -48,6 +48,7 @@ struct NodePatch {
   // From feature level 5 on. These and `others` replace a resource of either kind.
   std::vector<CellResource> cell_resources{};
   std::optional<std::vector<uint32_t>> device_cells{};
+  std::optional<std::string> manifest{};  // from level 6 on
 
   bool has_level5() const { return !cell_resources.empty() || device_cells; }
 };
@@ -72,6 +73,7 @@ struct VmPatch {
   std::optional<bool> local_disks{};
   std::optional<DeviceLocality> device_locality{};
   std::optional<uint32_t> huge_page_mib{};
+  std::optional<std::string> manifest{};  // from level 6 on
 
   bool has_level5() const {
     return !pools.set.empty() || !pools.remove.empty() || storage_pool || local_disks ||

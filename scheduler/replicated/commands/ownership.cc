@@ -1,0 +1,65 @@
+#include "scheduler/replicated/commands/ownership.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/replicated/format/feature_levels.h"
+#include "scheduler/replicated/format/manifest_owner.h"
+
+namespace blixard::scheduler::commands {
+namespace {
+
+bool IsOwnerLabel(const Label& label) { return label.key == kOwnerLabel; }
+
+std::optional<std::string> FindOwnerLabel(const std::vector<Label>& labels) {
+  const auto found = std::ranges::find_if(labels, IsOwnerLabel);
+  return found == labels.end() ? std::nullopt : std::optional(found->value);
+}
+
+bool RemovesOwnerLabel(const ListPatch<Label>& labels) {
+  return std::count(labels.remove.begin(), labels.remove.end(), kOwnerLabel) > 0;
+}
+
+}  // namespace
+
+OwnerChange OwnerChangeOf(const VmPatch& patch) {
+  return {.manifest = patch.manifest,
+          .removes_label = RemovesOwnerLabel(patch.labels),
+          .is_legacy_apply = patch.if_version != 0 && patch.labels.remove_all};
+}
+
+OwnerChange OwnerChangeOf(const NodePatch& patch) {
+  return {.manifest = patch.manifest,
+          .removes_label = RemovesOwnerLabel(patch.labels),
+          .is_legacy_apply = patch.if_version != 0 && patch.replace_traits.has_value()};
+}
+
+absl::Status SettleOwner(const Editor& editor, const OwnerChange& change,
+                         const std::vector<Label>& before, std::vector<Label>& after) {
+  if (editor.state().level() < kSafetyLevel) return absl::OkStatus();
+  const std::optional<std::string> current = FindOwnerLabel(before);
+  const std::optional<std::string> stated = FindOwnerLabel(after);
+  if (!change.manifest) {
+    if (stated == current) return absl::OkStatus();
+    if (change.is_legacy_apply && stated && current &&
+        ScopeOfOwner(*stated) == ScopeOfOwner(*current))
+      return absl::OkStatus();
+    // If this were ignored, the caller would think that the old owner can no longer prune it.
+    if (stated || change.removes_label) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the label ", kOwnerLabel,
+                       " is read-only; change the owner with blixardctl apply --take-over"));
+    }
+  }
+  std::erase_if(after, IsOwnerLabel);
+  const std::string owner = change.manifest.value_or(current.value_or(""));
+  if (!owner.empty()) after.push_back({.key = kOwnerLabel, .value = owner});
+  std::sort(after.begin(), after.end());
+  return ValidateOwner(change.manifest.value_or(""));
+}
+
+std::string AuthorOf(const Editor& editor, bool is_on) {
+  return is_on && editor.state().level() >= kSafetyLevel ? editor.command().manifest() : "";
+}
+
+}  // namespace blixard::scheduler::commands

@@ -1,0 +1,49 @@
+// Keeps track of the manifest that owns a node or VM, and of the one that has set a safeguard.
+// Below feature level 6, the owner is an ordinary label and safeguards have no author.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_COMMANDS_OWNERSHIP_H_
+#define BLIXARD_SCHEDULER_REPLICATED_COMMANDS_OWNERSHIP_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "scheduler/model/labels.h"
+#include "scheduler/replicated/commands/commands.h"
+#include "scheduler/replicated/format/patches.h"
+
+namespace blixard::scheduler::commands {
+
+// What a write says about the owner, apart from the labels that it sets.
+struct OwnerChange {
+  std::optional<std::string> manifest{};
+  bool removes_label = false;
+  // It replaces all labels of a given version, which is how apply of 0.3.0 takes over an object.
+  bool is_legacy_apply = false;
+};
+OwnerChange OwnerChangeOf(const VmPatch& patch);
+OwnerChange OwnerChangeOf(const NodePatch& patch);
+
+// Puts the owner into `after`, the labels that a write has produced, and sorts them if it changes
+// them. kInvalidArgument if the write tries to change the owner through its label.
+absl::Status SettleOwner(const Editor& editor, const OwnerChange& change,
+                         const std::vector<Label>& before, std::vector<Label>& after);
+
+// The author to record for a safeguard that the current request turns on or off.
+std::string AuthorOf(const Editor& editor, bool is_on);
+
+// Records the author of each safeguard in `changes`. `vm` is a VmRecord or a Submission.
+void RecordAuthors(const Editor& editor, const stored::VmOptions& changes, auto& vm) {
+  if (!vm.has_config() && AuthorOf(editor, true).empty()) return;
+  if (changes.has_pinned()) vm.mutable_config()->set_pinned_by(AuthorOf(editor, changes.pinned()));
+  if (changes.has_protected_())
+    vm.mutable_config()->set_protected_by(AuthorOf(editor, changes.protected_()));
+}
+void RecordAuthors(const Editor& editor, const stored::GuestConfig& changes, auto& vm) {
+  if (changes.has_keep_disks())
+    vm.mutable_config()->set_disks_kept_by(AuthorOf(editor, changes.keep_disks()));
+}
+
+}  // namespace blixard::scheduler::commands
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_COMMANDS_OWNERSHIP_H_
