@@ -47,6 +47,13 @@ struct Assignment {
   // Not 0: back the memory with pages of this size, rounded up to whole pages on each cell.
   uint32_t huge_page_mib = 0;
 
+  // The cluster's mark for domains and disks (docs/ownership.md). Empty: it has none yet.
+  std::string owner_id{};
+  std::vector<std::string> inherited_owner_ids{};  // their marks count as the cluster's too
+  // Whether an existing domain or disk without a mark belongs to the VM.
+  bool claims_domain = true;
+  bool claims_disks = true;
+
   bool operator==(const Assignment&) const = default;
 };
 

@@ -62,6 +62,19 @@ struct Guest {
   uint64_t sent_bytes = 0;  // of kSending
   uint32_t mac_prefix = 0;
   GuestStatus status{};  // without a departure
+  // The Assignment::owner_id that it was marked with, or empty. Unset: the hypervisor has no marks.
+  std::optional<std::string> owner_id{};
+};
+
+// Mirrors UnknownGuest in rpc/proto/placement.proto.
+struct DefinedGuest {
+  VmId vm{};
+  std::string name{};  // TENANT/NAME
+  std::string owner_id{};
+  bool is_stopped = false;
+  uint64_t start_generation = 0;
+
+  bool operator==(const DefinedGuest&) const = default;
 };
 
 // Each value changes when the guest is restarted, and is negative while it does not execute. A
@@ -102,6 +115,11 @@ class Hypervisor {
   virtual HostFeatures ReadFeatures() { return {}; }
   // Guests whose disks or addresses the calls of ListActive have found changed since the last call.
   virtual std::vector<VmId> TakeChanged() { return {}; }
+  // The guests that had a definition at the last ListActive, by ID, including stopped ones.
+  virtual std::vector<DefinedGuest> ListDefined() { return {}; }
+  // Stores the owner ID with a guest that has none. A hypervisor that sets Guest::owner_id must also
+  // do so in Start, and carry the mark along in Send.
+  virtual absl::Status Mark(const Assignment&) { return Unsupported("ownership marks"); }
   // Applies the assignment to a running guest. The error says what it could not apply. By default,
   // a resize takes effect at the next start.
   virtual absl::Status Adjust(const Assignment&) { return absl::OkStatus(); }
