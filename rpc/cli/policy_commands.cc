@@ -26,8 +26,6 @@
 namespace blixard::rpc {
 namespace {
 
-constexpr uint32_t kMacPrefixLevel = 5;
-
 struct PolicyFlags {
   v1::ClusterSettings settings;
   std::string name;
@@ -121,14 +119,6 @@ absl::Status Settings(const PolicyFlags& flags, const CommandContext& context) {
   if (flags.settings.ByteSizeLong() == 0) {
     return PrintResponse(context, OperationCalls{context}.Ask(v1::GetSettingsRequest()),
                          PrintSettings);
-  }
-  if (flags.settings.has_mac_prefix()) {
-    // An older replica would accept the request and ignore the setting.
-    const auto level = context.Ask(v1::GetFeatureLevelRequest());
-    if (!level.ok()) return level.status();
-    if (level->feature_level() < kMacPrefixLevel)
-      return absl::FailedPreconditionError(
-          "--mac-prefix needs feature level 5; upgrade every replica");
   }
   v1::UpdateSettingsRequest request;
   *request.mutable_settings() = flags.settings;

@@ -75,7 +75,8 @@ class OperationsClient {
       id = plans ? nullptr : request.mutable_request_id();
     ResponseTo<Request> response;
     // A server that knows these methods knows the fields of level 3.
-    const uint32_t level = LevelOfFields(request) > 3 ? LevelOfFields(request) : 0;
+    const uint32_t needed = LevelOfFields(request);
+    const uint32_t level = needed > 3 ? needed : 0;
     const absl::Status status = Invoke(Method::kPath, request, id, extra_time, level, response);
     if (!status.ok()) return status;
     return response;

@@ -108,7 +108,9 @@ void OperationsService::Write(ServerCall& call, const Request& request,
   std::string body;
   absl::StatusOr<scheduler::Request> converted = ToLifecycleRequest(request, body);
   if (!converted.ok()) return parts_.calls.RejectInvalid(call, converted.status());
-  if (FinishOnError(call, gate_.CheckLevel(scheduler::RequiredLevel(*converted)))) return;
+  if (FinishOnError(call, gate_.CheckLevel(scheduler::RequiredLevel(*converted))) ||
+      FinishOnError(call, parts_.calls.CheckLevel(request)))
+    return;
   const bool runs_here = kDryRunNeedsCopy<Request> && request.dry_run();
   if (!runs_here && gate_.Forward(call, request, response)) return;
   if constexpr (std::is_same_v<Request, v1::StartMaintenanceRequest>) {

@@ -86,8 +86,12 @@ class PoolsTest(ClusterTest):
         script = Script(v1.CreateVmResponse())
         self.addresses = [self.enterContext(fake_replica(
             CreateVm=script, GetFeatureLevel=Script(v1.GetFeatureLevelResponse(feature_level=4))))]
-        for command in "vm create v --vcpu 1 --memory-gib 1 --local-disks", "node drain a --fallback stop":
+        for command in ("vm create v --vcpu 1 --memory-gib 1 --local-disks", "node drain a --fallback stop",
+                        "cluster settings --mac-prefix 0a:1b"):
             self.ctl(command, "feature level 5", code=1)
+        self.assertRaisesRegex(errors.LevelTooLowError, "level 5", self.connect().update_settings,
+                               settings={"mac_prefix": 0})
+        self.assertRaisesRegex(errors.LevelTooLowError, "level 5", self.connect().migrate_vm, disks_moved=True)
         with self.assertRaisesRegex(errors.LevelTooLowError, "feature level 5"):
             self.connect().create_vm(name="v", resources=SMALL, needs={"pools": [{"name": "p"}]})
         self.assertEqual(script.requests, [])

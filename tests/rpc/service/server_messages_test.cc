@@ -1,6 +1,7 @@
 // The server's private messages behave exactly like the public ones.
 #include <gmock/gmock.h>
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
@@ -25,7 +26,8 @@ std::string WireSchema(const google::protobuf::Descriptor& type) {
   for (int i = 0; i < type.field_count(); ++i) {
     const google::protobuf::FieldDescriptor& field = *type.field(i);
     absl::StrAppend(&schema, field.is_repeated() ? "repeated " : "", field.type_name(), " ",
-                    field.name(), " = ", field.number(), "\n");
+                    field.name(), " = ", field.number(), " ", field.options().ShortDebugString(),
+                    "\n");
     if (field.message_type() == nullptr) continue;
     absl::StrAppend(&schema, "{\n", WireSchema(*field.message_type()), "}\n");
   }
