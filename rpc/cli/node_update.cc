@@ -21,6 +21,7 @@
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/spec_flags.h"
 #include "rpc/cli/targets.h"
+#include "rpc/client/omitted_traits.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/proto/placement.pb.h"
 #include "scheduler/core/node_spec.h"
@@ -135,6 +136,7 @@ absl::Status TryUpdate(const UpdateFlags& flags, const CommandContext& context) 
     v1::NodeTraits* const traits = patch.mutable_replace_traits();
     status = flags.traits.FillIn(Patched(node.capacity(), patch.capacity()), traits);
     CarryOver(node.traits(), traits);
+    RemoveOmittedTraits(node.traits(), patch);
     report = FindRemoved(node.traits(), *traits);
     patch.set_if_version(node.version());  // so that the report is exact
   }

@@ -13,6 +13,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "rpc/client/omitted_traits.h"
 #include "scheduler/model/vm_spec.h"
 
 namespace blixard::rpc {
@@ -160,6 +161,7 @@ std::optional<v1::PatchNodeRequest> ToHardwarePatch(const v1::RegisterHostReques
   patch.set_name(host.node());
   patch.set_if_version(node.version());
   *patch.mutable_replace_traits() = traits;
+  RemoveOmittedTraits(node.traits(), patch);
   // Cells within replace_traits would be scaled to the new capacity.
   patch.mutable_cells()->Swap(patch.mutable_replace_traits()->mutable_cells());
   patch.mutable_capacity()->set_vcpu_milli(capacity.vcpu_milli());

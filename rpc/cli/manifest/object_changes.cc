@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "rpc/cli/manifest/manifest_writer.h"
 #include "rpc/cli/manifest/objects.h"
+#include "rpc/client/omitted_traits.h"
 #include "rpc/service/specs.h"
 #include "scheduler/model/labels.h"
 #include "scheduler/model/names.h"
@@ -162,6 +163,7 @@ inventory::Request UpdateNode(const v1::Node& live, const v1::Node& wanted) {
   patch.set_name(live.name());
   patch.set_if_version(live.version());
   *patch.mutable_replace_traits() = wanted.traits();  // never lifts a cordon
+  RemoveOmittedTraits(live.traits(), patch);
   // Cells within replace_traits would be scaled to the new capacity.
   patch.mutable_cells()->Swap(patch.mutable_replace_traits()->mutable_cells());
   patch.set_disk_unknown(wanted.traits().disk_unknown());

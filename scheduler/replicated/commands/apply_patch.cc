@@ -137,7 +137,48 @@ absl::Status PatchHardware(const NodePatch& patch, uint16_t used_devices, NodeSp
   return status;
 }
 
+// The model of each GPU, by index. Stops beyond the limit, since `node` is not validated yet.
+std::vector<absl::string_view> ListDeviceModels(const NodeSpec& node) {
+  std::vector<absl::string_view> models;
+  for (const DeviceSpec& each : node.devices) {
+    for (uint32_t i = 0; i < each.count && models.size() <= kMaxDevices; ++i)
+      models.emplace_back(each.model);
+  }
+  return models;
+}
+
+// Matches the GPUs of each model in order. Empty if one is new, because its cell is unknown.
+std::vector<uint32_t> MatchDeviceCells(const NodeSpec& before, const NodeSpec& node) {
+  const std::vector<absl::string_view> models = ListDeviceModels(before);
+  std::multimap<absl::string_view, uint32_t> known;
+  for (size_t i = 0; i < before.device_cells.size(); ++i)
+    known.emplace(models[i], before.device_cells[i]);
+  std::vector<uint32_t> cells;
+  for (const absl::string_view model : ListDeviceModels(node)) {
+    if (!known.contains(model)) return {};
+    cells.push_back(known.extract(known.lower_bound(model)).mapped());
+  }
+  return cells;
+}
+
 }  // namespace
+
+void KeepNewerAttributes(const NodeSpec& before, const Replacement& write, NodeSpec& node) {
+  if (write.level < 3) {
+    if (node.reserved == Resources{}) node.reserved = before.reserved;
+    if (node.tenants.empty()) node.tenants = before.tenants;
+    node.disk_unknown |= before.disk_unknown;
+    if (node.failed_devices == 0)
+      node.failed_devices = before.failed_devices & ((1U << ListDeviceModels(node).size()) - 1);
+  }
+  if (write.cells != before.cells.size()) return;
+  if (node.device_cells.empty()) node.device_cells = MatchDeviceCells(before, node);
+  if (!node.cell_resources.empty()) return;
+  for (const CellResource& each : before.cell_resources) {
+    if (std::ranges::count(node.others, each.name, &NamedAmount::name) == 0)
+      node.cell_resources.push_back(each);
+  }
+}
 
 absl::Status ApplyPatch(const NodePatch& patch, uint16_t used_devices, NodeSpec& node) {
   if (patch.replace_traits) {
@@ -145,6 +186,9 @@ absl::Status ApplyPatch(const NodePatch& patch, uint16_t used_devices, NodeSpec&
     node.name = before.name;
     node.capacity = before.capacity;
     node.cordoned = node.cordoned || before.cordoned;
+    const size_t cells =
+        patch.cells.empty() ? patch.even_cells.value_or(node.cells.size()) : patch.cells.size();
+    KeepNewerAttributes(before, {.level = 3, .cells = cells}, node);
   }
   node.cordoned = patch.cordoned.value_or(node.cordoned);
   Patch(patch.labels, &Label::key, node.labels);

@@ -2,6 +2,7 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_COMMANDS_APPLY_PATCH_H_
 #define BLIXARD_SCHEDULER_REPLICATED_COMMANDS_APPLY_PATCH_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <vector>
 
@@ -10,6 +11,16 @@
 #include "scheduler/replicated/format/spec_codec.h"
 
 namespace blixard::scheduler {
+
+// A write that replaces a node's attributes.
+struct Replacement {
+  uint32_t level = 0;  // of the oldest clients that send it
+  size_t cells = 0;    // that the node has afterwards
+};
+
+// Restores the attributes that `node` leaves unset and that such clients cannot name: the fields of
+// NodeTraits with a higher since_level. Those of NUMA cells and GPUs go with that hardware.
+void KeepNewerAttributes(const NodeSpec& before, const Replacement& write, NodeSpec& node);
 
 // `used_devices` has a bit for each GPU that VMs use. kFailedPrecondition: one of those would be
 // removed or get another index. kInvalidArgument: too many cells or GPUs.

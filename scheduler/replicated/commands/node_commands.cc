@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
@@ -62,26 +61,6 @@ Result ResultOfUpdate(const absl::Status& status) {
   return Refuse(OutcomeCode::kUnsuitable, status.message());
 }
 
-// Clients of 0.1.0 cannot name these attributes, so only a patch removes them.
-void KeepNewerAttributes(const NodeSpec& before, NodeSpec& node) {
-  if (node.reserved == Resources{}) node.reserved = before.reserved;
-  if (node.tenants.empty()) node.tenants = before.tenants;
-  node.disk_unknown |= before.disk_unknown;
-  size_t devices = 0;
-  for (const DeviceSpec& each : node.devices) devices += each.count;
-  if (node.failed_devices == 0)
-    node.failed_devices = before.failed_devices & ((1U << std::min(devices, kMaxDevices)) - 1);
-  if (node.cells.size() != before.cells.size()) return;
-  if (node.device_cells.empty() && node.devices == before.devices)
-    node.device_cells = before.device_cells;
-  const auto is_named = [&](const CellResource& each) {
-    return std::ranges::count(node.others, each.name, &NamedAmount::name) > 0;
-  };
-  if (node.cell_resources.empty())
-    std::ranges::remove_copy_if(before.cell_resources, std::back_inserter(node.cell_resources),
-                                is_named);
-}
-
 }  // namespace
 
 Result AddNode(Editor& editor) {
@@ -108,7 +87,7 @@ Result UpdateNode(Editor& editor) {
     const NodeSpec before = std::exchange(node, {.name = node.name, .capacity = node.capacity});
     const absl::Status valid = DecodeTraits(*update->traits, node);
     if (!valid.ok()) return ResultOfUpdate(valid);
-    KeepNewerAttributes(before, node);
+    KeepNewerAttributes(before, {.level = 1, .cells = node.cells.size()}, node);
   }
   if (const absl::Status owned =
           SettleOwner(editor, {}, editor.fleet().spec(id).labels, node.labels);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "scheduler/replicated/store/change_feed.h"
 #include "tests/rpc/service/stepped_service.h"
 
@@ -201,6 +202,23 @@ TEST_F(SteppedService, AGangIsLoggedInRequestOrderAfterASearch) {
   ASSERT_EQ(placed.results_size(), 4);
   for (int i = 0; i < 4; ++i) EXPECT_EQ(placed.results(i).vm_id(), i + 1U);
   EXPECT_FALSE(placed.has_no_fit());
+}
+
+TEST_F(PatchesTest, ReplacementKeepsNewerAttributesWhileTheirHardwareRemains) {
+  AddNode("a", absl::StrCat(kHardware, " gpus {model: 'L4' count: 1} gpu_cells: [0, 1, 1] ",
+                            "cell_resources {name: 'vf' amounts: [4, 4]}"));
+  ASSERT_TRUE(Create("v", "needs {others {name: 'vf' amount: 1}}").has_placement());
+  const auto gpu_cells = [&] { return absl::StrJoin(node().traits().gpu_cells(), ","); };
+  const std::string gpus = "gpus {model: 'L4' count: 1} gpus {model: 'T4' count: 1}";
+  EXPECT_EQ(PatchNode("even_cells: 2 replace_traits {" + gpus + "}"), "");
+  EXPECT_EQ(gpu_cells(), "1,0");
+  EXPECT_EQ(PatchNode(absl::StrCat("replace_traits {", kHardware, "}")), "");
+  EXPECT_EQ(gpu_cells(), "");  // the second T4 is new
+  EXPECT_EQ(node().traits().cell_resources_size(), 1);
+  EXPECT_EQ(PatchNode("replace_traits {}"), "UNSUITABLE");
+  Must<v1::DeleteVmRequest>("name: 'v'");
+  EXPECT_EQ(PatchNode("replace_traits {}"), "");
+  EXPECT_FALSE(node().has_traits());
 }
 
 }  // namespace
