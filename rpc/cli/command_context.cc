@@ -7,6 +7,7 @@
 #include "absl/time/time.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/client/handshake_probe.h"
+#include "rpc/client/level_error.h"
 #include "rpc/client/membership_client.h"
 #include "rpc/status/valid_text.h"
 
@@ -32,7 +33,7 @@ absl::Status CommandContext::Prepare(google::protobuf::Message& request) const {
 
 void CommandContext::Fail(const absl::Status& status, const char* advice) {
   std::cerr << "blixardctl: " << EscapeText(status.message()) << "\n";
-  if (absl::StrContains(status.message(), "needs feature level") && !endpoints.empty()) {
+  if (IsLevelTooLow(status) && !endpoints.empty()) {
     const auto members = MembershipClient(endpoints, absl::Seconds(2), tls).List();
     if (members.ok() && !members->level_holders().empty()) {
       std::cerr << EscapeText(members->level_holders()) << "\n";

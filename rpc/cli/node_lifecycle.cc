@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/choice_flag.h"
@@ -57,9 +56,7 @@ absl::Status Drain(const MaintenanceFlags& flags, const CommandContext& context)
   several.set_fallback(flags.fallback);
   several.mutable_names()->Assign(flags.names.begin(), flags.names.end());
   absl::Status status = flags.names.size() == 1 ? run(one) : run(several);
-  const bool is_blocked = absl::StrContains(status.message(), " is blocked") ||
-                          absl::EndsWith(status.message(), " would not succeed");
-  if (is_blocked && flags.fallback == v1::EVICTION_STRATEGY_MIGRATE && !context.json())
+  if (IsBlockedError(status) && flags.fallback == v1::EVICTION_STRATEGY_MIGRATE && !context.json())
     PrintWarning("--fallback lets a drain restart or stop the VMs that cannot migrate");
   return status;
 }

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "absl/strings/match.h"
+#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
@@ -31,6 +31,7 @@ using Until = RunFlags::Until;
 constexpr absl::Duration kPollInterval = absl::Milliseconds(200);
 // The leader needs a moment to notice that a blocker is gone.
 constexpr int kPollsUntilBlocked = 4;
+constexpr char kBlockedPayload[] = "blixardctl/blocked";
 
 bool IsFinished(const v1::Operation& operation) {
   return operation.state() >= v1::Operation::SUCCEEDED;
@@ -136,12 +137,22 @@ absl::Status ConfirmAll(const CommandContext& context, const v1::OperationRespon
   return absl::OkStatus();
 }
 
+// Whether the operation waits for a VM whose memory is being copied.
+bool AwaitsTransfer(const CommandContext& context, const v1::Operation& operation) {
+  if (operation.blocked_vm().empty()) return false;
+  v1::GetVmRequest get;
+  get.set_tenant(operation.blocked_tenant());
+  get.set_name(operation.blocked_vm());
+  const auto found = context.Ask(get);
+  return found.ok() && found->vm().status().guest().has_migration_percent();
+}
+
 // A bar or a line per tenth, and each blocker or step of a transfer once.
 class OperationProgress {
  public:
   ~OperationProgress() { EndLine(); }
 
-  void Show(const v1::OperationResponse& response) {
+  void Show(const CommandContext& context, const v1::OperationResponse& response) {
     const v1::Operation& operation = DecidingOperation(response);
     if (!bar_.has_value()) {
       const std::string name = response.has_operation()
@@ -150,11 +161,10 @@ class OperationProgress {
       std::cerr << "waiting for " << EscapeText(name) << "\n";
       bar_.emplace("progress", Progress::IsTerminal());
     }
-    const std::string blocker = operation.blocked() || operation.has_maintenance() ||
-                                        absl::StrContains(operation.reason(), "% copied)")
-                                    ? operation.blocked_vm() + operation.reason()
-                                    : "";
-    if (std::exchange(blocker_, blocker) != blocker && !blocker.empty()) {
+    const std::pair blocker(operation.blocked_vm() + operation.reason(), operation.blocked());
+    if (std::exchange(blocker_, blocker) != blocker && !blocker.first.empty() &&
+        (operation.blocked() || operation.has_maintenance() ||
+         AwaitsTransfer(context, operation))) {
       EndLine();
       std::cerr << EscapeText(DescribeProgress(operation)) << "\n";
     }
@@ -174,7 +184,7 @@ class OperationProgress {
   }
 
   std::optional<Progress> bar_;
-  std::string blocker_;
+  std::pair<std::string, bool> blocker_;
   bool is_line_open_ = false;
 };
 
@@ -183,6 +193,12 @@ absl::Status UnfinishedError(const v1::Operation& operation, const char* why) {
       fmt::format("operation {0} {1} and stays active; see blixardctl operation get {0}, or end it "
                   "with blixardctl operation cancel {0}",
                   operation.id(), why));
+}
+
+// Leaves OK as it is.
+absl::Status MarkBlocked(absl::Status status) {
+  status.SetPayload(kBlockedPayload, absl::Cord());
+  return status;
 }
 
 absl::Status ResultOf(const v1::Operation& operation) {
@@ -227,7 +243,7 @@ absl::Status FollowOperation(const CommandContext& context, const RunFlags& flag
                              v1::OperationResponse& response, const std::string& tenant) {
   if (response.has_no_fit()) return absl::NotFoundError(response.no_fit());
   if (OperationsOf(response).empty() || until == Until::kStarted) return absl::OkStatus();
-  if (flags.dry_run) return ResultOf(DecidingOperation(response));
+  if (flags.dry_run) return MarkBlocked(ResultOf(DecidingOperation(response)));
   if (flags.no_wait) return Refresh(context, tenant, response);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(flags.max_seconds);
   OperationProgress progress;
@@ -248,17 +264,21 @@ absl::Status FollowOperation(const CommandContext& context, const RunFlags& flag
       return absl::OkStatus();
     stuck_polls = IsStuck(response) ? stuck_polls + 1 : 0;
     if (until != Until::kFinished && stuck_polls >= kPollsUntilBlocked)
-      return UnfinishedError(operation, "is blocked");
+      return MarkBlocked(UnfinishedError(operation, "is blocked"));
     if (flags.max_seconds > 0 && std::chrono::steady_clock::now() >= deadline) {
       return UnfinishedError(operation, "did not finish within --max-seconds");
     }
-    if (until == Until::kFinished || stuck_polls == 0) progress.Show(response);
+    if (until == Until::kFinished || stuck_polls == 0) progress.Show(context, response);
     if (!flags.auto_confirm || !AwaitsOwner(response)) {
       absl::SleepFor(kPollInterval);
     } else if (absl::Status sent = ConfirmAll(context, response); !sent.ok()) {
       return sent;
     }
   }
+}
+
+bool IsBlockedError(const absl::Status& status) {
+  return status.GetPayload(kBlockedPayload).has_value();
 }
 
 void PrintResult(const RunFlags& flags, const std::string& done,

@@ -1,5 +1,6 @@
 #include "rpc/cli/submit_flags.h"
 
+#include <cstdint>
 #include <fstream>
 #include <iostream>
 #include <map>
@@ -37,11 +38,10 @@ absl::StatusOr<std::string> ReadUserData(const std::string& path) {
 }
 
 // How often to send a request that is refused for a reason that passes, at two per second.
-int CountAttempts(const std::string& no_fit) {
-  // By default, an agent kills a guest after 60 s.
-  if (absl::StrContains(no_fit, "a deleted VM that claims it is still stopping")) return 180;
-  // Agents look for new templates once a second, so one that was just installed gets a moment.
-  return absl::StrContains(no_fit, " template \"") ? 7 : 1;
+int64_t CountAttempts(const v1::OperationResponse& response) {
+  if (response.has_retry_seconds()) return 1 + 2 * int64_t{response.retry_seconds()};
+  // Version 0.3.0 reports a missing template only in these words.
+  return absl::StrContains(response.no_fit(), " template \"") ? 7 : 1;
 }
 
 template <class Request>
@@ -59,7 +59,7 @@ absl::StatusOr<v1::OperationResponse> SendSubmission(const CommandContext& conte
   request.set_preempt(flags.preempt);
   for (int attempt = 1;; ++attempt) {
     auto response = OperationCalls{context}.Ask(request);
-    if (!response.ok() || attempt >= CountAttempts(response->no_fit())) return response;
+    if (!response.ok() || attempt >= CountAttempts(*response)) return response;
     absl::SleepFor(absl::Milliseconds(500));
   }
 }

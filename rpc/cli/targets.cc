@@ -14,6 +14,7 @@
 #include "rpc/cli/node_show.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/vm_show.h"
+#include "rpc/client/level_error.h"
 #include "rpc/proto/output.pb.h"
 
 namespace blixard::rpc {
@@ -197,7 +198,7 @@ class TargetRunner {
           absl::IsInvalidArgument(status))
         return {status.code(),
                 absl::StrCat(message, "; ", objects.size() - i - 1, " more were not tried")};
-      context_.Fail({status.code(), message});
+      context_.Fail(WithMessage(status, message));
       ++failed;
     }
     if (failed == 0) return absl::OkStatus();

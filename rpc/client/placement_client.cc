@@ -18,6 +18,7 @@
 #include "rpc/client/endpoints.h"
 #include "rpc/client/field_levels.h"
 #include "rpc/client/last_answer.h"
+#include "rpc/client/level_error.h"
 #include "rpc/client/limited_context.h"
 #include "rpc/client/local_client.h"
 #include "rpc/client/open_calls.h"
@@ -266,16 +267,25 @@ class PlacementClient::Impl {
              // A replica that has answered knows the fields of level 3, and refuses them itself.
              if (level >= NeededLevel() || NeededLevel() == 3) return SendRequest();
              // A new cluster is at level 0 for a moment, so that is worth a retry.
-             OnFailedCheck({level == 0 ? grpc::StatusCode::RESOURCE_EXHAUSTED
-                                       : grpc::StatusCode::FAILED_PRECONDITION,
-                            absl::StrCat("the request needs feature level ", NeededLevel(),
-                                         " and the cluster is at level ", level,
-                                         "; see blixardctl cluster members")});
+             OnFailedCheck(WithReason({level == 0 ? grpc::StatusCode::RESOURCE_EXHAUSTED
+                                                  : grpc::StatusCode::FAILED_PRECONDITION,
+                                       absl::StrCat("the request needs feature level ",
+                                                    NeededLevel(), " and the cluster is at level ",
+                                                    level, "; see blixardctl cluster members")},
+                                      kLevelTooLowReason));
            });
     }
 
+    // An attempt that times out says nothing new about the cause.
+    void NoteReason(const grpc::Status& error) {
+      if (error.error_code() != grpc::StatusCode::DEADLINE_EXCEEDED)
+        is_level_too_low_ = FindReason(error) == kLevelTooLowReason;
+    }
+
     void OnFailedCheck(const grpc::Status& status) {
+      NoteReason(status);
       if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
+        is_level_too_low_ = true;
         return End(outcome_.Qualify(absl::FailedPreconditionError(absl::StrCat(
             "the request needs feature level ", NeededLevel(), ", which the replica at ",
             endpoint_->address, " does not support; upgrade every replica"))));
@@ -305,6 +315,7 @@ class PlacementClient::Impl {
         return End(std::move(response_));
       }
       if (IsCancelled()) return End(absl::CancelledError("the call was cancelled"));
+      NoteReason(status);
       // Anything else may be asked again: the request id makes that safe.
       const Endpoints::Meaning meaning = client_.endpoints_.Learn(endpoint_, status);
       if (meaning == Endpoints::Meaning::kFinal) {
@@ -344,6 +355,7 @@ class PlacementClient::Impl {
 
     void End(absl::StatusOr<Response> result) {
       if constexpr (kIsChange<Request>) client_.open_.EndWrite(request_.request_id().sequence());
+      if (!result.ok() && is_level_too_low_) result = MarkLevelTooLow(result.status());
       result_ = std::move(result);
       context_.reset();
       internal::OpenCalls& open = client_.open_;
@@ -358,6 +370,7 @@ class PlacementClient::Impl {
     const Request request_;
     const Callback<Response> done_;
     const Delivery delivery_;
+    bool is_level_too_low_ = false;
     const absl::Duration limit_;
     const SteadyTime give_up_at_;
     int attempts_ = 0;

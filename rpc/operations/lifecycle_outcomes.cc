@@ -55,6 +55,7 @@ grpc::Status AnswerOperation(absl::string_view bytes, const scheduler::Request& 
   if (outcome.code == OutcomeCode::kNoFit) {
     const absl::string_view reason = bytes.substr(scheduler::kOutcomeBytes);
     response.set_no_fit(reason.empty() ? "no node fits" : ValidText(reason));
+    response.set_retry_seconds(outcome.retry_seconds());
     return status;
   }
   scheduler::stored::LifecycleRequest command;

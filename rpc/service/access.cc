@@ -239,16 +239,22 @@ absl::StatusOr<CallerView> Access::IdentifyExpired(const ShownCertificate& certi
 grpc::Status Access::Check(absl::string_view path, const ShownCertificate& certificate,
                            absl::string_view authorization) const {
   const absl::StatusOr<CallerView> caller = Identify(certificate, authorization);
-  if (!caller.ok()) return ToGrpcStatus(caller.status());
+  const Method* const method = Find(path);
+  const bool is_for_replicas = method != nullptr && method->least == Role::kReplica;
+  if (!caller.ok()) {
+    const grpc::Status unknown = ToGrpcStatus(caller.status());
+    return is_for_replicas ? WithReason(unknown, kNotAReplicaReason) : unknown;
+  }
   if (MayCall(caller->role, path)) return grpc::Status::OK;
   const bool has_certificate = !certificate.chain.empty();
   const grpc::Status denied =
       DeniedStatus(path, *caller, has_certificate || caller->role != Role::kNone);
-  const Method* const method = Find(path);
-  if (!has_certificate || method == nullptr || method->least != Role::kReplica) return denied;
+  if (!has_certificate || !is_for_replicas) return denied;
   const absl::Status verified = replicas_->Verify(certificate);
   if (verified.ok()) return denied;  // a token took precedence
-  return {denied.error_code(), absl::StrCat(denied.error_message(), ": ", verified.message())};
+  return WithReason(
+      {denied.error_code(), absl::StrCat(denied.error_message(), ": ", verified.message())},
+      kNotAReplicaReason);
 }
 
 }  // namespace blixard::rpc

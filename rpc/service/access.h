@@ -18,6 +18,9 @@
 
 namespace blixard::rpc {
 
+// Of a call between replicas, whose certificate is not that of a replica.
+inline constexpr char kNotAReplicaReason[] = "NOT_A_REPLICA";
+
 // `path` as gRPC names a method: "/blixard.v1.Placement/GetVm". One that is not in the table of
 // access.cc may be called by nobody.
 bool MayCall(Role role, absl::string_view path);

@@ -14,6 +14,7 @@
 #include "rpc/net/certificates.h"
 #include "rpc/net/channel.h"
 #include "rpc/net/deadline.h"
+#include "rpc/service/access.h"
 #include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
@@ -35,6 +36,8 @@ grpc::Status NoLeaderStatus() { return {grpc::StatusCode::UNAVAILABLE, kNoLeader
 
 // The leader rejected this replica's certificate, and never looked at the client's credentials.
 bool IsHopRejected(const grpc::Status& status) {
+  if (FindReason(status) == kNotAReplicaReason) return true;
+  // Up to version 0.3.0, only the words tell.
   const bool is_denied = status.error_code() == grpc::StatusCode::PERMISSION_DENIED ||
                          status.error_code() == grpc::StatusCode::UNAUTHENTICATED;
   return is_denied && (absl::StartsWith(status.error_message(), kChainErrorPrefix) ||

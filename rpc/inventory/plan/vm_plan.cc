@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "rpc/client/level_error.h"
 #include "rpc/inventory/plan/matching.h"
 #include "rpc/inventory/plan/names.h"
 #include "rpc/inventory/plan/usage.h"
@@ -198,9 +199,9 @@ absl::StatusOr<Plan> PlanVms(Inventory inventory, const ClusterView& cluster,
                                                        : nullptr;
   if (const uint32_t level = flag != nullptr ? kLifecycleLevel : kAttributesLevel;
       cluster.level < level) {
-    return absl::FailedPreconditionError(absl::StrCat(flag != nullptr ? flag : "importing VMs",
-                                                      " needs feature level ", level,
-                                                      "; finish upgrading all replicas first"));
+    return MarkLevelTooLow(absl::FailedPreconditionError(
+        absl::StrCat(flag != nullptr ? flag : "importing VMs", " needs feature level ", level,
+                     "; finish upgrading all replicas first")));
   }
   Plan plan = {.warnings = std::move(inventory.warnings)};
   VmPlanner(cluster, options, plan).Run(inventory.items);

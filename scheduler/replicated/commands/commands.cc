@@ -126,6 +126,7 @@ Result Run(const lifecycle::CommandContext& context, size_t max_bytes) {
   }
   stored::Decision& decision = context.decision;
   decision.set_code(static_cast<uint32_t>(result.code));
+  decision.set_retry_seconds(result.retry_seconds);
   if (result.id != 0) decision.set_vm_id(result.id);
   if (result.batch_stop != BatchStop::kNone)
     decision.set_node_id(static_cast<uint32_t>(result.batch_stop));

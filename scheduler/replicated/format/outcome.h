@@ -64,6 +64,8 @@ struct Outcome {
   BatchStop batch_stop() const { return static_cast<BatchStop>(node_id); }
   // Of RequestOp::kLifecycle: the ID of its operation or incarnation, or 0.
   uint64_t created_id() const { return static_cast<uint64_t>(vm_id); }
+  // Of its kNoFit, except in a retry: the cause should pass within this time. 0: it lasts.
+  uint32_t retry_seconds() const { return static_cast<uint32_t>(node_id); }
 
   friend bool operator==(const Outcome&, const Outcome&) = default;
 };

@@ -82,7 +82,7 @@ std::optional<Outcome> ApplyDecision(const stored::Decision& decision, ClusterSt
                                      BodyScratch& scratch) {
   if (!decision.retry().empty())
     return AnswerRetry(ToCommand(*DecodeRequest(decision.retry())), state, scratch);
-  const Outcome outcome = OutcomeOf(decision);
+  Outcome outcome = OutcomeOf(decision);
   if (outcome.code == OutcomeCode::kInvalid || outcome.code == OutcomeCode::kBusy) return outcome;
   const Command request = RequestOf(decision);
   if (state.Recall(request) || !ApplyChanges(decision, state)) return std::nullopt;
@@ -96,6 +96,8 @@ std::optional<Outcome> ApplyDecision(const stored::Decision& decision, ClusterSt
     AppendReasons(ReasonsOf(decision), scratch.details);
   }
   state.Record(request, outcome, scratch.placed);
+  // Not recorded, because older replicas do not know it.
+  if (decision.retry_seconds() != 0) outcome.node_id = NodeId{decision.retry_seconds()};
   return outcome;
 }
 

@@ -91,6 +91,7 @@ TEST_F(ForwarderTest, RejectedReplicaCertificateIsRetriableAndNotBlamedOnTheClie
   for (const grpc::Status& status :
        {grpc::Status(StatusCode::PERMISSION_DENIED,
                      std::string(kForwardPath) + " requires the role replica"),
+        WithReason({StatusCode::PERMISSION_DENIED, "other words"}, "NOT_A_REPLICA"),
         {StatusCode::UNAUTHENTICATED, std::string(kChainErrorPrefix) + "was revoked"}}) {
     const grpc::Status result = StatusIfLeaderResponds(status);
     EXPECT_EQ(result.error_code(), StatusCode::UNAVAILABLE);

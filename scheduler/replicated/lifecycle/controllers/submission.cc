@@ -170,9 +170,9 @@ Result PlaceOrEnqueue(Editor& editor, stored::Submission request) {
   if (attempt.result.ok()) return {};
   std::optional<Nomination> nomination = TryPreempt(editor, request, attempt);
   if (!nomination && (!request.wait() || attempt.result.code == OutcomeCode::kPluginFailed)) {
-    return attempt.vm.empty() ? attempt.result
-                              : Refuse(attempt.result.code, "cannot place VM \"", attempt.vm,
-                                       "\": ", attempt.result.message);
+    Result refusal = attempt.result;
+    if (!attempt.vm.empty()) refusal.message.insert(0, "cannot place VM \"" + attempt.vm + "\": ");
+    return refusal;
   }
   if (!has_room.ok()) return has_room;
   const uint64_t id = Enqueue(editor, request);

@@ -52,6 +52,7 @@ struct Result {
   std::string message{};
   uint64_t id = 0;  // of the operation or incarnation; of several operations, the highest
   BatchStop batch_stop = BatchStop::kNone;
+  uint32_t retry_seconds = 0;  // of a submission's kNoFit: its cause should pass within this time
 
   bool ok() const { return code == OutcomeCode::kOk; }
 };

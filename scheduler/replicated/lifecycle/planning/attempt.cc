@@ -8,11 +8,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/planners/explain.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
+#include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/placement.h"
@@ -22,11 +24,35 @@
 namespace blixard::scheduler::lifecycle {
 namespace {
 
+constexpr uint32_t kGuestStopSeconds = 90;    // by default, an agent kills a guest after 60 s
+constexpr uint32_t kTemplateScanSeconds = 3;  // agents look for new templates once a second
+
 // The codes of a batch's single VMs differ from those of a whole submission.
 Result ForSubmission(Result result) {
   if (result.code == OutcomeCode::kNoGroup) result.code = OutcomeCode::kNotFound;
   if (result.code == OutcomeCode::kInvalid) result.code = OutcomeCode::kBadArgument;
   return result;
+}
+
+void AddDeletedClaim(const Editor& editor, absl::string_view pool, Result& refusal) {
+  const NodeId node = FindDeletedClaim(editor, pool);
+  if (node == kNoNode) return;
+  if (IsHealthy(editor.table().node(node))) {
+    refusal.message += "; a deleted VM that claims it is still stopping";
+    refusal.retry_seconds = kGuestStopSeconds;
+  } else {
+    absl::StrAppend(&refusal.message, "; a deleted VM claims it until ", editor.Describe(node),
+                    " is back or fenced");
+  }
+}
+
+// Whether the agent of `node`, or with kNoNode any agent, cannot build the VM from its template.
+bool LacksTemplate(const Editor& editor, const VmRef& vm, NodeId node) {
+  const HostNeeds needs = NeedsOf(editor.table(), vm);
+  if (needs.template_name.empty()) return false;
+  if (node != kNoNode) return !FindLack(editor.table(), node, needs).empty();
+  return editor.controller_state().unfit_rows.Find(editor.table(), editor.fleet(), needs) !=
+         nullptr;
 }
 
 Attempt ExplainNoFit(const Editor& editor, const stored::Submission& request, const VmToPlace& vm,
@@ -51,16 +77,17 @@ Attempt ExplainNoFit(const Editor& editor, const stored::Submission& request, co
   }
   const Misfit reason = MostCommonReason(selected.nodes > 0 ? selected : refusal);
   const auto full = std::ranges::find(refusal.filters, Misfit::kPoolCapacity, &FilterCount::reason);
-  const bool names_pool =
-      full != refusal.filters.end() && (has_node ? on_its_node : reason) == Misfit::kPoolCapacity;
   const BlockedVm searched = {.misfit = reason, .message = DescribeMainFilter(refusal, reason)};
-  return {
-      .result = Refuse(OutcomeCode::kNoFit, has_node ? "its node does not fit: " : "no node fits: ",
-                       ExplainMisfit(editor, has_node ? checked : searched,
-                                     {.spec = vm.claim.vm, .submission = &request}, vm.node),
-                       names_pool ? DescribeDeletedClaim(editor, full->name) : ""),
-      .wake_on = wake_on,
-      .is_specific = is_filtered};
+  const VmRef submitted = {.spec = vm.claim.vm, .submission = &request};
+  Result result =
+      Refuse(OutcomeCode::kNoFit, has_node ? "its node does not fit: " : "no node fits: ",
+             ExplainMisfit(editor, has_node ? checked : searched, submitted, vm.node));
+  const Misfit cause = has_node ? on_its_node : reason;
+  if (cause == Misfit::kPoolCapacity && full != refusal.filters.end())
+    AddDeletedClaim(editor, full->name, result);
+  if (cause == Misfit::kCordoned && LacksTemplate(editor, submitted, vm.node))
+    result.retry_seconds = kTemplateScanSeconds;
+  return {.result = std::move(result), .wake_on = wake_on, .is_specific = is_filtered};
 }
 
 Attempt Explain(const Editor& editor, const stored::Submission& request, const VmToPlace& vm,

@@ -30,8 +30,8 @@ bool CanDisplaceHolds(const Editor& editor);
 // running task then waits for the holds to change. Such a shortage passes, so no fallback applies.
 std::string AwaitHeldRoom(const Editor& editor);
 
-// A suffix for a refusal that concerns the pool; empty unless a deleted VM still claims it.
-std::string DescribeDeletedClaim(const Editor& editor, absl::string_view pool);
+// The node of a deleted VM that still claims the pool, if possible a healthy one, or kNoNode.
+NodeId FindDeletedClaim(const Editor& editor, absl::string_view pool);
 
 // Says why a rollout must leave the node in service, or return it: a VM of a failed node fits only
 // there. The running task then waits for the answer to change. Not within a trial.

@@ -117,8 +117,8 @@ std::string AwaitHeldRoom(const Editor& editor) {
                      : ", which is being drained; wait, or cancel the drain");
 }
 
-std::string DescribeDeletedClaim(const Editor& editor, absl::string_view pool) {
-  std::string lasting;
+NodeId FindDeletedClaim(const Editor& editor, absl::string_view pool) {
+  NodeId found = kNoNode;
   for (const auto& [vm, id] : editor.index().terminations_by_vm) {
     const stored::Hold& hold = editor.table().hold(id);
     if (!hold.keeps_pools() || !IsBooked(hold)) continue;
@@ -127,13 +127,10 @@ std::string DescribeDeletedClaim(const Editor& editor, absl::string_view pool) {
     if (!needs ||
         (needs->vm.storage_pool != pool && std::ranges::none_of(needs->vm.pools, is_pool)))
       continue;
-    const NodeId node{hold.node()};
-    // blixardctl retries on these words.
-    if (IsHealthy(editor.table().node(node)))
-      return "; a deleted VM that claims it is still stopping";
-    lasting = "; a deleted VM claims it until " + editor.Describe(node) + " is back or fenced";
+    found = NodeId{hold.node()};
+    if (IsHealthy(editor.table().node(found))) break;
   }
-  return lasting;
+  return found;
 }
 
 std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node) {
