@@ -9,16 +9,11 @@
 #include "memory_optimization/interned_constant.h"
 #include "memory_optimization/interned_string.h"
 
-namespace blixard::scheduler::vm_status {
+namespace blixard::scheduler {
 
-using memory::vm_status::kAll;
-using memory::vm_status::kCreating;
-using memory::vm_status::kFailed;
-using memory::vm_status::kRunning;
-using memory::vm_status::kStarting;
-using memory::vm_status::kStopped;
-using memory::vm_status::kStopping;
+// An alias, so that the name is unambiguous for a program that uses both namespaces.
+namespace vm_status = memory::vm_status;
 
-}  // namespace blixard::scheduler::vm_status
+}  // namespace blixard::scheduler
 
 #endif  // BLIXARD_SCHEDULER_MODEL_VM_STATUS_H_

@@ -38,3 +38,12 @@ TEST(VmStatusTest, AreWhatInternReturnsWithoutAdopt) {
 
 }  // namespace
 }  // namespace blixard::scheduler
+
+namespace uses_both_libraries {
+
+using namespace blixard::memory;
+using namespace blixard::scheduler;
+
+TEST(VmStatusTest, NameIsUnambiguous) { EXPECT_EQ(vm_status::kRunning.view(), "running"); }
+
+}  // namespace uses_both_libraries
