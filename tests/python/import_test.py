@@ -131,6 +131,11 @@ class ImportTest(ClusterTest):
                  stdin="name,vcpu,memory\na,8,16\ntotal-1,8,16\nRack 1 Total,16,32\n#retired,8,16\n")
         self.assertEqual(list(self.nodes()), ["a", "total-1"])
 
+    def test_numbered_host_is_no_comment(self):
+        self.ctl("node import -", "commented out",
+                 stdin="name,vcpu,memory\n#7,8,16\n#8b left,9,16\n#2 more are ordered,,\n#10.0.0.7,10,16\n")
+        self.assertEqual(sorted(node.capacity.vcpu_milli for node in self.nodes().values()), [8000, 9000])
+
     def test_unreadable_gpu_column_is_ignored_unless_it_was_named(self):
         text = "name,vcpu,memory,gpus\na,8,16,2x T4\n"
         self.ctl("node import - --column gpus=gpus", code=2, stdin=text)

@@ -7,11 +7,13 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "rpc/inventory/readers/limits.h"
 #include "rpc/inventory/sources/item_reader.h"
 #include "rpc/inventory/sources/preset.h"
@@ -33,11 +35,22 @@ bool IsTotalsRow(const Record& record, const Item& item) {
                      [](const Value& cell) { return traces::IsTotal(cell.text); });
 }
 
+// Such as "#7" or "#7 left", but not "#10.0.0.7".
+bool StartsWithNumberSign(absl::string_view text) {
+  if (!absl::ConsumePrefix(&text, "#")) return false;
+  const absl::string_view word = text.substr(0, text.find(' '));
+  return !word.empty() && absl::ascii_isdigit(word[0]) && !absl::StrContains(word, '.');
+}
+
 // In other systems' exports, the name of a VM may start with "#".
 bool IsCommentedOut(const Record& record, const Preset& preset) {
   if (!record.is_row || (preset.kind == ItemKind::kVm && !preset.columns.state.is_assumed))
     return false;
   const std::string& first = record.value.children.front().text;
+  if (StartsWithNumberSign(first)) {
+    const std::optional<Item> item = ReadItem(record, preset);
+    return !item || !item->error.empty();
+  }
   return absl::StartsWith(first, "#") || absl::StartsWith(first, "//");
 }
 
