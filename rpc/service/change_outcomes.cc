@@ -34,7 +34,10 @@ std::string Subject(const Request& request) {
 std::string Cannot(const Request& request, absl::string_view cause) {
   if (absl::StartsWith(cause, "cannot ")) return std::string(cause);
   const std::string name = request.name.empty() ? "" : absl::StrCat(" \"", request.name, "\"");
-  return absl::StrCat("cannot ", KindOf(request.op), name, ": ", cause);
+  const bool removes_group = request.op == scheduler::RequestOp::kSetGroup && request.body.empty();
+  return absl::StrCat("cannot ",
+                      KindOf(removes_group ? scheduler::RequestOp::kDeleteGroup : request.op), name,
+                      ": ", cause);
 }
 
 // `bytes` hold the outcome.
