@@ -1,7 +1,10 @@
 """The lifetime of a client, and its conveniences."""
 import subprocess
 import sys
+import unittest
 from concurrent.futures import ThreadPoolExecutor
+
+import grpc
 
 import blixard
 from blixard import errors, v1
@@ -13,6 +16,15 @@ client = blixard.Client(sys.argv[1])
 client.get_status()
 if sys.argv[2] == "closed":
     client.close()
+if sys.argv[2] == "failed":
+    try:
+        client.get_node(name="absent")
+    except blixard.errors.NotFoundError as error:
+        kept = error
+if sys.argv[2] in ("watching", "watched"):
+    next(watch := client.watch(after_index=0))
+if sys.argv[2] == "watched":
+    watch.close()
 if (child := os.fork()) == 0:
     try:
         print(blixard.Client(sys.argv[1]).get_feature_level() > 0, flush=True)
@@ -43,16 +55,32 @@ class ClientTest(ClusterTest):
         self.start(1)
         self.client.register_node(name="a", capacity=LARGE, traits={"labels": {"zone": "x", "cores": "16"}})
 
-    def test_child_of_a_connected_process_raises_instead_of_hanging(self):
-        for state, expected in (("open", "use the start method spawn"), ("closed", "True")):
-            self.assertIn(expected, subprocess.check_output([sys.executable, "-c", FORK, self.addresses[0], state],
-                                                            text=True, timeout=60))
+    def fork(self, state):
+        return subprocess.check_output([sys.executable, "-c", FORK, self.addresses[0], state], text=True, timeout=60)
+
+    def test_child_of_a_process_with_an_idle_client_works(self):
+        for state in "open", "closed", "failed", "watched":
+            self.assertEqual(self.fork(state), "True\n", state)
+
+    @unittest.skipUnless(grpc.__version__.startswith("1.51.") and sys.version_info < (3, 13), "may hang in the fork")
+    def test_child_of_a_watching_process_raises_instead_of_hanging(self):
+        self.assertIn("use the start method spawn", self.fork("watching"))
 
     def test_fork_waits_for_grpc_to_shut_down_after_a_client_is_garbage_collected(self):
         self.assertEqual(subprocess.check_output([sys.executable, "-c", FORK_AFTER_DROP, self.addresses[0]],
                                                  text=True, timeout=60), "0\n")
 
-    def test_only_the_owner_closes_the_connections(self):
+    def test_last_client_closes_the_connections(self):
+        with ThreadPoolExecutor(1) as thread, blixard.Client(self.addresses).with_options(timeout=60) as client:
+            with client.with_options(tenant="shop"):
+                pass
+            with client.watch(after_index=0) as changes:
+                next(changes)
+                rest = thread.submit(list, changes)
+                client.close()
+                self.assertRaisesRegex(errors.BlixardError, "closed", rest.result, 60)
+
+    def test_derived_client_leaves_the_connections_to_the_first(self):
         with self.client.with_options(timeout=60) as other:
             other.get_status()
         self.assertEqual(self.client.get_node(name="a").name, "a")

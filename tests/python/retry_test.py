@@ -86,6 +86,13 @@ class RetryTest(unittest.TestCase):
                 client.place_vms(vms=[{"needs": {"tolerations": [{"effect": "NO_SCHEDULE"}]}}])
             self.assertEqual(len(script.requests), 1)
 
+    def test_refusal_is_described_whatever_its_reason(self):
+        results = [v1.NoFit(nodes=1, reasons=counted, filters=[{"name": "p", "nodes": 1, "reason": reason}])
+                   for reason in (*v1.Reason.values(), 999) for counted in ([], [{"reason": reason, "nodes": 1}])]
+        client = self.serve(CreateVm=Script(*(v1.CreateVmResponse(no_fit=each) for each in results)))
+        for _ in results:
+            self.assertRaisesRegex(errors.UnschedulableError, r'1 rejected for \w+ "p"', client.create_vm)
+
     def test_write_waits_for_the_first_level_of_a_new_cluster(self):
         script = Script(v1.PlaceVmsResponse())
         levels = Script(*(v1.GetFeatureLevelResponse(feature_level=level) for level in (0, 0, 5)))
