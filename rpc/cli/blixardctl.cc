@@ -12,8 +12,10 @@
 #include "rpc/cli/connection_flags.h"
 #include "rpc/cli/conventions.h"
 #include "rpc/cli/node_lifecycle.h"
+#include "rpc/cli/out_of_memory.h"
 
 int main(int argc, char** argv) {
+  blixard::rpc::ExitWhenOutOfMemory();
   setenv("GRPC_VERBOSITY", "NONE", 0);  // what fails is told once, by us
   FLAGS_logtostderr = true;
   google::InitGoogleLogging(argv[0]);

@@ -1,0 +1,37 @@
+#include "rpc/cli/out_of_memory.h"
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <new>
+
+#include "rpc/cli/command_context.h"
+
+namespace blixard::rpc {
+
+// Null unless the program links mimalloc, whose operator new aborts without calling a new-handler.
+extern "C" [[gnu::weak]] void mi_register_error(void (*handler)(int error, void*), void* argument);
+
+namespace {
+
+[[noreturn]] void ExitOutOfMemory() {
+  std::fputs(  // unbuffered, so this does not allocate
+      "blixardctl: out of memory; raise the memory limit, or split the input. Changes that were "
+      "already made remain\n",
+      stderr);
+  std::_Exit(kExitUsage);
+}
+
+}  // namespace
+
+void ExitWhenOutOfMemory() {
+  std::set_new_handler(ExitOutOfMemory);
+  if (mi_register_error == nullptr) return;
+  mi_register_error(
+      [](int error, void*) {
+        if (error == ENOMEM) ExitOutOfMemory();
+      },
+      nullptr);
+}
+
+}  // namespace blixard::rpc
