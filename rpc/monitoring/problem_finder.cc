@@ -9,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "rpc/monitoring/detection_problems.h"
 #include "rpc/monitoring/unabsorbed_losses.h"
@@ -54,11 +55,12 @@ std::string DescribeRecovery(const scheduler::LifecycleTable& table, scheduler::
 
 // Empty unless more is booked on the node than it has.
 std::string DescribeExcess(const scheduler::Fleet& fleet, size_t row) {
-  constexpr std::array kUnits = {" thousandths of a vCPU", " MiB of memory", " GiB of disk"};
+  constexpr std::array kUnits = {" vCPU", " MiB of memory", " GiB of disk"};
   const scheduler::NodeRoom& room = fleet.room(row);
   std::vector<std::string> excess;
   for (size_t i = 0; i < room.free.size(); ++i) {
-    if (room.free[i] < 0) excess.push_back(absl::StrCat(-int64_t{room.free[i]}, kUnits[i]));
+    const double amount = room.free[i] / (i == 0 ? -1000.0 : -1.0);
+    if (amount > 0) excess.push_back(absl::StrFormat("%.10g%s", amount, kUnits[i]));
   }
   if (std::ranges::any_of(fleet.parts(row).others,
                           [](const auto& each) { return each.free < 0; })) {

@@ -36,8 +36,8 @@ class ProblemsTest(ClusterTest):
 
     def test_overfull_node(self):
         self.expect_none()
-        self.ctl("vm import -", stdin="name,node,vcpu,memory\nbig,a,1,5\n")
-        self.expect("OVERFULL_NODE", "a: by 1024 MiB of memory")
+        self.ctl("vm import -", stdin="name,node,vcpu,memory\nbig,a,4.5,5\n")
+        self.expect("OVERFULL_NODE", "a: by 0.5 vCPU, 1024 MiB of memory")
         self.ctl("vm delete big")
         self.expect_none()
 
