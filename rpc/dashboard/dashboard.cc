@@ -34,7 +34,7 @@ constexpr auto kSummaryAgePerNode = std::chrono::microseconds(20);
 constexpr auto kMaxSummaryAge = std::chrono::seconds(10);
 constexpr size_t kMaxSummaries = 8;
 
-constexpr std::array<std::pair<absl::string_view, Listing*>, 11> kListings = {{
+constexpr std::array<std::pair<absl::string_view, Listing*>, 12> kListings = {{
     {"nodes", ListNodes},
     {"vms", ListVms},
     {"node", ShowNode},
@@ -46,6 +46,7 @@ constexpr std::array<std::pair<absl::string_view, Listing*>, 11> kListings = {{
     {"migrations", ListMigrations},
     {"tenants", ListTenants},
     {"groups", ListGroups},
+    {"pools", ListPools},
 }};
 
 const char* ContentTypeOf(absl::string_view name) {

@@ -177,4 +177,17 @@ absl::Status ListGroups(const PlacementStateMachine& machine, const Parameters& 
   return absl::OkStatus();
 }
 
+absl::Status ListPools(const PlacementStateMachine& machine, const Parameters& parameters,
+                       Response& response) {
+  v1::ListPoolsRequest request;
+  request.set_after(parameters.Get("page"));
+  v1::ListPoolsResponse page;
+  absl::Status status = machine.Read([&](const ClusterState& state, raft::LogIndex) {
+    return rpc::ReadState(state, request, page);
+  });
+  response.set_next_page(page.next_after());
+  response.mutable_pools()->Swap(page.mutable_pools());
+  return status;
+}
+
 }  // namespace blixard::dashboard

@@ -27,6 +27,7 @@ Listing ListEvents;
 Listing ListMigrations;
 Listing ListTenants;
 Listing ListGroups;
+Listing ListPools;  // in the pages of the gRPC API
 
 }  // namespace blixard::dashboard
 

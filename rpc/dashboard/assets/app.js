@@ -1,5 +1,5 @@
 // Routes by the URL's fragment, polls the current view, and reports stale data.
-import { activityView, groupsView, memoryView, overviewView, tenantsView } from './cluster.js';
+import { activityView, groupsView, memoryView, overviewView, poolsView, tenantsView } from './cluster.js';
 import { h, patch } from './dom.js';
 import { nodeView, vmView } from './objects.js';
 import { nodesView, searchView, vmsView } from './tables.js';
@@ -15,7 +15,7 @@ const TOKEN_KEY = 'blixard-token';
 const VIEWS = new Map([
   ['', overviewView], ['nodes', nodesView], ['node', nodeView], ['vm', vmView], ['search', searchView],
   ['activity', activityView], ['tenants', tenantsView], ['memory', memoryView], ['vms', vmsView],
-  ['groups', groupsView],
+  ['groups', groupsView], ['pools', poolsView],
 ]);
 
 const main = document.querySelector('main');

@@ -1,7 +1,7 @@
-// The views of the whole cluster: overview, activity, groups, tenants and memory.
+// The views of the whole cluster: overview, activity, groups, tenants, pools and memory.
 import { h } from './dom.js';
 import { heatMap } from './heat_map.js';
-import { VM_CELLS, eventsSection } from './objects.js';
+import { VM_CELLS, eventsSection, selector } from './objects.js';
 import {
   bar, bytes, chart, columns, duration, enumText, facts, gib, lines, link, mib, milli, millis, nodeLink, note, number,
   pager, prose, section, table, vmLink,
@@ -151,6 +151,21 @@ export async function tenantsView(query, route) {
       GPUs: cell('gpuMilli', milli),
       Other: otherQuotas,
     }), note('An amount without a bar is unlimited.'), pager(route, 'page', response)),
+  ];
+}
+
+export async function poolsView(query, route) {
+  const response = await query('pools', { page: route.parameters.page });
+  return [
+    h('h1', {}, 'Pools'),
+    section('Storage, networks and licences', table(response.pools, 'There are no pools.', {
+      Pool: ({ name }) => name,
+      Booked: ({ used, allocatable }) => againstQuota(used, allocatable, number),
+      Claims: ({ claims }) => number(claims),
+      Nodes: ({ nodes }) => number(nodes),
+      Selector: (pool) => pool.selector?.map(selector).join(', ') ?? 'all nodes',
+      'Default storage': ({ defaultStorage }) => (defaultStorage ? 'yes' : 'no'),
+    }), note('Storage is in GiB. An amount without a bar is unlimited.'), pager(route, 'page', response)),
   ];
 }
 

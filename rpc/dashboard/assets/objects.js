@@ -5,15 +5,23 @@ import {
 } from './widgets.js';
 
 const PAUSES = { PAUSED: 'paused', IO_ERROR: 'paused by an I/O error', SUSPENDED: 'suspended' };
-export const vmState = (vm) =>
-  PAUSES[vm.status?.guest?.pause] ?? enumText(vm.status?.observed ?? 'VM_STATE_RUNNING');
-export const nodeState = (node) => enumText(node.status?.state ?? 'READY')
-  + (node.traits?.cordoned ? ', cordoned' : '') + (node.status?.inMaintenance ? ', in maintenance' : '');
+
+export function vmState({ status: { observed = 'VM_STATE_RUNNING', guest } = {} }) {
+  const isBad = observed === 'VM_STATE_FAILED' || guest?.pause === 'IO_ERROR';
+  return h('span', { class: isBad && 'badge bad' }, PAUSES[guest?.pause] ?? enumText(observed));
+}
+
+export function nodeState({ status: { state = 'READY', inMaintenance } = {}, traits: { cordoned } = {} }) {
+  const style = state === 'READY' ? (cordoned || inMaintenance) && 'badge' : 'badge bad';
+  return h('span', { class: style },
+    enumText(state) + (cordoned ? ', cordoned' : '') + (inMaintenance ? ', in maintenance' : ''));
+}
+
 const labels = (map = {}) => lines(Object.entries(map).map(([key, value]) => `${key}=${value}`).sort());
 export const cpuBar = ({ used, allocatable }) => bar(used?.vcpuMilli, allocatable?.vcpuMilli, milli);
 export const memoryBar = ({ used, allocatable }) => bar(used?.memoryMib, allocatable?.memoryMib, mib);
 
-function selector({ key, op = 'IN', values = [] }) {
+export function selector({ key, op = 'IN', values = [] }) {
   return `${key} ${enumText(op)}${values.length ? ` (${values.join(', ')})` : ''}`;
 }
 
@@ -95,9 +103,10 @@ export async function nodeView(query, route) {
         Allocated: (gpu) => bar(gpu.usedMilli, 1000, milli),
       }))),
     section(`VMs (${number(node.vms)})`, table(response.vms, 'The node is empty.', {
+      VM: VM_CELLS.VM,
+      State: vmState,
       ...VM_CELLS,
       ...vmLoadCells(response.vmLoads),
-      State: vmState,
       Cells: (vm) => vm.cells?.join(', '), GPUs: (vm) => vm.gpus?.join(', '),
     }), pager(route, 'page', response)),
     eventsSection(await query('events', { node: node.name })),

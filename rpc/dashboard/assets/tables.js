@@ -13,8 +13,10 @@ const nodeTable = (response, sorting) => table(response.nodes, 'No node matches.
   ...nodeLoadCells(response.nodeLoads),
 }, sorting);
 
-const vmTable = (response, sorting) => table(response.vms, 'No placed VM matches.',
-  { ...VM_CELLS, ...vmLoadCells(response.vmLoads), State: vmState, Node: (vm) => nodeLink(vm.nodeName) }, sorting);
+// A phone shows only the first columns.
+const vmTable = (response, sorting) => table(response.vms, 'No placed VM matches.', {
+  VM: VM_CELLS.VM, State: vmState, Node: (vm) => nodeLink(vm.nodeName), ...VM_CELLS, ...vmLoadCells(response.vmLoads),
+}, sorting);
 
 function filters({ q, label, state }, states) {
   const options = states.map((each) => h('option', { selected: each === state && '' }, each));

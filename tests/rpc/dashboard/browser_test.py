@@ -19,6 +19,7 @@ VIEWS = {
     "nodes?resource=gpu": "All nodes",
     "vms?sort=-memory": "Trainer",
     "groups": "Groups",
+    "pools": "0 of 500",
     "node?name=gpu-1": "T4 failed",
     "vm?tenant=shop&name=Trainer": "gpu-1",
     "search?q=1": "web-1",
@@ -61,6 +62,10 @@ class BrowserTest(DashboardTest):
     def count_tiles(self):
         return self.evaluate("document.querySelectorAll('.tile').length")
 
+    def resize(self, width: int) -> None:
+        self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
+            "width": width, "height": 900, "deviceScaleFactor": 1, "mobile": width < 500})
+
     def screenshot(self, name):
         if directory := os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR"):
             self.browser.save_screenshot(f"{directory}/{name}.png")
@@ -68,9 +73,9 @@ class BrowserTest(DashboardTest):
     def test_every_view_fits_a_desktop_and_a_phone_without_errors(self):
         self.start(1)
         self.fill()
+        self.client.set_pool(name="ceph", capacity=500)
         for width in (1280, 360):
-            self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
-                "width": width, "height": 900, "deviceScaleFactor": 1, "mobile": width < 500})
+            self.resize(width)
             for route, text in VIEWS.items():
                 self.open(route, text)
                 self.screenshot(f"{route.split('?')[0] or 'overview'}-{width}")
@@ -79,6 +84,24 @@ class BrowserTest(DashboardTest):
         self.assertEqual(self.browser.get_log("browser"), [])
         for resource in self.evaluate("performance.getEntriesByType('resource').map((entry) => entry.name)"):
             self.assertTrue(resource.startswith(self.url("/")), resource)
+
+    def test_phone_shows_the_state_and_node_of_a_vm_with_a_long_name(self) -> None:
+        self.start(1)
+        self.add_node("n" * 40, "z", "r")
+        self.client.create_vm(name="v" * 40, resources=SMALL)
+        self.resize(360)
+        self.open("vms", "v" * 40)
+        visible = self.evaluate("""[...document.querySelectorAll('td > *')]
+            .filter((each) => each.getBoundingClientRect().right <= 340).map((each) => each.textContent)""")
+        self.assertEqual(visible, ["v" * 40, "running", "n" * 40])
+
+    def test_only_a_node_that_is_not_ready_stands_out(self) -> None:
+        self.start(1)
+        for name in ("a", "b"):
+            self.add_node(name, "z", "r")
+        self.client.fence_node(name="b")
+        self.open("nodes", "All nodes")
+        self.assertEqual([each.text for each in self.browser.find_elements(By.CSS_SELECTOR, "td .bad")], ["fenced"])
 
     def test_labels_and_parameters_stay_text(self):
         self.start(1)

@@ -20,6 +20,15 @@ class QueriesTest(DashboardTest):
             response = self.query(query, page=response["nextPage"], **parameters)
             yield response
 
+    def test_pools_are_listed_with_their_use(self) -> None:
+        self.start(1)
+        self.add_node("a", "z", "r")
+        self.client.set_pool(name="ceph", capacity=500, default_storage=True)
+        self.client.create_vm(name="v", resources={**TINY, "disk_gib": 20})
+        [pool] = self.query("pools")["pools"]
+        self.assertEqual((pool["name"], pool["used"], pool["allocatable"]), ("ceph", "20", "500"))
+        self.assertNotIn("pools", self.query("pools", page="ceph"))
+
     def test_tables_filter_and_sort(self):
         self.start(1)
         self.fill()
