@@ -28,7 +28,6 @@ install -D -m 0644 -t "$libraries/pkgconfig" "$built"/packaging/*.pc
 install -D -m 0644 -t "$libraries/cmake/blixard" "$built"/packaging/*.cmake "$root"/packaging/blixard-config*.cmake
 sed -i "s/@VERSION@/$version/" "$libraries"/{pkgconfig,cmake/blixard}/*
 
-install -D -m 0644 -t "$documents" "$root"/docs/*.md
 for example in embedding place_vm scheduler_embed service_embed; do
   install -D -m 0644 -t "$documents/examples/$example" "$root/examples/$example"/*.cc
 done

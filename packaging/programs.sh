@@ -19,6 +19,15 @@ install_programs() {
   done
 }
 
+# install_client TREE VERSION BLIXARDCTL   installs it with its shell completion.
+install_client() {
+  local share=$1/usr/share
+  install_programs "$@"
+  "$3" completion bash | install -D -m 0644 /dev/stdin "$share/bash-completion/completions/blixardctl"
+  "$3" completion zsh | install -D -m 0644 /dev/stdin "$share/zsh/vendor-completions/_blixardctl"
+  "$3" completion fish | install -D -m 0644 /dev/stdin "$share/fish/vendor_completions.d/blixardctl.fish"
+}
+
 # print_depends TREE   prints the Debian packages that the programs and the postinst script need.
 print_depends() (
   work=$(mktemp -d)
@@ -27,5 +36,5 @@ print_depends() (
   printf 'Source: blixard\n\nPackage: blixard\nArchitecture: any\n' >"$work/debian/control"
   libraries=$(cd "$work" && dpkg-shlibdeps -O "$1"/usr/bin/* 2>/dev/null | sed -n 's/^shlibs:Depends=//p')
   [ -n "$libraries" ] || { echo "tools/package: dpkg-shlibdeps finds no package of the libraries" >&2; exit 1; }
-  echo "adduser, $libraries"
+  if [ -e "$1/DEBIAN/postinst" ]; then echo "adduser, $libraries"; else echo "$libraries"; fi
 )

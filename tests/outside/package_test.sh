@@ -6,6 +6,11 @@ set -euo pipefail
 package=$(build_package)
 dpkg-deb --contents "$package"
 
+# The client's package has no service, and no script that could start one.
+dpkg-deb --raw-extract "$(build_package --client)" "$TEST_TMPDIR/client"
+test "$(ls "$TEST_TMPDIR/client/usr/bin")" = blixardctl
+test "$(ls "$TEST_TMPDIR/client/DEBIAN")" = control
+
 cat >"$TEST_TMPDIR/steps" <<'TEXT'
 apt-get install --yes --no-install-recommends /packages/blixard_*.deb
 test -f /etc/logrotate.d/blixard

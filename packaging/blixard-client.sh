@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# Fills TREE with the blixard-client package and prints its dependencies. For tools/package.
+# Usage: packaging/blixard-client.sh BUILT TREE VERSION
+set -euo pipefail
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+# shellcheck source=packaging/programs.sh
+. "$root/packaging/programs.sh"
+built=$1
+tree=$2
+version=$3
+
+install_client "$tree" "$version" "$built/rpc/cli/blixardctl"
+print_depends "$tree"
