@@ -61,6 +61,7 @@ class Kind(enum.StrEnum):
     RESTART = enum.auto()
     MIGRATE = enum.auto()
     DELETE = enum.auto()  # vm_id, if the user has seen one; prompt
+    EDIT = enum.auto()  # edit: a change to the VM with this name, after which a prune must leave it alone
     IMPORT = enum.auto()  # of a batch of VMs without guests
     RESERVE = enum.auto()  # the subject is a host
     DRAIN = enum.auto()  # fallback; the subject is a host

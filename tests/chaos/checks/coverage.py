@@ -17,6 +17,7 @@ def count_events(history: History) -> dict[str, int]:
         "patches": len(history.find(Kind.MAINTENANCE_COMMAND)),
         "drills": len(history.find(Kind.DRILL)),
         "prompts": sum(bool(each["prompt"]) for each in history.find(Kind.DELETE)),
+        "edits": sum(each.ok for each in history.find(Kind.EDIT)),
     }
 
 

@@ -1,4 +1,4 @@
 """Importing this package registers every workload."""
-from . import operator, register, tenants
+from . import manifests, operator, register, tenants
 
-__all__ = ["operator", "register", "tenants"]
+__all__ = ["manifests", "operator", "register", "tenants"]

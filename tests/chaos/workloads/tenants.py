@@ -1,8 +1,4 @@
 """The tenants' work."""
-import json
-import os
-import select
-import subprocess
 from typing import Any
 
 from blixard import v1
@@ -73,56 +69,3 @@ class VmLifecycle(Workload):
             api.restart_vm(name=name)
         else:
             api.set_vm_state(name=name, desired=v1.VM_STATE_RUNNING if kind == Kind.START else v1.VM_STATE_STOPPED)
-
-
-class Manifests(Workload):
-    """A tenant applies and prunes a manifest. During the prompt, a colleague may replace the VM by a namesake."""
-
-    role = "tenant:green"
-    pause_s = (3, 12)
-    chance = 0.2
-
-    def step(self) -> None:
-        name = self.cluster.unique_name("app")
-        self.client.ctl("apply", "-f", self._write_manifest(name, [name]))
-        seen = self.client.api.get_vm(name=name).vm_id
-        self.sleep(2)
-        keyboard, terminal = os.openpty()
-        self.cleanup.callback(os.close, keyboard)
-        self.cleanup.callback(os.close, terminal)
-        command = self.client.command("apply", "--prune", "-f", self._write_manifest(name, []))
-        prune = self.cleanup.enter_context(subprocess.Popen(command, stdin=terminal, stdout=terminal, stderr=terminal))
-        self.cleanup.callback(prune.kill)
-        if not self._await_prompt(keyboard):
-            return
-        if self.random.random() < 0.5:
-            self._replace(name, seen)
-        with self.history.during(Kind.DELETE, name, vm_id=seen, prompt=True):
-            os.write(keyboard, b"yes\n")
-            while prune.poll() is None and self.sleep(0.2):
-                pass
-
-    def _write_manifest(self, manifest: str, names: list[str]) -> str:
-        """The group keeps the manifest from being empty, which --prune refuses."""
-        vms = [{"name": name, "vcpu": 0.1, "memory": "64MiB", "template": "shared", "require": "host", "labels": LABELS}
-               for name in names]
-        groups = [{"name": "apps", "tenant": "green", "rules": [{"apart": "node"}]}]
-        path = self.site.directory / f"{manifest}.json"
-        path.write_text(json.dumps({"name": manifest, "groups": groups, "vms": vms}))
-        return str(path)
-
-    def _await_prompt(self, keyboard: int) -> bool:
-        shown = b""
-        while b'"yes"' not in shown:
-            if not select.select([keyboard], [], [], 5)[0]:
-                return False
-            shown += os.read(keyboard, 4096)
-        return True
-
-    def _replace(self, name: str, seen: int) -> None:
-        with operation(self.history, Kind.DELETE, name, vm_id=seen):
-            self.client.api.delete_vm(name=name)
-        vm = {"name": name, "resources": {"vcpu_milli": 100, "memory_mib": 64}, "labels": LABELS,
-              "needs": {"required": ON_A_HOST}}
-        self.client.api.submit_guests(vms=[vm], options={"template_name": "shared"})
-        self.sleep(3)
