@@ -18,6 +18,9 @@ inline constexpr double kGib = 1024 * kMib;
 std::optional<double> ParseBytes(absl::string_view text, double unit,
                                  DecimalMark mark = DecimalMark::kPoint);
 
+// In bytes. A bare number that comes to more than this in GiB probably means MiB.
+constexpr double MaxUsualMemory(double vcpus) { return 128 * kGib * (vcpus > 1 ? vcpus : 1); }
+
 // vCPUs; 500m is half a one.
 std::optional<double> ParseVcpus(absl::string_view text, DecimalMark mark = DecimalMark::kPoint);
 

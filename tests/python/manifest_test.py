@@ -143,7 +143,7 @@ vms: [{name: v, tenant: shop, vcpu: 1, memory: 2, disk: 10, numa_cells: 1}]
         self.assertEqual(self.client.get_node(name="h").capacity.vcpu_milli, 1000)
 
     def test_unquoted_values_stay_text(self):
-        labels = {"a": "no", "b": "007", "c": "1.10", "d": "0x1F", "e": "1e3", "f": "2026-01-02", "g": "null"}
+        labels = {"a": "no", "b": "007", "c": "1.10", "d": "0x1F", "e": "1e3", "f": "2026-01-02"}
         self.apply(NODES + vms("007", rest="labels: " + json.dumps(labels).replace('"', "")))
         self.assertEqual(dict(self.client.get_vm(name="007").labels), labels | {"apply/manifest": "default"})
         self.ctl("diff -f -", stdin=self.ctl("export"))

@@ -61,6 +61,16 @@ void SetCells(const v1::Node& node, Node& result) {
   for (const v1::NumaCell& cell : cells) SetSize(cell, *result.add_cells());
 }
 
+// The cluster stores single GPUs in order, and so reports each run of one model as one entry.
+void SetGpus(const Repeated<v1::Gpus>& gpus, Node& result) {
+  uint64_t count = 0;
+  for (int i = 0; i < gpus.size(); ++i) {
+    count += gpus[i].count();
+    if (i + 1 == gpus.size() || gpus[i + 1].model() != gpus[i].model())
+      result.add_gpus(absl::StrCat(gpus[i].model(), ":", std::exchange(count, 0)));
+  }
+}
+
 void SetNeeds(const v1::VmNeeds& needs, Vm& result) {
   SetSorted(needs.required(), result.mutable_require());
   if (!needs.alternatives().empty()) result.add_require(Format(needs.alternatives()));
@@ -126,8 +136,7 @@ Node FromApi(const v1::Node& node) {
   SetSorted(traits.taints(), result.mutable_taints());
   SetSorted(traits.tenants(), result.mutable_reserved_for());
   SetCells(node, result);
-  for (const v1::Gpus& gpus : traits.gpus())
-    result.add_gpus(absl::StrCat(gpus.model(), ":", gpus.count()));
+  SetGpus(traits.gpus(), result);
   *result.mutable_gpu_cells() = traits.gpu_cells();
   SetSorted(traits.others(), result.mutable_resources());
   SetSorted(traits.cell_resources(), result.mutable_cell_resources());

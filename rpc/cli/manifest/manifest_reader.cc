@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
+#include <filesystem>
+#include <iterator>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -10,9 +13,12 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/strip.h"
+#include "rpc/cli/manifest/manifest_files.h"
+#include "rpc/cli/manifest/manifest_writer.h"
+#include "rpc/inventory/readers/limits.h"
 #include "rpc/inventory/readers/record.h"
-#include "rpc/parsing/text_file.h"
+#include "rpc/net/mac_address.h"
+#include "rpc/status/valid_text.h"
 
 namespace blixard::rpc::manifest {
 namespace {
@@ -21,20 +27,31 @@ using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 using google::protobuf::Reflection;
 using inventory::Quoted;
-using Kind = inventory::YamlNode::Kind;
+using ValueKind = inventory::DocumentTree::Kind;
 
 std::string WithUnderscores(absl::string_view word) {
   return absl::StrReplaceAll(word, {{"-", "_"}});
 }
 
-std::string ListKeys(const Message& object) {
+std::string ListKeys(const google::protobuf::Descriptor& type) {
   std::string keys;
-  for (int i = 0; i < object.GetDescriptor()->field_count(); ++i)
-    absl::StrAppend(&keys, i == 0 ? "" : ", ", object.GetDescriptor()->field(i)->name());
+  for (int i = 0; i < type.field_count(); ++i)
+    absl::StrAppend(&keys, i == 0 ? "" : ", ", type.field(i)->name());
   return keys;
 }
 
+std::string DescribeMapping(const google::protobuf::Descriptor& type) {
+  return "a mapping with the keys " + ListKeys(type);
+}
+
+std::string DescribeValue(const inventory::DocumentTree::Value& value) {
+  if (value.kind == ValueKind::kScalar) return Quoted(value.text);
+  if (value.kind == ValueKind::kNull) return "null";
+  return value.kind == ValueKind::kSequence ? "a list" : "a mapping";
+}
+
 std::string DescribeType(const FieldDescriptor& field) {
+  if (IsMacPrefix(field)) return "two bytes, e.g. 0a:1b, or none";
   if (field.cpp_type() == FieldDescriptor::CPPTYPE_STRING) return "text";
   if (field.cpp_type() == FieldDescriptor::CPPTYPE_BOOL) return "true or false";
   if (field.cpp_type() == FieldDescriptor::CPPTYPE_DOUBLE) return "a number";
@@ -61,6 +78,9 @@ bool Store(const std::string& text, const FieldDescriptor& field, Message& objec
       (object.GetReflection()->*(field.is_repeated() ? add : set))(&object, &field, *value);
     return value.has_value();
   };
+  if (IsMacPrefix(field) &&
+      store(&Reflection::SetUInt32, &Reflection::AddUInt32, ParseMacPrefix(text)))
+    return true;
   switch (field.cpp_type()) {
     case FieldDescriptor::CPPTYPE_INT32:
       return store(&Reflection::SetInt32, &Reflection::AddInt32, ParseInteger<int32_t>(text));
@@ -93,94 +113,220 @@ bool Store(const std::string& text, const FieldDescriptor& field, Message& objec
 
 }  // namespace
 
-absl::Status ManifestReader::Read(inventory::File file) {
-  const absl::StatusOr<std::string> text = traces::DecodeText(file.path, std::move(file.bytes));
-  if (!text.ok()) return text.status();
-  paths_.push_back(file.path);
-  const auto documents = inventory::ParseYaml(file.path, *text);
-  if (!documents.ok()) return documents.status();
-  if (std::ranges::all_of(*documents, [](const Child& each) { return each.value->is_null(); }))
-    completeness_.Update(Error({.line = 1}, "the file is empty"));
-  for (const Child& document : *documents) {
-    if (document.value->is_null()) continue;
-    const std::string name = manifest_.name();
-    if (absl::Status read = ReadObject(document, manifest_); !read.ok()) return read;
-    if (!name.empty() && name != manifest_.name())
-      return ErrorAt(manifest_, "name: an earlier document is named " + Quoted(name));
-  }
-  return absl::OkStatus();
+std::string ManifestError::ToString() const {
+  if (line == 0) return message;
+  return absl::StrCat(file, ":", line, ": ", field, field.empty() ? "" : ": ", message);
 }
 
-absl::Status ManifestReader::ReadObject(const Child& from, Message& object) {
-  sources_[&object] = {paths_.size() - 1, from};
-  // A preference is usually just a selector.
-  if (from.value->kind == Kind::kScalar && object.GetDescriptor() == Vm::Preference::descriptor())
-    return ReadValue(from, *object.GetDescriptor()->field(0), object);
-  if (from.value->kind != Kind::kMapping)
-    return Error(from, "want a mapping with the keys " + ListKeys(object));
-  for (const Child& child : from.value->children) {
-    if (&object == &manifest_ && absl::StartsWith(child.key, "x-")) continue;  // holds anchors
-    const Field* const field = object.GetDescriptor()->FindFieldByName(WithUnderscores(child.key));
-    if (field == nullptr)
-      return Error({.line = child.line}, absl::StrCat("unknown key ", Quoted(child.key),
-                                                      "; valid keys: ", ListKeys(object)));
-    if (&object != &manifest_ && !field->is_repeated() &&
-        object.GetReflection()->HasField(object, field))
-      return Error(child, "is set twice");
-    if (&object == &manifest_ && field->is_repeated() && child.value->is_null())
-      completeness_.Update(Error(child, "has no value; write [] for none"));
-    if (absl::Status read = ReadField(child, *field, object); !read.ok()) return read;
-  }
-  return absl::OkStatus();
-}
-
-absl::Status ManifestReader::ReadField(const Child& from, const Field& field, Message& object) {
-  const inventory::YamlNode& node = *from.value;
-  const bool is_text = field.cpp_type() == Field::CPPTYPE_STRING && !field.is_repeated();
-  if (node.is_null() && (!is_text || node.text.empty())) return absl::OkStatus();
-  if (field.is_map() && node.kind != Kind::kMapping)
-    return Error(from, "want a mapping, such as {zone: north}");
-  if (!field.is_map() && (!field.is_repeated() || node.kind != Kind::kSequence))
-    return ReadValue(from, field, object);
-  for (const Child& item : node.children) {
-    absl::Status read;
-    if (field.is_map()) {
-      Message& entry = *object.GetReflection()->AddMessage(&object, &field);
-      Store(item.key, *entry.GetDescriptor()->map_key(), entry);
-      read = ReadValue(item, *entry.GetDescriptor()->map_value(), entry);
-    } else {
-      read = ReadValue({from.key, item.line, item.value}, field, object);
+void ManifestReader::ReadPaths(const std::vector<std::string>& paths) {
+  for (const std::string& path : paths) {
+    const absl::StatusOr<ManifestFiles> files = ListManifestFiles(path);
+    if (!files.ok()) {
+      paths_.push_back(EscapeText(path));
+      Report(PositionOf({}), "", files.status().message());
+      continue;
     }
-    if (!read.ok()) return read;
+    for (const std::string& file : files->paths) ReadFile(file);
+    for (const std::string& directory : files->skipped_directories) {
+      constexpr char kSkipped[] = "subdirectories are read only with a -f of their own";
+      const auto is_same = [&](const std::string& other) {
+        std::error_code ignored;
+        return std::filesystem::equivalent(directory, other, ignored);
+      };
+      if (std::ranges::any_of(paths, is_same)) continue;
+      warnings_.Add(kSkipped, EscapeText(directory));
+      completeness_.Update(absl::InvalidArgumentError(absl::StrCat(directory, ": ", kSkipped)));
+    }
   }
-  return absl::OkStatus();
 }
 
-absl::Status ManifestReader::ReadValue(const Child& from, const Field& field, Message& object) {
+void ManifestReader::ReadFile(const std::string& path) {
+  paths_.push_back(EscapeText(path));
+  sources_.try_emplace(&manifest_, Source{.position = PositionOf({.line = 1})});
+  const absl::StatusOr<inventory::DocumentTree> tree = ParseManifestFile(path);
+  if (!tree.ok()) return Report(PositionOf({}), "", tree.status().message());
+  for (const auto& [line, message] : tree->errors())
+    Report(PositionOf({.line = line}), "", message);
+  bool is_empty = true;
+  tree->documents().ForEachChild([&](const Value& document) {
+    if (document.is_absent()) return;
+    is_empty = false;
+    ReadDocument(document);
+  });
+  if (is_empty) MarkIncomplete(1, "the file is empty");
+}
+
+void ManifestReader::ReadDocument(const Value& document) {
+  if (document.kind != ValueKind::kMapping)
+    return Reject(document, "", DescribeMapping(*Manifest::descriptor()));
+  document.ForEachChild([&](const Value& child) {
+    if (absl::StartsWith(child.key, "x-")) return;  // holds anchors
+    const Field* const field = FindField(child, manifest_);
+    if (field == nullptr) return;
+    if (field->message_type() != nullptr) return ReadSection(child, *field);
+    const std::string name = manifest_.name();
+    ReadField(child, std::string(field->name()), *field, manifest_);
+    if (name == manifest_.name()) return;
+    if (name.empty()) {
+      sources_[&manifest_].position = PositionOf(child);
+      return;
+    }
+    Report(PositionOf(child), "name", "an earlier document is named " + Quoted(name));
+    manifest_.set_name(name);
+  });
+}
+
+void ManifestReader::ReadSection(const Value& from, const Field& field) {
+  if (from.is_absent()) {
+    if (field.is_repeated())
+      MarkIncomplete(from.line, absl::StrCat(field.name(), ": has no value; write [] for none"));
+    return;
+  }
+  const Reflection& of = *Manifest::GetReflection();
+  const auto read = [&](const Value& item) {
+    if (item.kind != ValueKind::kMapping)
+      return Reject(item, field.name(), DescribeMapping(*field.message_type()));
+    Message& object = field.is_repeated() ? *of.AddMessage(&manifest_, &field)
+                                          : *of.MutableMessage(&manifest_, &field);
+    // A map that was filled by reflection holds each entry twice, and its copy only once.
+    const std::unique_ptr<Message> draft(object.New());
+    draft->CopyFrom(object);
+    const Source added = ReadObject(item, "", *draft);
+    object.CopyFrom(*draft);
+    Source& source = sources_[&object];  // settings may be spread over several documents
+    source.position = added.position;
+    source.keys.insert(source.keys.end(), added.keys.begin(), added.keys.end());
+  };
+  field.is_repeated() && from.kind == ValueKind::kSequence ? from.ForEachChild(read) : read(from);
+}
+
+ManifestReader::Source ManifestReader::ReadObject(const Value& from, const std::string& path,
+                                                  Message& object) {
+  Source source = {.position = PositionOf(from)};
+  from.ForEachChild([&](const Value& child) {
+    const Field* const field = FindField(child, object);
+    if (field == nullptr) return;
+    const std::string child_path = absl::StrCat(path, path.empty() ? "" : ".", field->name());
+    if (!field->is_repeated() && child.kind != ValueKind::kNull &&
+        object.GetReflection()->HasField(object, field))
+      return Report(PositionOf(child), child_path, "is set twice");
+    const size_t before = failures_;
+    ReadField(child, child_path, *field, object);
+    source.keys.push_back({.position = PositionOf(child),
+                           .field_index = static_cast<uint16_t>(field->index()),
+                           .is_valid = failures_ == before});
+  });
+  return source;
+}
+
+void ManifestReader::ReadField(const Value& from, const std::string& path, const Field& field,
+                               Message& object) {
+  if (from.kind == ValueKind::kNull) return;
+  if (field.is_map()) return ReadMap(from, path, field, object);
+  const auto read = [&](const Value& item) { ReadValue(item, path, field, object); };
+  field.is_repeated() && from.kind == ValueKind::kSequence ? from.ForEachChild(read) : read(from);
+}
+
+void ManifestReader::ReadMap(const Value& from, const std::string& path, const Field& field,
+                             Message& object) {
+  if (from.kind != ValueKind::kMapping)
+    return Reject(from, path, "a mapping, such as {zone: north}");
+  from.ForEachChild([&](const Value& item) {
+    if (item.kind == ValueKind::kNull) return;
+    Message& entry = *object.GetReflection()->AddMessage(&object, &field);
+    Store(std::string(item.key), *entry.GetDescriptor()->map_key(), entry);
+    ReadValue(item, absl::StrCat(path, ".", item.key), *entry.GetDescriptor()->map_value(), entry);
+  });
+}
+
+void ManifestReader::ReadValue(const Value& from, const std::string& path, const Field& field,
+                               Message& object) {
+  const bool is_scalar = from.kind == ValueKind::kScalar;
+  if (field.message_type() == nullptr) {
+    if (!is_scalar || !Store(std::string(from.text), field, object))
+      Reject(from, path, DescribeType(field));
+    return;
+  }
+  // A preference is usually just a selector.
+  const bool is_selector = is_scalar && field.message_type() == Vm::Preference::descriptor();
+  if (!is_selector && from.kind != ValueKind::kMapping)
+    return Reject(from, path, DescribeMapping(*field.message_type()));
   const Reflection& of = *object.GetReflection();
-  if (field.message_type() != nullptr)
-    return ReadObject(from, field.is_repeated() ? *of.AddMessage(&object, &field)
-                                                : *of.MutableMessage(&object, &field));
-  const bool is_scalar = from.value->kind == Kind::kScalar;
-  if (is_scalar && Store(from.value->text, field, object)) return absl::OkStatus();
-  return Error(from, absl::StrCat("want ", DescribeType(field), ", got ",
-                                  is_scalar ? Quoted(from.value->text) : "a list or mapping"));
+  Message& child =
+      field.is_repeated() ? *of.AddMessage(&object, &field) : *of.MutableMessage(&object, &field);
+  if (is_selector) return ReadValue(from, path, *field.message_type()->field(0), child);
+  ReadObject(from, path, child);
 }
 
-absl::Status ManifestReader::Error(const Child& at, absl::string_view problem) const {
-  return absl::InvalidArgumentError(absl::StrCat(paths_.back(), ":", at.line, ": ",
-                                                 at.key.substr(0, 128), at.key.empty() ? "" : ": ",
-                                                 problem));
+const FieldDescriptor* ManifestReader::FindField(const Value& from, const Message& object) {
+  const Field* const field = object.GetDescriptor()->FindFieldByName(WithUnderscores(from.key));
+  if (field == nullptr)
+    Report(PositionOf(from), "",
+           absl::StrCat("unknown key ", Quoted(from.key),
+                        "; valid keys: ", ListKeys(*object.GetDescriptor())));
+  return field;
 }
 
-absl::Status ManifestReader::ErrorAt(const Message& object, absl::string_view problem) const {
-  const Source& source = sources_.at(&object);
-  size_t line = source.child.line;
-  const absl::string_view key = problem.substr(0, problem.find_first_of(":.["));
-  for (const Child& child : source.child.value->children) {
-    if (WithUnderscores(child.key) == key) line = child.line;
+ManifestReader::Position ManifestReader::PositionOf(const Value& value) const {
+  return {.file = static_cast<uint32_t>(paths_.size() - 1), .line = value.line};
+}
+
+void ManifestReader::MarkIncomplete(uint32_t line, absl::string_view problem) {
+  completeness_.Update(
+      absl::InvalidArgumentError(absl::StrCat(paths_.back(), ":", line, ": ", problem)));
+}
+
+void ManifestReader::Reject(const Value& value, absl::string_view path, absl::string_view wanted) {
+  if (value.kind == ValueKind::kInvalid) {
+    ++failures_;  // the parser has reported it
+  } else if (value.kind == ValueKind::kEmpty) {
+    // An unset template variable leaves this, and must not select a default.
+    Report(PositionOf(value), path, absl::StrCat("has no value; remove it, or write ", wanted));
+  } else {
+    Report(PositionOf(value), path, absl::StrCat("want ", wanted, ", got ", DescribeValue(value)));
   }
-  return absl::InvalidArgumentError(absl::StrCat(paths_[source.file], ":", line, ": ", problem));
+}
+
+void ManifestReader::Report(Position at, absl::string_view path, absl::string_view message) {
+  ++failures_;
+  errors_.emplace(at.file, at.line, EscapeText(TruncateMessage(path)),
+                  EscapeText(TruncateMessage(message)));
+  if (errors_.size() <= inventory::kMaxReportedErrors) return;
+  errors_.erase(std::prev(errors_.end()));
+  has_more_errors_ = true;
+}
+
+ManifestReader::Location ManifestReader::Locate(const Message& object) const {
+  const Position& at = sources_.at(&object).position;
+  return {.file = paths_[at.file], .line = at.line};
+}
+
+void ManifestReader::AddError(const Message& object, absl::string_view problem) {
+  const Source& source = sources_.at(&object);
+  const size_t colon = problem.find(": ");
+  const Field* const field = object.GetDescriptor()->FindFieldByName(
+      std::string(problem.substr(0, problem.find_first_of(":.["))));
+  if (field == nullptr || colon == absl::string_view::npos)
+    return Report(source.position, "", problem);
+  const auto key = std::ranges::find(source.keys, field->index(), &Key::field_index);
+  if (key != source.keys.end() && !key->is_valid) return;
+  Report(key == source.keys.end() ? source.position : key->position, problem.substr(0, colon),
+         problem.substr(colon + 2));
+}
+
+std::vector<ManifestError> ManifestReader::errors() const {
+  std::vector<ManifestError> all;
+  all.reserve(errors_.size());
+  for (const auto& [file, line, field, message] : errors_)
+    all.push_back({.file = paths_[file], .line = line, .field = field, .message = message});
+  return all;
+}
+
+absl::Status ManifestReader::status() const {
+  std::string lines;
+  for (const ManifestError& error : errors())
+    absl::StrAppend(&lines, lines.empty() ? "" : "\n", error.ToString());
+  return lines.empty() ? absl::OkStatus() : absl::InvalidArgumentError(lines);
 }
 
 }  // namespace blixard::rpc::manifest

@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "rpc/net/mac_address.h"
 #include "rpc/status/valid_text.h"
 
 namespace blixard::rpc::manifest {
@@ -39,6 +40,8 @@ const Object& ChildOf(const Object& object, const Field* field, int index) {
 // Only strings and unsigned integers are repeated in the schema.
 std::string TextOf(const Object& object, const Field* field, int index = 0) {
   const auto& of = *object.GetReflection();
+  // Version 0.3.0 reads only a number.
+  if (IsMacPrefix(*field)) return fmt::format("{:#06x}", of.GetUInt32(object, field));
   switch (field->cpp_type()) {
     case Field::CPPTYPE_INT32:
       return absl::StrCat(of.GetInt32(object, field));
@@ -163,6 +166,10 @@ class YamlWriter {
 void AddAttributes(const Object& object, const std::string& prefix, Attributes& attributes) {
   for (const Field* const field : FieldsOf(object)) {
     const std::string path = absl::StrCat(prefix, field->name());
+    if (IsMacPrefix(*field)) {
+      attributes[path] = FormatMacPrefix(object.GetReflection()->GetUInt32(object, field));
+      continue;
+    }
     if (field->is_map()) {
       for (auto& [key, value] : EntriesOf(object, field))
         attributes[absl::StrCat(path, ".", key)] = std::move(value);
@@ -181,6 +188,11 @@ void AddAttributes(const Object& object, const std::string& prefix, Attributes& 
 }
 
 }  // namespace
+
+bool IsMacPrefix(const google::protobuf::FieldDescriptor& field) {
+  return field.number() == v1::ClusterSettings::kMacPrefixFieldNumber &&
+         field.containing_type() == v1::ClusterSettings::descriptor();
+}
 
 std::string ToYaml(const Manifest& manifest) {
   // libyaml would print bidirectional formatting characters as they are.

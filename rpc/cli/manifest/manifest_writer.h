@@ -11,6 +11,9 @@
 
 namespace blixard::rpc::manifest {
 
+// This setting is a number, which people read and write as in a MAC address.
+bool IsMacPrefix(const google::protobuf::FieldDescriptor& field);
+
 // ManifestReader and every other YAML reader read the same values back.
 std::string ToYaml(const Manifest& manifest);
 

@@ -13,7 +13,8 @@ namespace blixard::rpc::manifest {
 // The label with the name of the manifest that created a node or VM. FromApi omits it.
 inline constexpr char kOwnerLabel[] = "apply/manifest";
 
-// These check the syntax, and errors start with the key. A node without a size has no capacity.
+// These check the syntax. An error has a line for each invalid key, which starts with the key.
+// A node without a size has no capacity.
 absl::StatusOr<v1::Node> ToApi(const Node& node);
 absl::StatusOr<v1::Pool> ToApi(const Pool& pool);
 absl::StatusOr<v1::TenantAmounts> ToApi(const Tenant::Quota& quota);

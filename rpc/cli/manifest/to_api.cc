@@ -1,15 +1,18 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/manifest/objects.h"
 #include "rpc/inventory/readers/record.h"
 #include "rpc/parsing/amount.h"
+#include "rpc/status/valid_text.h"
 #include "scheduler/model/node_spec.h"
 #include "scheduler/model/resources.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
@@ -17,13 +20,13 @@
 namespace blixard::rpc::manifest {
 namespace {
 
-// Keeps the first error, so that a conversion needs no error handling.
+// Keeps the first error of each key, so that a conversion needs no error handling.
 class Converter {
  public:
   static constexpr double kMaxQuota = 1e15;
 
   void Require(bool holds, absl::string_view key, absl::string_view problem) {
-    if (!holds) status_.Update(absl::InvalidArgumentError(absl::StrCat(key, ": ", problem)));
+    if (!holds) problems_.emplace(key, EscapeText(problem));
   }
 
   uint64_t Milli(absl::string_view key, double value, double max = scheduler::kMaxAmount) {
@@ -66,8 +69,8 @@ class Converter {
   }
 
   void Words(absl::string_view key, const Repeated<std::string>& words, auto parse, auto* parsed) {
-    status_.Update(
-        OfFlag(key, parse(std::vector<std::string>(words.begin(), words.end()), parsed)));
+    const absl::Status valid = parse(std::vector<std::string>(words.begin(), words.end()), parsed);
+    Require(valid.ok(), key, valid.message());
   }
 
   void Labels(const LabelMap& labels, LabelMap& copy) {
@@ -77,12 +80,12 @@ class Converter {
 
   template <class Result>
   absl::StatusOr<Result> Finish(Result result) const {
-    if (!status_.ok()) return status_;
-    return result;
+    if (problems_.empty()) return result;
+    return absl::InvalidArgumentError(absl::StrJoin(problems_, "\n", absl::PairFormatter(": ")));
   }
 
  private:
-  absl::Status status_;
+  std::map<std::string, std::string> problems_;
 };
 
 void AddCells(const Node& node, Converter& in, v1::Node& result) {

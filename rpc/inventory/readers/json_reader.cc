@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "rpc/inventory/readers/limits.h"
@@ -149,7 +150,80 @@ class ItemParser final : public Json::json_sax_t {
   absl::Status status_;
 };
 
+// Is also the stream that the library reads, since its events carry no position.
+class JsonTreeParser final : public Json::json_sax_t, private std::streambuf {
+ public:
+  explicit JsonTreeParser(absl::string_view text) : counted_(const_cast<char*>(text.data())) {
+    setg(counted_, counted_, counted_ + text.size());  // only read
+  }
+
+  DocumentTree Run() && {
+    std::istream stream(this);
+    while (!builder_.is_stopped() && !(stream >> std::ws).eof())
+      Json::sax_parse(stream, static_cast<Json::json_sax_t*>(this), Json::input_format_t::json,
+                      /*strict=*/false);
+    return std::move(builder_).Finish();
+  }
+
+  bool null() override { return Add("null", Kind::kNull); }
+  bool boolean(bool value) override { return Add(value ? "true" : "false"); }
+  bool number_integer(int64_t value) override { return Add(absl::StrCat(value)); }
+  bool number_unsigned(uint64_t value) override { return Add(absl::StrCat(value)); }
+  bool number_float(double, const std::string& text) override { return Add(text); }
+  bool string(std::string& text) override { return Add(text); }
+  bool binary(Json::binary_t&) override { return Stop("unexpected binary value"); }
+  bool key(std::string& key) override { return Add(key); }
+  bool start_object(size_t) override { return Open(Kind::kMapping); }
+  bool end_object() override { return Close(); }
+  bool start_array(size_t) override { return Open(Kind::kSequence); }
+  bool end_array() override { return Close(); }
+
+  bool parse_error(size_t, const std::string&, const Json::exception& error) override {
+    const absl::string_view message = error.what();
+    // Drops the error's ID, and its position, which is relative to the document.
+    return Stop(message.substr(message.find(absl::StrContains(message, ": ") ? ": " : "] ") + 2));
+  }
+
+ private:
+  using Kind = DocumentTree::Kind;
+
+  // The last character that was read may be the newline after a number.
+  void UpdateLine() {
+    for (; counted_ + 1 < gptr(); ++counted_) line_ += *counted_ == '\n' ? 1 : 0;
+    builder_.set_line(line_);
+  }
+
+  bool Add(absl::string_view text, Kind kind = Kind::kScalar) {
+    UpdateLine();
+    builder_.AddScalar(kind, text);
+    return !builder_.is_stopped();
+  }
+
+  bool Open(Kind kind) {
+    UpdateLine();
+    builder_.Open(kind);
+    return !builder_.is_stopped();
+  }
+
+  bool Close() {
+    builder_.Close();
+    return true;
+  }
+
+  bool Stop(absl::string_view problem) {
+    UpdateLine();
+    builder_.Stop("invalid JSON: " + TruncateMessage(problem));
+    return false;
+  }
+
+  TreeBuilder builder_;
+  char* counted_;  // the end of the text that line_ covers
+  size_t line_ = 1;
+};
+
 }  // namespace
+
+DocumentTree ParseJson(absl::string_view text) { return JsonTreeParser(text).Run(); }
 
 absl::Status ReadJson(const std::string& path, std::string text, RecordVisitor visit) {
   ItemParser parser(path, visit);

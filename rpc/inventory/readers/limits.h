@@ -10,8 +10,9 @@ namespace blixard::rpc::inventory {
 inline constexpr size_t kMaxFileBytes = size_t{256} << 20;
 inline constexpr size_t kMaxRecords = 1'000'000;
 inline constexpr size_t kMaxUnusableRecords = 10'000;
-inline constexpr size_t kMaxDepth = 64;  // JSON, YAML and XML
-inline constexpr size_t kMaxYamlValues = 4'000'000;
+inline constexpr size_t kMaxDepth = 64;              // JSON, YAML and XML
+inline constexpr size_t kMaxTreeValues = 4'000'000;  // YAML files, and manifests in JSON
+inline constexpr size_t kMaxReportedErrors = 1000;
 inline constexpr size_t kMaxValuesPerRecord = 100'000;
 inline constexpr size_t kMaxColumns = 1024;
 inline constexpr size_t kMaxCells = 20'000'000;

@@ -23,7 +23,6 @@ using traces::kMib;
 
 // More memory than this in an assumed unit means that the assumption is wrong.
 constexpr double kMaxPlausibleMemory = 32'000 * kGib;
-constexpr double kMaxUsualMemoryPerVcpu = 128 * kGib;
 
 bool IsAbsent(absl::string_view text) {
   return SameKey(text, "") || SameKey(text, "n/a") || SameKey(text, "null") ||
@@ -101,8 +100,7 @@ class ColumnReader {
         traces::ParseBytes(value.text, unit, MarkFor(column, value, unit));
     if (!column.is_assumed || header_unit) return bytes;
     item_.has_assumed_unit |= &column == &columns_.memory;
-    if (&column == &columns_.memory &&
-        bytes > kMaxUsualMemoryPerVcpu * std::max(item_.vcpu_milli / 1000.0, 1.0)) {
+    if (&column == &columns_.memory && bytes > traces::MaxUsualMemory(item_.vcpu_milli / 1000.0)) {
       item_.Warn(absl::StrCat(
           "read column ", Quoted(value.key),
           " as GiB, which is over 128 GiB per vCPU; if it is MiB, pass --column 'memory=",
