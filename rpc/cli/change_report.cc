@@ -41,6 +41,7 @@ void PrintReportText(const v1::ImportReport& report, const ReportStyle& style) {
                      absl::StrJoin(subjects.begin(), subjects.end() - hidden, ", ")))
               << (hidden > 0 ? absl::StrCat(" and ", hidden, " more (see --verbose)\n") : "\n");
   }
+  if (style.summary != nullptr) return PrintLine(style.summary);
   std::cout << fmt::format("{}{} created, {} updated, {} unchanged",
                            style.dry_run ? "dry run: " : "", report.created(), report.updated(),
                            report.unchanged());

@@ -11,8 +11,9 @@ namespace blixard::rpc {
 struct ReportStyle {
   bool dry_run = false;
   bool lists_changes = false;
-  bool verbose = false;    // names every subject of a warning
-  const char* retry = "";  // the advice after a failure
+  bool verbose = false;           // names every subject of a warning
+  const char* retry = "";         // the advice after a failure
+  const char* summary = nullptr;  // replaces the counts
 };
 
 // kFailedPrecondition if any change has failed.

@@ -26,6 +26,8 @@ bool AsksCluster(const CLI::App& app) {
   for (const char* const local : {"completion", "context", "help", "version", "wal"}) {
     if (app.got_subcommand(local)) return false;
   }
+  if (app.got_subcommand("apply"))
+    return !app.get_subcommand("apply")->get_option("--check")->as<bool>();
   return !app.got_subcommand("backup") || app.get_subcommand("backup")->got_subcommand("save");
 }
 

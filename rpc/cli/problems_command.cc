@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <thread>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
@@ -49,9 +50,8 @@ absl::Status ListProblems(const ReadFlags& flags, const CommandContext& context)
                                  : absl::FailedPreconditionError("the cluster needs attention");
 }
 
-v1::Problem FindMisplacedVms(const v1::ListProblemsResponse& all) {
-  const auto found =
-      std::ranges::find(all.problems(), v1::Problem::MISPLACED_VM, &v1::Problem::kind);
+v1::Problem FindProblemOfKind(const v1::ListProblemsResponse& all, v1::Problem::Kind kind) {
+  const auto found = std::ranges::find(all.problems(), kind, &v1::Problem::kind);
   return found == all.problems().end() ? v1::Problem() : *found;
 }
 
@@ -69,19 +69,25 @@ absl::StatusOr<v1::ListProblemsResponse> AwaitCurrentProblems(const CommandConte
   return absl::DeadlineExceededError("the list of problems is not up to date yet");
 }
 
-void WarnOfMisplacedVms(const CommandContext& context, const v1::Problem& before) {
+void WarnOfNewSubjects(const char* noun, const v1::Problem& before, const v1::Problem& after) {
+  std::set<std::string> known;
+  for (const v1::Problem::Subject& each : before.subjects()) known.insert(DescribeSubject(each));
+  for (const v1::Problem::Subject& each : after.subjects()) {
+    if (!known.contains(DescribeSubject(each))) PrintWarning(noun + DescribeSubject(each));
+  }
+  if (after.count() > std::max<uint64_t>(before.count(), after.subjects_size()))
+    PrintWarning(after.summary());
+}
+
+void WarnOfMisplacedVms(const CommandContext& context, const v1::ListProblemsResponse& before) {
   const auto all = AwaitCurrentProblems(context);
   if (!all.ok())
     return PrintWarning(
         absl::StrCat("cannot check the constraints of VMs: ", all.status().message()));
-  std::set<std::string> known;
-  for (const v1::Problem::Subject& vm : before.subjects()) known.insert(DescribeSubject(vm));
-  const v1::Problem after = FindMisplacedVms(*all);
-  for (const v1::Problem::Subject& vm : after.subjects()) {
-    if (!known.contains(DescribeSubject(vm))) PrintWarning("VM " + DescribeSubject(vm));
-  }
-  if (after.count() > std::max<uint64_t>(before.count(), after.subjects_size()))
-    PrintWarning(after.summary());
+  for (const auto& [kind, noun] : {std::pair(v1::Problem::MISPLACED_VM, "VM "),
+                                   std::pair(v1::Problem::OVERFULL_NODE, "overfull node "),
+                                   std::pair(v1::Problem::OVERFULL_POOL, "overfull pool ")})
+    WarnOfNewSubjects(noun, FindProblemOfKind(before, kind), FindProblemOfKind(*all, kind));
 }
 
 }  // namespace
@@ -92,8 +98,7 @@ absl::Status WatchForMisplacedVms(const CommandContext& context) {
   if (absl::IsUnavailable(before.status()) || absl::IsDeadlineExceeded(before.status()))
     return before.status();
   context.epilogue = [&context, before] {
-    if (before.ok() && context.exit_code != kExitUnavailable)
-      WarnOfMisplacedVms(context, FindMisplacedVms(*before));
+    if (before.ok() && context.exit_code != kExitUnavailable) WarnOfMisplacedVms(context, *before);
   };
   return absl::OkStatus();
 }

@@ -8,8 +8,8 @@
 namespace blixard::rpc {
 
 // Call it before a change of selectors, labels or a VM's node. The command then ends with a warning
-// for each VM that it has misplaced, unless the caller may not list problems. Further calls do
-// nothing. Fails only if the cluster does not respond.
+// for each VM that it has misplaced and each node or pool that it has overfilled, unless the caller
+// may not list problems. Further calls do nothing. Fails only if the cluster does not respond.
 absl::Status WatchForMisplacedVms(const CommandContext& context);
 
 }  // namespace blixard::rpc

@@ -5,8 +5,10 @@
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/choice_flag.h"
 #include "rpc/cli/label_words.h"
+#include "rpc/cli/text_output.h"
 #include "scheduler/core/policies.h"
 #include "scheduler/model/policy_names.h"
+#include "scheduler/replicated/format/manifest_owner.h"
 
 namespace blixard::rpc {
 namespace {
@@ -169,6 +171,12 @@ absl::Status NeedFlags::FillIn(v1::VmNeeds* needs) const {
     status.Update(absl::InvalidArgumentError("--gpu-model requires --gpus"));
   }
   return status;
+}
+
+void DropOwnerLabel(LabelMap& labels) {
+  if (labels.erase(scheduler::kOwnerLabel) > 0)
+    PrintWarning(
+        absl::StrCat("dropped the label ", scheduler::kOwnerLabel, ", which only apply sets"));
 }
 
 }  // namespace blixard::rpc

@@ -86,6 +86,9 @@ struct NeedFlags {
   absl::Status FillIn(v1::VmNeeds* needs) const;
 };
 
+// For the labels of a new node or VM. A copy of another's would let its manifest prune this one.
+void DropOwnerLabel(LabelMap& labels);
+
 }  // namespace blixard::rpc
 
 #endif  // BLIXARD_RPC_CLI_SPEC_FLAGS_H_

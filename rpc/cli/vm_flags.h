@@ -70,6 +70,7 @@ struct VmFlags {
     if (status.ok()) status = needs.FillIn(vm.mutable_needs());
     if (vm.needs().ByteSizeLong() == 0) vm.clear_needs();
     if (status.ok()) status = OfFlag("--label", AddLabels(labels, vm.mutable_labels()));
+    DropOwnerLabel(*vm.mutable_labels());
     vm.set_node(node);
     return status;
   }

@@ -34,36 +34,29 @@ class Executor {
     for (size_t i = 0; i < plan_.changes.size(); ++i) stages[plan_.changes[i].stage].push_back(i);
     for (const auto& [stage, changes] : stages) {
       const bool is_ordered = options_.dry_run || stage == Stage::kResize || stage == Stage::kPlace;
-      RunStage(changes,
-               is_ordered ? 1 : std::min(kMaxWorkers, 1 + changes.size() / kChangesPerWorker));
+      RunStage(changes, is_ordered ? 1 : changes.size());
     }
     return std::move(results_);
   }
 
  private:
-  void RunStage(const std::vector<size_t>& changes, size_t workers) {
-    std::atomic<size_t> next = 0;
-    const auto work = [&] {
-      for (size_t i = next++; i < changes.size(); i = next++) {
-        results_[changes[i]] = Apply(plan_.changes[changes[i]]);
-        const std::lock_guard lock(progress_mutex_);
-        if (options_.on_progress) options_.on_progress(++done_, results_.size());
-      }
-    };
-    std::vector<std::jthread> threads;
-    while (threads.size() < workers) threads.emplace_back(work);
+  void RunStage(const std::vector<size_t>& changes, size_t calls) {
+    RunCalls(changes.size(), calls, [&](size_t i) {
+      results_[changes[i]] = Apply(plan_.changes[changes[i]]);
+      const std::lock_guard lock(progress_mutex_);
+      if (options_.on_progress) options_.on_progress(++done_, results_.size());
+    });
   }
 
   absl::Status Apply(const Change& change) {
     // The plan has checked everything else, but only the scheduler knows whether a VM fits
     // somewhere.
     if (options_.dry_run && change.stage != Stage::kPlace) return absl::OkStatus();
-    if (is_unreachable_)
-      return absl::UnavailableError("not sent, because the cluster stopped responding");
+    if (is_unreachable_) return NotSentError();
     for (const Request& request : change.requests) {
       absl::Status status =
           std::visit([this](const auto& message) { return Send(message); }, request);
-      if (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) is_unreachable_ = true;
+      if (IsUnreachable(status)) is_unreachable_ = true;
       if (!status.ok()) return status;
     }
     return absl::OkStatus();
@@ -104,30 +97,55 @@ class Executor {
 }  // namespace
 
 v1::ImportReport Execute(const Plan& plan, PlacementClient& client, const ExecuteOptions& options) {
-  const std::vector<absl::Status> results = Executor(plan, client, options).Run();
+  const std::vector<absl::Status> results = SendChanges(plan, client, options);
   v1::ImportReport report;
   report.set_unchanged(static_cast<double>(plan.unchanged));
   report.set_left_out(static_cast<double>(plan.skipped));
   for (const std::string& failure : plan.failures) report.add_troubles(ValidText(failure));
-  for (size_t i = 0; i < results.size(); ++i) {
-    const Change& change = plan.changes[i];
-    report.add_changes(change.text);
-    if (!results[i].ok()) {
-      report.add_troubles(ValidText(absl::StrCat(change.text, ": ", results[i].message())));
-    } else if (change.stage == Stage::kCreate || change.stage == Stage::kPlace) {
-      report.set_created(report.created() + 1);
-    } else if (change.stage == Stage::kDelete) {
-      report.set_deleted(report.deleted() + 1);
-    } else if (change.stage != Stage::kCreateGroup) {
-      report.set_updated(report.updated() + 1);
-    }
+  for (size_t i = 0; i < results.size(); ++i) AddToReport(plan.changes[i], results[i], report);
+  AddToReport(plan.warnings, report);
+  return report;
+}
+
+std::vector<absl::Status> SendChanges(const Plan& plan, PlacementClient& client,
+                                      const ExecuteOptions& options) {
+  return Executor(plan, client, options).Run();
+}
+
+void AddToReport(const Change& change, const absl::Status& result, v1::ImportReport& report) {
+  report.add_changes(change.text);
+  if (!result.ok()) {
+    report.add_troubles(ValidText(absl::StrCat(change.text, ": ", result.message())));
+  } else if (change.stage == Stage::kCreate || change.stage == Stage::kPlace) {
+    report.set_created(report.created() + 1);
+  } else if (change.stage == Stage::kDelete) {
+    report.set_deleted(report.deleted() + 1);
+  } else if (change.stage != Stage::kCreateGroup) {
+    report.set_updated(report.updated() + 1);
   }
-  for (const auto& [message, subjects] : plan.warnings.by_message()) {
+}
+
+void AddToReport(const Warnings& warnings, v1::ImportReport& report) {
+  for (const auto& [message, subjects] : warnings.by_message()) {
     v1::ImportReport::Warning& warning = *report.add_warnings();
     warning.set_message(ValidText(message));
     for (const std::string& subject : subjects) warning.add_subjects(ValidText(subject));
   }
-  return report;
+}
+
+void RunCalls(size_t count, size_t calls, absl::FunctionRef<void(size_t)> work) {
+  std::atomic<size_t> next = 0;
+  const auto run = [&] {
+    for (size_t i = next++; i < count; i = next++) work(i);
+  };
+  const size_t workers = std::min({kMaxWorkers, count, 1 + calls / kChangesPerWorker});
+  std::vector<std::jthread> threads;
+  while (threads.size() + 1 < workers) threads.emplace_back(run);
+  run();
+}
+
+absl::Status NotSentError() {
+  return absl::UnavailableError("not sent, because the cluster stopped responding");
 }
 
 }  // namespace blixard::rpc::inventory

@@ -3,30 +3,82 @@
 #define BLIXARD_RPC_CLI_MANIFEST_APPLY_PLAN_H_
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "rpc/cli/manifest/live_objects.h"
 #include "rpc/cli/manifest/manifest_reader.h"
 #include "rpc/inventory/plan/plan.h"
+#include "rpc/proto/output.pb.h"
 
 namespace blixard::rpc::manifest {
 
 struct ApplyOptions {
   std::string tenant{};  // if set, the default for VMs, and the owner of all that is touched
   bool prune = false;
+  bool take_over = false;
   bool dry_run = false;
+  bool lists_fields = false;  // fills in the location and fields of each Detail
 };
 
-// Each phase starts only if the earlier ones have succeeded. So no VM is placed by rules that
-// could not be changed, and none is deleted while its replacement is missing.
-enum Phase : uint8_t { kSettings, kDefinitions, kPools, kVms, kPruneVms, kPruneNodes, kPhaseCount };
-using ApplyPlan = std::array<inventory::Plan, kPhaseCount>;
+// A phase starts only if the earlier ones have succeeded. So no VM is placed by rules that could
+// not be changed, and none is deleted while its replacement is missing. For this rule, the two
+// phases that write VMs count as one, and so do the two that delete them.
+enum Phase : uint8_t {
+  kSettings,
+  kDefinitions,
+  kPools,
+  kVmUpdates,
+  kNewVms,
+  kPrunePendingVms,
+  kPruneVms,
+  kPruneNodes,
+  kPhaseCount
+};
 
-// Checks the whole manifest. Errors are kInvalidArgument, with the file and line, or
-// kFailedPrecondition if a new VM may run already, which a dry run records in the plan instead.
-absl::StatusOr<ApplyPlan> PlanApply(const ManifestReader& files, const LiveObjects& live,
+using Detail = v1::ImportReport::Detail;
+
+// E.g. "VM shop/web".
+std::string SubjectOf(const Detail& object);
+
+struct PhasePlan {
+  inventory::Plan plan{};         // only its changes and `unchanged`
+  std::vector<Detail> details{};  // one per change
+  // For a dry run, by the position of the change.
+  std::map<size_t, absl::Status> refusals{};
+  std::map<size_t, std::string> doubts{};  // why it may fail all the same
+};
+
+// An update for which a VM may need more from its node or its quota.
+struct VmGrowth {
+  size_t change = 0;
+  std::string node{};
+  v1::ExplainVmRequest query{};
+};
+
+struct ApplyPlan {
+  std::array<PhasePlan, kPhaseCount> phases{};
+  inventory::Warnings warnings{};
+  std::vector<std::string> vetoes{};  // if there are any, apply must change nothing
+  std::map<std::string, std::vector<std::string>> starting_vms{};  // names, by tenant
+  std::set<std::string> strict_groups{};  // the names of those with a required (anti-)affinity rule
+
+  // For a dry run, which sees the cluster without the earlier changes.
+  bool is_tenant_role = false;
+  std::vector<VmGrowth> growths{};
+  std::set<std::string> changed_groups{};  // names
+  // A change that may let a refused request succeed, by the tenant that it helps; "" is all.
+  std::map<std::string, std::string> enablers{};
+};
+
+// `files` must have passed CheckManifest. Adds the errors that depend on the cluster to it, and the
+// plan is valid only if there are none. kInvalidArgument: the manifest does not suit the options.
+absl::StatusOr<ApplyPlan> PlanApply(ManifestReader& files, const LiveObjects& live,
                                     const ApplyOptions& options);
 
 }  // namespace blixard::rpc::manifest

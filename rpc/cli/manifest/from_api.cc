@@ -106,6 +106,7 @@ void SetOptions(const v1::VmStatus& status, Vm& result) {
   if (!options.template_name().empty()) result.set_template_(options.template_name());
   if (options.priority() != 0) result.set_priority(options.priority());
   if (options.preemptible()) result.set_preemptible(true);
+  if (options.protected_()) result.set_protected_(true);
   if (options.pinned()) result.set_pinned(true);
   if (options.restart_without_fence()) result.set_restart_without_fence(true);
   if (options.eviction() != v1::EVICTION_STRATEGY_MIGRATE)

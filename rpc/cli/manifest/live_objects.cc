@@ -5,6 +5,7 @@
 #include <set>
 
 #include "rpc/cli/manifest/objects.h"
+#include "scheduler/model/policies.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::rpc::manifest {
@@ -18,7 +19,7 @@ v1::ClusterSettings DefaultSettings() {
 
 v1::ClusterSettings LiveObjects::EffectiveSettings() const {
   v1::ClusterSettings all = DefaultSettings();
-  all.MergeFrom(settings);
+  all.MergeFrom(settings.settings());
   return all;
 }
 
@@ -46,14 +47,15 @@ Tenant LiveObjects::DescribeTenant(const std::string& name, const v1::TenantAmou
 }
 
 Tenant LiveObjects::DescribeTenant(const std::string& name) const {
-  return DescribeTenant(name, quotas.contains(name) ? quotas.at(name) : v1::TenantAmounts(),
+  return DescribeTenant(name,
+                        tenants.contains(name) ? tenants.at(name).quota() : v1::TenantAmounts(),
                         limits.contains(name) ? limits.at(name) : DefaultLimits(name));
 }
 
 Group LiveObjects::DescribeGroup(const v1::Group& group) const {
   Group described = FromApi(group);
   if (const auto budget = budgets.find({group.tenant(), group.name()}); budget != budgets.end())
-    described.set_max_unavailable(budget->second);
+    described.set_max_unavailable(budget->second.max_unavailable());
   return described;
 }
 
@@ -64,7 +66,7 @@ Manifest Export(const LiveObjects& live, const std::string& tenant) {
     for (const auto& [name, node] : live.nodes) *manifest.add_nodes() = FromApi(node);
     for (const auto& [name, pool] : live.pools) *manifest.add_pools() = FromApi(pool);
     std::set<std::string> tenants;
-    for (const auto& entry : live.quotas) tenants.insert(entry.first);
+    for (const auto& entry : live.tenants) tenants.insert(entry.first);
     for (const auto& entry : live.limits) tenants.insert(entry.first);
     for (const std::string& name : tenants) {
       const Tenant each = live.DescribeTenant(name);
@@ -80,6 +82,8 @@ Manifest Export(const LiveObjects& live, const std::string& tenant) {
     if (vm.status().desired() == v1::VM_STATE_STOPPED) added.set_stopped(true);
     if (vm.status().observed() == v1::VM_STATE_PENDING) added.set_wait(true);
     if (vm.needs().lifetime_s() > 0) added.set_lifetime_s(vm.needs().lifetime_s());
+    if (added.policy() == scheduler::kManualPolicy && !vm.node_name().empty())
+      added.set_node(vm.node_name());
     if (added.has_template_()) added.set_exported_id(vm.vm_id());
   }
   return manifest;

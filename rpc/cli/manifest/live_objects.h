@@ -25,14 +25,16 @@ struct LiveObjects {
   Tenant DescribeTenant(const std::string& name) const;
   Group DescribeGroup(const v1::Group& group) const;
 
-  v1::ClusterSettings settings{};
+  uint32_t level = 0;
+  bool is_tenant_role = false;  // of the caller
+  v1::GetSettingsResponse settings{};
   std::map<std::string, v1::Node> nodes{};
   std::map<std::string, v1::Pool> pools{};
   bool knows_pools = false;  // a tenant may not list them
-  std::map<std::string, v1::TenantAmounts> quotas{};
+  std::map<std::string, v1::Tenant> tenants{};
   std::map<std::string, v1::TenantLimits> limits{};
   std::map<Key, v1::Group> groups{};  // a shared one has an empty tenant
-  std::map<Key, uint32_t> budgets{};
+  std::map<Key, v1::DisruptionBudget> budgets{};
   bool knows_budgets = false;   // a tenant may not list them
   std::map<Key, v1::Vm> vms{};  // placed or pending; the default tenant is "default"
   v1::ListProblemsResponse

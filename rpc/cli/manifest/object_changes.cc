@@ -83,6 +83,7 @@ v1::SetVmOptionsRequest PatchOptions(const v1::VmOptions& wanted, const Keys& ke
   if (keys.contains("priority")) request.mutable_options()->set_priority(wanted.priority());
   if (keys.contains("preemptible"))
     request.mutable_options()->set_preemptible(wanted.preemptible());
+  if (keys.contains("protected")) request.mutable_options()->set_protected_(wanted.protected_());
   if (keys.contains("pinned")) request.mutable_options()->set_pinned(wanted.pinned());
   if (keys.contains("restart_without_fence"))
     request.mutable_options()->set_restart_without_fence(wanted.restart_without_fence());
@@ -161,7 +162,7 @@ inventory::Request CreateNode(const v1::Node& wanted) {
 inventory::Request UpdateNode(const v1::Node& live, const v1::Node& wanted) {
   v1::PatchNodeRequest patch;
   patch.set_name(live.name());
-  patch.set_if_version(live.version());
+  if (wanted.has_manifest()) patch.set_manifest(wanted.manifest());
   *patch.mutable_replace_traits() = wanted.traits();  // never lifts a cordon
   RemoveOmittedTraits(live.traits(), patch);
   // Cells within replace_traits would be scaled to the new capacity.
@@ -176,6 +177,7 @@ inventory::Request UpdateNode(const v1::Node& live, const v1::Node& wanted) {
 inventory::Request CreateVm(const v1::Vm& wanted, const Vm& stated, bool is_stopped) {
   const auto set_spec = [&](auto& vm) {
     vm.set_name(wanted.name());
+    if (stated.has_node()) vm.set_node(stated.node());
     *vm.mutable_resources() = wanted.resources();
     if (wanted.needs().ByteSizeLong() > 0) *vm.mutable_needs() = wanted.needs();
     *vm.mutable_labels() = wanted.labels();
@@ -196,9 +198,9 @@ inventory::Request CreateVm(const v1::Vm& wanted, const Vm& stated, bool is_stop
   }
   if (wanted.status().options().ByteSizeLong() > 0 || is_stopped || stated.wait())
     return submit(v1::SubmitVmsRequest());
-  v1::CreateVmRequest request;
+  v1::PlaceVmsRequest request;
   request.set_tenant(wanted.tenant());
-  set_spec(request);
+  set_spec(*request.add_vms());
   return request;
 }
 
@@ -209,7 +211,6 @@ std::vector<inventory::Request> UpdateVm(const v1::Vm& live, const v1::Vm& wante
     if (request.ByteSizeLong() == 0) return;
     request.set_name(live.name());
     request.set_tenant(live.tenant());
-    if constexpr (requires { request.if_version(); }) request.set_if_version(live.version());
     requests.emplace_back(std::move(request));
   };
   v1::PatchVmRequest patch;
@@ -217,6 +218,7 @@ std::vector<inventory::Request> UpdateVm(const v1::Vm& live, const v1::Vm& wante
     *patch.mutable_resources() = *size;
   patch.set_remove_all_labels(keys.contains("labels"));
   if (patch.remove_all_labels()) *patch.mutable_labels() = wanted.labels();
+  if (wanted.has_manifest()) patch.set_manifest(wanted.manifest());
   PatchSelectors(live.needs(), wanted.needs(), keys, patch);
   PatchResources(live.needs(), wanted.needs(), keys, patch);
   send_unless_empty(patch);

@@ -23,6 +23,7 @@ absl::Status Validate(const v1::Vm& vm);
 inventory::Request CreateNode(const v1::Node& wanted);
 inventory::Request UpdateNode(const v1::Node& live, const v1::Node& wanted);
 
+// A PlaceVms, SubmitVms or SubmitGuests request for this VM alone.
 inventory::Request CreateVm(const v1::Vm& wanted, const Vm& stated, bool is_stopped);
 // `keys` are those of the manifest that have changed.
 std::vector<inventory::Request> UpdateVm(const v1::Vm& live, const v1::Vm& wanted,

@@ -7,11 +7,11 @@
 #include "rpc/cli/manifest/manifest.pb.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/proto/placement.pb.h"
+#include "scheduler/replicated/format/manifest_owner.h"
 
 namespace blixard::rpc::manifest {
 
-// The label with the name of the manifest that created a node or VM. FromApi omits it.
-inline constexpr char kOwnerLabel[] = "apply/manifest";
+using scheduler::kOwnerLabel;  // FromApi omits it
 
 // These check the syntax. An error has a line for each invalid key, which starts with the key.
 // A node without a size has no capacity.

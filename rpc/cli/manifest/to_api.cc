@@ -135,6 +135,7 @@ void AddOptions(const Vm& vm, Converter& in, v1::VmStatus& status) {
   options.set_template_name(vm.template_());
   if (vm.priority() != 0) options.set_priority(vm.priority());
   if (vm.preemptible()) options.set_preemptible(true);
+  if (vm.protected_()) options.set_protected_(true);
   if (vm.pinned()) options.set_pinned(true);
   if (vm.restart_without_fence()) options.set_restart_without_fence(true);
   if (vm.eviction() != Vm::MIGRATE)

@@ -8,6 +8,7 @@
 #include "rpc/inventory/plan/matching.h"
 #include "rpc/inventory/plan/names.h"
 #include "rpc/inventory/readers/record.h"
+#include "scheduler/replicated/format/manifest_owner.h"
 #include "scheduler/replicated/format/spec_codec.h"
 
 namespace blixard::rpc::inventory {
@@ -29,6 +30,10 @@ LabelMap MergeLabels(Item& item, const std::string& name, const LabelLimits& lim
   std::vector<std::string> dropped;
   for (const auto& [source_key, source_value] : LabelsWithIdentity(item, name)) {
     const std::string key = DeriveKey(source_key);
+    if (key == scheduler::kOwnerLabel) {
+      item.Warn("dropped label " + key + ", which only apply sets");
+      continue;
+    }
     const std::string value = LabelValue(source_value);
     if (const auto [first, is_first] = seen.emplace(key, value); !is_first) {
       if (first->second != value) item.Warn("dropped a second value of label " + key);

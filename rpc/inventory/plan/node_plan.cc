@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "rpc/client/preconditions.h"
 #include "rpc/inventory/plan/labels.h"
 #include "rpc/inventory/plan/matching.h"
 #include "rpc/inventory/plan/names.h"
@@ -33,6 +34,7 @@ class NodeMerge {
   NodeMerge(Item& item, v1::Node node, uint32_t level)
       : item_(item),
         node_(std::move(node)),
+        read_(PreconditionOf(node_)),
         traits_(*node_.mutable_traits()),
         level_(level),
         is_new_(!node_.has_capacity()) {}
@@ -53,10 +55,12 @@ class NodeMerge {
     if (level_ < kAttributesLevel) DropAttributes();
     Validate();
     if (!item_.error.empty() || details_.empty()) return {};
+    std::vector<Request> requests = {MakeRequest()};
+    AddPreconditions(read_, requests);
     return {.stage = is_new_ ? Stage::kCreate : Stage::kUpdate,
             .text = absl::StrCat(is_new_ ? "register " : "update ", node_.name(), ": ",
                                  absl::StrJoin(details_, "; ")),
-            .requests = {MakeRequest()}};
+            .requests = std::move(requests)};
   }
 
  private:
@@ -235,6 +239,7 @@ class NodeMerge {
 
   Item& item_;
   v1::Node node_;
+  const v1::Precondition read_;
   v1::NodeTraits& traits_;
   const uint32_t level_;
   const bool is_new_;

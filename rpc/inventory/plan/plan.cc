@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cmath>
+#include <type_traits>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,6 +18,18 @@ std::string DescribeCompute(const v1::Resources& size) {
 }
 
 }  // namespace
+
+void AddPreconditions(v1::Precondition read, std::vector<Request>& requests) {
+  const auto add = [&]<class Message>(Message& request) {
+    if constexpr (requires { request.precondition(); }) *request.mutable_precondition() = read;
+    if constexpr (std::is_same_v<Message, v1::PatchVmRequest>) read.clear_version();
+    if constexpr (std::is_same_v<Message, v1::SetGuestOptionsRequest>) read.clear_guest_options();
+    if constexpr (std::is_same_v<Message, v1::SetVmOptionsRequest> ||
+                  std::is_same_v<Message, v1::SetVmTemplateRequest>)
+      read.clear_options();
+  };
+  for (Request& request : requests) std::visit(add, request);
+}
 
 void Plan::Add(const Item& item, const Match& match, Change change) {
   if (!item.error.empty()) {

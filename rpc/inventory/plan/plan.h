@@ -41,7 +41,11 @@ using Request =
                  v1::SetVmOptionsRequest, v1::SetGuestOptionsRequest, v1::SetVmTemplateRequest,
                  v1::PatchGroupRequest, v1::SetDisruptionBudgetRequest, v1::SetQuotaRequest,
                  v1::SetTenantLimitsRequest, v1::SetPoolRequest, v1::UpdateSettingsRequest,
-                 v1::DeleteVmRequest, v1::RemoveNodeRequest>;
+                 v1::DeleteVmRequest, v1::RemoveNodeRequest, v1::PlaceVmsRequest>;
+
+// Makes consecutive writes to one object conditional on `read`. Each omits what an earlier one
+// changes.
+void AddPreconditions(v1::Precondition read, std::vector<Request>& requests);
 
 // Stages run one after the other.
 enum class Stage {

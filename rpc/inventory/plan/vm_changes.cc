@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "rpc/client/preconditions.h"
 #include "rpc/inventory/plan/labels.h"
 #include "rpc/inventory/readers/record.h"
 #include "scheduler/core/labels.h"
@@ -65,6 +66,7 @@ class VmUpdate {
       : item_(item), vm_(std::move(vm)), node_(node), context_(context) {}
 
   Change Run() && {
+    const v1::Precondition read = PreconditionOf(vm_);
     if (vm_.node_name() != node_.name()) RecordMigration();
     if (!item_.error.empty()) return {};
     Rebook([&] { vm_.set_node_name(node_.name()); });
@@ -81,6 +83,7 @@ class VmUpdate {
     if (!patch_.labels().empty()) details_.push_back(DescribeLabels(patch_.labels()));
     if (patch_.ByteSizeLong() > 0) SendPatch();
     RecordState();
+    AddPreconditions(read, change_.requests);
     change_.text = absl::StrCat("update ", DisplayName(vm_), ": ", absl::StrJoin(details_, "; "));
     return std::move(change_);
   }
