@@ -1,0 +1,274 @@
+"""Ownership, safeguards, concurrent writers, batches and predictions of blixardctl apply."""
+import contextlib
+import json
+import os
+import pty
+import random
+import subprocess
+import tempfile
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+import blixard
+from cluster import SMALL, TOKENS, ClusterTest, eventually
+
+OWNER = "apply/manifest"
+NODES = [{"name": name, "vcpu": 16, "memory": 64, "labels": {"zone": zone}}
+         for name, zone in (("a", "north"), ("b", "south"))]
+SEED = int(os.environ.get("BLIXARD_TEST_SEED") or 1)
+
+
+def vm(name: str, **keys: Any) -> dict[str, Any]:
+    return {"name": name, "vcpu": 1, "memory": 1} | keys
+
+
+def manifest(*vms: dict[str, Any], name: str = "app", **sections: Any) -> str:
+    return json.dumps({"name": name, "vms": vms} | sections, indent=1)
+
+
+class ApplyCase(ClusterTest):
+    def setUp(self) -> None:
+        self.start(1)
+        self.apply(manifest(name="site", nodes=NODES))
+
+    def apply(self, text: str, *texts: str, flags: str = "", code: int = 0) -> str:
+        return self.ctl(f"apply -f - {flags}", *texts, code=code, stdin=text)
+
+    def command(self, words: str) -> list[str]:
+        return [os.environ["BLIXARDCTL"], "--endpoints", self.addresses[0], *words.split()]
+
+    def details(self, text: str, flags: str = "") -> dict[str, Any]:
+        done = subprocess.run(self.command(f"apply -f - -o json {flags}"), input=text, text=True, capture_output=True)
+        details = {each["name"]: each for each in json.loads(done.stdout)["details"]}
+        self.assertEqual(done.returncode, any(each["result"] == "failed" for each in details.values()), done.stderr)
+        return details
+
+    def owners(self) -> dict[str, str]:
+        return {each.name: each.manifest for each in self.client.list_vms()}
+
+
+class OwnershipTest(ApplyCase):
+    def test_owner_cannot_be_copied(self) -> None:
+        self.client.create_vm(name="adopted", resources=SMALL, node="a", runs=True, labels={OWNER: "app"})
+        self.ctl(f"vm create copy --vcpu 1 --memory 1 --label {OWNER}=app", "dropped the label")
+        self.ctl(f"vm set copy --label {OWNER}=app", "read-only", code=2)
+        self.assertEqual(self.owners(), {"adopted": "", "copy": ""})
+        self.ctl(f"node register c --vcpu 1 --memory 1 --label {OWNER}=app", "dropped the label")
+        self.ctl("node import -", "dropped label", stdin=f"name,vcpu,memory_gib,labels\nd,1,1,{OWNER}=app\n")
+        self.assertEqual([node.manifest for node in self.client.list_nodes()], ["site", "site", "", ""])
+
+    def test_owner_survives_label_changes(self) -> None:
+        self.apply(manifest(vm("placed"), vm("pending", vcpu=99, wait=True)))
+        for name in ("placed", "pending"):
+            self.ctl(f"vm update {name} --label x=y")
+            self.client.update_vm(name=name, labels={"labels": {"z": "1"}})
+            self.ctl(f"vm set {name} --remove-label {OWNER}", "read-only", code=2)
+        self.client.update_node(name="a", traits={"labels": {"x": "y"}})
+        self.client.patch_node(name="b", replace_traits={})
+        self.assertEqual(self.ctl(f"node list -l {OWNER}=site -o name"), "a\nb\n")
+        self.apply(manifest(vm("new")), "2 deleted", flags="--prune --yes")
+
+    def test_requests_of_an_older_apply_own_and_take_over_within_a_scope(self) -> None:
+        def take_over(owner: str) -> None:
+            self.client.patch_vm(name="v", if_version=self.client.get_vm(name="v").version, remove_all_labels=True,
+                                 labels={OWNER: owner})
+        self.client.create_vm(name="v", resources=SMALL, labels={OWNER: "old"})
+        self.assertEqual(self.owners(), {"v": "old"})
+        take_over("app")
+        self.assertRaisesRegex(blixard.errors.RpcError, "read-only", take_over, "shop/app")
+        self.assertEqual(self.owners(), {"v": "app"})
+
+    def test_takeover_needs_a_flag_across_scopes_and_for_objects_without_an_owner(self) -> None:
+        self.client.create_vm(name="manual", resources=SMALL)
+        self.apply(manifest(vm("manual")), "no manifest owns", flags="--prune")
+        self.apply(manifest(vm("w")), flags="--tenant shop")
+        exported = self.ctl("export")
+        self.apply(exported, "0 updated")
+        for flags in ("", "--dry-run"):
+            self.apply("name: all\n" + exported, "shop/app", "--take-over", flags=flags, code=1)
+        self.assertEqual(self.owners(), {"manual": "", "w": "shop/app"})
+        self.apply(exported, "with a name", flags="--take-over", code=2)
+        self.apply("name: all\n" + exported, "4 updated", flags="--take-over")
+        self.assertEqual(self.owners(), {"manual": "all", "w": "all"})
+        self.assertEqual(self.client.get_node(name="a").manifest, "all")
+
+    def test_only_its_author_removes_a_safeguard_of_a_vm(self) -> None:
+        for key, command in (("pinned", "vm pin"), ("protected", "vm options --protected"),
+                             ("keep_disks", "vm options --keep-disks")):
+            for name, more in ((key, {}), (f"{key}-pending", {"vcpu": 99, "wait": True})):
+                bare = vm(name, template="t", **more)
+                for _ in ("at the creation", "by an update"):
+                    self.apply(manifest(bare | {key: True}))
+                    self.apply(json.dumps({"vms": [bare]}), f"kept {key}", "1 unchanged")
+                    self.apply(manifest(bare), f"{key}: true -> (none)")
+                self.apply(manifest(bare | {key: True}))
+                self.ctl(f"{command} {name}")
+                self.apply(manifest(bare | {key: False}), f"kept {key}", "1 unchanged")
+
+    def test_only_its_author_removes_a_budget_a_reserve_or_a_mac_prefix(self) -> None:
+        group = {"name": "g", "rules": {"apart": "node"}}
+        full = manifest(settings={"mac_prefix": 0x0a1b, "failover_reserve_percent": 5},
+                        groups=[group | {"max_unavailable": 1}])
+        bare = manifest(settings={}, groups=[group])
+        self.apply(full)
+        self.assertNotIn("kept", self.apply(bare, "2 updated"))
+        self.apply(full, "2 updated")
+        self.client.update_settings(settings={"mac_prefix": 0x0a1b, "failover_reserve_percent": 6})
+        self.ctl("group budget g --max-unavailable 2")
+        self.apply(bare, "kept mac_prefix", "kept failover_reserve_percent", "kept max_unavailable", "0 updated")
+
+    def test_protected_vm_is_not_pruned(self) -> None:
+        self.apply(manifest(vm("v"), vm("db", protected=True)))
+        for flags in ("--dry-run", "--yes"):
+            self.apply(manifest(vm("v")), "protected", flags=f"--prune {flags}", code=1)
+        self.assertIn("db", self.owners())
+
+
+class ConcurrencyTest(ApplyCase):
+    @contextlib.contextmanager
+    def open_prompt(self, text: str, *texts: str, code: int) -> Iterator[None]:
+        """The block runs while apply --prune waits for its answer."""
+        file = self.enterContext(tempfile.NamedTemporaryFile("w"))
+        print(text, file=file, flush=True)
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        child = self.enterContext(subprocess.Popen(self.command(f"apply --prune -f {file.name}"), stdin=theirs,
+                                                   stdout=theirs, stderr=theirs))
+        self.addCleanup(child.kill)
+        os.close(theirs)
+        seen = b""
+        while b'"yes"' not in seen:
+            seen += os.read(ours, 4096)
+        yield
+        os.write(ours, b"yes\n")
+        with contextlib.suppress(OSError):
+            while more := os.read(ours, 4096):
+                seen += more
+        self.assertEqual(child.wait(), code, seen)
+        for each in texts:
+            self.assertIn(each, seen.decode())
+
+    def test_prune_deletes_only_what_it_has_listed(self) -> None:
+        self.apply(manifest(vm("keep"), vm("db"), vm("moved"), vm("old")))
+        with self.open_prompt(manifest(vm("keep")), "1 deleted, 2 failed", code=1):
+            self.client.delete_vm(name="db")
+            self.apply(manifest(vm("db")))
+            self.apply(manifest(vm("moved"), name="other"))
+        self.assertEqual(self.owners(), {"keep": "app", "db": "app", "moved": "other"})
+
+    def test_concurrent_change_is_not_overwritten(self) -> None:
+        self.apply(manifest(vm("v"), vm("old")))
+        for change in (lambda n: manifest(vm("v", priority=n)),
+                       lambda n: manifest(vm("v"), tenants=[{"name": "shop", "quota": {"vms": n}}]),
+                       lambda n: manifest(vm("v"), pools=[{"name": "p", "capacity": n}])):
+            with self.open_prompt(change(1), "1 failed", code=1):
+                self.apply(change(2))
+            self.ctl("diff -f -", stdin=change(2))
+
+    def test_equal_applies_both_succeed(self) -> None:
+        self.apply(manifest(vm("v"), vm("old")))
+        text = manifest(vm("v", vcpu=2, priority=1), vm("w"), vm("x", priority=1), vm("y", priority=1),
+                        groups=[{"name": "g", "rules": {"apart": "node"}}], pools=[{"name": "p"}])
+        with self.open_prompt(text, "0 created, 0 updated, 7 unchanged", code=0):
+            self.apply(text, flags="--prune --yes")
+
+    def test_own_changes_do_not_break_later_preconditions(self) -> None:
+        for n in (1, 2):
+            self.apply(manifest(vm("v", vcpu=n, priority=n, template="t", keep_disks=True, protected=n == 2),
+                                settings={"max_pending": 50 + n}, tenants=[{"name": "default", "max_priority": n}]))
+
+    def test_await_returns_once_the_vms_run(self) -> None:
+        text = manifest(vm("v", require="zone=east", wait=True), vm("idle", stopped=True))
+        self.apply(text, "2 created", "pending", flags="--await --max-seconds 1", code=1)
+        with ThreadPoolExecutor() as pool:
+            applied = pool.submit(self.apply, text, flags="--await")
+            self.ctl("node set a --label zone=east")
+            eventually(lambda: "v" in self.owners())
+            for step in self.client.list_steps():
+                self.client.confirm_step(name=step.vm)
+            applied.result()
+
+
+class PlanningTest(ApplyCase):
+    def test_export_applies_to_an_empty_cluster(self) -> None:
+        self.ctl("vm create shop/db --vcpu 7 --memory 28 --require zone=north --preemptible")
+        self.ctl("vm create m --vcpu 1 --memory 1 --policy manual --node b")
+        self.ctl("vm create n --vcpu 2 --memory 8 --policy manual --node a")
+        self.ctl("vm create app --vcpu 12 --memory 48")
+        exported = self.ctl("export")
+        self.start(1)
+        self.apply(exported, "cannot predict", "node a", flags="--dry-run")
+        self.apply(exported)
+        self.assertEqual(self.ctl("export"), exported)
+        self.apply(manifest(vm("x", policy="manual")), "needs the key node", code=2)
+
+    def test_side_effects_and_ignored_keys_are_named(self) -> None:
+        self.assertNotIn("warning", self.apply(manifest(vm("v", node="a", template="t"), vm("w", node="a"))))
+        self.apply(manifest(vm("v", stopped=True, node="b", template="t", user_data="key")), "vm stop", "vm migrate",
+                   "user_data applies only")
+        self.apply(manifest(vm("v", groups="g", template="t"), vm("w", groups="g"),
+                            groups=[{"name": "g", "rules": {"apart": "node"}}]), "group g violates")
+        self.apply(manifest(name="site", nodes=[NODES[0] | {"vcpu": 1}]), "overfull node a")
+
+    def test_refused_resize_is_predicted_with_its_fields(self) -> None:
+        self.apply(manifest(vm("v", node="a"), vm("w", node="a")))
+        for flags in ("--dry-run", ""):
+            detail = self.details(manifest(vm("v", vcpu=16)), flags)["v"]
+            self.assertEqual([detail[key] for key in ("action", "kind", "line", "code", "fields")],
+                             ["update", "vm", 4, "RESOURCE_EXHAUSTED", [{"path": "vcpu", "before": "1", "after": "16"}]])
+            self.assertEqual(self.details(manifest(vm("v", vcpu=15)), flags)["v"]["result"], "ok")
+
+    def test_quota_is_predicted_across_batches(self) -> None:
+        self.apply(manifest(tenants=[{"name": "default", "quota": {"vms": 1}}]))
+        vms = (vm("v"), vm("w", preemptible=True))
+        self.apply(manifest(*vms), "quota", "1 would fail", flags="--dry-run", code=1)
+        self.apply(manifest(*vms, tenants=[{"name": "default"}]), "cannot predict", flags="--dry-run")
+
+    def test_dry_run_agrees_with_apply_wherever_it_predicts(self) -> None:
+        print("seed", SEED)
+        rng = random.Random(SEED)
+        self.apply(manifest(name="site", nodes=NODES, tenants=[{"name": "shop", "quota": {"vcpu": 12}}],
+                            groups=[{"name": "g", "rules": {"apart": "node"}}]))
+        seen = set()
+        for turn in range(40):
+            kinds = rng.sample([{}, {"tenant": "shop"}, {"preemptible": True}, {"tenant": "shop", "stopped": True}],
+                               rng.choice([1, 1, 2]))
+            needs = [{}, {}, {"require": "zone=north"}, {"require": "zone=south"}, {"groups": "g"}]
+            vms = [vm(f"v{turn}-{i}", vcpu=rng.choice([1, 2, 3, 6, 9, 17]), **rng.choice(kinds), **rng.choice(needs))
+                   for i in range(rng.randint(1, 6))]
+            predicted, real = ({name: each["result"] for name, each in self.details(manifest(*vms), flags).items()}
+                               for flags in ("--dry-run", ""))
+            if "unpredicted" not in predicted.values():
+                self.assertEqual(predicted, real, vms)
+                seen |= set(real.values())
+            elif "failed" in predicted.values():
+                self.assertIn("failed", real.values(), vms)
+            for each in self.client.list_vms():
+                if rng.random() < 0.7:
+                    self.client.delete_vm(name=each.name, tenant=each.tenant)
+        self.assertEqual(seen, {"ok", "failed"})
+
+
+class RolesTest(ApplyCase):
+    def setUp(self) -> None:
+        self.start_with_tls()
+        self.client.register_node(name="a", capacity={"vcpu_milli": 8000, "memory_mib": 8192})
+
+    def credentials(self, token: str) -> str:
+        (self.files / "token").write_text(token)
+        return f"--tls-ca {self.ca} --token-file {self.files}/token"
+
+    def test_tenant_applies_after_a_pin_of_the_operator(self) -> None:
+        shop = self.credentials(TOKENS["tenant:shop"])
+        self.apply(manifest(vm("w"), vm("old")), flags=shop)
+        self.client.set_vm_options(name="w", tenant="shop", options={"pinned": True})
+        self.apply(manifest(vm("w")), "kept pinned", "1 deleted", flags=f"{shop} --prune --yes")
+        self.apply(manifest(vm("x", pinned=True)), "role operator", flags=f"{shop} --dry-run", code=1)
+
+    def test_diff_exits_with_1_only_for_a_difference(self) -> None:
+        text = manifest(vm("v", priority=1), vm("huge", vcpu=99, priority=1))
+        viewer = self.credentials(TOKENS["viewer"])
+        self.ctl(f"diff -f - {viewer}", "differs", "1 would fail", "cannot predict", code=1, stdin=text)
+        self.ctl(f"diff -f - {viewer}", "empty", code=2)
+        self.ctl(f"diff -f - {self.credentials('d' * 64)}", code=2, stdin=text)
