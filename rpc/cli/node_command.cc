@@ -36,6 +36,7 @@ absl::Status Register(const NodeFlags& flags, const CommandContext& context) {
   }
   if (valid.ok() && flags.host.any()) valid = flags.host.FillIn(request.mutable_traits());
   if (!valid.ok()) return valid;
+  if (request.has_traits()) DropOwnerLabel(*request.mutable_traits()->mutable_labels());
   return AskAndPrint(context, request, [&](const v1::RegisterNodeResponse& answer) {
     return fmt::format("node {} registered with ID {}\n", flags.name, answer.node_id());
   });

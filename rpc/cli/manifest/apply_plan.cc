@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/manifest/plan_builder.h"
 #include "rpc/client/preconditions.h"
+#include "rpc/client/vm_name.h"
 
 namespace blixard::rpc::manifest {
 namespace {
@@ -70,9 +71,8 @@ void PlanPruning(PlanBuilder& builder) {
 
 std::string SubjectOf(const Detail& object) {
   if (object.name().empty()) return object.kind();
-  const bool is_vm = object.kind() == "vm";
-  const bool is_bare = object.tenant() == (is_vm ? "default" : "");
-  return absl::StrCat(is_vm ? "VM" : object.kind(), " ", is_bare ? "" : object.tenant() + "/",
+  if (object.kind() == "vm") return "VM " + VmName(object.tenant(), object.name());
+  return absl::StrCat(object.kind(), " ", object.tenant(), object.tenant().empty() ? "" : "/",
                       object.name());
 }
 

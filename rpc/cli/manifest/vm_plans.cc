@@ -159,6 +159,13 @@ void PlanUpdate(PlanBuilder& builder, const Vm& stated, const v1::Vm& live, v1::
 // copy.
 void CheckUnknownGuests(PlanBuilder& builder, const std::vector<std::string>& started) {
   for (const v1::Problem& problem : builder.live.problems.problems()) {
+    if (problem.kind() == v1::Problem::STOPPED_UNKNOWN_GUESTS) {
+      for (const v1::Problem::Subject& node : problem.subjects())
+        builder.plan.warnings.Add(
+            "a new VM may exist already as a stopped unknown guest; see blixardctl cluster "
+            "problems",
+            "node " + node.name());
+    }
     if (problem.kind() != v1::Problem::UNKNOWN_GUESTS &&
         problem.kind() != v1::Problem::UNREPORTED_NODE)
       continue;

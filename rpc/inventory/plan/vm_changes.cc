@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "rpc/client/preconditions.h"
+#include "rpc/client/vm_name.h"
 #include "rpc/inventory/plan/labels.h"
 #include "rpc/inventory/readers/record.h"
 #include "scheduler/core/labels.h"
@@ -287,9 +288,6 @@ Change PlanVmUpdate(Item& item, v1::Vm vm, const v1::Node* node, VmContext& cont
   return {};
 }
 
-std::string DisplayName(const v1::Vm& vm) {
-  return TenantOrDefault(vm.tenant()) == "default" ? vm.name()
-                                                   : absl::StrCat(vm.tenant(), "/", vm.name());
-}
+std::string DisplayName(const v1::Vm& vm) { return VmName(vm.tenant(), vm.name()); }
 
 }  // namespace blixard::rpc::inventory
