@@ -51,6 +51,7 @@ constexpr std::array kTable = {
     Row{.body = Body::kPauseFencing, .run = PauseFencing, .level = 5},
     Row{.body = Body::kPauseNodeFencing, .run = OnNode<PauseNodeFencing>, .level = 5},
     Row{.body = Body::kSetNodeCpu, .run = OnNode<SetNodeCpu>, .level = 5},
+    Row{.body = Body::kRebind, .run = OnNode<RebindNode>, .level = 6},
     Row{.body = Body::kStartMaintenance, .run = StartMaintenance, .level = 5},
     Row{.body = Body::kMaintenanceEvent, .run = ReportMaintenance, .level = 5},
 
@@ -74,6 +75,7 @@ constexpr std::array kTable = {
     Row{.body = Body::kCancel, .run = CancelOperation},
     Row{.body = Body::kSetSettings, .run = UpdateSettings},
     Row{.body = Body::kReleaseRestored, .run = ReleaseRestoredRequests, .level = 5},
+    Row{.body = Body::kInheritOwners, .run = InheritOwners, .level = 6},
     Row{.body = Body::kReconcile, .run = Reconcile},
     Row{.run = RefuseUnknown},
 };

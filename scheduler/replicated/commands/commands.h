@@ -27,6 +27,7 @@ Command SetVmState, SetVmOptions, MigrateVm, ConfirmStep;
 Command SetGuestOptions, RestartVm, SetVmTemplate, UnblockVm, SetVmCpu;
 Command SetPool, DeletePool;
 Command StartMaintenance, ReportMaintenance;
+Command InheritOwners;
 Command SetGroup, CreateGroup, DeleteGroup, PatchGroup;
 Command SetQuota, PatchTenant, SetPolicy, ReserveCapacity;
 Command ApplyPlan, CancelOperation, UpdateSettings, ReleaseRestoredRequests, Reconcile;
@@ -34,7 +35,7 @@ Command ApplyPlan, CancelOperation, UpdateSettings, ReleaseRestoredRequests, Rec
 // These get the node that the request names.
 using NodeCommand = Result(Editor& editor, NodeId node);
 NodeCommand DrainNode, FenceNode, ReportFenceFailure, UnfenceNode, PauseNodeFencing, JoinNode,
-    ReportGuests, SetNodeCpu;
+    ReportGuests, SetNodeCpu, RebindNode;
 Result RunOnNode(Editor& editor, NodeCommand& command);
 template <NodeCommand& command>
 Result OnNode(Editor& editor) {

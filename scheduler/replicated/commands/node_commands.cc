@@ -124,7 +124,7 @@ Result RemoveNode(Editor& editor) {
         "it holds capacity for a migration, a reservation or a guest that is still stopping");
   }
   // Forgetting such a node would allow a second copy of a guest that it runs.
-  if (editor.table().node(id).awaits_report() || !editor.table().node(id).unknown_vms().empty())
+  if (OwesReport(editor.table().node(id)) || !editor.table().node(id).unknown_vms().empty())
     return Refuse(OutcomeCode::kNodeNotEmpty,
                   "it may run unknown guests; stop them or fence the node");
   if (const absl::Status allowed = lifecycle::CheckNotMaintained(editor, id); !allowed.ok())

@@ -6,6 +6,7 @@
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/commands/ownership.h"
 #include "scheduler/replicated/lifecycle/controllers/controllers.h"
+#include "scheduler/replicated/lifecycle/controllers/identities.h"
 #include "scheduler/replicated/lifecycle/controllers/nodes.h"
 #include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/controllers/plan_execution.h"
@@ -63,6 +64,7 @@ Result ReleaseRestoredRequests(Editor& editor) {
 // Leases that were measured in another term are ignored.
 Result Reconcile(Editor& editor) {
   const Body::Reconcile& reconcile = editor.command().reconcile();
+  if (editor.index().agents > 0) lifecycle::EnsureOwner(editor);
   if (reconcile.has_replicas()) {
     stored::ClusterRecord cluster = editor.table().cluster();
     *cluster.mutable_replicas() = reconcile.replicas();

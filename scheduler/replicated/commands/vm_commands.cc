@@ -10,6 +10,7 @@
 #include "scheduler/filter/plugins.h"
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/commands/ownership.h"
+#include "scheduler/replicated/lifecycle/controllers/identities.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/controllers/nodes.h"
 #include "scheduler/replicated/lifecycle/controllers/pending_requests.h"
@@ -233,6 +234,7 @@ Result SetVmTemplate(Editor& editor) {
         "\" is not stopped; run vm stop, shut its guest down, and run vm confirm --force");
   }
   record.mutable_options()->set_template_name(name);
+  lifecycle::ClaimUnmarked(editor, record);
   if (Result fits =
           CheckHost(editor, *guest, lifecycle::NeedsOf(editor.table(), {.record = &record}));
       !fits.ok())

@@ -92,6 +92,7 @@ std::optional<std::string> LifecycleDriver::Poll(Time now, int64_t unix_seconds)
   detector_.Tick(now);
   Reconcile reconcile;  // on the stack, so that an idle poll does not allocate
   reconcile.set_term(controllers.term.value);
+  bool lacks_owner = false;  // after an upgrade; a backup should have it before any agent uses it
   planner_.applied().Read([&](const ClusterState& state, raft::LogIndex) {
     const std::chrono::milliseconds length = LeaseOf(state.lifecycle());
     if (length != detector_.length()) next_scan_ = now;
@@ -105,10 +106,12 @@ std::optional<std::string> LifecycleDriver::Poll(Time now, int64_t unix_seconds)
     if (term_ == raft::Term{}) return detector_.ForgetNodes();
     if (now < next_scan_) return;
     ScanLeases(state, now, reconcile);
-    if (state.level() >= kSafetyLevel) UpdateReplicaNotes(state, now, reconcile);
+    if (state.level() < kSafetyLevel) return;
+    UpdateReplicaNotes(state, now, reconcile);
+    lacks_owner = state.lifecycle().index().agents > 0 && !state.lifecycle().cluster().has_owner();
   });
-  if (!controllers.has_work && reconcile.leases().empty() && !reconcile.has_replicas() &&
-      reconcile.quorum_waits().empty())
+  if (!controllers.has_work && !lacks_owner && reconcile.leases().empty() &&
+      !reconcile.has_replicas() && reconcile.quorum_waits().empty())
     return std::nullopt;
   stored::LifecycleRequest request;
   *request.mutable_reconcile() = std::move(reconcile);

@@ -10,6 +10,7 @@
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/store/change_details.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
+#include "scheduler/replicated/store/ownership.h"
 #include "scheduler/replicated/store/shown_node.h"
 #include "scheduler/replicated/store/state_elements.h"
 #include "scheduler/replicated/store/state_rows.h"
@@ -305,11 +306,10 @@ void ClusterState::RestoreCounters(const ClusterCounters& counters) {
 }
 
 void ClusterState::SkipNumbers() {
-  constexpr uint64_t kVms = uint64_t{1} << 32;
   constexpr uint64_t kNodes = uint64_t{1} << 24;  // their numbers have 32 bits
   // Agents name disks by VM ID, so two restores of one backup must differ too, as their bases do.
-  next_vm_id_ = VmId{
-      std::max(static_cast<uint64_t>(next_vm_id_) + kVms, lifecycle_->cluster().generation_base())};
+  next_vm_id_ = VmId{std::max(static_cast<uint64_t>(next_vm_id_) + kVmIdsSkippedByRestore,
+                              lifecycle_->cluster().generation_base())};
   const uint64_t last = static_cast<uint64_t>(ledger_.fleet().last_registration());
   ledger_.RestoreLastRegistration(
       RegistrationId{std::min(last + kNodes, std::max<uint64_t>(last, UINT32_MAX - kNodes))});

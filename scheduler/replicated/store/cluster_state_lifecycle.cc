@@ -30,6 +30,7 @@ bool IsWellFormed(const stored::Record& record) {
 // Reports change the sequence all the time, which no watcher sees.
 std::string VisiblePart(stored::NodeRecord node) {
   node.clear_report_sequence();
+  node.clear_refused_at();
   return node.SerializeAsString();
 }
 
@@ -98,6 +99,11 @@ void ClusterState::PublishRecord(const stored::Record& before, const stored::Rec
                 .is_stopped = after.vm().stopped()});
     }
     publish_node(after.vm().migration().target());
+  } else if (after.has_cluster()) {
+    // Every listing of assignments has the owner IDs.
+    if (lifecycle_->index().agents > 0 &&
+        before.cluster().owner().SerializeAsString() != after.cluster().owner().SerializeAsString())
+      feed_->Add({.kind = StateChange::Kind::kNodeStatus});
   } else if (after.has_host()) {
     publish_node(after.id());
   } else if (before.has_hold() || after.has_hold()) {
@@ -105,9 +111,10 @@ void ClusterState::PublishRecord(const stored::Record& before, const stored::Rec
   } else if (VisiblePart(before.node()) != VisiblePart(after.node())) {
     publish_node(after.id());
     // Either can allow or forbid a start on any node.
-    const bool ends_restore = before.node().awaits_report() && !lifecycle_->is_restoring();
-    if (ends_restore ||
-        !std::ranges::equal(before.node().unknown_vms(), after.node().unknown_vms()))
+    const bool ends_round = before.node().awaits_report()
+                                ? lifecycle_->index().awaiting_report.empty()
+                                : OwesReport(before.node()) && !lifecycle_->is_restoring();
+    if (ends_round || !std::ranges::equal(before.node().unknown_vms(), after.node().unknown_vms()))
       feed_->Add({.kind = StateChange::Kind::kNodeStatus});
   }
 }

@@ -97,6 +97,7 @@ struct Indexer {
     if (node.unheard() && !node.fenced()) List(index.unheard);
     if (node.fenced()) List(index.fenced);
     if (node.awaits_report()) List(index.awaiting_report);
+    if (node.second_report() != stored::NodeRecord::NOT_DUE) List(index.awaiting_second_report);
     for (const uint64_t vm : node.unknown_vms()) List(index.nodes_by_unknown_vm, vm);
   }
 

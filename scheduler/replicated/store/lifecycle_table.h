@@ -39,6 +39,7 @@ struct LifecycleIndexes {
   std::set<uint64_t> unheard{};  // and not fenced
   std::set<uint64_t> fenced{};
   std::set<uint64_t> awaiting_report{};
+  std::set<uint64_t> awaiting_second_report{};
   std::set<uint64_t> unhealthy{};
   IdIndex<uint64_t> nodes_by_unknown_vm{};
   int64_t hosts = 0;
@@ -149,7 +150,11 @@ class LifecycleTable {
   uint32_t CountBookedHolds(NodeId node) const;
 
   // No VM starts after a restore until every node with an agent has reported or been fenced.
-  bool is_restoring() const { return !index_.awaiting_report.empty(); }
+  bool is_restoring() const { return !unreported_nodes().empty(); }
+  // Those whose first report is missing, and then those whose second is.
+  const std::set<uint64_t>& unreported_nodes() const {
+    return index_.awaiting_report.empty() ? index_.awaiting_second_report : index_.awaiting_report;
+  }
 
  private:
   const stored::Record& At(RecordKind kind, uint64_t id) const;
@@ -221,6 +226,14 @@ inline NodeState StateOf(const stored::NodeRecord& node) {
 inline bool IsOverdue(const stored::NodeRecord& node) { return node.silent() || node.unheard(); }
 inline bool IsUnavailable(const stored::NodeRecord& node) {
   return IsOverdue(node) || node.fenced();
+}
+// A fenced node that has joined again may have guests again.
+inline bool IsOff(const stored::NodeRecord& node) {
+  return node.fenced() && node.incarnation() == node.fenced_incarnation();
+}
+// Whether a restored cluster waits for the node's first or second report.
+inline bool OwesReport(const stored::NodeRecord& node) {
+  return node.awaits_report() || node.second_report() != stored::NodeRecord::NOT_DUE;
 }
 // Whether its agent, if any, can carry out orders now.
 inline bool IsHealthy(const stored::NodeRecord& node) {

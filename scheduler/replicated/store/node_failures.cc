@@ -17,7 +17,7 @@ bool IsEmptyInMaintenance(const Fleet& fleet, const LifecycleTable& table, NodeI
     idle += vm.observed() == stored::VM_STOPPED && is_confirmed && !IsMigrating(vm);
   }
   return fleet.is_cordoned(node) && fleet.room(Fleet::RowOf(node)).vms == idle &&
-         record.unknown_vms().empty() && !record.awaits_report();
+         record.unknown_vms().empty() && !OwesReport(record);
 }
 
 bool HasMassFailure(const Fleet& fleet, const LifecycleTable& table, uint64_t now) {

@@ -66,7 +66,8 @@ void SimulatedHosts::List(const std::string& name, Host::Agent& agent,
   replica.Read([&](const ClusterState& state, raft::LogIndex index) {
     if (index < agent.listed_at || (index == agent.listed_at && agent.assignments)) return;
     const NodeId node = state.ledger().fleet().Find(name);
-    if (!CheckIncarnation(state.lifecycle(), node, agent.incarnation).ok()) {
+    if (!CheckIncarnation(state.lifecycle(), node, agent.incarnation).ok() ||
+        (state.lifecycle().node(node).checks_owner() && MustJoinAgain(state, node))) {
       agent = {};
       return;
     }
@@ -162,6 +163,7 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
     return calls::Lifecycle(name, [&](calls::Body& body) {
       body.set_join("");
       if (installed_.contains(name)) body.set_boot_id(host.boot_id);
+      body.set_checks_owner(installed_.contains(name));
       AddStatus(name, body);
     });
   if (!agent.assignments) return std::nullopt;
@@ -189,6 +191,10 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
     unknown.push_back(vm);
     states[0].first = states[0].first * 1'000'003 + vm;
   }
+  const bool sends_unknown =
+      installed_.contains(name) &&
+      std::ranges::any_of(unknown, [&](uint64_t vm) { return host.sending.contains(vm); });
+  states[0].first += sends_unknown;
   if (!may_send || (agent.request == 0 && std::ranges::includes(agent.acknowledged, states)))
     return std::nullopt;
   agent.in_flight = states;
@@ -196,7 +202,7 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
     calls::Body::Report& report = *body.mutable_report();
     report.set_incarnation(agent.incarnation);
     report.set_sequence(sequence_ + 1);
-    report.set_complete(is_healthy);
+    report.set_complete(is_healthy && !sends_unknown);
     AddStatus(name, body);
     report.mutable_unknown_vms()->Add(unknown.begin(), unknown.end());
     for (const auto& [vm, state] : states) {

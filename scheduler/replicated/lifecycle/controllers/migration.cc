@@ -216,11 +216,6 @@ std::optional<std::string> FindReasonToAbort(const Editor& editor, const PlacedV
   return std::nullopt;
 }
 
-// A fenced node that has joined again could have received the guest since, so it must answer.
-bool IsOff(const stored::NodeRecord& node) {
-  return node.fenced() && node.incarnation() == node.fenced_incarnation();
-}
-
 Blocker DescribeWait(const Editor& editor, const PlacedVmRecord& guest) {
   const NodeId end = AwaitedEnd(guest);
   const stored::NodeRecord& node = editor.table().node(end);

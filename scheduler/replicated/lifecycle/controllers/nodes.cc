@@ -3,19 +3,21 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "scheduler/replicated/format/feature_levels.h"
+#include "scheduler/replicated/lifecycle/controllers/identities.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/controllers/reports.h"
+#include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/store/node_failures.h"
+#include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -95,7 +97,14 @@ Result Join(Editor& editor, NodeId node, absl::string_view migration_address) {
     return Refuse(OutcomeCode::kBadArgument, "migration_address: want at most ", kMaxAddressBytes,
                   " bytes, got ", migration_address.size());
   }
+  if (IsRehearsal(editor.table()) && !editor.command().checks_owner()) {
+    return Refuse(OutcomeCode::kUnsuitable,
+                  "the cluster is a rehearsal, and this agent would use the original's disks; "
+                  "upgrade the agent");
+  }
   stored::NodeRecord record = editor.table().node(node);
+  if (!BindHost(editor, node, record)) return {};
+  ScheduleSecondReport(editor, record);
   record.set_incarnation(editor.NextId());
   record.set_migration_address(std::string(migration_address));
   record.clear_report_sequence();
@@ -124,15 +133,10 @@ Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Repor
   ReportHost(editor, node, record);
   std::map<uint64_t, PlacedVmRecord> assigned = FindAssigned(editor, node);
   if (report.complete()) {
-    std::set<uint64_t> unknown(report.unknown_vms().begin(), report.unknown_vms().end());
-    std::erase_if(unknown, [&](uint64_t vm) {
+    const auto is_assigned = [&](uint64_t vm) {
       return assigned.contains(vm) || FindTermination(editor, vm, node) != 0;
-    });
-    const bool were_there =
-        record.unknown_since_restore() && std::ranges::includes(record.unknown_vms(), unknown);
-    record.set_unknown_since_restore(!unknown.empty() && (record.awaits_report() || were_there));
-    record.clear_awaits_report();
-    record.mutable_unknown_vms()->Assign(unknown.begin(), unknown.end());
+    };
+    ApplyCompleteReport(editor, report, is_assigned, record);
   }
   for (const Reported& reported : report.guests()) {
     // A refusal for one guest must not hide the state of the others.
@@ -196,6 +200,8 @@ uint64_t Fence(Editor& editor, NodeId node, const stored::LifecycleRequest::Fenc
   record.set_fenced_incarnation(fence.incarnation());
   record.clear_awaits_report();
   record.clear_unknown_vms();
+  record.clear_unknown_guests();
+  record.clear_second_report();
   editor.Put(node, record);
   return StartRecovery(editor, node);
 }

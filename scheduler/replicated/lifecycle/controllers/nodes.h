@@ -8,6 +8,7 @@
 namespace blixard::scheduler::lifecycle {
 
 // Starts a new incarnation, which invalidates all earlier ones and any fence aimed at them.
+// Returns it, or 0 if the node is bound to another host.
 Result Join(Editor& editor, NodeId node, absl::string_view migration_address);
 Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Report& report);
 // The owner's report on the guest's current start, stop or migration.

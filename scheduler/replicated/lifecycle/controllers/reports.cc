@@ -6,6 +6,7 @@
 
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/lifecycle/controllers/deletion.h"
+#include "scheduler/replicated/lifecycle/controllers/identities.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/controllers/preemption.h"
 #include "scheduler/replicated/lifecycle/controllers/returned_hosts.h"
@@ -92,6 +93,9 @@ void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Report
   if (editor.table().node(node).fenced() && reported.state() != stored::VM_STOPPED) return;
   stored::VmRecord& record = guest.record;
   ApplyMessage(node, reported, record);
+  // A live migration can take such an agent's unmarked domain to any node.
+  if (reported.state() == stored::VM_RUNNING && !editor.table().node(node).checks_owner())
+    ClaimUnmarked(editor, record);
   if (node == guest.vm.node && editor.state().level() >= kAutomationLevel) {
     ApplyStatus(reported, record);
     const auto& cpus = editor.command().report().cpus();

@@ -1,8 +1,8 @@
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
 
-#include <algorithm>
 #include <cstdint>
 
+#include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
@@ -93,14 +93,6 @@ bool FollowGuest(Editor& editor, PlacedVmRecord& guest, NodeId node, PowerState 
   editor.Put(guest);
   ForgetUnknownGuest(editor, node, guest.id());
   return true;
-}
-
-void ForgetUnknownGuest(Editor& editor, NodeId node, uint64_t vm) {
-  stored::NodeRecord record = editor.table().node(node);
-  const auto unknown = std::find(record.unknown_vms().begin(), record.unknown_vms().end(), vm);
-  if (unknown == record.unknown_vms().end()) return;
-  record.mutable_unknown_vms()->erase(unknown);
-  editor.Put(node, record);
 }
 
 }  // namespace blixard::scheduler::lifecycle

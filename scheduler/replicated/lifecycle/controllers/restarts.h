@@ -19,8 +19,6 @@ void AwaitBoot(Editor& editor, uint64_t id);
 // Records that the guest is on `node`, regardless of capacity and rules. Returns false if the node
 // lacks the VM's NUMA cells, GPUs or extended resources.
 bool FollowGuest(Editor& editor, PlacedVmRecord& guest, NodeId node, PowerState state);
-// For a guest that now has an assignment on the node.
-void ForgetUnknownGuest(Editor& editor, NodeId node, uint64_t vm);
 
 }  // namespace blixard::scheduler::lifecycle
 

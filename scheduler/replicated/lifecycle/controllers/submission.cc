@@ -15,6 +15,7 @@
 #include "scheduler/replicated/lifecycle/controllers/pending_requests.h"
 #include "scheduler/replicated/lifecycle/controllers/preemption.h"
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
+#include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
 #include "scheduler/replicated/lifecycle/editor/user_data.h"
 #include "scheduler/replicated/lifecycle/planning/attempt.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
@@ -124,15 +125,6 @@ bool MayRunAlready(const Editor& editor, uint64_t id) {
          (editor.table().is_restoring() || !editor.index().nodes_by_unknown_vm.empty());
 }
 
-bool IsVmIdInUse(const Editor& editor, uint64_t id) {
-  bool is_pending = false;
-  editor.table().records().Scan(RecordKind::kSubmission, 0, [&](const stored::Record& record) {
-    is_pending = record.submission().vm() == id;
-    return !is_pending;
-  });
-  return is_pending || editor.state().HasVm(VmId{id});
-}
-
 void AwaitReports(Editor& editor, uint64_t id) {
   // A preemptor keeps its nomination unless the reports show that it may wait for long.
   if (!editor.table().is_restoring()) {
@@ -211,25 +203,10 @@ Result AdoptGuest(Editor& editor, stored::Submission request) {
   const NodeId node = editor.fleet().Find(vms[0].node);
   if (vms.size() != 1 || !vms[0].runs || node == kNoNode)
     return Refuse(OutcomeCode::kBadArgument, "adopting a guest takes one running VM and its node");
-  const auto& unknown = editor.table().node(node).unknown_vms();
-  if (std::ranges::find(unknown, id) == unknown.end()) {
-    return Refuse(OutcomeCode::kNotFound, editor.Describe(node),
-                  " reports no unknown guest with VM ID ", id);
-  }
-  if (id == 0 || VmId{id} >= editor.state().next_vm_id())
-    return Refuse(OutcomeCode::kUnsuitable, "VM ID ", id, " was not assigned by this cluster");
+  if (Result known = PrepareAdoption(editor, node, request); !known.ok()) return known;
   if (editor.table().FindPending({request.tenant(), vms[0].name}) != 0) {
     return Refuse(OutcomeCode::kAlreadyExists, "VM \"", vms[0].name,
                   "\" is pending; if the guest is that VM, delete the pending VM first");
-  }
-  if (const auto deletions = IdsOf(editor.index().deletions_by_vm, id); !deletions.empty()) {
-    return Refuse(OutcomeCode::kUnsuitable, "VM ID ", id, " is being deleted; cancel operation ",
-                  deletions[0], " first");
-  }
-  if (IsVmIdInUse(editor, id)) {
-    return Refuse(
-        OutcomeCode::kUnsuitable, "VM ID ", id,
-        " belongs to an existing VM; record its move with blixardctl vm migrate --already-done");
   }
   const std::string& template_name = request.options().template_name();
   // Its options were lost, so nothing says that its disks may go.

@@ -139,6 +139,7 @@ void ControllerState::OnNodeRecordChange(NodeId node, const stored::NodeRecord& 
   agenda.Notify(GuestsTopic(node));
   if (after.report_sequence() > 0 && expected_agents_.erase(node) > 0) OnNodeChange(node);
   const bool has_other_guests = before.awaits_report() != after.awaits_report() ||
+                                OwesReport(before) != OwesReport(after) ||
                                 !std::ranges::equal(before.unknown_vms(), after.unknown_vms());
   if (has_other_guests) agenda.Notify(kUnknownGuestTopic);
   for (const uint64_t vm : after.unknown_vms()) {

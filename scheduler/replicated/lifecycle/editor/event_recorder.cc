@@ -5,6 +5,7 @@
 
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -123,6 +124,12 @@ void EventRecorder::OnRequestEnd(uint64_t operation) {
 void EventRecorder::OnNodeChange(NodeId id, const stored::NodeRecord& after) {
   if (!is_enabled_) return;
   const stored::NodeRecord& before = table().node(id);
+  if (!before.host_id().empty() && !after.host_id().empty() && after.host_id() != before.host_id())
+    Add(Event::REBOUND, CurrentOrigin(), id,
+        "from host " + before.host_id() + " to " + after.host_id());
+  const uint64_t now = state_.time().value;
+  if (FindRefusedHost(before, now).empty() && !FindRefusedHost(after, now).empty())
+    Add(Event::HOST_REFUSED, {Event::REPORT}, id, after.refused_host_id());
   if (after.incarnation() != before.incarnation()) Add(Event::JOINED, {Event::REPORT}, id);
   if (!after.fence_error().empty() && after.fence_error() != before.fence_error())
     Add(Event::FENCE_FAILED, {Event::HEARTBEAT}, id, after.fence_error());

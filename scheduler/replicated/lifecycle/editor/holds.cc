@@ -63,6 +63,7 @@ void Terminate(Editor& editor, const PlacedVmRecord& guest, const Holding& from,
                        editor.state().level() >= kSafetyLevel);
   hold.set_expects_guest(ExpectsGuest(guest.record));
   hold.set_moved_by(removal.moved_by);
+  hold.set_claims_unmarked(guest.record.config().claims_unmarked());
   if (copy == Copy::kDown) hold.clear_vcpu_milli();
   hold.set_generation(GenerationOf(editor.table(), guest.record) + 1);
   for (const uint64_t id : IdsOf(editor.index().shrinks_by_vm, guest.id())) {

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "glog/logging.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
+#include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -15,16 +17,16 @@ namespace {
 // fences lifted. The nodes' reports say where the guests really are.
 bool Adapt(const LifecycleRecords& all, stored::Record& record) {
   if (HasAgent(record.node())) {
-    const uint64_t incarnation = record.node().incarnation();
-    const bool is_paused = record.node().fencing_paused();
-    const uint64_t cordoned_by = record.node().cordoned_by();
-    const uint64_t finished_series = record.node().finished_series();
-    record.clear_node();
-    record.mutable_node()->set_fencing_paused(is_paused);
-    record.mutable_node()->set_cordoned_by(cordoned_by);
-    record.mutable_node()->set_finished_series(finished_series);
-    record.mutable_node()->set_incarnation(incarnation);
-    record.mutable_node()->set_awaits_report(true);
+    stored::NodeRecord& node = *record.mutable_node();
+    const stored::NodeRecord before = std::exchange(node, {});
+    node.set_fencing_paused(before.fencing_paused());
+    node.set_cordoned_by(before.cordoned_by());
+    node.set_finished_series(before.finished_series());
+    node.set_incarnation(before.incarnation());
+    node.set_host_id(before.host_id());
+    node.set_checks_owner(before.checks_owner());
+    node.set_first_marked_vm(before.first_marked_vm());
+    node.set_awaits_report(true);
   }
   if (record.has_vm()) record.mutable_vm()->clear_migration();
   if (record.has_event()) record.mutable_event()->clear_term();
@@ -67,6 +69,26 @@ void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index) {
   stored::ClusterRecord& cluster = *record.mutable_cluster() = state.lifecycle().cluster();
   cluster.set_last_id(std::max(cluster.last_id(), first_index.value));
   cluster.set_generation_base(cluster.last_id());
+  CHECK(state.PutRecord(record.SerializeAsString()));
+}
+
+void PrepareRehearsal(ClusterState& state, uint64_t random) {
+  if (!HasRecords(state.level())) return;  // it has neither an owner ID nor a VM with a template
+  const LifecycleRecords before = state.lifecycle().records();
+  before.Scan(RecordKind::kNode, 0, [&](stored::Record record) {
+    record.mutable_node()->clear_host_id();
+    CHECK(state.PutRecord(record.SerializeAsString()));
+    return true;
+  });
+  stored::Record record;
+  stored::ClusterRecord& cluster = *record.mutable_cluster() = state.lifecycle().cluster();
+  stored::Owner& owner = *cluster.mutable_owner();
+  owner.set_first_rehearsal_vm(static_cast<uint64_t>(state.next_vm_id()));
+  if (owner.id().empty()) owner.set_first_vm(owner.first_rehearsal_vm());
+  owner.set_id(FormatOwnerId(random));
+  owner.clear_inherited_ids();
+  // The original's hosts are silent here, and a copied fence command would power them off.
+  if (state.level() >= kAutomationLevel) cluster.set_fencing_paused(true);
   CHECK(state.PutRecord(record.SerializeAsString()));
 }
 

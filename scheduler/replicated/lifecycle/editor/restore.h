@@ -11,6 +11,10 @@ namespace blixard::scheduler::lifecycle {
 // `first_index` must exceed the log indexes of all earlier histories.
 void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index);
 
+// Gives a restored state, whose VM IDs have skipped ahead, a new owner ID. Its VMs then claim
+// nothing of the original's, its nodes accept other hosts, and automatic fencing is paused.
+void PrepareRehearsal(ClusterState& state, uint64_t random);
+
 }  // namespace blixard::scheduler::lifecycle
 
 #endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_RESTORE_H_

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
@@ -64,6 +65,8 @@ void AddAssignment(const ClusterState& state, const VmKey& key, NodeId node,
 
 Assignment DescribeRemoval(const LifecycleTable& table, const stored::Hold& hold) {
   const stored::Deletion& deletion = table.operation(hold.operation()).deletion();
+  stored::GuestConfig config = deletion.config();
+  if (hold.claims_unmarked()) config.set_claims_unmarked(true);
   return {.vm = {.id = VmId{hold.vm()},
                  .name = NameOf(hold.name()),
                  .resources = ResourcesOf(deletion),
@@ -72,7 +75,7 @@ Assignment DescribeRemoval(const LifecycleTable& table, const stored::Hold& hold
           .action = Action::kDelete,
           .template_name = deletion.template_name(),
           .removal = hold.removal(),
-          .config = deletion.config(),
+          .config = std::move(config),
           .expects_guest = hold.expects_guest()};
 }
 
@@ -84,7 +87,7 @@ std::string ExplainState(const ClusterState& state, uint64_t id, const stored::V
                         "with vm migrate --already-done");
   }
   if (table.is_restoring() && ShouldRun(vm) && vm.observed() != stored::VM_RUNNING) {
-    const NodeId late{static_cast<uint32_t>(*table.index().awaiting_report.begin())};
+    const NodeId late{static_cast<uint32_t>(*table.unreported_nodes().begin())};
     return absl::StrCat("waiting for node \"", NodeName(state, late),
                         "\" to report or be fenced after the restore");
   }
@@ -123,8 +126,21 @@ std::vector<Assignment> ListAssignments(const ClusterState& state, NodeId node) 
     if (hold.kind() == stored::Hold::TERMINATING)
       assignments.push_back(DescribeRemoval(state.lifecycle(), hold));
   }
+  for (Assignment& each : assignments) {
+    each.claims = ClaimsOf(state.lifecycle(), {.vm = static_cast<uint64_t>(each.vm.id),
+                                               .node = node,
+                                               .config = each.config,
+                                               .expects_guest = each.expects_guest});
+  }
   std::ranges::sort(assignments, {}, [](const Assignment& each) { return each.vm.id; });
   return assignments;
+}
+
+bool MustJoinAgain(const ClusterState& state, NodeId node) {
+  const stored::NodeRecord& record = state.lifecycle().node(node);
+  if (!record.checks_owner()) return state.level() >= kSafetyLevel;
+  return record.second_report() == stored::NodeRecord::AFTER_NEXT_JOIN &&
+         state.lifecycle().index().awaiting_report.empty();
 }
 
 absl::StatusOr<std::string> FindUserData(const LifecycleTable& table, NodeId node, uint64_t vm) {

@@ -15,6 +15,7 @@
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
+#include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -33,11 +34,16 @@ struct Assignment {
   bool expects_guest = false;
   bool resumes = false;
   bool is_unblocked = false;
+  UnmarkedClaims claims{};
 };
 
 // Every assignment of the node, by VM ID. It can change with any StateChange of that node, and with
 // a StateChange::Kind::kNodeStatus that names no node.
 std::vector<Assignment> ListAssignments(const ClusterState& state, NodeId node);
+
+// Whether an agent that checks owners must join again before it follows its assignments: it has
+// joined below feature level 6, or its second report after a restore is due.
+bool MustJoinAgain(const ClusterState& state, NodeId node);
 
 // kNotFound unless the node has an order to run the VM, and the VM has user data.
 absl::StatusOr<std::string> FindUserData(const LifecycleTable& table, NodeId node, uint64_t vm);

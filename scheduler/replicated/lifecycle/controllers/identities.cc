@@ -1,0 +1,50 @@
+#include "scheduler/replicated/lifecycle/controllers/identities.h"
+
+#include <cstdint>
+#include <random>
+
+#include "scheduler/replicated/format/feature_levels.h"
+#include "scheduler/replicated/store/ownership.h"
+
+namespace blixard::scheduler::lifecycle {
+
+void EnsureOwner(Editor& editor) {
+  if (editor.state().level() < kSafetyLevel || !editor.table().cluster().owner().id().empty())
+    return;
+  stored::ClusterRecord cluster = editor.table().cluster();
+  std::random_device random;
+  cluster.mutable_owner()->set_id(FormatOwnerId(std::uniform_int_distribution<uint64_t>()(random)));
+  // No agent has made anything for the VMs of a new cluster, even if they were created first.
+  editor.table().records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
+    if (HasAgent(record.node()))
+      cluster.mutable_owner()->set_first_vm(static_cast<uint64_t>(editor.state().next_vm_id()));
+    return !HasAgent(record.node());
+  });
+  editor.Put(cluster);
+}
+
+bool BindHost(Editor& editor, NodeId node, stored::NodeRecord& record) {
+  if (editor.state().level() < kSafetyLevel) return true;
+  const stored::LifecycleRequest& join = editor.command();
+  if (!AdmitsHost(editor.fleet(), editor.table(), node, join.host_id())) {
+    record.set_refused_host_id(join.host_id());
+    record.set_refused_at(editor.now());
+    editor.Put(node, record);
+    return false;
+  }
+  EnsureOwner(editor);
+  if (HasAgent(record) && !record.checks_owner())
+    record.set_first_marked_vm(static_cast<uint64_t>(editor.state().next_vm_id()));
+  record.set_checks_owner(join.checks_owner());
+  // An agent without an ID may be on another host, which its upgrade must not lock out.
+  record.set_host_id(join.host_id());
+  if (record.refused_host_id() == join.host_id()) record.clear_refused_host_id();
+  return true;
+}
+
+void ClaimUnmarked(const Editor& editor, stored::VmRecord& vm) {
+  if (editor.state().level() >= kSafetyLevel && !vm.options().template_name().empty())
+    vm.mutable_config()->set_claims_unmarked(true);
+}
+
+}  // namespace blixard::scheduler::lifecycle

@@ -1,0 +1,146 @@
+#include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "scheduler/replicated/format/feature_levels.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
+#include "scheduler/replicated/store/ownership.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+using stored::NodeRecord;
+using stored::UnknownGuest;
+
+// Any node can report any generation, and the sum with the base must not overflow.
+constexpr uint64_t kMaxAdoptedGeneration = uint64_t{1} << 24;
+
+bool IsVmIdInUse(const Editor& editor, uint64_t id) {
+  bool is_pending = false;
+  editor.table().records().Scan(RecordKind::kSubmission, 0, [&](const stored::Record& record) {
+    is_pending = record.submission().vm() == id;
+    return !is_pending;
+  });
+  return is_pending || editor.state().HasVm(VmId{id});
+}
+
+Result CheckVmIdIsFree(const Editor& editor, uint64_t id) {
+  if (id == 0 || VmId{id} >= editor.state().next_vm_id())
+    return Refuse(OutcomeCode::kUnsuitable, "VM ID ", id, " was not assigned by this cluster");
+  if (const auto deletions = IdsOf(editor.index().deletions_by_vm, id); !deletions.empty()) {
+    return Refuse(OutcomeCode::kUnsuitable, "VM ID ", id, " is being deleted; cancel operation ",
+                  deletions[0], " first");
+  }
+  if (IsVmIdInUse(editor, id)) {
+    return Refuse(
+        OutcomeCode::kUnsuitable, "VM ID ", id,
+        " belongs to an existing VM; record its move with blixardctl vm migrate --already-done");
+  }
+  return {};
+}
+
+void StoreUnknownGuests(const LifecycleTable& table, std::vector<UnknownGuest> guests,
+                        NodeRecord& record) {
+  constexpr size_t kFieldOverhead = 4;
+  // Adopting the first ones makes room for the others.
+  std::ranges::stable_partition(guests, [&](const UnknownGuest& guest) {
+    return IsUnaccounted(table, guest) && !IsForeignMark(table, guest.owner_id());
+  });
+  record.clear_unknown_guests();
+  size_t bytes = 0;
+  for (UnknownGuest& guest : guests) {
+    bytes += guest.ByteSizeLong() + kFieldOverhead;
+    if (bytes > kMaxUnknownGuestBytes) return;
+    *record.add_unknown_guests() = std::move(guest);
+  }
+}
+
+Result CheckNoCopyRuns(const Editor& editor, uint64_t id) {
+  if (const NodeId runner = FindStrayCopy(editor.table(), id); runner != kNoNode) {
+    return Refuse(OutcomeCode::kUnsuitable, "the guest with VM ID ", id, " runs on ",
+                  editor.Describe(runner), "; adopt it there");
+  }
+  if (!editor.table().is_restoring()) return {};
+  return Refuse(OutcomeCode::kUnsuitable, "the guest with VM ID ", id,
+                " may run on a node that has not reported since the restore; see blixardctl "
+                "cluster problems");
+}
+
+}  // namespace
+
+void ScheduleSecondReport(const Editor& editor, NodeRecord& joined) {
+  if (joined.second_report() == NodeRecord::NOT_DUE) return;
+  if (editor.index().awaiting_report.empty() || !joined.checks_owner())
+    joined.set_second_report(NodeRecord::DUE);
+}
+
+void ApplyCompleteReport(const Editor& editor, const stored::LifecycleRequest::Report& report,
+                         absl::FunctionRef<bool(uint64_t vm)> is_assigned, NodeRecord& record) {
+  std::set<uint64_t> unknown(report.unknown_vms().begin(), report.unknown_vms().end());
+  std::erase_if(unknown, is_assigned);
+  std::vector<UnknownGuest> described;
+  for (const UnknownGuest& guest : report.unknown_guests()) {
+    if (is_assigned(guest.vm()) || editor.state().level() < kSafetyLevel) continue;
+    described.push_back(guest);
+    // A stopped guest with changed disks counts as running, so that its VM does not start without
+    // them. Without such a VM, there is nothing to hold back.
+    if (guest.stopped() && unknown.contains(guest.vm()) && !IsVmIdInUse(editor, guest.vm()))
+      unknown.erase(guest.vm());
+  }
+  StoreUnknownGuests(editor.table(), std::move(described), record);
+  const bool were_there =
+      record.unknown_since_restore() && std::ranges::includes(record.unknown_vms(), unknown);
+  record.set_unknown_since_restore(!unknown.empty() && (OwesReport(record) || were_there));
+  record.mutable_unknown_vms()->Assign(unknown.begin(), unknown.end());
+
+  if (record.second_report() == NodeRecord::DUE) record.clear_second_report();
+  const bool has_peers = editor.index().agents > 1 || !editor.index().fenced.empty();
+  if (record.awaits_report() && record.checks_owner() && has_peers)
+    record.set_second_report(NodeRecord::AFTER_NEXT_JOIN);
+  record.clear_awaits_report();
+}
+
+Result PrepareAdoption(const Editor& editor, NodeId node, stored::Submission& request) {
+  const uint64_t id = request.vm();
+  const NodeRecord& record = editor.table().node(node);
+  const auto found = std::ranges::find(record.unknown_guests(), id, &UnknownGuest::vm);
+  const UnknownGuest& guest =
+      found == record.unknown_guests().end() ? UnknownGuest::default_instance() : *found;
+  if (!guest.stopped() && std::ranges::count(record.unknown_vms(), id) == 0) {
+    return Refuse(OutcomeCode::kNotFound, editor.Describe(node),
+                  " reports no unknown guest with VM ID ", id);
+  }
+  if (IsForeignMark(editor.table(), guest.owner_id())) {
+    return Refuse(OutcomeCode::kUnsuitable, "the guest with VM ID ", id,
+                  " belongs to the cluster with owner ID ", guest.owner_id(),
+                  "; see blixardctl cluster owner --help");
+  }
+  if (Result free = CheckVmIdIsFree(editor, id); !free.ok()) return free;
+  if (editor.state().level() >= kSafetyLevel) request.mutable_config()->set_claims_unmarked(true);
+  // The agent starts a guest only for a later generation than that of its last start.
+  if (const uint64_t base = editor.table().cluster().generation_base(); guest.generation() > base)
+    request.set_generation(std::min(guest.generation() - base, kMaxAdoptedGeneration));
+  request.set_stopped(guest.stopped());
+  if (!guest.stopped()) return {};
+  if (request.options().template_name().empty())
+    return Refuse(OutcomeCode::kBadArgument, "adopting a stopped guest needs its template");
+  return CheckNoCopyRuns(editor, id);
+}
+
+void ForgetUnknownGuest(Editor& editor, NodeId node, uint64_t vm) {
+  NodeRecord record = editor.table().node(node);
+  if (!HasAgent(record)) return;
+  auto& ids = *record.mutable_unknown_vms();
+  ids.erase(std::remove(ids.begin(), ids.end(), vm), ids.end());
+  auto& guests = *record.mutable_unknown_guests();
+  const auto is_it = [vm](const UnknownGuest& guest) { return guest.vm() == vm; };
+  guests.erase(std::remove_if(guests.begin(), guests.end(), is_it), guests.end());
+  editor.Put(node, record);
+}
+
+}  // namespace blixard::scheduler::lifecycle

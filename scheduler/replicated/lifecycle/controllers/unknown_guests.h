@@ -1,0 +1,32 @@
+// The guests that nodes report without an assignment, and the reports that end a restore.
+//
+// One report per node is not enough after a restore. A source that has yet to join still follows
+// the discarded history, and can send a guest to a target that has reported already. An agent's
+// report is complete only once it sends nothing. So when all nodes have reported, no guest moves
+// any more, and each node joins and reports a second time. Agents without `checks_owner` cannot be
+// asked to.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_CONTROLLERS_UNKNOWN_GUESTS_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_CONTROLLERS_UNKNOWN_GUESTS_H_
+
+#include <cstdint>
+
+#include "absl/functional/function_ref.h"
+#include "scheduler/replicated/lifecycle/editor/editor.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// These two change the node's record, which the caller stores.
+void ScheduleSecondReport(const Editor& editor, stored::NodeRecord& joined);
+void ApplyCompleteReport(const Editor& editor, const stored::LifecycleRequest::Report& report,
+                         absl::FunctionRef<bool(uint64_t vm)> is_assigned,
+                         stored::NodeRecord& record);
+
+// Checks that the node's guest with the ID `request.vm()` can become a VM, and gives the request
+// the guest's state.
+Result PrepareAdoption(const Editor& editor, NodeId node, stored::Submission& request);
+// For a guest that now has an assignment on the node.
+void ForgetUnknownGuest(Editor& editor, NodeId node, uint64_t vm);
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_CONTROLLERS_UNKNOWN_GUESTS_H_

@@ -1,0 +1,57 @@
+// The rules that say which domains and disks belong to the cluster, and which host to a node
+// (docs/ownership.md).
+#ifndef BLIXARD_SCHEDULER_REPLICATED_STORE_OWNERSHIP_H_
+#define BLIXARD_SCHEDULER_REPLICATED_STORE_OWNERSHIP_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
+#include "scheduler/state/fleet.h"
+
+namespace blixard::scheduler {
+
+// At least. A cluster that has not been restored never gets that far.
+inline constexpr uint64_t kVmIdsSkippedByRestore = uint64_t{1} << 32;
+
+// An owner ID has 16 lowercase hexadecimal digits.
+std::string FormatOwnerId(uint64_t random);
+bool IsValidOwnerId(absl::string_view id);
+
+// Whether another cluster has made the mark. False for an empty one.
+bool IsForeignMark(const LifecycleTable& table, absl::string_view mark);
+
+// Whether the cluster was restored for a rehearsal, and has not inherited an owner ID since.
+bool IsRehearsal(const LifecycleTable& table);
+
+// Whether a domain or disk that has the VM's ID and no mark belongs to the VM.
+struct UnmarkedClaims {
+  bool domain = false;
+  bool disks = false;
+};
+struct Claimant {
+  uint64_t vm = 0;
+  NodeId node = kNoNode;
+  const stored::GuestConfig& config;
+  bool expects_guest = false;  // as in an assignment
+};
+UnmarkedClaims ClaimsOf(const LifecycleTable& table, const Claimant& claimant);
+
+// False for the leftover definition of a VM that the cluster has on another node.
+bool IsUnaccounted(const LifecycleTable& table, const stored::UnknownGuest& guest);
+
+// kInvalidArgument unless it is empty, NAME or NAME/NAME.
+absl::Status ValidateHostId(absl::string_view id);
+// Whether the host may act as the node. An agent that reports no ID always may.
+bool AdmitsHost(const Fleet& fleet, const LifecycleTable& table, NodeId node,
+                absl::string_view host_id);
+// Whether a refused host seems to be the node's own, with a new machine ID. It is then alive.
+bool IsRenamedHost(const stored::NodeRecord& node, absl::string_view host_id, uint64_t boot_id);
+// The host that the node has refused within the last minute; otherwise empty.
+absl::string_view FindRefusedHost(const stored::NodeRecord& node, uint64_t now);
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_STORE_OWNERSHIP_H_
