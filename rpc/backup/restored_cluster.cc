@@ -143,6 +143,8 @@ absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
 
   scheduler::lifecycle::PrepareRestoredState(*state->cluster, state->applied);
   state->cluster->SkipNumbers();
+  if (options.rehearsal_owner)
+    scheduler::lifecycle::PrepareRehearsal(*state->cluster, *options.rehearsal_owner);
   absl::Status made = raft::MakeDirectories(files, options.directory);
   if (!made.ok()) return made;
   const auto store = raft::SnapshotStore::Open(

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -37,6 +38,9 @@ struct RestoreOptions {
   std::map<raft::ReplicaId, std::string> voters;  // with the address of each
   uint64_t random = 0;  // other for each restore: the identity of the group
   absl::Time time;      // now; determines the first term and log index
+  // Random. Set: the cluster is a rehearsal, and takes its owner ID from this instead of the
+  // backup.
+  std::optional<uint64_t> rehearsal_owner{};
 };
 
 // Makes the data directory that each of `voters` begins with: all of them get a copy of it. They

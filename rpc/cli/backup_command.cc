@@ -49,6 +49,7 @@ struct BackupFlags {
   std::string directory;
   std::vector<std::string> peers;
   uint64_t cluster = 1;
+  bool rehearsal = false;
   Confirmation confirmation;
 };
 
@@ -180,6 +181,7 @@ absl::Status Restore(const BackupFlags& flags, const CommandContext& context) {
   options.cluster = raft::ClusterId{flags.cluster};
   std::random_device random;
   options.random = uint64_t{random()} << 32 | random();
+  if (flags.rehearsal) options.rehearsal_owner = uint64_t{random()} << 32 | random();
   options.time = absl::Now();
   for (const std::string& peer : flags.peers) {
     if (absl::Status added = AddPeer(peer, options); !added.ok()) return added;
@@ -250,6 +252,9 @@ void AddBackupCommand(CLI::App& app, CommandContext& context) {
       ->add_option("--cluster", flags->cluster, "Cluster ID; must match blixardd serve --cluster")
       ->capture_default_str()
       ->check(WrongMemberId);
+  restore->add_flag("--rehearsal", flags->rehearsal,
+                    "Take a new owner ID and pause automatic fencing, so that the copy leaves the "
+                    "original's domains, disks and hosts alone. Default: keep the owner ID");
   flags->confirmation.AddTo(*restore);
   restore->footer(
       "Restore once and start every replica from a copy of the resulting directory. Replicas of "

@@ -49,6 +49,7 @@ int main(int argc, char** argv) {
   blixard::rpc::AddClusterCommand(app, context);
   blixard::rpc::AddClusterBalancer(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddClusterCapacity(*app.get_subcommand("cluster"), context);
+  blixard::rpc::AddClusterOwner(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddClusterProblems(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddClusterSettings(*app.get_subcommand("cluster"), context);
   blixard::rpc::AddClusterAutomation(*app.get_subcommand("cluster"), context);
@@ -59,6 +60,7 @@ int main(int argc, char** argv) {
   blixard::rpc::AddMaintenanceCommand(app, context);
   blixard::rpc::AddNodeCommand(app, context);
   blixard::rpc::AddNodeLifecycle(*app.get_subcommand("node"), context);
+  blixard::rpc::AddNodeRebind(*app.get_subcommand("node"), context);
   blixard::rpc::AddOperationCommand(app, context);
   blixard::rpc::AddPoolCommand(app, context);
   blixard::rpc::AddRebalanceCommand(app, context);

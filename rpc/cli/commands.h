@@ -31,6 +31,7 @@ void AddWatchCommand(CLI::App& app, CommandContext& context);
 void AddClusterAutomation(CLI::App& cluster, CommandContext& context);
 void AddClusterBalancer(CLI::App& cluster, CommandContext& context);
 void AddClusterCapacity(CLI::App& cluster, CommandContext& context);
+void AddClusterOwner(CLI::App& cluster, CommandContext& context);
 void AddClusterProblems(CLI::App& cluster, CommandContext& context);
 void AddClusterSettings(CLI::App& cluster, CommandContext& context);
 void AddMembersCommands(CLI::App& cluster, CommandContext& context);
@@ -38,6 +39,7 @@ void AddMembersCommands(CLI::App& cluster, CommandContext& context);
 void AddGroupBudget(CLI::App& group, CommandContext& context);
 
 void AddNodeImport(CLI::App& node, CommandContext& context);
+void AddNodeRebind(CLI::App& node, CommandContext& context);
 void AddNodeSet(CLI::App& node, CommandContext& context);
 void AddNodeUpdate(CLI::App& node, CommandContext& context);
 

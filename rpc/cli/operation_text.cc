@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <map>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -61,6 +62,19 @@ void PrintHost(const v1::HostStatus& host) {
     lines.push_back(
         EnumWords(v1::HostStatus::Capability_Name(static_cast<v1::HostStatus::Capability>(each))));
   PrintField("capabilities", absl::StrJoin(lines, ", "));
+}
+
+// E.g. "7, 9 (blue/db, stopped)". An older agent reports only the IDs of those that run.
+std::string DescribeUnknownGuests(const v1::NodeStatus& status) {
+  std::map<uint64_t, std::string> details;
+  for (const uint64_t id : status.unknown_vms()) details[id] = "";
+  for (const v1::UnknownGuest& guest : status.unknown_guests()) {
+    details[guest.vm_id()] =
+        absl::StrCat(" (", guest.name(), guest.name().empty() ? "" : ", ",
+                     guest.stopped() ? "stopped" : "running",
+                     guest.foreign() ? ", of owner ID " + guest.owner_id() : "", ")");
+  }
+  return absl::StrJoin(details, ", ", absl::PairFormatter(""));
 }
 
 }  // namespace
@@ -170,11 +184,13 @@ void PrintStatus(const v1::Node& node) {
   PrintField("agent", status.incarnation() == 0
                           ? "none"
                           : absl::StrCat("incarnation ", status.incarnation()));
+  PrintField("host", status.host_id());
+  PrintField("refused host", status.refused_host_id());
   PrintField("fence error", status.fence_error());
   if (status.fencing_paused()) PrintField("fencing", "paused");
   PrintField("operations", absl::StrJoin(status.operations(), ", "));
   if (status.holds() > 0) PrintField("holds", absl::StrCat(status.holds()));
-  PrintField("unknown VMs", absl::StrJoin(status.unknown_vms(), ", "));
+  PrintField("unknown VMs", DescribeUnknownGuests(status));
   PrintCpu(status.cpu_features_size(), "node");
   if (status.has_host()) PrintHost(status.host());
 }

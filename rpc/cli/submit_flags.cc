@@ -136,7 +136,7 @@ void SubmitFlags::AddForUnknownGuest(CLI::App& command) {
       command
           .add_option("--id", guest_id,
                       "VM ID of an unknown guest that node get lists. The VM keeps it, so that the "
-                      "node's agent manages the guest again")
+                      "node's agent manages the guest again. A stopped guest stays stopped")
           ->check(CLI::PositiveNumber)
           ->excludes("--stopped");
   command

@@ -32,6 +32,8 @@
   row(PauseFencing, false)            \
   row(ReleaseRestoredRequests, false) \
   row(AdoptGuest, false)              \
+  row(RebindNode, false)              \
+  row(InheritOwners, false)           \
   row(SetPool, false)                 \
   row(DeletePool, false)              \
   row(StartMaintenance, false)        \

@@ -20,7 +20,7 @@ OperationCounts CountOperations(const scheduler::ClusterState& state) {
                             .silent_nodes = index.silent.size(),
                             .unheard_nodes = index.unheard.size(),
                             .fenced_nodes = index.fenced.size(),
-                            .unreported_nodes = index.awaiting_report.size(),
+                            .unreported_nodes = state.lifecycle().unreported_nodes().size(),
                             .has_mass_failure = HasMassFailure(state),
                             .is_fencing_paused = table.cluster().fencing_paused()};
   counts.events = table.last_event();

@@ -12,6 +12,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "rpc/monitoring/detection_problems.h"
+#include "rpc/monitoring/ownership_problems.h"
 #include "rpc/monitoring/unabsorbed_losses.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
@@ -24,7 +25,6 @@ namespace {
 using scheduler::ClusterState;
 using v1::Problem;
 
-constexpr int kMaxGuestIds = 10;
 constexpr size_t kWorkPerLock = 1024;          // nodes, records or members
 constexpr size_t kMaxSpreadWork = 20'000'000;  // a spread rule may visit every node
 constexpr auto kAgePerWork = std::chrono::microseconds(5);
@@ -137,13 +137,7 @@ class ProblemScan {
       list_.Add(Problem::FENCED_NODE, name, DescribeRecovery(table, node));
     if (index.unhealthy.contains(id))
       list_.Add(Problem::UNHEALTHY_NODE, name, scheduler::ProblemOf(record));
-    if (index.awaiting_report.contains(id)) list_.Add(Problem::UNREPORTED_NODE, name);
-    if (const auto& unknown = table.node(node).unknown_vms(); !unknown.empty()) {
-      const auto end = unknown.begin() + std::min(unknown.size(), kMaxGuestIds);
-      list_.Add(Problem::UNKNOWN_GUESTS, name,
-                absl::StrCat("VM IDs ", absl::StrJoin(unknown.begin(), end, ", "),
-                             end == unknown.end() ? "" : ", ..."));
-    }
+    AddOwnershipProblems(state, node, list_);
   }
 
   bool CheckNodes(const ClusterState& state) {

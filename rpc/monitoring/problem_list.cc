@@ -56,6 +56,10 @@ absl::string_view SummaryOf(Problem::Kind kind) {
       return "An operator has paused automatic fencing";
     case Problem::UNKNOWN_GUESTS:
       return "Nodes that run unknown guests: ";
+    case Problem::STOPPED_UNKNOWN_GUESTS:
+      return "Nodes that have stopped unknown guests: ";
+    case Problem::CONTESTED_NODE:
+      return "Nodes whose name a second host uses: ";
     case Problem::DOWN_VM:
       return "VMs that should run and do not: ";
     case Problem::MISPLACED_VM:

@@ -13,6 +13,7 @@
 #include "scheduler/model/cpu_features.h"
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::rpc {
 namespace {
@@ -81,14 +82,31 @@ void TranslateGuest(const v1::GuestReport& reported,
   });
 }
 
+// The list is cut, since refusing it would lose the rest of the report.
+void TranslateUnknownGuests(const v1::ReportGuestsRequest& message,
+                            scheduler::stored::LifecycleRequest::Report& report) {
+  constexpr size_t kMaxMarkBytes = 20;  // longer than an owner ID, so that cutting makes none valid
+  for (const v1::UnknownGuest& reported : message.unknown_guests()) {
+    if (report.unknown_guests_size() == int{scheduler::kMaxUnknownGuests}) return;
+    scheduler::stored::UnknownGuest& guest = *report.add_unknown_guests();
+    guest.set_vm(reported.vm_id());
+    guest.set_name(reported.name().substr(0, 2 * scheduler::kMaxNameBytes + 1));
+    guest.set_owner_id(reported.owner_id().substr(0, kMaxMarkBytes));
+    guest.set_stopped(reported.stopped());
+    guest.set_generation(reported.generation());
+  }
+}
+
 }  // namespace
 
 absl::Status Translate(const v1::JoinNodeRequest& message, LifecycleWrite& write) {
   write.name = message.node();
   write.command.set_join(message.migration_address());
   write.command.set_boot_id(message.boot_id());
+  write.command.set_host_id(message.host_id());
+  write.command.set_checks_owner(message.checks_owner());
   if (message.has_host()) TranslateHost(message.host(), write.command);
-  return absl::OkStatus();
+  return scheduler::ValidateHostId(message.host_id());
 }
 
 absl::Status Translate(const v1::ReportGuestsRequest& message, LifecycleWrite& write) {
@@ -98,6 +116,7 @@ absl::Status Translate(const v1::ReportGuestsRequest& message, LifecycleWrite& w
   report.set_sequence(message.sequence());
   report.set_complete(message.complete());
   *report.mutable_unknown_vms() = message.unknown_vms();
+  TranslateUnknownGuests(message, report);
   for (const v1::GuestReport& reported : message.guests()) {
     auto& guest = *report.add_guests();
     TranslateGuest(reported, guest);

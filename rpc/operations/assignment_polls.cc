@@ -64,6 +64,8 @@ v1::Assignment Describe(const scheduler::ClusterState& state,
   message.set_expects_guest(assignment.expects_guest);
   message.set_resume(assignment.resumes);
   message.set_unblocked(assignment.is_unblocked);
+  message.set_requires_domain_mark(!assignment.claims.domain);
+  message.set_requires_disk_mark(!assignment.claims.disks);
   message.set_peer(assignment.peer);
   message.set_peer_address(ValidText(assignment.peer_address));
   AppendIndexes(assignment.peer_holding.cells, message.mutable_peer_cells());
@@ -91,6 +93,12 @@ absl::Status List(const scheduler::ClusterState& state, const v1::ListAssignment
   if (response.records_status()) digest.Add("records_status");
   if (response.records_status())
     response.set_load_interval_seconds(state.lifecycle().settings().load_interval_seconds());
+  const scheduler::stored::Owner& owner = state.lifecycle().cluster().owner();
+  response.set_owner_id(owner.id());
+  *response.mutable_inherited_owner_ids() = owner.inherited_ids();
+  if (!owner.id().empty()) digest.Add(owner.SerializeAsString());
+  response.set_join_again(scheduler::lifecycle::MustJoinAgain(state, node));
+  if (response.join_again()) digest.Add("join_again");
   response.set_version(std::max<uint64_t>(digest.low, 1));
   response.set_unchanged(response.version() == request.known_version());
   if (!response.unchanged()) *response.mutable_assignments() = std::move(assignments);

@@ -12,6 +12,7 @@
 #include "scheduler/model/cpu_features.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::rpc {
 namespace {
@@ -266,6 +267,20 @@ absl::Status Translate(const v1::PauseFencingRequest& message, LifecycleWrite& w
 absl::Status Translate(const v1::ReleaseRestoredRequestsRequest& /*message*/,
                        LifecycleWrite& write) {
   write.command.set_release_restored(true);
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const v1::RebindNodeRequest& message, LifecycleWrite& write) {
+  if (message.host_id().empty()) return absl::InvalidArgumentError("host_id is required");
+  write.name = message.name();
+  write.command.set_rebind(message.host_id());
+  return scheduler::ValidateHostId(message.host_id());
+}
+
+absl::Status Translate(const v1::InheritOwnersRequest& message, LifecycleWrite& write) {
+  if (message.owner_ids().empty()) return absl::InvalidArgumentError("owner_ids is required");
+  *write.command.mutable_inherit_owners()->mutable_ids() = message.owner_ids();
+  write.command.mutable_inherit_owners()->set_remove(message.remove());
   return absl::OkStatus();
 }
 

@@ -28,12 +28,34 @@
 #include "scheduler/replicated/machine/placement_state_machine.h"
 #include "scheduler/replicated/store/cluster_state.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
+#include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::rpc {
 namespace {
 
 constexpr size_t kMaxQueuedNodeReads = 32'768;
 constexpr uint32_t kMaxWaitSeconds = 300;
+
+grpc::Status OtherHostStatus(absl::string_view node) {
+  return ToGrpcStatus(absl::FailedPreconditionError(
+      absl::StrCat("node \"", node,
+                   "\" is bound to another host, which may run its VMs; give this host a name of "
+                   "its own, or if it replaces that host, run blixardctl node rebind ",
+                   node)));
+}
+
+// Returns the node's record if the applied state would refuse the host.
+std::optional<scheduler::stored::NodeRecord> FindOtherBinding(
+    const scheduler::PlacementStateMachine& machine, const auto& request) {
+  return machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
+    const scheduler::Fleet& fleet = state.ledger().fleet();
+    const scheduler::NodeId node = fleet.Find(request.node());
+    const bool is_admitted =
+        node == scheduler::kNoNode ||
+        scheduler::AdmitsHost(fleet, state.lifecycle(), node, request.host_id());
+    return is_admitted ? std::nullopt : std::optional(state.lifecycle().node(node));
+  });
+}
 
 template <class Response>
 grpc::Status AnswerWrite(absl::string_view bytes, const scheduler::Request& request,
@@ -42,6 +64,7 @@ grpc::Status AnswerWrite(absl::string_view bytes, const scheduler::Request& requ
   scheduler::Outcome outcome;
   grpc::Status status = ReadLifecycleOutcome(bytes, request, outcome);
   if constexpr (std::is_same_v<Response, v1::JoinNodeResponse>) {
+    if (status.ok() && outcome.created_id() == 0) return OtherHostStatus(request.name);
     auto& response = static_cast<Response&>(*message);
     response.set_incarnation(outcome.created_id());
     machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
@@ -142,10 +165,16 @@ void NodeService::Write(ServerCall& call, const Request& request, Response& resp
   std::string body;
   absl::StatusOr<scheduler::Request> converted = ToLifecycleRequest(request, body);
   if (!converted.ok()) return parts_.calls.RejectInvalid(call, converted.status());
-  // The write may be refused, as on a full disk. If it succeeds, the new incarnation ends this.
-  if constexpr (kIsJoin)
-    driver_.OnRefusal(request.node(), "the leader has not committed its join",
-                      std::chrono::steady_clock::now());
+  // The write may be refused, as on a full disk. If it succeeds, the new incarnation ends this. A
+  // second host is no sign that the first is alive.
+  if constexpr (kIsJoin) {
+    const auto bound = FindOtherBinding(parts_.planner.applied(), request);
+    if (!bound || scheduler::IsRenamedHost(*bound, request.host_id(), request.boot_id())) {
+      driver_.OnRefusal(request.node(),
+                        bound ? "its host ID has changed" : "the leader has not committed its join",
+                        std::chrono::steady_clock::now());
+    }
+  }
   parts_.calls.Propose(*converted,
                        {.call = &call, .response = &response, .answer = AnswerWrite<Response>});
 }
@@ -167,6 +196,8 @@ void NodeService::ProposeHardware(ServerCall& call, const v1::RegisterHostReques
       converted.tenant = scheduler::kRegisteredByAgent;
     parts_.calls.Propose(converted, {.call = &call, .answer = AnswerRegistration});
   };
+  if (FindOtherBinding(parts_.planner.applied(), request))
+    return call.Finish(OtherHostStatus(request.node()));
   v1::RegisterHostRequest host = request;
   if (!gate_.CheckLevel(scheduler::kAutomationLevel).ok()) {
     host.clear_gpu_cells();

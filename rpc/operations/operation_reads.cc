@@ -319,7 +319,10 @@ absl::Status ReadState(const ClusterState& state, const v1::GetSettingsRequest& 
       response.add_fencing_paused_nodes(std::string(state.ledger().fleet().name(node)));
     return response.fencing_paused_nodes_size() < int{kPageItems};
   });
-  response.set_nodes_awaiting_report(static_cast<uint32_t>(table.index().awaiting_report.size()));
+  response.set_nodes_awaiting_report(static_cast<uint32_t>(table.unreported_nodes().size()));
+  const stored::Owner& owner = table.cluster().owner();
+  if (!owner.id().empty()) response.set_owner_id(owner.id());
+  *response.mutable_inherited_owner_ids() = owner.inherited_ids();
   return absl::OkStatus();
 }
 

@@ -10,6 +10,7 @@
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
+#include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::rpc {
 namespace {
@@ -42,6 +43,20 @@ void AddHost(const scheduler::stored::HostRecord& record, const std::string& pro
   }
 }
 
+void AddUnknownGuests(const scheduler::ClusterState& state, v1::Node& node) {
+  const scheduler::LifecycleTable& table = state.lifecycle();
+  for (const auto& stored : table.node(state.ledger().fleet().Find(node.name())).unknown_guests()) {
+    if (!scheduler::IsUnaccounted(table, stored)) continue;
+    v1::UnknownGuest& guest = *node.mutable_status()->add_unknown_guests();
+    guest.set_vm_id(stored.vm());
+    guest.set_name(ValidText(stored.name()));
+    guest.set_owner_id(ValidText(stored.owner_id()));
+    guest.set_stopped(stored.stopped());
+    guest.set_generation(stored.generation());
+    guest.set_foreign(scheduler::IsForeignMark(table, stored.owner_id()));
+  }
+}
+
 }  // namespace
 
 void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm) {
@@ -71,6 +86,9 @@ void AddStatus(const scheduler::ClusterState& state, v1::Node& node) {
   if (record.in_maintenance()) status.set_in_maintenance(true);
   if (record.fencing_paused()) status.set_fencing_paused(true);
   if (!record.fence_error().empty()) status.set_fence_error(ValidText(record.fence_error()));
+  if (!record.host_id().empty()) status.set_host_id(record.host_id());
+  if (!scheduler::FindRefusedHost(record, state.EstimateTime().value).empty())
+    status.set_refused_host_id(record.refused_host_id());
   status.set_holds(table.CountBookedHolds(id));
   for (const uint64_t operation : scheduler::IdsOf(table.index().operations_by_node, id)) {
     status.add_operations(operation);
@@ -94,6 +112,7 @@ void AddDetails(const scheduler::ClusterState& state, v1::Vm& vm) {
 }
 
 void AddDetails(const scheduler::ClusterState& state, v1::Node& node) {
+  AddUnknownGuests(state, node);
   const auto& record = state.lifecycle().host(state.ledger().fleet().Find(node.name()));
   for (const std::string& feature : scheduler::SplitCpuFeatures(record.cpu_features()))
     node.mutable_status()->add_cpu_features(ValidText(feature));
