@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "agent/embedded_agent.h"
+#include "agent/libvirt/host_identity.h"
 #include "agent/libvirt/host_topology.h"
 #include "agent/libvirt/libvirt_hypervisor.h"
 #include "agent/libvirt/migration_uri.h"
@@ -131,7 +132,7 @@ absl::Status Resolve(CLI::App& app, Flags& flags) {
   if (!flags.config.empty()) {
     if (absl::Status read = rpc::ReadConfigFile(flags.config, app); !read.ok()) return read;
   }
-  // The host name is no default, because hosts that share a node name would run the same VMs.
+  // The host name is no default, because it need not be unique or stay the same.
   if (flags.node.empty() || flags.client.endpoints.empty()) {
     return absl::InvalidArgumentError("--node and --endpoints are required, as flags or settings");
   }
@@ -192,6 +193,10 @@ int Serve(CLI::App& app, Flags& flags) {
        .timeout = absl::Seconds(flags.program_timeout_s),
        .fetch_user_data = [&](VmId vm) { return FetchUserData(**client, flags.node, vm); }});
   if (flags.check_config) return CheckTemplates(templates);
+  const std::string host_id = ReadHostId({.libvirt_uri = flags.libvirt.uri});
+  LOG_IF(INFO, !host_id.empty()) << "this host's ID is " << host_id;
+  LOG_IF(WARNING, host_id.empty()) << "/etc/machine-id is missing or invalid, so a second host "
+                                      "with this node name cannot be refused";
   StartEventLoop();
   LibvirtHypervisor hypervisor(flags.libvirt);
   const auto agent = EmbeddedAgent::Start(**client, hypervisor,
@@ -199,7 +204,8 @@ int Serve(CLI::App& app, Flags& flags) {
                                            .migration_address = flags.libvirt.migration_uri,
                                            .templates = &templates,
                                            .stop_timeout = absl::Seconds(flags.stop_timeout_s),
-                                           .stall_timeout = absl::Seconds(flags.stall_timeout_s)});
+                                           .stall_timeout = absl::Seconds(flags.stall_timeout_s),
+                                           .host_id = host_id});
   if (!agent.ok()) return FailUsage(agent.status());
   while (!rpc::AwaitTermination(absl::Hours(1))) {
   }

@@ -49,7 +49,8 @@ class EmbeddedAgent::Parts {
   Parts(rpc::PlacementClient& client, Hypervisor& hypervisor, const EmbeddedAgentOptions& options)
       : control_plane_(client, {.name = options.node,
                                 .migration_address = options.migration_address,
-                                .knows_templates = options.templates != nullptr}),
+                                .knows_templates = options.templates != nullptr,
+                                .host_id = options.host_id}),
         agent_(control_plane_, hypervisor,
                options.templates != nullptr ? *options.templates : no_templates_,
                ToNodeAgentOptions(options)) {}

@@ -21,6 +21,10 @@ struct EmbeddedAgentOptions {
   Templates* templates = nullptr;
   absl::Duration stop_timeout = absl::Seconds(60);   // before a guest is killed
   absl::Duration stall_timeout = absl::Seconds(15);  // before a stalled migration is cancelled
+  // Binds the node to this host, so that a second host with its name is refused. Up to 63 of
+  // A-Z a-z 0-9 . _ - that survive a reboot and come from the host itself. Empty: any host may
+  // join.
+  std::string host_id{};
 };
 
 // Registers the host, keeps its lease, and drives its guests towards their assignments, on threads

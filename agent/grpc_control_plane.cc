@@ -19,6 +19,7 @@ namespace {
 constexpr uint32_t kLongPollSeconds = 20;
 // The API's limits.
 constexpr int kMaxUnknownVms = 2048;
+constexpr int kMaxUnknownGuests = 512;
 constexpr int kMaxTemplates = 256;
 
 Action FromProto(v1::Assignment::Action action) {
@@ -46,7 +47,7 @@ Removal FromProto(v1::Assignment::Removal removal) {
   return removal == v1::Assignment::RELEASE ? Removal::kRelease : Removal::kUnspecified;
 }
 
-Assignment FromProto(const v1::Assignment& assignment) {
+Assignment FromProto(const v1::Assignment& assignment, const v1::ListAssignmentsResponse& listing) {
   const v1::Vm& vm = assignment.vm();
   return {.vm = VmId{vm.vm_id()},
           .generation = assignment.generation(),
@@ -72,7 +73,12 @@ Assignment FromProto(const v1::Assignment& assignment) {
           .is_migrating = !assignment.peer().empty(),
           .peer_address = assignment.peer_address(),
           .peer_cells = {assignment.peer_cells().begin(), assignment.peer_cells().end()},
-          .huge_page_mib = vm.needs().huge_page_mib()};
+          .huge_page_mib = vm.needs().huge_page_mib(),
+          .owner_id = listing.owner_id(),
+          .inherited_owner_ids = {listing.inherited_owner_ids().begin(),
+                                  listing.inherited_owner_ids().end()},
+          .claims_domain = !assignment.requires_domain_mark(),
+          .claims_disks = !assignment.requires_disk_mark()};
 }
 
 v1::VmState ToProto(ReportedState state) {
@@ -157,6 +163,16 @@ v1::GuestReport ToProto(const GuestReport& guest) {
   return report;
 }
 
+v1::UnknownGuest ToProto(const DefinedGuest& defined) {
+  v1::UnknownGuest guest;
+  guest.set_vm_id(Number(defined.vm));
+  guest.set_name(ToMessage(defined.name));
+  guest.set_owner_id(ToMessage(defined.owner_id));
+  guest.set_stopped(defined.is_stopped);
+  guest.set_generation(defined.start_generation);
+  return guest;
+}
+
 v1::LoadSamples ToProto(const LoadReport::Guest& guest) {
   v1::LoadSamples samples;
   samples.set_vm_id(Number(guest.vm));
@@ -196,9 +212,13 @@ class GrpcSession final : public Session {
       has_level_risen_ = true;
       return absl::FailedPreconditionError("the feature level has risen; joining again");
     }
+    if (response->join_again())
+      return absl::FailedPreconditionError(
+          "the cluster needs a new report after an upgrade or a restore; joining again");
     version_ = response->version();
     std::vector<Assignment> assignments;
-    for (const auto& listed : response->assignments()) assignments.push_back(FromProto(listed));
+    for (const auto& listed : response->assignments())
+      assignments.push_back(FromProto(listed, *response));
     return assignments;
   }
 
@@ -210,6 +230,10 @@ class GrpcSession final : public Session {
     request.set_complete(report.unknown.has_value());
     for (const VmId vm : report.unknown.value_or(std::vector<VmId>())) {
       if (request.unknown_vms_size() < kMaxUnknownVms) request.add_unknown_vms(Number(vm));
+    }
+    for (const DefinedGuest& guest : report.unassigned) {
+      if (request.unknown_guests_size() < kMaxUnknownGuests)
+        *request.add_unknown_guests() = ToProto(guest);
     }
     if (absl::Status status = client_.Ask(request).status(); !status.ok()) return status;
     for (const v1::GuestReport& guest : request.guests()) {
@@ -276,6 +300,7 @@ class GrpcSession final : public Session {
 absl::Status GrpcControlPlane::Register(const Host& host) {
   v1::RegisterHostRequest request;
   request.set_node(node_.name);
+  request.set_host_id(node_.host_id);
   request.mutable_capacity()->set_vcpu_milli(host.vcpu_milli);
   request.mutable_capacity()->set_memory_mib(host.memory_mib);
   if (host.reserved_memory_mib > 0)
@@ -323,10 +348,18 @@ absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus
   v1::JoinNodeRequest request;
   request.set_node(node_.name);
   request.set_boot_id(ReadBootId());
+  request.set_host_id(node_.host_id);
+  request.set_checks_owner(true);
   request.set_migration_address(node_.migration_address);
   *request.mutable_host() = ToProto(host, node_);
   const auto response = calls_.Ask(request);
+  was_refused_ |= absl::IsFailedPrecondition(response.status());
   if (!response.ok()) return response.status();
+  // The node may have the hardware of the host that it was bound to.
+  if (std::exchange(was_refused_, false)) {
+    const std::lock_guard lock(registration_mutex_);
+    was_refused_ = registration_.has_capacity() && !calls_.Ask(registration_).ok();
+  }
   LOG(INFO) << "joined as node " << node_.name << ", incarnation " << response->incarnation();
   return std::make_unique<GrpcSession>(client_, node_, response->incarnation(), has_level_risen_);
 }

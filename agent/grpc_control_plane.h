@@ -18,6 +18,7 @@ struct NodeIdentity {
   std::string name{};
   std::string migration_address{};
   bool knows_templates = true;  // otherwise it accepts any, and runs no programs
+  std::string host_id{};
 };
 
 class GrpcControlPlane final : public ControlPlane {
@@ -39,6 +40,7 @@ class GrpcControlPlane final : public ControlPlane {
   rpc::OperationsClient calls_;
   const NodeIdentity node_;
   std::atomic<bool> has_level_risen_ = false;
+  bool was_refused_ = false;  // a join, since the last registration
   std::mutex registration_mutex_;
   v1::RegisterHostRequest registration_;  // the last one
 };

@@ -17,6 +17,21 @@ absl::StatusOr<XmlDocument> TakeXml(char* text, const char* action) {
   return XmlDocument::Parse(*xml);
 }
 
+absl::StatusOr<XmlDocument> ReadMetadata(virDomain* domain, unsigned flags) {
+  return TakeXml(virDomainGetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, kXmlNamespace, flags),
+                 "read the domain's metadata");
+}
+
+absl::Status WriteMark(virDomain* domain, const std::string& owner_id, unsigned flags) {
+  const absl::StatusOr<XmlDocument> metadata = ReadMetadata(domain, flags);
+  if (!metadata.ok()) return metadata.status();
+  metadata->root().SetAttribute("owner", owner_id);
+  return ToStatus(
+      virDomainSetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, metadata->Serialize().c_str(),
+                           "blixard", kXmlNamespace, flags),
+      "mark the domain");
+}
+
 }  // namespace
 
 absl::Status LastError(const char* action) {
@@ -59,13 +74,20 @@ absl::StatusOr<XmlDocument> ReadXml(virDomain* domain, unsigned flags) {
 }
 
 absl::StatusOr<Ownership> ReadOwnership(virDomain* domain) {
-  const absl::StatusOr<XmlDocument> metadata =
-      TakeXml(virDomainGetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, kXmlNamespace, 0),
-              "read the domain's metadata");
+  const absl::StatusOr<XmlDocument> metadata = ReadMetadata(domain, VIR_DOMAIN_AFFECT_CURRENT);
   if (!metadata.ok()) return metadata.status();
   const std::optional<Ownership> owner = FindOwnership(metadata->root(), virDomainGetName(domain));
   if (!owner) return absl::NotFoundError("the domain does not belong to the agent");
   return *owner;
+}
+
+// The mark that ReadOwnership sees comes last, so that an interrupted call is repeated.
+absl::Status MarkDomain(virDomain* domain, const std::string& owner_id) {
+  if (virDomainIsPersistent(domain) != 0) {
+    absl::Status defined = WriteMark(domain, owner_id, VIR_DOMAIN_AFFECT_CONFIG);
+    if (!defined.ok() || virDomainIsActive(domain) == 0) return defined;
+  }
+  return WriteMark(domain, owner_id, VIR_DOMAIN_AFFECT_LIVE);
 }
 
 }  // namespace blixard::agent

@@ -35,6 +35,8 @@ absl::StatusOr<XmlDocument> ReadXml(virDomain* domain, unsigned flags);
 
 // kNotFound if the domain is gone or does not belong to an agent.
 absl::StatusOr<Ownership> ReadOwnership(virDomain* domain);
+// Adds the mark to an agent's definition and to its running guest, which it does not disturb.
+absl::Status MarkDomain(virDomain* domain, const std::string& owner_id);
 
 }  // namespace blixard::agent
 

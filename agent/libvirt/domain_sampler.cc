@@ -24,6 +24,18 @@ constexpr Clock::duration kMaxSampleInterval = std::chrono::seconds(60);
 
 constexpr auto kInactiveId = static_cast<unsigned>(-1);
 
+std::optional<DefinedGuest> DescribeDefinition(const XmlNode& domain, unsigned id) {
+  const std::vector<XmlNode> metadata = domain.Select("metadata/blixard:vm");
+  const std::optional<Ownership> owner =
+      metadata.empty() ? std::nullopt : FindOwnership(metadata.front(), domain.Text("name"));
+  if (!owner) return std::nullopt;
+  return DefinedGuest{.vm = owner->vm,
+                      .name = domain.Text("title"),
+                      .owner_id = owner->owner_id,
+                      .is_stopped = id == kInactiveId,
+                      .start_generation = owner->generation};
+}
+
 }  // namespace
 
 void DomainSampler::Sample(const std::vector<Domain>& domains, Clock::time_point now) {
@@ -37,7 +49,11 @@ void DomainSampler::Sample(const std::vector<Domain>& domains, Clock::time_point
     const unsigned id = virDomainGetID(domain.get());
     if (entry.round == 0 || entry.id != id) {
       entry = {.id = id, .since = now, .due = now + kMinSampleInterval};
-      if (id == kInactiveId) Read(VmId{number}, domain.get(), now);
+      if (id == kInactiveId) {
+        Read(VmId{number}, domain.get(), now);
+      } else if (const auto xml = ReadXml(domain.get(), VIR_DOMAIN_XML_INACTIVE); xml.ok()) {
+        entry.guest = DescribeDefinition(xml->root(), id);
+      }
     }
     entry.round = round_;
     if (entry.due <= now) due.emplace_back(entry.due, VmId{number}, domain.get());
@@ -54,6 +70,7 @@ void DomainSampler::Read(VmId vm, virDomain* domain, Clock::time_point now) {
   const absl::StatusOr<XmlDocument> xml = ReadXml(domain, VIR_DOMAIN_XML_INACTIVE);
   if (!xml.ok()) return;
   const XmlNode root = xml->root();
+  entry.guest = DescribeDefinition(root, entry.id);
   const bool is_stopped = entry.id == kInactiveId;
   const std::string changed_disk = FindChangedDisk(root);
   entry.is_stopped_with_changed_disks =
@@ -69,6 +86,14 @@ std::vector<VmId> DomainSampler::ListStoppedWithChangedDisks() const {
     if (entry.is_stopped_with_changed_disks) vms.push_back(vm);
   }
   return vms;
+}
+
+std::vector<DefinedGuest> DomainSampler::ListDefined() const {
+  std::vector<DefinedGuest> guests;
+  for (const auto& [vm, entry] : entries_) {
+    if (entry.guest) guests.push_back(*entry.guest);
+  }
+  return guests;
 }
 
 }  // namespace blixard::agent

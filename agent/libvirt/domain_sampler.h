@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -18,10 +19,11 @@ namespace blixard::agent {
 // address. Not thread-safe.
 class DomainSampler {
  public:
-  // Reads those that are new and stopped, and a few of those that are due.
+  // Reads those that are new, started or stopped, and a few of those that are due.
   void Sample(const std::vector<Domain>& domains, Clock::time_point now);
   std::vector<VmId> TakeChanged() { return std::exchange(changed_, {}); }
   std::vector<VmId> ListStoppedWithChangedDisks() const;
+  std::vector<DefinedGuest> ListDefined() const;
 
  private:
   struct Entry {
@@ -30,7 +32,8 @@ class DomainSampler {
     Clock::time_point due{};
     size_t hash = 0;
     bool is_stopped_with_changed_disks = false;
-    uint64_t round = 0;  // in which it was last listed
+    uint64_t round = 0;                   // in which it was last listed
+    std::optional<DefinedGuest> guest{};  // unless the domain is not an agent's
   };
 
   void Read(VmId vm, virDomain* domain, Clock::time_point now);

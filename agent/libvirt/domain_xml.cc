@@ -108,7 +108,9 @@ uint32_t MacPrefixOf(const std::string& uuid) {
 std::optional<Ownership> FindOwnership(const XmlNode& metadata, const std::string& domain_name) {
   const std::optional<uint64_t> id = metadata.Integer("@id");
   if (!id || DomainName(VmId{*id}) != domain_name) return std::nullopt;
-  return Ownership{.vm = VmId{*id}, .generation = metadata.Integer("@generation").value_or(0)};
+  return Ownership{.vm = VmId{*id},
+                   .generation = metadata.Integer("@generation").value_or(0),
+                   .owner_id = metadata.Text("@owner")};
 }
 
 absl::Status ApplyAssignment(const XmlNode& domain, const Assignment& assignment,
@@ -127,6 +129,7 @@ absl::Status ApplyAssignment(const XmlNode& domain, const Assignment& assignment
                                               {"memory_mib", absl::StrCat(assignment.memory_mib)},
                                               {"gpus", absl::StrJoin(assignment.gpus, ",")}});
   metadata.SetBlixardNamespace();
+  if (!assignment.owner_id.empty()) metadata.SetAttribute("owner", assignment.owner_id);
   RecordBaseline(domain, metadata);
   domain.Remove("metadata/blixard:*[not(self::blixard:vm)]");
   if (assignment.huge_page_mib != 0) AddHugePages(domain, metadata, assignment.huge_page_mib);

@@ -24,6 +24,7 @@ uint32_t MacPrefixOf(const std::string& uuid);
 struct Ownership {
   VmId vm{};
   uint64_t generation = 0;
+  std::string owner_id{};  // of its cluster; empty: unmarked
 };
 
 // Nullopt unless the metadata element matches the domain's name: a clone has the metadata, too.

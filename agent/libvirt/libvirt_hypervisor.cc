@@ -161,6 +161,16 @@ std::vector<VmId> LibvirtHypervisor::TakeChanged() {
   return sampler_.TakeChanged();
 }
 
+std::vector<DefinedGuest> LibvirtHypervisor::ListDefined() {
+  const std::lock_guard lock(scan_mutex_);
+  return sampler_.ListDefined();
+}
+
+absl::Status LibvirtHypervisor::Mark(const Assignment& assignment) {
+  return WithDomain(assignment.vm,
+                    [&](virDomain* domain) { return MarkDomain(domain, assignment.owner_id); });
+}
+
 absl::Status LibvirtHypervisor::WithDomain(
     VmId vm, const std::function<absl::Status(virDomain*)>& use) const {
   const absl::StatusOr<Connection> connection = Connect(options_.uri);
@@ -180,6 +190,7 @@ absl::StatusOr<Guest> LibvirtHypervisor::Inspect(const Assignment& assignment) {
     if (!owner.ok()) return owner.status();
     guest = *state;
     guest.start_generation = owner->generation;
+    guest.owner_id = owner->owner_id;
     if (guest.has_powered_off && terminations_.Contains(DomainName(assignment.vm))) {
       guest.has_powered_off = false;
       guest.detail = "the guest's process was terminated";

@@ -42,6 +42,8 @@ class LibvirtHypervisor final : public Hypervisor {
   absl::StatusOr<ActiveGuests> ListActive() override;
   HostFeatures ReadFeatures() override;
   std::vector<VmId> TakeChanged() override;
+  std::vector<DefinedGuest> ListDefined() override;
+  absl::Status Mark(const Assignment& assignment) override;
   absl::StatusOr<Guest> Inspect(const Assignment& assignment) override;
   absl::Status Start(const Assignment& assignment) override;
   absl::Status Adjust(const Assignment& assignment) override;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "agent/reconcile/ownership.h"
 
 namespace blixard::agent {
 namespace {
@@ -58,6 +59,9 @@ GuestReconciler::Result GuestReconciler::Step(const Assignment& assignment, Cloc
         assignment.action == Action::kReceive || assignment.action == Action::kSend;
     return Settled(migrates ? ReportedState::kFailed : ReportedState::kUnknown, kNoTemplate);
   }
+  if (std::string why = ExplainForeignGuest(assignment, *guest); !why.empty())
+    return LeaveAlone(*guest, std::move(why));
+  if (IsMarkDue(assignment, *guest)) Mark();
   NoteDeparture(*guest);
   Result result = Act(*guest, now);
   if (result.report) AddStatus(*guest, *result.report);
@@ -82,6 +86,37 @@ GuestReconciler::Result GuestReconciler::Act(const Guest& guest, Clock::time_poi
       break;
   }
   return Settled(ReportedState::kUnknown, "unsupported action; upgrade the agent");
+}
+
+// No program runs either, since the disks with this ID are probably that guest's.
+GuestReconciler::Result GuestReconciler::LeaveAlone(const Guest& foreign, std::string why) const {
+  if (call_.valid()) return {};
+  const Action action = assignment_.action;
+  if (assignment_.removal == Removal::kRelease && assignment_.never_ran) {
+    Result result = Settled(ReportedState::kStopped);
+    if (result.report) result.report->released = true;  // it has no disks
+    return result;
+  }
+  if (assignment_.removal == Removal::kRelease || action == Action::kReceive ||
+      action == Action::kSend)
+    return Settled(ReportedState::kFailed, std::move(why));
+  // After a restore, it can be this VM's guest under another owner ID. A report that the VM is down
+  // would then start a second copy elsewhere, or one without its latest data.
+  const bool may_be_own =
+      action == Action::kDelete ? assignment_.claims_domain : !assignment_.never_ran;
+  if (may_be_own && (HasProcess(foreign) || !foreign.status.changed_disks.empty())) {
+    Result result = Settled(ReportedState::kUnknown, std::move(why));
+    result.inspected = false;
+    return result;
+  }
+  return Settled(action == Action::kRun ? ReportedState::kFailed : ReportedState::kStopped,
+                 std::move(why));
+}
+
+// The guest stays the VM's without the mark, so a failure only waits for the next inspection.
+void GuestReconciler::Mark() {
+  const absl::Status marked = hypervisor_.Mark(assignment_);
+  LOG_IF(WARNING, !marked.ok()) << "VM " << Number(assignment_.vm) << ": " << marked.message();
 }
 
 // The control plane asks both ends about a migration that it has ordered. After any other, the

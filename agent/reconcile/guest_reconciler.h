@@ -67,6 +67,8 @@ class GuestReconciler {
   };
 
   Result Act(const Guest& guest, Clock::time_point now);
+  Result LeaveAlone(const Guest& foreign, std::string why) const;
+  void Mark();
   void NoteDeparture(const Guest& guest);
   void AddStatus(const Guest& guest, GuestReport& report) const;
 

@@ -83,6 +83,7 @@ void Reconciler::Reset() {
   const std::lock_guard lock(mutex_);
   for (auto& [vm, slot] : slots_) slot.Unassign();
   has_listing_ = false;
+  ++resets_;
   lease_ = {};
   unknown_.reset();
   acknowledged_unknown_.reset();
@@ -147,10 +148,14 @@ void Reconciler::Scan() {
       return has_listing_ && !slot.assigned && !slot.in_step && !slot.guest.HasBackgroundCall();
     });
     scan_started_ = Clock::now();
+    // A complete report must not rest on a scan from before its incarnation.
+    const std::optional<uint64_t> resets = has_listing_ ? std::optional(resets_) : std::nullopt;
+    InspectUnknown(lock);
     lock.unlock();
     std::vector<TemplateStatus> templates = templates_.List();
     const absl::StatusOr<ActiveGuests> active = hypervisor_.ListActive();
     const std::vector<VmId> changed = hypervisor_.TakeChanged();
+    std::vector<DefinedGuest> defined = hypervisor_.ListDefined();
     HostFeatures features = hypervisor_.ReadFeatures();
     lock.lock();
     scan_started_.reset();
@@ -160,6 +165,7 @@ void Reconciler::Scan() {
              .features = std::move(features)};
     if (host_ != acknowledged_host_) report_ready_.notify_all();
     RecordScan(active, changed);
+    if (active.ok() && resets == resets_) FindUnknown(*active, std::move(defined));
   } while (!stopped_.wait_for(lock, options_.scan_interval, [this] { return stopping_; }));
 }
 
@@ -183,13 +189,36 @@ void Reconciler::RecordScan(const absl::StatusOr<ActiveGuests>& active,
     return;
   }
   active_ = *active;
+  if (inherited_) return;
+  inherited_.emplace();
+  for (const auto& [vm, instance] : *active) inherited_->insert(vm);
+}
+
+// The steps of an assigned guest find its transfer themselves.
+void Reconciler::InspectUnknown(std::unique_lock<std::mutex>& lock) {
+  if (!has_listing_ || !inherited_) return;
+  std::set<VmId>& inherited = *inherited_;  // only this thread uses it
+  for (const VmId vm : std::set(inherited)) {
+    if (slots_.contains(vm)) continue;
+    lock.unlock();
+    const absl::StatusOr<Guest> guest = hypervisor_.Inspect({.vm = vm, .action = Action::kObserve});
+    lock.lock();
+    if (guest.ok() && guest->state != GuestState::kSending) inherited.erase(vm);
+  }
+}
+
+void Reconciler::FindUnknown(const ActiveGuests& active, std::vector<DefinedGuest> defined) {
   // A slot without an assignment may turn into an unknown guest at the next scan.
   const auto is_assigned = [](const auto& entry) { return entry.second.assigned; };
-  if (!has_listing_ || !std::all_of(slots_.begin(), slots_.end(), is_assigned)) return;
-  unknown_.emplace();
-  for (const auto& [vm, instance] : *active) {
-    if (!slots_.contains(vm)) unknown_->push_back(vm);
+  if (!std::all_of(slots_.begin(), slots_.end(), is_assigned)) return;
+  std::erase_if(defined, [this](const DefinedGuest& guest) { return slots_.contains(guest.vm); });
+  Unknown unknown = {.defined = std::move(defined)};
+  for (const auto& [vm, instance] : active) {
+    if (slots_.contains(vm)) continue;
+    if (inherited_ && inherited_->contains(vm)) return;
+    unknown.active.push_back(vm);
   }
+  unknown_ = std::move(unknown);
   if (unknown_ != acknowledged_unknown_) report_ready_.notify_all();
 }
 
@@ -218,7 +247,10 @@ NodeReport Reconciler::ComputeReport() const {
     if (report.guests.size() == kMaxGuestsPerReport) return report;
     report.guests.push_back(*slot.report);
   }
-  if (complete && unknown_ != acknowledged_unknown_) report.unknown = unknown_;
+  if (complete && unknown_ && unknown_ != acknowledged_unknown_) {
+    report.unknown = unknown_->active;
+    report.unassigned = unknown_->defined;
+  }
   return report;
 }
 
@@ -242,7 +274,7 @@ void Reconciler::Acknowledge(const NodeReport& report) {
     const auto slot = slots_.find(guest.vm);
     if (slot != slots_.end() && slot->second.assigned) slot->second.acknowledged = guest;
   }
-  if (report.unknown) acknowledged_unknown_ = report.unknown;
+  if (report.unknown) acknowledged_unknown_ = Unknown{*report.unknown, report.unassigned};
   if (report.host) acknowledged_host_ = report.host;
 }
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <thread>
 #include <vector>
 
@@ -65,11 +66,21 @@ class Reconciler {
     void Unassign();
   };
 
+  // As in NodeReport.
+  struct Unknown {
+    std::vector<VmId> active{};
+    std::vector<DefinedGuest> defined{};
+
+    bool operator==(const Unknown&) const = default;
+  };
+
   void Work();
   Slot* FindNextDue();
   void Step(Slot& slot, std::unique_lock<std::mutex>& lock);
   void Scan();
   void RecordScan(const absl::StatusOr<ActiveGuests>& active, const std::vector<VmId>& modified);
+  void FindUnknown(const ActiveGuests& active, std::vector<DefinedGuest> defined);
+  void InspectUnknown(std::unique_lock<std::mutex>& lock);
   HostStatus ComputeHostStatus() const;
   NodeReport ComputeReport() const;
 
@@ -86,8 +97,12 @@ class Reconciler {
   Clock::time_point lease_{};
   std::map<VmId, Slot> slots_;
   std::optional<ActiveGuests> active_;  // unset if the last scan failed
-  std::optional<std::vector<VmId>> unknown_;
-  std::optional<std::vector<VmId>> acknowledged_unknown_;
+  uint64_t resets_ = 0;
+  std::optional<Unknown> unknown_;
+  std::optional<Unknown> acknowledged_unknown_;
+  // The guests of the first scan, until they are known not to be leaving. An earlier agent process
+  // may have begun to send them.
+  std::optional<std::set<VmId>> inherited_;
   HostStatus host_;
   std::optional<HostStatus> acknowledged_host_;
   std::optional<Clock::time_point> scan_started_;  // of the one in progress

@@ -48,6 +48,7 @@ struct NodeReport {
   // Active guests without an assignment. Setting it also says that every guest has been examined.
   std::optional<std::vector<VmId>> unknown{};
   std::optional<HostStatus> host{};
+  std::vector<DefinedGuest> unassigned{};  // with `unknown`; includes stopped guests
 
   bool empty() const { return guests.empty() && !unknown && !host; }
 };

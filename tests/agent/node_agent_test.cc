@@ -165,6 +165,16 @@ TEST_F(NodeAgentTest, GuestsUnknownAfterARestoreAreReportedAndKept) {
   EXPECT_EQ(host_.state(kVm), GuestState::kRunning);
 }
 
+TEST_F(NodeAgentTest, ReportIsIncompleteWhileAnUnknownGuestIsLeaving) {
+  host_.Set(kVm, GuestState::kSending);
+  Start();
+  Deliver({});
+  Idle();
+  EXPECT_THAT(plane_.state().unknown, IsEmpty());
+  host_.Set(kVm, GuestState::kStopped);
+  EXPECT_TRUE(Eventually([&] { return !plane_.state().unknown.empty(); }));
+}
+
 TEST_F(NodeAgentTest, ReportIsCompleteOnlyAfterEveryGuestWasExamined) {
   std::vector<Assignment> assignments;
   for (uint64_t vm = 1; vm <= 100; ++vm) assignments.push_back(Order(kRun, 1, VmId{vm}));

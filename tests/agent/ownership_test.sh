@@ -1,0 +1,156 @@
+#!/bin/bash
+# The procedures of docs/ownership.md, with the shipped programs: an upgrade from 0.3.0, a restore of its backup, a
+# rehearsal, and a second cluster with two hosts of one name. 0.3.0 comes from $BLIXARD_RELEASED.
+set -u
+if ! command -v qemu-img >/dev/null || ! command -v genisoimage >/dev/null; then
+  echo "skipped: needs qemu-utils and genisoimage"
+  exit 0
+fi
+# shellcheck source=tests/integration/dev_cluster.sh
+. "$TEST_SRCDIR/$TEST_WORKSPACE/tests/integration/dev_cluster.sh"
+trap 'kill $(jobs -p); wait; remove_scratch' EXIT
+ctl=$root/rpc/cli/blixardctl
+archive=${BLIXARD_RELEASED:-}/9bf1152/bin/programs.tar.zst
+cd "$scratch" || exit 1
+
+export VM_DIR=$scratch/vms
+mkdir -p vms/images
+qemu-img create -q -f qcow2 vms/images/t.qcow2 1M
+for program in prepare release; do install "$root/packaging/agent/cloud-image.$program" "t.$program"; done
+cat >t.xml <<'XML'
+<domain type='test'>
+  <metadata><template xmlns='urn:blixard:agent:1'><tenant>default</tenant></template></metadata>
+  <os><type>hvm</type></os>
+</domain>
+XML
+vm=(--vcpu 1 --memory-gib 64MiB --template t)
+await=(--await --max-seconds 60)
+
+# eventually TEXT ARGUMENT...: of blixardctl.
+eventually() {
+  local said
+  for _ in $(seq 300); do
+    said=$("$ctl" "${@:2}" 2>&1)
+    grep -qF -- "$1" <<<"$said" && return
+    sleep 0.2
+  done
+  echo "FAILED: ${*:2}: want \"$1\", got: $said"
+  exit 1
+}
+
+# start_host INSTANCE: of libvirt's test driver, whose domains last as long as the agent.
+start_host() {
+  "$root/agent/blixard-agent" --libvirt-uri "test:///default?socket=/$1" --template-dir . --node a \
+    --endpoints "$BLIXARD_ENDPOINTS" &
+  agent=$!
+}
+
+stop() {
+  kill -KILL "$1"
+  wait "$1"
+}
+
+serve() {
+  "${1:-$root/rpc/daemon/blixardd}" serve --id 1 --peer "1=$BLIXARD_ENDPOINTS" --data-dir data 2>>replica.log &
+  replica=$!
+}
+
+restore() {
+  stop "$replica"
+  rm -r data
+  expect 0 "restored" "$ctl" backup restore "$@" --to data --peer "1=$BLIXARD_ENDPOINTS"
+  serve
+}
+
+create_first_vms() {
+  start_host first
+  eventually "t (prepare" node get a
+  expect 0 "" "$ctl" cluster settings --restart-backoff-seconds 1
+  expect 0 "is running" "$ctl" vm create db "${vm[@]}" "${await[@]}"
+}
+
+regain_disks_after_restoring_an_old_backup() {
+  expect 0 "saved" "$ctl" backup save old.backup
+  stop "$replica"
+  serve
+  eventually "incarnation" node get a
+  until "$ctl" cluster owner | grep -q "^owner ID"; do sleep 0.2; done
+  expect 0 "is running" "$ctl" vm restart db "${await[@]}"
+  local owner
+  owner=$(cat vms/1.owner)
+  expect 0 "owner ID $owner" "$ctl" cluster owner
+  restore old.backup
+  eventually "blixardctl cluster owner --inherit $owner" cluster problems
+  eventually "inherited" cluster owner --inherit "$owner"
+  eventually "no problems" cluster problems
+  expect 0 "is running" "$ctl" vm restart db "${await[@]}"
+}
+
+adopt_a_stopped_guest() {
+  expect 0 "saved" "$ctl" backup save new.backup
+  expect 0 "is running" "$ctl" vm create late "${vm[@]}" "${await[@]}"
+  expect 0 "is stopped" "$ctl" vm stop late "${await[@]}"
+  restore new.backup
+  eventually "(default/late, stopped)" node get a
+  expect 1 "stopped unknown guests" "$ctl" cluster problems
+  local id
+  id=$("$ctl" node get a | awk '/^unknown VMs/ { print $3 }')
+  expect 0 "adopted" "$ctl" vm adopt late --node a --id "$id" "${vm[@]}"
+  expect 0 "is running" "$ctl" vm start late "${await[@]}"
+}
+
+rehearse() {
+  stop "$agent"
+  restore new.backup --rehearsal
+  start_host spare
+  eventually "$(cat vms/1.owner)" vm get db
+  expect 0 "is paused" "$ctl" cluster fencing
+  expect 0 "" "$ctl" vm delete db
+  eventually "$(cat vms/1.owner)" operation list
+  expect 0 "" test -e vms/1.qcow2
+  stop "$agent"
+}
+
+share_the_storage() {
+  name_endpoints
+  start_host first
+  eventually "t (prepare" node get a
+  expect 1 "$(cat vms/1.owner)" "$ctl" vm create web "${vm[@]}" "${await[@]}"
+  expect 1 "not restored" "$ctl" cluster owner --inherit "$(cat vms/1.owner)"
+  expect 0 "" "$ctl" vm delete web "${await[@]}"
+  expect 0 "" test -e vms/1.qcow2
+  rm -f vms/2.* vms/2-*
+  expect 0 "is running" "$ctl" vm create web "${vm[@]}" "${await[@]}"
+}
+
+rebind() {
+  local first=$agent
+  expect 1 "no other host" "$ctl" node rebind a
+  expect 2 "host_id" "$ctl" node rebind a --host "a b"
+  start_host twin
+  eventually "blixardctl node rebind a" cluster problems
+  expect 0 "host refused" "$ctl" events
+  stop "$first"
+  expect 0 "bound to host" "$ctl" node rebind a
+  eventually "vm unblock" vm get web
+  expect 0 "" "$ctl" vm unblock web
+  eventually "no problems" cluster problems
+}
+
+port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
+export BLIXARD_ENDPOINTS=127.0.0.1:$port
+if [ -r "$archive" ] && tar -C "$TEST_TMPDIR" -xf "$archive"; then
+  serve "$(find "$TEST_TMPDIR" -name blixardd -type f)"
+  create_first_vms
+  regain_disks_after_restoring_an_old_backup
+else
+  echo "skipped the upgrade: needs zstd, and the released programs in BLIXARD_RELEASED"
+  serve
+  create_first_vms
+fi
+adopt_a_stopped_guest
+rehearse
+share_the_storage
+if [ -s /etc/machine-id ]; then rebind; else echo "skipped the rebinding: needs /etc/machine-id"; fi
+
+[ "$failures" -eq 0 ]
