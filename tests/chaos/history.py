@@ -8,6 +8,7 @@ from typing import Any
 
 LEASE_S = 6  # an agent needs up to 5 s to leave a frozen replica, whatever the lease
 FOREVER = 1e9  # the end of a span that is still open
+NEIGHBOUR = "neighbour"  # starts the names of a second cluster's hosts and VMs
 
 
 class Kind(enum.StrEnum):
@@ -29,6 +30,7 @@ class Kind(enum.StrEnum):
     STALE_VOLUME = enum.auto()  # it runs on its volume from before the cluster was reinstalled
     DISK_FULL = enum.auto()
     LOG_BLOCKED = enum.auto()
+    NEIGHBOUR_DOWN = enum.auto()  # the replica of a second cluster
 
     # The subject is a host.
     POWER_OFF = enum.auto()  # by, guests, replica

@@ -1,6 +1,7 @@
 // The node agent of a tools/chaos host: EmbeddedAgent on the hypervisor of lab/hypervisor.py.
 //
-// Usage: chaos-agent NODE ENDPOINTS MIGRATION_ADDRESS
+// Usage: chaos-agent NODE ENDPOINTS HOST
+// HOST is both the host's ID and its migration address.
 // The working directory holds ca.pem, node.pem, node.key, hypervisor.sock and templates/.
 #include <glog/logging.h>
 #include <sys/socket.h>
@@ -87,7 +88,7 @@ class RemoteHypervisor final : public Hypervisor {
     Guest guest;
     std::string state;
     bool is_paused = false;
-    *response >> state >> guest.start_generation >> is_paused;
+    *response >> state >> guest.start_generation >> is_paused >> guest.owner_id.emplace();
     guest.state = ParseState(state);
     if (is_paused) guest.status.pause = Pause::kIoError;
     return guest;
@@ -95,7 +96,7 @@ class RemoteHypervisor final : public Hypervisor {
 
   absl::Status Start(const Assignment& assignment) override {
     return Call("start", Number(assignment.vm), assignment.generation, assignment.name,
-                assignment.template_name)
+                assignment.template_name, assignment.owner_id)
         .status();
   }
   absl::Status Shutdown(VmId vm) override { return Call("shutdown", Number(vm)).status(); }
@@ -128,7 +129,7 @@ rpc::ClientOptions MakeClientOptions(const std::string& endpoints) {
 // Returns only if the agent cannot start.
 absl::Status Serve(const std::vector<std::string>& arguments) {
   if (arguments.size() != 3) {
-    return absl::InvalidArgumentError("usage: chaos-agent NODE ENDPOINTS MIGRATION_ADDRESS");
+    return absl::InvalidArgumentError("usage: chaos-agent NODE ENDPOINTS HOST");
   }
   const auto client = rpc::PlacementClient::Create(MakeClientOptions(arguments[1]));
   if (!client.ok()) return client.status();
@@ -140,7 +141,8 @@ absl::Status Serve(const std::vector<std::string>& arguments) {
                                           {.node = arguments[0],
                                            .migration_address = arguments[2],
                                            .templates = &templates,
-                                           .stop_timeout = absl::Seconds(3)});
+                                           .stop_timeout = absl::Seconds(3),
+                                           .host_id = arguments[2]});
   if (!agent.ok()) return agent.status();
   while (true) pause();
 }

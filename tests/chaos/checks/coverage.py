@@ -1,5 +1,5 @@
 """Counts what has happened in a run. A check says nothing about a run in which its subject never occurred."""
-from ..history import History, Kind
+from ..history import NEIGHBOUR, History, Kind
 
 
 def count_events(history: History) -> dict[str, int]:
@@ -8,6 +8,7 @@ def count_events(history: History) -> dict[str, int]:
         "writes": sum(each.ok for each in history.find(Kind.ADD, Kind.SWAP)),
         "reads": sum(each.ok for each in history.find(Kind.READ_SET, Kind.READ)),
         "guests": len(guests),
+        "neighbours": sum(guest.subject.startswith(NEIGHBOUR) for guest in guests),
         "migrations": sum(guest["ended_by"] == "migration" for guest in guests),
         "fences": len(history.find(Kind.FENCE_COMMAND)),
         "recoveries": sum(later["host"] != guest["host"] for guest in guests if guest["ended_by"] == "power"

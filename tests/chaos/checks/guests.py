@@ -2,7 +2,7 @@
 from collections.abc import Iterator
 
 from ..history import FOREVER, History, Kind, Outcome, Span, name_of
-from .violation import Violation, shares_node_name
+from .violation import Violation
 
 
 def accepts_two_copies(history: History, identity: str) -> bool:
@@ -14,23 +14,15 @@ def check_single_copy(history: History) -> Iterator[Violation]:
         for first in history.find(Kind.GUEST, subject=second.subject, end=second.start):
             if first is second or first.end <= second.start or accepts_two_copies(history, second.subject):
                 continue
-            is_copied = shares_node_name(history, first["host"], second.start)
-            yield Violation(2, "two-hosts-share-node-name" if is_copied else "unexplained-second-copy", second.start,
+            yield Violation(2, "unexplained-second-copy", second.start,
                             f"{second.subject} started on {second['host']} while it ran on {first['host']}",
                             (name_of(second.subject),))
-
-
-def is_of_old_cluster(history: History, identity: str, at: float) -> bool:
-    """Whether the cluster was reinstalled between the VM's first boot and that time."""
-    boots = history.find(Kind.GUEST, subject=identity)
-    return bool(boots and history.find(Kind.RESET, subject="reinstall", start=boots[0].start, end=at))
 
 
 def check_boots(history: History) -> Iterator[Violation]:
     for guest in history.find(Kind.GUEST):
         if (owner := guest["found"]) not in ("", guest.subject):
-            is_old = is_of_old_cluster(history, owner, guest.start)
-            yield Violation(3, "new-cluster-boots-old-disk" if is_old else "unexplained-foreign-disk", guest.start,
+            yield Violation(3, "unexplained-foreign-disk", guest.start,
                             f"{guest.subject} booted the disk of {owner}", (name_of(guest.subject), name_of(owner)))
 
 
@@ -48,9 +40,7 @@ def check_destruction(history: History) -> Iterator[Violation]:
             yield Violation(3, "unexplained-destruction-in-use", disk.end,
                             f"the disk of {disk.subject} was destroyed while its guest ran", (name,))
         elif disk.end < FOREVER and not find_deletions(history, disk.subject, disk.end):
-            if is_of_old_cluster(history, disk.subject, disk.end):
-                cause = "new-cluster-destroys-old-disk"
-            elif any(each["prompt"] for each in history.find(Kind.DELETE, subject=name, end=disk.end)):
+            if any(each["prompt"] for each in history.find(Kind.DELETE, subject=name, end=disk.end)):
                 cause = "prune-deletes-namesake"
             else:
                 cause = "unexplained-destruction"

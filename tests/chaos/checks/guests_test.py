@@ -9,10 +9,7 @@ class SingleCopyTest(CheckTest):
         self.fires("2 unexplained-second-copy", *self.copies)
         self.quiet(guest("a", 1, 10), guest("b", 10))
         self.quiet(*self.copies, call(Kind.CREATE, "vm", 0, restart_without_fence=True))
-
-    def test_copied_configuration_explains_only_its_own_hosts(self) -> None:
-        self.fires("2 two-hosts-share-node-name", *self.copies, span(Kind.COPIED, "a", 5, copy="b"))
-        self.fires("2 unexplained-second-copy", *self.copies, span(Kind.COPIED, "c", 5, copy="d"))
+        self.fires("2 unexplained-second-copy", *self.copies, span(Kind.COPIED, "a", 5, copy="b"))
 
 
 class DiskTest(CheckTest):
@@ -22,12 +19,12 @@ class DiskTest(CheckTest):
         owner, intruder = guest("a", 1, 2), guest("a", 9, identity="other#1", found="vm#1")
         self.quiet(owner, guest("b", 9, found="vm#1"))
         self.fires("3 unexplained-foreign-disk", owner, intruder)
-        self.fires("3 new-cluster-boots-old-disk", owner, reinstall(5), intruder)
+        self.fires("3 unexplained-foreign-disk", owner, reinstall(5), intruder)
 
     def test_destruction_needs_a_deletion(self) -> None:
         self.quiet(self.destroyed, call(Kind.DELETE, "vm", 10, Outcome.UNKNOWN))
         self.fires("3 unexplained-destruction", self.destroyed, call(Kind.DELETE, "vm", 10, Outcome.FAILED))
-        self.fires("3 new-cluster-destroys-old-disk", self.destroyed, guest("a", 1, 2), reinstall(5))
+        self.fires("3 unexplained-destruction", self.destroyed, guest("a", 1, 2), reinstall(5))
 
     def test_prompt_covers_only_the_vm_that_the_user_saw(self) -> None:
         self.quiet(self.destroyed, call(Kind.DELETE, "vm", 10, vm_id=1, prompt=True))

@@ -7,7 +7,8 @@ from .violation import REPLICA_TROUBLE
 LINGER_S = 5 * LEASE_S  # for which a problem may outlast its cause
 UNHEARD = (Kind.AGENT_DOWN, Kind.ISOLATED, Kind.CERTIFICATE_EXPIRED)
 HOST_TROUBLE = (*UNHEARD, Kind.STORAGE_LOST, Kind.TEMPLATES_LOST, Kind.HYPERVISOR_BROKEN, Kind.COPIED)
-WARNINGS = ("EXPIRING_CERTIFICATE", "UNABSORBED_LOSS", "MISPLACED_VM")  # they also name what is running well
+# These also name what is running well.
+WARNINGS = ("EXPIRING_CERTIFICATE", "UNABSORBED_LOSS", "MISPLACED_VM", "CONTESTED_NODE", "STOPPED_UNKNOWN_GUESTS")
 
 
 def is_named(status: Status, name: str, *kinds: str) -> bool:

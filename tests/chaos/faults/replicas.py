@@ -183,13 +183,14 @@ class Reinstall(Fault):
                 time.sleep(0.5)
 
     def _clear_hosts(self) -> None:
-        """Stops the agents until the cluster is configured, and removes their domains."""
+        """Stops the agents until the cluster is configured, and ends their guests. Some keep their domains."""
         for host in list(self.cluster.all_hosts.values()):
             self.cleanup.enter_context(host.agent.killed())
         with self.site.lock:
             for host in self.cluster.all_hosts.values():
                 host.hypervisor.power_off()
-                host.hypervisor.domains.clear()
+                if self.random.random() < 0.5:
+                    host.hypervisor.domains.clear()
 
     def _wipe(self, replicas: list[Replica]) -> None:
         with self.history.during(Kind.RESET, "reinstall", backup_start=-1, backup_end=-1):

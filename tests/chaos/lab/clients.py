@@ -35,7 +35,9 @@ def operation(history: History, kind: Kind, subject: str = "", **detail: Any) ->
 class Client:
     _numbers = itertools.count(1)
 
-    def __init__(self, site: Site, role: str = "operator", timeout_s: float = 5) -> None:
+    def __init__(self, site: Site, role: str = "operator", timeout_s: float = 5,
+                 endpoints: list[str] | None = None) -> None:
+        self._endpoints = endpoints or site.endpoints
         self._site, self._timeout_s = site, timeout_s
         self._attempts = next(self._numbers)  # spreads the clients over the replicas
         self.name = f"client-{self._attempts}"
@@ -62,7 +64,7 @@ class Client:
                                    [("grpc.use_local_subchannel_pool", 1), ("grpc.enable_retries", 0)])
 
     def command(self, *arguments: str, program: str = "") -> list[str]:
-        return [program or self._site.programs.blixardctl, f"--endpoints={','.join(self._site.endpoints)}",
+        return [program or self._site.programs.blixardctl, f"--endpoints={','.join(self._endpoints)}",
                 f"--tls-ca={self._ca}", f"--tls-cert={self._certificate}", f"--tls-key={self._key}",
                 f"--timeout={self._timeout_s}", *arguments]
 
@@ -82,7 +84,7 @@ class Client:
 
     def _connect(self) -> blixard.Client:
         self._attempts += 1
-        endpoints = self._site.endpoints
+        endpoints = self._endpoints
         first = self._attempts % len(endpoints)
         return blixard.Client(endpoints[first:] + endpoints[:first], tls_ca=self._ca, tls_cert=self._certificate,
                               tls_key=self._key, timeout=self._timeout_s)

@@ -92,8 +92,9 @@ class Cluster:
     def unique_name(self, prefix: str) -> str:
         return f"{prefix}-{next(self._numbers)}"
 
-    def add_host(self, prefix: str, node: str = "", libvirt_agent: str = "") -> Host:
-        host = Host(self.site, self.disks, self.unique_name(prefix), node, libvirt_agent)
+    def add_host(self, prefix: str, node: str = "", libvirt_agent: str = "",
+                 endpoints: list[str] | None = None) -> Host:
+        host = Host(self.site, self.disks, self.unique_name(prefix), node, libvirt_agent, endpoints)
         with self.site.lock:
             self.all_hosts[host.name] = host
         return host

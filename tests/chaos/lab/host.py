@@ -26,11 +26,13 @@ def create_shared_storage(site: Site) -> None:
 
 
 class Host:
-    def __init__(self, site: Site, disks: Disks, name: str, node: str = "", libvirt_agent: str = "") -> None:
+    def __init__(self, site: Site, disks: Disks, name: str, node: str = "", libvirt_agent: str = "",
+                 endpoints: list[str] | None = None) -> None:
         """The agent starts once it is released. With `libvirt_agent`, that program runs on libvirt's test driver."""
         self.site, self.history, self.name, self.node = site, site.history, name, node or name
         self.directory = site.directory / name
         self.ip = site.network.attach(name)
+        self._endpoints = endpoints or site.endpoints
         self.replica: Replica | None = None
         self.hypervisor = Hypervisor(site, name, disks)
         self._install()
@@ -120,7 +122,7 @@ class Host:
                 program.chmod(0o755)
 
     def _agent_command(self, libvirt_agent: str) -> list[str]:
-        endpoints = ",".join(self.site.endpoints)
+        endpoints = ",".join(self._endpoints)
         if not libvirt_agent:
             return [self.site.programs.chaos_agent, self.node, endpoints, self.name]
         return [libvirt_agent, f"--node={self.node}", f"--endpoints={endpoints}", "--libvirt-uri=test:///default",

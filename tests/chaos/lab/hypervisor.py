@@ -57,6 +57,7 @@ class Domain:
     identity: str
     template: str
     generation: int
+    owner: str
 
 
 @dataclasses.dataclass
@@ -71,7 +72,7 @@ class Hypervisor:
         self._site, self._history, self._host, self._disks = site, site.history, host, disks
         self.domains: dict[int, Domain] = {}
         self.guests: dict[int, Guest] = {}
-        self._transfers: dict[int, object] = {}  # both ends hold the same token while the transfer lives
+        self._transfers: dict[int, Domain] = {}  # both ends hold the same object while the transfer lives
 
     def read_host(self) -> str:
         return f"{HOST_VCPUS * 1000} {HOST_VCPUS * 1024}"
@@ -81,16 +82,17 @@ class Hypervisor:
                         for vm, guest in self.guests.items())
 
     def inspect(self, vm: int) -> str:
-        guest, domain = self.guests.get(vm), self.domains.get(vm)
+        guest, domain = self.guests.get(vm), self._transfers.get(vm) or self.domains.get(vm)
         if vm in self._transfers:
             state = "sending" if guest else "receiving"
         else:
             state = "running" if guest else "stopped" if domain else "absent"
-        return f"{state} {domain.generation if domain else 0} {int(bool(guest and guest.pause))}"
+        generation, owner = (domain.generation, domain.owner) if domain else (0, "")
+        return f"{state} {generation} {int(bool(guest and guest.pause))} {owner}"
 
-    def start(self, vm: int, generation: str, name: str, template: str) -> None:
+    def start(self, vm: int, generation: str, name: str, template: str, owner: str = "") -> None:
         self._check_inactive(vm)
-        self.domains[vm] = Domain(f"{name}#{vm}", template, int(generation))
+        self.domains[vm] = Domain(f"{name}#{vm}", template, int(generation), owner)
         self.check_receive()
         self._boot(vm, *self._open_disk(vm, template))
 
@@ -120,12 +122,11 @@ class Hypervisor:
 
     def send(self, vm: int, target: "Hypervisor") -> None:
         """Migrates the guest live. The switchover is atomic, so it never causes a second copy by itself."""
-        token = object()
         with self._site.lock:
             if vm not in self.guests or vm in self._transfers:
                 raise Refused("the guest is not running")
             target._check_inactive(vm)
-            self._transfers[vm] = target._transfers[vm] = token
+            token = self._transfers[vm] = target._transfers[vm] = dataclasses.replace(self.domains[vm])
         time.sleep(random.Random(vm).uniform(0.2, 2))
         with self._site.lock:
             ends = [end for end in (self, target) if end._transfers.get(vm) is token]
