@@ -135,8 +135,11 @@ class ReadingTest(ClusterTest):
         (directory / "b.yaml").write_text("vms: [")
         self.ctl(f"apply -f {directory}", "a.yaml", "b.yaml:", "2 errors", code=2)
 
-    def test_repeated_gpu_models_converge(self) -> None:
-        text = json.dumps({"nodes": [{**NODE, "gpus": ["T4", "T4:2", "A100", "T4"]}]})
+    def test_forms_that_the_cluster_normalizes_converge(self) -> None:
+        text = json.dumps({"nodes": [{**NODE, "gpus": ["T4", "T4:2", "A100", "T4"]}],
+                           "tenants": [{"name": "shop", "quota": {"vms": 2**64 - 1}}],
+                           "groups": [{"name": "g", "rules": {"apart": "node"}}],
+                           "vms": [{**VM, "groups": ["g", "g"]}]})
         self.ctl("apply -f -", "T4:3, A100:1, T4:1", stdin=text)
         self.ctl("diff -f -", stdin=text)
 

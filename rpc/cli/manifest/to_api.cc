@@ -2,6 +2,7 @@
 #include <array>
 #include <cmath>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "scheduler/model/node_spec.h"
 #include "scheduler/model/resources.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::rpc::manifest {
 namespace {
@@ -196,7 +198,7 @@ absl::StatusOr<v1::TenantAmounts> ToApi(const Tenant::Quota& quota) {
   constexpr double kMax = Converter::kMaxQuota;
   Converter in;
   v1::TenantAmounts result;
-  if (quota.has_vms()) result.set_vms(quota.vms());
+  if (quota.has_vms() && quota.vms() != scheduler::kNoLimit) result.set_vms(quota.vms());
   if (quota.has_vcpu()) result.set_vcpu_milli(in.Milli("quota.vcpu", quota.vcpu(), kMax));
   if (quota.has_memory())
     result.set_memory_mib(in.Units("quota.memory", quota.memory(), traces::kMib, kMax));
@@ -244,7 +246,10 @@ absl::StatusOr<v1::Vm> ToApi(const Vm& vm) {
   in.Words("require", vm.require(), AddRequired, &needs);
   AddPreferences(vm, in, needs);
   in.Words("tolerate", vm.tolerate(), AddTolerations, needs.mutable_tolerations());
-  *needs.mutable_groups() = vm.groups();
+  std::set<absl::string_view> groups;
+  for (const std::string& group : vm.groups()) {
+    if (groups.insert(group).second) needs.add_groups(group);
+  }
   in.Words("resources", vm.resources(), AddAmounts, needs.mutable_others());
   AddGpuRequest(vm, in, needs);
   needs.set_cells(vm.numa_cells());
