@@ -67,14 +67,14 @@ LIST
 python3-grpcio           python:grpc                 tests of the Python client
 python3-protobuf         python:google.protobuf      tests of the Python client
 openssl                  program:openssl             test certificates
+qemu-utils               program:qemu-img            the shipped template programs
+genisoimage              program:genisoimage         the shipped template programs
 LIST
   [ "${1:-all}" != chaos ] || cat <<'LIST'
 python3-cryptography     python:cryptography         certificates that expire within seconds
 iproute2                 program:ip                  the network of tools/chaos
 util-linux               program:unshare             its namespaces
 mount                    program:mount               its volumes
-qemu-utils               program:qemu-img            the shipped template programs
-genisoimage              program:genisoimage         the shipped template programs
 LIST
   [ "${1:-all}" != lint ] || cat <<'LIST'
 git                      program:git                 tools/lint
@@ -95,6 +95,7 @@ qemu-system-x86          program:qemu-system-x86_64  guests
 python3                  program:python3             tools/vm_lab
 qemu-utils               program:qemu-img            disks of the Linux guest
 genisoimage              program:genisoimage         its cloud-init seed
+adduser                  program:adduser             the users of the packages
 busybox-static           program:busybox             its initramfs
 iproute2                 program:ip                  the network between its hosts
 openssl                  program:openssl             certificates for its migration

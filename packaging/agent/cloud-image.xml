@@ -4,7 +4,7 @@
       <tenant>default</tenant>
     </template>
   </metadata>
-  <os><type arch='x86_64' machine='q35'>hvm</type></os>
+  <os><type arch='x86_64' machine='pc-q35-7.2'>hvm</type></os>
   <features><acpi/><apic/></features>
   <cpu mode='host-model'/>
   <devices>
@@ -24,7 +24,9 @@
       <mac address='${mac}'/>
       <model type='virtio'/>
     </interface>
-    <serial type='pty'/>
+    <serial type='pty'>
+      <log file='/var/log/libvirt/qemu/blixard-${id}-console.log' append='on'/>
+    </serial>
     <video><model type='vga'/></video>
   </devices>
 </domain>
