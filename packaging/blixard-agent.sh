@@ -14,7 +14,6 @@ install_programs "$tree" "$version" "$built/agent/blixard-agent"
 install -D -m 0644 -t "$tree/lib/systemd/system" "$files/blixard-agent.service"
 install -D -m 0644 -t "$tree/etc/blixard" "$files/agent.conf"
 install -d "$tree/etc/blixard/templates"
-install -D -m 0644 -t "$tree/usr/share/doc/blixard-agent" "$root"/docs/{agent,disks,guests,ownership,templates}.md
 install -D -m 0644 -t "$tree/usr/share/doc/blixard-agent/examples" "$files"/{cloud-image.xml,{devices,storage}.conf}
 install -D -m 0755 -t "$tree/usr/share/doc/blixard-agent/examples" "$files"/cloud-image.{prepare,release}
 install -D -m 0755 -t "$tree/DEBIAN" "$files"/{postinst,prerm,postrm}

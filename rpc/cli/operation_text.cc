@@ -41,8 +41,10 @@ std::string DescribeTemplate(const v1::HostStatus::Template& each) {
   if (each.prepares()) notes.emplace_back("prepare");
   if (each.releases()) notes.emplace_back("release");
   if (!each.problem().empty()) notes.push_back("unusable: " + each.problem());
-  return notes.empty() ? each.name()
-                       : absl::StrCat(each.name(), " (", absl::StrJoin(notes, ", "), ")");
+  return absl::StrCat(
+      each.name(), notes.empty() ? "" : " (" + absl::StrJoin(notes, ", ") + ")",
+      each.has_literal_mac() ? "; literal MAC address " + each.literal_mac() : "",
+      each.outdated() ? "; outdated programs: replace them with the package's examples" : "");
 }
 
 void PrintCpu(int features, const char* object) {
@@ -172,6 +174,11 @@ void PrintStatus(const v1::Vm& vm) {
     PrintField("restart", policy == v1::GuestOptions::NEVER ? "never" : "on-failure");
   PrintField("MAC address", status.guest().mac_address());
   PrintField("IP address", absl::StrJoin(status.guest().ip_addresses(), ", "));
+  const auto on_node = [&](const std::string& text) {
+    return text.empty() ? text : absl::StrCat("on ", vm.node_name(), ": ", text);
+  };
+  PrintField("console", on_node(status.guest().console()));
+  PrintField("boot log", on_node(status.guest().boot_log()));
   PrintField("on its host", status.guest().local_state());
   PrintField("cannot migrate", status.guest().migration_blocker());
   PrintCpu(status.cpu_features_size(), "vm");

@@ -13,14 +13,13 @@
 #include "scheduler/model/cpu_features.h"
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/format/short_text.h"
 #include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::rpc {
 namespace {
 
-std::string CutMessage(const std::string& message) {
-  return message.substr(0, scheduler::kMaxStatusMessageBytes);
-}
+constexpr size_t kMacAddressBytes = 17;
 
 // A set that is invalid counts as unknown, since refusing it would lose the rest of the report.
 std::string JoinReported(const google::protobuf::RepeatedPtrField<std::string>& features) {
@@ -41,7 +40,7 @@ uint32_t AddCpu(std::string features, scheduler::stored::LifecycleRequest::Repor
 
 // A template that no VM could name is left out.
 void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleRequest& command) {
-  command.set_host_problem(CutMessage(host.problem()));
+  command.set_host_problem(scheduler::ShortenText(host.problem()));
   scheduler::stored::HostRecord& record = *command.mutable_host();
   for (const int capability : host.capabilities()) {
     if (v1::HostStatus::Capability_IsValid(capability))
@@ -60,9 +59,14 @@ void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleReque
     added.set_name(each.name());
     added.set_prepares(runs_programs && each.prepares());
     added.set_releases(runs_programs && each.releases());
-    if (each.problem().empty()) continue;
-    added.set_problem(++problems <= scheduler::kMaxTemplateProblems ? CutMessage(each.problem())
-                                                                    : "it is invalid");
+    added.set_outdated(each.outdated());
+    if (each.problem().empty()) {
+      added.set_literal_mac(each.literal_mac().substr(0, kMacAddressBytes));
+      continue;
+    }
+    added.set_problem(++problems <= scheduler::kMaxTemplateProblems
+                          ? scheduler::ShortenText(each.problem())
+                          : "it is invalid");
   }
 }
 
@@ -71,14 +75,14 @@ void TranslateGuest(const v1::GuestReport& reported,
   guest.set_vm(reported.vm_id());
   guest.set_generation(reported.generation());
   guest.set_state(static_cast<scheduler::stored::VmState>(reported.state()));
-  guest.set_message(CutMessage(reported.message()));
+  guest.set_message(scheduler::ShortenText(reported.message()));
   guest.set_exit(static_cast<decltype(guest.exit())>(reported.exit()));
   guest.set_prepared(reported.prepared());
   guest.set_released(reported.released());
   guest.set_mac_prefix(reported.mac_prefix() & 0xffff);
   if (!reported.has_status()) return;
   CopyGuestStatus(reported.status(), *guest.mutable_status(), [](const std::string& text) {
-    return text.substr(0, scheduler::kMaxGuestStatusBytes);
+    return scheduler::ShortenText(text, scheduler::kMaxGuestStatusBytes);
   });
 }
 

@@ -20,6 +20,7 @@
 #include "scheduler/replicated/format/lifecycle.pb.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/request.h"
+#include "scheduler/replicated/format/short_text.h"
 
 namespace blixard::rpc {
 namespace {
@@ -119,8 +120,7 @@ void ControllerThreads::FenceNext() {
   } else if (!is_cancelled()) {
     scheduler::stored::LifecycleRequest command;
     command.mutable_fence_failure()->set_incarnation(target->incarnation);
-    command.mutable_fence_failure()->set_error(
-        std::string(fenced.message().substr(0, scheduler::kMaxStatusMessageBytes)));
+    command.mutable_fence_failure()->set_error(scheduler::ShortenText(fenced.message()));
     if (parts_.planner.applied().level() < scheduler::kSafetyLevel) command.mutable_reconcile();
     ProposeInternally(parts_, target->node, command.SerializeAsString()).IgnoreError();
   }

@@ -12,6 +12,7 @@
 #include "scheduler/model/cpu_features.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/format/short_text.h"
 #include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::rpc {
@@ -37,9 +38,7 @@ absl::Status CheckNodeCount(int nodes) {
       absl::StrCat("nodes: want 1 to ", scheduler::kMaxRequestedNodes, ", got ", nodes));
 }
 
-std::string Truncated(const std::string& message) {
-  return message.substr(0, scheduler::kMaxStatusMessageBytes);
-}
+std::string Truncated(const std::string& message) { return scheduler::ShortenText(message); }
 
 absl::Status CheckEviction(absl::string_view field, v1::EvictionStrategy strategy) {
   if (v1::EvictionStrategy_IsValid(strategy)) return absl::OkStatus();

@@ -7,6 +7,7 @@
 #include "scheduler/model/labels.h"
 #include "scheduler/model/names.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/format/short_text.h"
 #include "scheduler/replicated/format/spec_codec.h"
 
 namespace blixard::rpc {
@@ -45,7 +46,7 @@ absl::Status Translate(const v1::ConfirmMaintenanceRequest& message, LifecycleWr
   Event& event = *write.command.mutable_maintenance_event();
   event.set_kind(message.failed() ? Event::CONFIRM_FAILURE : Event::CONFIRM);
   event.set_operation(message.id());
-  event.set_message(message.message().substr(0, scheduler::kMaxStatusMessageBytes));
+  event.set_message(scheduler::ShortenText(message.message()));
   return scheduler::ValidateName({.field = "node", .value = message.node()});
 }
 

@@ -167,8 +167,12 @@ void ReadOutput(int pipe, std::string& output) {
   std::array<char, 65'536> buffer;
   const ssize_t size = read(pipe, buffer.data(), buffer.size());
   if (size <= 0) return;
-  output.append(buffer.data(),
-                std::min(static_cast<size_t>(size), kMaxOutputBytes - output.size()));
+  output.append(buffer.data(), static_cast<size_t>(size));
+  // The cause of a failure usually comes last. HideInput judges the two cut lines separately.
+  constexpr absl::string_view kGap = "\n...\n";
+  if (output.size() <= kMaxOutputBytes) return;
+  output.replace(kMaxOutputBytes / 2, output.size() - kMaxOutputBytes + kGap.size(), kGap.data(),
+                 kGap.size());
 }
 
 // Unlike a pipe, a file in memory takes any amount without a reader.

@@ -25,7 +25,7 @@ std::string FindProgramError(const std::string& path);
 // Runs it without a shell, and returns OK only if it exits with 0 in time. Its process group is
 // killed when it ends, times out or `is_cancelled` returns true, and when this process dies. It
 // inherits the environment without systemd's notification variables, and no descriptors. An error
-// reads like "exited with code 1: OUTPUT", with the start of its output.
+// reads like "exited with code 1: OUTPUT", with the start and the end of its output.
 absl::Status RunProgram(const Program& program, absl::FunctionRef<bool()> is_cancelled);
 
 }  // namespace blixard::rpc

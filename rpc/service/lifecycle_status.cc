@@ -125,6 +125,8 @@ void AddDetails(const scheduler::ClusterState& state, v1::Node& node) {
     added.set_prepares(stored.prepares());
     added.set_releases(stored.releases());
     added.set_problem(ValidText(stored.problem()));
+    if (stored.outdated()) added.set_outdated(true);
+    if (!stored.literal_mac().empty()) added.set_literal_mac(ValidText(stored.literal_mac()));
   }
 }
 

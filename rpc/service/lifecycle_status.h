@@ -43,6 +43,8 @@ void CopyGuestStatus(const auto& from, auto& to, const auto& text) {
   to.set_departure(text(from.departure()));
   to.set_local_state(text(from.local_state()));
   to.set_migration_blocker(text(from.migration_blocker()));
+  if (!from.console().empty()) to.set_console(text(from.console()));
+  if (!from.boot_log().empty()) to.set_boot_log(text(from.boot_log()));
   if (from.has_migration_percent())
     to.set_migration_percent(std::min(from.migration_percent(), 100U));
 }

@@ -132,6 +132,8 @@ function vmStatus(vm) {
     Template: options.templateName,
     'MAC address': status.guest?.macAddress,
     'IP addresses': status.guest?.ipAddresses?.join(', '),
+    Console: status.guest?.console,
+    'Boot log': status.guest?.bootLog,
   });
 }
 

@@ -11,6 +11,7 @@
 #include "absl/types/span.h"
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/format/short_text.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/controllers/drain.h"
 #include "scheduler/replicated/lifecycle/controllers/maintenance.h"
@@ -143,9 +144,8 @@ Result ReportFenceFailure(Editor& editor, NodeId node) {
   const Body::FenceFailure& failure = editor.command().fence_failure();
   stored::NodeRecord record = editor.table().node(node);
   if (failure.incarnation() != record.incarnation()) return {};
-  record.set_fence_error(failure.error().empty()
-                             ? "it gave no reason"
-                             : failure.error().substr(0, kMaxStatusMessageBytes));
+  record.set_fence_error(failure.error().empty() ? "it gave no reason"
+                                                 : ShortenText(failure.error()));
   editor.Put(node, record);
   return {};
 }

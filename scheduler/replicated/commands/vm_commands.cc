@@ -233,6 +233,9 @@ Result SetVmTemplate(Editor& editor) {
         OutcomeCode::kUnsuitable, "VM \"", record.name(),
         "\" is not stopped; run vm stop, shut its guest down, and run vm confirm --force");
   }
+  if (const std::string conflict = lifecycle::FindMacConflict(editor.table(), name, 1);
+      !conflict.empty())
+    return Refuse(OutcomeCode::kUnsuitable, conflict);
   record.mutable_options()->set_template_name(name);
   lifecycle::ClaimUnmarked(editor, record);
   if (Result fits =

@@ -68,6 +68,9 @@ struct Indexer {
     if (data != 0 && (index.user_data_references[data] += sign) == 0)
       index.user_data_references.erase(data);
   }
+  void Visit(const stored::VmOptions& options) const {
+    if (!options.template_name().empty()) Count(index.vms_by_template, options.template_name());
+  }
   void Visit(const stored::UserData& secret) const {
     const auto bytes = static_cast<int64_t>(secret.data().size());
     List(index.user_data);
@@ -88,6 +91,9 @@ struct Indexer {
     for (const stored::HostRecord::Template& each : host.templates()) {
       if (each.prepares()) Count(index.preparing_hosts, each.name());
       if (each.releases()) List(index.releasing_hosts, each.name());
+      if (each.literal_mac().empty()) continue;
+      const std::pair key(each.name(), each.literal_mac());
+      if ((index.literal_macs[key] += sign) == 0) index.literal_macs.erase(key);
     }
   }
   void Visit(const stored::NodeRecord& node) const {
@@ -103,6 +109,7 @@ struct Indexer {
 
   void Visit(const stored::VmRecord& vm) const {
     Visit(vm.config());
+    Visit(vm.options());
     if (vm.cpu() != 0 && (index.cpu_references[vm.cpu()] += sign) == 0)
       index.cpu_references.erase(vm.cpu());
     if (vm.parked()) List(index.parked_by_node, NodeId{vm.node()});
@@ -142,6 +149,7 @@ struct Indexer {
   // A reservation keeps the constraints of its slots in a submission that does not wait.
   void Visit(const stored::Submission& submission) const {
     Visit(submission.config());
+    if (submission.vm() != 0) Visit(submission.options());
     if (!submission.wait() && !submission.preempt()) return;
     const auto bytes = static_cast<int64_t>(submission.batch().size());
     index.pending_bytes += sign * bytes;

@@ -3,6 +3,7 @@
 #define BLIXARD_SCHEDULER_REPLICATED_STORE_LIFECYCLE_TABLE_H_
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -45,7 +46,10 @@ struct LifecycleIndexes {
   int64_t hosts = 0;
   Counts preparing_hosts{};                // by template
   IdIndex<std::string> releasing_hosts{};  // likewise
+  // The number of hosts on which a template (first) has a literal MAC address (second).
+  std::map<std::pair<std::string, std::string>, int64_t> literal_macs{};
   // VMs.
+  Counts vms_by_template{};  // placed or preempted
   IdIndex<uint64_t> migrations_by_operation{};
   IdIndex<NodeId> transfers_by_node{};   // started migrations, at both ends
   std::set<uint64_t> tied_migrations{};  // of VMs that affinity makes move together

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/replicated/format/short_text.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -86,6 +87,40 @@ TEST_F(AgentStatusTest, UnhealthyHostGetsNoVmAndNoMigration) {
   hosts["b"].Repair();
   Wait(10);
   ExpectRunsOnlyOn("db", "c");
+}
+
+TEST_F(AgentStatusTest, LiteralMacAddressServesItsVmsAndNoFurtherOne) {
+  AddNewHosts("ab");
+  BootOn("web", "a");
+  BootOn("db", "a");
+  hosts.SetLiteralMac("a", "02:00:00:00:00:09");
+  hosts.Install("b", "copy");
+  hosts.SetLiteralMac("b", "02:00:00:00:00:09");
+  hosts.Install("b", "other");
+  hosts.SetLiteralMac("b", "02:00:00:00:00:0a");
+  Wait(2);
+  for (const char* name : {"t", "copy"}) {
+    ExpectRefused(calls::Submit("x", {.template_name = name}), OutcomeCode::kUnsuitable,
+                  "literal MAC address 02:00:00:00:00:09");
+  }
+  Boot("first", {.template_name = "other"});
+  Do(calls::Submit("queued", {.wait = true, .template_name = "copy"}));
+  Do(calls::Restart("db"));
+  Do(calls::Migrate("web", "b"));
+  Wait(10);
+  ExpectRunsOnlyOn("db", "a");
+  ExpectRunsOnlyOn("web", "b");
+  EXPECT_THAT(hosts.HostsOf("queued"), IsEmpty());
+  Delete("web");
+  Delete("db");
+  Wait(10);
+  ExpectRunsOnlyOn("queued", "b");
+}
+
+TEST(ShortenTextTest, KeepsBothEndsAndWholeCharacters) {
+  EXPECT_EQ(ShortenText("abcdefghijklmn", 14), "abcdefghijklmn");
+  EXPECT_EQ(ShortenText("abcdefghijklmno", 14), "abc ... jklmno");
+  EXPECT_EQ(ShortenText("éééééééééx", 14), "é ... ééx");
 }
 
 TEST_F(AgentStatusTest, HostWithoutTheTemplateGetsTheVmOnceItHasIt) {

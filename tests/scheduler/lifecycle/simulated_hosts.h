@@ -98,6 +98,10 @@ class SimulatedHosts {
   static bool UsesBaselineCpu(const std::string& vm) {
     return absl::string_view("13579").find(vm.back()) != std::string::npos;
   }
+  // Of the template that was installed last.
+  void SetLiteralMac(const std::string& host, const std::string& mac) {
+    installed_.at(host).mutable_templates()->rbegin()->set_literal_mac(mac);
+  }
   void RemoveTemplates(const std::string& host) { installed_[host].clear_templates(); }
   void Downgrade(const std::string& host) {
     installed_.erase(host);

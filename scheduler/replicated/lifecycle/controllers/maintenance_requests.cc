@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/format/short_text.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/controllers/agreed_stops.h"
 #include "scheduler/replicated/lifecycle/controllers/maintenance.h"
@@ -77,7 +78,7 @@ void HandOver(Editor& editor, const stored::Maintenance& state, MaintainedNode& 
 Result ApplyToNode(Editor& editor, uint64_t id, stored::Operation& operation,
                    absl::string_view name, const MaintenanceEvent& event) {
   const MaintenanceEvent::Kind kind = event.kind();
-  const std::string message = event.message().substr(0, kMaxStatusMessageBytes);
+  const std::string message = ShortenText(event.message());
   stored::Maintenance& state = *operation.mutable_maintenance();
   auto& nodes = *state.mutable_nodes();
   const auto node = std::ranges::find(nodes, name, &MaintainedNode::name);

@@ -53,6 +53,16 @@ void ApplyStatus(const Reported& reported, stored::VmRecord& vm) {
   *vm.mutable_status() = std::move(status);
 }
 
+// An agent reports all that it knows, whatever the feature level.
+stored::HostRecord ForLevel(const Editor& editor, stored::HostRecord host) {
+  if (editor.state().level() >= kSafetyLevel) return host;
+  for (stored::HostRecord::Template& each : *host.mutable_templates()) {
+    each.clear_outdated();
+    each.clear_literal_mac();
+  }
+  return host;
+}
+
 // Only a group can have a budget.
 bool HasBootTime(const Editor& editor, const PlacedVmRecord& guest) {
   return !GroupNamesOf(guest.vm).empty() && editor.table().settings().guest_boot_seconds() > 0 &&
@@ -82,7 +92,7 @@ void ReportHost(Editor& editor, NodeId node, stored::NodeRecord& record) {
   if (command.has_join()) ReportBoot(editor, node);
   if (command.has_host() || command.has_join()) record.set_problem(command.host_problem());
   if (command.has_host()) {
-    editor.Put(node, command.host());
+    editor.Put(node, ForLevel(editor, command.host()));
   } else if (command.has_join()) {
     editor.Erase(RecordKind::kHost, static_cast<uint32_t>(node));
   }
@@ -98,6 +108,10 @@ void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Report
     ClaimUnmarked(editor, record);
   if (node == guest.vm.node && editor.state().level() >= kAutomationLevel) {
     ApplyStatus(reported, record);
+    if (record.has_status() && editor.state().level() < kSafetyLevel) {
+      record.mutable_status()->clear_console();
+      record.mutable_status()->clear_boot_log();
+    }
     const auto& cpus = editor.command().report().cpus();
     const auto cpu = static_cast<int>(reported.cpu());
     if (reported.state() == stored::VM_RUNNING && cpu > 0 && cpu <= cpus.size())

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/format/short_text.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/store/ownership.h"
 
@@ -278,7 +279,7 @@ Event& EventRecorder::Add(Event::Kind kind, Origin origin, NodeId node, absl::st
   event.set_operation(origin.operation);
   event.set_unix_ms(ReadClock());
   event.set_term(term_.value);
-  if (!message.empty()) event.set_message(std::string(message.substr(0, kMaxStatusMessageBytes)));
+  if (!message.empty()) event.set_message(ShortenText(message));
   if (!fleet().Contains(node)) return event;
   event.set_node(std::string(fleet().name(node)));
   event.set_subject(1 + 2 * static_cast<uint64_t>(fleet().registration(node)));

@@ -90,6 +90,24 @@ std::string FindObstacle(const LifecycleTable& table, NodeId node, const HostNee
              : FindLack(table, node, needs);
 }
 
+std::string FindMacConflict(const LifecycleTable& table, const std::string& template_name,
+                            size_t added) {
+  const auto& macs = table.index().literal_macs;
+  if (macs.empty()) return "";
+  for (auto own = macs.lower_bound({template_name, ""});
+       own != macs.end() && own->first.first == template_name; ++own) {
+    const std::string& mac = own->first.second;
+    const bool is_taken = std::ranges::any_of(macs, [&](const auto& other) {
+      return other.first.second == mac && table.index().vms_by_template.contains(other.first.first);
+    });
+    if (!is_taken && added <= 1) continue;
+    return absl::StrCat("template \"", template_name, "\" has the literal MAC address ", mac,
+                        is_taken ? ", which another VM has" : ", which only one VM can have",
+                        "; use a template with ${mac}");
+  }
+  return "";
+}
+
 UnfitRows::Rows UnfitRows::Find(const LifecycleTable& table, const Fleet& fleet,
                                 const HostNeeds& needs) {
   if (needs.empty() || (needs.capabilities == 0 && table.index().hosts == 0)) return nullptr;

@@ -34,6 +34,11 @@ std::string FindLack(const LifecycleTable& table, NodeId node, const HostNeeds& 
 // The same, or that the node is unhealthy.
 std::string FindObstacle(const LifecycleTable& table, NodeId node, const HostNeeds& needs);
 
+// Says why `added` more VMs may not use the template: on some host it has a literal MAC address,
+// which two VMs would then have. Empty if they may.
+std::string FindMacConflict(const LifecycleTable& table, const std::string& template_name,
+                            size_t added);
+
 // The rows of the nodes that lack something, as one bitmap for each thing that is lacking. Not
 // thread-safe.
 class UnfitRows {

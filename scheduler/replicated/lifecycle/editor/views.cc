@@ -247,6 +247,7 @@ std::optional<VmStatus> FindVmStatus(const ClusterState& state, const VmKey& key
       status.message = "its node " + why;
   }
   if (IsAtRest(record)) status.guest.clear_migration_blocker();
+  if (IsAtRest(record) && !IsMigrating(record)) status.guest.clear_console();
   if (!IsPaused(record)) status.guest.clear_pause();
   if (IsAtRest(record) && !IsMigrating(record)) status.guest.clear_ip_addresses();
   if (!record.warning().empty())

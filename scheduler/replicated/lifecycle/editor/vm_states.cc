@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/format/short_text.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -140,8 +141,9 @@ std::string ExplainBlock(const stored::VmRecord& vm) {
                         "or run vm unblock if it runs nowhere");
   }
   return absl::StrCat("its disks were changed on the host (", vm.status().changed_disks(),
-                      "); merge a snapshot with virsh blockcommit --base set to the VM's own disk, "
-                      "or run vm unblock to use the template's disks as they are");
+                      "); merge a snapshot with virsh blockcommit --base set to the VM's own disk "
+                      "and virsh snapshot-delete --metadata, put a new disk into the template, or "
+                      "run vm unblock to use the template's disks as they are");
 }
 
 std::string ExplainTie(const stored::VmRecord& vm) {
@@ -153,7 +155,7 @@ std::string ExplainTie(const stored::VmRecord& vm) {
 
 void SetMessage(absl::string_view message, stored::VmRecord& vm) {
   vm.clear_message_node();
-  vm.set_message(std::string(message.substr(0, kMaxStatusMessageBytes)));
+  vm.set_message(ShortenText(message));
 }
 
 }  // namespace blixard::scheduler::lifecycle

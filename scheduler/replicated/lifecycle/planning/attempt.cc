@@ -200,6 +200,14 @@ Attempt TryPlace(Editor& editor, const stored::Submission& request, Turn turn,
     return {.result = Refuse(OutcomeCode::kLimitReached, "the cluster has reached its VM limit"),
             .wake_on = WakeOn::kAnyChange};
   }
+  // A preempted or adopted VM has its address already.
+  if (const std::string conflict =
+          FindMacConflict(editor.table(), request.options().template_name(), vms.size());
+      request.vm() == 0 && !conflict.empty()) {
+    return {.result = Refuse(OutcomeCode::kUnsuitable, conflict),
+            .wake_on = WakeOn::kAnyChange,
+            .is_specific = true};
+  }
   for (size_t i = 0; i < nodes.size(); ++i) vms[i].node = nodes[i];
   PlacementPurpose purpose = PurposeOf(request);
   if (turn == Turn::kNew) purpose.yields_at_priority = request.options().priority();
