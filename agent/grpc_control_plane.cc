@@ -113,6 +113,8 @@ v1::GuestStatus ToProto(const GuestStatus& guest) {
   status.set_departure(guest.departure);
   status.set_local_state(guest.local_state);
   status.set_migration_blocker(ToMessage(guest.migration_blocker));
+  if (!guest.console.empty()) status.set_console(ToMessage(guest.console));
+  if (!guest.boot_log.empty()) status.set_boot_log(ToMessage(guest.boot_log));
   if (guest.migration_percent) status.set_migration_percent(*guest.migration_percent);
   return status;
 }
@@ -141,6 +143,8 @@ v1::HostStatus ToProto(const HostStatus& host, const NodeIdentity& node) {
     added.set_prepares(each.prepares);
     added.set_releases(each.releases);
     added.set_problem(ToMessage(each.problem));
+    if (each.is_outdated) added.set_outdated(true);
+    if (!each.literal_mac.empty()) added.set_literal_mac(ToMessage(each.literal_mac));
   }
   return status;
 }

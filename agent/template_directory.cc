@@ -4,10 +4,10 @@
 #include <sys/stat.h>
 
 #include <cerrno>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <string>
 #include <system_error>
@@ -17,7 +17,9 @@
 #include "absl/hash/hash.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "agent/libvirt/domain_template.h"
 #include "rpc/program/run_program.h"
@@ -39,6 +41,16 @@ size_t HashAttributes(const std::string& path) {
   return absl::HashOf(file.st_ino, file.st_size, file.st_ctim.tv_sec, file.st_ctim.tv_nsec);
 }
 
+// Users edit their copies, so this looks for the names of the examples' files, not for a checksum.
+bool IsOutdatedExample(const std::string& path) {
+  constexpr std::streamsize kMaxBytes = 64 << 10;
+  std::string text(kMaxBytes, '\0');
+  std::ifstream(path).read(text.data(), kMaxBytes);
+  return (absl::StrContains(text, "$dir/$BLIXARD_VM_ID.qcow2") ||
+          absl::StrContains(text, "$BLIXARD_VM_ID.work")) &&
+         !absl::StrContains(text, "BLIXARD_OWNER_ID");
+}
+
 std::vector<std::string> EnvironmentOf(const Assignment& assignment) {
   return {absl::StrCat("BLIXARD_VM_ID=", Number(assignment.vm)),
           absl::StrCat("BLIXARD_VM_NAME=", assignment.name),
@@ -48,7 +60,11 @@ std::vector<std::string> EnvironmentOf(const Assignment& assignment) {
           absl::StrCat("BLIXARD_MEMORY_MIB=", assignment.memory_mib),
           absl::StrCat("BLIXARD_DISK_GIB=", assignment.disk_gib),
           absl::StrCat("BLIXARD_MAC_ADDRESS=", assignment.mac_address),
-          absl::StrCat("BLIXARD_HAS_RUN=", assignment.never_ran ? "false" : "true")};
+          absl::StrCat("BLIXARD_HAS_RUN=", assignment.never_ran ? "false" : "true"),
+          absl::StrCat("BLIXARD_OWNER_ID=", assignment.owner_id),
+          absl::StrCat("BLIXARD_INHERITED_OWNER_IDS=",
+                       absl::StrJoin(assignment.inherited_owner_ids, " ")),
+          absl::StrCat("BLIXARD_MAY_CLAIM=", assignment.claims_disks ? "true" : "false")};
 }
 
 }  // namespace
@@ -66,7 +82,14 @@ TemplateStatus TemplateDirectory::Check(const std::string& name) const {
     if (!status.problem.empty() || !IsPresent(PathOf(name, kind))) continue;
     const std::string error = rpc::FindProgramError(PathOf(name, kind));
     if (!error.empty()) status.problem = absl::StrCat(name, ".", kind, " ", error);
+    status.is_outdated |= error.empty() && IsOutdatedExample(PathOf(name, kind));
   }
+  if (!status.problem.empty()) return status;
+  status.literal_mac = FindLiteralMac(options_.path, name);
+  LOG_IF(WARNING, status.is_outdated)
+      << "template \"" << name
+      << "\" has outdated programs, which can remove a disk that is in use or another cluster's; "
+         "replace them with the package's examples";
   return status;
 }
 
@@ -120,10 +143,8 @@ absl::Status TemplateDirectory::Release(const Assignment& assignment, const std:
 
 absl::Status TemplateDirectory::Run(const char* kind, const Assignment& assignment,
                                     absl::string_view input, const std::stop_token& stop) {
-  while (!free_slots_.try_acquire_for(std::chrono::milliseconds(100))) {
-    if (stop.stop_requested()) return absl::CancelledError();
-  }
   const std::string name = absl::StrCat(assignment.template_name, ".", kind);
+  if (!AcquireSlot(name, stop)) return absl::CancelledError();
   LOG(INFO) << "running " << name << " for VM " << Number(assignment.vm) << ", "
             << rpc::EscapeText(assignment.tenant + "/" + assignment.name);
   const absl::Status status = rpc::RunProgram({.words = {PathOf(assignment.template_name, kind)},
@@ -131,9 +152,23 @@ absl::Status TemplateDirectory::Run(const char* kind, const Assignment& assignme
                                                .input = input,
                                                .timeout = options_.timeout},
                                               [&] { return stop.stop_requested(); });
-  free_slots_.release();
+  ReleaseSlot(name);
   return status.ok() ? status
                      : absl::Status(status.code(), absl::StrCat(name, " ", status.message()));
+}
+
+bool TemplateDirectory::AcquireSlot(const std::string& program, const std::stop_token& stop) {
+  std::unique_lock lock(slots_mutex_);
+  if (!slot_freed_.wait(lock, stop, [&] { return running_.count(program) < kMaxRuns; }))
+    return false;
+  running_.insert(program);
+  return true;
+}
+
+void TemplateDirectory::ReleaseSlot(const std::string& program) {
+  const std::lock_guard lock(slots_mutex_);
+  running_.erase(running_.find(program));
+  slot_freed_.notify_all();
 }
 
 }  // namespace blixard::agent

@@ -2,11 +2,12 @@
 #ifndef BLIXARD_AGENT_TEMPLATE_DIRECTORY_H_
 #define BLIXARD_AGENT_TEMPLATE_DIRECTORY_H_
 
+#include <condition_variable>
 #include <cstddef>
 #include <functional>
 #include <map>
 #include <mutex>
-#include <semaphore>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <utility>
@@ -36,20 +37,27 @@ class TemplateDirectory final : public Templates {
   absl::Status Release(const Assignment& assignment, const std::stop_token& stop) override;
 
  private:
-  static constexpr int kMaxPrograms = 8;  // at once; the timeout starts when a program does
+  // Of each program at once, so that one that hangs delays no other. The timeout starts with the
+  // run.
+  static constexpr size_t kMaxRuns = 8;
 
   struct Checked {
     size_t files = 0;  // a hash of their attributes
     TemplateStatus status{};
   };
 
+  // Returns false if a stop is requested first.
+  bool AcquireSlot(const std::string& program, const std::stop_token& stop);
+  void ReleaseSlot(const std::string& program);
   std::string PathOf(const std::string& name, const char* extension) const;
   TemplateStatus Check(const std::string& name) const;
   absl::Status Run(const char* kind, const Assignment& assignment, absl::string_view input,
                    const std::stop_token& stop);
 
   const Options options_;
-  std::counting_semaphore<kMaxPrograms> free_slots_{kMaxPrograms};
+  std::mutex slots_mutex_;
+  std::condition_variable_any slot_freed_;
+  std::multiset<std::string> running_;  // the names of programs
   std::mutex mutex_;
   std::map<std::string, Checked> checked_;  // by name
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "absl/strings/strip.h"
 #include "agent/libvirt/host_state.h"
 #include "agent/libvirt/ip_addresses.h"
+#include "agent/libvirt/migration_blocker.h"
 
 namespace blixard::agent {
 namespace {
@@ -36,10 +38,27 @@ std::optional<DefinedGuest> DescribeDefinition(const XmlNode& domain, unsigned i
                       .start_generation = owner->generation};
 }
 
+// One call for all domains, so that it is cheap enough for every scan.
+std::set<std::string> ListNamesWithSnapshots(const std::vector<Domain>& domains) {
+  std::set<std::string> names;
+  if (domains.empty()) return names;
+  const auto listed = ListDomains(virDomainGetConnect(domains.front().get()),
+                                  VIR_CONNECT_LIST_DOMAINS_HAS_SNAPSHOT);
+  if (!listed.ok()) return names;
+  for (const Domain& domain : *listed) names.insert(virDomainGetName(domain.get()));
+  return names;
+}
+
+std::string ReadUnmigratableDevice(virDomain* domain) {
+  const absl::StatusOr<XmlDocument> live = ReadXml(domain, 0);
+  return live.ok() ? FindUnmigratableDevice(live->root()) : "";
+}
+
 }  // namespace
 
 void DomainSampler::Sample(const std::vector<Domain>& domains, Clock::time_point now) {
   ++round_;
+  const std::set<std::string> with_snapshots = ListNamesWithSnapshots(domains);
   std::vector<std::tuple<Clock::time_point, VmId, virDomain*>> due;
   for (const Domain& domain : domains) {
     absl::string_view name = virDomainGetName(domain.get());
@@ -55,6 +74,9 @@ void DomainSampler::Sample(const std::vector<Domain>& domains, Clock::time_point
         entry.guest = DescribeDefinition(xml->root(), id);
       }
     }
+    const bool has_snapshots = with_snapshots.contains(virDomainGetName(domain.get()));
+    if (std::exchange(entry.has_snapshots, has_snapshots) != has_snapshots)
+      entry.since = entry.due = now;
     entry.round = round_;
     if (entry.due <= now) due.emplace_back(entry.due, VmId{number}, domain.get());
   }
@@ -76,7 +98,8 @@ void DomainSampler::Read(VmId vm, virDomain* domain, Clock::time_point now) {
   entry.is_stopped_with_changed_disks =
       is_stopped && !changed_disk.empty() && root.Has("metadata/blixard:vm");
   const size_t hash = absl::HashOf(
-      xml->Serialize(), is_stopped ? std::vector<std::string>() : ReadIpAddresses(domain, root));
+      xml->Serialize(), entry.has_snapshots, is_stopped ? "" : ReadUnmigratableDevice(domain),
+      is_stopped ? std::vector<std::string>() : ReadIpAddresses(domain, root));
   if (std::exchange(entry.hash, hash) != hash) changed_.push_back(vm);
 }
 

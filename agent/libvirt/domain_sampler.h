@@ -1,4 +1,4 @@
-// Notices changes of definitions and addresses, for which libvirt has no events.
+// Notices changes of definitions, snapshots and addresses, for which libvirt has no events.
 #ifndef BLIXARD_AGENT_LIBVIRT_DOMAIN_SAMPLER_H_
 #define BLIXARD_AGENT_LIBVIRT_DOMAIN_SAMPLER_H_
 
@@ -31,6 +31,7 @@ class DomainSampler {
     Clock::time_point since{};
     Clock::time_point due{};
     size_t hash = 0;
+    bool has_snapshots = false;
     bool is_stopped_with_changed_disks = false;
     uint64_t round = 0;                   // in which it was last listed
     std::optional<DefinedGuest> guest{};  // unless the domain is not an agent's

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <thread>
 
 #include "agent/libvirt/connection.h"
 
@@ -95,7 +96,23 @@ Guest ClassifyPaused(int reason) {
   }
 }
 
+// A command that QEMU does not answer holds the job lock. This query does not need that lock.
+bool IsFrozen(virDomain* domain) {
+  constexpr std::chrono::milliseconds kPause(50);
+  for (std::chrono::milliseconds waited(0); waited <= kResponseTimeout; waited += kPause) {
+    virDomainControlInfo control{};
+    if (virDomainGetControlInfo(domain, &control, 0) < 0 ||
+        control.state != VIR_DOMAIN_CONTROL_OCCUPIED)
+      return false;
+    if (std::chrono::milliseconds(control.stateTime) >= kResponseTimeout) return true;
+    std::this_thread::sleep_for(kPause);
+  }
+  return false;
+}
+
 absl::StatusOr<Guest> ReadOnce(virDomain* domain) {
+  if (IsFrozen(domain))
+    return Guest{.state = GuestState::kBusy, .detail = "the guest's process does not respond"};
   const absl::StatusOr<Job> job = ReadJob(domain);
   if (!job.ok()) return job.status();
   if (job->has_value()) return **job;

@@ -4,10 +4,15 @@
 
 #include <libvirt/libvirt.h>
 
+#include <chrono>
+
 #include "absl/status/statusor.h"
 #include "agent/reconcile/hypervisor.h"
 
 namespace blixard::agent {
+
+// After this long without a response, a guest's process counts as frozen, and the guest as kBusy.
+inline constexpr std::chrono::milliseconds kResponseTimeout = std::chrono::seconds(5);
 
 // Waits up to libvirt's job timeout (30 s) for a start in progress. Does not set start_generation.
 absl::StatusOr<Guest> ReadGuestState(virDomain* domain);

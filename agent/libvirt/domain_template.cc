@@ -103,6 +103,14 @@ absl::Status CheckTemplate(const std::string& directory, const std::string& name
   return Load(directory, {.template_name = name}).status();
 }
 
+std::string FindLiteralMac(const std::string& directory, const std::string& name) {
+  const absl::StatusOr<XmlDocument> xml =
+      XmlDocument::Parse(ReadFile(absl::StrCat(directory, "/", name, ".xml")).value_or(""));
+  if (!xml.ok()) return "";
+  return absl::AsciiStrToLower(
+      xml->root().Text("devices/interface/mac/@address[not(contains(., '${'))]"));
+}
+
 bool AnyTemplateHasHugePages(const std::string& directory) {
   std::error_code error;
   for (std::filesystem::directory_iterator file(directory, error), end; !error && file != end;

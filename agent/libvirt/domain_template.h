@@ -20,6 +20,9 @@ absl::StatusOr<XmlDocument> LoadTemplate(const std::string& directory,
 // Says why no VM could use the template. Only libvirt can tell whether it accepts the result.
 absl::Status CheckTemplate(const std::string& directory, const std::string& name);
 
+// The first MAC address that all VMs of the template would share, in lower case, or empty.
+std::string FindLiteralMac(const std::string& directory, const std::string& name);
+
 // Whether any template backs its guests with huge pages on its own.
 bool AnyTemplateHasHugePages(const std::string& directory);
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "agent/libvirt/guest_devices.h"
 #include "agent/libvirt/guest_topology.h"
 #include "agent/libvirt/host_state.h"
 
@@ -133,6 +134,7 @@ absl::Status ApplyAssignment(const XmlNode& domain, const Assignment& assignment
   RecordBaseline(domain, metadata);
   domain.Remove("metadata/blixard:*[not(self::blixard:vm)]");
   if (assignment.huge_page_mib != 0) AddHugePages(domain, metadata, assignment.huge_page_mib);
+  AddMacAddresses(domain, assignment.mac_address);
   DisableSleep(domain);
   if (absl::Status status =
           FitGuestTopology(domain, Vcpus(assignment), MemoryMib(assignment), PageMib(assignment));

@@ -14,15 +14,14 @@ void RecordBaseline(const XmlNode& domain, const XmlNode& metadata);
 
 // Names a writable disk of the definition that the agent did not give it, as "vda: SOURCE". It is
 // empty if there is none. Disks that `instance`, the current template, has do not count. Agents
-// of 0.2.0 recorded no disks, so without either, only an overlay counts.
+// of 0.2.0 recorded no disks, so without either, only an overlay counts. Those of 0.3.0 recorded
+// no servers, so only `instance` can show that one has changed.
 std::string FindChangedDisk(const XmlNode& domain, const XmlNode* instance = nullptr);
 
 // Whether libvirt keeps this state in its default directory, and the template did not declare that
 // to be shared.
 bool HasLocalFirmware(const XmlNode& domain);
 bool HasLocalTpm(const XmlNode& domain);
-// Names a device of the running domain that libvirt refuses to migrate, or is empty.
-std::string FindUnmigratableDevice(const XmlNode& domain);
 
 // E.g. "firmware variables", or empty.
 std::string DescribeLocalState(const XmlNode& domain);

@@ -14,8 +14,10 @@
 #include "agent/libvirt/domain_template.h"
 #include "agent/libvirt/domain_usage.h"
 #include "agent/libvirt/domain_xml.h"
+#include "agent/libvirt/guest_devices.h"
 #include "agent/libvirt/host_state.h"
 #include "agent/libvirt/ip_addresses.h"
+#include "agent/libvirt/migration_blocker.h"
 #include "agent/libvirt/migration_uri.h"
 
 namespace blixard::agent {
@@ -158,7 +160,9 @@ absl::StatusOr<ActiveGuests> LibvirtHypervisor::Scan() {
 
 std::vector<VmId> LibvirtHypervisor::TakeChanged() {
   const std::lock_guard lock(scan_mutex_);
-  return sampler_.TakeChanged();
+  std::vector<VmId> changed = sampler_.TakeChanged();
+  for (const VmId vm : usage_.TakeUnresponsive()) changed.push_back(vm);
+  return changed;
 }
 
 std::vector<DefinedGuest> LibvirtHypervisor::ListDefined() {
@@ -208,8 +212,9 @@ absl::StatusOr<Guest> LibvirtHypervisor::Inspect(const Assignment& assignment) {
 absl::Status LibvirtHypervisor::ReadMigratability(virDomain* domain, GuestStatus& status) const {
   const absl::StatusOr<XmlDocument> xml = ReadXml(domain, 0);
   if (!xml.ok()) return xml.status();
-  status.migration_blocker = options_.migration_uri.empty() ? "its agent has no migration-uri"
-                                                            : FindUnmigratableDevice(xml->root());
+  status.migration_blocker = options_.migration_uri.empty()
+                                 ? "its agent has no migration-uri"
+                                 : FindMigrationBlocker(domain, xml->root());
   status.cpu_features = ReadGuestCpu(virDomainGetConnect(domain), xml->root(), host_cpu());
   return absl::OkStatus();
 }
@@ -222,9 +227,12 @@ absl::Status LibvirtHypervisor::ReadDefinition(virDomain* domain, const Assignme
   GuestStatus& status = guest.status;
   guest.mac_prefix = MacPrefixOf(root.Text("uuid"));
   status.local_state = DescribeLocalState(root);
+  status.console = ConsoleCommand(root, options_.uri);
+  status.boot_log = FindBootLog(root);
   status.changed_disks = FindChangedDisk(root);
-  // The operator may have changed the template to match, and agents of 0.2.0 recorded no disks.
-  if (!status.changed_disks.empty() || !root.Has("metadata/blixard:vm/@disks")) {
+  // The operator may have changed the template to match, and older agents recorded less.
+  if (!status.changed_disks.empty() ||
+      !root.Has("metadata/blixard:vm[@disks and not(*[@source and not(@address)])]")) {
     if (const auto instance = LoadTemplate(options_.template_directory, assignment);
         instance.ok()) {
       const XmlNode current = instance->root();
@@ -388,7 +396,15 @@ absl::Status LibvirtHypervisor::CancelSend(VmId vm) {
 absl::StatusOr<std::map<VmId, GuestUsage>> LibvirtHypervisor::ReadUsage() {
   const absl::StatusOr<Connection> connection = Connect(options_.uri);
   if (!connection.ok()) return connection.status();
-  return ReadDomainUsage(connection->get());
+  absl::StatusOr<std::vector<Domain>> active =
+      ListDomains(connection->get(), VIR_CONNECT_LIST_DOMAINS_ACTIVE);
+  if (!active.ok()) return active.status();
+  std::map<VmId, Domain> guests;
+  for (Domain& domain : *active) {
+    if (const absl::StatusOr<Ownership> owner = ReadOwnership(domain.get()); owner.ok())
+      guests[owner->vm] = std::move(domain);
+  }
+  return usage_.Read(std::move(guests));
 }
 
 }  // namespace blixard::agent

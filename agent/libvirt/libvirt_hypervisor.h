@@ -16,6 +16,7 @@
 #include "agent/libvirt/connection.h"
 #include "agent/libvirt/cpu_features.h"
 #include "agent/libvirt/domain_sampler.h"
+#include "agent/libvirt/domain_usage.h"
 #include "agent/libvirt/host_topology.h"
 #include "agent/libvirt/termination_log.h"
 #include "agent/reconcile/host.h"
@@ -68,6 +69,7 @@ class LibvirtHypervisor final : public Hypervisor {
   absl::StatusOr<ActiveGuests> Scan();
 
   const LibvirtOptions options_;
+  UsageReader usage_;
 
   mutable std::mutex cpu_mutex_;
   HostCpu cpu_;  // read whenever the scan connects

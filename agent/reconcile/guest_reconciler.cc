@@ -338,7 +338,9 @@ GuestReconciler::Result GuestReconciler::AwaitIdle(const Guest& guest) {
     hypervisor_.CancelSend(assignment_.vm).IgnoreError();
   }
   if (guest.state != GuestState::kBusy) return {};
-  return Ongoing(ReportedState::kUnknown, "waiting for another operation on the guest to end");
+  return Ongoing(ReportedState::kUnknown, guest.detail.empty()
+                                              ? "waiting for another operation on the guest to end"
+                                              : guest.detail);
 }
 
 bool GuestReconciler::IsIdle(const Guest& guest) const {

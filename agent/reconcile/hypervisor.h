@@ -41,6 +41,8 @@ struct GuestStatus {
   std::optional<uint32_t> migration_percent{};
   std::string migration_blocker{};          // why the running guest cannot migrate live
   std::vector<std::string> cpu_features{};  // of the running guest; empty: unknown
+  std::string console{};                    // a command that opens it on the host
+  std::string boot_log{};                   // the path of the console's output
 
   bool operator==(const GuestStatus&) const = default;
 };
@@ -56,7 +58,7 @@ struct HostFeatures {
 struct Guest {
   GuestState state = GuestState::kAbsent;
   uint64_t start_generation = 0;  // of the last attempt to start it
-  std::string detail{};           // why it is stopped or paused
+  std::string detail{};           // why it is stopped, paused or busy
   bool has_powered_off = false;   // of kStopped; both are lost when the hypervisor restarts
   bool has_migrated = false;
   uint64_t sent_bytes = 0;  // of kSending
@@ -117,8 +119,8 @@ class Hypervisor {
   virtual std::vector<VmId> TakeChanged() { return {}; }
   // The guests that had a definition at the last ListActive, by ID, including stopped ones.
   virtual std::vector<DefinedGuest> ListDefined() { return {}; }
-  // Stores the owner ID with a guest that has none. A hypervisor that sets Guest::owner_id must also
-  // do so in Start, and carry the mark along in Send.
+  // Stores the owner ID with a guest that has none. A hypervisor that sets Guest::owner_id must
+  // also do so in Start, and carry the mark along in Send.
   virtual absl::Status Mark(const Assignment&) { return Unsupported("ownership marks"); }
   // Applies the assignment to a running guest. The error says what it could not apply. By default,
   // a resize takes effect at the next start.

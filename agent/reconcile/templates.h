@@ -16,6 +16,8 @@ struct TemplateStatus {
   bool prepares = false;
   bool releases = false;
   std::string problem{};
+  bool is_outdated = false;   // a program is a copy of an example of 0.3.0
+  std::string literal_mac{};  // an address that every VM of the template would get
 
   bool operator==(const TemplateStatus&) const = default;
 };

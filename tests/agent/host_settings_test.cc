@@ -3,8 +3,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "agent/libvirt/domain_xml.h"
-#include "agent/libvirt/host_state.h"
 #include "agent/libvirt/host_topology.h"
+#include "agent/libvirt/migration_blocker.h"
 #include "agent/libvirt/migration_uri.h"
 
 namespace blixard::agent {
@@ -93,10 +93,12 @@ TEST(DomainXmlTest, OnlyDevicesThatNeverMigrateAreBlockers) {
                 .empty();
   };
   for (const char* device :
-       {"<hostdev type='pci'/>", "<interface type='hostdev'/>", "<hostdev type='scsi'/>"})
+       {"<hostdev type='pci'/>", "<interface type='hostdev'/>", "<hostdev type='scsi'/>",
+        "<shmem/>", "<disk><transient/></disk>", "<disk><mirror/></disk>", "<disk type='nvme'/>"})
     EXPECT_TRUE(blocks(device)) << device;
   for (const char* device :
-       {"<hostdev type='usb'/>", "<hostdev type='mdev'/>", "<interface type='bridge'/>",
+       {"<hostdev type='usb'/>", "<shmem role='master'/>", "<disk type='file'/>",
+        "<hostdev type='mdev'/>", "<interface type='bridge'/>",
         "<interface type='hostdev'><teaming/></interface>"})
     EXPECT_FALSE(blocks(device)) << device;
 }

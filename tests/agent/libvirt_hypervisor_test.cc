@@ -6,6 +6,8 @@
 #include <libvirt/libvirt.h>
 
 #include <fstream>
+#include <future>
+#include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -226,6 +228,8 @@ TEST_F(LibvirtTest, AcceptsTheShippedTemplate) {
   run.tenant = "default";
   ASSERT_EQ(guest_.Step(run), "running");
   EXPECT_EQ(Xml("devices/disk/source/@file"), "/srv/vms/1.qcow2");
+  EXPECT_EQ(guest_.report().status->console, "virsh -c 'test:///default' console blixard-1");
+  EXPECT_EQ(guest_.report().status->boot_log, "/var/log/libvirt/qemu/blixard-1-console.log");
 }
 
 TEST_F(LibvirtTest, TargetChecksTransportTemplateAndGpus) {
@@ -262,6 +266,85 @@ TEST_F(LibvirtTest, DiskThatWasChangedOnTheHostBlocksAStartUntilTheTemplateHasIt
   EXPECT_THAT(host_.ListActive().value(), ElementsAre(Key(kVm)));  // unknown after a restore
   Install(disk("${id}.nightly"));
   EXPECT_EQ(guest_.Step(Order(kRun, 5)), "running");
+}
+
+TEST_F(LibvirtTest, DiskOnAnotherServerCountsAsChanged) {
+  uint64_t generation = 0;
+  for (const char* protocol :
+       {"'nbd' name='${id}'", "'rbd' name='vms/${id}'", "'iscsi' name='iqn.${id}'"}) {
+    for (const char* changed : {"name", "port"}) {
+      for (const char* unrecorded : {"nothing", "metadata/*/*/@address"}) {  // as by 0.3.0
+        SCOPED_TRACE(absl::StrCat(protocol, changed, unrecorded));
+        Install(
+            Template(absl::StrCat("<disk type='network'><source protocol=", protocol,
+                                  "><host name='a.invalid'/></source><target dev='vda'/></disk>")));
+        const Assignment run = Order(kRun, ++generation);
+        ASSERT_EQ(guest_.Step(run), "running");
+        const XmlDocument xml = ReadXml(Find().get(), VIR_DOMAIN_XML_INACTIVE).value();
+        const auto define_and_inspect = [&] {
+          const Domain defined(virDomainDefineXML(connection_.get(), xml.Serialize().c_str()));
+          return host_.Inspect(run).value().status.changed_disks;
+        };
+        xml.root().Remove(unrecorded);
+        EXPECT_EQ(define_and_inspect(), "");
+        xml.root().Select("devices/disk/source/host")[0].SetAttribute(changed, "777");
+        EXPECT_THAT(define_and_inspect(), HasSubstr("777"));
+        ASSERT_EQ(guest_.Settle(Order(kDelete, ++generation)), "stopped");
+      }
+    }
+  }
+}
+
+TEST_F(LibvirtTest, InterfacesWithoutAnAddressGetDerivedOnes) {
+  const std::string plain = "<interface type='user'/>";
+  Install(Template(plain + plain +
+                   "<interface type='user'><mac address='02:00:00:00:00:09'/></interface>"));
+  ASSERT_EQ(guest_.Step(Order(kRun, 1)), "running");
+  EXPECT_EQ(Xml("devices/interface[1]/mac/@address"), "52:00:00:00:00:01");
+  EXPECT_EQ(Xml("devices/interface[2]/mac/@address"), "52:00:01:00:00:01");
+  EXPECT_EQ(Xml("devices/interface[3]/mac/@address"), "02:00:00:00:00:09");
+  ASSERT_EQ(guest_.Settle(Order(kStop, 2)), "stopped");
+  Install(Template(plain + "<interface type='user'><mac address='${mac}'/></interface>"));
+  ASSERT_EQ(guest_.Step(Order(kRun, 3)), "running");
+  EXPECT_EQ(Xml("devices/interface[1]/mac/@address"), "52:00:ff:00:00:01");
+}
+
+TEST_F(LibvirtTest, SnapshotBlocksMigrationUntilItIsDeleted) {
+  ASSERT_EQ(guest_.Step(Order(kRun, 1)), "running");
+  const auto blocker_after_a_scan = [&] {
+    EXPECT_TRUE(host_.ListActive().ok());
+    EXPECT_THAT(host_.TakeChanged(), ElementsAre(kVm));
+    return host_.Inspect(Order(kRun, 1)).value().status.migration_blocker;
+  };
+  virDomainSnapshot* const snapshot =
+      virDomainSnapshotCreateXML(Find().get(), "<domainsnapshot/>", 0);
+  EXPECT_THAT(blocker_after_a_scan(), HasSubstr("virsh snapshot-delete blixard-1"));
+  virDomainSnapshotDelete(snapshot, 0);
+  virDomainSnapshotFree(snapshot);
+  EXPECT_EQ(blocker_after_a_scan(), "");
+}
+
+TEST_F(LibvirtTest, FrozenGuestsAreQueriedOnceAndDoNotHideTheOthers) {
+  std::promise<void> thaw;
+  UsageReader reader(
+      [thawed = thaw.get_future().share()](virDomain*) {
+        thawed.wait();
+        return GuestUsage{.instance = 7};
+      },
+      std::chrono::milliseconds(20));
+  // Late queries would keep the shared test host open for the next test, so they get no domain.
+  const auto read = [&](Domain last) {
+    std::map<VmId, Domain> guests;
+    for (uint64_t vm = 1; vm <= UsageReader::kMaxLateQueries; ++vm) guests[VmId{vm}] = nullptr;
+    if (last != nullptr) guests[VmId{99}] = std::move(last);
+    return reader.Read(std::move(guests));
+  };
+  EXPECT_THAT(read(Find("test")), ElementsAre(Key(VmId{99})));
+  EXPECT_EQ(reader.TakeUnresponsive().size(), UsageReader::kMaxLateQueries);
+  EXPECT_THAT(read(Find("test")), ElementsAre(Key(VmId{99})));
+  EXPECT_THAT(reader.TakeUnresponsive(), IsEmpty());
+  thaw.set_value();
+  while (read(nullptr)[kVm].instance != 7) std::this_thread::yield();
 }
 
 TEST_F(LibvirtTest, SamplerNoticesAChangedDefinition) {

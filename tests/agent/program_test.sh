@@ -115,6 +115,26 @@ expect 0 "" "$ctl" vm set-template old small
 expect 0 "is running" "$ctl" vm start old --await
 expect 0 "" "$ctl" vm delete old --await
 
+# Programs that hang delay no other template, and a long error keeps its cause.
+tiny=(--vcpu 0.1 --memory-gib 16MiB)
+printf '#!/bin/sh\nprintf x >>hanging; sleep 600\n' >hangs.prepare
+printf '#!/bin/sh\nseq 5000; echo the cause; exit 1\n' >wordy.prepare
+cp "$root/tests/agent/testdata/0.3.0.release" copied.release
+chmod +x hangs.prepare wordy.prepare
+for name in hangs wordy copied; do cp small.xml "$name.xml"; done
+for vm in h{1..9}; do expect 0 "" "$ctl" vm create "$vm" "${tiny[@]}" --template hangs; done
+await 'x{8}' cat hanging
+expect 1 '5000\nthe cause' "$ctl" vm create wordy "${tiny[@]}" --template wordy --await --max-seconds 120
+expect 0 "8 hanging" wc -c hanging
+await 'copied \(release\); outdated' "$ctl" node get n1
+
+sed "s|</domain>|<devices><interface type='user'><mac address='02:00:00:00:00:AB'/></interface></devices>&|" \
+  small.xml >literal.xml
+expect 0 "is running" "$ctl" vm create first "${tiny[@]}" --template literal --await
+expect 1 "literal MAC address 02:00:00:00:00:ab" "$ctl" vm create second "${tiny[@]}" --template literal
+expect 0 "is running" "$ctl" vm restart first --await
+expect 0 "" "$ctl" vm delete h{1..9} wordy first --yes --await
+
 # Registering again changes only the hardware.
 expect 0 "" "$ctl" node update n1 --label rack=r7 --taint owner=db
 expect 0 "" "$ctl" node cordon n1
