@@ -29,14 +29,17 @@ BALLAST = """<qemu:commandline>
   </qemu:commandline>"""
 
 
+def assemble(image: Path, *symbols: str) -> None:
+    flags = [f"--defsym={symbol}=1" for symbol in symbols]
+    subprocess.run(["as", "--32", *flags, "-o", image, Path(__file__).with_name("counter.s")], check=True)
+    subprocess.run(["objcopy", "-O", "binary", "-j", ".text", image], check=True)
+    os.truncate(image, 1 << 20)  # the BIOS does not boot from a disk of one sector
+
+
 def install_templates(directory: Path) -> None:
     """Writes the templates "counter", "ballast", whose 12 MiB prolong migrations, and "burner", which uses a core."""
-    variants: dict[str, list[str]] = {"counter": [], "burner": ["--defsym", "BURN=1"]}
-    for name, flags in variants.items():
-        image = directory / f"{name}.img"
-        subprocess.run(["as", "--32", *flags, "-o", image, Path(__file__).with_name("counter.s")], check=True)
-        subprocess.run(["objcopy", "-O", "binary", "-j", ".text", image], check=True)
-        os.truncate(image, 1 << 20)  # the BIOS does not boot from a disk of one sector
+    assemble(directory / "counter.img")
+    assemble(directory / "burner.img", "BURN")
     (directory / "ballast").write_bytes(b"\x5a" * (12 << 20))
     for name in "counter", "ballast", "burner":
         extra = BALLAST.format(directory=directory) if name == "ballast" else ""
