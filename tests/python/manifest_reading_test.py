@@ -109,6 +109,7 @@ class ReadingTest(ClusterTest):
         texts += ["name: app\n" + one_vm(f"tenant: {null}") for null in ("null", "~", "Null", "NULL")]
         for text in texts:
             self.ctl("apply -f - --prune --yes", "0 created, 0 updated, 1 unchanged\n", stdin=text)
+        self.ctl("diff -f -", stdin=json.dumps({"name": "app", "nodes": None, "vms": [VM]}))
         self.ctl("apply -f -", "create VM null/db", stdin=one_vm("tenant: 'null'"))
 
     def test_import_does_not_take_null_for_a_name(self) -> None:

@@ -153,7 +153,8 @@ void ManifestReader::ReadFile(const std::string& path) {
     is_empty = false;
     ReadDocument(document);
   });
-  if (is_empty) MarkIncomplete(1, "the file is empty");
+  if (is_empty) emptiness_.Update(ErrorInFile(1, "the file is empty"));
+  completeness_.Update(emptiness_);
 }
 
 void ManifestReader::ReadDocument(const Value& document) {
@@ -179,7 +180,8 @@ void ManifestReader::ReadDocument(const Value& document) {
 void ManifestReader::ReadSection(const Value& from, const Field& field) {
   if (from.is_absent()) {
     if (field.is_repeated())
-      MarkIncomplete(from.line, absl::StrCat(field.name(), ": has no value; write [] for none"));
+      completeness_.Update(
+          ErrorInFile(from.line, absl::StrCat(field.name(), ": has no value; write [] for none")));
     return;
   }
   const Reflection& of = *Manifest::GetReflection();
@@ -271,9 +273,8 @@ ManifestReader::Position ManifestReader::PositionOf(const Value& value) const {
   return {.file = static_cast<uint32_t>(paths_.size() - 1), .line = value.line};
 }
 
-void ManifestReader::MarkIncomplete(uint32_t line, absl::string_view problem) {
-  completeness_.Update(
-      absl::InvalidArgumentError(absl::StrCat(paths_.back(), ":", line, ": ", problem)));
+absl::Status ManifestReader::ErrorInFile(uint32_t line, absl::string_view problem) const {
+  return absl::InvalidArgumentError(absl::StrCat(paths_.back(), ":", line, ": ", problem));
 }
 
 void ManifestReader::Reject(const Value& value, absl::string_view path, absl::string_view wanted) {

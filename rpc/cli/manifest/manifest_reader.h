@@ -52,6 +52,8 @@ class ManifestReader {
   // An error if a file is empty or has a section without a value, as after a failed write, or if a
   // subdirectory was skipped.
   const absl::Status& completeness() const { return completeness_; }
+  // An error only if a file is empty.
+  const absl::Status& emptiness() const { return emptiness_; }
   const inventory::Warnings& warnings() const { return warnings_; }
 
   // For these two, `object` is manifest(), its settings, or an element of one of its sections.
@@ -95,12 +97,13 @@ class ManifestReader {
   const Field* FindField(const Value& from, const Message& object);
 
   Position PositionOf(const Value& value) const;
-  void MarkIncomplete(uint32_t line, absl::string_view problem);
+  absl::Status ErrorInFile(uint32_t line, absl::string_view problem) const;
   void Reject(const Value& value, absl::string_view path, absl::string_view wanted);
   void Report(Position at, absl::string_view path, absl::string_view message);
 
   Manifest manifest_;
   absl::Status completeness_;
+  absl::Status emptiness_;
   inventory::Warnings warnings_;
   std::vector<std::string> paths_;
   absl::flat_hash_map<const Message*, Source> sources_;
