@@ -82,6 +82,28 @@ class PoolsTest(ClusterTest):
         self.ctl("node set a --cell-resource sriov=2,0")
         self.ctl("node get a", "hugepages-1Gi: 12/16 used; by cell 6/8, 6/8", "T4 on NUMA cell 1", "0/2, 0/0")
 
+    def test_refused_submission_says_whether_its_cause_passes(self):
+        def retry_seconds(template, **needs):
+            request = v1.SubmitVmsRequest(vms=[{"name": "new", "resources": SMALL, "needs": needs}],
+                                          options={"template_name": template})
+            response = self.call(self.addresses[0], "Operations/SubmitVms", request, v1.OperationResponse)
+            self.assertTrue(response.no_fit and response.HasField("retry_seconds"), response)
+            return response.retry_seconds
+
+        self.start(1)
+        self.client.update_settings(settings={"lease_seconds": 3600})
+        self.client.register_node(name="a", capacity=LARGE)
+        self.call(self.addresses[0], "Nodes/JoinNode",
+                  v1.JoinNodeRequest(node="a", host={"templates": [{"name": "debian"}]}), v1.JoinNodeResponse)
+        self.assertEqual(retry_seconds("absent"), 3)
+        self.client.set_pool(name="licence", capacity=1)
+        claim = [{"name": "licence", "amount": 1}]
+        self.client.submit_vms(vms=[{"name": "old", "resources": SMALL, "needs": {"pools": claim}}],
+                               options={"template_name": "debian"})
+        self.assertEqual(retry_seconds("debian", pools=claim), 0)
+        self.client.delete_vm(name="old")
+        self.assertEqual(retry_seconds("debian", pools=claim), 90)
+
     def test_fields_that_an_older_replica_would_ignore_are_not_sent(self):
         script = Script(v1.CreateVmResponse())
         self.addresses = [self.enterContext(fake_replica(

@@ -1,0 +1,27 @@
+"""What blixardctl adds to a refusal, by its reason."""
+from unittest import mock
+
+from cluster import LARGE, SMALL, ClusterTest
+
+
+class RefusalAdviceTest(ClusterTest):
+    def test_level_that_is_too_low_names_the_members_that_hold_it(self) -> None:
+        with mock.patch("cluster.eventually"):  # the level never rises
+            self.start(1, "--hold-level")
+        self.client.register_node(name="a", capacity=LARGE)
+        self.ctl("--timeout 5 cluster settings --mac-prefix 0a:1b", "replica 1 sets --hold-level", code=3)
+        self.assertNotIn("--hold-level", self.ctl("node get absent", code=1))
+
+    def test_only_a_blocked_drain_suggests_a_fallback(self) -> None:
+        self.start(1)
+        self.client.register_node(name="a", capacity=LARGE)
+        self.client.create_vm(name="v", resources=SMALL)
+        self.assertNotIn("--fallback lets", self.ctl("node drain absent", code=1))
+        for flags in "--dry-run", "":
+            self.ctl(f"node drain a {flags}", "--fallback lets", code=1)
+
+    def test_refused_removal_of_a_group_is_called_a_removal(self) -> None:
+        self.start(1)
+        self.client.create_group(name="g", rules=[{"kind": "APART"}])
+        self.client.submit_vms(vms=[{"name": "v", "resources": SMALL, "needs": {"groups": ["g"]}}], wait=True)
+        self.ctl("group remove g", 'cannot remove group "g"', code=1)
