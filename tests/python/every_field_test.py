@@ -81,6 +81,8 @@ class EveryFieldTest(ClusterTest):
 
     def assert_samples(self, without: tuple[str, ...] = ()) -> None:
         pairs = [(self.client.get_node(name=name).traits, traits) for name, traits in NODES.items()]
+        for traits, _ in pairs:
+            traits.labels.pop("apply/manifest", None)
         for name, needs in VMS.items():
             vm = self.client.get_vm(name=name)
             pairs += [(vm.needs, needs), (vm.status.options, OPTIONS), (vm.status.guest_options, GUEST_OPTIONS)]
