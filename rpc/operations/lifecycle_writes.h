@@ -47,6 +47,7 @@ absl::StatusOr<scheduler::Request> ToLifecycleRequest(const Message& message, st
   request.name = write.name;
   request.tenant = scheduler::TenantKey(write.tenant);
   request.body = body;
+  AddPreconditions(message, body, request);
   return request;
 }
 

@@ -18,6 +18,7 @@
 #include "rpc/status/valid_text.h"
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/format/object_version.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/node_failures.h"
@@ -123,12 +124,27 @@ void DescribeReserve(const scheduler::Fleet& fleet, v1::GetSettingsResponse& res
   }
 }
 
-void AddPendingVm(const ClusterState& state, const scheduler::VmDetails& vm,
+enum class PendingSpec : uint8_t { kOmitted, kShown };
+
+void AddPendingVm(const ClusterState& state, scheduler::VmDetails vm, PendingSpec spec,
                   v1::ListPendingVmsResponse& response) {
+  const uint64_t operation = state.lifecycle().FindPending({vm.tenant.view(), vm.name.view()});
+  const uint64_t version =
+      scheduler::PendingVmVersion(operation, vm.resources, vm.needs, vm.labels);
+  if (spec == PendingSpec::kOmitted) {
+    vm.needs.clear();
+    vm.labels.clear();
+  }
   v1::Vm& message = *response.add_vms();
   FillIn(vm, &message);
-  message.clear_version();
+  message.set_version(state.level() >= scheduler::kSafetyLevel ? version : 0);
   AddStatus(state, message);
+}
+
+// Below level 6, an older leader may not know these versions.
+void AddVersion(const ClusterState& state, const auto& record, auto& message) {
+  if (state.level() >= scheduler::kSafetyLevel)
+    message.set_version(scheduler::RecordVersion(record));
 }
 
 void AddPolicy(const ClusterState& state, const stored::Policy& policy,
@@ -139,12 +155,14 @@ void AddPolicy(const ClusterState& state, const stored::Policy& policy,
     budget.set_group(std::string(group.name));
     budget.set_tenant(std::string(group.tenant));
     if (!policy.set_by().empty()) budget.set_set_by(ValidText(policy.set_by()));
+    AddVersion(state, policy, budget);
     budget.set_max_unavailable(policy.max_unavailable());
     return;
   }
   const stored::Policy effective = state.lifecycle().TenantPolicy(policy.name());
   v1::TenantLimits& limits = *response.add_limits();
   limits.set_tenant(policy.name().empty() ? std::string(scheduler::kDefaultTenant) : policy.name());
+  AddVersion(state, policy, limits);
   limits.set_max_priority(effective.max_priority());
   limits.set_max_pending(effective.max_pending());
 }
@@ -266,7 +284,7 @@ absl::Status ReadState(const ClusterState& state, const v1::ListPendingVmsReques
     if (absl::Status valid = CheckRead(named); !valid.ok()) return valid;
     const uint64_t operation = state.lifecycle().FindPending({tenant, request.name()});
     for (const scheduler::VmDetails& vm : scheduler::lifecycle::ListPendingVms(state, operation)) {
-      if (vm.name.view() == request.name()) AddPendingVm(state, vm, response);
+      if (vm.name.view() == request.name()) AddPendingVm(state, vm, PendingSpec::kShown, response);
     }
     return absl::OkStatus();
   }
@@ -279,11 +297,8 @@ absl::Status ReadState(const ClusterState& state, const v1::ListPendingVmsReques
     for (const scheduler::VmDetails& vm : vms) bytes += vm.needs.size() + vm.labels.size();
     const bool has_specs = request.with_specs() && bytes <= kPageItems * kSpecBytesPerItem;
     for (scheduler::VmDetails& vm : vms) {
-      if (!has_specs) {
-        vm.needs.clear();
-        vm.labels.clear();
-      }
-      AddPendingVm(state, vm, response);
+      AddPendingVm(state, std::move(vm), has_specs ? PendingSpec::kShown : PendingSpec::kOmitted,
+                   response);
       if (has_specs) response.mutable_vms()->rbegin()->mutable_needs();
     }
     return vms.size() + (has_specs ? bytes / kSpecBytesPerItem : 0);
@@ -306,6 +321,7 @@ absl::Status ReadState(const ClusterState& state, const v1::GetSettingsRequest& 
                        v1::GetSettingsResponse& response) {
   const scheduler::LifecycleTable& table = state.lifecycle();
   CHECK(response.mutable_settings()->ParseFromString(table.settings().SerializeAsString()));
+  AddVersion(state, table.cluster().settings(), response);
   response.set_mass_failure(HasMassFailure(state));
   DescribeReserve(state.ledger().fleet(), response);
   if (const std::string& author = table.cluster().mac_prefix_set_by(); !author.empty())

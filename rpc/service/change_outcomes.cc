@@ -128,6 +128,8 @@ absl::string_view ReasonOf(OutcomeCode code) {
       return "NO_GROUP";
     case OutcomeCode::kNoPool:
       return "NO_POOL";
+    case OutcomeCode::kProtected:
+      return "PROTECTED";
     case OutcomeCode::kUnsuitable:
       return "UNSUITABLE";
     case OutcomeCode::kStaleVersion:
@@ -195,6 +197,9 @@ grpc::Status Describe(OutcomeCode code, const Request& request) {
       return {grpc::StatusCode::NOT_FOUND, "placement group not found; see blixardctl group list"};
     case OutcomeCode::kNoPool:
       return {grpc::StatusCode::NOT_FOUND, "pool not found; see blixardctl pool list"};
+    case OutcomeCode::kProtected:
+      return {grpc::StatusCode::FAILED_PRECONDITION,
+              "the VM is protected from deletion; see blixardctl vm options --help"};
     case OutcomeCode::kIdReused:
     case OutcomeCode::kIdAnswered:
       break;  // told with what they name

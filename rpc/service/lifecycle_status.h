@@ -18,6 +18,7 @@ void CopyVmOptions(const auto& from, auto& to) {
   if (from.has_priority()) to.set_priority(from.priority());
   if (from.has_preemptible()) to.set_preemptible(from.preemptible());
   if (from.has_pinned()) to.set_pinned(from.pinned());
+  if (from.has_protected_()) to.set_protected_(from.protected_());
   if (from.has_restart_without_fence()) to.set_restart_without_fence(from.restart_without_fence());
   if (from.has_eviction()) to.set_eviction(static_cast<decltype(to.eviction())>(from.eviction()));
   if (!from.template_name().empty()) to.set_template_name(from.template_name());

@@ -23,6 +23,7 @@
 #include "rpc/service/change_requests.h"
 #include "rpc/service/forwarder.h"
 #include "rpc/service/placement_details.h"
+#include "rpc/service/write_head.h"
 #include "scheduler/replicated/format/outcome.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
@@ -46,6 +47,7 @@ class PlacementCalls {
     scheduler::Request request;
     const absl::Status converted = Convert(message, *body, request);
     if (!converted.ok()) return RejectInvalid(call, converted);
+    AddPreconditions(message, *body, request);
     Propose(request, {.call = &call, .response = &response, .answer = AnswerAs<Response>});
   }
 

@@ -128,7 +128,8 @@ function vmStatus(vm) {
     GPUs: vm.gpus?.join(', '),
     Failures: status.failures,
     Priority: options.priority,
-    Options: ['preemptible', 'pinned', 'restartWithoutFence'].filter((option) => options[option]).join(', '),
+    Options: ['preemptible', 'pinned', 'protected', 'restartWithoutFence']
+      .filter((option) => options[option]).join(', '),
     Template: options.templateName,
     'MAC address': status.guest?.macAddress,
     'IP addresses': status.guest?.ipAddresses?.join(', '),

@@ -42,10 +42,24 @@ Result OnNode(Editor& editor) {
   return RunOnNode(editor, command);
 }
 
+// The kind of object that a request's preconditions are about.
+enum class Subject : uint8_t {
+  kNone,
+  kVm,
+  kNode,
+  kNodes,
+  kGroup,
+  kTenant,
+  kPool,
+  kPolicy,
+  kSettings
+};
+
 struct Row {
   RequestOp op = RequestOp::kLifecycle;
   Body::CommandCase body = Body::COMMAND_NOT_SET;  // of a RequestOp::kLifecycle
   Command* run = nullptr;
+  Subject subject = Subject::kNone;
   uint32_t level = op == RequestOp::kLifecycle ? kLifecycleLevel : 2;  // that its records need
   // That its decision may take from the state, beyond the request's size.
   size_t extra_bytes = op == RequestOp::kLifecycle ? kMaxLifecycleDecisionBytes : 0;

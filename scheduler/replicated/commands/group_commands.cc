@@ -11,7 +11,6 @@
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/commands/apply_patch.h"
 #include "scheduler/replicated/commands/commands.h"
-#include "scheduler/replicated/format/object_version.h"
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/store/definitions.h"
@@ -87,7 +86,6 @@ Result PatchGroup(Editor& editor) {
   const absl::StatusOr<GroupTable::GroupId> group = groups.Find(name);
   if (!group.ok()) return {.code = OutcomeCode::kNotFound};
   std::vector<GroupRule> rules = RulesOf(groups, *group);
-  if (IsStale(patch->if_version, GroupVersion(rules))) return {.code = OutcomeCode::kStaleVersion};
   ApplyPatch(*patch, rules);
   const absl::Status status = editor.ReplaceRules(name, rules);
   return status.ok() ? Result{} : Refuse(OutcomeCode::kBadArgument, status.message());

@@ -13,7 +13,6 @@
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/commands/host_registration.h"
 #include "scheduler/replicated/commands/ownership.h"
-#include "scheduler/replicated/format/object_version.h"
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
@@ -103,9 +102,6 @@ Result PatchNode(Editor& editor) {
   const NodeId id = editor.fleet().Find(editor.request().name);
   if (id == kNoNode) return {.code = OutcomeCode::kNotFound};
   NodeSpec node = editor.fleet().spec(id);
-  const uint64_t version =
-      NodeVersion(ShownNode(editor.state(), id), node.capacity, TraitsOf(node));
-  if (IsStale(patch->if_version, version)) return {.code = OutcomeCode::kStaleVersion};
   absl::Status status = ApplyPatch(*patch, UsedDevices(editor.fleet().ComputeUsage(id)), node);
   status.Update(
       SettleOwner(editor, OwnerChangeOf(*patch), editor.fleet().spec(id).labels, node.labels));

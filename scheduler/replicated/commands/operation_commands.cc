@@ -10,6 +10,7 @@
 #include "scheduler/replicated/lifecycle/controllers/nodes.h"
 #include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/controllers/plan_execution.h"
+#include "scheduler/replicated/lifecycle/controllers/protection.h"
 #include "scheduler/replicated/store/settings_limits.h"
 
 namespace blixard::scheduler::commands {
@@ -29,6 +30,10 @@ Result CancelOperation(Editor& editor) {
   if (operation.state() == stored::Operation::CANCELLED) return {.id = id};
   if (IsFinished(operation))
     return Refuse(OutcomeCode::kUnsuitable, "operation ", id, " has already finished");
+  if (Result allowed = lifecycle::CheckUnprotected({operation.tenant(), operation.subject()},
+                                                   editor.table().submission(id).options());
+      !allowed.ok())
+    return allowed;
   if (editor.table().submission(id).vm() != 0) {
     return Refuse(OutcomeCode::kUnsuitable, "cancelling operation ", id,
                   " would delete the preempted VM \"", operation.subject(),

@@ -88,6 +88,7 @@ bool HasLevel5Fields(const commands::Body& body, SpecCache& specs, VmBatchReader
 }  // namespace
 
 uint32_t RequiredLevel(const Request& request, SpecCache& specs, VmBatchReader& batch) {
+  if (!request.preconditions.empty()) return kSafetyLevel;
   switch (request.op) {
     case RequestOp::kAddNode:
       return LevelOfTraits(request.body);
@@ -107,6 +108,9 @@ uint32_t RequiredLevel(const Request& request, SpecCache& specs, VmBatchReader& 
   if (request.op == RequestOp::kLifecycle &&
       !body.ParseFromArray(request.body.data(), static_cast<int>(request.body.size())))
     body.Clear();
+  if (body.submit().options().has_protected_() || body.set_options().has_protected_() ||
+      body.adopt_guest().options().has_protected_())
+    return kSafetyLevel;
   if (body.set_settings().has_recovery_hold_seconds() ||
       body.set_settings().has_host_settle_seconds() ||
       body.set_settings().has_guest_boot_seconds() || body.start_maintenance().skips_finished())

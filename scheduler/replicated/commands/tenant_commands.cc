@@ -6,7 +6,6 @@
 #include "scheduler/replicated/commands/apply_patch.h"
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/commands/ownership.h"
-#include "scheduler/replicated/format/object_version.h"
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/controllers/reservations.h"
@@ -22,7 +21,6 @@ Result PatchTenant(Editor& editor) {
   if (!patch) return {.code = OutcomeCode::kInvalid};
   const TenantTable::Tenant* tenant = editor.state().ledger().tenants().Find(editor.request().name);
   TenantQuota quota = tenant == nullptr ? TenantQuota{} : tenant->quota;
-  if (IsStale(patch->if_version, TenantVersion(quota))) return {.code = OutcomeCode::kStaleVersion};
   ApplyPatch(*patch, quota);
   const absl::Status valid = ValidateQuota("quota", quota);
   if (!valid.ok()) return Refuse(OutcomeCode::kBadArgument, valid.message());

@@ -14,6 +14,7 @@
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/controllers/nodes.h"
 #include "scheduler/replicated/lifecycle/controllers/pending_requests.h"
+#include "scheduler/replicated/lifecycle/controllers/protection.h"
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
 #include "scheduler/replicated/lifecycle/controllers/submission.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
@@ -44,6 +45,7 @@ Result ChangePendingVm(Editor& editor, absl::FunctionRef<void(stored::Submission
   if (id == 0 || editor.table().operation(id).total() > 1) return RefuseUnplacedVm(editor);
   stored::Submission request = editor.table().submission(id);
   change(request);
+  if (Result allowed = lifecycle::CheckProtectedMayWait(request); !allowed.ok()) return allowed;
   // Its victims may no longer rank below it.
   if (request.options().priority() < editor.table().submission(id).options().priority())
     lifecycle::EndPreemption(editor, id);

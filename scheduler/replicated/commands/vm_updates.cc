@@ -16,13 +16,13 @@
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/commands/ownership.h"
 #include "scheduler/replicated/commands/rejections.h"
-#include "scheduler/replicated/format/object_version.h"
 #include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
 #include "scheduler/replicated/lifecycle/controllers/deletion.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/controllers/operations.h"
+#include "scheduler/replicated/lifecycle/controllers/protection.h"
 #include "scheduler/replicated/lifecycle/controllers/submission.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/user_data.h"
@@ -211,6 +211,10 @@ Result ChangePendingSpec(Editor& editor,
 Result DeletePendingVm(Editor& editor) {
   const uint64_t operation = editor.table().FindPending(KeyOf(editor));
   if (operation == 0) return {.code = OutcomeCode::kNotFound};
+  if (Result allowed = lifecycle::CheckUnprotected(KeyOf(editor),
+                                                   editor.table().submission(operation).options());
+      !allowed.ok())
+    return allowed;
   if (editor.table().operation(operation).total() > 1)
     return Refuse(OutcomeCode::kUnsuitable, "it is part of a pending gang; cancel operation ",
                   operation);
@@ -259,16 +263,11 @@ Result PatchVm(Editor& editor) {
   std::optional<KnownVm> vm = state.FindVm(key);
   BindGroups(state, key.tenant, patch->groups.set);
   if (!vm) {
-    // A pending VM has no version.
-    if (patch->if_version != 0 && editor.table().FindPending(key) != 0)
-      return {.code = OutcomeCode::kStaleVersion};
     return ChangePendingSpec(
         editor, [&](const EncodedVm& pending) { return Patched(editor, pending, *patch); });
   }
   EncodedVm before = {.resources = vm->resources, .labels = state.LabelsOf(key, vm->id)};
   EncodeNeedsOf(DecodedVm(vm->resources, vm->needs, vm->lifetime_s).config(), before.needs);
-  if (IsStale(patch->if_version, VmVersion(vm->id, vm->resources, before.needs, before.labels)))
-    return {.code = OutcomeCode::kStaleVersion};
   const absl::StatusOr<EncodedVm> after = Patched(editor, before, *patch);
   if (!after.ok()) return Refuse(OutcomeCode::kBadArgument, after.status().message());
   Editor::NewTexts texts = {.needs = after->needs};
@@ -289,6 +288,10 @@ Result DeleteVm(Editor& editor) {
   const std::optional<KnownVm> vm = editor.state().FindVm(KeyOf(editor));
   if (!vm) return editor.Atomically([&] { return DeletePendingVm(editor); });
   std::optional<PlacedVmRecord> guest = FindManagedVm(editor, *vm);
+  if (Result allowed =
+          guest ? lifecycle::CheckUnprotected(KeyOf(editor), guest->record.options()) : Result{};
+      !allowed.ok())
+    return allowed;
   if (guest && IsMigrating(guest->record)) return RefuseMigrating(*guest);
   if (guest && guest->record.has_migration()) {
     Result aborted = editor.Atomically([&] {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "memory_optimization/byte_writer.h"
 #include "scheduler/replicated/format/resources_codec.h"
@@ -48,6 +49,18 @@ uint64_t GroupVersion(const std::vector<GroupRule>& rules) {
   std::string bytes;
   EncodeRules(rules, bytes);
   return Hash(bytes);
+}
+
+uint64_t PoolVersion(const PoolSpec& pool) {
+  std::string bytes;
+  EncodePool(pool, bytes);
+  return Hash(bytes);
+}
+
+uint64_t FieldsVersion(absl::string_view text, std::initializer_list<int64_t> numbers) {
+  uint64_t version = Hash(text);
+  for (const int64_t number : numbers) version = Hash(absl::AlphaNum(number).Piece(), version);
+  return version;
 }
 
 }  // namespace blixard::scheduler

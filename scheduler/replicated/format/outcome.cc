@@ -10,9 +10,10 @@ namespace {
 
 // In the order of OutcomeCode, from 1.
 constexpr std::array<absl::string_view, static_cast<size_t>(kLastOutcomeCode)> kCodeNames = {
-    "ok",       "no fit",        "already exists", "not found",    "node not empty", "conflict",
-    "invalid",  "limit reached", "busy",           "id reused",    "id answered",    "quota",
-    "no group", "unsuitable",    "stale version",  "bad argument", "plugin failed",  "no pool"};
+    "ok",           "no fit",        "already exists", "not found",  "node not empty",
+    "conflict",     "invalid",       "limit reached",  "busy",       "id reused",
+    "id answered",  "quota",         "no group",       "unsuitable", "stale version",
+    "bad argument", "plugin failed", "no pool",        "protected"};
 
 }  // namespace
 

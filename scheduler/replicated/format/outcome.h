@@ -40,8 +40,10 @@ enum class OutcomeCode : uint8_t {
   // From feature level 5 on.
   kPluginFailed = 17,  // a filter or score of the embedding program; nothing changed
   kNoPool = 18,        // no pool has the name
+  // From feature level 6 on.
+  kProtected = 19,  // the request would delete a protected VM
 };
-inline constexpr OutcomeCode kLastOutcomeCode = OutcomeCode::kNoPool;
+inline constexpr OutcomeCode kLastOutcomeCode = OutcomeCode::kProtected;
 absl::string_view OutcomeCodeName(OutcomeCode code);
 OutcomeCode CodeOf(const absl::Status& status);
 

@@ -13,6 +13,11 @@ namespace blixard::scheduler {
 namespace {
 
 constexpr uint8_t kScoped = 0x80;
+constexpr uint8_t kConditional = 0x40;
+
+size_t VariableBytes(const Request& request) {
+  return request.body.size() + request.preconditions.size();
+}
 
 bool HasResources(RequestOp op) {
   return op == RequestOp::kRegisterNode || op == RequestOp::kCreateVm || op == RequestOp::kAddNode;
@@ -28,7 +33,7 @@ bool IsValid(const Request& request) {
   return IsKnown(request.op) && request.id.client_id != 0 && request.id.sequence != 0 &&
          request.terms.AreValidFor({request.id.sequence}) && named &&
          (!HasResources(request.op) || IsValidResources(request.resources)) &&
-         IsTenantKey(request.tenant) && request.body.size() <= kMaxBodyBytes;
+         IsTenantKey(request.tenant) && VariableBytes(request) <= kMaxBodyBytes;
 }
 
 }  // namespace
@@ -62,9 +67,9 @@ absl::Status ValidateRequest(const Request& request) {
   if (!IsTenantKey(request.tenant)) {
     return ValidateName({.field = "tenant", .value = request.tenant});
   }
-  if (request.body.size() > kMaxBodyBytes) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("request: want at most ", kMaxBodyBytes, " bytes, got ", request.body.size()));
+  if (VariableBytes(request) > kMaxBodyBytes) {
+    return absl::InvalidArgumentError(absl::StrCat("request: want at most ", kMaxBodyBytes,
+                                                   " bytes, got ", VariableBytes(request)));
   }
   if (request.op == RequestOp::kPlaceVms) {
     if (request.name.empty()) return absl::OkStatus();
@@ -78,7 +83,9 @@ absl::Status ValidateRequest(const Request& request) {
 }
 
 size_t EncodedRequestBytes(const Request& request) {
-  const size_t head = 1 + (request.scoped_client_id != 0 ? 8 : 0) + 8 + 8;
+  const size_t head = 1 + (request.scoped_client_id != 0 ? 8 : 0) +
+                      (request.preconditions.empty() ? 0 : 4 + request.preconditions.size()) + 8 +
+                      8;
   if (HasBody(request.op)) {
     return head + TermsBytes(request.terms) + 1 + request.tenant.size() + 1 + request.name.size() +
            (HasResources(request.op) ? kResourcesBytes : 0) + 4 + request.body.size();
@@ -91,8 +98,13 @@ size_t EncodeRequest(const Request& request, absl::Span<char> out) {
   CHECK(IsValid(request)) << ValidateRequest(request);
   memory::ByteWriter writer(out);
   const bool is_scoped = request.scoped_client_id != 0;
-  writer.Put(static_cast<uint8_t>(static_cast<uint8_t>(request.op) | (is_scoped ? kScoped : 0)));
+  writer.Put(static_cast<uint8_t>(static_cast<uint8_t>(request.op) | (is_scoped ? kScoped : 0) |
+                                  (request.preconditions.empty() ? 0 : kConditional)));
   if (is_scoped) writer.Put(request.scoped_client_id);
+  if (!request.preconditions.empty()) {
+    writer.Put(static_cast<uint32_t>(request.preconditions.size()));
+    writer.PutView(request.preconditions);
+  }
   writer.Put(request.id.client_id);
   writer.Put(request.id.sequence);
   if (HasBody(request.op)) {
@@ -120,8 +132,10 @@ absl::StatusOr<Request> DecodeRequest(absl::string_view bytes) {
   memory::ByteReader reader(bytes);
   Request request;
   const auto op = reader.Get<uint8_t>();
-  request.op = static_cast<RequestOp>(op & ~kScoped);
+  request.op = static_cast<RequestOp>(op & ~(kScoped | kConditional));
   if ((op & kScoped) != 0) request.scoped_client_id = reader.Get<uint64_t>();
+  if ((op & kConditional) != 0)
+    request.preconditions = reader.GetView(reader.Get<uint32_t>(), "preconditions");
   request.id.client_id = reader.Get<uint64_t>();
   request.id.sequence = reader.Get<uint64_t>();
   if (HasBody(request.op)) {

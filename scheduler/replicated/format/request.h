@@ -70,6 +70,8 @@ struct Request {
   absl::string_view body{};    // not owned
   // If not 0, replaces id.client_id from level 3 on, so that each tenant has its own IDs.
   uint64_t scoped_client_id = 0;
+  // None, or one for each object that the request names (precondition.h); not owned.
+  absl::string_view preconditions{};
 };
 
 // What a replica takes in one request: a batch of 1,000 VMs with long names has a third of it.
@@ -80,8 +82,8 @@ absl::Status ValidateRequest(const Request& request);
 
 // op, client_id, sequence, length of the name, name, for those that have them resources, and if the
 // client gives terms these. With a body: op, client_id, sequence, terms, tenant (1 + n), name
-// (1 + n), resources, body (4 + n). A scoped client ID follows the op and sets its top bit. The
-// first is the bound of a request with neither.
+// (1 + n), resources, body (4 + n). A scoped client ID follows the op and sets its top bit.
+// Preconditions (4 + n) follow that and set the next bit. This bounds a request with none of these.
 inline constexpr size_t kMaxRequestBytes = 1 + 8 + 8 + 1 + kMaxNameBytes + 3 * 4 + 2 + 8;
 
 size_t EncodedRequestBytes(const Request& request);

@@ -115,7 +115,10 @@ void DecisionWriter::Decide(Request request, size_t max_bytes) {
   identity.fingerprint = FingerprintOf(identity);
   identity.request_id = request.id = EffectiveId(request, identity.fingerprint);
   request.scoped_client_id = 0;
-  if (state_.Recall(identity)) return EncodeRequest(request, decision.mutable_retry());
+  if (state_.Recall(identity)) {
+    request.preconditions = {};
+    return EncodeRequest(request, decision.mutable_retry());
+  }
   if (!state_.HasRoom(max_remembered_))
     return decision.set_code(static_cast<uint32_t>(OutcomeCode::kBusy));
 

@@ -28,7 +28,7 @@ constexpr size_t kMaxHostTimings = 12;
 std::string DescribeBlocker(const stored::Operation& operation) {
   if (operation.blocked_vm().empty()) return operation.reason();
   const std::string& tenant = operation.blocked_tenant();
-  return absl::StrCat("VM ", tenant, tenant.empty() ? "" : "/", operation.blocked_vm(), ": ",
+  return absl::StrCat("VM ", tenant.empty() ? "default" : tenant, "/", operation.blocked_vm(), ": ",
                       operation.reason());
 }
 

@@ -86,6 +86,7 @@ class Durations {
 };
 
 std::unique_ptr<Check> MakeDiskCheck(const Check::Context& context);
+std::unique_ptr<Check> MakeProtectionCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeFenceCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeStopCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeMaintenanceCheck(const Check::Context& context);

@@ -81,6 +81,7 @@ struct Intent {
   NameMap<bool> should_run{};  // by VM; deleted ones are absent
   NameMap<Drain> drains{};     // by host, until the operator uncordons it
   bool pauses_fencing = false;
+  std::set<std::string> protected_vms{};
 };
 
 struct RolloutTruth {

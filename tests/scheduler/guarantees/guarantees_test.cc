@@ -24,8 +24,9 @@ void ExpectCoverage(std::map<std::string, uint64_t> coverage, uint64_t seeds) {
   for (const char* name : {"disks released", "fence commands", "guests stopped by automation",
                            "maintenance commands", "VMs recovered"})
     EXPECT_GT(coverage[name], seeds / 2) << name;
-  for (const char* name : {"drains as predicted", "failovers as predicted",
-                           "placements as predicted", "restores", "rollouts as predicted"})
+  for (const char* name :
+       {"drains as predicted", "failovers as predicted", "placements as predicted", "restores",
+        "rollouts as predicted", "deletions of protected VMs refused"})
     EXPECT_GT(coverage[name], seeds / 20) << name;
   EXPECT_GT(2 * coverage["rollouts succeeded"], coverage["rollouts started"]);
 }

@@ -28,9 +28,9 @@ Site::Site(NameMap<HostTruth> hosts, Random& random, History& history)
         ", templates ", absl::StrJoin(host.templates, ","),
         host.replica.empty() ? "" : ", replica ", host.replica);
   }
-  for (const auto make :
-       {MakeDiskCheck, MakeFenceCheck, MakeStopCheck, MakeMaintenanceCheck, MakeRecoveryCheck,
-        MakeHeldRoomCheck, MakePredictionCheck, MakeProblemsCheck, MakeWaitCheck, MakeEventsCheck})
+  for (const auto make : {MakeDiskCheck, MakeFenceCheck, MakeStopCheck, MakeMaintenanceCheck,
+                          MakeRecoveryCheck, MakeHeldRoomCheck, MakePredictionCheck,
+                          MakeProblemsCheck, MakeWaitCheck, MakeEventsCheck, MakeProtectionCheck})
     checks_.push_back(make({truth_, view_, history_}));
   cluster_.Observe([this] { Notify(&Check::OnEntry); });
 }

@@ -30,6 +30,7 @@ Wish VmWorkload::AnySpec() {
                .pinned = has_immovable_vms_ && random_.OneIn(12),
                .template_name = random_.OneIn(3) ? "rare" : "common",
                .local_disks = has_immovable_vms_ && random_.OneIn(12)};
+  spec.is_protected = truth_.specs.size() % 3 == 0;
   spec.wait |= spec.preempt;  // or the request could still fail after its acknowledgement
   spec.disk_gib = spec.local_disks || (omits_disk_sizes_ && random_.OneIn(3)) ? 0 : 1;
   if (has_groups_ && random_.OneIn(2)) spec.group = random_.OneIn(4) ? "together" : kBudgetedGroup;
@@ -82,13 +83,28 @@ std::string VmWorkload::Submit(const Wish& spec) {
   // The checks see the entry before the response arrives.
   truth_.intent.should_run[vm] = true;
   if (!site_.Request(call)) truth_.intent.should_run.erase(vm);
+  if (spec.is_protected && truth_.intent.should_run.contains(vm))
+    truth_.intent.protected_vms.insert(vm);
   if (!promise.hosts.empty()) site_.Rely(promise);
   return vm;
+}
+
+// If a deletion gets through, the VM stays protected in the ground truth, which fails the check.
+bool VmWorkload::TestAndLiftProtection(const std::string& vm) {
+  site_.LogChange("vm delete ", vm, ", which is protected");
+  const bool is_pending = site_.view().NodeOf(vm).empty();
+  if (is_pending && site_.Request(calls::Cancel(site_.view().Status(vm).operation))) return false;
+  if (site_.Request(calls::Delete(vm)) || !site_.Request(calls::SetProtected(vm, false)))
+    return false;
+  ++site_.history().coverage["deletions of protected VMs refused"];
+  truth_.intent.protected_vms.erase(vm);
+  return true;
 }
 
 void VmWorkload::Delete() {
   if (truth_.intent.should_run.empty()) return;
   const std::string vm = random_.Pick(truth_.intent.should_run).first;
+  if (truth_.intent.protected_vms.contains(vm) && !TestAndLiftProtection(vm)) return;
   site_.LogChange("vm delete ", vm);
   if (!site_.Request(calls::Delete(vm))) return;
   truth_.intent.should_run.erase(vm);

@@ -26,6 +26,7 @@ class VmWorkload {
 
  private:
   Wish AnySpec();
+  bool TestAndLiftProtection(const std::string& vm);
   std::string Submit(const Wish& spec);  // returns the name
   // Returns whether the request for an existing VM was acknowledged.
 

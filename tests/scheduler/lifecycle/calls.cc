@@ -125,6 +125,11 @@ Call SetPriority(const std::string& vm, int32_t priority) {
   return Lifecycle(vm, [&](Body& body) { body.mutable_set_options()->set_priority(priority); });
 }
 
+Call SetProtected(const std::string& vm, bool is_protected) {
+  return Lifecycle(vm,
+                   [&](Body& body) { body.mutable_set_options()->set_protected_(is_protected); });
+}
+
 Call Delete(const std::string& vm, const std::string& tenant) {
   return {.op = RequestOp::kRemoveVm, .name = vm, .tenant = tenant};
 }
@@ -142,6 +147,7 @@ Call SubmitGang(const std::vector<std::string>& vms, const Wish& wish) {
   options.set_priority(wish.priority);
   options.set_preemptible(wish.preemptible);
   options.set_pinned(wish.pinned);
+  if (wish.is_protected) options.set_protected_(true);
   options.set_restart_without_fence(wish.accepts_risk);
   options.set_template_name(wish.template_name);
   if (wish.eviction != stored::EVICTION_MIGRATE) options.set_eviction(wish.eviction);

@@ -54,6 +54,7 @@ struct Wish {
   bool local_disks = false;
   std::string pool{};  // of which it claims 1
   uint32_t huge_page_mib = 0;
+  bool is_protected = false;
 };
 
 namespace calls {
@@ -73,6 +74,7 @@ Call Adopt(const std::string& vm, const std::string& node);
 Call SetVmQuota(const std::string& tenant, uint64_t vms);
 Call SetPriorityCap(const std::string& tenant, int32_t cap);
 Call SetPriority(const std::string& vm, int32_t priority);
+Call SetProtected(const std::string& vm, bool is_protected);
 Call Delete(const std::string& vm, const std::string& tenant = "");
 
 Call Submit(const std::string& vm, const Wish& wish = {});

@@ -14,6 +14,7 @@
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/lifecycle/controllers/pending_requests.h"
 #include "scheduler/replicated/lifecycle/controllers/preemption.h"
+#include "scheduler/replicated/lifecycle/controllers/protection.h"
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
 #include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
 #include "scheduler/replicated/lifecycle/editor/user_data.h"
@@ -40,6 +41,7 @@ Result Validate(const Editor& editor, const stored::Submission& request) {
     return Refuse(OutcomeCode::kBadArgument, "a gang that preempts may have at most ",
                   kMaxPreemptors, " VMs");
   }
+  if (Result allowed = CheckProtectedMayWait(request); !allowed.ok()) return allowed;
   std::set<absl::string_view> names;
   for (const NewVm& vm : vms) {
     const bool has_new_template = !template_name.empty() && request.vm() == 0;
@@ -105,7 +107,7 @@ std::optional<Nomination> TryPreempt(const Editor& editor, const stored::Submiss
 
 void WaitInQueue(Editor& editor, uint64_t id, const Attempt& failed) {
   const stored::Submission& request = editor.table().submission(id);
-  if (!request.wait())
+  if (!request.wait() && !request.options().protected_())
     return EndRequest(editor, id, stored::Operation::FAILED, failed.result.message);
   if (failed.is_specific) editor.controller_state().queue.Add(id, request, /*state=*/id << 1);
   editor.controller_state().queue.Sleep(id, failed.wake_on, failed.smallest,

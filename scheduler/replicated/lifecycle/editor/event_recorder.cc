@@ -81,6 +81,9 @@ void EventRecorder::OnVmChange(uint64_t id, const stored::VmRecord& before,
         after.message())
         .set_target(std::string(fleet().name(NodeId{before.migration().target()})));
   }
+  if (after.options().protected_() != before.options().protected_() && task_ == nullptr)
+    Add(after.options().protected_() ? Event::PROTECTED : Event::UNPROTECTED, CurrentOrigin(), id,
+        after);
   const bool is_created_stopped =
       after.observed() == stored::VM_STOPPED && !table().Has(RecordKind::kVm, id);
   if (after.observed() != before.observed() && !is_created_stopped) {
