@@ -3,6 +3,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "rpc/client/vm_name.h"
 
 namespace blixard::rpc {
 namespace {
@@ -16,7 +17,7 @@ std::string EventWords(const std::string& name) {
 
 std::string NameSubject(const v1::Event& event) {
   if (event.vm().empty()) return event.node().empty() ? "cluster" : "node " + event.node();
-  return absl::StrCat("VM ", event.tenant(), event.tenant().empty() ? "" : "/", event.vm());
+  return "VM " + VmName(event.tenant(), event.vm());
 }
 
 std::string SummarizeEvent(const v1::Event& event) {

@@ -65,6 +65,7 @@ class OperationsClient {
   template <class Request>
   absl::StatusOr<ResponseTo<Request>> Ask(Request request) {
     using Method = internal::OperationsMethod<Request>;
+    if (absl::Status held = client_.PreparePreconditions(request); !held.ok()) return held;
     bool plans = Method::kPlans;
     if constexpr (requires { request.dry_run(); }) plans = request.dry_run();
     absl::Duration extra_time = absl::Minutes(plans ? 1 : 0);

@@ -22,6 +22,7 @@
 #include "rpc/client/limited_context.h"
 #include "rpc/client/local_client.h"
 #include "rpc/client/open_calls.h"
+#include "rpc/client/recheck.h"
 #include "rpc/client/steady_timer.h"
 #include "rpc/client/untyped_call.h"
 #include "rpc/client/write_outcome.h"
@@ -469,6 +470,7 @@ template void PlacementClient::AskWithoutCopy(const v1::DeleteVmRequest&,
 template <class Request>
 absl::StatusOr<PlacementClient::ResponseTo<Request>> PlacementClient::Ask(Request request) {
   using Response = ResponseTo<Request>;
+  if (absl::Status held = PreparePreconditions(request); !held.ok()) return held;
   std::promise<absl::StatusOr<Response>> promise;
   std::future<absl::StatusOr<Response>> result = promise.get_future();
   // Moves the promise out first, because this function returns as soon as it is set.
@@ -481,6 +483,15 @@ absl::StatusOr<PlacementClient::ResponseTo<Request>> PlacementClient::Ask(Reques
     impl_->Start(std::move(request), done, Delivery::kInline);
   }
   return result.get();
+}
+
+absl::Status PlacementClient::RecheckIfNeeded(google::protobuf::Message& request) {
+  if (cluster_checks_preconditions_) return absl::OkStatus();
+  const absl::StatusOr<bool> checks = internal::ChecksPreconditions(*this);
+  if (!checks.ok()) return checks.status();
+  if (!*checks) return internal::Recheck(*this, request);
+  cluster_checks_preconditions_ = true;
+  return absl::OkStatus();
 }
 
 void PlacementClient::OnCancel() {
