@@ -19,6 +19,10 @@ absl::StatusOr<std::unique_ptr<PlacementClient>> CommandContext::Connect() const
 }
 
 absl::Status CommandContext::Prepare(google::protobuf::Message& request) const {
+  const auto* const field = request.GetDescriptor()->FindFieldByName("precondition");
+  if (field != nullptr && precondition.ByteSizeLong() > 0 &&
+      !request.GetReflection()->HasField(request, field))
+    request.GetReflection()->MutableMessage(&request, field)->CopyFrom(precondition);
   absl::Status status;
   VisitStrings(request, [&](const std::string& text) {
     if (ValidText(text) == text) return;

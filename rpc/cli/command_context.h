@@ -34,6 +34,16 @@ struct CommandContext {
   int exit_code = kExitOk;
   mutable std::function<void()> epilogue;  // if set, runs once after all steps of the command
 
+  // What the flags say, and the command has read, of the object that it is working on. Every write
+  // without a precondition of its own gets this one.
+  mutable v1::Precondition precondition;
+
+  // Adds what was just read to `precondition`, which takes precedence.
+  void Expect(v1::Precondition seen) const {
+    seen.MergeFrom(precondition);
+    precondition = std::move(seen);
+  }
+
   // What people call the cluster.
   std::string cluster() const { return name.empty() ? absl::StrJoin(endpoints, ",") : name; }
 
@@ -58,7 +68,7 @@ struct CommandContext {
   void Fail(const absl::Status& status, const char* advice = kLookAtTheCluster);
 
  private:
-  // Rejects strings that protobuf cannot send, and creates the client.
+  // Rejects strings that protobuf cannot send, adds the precondition, and creates the client.
   absl::Status Prepare(google::protobuf::Message& request) const;
 
   mutable std::shared_ptr<PlacementClient> client_;

@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/contexts.h"
+#include "rpc/client/vm_name.h"
 
 namespace blixard::rpc {
 namespace {
@@ -123,6 +124,7 @@ absl::Status AddContext(CLI::App& app, CommandContext& context) {
   add(kTlsKey, context.tls.key, chosen->tls_key());
   add(kTokenFile, context.tls.token, chosen->token_file());
   context.tenant = chosen->tenant();
+  SetImpliedTenant(context.tenant);
   SetTenant(app, context.tenant, TenantSource::kContext);
   return absl::OkStatus();
 }

@@ -12,6 +12,7 @@
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/node_show.h"
 #include "rpc/cli/operation_runner.h"
+#include "rpc/cli/patching.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/vm_flags.h"
 #include "rpc/cli/vm_show.h"
@@ -56,10 +57,10 @@ absl::Status ShowOrSetFeatures(const CpuFlags& flags, const CommandContext& cont
   flags.is_vm ? request.set_vm(subject.name) : request.set_node(subject.name);
   request.set_tenant(subject.tenant);
   AppendTo(request.mutable_features(), flags.features);
-  return RunWrite(
-      context, flags.run, request,
-      absl::StrCat("CPU features of ", flags.is_vm ? "VM " : "node ",
-                   VmName(subject.tenant, subject.name), flags.clear ? " cleared" : " set"));
+  return RunWrite(context, flags.run, request,
+                  absl::StrCat("CPU features of ", flags.is_vm ? "VM " : "node ",
+                               flags.is_vm ? VmName(subject.tenant, subject.name) : subject.name,
+                               flags.clear ? " cleared" : " set"));
 }
 
 void AddCpuFeaturesTo(CLI::App& object, CommandContext& context) {
@@ -76,6 +77,8 @@ void AddCpuFeaturesTo(CLI::App& object, CommandContext& context) {
   command.add_flag("--clear", flags->clear, "Make them unknown, which restricts nothing")
       ->excludes(set);
   flags->run.AddDryRun(command);
+  AddIdFlag(command, context);
+  AddVersionFlag(command, context);
   command.footer(absl::StrCat(
       "A running VM migrates only to a node that has all of its features. Agents report both; set "
       "them only for nodes without an agent.\n\nExample:\n  blixardctl ",

@@ -44,7 +44,6 @@ struct GroupFlags {
   std::string tenant;  // empty: shared
   RuleFlags rules;
   RuleFlags removed;
-  uint64_t if_version = 0;
   ReadFlags reads;
 };
 
@@ -124,7 +123,6 @@ absl::Status Set(const GroupFlags& flags, const CommandContext& context) {
         "--preferred applies to the rules named by --together, --apart or --spread");
   }
   if (patch.ByteSizeLong() == 0) return NothingToChangeError();
-  patch.set_if_version(flags.if_version);
   return WarnOfViolations(context, flags.tenant,
                           [&] { return Send(patch, "updated", flags, context); });
 }
@@ -218,7 +216,6 @@ void AddNamedCommands(CLI::App& group, CommandContext& context) {
              "Remove the anti-affinity rule for this label");
   AddKeyList(set, "--remove-spread", flags->removed.spread,
              "Remove the spread rule for this label");
-  AddVersionFlag(set, flags->if_version);
   set.footer(
       "A rule replaces the one of the same kind and label. Members stay where they are, with a "
       "warning if they violate a rule. Versions are shown by group list --output json.\n\n"

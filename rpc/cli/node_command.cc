@@ -14,6 +14,7 @@
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/spec_flags.h"
 #include "rpc/cli/targets.h"
+#include "rpc/client/preconditions.h"
 #include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
@@ -65,6 +66,7 @@ absl::Status ConfirmRemove(const NodeFlags& flags, const CommandContext& context
   if (!flags.confirmation.IsWanted()) return absl::OkStatus();
   const auto found = FindNode(context, flags.name);
   if (!found.ok()) return found.status();
+  context.Expect(PreconditionOf(found->node()));
   return flags.confirmation.Ask(
       fmt::format("node {} of cluster {} will be removed: {}, {} VMs", flags.name,
                   context.cluster(), Describe(found->node().capacity()), found->node().vms()));

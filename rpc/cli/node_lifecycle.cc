@@ -23,6 +23,8 @@
 #include "rpc/cli/operation_text.h"
 #include "rpc/cli/targets.h"
 #include "rpc/cli/text_output.h"
+#include "rpc/client/preconditions.h"
+#include "rpc/client/vm_name.h"
 #include "rpc/proto/operations.pb.h"
 
 namespace blixard::rpc {
@@ -30,7 +32,8 @@ namespace {
 
 struct MaintenanceFlags {
   std::string name;
-  std::vector<std::string> names;  // of a drain or fence
+  std::vector<std::string> names;               // of a drain or fence
+  std::vector<v1::Precondition> preconditions;  // of each name
   std::optional<uint64_t> incarnation;
   bool force = false;
   v1::EvictionStrategy fallback = v1::EVICTION_STRATEGY_MIGRATE;
@@ -52,8 +55,10 @@ absl::Status Drain(const MaintenanceFlags& flags, const CommandContext& context)
   v1::DrainNodeRequest one;
   one.set_name(flags.names[0]);
   one.set_fallback(flags.fallback);
+  *one.mutable_precondition() = flags.preconditions[0];
   v1::DrainNodesRequest several;
   several.set_fallback(flags.fallback);
+  several.mutable_preconditions()->Assign(flags.preconditions.begin(), flags.preconditions.end());
   several.mutable_names()->Assign(flags.names.begin(), flags.names.end());
   absl::Status status = flags.names.size() == 1 ? run(one) : run(several);
   if (IsBlockedError(status) && flags.fallback == v1::EVICTION_STRATEGY_MIGRATE && !context.json())
@@ -158,6 +163,8 @@ absl::Status Fence(const MaintenanceFlags& flags, const CommandContext& context)
     named.set_name(name);
     named.set_incarnation(flags.incarnation.value_or(found->node().status().incarnation()));
     has_owner |= named.incarnation() == 0;
+    v1::Precondition& expected = *several.add_preconditions() = PreconditionOf(found->node());
+    expected.MergeFrom(flags.preconditions[nodes.size()]);
     nodes.push_back(found->node());
   }
   if (!flags.run.dry_run && flags.confirmation.IsWanted()) {
@@ -174,6 +181,7 @@ absl::Status Fence(const MaintenanceFlags& flags, const CommandContext& context)
   };
   v1::FenceNodeRequest one;
   one.set_name(flags.names[0]);
+  *one.mutable_precondition() = several.preconditions(0);
   one.set_incarnation(several.nodes(0).incarnation());
   return flags.names.size() == 1 ? run(one) : run(several);
 }
@@ -182,6 +190,7 @@ absl::Status Unfence(const MaintenanceFlags& flags, const CommandContext& contex
   const auto found = FindNode(context, flags.name, v1::CONSISTENCY_LINEARIZABLE);
   if (!found.ok()) return found.status();
   const bool is_fenced = found->node().status().state() == v1::NodeStatus::FENCED;
+  context.Expect(PreconditionOf(found->node()));
   v1::UnfenceNodeRequest request;
   request.set_name(flags.name);
   return RunWrite(context, flags.run, request,
@@ -214,9 +223,9 @@ std::string DescribeCancelledDrain(uint64_t id, const CommandContext& context) {
   if (!steps.ok()) return text;
   for (const v1::Step& step : steps->steps()) {
     if (step.kind() != v1::Step::MIGRATE || !step.awaits_owner()) continue;
-    text += fmt::format(
-        "VM {} may have moved to {}; answer with blixardctl vm confirm or vm abort\n",
-        step.tenant().empty() ? step.vm() : step.tenant() + "/" + step.vm(), step.target());
+    text +=
+        fmt::format("VM {} may have moved to {}; answer with blixardctl vm confirm or vm abort\n",
+                    VmName(step.tenant(), step.vm()), step.target());
   }
   return text;
 }
@@ -237,7 +246,8 @@ void AddNodeLifecycle(CLI::App& node, CommandContext& context) {
     command.footer(fmt::format("{}\n\nExample:\n  blixardctl node {} rack1-a", note, verb));
     return command;
   };
-  const Targets together = {.kind = ObjectKind::kNode, .names = &flags->names};
+  const Targets together = {
+      .kind = ObjectKind::kNode, .names = &flags->names, .preconditions = &flags->preconditions};
   CLI::App& drain =
       add("drain", "Cordon nodes and migrate their VMs away",
           "Up to 500 nodes are planned together, so no VM moves to another of them. "

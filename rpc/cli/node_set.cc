@@ -29,7 +29,6 @@ namespace {
 
 struct NodeSetFlags {
   std::string name;
-  uint64_t if_version = 0;
   ResourceFlags capacity;
   TraitFlags traits;
   HostFlags host;
@@ -84,7 +83,6 @@ absl::StatusOr<v1::PatchNodeRequest> MakePatch(const NodeSetFlags& flags) {
   if (flags.traits.numa_cells > 0) patch.set_even_cells(flags.traits.numa_cells);
   if (patch.ByteSizeLong() == 0 && flags.remove_taints.empty()) return NothingToChangeError();
   patch.set_name(flags.name);
-  patch.set_if_version(flags.if_version);
   return patch;
 }
 
@@ -108,7 +106,7 @@ void RemoveTaints(const std::vector<TaintPattern>& patterns, const v1::Node& nod
   std::erase_if(kept, [&](const v1::Taint& taint) { return !keys.contains(taint.key()); });
   AppendTo(patch->mutable_remove_taints(), keys);
   AppendTo(patch->mutable_taints(), kept);
-  if (patch->if_version() == 0) patch->set_if_version(node.version());
+  patch->set_if_version(node.version());
 }
 
 absl::Status Send(v1::PatchNodeRequest patch, const std::vector<TaintPattern>& removed_taints,
@@ -136,8 +134,7 @@ absl::Status SetNode(const NodeSetFlags& flags, const CommandContext& context) {
     if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
   }
   const auto send = [&] { return Send(*patch, removed_taints, context); };
-  return WarnOfViolations(
-      context, "", [&] { return flags.if_version != 0 ? send() : RetryOnConflict(context, send); });
+  return WarnOfViolations(context, "", [&] { return RetryOnConflict(context, send); });
 }
 
 void AddRemovalFlags(CLI::App& set, NodeSetFlags& flags) {
@@ -171,7 +168,6 @@ void AddNodeSet(CLI::App& node, CommandContext& context) {
   flags->host.AddTo(set);
   RemoveDefaultsFromHelp(set);
   AddRemovalFlags(set, *flags);
-  AddVersionFlag(set, flags->if_version);
   set.footer(
       "Removals apply first. NUMA cells follow the capacity. VMs stay on the node even if they "
       "exceed "

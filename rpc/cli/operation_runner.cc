@@ -236,6 +236,7 @@ absl::Status ConfirmStep(const CommandContext& context, const v1::Step& step, bo
   request.set_tenant(step.tenant());
   request.set_name(step.vm());
   request.set_generation(step.generation());
+  request.mutable_precondition()->set_id(step.vm_id());
   return OperationCalls{context}.Ask(request).status();
 }
 

@@ -25,6 +25,7 @@ std::string DescribeOptions(const v1::VmStatus& status) {
   std::vector<std::string> parts;
   if (options.priority() != 0) parts.push_back(absl::StrCat("priority ", options.priority()));
   if (options.preemptible()) parts.emplace_back("preemptible");
+  if (options.protected_()) parts.emplace_back("protected");
   if (options.pinned()) parts.emplace_back("pinned");
   if (options.eviction() == v1::EVICTION_STRATEGY_RESTART)
     parts.emplace_back("a drain restarts it elsewhere");
@@ -82,8 +83,13 @@ std::string DescribeUnknownGuests(const v1::NodeStatus& status) {
 }  // namespace
 
 std::string NameOperation(const v1::Operation& operation) {
+  const bool is_of_vm = operation.kind() == v1::Operation::MIGRATE ||
+                        operation.kind() == v1::Operation::PLACE ||
+                        operation.kind() == v1::Operation::DELETE;
   std::string what = absl::StrCat(EnumWords(v1::Operation::Kind_Name(operation.kind())), " ",
-                                  VmName(operation.tenant(), operation.subject()));
+                                  is_of_vm || !operation.tenant().empty()
+                                      ? VmName(operation.tenant(), operation.subject())
+                                      : operation.subject());
   return operation.id() == 0 ? what : fmt::format("operation {} ({})", operation.id(), what);
 }
 

@@ -10,18 +10,33 @@
 #include "rpc/cli/text_output.h"
 
 namespace blixard::rpc {
+namespace {
 
-void AddVersionFlag(CLI::App& command, uint64_t& version) {
+// An empty shell variable or 0 must not turn the precondition off.
+std::string CheckAboveZero(const std::string& text) {
+  uint64_t number = 0;
+  return absl::SimpleAtoi(text, &number) && number != 0
+             ? ""
+             : "want a number above 0, got \"" + text + "\"";
+}
+
+}  // namespace
+
+void AddVersionFlag(CLI::App& command, CommandContext& context) {
   command
-      .add_option("--if-version", version,
-                  "Change nothing and exit with code 1 unless this is still the current version")
-      ->check([](const std::string& text) {
-        // An empty shell variable or 0 must not turn the precondition off.
-        uint64_t number = 0;
-        return absl::SimpleAtoi(text, &number) && number != 0
-                   ? ""
-                   : "want a version above 0, got \"" + text + "\"";
-      });
+      .add_option_function<uint64_t>(
+          "--if-version",
+          [&context](uint64_t version) { context.precondition.set_version(version); },
+          "Change nothing and exit with code 1 unless this is still the current version")
+      ->check(CheckAboveZero);
+}
+
+void AddIdFlag(CLI::App& command, CommandContext& context) {
+  command
+      .add_option_function<uint64_t>(
+          "--if-id", [&context](uint64_t id) { context.precondition.set_id(id); },
+          "Change nothing and exit with code 1 unless the name still has this ID")
+      ->check(CheckAboveZero);
 }
 
 void RemoveDefaultsFromHelp(CLI::App& command) {
@@ -49,6 +64,7 @@ absl::StatusOr<bool> SupportsPatches(const CommandContext& context) {
 
 absl::Status RetryOnConflict(const CommandContext& context,
                              const std::function<absl::Status()>& attempt) {
+  if (context.precondition.ByteSizeLong() > 0) return attempt();
   using Clock = std::chrono::steady_clock;
   constexpr unsigned kMaxPauseMs = 50;
   const auto deadline = Clock::now() + std::chrono::duration<double>(context.timeout_s);

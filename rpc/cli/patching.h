@@ -17,8 +17,9 @@
 
 namespace blixard::rpc {
 
-// Adds --if-version to a `set` command. `version` stays 0 without it.
-void AddVersionFlag(CLI::App& command, uint64_t& version);
+// Add --if-version and --if-id, which set the precondition of `context`.
+void AddVersionFlag(CLI::App& command, CommandContext& context);
+void AddIdFlag(CLI::App& command, CommandContext& context);
 
 // Removes "Default: ..." from the help of the flags added so far. A `set` command shares its flags
 // with the command that creates the object, but has no defaults.
@@ -35,7 +36,7 @@ bool IsUnknownMethod(const absl::Status& status);
 absl::StatusOr<bool> SupportsPatches(const CommandContext& context);
 
 // Repeats a read-modify-write, with random pauses, while it loses to a concurrent write (kAborted).
-// Gives up after the command's timeout.
+// Gives up after the command's timeout, or at once if the context has a precondition.
 absl::Status RetryOnConflict(const CommandContext& context,
                              const std::function<absl::Status()>& attempt);
 

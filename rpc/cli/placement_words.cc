@@ -95,9 +95,4 @@ std::string FormatAmount(uint64_t amount, uint64_t per_unit) {
   return text.substr(0, text.find_last_not_of('0') + 1);
 }
 
-std::string VmName(absl::string_view tenant, absl::string_view name) {
-  const absl::string_view key = scheduler::TenantKey(tenant);
-  return key.empty() ? std::string(name) : absl::StrCat(key, "/", name);
-}
-
 }  // namespace blixard::rpc

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "rpc/client/vm_name.h"
 #include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {
@@ -44,9 +45,6 @@ std::string DescribeLocation(const Placement& placement) {
 std::string FormatAmount(uint64_t amount, uint64_t per_unit);
 inline std::string FormatMilli(uint64_t milli) { return FormatAmount(milli, 1000); }
 inline std::string FormatGib(uint64_t mib) { return FormatAmount(mib, 1024); }
-
-// "blue/web-1"; of the default tenant the name alone.
-std::string VmName(absl::string_view tenant, absl::string_view name);
 
 }  // namespace blixard::rpc
 

@@ -17,6 +17,7 @@
 #include "rpc/cli/commands.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/operation_runner.h"
+#include "rpc/cli/patching.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/text_table.h"
@@ -256,6 +257,7 @@ void AddClusterSettings(CLI::App& cluster, CommandContext& context) {
       "Omitted settings keep their values.\n\nExamples:\n"
       "  blixardctl cluster settings\n"
       "  blixardctl cluster settings --migrations-per-node 4");
+  AddVersionFlag(command, context);
   RunStep(command, flags, context, Settings);
 }
 
@@ -306,6 +308,7 @@ void AddGroupBudget(CLI::App& group, CommandContext& context) {
       "Examples:\n"
       "  blixardctl group budget\n"
       "  blixardctl group budget db --max-unavailable 1");
+  AddVersionFlag(command, context);
   RunStep(command, flags, context, Budget);
 }
 
@@ -328,6 +331,7 @@ void AddTenantLimits(CLI::App& tenant, CommandContext& context) {
       "shown.\n\nExamples:\n"
       "  blixardctl tenant limits\n"
       "  blixardctl tenant limits blue --max-priority 100");
+  AddVersionFlag(command, context);
   RunStep(command, flags, context, Limits);
 }
 

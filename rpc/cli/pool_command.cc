@@ -20,6 +20,7 @@
 #include "rpc/cli/listings.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/operation_runner.h"
+#include "rpc/cli/patching.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/problems_command.h"
 #include "rpc/cli/read_flags.h"
@@ -219,6 +220,7 @@ void AddPoolCommand(CLI::App& app, CommandContext& context) {
           "  blixardctl pool set vlan-20 --nodes 'rack in (1,2)' --capacity 250",
           SetPool);
   AddSetFlags(set, flags);
+  AddVersionFlag(set, context);
   flags->run.AddDryRun(set);
   CLI::App& list =
       add("list", "List pools with their usage",

@@ -17,12 +17,15 @@
 #include "rpc/cli/operation_runner.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/text_output.h"
+#include "rpc/client/vm_name.h"
 
 namespace blixard::rpc {
 namespace {
 
-std::string DescribeSubject(const v1::Problem::Subject& subject) {
-  return absl::StrCat(GroupName(subject.tenant(), subject.name()),
+std::string DescribeSubject(v1::Problem::Kind kind, const v1::Problem::Subject& subject) {
+  const bool is_vm = v1::Problem::Kind_Name(kind).ends_with("_VM");
+  return absl::StrCat(is_vm ? VmName(subject.tenant(), subject.name())
+                            : GroupName(subject.tenant(), subject.name()),
                       subject.message().empty() ? "" : ": ", subject.message());
 }
 
@@ -31,7 +34,7 @@ void PrintProblems(const v1::ListProblemsResponse& all) {
   for (const v1::Problem& problem : all.problems()) {
     PrintLine(problem.summary());
     for (const v1::Problem::Subject& subject : problem.subjects())
-      PrintLine("  " + DescribeSubject(subject));
+      PrintLine("  " + DescribeSubject(problem.kind(), subject));
     const uint64_t more = problem.count() - problem.subjects_size();
     if (!problem.subjects().empty() && more > 0) PrintLine(absl::StrCat("  and ", more, " more"));
   }
@@ -71,9 +74,11 @@ absl::StatusOr<v1::ListProblemsResponse> AwaitCurrentProblems(const CommandConte
 
 void WarnOfNewSubjects(const char* noun, const v1::Problem& before, const v1::Problem& after) {
   std::set<std::string> known;
-  for (const v1::Problem::Subject& each : before.subjects()) known.insert(DescribeSubject(each));
+  for (const v1::Problem::Subject& each : before.subjects())
+    known.insert(DescribeSubject(after.kind(), each));
   for (const v1::Problem::Subject& each : after.subjects()) {
-    if (!known.contains(DescribeSubject(each))) PrintWarning(noun + DescribeSubject(each));
+    if (!known.contains(DescribeSubject(after.kind(), each)))
+      PrintWarning(noun + DescribeSubject(after.kind(), each));
   }
   if (after.count() > std::max<uint64_t>(before.count(), after.subjects_size()))
     PrintWarning(after.summary());

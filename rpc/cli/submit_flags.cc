@@ -106,6 +106,9 @@ void SubmitFlags::AddOptions(CLI::App& command) {
       "Priority for queueing, preemption and recovery, up to the tenant's cap; higher goes first. "
       "A new VM has 0");
   command.add_flag_function(
+      "--protected", [this](int64_t count) { options.set_protected_(count > 0); },
+      "Refuse every deletion of the VM; --protected=false lifts that");
+  command.add_flag_function(
       "--preemptible", [this](int64_t count) { options.set_preemptible(count > 0); },
       "Let VMs of higher priority evict this VM; --preemptible=false turns it off");
   command.add_flag_function(

@@ -2,30 +2,49 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "rpc/cli/ask.h"
+#include "rpc/cli/group_rules.h"
 #include "rpc/cli/listing_flags.h"
 #include "rpc/cli/listings.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/node_show.h"
+#include "rpc/cli/patching.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/vm_show.h"
 #include "rpc/client/level_error.h"
+#include "rpc/client/preconditions.h"
+#include "rpc/client/vm_name.h"
 #include "rpc/proto/output.pb.h"
 
 namespace blixard::rpc {
 namespace {
 
-struct ObjectName {
-  std::string tenant;
-  std::string name;
-
-  friend auto operator<=>(const ObjectName&, const ObjectName&) = default;
+struct TargetObject {
+  std::string tenant{};
+  std::string name{};
+  v1::Precondition seen{};  // empty if it was not read
+  bool is_pending = false;
 };
+
+std::string ShownTenant(const std::string& tenant) { return tenant.empty() ? "default" : tenant; }
+
+void WarnOfOtherTenants(const std::map<std::string, size_t>& matches) {
+  constexpr size_t kShownTenants = 10;
+  std::vector<std::string> shown;
+  for (const auto& [tenant, count] : matches) {
+    if (shown.size() < kShownTenants) shown.push_back(absl::StrCat(tenant, " (", count, ")"));
+  }
+  if (matches.size() > kShownTenants)
+    shown.push_back(absl::StrCat(matches.size() - kShownTenants, " more tenants"));
+  PrintWarning(absl::StrCat("skipping the matching VMs of other tenants: ",
+                            absl::StrJoin(shown, ", "), "; select those with --tenant"));
+}
 
 // Selects the objects of one command, and runs its step for them.
 class TargetRunner {
@@ -47,16 +66,23 @@ class TargetRunner {
     } else {
       names->required();
     }
-    if (targets.use == Targets::Use::kWrite && command.get_option_no_throw("--dry-run") == nullptr)
+    if (targets.use != Targets::Use::kWrite) return;
+    if (targets.kind == ObjectKind::kNode || targets.kind == ObjectKind::kVm)
+      AddIdFlag(command, context);
+    AddVersionFlag(command, context);
+    if (command.get_option_no_throw("--dry-run") == nullptr)
       command.add_flag("--dry-run", only_lists_, "List the objects that this would change");
   }
 
   absl::Status Run() {
-    const absl::StatusOr<std::vector<ObjectName>> objects =
-        selectors_.empty() ? ReadNames() : Select();
+    absl::StatusOr<std::vector<TargetObject>> objects = selectors_.empty() ? ReadNames() : Select();
     if (!objects.ok()) return objects.status();
     if (only_lists_) return PrintDryRun(*objects);
+    // Deleting a placed VM can place a pending one, which is then no longer as it was read.
+    if (Prompts()) std::ranges::stable_partition(*objects, &TargetObject::is_pending);
+    for (TargetObject& object : *objects) object.seen.MergeFrom(context_.precondition);
     if (targets_.names != nullptr) {
+      for (const TargetObject& object : *objects) targets_.preconditions->push_back(object.seen);
       *targets_.names = DisplayNames(*objects);
       return step_();
     }
@@ -75,32 +101,34 @@ class TargetRunner {
   }
   std::string verb() const { return command_.get_parent()->get_name() + " " + command_.get_name(); }
 
-  static std::vector<std::string> DisplayNames(const std::vector<ObjectName>& objects) {
+  std::vector<std::string> DisplayNames(const std::vector<TargetObject>& objects) const {
     std::vector<std::string> names;
     names.reserve(objects.size());
-    for (const auto& [tenant, name] : objects)
-      names.push_back(absl::StrCat(tenant, tenant.empty() ? "" : "/", name));
+    for (const TargetObject& object : objects) {
+      const bool is_bare_vm = targets_.kind == ObjectKind::kVm && object.tenant.empty();
+      names.push_back(is_bare_vm ? VmName("", object.name) : GroupName(object.tenant, object.name));
+    }
     return names;
   }
 
   // A name overrides the context's tenant, but must agree with a flag.
-  absl::StatusOr<ObjectName> Split(const std::string& word) const {
+  absl::StatusOr<TargetObject> Split(const std::string& word) const {
     const size_t slash = word.find('/');
-    if (slash == std::string::npos) return ObjectName{tenant(), word};
-    ObjectName object = {word.substr(0, slash), word.substr(slash + 1)};
+    if (slash == std::string::npos) return TargetObject{tenant(), word};
+    TargetObject object = {word.substr(0, slash), word.substr(slash + 1)};
     const bool has_flag =
         std::ranges::count(command_.parse_order(), command_.get_option("--tenant")) > 0;
     if (!has_flag || object.tenant == tenant()) return object;
     return absl::InvalidArgumentError(absl::StrCat(word, " contradicts --tenant ", tenant()));
   }
 
-  absl::StatusOr<std::vector<ObjectName>> ReadNames() const {
+  absl::StatusOr<std::vector<TargetObject>> ReadNames() const {
     if (words_.empty())
       return absl::InvalidArgumentError("name is required, or select by label with -l");
-    std::vector<ObjectName> objects;
-    std::set<ObjectName> seen;
+    std::vector<TargetObject> objects;
+    std::set<std::pair<std::string, std::string>> seen;
     for (const std::string& word : words_) {
-      absl::StatusOr<ObjectName> object = Split(word);
+      absl::StatusOr<TargetObject> object = Split(word);
       if (!object.ok()) return object.status();
       const bool is_default = targets_.kind == ObjectKind::kVm && object->tenant.empty();
       if (seen.insert({is_default ? "default" : object->tenant, object->name}).second)
@@ -109,8 +137,8 @@ class TargetRunner {
     // A stray word, as in "--preemptible false", must not leave the command half done.
     if (only_lists_ ||
         (objects.size() > 1 && targets_.use == Targets::Use::kWrite && targets_.names == nullptr)) {
-      for (const ObjectName& object : objects) {
-        const absl::Status found = Find(object);
+      for (TargetObject& object : objects) {
+        const absl::Status found = Read(object);
         if (!found.ok())
           return absl::Status(found.code(), absl::StrCat(found.message(), "; nothing was changed"));
       }
@@ -118,45 +146,82 @@ class TargetRunner {
     return objects;
   }
 
-  absl::Status Find(const ObjectName& object) const {
-    if (targets_.kind == ObjectKind::kNode) return FindNode(context_, object.name).status();
-    if (targets_.kind == ObjectKind::kPool) return ListAllPools(context_, object.name).status();
-    if (targets_.kind == ObjectKind::kGroup)
-      return FindGroup(context_, object.tenant, object.name).status();
+  absl::Status Read(TargetObject& object) const {
+    const auto note = [&](const auto& found, const auto& object_in) {
+      if (found.ok()) object.seen = PreconditionOf(object_in(*found));
+      return found.status();
+    };
+    if (targets_.kind == ObjectKind::kNode)
+      return note(FindNode(context_, object.name), [](const auto& one) { return one.node(); });
+    if (targets_.kind == ObjectKind::kPool)
+      return note(ListAllPools(context_, object.name),
+                  [](const auto& one) { return one.pools(0); });
+    if (targets_.kind == ObjectKind::kGroup) {
+      return note(FindGroup(context_, object.tenant, object.name),
+                  [](const auto& one) { return one.groups(0); });
+    }
     VmFlags flags;
     flags.tenant = object.tenant;
     flags.name = object.name;
-    return FindVm(flags, context_).status();
+    const auto found = FindVm(flags, context_);
+    if (!found.ok()) return found.status();
+    object.is_pending = found->vm().status().observed() == v1::VM_STATE_PENDING;
+    // Without a prompt, names keep their order, in which an earlier step may place a pending VM.
+    if (!object.is_pending || Prompts()) object.seen = PreconditionOf(found->vm());
+    object.seen.set_id(found->vm().vm_id());
+    return absl::OkStatus();
   }
 
   template <class Request>
-  absl::StatusOr<std::vector<ObjectName>> Select(Request request, const auto& objects_of) const {
+  absl::StatusOr<PlacementClient::ResponseTo<Request>> ListMatches(Request request) const {
     request.set_page_size(kListPageSize);
     if (const CLI::Option* stale = command_.get_option_no_throw("--stale");
         stale != nullptr && *stale)
       request.set_consistency(v1::CONSISTENCY_STALE);
     const absl::Status valid = AddExpressions(selectors_, request.mutable_labels());
     if (!valid.ok()) return OfFlag("--selector", valid);
-    const auto all = AskForAll(context_, request);
+    return AskForAll(context_, request);
+  }
+
+  absl::StatusOr<std::vector<TargetObject>> SelectNodes() const {
+    const auto all = ListMatches(v1::ListNodesRequest());
     if (!all.ok()) return all.status();
-    std::vector<ObjectName> objects;
-    for (const auto& object : objects_of(*all)) objects.push_back({tenant(), object.name()});
-    if (!objects.empty()) return objects;
-    const std::string scope =
-        has_tenants() ? " of tenant " + (tenant().empty() ? "default" : tenant()) : "";
+    std::vector<TargetObject> nodes;
+    for (const v1::Node& node : all->nodes())
+      nodes.push_back({.name = node.name(), .seen = PreconditionOf(node)});
+    return nodes;
+  }
+
+  absl::StatusOr<std::vector<TargetObject>> SelectVms() const {
+    v1::ListVmsRequest request;
+    auto all = ListMatches(request);
+    if (absl::IsPermissionDenied(all.status())) {  // a tenant sees only its own VMs
+      request.set_tenant(tenant());
+      all = ListMatches(request);
+    }
+    if (!all.ok()) return all.status();
+    std::vector<TargetObject> vms;
+    std::map<std::string, size_t> others;
+    for (const v1::Vm& vm : all->vms()) {
+      if (ShownTenant(vm.tenant()) == ShownTenant(tenant())) {
+        vms.push_back({.tenant = tenant(), .name = vm.name(), .seen = PreconditionOf(vm)});
+      } else {
+        ++others[ShownTenant(vm.tenant())];
+      }
+    }
+    if (!others.empty()) WarnOfOtherTenants(others);
+    return vms;
+  }
+
+  absl::StatusOr<std::vector<TargetObject>> Select() const {
+    auto objects = targets_.kind == ObjectKind::kNode ? SelectNodes() : SelectVms();
+    if (!objects.ok() || !objects->empty()) return objects;
+    const std::string scope = has_tenants() ? " of tenant " + ShownTenant(tenant()) : "";
     return absl::NotFoundError(
         absl::StrCat("no ", noun(), scope, " matches ", absl::StrJoin(selectors_, ",")));
   }
 
-  absl::StatusOr<std::vector<ObjectName>> Select() const {
-    if (targets_.kind == ObjectKind::kNode)
-      return Select(v1::ListNodesRequest(), [](const auto& all) -> auto& { return all.nodes(); });
-    v1::ListVmsRequest request;
-    request.set_tenant(tenant());
-    return Select(request, [](const auto& all) -> auto& { return all.vms(); });
-  }
-
-  absl::Status PrintDryRun(const std::vector<ObjectName>& objects) const {
+  absl::Status PrintDryRun(const std::vector<TargetObject>& objects) const {
     v1::SelectedObjects selected;
     for (const std::string& name : DisplayNames(objects)) selected.add_names(name);
     return PrintResponse<v1::SelectedObjects>(context_, selected, [&](const auto& all) {
@@ -165,11 +230,13 @@ class TargetRunner {
     });
   }
 
-  absl::Status Confirm(const std::vector<ObjectName>& objects) const {
-    const CLI::Option* const dry_run = command_.get_option_no_throw("--dry-run");
-    if (command_.get_option_no_throw("--yes") == nullptr || !targets_.confirmation->IsWanted() ||
-        dry_run->as<bool>())
-      return absl::OkStatus();
+  bool Prompts() const {
+    return command_.get_option_no_throw("--yes") != nullptr && targets_.confirmation != nullptr &&
+           targets_.confirmation->IsWanted() && !command_.get_option("--dry-run")->as<bool>();
+  }
+
+  absl::Status Confirm(const std::vector<TargetObject>& objects) const {
+    if (!Prompts()) return absl::OkStatus();
     const std::string footer = command_.get_footer();  // its first paragraph has the risks
     const std::string risks =
         footer.starts_with("Example") ? "" : ". " + footer.substr(0, footer.find('\n'));
@@ -180,13 +247,14 @@ class TargetRunner {
     return answer;
   }
 
-  absl::Status RunStep(const ObjectName& object) const {
+  absl::Status RunStep(const TargetObject& object) const {
+    context_.precondition = object.seen;
     *targets_.name = object.name;
     if (has_tenants()) *targets_.tenant = object.tenant;
     return step_();
   }
 
-  absl::Status RunSteps(const std::vector<ObjectName>& objects) const {
+  absl::Status RunSteps(const std::vector<TargetObject>& objects) const {
     const std::vector<std::string> names = DisplayNames(objects);
     size_t failed = 0;
     for (size_t i = 0; i < objects.size(); ++i) {

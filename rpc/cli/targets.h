@@ -24,13 +24,15 @@ struct Targets {
   ObjectKind kind = ObjectKind::kNode;
   std::string* name = nullptr;
   std::vector<std::string>* names = nullptr;  // instead of `name`: the step runs once, for all
-  std::string* tenant = nullptr;              // of VMs and groups, also given as TENANT/NAME
-  Confirmation* confirmation = nullptr;       // with --yes, several objects are confirmed at once
+  std::vector<v1::Precondition>* preconditions = nullptr;  // with `names`: one for each
+  std::string* tenant = nullptr;         // of VMs and groups, also given as TENANT/NAME
+  Confirmation* confirmation = nullptr;  // with --yes, several objects are confirmed at once
   Use use = Use::kWrite;
 };
 
-// Adds the names and -l to `command`, and --dry-run to a write that has none. Several names are
-// first checked to exist. A refusal for one object does not stop the others.
+// Adds the names and -l to `command`, and to a write --if-version, --if-id and --dry-run. Several
+// names are first checked to exist. What that or a selector has read is the context's precondition
+// during the object's step. A refusal for one object does not stop the others.
 void RunForEach(CLI::App& command, CommandContext& context, const Targets& targets,
                 std::function<absl::Status()> step);
 

@@ -35,7 +35,6 @@ struct QuotaFlags {
   double gpus = 0;
   std::vector<std::string> resources;
   std::vector<std::string> remove_resources;
-  uint64_t if_version = 0;
   const CLI::App* command = nullptr;
 
   bool has(const char* flag) const { return command->count(flag) > 0; }
@@ -74,7 +73,6 @@ absl::Status SetTenant(const QuotaFlags& flags, const CommandContext& context) {
   if (flags.has("--remove-gpus")) removed.set_gpu_milli(0);
   for (const std::string& name : flags.remove_resources) (*removed.mutable_others())[name] = 0;
   if (patch->quota().ByteSizeLong() + removed.ByteSizeLong() == 0) return NothingToChangeError();
-  patch->set_if_version(flags.if_version);
   return AskAndPrint(context, *patch, [&](const v1::PatchTenantResponse&) {
     return absl::StrCat("quota of tenant ", flags.name, " updated\n");
   });
@@ -153,7 +151,7 @@ void AddSet(CLI::App& tenant, CommandContext& context) {
   set.add_flag("--remove-gpus")->description("Remove the limit on GPUs");
   AddKeyList(set, "--remove-resource", flags->remove_resources,
              "Remove the limit on the extended resource with this name");
-  AddVersionFlag(set, flags->if_version);
+  AddVersionFlag(set, context);
   set.footer(
       "Existing VMs are not affected.\n\nExample:\n  blixardctl tenant set blue --gpus 4 "
       "--remove-vms");
@@ -170,6 +168,7 @@ void AddQuota(CLI::App& tenant, CommandContext& context) {
       "Example:\n"
       "  blixardctl tenant quota blue --vms 100 --vcpu 400 --memory-gib 1.5T");
   RunStep(quota, AddLimitFlags(quota), context, Replace);
+  AddVersionFlag(quota, context);
 }
 
 }  // namespace

@@ -52,7 +52,8 @@ void AddVmCommand(CLI::App& app, CommandContext& context) {
   CLI::App* const remove =
       named("delete", "Delete VMs and release their resources", DeleteVm, Targets::Use::kWrite);
   remove->footer(
-      "If the VM's template has a release program, that destroys its disks.\n\n"
+      "If the VM's template has a release program, that destroys its disks. A protected VM is "
+      "refused.\n\n"
       "Examples:\n  blixardctl vm delete web-1 --yes\n  blixardctl vm delete -l app=web --dry-run");
   remove->add_flag_callback(
       "--keep-disks", [flags] { flags->submit.guest.set_keep_disks(true); },

@@ -12,16 +12,26 @@
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/vm_show.h"
+#include "rpc/client/preconditions.h"
 #include "rpc/proto/operations.pb.h"
 
 namespace blixard::rpc {
 namespace {
 
+// Reads the VM if anything precedes its deletion, so that all steps concern that VM.
 absl::Status ConfirmDelete(const VmFlags& flags, const CommandContext& context) {
-  if (!flags.confirmation.IsWanted()) return absl::OkStatus();
+  if (!flags.confirmation.IsWanted() && !flags.submit.guest.keep_disks()) return absl::OkStatus();
   const auto found = FindVm(flags, context);
   if (!found.ok()) return found.status();
   const v1::VmStatus& status = found->vm().status();
+  context.Expect(PreconditionOf(found->vm()));
+  if (status.options().protected_()) {
+    return absl::FailedPreconditionError(
+        fmt::format("cannot delete VM \"{0}\": it is protected; lift that with blixardctl vm "
+                    "options {0} --protected=false",
+                    VmName(flags.tenant, flags.name)));
+  }
+  if (!flags.confirmation.IsWanted()) return absl::OkStatus();
   const bool may_lose_disks = !status.options().template_name().empty() &&
                               !status.guest_options().keep_disks() &&
                               !flags.submit.guest.keep_disks();
@@ -78,6 +88,7 @@ absl::Status DeleteVm(const VmFlags& flags, const CommandContext& context) {
   if (!earlier.ok()) return earlier.status();
   if (flags.submit.guest.keep_disks()) {
     if (absl::Status kept = KeepDisks(flags, context); !kept.ok()) return kept;
+    context.precondition.mutable_guest_options()->set_keep_disks(true);
   }
   v1::DeleteVmRequest request;
   request.set_name(flags.name);

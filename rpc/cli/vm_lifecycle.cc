@@ -20,6 +20,7 @@
 #include "rpc/cli/text_table.h"
 #include "rpc/cli/vm_flags.h"
 #include "rpc/cli/vm_show.h"
+#include "rpc/client/preconditions.h"
 #include "rpc/proto/operations.pb.h"
 
 namespace blixard::rpc {
@@ -96,6 +97,9 @@ absl::Status SetTemplate(const LifecycleFlags& flags, const CommandContext& cont
 
 absl::Status Unblock(const LifecycleFlags& flags, const CommandContext& context) {
   if (flags.vm.confirmation.IsWanted() && !flags.run.dry_run) {
+    const auto found = FindVm(flags.vm, context);
+    if (!found.ok()) return found.status();
+    context.Expect(PreconditionOf(found->vm()));
     absl::Status wanted = flags.vm.confirmation.Ask(flags.Say(
         "may then start without the disk changes, firmware variables and TPM state on its host"));
     if (!wanted.ok()) return wanted;
@@ -129,6 +133,7 @@ absl::Status SetOptions(const LifecycleFlags& flags, const CommandContext& conte
       return RunWrite(context, flags.run, guest, flags.Say("updated"));
     guest.set_dry_run(flags.run.dry_run);
     if (const auto sent = OperationCalls{context}.Ask(guest); !sent.ok()) return sent.status();
+    context.precondition.clear_guest_options();
   }
   auto request = flags.Named<v1::SetVmOptionsRequest>();
   *request.mutable_options() = flags.vm.submit.options;
@@ -245,13 +250,17 @@ void AddVmLifecycle(CLI::App& vm, CommandContext& context) {
   CLI::App& set_template = add("set-template", "Give a template to a stopped VM that has none", "",
                                SetTemplate, Targets::Use::kOne);
   set_template.add_option("template", flags->template_name, "Name of the template")->required();
+  AddIdFlag(set_template, context);
+  AddVersionFlag(set_template, context);
   set_template.footer("Example:\n  blixardctl vm set-template old-1 cloud-image");
   CLI::App& options =
-      add("options", "Change a VM's priority, preemption, eviction, restart and recovery options",
+      add("options", "Change a VM's protection, priority, eviction, restart and recovery options",
           "", SetOptions);
   flags->vm.submit.AddGuestOptions(options);
   flags->vm.submit.AddOptions(options);
-  options.footer("Example:\n  blixardctl vm options web-1 --priority -10 --preemptible");
+  options.footer(
+      "Examples:\n  blixardctl vm options web-1 --priority -10 --preemptible\n"
+      "  blixardctl vm options db-1 --protected");
 
   CLI::App& pending =
       *vm.add_subcommand("pending", "List the VMs in the pending queue, and why they wait");

@@ -31,7 +31,6 @@ namespace {
 
 struct VmSetFlags {
   VmFlags vm;
-  uint64_t if_version = 0;
   std::vector<std::string> remove_labels;
   std::vector<std::string> remove_groups;
   std::vector<std::string> remove_resources;
@@ -147,7 +146,6 @@ absl::StatusOr<v1::PatchVmRequest> MakePatch(const VmSetFlags& flags) {
   if (patch.ByteSizeLong() == 0 && !ChangesGpuModels(flags)) return NothingToChangeError();
   patch.set_name(flags.vm.name);
   patch.set_tenant(flags.vm.tenant);
-  patch.set_if_version(flags.if_version);
   return patch;
 }
 
@@ -163,7 +161,7 @@ absl::Status CompleteGpus(const VmSetFlags& flags, const v1::Vm& vm, v1::PatchVm
   for (const std::string& model : flags.remove_gpu_models) models.erase(model);
   models.insert(flags.vm.needs.gpu_models.begin(), flags.vm.needs.gpu_models.end());
   patch->mutable_gpus()->mutable_models()->Assign(models.begin(), models.end());
-  if (patch->if_version() == 0) patch->set_if_version(vm.version());
+  patch->set_if_version(vm.version());
   return absl::OkStatus();
 }
 
@@ -184,9 +182,7 @@ absl::Status SetVm(const VmSetFlags& flags, const CommandContext& context) {
     if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
   }
   const auto send = [&] { return Send(*patch, flags, context); };
-  const auto change = [&] {
-    return flags.if_version != 0 ? send() : RetryOnConflict(context, send);
-  };
+  const auto change = [&] { return RetryOnConflict(context, send); };
   if (patch->groups().empty() && patch->remove_groups().empty()) return change();
   return WarnOfViolations(context, flags.vm.tenant, change);
 }
@@ -228,7 +224,6 @@ void AddVmSet(CLI::App& vm, CommandContext& context) {
   AddList(set, "--label", flags->vm.labels, "VM label, KEY=VALUE, e.g. app=web. Repeatable");
   AddRemovalFlags(set, *flags);
   flags->vm.AddTenant(set);
-  AddVersionFlag(set, flags->if_version);
   set.footer(
       "The VM stays on its node, where only the amounts that grow must fit. Removals apply first. "
       "Selectors and tolerations replace those with the same key, and need not match the "

@@ -38,7 +38,7 @@ constexpr auto kForecastIntervalPerObject = std::chrono::milliseconds(1);
 std::string DescribeWait(const scheduler::stored::Operation& operation) {
   if (operation.blocked_vm().empty()) return operation.reason();
   const std::string& tenant = operation.blocked_tenant();
-  return absl::StrCat("VM ", tenant, tenant.empty() ? "" : "/", operation.blocked_vm(), ": ",
+  return absl::StrCat("VM ", tenant.empty() ? "default" : tenant, "/", operation.blocked_vm(), ": ",
                       operation.reason());
 }
 

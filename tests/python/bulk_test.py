@@ -1,5 +1,8 @@
 """blixardctl on several objects: names, selectors and listings."""
 import json
+import os
+import tempfile
+from unittest import mock
 
 from cluster import ClusterTest
 
@@ -25,8 +28,26 @@ class BulkTest(ClusterTest):
         self.assertEqual(self.names("node list --state cordoned"), [])
 
     def test_selector_stays_within_one_tenant(self):
-        self.ctl("vm delete -l app=web")
+        self.ctl("vm delete -l app=web", "warning: ", "other tenants: blue (1)")
         self.assertCountEqual(self.names("vm list"), ["d", "blue/w1"])
+        self.ctl("vm stop -l app=web", "other tenants: blue (1)", "no VM of tenant default", code=1)
+        self.assertNotIn("warning", self.ctl("vm stop -l app=db"))
+
+    def test_printed_names_keep_their_meaning_in_a_context_with_a_tenant(self):
+        self.enterContext(mock.patch.dict(os.environ, XDG_CONFIG_HOME=self.enterContext(tempfile.TemporaryDirectory())))
+        self.ctl("context add blue --tenant blue")
+        self.ctl("--context blue node drain a --dry-run", "drain a", "default/w1", "blue/w1")
+        self.ctl("--context blue vm set default/w1 --require zone=west", "warning: VM default/w1")
+        self.ctl("vm stop w1")
+        self.ctl("--context blue events --tenant default", "VM default/w1")
+        self.ctl("--context blue vm delete " + " ".join(self.names("--context blue vm list --tenant default")))
+        self.assertEqual(self.names("vm list"), ["blue/w1"])
+
+    def test_a_printed_name_is_not_taken_for_a_flag_or_a_command(self):
+        for name in ("-lapp", "list", "node"):
+            self.ctl(f"vm create default/{name} --vcpu 1 --memory 1 --label odd=yes")
+            self.ctl("vm delete " + " ".join(self.names("vm list -l odd")))
+            self.assertEqual(len(self.names("vm list")), 4)
 
     def test_selector_that_matches_nothing_or_is_empty_changes_nothing(self):
         self.ctl("vm delete -l app=none", "no VM of tenant default matches", code=1)

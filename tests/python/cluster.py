@@ -40,6 +40,8 @@ def eventually(probe):
 
 
 class ClusterTest(unittest.TestCase):
+    newer_flags = ("--shutdown-delay-ms=0",)  # that a released replica lacks
+
     def start(self, count, *flags, log=None, **credentials):
         """Starts `count` replicas and connects `self.client` to them. The file `log` gets all that they log."""
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -50,7 +52,7 @@ class ClusterTest(unittest.TestCase):
         for i, address in enumerate(self.addresses, 1):
             self.replicas[address] = self.enterContext(subprocess.Popen([
                 os.environ["BLIXARDD"], "serve", f"--id={i}", f"--data-dir={directory / str(i)}", "--reuse-port",
-                f"--http={self.http[address]}", f"--log-level={'info' if log else 'error'}", "--shutdown-delay-ms=0",
+                f"--http={self.http[address]}", f"--log-level={'info' if log else 'error'}", *self.newer_flags,
                 *peers, *flags], stderr=log))
             self.addCleanup(self.replicas[address].kill)
         self.client = self.connect(**credentials)

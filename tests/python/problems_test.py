@@ -125,7 +125,7 @@ class ProblemsTest(ClusterTest):
         self.ctl("vm migrate v --to b", "awaits confirmation")
         recovery = self.client.fence_node(name="a").operation
         eventually(lambda: self.client.get_operation(id=recovery.id).reason)
-        self.expect("FENCED_NODE", f"a: recovery operation {recovery.id} is unfinished: VM v: waiting for")
+        self.expect("FENCED_NODE", f"a: recovery operation {recovery.id} is unfinished: VM default/v: waiting for")
 
     def test_node_that_has_not_reported_since_a_restore(self):
         address = self.addresses[0]

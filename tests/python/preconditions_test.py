@@ -1,0 +1,231 @@
+"""Writes change only the object that was read, under the current replica and under that of 0.3.0."""
+import contextlib
+import os
+import pty
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+from unittest import mock
+
+from cluster import LARGE, SMALL, ClusterTest
+
+from blixard import errors, precondition, v1
+from blixard._connection import METHODS
+
+RELEASE = Path(os.environ.get("BLIXARD_RELEASED", ""), "9bf1152/bin/programs.tar.zst")
+RULES = [{"kind": "APART"}]
+
+# Every write to an existing object, by the kind of that object. All objects are named x.
+WRITES: dict[str, dict[str, dict[str, Any]]] = {
+    "vm": {"UpdateVm": {}, "PatchVm": {}, "SetVmOptions": {}, "SetGuestOptions": {}, "SetCpuFeatures": {"vm": "x"},
+           "UnblockVm": {}, "MigrateVm": {}, "RestartVm": {}, "SetVmState": {"desired": "VM_STATE_STOPPED"},
+           "ConfirmStep": {}, "SetVmTemplate": {"template_name": "t"}, "DeleteVm": {}},
+    "node": {"UpdateNode": {"cordoned": True}, "PatchNode": {}, "SetCpuFeatures": {"node": "x"}, "DrainNode": {},
+             "DrainNodes": {"names": ["x"]}, "PauseFencing": {"node": "x"}, "FenceNode": {}, "UnfenceNode": {},
+             "FenceNodes": {"nodes": [{"name": "x"}]}, "RemoveNode": {}},
+    "budget": {"SetDisruptionBudget": {"budget": {"group": "x", "max_unavailable": 2}}},
+    "shared group": {"SetGroup": {}},
+    "group": {"PatchGroup": {"tenant": "x"}, "DeleteGroup": {"tenant": "x"}},
+    "tenant": {"SetQuota": {"tenant": "x", "quota": {"vms": 1}}, "PatchTenant": {"tenant": "x"}},
+    "limits": {"SetTenantLimits": {"limits": {"tenant": "x", "max_pending": 2}}},
+    "pool": {"SetPool": {"capacity": 2}, "DeletePool": {}},
+    "settings": {"UpdateSettings": {"settings": {"max_pending": 2}}},
+}
+CREATIONS = {"RegisterNode", "CreateVm", "PlaceVms", "CreateGroup", "SubmitVms", "SubmitGuests", "AdoptGuest",
+             "ReserveCapacity", "StartMaintenance"}
+# These name their objects by IDs that are never reused.
+BY_ID = {"CancelOperation", "PauseMaintenance", "ConfirmMaintenance", "ApplyPlan", "ReleaseDisks", "ForgetDisks"}
+WITHOUT_OBJECT = {"ReleaseRestoredRequests"}
+
+
+class MethodsTest(unittest.TestCase):
+    def test_every_write_to_an_existing_object_has_a_tested_precondition(self) -> None:
+        writes = {method.name for method in METHODS.values()
+                  if "request_id" in method.input_type.fields_by_name and method.containing_service.name != "Nodes"}
+        self.assertEqual(writes - CREATIONS - BY_ID - WITHOUT_OBJECT, set().union(*WRITES.values()))
+
+
+class PreconditionsTest(ClusterTest):
+    def setUp(self) -> None:
+        self.start(1)
+        self.client.register_node(name="x", capacity=LARGE)
+        self.create("x")
+
+    def create(self, name: str) -> None:
+        self.client.create_vm(name=name, resources=SMALL, labels={"app": "web"})
+
+    def replace(self, name: str) -> None:
+        self.client.delete_vm(name=name)
+        self.create(name)
+
+    def names(self) -> list[str]:
+        return sorted(vm.name for vm in (*self.client.list_vms(), *self.client.list_pending_vms()))
+
+    def read(self, kind: str) -> v1.Precondition:
+        client = self.client
+        return precondition({
+            "vm": lambda: client.get_vm(name="x"), "node": lambda: client.get_node(name="x"),
+            "budget": lambda: next(client.list_disruption_budgets()), "pool": lambda: next(client.list_pools()),
+            "shared group": lambda: next(client.list_groups()), "group": lambda: list(client.list_groups())[-1],
+            "tenant": lambda: client.get_tenant(tenant="x"), "limits": lambda: next(client.list_tenant_limits()),
+            "settings": client.get_settings}[kind]())
+
+    def write(self, method: str, fields: dict[str, Any], expected: v1.Precondition) -> None:
+        known = METHODS[method + "Request"].input_type.fields_by_name
+        common = {"name": "x", "precondition": expected, "preconditions": [expected]}
+        call = getattr(self.client, re.sub("(?<=.)([A-Z])", r"_\1", method).lower())
+        call(**fields, **{name: value for name, value in common.items() if name in known})
+
+    @contextlib.contextmanager
+    def prompt(self, command: str, code: int) -> Iterator[None]:
+        """The block runs while the command waits for its confirmation."""
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        child = subprocess.Popen([os.environ["BLIXARDCTL"], "--endpoints", self.addresses[0], *command.split()],
+                                 stdin=theirs, stdout=theirs, stderr=theirs)
+        self.addCleanup(child.kill)
+        os.close(theirs)
+        shown = b""
+        while b'"yes"' not in shown:
+            shown += os.read(ours, 4096)
+        yield
+        os.write(ours, b"yes\n")
+        self.assertEqual(child.wait(120), code)
+
+    def test_every_write_checks_the_id_and_the_version(self) -> None:
+        self.client.set_group(name="x", rules=RULES)
+        self.client.create_group(name="x", tenant="x", rules=[{"kind": "SPREAD"}])
+        for call, fields in ((self.client.set_pool, {"name": "x"}),
+                             (self.client.set_disruption_budget, {"budget": {"group": "x", "max_unavailable": 1}}),
+                             (self.client.set_tenant_limits, {"limits": {"tenant": "x", "max_pending": 1}})):
+            call(**fields, precondition={"absent": True})
+            self.assertRaises(errors.VersionMismatchError, call, **fields, precondition={"absent": True})
+        for kind, methods in WRITES.items():
+            for method, fields in methods.items():
+                with self.subTest(method=method):
+                    seen = self.read(kind)
+                    for field in ("id", "version") if kind in ("vm", "node") else ("version",):
+                        other = v1.Precondition(**{field: getattr(seen, field) + 1})
+                        self.assertRaises(errors.VersionMismatchError, self.write, method, fields, other)
+                    self.assertEqual(self.read(kind), seen)
+                    if method in ("UnblockVm", "MigrateVm"):  # it is not blocked, and there is no other node
+                        self.assertRaises(errors.UnsuitableError, self.write, method, fields, seen)
+                    else:
+                        self.write(method, fields, seen)
+                    if method in ("SetDisruptionBudget", "SetQuota", "SetTenantLimits", "SetPool", "UpdateSettings"):
+                        self.assertRaises(errors.VersionMismatchError, self.write, method, fields, seen)
+                    if method.startswith(("Delete", "Remove")):
+                        self.assertRaises(errors.NotFoundError, self.write, method, fields, seen)
+
+    def test_every_option_is_compared_and_defaults_equal_unset_ones(self) -> None:
+        for name, message in (("options", v1.VmOptions), ("guest_options", v1.GuestOptions)):
+            for field in message.DESCRIPTOR.fields:
+                with self.subTest(field=field.name):
+                    other = {name: {field.name: type(field.default_value)(1)}}
+                    self.assertRaises(errors.VersionMismatchError, self.client.delete_vm, name="x", precondition=other)
+                    self.client.patch_vm(name="x", precondition={name: {field.name: field.default_value}})
+
+    def test_a_deletion_spares_a_vm_that_changed_during_the_prompt(self) -> None:
+        with self.prompt("vm delete x --keep-disks", 1):
+            self.replace("x")
+        self.ctl("vm options x --keep-disks")
+        with self.prompt("vm delete x", 1):
+            self.ctl("vm options x --keep-disks=false")
+        for command in ("vm delete -l app=web", "vm delete x y z"):
+            self.create("y")
+            self.create("z")
+            with self.prompt(command, 1):
+                self.replace("x")
+                self.ctl("vm set y --label app=db")
+            self.assertEqual(self.names(), ["x", "y"])
+            with self.prompt("vm delete y --keep-disks", 0):
+                self.ctl("vm stop y")  # its state is no part of the precondition
+
+    def test_pending_vms_are_told_apart_and_deleted_before_they_get_room(self) -> None:
+        queue = "vm create p --vcpu 64 --memory 1 --wait"
+        self.ctl(queue)
+        with self.prompt("vm delete p", 1):
+            self.ctl("vm delete p")
+            self.ctl(queue)
+        self.client.patch_vm(name="p", labels={"a": "b"},
+                             precondition=precondition(next(self.client.list_pending_vms())))
+        with self.prompt("vm delete p", 1):
+            self.ctl("vm set p --label a=c")
+        with self.prompt("vm delete x p", 0):
+            pass
+        self.create("x")
+        self.ctl(queue)
+        self.ctl("vm delete x p")
+        self.assertEqual(self.names(), [])
+
+    def test_a_node_that_was_replaced_during_the_prompt_is_left_alone(self) -> None:
+        self.client.register_node(name="y", capacity=SMALL)
+        for command in ("node remove y", "node fence y", "node fence x y"):
+            with self.prompt(command, 1):
+                self.client.remove_node(name="y")
+                self.client.register_node(name="y", capacity=SMALL)
+            self.assertEqual([node.status.state for node in self.client.list_nodes()], [v1.NodeStatus.READY] * 2)
+
+    def test_flags_name_the_id_and_the_version(self) -> None:
+        old = self.read("vm")
+        self.replace("x")
+        self.ctl(f"vm delete x --if-id {old.id}", "replaced", code=1)
+        self.ctl(f"vm stop x --dry-run --if-version {old.version}", "changed", code=1)
+        self.ctl("vm delete x --if-id ''", code=2)
+        self.ctl("node drain x --if-id 9", "replaced", code=1)
+        self.ctl("cluster settings --max-pending 1 --if-version 9", "changed", code=1)
+        self.ctl("vm options -l app=web --priority 1 --keep-disks")  # two writes after one read
+        new = self.read("vm")
+        self.ctl(f"vm delete x --if-id {new.id} --if-version {new.version}")
+
+
+@unittest.skipUnless(RELEASE.exists() and shutil.which("zstd"), "needs zstd, and the programs in BLIXARD_RELEASED")
+class ReleasedServerTest(PreconditionsTest):
+    newer_flags = ()
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        directory = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        subprocess.run(["tar", "--zstd", "-xf", RELEASE, "-C", directory], check=True)
+        cls.enterClassContext(mock.patch.dict(os.environ, BLIXARDD=str(next(directory.rglob("blixardd")))))
+
+
+class CurrentServerTest(ClusterTest):
+    def test_a_retry_is_not_checked_again(self) -> None:
+        self.start(1)
+        client = self.client
+        client.register_node(name="x", capacity=LARGE)
+        seen = precondition(client.get_node(name="x"))
+        for _ in range(2):
+            client.update_node(name="x", cordoned=True, precondition=seen, request_id={"client_id": 1, "sequence": 1})
+        self.assertRaises(errors.VersionMismatchError, client.remove_node, name="x", precondition=seen)
+
+    def test_a_precondition_that_cannot_apply_is_refused(self) -> None:
+        self.start(1)
+        for call, fields in ((self.client.set_pool, {"name": "x", "precondition": {"id": 1}}),
+                             (self.client.remove_node, {"name": "x", "precondition": {"options": {}}}),
+                             (self.client.delete_vm, {"name": "x", "precondition": {"absent": True}}),
+                             (self.client.pause_fencing, {"precondition": {"version": 1}}),
+                             (self.client.drain_nodes, {"names": ["x", "y"], "preconditions": [{}]}),
+                             (self.client.drain_nodes, {"names": ["x"], "preconditions": [{}] * 6000})):
+            self.assertRaises(errors.InvalidArgumentError, call, **fields)
+
+    def test_a_protected_vm_is_deleted_only_after_the_remedy_in_the_error(self) -> None:
+        self.start(1)
+        self.client.register_node(name="x", capacity=LARGE)
+        self.ctl("vm create blue/db --vcpu 1 --memory 1 --protected")
+        self.ctl("vm update blue/db --label app=db")
+        self.ctl("vm options blue/db --priority -1")
+        self.assertRaises(errors.ProtectedError, self.client.delete_vm, name="db", tenant="blue")
+        self.ctl("vm delete blue/db --keep-disks", "protected", code=1)
+        self.assertFalse(self.client.get_vm(name="db", tenant="blue").status.guest_options.keep_disks)
+        self.ctl("vm get blue/db", "protected")
+        self.ctl(self.ctl("vm delete -l app=db --tenant blue", code=1).split("with blixardctl")[1])
+        self.ctl("vm delete blue/db")
+        self.assertEqual([event.kind for event in self.client.list_events(vm="db", tenant="blue")],
+                         [v1.Event.PROTECTED, v1.Event.UNPROTECTED, v1.Event.DELETED])
