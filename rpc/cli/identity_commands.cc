@@ -14,7 +14,9 @@
 #include "rpc/cli/node_show.h"
 #include "rpc/cli/operation_runner.h"
 #include "rpc/cli/operation_text.h"
+#include "rpc/cli/patching.h"
 #include "rpc/cli/text_output.h"
+#include "rpc/client/preconditions.h"
 #include "rpc/proto/operations.pb.h"
 
 namespace blixard::rpc {
@@ -78,7 +80,7 @@ absl::Status RebindToHost(const IdentityFlags& flags, const CommandContext& cont
   v1::RebindNodeRequest request;
   request.set_name(flags.node);
   request.set_host_id(host);
-  request.mutable_precondition()->set_id(node.node_id());
+  context.Expect(PreconditionOf(node));
   return RunWrite(context, flags.run, request,
                   fmt::format("node {} bound to host {}", flags.node, host));
 }

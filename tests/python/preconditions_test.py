@@ -27,7 +27,7 @@ WRITES: dict[str, dict[str, dict[str, Any]]] = {
            "ConfirmStep": {}, "SetVmTemplate": {"template_name": "t"}, "DeleteVm": {}},
     "node": {"UpdateNode": {"cordoned": True}, "PatchNode": {}, "SetCpuFeatures": {"node": "x"}, "DrainNode": {},
              "DrainNodes": {"names": ["x"]}, "PauseFencing": {"node": "x"}, "FenceNode": {}, "UnfenceNode": {},
-             "FenceNodes": {"nodes": [{"name": "x"}]}, "RemoveNode": {}},
+             "FenceNodes": {"nodes": [{"name": "x"}]}, "RebindNode": {"host_id": "0123456789abcdef"}, "RemoveNode": {}},
     "budget": {"SetDisruptionBudget": {"budget": {"group": "x", "max_unavailable": 2}}},
     "shared group": {"SetGroup": {}},
     "group": {"PatchGroup": {"tenant": "x"}, "DeleteGroup": {"tenant": "x"}},
@@ -40,7 +40,7 @@ CREATIONS = {"RegisterNode", "CreateVm", "PlaceVms", "CreateGroup", "SubmitVms",
              "ReserveCapacity", "StartMaintenance"}
 # These name their objects by IDs that are never reused.
 BY_ID = {"CancelOperation", "PauseMaintenance", "ConfirmMaintenance", "ApplyPlan", "ReleaseDisks", "ForgetDisks"}
-WITHOUT_OBJECT = {"ReleaseRestoredRequests"}
+WITHOUT_OBJECT = {"ReleaseRestoredRequests", "InheritOwners"}
 
 
 class MethodsTest(unittest.TestCase):
@@ -113,8 +113,8 @@ class PreconditionsTest(ClusterTest):
                         other = v1.Precondition(**{field: getattr(seen, field) + 1})
                         self.assertRaises(errors.VersionMismatchError, self.write, method, fields, other)
                     self.assertEqual(self.read(kind), seen)
-                    if method in ("UnblockVm", "MigrateVm"):  # it is not blocked, and there is no other node
-                        self.assertRaises(errors.UnsuitableError, self.write, method, fields, seen)
+                    if method in ("UnblockVm", "MigrateVm", "RebindNode"):  # no block, other node or agent
+                        self.assertRaises((errors.UnsuitableError, errors.LevelTooLowError), self.write, method, fields, seen)
                     else:
                         self.write(method, fields, seen)
                     if method in ("SetDisruptionBudget", "SetQuota", "SetTenantLimits", "SetPool", "UpdateSettings"):
