@@ -25,6 +25,7 @@ def install_packages(directory: Path, built: Path) -> None:
                       LIBVIRT_DEFAULT_URI="qemu:///system", LIBVIRT_DRIVER_DIR=f"{directory}/drivers")
     shell("""
         ip link set lo up
+        ip address add 127.0.0.2/8 dev lo  # with only 127.0.0.1, getaddrinfo takes IPv4 for absent
         ! mountpoint -q /sys/fs/cgroup || umount --lazy /sys/fs/cgroup
         mkdir $lab/srv $lab/drivers
         for path in /run /var/log /usr/share/doc; do mount -t tmpfs -o mode=755 lab $path; done
@@ -47,18 +48,20 @@ def install_packages(directory: Path, built: Path) -> None:
 
 
 class SystemHost:
-    """Host "a" is qemu:///system. Any other has its libvirt directories in a further mount namespace."""
+    """Host "a" is qemu:///system. The other has its libvirt directories in a further mount namespace."""
 
     def __init__(self, directory: Path, name: str) -> None:
         home = directory / name
         home.mkdir()
-        (home / "conf").write_text(f'host_uuid = "{uuid.uuid4()}"\nunix_sock_group = "libvirt"\n'
-                                   'unix_sock_rw_perms = "0770"\nauth_unix_rw = "none"\n')
-        self.uri = f"qemu+unix:///system?socket={'/run' if name == 'a' else home}/libvirt/libvirt-sock"
+        address = "127.0.0.1" if name == "a" else "127.0.0.2"
+        (home / "conf").write_text(
+            f'host_uuid = "{uuid.uuid4()}"\nunix_sock_group = "libvirt"\nunix_sock_rw_perms = "0770"\n'
+            f'auth_unix_rw = "none"\nlisten_tls = 0\nlisten_tcp = 1\nauth_tcp = "none"\nlisten_addr = "{address}"\n')
+        self.uri = f"qemu+tcp://{address}/system"
         own_directories = "" if name == "a" else f"""
             mount --bind {home} /run
             for path in /etc/libvirt/qemu /var/lib/libvirt; do mkdir -p $path; mount -t tmpfs lab $path; done"""
-        Daemon(["unshare", "--mount", "sh", "-ec", f"{own_directories}\nvirtlogd & exec libvirtd --config {home}/conf"],
+        Daemon(["unshare", "--mount", "sh", "-ec", f"{own_directories}\nvirtlogd & exec libvirtd -l -f {home}/conf"],
                directory / f"{name}.libvirtd.log")
         self.agent = Daemon(
             ["setpriv", "--reuid=blixard-agent", "--regid=blixard-agent", "--init-groups", "--no-new-privs",
