@@ -25,7 +25,7 @@
       <model type='virtio'/>
     </interface>
     <serial type='pty'>
-      <log file='/var/log/libvirt/qemu/blixard-${id}-console.log' append='on'/>
+      <log file='/srv/vms/${id}-console.log' append='on'/>
     </serial>
     <video><model type='vga'/></video>
   </devices>

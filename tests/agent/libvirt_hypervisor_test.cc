@@ -229,7 +229,7 @@ TEST_F(LibvirtTest, AcceptsTheShippedTemplate) {
   ASSERT_EQ(guest_.Step(run), "running");
   EXPECT_EQ(Xml("devices/disk/source/@file"), "/srv/vms/1.qcow2");
   EXPECT_EQ(guest_.report().status->console, "virsh -c 'test:///default' console blixard-1");
-  EXPECT_EQ(guest_.report().status->boot_log, "/var/log/libvirt/qemu/blixard-1-console.log");
+  EXPECT_EQ(guest_.report().status->boot_log, "/srv/vms/1-console.log");
 }
 
 TEST_F(LibvirtTest, TargetChecksTransportTemplateAndGpus) {

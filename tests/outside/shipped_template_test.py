@@ -48,7 +48,7 @@ class Vm:
             shell(f"blixardctl vm create {name} {SMALL} --node a --template {template} {flags}")
         self.lab, self.name, self.id = lab, name, lab.vms()[name]["vm_id"]
         self.domain, self.disk = f"blixard-{self.id}", VMS / f"{self.id}.qcow2"
-        self.log = Path(f"/var/log/libvirt/qemu/{self.domain}-console.log")
+        self.log = VMS / f"{self.id}-console.log"
 
     def do(self, verb: str) -> None:
         shell(f"blixardctl vm {verb} {self.name} --await --max-seconds 300")
