@@ -122,6 +122,8 @@ void AddNodeRebind(CLI::App& node, CommandContext& context) {
       "For a host that was reinstalled, replaced or given a new machine ID. A running VM whose "
       "guest is not on the new host is blocked until vm unblock. A fenced or empty node needs no "
       "rebinding.\n\nExample:\n  blixardctl node rebind rack1-a");
+  AddIdFlag(command, context);
+  AddVersionFlag(command, context);
   RunStep(command, flags, context, RebindToHost);
 }
 

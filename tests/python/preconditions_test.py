@@ -114,7 +114,8 @@ class PreconditionsTest(ClusterTest):
                         self.assertRaises(errors.VersionMismatchError, self.write, method, fields, other)
                     self.assertEqual(self.read(kind), seen)
                     if method in ("UnblockVm", "MigrateVm", "RebindNode"):  # no block, other node or agent
-                        self.assertRaises((errors.UnsuitableError, errors.LevelTooLowError), self.write, method, fields, seen)
+                        with self.assertRaises((errors.UnsuitableError, errors.LevelTooLowError)):
+                            self.write(method, fields, seen)
                     else:
                         self.write(method, fields, seen)
                     if method in ("SetDisruptionBudget", "SetQuota", "SetTenantLimits", "SetPool", "UpdateSettings"):
