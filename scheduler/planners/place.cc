@@ -28,12 +28,19 @@ Decision Adopt(const Engine& engine, Transaction& transaction, const VmToPlace& 
   return Book(transaction, vm.claim, holding);
 }
 
+std::optional<QuotaExcess> FindExcessOfPlacement(const TenantTable& tenants, const Claim& claim) {
+  if (!claim.has_booked_disk) return tenants.FindExcess(claim.tenant, *claim.vm);
+  VmSpec rest = *claim.vm;
+  rest.resources.disk_gib = 0;
+  return tenants.FindExcess(claim.tenant, rest);
+}
+
 }  // namespace
 
 Decision PlanPlacement(Engine& engine, Transaction& transaction, const VmToPlace& vm) {
   if (vm.is_running) return Adopt(engine, transaction, vm);
   const Claim& claim = vm.claim;
-  if (const auto excess = engine.ledger.tenants().FindExcess(claim.tenant, *claim.vm);
+  if (const auto excess = FindExcessOfPlacement(engine.ledger.tenants(), claim);
       excess && claim.counts_for_tenant) {
     return {.verdict = Verdict::kOverQuota, .excess = *excess};
   }

@@ -219,6 +219,11 @@ void Fleet::Release(const Demand& demand, const Holding& holding) {
   NoteChange(row);
 }
 
+void Fleet::CountDisk(NodeId node, uint32_t gib, int32_t sign) {
+  Add(rooms_[RowOf(node)], {.disk_gib = gib}, -sign);
+  NoteChange(RowOf(node));
+}
+
 absl::Status Fleet::LearnNames(const NodeSpec& node) {
   absl::Status status;
   for (const DeviceSpec& device : node.devices) {

@@ -256,6 +256,8 @@ class Fleet {
   friend class Ledger;
   friend class Transaction;
 
+  void CountDisk(NodeId node, uint32_t gib, int32_t sign);  // for a DiskBooking
+
   // What is shown, not looked at.
   struct Origin {
     InlineName name{};

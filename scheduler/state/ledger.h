@@ -103,6 +103,8 @@ struct Claim {
   const std::vector<uint64_t>* avoided_rows = nullptr;
   // Like `excluded_rows`, but each under its own reason. Planners compare the lists by address.
   const Exclusion* exclusions = nullptr;
+  // True if a DiskBooking counts its disk already, so the tenant's disk quota is not checked.
+  bool has_booked_disk = false;
 
   // The one exclusion for held capacity, or null.
   const Exclusion* FindHeldCapacity() const {

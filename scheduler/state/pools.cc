@@ -48,6 +48,8 @@ absl::StatusOr<PoolId> PoolTable::Set(const PoolSpec& spec) {
     pool = static_cast<PoolId>(numbers_.TakeLowest());
     pools_.resize(std::max<size_t>(pools_.size(), pool + 1));
     by_name_.emplace(spec.name, pool);
+    if (const auto left = unclaimed_.find(spec.name); left != unclaimed_.end())
+      pools_[pool].used = left->second;
   }
   pools_[pool].spec = spec;
   std::erase(defaults_, pool);
@@ -71,6 +73,12 @@ absl::Status PoolTable::Remove(absl::string_view name) {
   pools_[pool] = {};
   numbers_.Release(pool);
   return absl::OkStatus();
+}
+
+void PoolTable::CountUnclaimed(absl::string_view name, int64_t gib) {
+  const std::string key(name);
+  if ((unclaimed_[key] += gib) == 0) unclaimed_.erase(key);
+  if (const PoolId pool = Find(name); pool != kNoPool) pools_[pool].used += gib;
 }
 
 void PoolTable::AssignDefault(size_t row, const ProfileView* node) {

@@ -66,9 +66,12 @@ class PoolTable {
  private:
   friend class Fleet;
   friend class Ledger;
+  friend class Transaction;
 
   absl::StatusOr<PoolId> Set(const PoolSpec& spec);
   absl::Status Remove(absl::string_view name);
+  // For a DiskBooking. `gib` is negative to give it back.
+  void CountUnclaimed(absl::string_view name, int64_t gib);
   // `node` is null for a row without a node.
   void AssignDefault(size_t row, const ProfileView* node);
   void SetDefault(size_t row, PoolId pool);
@@ -76,6 +79,7 @@ class PoolTable {
   std::vector<Pool> pools_;
   SlotSet numbers_;
   memory::FlatMap<std::string, PoolId> by_name_;
+  memory::FlatMap<std::string, uint64_t> unclaimed_;  // by name, also of removed pools
   std::vector<PoolId> defaults_;
   std::vector<PoolId> default_of_row_;
   NodePartition rows_by_default_;

@@ -90,7 +90,7 @@ struct QuotaExcess {
 // kResourceExhausted that says so of `tenant`.
 absl::Status ExcessStatus(absl::string_view tenant, const QuotaExcess& excess);
 
-// Knows tenants that have VMs or a quota. Copyable. Not thread-safe.
+// Knows tenants that have VMs, disks or a quota. Copyable. Not thread-safe.
 class TenantTable {
  public:
   enum class TenantId : uint32_t {};  // 0: the default tenant, which is always there
@@ -141,6 +141,7 @@ class TenantTable {
 
  private:
   friend class Ledger;
+  friend class Transaction;
 
   // `times` is negative to give amounts back.
   void Count(TenantId tenant, const TenantAmounts& amounts, int64_t times);

@@ -47,6 +47,16 @@ class Journal {
   size_t depth_ = 0;
 };
 
+// Disk space that no VM's claim covers. It keeps neither its pool nor its node from being removed.
+struct DiskBooking {
+  absl::string_view tenant{};
+  uint32_t quota_gib = 0;
+  absl::string_view pool{};  // counts whenever a pool of this name exists
+  uint32_t pool_gib = 0;
+  NodeId node = kNoNode;  // must exist unless its amount is 0
+  uint32_t node_gib = 0;
+};
+
 // Changes take effect at once, and a rollback restores the ledger exactly. Transactions nest:
 // rolling one back also undoes those committed within it. Nodes, groups, pools and quotas must not
 // change while one is open. Not thread-safe.
@@ -78,6 +88,9 @@ class Transaction {
 
   // Books or, if `sign` is -1, frees only the pools, for a VM that has no node at present.
   void BookPools(const Claim& claim, int32_t sign);
+  // Books or frees it, regardless of quotas and capacities. Returns false, with nothing changed, if
+  // the node's sum would overflow or the tenant cannot be added.
+  bool BookDisk(DiskBooking disk, int32_t sign);
 
   // As Ledger's.
   void SetCpuFeatures(NodeId node, absl::string_view features);
