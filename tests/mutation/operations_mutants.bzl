@@ -707,6 +707,14 @@ OPERATIONS_MUTANTS = [
         test = "HeldRoomTest.DeletedVmKeepsItsLicenceUntilItsGuestHasStopped",
     ),
     _mutant(
+        "kDiskReleasedAnywhere",
+        "a host outside of the disks' pool reports them as released",
+        "lifecycle/editor:disks.cc",
+        "if (is_outside(disks.pool())) return false;",
+        "if (!BUG && is_outside(disks.pool())) return false;",
+        test = "DisksTest.OnlyAHostOfThePoolReleases",
+    ),
+    _mutant(
         "kH18RestoreEndsMovedGuest",
         "after a restore, a guest that has moved counts as ended",
         "lifecycle/editor:vm_states.cc",

@@ -79,6 +79,9 @@ constexpr std::array kTable = {
     Row{.body = Body::kSetPool, .run = SetPool, .subject = Subject::kPool, .level = 5},
     Row{.body = Body::kDeletePool, .run = DeletePool, .subject = Subject::kPool, .level = 5},
 
+    Row{.body = Body::kReleaseDisks, .run = ReleaseDisks, .level = 6},
+    Row{.body = Body::kForgetDisks, .run = ForgetDisks, .level = 6},
+
     Row{.op = RequestOp::kSetGroup, .run = SetGroup, .subject = Subject::kGroup},
     Row{.op = RequestOp::kCreateGroup, .run = CreateGroup, .level = 3},
     Row{.op = RequestOp::kDeleteGroup, .run = DeleteGroup, .subject = Subject::kGroup, .level = 3},

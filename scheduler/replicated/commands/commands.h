@@ -26,6 +26,7 @@ Command CreateVm, PlaceVms, SubmitVms, AdoptGuest, UpdateVm, PatchVm, DeleteVm;
 Command SetVmState, SetVmOptions, MigrateVm, ConfirmStep;
 Command SetGuestOptions, RestartVm, SetVmTemplate, UnblockVm, SetVmCpu;
 Command SetPool, DeletePool;
+Command ReleaseDisks, ForgetDisks;
 Command StartMaintenance, ReportMaintenance;
 Command InheritOwners;
 Command SetGroup, CreateGroup, DeleteGroup, PatchGroup;

@@ -17,6 +17,7 @@
 #include "scheduler/replicated/lifecycle/controllers/protection.h"
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
 #include "scheduler/replicated/lifecycle/controllers/submission.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
@@ -64,6 +65,15 @@ Result CheckUnblocked(const stored::VmRecord& vm) {
                 "\": ", lifecycle::ExplainBlock(vm));
 }
 
+// A VM stays on its node when its pool stops selecting that.
+Result CheckReachesDisks(const Editor& editor, const PlacedVmRecord& guest) {
+  const std::optional<stored::Disks> disks = editor.FindDisks(guest);
+  if (!disks || lifecycle::ReachesDisks(editor.fleet(), guest.vm.node, *disks)) return {};
+  return Refuse(OutcomeCode::kUnsuitable, "cannot start VM \"", guest.record.name(),
+                "\": ", editor.Describe(guest.vm.node), " does not reach its disks on pool \"",
+                disks->pool(), "\"; migrate the VM, or correct the pool's selector");
+}
+
 // Issues the order for a desired state that a client has asked for.
 void Reorder(Editor& editor, PlacedVmRecord& guest) {
   stored::VmRecord& record = guest.record;
@@ -108,7 +118,7 @@ Result CheckHost(const Editor& editor, const PlacedVmRecord& changed,
 // An agent migrates only the memory of a running guest. An owner may copy its disks as well.
 Result CheckLocalDisks(const Editor& editor, const PlacedVmRecord& guest, NodeId target) {
   const Body::Migrate& request = editor.command().migrate();
-  if (!guest.has_local_disks() || target == guest.vm.node) return {};
+  if (!lifecycle::HasLocalDisks(editor.table(), guest.ref()) || target == guest.vm.node) return {};
   const auto refuse = [&](absl::string_view why) {
     return Refuse(OutcomeCode::kUnsuitable, "cannot migrate VM \"", guest.record.name(),
                   "\": it has local disks; ", why);
@@ -164,6 +174,8 @@ Result SetVmState(Editor& editor) {
   if (record.stopped() == stops && record.observed() != stored::VM_FAILED)
     return stops ? Result{} : KeepRunning(editor, *guest);
   if (Result allowed = stops ? Result{} : CheckUnblocked(record); !allowed.ok()) return allowed;
+  if (Result reached = stops ? Result{} : CheckReachesDisks(editor, *guest); !reached.ok())
+    return reached;
   // An agent cancels a transfer quickly. Aborting one member would split an affinity group.
   if (stops && IsMigrating(record) && !record.migration().follows_unit() &&
       HasAgent(editor.table().node(guest->vm.node)))
@@ -193,6 +205,7 @@ Result RestartVm(Editor& editor) {
   lifecycle::HostNeeds needs = lifecycle::NeedsToStart(record);
   needs.template_name = record.options().template_name();
   if (Result fits = CheckHost(editor, *guest, needs); !fits.ok()) return fits;
+  if (Result reached = CheckReachesDisks(editor, *guest); !reached.ok()) return reached;
   if (record.restarting()) return {};
   record.clear_stopped();
   record.set_restarting(true);

@@ -67,6 +67,45 @@ Result CheckKeepsParts(const Fleet& fleet, const Claim& from, const Holding& hel
   return {};
 }
 
+// As PlanResize, but both sizes count as at least that of the disks that exist. So a VM can always
+// grow into those, and another pool must have room for all of them.
+Decision PlanResizeWithDisks(const Editor& editor, const KnownVm& vm, const Claim& from,
+                             const Claim& to) {
+  Engine& engine = editor.state().engine();
+  const stored::Disks& disks = editor.table().disks(static_cast<uint64_t>(vm.id));
+  if (disks.quota_gib() == 0 && disks.report().size_gib() <= to.vm->resources.disk_gib)
+    return PlanResize(engine, from, vm.holding(), to, NewConstraints::kIgnore);
+  const auto with_real_size = [&](Claim claim, VmSpec& spec) {
+    spec = *claim.vm;
+    spec.resources.disk_gib = std::max(spec.resources.disk_gib, disks.report().size_gib());
+    claim.vm = &spec;
+    claim.demand = editor.fleet().Count(spec);
+    return claim;
+  };
+  Transaction transaction(engine.journal);
+  const auto exchange = [&](const Claim& booked, const Claim& wanted, const Holding& holding) {
+    transaction.Release(booked, holding);
+    const bool fits = editor.fleet().CanRestore(wanted.demand, holding);
+    if (fits) transaction.Allocate(wanted, holding);
+    return fits;
+  };
+  VmSpec before;
+  VmSpec after;
+  const Claim real_from = with_real_size(from, before);
+  const Claim real_to = with_real_size(to, after);
+  const Decision overflow = {.verdict = Decision::Verdict::kNoFit, .misfit = Misfit::kDisk};
+  if (!BookDisks(disks, -1, transaction) || !exchange(from, real_from, vm.holding()))
+    return overflow;
+  const Decision decision =
+      PlanResize(engine, real_from, vm.holding(), real_to, NewConstraints::kIgnore);
+  if (!decision.is_placed()) return decision;
+  // Editor::UpdateVm then adjusts the record.
+  if (!exchange(real_to, to, decision.holding) || !BookDisks(disks, 1, transaction))
+    return overflow;
+  transaction.Commit();
+  return decision;
+}
+
 Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownVm& vm) {
   lifecycle::UpdateHeldRoom(editor, lifecycle::Tier::kQueue);
   const lifecycle::HeldRoom& held = editor.controller_state().held_room;
@@ -88,8 +127,7 @@ Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownV
   // The VM may grow back into what it gave up.
   for (const uint64_t hold : IdsOf(editor.index().shrinks_by_vm, static_cast<uint64_t>(vm.id)))
     ReleaseHold(editor.table().hold(hold), editor.state().specs(), transaction);
-  const Decision decision =
-      PlanResize(editor.state().engine(), from, vm.holding(), *to, NewConstraints::kIgnore);
+  const Decision decision = PlanResizeWithDisks(editor, vm, from, *to);
   if (decision.verdict == Decision::Verdict::kNoFit) {
     Refusal refusal = {.nodes = 1};
     refusal.reasons[static_cast<size_t>(decision.misfit)] = 1;
@@ -100,8 +138,10 @@ Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownV
     editor.LogReasons(refusal);
   }
   if (decision.verdict == Decision::Verdict::kOverQuota) {
-    return Refuse(OutcomeCode::kQuota, ExplainGrowth(editor.state().ledger(), KeyOf(editor),
-                                                     before.config().spec, after.config().spec));
+    VmSpec booked = before.config().spec;
+    booked.resources.disk_gib += editor.table().disks(static_cast<uint64_t>(vm.id)).quota_gib();
+    return Refuse(OutcomeCode::kQuota, ExplainGrowth(editor.state().ledger(), KeyOf(editor), booked,
+                                                     after.config().spec));
   }
   if (!decision.is_placed()) return {.code = lifecycle::CodeOf(decision.verdict)};
   // A forecast for the VM's own node would still read its old size.
@@ -133,11 +173,15 @@ Result Rebook(Editor& editor, KnownVm vm, const DecodedVm& after, const Editor::
   if (guest && guest->record.has_migration()) return RefuseMigrating(*guest);
   const bool runs_on_agent =
       guest && HasAgent(editor.table().node(vm.node)) && !lifecycle::IsAtRest(guest->record);
-  const Resources running = guest ? lifecycle::RunningSizeOf(editor, *guest) : vm.resources;
+  Resources running = guest ? lifecycle::RunningSizeOf(editor, *guest) : vm.resources;
   if (Result resized = Resize(editor, after, runs_on_agent, vm); !resized.ok()) return resized;
   std::optional<stored::Hold> excess;
   if (runs_on_agent && editor.state().level() >= kAutomationLevel) {
     guest->vm = vm;
+    // The record of local disks keeps their size booked on the node.
+    if (const stored::Disks& disks = editor.table().disks(guest->id());
+        disks.local() && disks.report().has_size_gib())
+      running.disk_gib = 0;
     excess = lifecycle::MakeShrinkHold(*guest, running);
   }
   const std::vector<uint64_t> released =

@@ -13,6 +13,7 @@
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/leader/instant_steps.h"
 #include "scheduler/replicated/lifecycle/controllers/controllers.h"
+#include "scheduler/replicated/lifecycle/controllers/reports.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/planned/savepoint.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
@@ -24,8 +25,21 @@ namespace {
 using lifecycle::Editor;
 using lifecycle::PlacedVmRecord;
 
+void CompleteRelease(Editor& editor, uint64_t id) {
+  for (const uint64_t each : IdsOf(editor.index().holds_by_operation, id)) {
+    const stored::Hold& hold = editor.table().hold(each);
+    lifecycle::Reported released;
+    released.set_vm(hold.vm());
+    released.set_generation(hold.generation());
+    released.set_state(stored::VM_STOPPED);
+    released.set_released(true);
+    ReportTermination(editor, NodeId{hold.node()}, released);
+  }
+}
+
 void CompleteSteps(Editor& editor, uint64_t id) {
   const stored::Operation& operation = editor.table().operation(id);
+  if (operation.kind() == stored::Operation::DELETE) return CompleteRelease(editor, id);
   const std::optional<PlacedVmRecord> awaited =
       editor.FindPlacedVm({operation.blocked_tenant(), operation.blocked_vm()});
   if (awaited && !operation.blocked()) CompleteStep(editor, *awaited);

@@ -19,12 +19,20 @@ namespace {
 // What the change feed and the indexes rely on.
 bool IsWellFormed(const stored::Record& record) {
   if (record.has_vm()) return IsValidName(record.vm().name()) && IsTenantKey(record.vm().tenant());
+  if (record.has_disks())
+    return IsValidName(record.disks().name()) && IsTenantKey(record.disks().tenant());
   if (record.has_operation())
     return IsValidName(record.operation().subject()) && IsTenantKey(record.operation().tenant());
   if (record.has_submission())
     return !ReadBatch(record.submission().batch()).empty() &&
            IsTenantKey(record.submission().tenant());
   return record.value_case() != RecordKind::VALUE_NOT_SET;
+}
+
+// The node whose usage the record adds to, if any.
+NodeId BookedNodeOf(const stored::Record* record) {
+  if (record == nullptr) return kNoNode;
+  return NodeId{record->has_disks() ? record->disks().node() : record->hold().node()};
 }
 
 // Reports change the sequence all the time, which no watcher sees.
@@ -53,7 +61,7 @@ bool ClusterState::PutRecord(absl::string_view bytes) {
 }
 
 void ClusterState::EraseRecord(uint32_t kind, uint64_t id) {
-  if (kind <= RecordKind::kEvent) CHECK(ReplaceRecord(kind, id, nullptr));
+  if (kind <= RecordKind::kDisks) CHECK(ReplaceRecord(kind, id, nullptr));
 }
 
 bool ClusterState::ReplaceRecord(uint32_t kind, uint64_t id, const SharedRecord& record) {
@@ -61,10 +69,13 @@ bool ClusterState::ReplaceRecord(uint32_t kind, uint64_t id, const SharedRecord&
   const stored::Record* after = record ? &record->value : nullptr;
   if (before == nullptr && after == nullptr) return true;
   const Fleet& fleet = ledger_.fleet();
-  const NodeId held{(after ? after : before)->hold().node()};
+  const NodeId held = BookedNodeOf(after);
+  const NodeId left = BookedNodeOf(before) == held ? kNoNode : BookedNodeOf(before);
   if (fleet.Contains(held)) RemoveNodeDigest(held);
+  if (fleet.Contains(left)) RemoveNodeDigest(left);
   const bool is_booked = BookRecord(before, after, specs_, journal_);
   if (fleet.Contains(held)) AddNodeDigest(held);
+  if (fleet.Contains(left)) AddNodeDigest(left);
   if (!is_booked) return false;
 
   const SharedRecord previous = lifecycle_->Replace(static_cast<RecordKind>(kind), id, record);
@@ -104,6 +115,8 @@ void ClusterState::PublishRecord(const stored::Record& before, const stored::Rec
     if (lifecycle_->index().agents > 0 &&
         before.cluster().owner().SerializeAsString() != after.cluster().owner().SerializeAsString())
       feed_->Add({.kind = StateChange::Kind::kNodeStatus});
+  } else if (before.disks().node_gib() != after.disks().node_gib()) {
+    publish_node((after.has_disks() ? after : before).disks().node());
   } else if (after.has_host()) {
     publish_node(after.id());
   } else if (before.has_hold() || after.has_hold()) {

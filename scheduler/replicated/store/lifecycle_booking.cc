@@ -71,6 +71,24 @@ void ReleaseHold(const stored::Hold& hold, SpecCache& specs, Transaction& transa
   transaction.Release(ResolveHold(hold, specs, transaction).value(), HoldingOf(hold));
 }
 
+NodeId FindLastNode(const Fleet& fleet, const stored::Disks& disks) {
+  const NodeId node{disks.node()};
+  const bool is_same =
+      fleet.Contains(node) && fleet.registration(node) == RegistrationId{disks.node_registration()};
+  return is_same ? node : kNoNode;
+}
+
+bool BookDisks(const stored::Disks& disks, int32_t sign, Transaction& transaction) {
+  const NodeId node = FindLastNode(transaction.ledger().fleet(), disks);
+  return transaction.BookDisk({.tenant = disks.tenant(),
+                               .quota_gib = disks.quota_gib(),
+                               .pool = disks.pool(),
+                               .pool_gib = disks.pool_gib(),
+                               .node = node,
+                               .node_gib = node == kNoNode ? 0 : disks.node_gib()},
+                              sign);
+}
+
 bool BookRecord(const stored::Record* before, const stored::Record* after, SpecCache& specs,
                 Journal& journal) {
   if (before == nullptr && after == nullptr) return true;
@@ -95,6 +113,9 @@ bool BookRecord(const stored::Record* before, const stored::Record* after, SpecC
     if (!BookPreempted(before, -1, specs, transaction) ||
         !BookPreempted(after, 1, specs, transaction))
       return false;
+  } else if (either.has_disks()) {
+    if (before && !BookDisks(before->disks(), -1, transaction)) return false;
+    if (after && !BookDisks(after->disks(), 1, transaction)) return false;
   } else if (either.has_hold()) {
     if (before && before->hold().node() != either.hold().node()) return false;
     if (before) ReleaseHold(before->hold(), specs, transaction);

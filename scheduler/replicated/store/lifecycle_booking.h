@@ -21,6 +21,11 @@ inline Holding HoldingOf(const stored::Hold& hold) {
 bool BookHold(const stored::Hold& hold, SpecCache& specs, Transaction& transaction);
 void ReleaseHold(const stored::Hold& hold, SpecCache& specs, Transaction& transaction);
 
+// The last node of the disks' VM; kNoNode if it has been removed, whichever node has its ID now.
+NodeId FindLastNode(const Fleet& fleet, const stored::Disks& disks);
+// As Transaction::BookDisk.
+bool BookDisks(const stored::Disks& disks, int32_t sign, Transaction& transaction);
+
 // Applies the replacement of `before` by `after` to the journal's ledger; either may be null.
 // Returns false, with nothing changed, if `after` does not match the fleet.
 bool BookRecord(const stored::Record* before, const stored::Record* after, SpecCache& specs,

@@ -127,6 +127,13 @@ struct Indexer {
     if (vm.preempted_by() != 0) List(index.victims_by_operation, vm.preempted_by());
   }
 
+  void Visit(const stored::Disks& disks) const {
+    if (disks.state() != stored::Disks::KEPT) return;
+    Count(index.kept_disks_by_tenant, disks.tenant());
+    index.kept_disks += sign;
+    index.kept_disk_gib += sign * disks.quota_gib();
+  }
+
   void Visit(const stored::Hold& hold) const {
     List(index.holds_by_node, NodeId{hold.node()});
     if (hold.operation() != 0) List(index.holds_by_operation, hold.operation());
@@ -174,6 +181,7 @@ struct Indexer {
   void Visit(const stored::Record& record) const {
     if (record.has_node()) Visit(record.node());
     if (record.has_vm()) Visit(record.vm());
+    if (record.has_disks()) Visit(record.disks());
     if (record.has_hold()) Visit(record.hold());
     if (record.has_operation()) Visit(record.operation());
     if (record.has_submission()) Visit(record.submission());

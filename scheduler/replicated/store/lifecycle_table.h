@@ -62,6 +62,10 @@ struct LifecycleIndexes {
   int64_t paused_vms = 0;
   int64_t blocked_vms = 0;  // that cannot start again
   int64_t warned_vms = 0;
+  // Disks.
+  Counts kept_disks_by_tenant{};
+  int64_t kept_disks = 0;
+  int64_t kept_disk_gib = 0;
   // User data.
   std::set<uint64_t> user_data{};
   absl::flat_hash_map<uint64_t, int64_t> user_data_references{};
@@ -125,6 +129,7 @@ class LifecycleTable {
     return At(RecordKind::kCpuFeatures, vm.cpu()).cpu_features();
   }
   const stored::VmRecord& vm(uint64_t id) const { return At(RecordKind::kVm, id).vm(); }
+  const stored::Disks& disks(uint64_t vm) const { return At(RecordKind::kDisks, vm).disks(); }
   const stored::Hold& hold(uint64_t id) const { return At(RecordKind::kHold, id).hold(); }
   const stored::Operation& operation(uint64_t id) const {
     return At(RecordKind::kOperation, id).operation();

@@ -55,16 +55,8 @@ def check_releases(history: History) -> Iterator[Violation]:
         deletions = history.find(Kind.DELETE, subject=name)
         if not deletions or history.find(Kind.RESET, start=deletions[0].start, end=at):
             continue
-        for create in history.find(Kind.CREATE, subject=name):
+        if history.find(Kind.CREATE, subject=name):
             for disk in history.find(Kind.DISK, start=at, end=at):
                 if name_of(disk.subject) == name:
-                    yield Violation(3, explain_leak(history, create, disk, at), at,
+                    yield Violation(3, "unexplained-leak", at,
                                     f"the disks of {name} are said to be released, but {disk['path']} exists", (name,))
-
-
-def explain_leak(history: History, create: Span, disk: Span, at: float) -> str:
-    guest = next(each for each in history.find(Kind.GUEST, subject=disk.subject) if each["disk"] == disk["path"])
-    releasers = {run["host"] for run in history.find(Kind.RELEASE_PROGRAM, subject=disk.subject, end=at)}
-    if create["template_name"] == "local" and releasers - {guest["host"]}:
-        return "release-on-host-without-disk"
-    return "unexplained-leak"

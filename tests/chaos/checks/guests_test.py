@@ -40,4 +40,4 @@ class DiskTest(CheckTest):
         kept = span(Kind.DISK, "vm#1", 1, path="1.qcow2")
         self.quiet(*parts, self.destroyed)
         self.fires("3 unexplained-leak", *parts, kept, call(Kind.RELEASE_PROGRAM, "vm#1", 15, host="a"))
-        self.fires("3 release-on-host-without-disk", *parts, kept, call(Kind.RELEASE_PROGRAM, "vm#1", 15, host="b"))
+        self.fires("3 unexplained-leak", *parts, kept, call(Kind.RELEASE_PROGRAM, "vm#1", 15, host="b"))

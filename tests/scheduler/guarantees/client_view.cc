@@ -46,6 +46,10 @@ const stored::NodeRecord& ClientView::Node(const std::string& host) const {
   return cluster_.table().node(fleet().Find(host));
 }
 
+uint64_t ClientView::IdOf(const std::string& vm) const {
+  return static_cast<uint64_t>(cluster_.state().FindVm({"", vm}).value_or(VmPlacement{}).id);
+}
+
 bool ClientView::IsCordoned(const std::string& host) const {
   return fleet().is_cordoned(fleet().Find(host));
 }

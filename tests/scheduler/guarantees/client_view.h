@@ -27,6 +27,10 @@ class ClientView {
   // `vm get`. The node is empty while the VM is queued. Both are valid until the next entry.
   const std::string& NodeOf(const std::string& vm) const;
   const VmStatus& Status(const std::string& vm) const;
+  uint64_t IdOf(const std::string& vm) const;  // 0 unless it is placed
+
+  // `disk list`. Empty for disks that are in use and were never reported.
+  const stored::Disks& Disks(uint64_t vm) const { return cluster_.table().disks(vm); }
 
   // `node get`. The bookings have a check of their own, in invariants.h.
   const stored::NodeRecord& Node(const std::string& host) const;

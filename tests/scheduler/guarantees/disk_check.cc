@@ -26,9 +26,25 @@ class DiskCheck final : public Check {
     if (!truth_.deleted_vms.contains(guest.vm))
       Report(3, kUnknownCause, "the disk of ", guest.vm,
              " was released, but the VM was not deleted");
+    if (truth_.intent.kept_disks.contains(guest.id))
+      Report(3, kUnknownCause, "the kept disk of ", guest.vm, " was released without a request");
     if (disk->location != truth_.DiskLocation(guest.vm, guest.host)) {
-      Report(3, "release-ignores-disk-location", guest.host, " was told to release the disk of ",
-             guest.vm, ", which is on ", disk->location);
+      Report(3, kUnknownCause, guest.host, " was told to release the disk of ", guest.vm,
+             ", which is on ", disk->location);
+    }
+  }
+
+  void OnSecond() override {
+    for (const auto& [id, disk] : truth_.disks) {
+      const stored::Disks& listed = view_.Disks(id);
+      if (listed.state() == stored::Disks::RELEASED)
+        Report(3, kUnknownCause, "the disk of ", disk.owner, " is listed as released, but exists");
+      if (listed.has_report() &&
+          (listed.local() ? listed.node_name() : listed.pool()) != disk.location)
+        Report(3, kUnknownCause, "the disk of ", disk.owner, " is not listed on ", disk.location);
+      if (truth_.intent.kept_disks.contains(id) &&
+          (listed.name() != disk.owner || listed.quota_gib() < listed.report().size_gib()))
+        Report(3, kUnknownCause, "the kept disk of ", disk.owner, " is not listed and booked");
     }
   }
 

@@ -82,6 +82,7 @@ struct Intent {
   NameMap<Drain> drains{};     // by host, until the operator uncordons it
   bool pauses_fencing = false;
   std::set<std::string> protected_vms{};
+  std::set<uint64_t> kept_disks{};  // by the ID of the deleted VM
 };
 
 struct RolloutTruth {

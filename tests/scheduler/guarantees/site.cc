@@ -225,6 +225,11 @@ bool Site::Admit(const GuestOnHost& guest, absl::string_view verb) {
 
 bool Site::Start(const GuestOnHost& guest) {
   if (!Admit(guest, "start")) return false;
+  // Some programs report nothing, and some images exceed the request. Nodes have no disk capacity.
+  if (guest.id % 4 != 0) {
+    hosts_[guest.host].details[guest.id].mutable_disks()->set_size_gib(
+        truth_.specs.at(guest.vm).local_disks ? 0 : guest.id % 4);
+  }
   truth_.guests.at(guest.vm).booted_at = truth_.now + random_.Between(3, 25);
   return true;
 }

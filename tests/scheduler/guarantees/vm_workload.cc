@@ -105,10 +105,23 @@ void VmWorkload::Delete() {
   if (truth_.intent.should_run.empty()) return;
   const std::string vm = random_.Pick(truth_.intent.should_run).first;
   if (truth_.intent.protected_vms.contains(vm) && !TestAndLiftProtection(vm)) return;
-  site_.LogChange("vm delete ", vm);
+  EndKeptDisks();
+  const uint64_t id = site_.view().IdOf(vm);
+  const bool keeps = id % 5 == 1 && site_.Request(calls::KeepDisks(vm));
+  site_.LogChange("vm delete ", vm, keeps ? " --keep-disks" : "");
   if (!site_.Request(calls::Delete(vm))) return;
+  if (keeps) truth_.intent.kept_disks.insert(id);
   truth_.intent.should_run.erase(vm);
   truth_.deleted_vms.insert(vm);
+}
+
+void VmWorkload::EndKeptDisks() {
+  if (truth_.intent.kept_disks.empty()) return;
+  const uint64_t id = *truth_.intent.kept_disks.begin();
+  const bool forgets = id % 3 == 0;
+  site_.LogChange(forgets ? "disk forget " : "disk release ", id);
+  if (site_.Request(forgets ? calls::ForgetDisks(id) : calls::ReleaseDisks(id)))
+    truth_.intent.kept_disks.erase(id);
 }
 
 void VmWorkload::StopOrStart() {

@@ -25,6 +25,7 @@ class VmWorkload {
   void Reserve();
 
  private:
+  void EndKeptDisks();
   Wish AnySpec();
   bool TestAndLiftProtection(const std::string& vm);
   std::string Submit(const Wish& spec);  // returns the name

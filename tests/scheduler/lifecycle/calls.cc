@@ -113,6 +113,18 @@ Call SetVmQuota(const std::string& tenant, uint64_t vms) {
   return call;
 }
 
+Call KeepDisks(const std::string& vm) {
+  return Lifecycle(vm, [](Body& body) { body.mutable_set_guest_options()->set_keep_disks(true); });
+}
+
+Call ReleaseDisks(uint64_t vm) {
+  return Lifecycle("cluster", [&](Body& body) { body.set_release_disks(vm); });
+}
+
+Call ForgetDisks(uint64_t vm) {
+  return Lifecycle("cluster", [&](Body& body) { body.set_forget_disks(vm); });
+}
+
 Call SetPriorityCap(const std::string& tenant, int32_t cap) {
   return Lifecycle(tenant, [&](Body& body) {
     body.mutable_set_policy()->set_kind(stored::Policy::TENANT);

@@ -76,6 +76,9 @@ Call SetPriorityCap(const std::string& tenant, int32_t cap);
 Call SetPriority(const std::string& vm, int32_t priority);
 Call SetProtected(const std::string& vm, bool is_protected);
 Call Delete(const std::string& vm, const std::string& tenant = "");
+Call KeepDisks(const std::string& vm);
+Call ReleaseDisks(uint64_t vm);
+Call ForgetDisks(uint64_t vm);
 
 Call Submit(const std::string& vm, const Wish& wish = {});
 Call SubmitGang(const std::vector<std::string>& vms, const Wish& wish);

@@ -11,6 +11,7 @@
 #include "glog/logging.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/machine/placement_state_machine.h"
+#include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/record_fields.h"
 
@@ -69,11 +70,41 @@ void CheckPools(const ClusterState& state) {
     has_others |= record.submission().vm() != 0;
     return true;
   });
+  std::map<std::string, uint64_t> with_disks = used;
+  state.lifecycle().records().Scan(RecordKind::kDisks, 0, [&](const stored::Record& record) {
+    with_disks[record.disks().pool()] += record.disks().pool_gib();
+    return true;
+  });
   for (const PoolId id : pools.List()) {
     const PoolTable::Pool& pool = pools.at(id);
-    CHECK(has_others ? pool.used >= used[pool.spec.name] : pool.used == used[pool.spec.name])
+    const uint64_t expected = with_disks[pool.spec.name];
+    CHECK(has_others ? pool.used >= expected : pool.used == expected)
         << pool.spec.name << ": " << pool.used;
     CHECK_LE(used[pool.spec.name], AllocatableOf(pool.spec).value_or(UINT64_MAX)) << pool.spec.name;
+  }
+}
+
+// A record agrees with its VM or operation, and the two book the disks once.
+void CheckDisks(const ClusterState& state, uint64_t id, const stored::Disks& disks) {
+  const LifecycleTable& table = state.lifecycle();
+  const VmKey key(disks.tenant(), disks.name());
+  const bool is_placed = table.Has(RecordKind::kVm, id);
+  const bool exists = is_placed || table.submission(table.FindPending(key)).vm() == id;
+  CHECK_EQ(disks.state() == stored::Disks::IN_USE, exists) << disks.name();
+  CHECK_EQ(disks.state() == stored::Disks::DELETING,
+           !IdsOf(table.index().deletions_by_vm, id).empty())
+      << disks.name();
+  const uint32_t size = std::max(disks.requested_gib(), disks.report().size_gib());
+  if (is_placed) {
+    const VmPlacement vm = state.FindVm(key).value();
+    CHECK(vm.node == NodeId{disks.node()}) << disks.name();
+    CHECK_EQ(vm.resources.disk_gib + disks.quota_gib(), size) << disks.name();
+  } else if (disks.state() == stored::Disks::RELEASED) {
+    CHECK_EQ(disks.quota_gib() + disks.pool_gib() + disks.node_gib(), 0U) << disks.name();
+    CHECK(table.Has(RecordKind::kOperation, disks.operation())) << disks.name();
+  } else {
+    CHECK(disks.quota_gib() == size || disks.state() == stored::Disks::DELETING) << disks.name();
+    CHECK(disks.pool_gib() == size || disks.pool().empty() || exists) << disks.name();
   }
 }
 
@@ -92,6 +123,12 @@ void CheckCapacity(const ClusterState& state) {
     Resources& sum =
         (hold.kind() == stored::Hold::NOMINATION ? nominated : booked).at(hold.node() - 1);
     if (IsBooked(hold)) sum = sum + OnNode(ResourcesOf(hold), hold.needs());
+    return true;
+  });
+  state.lifecycle().records().Scan(RecordKind::kDisks, 0, [&](const stored::Record& record) {
+    CheckDisks(state, record.id(), record.disks());
+    if (const NodeId node = FindLastNode(fleet, record.disks()); node != kNoNode)
+      booked[Fleet::RowOf(node)].disk_gib += record.disks().node_gib();
     return true;
   });
   for (size_t row = 0; row < fleet.rows(); ++row) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -9,7 +10,10 @@
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/editor/blocker.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
+#include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
@@ -22,14 +26,88 @@ using stored::Operation;
 
 constexpr uint32_t kFailedReleasesUntilBlocked = 3;
 
-void StoreDeletion(Editor& editor, const VmKey& key, stored::Deletion deletion) {
-  if (deletion.template_name().empty() || editor.state().level() < kAutomationLevel) return;
-  deletion.mutable_config()->clear_user_data();
+bool HasReleaseProgram(const Editor& editor, const std::string& template_name) {
+  const IdIndex<std::string>& hosts = editor.index().releasing_hosts;
+  const auto first = hosts.lower_bound({template_name, 0});
+  return first != hosts.end() && first->first == template_name;
+}
+
+// A node that lacks the template, or cannot read it, says nothing about its programs.
+bool MayHaveReleaseProgram(const Editor& editor, const stored::Deletion& deletion) {
+  if (HasReleaseProgram(editor, deletion.template_name())) return true;
+  return deletion.config().prepared() &&
+         !editor.index().preparing_hosts.contains(deletion.template_name());
+}
+
+bool KeepsDisks(const Editor& editor, const stored::Deletion& deletion) {
+  return deletion.config().keep_disks() || !MayHaveReleaseProgram(editor, deletion);
+}
+
+// `disks` is unset if they are not tracked. Returns the operation.
+uint64_t StoreDeletion(Editor& editor, const VmKey& key, const stored::Deletion& deletion,
+                       std::optional<stored::Disks> disks) {
   Operation operation = NewOperation(editor, Operation::DELETE, key.name);
   operation.set_tenant(std::string(key.tenant));
   operation.set_total(1);
-  *operation.mutable_deletion() = std::move(deletion);
-  editor.Put(editor.NextId(), operation);
+  *operation.mutable_deletion() = deletion;
+  if (editor.state().level() >= kSafetyLevel) operation.set_vm(deletion.vm());
+  const uint64_t id = editor.NextId();
+  editor.Put(id, operation);
+  if (!disks) return id;
+  disks->set_state(stored::Disks::DELETING);
+  disks->set_operation(id);
+  disks->clear_deletion();
+  editor.Put(deletion.vm(), *disks);
+  return id;
+}
+
+void BeginDeletion(Editor& editor, const VmKey& key, stored::Deletion deletion,
+                   std::optional<stored::Disks> disks) {
+  if (editor.state().level() < kAutomationLevel) return;
+  deletion.mutable_config()->clear_user_data();
+  // A template without programs may well have no disks.
+  if (disks && BookedGibOf(*disks) == 0 && !deletion.config().prepared() &&
+      !deletion.config().keep_disks() && !MayHaveReleaseProgram(editor, deletion)) {
+    editor.Erase(RecordKind::kDisks, deletion.vm());
+    disks.reset();
+  }
+  if (disks) BookWithoutVm(editor.fleet(), *disks);
+  const bool is_managed =
+      !deletion.template_name().empty() &&
+      (deletion.node() == 0 || HasAgent(editor.table().node(NodeId{deletion.node()})));
+  if (is_managed) {
+    // A tenant at its limit can replace a VM without waiting for the release.
+    if (disks && !KeepsDisks(editor, deletion)) disks->clear_quota_gib();
+    StoreDeletion(editor, key, deletion, std::move(disks));
+  } else if (disks) {
+    // No agent will confirm that the guest is down.
+    deletion.set_may_run_elsewhere(true);
+    MarkKept(deletion, *disks);
+    editor.Put(deletion.vm(), *disks);
+  }
+}
+
+// Of a VM that was preempted below level 6, only the constraints say where its disks are.
+std::optional<stored::Disks> FindDisksOfVictim(const Editor& editor, const NewVm& vm,
+                                               const stored::Deletion& deletion) {
+  if (editor.table().Has(RecordKind::kDisks, deletion.vm()))
+    return editor.table().disks(deletion.vm());
+  if (editor.state().level() < kSafetyLevel || !MayHaveReleaseProgram(editor, deletion))
+    return std::nullopt;
+  stored::Disks disks;
+  disks.set_tenant(std::string(editor.request().tenant));
+  disks.set_name(std::string(vm.name));
+  disks.set_template_name(deletion.template_name());
+  disks.set_requested_gib(deletion.disk_gib());
+  disks.set_pool(StoredNeeds(SizeOf(vm), vm.needs).vm.storage_pool);
+  return disks;
+}
+
+void ChangeDisks(Editor& editor, uint64_t vm, absl::FunctionRef<void(stored::Disks&)> change) {
+  if (!editor.table().Has(RecordKind::kDisks, vm)) return;
+  stored::Disks disks = editor.table().disks(vm);
+  change(disks);
+  editor.Put(vm, disks);
 }
 
 void WarnOfChangedDisks(Editor& editor, uint64_t vm, const stored::GuestStatus& status) {
@@ -43,6 +121,10 @@ void WarnOfChangedDisks(Editor& editor, uint64_t vm, const stored::GuestStatus& 
 }
 
 void ShowWait(Editor& editor, uint64_t id, std::string reason, bool is_blocked) {
+  if (is_blocked) {
+    ChangeDisks(editor, editor.table().operation(id).vm(),
+                [](stored::Disks& disks) { disks.set_quota_gib(BookedGibOf(disks)); });
+  }
   const Operation& operation = editor.table().operation(id);
   SetBlocker(editor, id,
              Blocker{.tenant = operation.tenant(),
@@ -85,36 +167,53 @@ bool AwaitNodes(Editor& editor, uint64_t id, uint64_t vm) {
   return true;
 }
 
-// Prefers the VM's last node, and then those that have not failed. O(failed and unhealthy nodes).
+// A deletion from below level 6 knows only the VM's last node, and none if it was preempted.
+bool MayRelease(const Editor& editor, NodeId node, const stored::Deletion& deletion) {
+  const stored::Disks& disks = editor.table().disks(deletion.vm());
+  // Local disks stay behind when their node gets another host.
+  if (disks.local() && !disks.host_id().empty() &&
+      disks.host_id() != editor.table().node(node).host_id())
+    return false;
+  if (editor.table().Has(RecordKind::kDisks, deletion.vm()))
+    return ReachesDisks(editor.fleet(), node, disks);
+  return node == NodeId{deletion.node()} ||
+         (deletion.node() == 0 && editor.fleet().pools().defaults().size() <= 1);
+}
+
+// Continues "no node".
+std::string DescribeReleaser(const Editor& editor, const stored::Deletion& deletion) {
+  const stored::Disks& disks = editor.table().disks(deletion.vm());
+  std::string where;
+  if (!disks.pool().empty()) {
+    where = absl::StrCat(" on pool \"", disks.pool(), "\"");
+  } else if (!disks.node_name().empty()) {
+    where = absl::StrCat(" of node \"", disks.node_name(), "\"");
+  }
+  return absl::StrCat("has a release program for template \"", deletion.template_name(),
+                      "\" and is known to reach the disks", where);
+}
+
+// Prefers the VM's last node, and then those that have not failed. O(unsuitable nodes).
 NodeId ChooseReleaser(const Editor& editor, const stored::Deletion& deletion) {
   const IdIndex<std::string>& hosts = editor.index().releasing_hosts;
   const std::string& name = deletion.template_name();
   const auto is_healthy = [&](uint32_t node) {
-    return hosts.contains({name, node}) && IsHealthy(editor.table().node(NodeId{node}));
+    const stored::NodeRecord& record = editor.table().node(NodeId{node});
+    return hosts.contains({name, node}) && IsHealthy(record) && !record.storage_lost() &&
+           MayRelease(editor, NodeId{node}, deletion);
   };
   const auto is_untried = [&](uint32_t node) {
     return is_healthy(node) && std::ranges::count(deletion.failed_nodes(), node) == 0;
   };
   if (is_untried(deletion.node())) return NodeId{deletion.node()};
+  if (editor.table().disks(deletion.vm()).local())
+    return is_healthy(deletion.node()) ? NodeId{deletion.node()} : kNoNode;
   for (auto at = hosts.lower_bound({name, 0}); at != hosts.end() && at->first == name; ++at) {
     const auto node = static_cast<uint32_t>(at->second);
     if (is_untried(node)) return NodeId{node};
   }
   const auto oldest = std::ranges::find_if(deletion.failed_nodes(), is_healthy);
   return oldest == deletion.failed_nodes().end() ? kNoNode : NodeId{*oldest};
-}
-
-bool HasReleaseProgram(const Editor& editor, const std::string& template_name) {
-  const IdIndex<std::string>& hosts = editor.index().releasing_hosts;
-  const auto first = hosts.lower_bound({template_name, 0});
-  return first != hosts.end() && first->first == template_name;
-}
-
-// A node that lacks the template, or cannot read it, says nothing about its programs.
-bool MayHaveReleaseProgram(const Editor& editor, const stored::Deletion& deletion) {
-  if (HasReleaseProgram(editor, deletion.template_name())) return true;
-  return deletion.config().prepared() &&
-         !editor.index().preparing_hosts.contains(deletion.template_name());
 }
 
 void OrderRelease(Editor& editor, uint64_t id, NodeId node) {
@@ -132,6 +231,16 @@ void OrderRelease(Editor& editor, uint64_t id, NodeId node) {
   hold.set_name(operation.subject());
   hold.set_generation(operation.deletion().generation());
   editor.Put(editor.NextId(), hold);
+}
+
+void RecordRelease(Editor& editor, const stored::Hold& hold) {
+  ChangeDisks(editor, hold.vm(), [](stored::Disks& disks) {
+    disks.set_state(stored::Disks::RELEASED);
+    disks.clear_quota_gib();
+    disks.clear_pool_gib();
+    disks.clear_node_gib();
+  });
+  Succeed(editor, hold.operation(), "its disks were released");
 }
 
 void RecordFailedRelease(Editor& editor, const stored::Hold& hold, absl::string_view message) {
@@ -155,7 +264,6 @@ Result CheckDeletionLimit(const Editor& editor) {
 }
 
 void StartDeletion(Editor& editor, const PlacedVmRecord& guest) {
-  if (!HasAgent(editor.table().node(guest.vm.node))) return;
   const stored::VmRecord& record = guest.record;
   stored::Deletion deletion;
   deletion.set_vm(guest.id());
@@ -166,7 +274,15 @@ void StartDeletion(Editor& editor, const PlacedVmRecord& guest) {
   deletion.set_generation(GenerationOf(editor.table(), record) + 1);
   deletion.set_may_run_elsewhere(!record.status().departure().empty() && !record.unblocked());
   deletion.set_unblocked(record.unblocked());
-  StoreDeletion(editor, guest.key(), std::move(deletion));
+  const std::optional<stored::Disks> disks = editor.FindDisks(guest);
+  // The record takes over from the stopping guest's hold, so that the disks count once.
+  if (const uint64_t id = FindTermination(editor, guest.id(), guest.vm.node);
+      id != 0 && disks && (disks->local() || !disks->pool().empty())) {
+    stored::Hold hold = editor.table().hold(id);
+    hold.clear_disk_gib();
+    editor.Put(id, hold);
+  }
+  BeginDeletion(editor, guest.key(), std::move(deletion), disks);
   WarnOfChangedDisks(editor, guest.id(), record.status());
 }
 
@@ -178,7 +294,30 @@ void StartDeletion(Editor& editor, const stored::Submission& preempted) {
   *deletion.mutable_config() = preempted.config();
   SetResources(SizeOf(vm), deletion);
   deletion.set_generation(editor.table().cluster().generation_base() + preempted.generation() + 1);
-  StoreDeletion(editor, {preempted.tenant(), vm.name}, std::move(deletion));
+  BeginDeletion(editor, {preempted.tenant(), vm.name}, deletion,
+                FindDisksOfVictim(editor, vm, deletion));
+}
+
+Result StartRelease(Editor& editor, uint64_t vm) {
+  const stored::Disks disks = editor.table().disks(vm);
+  stored::Deletion deletion = disks.deletion();
+  const auto refuse = [&](absl::string_view why) {
+    return Refuse(OutcomeCode::kUnsuitable, "cannot release the disks of VM ID ", vm, ": ", why,
+                  "; remove them by hand, and run disk forget");
+  };
+  if (deletion.may_run_elsewhere()) return refuse("its guest may still run");
+  // A tenant could not cancel an operation that never ends.
+  const auto may_release = [&](uint64_t node) {
+    return MayRelease(editor, NodeId{static_cast<uint32_t>(node)}, deletion);
+  };
+  if (std::ranges::none_of(IdsOf(editor.index().releasing_hosts, deletion.template_name()),
+                           may_release))
+    return refuse("no node " + DescribeReleaser(editor, deletion));
+  if (Result limit = CheckDeletionLimit(editor); !limit.ok()) return limit;
+  deletion.mutable_config()->clear_keep_disks();
+  deletion.set_generation(
+      std::max(deletion.generation(), editor.table().cluster().generation_base()));
+  return {.id = StoreDeletion(editor, {disks.tenant(), disks.name()}, deletion, disks)};
 }
 
 void AdvanceDeletion(Editor& editor, uint64_t id) {
@@ -186,8 +325,7 @@ void AdvanceDeletion(Editor& editor, uint64_t id) {
   const stored::Deletion& deletion = operation.deletion();
   editor.agenda().WaitFor(VmTopic(deletion.vm()));
   if (AwaitNodes(editor, id, deletion.vm())) return;
-  if (deletion.config().keep_disks() || !MayHaveReleaseProgram(editor, deletion))
-    return Succeed(editor, id, "its disks were kept");
+  if (KeepsDisks(editor, deletion)) return Succeed(editor, id, "its disks were kept");
   if (deletion.may_run_elsewhere()) {
     return Finish(editor, id, Operation::FAILED,
                   "its disks were kept, because the guest had left its node and may still run");
@@ -207,19 +345,24 @@ void AdvanceDeletion(Editor& editor, uint64_t id) {
     return OrderRelease(editor, id, node);
   editor.agenda().WaitFor(kAnyNodeTopic);
   ShowWait(editor, id,
-           absl::StrCat("no healthy node has a release program for template \"",
-                        deletion.template_name(), "\"; cancel the operation to keep the disks"),
+           absl::StrCat("no healthy node ", DescribeReleaser(editor, deletion),
+                        "; cancel the operation to keep the disks"),
            true);
 }
 
 void ReportDeletion(Editor& editor, const stored::Hold& hold,
                     const stored::LifecycleRequest::Report::Guest& reported) {
   if (hold.removal() == stored::Hold::RELEASE) {
-    return reported.released() ? Succeed(editor, hold.operation(), "its disks were released")
+    return reported.released() ? RecordRelease(editor, hold)
                                : RecordFailedRelease(editor, hold, reported.message());
   }
   WarnOfChangedDisks(editor, hold.vm(), reported.status());
-  if (reported.status().departure().empty() || hold.removal() != stored::Hold::DELETED) return;
+  if (reported.status().departure().empty()) return;
+  // Disks that are kept can be released later.
+  ChangeDisks(editor, hold.vm(), [](stored::Disks& disks) {
+    if (disks.has_deletion())
+      disks.mutable_deletion()->set_may_run_elsewhere(!disks.deletion().unblocked());
+  });
   for (const uint64_t id : IdsOf(editor.index().deletions_by_vm, hold.vm())) {
     Update(editor, id, [](Operation& operation) {
       operation.mutable_deletion()->set_may_run_elsewhere(!operation.deletion().unblocked());

@@ -1,6 +1,6 @@
 // The end of a deleted VM that has a template: wait until every copy of its guest is down, and then
-// have one node run the template's release program. That destroys data, so nothing but DeleteVm
-// starts a deletion, and it keeps the disks whenever a copy might still use them.
+// have a node that reaches its disks run the template's release program. That destroys data, so
+// only a client starts a deletion, and it keeps the disks whenever a copy might still use them.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_CONTROLLERS_DELETION_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_CONTROLLERS_DELETION_H_
 
@@ -15,6 +15,8 @@ Result CheckDeletionLimit(const Editor& editor);
 // below level 5, or if no agent manages the VM.
 void StartDeletion(Editor& editor, const PlacedVmRecord& guest);
 void StartDeletion(Editor& editor, const stored::Submission& preempted);
+// For a deleted VM whose disks are kept. Returns the operation.
+Result StartRelease(Editor& editor, uint64_t vm);
 void AdvanceDeletion(Editor& editor, uint64_t id);
 
 // Applies a node's report for the TERMINATING hold of a deleted VM, before the hold is erased.

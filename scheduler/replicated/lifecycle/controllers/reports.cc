@@ -1,6 +1,7 @@
 #include "scheduler/replicated/lifecycle/controllers/reports.h"
 
 #include <cstdint>
+#include <optional>
 #include <tuple>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/controllers/preemption.h"
 #include "scheduler/replicated/lifecycle/controllers/returned_hosts.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
@@ -63,6 +65,16 @@ stored::HostRecord ForLevel(const Editor& editor, stored::HostRecord host) {
   return host;
 }
 
+// A report is a fact, so it is booked beyond any quota or capacity.
+void ReportDisks(Editor& editor, const PlacedVmRecord& guest, const stored::DiskReport& report) {
+  std::optional<stored::Disks> disks = editor.FindDisks(guest, report);
+  if (!disks || !(disks->has_report() || disks->local())) return;
+  disks->set_host_id(editor.table().node(guest.vm.node).host_id());
+  const bool was_local = editor.table().disks(guest.id()).local();
+  editor.Put(guest.id(), *disks);
+  if (disks->local() != was_local) editor.IndexVm(guest);
+}
+
 // Only a group can have a budget.
 bool HasBootTime(const Editor& editor, const PlacedVmRecord& guest) {
   return !GroupNamesOf(guest.vm).empty() && editor.table().settings().guest_boot_seconds() > 0 &&
@@ -112,6 +124,7 @@ void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Report
       record.mutable_status()->clear_console();
       record.mutable_status()->clear_boot_log();
     }
+    if (reported.has_disks() || reported.prepared()) ReportDisks(editor, guest, reported.disks());
     const auto& cpus = editor.command().report().cpus();
     const auto cpu = static_cast<int>(reported.cpu());
     if (reported.state() == stored::VM_RUNNING && cpu > 0 && cpu <= cpus.size())
@@ -123,7 +136,8 @@ void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Report
   }
   ApplyGuestState(editor, guest, reported.state(), reported.exit());
   // A victim that was queued again could start on any node.
-  if (record.preempted_by() != 0 && IsTiedToNode(record))
+  if (record.preempted_by() != 0 &&
+      (IsTiedToNode(record) || HasLocalDisks(editor.table(), guest.ref())))
     AbandonPreemption(editor, record.preempted_by());
 }
 

@@ -17,6 +17,7 @@
 #include "scheduler/replicated/lifecycle/controllers/protection.h"
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
 #include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/user_data.h"
 #include "scheduler/replicated/lifecycle/planning/attempt.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
@@ -36,6 +37,13 @@ Result Validate(const Editor& editor, const stored::Submission& request) {
       (config.user_data() != 0 || config.has_restart_policy() || config.has_keep_disks())) {
     return Refuse(OutcomeCode::kBadArgument,
                   "user data, a restart policy and keeping disks need a template");
+  }
+  // The limit applies here, so that a VM can always be deleted.
+  if (const auto kept = editor.index().kept_disks_by_tenant.find(request.tenant());
+      !template_name.empty() && kept != editor.index().kept_disks_by_tenant.end() &&
+      kept->second >= kMaxKeptDisks) {
+    return Refuse(OutcomeCode::kLimitReached, "the tenant keeps the disks of ", kept->second,
+                  " deleted VMs; run disk release or disk forget");
   }
   if (request.preempt() && vms.size() > kMaxPreemptors) {
     return Refuse(OutcomeCode::kBadArgument, "a gang that preempts may have at most ",
@@ -256,6 +264,12 @@ Result ReplacePendingVm(Editor& editor, uint64_t id, const NewVm& changed) {
   if (needs_other_capacity && request.vm() != 0 && (uses_pools(vms[0]) || uses_pools(changed))) {
     return Refuse(OutcomeCode::kUnsuitable, "VM \"", changed.name,
                   "\" is preempted and uses pools; retry once it is placed");
+  }
+  // Nor is its disk quota.
+  if (editor.table().Has(RecordKind::kDisks, request.vm()) &&
+      changed.resources.disk_gib > BookedGibOf(editor.table().disks(request.vm()))) {
+    return Refuse(OutcomeCode::kUnsuitable, "VM \"", changed.name,
+                  "\" is preempted; grow its disk once it is placed");
   }
   Result valid = ResolvedGang(editor, request).status();
   if (valid.ok() && needs_other_capacity) valid = CheckWholeQuota(editor, request);

@@ -181,6 +181,18 @@ void ControllerState::OnHoldChange(const stored::Hold& hold) {
   }
 }
 
+void ControllerState::OnDisksChange(uint64_t vm, const stored::Disks& before,
+                                    const stored::Disks& after) {
+  if (after.quota_gib() < before.quota_gib()) queue.OnRelease();
+  if (before.pool_gib() > 0) OnPoolRelease();
+  if (before.node_gib() > 0) OnRelease(NodeId{before.node()});
+  if (!state_.lifecycle().Has(RecordKind::kVm, vm)) return;
+  if (after.node_gib() > 0) OnBooking(NodeId{after.node()});
+  if (before.local() == after.local() && before.pool() == after.pool()) return;
+  agenda.Notify(VmTopic(vm));
+  OnSourceChange(NodeId{after.node()});
+}
+
 // An absent record is an empty message.
 void ControllerState::OnRecordChange(const stored::Record& before, const stored::Record& after) {
   const stored::Record& either = after.value_case() != RecordKind::VALUE_NOT_SET ? after : before;
@@ -190,6 +202,8 @@ void ControllerState::OnRecordChange(const stored::Record& before, const stored:
       return OnNodeRecordChange(NodeId{static_cast<uint32_t>(id)}, before.node(), after.node());
     case RecordKind::kVm:
       return OnVmRecordChange(id, before.vm(), after.vm());
+    case RecordKind::kDisks:
+      return OnDisksChange(id, before.disks(), after.disks());
     case RecordKind::kHold:
       if (const stored::Hold& hold = either.hold();
           hold.kind() == stored::Hold::MIGRATION || hold.kind() == stored::Hold::NOMINATION) {

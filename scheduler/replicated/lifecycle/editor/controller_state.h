@@ -151,6 +151,7 @@ class ControllerState {
                           const stored::NodeRecord& after);
   void OnVmRecordChange(uint64_t id, const stored::VmRecord& before, const stored::VmRecord& after);
   void OnPoolRelease();  // perhaps
+  void OnDisksChange(uint64_t vm, const stored::Disks& before, const stored::Disks& after);
   void OnHoldChange(const stored::Hold& hold);
   void OnBooking(NodeId node);
   void OnOperationChange(const stored::Operation& before, const stored::Operation& after);

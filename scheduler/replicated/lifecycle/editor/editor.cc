@@ -5,6 +5,7 @@
 
 #include "glog/logging.h"
 #include "memory_optimization/scratch.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/move_blocker.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/editor/vm_transitions.h"
@@ -105,6 +106,17 @@ std::vector<PlacedVmRecord> Editor::VmsOn(NodeId node) const {
   return guests;
 }
 
+std::optional<stored::Disks> Editor::FindDisks(const PlacedVmRecord& guest,
+                                               const stored::DiskReport& report) const {
+  if (state().level() < kSafetyLevel || !HasDisks(table(), guest.ref())) return std::nullopt;
+  return DisksOf(table(), fleet(), guest.ref(), guest.vm.resources.disk_gib, report);
+}
+
+void Editor::UpdateDisks(const PlacedVmRecord& guest) {
+  if (!table().Has(RecordKind::kDisks, guest.id())) return;
+  if (const std::optional<stored::Disks> disks = FindDisks(guest)) Put(guest.id(), *disks);
+}
+
 void Editor::WaitFor(const PlacedVmRecord& guest) const {
   agenda().WaitFor(VmTopic(guest.id()));
   agenda().WaitFor(NodeTopic(guest.vm.node));
@@ -137,6 +149,7 @@ void Editor::Put(const PlacedVmRecord& guest) {
   const uint64_t changes = changes_;
   Store(guest.id(), &stored::Record::mutable_vm, guest.record);
   if (changes_ == changes) return;
+  UpdateDisks(guest);
   IndexVm(guest);
   controller_state().OnVmChange(guest.vm);
   // The guest's next start has the VM's new size.
@@ -164,6 +177,10 @@ void Editor::Put(uint64_t id, const stored::UserData& user_data) {
 }
 void Editor::Put(uint64_t id, const stored::Hold& hold) {
   Store(id, &stored::Record::mutable_hold, hold);
+}
+void Editor::Put(uint64_t vm, const stored::Disks& disks) {
+  recorder_.OnDisksChange(vm, &disks);
+  Store(vm, &stored::Record::mutable_disks, disks);
 }
 void Editor::Put(uint64_t id, const stored::Operation& operation) {
   recorder_.OnOperationChange(id, operation);
@@ -200,6 +217,7 @@ void Editor::Erase(RecordKind kind, uint64_t id) {
   const stored::Record* before = table().records().Find(kind, id);
   if (before == nullptr) return;
   if (before->has_submission()) recorder_.OnRequestEnd(id);
+  if (before->has_disks()) recorder_.OnDisksChange(id, nullptr);
   if (before->has_vm() && controller_state().indexes.preemptible)
     controller_state().indexes.preemptible->Remove(id);
   CHECK(BookRecord(before, nullptr, state().specs(), state().engine().journal));
@@ -324,6 +342,10 @@ void Editor::MoveVm(PlacedVmRecord& guest, const Holding& to) {
 void Editor::RemoveVm(const PlacedVmRecord& guest) {
   Enforce(guest, CheckDeparture(table(), RecordOf(table(), guest.key(), guest.vm), kNoNode));
   recorder_.OnPreemption(guest.id(), guest.record);
+  if (std::optional<stored::Disks> disks = FindDisks(guest)) {
+    BookWhilePreempted(*disks);
+    Put(guest.id(), *disks);
+  }
   Erase(RecordKind::kVm, guest.id());
   state().RemoveVm(guest.key(), guest.vm);
   controller_state().OnRelease(guest.vm.node);

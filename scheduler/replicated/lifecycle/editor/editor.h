@@ -33,7 +33,6 @@ struct PlacedVmRecord {
   stored::VmRecord record{};
 
   uint64_t id() const { return static_cast<uint64_t>(vm.id); }
-  bool has_local_disks() const { return vm.needs != nullptr && vm.needs->vm.local_disks; }
   VmKey key() const { return {record.tenant(), record.name()}; }
   VmRef ref() const {
     return {.spec = vm.needs ? &vm.needs->vm : nullptr,
@@ -106,6 +105,9 @@ class Editor {
   std::optional<PlacedVmRecord> FindPlacedVm(const VmKey& key) const;
   PlacedVmRecord VmWithRecord(uint64_t id) const;
   std::vector<PlacedVmRecord> VmsOn(NodeId node) const;  // by ID
+  // The record of its disks, stored or derived, after `report`; nullopt if they are not tracked.
+  std::optional<stored::Disks> FindDisks(const PlacedVmRecord& guest,
+                                         const stored::DiskReport& report = {}) const;
   // Makes the running task depend on the guest and its node.
   void WaitFor(const PlacedVmRecord& guest) const;
 
@@ -163,7 +165,8 @@ class Editor {
   void Put(NodeId id, const stored::NodeRecord& node);
   void Put(NodeId id, const stored::HostRecord& host);
   void Put(uint64_t id, const stored::UserData& user_data);
-  void Put(uint64_t id, const stored::Hold& hold);  // also books it
+  void Put(uint64_t id, const stored::Hold& hold);    // also books it
+  void Put(uint64_t vm, const stored::Disks& disks);  // likewise
   void Put(uint64_t id, const stored::Operation& operation);
   void Put(uint64_t id, const stored::PlannedMove& move);
   void Put(uint64_t id, const stored::Submission& submission);
@@ -198,6 +201,7 @@ class Editor {
   void Store(uint64_t id, Value* (stored::Record::*field)(), const Value& value);
   void Log(RecordKind kind, uint64_t id, SharedRecord record);
   void Log(const PlacedVmRecord& guest, stored::Vm& record);
+  void UpdateDisks(const PlacedVmRecord& guest);
   void StoreEvents();
   uint32_t NumberOf(absl::string_view text);
 

@@ -210,8 +210,10 @@ void Editor::UpdateVm(const KnownVm& vm, const NewTexts& texts) {
   controller_state().OnSourceChange(vm.node);
   controller_state().OnVmChange(vm);
   controller_state().OnRelease(vm.node);
-  if (table().Has(RecordKind::kVm, static_cast<uint64_t>(vm.id)))
-    IndexVm(FindPlacedVm(key).value());
+  if (!table().Has(RecordKind::kVm, static_cast<uint64_t>(vm.id))) return;
+  const PlacedVmRecord guest = FindPlacedVm(key).value();
+  UpdateDisks(guest);
+  IndexVm(guest);
 }
 
 void Editor::DeleteVm(const KnownVm& vm) {

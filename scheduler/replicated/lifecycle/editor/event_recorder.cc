@@ -114,6 +114,25 @@ void EventRecorder::OnDeletion(uint64_t id) {
     Add(Event::DELETED, {.operation = FindDeletionOf(table(), id)}, id, table().vm(id));
 }
 
+void EventRecorder::OnDisksChange(uint64_t id, const stored::Disks* after) {
+  const stored::Disks& before = table().disks(id);
+  const stored::Disks& disks = after != nullptr ? *after : before;
+  const bool is_kept = disks.state() == stored::Disks::KEPT;
+  const bool is_released = disks.state() == stored::Disks::RELEASED;
+  const bool is_event =
+      after == nullptr ? is_kept : (is_kept || is_released) && disks.state() != before.state();
+  if (!is_enabled_ || !is_event) return;
+  stored::VmRecord vm;
+  vm.set_tenant(disks.tenant());
+  vm.set_name(disks.name());
+  if (after == nullptr) {
+    Add(Event::DISKS_FORGOTTEN, {}, id, vm, disks.report().location());
+  } else {
+    Add(is_kept ? Event::DISKS_KEPT : Event::DISKS_RELEASED, {.operation = disks.operation()}, id,
+        vm, disks.report().location());
+  }
+}
+
 // A preempted VM exists only as its request, so it is gone unless it has just been placed.
 void EventRecorder::OnRequestEnd(uint64_t operation) {
   const stored::Submission& request = table().submission(operation);

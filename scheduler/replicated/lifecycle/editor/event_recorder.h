@@ -26,6 +26,7 @@ class EventRecorder {
   void OnMove(uint64_t id, const stored::VmRecord& vm, NodeId target);
   void OnPreemption(uint64_t id, const stored::VmRecord& vm);
   void OnDeletion(uint64_t id);
+  void OnDisksChange(uint64_t id, const stored::Disks* after);  // null: the record is erased
   void OnRequestEnd(uint64_t operation);
   void OnNodeChange(NodeId id, const stored::NodeRecord& after);
   void OnOperationChange(uint64_t id, const stored::Operation& after);

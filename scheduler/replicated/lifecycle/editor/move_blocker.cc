@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -52,7 +53,7 @@ std::optional<Blocker> FindMoveBlocker(const PlannedState& state, const VmRef& v
   const LifecycleTable& table = state.lifecycle();
   const stored::VmRecord& record = *vm.record;
   if (record.options().pinned()) return BlockedBy(record, "the VM is pinned");
-  const bool has_local_disks = vm.spec != nullptr && vm.spec->local_disks;
+  const bool has_local_disks = HasLocalDisks(table, vm);
   if (has_local_disks && vm.id != rules.moved_disks) {
     return BlockedBy(
         record,

@@ -30,7 +30,7 @@ uint64_t HashShape(const stored::Submission& request, uint64_t state) {
   const stored::GuestConfig& config = request.config();
   uint64_t shape = absl::HashOf(state, request.preempt(), request.options().template_name(),
                                 config.user_data() != 0, config.mac_prefix() != 0,
-                                config.restart_policy(), config.never_ran());
+                                config.restart_policy(), config.never_ran(), request.vm() != 0);
   for (const NewVm& vm : ReadBatch(request.batch())) {
     shape = absl::HashOf(shape, vm.needs, vm.node, vm.resources.vcpu_milli, vm.resources.memory_mib,
                          vm.resources.disk_gib);

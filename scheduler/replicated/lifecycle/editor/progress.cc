@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "scheduler/filter/filters.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -56,6 +57,12 @@ void SetBlocker(Editor& editor, uint64_t id, const std::optional<Blocker>& block
 
 void Finish(Editor& editor, uint64_t id, stored::Operation::State state, std::string reason) {
   constexpr int kDroppedPerFinish = 8;
+  // However a deletion ends, the disks that it has not released stay on the books.
+  const uint64_t vm = editor.table().operation(id).vm();
+  if (stored::Disks disks = editor.table().disks(vm); disks.state() == stored::Disks::DELETING) {
+    MarkKept(editor.table().operation(id).deletion(), disks);
+    editor.Put(vm, disks);
+  }
   const IdIndex<uint64_t>& history = editor.index().history;
   Update(editor, id, [&](stored::Operation& operation) {
     operation.set_state(state);
@@ -75,6 +82,10 @@ void Finish(Editor& editor, uint64_t id, stored::Operation::State state, std::st
     const uint64_t finished = editor.table().operation(oldest).finished();
     if (editor.now() < finished + kRecentOperationSeconds && history.size() <= kMaxKeptOperations)
       break;
+    const uint64_t deleted = editor.table().operation(oldest).vm();
+    if (const stored::Disks& disks = editor.table().disks(deleted);
+        disks.state() == stored::Disks::RELEASED && disks.operation() == oldest)
+      editor.Erase(RecordKind::kDisks, deleted);
     editor.Erase(RecordKind::kOperation, oldest);
   }
 }

@@ -6,6 +6,7 @@
 
 #include "glog/logging.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/ownership.h"
@@ -37,6 +38,9 @@ bool Adapt(const LifecycleRecords& all, stored::Record& record) {
     Reassign(PowerState::kUnknown, *record.mutable_vm());
   }
   // The terminations that a deletion waits for are gone, so it keeps the disks.
+  if (const stored::Record* deletion = all.Find(RecordKind::kOperation, record.disks().operation());
+      deletion != nullptr && record.disks().state() == stored::Disks::DELETING)
+    MarkKept(deletion->operation().deletion(), *record.mutable_disks());
   const bool needs_nodes = record.operation().kind() <= stored::Operation::RECOVER ||
                            record.operation().kind() == stored::Operation::DELETE ||
                            record.operation().kind() == stored::Operation::MAINTAIN;

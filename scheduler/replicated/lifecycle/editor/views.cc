@@ -7,6 +7,7 @@
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/record_fields.h"
@@ -254,6 +255,19 @@ std::optional<VmStatus> FindVmStatus(const ClusterState& state, const VmKey& key
     status.message =
         absl::StrCat(record.warning(), status.message.empty() ? "" : "; ", status.message);
   return status;
+}
+
+std::optional<stored::Disks> FindDisks(const ClusterState& state, uint64_t vm) {
+  const LifecycleTable& table = state.lifecycle();
+  if (table.Has(RecordKind::kDisks, vm)) return table.disks(vm);
+  const stored::VmRecord& record = table.vm(vm);
+  VmRef ref = {.record = &record, .id = vm, .node = NodeId{record.node()}};
+  if (!HasDisks(table, ref)) return std::nullopt;
+  const std::optional<VmDetails> placed = DescribeVm(state, {record.tenant(), record.name()});
+  if (!placed) return std::nullopt;
+  const VmNeeds needs = StoredNeeds(placed->resources, placed->needs);
+  ref.spec = &needs.vm;
+  return DisksOf(table, state.ledger().fleet(), ref, placed->resources.disk_gib);
 }
 
 std::vector<VmDetails> ListPendingVms(const ClusterState& state, uint64_t operation) {

@@ -81,6 +81,9 @@ struct VmStatus {
 // Of a placed or pending VM.
 std::optional<VmStatus> FindVmStatus(const ClusterState& state, const VmKey& key);
 
+// The record of the disks with this VM ID, stored or derived; nullopt if they are not tracked.
+std::optional<stored::Disks> FindDisks(const ClusterState& state, uint64_t vm);
+
 // The VMs of a pending request. They have no node, and an ID only if they were preempted.
 std::vector<VmDetails> ListPendingVms(const ClusterState& state, uint64_t operation);
 

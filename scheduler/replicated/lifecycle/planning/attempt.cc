@@ -34,9 +34,20 @@ Result ForSubmission(Result result) {
   return result;
 }
 
+void AddDeletedDisks(const Editor& editor, absl::string_view pool, Result& refusal) {
+  for (const auto& [vm, id] : editor.index().deletions_by_vm) {
+    const stored::Disks& disks = editor.table().disks(vm);
+    if (disks.pool() != pool || disks.pool_gib() == 0 || editor.table().operation(id).blocked())
+      continue;
+    refusal.message += "; the disks of a deleted VM are still being released";
+    refusal.retry_seconds = kGuestStopSeconds;
+    return;
+  }
+}
+
 void AddDeletedClaim(const Editor& editor, absl::string_view pool, Result& refusal) {
   const NodeId node = FindDeletedClaim(editor, pool);
-  if (node == kNoNode) return;
+  if (node == kNoNode) return AddDeletedDisks(editor, pool, refusal);
   if (IsHealthy(editor.table().node(node))) {
     refusal.message += "; a deleted VM that claims it is still stopping";
     refusal.retry_seconds = kGuestStopSeconds;

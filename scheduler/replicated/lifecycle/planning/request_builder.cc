@@ -115,6 +115,8 @@ Claim RequestBuilder::Build(memory::Arena& arena, const Claim& booking, const Vm
     AddRulesOfMove(vm, claim);
     return claim;
   }
+  claim.has_booked_disk =
+      vm.submission != nullptr && editor_.table().Has(RecordKind::kDisks, vm.submission->vm());
   // A preempted VM has its disks already.
   if (claim.reason != PlacementReason::kPreempted) {
     editor_.fleet().DeferDisk(*claim.vm, claim.demand);
@@ -201,6 +203,11 @@ void RequestBuilder::AddRulesOfMove(const VmRef& vm, Claim& claim) {
   // Such a VM has joined no pool if it is older than that rule, the pool or its template.
   if (HasUnsizedDisks(editor_.fleet(), vm, claim))
     claim.demand.storage_pool = editor_.fleet().pools().DefaultOf(Fleet::RowOf(vm.node));
+  if (const stored::Disks& disks = editor_.table().disks(vm.id);
+      !disks.claims_pool() && !disks.pool().empty()) {
+    if (const PoolId pool = editor_.fleet().pools().Find(disks.pool()); pool != kNoPool)
+      claim.demand.storage_pool = pool;
+  }
   claim.may_use_failover_reserve = true;
   if (const auto& load = editor_.state().engine().policy_state.load)
     claim.load = load->FindLoad(vm.id);

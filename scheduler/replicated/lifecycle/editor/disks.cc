@@ -1,0 +1,125 @@
+#include "scheduler/replicated/lifecycle/editor/disks.h"
+
+#include <algorithm>
+#include <string>
+
+#include "scheduler/replicated/store/lifecycle_booking.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+std::string DefaultPoolNameOf(const Fleet& fleet, NodeId node) {
+  const PoolId pool = fleet.pools().DefaultOf(Fleet::RowOf(node));
+  return pool == kNoPool ? "" : fleet.pools().at(pool).spec.name;
+}
+
+// A template makes disks on its node's default storage, also for a VM that books no size. They stay
+// there when the VM gets a size, or the node another default.
+std::string LocateDisks(const Fleet& fleet, const VmRef& vm, const stored::Disks& before,
+                        const stored::Disks& after) {
+  if (after.local()) return "";
+  if (after.claims_pool()) return vm.spec->storage_pool;
+  if (!before.claims_pool() && fleet.pools().Find(before.pool()) != kNoPool) return before.pool();
+  return after.requested_gib() == 0 ? DefaultPoolNameOf(fleet, vm.node) : "";
+}
+
+// How much more the node's sum can take without overflowing.
+uint32_t DiskHeadroomOf(const Fleet& fleet, NodeId node) {
+  return kMaxAmount - fleet.view(node).used.disk_gib;
+}
+
+}  // namespace
+
+uint32_t BookedGibOf(const stored::Disks& disks) {
+  return std::max(disks.requested_gib(), disks.report().size_gib());
+}
+
+bool HasDisks(const LifecycleTable& table, const VmRef& vm) {
+  return table.Has(RecordKind::kDisks, vm.id) ||
+         (!vm.record->options().template_name().empty() && HasAgent(table.node(vm.node)));
+}
+
+stored::Disks DisksOf(const LifecycleTable& table, const Fleet& fleet, const VmRef& vm,
+                      uint32_t requested_gib, const stored::DiskReport& report) {
+  const stored::Disks& before = table.disks(vm.id);
+  stored::Disks disks;
+  disks.set_tenant(vm.record->tenant());
+  disks.set_name(vm.record->name());
+  disks.set_template_name(vm.record->options().template_name());
+  disks.set_requested_gib(requested_gib);
+  if (before.has_report()) *disks.mutable_report() = before.report();
+  if (report.ByteSizeLong() > 0) disks.mutable_report()->MergeFrom(report);
+
+  disks.set_node(static_cast<uint32_t>(vm.node));
+  disks.set_node_registration(static_cast<uint64_t>(fleet.registration(vm.node)));
+  disks.set_node_name(std::string(fleet.name(vm.node)));
+  const bool has_stayed = FindLastNode(fleet, before) == vm.node && !before.host_id().empty();
+  disks.set_host_id(has_stayed ? before.host_id() : table.node(vm.node).host_id());
+  disks.set_pinned(vm.record->options().pinned());
+  disks.set_local(disks.report().local() || (vm.spec != nullptr && vm.spec->local_disks));
+  disks.set_claims_pool(vm.spec != nullptr && !vm.spec->storage_pool.empty());
+  disks.set_pool(LocateDisks(fleet, vm, before, disks));
+  if (vm.spec != nullptr) {
+    for (const NamedAmount& pool : vm.spec->pools) disks.add_other_pools(pool.name);
+  }
+  if (const std::string likely = DefaultPoolNameOf(fleet, vm.node);
+      disks.pool().empty() && !likely.empty())
+    disks.add_other_pools(likely);
+
+  const uint32_t size = BookedGibOf(disks);
+  const uint32_t surplus = size - requested_gib;
+  disks.set_quota_gib(surplus);
+  if (!disks.pool().empty()) disks.set_pool_gib(disks.claims_pool() ? surplus : size);
+  if (disks.local()) {
+    const uint32_t own = FindLastNode(fleet, before) == vm.node ? before.node_gib() : 0;
+    disks.set_node_gib(
+        std::min(disks.claims_pool() ? size : surplus, own + DiskHeadroomOf(fleet, vm.node)));
+  }
+  return disks;
+}
+
+void BookWithoutVm(const Fleet& fleet, stored::Disks& disks) {
+  const uint32_t size = BookedGibOf(disks);
+  disks.set_quota_gib(size);
+  if (!disks.pool().empty()) disks.set_pool_gib(size);
+  if (const NodeId node = FindLastNode(fleet, disks); disks.local() && node != kNoNode)
+    disks.set_node_gib(std::min(size, DiskHeadroomOf(fleet, node)));
+}
+
+void BookWhilePreempted(stored::Disks& disks) {
+  disks.set_quota_gib(BookedGibOf(disks));
+  if (!disks.pool().empty()) disks.set_pool_gib(BookedGibOf(disks) - disks.requested_gib());
+}
+
+void MarkKept(const stored::Deletion& deletion, stored::Disks& disks) {
+  disks.set_state(stored::Disks::KEPT);
+  disks.set_quota_gib(BookedGibOf(disks));
+  *disks.mutable_deletion() = deletion;
+  disks.mutable_deletion()->clear_failed_nodes();
+  disks.mutable_deletion()->clear_retry_at();
+}
+
+bool HasLocalDisks(const LifecycleTable& table, const VmRef& vm) {
+  return (vm.spec != nullptr && vm.spec->local_disks) || table.disks(vm.id).report().local();
+}
+
+bool ReachesDisks(const Fleet& fleet, NodeId node, const stored::Disks& disks) {
+  const PoolTable& pools = fleet.pools();
+  const auto is_outside = [&](const std::string& name) {
+    const PoolId pool = pools.Find(name);
+    return pool != kNoPool &&
+           !fleet.attributes(Fleet::RowOf(node)).MatchesAll(pools.at(pool).spec.selector);
+  };
+  if (is_outside(disks.pool())) return false;
+  const NodeId last = FindLastNode(fleet, disks);
+  if (node == last) return true;
+  if (disks.local() || std::ranges::any_of(disks.other_pools(), is_outside)) return false;
+  if (!disks.pool().empty()) return pools.Find(disks.pool()) != kNoPool;
+  // Without a pool, only a VM that could move is assumed to have shared disks.
+  if (disks.pinned()) return false;
+  const std::string own = DefaultPoolNameOf(fleet, node);
+  if (last != kNoNode) return own == DefaultPoolNameOf(fleet, last);
+  return own.empty() || std::ranges::count(disks.other_pools(), own) > 0;
+}
+
+}  // namespace blixard::scheduler::lifecycle

@@ -1,0 +1,37 @@
+// The rules for the record of a VM's disks: where they are, which nodes reach them, and what they
+// book. The editor keeps the record in step with its VM, and deletion.h takes over from there.
+#ifndef BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_DISKS_H_
+#define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_DISKS_H_
+
+#include <cstdint>
+
+#include "scheduler/replicated/lifecycle/editor/vm_ref.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
+#include "scheduler/state/fleet.h"
+
+namespace blixard::scheduler::lifecycle {
+
+// The larger of the requested and the reported size.
+uint32_t BookedGibOf(const stored::Disks& disks);
+
+// Whether the cluster tracks the disks of a placed VM, from feature level 6 on.
+bool HasDisks(const LifecycleTable& table, const VmRef& vm);
+// The record of a placed VM as it should be, after `report`. Without a stored one, it books
+// nothing.
+stored::Disks DisksOf(const LifecycleTable& table, const Fleet& fleet, const VmRef& vm,
+                      uint32_t requested_gib, const stored::DiskReport& report = {});
+// For a VM that is about to be deleted: the record takes over what the VM has booked.
+void BookWithoutVm(const Fleet& fleet, stored::Disks& disks);
+// For a VM that is about to be preempted. Its request books its pools, but no quota.
+void BookWhilePreempted(stored::Disks& disks);
+void MarkKept(const stored::Deletion& deletion, stored::Disks& disks);
+
+// By the VM's constraints, or as reported.
+bool HasLocalDisks(const LifecycleTable& table, const VmRef& vm);
+// Whether the node is known to reach the disks, so that finding none there means that they are
+// gone.
+bool ReachesDisks(const Fleet& fleet, NodeId node, const stored::Disks& disks);
+
+}  // namespace blixard::scheduler::lifecycle
+
+#endif  // BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_DISKS_H_

@@ -1,0 +1,262 @@
+// The records of disks: what they book, and which hosts may use or release the disks.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+
+#include "tests/scheduler/lifecycle/fixture.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+// Hosts a and c reach the pool "north", and host b the pool "south". Each has 100 GiB.
+class DisksTest : public LifecycleTest {
+ protected:
+  DisksTest() {
+    for (const std::string name : {"a", "b", "c"}) AddHost(name, name == "b" ? "south" : "north");
+    for (const char* zone : {"north", "south"}) SetPool(zone, zone);
+  }
+  void AddHost(const std::string& name, const std::string& zone) {
+    Do(calls::AddNode({.name = name, .capacity = {8000, 8192, 100}, .labels = {{"zone", zone}}}));
+    hosts.Install(name, "t");
+    hosts[name] = {};
+    Wait(2);
+  }
+  void SetPool(const std::string& name, const std::string& zone) {
+    Do(calls::SetPool({.name = name,
+                       .selector = {{"zone", LabelOperator::kIn, {zone}}},
+                       .capacity = 100,
+                       .is_default_storage = true}));
+  }
+  void SetDiskQuota(uint64_t gib) {
+    Call call = {.op = RequestOp::kSetQuota, .name = "default"};
+    TenantQuota quota;
+    quota.amounts.disk_gib = gib;
+    EncodeQuota(quota, call.body);
+    Do(call);
+  }
+  // The VM "db" on host a. Returns its ID.
+  uint64_t BootWith(uint32_t reported_gib, Wish wish = {}) {
+    wish.node = "a";
+    wish.template_name = "t";
+    Do(calls::Submit("db", wish));
+    hosts["a"].details[VmIdOf("db")].mutable_disks()->set_size_gib(reported_gib);
+    Wait(3);
+    return VmIdOf("db");
+  }
+  void DoAndWait(const Call& call) {
+    Do(call);
+    Wait(10);
+  }
+  void DeleteAndKeep() {
+    Do(calls::KeepDisks("db"));
+    DoAndWait(calls::Delete("db"));
+  }
+  void StopAndLoseHost() {
+    DoAndWait(calls::Stop("db"));
+    hosts["a"].is_connected = false;
+    Wait(kLease + 10);
+  }
+  static Call SetDisk(uint32_t gib) { return calls::Resize("db", {1000, 1024, gib}); }
+  // Also after a snapshot.
+  void ExpectBooked(uint64_t quota, uint64_t north, uint32_t on_a = 0) {
+    for (int round = 0; round < 2; ++round, Elect()) {
+      const Fleet& fleet = state().ledger().fleet();
+      EXPECT_EQ(state().ledger().tenants().used({}).disk_gib, quota);
+      EXPECT_EQ(fleet.pools().at(fleet.pools().Find("north")).used, north);
+      EXPECT_EQ(fleet.view(IdOf("a")).used.disk_gib, on_a);
+    }
+  }
+};
+
+TEST_F(DisksTest, ShrinkFreesNothing) {
+  SetDiskQuota(95);
+  BootWith(90, {.disk_gib = 90});
+  Do(SetDisk(1));
+  ExpectBooked(90, 90);
+  ExpectRefused(calls::Submit("more", {.disk_gib = 6}), OutcomeCode::kQuota, "used 90 GiB");
+  ExpectRefused(SetDisk(96), OutcomeCode::kQuota, "requested 6 GiB");
+  Do(SetDisk(95));
+  ExpectBooked(95, 95);
+}
+
+TEST_F(DisksTest, UnreportedDisksCountAsRequested) {
+  Boot("db", {.node = "a", .template_name = "t", .disk_gib = 90});
+  Do(SetDisk(1));
+  ExpectBooked(1, 1);
+  EXPECT_EQ(FindDisks(state(), VmIdOf("db")).value().pool(), "north");
+}
+
+TEST_F(DisksTest, ExceededQuotaAndPoolStopNoVm) {
+  SetDiskQuota(10);
+  BootWith(150, {.disk_gib = 5});
+  Do(SetDisk(20));
+  DoAndWait(calls::Restart("db"));
+  DoAndWait(calls::Migrate("db"));
+  ExpectRunsOnlyOn("db", "c");
+  PowerOffAndFence("c");
+  Wait(10);
+  ExpectRunsOnlyOn("db", "a");
+  ExpectBooked(150, 150);
+}
+
+TEST_F(DisksTest, PreemptedVmKeepsItsBookingAndReturnsBeyondTheQuota) {
+  SetDiskQuota(10);
+  Do(calls::SetCordoned("c", true));
+  BootWith(30, {.preemptible = true, .disk_gib = 5});
+  DoAndWait(calls::Submit("high", {.vcpus = 8, .node = "a", .priority = 1, .preempt = true}));
+  ASSERT_EQ(NodeOf("db"), "");
+  ExpectBooked(30, 30);
+  DoAndWait(calls::SetCordoned("c", false));
+  ExpectRunsOnlyOn("db", "c");
+  ExpectBooked(30, 30);
+}
+
+TEST_F(DisksTest, LocalDisksWaitForTheirHost) {
+  const uint64_t id = BootWith(30, {.disk_gib = 20, .local_disks = true});
+  Do(SetDisk(1));
+  ExpectBooked(30, 0, 30);
+  StopAndLoseHost();
+  DoAndWait(calls::Delete("db"));
+  ExpectBlocked(table().disks(id).operation(), "db", "reach the disks of node \"a\"");
+  ExpectBooked(30, 0, 30);
+  hosts["a"].Repair();
+  Wait(20);
+  EXPECT_THAT(hosts.releases("db"), ElementsAre("a"));
+  EXPECT_EQ(table().disks(id).state(), stored::Disks::RELEASED);
+  ExpectBooked(0, 0);
+}
+
+TEST_F(DisksTest, OnlyAHostOfThePoolReleases) {
+  BootWith(3);
+  StopAndLoseHost();
+  DoAndWait(calls::Delete("db"));
+  EXPECT_THAT(hosts.releases("db"), ElementsAre("c"));
+}
+
+TEST_F(DisksTest, PoolIsFullUntilTheRelease) {
+  BootWith(90, {.disk_gib = 60});
+  hosts["a"].stalls_stops = true;
+  DoAndWait(calls::Delete("db"));
+  ExpectBooked(0, 90);
+  Do(calls::Submit("next", {.node = "c", .wait = true, .disk_gib = 20}));
+  hosts["a"].Repair();
+  Wait(10);
+  ExpectRunsOnlyOn("next", "c");
+}
+
+TEST_F(DisksTest, DisksThatAreReportedAsLocalTieTheVm) {
+  const uint64_t id = BootWith(3, {.preemptible = true});
+  hosts["a"].details[id].mutable_disks()->set_local(true);
+  DoAndWait(calls::Stop("db"));
+  ExpectRefused(calls::Migrate("db", "c"), OutcomeCode::kUnsuitable, "local disks");
+  ExpectRefused(calls::Submit("high", {.vcpus = 8, .node = "a", .priority = 1, .preempt = true}),
+                OutcomeCode::kNoFit, "");
+  ExpectBlocked(Do(calls::Drain("a")), "db", "local disks");
+  ExpectBooked(3, 0, 3);
+}
+
+TEST_F(DisksTest, NoStartOnAHostThatHasLeftThePool) {
+  BootWith(3);
+  SetPool("north", "east");
+  ExpectRefused(calls::Restart("db"), OutcomeCode::kUnsuitable, "does not reach its disks");
+  DoAndWait(calls::Stop("db"));
+  ExpectRefused(calls::Start("db"), OutcomeCode::kUnsuitable, "does not reach its disks");
+}
+
+TEST_F(DisksTest, KeptDisksStayBookedUntilTheirRelease) {
+  const uint64_t id = BootWith(30, {.disk_gib = 5});
+  ExpectRefused(calls::ReleaseDisks(id), OutcomeCode::kUnsuitable, "in use");
+  ExpectRefused(calls::ForgetDisks(id), OutcomeCode::kUnsuitable, "in use");
+  DeleteAndKeep();
+  Call foreign = calls::ReleaseDisks(id);
+  foreign.tenant = "blue";
+  ExpectRefused(foreign, OutcomeCode::kNotFound, "not found");
+  EXPECT_EQ(DryRun(calls::ReleaseDisks(id)).operations.at(0).state(), stored::Operation::SUCCEEDED);
+  ExpectBooked(30, 30);
+  EXPECT_THAT(hosts.releases("db"), IsEmpty());
+  EXPECT_EQ(Op(Do(calls::ReleaseDisks(id))).vm(), id);
+  ExpectRefused(calls::ForgetDisks(id), OutcomeCode::kUnsuitable, "belong to operation");
+  Wait(10);
+  EXPECT_THAT(hosts.releases("db"), ElementsAre("a"));
+  ExpectBooked(0, 0);
+  ExpectRefused(calls::ReleaseDisks(id), OutcomeCode::kUnsuitable, "released already");
+}
+
+TEST_F(DisksTest, ForgettingWakesTheQueueAndDestroysNothing) {
+  SetDiskQuota(30);
+  const uint64_t id = BootWith(30);
+  DeleteAndKeep();
+  Boot("next", {.node = "b", .wait = true, .disk_gib = 1});
+  EXPECT_EQ(NodeOf("next"), "");
+  DoAndWait(calls::ForgetDisks(id));
+  ExpectRunsOnlyOn("next", "b");
+  EXPECT_THAT(hosts.releases("db"), IsEmpty());
+  ExpectBooked(1, 0);
+}
+
+TEST_F(DisksTest, KeptDisksOutliveTheirPool) {
+  BootWith(30);
+  DeleteAndKeep();
+  Do(calls::Lifecycle("north", [](calls::Body& body) { body.set_delete_pool(true); }));
+  SetPool("north", "north");
+  ExpectBooked(30, 30);
+}
+
+TEST_F(DisksTest, NamesakeOfARemovedNodeDoesNotGetItsDisks) {
+  const uint64_t id = BootWith(30, {.local_disks = true});
+  DeleteAndKeep();
+  Do({.op = RequestOp::kRemoveNode, .name = "a"});
+  AddHost("a", "north");
+  ExpectBooked(30, 0);
+  ExpectRefused(calls::ReleaseDisks(id), OutcomeCode::kUnsuitable, "known to reach");
+  Do(calls::ForgetDisks(id));
+  ExpectBooked(0, 0);
+}
+
+TEST_F(DisksTest, AnotherHostOfTheNodeDoesNotReleaseLocalDisks) {
+  const auto join_from = [&](const char* host) {
+    DoAndWait(calls::Lifecycle("a", [&](calls::Body& body) {
+      body.set_join("");
+      body.set_host_id(host);
+    }));
+  };
+  join_from("first");
+  const uint64_t id = BootWith(30, {.local_disks = true});
+  DeleteAndKeep();
+  join_from("second");
+  ExpectRefused(calls::ReleaseDisks(id), OutcomeCode::kUnsuitable, "known to reach");
+  join_from("first");
+  DoAndWait(calls::ReleaseDisks(id));
+  EXPECT_THAT(hosts.releases("db"), ElementsAre("a"));
+}
+
+TEST_F(DisksTest, CancellationAndRestoreLeaveKeptDisks) {
+  const uint64_t id = BootWith(30);
+  Do(calls::Delete("db"));
+  const std::string backup = Snapshot();
+  DoAndWait(calls::Cancel(table().disks(id).operation()));
+  EXPECT_EQ(table().disks(id).state(), stored::Disks::KEPT);
+  RestoreBackup(backup);
+  ExpectBooked(30, 30);
+  Wait(20);
+  DoAndWait(calls::ReleaseDisks(id));
+  EXPECT_THAT(hosts.releases("db"), ElementsAre("a"));
+}
+
+TEST_F(DisksTest, KeptDisksOfAGuestThatHasLeftAreNotReleased) {
+  const uint64_t id = BootWith(30);
+  Do(calls::KeepDisks("db"));
+  Do(calls::Delete("db"));
+  hosts["a"].details[id].mutable_status()->set_departure("gone");
+  Wait(10);
+  ExpectRefused(calls::ReleaseDisks(id), OutcomeCode::kUnsuitable, "may still run");
+}
+
+}  // namespace
+}  // namespace blixard::scheduler::lifecycle
