@@ -63,6 +63,7 @@ int main(int argc, char** argv) {
   blixard::rpc::AddNodeRebind(*app.get_subcommand("node"), context);
   blixard::rpc::AddOperationCommand(app, context);
   blixard::rpc::AddPoolCommand(app, context);
+  blixard::rpc::AddDiskCommand(app, context);
   blixard::rpc::AddRebalanceCommand(app, context);
   blixard::rpc::AddReplayCommand(app, context);
   blixard::rpc::AddReservationCommand(app, context);

@@ -20,6 +20,7 @@ void AddMaintenanceCommand(CLI::App& app, CommandContext& context);
 void AddNodeCommand(CLI::App& app, CommandContext& context);
 void AddOperationCommand(CLI::App& app, CommandContext& context);
 void AddPoolCommand(CLI::App& app, CommandContext& context);
+void AddDiskCommand(CLI::App& app, CommandContext& context);
 void AddRebalanceCommand(CLI::App& app, CommandContext& context);
 void AddReplayCommand(CLI::App& app, CommandContext& context);
 void AddReservationCommand(CLI::App& app, CommandContext& context);

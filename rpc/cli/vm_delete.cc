@@ -68,13 +68,18 @@ absl::StatusOr<v1::Operation> FindDeletion(const VmFlags& flags, const CommandCo
 // A VM that no agent manages has no operation, and is gone at once.
 absl::Status AwaitDeletion(const VmFlags& flags, const CommandContext& context, uint64_t after) {
   const absl::StatusOr<v1::Operation> deletion = FindDeletion(flags, context);
-  if (!deletion.ok() || deletion->id() <= after) return deletion.status();
+  if (!deletion.ok()) return deletion.status();
+  if (deletion->id() <= after) {
+    if (context.json()) PrintLine(ToJson(v1::DeleteVmResponse()));
+    return absl::OkStatus();
+  }
   v1::OperationResponse response;
   *response.mutable_operation() = *deletion;
   absl::Status status = FollowOperation(context, {.max_seconds = flags.submit.await.max_seconds},
                                         RunFlags::Until::kStalled, response,
                                         flags.tenant.empty() ? "default" : flags.tenant);
-  if (!context.json()) PrintResult({}, "", response);
+  status.Update(PrintResponse<v1::OperationResponse>(
+      context, response, [](const auto& last) { PrintResult({}, "", last); }));
   return status;
 }
 
@@ -93,6 +98,10 @@ absl::Status DeleteVm(const VmFlags& flags, const CommandContext& context) {
   v1::DeleteVmRequest request;
   request.set_name(flags.name);
   request.set_tenant(flags.tenant);
+  if (awaits && context.json()) {  // the outcome is the only document
+    const absl::Status status = context.Ask(request).status();
+    return status.ok() ? AwaitDeletion(flags, context, earlier->id()) : status;
+  }
   const absl::Status deleted = AskAndPrint(context, request, [&](const v1::DeleteVmResponse&) {
     return fmt::format("VM {} deleted\n", VmName(flags.tenant, flags.name));
   });

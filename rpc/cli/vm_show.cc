@@ -57,10 +57,24 @@ std::vector<std::string> DescribeRequests(const v1::Vm& vm) {
   return lines;
 }
 
+std::vector<std::string> DescribeDisks(const v1::Vm& vm) {
+  const v1::DiskReport& reported = vm.status().disks();
+  std::vector<std::string> lines;
+  if (vm.needs().local_disks() || reported.local()) {
+    lines.emplace_back("local");
+  } else if (!vm.needs().storage_pool().empty()) {
+    lines.push_back("on pool " + vm.needs().storage_pool());
+  }
+  if (reported.has_size_gib()) {
+    const bool grows = reported.size_gib() < vm.resources().disk_gib();
+    lines.push_back(absl::StrCat(reported.size_gib(), " GiB reported",
+                                 grows ? "; growth applies at the next start" : ""));
+  }
+  if (!reported.location().empty()) lines.push_back(reported.location());
+  return lines;
+}
+
 void PrintConstraints(const v1::VmNeeds& needs) {
-  PrintField("disks", needs.local_disks()            ? "local"
-                      : needs.storage_pool().empty() ? ""
-                                                     : "on pool " + needs.storage_pool());
   std::vector<std::string> pools;
   for (const v1::NamedAmount& pool : needs.pools())
     pools.push_back(pool.amount() == 0 ? pool.name()
@@ -95,6 +109,7 @@ void PrintVm(const v1::GetVmResponse& response) {
   PrintStatus(vm);
   PrintField("requests", DescribeRequests(vm));
   PrintField("labels", FormatLabels(vm.labels()));
+  PrintField("disks", DescribeDisks(vm));
   PrintConstraints(vm.needs());
 }
 

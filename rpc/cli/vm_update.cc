@@ -23,6 +23,7 @@
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/vm_flags.h"
 #include "rpc/cli/vm_show.h"
+#include "rpc/client/disk_text.h"
 #include "rpc/proto/output.pb.h"
 #include "rpc/proto/placement.pb.h"
 
@@ -44,6 +45,15 @@ struct VmSetFlags {
   bool has(const char* flag) const { return command->count(flag) > 0; }
 };
 
+// The change has been made, so a failed read is no error.
+void WarnOfDiskSize(const VmFlags& flags, const CommandContext& context) {
+  const auto found = FindVm(flags, context);
+  if (!found.ok()) return;
+  const std::string warning = ExplainDiskResize(found->vm(), found->vm().resources().disk_gib());
+  if (!warning.empty())
+    PrintWarning(absl::StrCat("VM ", VmName(flags.tenant, flags.name), ": ", warning));
+}
+
 // Prints a v1::PatchVmResponse or v1::UpdateVmResponse. `report` lists what the request removes.
 template <class Response>
 absl::Status PrintResult(const absl::StatusOr<Response>& response, v1::UpdateReport report,
@@ -55,6 +65,7 @@ absl::Status PrintResult(const absl::StatusOr<Response>& response, v1::UpdateRep
     return absl::NotFoundError(absl::StrCat("cannot resize VM \"", name,
                                             "\" on its node: ", DescribeNoFit(response->no_fit())));
   }
+  if (flags.resources.disk_gib) WarnOfDiskSize(flags, context);
   const v1::VmPlacement& placement = response->placement();
   *report.mutable_placement() = placement;
   std::string summary = absl::StrCat("VM ", name, " updated");
@@ -227,7 +238,8 @@ void AddVmSet(CLI::App& vm, CommandContext& context) {
   set.footer(
       "The VM stays on its node, where only the amounts that grow must fit. Removals apply first. "
       "Selectors and tolerations replace those with the same key, and need not match the "
-      "current node. Joining a group against its rules succeeds with a warning.\n\n"
+      "current node. Joining a group against its rules succeeds with a warning. A disk grows at "
+      "the next start, and never shrinks.\n\n"
       "Examples:\n"
       "  blixardctl vm set web-1 --memory-gib 8 --label tier=gold --remove-label canary\n"
       "  blixardctl vm set db-1 --group db");

@@ -15,6 +15,8 @@
   row(SubmitGuests, true)             \
   row(SetGuestOptions, true)          \
   row(RestartVm, true)                \
+  row(ReleaseDisks, true)             \
+  row(ForgetDisks, true)              \
   row(SetVmTemplate, false)           \
   row(UnblockVm, false)               \
   row(MigrateVm, false)               \
@@ -46,6 +48,7 @@
   row(ListOperations, true)          \
   row(ListEvents, true)              \
   row(ListPendingVms, true)          \
+  row(ListDisks, true)               \
   row(ListSteps, false)              \
   row(GetSettings, false)            \
   row(GetHeartbeat, false)           \

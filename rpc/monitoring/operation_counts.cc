@@ -13,6 +13,8 @@ OperationCounts CountOperations(const scheduler::ClusterState& state) {
                             .restarting_vms = index.failed_vms.size(),
                             .paused_vms = static_cast<uint64_t>(index.paused_vms),
                             .blocked_vms = static_cast<uint64_t>(index.blocked_vms),
+                            .kept_disks = static_cast<uint64_t>(index.kept_disks),
+                            .kept_disk_gib = static_cast<uint64_t>(index.kept_disk_gib),
                             .duplicated_vms = static_cast<uint64_t>(index.warned_vms),
                             .parked_vms = index.parked_by_node.size(),
                             .agents = static_cast<uint64_t>(index.agents),

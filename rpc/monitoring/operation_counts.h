@@ -29,6 +29,8 @@ struct OperationCounts {
   uint64_t restarting_vms = 0;
   uint64_t paused_vms = 0;
   uint64_t blocked_vms = 0;
+  uint64_t kept_disks = 0;
+  uint64_t kept_disk_gib = 0;
   uint64_t duplicated_vms = 0;
   uint64_t parked_vms = 0;
   uint64_t agents = 0;

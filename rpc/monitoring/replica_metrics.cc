@@ -177,6 +177,8 @@ void AddOperations(const OperationCounts& counts, MetricFamilies& all) {
         counts.blocked_vms);
   gauge({"blixard_duplicated_vms", "VMs of which two copies have run"}, counts.duplicated_vms);
   gauge({"blixard_drain_stopped_vms", "VMs that a drain keeps stopped"}, counts.parked_vms);
+  gauge({"blixard_kept_disks", "Deleted VMs whose disks are kept"}, counts.kept_disks);
+  gauge({"blixard_kept_disk_bytes", "Booked size of the kept disks"}, counts.kept_disk_gib << 30);
   Samples used;
   Samples allocatable;
   for (const OperationCounts::Pool& pool : counts.pools) {

@@ -70,6 +70,13 @@ void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleReque
   }
 }
 
+void TranslateDisks(const v1::DiskReport& reported, scheduler::stored::DiskReport& disks) {
+  if (reported.has_size_gib())
+    disks.set_size_gib(std::min(reported.size_gib(), scheduler::kMaxReportedDiskGib));
+  if (reported.has_location()) disks.set_location(CutMessage(reported.location()));
+  if (reported.has_local()) disks.set_local(reported.local());
+}
+
 void TranslateGuest(const v1::GuestReport& reported,
                     scheduler::stored::LifecycleRequest::Report::Guest& guest) {
   guest.set_vm(reported.vm_id());
@@ -79,6 +86,7 @@ void TranslateGuest(const v1::GuestReport& reported,
   guest.set_exit(static_cast<decltype(guest.exit())>(reported.exit()));
   guest.set_prepared(reported.prepared());
   guest.set_released(reported.released());
+  if (reported.has_disks()) TranslateDisks(reported.disks(), *guest.mutable_disks());
   guest.set_mac_prefix(reported.mac_prefix() & 0xffff);
   if (!reported.has_status()) return;
   CopyGuestStatus(reported.status(), *guest.mutable_status(), [](const std::string& text) {

@@ -179,6 +179,7 @@ v1::Operation DescribeOperation(uint64_t id, const stored::Operation& operation,
   message.set_total(operation.total());
   message.set_done(operation.done());
   message.set_failed(operation.failed());
+  if (operation.vm() != 0) message.set_vm_id(operation.vm());
   if (operation.stopped() > 0) message.set_stopped(operation.stopped());
   const bool has_both = !operation.reason().empty() && !operation.warning().empty();
   message.set_reason(

@@ -73,6 +73,9 @@ void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm) {
   if (!found->message.empty()) status.set_message(ValidText(found->message));
   if (!found->target.empty()) status.set_target(found->target);
   AddGuest(*found, vm.vm_id(), status);
+  const scheduler::stored::DiskReport& disks = state.lifecycle().disks(vm.vm_id()).report();
+  if (disks.has_size_gib()) status.mutable_disks()->set_size_gib(disks.size_gib());
+  if (disks.has_local()) status.mutable_disks()->set_local(disks.local());
 }
 
 void AddStatus(const scheduler::ClusterState& state, v1::Node& node) {
@@ -109,6 +112,8 @@ void AddDetails(const scheduler::ClusterState& state, v1::Vm& vm) {
   for (const std::string& feature :
        scheduler::SplitCpuFeatures(table.cpu_features(table.vm(vm.vm_id()))))
     vm.mutable_status()->add_cpu_features(ValidText(feature));
+  if (const auto& disks = table.disks(vm.vm_id()).report(); disks.has_location())
+    vm.mutable_status()->mutable_disks()->set_location(ValidText(disks.location()));
 }
 
 void AddDetails(const scheduler::ClusterState& state, v1::Node& node) {

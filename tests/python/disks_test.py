@@ -1,0 +1,88 @@
+"""Disks in the API and blixardctl. The tests play the agent."""
+import itertools
+from typing import Any
+from urllib.request import ProxyHandler, build_opener
+
+import grpc
+from blixard import Client, errors, v1
+from cluster import LARGE, TINY, TOKENS, ClusterTest, eventually
+
+
+class DisksTest(ClusterTest):
+    def as_agent(self, method: str, **fields: Any) -> Any:
+        request = getattr(v1, f"{method}Request")(node="a", **fields)
+        response = self.channel.unary_unary(f"/blixard.v1.Nodes/{method}")(request.SerializeToString(), timeout=60)
+        return getattr(v1, f"{method}Response").FromString(response)
+
+    def add_host(self, credentials: grpc.ChannelCredentials | None = None) -> None:
+        self.channel = self.enterContext(grpc.secure_channel(self.addresses[0], credentials) if credentials
+                                         else grpc.insecure_channel(self.addresses[0]))
+        eventually(lambda: self.client.get_feature_level() >= 6)
+        self.client.register_node(name="a", capacity=LARGE)
+        host = {"capabilities": ["PROGRAMS"], "templates": [{"name": "t", "prepares": True, "releases": True}]}
+        self.incarnation = self.as_agent("JoinNode", host=host).incarnation
+        self.sequence = itertools.count(1)
+
+    def follow(self) -> None:
+        running = {"state": "VM_STATE_RUNNING", "prepared": True, "disks": {"size_gib": 7, "location": "/d\x1b"}}
+        removed = {"state": "VM_STATE_STOPPED", "released": True}
+        self.as_agent("ReportGuests", incarnation=self.incarnation, sequence=next(self.sequence), guests=[
+            {"vm_id": each.vm.vm_id, "generation": each.generation, **(running if each.action == each.RUN else removed)}
+            for each in self.as_agent("ListAssignments", incarnation=self.incarnation).assignments])
+
+    def keep(self, tenant: str) -> int:
+        self.client.submit_guests(tenant=tenant, vms=[{"name": "v", "resources": TINY}],
+                                  options={"template_name": "t"}, guest_options={"keep_disks": True})
+        self.follow()
+        vm = self.client.get_vm(tenant=tenant, name="v")
+        self.assertEqual(vm.status.disks.size_gib, 7)
+        self.client.delete_vm(tenant=tenant, name="v")
+        self.follow()
+        eventually(lambda: list(self.client.list_disks(vm_id=vm.vm_id, states=["KEPT"])))
+        return vm.vm_id
+
+    def connect_as(self, role: str) -> Client:
+        (self.files / role).write_text(TOKENS[role])
+        return self.connect(tls_ca=self.ca, token_file=self.files / role)
+
+    def test_kept_disks_are_shown_until_they_are_forgotten(self) -> None:
+        self.start(1)
+        self.add_host()
+        kept = self.keep("shop")
+        self.assertEqual(self.client.get_tenant(tenant="shop").used.disk_gib, 7)
+        url = f"http://{self.http[self.leader()]}/metrics"
+        eventually(lambda: b"\nblixard_kept_disks 1\n" in build_opener(ProxyHandler({})).open(url).read())
+        self.ctl(f"disk release {kept} --dry-run", "its disks were released")
+        self.ctl(f"disk forget {kept} --dry-run", "nothing was changed")
+        self.assertNotIn("\x1b", self.ctl("disk list", "shop/v", "kept"))
+        self.ctl(f"disk forget {kept} --tenant other", "not found", code=1)
+        for words in ("forget 0", "forget v", "release", "list --state lost"):
+            self.ctl(f"disk {words}", code=2)
+        self.ctl(f"disk forget {kept}", "forgotten")
+        self.ctl("events --vm shop/v", "disks kept", "disks forgotten")
+        self.assertEqual(list(self.client.list_disks()), [])
+
+    def test_tenant_ends_only_its_own(self) -> None:
+        self.start_with_tls()
+        self.add_host(grpc.ssl_channel_credentials(
+            *(path.read_bytes() for path in (self.ca, self.files / "client.key", self.files / "client.pem"))))
+        foreign, own = self.keep("shop"), self.keep("default")
+        tenant, viewer = self.connect_as("tenant:default"), self.connect_as("viewer")
+        self.assertEqual([each.vm_id for each in tenant.list_disks()], [own])
+        for method in ("release_disks", "forget_disks"):
+            self.assertRaises(errors.NotFoundError, getattr(tenant, method), vm_id=foreign)
+            self.assertRaises(errors.PermissionDeniedError, getattr(tenant, method), vm_id=foreign, tenant="shop")
+            self.assertRaises(errors.PermissionDeniedError, getattr(viewer, method), vm_id=own)
+        release = tenant.release_disks(vm_id=own)
+        self.follow()
+        self.assertEqual(tenant.wait(release).vm_id, own)
+        self.assertEqual([each.state for each in viewer.list_disks()], [v1.Disks.KEPT, v1.Disks.RELEASED])
+
+    def test_pages_have_every_vm_once(self) -> None:
+        self.start(1)
+        self.add_host()
+        self.keep("shop")
+        for batch in range(5):
+            self.client.submit_vms(vms=[{"name": f"v{batch}-{i}", "resources": TINY} for i in range(201)],
+                                   options={"template_name": "t"})
+        self.assertEqual([each.vm_id for each in self.client.list_disks()], list(range(1, 1007)))
