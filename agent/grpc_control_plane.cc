@@ -163,6 +163,10 @@ v1::GuestReport ToProto(const GuestReport& guest) {
   report.set_exit(static_cast<v1::GuestReport::Exit>(guest.exit));
   report.set_prepared(guest.prepared);
   report.set_released(guest.released);
+  const DiskReport& disks = guest.disks;
+  if (disks.size_gib) report.mutable_disks()->set_size_gib(*disks.size_gib);
+  if (disks.location) report.mutable_disks()->set_location(ToMessage(*disks.location));
+  if (disks.is_local) report.mutable_disks()->set_local(*disks.is_local);
   report.set_mac_prefix(guest.mac_prefix);
   return report;
 }

@@ -21,6 +21,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "agent/disk_report.h"
 #include "agent/libvirt/domain_template.h"
 #include "rpc/program/run_program.h"
 #include "rpc/status/valid_text.h"
@@ -121,12 +122,21 @@ bool TemplateDirectory::HasPrepare(const Assignment& assignment) const {
 }
 
 absl::Status TemplateDirectory::Prepare(const Assignment& assignment, const std::stop_token& stop) {
+  return PrepareAndReport(assignment, stop).status();
+}
+
+absl::StatusOr<DiskReport> TemplateDirectory::PrepareAndReport(const Assignment& assignment,
+                                                               const std::stop_token& stop) {
   // This also checks that the tenant may use the template.
   if (absl::Status usable = LoadTemplate(options_.path, assignment).status(); !usable.ok())
     return usable;
-  if (!assignment.has_user_data) return Run("prepare", assignment, "", stop);
+  const auto prepare = [&](absl::string_view input) {
+    return CollectDiskReport(
+        [&](const std::string& file) { return Run("prepare", assignment, input, stop, file); });
+  };
+  if (!assignment.has_user_data) return prepare("");
   const absl::StatusOr<std::string> user_data = options_.fetch_user_data(assignment.vm);
-  if (user_data.ok()) return Run("prepare", assignment, *user_data, stop);
+  if (user_data.ok()) return prepare(*user_data);
   return absl::UnavailableError(
       absl::StrCat("cannot get the user data: ", user_data.status().message()));
 }
@@ -142,13 +152,16 @@ absl::Status TemplateDirectory::Release(const Assignment& assignment, const std:
 }
 
 absl::Status TemplateDirectory::Run(const char* kind, const Assignment& assignment,
-                                    absl::string_view input, const std::stop_token& stop) {
+                                    absl::string_view input, const std::stop_token& stop,
+                                    const std::string& report_file) {
   const std::string name = absl::StrCat(assignment.template_name, ".", kind);
   if (!AcquireSlot(name, stop)) return absl::CancelledError();
   LOG(INFO) << "running " << name << " for VM " << Number(assignment.vm) << ", "
             << rpc::EscapeText(assignment.tenant + "/" + assignment.name);
+  std::vector<std::string> environment = EnvironmentOf(assignment);
+  if (!report_file.empty()) environment.push_back("BLIXARD_REPORT_FILE=" + report_file);
   const absl::Status status = rpc::RunProgram({.words = {PathOf(assignment.template_name, kind)},
-                                               .environment = EnvironmentOf(assignment),
+                                               .environment = environment,
                                                .input = input,
                                                .timeout = options_.timeout},
                                               [&] { return stop.stop_requested(); });

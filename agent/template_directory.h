@@ -34,6 +34,8 @@ class TemplateDirectory final : public Templates {
   std::vector<TemplateStatus> List() override;
   bool HasPrepare(const Assignment& assignment) const override;
   absl::Status Prepare(const Assignment& assignment, const std::stop_token& stop) override;
+  absl::StatusOr<DiskReport> PrepareAndReport(const Assignment& assignment,
+                                              const std::stop_token& stop) override;
   absl::Status Release(const Assignment& assignment, const std::stop_token& stop) override;
 
  private:
@@ -52,7 +54,7 @@ class TemplateDirectory final : public Templates {
   std::string PathOf(const std::string& name, const char* extension) const;
   TemplateStatus Check(const std::string& name) const;
   absl::Status Run(const char* kind, const Assignment& assignment, absl::string_view input,
-                   const std::stop_token& stop);
+                   const std::stop_token& stop, const std::string& report_file = "");
 
   const Options options_;
   std::mutex slots_mutex_;

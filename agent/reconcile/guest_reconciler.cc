@@ -141,6 +141,7 @@ void GuestReconciler::NoteDeparture(const Guest& guest) {
 void GuestReconciler::AddStatus(const Guest& guest, GuestReport& report) const {
   report.exit = progress_.exit;
   report.prepared = progress_.prepared;
+  if (progress_.prepared) report.disks = *progress_.disks;
   report.mac_prefix = guest.mac_prefix;
   // Without a definition, nothing says that earlier changes no longer matter.
   if (guest.state == GuestState::kAbsent && progress_.departure.empty()) return;
@@ -199,9 +200,13 @@ GuestReconciler::Result GuestReconciler::Start() {
   if (!progress_.runs_program &&
       (assignment_.has_user_data || templates_.HasPrepare(assignment_))) {
     progress_.runs_program = true;
-    CallInBackground([this, assignment = assignment_](const std::stop_token& stop) {
-      return templates_.Prepare(assignment, stop);
-    });
+    progress_.disks = std::make_shared<DiskReport>();
+    CallInBackground(
+        [this, assignment = assignment_, disks = progress_.disks](const std::stop_token& stop) {
+          const absl::StatusOr<DiskReport> report = templates_.PrepareAndReport(assignment, stop);
+          if (report.ok()) *disks = *report;
+          return report.status();
+        });
     return {};
   }
   progress_.prepared = progress_.runs_program && progress_.error.ok();

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <future>
+#include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -51,6 +52,7 @@ class GuestReconciler {
     bool owns_call = false;     // `call_` is not left over from an earlier generation
     bool runs_program = false;  // `call_` is, or was, the prepare or release program
     bool prepared = false;
+    std::shared_ptr<DiskReport> disks{};  // `call_` writes it, so read it only once `prepared`
     bool resumed = false;
     bool killed = false;
     bool removed = false;

@@ -31,6 +31,7 @@ struct GuestReport {
   bool prepared = false;
   bool released = false;
   uint32_t mac_prefix = 0;
+  DiskReport disks{};
 
   bool operator==(const GuestReport&) const = default;
 };

@@ -2,11 +2,14 @@
 #ifndef BLIXARD_AGENT_RECONCILE_TEMPLATES_H_
 #define BLIXARD_AGENT_RECONCILE_TEMPLATES_H_
 
+#include <cstdint>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "agent/reconcile/assignment.h"
 
 namespace blixard::agent {
@@ -22,6 +25,15 @@ struct TemplateStatus {
   bool operator==(const TemplateStatus&) const = default;
 };
 
+// The disks of a VM as they exist. Unset fields keep their last values.
+struct DiskReport {
+  std::optional<uint32_t> size_gib{};
+  std::optional<std::string> location{};
+  std::optional<bool> is_local{};  // only this host reaches them
+
+  bool operator==(const DiskReport&) const = default;
+};
+
 // Thread-safe.
 class Templates {
  public:
@@ -34,6 +46,12 @@ class Templates {
   // Both block until the program has ended, has timed out or was killed on request of `stop`.
   virtual absl::Status Prepare(const Assignment& assignment, const std::stop_token& stop) = 0;
   virtual absl::Status Release(const Assignment& assignment, const std::stop_token& stop) = 0;
+  // The agent prepares through this method. Override it to say what exists afterwards.
+  virtual absl::StatusOr<DiskReport> PrepareAndReport(const Assignment& assignment,
+                                                      const std::stop_token& stop) {
+    if (absl::Status prepared = Prepare(assignment, stop); !prepared.ok()) return prepared;
+    return DiskReport{};
+  }
 };
 
 }  // namespace blixard::agent

@@ -75,6 +75,7 @@ cat >made.prepare <<'SH'
 [ ! -e "$BLIXARD_VM_NAME.fails" ] || { sed 's/.* /bad value /'; echo "no space"; exit 3; }
 [ "$BLIXARD_VM_NAME" != slow ] || sleep 60
 cat >"$BLIXARD_VM_NAME.disk"
+printf 'size_bytes=3000000000\nlocation=%s.disk\n' "$BLIXARD_VM_NAME" >"$BLIXARD_REPORT_FILE"
 echo "$BLIXARD_HAS_RUN $BLIXARD_TENANT $BLIXARD_VCPUS $BLIXARD_MEMORY_MIB $BLIXARD_MAC_ADDRESS" >>"$BLIXARD_VM_NAME.log"
 SH
 cat >made.release <<'SH'
@@ -100,8 +101,13 @@ expect 0 "is running" "$ctl" vm start one --await
 expect 0 "its disks were released" "$ctl" vm delete one --await
 expect 1 "" test -e one.disk
 expect 0 "is running" "$ctl" vm create kept "${made[@]}"
-expect 0 "its disks were kept" "$ctl" vm delete kept --keep-disks --await
+expect 0 "3 GiB reported" "$ctl" vm get kept
+expect 0 "3 GiB stay booked" "$ctl" vm set kept --disk-gib 1
+expect 0 '"reason":"its disks were kept"' json vm delete kept --keep-disks --await
 expect 0 "" test -e kept.disk
+expect 0 "kept.disk" "$ctl" disk list --state kept
+expect 0 "its disks were released" "$ctl" disk release "$("$ctl" disk list --state kept -o name)"
+expect 1 "" test -e kept.disk
 expect 1 'made.prepare exited with code 3: [hidden]\nno space' "$ctl" vm create full "${made[@]}"
 expect 1 'max-seconds has passed' "$ctl" vm create slow "${made[@]}" --max-seconds 1
 expect 0 "is stopped" "$ctl" vm stop slow --await --max-seconds 30
