@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/store/ownership.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 

@@ -36,7 +36,10 @@ std::optional<Blocker> FindOtherGuest(const Editor& editor, NodeId node) {
                                  : "waiting for the node to report that the guest has stopped",
                    .is_blocked = IsOverdue(record)};
   }
-  if (OwesReport(record)) return Blocker{.reason = "the node has not reported since the restore"};
+  if (record.awaits_report())
+    return Blocker{.reason = "the node has not reported since the restore"};
+  if (OwesReport(record))
+    return Blocker{.reason = "a guest may arrive until all nodes have reported since the restore"};
   if (record.unknown_vms().empty()) return std::nullopt;
   return Blocker{
       .reason = absl::StrCat("the node runs an unknown guest with VM ID ", record.unknown_vms(0))};
