@@ -174,9 +174,9 @@ void DiffFiles(ApplyFlags flags, CommandContext& context) {
   flags.options.dry_run = true;
   manifest::ManifestReader files;
   files.ReadPaths(flags.files);
-  if (files.status().ok() && !files.completeness().ok())
-    return context.Fail(absl::InvalidArgumentError(absl::StrCat(
-        "diff refuses a file that may be incomplete: ", files.completeness().message())));
+  if (files.status().ok() && !files.emptiness().ok())
+    return context.Fail(absl::InvalidArgumentError(
+        absl::StrCat("diff refuses a file that may be incomplete: ", files.emptiness().message())));
   const absl::StatusOr<ApplyOutcome> outcome = RunManifest(files, flags, context);
   if (!outcome.ok()) {
     context.Fail(outcome.status());

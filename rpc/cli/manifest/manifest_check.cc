@@ -163,6 +163,7 @@ class ManifestChecker {
   }
 
   void Check(const Vm& stated) {
+    if (stated.has_node()) CheckName(stated, "node", stated.node());
     const absl::StatusOr<v1::Vm> vm = ToApi(stated);
     const bool is_whole = CheckConversion(stated, vm.status());
     const absl::Status valid = is_whole ? Validate(*vm) : absl::OkStatus();

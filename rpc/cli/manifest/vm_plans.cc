@@ -11,7 +11,6 @@
 #include "rpc/client/preconditions.h"
 #include "rpc/inventory/plan/usage.h"
 #include "rpc/inventory/plan/vm_changes.h"
-#include "scheduler/model/names.h"
 #include "scheduler/model/policies.h"
 
 namespace blixard::rpc::manifest {
@@ -46,7 +45,6 @@ bool PlanCreation(PlanBuilder& builder, const Vm& stated, v1::Vm& wanted) {
   Vm shown = FromApi(wanted);
   if (stated.has_node()) {
     shown.set_node(stated.node());
-    builder.Check(scheduler::ValidateName({.field = "node", .value = stated.node()}));
   } else if (stated.policy() == scheduler::kManualPolicy) {
     builder.Check(
         absl::InvalidArgumentError("policy: a new VM with the policy manual needs the key node"));
