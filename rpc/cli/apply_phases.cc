@@ -26,7 +26,8 @@ std::set<size_t> FindChangesOfOthers(
   for (size_t i = 0; i < results.size(); ++i) {
     if (phase.plan.changes[i].stage == inventory::Stage::kDelete) {
       if (absl::IsNotFound(results[i])) made.insert(i);
-    } else if (absl::IsAlreadyExists(results[i]) || absl::IsAborted(results[i])) {
+    } else if (absl::IsAlreadyExists(results[i]) || absl::IsAborted(results[i]) ||
+               absl::IsNotFound(results[i])) {
       conflicts[manifest::SubjectOf(phase.details[i])] = i;
     }
   }

@@ -216,7 +216,8 @@ class PlanningTest(ApplyCase):
         for flags in ("--dry-run", ""):
             detail = self.details(manifest(vm("v", vcpu=16)), flags)["v"]
             self.assertEqual([detail[key] for key in ("action", "kind", "line", "code", "fields")],
-                             ["update", "vm", 4, "RESOURCE_EXHAUSTED", [{"path": "vcpu", "before": "1", "after": "16"}]])
+                             ["update", "vm", 4, "RESOURCE_EXHAUSTED",
+                              [{"path": "vcpu", "before": "1", "after": "16"}]])
             self.assertEqual(self.details(manifest(vm("v", vcpu=15)), flags)["v"]["result"], "ok")
 
     def test_quota_is_predicted_across_batches(self) -> None:
