@@ -32,7 +32,7 @@ class ApplyPlanRequest(_message.Message):
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., goal: _Optional[_Union[RebalanceGoal, str]] = ..., plan: _Optional[bytes] = ...) -> None: ...
 
 class Assignment(_message.Message):
-    __slots__ = ["action", "expects_guest", "generation", "has_user_data", "mac_prefix", "never_ran", "peer", "peer_address", "peer_cells", "peer_gpus", "removal", "resume", "template_name", "unblocked", "vm"]
+    __slots__ = ["action", "expects_guest", "generation", "has_user_data", "mac_prefix", "never_ran", "peer", "peer_address", "peer_cells", "peer_gpus", "removal", "requires_disk_mark", "requires_domain_mark", "resume", "template_name", "unblocked", "vm"]
     class Action(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class Removal(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
@@ -59,11 +59,13 @@ class Assignment(_message.Message):
     peer_cells: _containers.RepeatedScalarFieldContainer[int]
     peer_gpus: _containers.RepeatedScalarFieldContainer[int]
     removal: Assignment.Removal
+    requires_disk_mark: bool
+    requires_domain_mark: bool
     resume: bool
     template_name: str
     unblocked: bool
     vm: _placement_pb2.Vm
-    def __init__(self, *, vm: _Optional[_Union[_placement_pb2.Vm, _Mapping]] = ..., generation: _Optional[int] = ..., action: _Optional[_Union[Assignment.Action, str]] = ..., template_name: _Optional[str] = ..., peer: _Optional[str] = ..., peer_address: _Optional[str] = ..., peer_cells: _Optional[_Iterable[int]] = ..., peer_gpus: _Optional[_Iterable[int]] = ..., removal: _Optional[_Union[Assignment.Removal, str]] = ..., mac_prefix: _Optional[int] = ..., has_user_data: bool = ..., never_ran: bool = ..., resume: bool = ..., unblocked: bool = ..., expects_guest: bool = ...) -> None: ...
+    def __init__(self, *, vm: _Optional[_Union[_placement_pb2.Vm, _Mapping]] = ..., generation: _Optional[int] = ..., action: _Optional[_Union[Assignment.Action, str]] = ..., template_name: _Optional[str] = ..., peer: _Optional[str] = ..., peer_address: _Optional[str] = ..., peer_cells: _Optional[_Iterable[int]] = ..., peer_gpus: _Optional[_Iterable[int]] = ..., removal: _Optional[_Union[Assignment.Removal, str]] = ..., mac_prefix: _Optional[int] = ..., has_user_data: bool = ..., never_ran: bool = ..., resume: bool = ..., unblocked: bool = ..., expects_guest: bool = ..., requires_domain_mark: bool = ..., requires_disk_mark: bool = ...) -> None: ...
 
 class CancelOperationRequest(_message.Message):
     __slots__ = ["dry_run", "id", "request_id", "tenant"]
@@ -141,46 +143,74 @@ class ConfirmMaintenanceRequest(_message.Message):
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., id: _Optional[int] = ..., node: _Optional[str] = ..., failed: bool = ..., message: _Optional[str] = ...) -> None: ...
 
 class ConfirmStepRequest(_message.Message):
-    __slots__ = ["dry_run", "failed", "force", "generation", "message", "name", "request_id", "tenant"]
+    __slots__ = ["dry_run", "failed", "force", "generation", "message", "name", "precondition", "request_id", "tenant"]
     dry_run: bool
     failed: bool
     force: bool
     generation: int
     message: str
     name: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
     tenant: str
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., failed: bool = ..., generation: _Optional[int] = ..., message: _Optional[str] = ..., force: bool = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., failed: bool = ..., generation: _Optional[int] = ..., message: _Optional[str] = ..., force: bool = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class DeletePoolRequest(_message.Message):
-    __slots__ = ["dry_run", "name", "request_id"]
+    __slots__ = ["dry_run", "name", "precondition", "request_id"]
     dry_run: bool
     name: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
+
+class Disks(_message.Message):
+    __slots__ = ["local", "location", "node", "operation", "pool", "reported_gib", "requested_gib", "state", "template_name", "tenant", "vm", "vm_id"]
+    class State(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    DELETING: Disks.State
+    IN_USE: Disks.State
+    KEPT: Disks.State
+    RELEASED: Disks.State
+    local: bool
+    location: str
+    node: str
+    operation: int
+    pool: str
+    reported_gib: int
+    requested_gib: int
+    state: Disks.State
+    template_name: str
+    tenant: str
+    vm: str
+    vm_id: int
+    def __init__(self, *, vm_id: _Optional[int] = ..., tenant: _Optional[str] = ..., vm: _Optional[str] = ..., template_name: _Optional[str] = ..., state: _Optional[_Union[Disks.State, str]] = ..., requested_gib: _Optional[int] = ..., reported_gib: _Optional[int] = ..., pool: _Optional[str] = ..., node: _Optional[str] = ..., local: bool = ..., location: _Optional[str] = ..., operation: _Optional[int] = ...) -> None: ...
 
 class DisruptionBudget(_message.Message):
-    __slots__ = ["group", "max_unavailable", "tenant"]
+    __slots__ = ["group", "max_unavailable", "set_by", "tenant", "version"]
     group: str
     max_unavailable: int
+    set_by: str
     tenant: str
-    def __init__(self, *, group: _Optional[str] = ..., tenant: _Optional[str] = ..., max_unavailable: _Optional[int] = ...) -> None: ...
+    version: int
+    def __init__(self, *, group: _Optional[str] = ..., tenant: _Optional[str] = ..., max_unavailable: _Optional[int] = ..., version: _Optional[int] = ..., set_by: _Optional[str] = ...) -> None: ...
 
 class DrainNodeRequest(_message.Message):
-    __slots__ = ["dry_run", "fallback", "name", "request_id"]
+    __slots__ = ["dry_run", "fallback", "name", "precondition", "request_id"]
     dry_run: bool
     fallback: _placement_pb2.EvictionStrategy
     name: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., fallback: _Optional[_Union[_placement_pb2.EvictionStrategy, str]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., fallback: _Optional[_Union[_placement_pb2.EvictionStrategy, str]] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class DrainNodesRequest(_message.Message):
-    __slots__ = ["dry_run", "fallback", "names", "request_id"]
+    __slots__ = ["dry_run", "fallback", "names", "preconditions", "request_id"]
     dry_run: bool
     fallback: _placement_pb2.EvictionStrategy
     names: _containers.RepeatedScalarFieldContainer[str]
+    preconditions: _containers.RepeatedCompositeFieldContainer[_placement_pb2.Precondition]
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., names: _Optional[_Iterable[str]] = ..., fallback: _Optional[_Union[_placement_pb2.EvictionStrategy, str]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., names: _Optional[_Iterable[str]] = ..., fallback: _Optional[_Union[_placement_pb2.EvictionStrategy, str]] = ..., preconditions: _Optional[_Iterable[_Union[_placement_pb2.Precondition, _Mapping]]] = ...) -> None: ...
 
 class Event(_message.Message):
     __slots__ = ["cause", "id", "kind", "message", "node", "operation", "target", "tenant", "unix_ms", "vm", "vm_id"]
@@ -191,6 +221,9 @@ class Event(_message.Message):
     BALANCER: Event.Cause
     CAUSE_UNSPECIFIED: Event.Cause
     DELETED: Event.Kind
+    DISKS_FORGOTTEN: Event.Kind
+    DISKS_KEPT: Event.Kind
+    DISKS_RELEASED: Event.Kind
     DRAIN: Event.Cause
     DRAINED: Event.Kind
     DRAIN_CANCELLED: Event.Kind
@@ -200,6 +233,7 @@ class Event(_message.Message):
     FENCED: Event.Kind
     FENCE_FAILED: Event.Kind
     HEARTBEAT: Event.Cause
+    HOST_REFUSED: Event.Kind
     JOINED: Event.Kind
     KIND_UNSPECIFIED: Event.Kind
     MAINTAINED: Event.Kind
@@ -213,9 +247,11 @@ class Event(_message.Message):
     PLACED: Event.Kind
     PREEMPTED: Event.Kind
     PREEMPTION: Event.Cause
+    PROTECTED: Event.Kind
     QUEUE: Event.Cause
     READY: Event.Kind
     REBALANCE: Event.Cause
+    REBOUND: Event.Kind
     RECOVERY: Event.Cause
     REPORT: Event.Cause
     REQUEST: Event.Cause
@@ -230,6 +266,7 @@ class Event(_message.Message):
     UNCORDON: Event.Cause
     UNHEALTHY: Event.Kind
     UNHEARD: Event.Kind
+    UNPROTECTED: Event.Kind
     cause: Event.Cause
     id: int
     kind: Event.Kind
@@ -244,15 +281,16 @@ class Event(_message.Message):
     def __init__(self, *, id: _Optional[int] = ..., unix_ms: _Optional[int] = ..., kind: _Optional[_Union[Event.Kind, str]] = ..., cause: _Optional[_Union[Event.Cause, str]] = ..., operation: _Optional[int] = ..., tenant: _Optional[str] = ..., vm: _Optional[str] = ..., vm_id: _Optional[int] = ..., node: _Optional[str] = ..., target: _Optional[str] = ..., message: _Optional[str] = ...) -> None: ...
 
 class FenceNodeRequest(_message.Message):
-    __slots__ = ["dry_run", "incarnation", "name", "request_id"]
+    __slots__ = ["dry_run", "incarnation", "name", "precondition", "request_id"]
     dry_run: bool
     incarnation: int
     name: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., incarnation: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., incarnation: _Optional[int] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class FenceNodesRequest(_message.Message):
-    __slots__ = ["dry_run", "nodes", "request_id"]
+    __slots__ = ["dry_run", "nodes", "preconditions", "request_id"]
     class Node(_message.Message):
         __slots__ = ["incarnation", "name"]
         incarnation: int
@@ -260,8 +298,17 @@ class FenceNodesRequest(_message.Message):
         def __init__(self, *, name: _Optional[str] = ..., incarnation: _Optional[int] = ...) -> None: ...
     dry_run: bool
     nodes: _containers.RepeatedCompositeFieldContainer[FenceNodesRequest.Node]
+    preconditions: _containers.RepeatedCompositeFieldContainer[_placement_pb2.Precondition]
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., nodes: _Optional[_Iterable[_Union[FenceNodesRequest.Node, _Mapping]]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., nodes: _Optional[_Iterable[_Union[FenceNodesRequest.Node, _Mapping]]] = ..., preconditions: _Optional[_Iterable[_Union[_placement_pb2.Precondition, _Mapping]]] = ...) -> None: ...
+
+class ForgetDisksRequest(_message.Message):
+    __slots__ = ["dry_run", "request_id", "tenant", "vm_id"]
+    dry_run: bool
+    request_id: _placement_pb2.RequestId
+    tenant: str
+    vm_id: int
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., vm_id: _Optional[int] = ...) -> None: ...
 
 class GetBalancerRequest(_message.Message):
     __slots__ = []
@@ -307,21 +354,26 @@ class GetSettingsRequest(_message.Message):
     def __init__(self, *, consistency: _Optional[_Union[_placement_pb2.Consistency, str]] = ...) -> None: ...
 
 class GetSettingsResponse(_message.Message):
-    __slots__ = ["applied_index", "fencing_paused", "fencing_paused_nodes", "mass_failure", "nodes_awaiting_report", "reserve_memory_mib", "reserve_vcpu_milli", "settings"]
+    __slots__ = ["applied_index", "failover_reserve_set_by", "fencing_paused", "fencing_paused_nodes", "inherited_owner_ids", "mac_prefix_set_by", "mass_failure", "nodes_awaiting_report", "owner_id", "reserve_memory_mib", "reserve_vcpu_milli", "settings", "version"]
     class ReserveUse(_message.Message):
         __slots__ = ["free", "reserved"]
         free: int
         reserved: int
         def __init__(self, *, reserved: _Optional[int] = ..., free: _Optional[int] = ...) -> None: ...
     applied_index: int
+    failover_reserve_set_by: str
     fencing_paused: bool
     fencing_paused_nodes: _containers.RepeatedScalarFieldContainer[str]
+    inherited_owner_ids: _containers.RepeatedScalarFieldContainer[str]
+    mac_prefix_set_by: str
     mass_failure: bool
     nodes_awaiting_report: int
+    owner_id: str
     reserve_memory_mib: GetSettingsResponse.ReserveUse
     reserve_vcpu_milli: GetSettingsResponse.ReserveUse
     settings: ClusterSettings
-    def __init__(self, *, applied_index: _Optional[int] = ..., settings: _Optional[_Union[ClusterSettings, _Mapping]] = ..., mass_failure: bool = ..., nodes_awaiting_report: _Optional[int] = ..., fencing_paused: bool = ..., fencing_paused_nodes: _Optional[_Iterable[str]] = ..., reserve_vcpu_milli: _Optional[_Union[GetSettingsResponse.ReserveUse, _Mapping]] = ..., reserve_memory_mib: _Optional[_Union[GetSettingsResponse.ReserveUse, _Mapping]] = ...) -> None: ...
+    version: int
+    def __init__(self, *, applied_index: _Optional[int] = ..., settings: _Optional[_Union[ClusterSettings, _Mapping]] = ..., mass_failure: bool = ..., nodes_awaiting_report: _Optional[int] = ..., fencing_paused: bool = ..., fencing_paused_nodes: _Optional[_Iterable[str]] = ..., reserve_vcpu_milli: _Optional[_Union[GetSettingsResponse.ReserveUse, _Mapping]] = ..., reserve_memory_mib: _Optional[_Union[GetSettingsResponse.ReserveUse, _Mapping]] = ..., version: _Optional[int] = ..., mac_prefix_set_by: _Optional[str] = ..., failover_reserve_set_by: _Optional[str] = ..., owner_id: _Optional[str] = ..., inherited_owner_ids: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class GetUserDataRequest(_message.Message):
     __slots__ = ["node", "vm_id"]
@@ -335,13 +387,14 @@ class GetUserDataResponse(_message.Message):
     def __init__(self, *, user_data: _Optional[bytes] = ...) -> None: ...
 
 class GuestReport(_message.Message):
-    __slots__ = ["cpu_features", "exit", "generation", "mac_prefix", "message", "prepared", "released", "state", "status", "vm_id"]
+    __slots__ = ["cpu_features", "disks", "exit", "generation", "mac_prefix", "message", "prepared", "released", "state", "status", "vm_id"]
     class Exit(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     ABORTED: GuestReport.Exit
     EXIT_UNSPECIFIED: GuestReport.Exit
     POWERED_OFF: GuestReport.Exit
     cpu_features: _containers.RepeatedScalarFieldContainer[str]
+    disks: _placement_pb2.DiskReport
     exit: GuestReport.Exit
     generation: int
     mac_prefix: int
@@ -351,7 +404,7 @@ class GuestReport(_message.Message):
     state: _placement_pb2.VmState
     status: _placement_pb2.GuestStatus
     vm_id: int
-    def __init__(self, *, vm_id: _Optional[int] = ..., generation: _Optional[int] = ..., state: _Optional[_Union[_placement_pb2.VmState, str]] = ..., message: _Optional[str] = ..., status: _Optional[_Union[_placement_pb2.GuestStatus, _Mapping]] = ..., exit: _Optional[_Union[GuestReport.Exit, str]] = ..., prepared: bool = ..., released: bool = ..., mac_prefix: _Optional[int] = ..., cpu_features: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, *, vm_id: _Optional[int] = ..., generation: _Optional[int] = ..., state: _Optional[_Union[_placement_pb2.VmState, str]] = ..., message: _Optional[str] = ..., status: _Optional[_Union[_placement_pb2.GuestStatus, _Mapping]] = ..., exit: _Optional[_Union[GuestReport.Exit, str]] = ..., prepared: bool = ..., released: bool = ..., mac_prefix: _Optional[int] = ..., cpu_features: _Optional[_Iterable[str]] = ..., disks: _Optional[_Union[_placement_pb2.DiskReport, _Mapping]] = ...) -> None: ...
 
 class HeartbeatRequest(_message.Message):
     __slots__ = ["incarnation", "node"]
@@ -364,14 +417,24 @@ class HeartbeatResponse(_message.Message):
     lease_seconds: int
     def __init__(self, *, lease_seconds: _Optional[int] = ...) -> None: ...
 
+class InheritOwnersRequest(_message.Message):
+    __slots__ = ["dry_run", "owner_ids", "remove", "request_id"]
+    dry_run: bool
+    owner_ids: _containers.RepeatedScalarFieldContainer[str]
+    remove: bool
+    request_id: _placement_pb2.RequestId
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., owner_ids: _Optional[_Iterable[str]] = ..., remove: bool = ...) -> None: ...
+
 class JoinNodeRequest(_message.Message):
-    __slots__ = ["boot_id", "host", "migration_address", "node", "request_id"]
+    __slots__ = ["boot_id", "checks_owner", "host", "host_id", "migration_address", "node", "request_id"]
     boot_id: int
+    checks_owner: bool
     host: _placement_pb2.HostStatus
+    host_id: str
     migration_address: str
     node: str
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., migration_address: _Optional[str] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ..., boot_id: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., migration_address: _Optional[str] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ..., boot_id: _Optional[int] = ..., host_id: _Optional[str] = ..., checks_owner: bool = ...) -> None: ...
 
 class JoinNodeResponse(_message.Message):
     __slots__ = ["incarnation", "lease_seconds"]
@@ -388,14 +451,33 @@ class ListAssignmentsRequest(_message.Message):
     def __init__(self, *, node: _Optional[str] = ..., incarnation: _Optional[int] = ..., known_version: _Optional[int] = ..., wait_seconds: _Optional[int] = ...) -> None: ...
 
 class ListAssignmentsResponse(_message.Message):
-    __slots__ = ["applied_index", "assignments", "load_interval_seconds", "records_status", "unchanged", "version"]
+    __slots__ = ["applied_index", "assignments", "inherited_owner_ids", "join_again", "load_interval_seconds", "owner_id", "records_status", "unchanged", "version"]
     applied_index: int
     assignments: _containers.RepeatedCompositeFieldContainer[Assignment]
+    inherited_owner_ids: _containers.RepeatedScalarFieldContainer[str]
+    join_again: bool
     load_interval_seconds: int
+    owner_id: str
     records_status: bool
     unchanged: bool
     version: int
-    def __init__(self, *, applied_index: _Optional[int] = ..., version: _Optional[int] = ..., unchanged: bool = ..., assignments: _Optional[_Iterable[_Union[Assignment, _Mapping]]] = ..., records_status: bool = ..., load_interval_seconds: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, applied_index: _Optional[int] = ..., version: _Optional[int] = ..., unchanged: bool = ..., assignments: _Optional[_Iterable[_Union[Assignment, _Mapping]]] = ..., records_status: bool = ..., load_interval_seconds: _Optional[int] = ..., owner_id: _Optional[str] = ..., inherited_owner_ids: _Optional[_Iterable[str]] = ..., join_again: bool = ...) -> None: ...
+
+class ListDisksRequest(_message.Message):
+    __slots__ = ["consistency", "page_token", "states", "tenant", "vm_id"]
+    consistency: _placement_pb2.Consistency
+    page_token: int
+    states: _containers.RepeatedScalarFieldContainer[Disks.State]
+    tenant: str
+    vm_id: int
+    def __init__(self, *, consistency: _Optional[_Union[_placement_pb2.Consistency, str]] = ..., page_token: _Optional[int] = ..., tenant: _Optional[str] = ..., vm_id: _Optional[int] = ..., states: _Optional[_Iterable[_Union[Disks.State, str]]] = ...) -> None: ...
+
+class ListDisksResponse(_message.Message):
+    __slots__ = ["applied_index", "disks", "next_page_token"]
+    applied_index: int
+    disks: _containers.RepeatedCompositeFieldContainer[Disks]
+    next_page_token: int
+    def __init__(self, *, applied_index: _Optional[int] = ..., next_page_token: _Optional[int] = ..., disks: _Optional[_Iterable[_Union[Disks, _Mapping]]] = ...) -> None: ...
 
 class ListEventsRequest(_message.Message):
     __slots__ = ["consistency", "last", "node", "nodes_only", "page_token", "since_unix_ms", "tenant", "until_unix_ms", "vm", "vm_id"]
@@ -447,12 +529,13 @@ class ListOperationsResponse(_message.Message):
     def __init__(self, *, applied_index: _Optional[int] = ..., next_page_token: _Optional[int] = ..., operations: _Optional[_Iterable[_Union[Operation, _Mapping]]] = ...) -> None: ...
 
 class ListPendingVmsRequest(_message.Message):
-    __slots__ = ["consistency", "name", "page_token", "tenant"]
+    __slots__ = ["consistency", "name", "page_token", "tenant", "with_specs"]
     consistency: _placement_pb2.Consistency
     name: str
     page_token: int
     tenant: str
-    def __init__(self, *, consistency: _Optional[_Union[_placement_pb2.Consistency, str]] = ..., page_token: _Optional[int] = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ...) -> None: ...
+    with_specs: bool
+    def __init__(self, *, consistency: _Optional[_Union[_placement_pb2.Consistency, str]] = ..., page_token: _Optional[int] = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., with_specs: bool = ...) -> None: ...
 
 class ListPendingVmsResponse(_message.Message):
     __slots__ = ["applied_index", "next_page_token", "vms"]
@@ -572,15 +655,16 @@ class MeasuredLoad(_message.Message):
     def __init__(self, *, cpu_milli: _Optional[int] = ..., memory_mib: _Optional[int] = ..., unmeasured_vms: _Optional[int] = ...) -> None: ...
 
 class MigrateVmRequest(_message.Message):
-    __slots__ = ["already_done", "disks_moved", "dry_run", "name", "request_id", "target", "tenant"]
+    __slots__ = ["already_done", "disks_moved", "dry_run", "name", "precondition", "request_id", "target", "tenant"]
     already_done: bool
     disks_moved: bool
     dry_run: bool
     name: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
     target: str
     tenant: str
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., target: _Optional[str] = ..., already_done: bool = ..., disks_moved: bool = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., target: _Optional[str] = ..., already_done: bool = ..., disks_moved: bool = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class NodeLoad(_message.Message):
     __slots__ = ["above_threshold", "booked", "load", "name", "physical"]
@@ -592,7 +676,7 @@ class NodeLoad(_message.Message):
     def __init__(self, *, name: _Optional[str] = ..., physical: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., booked: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., load: _Optional[_Union[MeasuredLoad, _Mapping]] = ..., above_threshold: bool = ...) -> None: ...
 
 class Operation(_message.Message):
-    __slots__ = ["age_seconds", "blocked", "blocked_tenant", "blocked_vm", "done", "failed", "id", "kind", "maintenance", "reason", "remaining_seconds", "state", "stopped", "subject", "tenant", "total"]
+    __slots__ = ["age_seconds", "blocked", "blocked_tenant", "blocked_vm", "done", "failed", "id", "kind", "maintenance", "reason", "remaining_seconds", "state", "stopped", "subject", "tenant", "total", "vm_id"]
     class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class State(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
@@ -626,24 +710,27 @@ class Operation(_message.Message):
     subject: str
     tenant: str
     total: int
-    def __init__(self, *, id: _Optional[int] = ..., kind: _Optional[_Union[Operation.Kind, str]] = ..., state: _Optional[_Union[Operation.State, str]] = ..., subject: _Optional[str] = ..., tenant: _Optional[str] = ..., total: _Optional[int] = ..., done: _Optional[int] = ..., failed: _Optional[int] = ..., reason: _Optional[str] = ..., blocked: bool = ..., blocked_vm: _Optional[str] = ..., blocked_tenant: _Optional[str] = ..., age_seconds: _Optional[int] = ..., remaining_seconds: _Optional[int] = ..., stopped: _Optional[int] = ..., maintenance: _Optional[_Union[Maintenance, _Mapping]] = ...) -> None: ...
+    vm_id: int
+    def __init__(self, *, id: _Optional[int] = ..., kind: _Optional[_Union[Operation.Kind, str]] = ..., state: _Optional[_Union[Operation.State, str]] = ..., subject: _Optional[str] = ..., tenant: _Optional[str] = ..., total: _Optional[int] = ..., done: _Optional[int] = ..., failed: _Optional[int] = ..., reason: _Optional[str] = ..., blocked: bool = ..., blocked_vm: _Optional[str] = ..., blocked_tenant: _Optional[str] = ..., age_seconds: _Optional[int] = ..., remaining_seconds: _Optional[int] = ..., stopped: _Optional[int] = ..., maintenance: _Optional[_Union[Maintenance, _Mapping]] = ..., vm_id: _Optional[int] = ...) -> None: ...
 
 class OperationResponse(_message.Message):
-    __slots__ = ["no_fit", "omitted_steps", "operation", "operations", "steps"]
+    __slots__ = ["no_fit", "omitted_steps", "operation", "operations", "retry_seconds", "steps"]
     no_fit: str
     omitted_steps: int
     operation: Operation
     operations: _containers.RepeatedCompositeFieldContainer[Operation]
+    retry_seconds: int
     steps: _containers.RepeatedCompositeFieldContainer[Step]
-    def __init__(self, *, operation: _Optional[_Union[Operation, _Mapping]] = ..., steps: _Optional[_Iterable[_Union[Step, _Mapping]]] = ..., no_fit: _Optional[str] = ..., omitted_steps: _Optional[int] = ..., operations: _Optional[_Iterable[_Union[Operation, _Mapping]]] = ...) -> None: ...
+    def __init__(self, *, operation: _Optional[_Union[Operation, _Mapping]] = ..., steps: _Optional[_Iterable[_Union[Step, _Mapping]]] = ..., no_fit: _Optional[str] = ..., omitted_steps: _Optional[int] = ..., operations: _Optional[_Iterable[_Union[Operation, _Mapping]]] = ..., retry_seconds: _Optional[int] = ...) -> None: ...
 
 class PauseFencingRequest(_message.Message):
-    __slots__ = ["dry_run", "node", "request_id", "resume"]
+    __slots__ = ["dry_run", "node", "precondition", "request_id", "resume"]
     dry_run: bool
     node: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
     resume: bool
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., node: _Optional[str] = ..., resume: bool = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., node: _Optional[str] = ..., resume: bool = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class PauseMaintenanceRequest(_message.Message):
     __slots__ = ["dry_run", "id", "request_id", "resume"]
@@ -662,7 +749,7 @@ class PlanRebalanceRequest(_message.Message):
     def __init__(self, *, consistency: _Optional[_Union[_placement_pb2.Consistency, str]] = ..., goal: _Optional[_Union[RebalanceGoal, str]] = ..., max_moves: _Optional[int] = ..., large_vm: _Optional[_Union[_placement_pb2.NewVm, _Mapping]] = ...) -> None: ...
 
 class PlanRebalanceResponse(_message.Message):
-    __slots__ = ["after", "applied_index", "before", "large_vm", "plan", "repair_moves", "resting_vms", "steps", "truncated", "violations_after", "violations_before", "vms_without_history"]
+    __slots__ = ["after", "applied_index", "before", "large_vm", "plan", "repair_moves", "resting_vms", "steps", "stuck_nodes", "truncated", "violations_after", "violations_before", "vms_without_history"]
     after: float
     applied_index: int
     before: float
@@ -671,14 +758,15 @@ class PlanRebalanceResponse(_message.Message):
     repair_moves: int
     resting_vms: int
     steps: _containers.RepeatedCompositeFieldContainer[Step]
+    stuck_nodes: _containers.RepeatedCompositeFieldContainer[Problem.Subject]
     truncated: bool
     violations_after: int
     violations_before: int
     vms_without_history: int
-    def __init__(self, *, applied_index: _Optional[int] = ..., steps: _Optional[_Iterable[_Union[Step, _Mapping]]] = ..., plan: _Optional[bytes] = ..., repair_moves: _Optional[int] = ..., before: _Optional[float] = ..., after: _Optional[float] = ..., violations_before: _Optional[int] = ..., violations_after: _Optional[int] = ..., large_vm: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., truncated: bool = ..., vms_without_history: _Optional[int] = ..., resting_vms: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, applied_index: _Optional[int] = ..., steps: _Optional[_Iterable[_Union[Step, _Mapping]]] = ..., plan: _Optional[bytes] = ..., repair_moves: _Optional[int] = ..., before: _Optional[float] = ..., after: _Optional[float] = ..., violations_before: _Optional[int] = ..., violations_after: _Optional[int] = ..., large_vm: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., truncated: bool = ..., vms_without_history: _Optional[int] = ..., resting_vms: _Optional[int] = ..., stuck_nodes: _Optional[_Iterable[_Union[Problem.Subject, _Mapping]]] = ...) -> None: ...
 
 class Pool(_message.Message):
-    __slots__ = ["allocatable", "capacity", "claims", "default_storage", "name", "nodes", "overcommit", "selector", "used"]
+    __slots__ = ["allocatable", "capacity", "claims", "default_storage", "name", "nodes", "overcommit", "selector", "used", "version"]
     allocatable: int
     capacity: int
     claims: int
@@ -688,7 +776,8 @@ class Pool(_message.Message):
     overcommit: int
     selector: _containers.RepeatedCompositeFieldContainer[_placement_pb2.LabelExpression]
     used: int
-    def __init__(self, *, name: _Optional[str] = ..., selector: _Optional[_Iterable[_Union[_placement_pb2.LabelExpression, _Mapping]]] = ..., capacity: _Optional[int] = ..., overcommit: _Optional[int] = ..., default_storage: bool = ..., allocatable: _Optional[int] = ..., used: _Optional[int] = ..., claims: _Optional[int] = ..., nodes: _Optional[int] = ...) -> None: ...
+    version: int
+    def __init__(self, *, name: _Optional[str] = ..., selector: _Optional[_Iterable[_Union[_placement_pb2.LabelExpression, _Mapping]]] = ..., capacity: _Optional[int] = ..., overcommit: _Optional[int] = ..., default_storage: bool = ..., allocatable: _Optional[int] = ..., used: _Optional[int] = ..., claims: _Optional[int] = ..., nodes: _Optional[int] = ..., version: _Optional[int] = ...) -> None: ...
 
 class Problem(_message.Message):
     __slots__ = ["count", "kind", "subjects", "summary"]
@@ -702,6 +791,7 @@ class Problem(_message.Message):
         def __init__(self, *, tenant: _Optional[str] = ..., name: _Optional[str] = ..., message: _Optional[str] = ...) -> None: ...
     BLOCKED_OPERATION: Problem.Kind
     BLOCKED_VM: Problem.Kind
+    CONTESTED_NODE: Problem.Kind
     DETECTION_PAUSED: Problem.Kind
     DOWN_VM: Problem.Kind
     DUPLICATED_VM: Problem.Kind
@@ -718,9 +808,11 @@ class Problem(_message.Message):
     NODE_FENCING_PAUSED: Problem.Kind
     OVERFULL_NODE: Problem.Kind
     OVERFULL_POOL: Problem.Kind
+    OVERLOADED_NODE: Problem.Kind
     PAUSED_VM: Problem.Kind
     REFUSED_NODE: Problem.Kind
     SILENT_NODE: Problem.Kind
+    STOPPED_UNKNOWN_GUESTS: Problem.Kind
     UNABSORBED_LOSS: Problem.Kind
     UNHEALTHY_NODE: Problem.Kind
     UNHEARD_NODE: Problem.Kind
@@ -733,8 +825,17 @@ class Problem(_message.Message):
     summary: str
     def __init__(self, *, kind: _Optional[_Union[Problem.Kind, str]] = ..., summary: _Optional[str] = ..., count: _Optional[int] = ..., subjects: _Optional[_Iterable[_Union[Problem.Subject, _Mapping]]] = ...) -> None: ...
 
+class RebindNodeRequest(_message.Message):
+    __slots__ = ["dry_run", "host_id", "name", "precondition", "request_id"]
+    dry_run: bool
+    host_id: str
+    name: str
+    precondition: _placement_pb2.Precondition
+    request_id: _placement_pb2.RequestId
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., host_id: _Optional[str] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
+
 class RegisterHostRequest(_message.Message):
-    __slots__ = ["capacity", "cells", "default_reserved", "gpu_cells", "gpus", "huge_pages", "node", "reserved"]
+    __slots__ = ["capacity", "cells", "default_reserved", "gpu_cells", "gpus", "host_id", "huge_pages", "node", "reserved"]
     class HugePages(_message.Message):
         __slots__ = ["sizes"]
         class Size(_message.Message):
@@ -749,14 +850,23 @@ class RegisterHostRequest(_message.Message):
     default_reserved: _placement_pb2.Resources
     gpu_cells: _containers.RepeatedScalarFieldContainer[int]
     gpus: _containers.RepeatedCompositeFieldContainer[_placement_pb2.Gpus]
+    host_id: str
     huge_pages: RegisterHostRequest.HugePages
     node: str
     reserved: _placement_pb2.Resources
-    def __init__(self, *, node: _Optional[str] = ..., capacity: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., cells: _Optional[_Iterable[_Union[_placement_pb2.NumaCell, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[_placement_pb2.Gpus, _Mapping]]] = ..., reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., default_reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., gpu_cells: _Optional[_Iterable[int]] = ..., huge_pages: _Optional[_Union[RegisterHostRequest.HugePages, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, node: _Optional[str] = ..., capacity: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., cells: _Optional[_Iterable[_Union[_placement_pb2.NumaCell, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[_placement_pb2.Gpus, _Mapping]]] = ..., reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., default_reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., gpu_cells: _Optional[_Iterable[int]] = ..., huge_pages: _Optional[_Union[RegisterHostRequest.HugePages, _Mapping]] = ..., host_id: _Optional[str] = ...) -> None: ...
 
 class RegisterHostResponse(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
+
+class ReleaseDisksRequest(_message.Message):
+    __slots__ = ["dry_run", "request_id", "tenant", "vm_id"]
+    dry_run: bool
+    request_id: _placement_pb2.RequestId
+    tenant: str
+    vm_id: int
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., vm_id: _Optional[int] = ...) -> None: ...
 
 class ReleaseRestoredRequestsRequest(_message.Message):
     __slots__ = ["dry_run", "request_id"]
@@ -773,7 +883,7 @@ class ReportGuestLoadRequest(_message.Message):
     def __init__(self, *, node: _Optional[str] = ..., incarnation: _Optional[int] = ..., vms: _Optional[_Iterable[_Union[LoadSamples, _Mapping]]] = ..., interval_seconds: _Optional[int] = ...) -> None: ...
 
 class ReportGuestsRequest(_message.Message):
-    __slots__ = ["complete", "guests", "host", "incarnation", "node", "request_id", "sequence", "unknown_vms"]
+    __slots__ = ["complete", "guests", "host", "incarnation", "node", "request_id", "sequence", "unknown_guests", "unknown_vms"]
     complete: bool
     guests: _containers.RepeatedCompositeFieldContainer[GuestReport]
     host: _placement_pb2.HostStatus
@@ -781,8 +891,9 @@ class ReportGuestsRequest(_message.Message):
     node: str
     request_id: _placement_pb2.RequestId
     sequence: int
+    unknown_guests: _containers.RepeatedCompositeFieldContainer[_placement_pb2.UnknownGuest]
     unknown_vms: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., incarnation: _Optional[int] = ..., sequence: _Optional[int] = ..., guests: _Optional[_Iterable[_Union[GuestReport, _Mapping]]] = ..., complete: bool = ..., unknown_vms: _Optional[_Iterable[int]] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., incarnation: _Optional[int] = ..., sequence: _Optional[int] = ..., guests: _Optional[_Iterable[_Union[GuestReport, _Mapping]]] = ..., complete: bool = ..., unknown_vms: _Optional[_Iterable[int]] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ..., unknown_guests: _Optional[_Iterable[_Union[_placement_pb2.UnknownGuest, _Mapping]]] = ...) -> None: ...
 
 class ReportGuestsResponse(_message.Message):
     __slots__ = []
@@ -818,84 +929,96 @@ class ReserveCapacityRequest(_message.Message):
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., slot: _Optional[_Union[_placement_pb2.NewVm, _Mapping]] = ..., count: _Optional[int] = ..., seconds: _Optional[int] = ...) -> None: ...
 
 class RestartVmRequest(_message.Message):
-    __slots__ = ["dry_run", "name", "request_id", "tenant"]
+    __slots__ = ["dry_run", "name", "precondition", "request_id", "tenant"]
     dry_run: bool
     name: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
     tenant: str
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class SetCpuFeaturesRequest(_message.Message):
-    __slots__ = ["dry_run", "features", "node", "request_id", "tenant", "vm"]
+    __slots__ = ["dry_run", "features", "node", "precondition", "request_id", "tenant", "vm"]
     dry_run: bool
     features: _containers.RepeatedScalarFieldContainer[str]
     node: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
     tenant: str
     vm: str
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., node: _Optional[str] = ..., vm: _Optional[str] = ..., tenant: _Optional[str] = ..., features: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., node: _Optional[str] = ..., vm: _Optional[str] = ..., tenant: _Optional[str] = ..., features: _Optional[_Iterable[str]] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class SetDisruptionBudgetRequest(_message.Message):
-    __slots__ = ["budget", "dry_run", "request_id"]
+    __slots__ = ["budget", "dry_run", "manifest", "precondition", "request_id"]
     budget: DisruptionBudget
     dry_run: bool
+    manifest: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., budget: _Optional[_Union[DisruptionBudget, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., budget: _Optional[_Union[DisruptionBudget, _Mapping]] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ..., manifest: _Optional[str] = ...) -> None: ...
 
 class SetGuestOptionsRequest(_message.Message):
-    __slots__ = ["dry_run", "guest_options", "name", "request_id", "tenant"]
+    __slots__ = ["dry_run", "guest_options", "manifest", "name", "precondition", "request_id", "tenant"]
     dry_run: bool
     guest_options: _placement_pb2.GuestOptions
+    manifest: str
     name: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
     tenant: str
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., guest_options: _Optional[_Union[_placement_pb2.GuestOptions, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., guest_options: _Optional[_Union[_placement_pb2.GuestOptions, _Mapping]] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ..., manifest: _Optional[str] = ...) -> None: ...
 
 class SetPoolRequest(_message.Message):
-    __slots__ = ["capacity", "default_storage", "dry_run", "name", "overcommit", "request_id", "selector", "unlimited"]
+    __slots__ = ["capacity", "default_storage", "dry_run", "name", "overcommit", "precondition", "request_id", "selector", "unlimited"]
     capacity: int
     default_storage: bool
     dry_run: bool
     name: str
     overcommit: int
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
     selector: _placement_pb2.LabelSelector
     unlimited: bool
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., selector: _Optional[_Union[_placement_pb2.LabelSelector, _Mapping]] = ..., capacity: _Optional[int] = ..., unlimited: bool = ..., overcommit: _Optional[int] = ..., default_storage: bool = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., selector: _Optional[_Union[_placement_pb2.LabelSelector, _Mapping]] = ..., capacity: _Optional[int] = ..., unlimited: bool = ..., overcommit: _Optional[int] = ..., default_storage: bool = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class SetTenantLimitsRequest(_message.Message):
-    __slots__ = ["dry_run", "limits", "request_id"]
+    __slots__ = ["dry_run", "limits", "precondition", "request_id"]
     dry_run: bool
     limits: TenantLimits
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., limits: _Optional[_Union[TenantLimits, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., limits: _Optional[_Union[TenantLimits, _Mapping]] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class SetVmOptionsRequest(_message.Message):
-    __slots__ = ["dry_run", "name", "options", "request_id", "tenant"]
+    __slots__ = ["dry_run", "manifest", "name", "options", "precondition", "request_id", "tenant"]
     dry_run: bool
+    manifest: str
     name: str
     options: _placement_pb2.VmOptions
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
     tenant: str
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., options: _Optional[_Union[_placement_pb2.VmOptions, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., options: _Optional[_Union[_placement_pb2.VmOptions, _Mapping]] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ..., manifest: _Optional[str] = ...) -> None: ...
 
 class SetVmStateRequest(_message.Message):
-    __slots__ = ["desired", "dry_run", "name", "request_id", "tenant"]
+    __slots__ = ["desired", "dry_run", "name", "precondition", "request_id", "tenant"]
     desired: _placement_pb2.VmState
     dry_run: bool
     name: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
     tenant: str
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., desired: _Optional[_Union[_placement_pb2.VmState, str]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., desired: _Optional[_Union[_placement_pb2.VmState, str]] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class SetVmTemplateRequest(_message.Message):
-    __slots__ = ["dry_run", "name", "request_id", "template_name", "tenant"]
+    __slots__ = ["dry_run", "name", "precondition", "request_id", "template_name", "tenant"]
     dry_run: bool
     name: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
     template_name: str
     tenant: str
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., template_name: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., template_name: _Optional[str] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class StartMaintenanceRequest(_message.Message):
     __slots__ = ["domain_label", "dry_run", "fallback", "parallel", "request_id", "run_command", "selector", "skip_finished"]
@@ -938,10 +1061,11 @@ class Step(_message.Message):
     def __init__(self, *, kind: _Optional[_Union[Step.Kind, str]] = ..., tenant: _Optional[str] = ..., vm: _Optional[str] = ..., source: _Optional[str] = ..., target: _Optional[str] = ..., cells: _Optional[_Iterable[int]] = ..., gpus: _Optional[_Iterable[int]] = ..., vm_id: _Optional[int] = ..., with_previous: bool = ..., operation: _Optional[int] = ..., generation: _Optional[int] = ..., queued: bool = ..., awaits_owner: bool = ..., reason: _Optional[str] = ..., gain: _Optional[float] = ...) -> None: ...
 
 class SubmitGuestsRequest(_message.Message):
-    __slots__ = ["dry_run", "guest_options", "like", "options", "preempt", "request_id", "stopped", "tenant", "user_data", "vms", "wait", "wait_seconds"]
+    __slots__ = ["dry_run", "guest_options", "like", "manifest", "options", "preempt", "request_id", "stopped", "tenant", "user_data", "vms", "wait", "wait_seconds"]
     dry_run: bool
     guest_options: _placement_pb2.GuestOptions
     like: _placement_pb2.NewVm
+    manifest: str
     options: _placement_pb2.VmOptions
     preempt: bool
     request_id: _placement_pb2.RequestId
@@ -951,12 +1075,13 @@ class SubmitGuestsRequest(_message.Message):
     vms: _containers.RepeatedCompositeFieldContainer[_placement_pb2.NewVm]
     wait: bool
     wait_seconds: int
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., vms: _Optional[_Iterable[_Union[_placement_pb2.NewVm, _Mapping]]] = ..., like: _Optional[_Union[_placement_pb2.NewVm, _Mapping]] = ..., options: _Optional[_Union[_placement_pb2.VmOptions, _Mapping]] = ..., stopped: bool = ..., wait: bool = ..., wait_seconds: _Optional[int] = ..., preempt: bool = ..., guest_options: _Optional[_Union[_placement_pb2.GuestOptions, _Mapping]] = ..., user_data: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., vms: _Optional[_Iterable[_Union[_placement_pb2.NewVm, _Mapping]]] = ..., like: _Optional[_Union[_placement_pb2.NewVm, _Mapping]] = ..., options: _Optional[_Union[_placement_pb2.VmOptions, _Mapping]] = ..., stopped: bool = ..., wait: bool = ..., wait_seconds: _Optional[int] = ..., preempt: bool = ..., guest_options: _Optional[_Union[_placement_pb2.GuestOptions, _Mapping]] = ..., user_data: _Optional[bytes] = ..., manifest: _Optional[str] = ...) -> None: ...
 
 class SubmitVmsRequest(_message.Message):
-    __slots__ = ["dry_run", "like", "options", "preempt", "request_id", "stopped", "tenant", "vms", "wait", "wait_seconds"]
+    __slots__ = ["dry_run", "like", "manifest", "options", "preempt", "request_id", "stopped", "tenant", "vms", "wait", "wait_seconds"]
     dry_run: bool
     like: _placement_pb2.NewVm
+    manifest: str
     options: _placement_pb2.VmOptions
     preempt: bool
     request_id: _placement_pb2.RequestId
@@ -965,36 +1090,41 @@ class SubmitVmsRequest(_message.Message):
     vms: _containers.RepeatedCompositeFieldContainer[_placement_pb2.NewVm]
     wait: bool
     wait_seconds: int
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., vms: _Optional[_Iterable[_Union[_placement_pb2.NewVm, _Mapping]]] = ..., like: _Optional[_Union[_placement_pb2.NewVm, _Mapping]] = ..., options: _Optional[_Union[_placement_pb2.VmOptions, _Mapping]] = ..., stopped: bool = ..., wait: bool = ..., wait_seconds: _Optional[int] = ..., preempt: bool = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., vms: _Optional[_Iterable[_Union[_placement_pb2.NewVm, _Mapping]]] = ..., like: _Optional[_Union[_placement_pb2.NewVm, _Mapping]] = ..., options: _Optional[_Union[_placement_pb2.VmOptions, _Mapping]] = ..., stopped: bool = ..., wait: bool = ..., wait_seconds: _Optional[int] = ..., preempt: bool = ..., manifest: _Optional[str] = ...) -> None: ...
 
 class TenantLimits(_message.Message):
-    __slots__ = ["max_pending", "max_priority", "tenant"]
+    __slots__ = ["max_pending", "max_priority", "tenant", "version"]
     max_pending: int
     max_priority: int
     tenant: str
-    def __init__(self, *, tenant: _Optional[str] = ..., max_priority: _Optional[int] = ..., max_pending: _Optional[int] = ...) -> None: ...
+    version: int
+    def __init__(self, *, tenant: _Optional[str] = ..., max_priority: _Optional[int] = ..., max_pending: _Optional[int] = ..., version: _Optional[int] = ...) -> None: ...
 
 class UnblockVmRequest(_message.Message):
-    __slots__ = ["dry_run", "name", "request_id", "tenant"]
+    __slots__ = ["dry_run", "name", "precondition", "request_id", "tenant"]
     dry_run: bool
     name: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
     tenant: str
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., tenant: _Optional[str] = ..., name: _Optional[str] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class UnfenceNodeRequest(_message.Message):
-    __slots__ = ["dry_run", "name", "request_id"]
+    __slots__ = ["dry_run", "name", "precondition", "request_id"]
     dry_run: bool
     name: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class UpdateSettingsRequest(_message.Message):
-    __slots__ = ["dry_run", "request_id", "settings"]
+    __slots__ = ["dry_run", "manifest", "precondition", "request_id", "settings"]
     dry_run: bool
+    manifest: str
+    precondition: _placement_pb2.Precondition
     request_id: _placement_pb2.RequestId
     settings: ClusterSettings
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., settings: _Optional[_Union[ClusterSettings, _Mapping]] = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., settings: _Optional[_Union[ClusterSettings, _Mapping]] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ..., manifest: _Optional[str] = ...) -> None: ...
 
 class VmLoad(_message.Message):
     __slots__ = ["booked", "cpu_milli", "memory_mib", "name", "node", "peak_cpu_milli", "samples", "tenant"]
