@@ -100,7 +100,7 @@ NodeBounds NodeBounds::Of(const Fleet& fleet, size_t row, float cost) {
     At(node, Least::kNegatedPerUnit, i) = -room.per_unit[i];
   }
   At(node, Most::kCrowd) = static_cast<int32_t>(room.crowd());
-  At(node, Most::kBusyUntil) = ToSignedTime(fleet.busy_until(row));
+  At(node, Most::kBusyUntil) = ToSignedTime(fleet.expected_end(row));
   At(node, Least::kCost) = cost;
   AddCells(fleet.parts(row), node);
   AddGpus(fleet.parts(row), node);

@@ -21,7 +21,7 @@ enum class Most : uint8_t {
   kGpuShare,  // of any one GPU
   kWholeGpus,
   kCrowd,      // NodeRoom::crowd
-  kBusyUntil,  // ToSignedTime(Fleet::busy_until)
+  kBusyUntil,  // ToSignedTime(Fleet::expected_end)
 };
 
 // Features whose minimum is kept. A negated feature yields the maximum.

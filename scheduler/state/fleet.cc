@@ -214,7 +214,10 @@ void Fleet::Release(const Demand& demand, const Holding& holding) {
   CHECK_GT(room.vms, 0u) << "node " << holding.node << " has no VM";
   Add(room, demand.resources, 1);
   if (demand.cells > 0 || holding.cells != 0) --numa_vms_[row];
-  if (--room.vms == 0) busy_until_[row] = 0;
+  if (--room.vms == 0) {
+    busy_until_[row] = 0;
+    ends_.Clear(row);
+  }
   if (room.parts != 0 && demand.needs_parts()) ReturnParts(parts_[room.parts], demand, holding);
   NoteChange(row);
 }
@@ -222,6 +225,14 @@ void Fleet::Release(const Demand& demand, const Holding& holding) {
 void Fleet::CountDisk(NodeId node, uint32_t gib, int32_t sign) {
   Add(rooms_[RowOf(node)], {.disk_gib = gib}, -sign);
   NoteChange(RowOf(node));
+}
+
+void Fleet::SetLegacyEnds(bool is_legacy) {
+  if (has_legacy_ends_ == is_legacy) return;
+  has_legacy_ends_ = is_legacy;
+  for (size_t row = 0; row < rows(); ++row) {
+    if (rooms_[row].vms > 0) NoteChange(row);
+  }
 }
 
 absl::Status Fleet::LearnNames(const NodeSpec& node) {

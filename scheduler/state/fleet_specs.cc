@@ -189,6 +189,7 @@ void Fleet::PutNode(size_t row, const NodeSpec& node, RegistrationId registratio
     rooms_.resize(row + 1);
     origins_.resize(row + 1);
     busy_until_.resize(row + 1);
+    ends_.Resize(row + 1);
     numa_vms_.resize(row + 1);
   }
   by_name_.Insert({.hash = HashName(node.name), .position = static_cast<uint32_t>(row)});

@@ -191,6 +191,7 @@ void Ledger::Uncount(const Claim& claim, const Holding& holding) {
   CountForTenant(claim, -1);
   if (claim.demand.uses_pools()) CountPools(claim, -1);
   fleet_.Release(claim.demand, holding);
+  if (claim.until > 0) fleet_.ends_.Remove(Fleet::RowOf(holding.node), claim.until);
 }
 
 void Ledger::Leave(const Claim& claim, const Holding& holding) {

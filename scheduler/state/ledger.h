@@ -131,6 +131,7 @@ class Ledger {
     fleet_.SetCpuFeatures(node, features);
   }
   void SetFailoverReserve(uint32_t percent) { fleet_.SetFailoverReserve(percent); }
+  void SetLegacyEnds(bool is_legacy) { fleet_.SetLegacyEnds(is_legacy); }
   absl::Status SetPool(const PoolSpec& pool) { return fleet_.SetPool(pool); }
   absl::Status RemovePool(absl::string_view name) { return fleet_.RemovePool(name); }
   absl::Status RemoveNode(NodeId node);
@@ -188,7 +189,7 @@ class Ledger {
   Holding Adopt(const Claim& claim, NodeId node);
   // Just what it had before.
   void Restore(const Claim& claim, const Holding& holding);
-  // Undoes one of them.
+  // Undoes one of them. The claim must have the same `until`.
   void Leave(const Claim& claim, const Holding& holding);
 
   // The VM becomes another on its node, unless something keeps it from that: then all is as before.
@@ -216,7 +217,10 @@ class Ledger {
   void Count(const Claim& claim, const Holding& holding);
   void NoteOnNode(const Claim& claim, NodeId node) {
     if (claim.demand.uses_pools()) CountPools(claim, 1);
-    if (claim.until > 0) fleet_.KeepBusy(node, claim.until);
+    if (claim.until > 0) {
+      fleet_.KeepBusy(node, claim.until);
+      fleet_.ends_.Add(Fleet::RowOf(node), claim.until);
+    }
     for (size_t i = 0; i < claim.group_count; ++i) {
       groups_.AddMember(claim.groups[i], node);
       if (claim.demand.has_selector) groups_.CountSelectors(claim.groups[i], 1);

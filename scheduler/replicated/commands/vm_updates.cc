@@ -113,7 +113,9 @@ Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownV
   Transaction transaction(editor.state().engine().journal);
   const absl::string_view tenant = editor.request().tenant;
   const DecodedVm before(vm.resources, vm.needs);
-  const Claim from = transaction.Resolve(before.For(tenant, vm.until)).value();
+  // `vm` has the new lifetime already.
+  const uint32_t booked_until = editor.state().FindVm(KeyOf(editor)).value_or(vm).until;
+  const Claim from = transaction.Resolve(before.For(tenant, booked_until)).value();
   absl::StatusOr<Claim> to = transaction.Resolve(after.For(tenant, vm.until));
   if (const absl::Status found = editor.fleet().CheckPoolsExist(after.config().spec); !found.ok())
     return Refuse(OutcomeCode::kNoPool, found.message());

@@ -77,9 +77,11 @@ void PlannedState::Follow(const ClusterState& state) {
     level_ = CanSkipLevel0(state) ? applied_.level() : 0;
     last_known_by_row_ = raised() ? kNoRegistration : state.last_known_by_row();
     remembered_ = 0;
+    ledger_.SetLegacyEnds(!HasRecords(level_));
     return;
   }
   level_ = std::max(state.level(), applied_.level());
+  ledger_.SetLegacyEnds(!HasRecords(level_));
   last_known_by_row_ = state.last_known_by_row();
   AdvanceTo(state.remembered()->now());
   remembered_ = state.remembered()->size();
@@ -308,7 +310,7 @@ void PlannedState::RemoveVm(const VmKey& key, const KnownVm& vm) {
   CHECK_GT(vm_count_, 0u);
   const DecodedVm decoded(vm.resources, vm.needs);
   Transaction transaction(engine_->journal);
-  transaction.Release(ledger_.Resolve(decoded.For(key.tenant)).value(), vm.holding());
+  transaction.Release(ledger_.Resolve(decoded.For(key.tenant, vm.until)).value(), vm.holding());
   transaction.Commit();
   SetVm(key, std::nullopt);
   --vm_count_;

@@ -121,7 +121,7 @@ void ClusterState::RemoveVm(const VmKey& key, const VmPlacement& placement) {
   const uint32_t slot = SlotOf(key);
   CHECK(slot != VmTable::kNoSlot && vms_.at(slot).placement == placement) << "VM " << key.name;
   const DecodedVm decoded(placement.resources, NeedsAt(slot));
-  const Claim claim = ledger_.Resolve(decoded.For(key.tenant)).value();
+  const Claim claim = ledger_.Resolve(decoded.For(key.tenant, placement.until)).value();
   TellOfVm(StateChange::Kind::kVmGone, key, placement);
   RemoveVmRow(slot);
   const VmTexts texts = vms_.at(slot).texts;

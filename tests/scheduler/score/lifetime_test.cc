@@ -1,7 +1,9 @@
 // The lifetime_aware policy.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/core/scheduler.h"
@@ -46,6 +48,42 @@ TEST_F(LifetimeTest, KeepsLongLivedNodesForLongLivedVms) {
   AddBusyNode(8, 30 * kDay);
   const NodeId brief = AddBusyNode(8, kDay);
   EXPECT_EQ(Find(kDay - 60), brief);
+}
+
+TEST_F(LifetimeTest, VmWithoutALifetimeNeverEnds) {
+  AddBusyNode(8, kDay);
+  const NodeId permanent = AddBusyNode(8, 0);
+  EXPECT_EQ(Find(kDay + 4 * 3600), permanent);
+}
+
+TEST_F(LifetimeTest, ForgetsTheLifetimesOfDeletedVms) {
+  AddBusyNode(8, 3600);
+  const NodeId weeks = AddBusyNode(8, 20 * kDay);
+  for (const uint32_t until : {365 * kDay, 0U}) {
+    scheduler_.Remove(scheduler_.Place({.vm = {{1, 1}}, .node = "n0", .until = until}).value());
+    EXPECT_EQ(Find(22 * kDay), weeks);
+  }
+}
+
+TEST_F(LifetimeTest, NodeEndsWithItsLastVmExceptAtTheLegacyLevels) {
+  const NodeId node = AddBusyNode(1, 1);
+  memory::SplitMix random(1);
+  for (int step = 0; step < 500; ++step) {
+    const auto until = static_cast<uint32_t>(random.Below(9));
+    const std::vector<PlacedVm> vms = scheduler_.VmsOn(node);
+    if (vms.size() > 1 + random.Below(8)) {
+      scheduler_.Remove(vms[random.Below(vms.size())]);
+    } else {
+      ASSERT_TRUE(scheduler_.Place({.vm = {{1, 1}}, .until = until}).ok());
+    }
+    uint32_t end = 0;
+    for (const PlacedVm& vm : scheduler_.VmsOn(node))
+      end = std::max(end, vm.until == 0 ? UINT32_MAX : vm.until);
+    ASSERT_EQ(scheduler_.fleet().expected_end(0), end);
+  }
+  Fleet legacy = scheduler_.fleet();
+  legacy.SetLegacyEnds(true);
+  EXPECT_EQ(legacy.expected_end(0), 8U);
 }
 
 TEST_F(LifetimeTest, AvoidsStrandingCapacity) {

@@ -73,7 +73,8 @@ Disruptions CountDisruptions(const Editor& editor, absl::string_view name) {
 
 Claim ClaimOf(const Editor& editor, const PlacedVmRecord& guest) {
   const DecodedVm decoded(guest.vm.resources, guest.vm.needs);
-  Claim claim = editor.state().ledger().Resolve(decoded.For(guest.record.tenant())).value();
+  Claim claim =
+      editor.state().ledger().Resolve(decoded.For(guest.record.tenant(), guest.vm.until)).value();
   claim.vm = nullptr;
   return claim;
 }
