@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cmath>
 #include <cstdlib>
 #include <fstream>
 #include <iostream>
@@ -35,6 +36,7 @@ struct Setup {
   uint32_t cores = 16;
   uint32_t memory_gib = 768;
   uint32_t overcommit = 10;
+  bool is_full = false;  // VMs of 16 GiB or more are placed first, so that all fit
 };
 
 absl::StatusOr<std::vector<TracedVm>> ReadTrace(const std::string& path) {
@@ -74,10 +76,16 @@ class Replay {
                           .overcommit = {.vcpu = setup.overcommit * 1000}})
                 .ok());
     }
-    for (size_t i = 0; i < placed_.size(); ++i) {
-      const size_t vm = (first_row + i) % placed_.size();
+    std::vector<size_t> order(placed_.size());
+    for (size_t i = 0; i < order.size(); ++i) order[i] = (first_row + i) % order.size();
+    if (setup.is_full) {
+      std::ranges::stable_partition(
+          order, [&](size_t vm) { return setup.vms[vm].size.memory_mib >= 16 * 1024; });
+    }
+    for (const size_t vm : order) {
       const size_t row = FindLowest(vm, [&](size_t each) { return BookedShare(each); });
-      CHECK_LT(row, setup.nodes) << "the trace does not fit; raise --nodes";
+      fits_ = row < setup.nodes;
+      if (!fits_) return;
       placed_[vm] = scheduler_
                         .Place({.vm = {.resources = setup.vms[vm].size},
                                 .node = absl::StrCat("n", row),
@@ -85,6 +93,8 @@ class Replay {
                         .value();
     }
   }
+
+  bool fits() const { return fits_; }
 
   enum class Policy : uint8_t { kNone, kThreshold, kBalancer };
   struct Outcome {
@@ -182,6 +192,7 @@ class Replay {
   Scheduler scheduler_;
   std::vector<PlacedVm> placed_;
   size_t moves_ = 0;
+  bool fits_ = true;
 };
 
 std::vector<Replay::Outcome> RunStarts(const Setup& setup, Replay::Policy policy) {
@@ -189,6 +200,23 @@ std::vector<Replay::Outcome> RunStarts(const Setup& setup, Replay::Policy policy
   for (size_t start = 0; start < kStarts; ++start)
     outcomes.push_back(Replay(setup, 50 * start).Run(policy));
   return outcomes;
+}
+
+bool Fits(const Setup& setup) {
+  for (size_t start = 0; start < kStarts; ++start) {
+    if (!Replay(setup, 50 * start).fits()) return false;
+  }
+  return true;
+}
+
+// With as much memory as makes the VMs book 99 % of it.
+Setup MakeFull(Setup setup) {
+  double gib = 0;
+  for (const TracedVm& vm : setup.vms) gib += vm.size.memory_mib / 1024.0;
+  setup.memory_gib = static_cast<uint32_t>(
+      std::max(1L, std::lround(gib / 0.99 / static_cast<double>(setup.nodes))));
+  setup.is_full = true;
+  return setup;
 }
 
 std::vector<bench::Result> Measure(const Setup& setup) {
@@ -211,13 +239,15 @@ std::vector<bench::Result> Measure(const Setup& setup) {
     result.reached = result.value <= target;
     return result;
   };
-  constexpr char kOverloaded[] = "balancer: overloaded node samples";
-  return {compare({.subject = kOverloaded, .unit = "%", .peer = "no balancing"},
-                  &Outcome::overloaded_percent, RunStarts(setup, Replay::Policy::kNone), 1),
-          compare({.subject = kOverloaded, .unit = "%", .peer = "threshold"},
-                  &Outcome::overloaded_percent, threshold, 1),
-          compare({.subject = "balancer: moves a day", .peer = "threshold"},
-                  &Outcome::moves_per_day, threshold, 70)};
+  const std::string suffix = setup.is_full ? ", 99 % of the memory booked" : "";
+  const std::string overloaded = "balancer: overloaded node samples" + suffix;
+  const double target = setup.is_full ? 1.3 : 0.99;
+  return {compare({.subject = overloaded, .unit = "%", .peer = "no balancing"},
+                  &Outcome::overloaded_percent, RunStarts(setup, Replay::Policy::kNone), target),
+          compare({.subject = overloaded, .unit = "%", .peer = "threshold"},
+                  &Outcome::overloaded_percent, threshold, target),
+          compare({.subject = "balancer: moves a day" + suffix, .peer = "threshold"},
+                  &Outcome::moves_per_day, threshold, setup.is_full ? 85 : 63)};
 }
 
 }  // namespace
@@ -251,7 +281,17 @@ int RunLoadBenchmark(int argc, char** argv) {
     return 1;
   }
   setup.vms = *std::move(vms);
-  (output == "json" ? bench::PrintJson : bench::PrintText)(Measure(setup), stdout);
+  if (!Fits(setup)) {
+    std::cerr << "the trace does not fit; raise --nodes\n";
+    return 1;
+  }
+  std::vector<bench::Result> results = Measure(setup);
+  if (const Setup full = MakeFull(setup); Fits(full)) {
+    for (const bench::Result& result : Measure(full)) results.push_back(result);
+  } else {
+    std::cerr << "skipped 99 % of the memory booked: the trace does not fit\n";
+  }
+  (output == "json" ? bench::PrintJson : bench::PrintText)(results, stdout);
   return 0;
 }
 

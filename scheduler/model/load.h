@@ -74,7 +74,8 @@ struct LoadOptions {
   absl::Status Validate() const;
 };
 
-// On a node whose memory is overcommitted, use above this share of it counts as overload.
+// On a node that overcommits memory and has booked all that it has, use above this share counts as
+// overload. Elsewhere, the bookings keep the memory from running out.
 inline constexpr float kMemoryThreshold = 0.9F;
 
 }  // namespace blixard::scheduler

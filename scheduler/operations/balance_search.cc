@@ -26,7 +26,7 @@ constexpr double kMinGain = 1e-7;
 constexpr size_t kTargetsCompared = 8;
 // A step this close to the best estimate is taken without evaluating the others again.
 constexpr double kGoodEnough = 0.995;
-// The search for one VM ends after this many nodes that have room but bring no gain.
+// At first, the search for one VM ends after this many nodes that have room but bring no gain.
 constexpr size_t kMaxUselessTargets = 128;
 
 // Above this many nodes, building the queues would take most of the work, so rounds are longer.
@@ -86,6 +86,15 @@ class Balancer {
     return draft_.moves().size() > start;
   }
 
+  // Small nodes that bring no gain may hide a larger one that does. Returns false if all are equal.
+  bool StopCuttingSearches() {
+    max_useless_ = SIZE_MAX;
+    const absl::Span<const uint32_t> rows = draft_.schedulable_rows();
+    return rows.size() > kMaxUselessTargets && std::ranges::any_of(rows, [&](uint32_t row) {
+             return draft_.nodes()[row].per_unit != draft_.nodes()[rows[0]].per_unit;
+           });
+  }
+
  private:
   struct Step {
     std::vector<Draft::Entry> moves{};
@@ -135,7 +144,7 @@ class Balancer {
       draft_.Charge(kOrderedVisitWork);
       if (!draft_.nodes()[row].usable.Covers(draft_.resident(vm).size)) continue;
       const double gain = GainOf(std::array{relief, LoadChange(row, ShareOf(vm, row))});
-      if (gain <= best.gain && ++useless == kMaxUselessTargets) break;
+      if (gain <= best.gain && ++useless == max_useless_) break;
       if (gain <= best.gain || !draft_.Accepts(vm, row)) continue;
       best = {.moves = {{.vm = vm, .to = draft_.PickHolding(vm, row)}}, .gain = gain};
     }
@@ -184,6 +193,7 @@ class Balancer {
   std::set<LoadAndRow> by_load_;
   std::map<Amounts, LoadAndRow> first_with_room_;
   double sum_ = 0;
+  size_t max_useless_ = kMaxUselessTargets;
 };
 
 }  // namespace
@@ -203,6 +213,10 @@ double ComputeLoadDeviation(const Draft& draft) {
 bool ImproveBalance(Draft& draft, size_t max_moves) {
   Balancer balancer(draft, max_moves);
   while (balancer.RunRound()) {
+  }
+  if (balancer.StopCuttingSearches()) {
+    while (balancer.RunRound()) {
+    }
   }
   return !draft.MustStop();
 }

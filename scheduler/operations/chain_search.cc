@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <limits>
+#include <optional>
 #include <tuple>
 
 #include "absl/container/inlined_vector.h"
@@ -68,16 +68,17 @@ bool ChainSearch::MoveOne(uint32_t vm, size_t max_moves) {
   }
   Learn(shape, targets_.weights().uses_chains ? 2 : kImpossible);
   if (!targets_.weights().uses_chains) return false;
-  if (max_moves > 1 && MoveByChain(vm, std::min(max_moves, kMaxChainMoves))) return true;
+  if (max_moves > 1 && MoveByChain(vm, max_moves)) return true;
   Learn(shape, max_moves >= kMaxChainMoves ? kImpossible : max_moves + 1);
   return false;
 }
 
-bool ChainSearch::MoveByChain(uint32_t vm, size_t max_moves) {
+bool ChainSearch::MoveByChain(uint32_t vm, size_t max_moves, float limit) {
+  max_moves = std::min(max_moves, kMaxChainMoves);
   const size_t start = draft_.moves().size();
   absl::InlinedVector<size_t, kMaxChainsTried> tried_rows;
   while (tried_rows.size() < kMaxChainsTried) {
-    const Chain chain = FindChain(vm, max_moves - 1, tried_rows);
+    const Chain chain = FindChain(vm, max_moves - 1, limit, tried_rows);
     if (chain.row == kNoRow) break;
     if (MoveAll(chain.ejection.vms, max_moves - 1) && draft_.CanMove(vm) &&
         draft_.Accepts(vm, chain.row)) {
@@ -87,33 +88,43 @@ bool ChainSearch::MoveByChain(uint32_t vm, size_t max_moves) {
     Undo(start);
     tried_rows.push_back(chain.row);
   }
+  // The packing goals have further passes, in which other chains come first.
+  if (tried_rows.size() == kMaxChainsTried && draft_.load() != nullptr) draft_.NoteCut();
   return false;
 }
 
 // The target with the cheapest ejection, and among those the best score.
-ChainSearch::Chain ChainSearch::FindChain(uint32_t vm, size_t max_cost,
+ChainSearch::Chain ChainSearch::FindChain(uint32_t vm, size_t max_cost, float limit,
                                           absl::Span<const size_t> tried_rows) {
   const Draft::Resident& arriving = draft_.resident(vm);
   const Claim& claim = draft_.vms()[vm].claim;
-  // A VM that is at least as large is no easier to place, unless constraints are the obstacle.
-  const bool is_constrained = claim.group_count > 0 || claim.demand.has_selector ||
+  LoadTerm* const load = draft_.load();
+  const auto arrival = load != nullptr ? std::optional(load->Describe({vm})) : std::nullopt;
+  // A VM that is at least as large is no easier to place, unless constraints or load are the
+  // obstacle.
+  const bool is_constrained = arrival || claim.group_count > 0 || claim.demand.has_selector ||
                               !claim.cpu_features.empty() || claim.exclusions != nullptr;
   const auto cost_of = [&](const Draft::Resident& resident) {
     const bool is_futile =
         is_constrained ? resident.shape == arriving.shape : resident.size.Covers(arriving.size);
-    return is_futile ? kImpossible : cost_[resident.shape];
+    // The costs of a nested chain are unknown, so balancing uses none.
+    return is_futile || (arrival && cost_[resident.shape] > 1) ? kImpossible
+                                                               : cost_[resident.shape];
   };
-  Chain best = {.ejection = {.cost = max_cost}, .score = std::numeric_limits<float>::infinity()};
+  Chain best = {.ejection = {.cost = max_cost}, .score = limit};
   size_t rejected_row = kNoRow;
   const auto visit = [&](size_t row, const Ejection& ejection) {
     const Draft::Node& node = draft_.nodes()[row];
-    const float score =
-        targets_.Score(node, ejection.usable - arriving.size) +
-        targets_.weights().displaced * 2 * node.LoadOf(ejection.usable - node.usable);
-    if (row == rejected_row ||
-        std::tie(ejection.cost, score) >= std::tie(best.ejection.cost, best.score)) {
-      return true;
-    }
+    float score =
+        arrival ? load->ComputeCostAfter(*arrival, row, ejection.vms) + load->Price(ejection.vms)
+                : targets_.Score(node, ejection.usable - arriving.size) +
+                      targets_.weights().displaced * 2 * node.LoadOf(ejection.usable - node.usable);
+    if (score == kAnyCost) return false;  // more memory must be freed
+    const auto is_best = [&] {
+      return score < limit &&
+             std::tie(ejection.cost, score) < std::tie(best.ejection.cost, best.score);
+    };
+    if (row == rejected_row || !is_best()) return true;
     if (claim.demand.needs_parts() &&
         !draft_.PartsHold(row, draft_.PartsWithout(row, ejection.vms), claim.demand)) {
       return false;
@@ -121,14 +132,38 @@ ChainSearch::Chain ChainSearch::FindChain(uint32_t vm, size_t max_cost,
     if (std::ranges::count(tried_rows, row) > 0 || !draft_.RulesAccept(vm, row)) {
       rejected_row = row;
     } else if (ConfirmEstimates(ejection, row)) {
-      best = {.row = row, .ejection = ejection, .score = score};
+      if (arrival) score += EstimateLoadCost(ejection);
+      if (is_best()) best = {.row = row, .ejection = ejection, .score = score};
     }
     return true;
   };
   EjectionSearch search(draft_, arriving.size, cost_of, visit);
-  targets_.Scan([&](size_t row) { search.Run(row, best.ejection.cost); },
-                [&] { return best.row != kNoRow; }, kMaxChainNodes);
+  const auto search_row = [&](size_t row) {
+    if (!arrival || LacksOnlyRoom(vm, *arrival, row, limit)) search.Run(row, best.ejection.cost);
+  };
+  targets_.Scan(
+      search_row, [&] { return best.row != kNoRow; }, arrival ? SIZE_MAX : kMaxChainNodes);
   return best;
+}
+
+// VMs make way for bookings and memory. Those whose CPU load is in the way move by themselves.
+bool ChainSearch::LacksOnlyRoom(uint32_t vm, const LoadTerm::Arrival& arrival, size_t row,
+                                float limit) {
+  LoadTerm& load = *draft_.load();
+  draft_.Charge(kScoreWork);
+  return row != draft_.source(vm) && !(draft_.HasRoom(vm, row) && load.HasMemory(arrival, row)) &&
+         !draft_.MustStop() && load.ComputeCpuCost(arrival, row) + load.least_price() < limit;
+}
+
+// On the targets that ConfirmEstimates has found.
+float ChainSearch::EstimateLoadCost(const Ejection& ejection) {
+  LoadTerm& load = *draft_.load();
+  float cost = 0;
+  for (const uint32_t vm : ejection.vms) {
+    const size_t target = last_target_[draft_.resident(vm).shape];
+    cost += load.ComputeCost(load.Describe({vm}), target);
+  }
+  return cost;
 }
 
 // Checks that each VM estimated at one move has a target, and corrects the estimate if not.
@@ -164,6 +199,7 @@ void ChainSearch::Undo(size_t moves) {
 
 void ChainSearch::ForgetEstimates() {
   while (!revisions_.empty()) DropRevision();
+  if (draft_.load() != nullptr) std::ranges::fill(last_target_, kNoRow);
 }
 
 void ChainSearch::DropRevision() {

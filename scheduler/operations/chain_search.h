@@ -24,6 +24,10 @@ class ChainSearch {
 
   // Moves all of `vms`, which are on one node, in at most `max_moves` moves, or changes nothing.
   bool MoveAll(const VmList& vms, size_t max_moves);
+  // Moves the VM to a node that other VMs leave first, or changes nothing. When balancing, the
+  // estimated costs of all moves, and the prices of the other VMs, are below `limit`.
+  bool MoveByChain(uint32_t vm, size_t max_moves, float limit = kAnyCost);
+  TargetSearch& targets() { return targets_; }
 
   // At least this many moves, as far as the search has learned.
   size_t Estimate(const Draft::Resident& resident) const;
@@ -43,8 +47,9 @@ class ChainSearch {
   };
 
   bool MoveOne(uint32_t vm, size_t max_moves);
-  bool MoveByChain(uint32_t vm, size_t max_moves);
-  Chain FindChain(uint32_t vm, size_t max_cost, absl::Span<const size_t> tried_rows);
+  Chain FindChain(uint32_t vm, size_t max_cost, float limit, absl::Span<const size_t> tried_rows);
+  bool LacksOnlyRoom(uint32_t vm, const LoadTerm::Arrival& arrival, size_t row, float limit);
+  float EstimateLoadCost(const Ejection& ejection);
   bool ConfirmEstimates(const Ejection& ejection, size_t row);
   void Learn(uint32_t shape, size_t cost);
   void Undo(size_t moves);

@@ -1,6 +1,7 @@
 #include "scheduler/operations/draft.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -37,7 +38,7 @@ uint32_t CountFits(const Amounts& free, const Amounts& slot) {
 }  // namespace
 
 Draft::Draft(const Engine& engine, absl::Span<const ResidentVm> vms,
-             absl::FunctionRef<bool()> is_cancelled)
+             absl::FunctionRef<bool()> is_cancelled, const LoadOptions* balancing)
     : ledger_(engine.ledger),
       engine_(ledger_, {}, engine.plugins),
       plugins_(engine_.plugins),
@@ -57,32 +58,70 @@ Draft::Draft(const Engine& engine, absl::Span<const ResidentVm> vms,
       Close(row);
     }
   }
+  if (balancing != nullptr) {
+    load_ = std::make_unique<LoadTerm>(ledger_, vms, *balancing, work_);
+  } else if (engine.policy_state.load != nullptr) {
+    CopyLoadSummary(*engine.policy_state.load);
+  }
   ClassifyVms();
+}
+
+void Draft::CopyLoadSummary(const LoadSummary& summary) {
+  summary_ = std::make_shared<LoadSummary>(LoadSummary{.threshold = summary.threshold});
+  for (size_t row = 0; row < nodes_.size(); ++row)
+    summary_->nodes.push_back(summary.Extrapolate(fleet(), row));
+  engine_.policy_state.load = summary_;
+}
+
+// In the summary, the source keeps its load, because the VM's peaks may not have been the node's.
+void Draft::MoveLoad(const Entry& move, int32_t sign) {
+  const size_t target = Fleet::RowOf(move.to.node);
+  if (load_) {
+    load_->Leave(move.vm, static_cast<float>(sign));
+    load_->Arrive(move.vm, target, static_cast<float>(sign));
+  }
+  if (!summary_) return;
+  const std::array<float, 2> load = ExpectedLoad(vms_[move.vm].claim);
+  for (size_t i = 0; i < load.size(); ++i) {
+    const int32_t size = sign * residents_[move.vm].size.of[i];
+    summary_->nodes[source(move.vm)].booked[i] -= size;
+    summary_->nodes[target].booked[i] += size;
+    summary_->nodes[target].busy[i] += static_cast<float>(sign) * load[i];
+  }
 }
 
 void Draft::ClassifyVms() {
   SpecTable specs;
   std::map<std::tuple<ShapeId, TenantTable::TenantId, float, uint32_t, absl::string_view, uintptr_t,
-                      uintptr_t>,
+                      uintptr_t, uint32_t, uint32_t>,
            uint32_t>
       shapes;
   for (uint32_t vm = 0; vm < vms_.size(); ++vm) {
     const Claim& claim = vms_[vm].claim;
+    if (load_) {  // no two VMs have the same history
+      residents_.push_back({.size = AmountsOf(claim.demand), .vm = vm, .shape = vm});
+      continue;
+    }
     const absl::StatusOr<ShapeId> spec = specs.Acquire(*claim.vm);
     // Where a group member may go depends on where it is. A named plug-in can tell all VMs apart.
     const bool is_unique = !spec.ok() || claim.group_count > 0 || claim.identity != nullptr;
     const std::tuple key(spec.value_or(ShapeId{}), claim.tenant,
-                         is_unique ? 0 : Penalty(claim, source(vm)), is_unique ? vm : kNoIndex,
-                         claim.cpu_features, reinterpret_cast<uintptr_t>(claim.excluded_rows),
-                         reinterpret_cast<uintptr_t>(claim.exclusions));
+                         is_unique ? 0 : Penalty(claim, source(vm)).preferences,
+                         is_unique ? vm : kNoIndex, claim.cpu_features,
+                         reinterpret_cast<uintptr_t>(claim.excluded_rows),
+                         reinterpret_cast<uintptr_t>(claim.exclusions),
+                         std::bit_floor(claim.load[0]), std::bit_floor(claim.load[1]));
     const uint32_t shape = shapes.try_emplace(key, shapes.size()).first->second;
     residents_.push_back({.size = AmountsOf(claim.demand), .vm = vm, .shape = shape});
+  }
+  shape_count_ = load_ ? vms_.size() : shapes.size();
+  for (uint32_t vm = 0; vm < vms_.size(); ++vm) {
     if (CanMove(vm)) AddResident(vm);
   }
-  shape_count_ = shapes.size();
 }
 
 void Draft::AddResident(uint32_t vm) {
+  if (load_ && !load_->HasHistory(vm)) return;  // it does not make way for others
   const auto rank = [](const Resident& resident) {
     return std::tuple(SizeRank(resident.size), resident.shape, resident.vm);
   };
@@ -91,9 +130,19 @@ void Draft::AddResident(uint32_t vm) {
                    residents_[vm]);
 }
 
-float Draft::Penalty(const Claim& claim, size_t row) {
-  if (plugins_.has_failed()) return kInfeasible;
-  return ComputePenalty(engine_, claim, Fleet::IdOfRow(row));
+Penalties Draft::Penalty(const Claim& claim, size_t row) {
+  if (plugins_.has_failed()) return {.preferences = kInfeasible};
+  return ComputePenalties(engine_, claim, Fleet::IdOfRow(row));
+}
+
+float Draft::ComputeLoadPenalty(uint32_t vm, size_t row) {
+  return summary_ && repairing_ != kNoIndex ? Penalty(vms_[vm].claim, row).load : 0;
+}
+
+bool Draft::HasRoom(uint32_t vm, size_t row) const {
+  const Demand& demand = vms_[vm].claim.demand;
+  return nodes_[row].usable.Covers(residents_[vm].size) &&
+         (!demand.needs_parts() || PartsHold(row, fleet().parts(row), demand));
 }
 
 bool Draft::RulesAccept(uint32_t vm, size_t row) {
@@ -135,7 +184,7 @@ bool Draft::AcceptsClaim(uint32_t vm, const Claim& claim, size_t row) {
 bool Draft::AcceptsReleased(uint32_t vm, const Claim& claim, size_t row) {
   Charge(kCheckWork);
   const NodeId node = Fleet::IdOfRow(row);
-  const bool may_return = allows_returns_ || vm == repairing_;
+  const bool may_return = load_ || vm == repairing_;
   if (row == source(vm) || (!may_return && node == vms_[vm].previous_node)) return false;
   if (claim.demand.needs_parts() && !PartsHold(row, fleet().parts(row), claim.demand)) return false;
   // A VM that is still booked has its pool amounts already.
@@ -143,9 +192,10 @@ bool Draft::AcceptsReleased(uint32_t vm, const Claim& claim, size_t row) {
                                   node, CheckFor::kPlacement);
   if (misfit != Misfit::kNone) return false;
   if (repairing_ != kNoIndex) return true;
-  const float penalty = Penalty(claim, row);
+  const auto [penalty, overload] = Penalty(claim, row);
+  if (overload > 0) return false;
   const bool is_least = penalty == 0 && engine_.plugins.unnamed.empty();  // those may be negative
-  return is_least || (penalty < kInfeasible && penalty <= Penalty(claim, source(vm)));
+  return is_least || (penalty < kInfeasible && penalty <= Penalty(claim, source(vm)).preferences);
 }
 
 RuleExcess Draft::Excess(uint32_t vm) {
@@ -243,6 +293,7 @@ Holding Draft::PickHolding(uint32_t vm, size_t row) const {
 void Draft::Append(const Entry& move) {
   CHECK(CanMove(move.vm));
   Rebook(move.vm, vms_[move.vm].holding, move.to);
+  MoveLoad(move, 1);
   std::erase_if(nodes_[source(move.vm)].residents,
                 [&](const Resident& resident) { return resident.vm == move.vm; });
   ++nodes_[Fleet::RowOf(move.to.node)].arrivals;
@@ -256,6 +307,7 @@ void Draft::Truncate(size_t moves) {
   for (; moves_.size() > moves; moves_.pop_back()) {
     const Entry& move = moves_.back();
     Rebook(move.vm, move.to, vms_[move.vm].holding);
+    MoveLoad(move, -1);
     AddResident(move.vm);
     --nodes_[Fleet::RowOf(move.to.node)].arrivals;
     has_moved_[move.vm] = false;

@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -12,10 +13,12 @@
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "scheduler/operations/amounts.h"
+#include "scheduler/operations/load_term.h"
 #include "scheduler/operations/resident_vm.h"
 #include "scheduler/operations/rule_excess.h"
 #include "scheduler/operations/ties.h"
 #include "scheduler/search/engine.h"
+#include "scheduler/search/query.h"
 #include "scheduler/state/node_parts.h"
 #include "scheduler/state/transaction.h"
 
@@ -54,9 +57,13 @@ class Draft {
     bool with_previous = false;
   };
 
-  // Copies the ledger. `vms` and `is_cancelled` must outlive the draft.
+  // Copies the ledger. The other arguments must outlive the draft.
+  //
+  // With `balancing`, measured load is a score, and resting replaces ResidentVm::previous_node as
+  // the guard against thrashing. Without it, only a repair may take a node past the thresholds of
+  // PolicyState::load.
   Draft(const Engine& engine, absl::Span<const ResidentVm> vms,
-        absl::FunctionRef<bool()> is_cancelled);
+        absl::FunctionRef<bool()> is_cancelled, const LoadOptions* balancing = nullptr);
 
   Engine& engine() { return engine_; }
   const Fleet& fleet() const { return ledger_.fleet(); }
@@ -69,10 +76,15 @@ class Draft {
   const Resident& resident(uint32_t vm) const { return residents_[vm]; }
   size_t source(uint32_t vm) const { return Fleet::RowOf(vms_[vm].holding.node); }
   size_t shape_count() const { return shape_count_; }
-  bool CanMove(uint32_t vm) const { return vms_[vm].can_move_unnoticed() && !has_moved_[vm]; }
+  bool CanMove(uint32_t vm) const {
+    return vms_[vm].can_move_unnoticed() && !has_moved_[vm] && !(load_ && vms_[vm].is_resting);
+  }
+  LoadTerm* load() const { return load_.get(); }  // null unless it is balancing
 
   // Whether the VM may move to the row on its own, now.
   bool Accepts(uint32_t vm, size_t row) { return AcceptsClaim(vm, vms_[vm].claim, row); }
+  // The same for capacity alone.
+  bool HasRoom(uint32_t vm, size_t row) const;
   // The same if the row had enough capacity.
   bool RulesAccept(uint32_t vm, size_t row);
   // The parts of Accepts, for a caller that has released several VMs in a transaction.
@@ -83,8 +95,8 @@ class Draft {
 
   // While set, `vm` moves only if that reduces a violation, and preferences do not count.
   void SetRepairing(uint32_t vm) { repairing_ = vm; }
-  // Ignores ResidentVm::previous_node.
-  void AllowReturns() { allows_returns_ = true; }
+  // What PolicyState::load says against an accepted target. 0 except for a repair.
+  float ComputeLoadPenalty(uint32_t vm, size_t row);
   void Close(size_t row) { ++nodes_[row].closures; }
   void Reopen(size_t row) { --nodes_[row].closures; }
 
@@ -113,12 +125,17 @@ class Draft {
   void SetWorkLimit(uint64_t limit) { work_limit_ = limit; }
   uint64_t work_limit() const { return work_limit_; }
   bool MustStop();
+  // Records that a search has given up with candidates left.
+  void NoteCut() { ++cuts_; }
+  uint64_t cuts() const { return cuts_; }
   bool was_cancelled() const { return was_cancelled_; }
   absl::Status plugin_status() const { return plugins_.status(); }
 
  private:
   void ClassifyVms();
-  float Penalty(const Claim& claim, size_t row);
+  void CopyLoadSummary(const LoadSummary& summary);
+  void MoveLoad(const Entry& move, int32_t sign);
+  Penalties Penalty(const Claim& claim, size_t row);
   bool AcceptsClaim(uint32_t vm, const Claim& claim, size_t row);
   std::optional<Holding> FindParts(size_t row, const NodeParts& parts, const Demand& demand) const;
   uint32_t CountSlots(NodeParts parts, uint32_t at_most) const;
@@ -139,13 +156,17 @@ class Draft {
   size_t shape_count_ = 0;
   Demand large_;
   uint32_t repairing_ = kNoIndex;
-  bool allows_returns_ = false;
   std::vector<Entry> moves_;
 
   uint64_t work_ = 0;
   uint64_t work_limit_ = 0;
   uint64_t next_poll_ = 0;
+  uint64_t cuts_ = 0;
   bool was_cancelled_ = false;
+
+  // At most one of these is set.
+  std::unique_ptr<LoadTerm> load_;
+  std::shared_ptr<LoadSummary> summary_;  // the engine's
 };
 
 }  // namespace blixard::scheduler

@@ -1,254 +1,272 @@
 #include "scheduler/operations/load_search.h"
 
 #include <algorithm>
-#include <map>
 #include <queue>
+#include <set>
 #include <utility>
 #include <vector>
 
-#include "absl/container/inlined_vector.h"
-#include "scheduler/operations/node_loads.h"
-#include "scheduler/operations/trial.h"
-#include "scheduler/operations/work_costs.h"
-#include "scheduler/search/query.h"
+#include "memory_optimization/split_mix.h"
+#include "scheduler/operations/chain_search.h"
+#include "scheduler/operations/load_term.h"
+#include "scheduler/operations/stuck_nodes.h"
 
 namespace blixard::scheduler {
 namespace {
 
-// Of the least loaded nodes that could take a VM, this many are compared.
-constexpr size_t kLoadTargetsCompared = 32;
 // More VMs than this would take longer to move than their load stays the same.
 constexpr size_t kMaxTiedLoadMoves = 16;
-// A move has a fixed share of the minimum gain as its price, and the rest for this much memory.
-constexpr float kFixedPrice = 0.75F;
-constexpr float kReferenceMemoryMib = 16 * 1024;
+// Per MiB. Running out of memory kills guests, so it outweighs any CPU load.
+constexpr double kShortageWeight = 1e8;
+constexpr const char* kCutShort = "the search was cut short";
+constexpr const char* kChainsCutShort =
+    "no VM can move directly, and the search for VMs that could make room was cut short";
+
+double WorthOf(const NodeLoad::Score& relief) {
+  return relief.total() + kShortageWeight * relief.shortage_mib;
+}
 
 // Lazy greedy: repeats the step whose gain exceeds its price by most. A step gains at most what its
 // source loses, so the queue starts with that, and targets are searched only for its head.
 class LoadSearch {
  public:
-  LoadSearch(Draft& draft, const RebalanceOptions& options)
+  LoadSearch(Draft& draft, const RebalanceOptions& options, RebalancePlan& plan)
       : draft_(draft),
+        load_(*draft.load()),
         options_(options),
-        nodes_(SumNodeLoads(draft.fleet(), draft.vms(), options.load)),
-        ranks_(nodes_.size()),
-        highest_scores_(nodes_.size()) {
-    for (const uint32_t row : draft.schedulable_rows()) by_load_.push_back(Rate(row));
-    std::ranges::sort(by_load_);
-  }
+        plan_(plan),
+        chains_(draft, {.uses_chains = false}),
+        departed_mib_(draft.nodes().size()),
+        unfinished_(draft.nodes().size()) {}
 
-  double Measure() const {
-    double sum = 0;
-    for (const NodeLoad& node : nodes_) sum += node.ComputeLeastScore().total();
-    return sum;
-  }
-
-  void Run(std::vector<LoadGain>& gains) {
-    for (size_t row = 0; row < nodes_.size(); ++row) ListCandidates(row);
-    while (!queue_.empty() && draft_.moves().size() < options_.max_moves && !draft_.MustStop()) {
-      const uint32_t candidate = queue_.top().second;
-      queue_.pop();
-      const Step step = FindStep(units_[candidate]);
-      if (step.moves.empty()) continue;
-      // If every node is busy, the bounds say little, and there is no time to evaluate them all.
-      if (!queue_.empty() && step.profit < queue_.top().first &&
-          draft_.work() < draft_.work_limit() / 2) {
-        queue_.emplace(step.profit, candidate);
-      } else {
-        Take(units_[candidate], step, gains);
-      }
+  void Run() {
+    plan_.before = Measure();
+    const std::vector<Overload> overloads = FindOverloads(load_.nodes());
+    ListCandidates();
+    // If every node is busy, the bounds say little, and there is no time to evaluate them all.
+    const uint64_t start = draft_.work();
+    draft_.SetWorkLimit(start + std::min(options_.max_work, UINT64_MAX - start));
+    while (CanGoOn() && draft_.work() - start < options_.max_work / 8) TryNext(Order::kBestFirst);
+    while (CanGoOn() && draft_.work() - start < options_.max_work / 2) TryNext(Order::kAsQueued);
+    if (CanGoOn()) Shuffle();
+    while (CanGoOn()) TryNext(Order::kAsQueued);
+    plan_.is_truncated = draft_.MustStop();
+    for (; !queue_.empty(); queue_.pop()) {
+      unfinished_[draft_.source(queue_.top().vm)] =
+          plan_.is_truncated ? kCutShort : "other nodes have used up the moves of this round";
     }
+    for (const uint32_t vm : deferred_) load_.Leave(vm, -1);
+    plan_.after = Measure();
+    plan_.stuck_nodes = ExplainStuckNodes(draft_, overloads, unfinished_);
   }
 
  private:
-  using Unit = absl::InlinedVector<uint32_t, 2>;  // VMs of one node that move in one step
-  using Rank = std::pair<float, uint32_t>;        // a mean load and a row
+  enum class Order : uint8_t { kBestFirst, kAsQueued };
+  enum class Means : uint8_t { kAlone, kWithTies, kByChain };
+  struct Candidate {
+    double profit = 0;  // a bound, or the result of an earlier search
+    uint32_t vm = 0;
+    Means means = Means::kAlone;
+
+    friend auto operator<=>(const Candidate&, const Candidate&) = default;
+  };
   struct Step {
     std::vector<Draft::Entry> moves{};
-    float profit = 0;  // the gain less the price
+    double profit = 0;
+    LoadGain gain{};
   };
 
-  Rank Rate(size_t row) {
-    highest_scores_[row] = nodes_[row].ComputeHighestScore().total();
-    return ranks_[row] = {nodes_[row].ComputeMeanCpu(), row};
-  }
-
-  bool MayMove(uint32_t index) const {
-    const ResidentVm& vm = draft_.vms()[index];
-    return draft_.CanMove(index) && !vm.is_resting &&
-           (vm.is_stopped || (vm.load != nullptr && vm.load->IsSufficient(options_.load.now)));
-  }
-
-  Load LoadOf(const Unit& unit) {
-    Load sum;
-    for (const uint32_t vm : unit) sum.Add(Load::Of(draft_.vms()[vm], options_.load.now));
-    draft_.Charge(kReplayWork * unit.size());
+  double Measure() const {
+    double sum = 0;
+    for (const NodeLoad& node : load_.nodes()) sum += node.ComputeLeastScore().total();
     return sum;
   }
 
-  float PriceOf(const Unit& unit) const {
-    float price = 0;
-    for (const uint32_t vm : unit) {
-      const Demand& demand = draft_.vms()[vm].claim.demand;
-      const auto memory =
-          static_cast<float>(std::max(demand.resources.memory_mib, demand.huge_memory_mib));
-      price += static_cast<float>(options_.load.min_gain) *
-               (kFixedPrice + (1 - kFixedPrice) * memory / kReferenceMemoryMib);
+  size_t moves_left() const { return options_.max_moves - draft_.moves().size(); }
+  bool CanGoOn() { return !queue_.empty() && moves_left() > 0 && !draft_.MustStop(); }
+
+  // The VMs that leave the candidate's node.
+  VmList ListLeaving(const Candidate& candidate) const {
+    if (candidate.means != Means::kWithTies) return {candidate.vm};
+    VmList tied;
+    for (const uint32_t vm : draft_.ties().closure(candidate.vm)) {
+      if (draft_.source(vm) == draft_.source(candidate.vm) && draft_.CanMove(vm))
+        tied.push_back(vm);
     }
-    return price;
+    return tied;
   }
 
-  float ComputeMostProfit(const Unit& unit, const Load& load) const {
-    const NodeLoad& source = nodes_[draft_.source(unit[0])];
-    return source.ComputeLeastScore().total() - source.ComputeLeastScoreWithout(load).total() -
-           PriceOf(unit);
+  double ComputeMostProfit(const Candidate& candidate) {
+    const VmList vms = ListLeaving(candidate);
+    return WorthOf(load_.ComputeRelief(vms)) + load_.ComputeMostRuleGain(candidate.vm) -
+           load_.Price(vms);
   }
 
-  // Each VM alone, and together with those of the node that affinity ties to it.
-  void ListCandidates(size_t row) {
-    if (nodes_[row].ComputeLeastScore().total() <=
-        kFixedPrice * static_cast<float>(options_.load.min_gain))
-      return;
-    std::map<uint32_t, Unit> tied;  // by the first VM of their closure
-    for (const Draft::Resident& resident : draft_.nodes()[row].residents) {
-      AddCandidate({resident.vm});
-      if (const auto closure = draft_.ties().closure(resident.vm); closure.size() > 1)
-        tied[closure[0]].push_back(resident.vm);
-    }
-    for (const auto& [first, unit] : tied) {
-      if (unit.size() > 1 && unit.size() <= kMaxTiedLoadMoves) AddCandidate(unit);
-    }
-  }
-
-  void AddCandidate(const Unit& unit) {
-    if (!std::ranges::all_of(unit, [&](uint32_t vm) { return MayMove(vm); })) return;
-    const float bound = ComputeMostProfit(unit, LoadOf(unit));
-    if (bound <= 0) return;
-    queue_.emplace(bound, units_.size());
-    units_.push_back(unit);
-  }
-
-  // The nodes that the VM's selectors and the like allow. It saves checking the others one by one.
-  NodeSet FindEligible(uint32_t vm) {
-    const Claim claim = WithoutQuota(draft_.vms()[vm].claim);
-    const Query query(draft_.engine(), claim);
-    NodeSet set = draft_.engine().index.schedulable();
-    for (const auto& [constraint, reason] : query.constraints().hard()) {
-      if (set.count > 0 && reason != Misfit::kGroup &&
-          constraint->stage() == Constraint::Stage::kPrefilter)
-        set = constraint->Keep(set, 0);
-    }
-    eligible_.assign(set.words.begin(), set.words.end());
-    draft_.Charge(kCheckWork);
-    return {.words = eligible_, .count = set.count};
-  }
-
-  // Returns no moves unless some are profitable.
-  Step FindStep(const Unit& unit) {
-    Step best;
-    if (draft_.moves().size() + unit.size() > options_.max_moves ||
-        !std::ranges::all_of(unit, [&](uint32_t vm) { return draft_.CanMove(vm); }))
-      return best;
-    const Load load = LoadOf(unit);
-    const float most = ComputeMostProfit(unit, load);
-    if (most <= 0) return best;
-    Amounts size;
-    for (const uint32_t vm : unit) size = size + draft_.resident(vm).size;
-    const NodeSet eligible = FindEligible(unit[0]);
-    size_t compared = 0;
-    for (const auto& [mean, row] : by_load_) {
-      draft_.Charge(1);
-      if (!eligible.Contains(row) || row == draft_.source(unit[0]) ||
-          !draft_.nodes()[row].usable.Covers(size))
+  void ListCandidates() {
+    std::vector<bool> is_loaded;
+    for (const NodeLoad& node : load_.nodes())
+      is_loaded.push_back(WorthOf(node.ComputeLeastScore()) > load_.least_price());
+    for (uint32_t vm = 0; vm < draft_.vms().size(); ++vm) {
+      if (!draft_.CanMove(vm) ||
+          (!is_loaded[draft_.source(vm)] && load_.ComputeMostRuleGain(vm) == 0))
         continue;
-      draft_.Charge(kLoadScoreWork);
-      const float profit =
-          nodes_[row].IsOverloadedBy(load)
-              ? 0
-              : most - (nodes_[row].ComputeHighestScoreWith(load).total() - highest_scores_[row]);
-      if (profit > best.profit) {
-        std::vector<Draft::Entry> moves = CheckMoves(unit, row);
-        if (moves.empty()) continue;
-        best = {.moves = std::move(moves), .profit = profit};
-      }
-      if (best.profit >= most || ++compared == kLoadTargetsCompared) break;
+      const auto add = [&](double profit, Means means) {
+        if (profit > 0) queue_.push({.profit = profit, .vm = vm, .means = means});
+      };
+      const double most = ComputeMostProfit({.vm = vm});
+      add(most, Means::kAlone);
+      add(most - load_.least_price(), Means::kByChain);
+      if (draft_.ties().closure(vm).size() > 1)
+        add(ComputeMostProfit({.vm = vm, .means = Means::kWithTies}), Means::kWithTies);
     }
-    return best;
   }
 
-  // Returns no moves unless the rules allow all of them.
-  std::vector<Draft::Entry> CheckMoves(const Unit& unit, size_t row) {
-    if (unit.size() == 1) {
-      if (!draft_.Accepts(unit[0], row)) return {};
-      return {{.vm = unit[0], .to = draft_.PickHolding(unit[0], row)}};
-    }
-    const absl::Span<const ResidentVm> vms = draft_.vms();
-    std::vector<RuleExcess> before;
-    for (const uint32_t vm : unit) before.push_back(draft_.Excess(vm));
-    Transaction trial(draft_.engine().journal);
-    for (const uint32_t vm : unit) trial.Release(vms[vm].claim, vms[vm].holding);
-    std::vector<Draft::Entry> moves;
-    for (const uint32_t vm : unit) {
-      if (!draft_.AcceptsReleased(vm, vms[vm].claim, row)) return {};
-      moves.push_back(
-          {.vm = vm, .to = draft_.PickHolding(vm, row), .with_previous = !moves.empty()});
-      trial.Allocate(vms[vm].claim, moves.back().to);
-    }
-    for (size_t i = 0; i < unit.size(); ++i) {
-      if (!draft_.AcceptsExcess(unit[i], before[i])) return {};
-    }
-    return moves;
+  // Otherwise the same hopeless VMs could use up the work of every round.
+  void Shuffle() {
+    memory::SplitMix random(options_.load.now);
+    for (auto rest = std::exchange(queue_, {}); !rest.empty(); rest.pop())
+      queue_.push({static_cast<double>(random.Next()), rest.top().vm, rest.top().means});
   }
 
-  void Take(const Unit& unit, const Step& step, std::vector<LoadGain>& gains) {
-    const Load load = LoadOf(unit);
-    const size_t from = draft_.source(unit[0]);
-    const size_t to = Fleet::RowOf(step.moves[0].to.node);
-    const NodeLoad::Score before = nodes_[from].ComputeLeastScore();
-    const NodeLoad::Score after = nodes_[from].ComputeLeastScoreWithout(load);
-    LoadGain gain = {.gain = step.profit + PriceOf(unit),
-                     .is_for_memory = before.memory - after.memory > before.cpu - after.cpu};
+  void TryNext(Order order) {
+    const Candidate candidate = queue_.top();
+    queue_.pop();
+    if (!draft_.CanMove(candidate.vm)) return;
+    const size_t start = draft_.moves().size();
+    const uint64_t cuts = draft_.cuts();
+    Search(candidate);
+    if (draft_.cuts() > cuts || draft_.MustStop())
+      unfinished_[draft_.source(candidate.vm)] =
+          candidate.means == Means::kByChain ? kChainsCutShort : kCutShort;
+    const Step step = Evaluate(start, candidate.vm);
+    if (step.profit <= 0) return;
+    if (order == Order::kBestFirst && !queue_.empty() && step.profit < queue_.top().profit) {
+      queue_.push({step.profit, candidate.vm, candidate.means});
+    } else {
+      Take(step, candidate);
+    }
+  }
+
+  // Appends the candidate's moves to the draft, if there are any.
+  void Search(const Candidate& candidate) {
+    const uint32_t vm = candidate.vm;
+    const double most = ComputeMostProfit(candidate);
+    if (most <= 0) return;
+    // The cost of a single VM includes its rules.
+    const auto limit = static_cast<float>(most - load_.ComputeMostRuleGain(vm));
+    if (candidate.means == Means::kWithTies) {
+      chains_.targets().MoveWithTies(vm, std::min(moves_left(), kMaxTiedLoadMoves),
+                                     static_cast<float>(most));
+    } else if (candidate.means == Means::kByChain) {
+      if (moves_left() > 1) SearchChain(vm, limit);
+    } else if (const size_t row = chains_.targets().FindTarget(vm, limit); row != kNoRow) {
+      draft_.Append({.vm = vm, .to = draft_.PickHolding(vm, row)});
+    }
+  }
+
+  // Chains that fail are expensive, and must leave work for the single moves.
+  void SearchChain(uint32_t vm, float limit) {
+    const uint64_t start = draft_.work();
+    const uint64_t work_limit = draft_.work_limit();
+    if (chain_work_ >= options_.max_work / 2) return draft_.NoteCut();
+    draft_.SetWorkLimit(std::min(work_limit, start + options_.max_work / 16));
+    load_.Lift(vm);
+    if (!chains_.MoveByChain(vm, moves_left(), limit) && draft_.MustStop()) draft_.NoteCut();
+    load_.Lift(vm, -1);
+    draft_.SetWorkLimit(work_limit);
+    chain_work_ += draft_.work() - start;
+  }
+
+  // Takes the moves from `start` on out of the draft, and sums what they gain in their order.
+  Step Evaluate(size_t start, uint32_t vm) {
+    const auto moves = absl::MakeSpan(draft_.moves()).subspan(start);
+    Step step = {.moves = {moves.begin(), moves.end()}};
+    draft_.Truncate(start);
+    double rule_lead = 0;  // only restored rules make a cost negative
+    bool has_history = true;
+    for (const Draft::Entry& move : step.moves) {
+      const size_t row = Fleet::RowOf(move.to.node);
+      const NodeLoad::Score relief = load_.ComputeRelief({move.vm});
+      const float cost = deferred_.contains(move.vm)
+                             ? kAnyCost
+                             : load_.ComputeCost(load_.Describe({move.vm}), row);
+      step.profit += WorthOf(relief) - cost - load_.Price({move.vm});
+      step.gain.gain += relief.total() - cost;
+      rule_lead -= cost + WorthOf(relief);
+      has_history &= load_.HasHistory(move.vm);
+      if (draft_.source(move.vm) == draft_.source(vm))
+        step.gain.is_for_memory |= relief.shortage_mib > 0 || relief.memory > relief.cpu;
+      draft_.Append(move);
+    }
+    draft_.Truncate(start);
+    step.gain.restores_rule = rule_lead > 0;
+    return has_history || step.gain.restores_rule ? step : Step{};
+  }
+
+  // Migrations run at once and can fail, and only bookings hold one back. So overcommitted memory
+  // that a move frees can be used only by the next plan.
+  bool MustWait(const Draft::Entry& move) const {
+    const size_t row = Fleet::RowOf(move.to.node);
+    const NodeLoad& target = load_.nodes()[row];
+    return target.overcommits_memory() &&
+           departed_mib_[row] > std::max(target.spare_memory_mib(), 0.0F);
+  }
+
+  // Appends the moves up to the first that must wait, and returns their number.
+  size_t AppendSafeMoves(absl::Span<const Draft::Entry> moves) {
+    const size_t start = draft_.moves().size();
+    for (size_t i = 0; i < moves.size(); ++i) {
+      departed_mib_[draft_.source(moves[i].vm)] += load_.Describe({moves[i].vm}).memory_mib();
+      draft_.Append(moves[i]);
+      if (!MustWait(moves[i])) continue;
+      while (moves[i].with_previous) --i;
+      draft_.Truncate(start + i);
+      return i;
+    }
+    return moves.size();
+  }
+
+  void Take(const Step& step, const Candidate& candidate) {
+    LoadGain gain = step.gain;
     const auto peak = [&](size_t row) {
-      return gain.is_for_memory ? nodes_[row].memory() : nodes_[row].ComputePeakCpu();
+      const NodeLoad& node = load_.nodes()[row];
+      return gain.is_for_memory ? node.memory() : node.ComputePeakCpu();
     };
-    gain.source_before = peak(from);
-    for (const Draft::Entry& move : step.moves) draft_.Append(move);
-    Change(from, load, -1);
-    Change(to, load, 1);
-    gain.source_after = peak(from);
-    gain.target_after = peak(to);
-    gains.insert(gains.end(), unit.size(), gain);
-  }
-
-  void Change(size_t row, const Load& load, float sign) {
-    nodes_[row].load().Add(load, sign);
-    if (draft_.nodes()[row].closures > 0) return;
-    by_load_.erase(std::ranges::lower_bound(by_load_, ranks_[row]));
-    const Rank rank = Rate(row);
-    by_load_.insert(std::ranges::lower_bound(by_load_, rank), rank);
+    const size_t ejections = candidate.means == Means::kByChain ? step.moves.size() - 1 : 0;
+    const Draft::Entry& main = step.moves[ejections];
+    gain.source_before = peak(draft_.source(main.vm));
+    const size_t taken = AppendSafeMoves(step.moves);
+    gain.source_after = peak(draft_.source(main.vm));
+    gain.target_after = peak(Fleet::RowOf(main.to.node));
+    for (size_t i = 0; i < taken; ++i)
+      plan_.load_gains.push_back(i < ejections ? LoadGain{.makes_room = true} : gain);
+    // A waiting VM counts as gone and keeps its target, so that room is made for it only once.
+    for (const Draft::Entry& move : absl::MakeSpan(step.moves).subspan(taken)) {
+      deferred_.insert(move.vm);
+      load_.Leave(move.vm);
+      draft_.Close(draft_.source(move.vm));
+      draft_.Close(Fleet::RowOf(move.to.node));
+      unfinished_[draft_.source(move.vm)] = "other VMs must make room first";
+    }
+    chains_.ForgetEstimates();
   }
 
   Draft& draft_;
+  LoadTerm& load_;
   const RebalanceOptions& options_;
-  std::vector<NodeLoad> nodes_;
-  std::vector<Rank> ranks_;            // by row, of the nodes that take VMs
-  std::vector<float> highest_scores_;  // likewise
-  std::vector<Rank> by_load_;
-  std::vector<Unit> units_;
-  std::priority_queue<std::pair<float, uint32_t>> queue_;  // of profits and positions in units_
-  std::vector<uint64_t> eligible_;
+  RebalancePlan& plan_;
+  ChainSearch chains_;
+  std::priority_queue<Candidate> queue_;
+  uint64_t chain_work_ = 0;
+  std::set<uint32_t> deferred_;          // the VMs that wait for the next plan
+  std::vector<float> departed_mib_;      // by row
+  std::vector<const char*> unfinished_;  // for ExplainStuckNodes
 };
 
 }  // namespace
 
 void RelieveOverload(Draft& draft, const RebalanceOptions& options, RebalancePlan& plan) {
-  // Load changes, so a former node may be the best one again. Resting prevents thrashing instead.
-  draft.AllowReturns();
-  LoadSearch search(draft, options);
-  plan.before = search.Measure();
-  search.Run(plan.load_gains);
-  plan.after = search.Measure();
-  plan.is_truncated = draft.MustStop();
+  LoadSearch(draft, options, plan).Run();
 }
 
 }  // namespace blixard::scheduler

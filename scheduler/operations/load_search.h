@@ -7,8 +7,8 @@
 
 namespace blixard::scheduler {
 
-// Appends moves to `draft`, which must have none, and fills in the measure, the gains and
-// `is_truncated` of `plan`.
+// Appends moves to `draft`, which must be balancing and have none, and fills in the measure, the
+// gains, the stuck nodes and `is_truncated` of `plan`.
 void RelieveOverload(Draft& draft, const RebalanceOptions& options, RebalancePlan& plan);
 
 }  // namespace blixard::scheduler

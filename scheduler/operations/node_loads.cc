@@ -1,7 +1,7 @@
 #include "scheduler/operations/node_loads.h"
 
 #include <algorithm>
-#include <cmath>
+#include <cstring>
 #include <functional>
 #include <numeric>
 #include <optional>
@@ -31,10 +31,20 @@ constexpr float kScoreScale = 1000;
 constexpr float kMemoryWeight = 2.25F;
 
 // A change of level tends to last in part.
-float ComputeTrend(const Series& series) {
-  const float recent = std::reduce(series.end() - kHalfHour, series.end()) / kHalfHour;
-  return (recent - std::reduce(series.begin(), series.end()) / LoadHistory::kIntervals) / 2;
+float ComputeTrend(const Series& series, float mean) {
+  return (std::reduce(series.end() - kHalfHour, series.end()) / kHalfHour - mean) / 2;
 }
+
+// Scoring takes most of a search's time. Explicit vectors also fix the order of the additions.
+using Quad = float __attribute__((vector_size(16)));
+
+Quad QuadAt(const Series& series, size_t first) {
+  Quad quad;
+  std::memcpy(&quad, &series[first], sizeof(quad));
+  return quad;
+}
+
+Quad SquareIfPositive(Quad values) { return (values > 0 ? values : Quad{}) * values; }
 
 float ComputeBusyLevel(const Series& series) {
   constexpr float kShareAbove = 0.05F;
@@ -56,21 +66,29 @@ Load Load::Of(const ResidentVm& vm, uint32_t now) {
   const Resources& size = vm.claim.demand.resources;
   const std::optional<LoadSample> latest =
       vm.load != nullptr ? vm.load->FindLatest(now) : std::nullopt;
-  if (vm.load == nullptr || !latest) {
-    return {.unknown_cores = static_cast<float>(size.vcpu_milli) / 1000,
-            .unknown_memory_mib = static_cast<float>(size.memory_mib)};
-  }
+  if (vm.load == nullptr || !latest) return Unknown(size);
   // Huge pages are not part of the node's ordinary memory.
   const bool counts_memory = latest->memory_mib && vm.claim.demand.huge_memory_mib == 0;
   const Series cores = vm.load->Replay(now);
+  const float mean = std::reduce(cores.begin(), cores.end()) / LoadHistory::kIntervals;
   return {.cores = cores,
-          .trend = ComputeTrend(cores),
+          .mean_cores = mean,
+          .trend = ComputeTrend(cores, mean),
           .memory_mib = static_cast<float>(counts_memory ? latest->memory_mib.value_or(0) : 0),
-          .unknown_memory_mib = static_cast<float>(counts_memory ? 0 : size.memory_mib)};
+          .unknown_memory_mib = static_cast<float>(counts_memory ? 0 : size.memory_mib),
+          .booked_memory_mib = static_cast<float>(size.memory_mib)};
+}
+
+Load Load::Unknown(const Resources& size) {
+  return {.unknown_cores = static_cast<float>(size.vcpu_milli) / 1000,
+          .unknown_memory_mib = static_cast<float>(size.memory_mib),
+          .booked_memory_mib = static_cast<float>(size.memory_mib)};
 }
 
 void Load::Add(const Load& other, float sign) {
   for (size_t i = 0; i < cores.size(); ++i) cores[i] += sign * other.cores[i];
+  mean_cores += sign * other.mean_cores;
+  booked_memory_mib += sign * other.booked_memory_mib;
   trend += sign * other.trend;
   memory_mib += sign * other.memory_mib;
   unknown_cores += sign * other.unknown_cores;
@@ -81,29 +99,28 @@ NodeLoad::NodeLoad(const Fleet& fleet, size_t row, const LoadOptions& options)
     : cores_(static_cast<float>(std::max(fleet.physical(row, 0), 1U)) / 1000),
       memory_mib_(static_cast<float>(std::max(fleet.physical(row, 1), 1U))),
       threshold_(static_cast<float>(options.threshold_percent) / 100),
-      has_overcommitted_memory_(fleet.physical_limit(row, 1) != kMaxAmount) {}
+      overcommits_memory_(fleet.physical_limit(row, 1) != kMaxAmount) {}
 
 NodeLoad::Score NodeLoad::ComputeScore(const Load& other, float sign,
                                        const Constants& added) const {
-  // Separate sums let the compiler vectorize without reordering additions.
-  std::array<float, 8> sums{};
   const float limit = threshold_ * cores_ - added.cores;
   const float trend = load_.trend + sign * other.trend;
-  const auto square_if_positive = [](float value) { return (value + std::abs(value)) / 2 * value; };
-  for (size_t first = 0; first < kWeights.size(); first += sums.size()) {
-    for (size_t lane = 0; lane < sums.size(); ++lane) {
-      const size_t i = first + lane;
-      const float excess = load_.cores[i] + sign * other.cores[i] - limit;
-      sums[lane] += kWeights[i] * square_if_positive(excess) +
-                    square_if_positive(excess + trend) * (1.0F / LoadHistory::kIntervals);
-    }
+  Quad weighted{};
+  Quad shifted{};
+  for (size_t i = 0; i < kWeights.size(); i += 4) {
+    const Quad excess = QuadAt(load_.cores, i) + sign * QuadAt(other.cores, i) - limit;
+    weighted += QuadAt(kWeights, i) * SquareIfPositive(excess);
+    shifted += SquareIfPositive(excess + trend);
   }
-  const float memory =
-      (load_.memory_mib + sign * other.memory_mib + added.memory_mib) / memory_mib_;
-  const float memory_excess =
-      has_overcommitted_memory_ ? std::max(memory - kMemoryThreshold, 0.0F) : 0;
-  return {.cpu = kScoreScale * std::accumulate(sums.begin(), sums.end(), 0.0F) / 2 / cores_,
-          .memory = kScoreScale * cores_ * kMemoryWeight * memory_excess * memory_excess};
+  const Quad sums = weighted + shifted / float{LoadHistory::kIntervals};
+  Score score = {.cpu = kScoreScale * (sums[0] + sums[1] + sums[2] + sums[3]) / 2 / cores_};
+  const float used = load_.memory_mib + sign * other.memory_mib + added.memory_mib;
+  const float booked = load_.booked_memory_mib + sign * other.booked_memory_mib;
+  if (!overcommits_memory_ || std::max(used, booked) < memory_mib_) return score;
+  const float excess = std::max(used / memory_mib_ - kMemoryThreshold, 0.0F);
+  score.memory = kScoreScale * cores_ * kMemoryWeight * excess * excess;
+  score.shortage_mib = std::max(used - memory_mib_, 0.0F);
+  return score;
 }
 
 NodeLoad::Score NodeLoad::ComputeLeastScore() const { return ComputeScore(load_, 0, {}); }
@@ -123,17 +140,8 @@ NodeLoad::Score NodeLoad::ComputeHighestScoreWith(const Load& arriving) const {
                        .memory_mib = load_.unknown_memory_mib + arriving.unknown_memory_mib});
 }
 
-bool NodeLoad::IsOverloadedBy(const Load& arriving) const {
-  const auto cpu = [](const Load& load) { return load.cores.back() + load.unknown_cores; };
-  const auto memory = [](const Load& load) { return load.memory_mib + load.unknown_memory_mib; };
-  return cpu(load_) + cpu(arriving) > cores_ ||
-         (has_overcommitted_memory_ &&
-          memory(load_) + memory(arriving) > kMemoryThreshold * memory_mib_);
-}
-
-float NodeLoad::ComputeMeanCpu() const {
-  const float sum = std::accumulate(load_.cores.begin(), load_.cores.end(), 0.0F);
-  return (sum / LoadHistory::kIntervals + load_.unknown_cores) / cores_;
+float NodeLoad::ComputeLowestCpu(size_t latest_intervals) const {
+  return std::ranges::min(absl::MakeConstSpan(load_.cores).last(latest_intervals)) / cores_;
 }
 
 float NodeLoad::ComputePeakCpu() const {
@@ -154,12 +162,27 @@ std::vector<NodeLoad> SumNodeLoads(const Fleet& fleet, absl::Span<const Resident
   for (size_t row = 0; row < fleet.rows(); ++row) {
     if (!fleet.room(row).is_node()) continue;
     const Resources booked = fleet.view(Fleet::IdOfRow(row)).used;
-    nodes[row].load().unknown_cores +=
-        static_cast<float>(booked.vcpu_milli - listed[row].vcpu_milli) / 1000;
-    nodes[row].load().unknown_memory_mib +=
-        static_cast<float>(booked.memory_mib - listed[row].memory_mib);
+    nodes[row].load().Add(Load::Unknown(
+        {booked.vcpu_milli - listed[row].vcpu_milli, booked.memory_mib - listed[row].memory_mib}));
   }
   return nodes;
+}
+
+std::vector<Overload> FindOverloads(absl::Span<const NodeLoad> nodes) {
+  constexpr size_t kLastingIntervals = 3;
+  constexpr float kAllCores = 1.01F;  // histories are rounded
+  std::vector<Overload> overloads;
+  for (size_t row = 0; row < nodes.size(); ++row) {
+    const NodeLoad& node = nodes[row];
+    const bool is_of_memory = node.ComputeLeastScore().memory > 0;
+    if (!is_of_memory && node.ComputeLowestCpu(1) <= node.threshold()) continue;
+    const float lasting = node.ComputeLowestCpu(kLastingIntervals);
+    overloads.push_back({.node = Fleet::IdOfRow(row),
+                         .is_of_memory = is_of_memory,
+                         .is_lasting = is_of_memory || lasting > node.threshold(),
+                         .is_severe = is_of_memory || lasting > kAllCores});
+  }
+  return overloads;
 }
 
 std::shared_ptr<const LoadSummary> SummarizeLoad(const Fleet& fleet,

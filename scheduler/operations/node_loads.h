@@ -25,13 +25,16 @@ namespace blixard::scheduler {
 struct Load {
   // A stopped VM has none.
   static Load Of(const ResidentVm& vm, uint32_t now);
+  static Load Unknown(const Resources& size);
   void Add(const Load& other, float sign = 1);
 
   LoadHistory::Series cores{};
+  float mean_cores = 0;
   float trend = 0;  // in cores: the shift of the second replay
   float memory_mib = 0;
   float unknown_cores = 0;
   float unknown_memory_mib = 0;
+  float booked_memory_mib = 0;
 };
 
 // Copyable. Not thread-safe.
@@ -47,6 +50,7 @@ class NodeLoad {
   struct Score {
     float cpu = 0;
     float memory = 0;
+    float shortage_mib = 0;  // the memory use past 100 %, which outweighs any total
 
     float total() const { return cpu + memory; }
   };
@@ -55,11 +59,16 @@ class NodeLoad {
   Score ComputeHighestScore() const;
   Score ComputeHighestScoreWith(const Load& arriving) const;
 
-  // Whether the VMs would take the node past its cores now, or past the threshold of its memory.
-  bool IsOverloadedBy(const Load& arriving) const;
+  // What is left if all unknown memory is in use. Negative: the node may run out.
+  float spare_memory_mib() const {
+    return memory_mib_ - load_.memory_mib - load_.unknown_memory_mib;
+  }
+  bool overcommits_memory() const { return overcommits_memory_; }
 
   // These are shares of the node's physical amounts.
-  float ComputeMeanCpu() const;  // with unknown load
+  float threshold() const { return threshold_; }
+  float mean_cpu() const { return (load_.mean_cores + load_.unknown_cores) / cores_; }
+  float ComputeLowestCpu(size_t latest_intervals) const;
   float ComputePeakCpu() const;
   float memory() const { return load_.memory_mib / memory_mib_; }
 
@@ -75,12 +84,21 @@ class NodeLoad {
   float cores_;
   float memory_mib_;
   float threshold_;
-  bool has_overcommitted_memory_;  // otherwise bookings alone keep it from running out
+  bool overcommits_memory_;
 };
 
 // By row. Bookings of no listed VM count as unknown load. O(VMs).
 std::vector<NodeLoad> SumNodeLoads(const Fleet& fleet, absl::Span<const ResidentVm> vms,
                                    const LoadOptions& options);
+
+// By node ID: those whose latest samples are above a threshold.
+struct Overload {
+  NodeId node = kNoNode;
+  bool is_of_memory = false;  // otherwise of CPU only
+  bool is_lasting = false;    // for three intervals, or of memory, which has no history
+  bool is_severe = false;     // likewise, and past all of its cores
+};
+std::vector<Overload> FindOverloads(absl::Span<const NodeLoad> nodes);
 
 // For PolicyState::load. A node or VM counts with the level that the same weighted replay exceeds
 // for a twentieth of the time. Returns null if no VM is measured.

@@ -109,10 +109,7 @@ uint64_t ComputeWorkLimit(const RebalanceOptions& options, size_t vms) {
 
 // Repairs go first and may use any node, even if that makes the measure worse.
 void Search(Draft& draft, const RebalanceOptions& options, RebalancePlan& plan) {
-  if (options.goal == RebalanceGoal::kLoad) {
-    draft.SetWorkLimit(options.max_work);
-    return RelieveOverload(draft, options, plan);
-  }
+  if (options.goal == RebalanceGoal::kLoad) return RelieveOverload(draft, options, plan);
   std::unique_ptr<PackingGoal> goal;
   if (options.goal == RebalanceGoal::kConsolidate) goal = MakeConsolidation(draft);
   if (options.goal == RebalanceGoal::kDefragment) goal = MakeDefragmentation(draft, plan.large_vm);
@@ -154,9 +151,11 @@ absl::StatusOr<RebalancePlan> PlanRebalance(const Engine& engine, absl::Span<con
   if (options.goal == RebalanceGoal::kDefragment) {
     plan.large_vm = options.large_vm ? *options.large_vm : FindLargestVm(vms);
   }
-  Draft draft(engine, vms, is_cancelled);
+  Draft draft(engine, vms, is_cancelled,
+              options.goal == RebalanceGoal::kLoad ? &options.load : nullptr);
   plan.violations_before = CountViolations(draft);
   Search(draft, options, plan);
+  plan.is_truncated |= draft.cuts() > 0 && draft.moves().size() < options.max_moves;
   if (draft.was_cancelled()) return absl::CancelledError("rebalancing was cancelled");
   if (absl::Status called = draft.plugin_status(); !called.ok()) return called;
   plan.violations_after = CountViolations(draft);

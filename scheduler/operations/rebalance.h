@@ -12,7 +12,9 @@
 namespace blixard::scheduler {
 
 // Every step passes PlanRelocation once the earlier steps have finished. A plan with moves strictly
-// reduces the violations, or else strictly improves the measure, so repeated runs converge.
+// reduces the violations, or else strictly improves the measure, so repeated runs converge. For
+// kLoad, it may instead end a shortage of memory, restore a preferred rule, or make room for the
+// next run.
 //
 // Deterministic. Works on a copy of the engine's ledger. Errors: kInvalidArgument for an invalid
 // `large_vm` or `load`; kCancelled once `is_cancelled` returns true.

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "scheduler/model/vm_spec.h"
@@ -16,7 +17,7 @@ enum class RebalanceGoal : uint8_t {
   kConsolidate,  // more empty nodes
   kDefragment,   // room for more large VMs
   kBalance,      // a lower standard deviation of node load, in percentage points
-  kLoad,         // a lower overload score, from measured load; it repairs no rules
+  kLoad,         // a lower overload score, from measured load; it repairs no required rule
 };
 
 struct RebalanceOptions {
@@ -37,18 +38,28 @@ struct LoadGain {
   float source_before = 0;
   float source_after = 0;
   float target_after = 0;
+  bool restores_rule = false;  // mainly, instead of relieving its source
+  bool makes_room = false;     // for a later move, whose gain covers this one
+};
+
+// An overloaded node that no VM leaves.
+struct StuckNode {
+  NodeId node = kNoNode;
+  std::string reason{};
+  bool is_mild = false;  // no move would be worth its price, even to an idle node
 };
 
 struct RebalancePlan {
   std::vector<Move> moves{};  // no VM moves twice
   uint32_t repair_moves = 0;  // this many of the first moves repair group rules
-  double before = 0;          // the goal's measure; only repairs can make it worse
+  double before = 0;          // the goal's measure; see PlanRebalance
   double after = 0;
   uint32_t violations_before = 0;  // members in excess of required group rules
   uint32_t violations_after = 0;
-  VmSpec large_vm{};                   // the one that kDefragment measured
-  bool is_truncated = false;           // the search ran out of work, so another run may gain more
-  std::vector<LoadGain> load_gains{};  // for kLoad, parallel to `moves`
+  VmSpec large_vm{};                     // the one that kDefragment measured
+  bool is_truncated = false;             // the search was cut short, so another run may gain more
+  std::vector<LoadGain> load_gains{};    // for kLoad, parallel to `moves`
+  std::vector<StuckNode> stuck_nodes{};  // for kLoad, by node ID
 };
 
 }  // namespace blixard::scheduler

@@ -1,4 +1,4 @@
-// Measures how far required group rules are violated. The filters judge only a VM's arrival, but
+// Measures how far group rules are violated. The filters judge only a VM's arrival, but
 // its departure can break a spread rule too.
 #ifndef BLIXARD_SCHEDULER_OPERATIONS_RULE_EXCESS_H_
 #define BLIXARD_SCHEDULER_OPERATIONS_RULE_EXCESS_H_
@@ -21,6 +21,12 @@ RuleExcess MeasureExcess(const Ledger& ledger, const ResidentVm& vm);
 
 // The sum over the required rules of one group.
 uint32_t CountExcess(const Ledger& ledger, GroupTable::GroupId group);
+
+// How many violations of its groups' preferred rules the VM would end by moving to the row, less
+// those that it would cause. The VM must be booked at `vm.holding`.
+int CountRestored(const Ledger& ledger, const ResidentVm& vm, size_t row);
+// An upper bound of that for all rows.
+int CountRestorable(const Ledger& ledger, const ResidentVm& vm);
 
 }  // namespace blixard::scheduler
 

@@ -22,7 +22,8 @@ namespace blixard::scheduler {
 
 using VmList = absl::InlinedVector<uint32_t, 8>;
 
-// The weights of a target's score. Lower scores are better, so the defaults mean best fit.
+// The weights of a target's score. Lower scores are better, so the defaults mean best fit. A draft
+// that is balancing has the costs of its LoadTerm as scores instead.
 struct TargetWeights {
   std::array<float, Amounts::kSize> left = {1, 1, 0.1F, 2};  // the shares that stay free
   float uneven = 0.25F;     // the difference between the free shares of vCPU and memory
@@ -56,7 +57,8 @@ class TargetSearch {
   // continues from there.
   void Scan(const auto& visit, const auto& has_result, size_t max_nodes = SIZE_MAX) {
     const absl::Span<const Draft::Node> nodes = draft_.nodes();
-    const size_t window = nodes.size() > kLargeCluster ? kWindow / 4 : kWindow;
+    const size_t window =
+        draft_.load() != nullptr || nodes.size() > kLargeCluster ? kWindow / 4 : kWindow;
     const size_t windows = (nodes.size() + window - 1) / window;
     const size_t first = next_window_++;
     for (size_t i = 0;
@@ -68,26 +70,35 @@ class TargetSearch {
       }
       draft_.Charge(end - begin);
     }
+    if (!has_result() && max_nodes / window < windows) draft_.NoteCut();
   }
 
-  // The best row that takes the VM now, or kNoRow.
-  size_t FindTarget(uint32_t vm);
+  // The best row that takes the VM now with a score below `limit`, or kNoRow.
+  size_t FindTarget(uint32_t vm, float limit = kAnyCost);
 
   // Moves `vm` in one step with VMs tied to it, at most `max_moves` in all. Tries those in each of
   // its affinity domains, and then the whole closure.
-  bool MoveWithTies(uint32_t vm, size_t max_moves);
+  bool MoveWithTies(uint32_t vm, size_t max_moves, float limit = kAnyCost);
 
  private:
   static constexpr size_t kWindow = 2048;
   // Its plans are long, and the work must last for all of their moves.
   static constexpr size_t kLargeCluster = 32'768;
 
-  size_t FindBest(uint32_t vm, const Amounts& size, absl::FunctionRef<bool(size_t)> accepts);
+  struct Wanted {
+    uint32_t vm = 0;
+    Amounts size{};
+    VmList released{};  // for a unit: the VMs that must go to this node
+    float limit = kAnyCost;
+  };
+
+  size_t FindBest(const Wanted& wanted, absl::FunctionRef<bool(size_t)> accepts);
   VmList TiedInDomain(uint32_t vm, GroupTable::GroupId group,
                       const GroupTable::RuleView& rule) const;
-  bool MoveUnit(VmList unit);
-  Amounts SizeOnOneNode(const VmList& unit) const;
-  std::vector<Draft::Entry> TryUnit(const VmList& unit, std::vector<size_t>& tried_rows);
+  bool MoveUnit(VmList unit, float limit);
+  void AddTiedToNode(Wanted& wanted) const;
+  std::vector<Draft::Entry> TryUnit(const VmList& unit, float limit,
+                                    std::vector<size_t>& tried_rows);
 
   Draft& draft_;
   const TargetWeights weights_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
-#include <limits>
 
 #include "scheduler/model/load.h"
 
@@ -12,27 +11,29 @@ namespace {
 
 // The excess that each number of violations allows, in steps. The coarser steps keep the number of
 // tiers low in a cluster that is overloaded throughout.
-constexpr std::array<float, 12> kAllowedSteps = {0, 1, 2, 3, 4, 6, 9, 14, 24, 44, 84, 164};
+// Memory past 100 % comes after any CPU load.
+constexpr float kAnySteps = 1e6F;
+constexpr auto kAllowedSteps = std::to_array<std::array<float, 2>>({{0, 0},
+                                                                    {1, 1},
+                                                                    {2, 2},
+                                                                    {3, 3},
+                                                                    {4, 4},
+                                                                    {6, 6},
+                                                                    {9, 9},
+                                                                    {14, 10},
+                                                                    {24, 10},
+                                                                    {44, 10},
+                                                                    {84, 10},
+                                                                    {164, 10},
+                                                                    {kAnySteps, 10},
+                                                                    {kAnySteps, 14},
+                                                                    {kAnySteps, 24},
+                                                                    {kAnySteps, 44},
+                                                                    {kAnySteps, 84}});
 // A step is five points of CPU, and one of memory, which kills guests when it runs out.
 constexpr std::array<float, 2> kStepShare = {0.05F, 0.01F};
 // It outweighs the packing scores, and five of them a preference.
 constexpr float kStepPenalty = 2;
-
-float ComputeSpare(const Fleet& fleet, const LoadSummary& summary, size_t row, size_t dimension) {
-  const NodeRoom& room = fleet.room(row);
-  const auto physical = static_cast<float>(fleet.physical(row, dimension));
-  if (!room.is_node() || (dimension == 1 && fleet.physical_limit(row, 1) == kMaxAmount))
-    return std::numeric_limits<float>::infinity();
-  const bool is_known =
-      row < summary.nodes.size() && summary.nodes[row].registration == room.registration;
-  const LoadSummary::Node node = is_known ? summary.nodes[row] : LoadSummary::Node{};
-  // Until the next summary, the VMs that have left count as average ones.
-  const auto booked = static_cast<float>(room.promised[dimension] - room.free[dimension]);
-  const auto before = static_cast<float>(node.booked[dimension]);
-  const float busy = booked < before ? node.busy[dimension] * booked / before
-                                     : node.busy[dimension] + booked - before;
-  return physical * (dimension == 0 ? summary.threshold : kMemoryThreshold) - busy;
-}
 
 // Turns 64 bytes of 0 or 1 into bits.
 uint64_t PackBits(const std::array<uint8_t, 64>& flags) {
@@ -51,13 +52,10 @@ uint64_t PackBits(const std::array<uint8_t, 64>& flags) {
 class LoadPenalty final : public Constraint {
  public:
   LoadPenalty(const FilterContext& context, const LoadColumns& columns)
-      : Constraint(context), columns_(columns) {
-    for (size_t i = 0; i < load_.size(); ++i) {
-      const uint32_t measured = context.claim.load[i];
-      load_[i] = static_cast<float>(
-          measured != 0 ? measured : context.claim.demand.resources.*kDimensions[i].amount);
-    }
-  }
+      : Constraint(context),
+        columns_(columns),
+        load_(ExpectedLoad(context.claim)),
+        memory_mib_(static_cast<float>(context.claim.demand.resources.memory_mib)) {}
 
   uint32_t Violations(size_t row) const override {
     uint32_t violations = 0;
@@ -73,7 +71,7 @@ class LoadPenalty final : public Constraint {
   NodeSet Keep(const NodeSet& set, uint32_t limit) const override {
     if (limit >= kAllowedSteps.size()) return set;
     const absl::Span<uint64_t> words = PadBitmap(set.words, set.words.size(), context_.arena);
-    const float steps = kAllowedSteps[limit];
+    const std::array<float, 2> steps = kAllowedSteps[limit];
     size_t count = 0;
     for (size_t word = 0; word < words.size(); ++word) {
       if (words[word] == 0) continue;
@@ -88,15 +86,16 @@ class LoadPenalty final : public Constraint {
 
  private:
   // Without a branch, so that Keep is vectorized.
-  uint8_t IsWithin(size_t row, float steps) const {
+  uint8_t IsWithin(size_t row, const std::array<float, 2>& steps) const {
     const auto holds = [&](size_t i) -> uint8_t {
-      return columns_.spare_[i][row] + steps * columns_.step_[i][row] >= load_[i];
+      return columns_.spare_[i][row] + steps[i] * columns_.step_[i][row] >= load_[i];
     };
-    return holds(0) & holds(1);
+    return holds(0) & (holds(1) | static_cast<uint8_t>(columns_.unbooked_[row] > memory_mib_));
   }
 
   const LoadColumns& columns_;
-  std::array<float, 2> load_{};
+  const std::array<float, 2> load_;
+  const float memory_mib_;
 };
 
 std::array<uint32_t, 2> LoadSummary::FindLoad(uint64_t vm) const {
@@ -104,17 +103,47 @@ std::array<uint32_t, 2> LoadSummary::FindLoad(uint64_t vm) const {
   return found != vms.end() && found->id == vm ? found->load : std::array<uint32_t, 2>{};
 }
 
+LoadSummary::Node LoadSummary::Extrapolate(const Fleet& fleet, size_t row) const {
+  const NodeRoom& room = fleet.room(row);
+  if (!room.is_node()) return {};
+  const bool is_known = row < nodes.size() && nodes[row].registration == room.registration;
+  Node node = is_known ? nodes[row] : Node{.registration = room.registration};
+  for (size_t i = 0; i < node.busy.size(); ++i) {
+    const auto before = static_cast<float>(node.booked[i]);
+    node.booked[i] = room.promised[i] - room.free[i];
+    const auto booked = static_cast<float>(node.booked[i]);
+    // Until the next summary, the VMs that have left count as average ones.
+    node.busy[i] =
+        booked < before ? node.busy[i] * booked / before : node.busy[i] + booked - before;
+  }
+  return node;
+}
+
+std::array<float, 2> ExpectedLoad(const Claim& claim) {
+  std::array<float, 2> load{};
+  for (size_t i = 0; i < load.size(); ++i) {
+    load[i] = static_cast<float>(
+        claim.load[i] != 0 ? claim.load[i] : claim.demand.resources.*kDimensions[i].amount);
+  }
+  return load;
+}
+
 void LoadColumns::Sync(const Fleet& fleet, const std::shared_ptr<const LoadSummary>& summary) {
   const auto update = [&](size_t row) {
+    const LoadSummary::Node node = summary->Extrapolate(fleet, row);
     for (size_t i = 0; i < spare_.size(); ++i) {
-      spare_[i][row] = ComputeSpare(fleet, *summary, row, i);
-      step_[i][row] = kStepShare[i] * static_cast<float>(fleet.physical(row, i));
+      const auto physical = static_cast<float>(fleet.physical(row, i));
+      spare_[i][row] = physical * (i == 0 ? summary->threshold : kMemoryThreshold) - node.busy[i];
+      step_[i][row] = kStepShare[i] * physical;
     }
+    unbooked_[row] = static_cast<float>(fleet.physical_limit(row, 1)) -
+                     std::max(static_cast<float>(node.booked[1]), node.busy[1]);
   };
   for (size_t i = 0; i < spare_.size(); ++i) {
     spare_[i].resize((fleet.rows() + 63) / 64 * 64);
     step_[i].resize(spare_[i].size());
   }
+  unbooked_.resize(spare_[0].size());
   if (summary == summary_) return fleet.log().Replay(changes_seen_, fleet.rows(), update);
   summary_ = summary;
   changes_seen_ = fleet.log().end();

@@ -27,6 +27,8 @@ struct LoadSummary {
 
   // The value for Claim::load.
   std::array<uint32_t, 2> FindLoad(uint64_t vm) const;
+  // The estimate for the row with its present bookings.
+  Node Extrapolate(const Fleet& fleet, size_t row) const;
 
   float threshold = 0;        // a share of the cores
   std::vector<Node> nodes{};  // by row
@@ -46,7 +48,11 @@ class LoadColumns {
   uint64_t changes_seen_ = 0;
   std::array<std::vector<float>, 2> spare_;
   std::array<std::vector<float>, 2> step_;  // the excess that counts as one violation
+  std::vector<float> unbooked_;             // physical memory
 };
+
+// Claim::load, or the VM's size where that is unknown.
+std::array<float, 2> ExpectedLoad(const Claim& claim);
 
 // `columns` must be in sync.
 void AddLoadPenalty(Constraints& constraints, const LoadColumns& columns);

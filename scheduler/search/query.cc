@@ -20,6 +20,17 @@ FilterContext ContextOf(Engine& engine, const Claim& claim, PluginCalls& plugins
           .work = engine.work};
 }
 
+// Every search and check gets its constraints here. Returns that of the measured load, or null.
+const Constraint* AddConstraints(Engine& engine, CheckFor purpose, Constraints& constraints) {
+  for (const Filter* filter : kFilters) {
+    if (purpose == CheckFor::kPlacement || filter->limits_resize) filter->add(constraints);
+  }
+  if (engine.policy_state.load == nullptr) return nullptr;
+  engine.load_columns.Sync(engine.ledger.fleet(), engine.policy_state.load);
+  AddLoadPenalty(constraints, engine.load_columns);
+  return constraints.soft().back();
+}
+
 ScoreInput InputOf(const Engine& engine, const Claim& claim, const Policy& policy) {
   const Demand& demand = claim.demand;
   ScoreInput input = {
@@ -51,12 +62,7 @@ Query::Query(Engine& engine, const Claim& claim)
       constraints_(ContextOf(engine, claim, plugins_)) {
   engine.index.Sync();
   input_ = InputOf(engine, claim, policy_);
-  for (const Filter* filter : kFilters) filter->add(constraints_);
-  if (engine.policy_state.load != nullptr) {
-    engine.load_columns.Sync(engine.ledger.fleet(), engine.policy_state.load);
-    AddLoadPenalty(constraints_, engine.load_columns);
-    load_penalty_ = constraints_.soft().back();
-  }
+  load_penalty_ = AddConstraints(engine, CheckFor::kPlacement, constraints_);
   if (policy_.leaves_headroom) AddAffinityRoom(constraints_);
   for (const auto& [constraint, reason] : constraints_.hard()) {
     constraint->Require(thresholds_);
@@ -143,21 +149,24 @@ Misfit CheckNode(Engine& engine, const Claim& claim, NodeId node, CheckFor purpo
   const memory::ArenaScope scope(engine.scratch);
   PluginCalls plugins(engine.plugins, engine.ledger, claim, /*cache=*/nullptr);
   Constraints constraints(ContextOf(engine, claim, plugins));
-  for (const Filter* filter : kFilters) {
-    if (purpose == CheckFor::kPlacement || filter->limits_resize) filter->add(constraints);
-  }
+  AddConstraints(engine, purpose, constraints);
   engine.work += constraints.hard().size();
   const Constraints::Hard* violated = constraints.FindViolated(Fleet::RowOf(node));
   return violated == nullptr ? Misfit::kNone : violated->reason;
 }
 
-float ComputePenalty(Engine& engine, const Claim& claim, NodeId node) {
+Penalties ComputePenalties(Engine& engine, const Claim& claim, NodeId node) {
   if (claim.group_count > 0) engine.index.Sync();
   const memory::ArenaScope scope(engine.scratch);
   PluginCalls plugins(engine.plugins, engine.ledger, claim, /*cache=*/nullptr);
   Constraints constraints(ContextOf(engine, claim, plugins));
-  for (const Filter* filter : kFilters) filter->add(constraints);
-  return constraints.Penalty(Fleet::RowOf(node)) + plugins.SumAboveFloors(Fleet::RowOf(node));
+  const Constraint* const load = AddConstraints(engine, CheckFor::kPlacement, constraints);
+  const size_t row = Fleet::RowOf(node);
+  Penalties sums;
+  for (const Constraint* soft : constraints.soft())
+    (soft == load ? sums.load : sums.preferences) += soft->Penalty(soft->Violations(row));
+  sums.preferences += plugins.SumAboveFloors(row);
+  return sums;
 }
 
 }  // namespace blixard::scheduler

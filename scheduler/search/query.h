@@ -81,7 +81,11 @@ Misfit CheckNode(Engine& engine, const Claim& claim, NodeId node, CheckFor purpo
 
 // The request's soft constraints and custom scores on one node, without the scheduler's own packing
 // preferences.
-float ComputePenalty(Engine& engine, const Claim& claim, NodeId node);
+struct Penalties {
+  float preferences = 0;
+  float load = 0;  // positive if the VM would take the node past a threshold of its measured load
+};
+Penalties ComputePenalties(Engine& engine, const Claim& claim, NodeId node);
 
 }  // namespace blixard::scheduler
 

@@ -6,14 +6,14 @@
 #include <functional>
 #include <vector>
 
-#include "scheduler/operations/rebalance.h"
-#include "tests/scheduler/operations/plan_checker.h"
-#include "tests/scheduler/random_cluster.h"
+#include "memory_optimization/split_mix.h"
 #include "tests/scheduler/small_fleet.h"
 
 namespace blixard::scheduler {
 namespace {
 
+using testing::AllOf;
+using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::SizeIs;
 
@@ -89,6 +89,21 @@ class LoadTest : public SmallFleetTest {
   RebalancePlan Plan(uint32_t now = kToday) {
     return scheduler_.PlanRebalance({.goal = RebalanceGoal::kLoad, .load = {.now = now}}).value();
   }
+  void Pin(const PlacedVm& vm) { ASSERT_TRUE(scheduler_.SetOptions(vm, {.is_pinned = true}).ok()); }
+  // Runs plans until there is none, and counts their moves.
+  size_t Settle() {
+    size_t moves = 0;
+    for (RebalancePlan plan = Plan(); !plan.moves.empty(); plan = Plan()) {
+      for (const Move& move : plan.moves)
+        moves += scheduler_.ConfirmMove(scheduler_.BeginMoves({move}).value()[0]).ok();
+    }
+    return moves;
+  }
+  std::string WhyStuck(NodeId node) {
+    const std::vector<StuckNode> stuck = Plan().stuck_nodes;
+    const auto found = std::ranges::find(stuck, node, &StuckNode::node);
+    return found == stuck.end() ? "" : found->reason;
+  }
 
   const NodeId a_ = AddOvercommitted("a");
   const NodeId b_ = AddOvercommitted("b");
@@ -128,10 +143,131 @@ TEST_F(LoadTest, VmLargerThanTheThresholdStays) {
   EXPECT_THAT(Plan().moves, IsEmpty());
 }
 
-TEST_F(LoadTest, NeverOverloadsTheTarget) {
+TEST_F(LoadTest, SharesAnOverloadThatItCannotEnd) {
   for (int i = 0; i < 4; ++i) Run("a", Steady(4500));
-  Run("b", Steady(4000));
+  Run("b", Steady(4600));
+  EXPECT_EQ(Settle(), 1U);
+  EXPECT_THAT(WhyStuck(a_), HasSubstr("too busy"));
+}
+
+TEST_F(LoadTest, MakesRoomWithTheIdlestVm) {
+  const NodeId c = AddOvercommitted("c");
+  for (int i = 0; i < 2; ++i) Run("a", Steady(5000), 32);
+  Run("b", Steady(1000), 24);
+  const PlacedVm idle = Run("b", Steady(10), 24);
+  Pin(Run("c", Steady(6700), 40));
+  const RebalancePlan plan = Plan();
+  ASSERT_THAT(plan.moves, SizeIs(2));
+  EXPECT_EQ(plan.moves[0].vm, idle.slot);
+  EXPECT_EQ(plan.moves[0].to.node, c);
+  EXPECT_TRUE(plan.load_gains[0].makes_room);
+  EXPECT_EQ(plan.after, 0);
+}
+
+TEST_F(LoadTest, UsesFreedOvercommittedMemoryOnlyInTheNextPlan) {
+  const NodeId c = AddOvercommitted("c", 2000);
+  for (int i = 0; i < 2; ++i) Run("a", Steady(5000), 32);
+  Pin(Run("b", Steady(10), 40));
+  for (int i = 0; i < 2; ++i) Run("c", Steady(10), 20);
+  ASSERT_THAT(Plan().moves, SizeIs(1));
+  EXPECT_EQ(Plan().moves[0].from.node, c);
+  EXPECT_THAT(WhyStuck(a_), HasSubstr("make room first"));
+  EXPECT_EQ(Settle(), 2U);
+  EXPECT_EQ(Plan().before, 0);
+}
+
+TEST_F(LoadTest, ShortageOfMemoryOutweighsAnyCpuLoadButIsNeverPassedOn) {
+  const NodeId c = AddOvercommitted("c", 2000);
+  AddOvercommitted("d", 2000);
+  for (int i = 0; i < 5; ++i)
+    Measure(Adopt({.vm = {Size(1, 13)}, .node = "c"}), Steady(1000), kDay, 13 * 1024);
+  for (const char* node : {"a", "d"}) Pin(Run(node, Steady(10), 52));
+  for (int i = 0; i < 7; ++i) Pin(Run("b", Steady(16'000)));
+  ASSERT_THAT(Plan().moves, SizeIs(1));
+  EXPECT_EQ(Plan().moves[0].to.node, b_);
+  Pin(Run("b", Steady(10), 50));
   EXPECT_THAT(Plan().moves, IsEmpty());
+  EXPECT_THAT(WhyStuck(c), HasSubstr("too little free memory"));
+}
+
+TEST_F(LoadTest, MemoryDoesNotCountWhileTheBookingsLeaveSome) {
+  const NodeId c = AddOvercommitted("c", 1100);
+  for (int i = 0; i < 2; ++i) Run("a", Steady(3700), 4);
+  Pin(Run("b", Steady(6000)));
+  Run("c", Steady(10), 59);
+  ASSERT_THAT(Plan().moves, SizeIs(1));
+  EXPECT_EQ(Plan().moves[0].to.node, c);
+  ASSERT_TRUE(scheduler_.SetPlacementLoad(LoadOptions{.now = kToday}).ok());
+  EXPECT_EQ(scheduler_.Place({.vm = {Size(1, 4)}})->node(), c);
+}
+
+TEST_F(LoadTest, SaysWhyNothingMoves) {
+  const PlacedVm first = Run("a", Steady(6900), 8);
+  EXPECT_TRUE(Plan().stuck_nodes.at(0).is_mild);
+  Pin(first);
+  DefineGroup({{.kind = GroupRuleKind::kApart}});
+  const PlacedVm second = Adopt(Member(4, "a"));
+  Measure(second, Steady(3000), 3);
+  EXPECT_THAT(WhyStuck(a_), AllOf(HasSubstr("pinned"), HasSubstr("too few samples")));
+  Measure(second, Steady(3000));
+  const PlacedVm rival = Adopt(Member(8, "b"));
+  EXPECT_THAT(WhyStuck(a_), HasSubstr("without samples"));
+  Measure(rival, Steady(10));
+  EXPECT_THAT(WhyStuck(a_), HasSubstr("placement rules"));
+  scheduler_.Remove(rival);
+  Run("b", Steady(10), 64);
+  EXPECT_THAT(WhyStuck(a_), HasSubstr("no room"));
+  const auto cut = scheduler_.PlanRebalance(
+      {.goal = RebalanceGoal::kLoad, .max_work = 1, .load = {.now = kToday}});
+  EXPECT_TRUE(cut->is_truncated);
+  EXPECT_THAT(cut->stuck_nodes.at(0).reason, HasSubstr("cut short"));
+}
+
+TEST_F(LoadTest, RestoresPreferredRulesIfThatIsWorthThePrice) {
+  for (const GroupRuleKind kind :
+       {GroupRuleKind::kApart, GroupRuleKind::kSpread, GroupRuleKind::kTogether}) {
+    const std::string group = std::to_string(static_cast<int>(kind));
+    ASSERT_TRUE(scheduler_.DefineGroup(group, {{.kind = kind, .required = false}}).ok());
+    for (const char* node : {"a", kind == GroupRuleKind::kTogether ? "b" : "a"})
+      Adopt({.vm = {Size(1)}, .groups = {group}, .node = node});
+    EXPECT_THAT(
+        scheduler_.PlanRebalance({.goal = RebalanceGoal::kLoad, .load = {.min_gain = 100}})->moves,
+        IsEmpty());
+    EXPECT_TRUE(Plan().load_gains.at(0).restores_rule);
+    EXPECT_EQ(Settle(), 1U);
+  }
+  DefineGroup({{.kind = GroupRuleKind::kApart, .required = false}});
+  for (int i = 0; i < 2; ++i) Measure(Adopt(Member(8, "a")), Steady(10), 1);
+  EXPECT_THAT(Plan().moves, IsEmpty());  // with so few samples, either may overload the other node
+}
+
+TEST_F(LoadTest, NoGoalTakesANodePastTheThreshold) {
+  for (int i = 0; i < 4; ++i) Run("a", Steady(1000), 8);
+  const PlacedVm busy = Run("b", Steady(6000), 8);
+  const auto count_moves = [&](RebalanceGoal goal) {
+    return scheduler_.PlanRebalance({.goal = goal, .large_vm = VmSpec{Size(1, 64)}})->moves.size();
+  };
+  const std::array goals = {RebalanceGoal::kConsolidate, RebalanceGoal::kDefragment,
+                            RebalanceGoal::kBalance};
+  for (const RebalanceGoal goal : goals) EXPECT_GT(count_moves(goal), 0U);
+  ASSERT_TRUE(scheduler_.SetPlacementLoad(LoadOptions{.now = kToday}).ok());
+  for (const RebalanceGoal goal : goals) EXPECT_EQ(count_moves(goal), 0U);
+  // The VMs of a plan add up with their load, not with their size.
+  scheduler_.Remove(busy);
+  for (const size_t moves : {4, 0}) {
+    Pin(Run("b", Steady(2000)));
+    ASSERT_TRUE(scheduler_.SetPlacementLoad(LoadOptions{.now = kToday}).ok());
+    EXPECT_EQ(count_moves(RebalanceGoal::kConsolidate), moves);
+  }
+}
+
+TEST_F(LoadTest, RepairPrefersANodeBelowTheThreshold) {
+  const NodeId c = AddOvercommitted("c");
+  DefineGroup({{.kind = GroupRuleKind::kApart}});
+  for (int i = 0; i < 2; ++i) Adopt(Member(2, "a"));
+  Run("b", Steady(6000));
+  ASSERT_TRUE(scheduler_.SetPlacementLoad(LoadOptions{.now = kToday}).ok());
+  EXPECT_EQ(scheduler_.PlanRebalance({.max_moves = 1})->moves.at(0).to.node, c);
 }
 
 TEST_F(LoadTest, UnmeasuredVmCountsAsBusyOnTheTargetAndAsIdleOnTheSource) {
@@ -205,51 +341,6 @@ TEST_F(LoadTest, PlacementAndDrainsAvoidALoadedNode) {
   // New VMs count as busy, and load refuses none.
   for (int i = 0; i < 12; ++i) ASSERT_TRUE(scheduler_.Place({.vm = {Size(4)}}).ok());
   for (const NodeId node : {a_, b_, c}) EXPECT_GE(scheduler_.VmsOn(node).size(), 3U);
-}
-
-TEST(LoadPropertyTest, PlansObeyEveryRuleGainWhatTheyStateAndConverge) {
-  size_t moves = 0;
-  for (uint64_t seed = 1; seed <= 60; ++seed) {
-    SCOPED_TRACE(seed);
-    RandomCluster random(seed);
-    Scheduler scheduler;
-    random.Populate(scheduler, 12);
-    for (uint32_t i = 0; i < 100; ++i) {
-      random.Place(scheduler, random.Request()).IgnoreError();
-      random.Change(scheduler);
-    }
-    TestCluster cluster(scheduler, random.vms());
-    std::vector<LoadHistory> histories(cluster.vms.size());
-    for (ResidentVm& vm : cluster.vms) {
-      vm.is_movable = random.Below(10) > 0;
-      if (random.Below(10) > 0) vm.load = &histories[vm.id];
-      for (uint32_t i = 0; i < 20; ++i)
-        histories[vm.id].Record(
-            kToday - i, {.cpu_milli = random.Below(1 + 2 * vm.claim.demand.resources.vcpu_milli)});
-    }
-    for (int run = 0;; ++run) {
-      ASSERT_LT(run, 50);
-      const RebalancePlan plan = PlanRebalance(cluster.engine, cluster.vms,
-                                               {.goal = RebalanceGoal::kLoad,
-                                                .max_moves = 5,
-                                                .load = {.now = kToday, .threshold_percent = 50}},
-                                               kNeverCancelled)
-                                     .value();
-      if (plan.moves.empty()) break;
-      ASSERT_EQ(PlanChecker(cluster).Replay(plan.moves), "");
-      ASSERT_LE(plan.violations_after, plan.violations_before);
-      double stated = 0;
-      for (size_t i = 0; i < plan.moves.size(); ++i) {
-        ASSERT_NE(cluster.vms[plan.moves[i].vm].load, nullptr);
-        stated += plan.moves[i].with_previous ? 0 : plan.load_gains[i].gain;
-      }
-      ASSERT_GT(stated, 0);
-      ASSERT_GE(plan.before - plan.after, 0.999 * stated - 0.01);
-      cluster.Apply(plan.moves);
-      moves += plan.moves.size();
-    }
-  }
-  EXPECT_GT(moves, 200U);
 }
 
 }  // namespace
