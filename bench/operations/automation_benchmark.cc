@@ -116,6 +116,8 @@ void MeasureRounds(uint32_t nodes, Results& results) {
         AtMost(absl::StrCat("balancer: CPU per round, ", nodes, " nodes at ", percent, " %"),
                seconds, "s", 5));
     if (percent != 60) continue;
+    while (balancer.Poll(clock.now, kNever)) {  // the marks of overloaded nodes
+    }
     const std::vector<double> during = TimeWritesDuring(
         leader, [&] { balancer.Poll(clock.now + std::chrono::seconds(clock.seconds), kNever); });
     const std::vector<double> without = TimeWritesDuring(

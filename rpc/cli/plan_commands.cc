@@ -83,21 +83,24 @@ void PrintPlan(v1::RebalanceGoal goal, const v1::PlanRebalanceResponse& plan) {
     PrintLine("  " + DescribeStep(step) +
               (position++ < plan.repair_moves() ? " (repairs a group rule)" : ""));
     if (step.has_reason() && !step.with_previous())
-      PrintLine(fmt::format("    gains {:.1f}: {}", step.gain(), step.reason()));
+      PrintLine(step.gain() <= 0 ? "    " + step.reason()
+                                 : fmt::format("    gains {:.1f}: {}", step.gain(), step.reason()));
   }
   PrintLine(DescribeGain(goal, plan));
+  for (const v1::Problem::Subject& node : plan.stuck_nodes())
+    PrintLine(fmt::format("node {} stays overloaded: {}", node.name(), node.message()));
   if (plan.violations_before() > 0) {
     PrintLine(fmt::format("group rule violations: {} -> {}", plan.violations_before(),
                           plan.violations_after()));
   }
   if (plan.vms_without_history() > 0) {
     PrintLine(
-        fmt::format("waiting for the load history of {} running VMs, which stay where they are",
+        fmt::format("waiting for the load history of {} running VMs, which do not move for load",
                     plan.vms_without_history()));
   }
   if (plan.resting_vms() > 0)
     PrintLine(fmt::format("{} VMs rest after a migration", plan.resting_vms()));
-  if (plan.truncated()) PrintLine("the search ran out of budget; another run may gain more");
+  if (plan.truncated()) PrintLine("the search was cut short; another run may gain more");
   std::cout.flush();
 }
 

@@ -234,7 +234,8 @@ void AddClusterSettings(CLI::App& cluster, CommandContext& context) {
   AddChoice<bool>(
       command, "--load-aware-placement", {{"off", false}, {"on", true}},
       [flags](bool is_on) { flags->settings.set_load_aware_placement(is_on); },
-      "Whether placement, drains and recovery avoid nodes by their measured load");
+      "Whether placement, drains, recovery and rebalancing avoid nodes by their measured load. "
+      "Default: on in the balancer mode apply");
   for (const Setting& setting : kSettings) {
     const auto set = [flags, &setting](uint32_t value) {
       v1::ClusterSettings::GetReflection()->SetUInt32(&flags->settings, setting.field(), value);

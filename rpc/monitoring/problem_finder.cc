@@ -133,6 +133,7 @@ class ProblemScan {
       list_.Add(Problem::NODE_FENCING_PAUSED, name);
     if (const std::string why = ExplainFailedMaintenance(state, node); !why.empty())
       list_.Add(Problem::FAILED_MAINTENANCE, name, why);
+    if (!record.overload().empty()) list_.Add(Problem::OVERLOADED_NODE, name, record.overload());
     if (index.fenced.contains(id))
       list_.Add(Problem::FENCED_NODE, name, DescribeRecovery(table, node));
     if (index.unhealthy.contains(id))

@@ -38,6 +38,8 @@ absl::string_view SummaryOf(Problem::Kind kind) {
       return "Nodes that have not reported since the restore: ";
     case Problem::OVERFULL_NODE:
       return "Overfull nodes: ";
+    case Problem::OVERLOADED_NODE:
+      return "Nodes that stay overloaded: ";
     case Problem::OVERFULL_POOL:
       return "Overfull pools: ";
     case Problem::FAILED_VM:

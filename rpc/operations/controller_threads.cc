@@ -54,7 +54,7 @@ void ControllerThreads::Balance() {
   if (!body.has_value()) return;
   const absl::StatusOr<uint64_t> operation = ProposeInternally(parts_, "balancer", *body);
   const std::shared_ptr<const scheduler::LoadPlan> plan = balancer_.status().plan;
-  LOG_IF(INFO, !operation.ok()) << "the balancer's plan did not start: "
+  LOG_IF(INFO, !operation.ok()) << "the balancer's request failed: "
                                 << operation.status().message();
   if (operation.value_or(0) == 0 || plan == nullptr) return;
   balancer_moves_ += plan->steps.size();

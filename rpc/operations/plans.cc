@@ -38,6 +38,7 @@ using scheduler::Sandbox;
 // These keep a response below the 4 MiB that clients accept.
 constexpr size_t kMaxShownVms = 10'000;
 constexpr size_t kMaxShownLosses = 1000;
+constexpr size_t kMaxShownStuckNodes = 100;
 
 absl::StatusOr<scheduler::RebalanceOptions> ToOptions(const v1::PlanRebalanceRequest& request) {
   if (absl::Status valid = NameOfGoal(request.goal()).status(); !valid.ok()) return valid;
@@ -159,6 +160,11 @@ v1::PlanRebalanceResponse DescribePlan(const scheduler::LoadPlan& planned) {
     step.set_with_previous(plan.moves[i].with_previous);
     step.set_reason(named.reason);
     step.set_gain(plan.load_gains[i].gain);
+  }
+  for (size_t i = 0; i < std::min(plan.stuck_nodes.size(), kMaxShownStuckNodes); ++i) {
+    v1::Problem::Subject& stuck = *response.add_stuck_nodes();
+    stuck.set_name(planned.stuck_names[i]);
+    stuck.set_message(plan.stuck_nodes[i].reason);
   }
   response.set_applied_index(planned.applied_index.value);
   response.set_plan(scheduler::ToPlan(plan.moves).SerializeAsString());

@@ -127,6 +127,29 @@ class BalancingTest(ClusterTest):
             self.ctl(f"maintenance confirm {node} --auto-confirm")
         self.assertEqual([node.name for node in self.client.list_node_loads() if node.above_threshold], [])
 
+    def test_node_that_stays_overloaded_is_a_problem(self):
+        self.start(1)
+        for node in "ab":
+            self.ctl(f"node register {node} --vcpu 8 --memory-gib 8 --overcommit-vcpu 4")
+        self.ctl("vm place x y --vcpu 8 --memory-gib 1 --node a --local-disks")
+        self.report("x,6000\ny,6000\n" * 12)
+        self.ctl("cluster settings --balancer-mode apply")
+        eventually(lambda: "pinned" in str(self.client.list_problems()))
+        self.ctl("cluster problems", "Nodes that stay overloaded: 1", "a: its CPU demand", code=1)
+        self.ctl("cluster balancer", "node a stays overloaded: its VMs are pinned")
+
+    def test_changed_and_deleted_lifetimes_no_longer_count(self):
+        self.start(1)
+        place = "vm place --vcpu 4 --memory-gib 8 --policy lifetime_aware"
+        for node, seconds in (("hour", 31536000), ("weeks", 1728000)):
+            self.ctl(f"node register {node} --vcpu 32 --memory-gib 64")
+            self.ctl(f"{place} on-{node} --node {node} --lifetime-s {seconds}")
+        self.ctl(f"{place} new --lifetime-s 1900800 --dry-run", "hour")
+        self.ctl(f"{place} mistake --node hour --lifetime-s 31536000")
+        self.ctl("vm delete mistake")
+        self.ctl("vm set on-hour --lifetime-s 3600")
+        self.ctl(f"{place} new --lifetime-s 1900800", "weeks")
+
     def test_wrong_replica_label_and_wrong_column_are_refused(self):
         self.start(1)
         self.ctl("node register a --vcpu 8 --memory-gib 8 --label blixard/replica=01")

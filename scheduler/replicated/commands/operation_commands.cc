@@ -15,6 +15,21 @@
 
 namespace blixard::scheduler::commands {
 
+namespace {
+
+void MarkOverload(Editor& editor, const Body::Reconcile::Overload& overload) {
+  const NodeId node{overload.node()};
+  if (!editor.fleet().Contains(node) ||
+      static_cast<uint64_t>(editor.fleet().room(Fleet::RowOf(node)).registration) !=
+          overload.registration())
+    return;
+  stored::NodeRecord record = editor.table().node(node);
+  record.set_overload(overload.reason());
+  editor.Put(node, record);
+}
+
+}  // namespace
+
 Result ApplyPlan(Editor& editor) {
   return lifecycle::StartPlan(editor, editor.command().apply_plan());
 }
@@ -66,7 +81,7 @@ Result ReleaseRestoredRequests(Editor& editor) {
   return {};
 }
 
-// Leases that were measured in another term are ignored.
+// Leases and overloads that were measured in another term are ignored.
 Result Reconcile(Editor& editor) {
   const Body::Reconcile& reconcile = editor.command().reconcile();
   if (editor.index().agents > 0) lifecycle::EnsureOwner(editor);
@@ -83,6 +98,10 @@ Result Reconcile(Editor& editor) {
     stored::NodeRecord record = editor.table().node(NodeId{wait.node()});
     record.set_quorum_wait(wait.reason());
     if (HasAgent(record) && !editor.IsFull()) editor.Put(NodeId{wait.node()}, record);
+  }
+  for (const Body::Reconcile::Overload& overload : reconcile.overloads()) {
+    if (reconcile.term() != editor.controller_state().term.value || editor.IsFull()) break;
+    MarkOverload(editor, overload);
   }
   lifecycle::Reconcile(editor);
   return {};

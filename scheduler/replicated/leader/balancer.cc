@@ -8,6 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "scheduler/operations/node_loads.h"
 #include "scheduler/operations/rebalance.h"
+#include "scheduler/replicated/format/feature_levels.h"
+#include "scheduler/replicated/leader/overload_marks.h"
 #include "scheduler/replicated/leader/sandbox.h"
 #include "scheduler/replicated/lifecycle/controllers/plan_execution.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
@@ -27,6 +29,9 @@ uint32_t ComputeMaxMoves(const Fleet& fleet) {
 }
 
 std::string DescribeGain(const LoadGain& gain, const LoadPlan::Step& step) {
+  if (gain.makes_room)
+    return absl::StrCat("it makes room on node \"", step.source, "\" for a later move");
+  if (gain.restores_rule) return "it restores a preferred group rule";
   const auto percent = [](float share) { return absl::StrCat(std::lround(100 * share), " %"); };
   return absl::StrCat(
       gain.is_for_memory ? "the memory use of node \"" : "the peak CPU demand of node \"",
@@ -91,12 +96,31 @@ class Balancer::Round {
       step.reason = DescribeGain(result.plan.load_gains[result.steps.size()], step);
       result.steps.push_back(std::move(step));
     }
+    for (const StuckNode& stuck : result.plan.stuck_nodes)
+      result.stuck_names.emplace_back(fleet.name(stuck.node));
     for (const ResidentVm& vm : vms_) {
       if (vm.is_stopped) continue;
       result.vms_without_history += vm.load == nullptr || !vm.load->IsSufficient(options_.now);
       result.resting_vms += vm.is_resting;
     }
     return result;
+  }
+
+  // A new leader keeps the marks until the samples have had time to arrive.
+  std::vector<std::string> ListMarks(OverloadFindings findings, raft::Term term,
+                                     Time::duration in_office) const {
+    if (state().level() < kSafetyLevel) return {};
+    const std::vector<Overload> overloads =
+        FindOverloads(SumNodeLoads(state().ledger().fleet(), vms_, options_));
+    findings.overloads = overloads;
+    if (in_office <
+        LoadHistory::kMaxAge * std::chrono::seconds(settings().load_interval_seconds())) {
+      for (const ResidentVm& vm : vms_) {
+        if (!vm.is_stopped && (vm.load == nullptr || !vm.load->FindLatest(options_.now)))
+          findings.awaiting_samples.insert(vm.holding.node);
+      }
+    }
+    return ListOverloadChanges(state(), findings, term);
   }
 
  private:
@@ -117,15 +141,23 @@ std::optional<std::string> Balancer::Poll(Time now, absl::FunctionRef<bool()> is
                                          all.load_interval_seconds(), all.load_threshold_percent(),
                                          all.balancer_min_gain(), all.balancer_rest_seconds()));
   });
-  const bool is_on = std::get<0>(settings) != stored::Settings::OFF || std::get<1>(settings);
+  const bool is_on =
+      std::get<0>(settings) != stored::Settings::OFF || std::get<1>(settings) || HasOverloads();
   if (term != term_.load() || settings != settings_) {
     has_proposed_ &= term == term_.load();
-    term_ = term;
+    if (term_.exchange(term) != term) term_start_ = now;
+    mark_requests_.clear();
     settings_ = settings;
     next_round_ = next_sweep_ = now;
     if (!std::get<1>(settings)) planner_.SetLoad(nullptr);
     const std::lock_guard lock(mutex_);
     status_ = {};
+  }
+  // Neither the marks nor the rounds may starve the other.
+  if (!mark_requests_.empty() && (!std::exchange(has_marked_, true) || now < next_round_)) {
+    std::string request = std::move(mark_requests_.back());
+    mark_requests_.pop_back();
+    return request;
   }
   const bool is_due = is_on && term != raft::Term{} && now >= next_round_;
   // The last sweep with samples must not be the last one shown.
@@ -135,10 +167,20 @@ std::optional<std::string> Balancer::Poll(Time now, absl::FunctionRef<bool()> is
     if (std::get<1>(settings) && term != raft::Term{}) RefreshSummary(clock);
     return std::nullopt;
   }
+  has_marked_ = false;
   next_summary_ = now + std::chrono::milliseconds(kSummaryPhase * clock.seconds);
   next_round_ =
       now + clock.Until(clock.Until(kRoundPhase).count() > 0 ? kRoundPhase : 1000 + kRoundPhase);
   return RunRound(now, is_cancelled);
+}
+
+// They need rounds even while the balancer is off.
+bool Balancer::HasOverloads() const {
+  const bool has_marks = planner_.applied().Read([](const ClusterState& state, raft::LogIndex) {
+    return !state.lifecycle().index().overloaded.empty();
+  });
+  const std::lock_guard lock(mutex_);
+  return has_marks || status_.nodes_above_threshold > 0;
 }
 
 // Drains move the load faster than the rounds would notice. Each migration takes a new ID.
@@ -156,7 +198,10 @@ void Balancer::RefreshSummary(const LoadClock& clock) {
 std::optional<std::string> Balancer::RunRound(Time now, absl::FunctionRef<bool()> is_cancelled) {
   Round round(*this, now);
   if (round.settings().load_aware_placement()) planner_.SetLoad(round.Summarize());
-  if (round.settings().balancer_mode() == stored::Settings::OFF) return std::nullopt;
+  if (round.settings().balancer_mode() == stored::Settings::OFF) {
+    mark_requests_ = round.ListMarks({}, term(), now - term_start_);
+    return std::nullopt;
+  }
   std::string waiting_for = lifecycle::FindReasonToYield(round.state());
   std::shared_ptr<const LoadPlan> plan;
   if (waiting_for.empty()) {
@@ -165,6 +210,9 @@ std::optional<std::string> Balancer::RunRound(Time now, absl::FunctionRef<bool()
     waiting_for = std::string(planned.status().message());
     if (planned.ok()) plan = std::make_shared<LoadPlan>(*std::move(planned));
   }
+  mark_requests_ =
+      round.ListMarks({.plan = plan == nullptr ? nullptr : &plan->plan, .waiting_for = waiting_for},
+                      term(), now - term_start_);
   {
     const std::lock_guard lock(mutex_);
     status_.last_round = now;

@@ -1,4 +1,5 @@
-// The controller that moves VMs off overloaded nodes, and tells placement about their load.
+// The controller that moves VMs off overloaded nodes, marks those that stay overloaded, and tells
+// placement about their load.
 //
 // It has no thread or clock. Its owner calls Poll a few times a second on every replica, and
 // proposes the result. A round plans on a copy of the state, so only the resulting moves concern
@@ -34,7 +35,8 @@ struct LoadPlan {
   };
 
   RebalancePlan plan{};
-  std::vector<Step> steps{};  // parallel to its moves
+  std::vector<Step> steps{};               // parallel to its moves
+  std::vector<std::string> stuck_names{};  // parallel to its stuck nodes
   raft::LogIndex applied_index{};
   // The running VMs that the plan could not consider.
   uint32_t vms_without_history = 0;
@@ -81,6 +83,7 @@ class Balancer {
   class Round;
 
   void Sweep(const LoadClock& clock);
+  bool HasOverloads() const;
   void RefreshSummary(const LoadClock& clock);
   std::optional<std::string> RunRound(Time now, absl::FunctionRef<bool()> is_cancelled);
 
@@ -90,6 +93,9 @@ class Balancer {
   // Used only by Poll.
 
   std::tuple<int, bool, uint32_t, uint32_t, uint32_t, uint32_t> settings_;
+  Time term_start_;
+  std::vector<std::string> mark_requests_;  // of the last round, still to be proposed
+  bool has_marked_ = false;                 // since that round
   Time next_round_;
   Time next_sweep_;
   Time next_summary_;

@@ -33,7 +33,7 @@ stored::Settings WithDefaults(const stored::Settings& given) {
   settings.set_load_threshold_percent(LoadOptions{}.threshold_percent);
   settings.set_balancer_min_gain(LoadOptions{}.min_gain);
   settings.set_balancer_rest_seconds(3600);
-  settings.set_load_aware_placement(false);
+  settings.set_load_aware_placement(given.balancer_mode() == stored::Settings::APPLY);
   settings.MergeFrom(given);
   return settings;
 }
@@ -102,6 +102,7 @@ struct Indexer {
     if (node.silent() && !node.fenced()) List(index.silent);
     if (node.unheard() && !node.fenced()) List(index.unheard);
     if (node.fenced()) List(index.fenced);
+    if (!node.overload().empty()) List(index.overloaded);
     if (node.awaits_report()) List(index.awaiting_report);
     if (node.second_report() != stored::NodeRecord::NOT_DUE) List(index.awaiting_second_report);
     for (const uint64_t vm : node.unknown_vms()) List(index.nodes_by_unknown_vm, vm);

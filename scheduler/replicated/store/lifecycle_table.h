@@ -42,6 +42,7 @@ struct LifecycleIndexes {
   std::set<uint64_t> awaiting_report{};
   std::set<uint64_t> awaiting_second_report{};
   std::set<uint64_t> unhealthy{};
+  std::set<uint64_t> overloaded{};
   IdIndex<uint64_t> nodes_by_unknown_vm{};
   int64_t hosts = 0;
   Counts preparing_hosts{};                // by template

@@ -128,6 +128,7 @@ const ClientView::Problems& ClientView::problems() const {
   const auto listed = finder_->Find(problems_time_);
   std::string& text = problems_.text;
   for (const Problem& problem : listed->problems()) {
+    if (problem.kind() == Problem::OVERLOADED_NODE) continue;  // it excuses no outage
     problems_.has_quorum_wait |= problem.kind() == Problem::FENCE_AWAITS_QUORUM;
     problems_.has_mass_failure |= problem.kind() == Problem::MASS_FAILURE;
     problems_.has_fencing_pause |= problem.kind() == Problem::FENCING_PAUSED;

@@ -110,6 +110,49 @@ TEST_F(BalancerTest, DoesNotMoveToASilentNode) {
   EXPECT_THAT(status().plan->steps, SizeIs(0));
 }
 
+TEST_F(BalancerTest, MarksANodeWithTheReasonForAsLongAsItStaysOverloaded) {
+  hosts.SetDemand("x", 6000);
+  Wait(kLearning);
+  EXPECT_EQ(Node("a").overload(), "its CPU demand stays high: the balancer is off");
+  SetMode(Settings::RECOMMEND);
+  Wait(2 * kInterval);
+  EXPECT_THAT(Node("a").overload(), HasSubstr("only recommends"));
+  Do(calls::SetCordoned("b", true));
+  SetMode(Settings::APPLY);
+  Wait(2 * kInterval);
+  EXPECT_THAT(Node("a").overload(), HasSubstr("no other node"));
+  const std::string before = Snapshot();
+  Wait(3 * kInterval);
+  EXPECT_EQ(Snapshot(), before);
+  Elect();
+  for (int second = 0; second < kLearning; ++second) {
+    Wait(1);
+    ASSERT_NE(Node("a").overload(), "");
+  }
+  Do(calls::SetCordoned("b", false));
+  Wait(4 * kInterval);
+  EXPECT_EQ(Node("a").overload(), "");
+}
+
+TEST_F(BalancerTest, MildOverloadIsNoProblem) {
+  hosts.SetDemand("x", 2900);
+  Wait(kLearning);
+  SetMode(Settings::APPLY);
+  Wait(2 * kInterval);
+  EXPECT_THAT(status().plan->stuck_names, testing::ElementsAre("a"));
+  EXPECT_EQ(Node("a").overload(), "");
+}
+
+TEST_F(BalancerTest, ModeApplyImpliesLoadAwarePlacementUnlessThatIsOff) {
+  for (const auto mode : {Settings::APPLY, Settings::RECOMMEND}) {
+    SetMode(mode);
+    EXPECT_EQ(table().settings().load_aware_placement(), mode == Settings::APPLY);
+  }
+  Do(calls::Configure([](Settings& settings) { settings.set_load_aware_placement(false); }));
+  SetMode(Settings::APPLY);
+  EXPECT_FALSE(table().settings().load_aware_placement());
+}
+
 TEST_F(BalancerTest, PlacementAndRecoveryCanUseTheLoad) {
   Do(calls::Delete("y"));  // leaves room on the busy host
   AddHosts("c");
