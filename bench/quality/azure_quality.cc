@@ -60,7 +60,8 @@ struct Result {
 
 class Fleet {
  public:
-  explicit Fleet(size_t servers) : empty_(servers) {
+  // Consolidates with up to `moves` instant migrations every 12 hours.
+  explicit Fleet(size_t servers, uint32_t moves = 0) : moves_(moves), empty_(servers) {
     for (size_t i = 0; i < servers; ++i) {
       CHECK(scheduler_.AddNode({.name = absl::StrCat("s", i), .capacity = kServer}).ok());
     }
@@ -68,8 +69,11 @@ class Fleet {
 
   Result Run(const std::vector<VmArrival>& vms, const std::string& policy) {
     for (const VmArrival& vm : vms) {
-      while (!departures_.empty() && departures_.top().first <= vm.arrives_days) RemoveNext();
-      AdvanceTo(vm.arrives_days);
+      for (; moves_ > 0 && next_consolidation_ <= vm.arrives_days; next_consolidation_ += 0.5) {
+        RemoveUntil(next_consolidation_);
+        Consolidate();
+      }
+      RemoveUntil(vm.arrives_days);
       const absl::StatusOr<PlacedVm> placed = scheduler_.Place(
           {.vm = {.resources = vm.resources, .policy = policy}, .until = EndOf(vm)});
       if (!placed.ok()) {
@@ -97,12 +101,29 @@ class Fleet {
     now_ = day;
   }
 
+  void RemoveUntil(double day) {
+    while (!departures_.empty() && departures_.top().first <= day) RemoveNext();
+    AdvanceTo(day);
+  }
+
+  void Consolidate() {
+    const scheduler::RebalancePlan plan = scheduler_.PlanRebalance({.max_moves = moves_}).value();
+    for (const scheduler::Move& move : plan.moves) {
+      const PlacedVm before = scheduler_.FindBySlot(move.vm).value();
+      const PlacedVm after =
+          scheduler_.ConfirmMove(scheduler_.BeginMoves({move}).value()[0]).value();
+      if (VmsOn(before) == 0) ++empty_;
+      if (VmsOn(after) == 1) --empty_;
+    }
+  }
+
   void RemoveNext() {
     const auto [day, place] = departures_.top();
     departures_.pop();
     AdvanceTo(day);
-    scheduler_.Remove(placed_[place]);
-    if (VmsOn(placed_[place]) == 0) ++empty_;
+    const PlacedVm vm = scheduler_.FindBySlot(placed_[place].slot).value();  // it may have moved
+    scheduler_.Remove(vm);
+    if (VmsOn(vm) == 0) ++empty_;
   }
 
   scheduler::Scheduler scheduler_;
@@ -110,6 +131,8 @@ class Fleet {
   std::priority_queue<std::pair<double, size_t>, std::vector<std::pair<double, size_t>>,
                       std::greater<>>
       departures_;
+  const uint32_t moves_;
+  double next_consolidation_ = 0.5;
   size_t empty_;
   double now_ = 0;
   double empty_days_ = 0;
@@ -146,6 +169,31 @@ BENCHMARK_CAPTURE(BM_Azure, batched, kBatched, "")->Iterations(1);
 BENCHMARK_CAPTURE(BM_Azure, bernoulli_lifetimes, kBernoulli, "lifetime_aware")->Iterations(1);
 BENCHMARK_CAPTURE(BM_Azure, batched_lifetimes, kBatched, "lifetime_aware")->Iterations(1);
 
+// What regular consolidation and exact lifetimes each add to the empty servers of `balanced`.
+void BM_AzureGains(benchmark::State& state, Sample sample) {
+  const std::vector<VmArrival> vms = ReadVms(sample.file);
+  for (auto _ : state) {
+    const Result plain = Fleet(sample.fixed_fleet).Run(vms, "");
+    const auto gain = [&](const Result& other) {
+      return other.rejected == 0 ? other.empty - plain.empty : 0;
+    };
+    state.counters["consolidated"] = gain(Fleet(sample.fixed_fleet, 10).Run(vms, ""));
+    state.counters["lifetimes"] = gain(Fleet(sample.fixed_fleet).Run(vms, "lifetime_aware"));
+  }
+}
+BENCHMARK_CAPTURE(BM_AzureGains, bernoulli_0, kBernoulli)->Iterations(1);
+BENCHMARK_CAPTURE(BM_AzureGains, batched_0, kBatched)->Iterations(1);
+
+Row GainRow(const Sample& sample, const std::string& counter) {
+  return {.subject = absl::StrCat(
+              "more empty servers, Azure ", sample.file,
+              counter == "lifetimes" ? ", lifetime_aware" : ", 10 moves every 12 hours"),
+          .benchmark = absl::StrCat("BM_AzureGains/", sample.file, "/iterations:1"),
+          .counter = counter,
+          .unit = "",
+          .higher_is_better = true};
+}
+
 Row AzureRow(const char* subject, const char* run, const std::string& counter, double target) {
   return {.subject = subject,
           .benchmark = absl::StrCat("BM_Azure/", run, "/iterations:1"),
@@ -166,6 +214,10 @@ const bool rows = Promise({
              "empty", 269),
     AzureRow("empty servers of 1,732, Azure batched_0, lifetime_aware", "batched_lifetimes",
              "empty", 532),
+    GainRow(kBernoulli, "consolidated"),
+    GainRow(kBernoulli, "lifetimes"),
+    GainRow(kBatched, "consolidated"),
+    GainRow(kBatched, "lifetimes"),
 });
 
 }  // namespace
