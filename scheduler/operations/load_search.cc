@@ -73,6 +73,7 @@ class LoadSearch {
   struct Step {
     std::vector<Draft::Entry> moves{};
     double profit = 0;
+    std::vector<float> gains{};  // parallel to the moves
     LoadGain gain{};
   };
 
@@ -191,7 +192,7 @@ class LoadSearch {
                              ? kAnyCost
                              : load_.ComputeCost(load_.Describe({move.vm}), row);
       step.profit += WorthOf(relief) - cost - load_.Price({move.vm});
-      step.gain.gain += relief.total() - cost;
+      step.gains.push_back(relief.total() - cost);
       rule_lead -= cost + WorthOf(relief);
       has_history &= load_.HasHistory(move.vm);
       if (draft_.source(move.vm) == draft_.source(vm))
@@ -234,12 +235,14 @@ class LoadSearch {
     };
     const size_t ejections = candidate.means == Means::kByChain ? step.moves.size() - 1 : 0;
     const Draft::Entry& main = step.moves[ejections];
+    for (size_t i = ejections; i < step.gains.size(); ++i) gain.gain += step.gains[i];
     gain.source_before = peak(draft_.source(main.vm));
     const size_t taken = AppendSafeMoves(step.moves);
     gain.source_after = peak(draft_.source(main.vm));
     gain.target_after = peak(Fleet::RowOf(main.to.node));
     for (size_t i = 0; i < taken; ++i)
-      plan_.load_gains.push_back(i < ejections ? LoadGain{.makes_room = true} : gain);
+      plan_.load_gains.push_back(i < ejections ? LoadGain{.gain = step.gains[i], .makes_room = true}
+                                               : gain);
     // A waiting VM counts as gone and keeps its target, so that room is made for it only once.
     for (const Draft::Entry& move : absl::MakeSpan(step.moves).subspan(taken)) {
       deferred_.insert(move.vm);

@@ -32,14 +32,14 @@ struct RebalanceOptions {
 
 // Why a step of kLoad is worthwhile.
 struct LoadGain {
-  float gain = 0;              // the least that it takes off the overload score
+  float gain = 0;              // the least that it takes off the score, plus restored rules
   bool is_for_memory = false;  // otherwise mainly for CPU
   // The day's peak CPU demand, or the memory use, as shares of the node.
   float source_before = 0;
   float source_after = 0;
   float target_after = 0;
   bool restores_rule = false;  // mainly, instead of relieving its source
-  bool makes_room = false;     // for a later move, whose gain covers this one
+  bool makes_room = false;     // for a later move; its own gain may be negative
 };
 
 // An overloaded node that no VM leaves.

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cmath>
 #include <deque>
 #include <vector>
 
@@ -203,12 +204,13 @@ TEST(LoadPropertyTest, PlansObeyEveryRuleGainWhatTheyStateAndConverge) {
         const ResidentVm& vm = cluster.vms[plan.moves[i].vm];
         const LoadGain& gain = plan.load_gains[i];
         ASSERT_TRUE(vm.load != nullptr || gain.restores_rule);
-        stated += plan.moves[i].with_previous ? 0 : gain.gain;
+        stated += plan.moves[i].with_previous && !gain.makes_room ? 0 : gain.gain;
+        ASSERT_TRUE(gain.gain > 0 || gain.makes_room ||
+                    (i > 0 && plan.load_gains[i - 1].makes_room));
         restored += CountRestored(cluster.ledger, vm, Fleet::RowOf(plan.moves[i].to.node));
         cluster.Apply({plan.moves[i]});
       }
-      ASSERT_GT(stated, 0);
-      ASSERT_GE(plan.before - plan.after + 60 * restored, 0.999 * stated - 0.01);
+      ASSERT_GE(plan.before - plan.after + 60 * restored, stated - std::abs(stated) / 1000 - 0.01);
       moves += plan.moves.size();
     }
   }
