@@ -73,7 +73,7 @@ void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleReque
 void TranslateDisks(const v1::DiskReport& reported, scheduler::stored::DiskReport& disks) {
   if (reported.has_size_gib())
     disks.set_size_gib(std::min(reported.size_gib(), scheduler::kMaxReportedDiskGib));
-  if (reported.has_location()) disks.set_location(CutMessage(reported.location()));
+  if (reported.has_location()) disks.set_location(scheduler::ShortenText(reported.location()));
   if (reported.has_local()) disks.set_local(reported.local());
 }
 
