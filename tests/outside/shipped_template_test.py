@@ -264,7 +264,8 @@ class Scenarios:
         vm.delete()
 
     def outdated_programs(self) -> None:
-        shell(f"for kind in prepare release; do install tests/agent/testdata/0.3.0.$kind {TEMPLATES}/debian.$kind\ndone")
+        for kind in "prepare", "release":
+            shell(f"install tests/agent/testdata/0.3.0.{kind} {TEMPLATES}/debian.{kind}")
         await_output("node get a", "outdated programs")
         vm = Vm(self.lab, "db")
         vm.count_on()
