@@ -75,7 +75,8 @@ class DisksTest(ClusterTest):
             self.assertRaises(errors.PermissionDeniedError, getattr(viewer, method), vm_id=own)
         release = tenant.release_disks(vm_id=own)
         self.follow()
-        self.assertEqual(tenant.wait(release).vm_id, own)
+        tenant.wait(release)
+        self.assertEqual(release.operation.vm_id, own)
         self.assertEqual([each.state for each in viewer.list_disks()], [v1.Disks.KEPT, v1.Disks.RELEASED])
 
     def test_pages_have_every_vm_once(self) -> None:
