@@ -80,7 +80,7 @@ vms:
     def test_json_has_lines_and_the_same_limits(self) -> None:
         self.expect_error(json.dumps({"vms": [{**VM, "priority": 1.5}]}, indent="\t"), 7, "priority", "whole number")
         self.expect_error('{"name": "a",\n"name": "a"}', 2, "", "repeated")
-        self.expect_error('{}\n{"vms": [\n}', 3, "", "invalid JSON")
+        self.expect_error('{"name": "a"}\n{"vms": [\n}', 3, "", "invalid JSON")
         self.expect_error('{"x-a": ' + "[" * 100_000, 1, "", "64 levels")
         self.assertEqual(self.errors('{"x-a": ' + "[" * 63 + "]" * 63 + "}"), [])
 
