@@ -73,8 +73,7 @@ regain_disks_after_restoring_an_old_backup() {
   expect 0 "saved" "$ctl" backup save old.backup
   stop "$replica"
   serve
-  eventually "incarnation" node get a
-  until "$ctl" cluster owner | grep -q "^owner ID"; do sleep 0.2; done
+  eventually '"owner_id"' cluster owner --output json
   expect 0 "is running" "$ctl" vm restart db "${await[@]}"
   local owner
   owner=$(cat vms/1.owner)

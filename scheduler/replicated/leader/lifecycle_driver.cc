@@ -106,9 +106,10 @@ std::optional<std::string> LifecycleDriver::Poll(Time now, int64_t unix_seconds)
     if (term_ == raft::Term{}) return detector_.ForgetNodes();
     if (now < next_scan_) return;
     ScanLeases(state, now, reconcile);
-    if (state.level() < kSafetyLevel) return;
-    UpdateReplicaNotes(state, now, reconcile);
-    lacks_owner = state.lifecycle().index().agents > 0 && !state.lifecycle().cluster().has_owner();
+    if (state.level() >= kSafetyLevel) UpdateReplicaNotes(state, now, reconcile);
+    // The state of an idle cluster has yet to reach the group's level.
+    lacks_owner = planner_.applied().level() >= kSafetyLevel &&
+                  state.lifecycle().index().agents > 0 && !state.lifecycle().cluster().has_owner();
   });
   if (!controllers.has_work && !lacks_owner && reconcile.leases().empty() &&
       !reconcile.has_replicas() && reconcile.quorum_waits().empty())
