@@ -16,6 +16,7 @@
 
 int main(int argc, char** argv) {
   blixard::rpc::ExitWhenOutOfMemory();
+  blixard::rpc::ShrinkThreadStacks();
   setenv("GRPC_VERBOSITY", "NONE", 0);  // what fails is told once, by us
   FLAGS_logtostderr = true;
   google::InitGoogleLogging(argv[0]);

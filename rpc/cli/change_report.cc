@@ -57,7 +57,7 @@ void PrintReportText(const v1::ImportReport& report, const ReportStyle& style) {
 absl::Status PrintChangeReport(const v1::ImportReport& report, const ReportStyle& style,
                                const CommandContext& context) {
   if (context.json()) {
-    std::cout << ToJson(report) << "\n";
+    WriteJsonLine(report, std::cout);
   } else {
     PrintReportText(report, style);
   }

@@ -47,7 +47,8 @@ void AppendNumber(double number, int digits, std::string& json) {
   json += text;
 }
 
-void AppendMessage(const Message& message, std::string& json);
+// With `out`, moves the text there after each element of the message's own lists.
+void AppendMessage(const Message& message, std::string& json, std::ostream* out = nullptr);
 
 // One value of a field: of a repeated one that at `index`, else the field's own.
 void AppendValue(const Message& message, const FieldDescriptor& field, int index,
@@ -106,7 +107,8 @@ void AppendEntry(const Message& entry, std::string& json) {
   AppendValue(entry, *entry.GetDescriptor()->map_value(), 0, json);
 }
 
-void AppendAll(const Message& message, const FieldDescriptor& field, std::string& json) {
+void AppendAll(const Message& message, const FieldDescriptor& field, std::string& json,
+               std::ostream* out) {
   json += field.is_map() ? '{' : '[';
   const Reflection& of = *message.GetReflection();
   for (int i = 0; i < of.FieldSize(message, &field); ++i) {
@@ -116,11 +118,14 @@ void AppendAll(const Message& message, const FieldDescriptor& field, std::string
     } else {
       AppendValue(message, field, i, json);
     }
+    if (out == nullptr) continue;
+    *out << EscapeText(json);
+    json.clear();
   }
   json += field.is_map() ? '}' : ']';
 }
 
-void AppendMessage(const Message& message, std::string& json) {
+void AppendMessage(const Message& message, std::string& json, std::ostream* out) {
   json += '{';
   bool is_first = true;
   for (int i = 0; i < message.GetDescriptor()->field_count(); ++i) {
@@ -130,7 +135,7 @@ void AppendMessage(const Message& message, std::string& json) {
     is_first = false;
     absl::StrAppend(&json, "\"", field.name(), "\":");
     if (field.is_repeated()) {
-      AppendAll(message, field, json);
+      AppendAll(message, field, json, out);
     } else {
       AppendValue(message, field, 0, json);
     }
@@ -145,6 +150,12 @@ std::string ToJson(const Message& message) {
   AppendMessage(message, json);
   // Only non-ASCII controls are left, and their \uNNNN escapes are valid JSON.
   return EscapeText(json);
+}
+
+void WriteJsonLine(const Message& message, std::ostream& out) {
+  std::string rest;
+  AppendMessage(message, rest, &out);
+  out << EscapeText(rest) << "\n";
 }
 
 }  // namespace blixard::rpc

@@ -4,6 +4,7 @@
 
 #include <google/protobuf/message.h>
 
+#include <ostream>
 #include <string>
 
 namespace blixard::rpc {
@@ -12,6 +13,9 @@ namespace blixard::rpc {
 // empty are included, optional ones that are not there are not. As protobuf writes it, but for
 // 64-bit numbers, which are numbers here: exact up to 2^53 - 1.
 std::string ToJson(const google::protobuf::Message& message);
+
+// Writes the same and a newline, without holding the text of long lists in memory.
+void WriteJsonLine(const google::protobuf::Message& message, std::ostream& out);
 
 }  // namespace blixard::rpc
 

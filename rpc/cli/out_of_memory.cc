@@ -1,5 +1,7 @@
 #include "rpc/cli/out_of_memory.h"
 
+#include <pthread.h>
+
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -32,6 +34,14 @@ void ExitWhenOutOfMemory() {
         if (error == ENOMEM) ExitOutOfMemory();
       },
       nullptr);
+}
+
+void ShrinkThreadStacks() {
+  pthread_attr_t attributes;
+  if (pthread_getattr_default_np(&attributes) != 0) return;
+  if (pthread_attr_setstacksize(&attributes, size_t{1} << 20) == 0)
+    pthread_setattr_default_np(&attributes);
+  pthread_attr_destroy(&attributes);
 }
 
 }  // namespace blixard::rpc
