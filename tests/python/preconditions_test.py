@@ -4,6 +4,7 @@ import os
 import pty
 import re
 import shutil
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -18,6 +19,7 @@ from blixard import errors, precondition, v1
 from blixard._connection import METHODS
 
 RELEASE = Path(os.environ.get("BLIXARD_RELEASED", ""), "9bf1152/bin/programs.tar.zst")
+FIRST_RELEASE = RELEASE.parents[2] / "9416043/bin/blixardd"
 RULES = [{"kind": "APART"}]
 
 # Every write to an existing object, by the kind of that object. All objects are named x.
@@ -194,6 +196,21 @@ class ReleasedServerTest(PreconditionsTest):
         directory = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         subprocess.run(["tar", "--zstd", "-xf", RELEASE, "-C", directory], check=True)
         cls.enterClassContext(mock.patch.dict(os.environ, BLIXARDD=str(next(directory.rglob("blixardd")))))
+
+
+@unittest.skipUnless(FIRST_RELEASE.exists(), "needs the programs in BLIXARD_RELEASED")
+class FirstReleaseTest(ClusterTest):
+    def test_a_selector_that_the_server_would_ignore_deletes_nothing(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            self.addresses = [f"127.0.0.1:{free.getsockname()[1]}"]
+        data = self.enterContext(tempfile.TemporaryDirectory())
+        serve = [FIRST_RELEASE, "serve", "--id=1", f"--data-dir={data}", f"--peer=1={self.addresses[0]}"]
+        self.addCleanup(self.enterContext(subprocess.Popen(serve, stderr=subprocess.DEVNULL)).kill)
+        self.ctl("node register x --vcpu 1 --memory 1")
+        self.ctl("vm create x --vcpu 1 --memory 1")
+        self.ctl("vm delete -l app=none", "cannot select by label", code=1)
+        self.ctl("vm delete x --if-id 2", "replaced", code=1)
+        self.ctl("vm delete x --if-id 1")
 
 
 class CurrentServerTest(ClusterTest):
