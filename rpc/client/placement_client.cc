@@ -486,6 +486,7 @@ absl::StatusOr<PlacementClient::ResponseTo<Request>> PlacementClient::Ask(Reques
 }
 
 absl::Status PlacementClient::RecheckIfNeeded(google::protobuf::Message& request) {
+  if (internal::HasClientVersion(request)) return internal::Recheck(*this, request);
   if (cluster_checks_preconditions_) return absl::OkStatus();
   const absl::StatusOr<bool> checks = internal::ChecksPreconditions(*this);
   if (!checks.ok()) return checks.status();

@@ -221,6 +221,13 @@ absl::Status RecheckNodes(PlacementClient& client, auto& request, int nodes, con
 
 }  // namespace
 
+bool HasClientVersion(const google::protobuf::Message& request) {
+  const auto* const field = request.GetDescriptor()->FindFieldByName("precondition");
+  if (field == nullptr) return false;
+  const auto& expected = request.GetReflection()->GetMessage(request, field);
+  return (static_cast<const v1::Precondition&>(expected).version() & kClientVersionBit) != 0;
+}
+
 absl::StatusOr<bool> ChecksPreconditions(PlacementClient& client) {
   const auto response = client.Ask(v1::GetFeatureLevelRequest());
   if (MayLackMethod(response.status())) return false;

@@ -12,6 +12,9 @@ namespace blixard::rpc::internal {
 // Marks a version that PreconditionOf has computed. Those of servers have 53 bits.
 inline constexpr uint64_t kClientVersionBit = uint64_t{1} << 63;
 
+// No server can check such a version, even if the level has risen since the read.
+bool HasClientVersion(const google::protobuf::Message& request);
+
 // Whether the cluster checks preconditions itself.
 absl::StatusOr<bool> ChecksPreconditions(PlacementClient& client);
 

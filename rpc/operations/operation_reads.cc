@@ -137,14 +137,8 @@ void AddPendingVm(const ClusterState& state, scheduler::VmDetails vm, PendingSpe
   }
   v1::Vm& message = *response.add_vms();
   FillIn(vm, &message);
-  message.set_version(state.level() >= scheduler::kSafetyLevel ? version : 0);
+  message.set_version(version);
   AddStatus(state, message);
-}
-
-// Below level 6, an older leader may not know these versions.
-void AddVersion(const ClusterState& state, const auto& record, auto& message) {
-  if (state.level() >= scheduler::kSafetyLevel)
-    message.set_version(scheduler::RecordVersion(record));
 }
 
 void AddPolicy(const ClusterState& state, const stored::Policy& policy,
@@ -155,14 +149,14 @@ void AddPolicy(const ClusterState& state, const stored::Policy& policy,
     budget.set_group(std::string(group.name));
     budget.set_tenant(std::string(group.tenant));
     if (!policy.set_by().empty()) budget.set_set_by(ValidText(policy.set_by()));
-    AddVersion(state, policy, budget);
+    budget.set_version(scheduler::RecordVersion(policy));
     budget.set_max_unavailable(policy.max_unavailable());
     return;
   }
   const stored::Policy effective = state.lifecycle().TenantPolicy(policy.name());
   v1::TenantLimits& limits = *response.add_limits();
   limits.set_tenant(policy.name().empty() ? std::string(scheduler::kDefaultTenant) : policy.name());
-  AddVersion(state, policy, limits);
+  limits.set_version(scheduler::RecordVersion(policy));
   limits.set_max_priority(effective.max_priority());
   limits.set_max_pending(effective.max_pending());
 }
@@ -322,7 +316,7 @@ absl::Status ReadState(const ClusterState& state, const v1::GetSettingsRequest& 
                        v1::GetSettingsResponse& response) {
   const scheduler::LifecycleTable& table = state.lifecycle();
   CHECK(response.mutable_settings()->ParseFromString(table.settings().SerializeAsString()));
-  AddVersion(state, table.cluster().settings(), response);
+  response.set_version(scheduler::RecordVersion(table.cluster().settings()));
   response.set_mass_failure(HasMassFailure(state));
   DescribeReserve(state.ledger().fleet(), response);
   if (const std::string& author = table.cluster().mac_prefix_set_by(); !author.empty())

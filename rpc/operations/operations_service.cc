@@ -38,6 +38,21 @@ bool IsServedByLeader(const RequestGate& gate, ServerCall& call,
          !gate.ForwardOrRefuse(call, request, response);
 }
 
+// Removes the versions that level 6 has added, since older replicas could not confirm them.
+template <class Response>
+void HideNewVersions(Response& response) {
+  if constexpr (std::is_same_v<Response, v1::GetSettingsResponse>) {
+    response.clear_version();
+  } else if constexpr (std::is_same_v<Response, v1::ListPendingVmsResponse>) {
+    for (v1::Vm& vm : *response.mutable_vms()) vm.clear_version();
+  } else if constexpr (std::is_same_v<Response, v1::ListPoolsResponse>) {
+    for (v1::Pool& pool : *response.mutable_pools()) pool.clear_version();
+  } else if constexpr (std::is_same_v<Response, v1::ListPoliciesResponse>) {
+    for (v1::DisruptionBudget& budget : *response.mutable_budgets()) budget.clear_version();
+    for (v1::TenantLimits& limits : *response.mutable_limits()) limits.clear_version();
+  }
+}
+
 }  // namespace
 
 OperationsService::OperationsService(const ServiceParts& parts, scheduler::LifecycleDriver& driver,
@@ -142,7 +157,9 @@ void OperationsService::Read(ServerCall& call, const Request& request, Response&
       response.set_applied_index(applied.value);
       return ReadState(state, request, response);
     };
-    call.Finish(ToGrpcStatus(parts_.planner.applied().Read(read)));
+    const absl::Status status = parts_.planner.applied().Read(read);
+    if (parts_.planner.applied().level() < scheduler::kSafetyLevel) HideNewVersions(response);
+    call.Finish(ToGrpcStatus(status));
   });
 }
 

@@ -17,12 +17,11 @@ namespace {
 constexpr size_t kMaxMatchesPerPage = 50'000;
 constexpr int kMaxPoolsPerPage = 128;
 
-void AddPool(const scheduler::ClusterState& state, const scheduler::PoolTable::Pool& pool,
+void AddPool(const scheduler::Fleet& fleet, const scheduler::PoolTable::Pool& pool,
              v1::Pool& message) {
   const scheduler::PoolSpec& spec = pool.spec;
-  const scheduler::Fleet& fleet = state.ledger().fleet();
   message.set_name(spec.name);
-  if (state.level() >= scheduler::kSafetyLevel) message.set_version(scheduler::PoolVersion(spec));
+  message.set_version(scheduler::PoolVersion(spec));
   for (const scheduler::LabelExpression& each : spec.selector)
     ToMessage(each, message.add_selector());
   if (spec.capacity) message.set_capacity(*spec.capacity);
@@ -72,7 +71,7 @@ absl::Status ReadState(const scheduler::ClusterState& state, const v1::ListPools
       return valid;
     const scheduler::PoolId pool = pools.Find(request.name());
     if (pool == scheduler::kNoPool) return scheduler::PoolNotFoundError(request.name());
-    AddPool(state, pools.at(pool), *response.add_pools());
+    AddPool(fleet, pools.at(pool), *response.add_pools());
     return absl::OkStatus();
   }
   const scheduler::Definitions& definitions = state.definitions();
@@ -83,7 +82,7 @@ absl::Status ReadState(const scheduler::ClusterState& state, const v1::ListPools
       response.set_next_after(response.pools().rbegin()->name());
       break;
     }
-    AddPool(state, pools.at(pools.Find(next->first.name)), *response.add_pools());
+    AddPool(fleet, pools.at(pools.Find(next->first.name)), *response.add_pools());
     matches += fleet.rows();
   }
   return absl::OkStatus();

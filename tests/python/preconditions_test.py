@@ -214,6 +214,14 @@ class FirstReleaseTest(ClusterTest):
 
 
 class CurrentServerTest(ClusterTest):
+    def test_versions_work_before_the_first_write_and_across_an_upgrade(self) -> None:
+        self.start(1)
+        read = self.client.get_settings()
+        self.assertNotEqual(read.version, 0)
+        read.ClearField("version")  # as below level 6
+        self.client.update_settings(settings={"max_pending": 1}, precondition=precondition(read))
+        self.assertRaises(errors.VersionMismatchError, self.client.update_settings, precondition=precondition(read))
+
     def test_a_retry_is_not_checked_again(self) -> None:
         self.start(1)
         client = self.client

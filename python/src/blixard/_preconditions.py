@@ -54,7 +54,8 @@ class Rechecker:
         if not several and not (hasattr(request, "precondition") and request.precondition.ByteSize()):
             return
         self._cluster_checks = self._cluster_checks or _checks_preconditions(call)
-        if self._cluster_checks:
+        # The level may have risen since the read, but no server can check a version of this module.
+        if self._cluster_checks and (several or not request.precondition.version & _CLIENT_VERSION_BIT):
             return
         if several:
             _recheck_nodes(request, call)

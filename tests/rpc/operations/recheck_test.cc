@@ -33,7 +33,7 @@ class RecheckTest : public OperationsCluster {
       }
     };
     expect(absl::StatusCode::kOk);
-    operator_->Do<Request>(text);
+    operator_->Do<Request>(text + " precondition {" + PreconditionOf(object).DebugString() + "}");
     expect(absl::StatusCode::kAborted);
   }
 };
