@@ -156,6 +156,15 @@ class Restore(Fault):
                 data = unpack_backup(self, backup)
                 for replica in self.cluster.replicas:
                     replica.replace_data(data)
+                self._stop_guests_of_copies()
+
+    def _stop_guests_of_copies(self) -> None:
+        """The procedure asks this for hosts that may have taken over a node since the backup."""
+        with self.site.lock:
+            for host in self.cluster.all_hosts.values():
+                if host.node != host.name and host.agent.process:
+                    host.restart_agent()
+                    host.hypervisor.power_off()
 
 
 class Reinstall(Fault):
