@@ -107,6 +107,16 @@ class Scenarios:
             self.hosts[name] = SystemHost(directory, name)
             await_output(f"node get {name}", r"(?s)state: +ready.*debian \(prepare, release\)")
 
+    def _restore(self) -> None:
+        shell("cd; blixardctl backup save backup; blixardctl backup restore backup --to restored $peers",
+              peers=" ".join(self.lab.peer_flags))
+        for replica in self.lab.replicas.values():
+            replica.kill()
+        for number, replica in enumerate(self.lab.replicas.values(), 1):
+            shell(f"cd; rm -r replica-{number}; cp -a restored replica-{number}")
+            replica.start()
+        await_output("node list", r"(?s)ready.*ready")
+
     def first_vm(self) -> None:
         shell("blixardctl node cordon b")
         follow("web.yaml")
@@ -248,9 +258,11 @@ class Scenarios:
         expect(vm.disk.read_text() == "another cluster's", "a foreign disk was changed")
         vm = Vm(self.lab, "db")
         vm.count_on()
-        vm.disk.with_suffix(".owner").write_text("0123456789abcdef\n")
-        shell("blixardctl vm restart db")
-        shell(vm.says(r"run (blixardctl cluster owner --inherit \w+)") + " --yes")
+        vm.do("stop")
+        self._restore()
+        vm.disk.with_suffix(".owner").write_text("0123456789abcdef\n")  # an ID that the backup lacks
+        shell("blixardctl vm start db")
+        shell(vm.says(r"run (blixardctl cluster owner --inherit \w+)"))
         vm.expect_no_loss()
         vm.delete()
 

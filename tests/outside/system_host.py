@@ -39,7 +39,7 @@ def install_packages(directory: Path, built: Path) -> None:
         ln -s /usr/lib/*/libvirt/connection-driver/libvirt_driver_qemu.so $lab/drivers
         getent passwd libvirt-qemu || adduser --system --group --no-create-home libvirt-qemu
         sh packaging/agent/postinst configure
-        mkdir /etc/blixard/templates
+        mkdir /etc/blixard/templates /run/lock
         examples=/usr/share/doc/blixard-agent/examples
         install -D -t $examples packaging/agent/cloud-image.* packaging/agent/storage.conf
         sed -i "s/type='kvm'/type='qemu'/" $examples/cloud-image.xml
