@@ -13,7 +13,7 @@ constexpr float kFixedPrice = 0.75F;
 constexpr float kReferenceMemoryMib = 16 * 1024;
 // Of one violation of a preferred rule. By default, that is the price of a VM with 272 GiB.
 constexpr float kRuleWorth = 60;
-// Far below any price. Among targets that stay below the threshold, the idlest wins.
+// Far below any price. Among targets that stay below the thresholds, the least loaded wins.
 constexpr float kMeanLoadWeight = 0.01F;
 constexpr size_t kMaxDecoded = 1024;
 
@@ -125,7 +125,9 @@ const LoadTerm::Decoded& LoadTerm::Decode(uint32_t vm) {
 }
 
 float LoadTerm::ComputeBaseCost(const Arrival& arrival, size_t row) {
-  const float cost = kMeanLoadWeight * nodes_[row].mean_cpu();
+  const NodeLoad& node = nodes_[row];
+  const float cost =
+      kMeanLoadWeight * std::max(node.mean_cpu(), node.overcommits_memory() ? node.memory() : 0);
   if (arrival.alone == nullptr || arrival.alone->claim.group_count == 0) return cost;
   work_ += kMemberWork;
   return cost - kRuleWorth * static_cast<float>(CountRestored(ledger_, *arrival.alone, row));

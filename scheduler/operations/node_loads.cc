@@ -170,17 +170,19 @@ std::vector<NodeLoad> SumNodeLoads(const Fleet& fleet, absl::Span<const Resident
 
 std::vector<Overload> FindOverloads(absl::Span<const NodeLoad> nodes) {
   constexpr size_t kLastingIntervals = 3;
-  constexpr float kAllCores = 1.01F;  // histories are rounded
+  constexpr float kAllCores = 1.01F;      // histories are rounded
+  constexpr float kSevereMemory = 0.95F;  // balancing stops a little above the threshold
   std::vector<Overload> overloads;
   for (size_t row = 0; row < nodes.size(); ++row) {
     const NodeLoad& node = nodes[row];
     const bool is_of_memory = node.ComputeLeastScore().memory > 0;
     if (!is_of_memory && node.ComputeLowestCpu(1) <= node.threshold()) continue;
     const float lasting = node.ComputeLowestCpu(kLastingIntervals);
-    overloads.push_back({.node = Fleet::IdOfRow(row),
-                         .is_of_memory = is_of_memory,
-                         .is_lasting = is_of_memory || lasting > node.threshold(),
-                         .is_severe = is_of_memory || lasting > kAllCores});
+    overloads.push_back(
+        {.node = Fleet::IdOfRow(row),
+         .is_of_memory = is_of_memory,
+         .is_lasting = is_of_memory || lasting > node.threshold(),
+         .is_severe = (is_of_memory && node.memory() > kSevereMemory) || lasting > kAllCores});
   }
   return overloads;
 }

@@ -96,7 +96,7 @@ struct Overload {
   NodeId node = kNoNode;
   bool is_of_memory = false;  // otherwise of CPU only
   bool is_lasting = false;    // for three intervals, or of memory, which has no history
-  bool is_severe = false;     // likewise, and past all of its cores
+  bool is_severe = false;     // likewise, and past all of its cores or 95 % of its memory
 };
 std::vector<Overload> FindOverloads(absl::Span<const NodeLoad> nodes);
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "memory_optimization/split_mix.h"
+#include "scheduler/operations/node_loads.h"
 #include "tests/scheduler/small_fleet.h"
 
 namespace blixard::scheduler {
@@ -199,6 +200,22 @@ TEST_F(LoadTest, MemoryDoesNotCountWhileTheBookingsLeaveSome) {
   EXPECT_EQ(Plan().moves[0].to.node, c);
   ASSERT_TRUE(scheduler_.SetPlacementLoad(LoadOptions{.now = kToday}).ok());
   EXPECT_EQ(scheduler_.Place({.vm = {Size(1, 4)}})->node(), c);
+}
+
+TEST_F(LoadTest, MemoryJustAboveTheThresholdIsNotSevere) {
+  NodeLoad node(fleet_, Fleet::RowOf(AddOvercommitted("c", 2000)), {});
+  node.load() = {.memory_mib = 58 * 1024, .booked_memory_mib = 80 * 1024};
+  EXPECT_FALSE(FindOverloads({node}).at(0).is_severe);
+  node.load().memory_mib = 62 * 1024;
+  EXPECT_TRUE(FindOverloads({node}).at(0).is_severe);
+}
+
+TEST_F(LoadTest, PrefersSpareMemoryToIdleCores) {
+  AddOvercommitted("c", 2000);
+  for (int i = 0; i < 2; ++i) Run("a", Steady(4000));
+  Run("b", Steady(2000));
+  Measure(Adopt({.vm = {Size(1, 56)}, .node = "c"}), Steady(10), kDay, 56 * 1024);
+  EXPECT_EQ(Plan().moves.at(0).to.node, b_);
 }
 
 TEST_F(LoadTest, SaysWhyNothingMoves) {
