@@ -102,7 +102,7 @@ class ProblemsTest(ClusterTest):
     def test_blocked_operation(self):
         self.ctl("vm create v --vcpu 1 --memory 1 --require zone=x")
         self.client.drain_node(name="a")
-        self.expect("BLOCKED_OPERATION", "drain a: VM v")
+        self.expect("BLOCKED_OPERATION", "drain a: VM default/v")
         self.ctl("vm create blue/w --vcpu 1 --memory 1 --require zone=y")
         self.client.drain_node(name="b")
         eventually(lambda: self.client.list_problems().problems[0].count == 2)

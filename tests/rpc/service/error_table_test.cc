@@ -54,7 +54,7 @@ TEST(ErrorTableTest, NamesEveryReasonWithItsStatus) {
   }
   Add(ToGrpcStatus(absl::InvalidArgumentError("")), given);
   Add(ToGrpcStatus(absl::ResourceExhaustedError("")), given);
-  EXPECT_EQ(given.size(), 16u);
+  EXPECT_EQ(given.size(), 17u);
   EXPECT_EQ(ReadTable(), given);
 }
 
