@@ -227,7 +227,7 @@ vms: [{name: v, tenant: shop, vcpu: 1, memory: 2, disk: 10, numa_cells: 1}]
         self.apply(vms("idle", rest="stopped: true"), "1 created")
         self.ctl("vm adopt lost --node a --vcpu 1 --memory 1 --template debian --id 1")
         eventually(lambda: not self.client.list_problems().problems)
-        self.apply(text + "  - {name: new, vcpu: 1, memory: 1}\n", "1 created")
+        self.apply(text + "  - {name: new, vcpu: 1, memory: 1}\n", "1 created, 0 updated", "kept keep_disks")
 
     def test_exported_vm_with_a_template_is_created_stopped(self):
         self.apply(NODES)

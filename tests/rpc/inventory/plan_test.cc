@@ -126,6 +126,22 @@ TEST(VmPlanTest, NeverMakesAnAgentStopOrRemoveAGuest) {
   EXPECT_THAT(Text(plan.warnings), HasSubstr("kept the recorded state"));
 }
 
+TEST(ImportPlanTest, UpdatesNameTheObjectsThatWereRead) {
+  const ClusterView cluster = {.level = 6,
+                               .nodes = {Node("name: 'a' node_id: 3 version: 5")},
+                               .vms = {RunningVm("name: 'v' node_name: 'a' version: 7")}};
+  const auto node = FirstRequest<v1::PatchNodeRequest>(
+      PlanNodes(ReadOrFail("name,vcpu,memory\na,16,8\n"), cluster, {}));
+  EXPECT_EQ(node.precondition().id(), 3u);
+  EXPECT_EQ(node.precondition().version(), 5u);
+
+  const Plan plan = PlanRows("v,a,2,1,0,off\n", cluster, {.keep_stopped = true});
+  EXPECT_EQ(FirstRequest<v1::PatchVmRequest>(plan).precondition().version(), 7u);
+  const auto& stop = std::get<v1::SetVmStateRequest>(plan.changes[0].requests.at(1));
+  EXPECT_EQ(stop.precondition().id(), 1u);
+  EXPECT_EQ(stop.precondition().version(), 0u);  // the patch changes it
+}
+
 TEST(VmPlanTest, LifecycleFlagsNeedLevel4) {
   EXPECT_TRUE(
       absl::IsFailedPrecondition(PlanVms({}, {.level = 3}, {.keep_stopped = true}).status()));
