@@ -1,6 +1,7 @@
 // The balancer, placement by load and the failover reserve in a replicated cluster.
 #include <string>
 
+#include "scheduler/replicated/format/updates.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -111,7 +112,11 @@ TEST_F(BalancerTest, DoesNotMoveToASilentNode) {
 }
 
 TEST_F(BalancerTest, MarksANodeWithTheReasonForAsLongAsItStaysOverloaded) {
-  hosts.SetDemand("x", 6000);
+  // A simulated guest demands at most its vCPUs, so the host must have fewer cores.
+  AllowOverfullNodes();
+  Call shrink = {.op = RequestOp::kUpdateNode, .name = "a"};
+  EncodeNodeUpdate({.capacity = Resources{.vcpu_milli = 7000, .memory_mib = 8192}}, shrink.body);
+  Do(shrink);
   Wait(kLearning);
   EXPECT_EQ(Node("a").overload(), "its CPU demand stays high: the balancer is off");
   SetMode(Settings::RECOMMEND);

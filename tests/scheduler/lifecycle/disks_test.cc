@@ -221,10 +221,8 @@ TEST_F(DisksTest, NamesakeOfARemovedNodeDoesNotGetItsDisks) {
 
 TEST_F(DisksTest, AnotherHostOfTheNodeDoesNotReleaseLocalDisks) {
   const auto join_from = [&](const char* host) {
-    DoAndWait(calls::Lifecycle("a", [&](calls::Body& body) {
-      body.set_join("");
-      body.set_host_id(host);
-    }));
+    hosts["a"] = {.host_id = host};
+    Wait(10);
   };
   join_from("first");
   const uint64_t id = BootWith(30, {.local_disks = true});

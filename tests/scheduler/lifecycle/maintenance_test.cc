@@ -75,7 +75,7 @@ TEST_F(MaintenanceTest, ChangesNothingUnlessEveryNodeCanBeEmptied) {
   Boot("stuck", {.node = "d", .pinned = true});
   const uint64_t id = Do(calls::Maintain());
   Finish(id, Operation::FAILED);
-  EXPECT_THAT(Op(id).reason(), HasSubstr(R"(node "d" cannot be emptied: VM stuck)"));
+  EXPECT_THAT(Op(id).reason(), HasSubstr(R"(node "d" cannot be emptied: VM default/stuck)"));
   EXPECT_EQ(hosts.transfers(), 0U);
   EXPECT_EQ(Cordoned(), "");
   ExpectRefused(calls::Maintain({.domain = "row"}), OutcomeCode::kBadArgument, "lacks the label");

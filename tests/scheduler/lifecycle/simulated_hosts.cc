@@ -163,6 +163,7 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
     return calls::Lifecycle(name, [&](calls::Body& body) {
       body.set_join("");
       if (installed_.contains(name)) body.set_boot_id(host.boot_id);
+      body.set_host_id(host.host_id);
       body.set_checks_owner(installed_.contains(name));
       AddStatus(name, body);
     });

@@ -61,8 +61,9 @@ struct Host {
   uint64_t boot_id = 1;
   // By VM ID: the holds of shrinks whose guests the agent has stopped.
   std::map<uint64_t, uint64_t> ended_shrinks{};
+  std::string host_id{};  // that its agent joins with
 
-  void PowerOff() { *this = {.is_on = false, .boot_id = boot_id + 1}; }
+  void PowerOff() { *this = {.is_on = false, .boot_id = boot_id + 1, .host_id = host_id}; }
   void Repair() {
     is_on = is_connected = true;
     reboot_seconds = 0;
