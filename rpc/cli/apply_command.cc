@@ -89,7 +89,7 @@ absl::Status AdmitPlan(const manifest::ApplyPlan& plan, const ApplyFlags& flags,
         "; nothing was changed"));
   }
   const absl::Status confirmed = ConfirmPruning(plan, flags, context);
-  return confirmed.ok() ? WatchForMisplacedVms(context) : confirmed;
+  return confirmed.ok() ? WatchForMisplacedVms(context, Overfilling::kWarn) : confirmed;
 }
 
 absl::Status AwaitListedVms(const manifest::ApplyPlan& plan, const AwaitFlags& flags,

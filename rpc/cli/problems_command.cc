@@ -8,7 +8,6 @@
 #include <set>
 #include <string>
 #include <thread>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
@@ -84,26 +83,31 @@ void WarnOfNewSubjects(const char* noun, const v1::Problem& before, const v1::Pr
     PrintWarning(after.summary());
 }
 
-void WarnOfMisplacedVms(const CommandContext& context, const v1::ListProblemsResponse& before) {
+void WarnOfMisplacedVms(const CommandContext& context, const v1::ListProblemsResponse& before,
+                        Overfilling overfilling) {
   const auto all = AwaitCurrentProblems(context);
   if (!all.ok())
     return PrintWarning(
         absl::StrCat("cannot check the constraints of VMs: ", all.status().message()));
-  for (const auto& [kind, noun] : {std::pair(v1::Problem::MISPLACED_VM, "VM "),
-                                   std::pair(v1::Problem::OVERFULL_NODE, "overfull node "),
-                                   std::pair(v1::Problem::OVERFULL_POOL, "overfull pool ")})
+  const auto warn = [&](const char* noun, v1::Problem::Kind kind) {
     WarnOfNewSubjects(noun, FindProblemOfKind(before, kind), FindProblemOfKind(*all, kind));
+  };
+  warn("VM ", v1::Problem::MISPLACED_VM);
+  if (overfilling == Overfilling::kIgnore) return;
+  warn("overfull node ", v1::Problem::OVERFULL_NODE);
+  warn("overfull pool ", v1::Problem::OVERFULL_POOL);
 }
 
 }  // namespace
 
-absl::Status WatchForMisplacedVms(const CommandContext& context) {
+absl::Status WatchForMisplacedVms(const CommandContext& context, Overfilling overfilling) {
   if (context.epilogue) return absl::OkStatus();
   const auto before = OperationCalls{context}.Ask(v1::ListProblemsRequest());
   if (absl::IsUnavailable(before.status()) || absl::IsDeadlineExceeded(before.status()))
     return before.status();
-  context.epilogue = [&context, before] {
-    if (before.ok() && context.exit_code != kExitUnavailable) WarnOfMisplacedVms(context, *before);
+  context.epilogue = [&context, before, overfilling] {
+    if (before.ok() && context.exit_code != kExitUnavailable)
+      WarnOfMisplacedVms(context, *before, overfilling);
   };
   return absl::OkStatus();
 }
