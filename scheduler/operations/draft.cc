@@ -191,7 +191,10 @@ bool Draft::AcceptsReleased(uint32_t vm, const Claim& claim, size_t row) {
   const Misfit misfit = CheckNode(engine_, claim.demand.uses_pools() ? WithoutQuota(claim) : claim,
                                   node, CheckFor::kPlacement);
   if (misfit != Misfit::kNone) return false;
-  if (repairing_ != kNoIndex) return true;
+  if (repairing_ != kNoIndex) {  // it may overload its target, but must not get guests killed
+    return !summary_ || summary_->Extrapolate(fleet(), row).busy[1] + ExpectedLoad(claim)[1] <=
+                            static_cast<float>(fleet().physical_limit(row, 1));
+  }
   const auto [penalty, overload] = Penalty(claim, row);
   if (overload > 0) return false;
   const bool is_least = penalty == 0 && engine_.plugins.unnamed.empty();  // those may be negative

@@ -116,7 +116,10 @@ NodeLoad::Score NodeLoad::ComputeScore(const Load& other, float sign,
   Score score = {.cpu = kScoreScale * (sums[0] + sums[1] + sums[2] + sums[3]) / 2 / cores_};
   const float used = load_.memory_mib + sign * other.memory_mib + added.memory_mib;
   const float booked = load_.booked_memory_mib + sign * other.booked_memory_mib;
-  if (!overcommits_memory_ || std::max(used, booked) < memory_mib_) return score;
+  // Without overcommit, a node is overbooked by adopted VMs or by a change of its size or ratio.
+  const bool can_run_out =
+      overcommits_memory_ ? std::max(used, booked) >= memory_mib_ : booked > memory_mib_;
+  if (!can_run_out) return score;
   const float excess = std::max(used / memory_mib_ - kMemoryThreshold, 0.0F);
   score.memory = kScoreScale * cores_ * kMemoryWeight * excess * excess;
   score.shortage_mib = std::max(used - memory_mib_, 0.0F);

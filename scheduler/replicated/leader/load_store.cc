@@ -19,8 +19,10 @@ bool IsAboveThreshold(const ClusterState& state, NodeId node, const LoadSum& loa
   const Fleet& fleet = state.ledger().fleet();
   const size_t row = Fleet::RowOf(node);
   const uint64_t percent = state.lifecycle().settings().load_threshold_percent();
-  const bool can_run_out = std::max<uint64_t>(fleet.view(node).used.memory_mib, load.memory_mib) >=
-                           fleet.physical_limit(row, 1);
+  const uint64_t booked = fleet.view(node).used.memory_mib;
+  const bool can_run_out =
+      booked > fleet.physical(row, 1) ||
+      std::max<uint64_t>(booked, load.memory_mib) >= fleet.physical_limit(row, 1);
   return 100 * load.cpu_milli > percent * fleet.physical(row, 0) ||
          (can_run_out && static_cast<float>(load.memory_mib) >
                              kMemoryThreshold * static_cast<float>(fleet.physical(row, 1)));

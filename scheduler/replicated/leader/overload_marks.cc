@@ -33,7 +33,8 @@ std::string ExplainOverload(const LifecycleTable& table, const OverloadFindings&
   if (stuck != all.end() && stuck->node == overload.node)
     return overload.is_severe || !stuck->is_mild ? stuck->reason : "";
   if (mode == stored::Settings::RECOMMEND) return "the balancer only recommends moves";
-  return is_marked ? "the balancer is moving VMs off it" : "";
+  // Planned moves may fail, or be too few, in every round.
+  return overload.is_severe || is_marked ? "the balancer is moving VMs off it" : "";
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include <string>
 
 #include "scheduler/replicated/format/updates.h"
+#include "scheduler/replicated/leader/overload_marks.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -137,6 +138,16 @@ TEST_F(BalancerTest, MarksANodeWithTheReasonForAsLongAsItStaysOverloaded) {
   Do(calls::SetCordoned("b", false));
   Wait(4 * kInterval);
   EXPECT_EQ(Node("a").overload(), "");
+}
+
+TEST_F(BalancerTest, PlannedMovesDoNotHideASevereOverload) {
+  SetMode(Settings::APPLY);
+  const RebalancePlan plan;  // in which no node is stuck
+  for (const bool is_severe : {false, true}) {
+    const Overload overload = {.node = IdOf("a"), .is_lasting = true, .is_severe = is_severe};
+    const OverloadFindings findings = {.overloads = {&overload, 1}, .plan = &plan};
+    EXPECT_THAT(ListOverloadChanges(planner().planned(), findings, {}), SizeIs(is_severe));
+  }
 }
 
 TEST_F(BalancerTest, MildOverloadIsNoProblem) {

@@ -287,6 +287,24 @@ TEST_F(LoadTest, RepairPrefersANodeBelowTheThreshold) {
   EXPECT_EQ(scheduler_.PlanRebalance({.max_moves = 1})->moves.at(0).to.node, c);
 }
 
+TEST_F(LoadTest, RepairTakesNoNodePastItsMemory) {
+  AddOvercommitted("c", 2000);
+  DefineGroup({{.kind = GroupRuleKind::kApart}});
+  for (const char* node : {"a", "a", "b"}) Adopt(Member(2, node));
+  for (const uint32_t repairs : {1, 0}) {
+    Pin(Run("c", Steady(8000), 32));
+    ASSERT_TRUE(scheduler_.SetPlacementLoad(LoadOptions{.now = kToday}).ok());
+    EXPECT_EQ(scheduler_.PlanRebalance({})->repair_moves, repairs);
+  }
+}
+
+TEST_F(LoadTest, RelievesTheMemoryOfAnOverbookedNodeWithoutOvercommit) {
+  for (const size_t moves : {0, 0, 1}) {
+    Measure(Adopt({.vm = {Size(1, 32)}, .node = "a"}), Steady(10), kDay, 32 * 1024);
+    EXPECT_THAT(Plan().moves, SizeIs(moves));
+  }
+}
+
 TEST_F(LoadTest, UnmeasuredVmCountsAsBusyOnTheTargetAndAsIdleOnTheSource) {
   Run("a", Steady(5000));
   const PlacedVm second = Adopt({.vm = {Size(8)}, .node = "a"});
