@@ -135,6 +135,7 @@ absl::Status TryUpdate(const UpdateFlags& flags, const CommandContext& context) 
   if (flags.traits.any()) {
     v1::NodeTraits* const traits = patch.mutable_replace_traits();
     status = flags.traits.FillIn(Patched(node.capacity(), patch.capacity()), traits);
+    status.Update(KeepOwnerLabel(node.traits().labels(), *traits->mutable_labels()));
     CarryOver(node.traits(), traits);
     RemoveOmittedTraits(node.traits(), patch);
     report = FindRemoved(node.traits(), *traits);

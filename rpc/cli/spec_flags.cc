@@ -179,4 +179,14 @@ void DropOwnerLabel(LabelMap& labels) {
         absl::StrCat("dropped the label ", scheduler::kOwnerLabel, ", which only apply sets"));
 }
 
+absl::Status KeepOwnerLabel(const LabelMap& before, LabelMap& after) {
+  const std::string key = scheduler::kOwnerLabel;
+  if (after.contains(key) && (!before.contains(key) || before.at(key) != after.at(key))) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--label: ", key, " is read-only; change the owner with blixardctl apply --take-over"));
+  }
+  if (before.contains(key)) after[key] = before.at(key);
+  return absl::OkStatus();
+}
+
 }  // namespace blixard::rpc

@@ -92,7 +92,8 @@ absl::Status UpdateVm(const VmFlags& flags, const CommandContext& context) {
   patch.set_tenant(flags.tenant);
   patch.set_remove_all_labels(!flags.labels.empty());
   absl::Status valid = flags.resources.WithoutZeros().FillIn(patch.mutable_resources());
-  valid.Update(OfFlag("--label", AddLabels(flags.labels, patch.mutable_labels())));
+  LabelMap labels;
+  valid.Update(OfFlag("--label", AddLabels(flags.labels, &labels)));
   if (!valid.ok()) return valid;
   const absl::StatusOr<bool> supports_patches = SupportsPatches(context);
   if (!supports_patches.ok()) return supports_patches.status();
@@ -101,6 +102,9 @@ absl::Status UpdateVm(const VmFlags& flags, const CommandContext& context) {
     if (!found.ok()) return found.status();
     v1::UpdateReport report;
     if (patch.remove_all_labels()) {
+      *patch.mutable_labels() = labels;
+      absl::Status kept = KeepOwnerLabel(found->vm().labels(), *patch.mutable_labels());
+      if (!kept.ok()) return kept;
       ReportRemovedLabels(found->vm().labels(), patch.labels(), &report);
       patch.set_if_version(found->vm().version());  // so that the report is exact
     }

@@ -28,10 +28,12 @@ OwnerChange OwnerChangeOf(const VmPatch& patch) {
           .is_legacy_apply = patch.if_version != 0 && patch.labels.remove_all};
 }
 
+// Unlike node update, apply of 0.3.0 always states disk_unknown.
 OwnerChange OwnerChangeOf(const NodePatch& patch) {
   return {.manifest = patch.manifest,
           .removes_label = RemovesOwnerLabel(patch.labels),
-          .is_legacy_apply = patch.if_version != 0 && patch.replace_traits.has_value()};
+          .is_legacy_apply = patch.if_version != 0 && patch.replace_traits.has_value() &&
+                             patch.disk_unknown.has_value()};
 }
 
 absl::Status SettleOwner(const Editor& editor, const OwnerChange& change,
