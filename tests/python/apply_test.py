@@ -69,6 +69,36 @@ class OwnershipTest(ApplyCase):
         self.assertEqual(self.ctl(f"node list -l {OWNER}=site -o name"), "a\nb\n")
         self.apply(manifest(vm("new")), "2 deleted", flags="--prune --yes")
 
+    def test_replacing_commands_neither_change_the_owner_nor_report_its_removal(self) -> None:
+        self.apply(manifest(vm("v")))
+        for command, owner in (("vm update v", "app"), ("node update a", "site")):
+            self.ctl(f"{command} --label {OWNER}=other", "read-only", code=2)
+            self.assertNotIn(OWNER, self.ctl(f"{command} --label x=y"))
+            self.ctl(f"{command} --label {OWNER}={owner}", "removed label x=y")
+        self.assertEqual(self.owners(), {"v": "app"})
+        older_update: dict[str, Any] = {"name": "a", "if_version": self.client.get_node(name="a").version,
+                                        "replace_traits": {"labels": {OWNER: "other"}}}
+        self.assertRaisesRegex(blixard.errors.RpcError, "read-only", self.client.patch_node, **older_update)
+        self.client.patch_node(**older_update, disk_unknown=False)  # as an older apply
+        self.assertEqual(self.client.get_node(name="a").manifest, "other")
+
+    def test_vm_that_an_older_apply_put_in_the_tenant_null_is_not_replaced(self) -> None:
+        self.client.create_vm(name="db", tenant="null", resources=SMALL, labels={OWNER: "app"})
+        for flags in ("", "--dry-run", "--prune --yes"):
+            self.apply(manifest(vm("db", tenant=None)), "null/db", 'tenant: "null"', flags=flags, code=1)
+        self.assertEqual(self.ctl("vm list -o name"), "null/db\n")
+        self.apply(manifest(vm("db"), vm("db", tenant="null")), "1 created", flags="--dry-run")
+        self.apply(manifest(vm("db", tenant="default")), "1 created", "1 deleted", flags="--prune --yes")
+
+    def test_export_does_not_mean_the_vms_of_the_contexts_tenant(self) -> None:
+        environment = os.environ | {"XDG_CONFIG_HOME": self.enterContext(tempfile.TemporaryDirectory())}
+
+        def run(words: str) -> str:
+            return subprocess.check_output([os.environ["BLIXARDCTL"], *words.split()], env=environment, text=True)
+        self.apply(manifest(vm("w")))
+        run(f"context add shop --endpoints {self.addresses[0]} --tenant shop")
+        self.apply(run("--context shop export --tenant default"), "contradicts", flags="--tenant shop", code=2)
+
     def test_requests_of_an_older_apply_own_and_take_over_within_a_scope(self) -> None:
         def take_over(owner: str) -> None:
             self.client.patch_vm(name="v", if_version=self.client.get_vm(name="v").version, remove_all_labels=True,

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "rpc/cli/manifest/objects.h"
+#include "rpc/client/vm_name.h"
 #include "scheduler/model/policies.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 
@@ -79,6 +80,8 @@ Manifest Export(const LiveObjects& live, const std::string& tenant) {
   }
   for (const auto& [key, vm] : live.vms) {
     Vm& added = *manifest.add_vms() = FromApi(vm);
+    // In a context with another tenant, the bare name would mean that tenant's VM.
+    if (VmName(key.first, key.second) != key.second) added.set_tenant(key.first);
     if (vm.status().desired() == v1::VM_STATE_STOPPED) added.set_stopped(true);
     if (vm.status().observed() == v1::VM_STATE_PENDING) added.set_wait(true);
     if (vm.needs().lifetime_s() > 0) added.set_lifetime_s(vm.needs().lifetime_s());

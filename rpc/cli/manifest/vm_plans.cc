@@ -174,6 +174,23 @@ void CheckUnknownGuests(PlanBuilder& builder, const std::vector<std::string>& st
   }
 }
 
+// Version 0.3.0 read `tenant: null` as a tenant's name. The unchanged file would now create a
+// second VM, and prune the one that has the data.
+void CheckNullTenant(PlanBuilder& builder, const std::string& name) {
+  const auto owns_in = [&](const char* tenant) {
+    const auto live = builder.live.vms.find({tenant, name});
+    return live != builder.live.vms.end() && OwnerOf(live->second.labels()) == builder.owner;
+  };
+  for (const char* const tenant : {"null", "Null", "NULL"}) {
+    if (!owns_in(tenant) || owns_in("default")) continue;
+    const std::string subject = SubjectOf(MakeDetail("vm", tenant, name));
+    if (builder.listed.contains(subject)) continue;
+    builder.plan.vetoes.push_back(absl::StrCat(
+        "this manifest owns ", subject, ", but null no longer names a tenant; write tenant: \"",
+        tenant, "\" to keep that VM, or tenant: default for another"));
+  }
+}
+
 }  // namespace
 
 void PlanListedVms(PlanBuilder& builder) {
@@ -197,6 +214,9 @@ void PlanListedVms(PlanBuilder& builder) {
     if (is_starting) builder.plan.starting_vms[wanted.tenant()].push_back(stated.name());
     builder.Check(Validate(wanted));  // again, since the owner counts toward the limits of labels
     CheckReferences(builder, wanted);
+  }
+  for (const Vm& stated : builder.files.manifest().vms()) {
+    if (!stated.has_tenant()) CheckNullTenant(builder, stated.name());
   }
   if (!started.empty()) CheckUnknownGuests(builder, started);
 }
