@@ -125,6 +125,13 @@ class ShippedProgramsTest(unittest.TestCase):
         original.rename(version)
         self.call(PREPARE)
 
+    def test_a_flattened_disk_starts_after_its_former_image_has_changed(self) -> None:
+        self.call(PREPARE)
+        qemu_img("rebase", "-b", "", self.disk)
+        self.image.unlink()
+        qemu_img("create", "-f", "qcow2", self.image, "2M")
+        self.call(PREPARE)
+
     def test_other_users_never_reach_a_disk(self) -> None:
         for directory, disk in (0o755, 0o660), (0o771, 0o660), (0o2770, 0o666):
             self.vms.chmod(directory)
