@@ -62,6 +62,19 @@ class DisksTest(ClusterTest):
         self.ctl("events --vm shop/v", "disks kept", "disks forgotten")
         self.assertEqual(list(self.client.list_disks()), [])
 
+    def test_exceeded_quota_refuses_a_disk_without_a_size(self) -> None:
+        self.start(1)
+        self.add_host()
+        self.ctl("tenant set shop --disk-gib 5")
+        kept = self.keep("shop")
+        create = "vm create --tenant shop --vcpu 1 --memory-gib 1"
+        self.ctl(f"{create} next --template t", "used 7 GiB, limit 5 GiB", code=1)
+        self.ctl(f"{create} diskless")
+        waiting = self.client.submit_vms(tenant="shop", vms=[{"name": "next", "resources": TINY}],
+                                         options={"template_name": "t"}, wait=True)
+        self.ctl(f"disk forget {kept}")
+        self.client.wait(waiting)
+
     def test_tenant_ends_only_its_own(self) -> None:
         self.start_with_tls()
         self.add_host(grpc.ssl_channel_credentials(

@@ -12,6 +12,7 @@
 #include "absl/types/span.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/planners/explain.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
@@ -163,6 +164,20 @@ Amounts SmallestOf(const Editor& editor, absl::Span<const NewVm> vms) {
   return smallest;
 }
 
+// A VM without a disk size asks the quota for nothing, but its prepare program makes a disk.
+Result CheckQuotaOfUnsizedDisks(const Editor& editor, const stored::Submission& request,
+                                absl::Span<const NewVm> vms) {
+  const auto* const tenant = editor.state().ledger().tenants().Find(request.tenant());
+  if (tenant == nullptr || tenant->used.disk_gib <= tenant->quota.amounts.disk_gib ||
+      request.vm() != 0 || editor.state().level() < kSafetyLevel ||
+      !editor.index().preparing_hosts.contains(request.options().template_name()) ||
+      std::ranges::any_of(vms, [](const NewVm& vm) { return SizeOf(vm).disk_gib > 0; }))
+    return {};
+  return Refuse(OutcomeCode::kQuota, "disk quota of tenant \"", tenant->name,
+                "\" exceeded: the template makes a disk, used ", tenant->used.disk_gib,
+                " GiB, limit ", tenant->quota.amounts.disk_gib, " GiB");
+}
+
 void AddGuest(Editor& editor, const stored::Submission& request, const NewVm& vm,
               VmPlacement placement) {
   placement.id = VmId{request.vm()};
@@ -219,6 +234,8 @@ Attempt TryPlace(Editor& editor, const stored::Submission& request, Turn turn,
             .wake_on = WakeOn::kAnyChange,
             .is_specific = true};
   }
+  if (Result quota = CheckQuotaOfUnsizedDisks(editor, request, vms); !quota.ok())
+    return {.result = std::move(quota), .wake_on = WakeOn::kAnyChange, .is_specific = true};
   for (size_t i = 0; i < nodes.size(); ++i) vms[i].node = nodes[i];
   PlacementPurpose purpose = PurposeOf(request);
   if (turn == Turn::kNew) purpose.yields_at_priority = request.options().priority();
