@@ -16,7 +16,10 @@ cd "$scratch" || exit 1
 export VM_DIR=$scratch/vms
 mkdir -p vms/images
 qemu-img create -q -f qcow2 vms/images/t.qcow2 1M
-for program in prepare release; do install "$root/packaging/agent/cloud-image.$program" "t.$program"; done
+install_programs() {
+  for program in prepare release; do install "$root/$1.$program" draft && mv draft "t.$program"; done
+}
+install_programs packaging/agent/cloud-image
 cat >t.xml <<'XML'
 <domain type='test'>
   <metadata><template xmlns='urn:blixard:agent:1'><tenant>default</tenant></template></metadata>
@@ -101,12 +104,30 @@ adopt_a_stopped_guest() {
 rehearse() {
   stop "$agent"
   restore new.backup --rehearsal
+  install_programs tests/agent/testdata/0.3.0
   start_host spare
+  eventually "would use the original's disks" vm get db
+  eventually "starting on a (restart policy)" vm get db
+  install_programs packaging/agent/cloud-image
   eventually "$(cat vms/1.owner)" vm get db
   expect 0 "is paused" "$ctl" cluster fencing
+  install_programs tests/agent/testdata/0.3.0
+  eventually "outdated programs" node get a
   expect 0 "" "$ctl" vm delete db
+  eventually "current release program" operation list
+  install_programs packaging/agent/cloud-image
   eventually "$(cat vms/1.owner)" operation list
   expect 0 "" test -e vms/1.qcow2
+  stop "$agent"
+}
+
+# A node whose agent is refused is not fenced, unlike a silent one.
+restore_after_replacing_the_host() {
+  restore new.backup
+  start_host replacement
+  eventually "blixardctl node rebind a" cluster problems
+  expect 0 "" "$ctl" cluster settings --lease-seconds 5
+  eventually "its host ID has changed" cluster problems
   stop "$agent"
 }
 
@@ -149,6 +170,7 @@ else
 fi
 adopt_a_stopped_guest
 rehearse
+if [ -s /etc/machine-id ]; then restore_after_replacing_the_host; fi
 share_the_storage
 if [ -s /etc/machine-id ]; then rebind; else echo "skipped the rebinding: needs /etc/machine-id"; fi
 

@@ -231,6 +231,10 @@ void ControllerState::OnRecordChange(const stored::Record& before, const stored:
       OnVictimsChange();
       return OnGroupChange(either.policy().name());
     case RecordKind::kCluster:
+      // Inheriting ends a rehearsal, so more nodes may release disks.
+      if (after.cluster().owner().inherited_ids_size() >
+          before.cluster().owner().inherited_ids_size())
+        agenda.Notify(kAnyNodeTopic);
       if (before.cluster().released_through() != after.cluster().released_through())
         queue.OnConfigurationChange();
       if (before.cluster().settings().SerializeAsString() ==

@@ -9,6 +9,7 @@
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
+#include "scheduler/replicated/lifecycle/editor/rehearsal.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/record_fields.h"
 #include "scheduler/replicated/store/shown_node.h"
@@ -103,6 +104,10 @@ std::string ExplainState(const ClusterState& state, uint64_t id, const stored::V
   if (IsBlocked(vm)) return ExplainBlock(vm);
   const NodeId node{vm.node()};
   if (const std::string why = FindObstacle(table, node, NeedsToStart(vm)); !why.empty())
+    return "its node " + why;
+  const Claimant claimant = {.vm = id, .node = node, .config = vm.config()};
+  if (const std::string why = FindRehearsalHazard(table, claimant, vm.options().template_name());
+      !why.empty())
     return "its node " + why;
   const auto shrink = table.index().shrinks_by_vm.lower_bound({id, 0});
   if (vm.message().empty() && shrink != table.index().shrinks_by_vm.end() && shrink->first == id)
