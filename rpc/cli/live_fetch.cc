@@ -82,7 +82,9 @@ absl::Status FetchDefinitions(const CommandContext& context, LiveObjects& live) 
   const auto settings = OperationCalls{context}.Ask(v1::GetSettingsRequest());
   if (!settings.ok()) return settings.status();
   live.settings = *settings;
-  const auto policies = OperationCalls{context}.List(v1::ListPoliciesRequest());
+  v1::ListPoliciesRequest listing;
+  listing.set_with_versions(true);
+  const auto policies = OperationCalls{context}.List(listing);
   if (!policies.ok()) return policies.status();
   for (const v1::TenantLimits& limits : policies->limits()) live.limits[limits.tenant()] = limits;
   for (const v1::DisruptionBudget& budget : policies->budgets())

@@ -153,7 +153,9 @@ absl::Status ReleaseRestored(const PolicyFlags& flags, const CommandContext& con
 }
 
 absl::Status ShowBudgets(const PolicyFlags& flags, const CommandContext& context) {
-  auto all = OperationCalls{context}.List(v1::ListPoliciesRequest());
+  v1::ListPoliciesRequest listing;
+  listing.set_with_versions(true);
+  auto all = OperationCalls{context}.List(listing);
   if (!all.ok()) return all.status();
   all->clear_limits();
   for (const v1::DisruptionBudget& budget : std::exchange(*all->mutable_budgets(), {})) {
@@ -189,7 +191,9 @@ absl::Status Budget(const PolicyFlags& typed, const CommandContext& context) {
 }
 
 absl::Status ShowLimits(const PolicyFlags& flags, const CommandContext& context) {
-  auto all = OperationCalls{context}.List(v1::ListPoliciesRequest());
+  v1::ListPoliciesRequest listing;
+  listing.set_with_versions(true);
+  auto all = OperationCalls{context}.List(listing);
   if (!all.ok()) return all.status();
   all->clear_budgets();
   for (const v1::TenantLimits& limits : std::exchange(*all->mutable_limits(), {})) {

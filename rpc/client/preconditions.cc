@@ -65,7 +65,9 @@ v1::Precondition PreconditionOf(const v1::Pool& pool) {
 }
 
 v1::Precondition PreconditionOf(const v1::DisruptionBudget& budget) {
-  return WithVersionOf(budget, budget);
+  v1::DisruptionBudget spec = budget;
+  spec.clear_set_by();
+  return WithVersionOf(budget, spec);
 }
 
 v1::Precondition PreconditionOf(const v1::TenantLimits& limits) {

@@ -13,8 +13,8 @@
 
 namespace blixard::rpc {
 
-// Each takes an object exactly as a read has returned it. If an older server has given it no
-// version, the result has a hash of its spec, which only this library can check.
+// Each takes an object exactly as a read has returned it. If it has no version, the result has a
+// hash of its spec, which only a blocking call of this library can check.
 v1::Precondition PreconditionOf(const v1::Vm& vm);  // placed or pending
 v1::Precondition PreconditionOf(const v1::Node& node);
 v1::Precondition PreconditionOf(const v1::Group& group);

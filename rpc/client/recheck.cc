@@ -63,6 +63,9 @@ class Rechecker {
         [&](const v1::Node& node) { return node.name() == name; });
   }
 
+  // Of the budget or limits that were read, if the cluster can check it. Otherwise 0.
+  uint64_t policy_version() const { return policy_version_; }
+
  private:
   static std::string OrDefault(const std::string& tenant) {
     return tenant.empty() ? "default" : tenant;
@@ -137,18 +140,16 @@ class Rechecker {
 
   absl::Status CheckBudget(const v1::DisruptionBudget& named) {
     Name("the disruption budget of group", named.group());
-    return Search(
-        operations_, v1::ListPoliciesRequest(),
-        [](const auto& page) -> auto& { return page.budgets(); },
-        [&](const v1::DisruptionBudget& budget) {
-          return budget.tenant() == named.tenant() && budget.group() == named.group();
-        });
+    return SearchPolicies([](const auto& page) -> auto& { return page.budgets(); },
+                          [&](const v1::DisruptionBudget& budget) {
+                            return budget.tenant() == named.tenant() &&
+                                   budget.group() == named.group();
+                          });
   }
 
   absl::Status CheckLimits(const std::string& tenant) {
     Name("a limit of tenant", tenant);
-    return Search(
-        operations_, v1::ListPoliciesRequest(),
+    return SearchPolicies(
         [](const auto& page) -> auto& { return page.limits(); },
         [&](const v1::TenantLimits& limits) { return limits.tenant() == tenant; });
   }
@@ -157,6 +158,16 @@ class Rechecker {
     subject_ = "a cluster setting";
     const auto settings = operations_.Ask(v1::GetSettingsRequest());
     return settings.ok() ? Compare(*settings) : settings.status();
+  }
+
+  absl::Status SearchPolicies(const auto& policies_of, const auto& is_named) {
+    v1::ListPoliciesRequest list;
+    list.set_with_versions(true);
+    return Search(operations_, list, policies_of, [&](const auto& policy) {
+      if (!is_named(policy)) return false;
+      policy_version_ = policy.version();
+      return true;
+    });
   }
 
   absl::Status Search(auto& client, auto list, const auto& objects_of, const auto& is_named) const {
@@ -204,6 +215,7 @@ class Rechecker {
   OperationsClient operations_;
   const v1::Precondition& expected_;
   std::string subject_;
+  uint64_t policy_version_ = 0;
 };
 
 absl::Status RecheckNodes(PlacementClient& client, auto& request, int nodes, const auto& name_at) {
@@ -246,9 +258,13 @@ absl::Status Recheck(PlacementClient& client, google::protobuf::Message& request
   }
   const google::protobuf::Reflection& fields = *request.GetReflection();
   const auto* const field = request.GetDescriptor()->FindFieldByName("precondition");
-  const auto& expected = static_cast<const v1::Precondition&>(fields.GetMessage(request, field));
-  if (absl::Status held = Rechecker(client, expected).CheckObjectOf(request); !held.ok())
-    return held;
+  auto& expected = static_cast<v1::Precondition&>(*fields.MutableMessage(&request, field));
+  Rechecker rechecker(client, expected);
+  if (absl::Status held = rechecker.CheckObjectOf(request); !held.ok()) return held;
+  if (rechecker.policy_version() != 0) {
+    expected.set_version(rechecker.policy_version());
+    return absl::OkStatus();
+  }
   const auto* const if_version = request.GetDescriptor()->FindFieldByName("if_version");
   if (if_version != nullptr && fields.GetUInt64(request, if_version) == 0 &&
       (expected.version() & kClientVersionBit) == 0)

@@ -19,7 +19,8 @@ bool HasClientVersion(const google::protobuf::Message& request);
 absl::StatusOr<bool> ChecksPreconditions(PlacementClient& client);
 
 // Reads the objects of the write `request`, and removes its preconditions if they hold. A patch
-// gets the version as its `if_version`. Errors: those of the server's check, and of the reads.
+// gets the version as its `if_version`. A policy keeps its precondition, with the cluster's version
+// if there is one. Errors: those of the server's check, and of the reads.
 absl::Status Recheck(PlacementClient& client, google::protobuf::Message& request);
 
 }  // namespace blixard::rpc::internal

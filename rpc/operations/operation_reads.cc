@@ -142,21 +142,22 @@ void AddPendingVm(const ClusterState& state, scheduler::VmDetails vm, PendingSpe
 }
 
 void AddPolicy(const ClusterState& state, const stored::Policy& policy,
-               v1::ListPoliciesResponse& response) {
+               const v1::ListPoliciesRequest& request, v1::ListPoliciesResponse& response) {
   if (policy.kind() == stored::Policy::GROUP) {
     const scheduler::GroupName group = scheduler::SplitGroupName(policy.name());
     v1::DisruptionBudget& budget = *response.add_budgets();
     budget.set_group(std::string(group.name));
     budget.set_tenant(std::string(group.tenant));
+    budget.set_max_unavailable(policy.max_unavailable());
+    if (!request.with_versions()) return;
     if (!policy.set_by().empty()) budget.set_set_by(ValidText(policy.set_by()));
     budget.set_version(scheduler::RecordVersion(policy));
-    budget.set_max_unavailable(policy.max_unavailable());
     return;
   }
   const stored::Policy effective = state.lifecycle().TenantPolicy(policy.name());
   v1::TenantLimits& limits = *response.add_limits();
   limits.set_tenant(policy.name().empty() ? std::string(scheduler::kDefaultTenant) : policy.name());
-  limits.set_version(scheduler::RecordVersion(policy));
+  if (request.with_versions()) limits.set_version(scheduler::RecordVersion(policy));
   limits.set_max_priority(effective.max_priority());
   limits.set_max_pending(effective.max_pending());
 }
@@ -305,7 +306,7 @@ absl::Status ReadState(const ClusterState& state, const v1::ListPendingVmsReques
 absl::Status ReadState(const ClusterState& state, const v1::ListPoliciesRequest& request,
                        v1::ListPoliciesResponse& response) {
   const auto add = [&](const stored::Record& record) -> size_t {
-    AddPolicy(state, record.policy(), response);
+    AddPolicy(state, record.policy(), request, response);
     return 1;
   };
   response.set_next_page_token(ScanPage(state, RecordKind::kPolicy, request.page_token(), add));

@@ -222,6 +222,29 @@ class CurrentServerTest(ClusterTest):
         self.client.update_settings(settings={"max_pending": 1}, precondition=precondition(read))
         self.assertRaises(errors.VersionMismatchError, self.client.update_settings, precondition=precondition(read))
 
+    def test_listed_policies_equal_what_was_set_and_can_be_set_again(self) -> None:
+        self.start(1)
+        client = self.client
+        client.create_group(name="x", rules=RULES)
+        budget = v1.DisruptionBudget(group="x", max_unavailable=1)
+        limits = v1.TenantLimits(tenant="x", max_priority=1, max_pending=1)
+        for policy, field, listing, write, command in (
+                (budget, "max_unavailable", client.list_disruption_budgets,
+                 lambda each, **more: client.set_disruption_budget(budget=each, manifest="m", **more), "group budget"),
+                (limits, "max_pending", client.list_tenant_limits,
+                 lambda each, **more: client.set_tenant_limits(limits=each, **more), "tenant limits")):
+            write(policy)
+            self.assertEqual(list(listing()), [policy])
+            edited = next(listing(with_versions=True))
+            self.assertNotEqual(edited.version, 0)
+            self.ctl(f"{command} -o json", str(edited.version))
+            seen = precondition(policy), precondition(edited)
+            setattr(edited, field, 2)
+            write(edited, precondition=seen[0])
+            write(edited)  # its own version is no condition
+            for stale in seen:
+                self.assertRaises(errors.VersionMismatchError, write, policy, precondition=stale)
+
     def test_a_retry_is_not_checked_again(self) -> None:
         self.start(1)
         client = self.client

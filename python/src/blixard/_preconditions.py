@@ -54,13 +54,17 @@ class Rechecker:
         if not several and not (hasattr(request, "precondition") and request.precondition.ByteSize()):
             return
         self._cluster_checks = self._cluster_checks or _checks_preconditions(call)
-        # The level may have risen since the read, but no server can check a version of this module.
+        # No server can check a version of this module.
         if self._cluster_checks and (several or not request.precondition.version & _CLIENT_VERSION_BIT):
             return
         if several:
             _recheck_nodes(request, call)
             return
-        _compare(request.precondition, _read_object(request, call))
+        current = _read_object(request, call)
+        _compare(request.precondition, current)
+        if self._cluster_checks and current is not None and current.version:
+            request.precondition.version = current.version  # so that nothing can change before the write
+            return
         if hasattr(request, "if_version") and not request.precondition.version & _CLIENT_VERSION_BIT:
             request.if_version = request.if_version or request.precondition.version
         request.ClearField("precondition")
@@ -99,7 +103,8 @@ def _compare(expected: v1.Precondition, current: Any) -> None:
         if expected.absent:
             return
         raise errors.NotFoundError("the object of the precondition no longer exists", grpc.StatusCode.NOT_FOUND)
-    if expected.version & _CLIENT_VERSION_BIT:  # the first read may have been served by an older replica
+    if expected.version & _CLIENT_VERSION_BIT:  # the first read had no version
+        current = copy.deepcopy(current)
         current.ClearField("version")
     actual = precondition(current)
     if any(_normalize(value) != _normalize(getattr(actual, field.name)) for field, value in expected.ListFields()):
@@ -114,11 +119,12 @@ def _normalize(value: object) -> object:
 
 def _read_object(request: Any, call: _Call) -> Any:
     """Returns the object that the write names. If there is none, returns None or raises NotFoundError."""
+    policies = v1.ListPoliciesRequest(with_versions=True)
     match request:
         case v1.SetDisruptionBudgetRequest(budget=budget):
-            return _search(call, v1.ListPoliciesRequest(), "budgets", tenant=budget.tenant, group=budget.group)
+            return _search(call, policies, "budgets", tenant=budget.tenant, group=budget.group)
         case v1.SetTenantLimitsRequest(limits=limits):
-            return _search(call, v1.ListPoliciesRequest(), "limits", tenant=limits.tenant or "default")
+            return _search(call, policies, "limits", tenant=limits.tenant or "default")
         case v1.UpdateSettingsRequest():
             return call(v1.GetSettingsRequest(), v1.GetSettingsResponse)
         case v1.SetQuotaRequest() | v1.PatchTenantRequest():

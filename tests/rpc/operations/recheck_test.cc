@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <type_traits>
 
 #include "rpc/client/preconditions.h"
 #include "tests/rpc/operations/operations_cluster.h"
@@ -29,7 +30,12 @@ class RecheckTest : public OperationsCluster {
         auto request = FromText<Request>(text);
         *request.mutable_precondition() = expected;
         EXPECT_EQ(internal::Recheck(operator_->placement(), request).code(), code);
-        EXPECT_EQ(request.has_precondition(), code != absl::StatusCode::kOk);
+        constexpr bool kIsPolicy = std::is_same_v<Request, v1::SetDisruptionBudgetRequest> ||
+                                   std::is_same_v<Request, v1::SetTenantLimitsRequest>;
+        EXPECT_EQ(request.has_precondition(), kIsPolicy || code != absl::StatusCode::kOk);
+        if (kIsPolicy && code == absl::StatusCode::kOk) {
+          EXPECT_EQ(request.precondition().version(), with_version.version());
+        }
       }
     };
     expect(absl::StatusCode::kOk);
@@ -45,7 +51,7 @@ TEST_F(RecheckTest, NoticesAChangeOfEachKindOfObject) {
   client.Do<v1::SetPoolRequest>("name: 'x'");
   client.Do<v1::SetDisruptionBudgetRequest>("budget { group: 'x' max_unavailable: 1 }");
   client.Do<v1::SetTenantLimitsRequest>("limits { max_pending: 1 }");
-  const auto policies = client.Do<v1::ListPoliciesRequest>("");
+  const auto policies = client.Do<v1::ListPoliciesRequest>("with_versions: true");
 
   ExpectHoldsUntilWritten<v1::PatchVmRequest>("name: 'x' labels { key: 'a' }", VmOf("x"));
   ExpectHoldsUntilWritten<v1::SetVmOptionsRequest>("name: 'x' options { priority: 1 }", VmOf("x"));

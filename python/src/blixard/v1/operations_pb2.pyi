@@ -545,10 +545,11 @@ class ListPendingVmsResponse(_message.Message):
     def __init__(self, *, applied_index: _Optional[int] = ..., next_page_token: _Optional[int] = ..., vms: _Optional[_Iterable[_Union[_placement_pb2.Vm, _Mapping]]] = ...) -> None: ...
 
 class ListPoliciesRequest(_message.Message):
-    __slots__ = ["consistency", "page_token"]
+    __slots__ = ["consistency", "page_token", "with_versions"]
     consistency: _placement_pb2.Consistency
     page_token: int
-    def __init__(self, *, consistency: _Optional[_Union[_placement_pb2.Consistency, str]] = ..., page_token: _Optional[int] = ...) -> None: ...
+    with_versions: bool
+    def __init__(self, *, consistency: _Optional[_Union[_placement_pb2.Consistency, str]] = ..., page_token: _Optional[int] = ..., with_versions: bool = ...) -> None: ...
 
 class ListPoliciesResponse(_message.Message):
     __slots__ = ["applied_index", "budgets", "limits", "next_page_token"]
