@@ -1,5 +1,6 @@
 #include "rpc/client/field_levels.h"
 
+#include <glog/logging.h>
 #include <google/protobuf/descriptor.pb.h>
 
 #include <algorithm>
@@ -7,13 +8,25 @@
 
 #include "rpc/proto/placement.pb.h"
 
-namespace blixard::rpc::internal {
+namespace blixard::rpc {
 namespace {
 
 // Servers of earlier levels cannot be asked for their level.
 constexpr uint32_t kFirstCheckedLevel = 3;
 
+std::vector<const google::protobuf::FieldDescriptor*> ListNewerFields(
+    const google::protobuf::Descriptor& type, uint32_t level) {
+  std::vector<const google::protobuf::FieldDescriptor*> newer;
+  for (int i = 0; i < type.field_count(); ++i) {
+    if (type.field(i)->options().GetExtension(v1::since_level) > level)
+      newer.push_back(type.field(i));
+  }
+  return newer;
+}
+
 }  // namespace
+
+namespace internal {
 
 std::vector<LeveledField> ListLeveledFields(const google::protobuf::Descriptor& type) {
   std::vector<LeveledField> fields;
@@ -54,4 +67,24 @@ uint32_t HighestLevel(const google::protobuf::Message& message,
   return highest;
 }
 
-}  // namespace blixard::rpc::internal
+}  // namespace internal
+
+uint32_t ComputeKeptFields(const google::protobuf::Descriptor& request) {
+  uint32_t kept = 0;
+  for (int i = 0; i < request.field_count(); ++i) {
+    const uint32_t level = request.field(i)->options().GetExtension(v1::replaces_through_level);
+    if (level == 0) continue;
+    for (const auto* const field : ListNewerFields(*request.field(i)->message_type(), level)) {
+      CHECK_LT(field->number(), 32) << field->full_name();
+      kept |= 1U << field->number();
+    }
+  }
+  return kept;
+}
+
+void ClearNewerFields(uint32_t level, google::protobuf::Message& message) {
+  for (const auto* const field : ListNewerFields(*message.GetDescriptor(), level))
+    message.GetReflection()->ClearField(&message, field);
+}
+
+}  // namespace blixard::rpc

@@ -36,6 +36,13 @@ uint32_t LevelOfFields(const Message& message) {
   return internal::HighestLevel(message, *fields);
 }
 
+// The fields that a replacing write of this type keeps, by the option replaces_through_level. Bit n
+// stands for the field number n of the replaced message.
+uint32_t ComputeKeptFields(const google::protobuf::Descriptor& request);
+
+// Clears the top-level fields that were added after `level`.
+void ClearNewerFields(uint32_t level, google::protobuf::Message& message);
+
 }  // namespace blixard::rpc
 
 #endif  // BLIXARD_RPC_CLIENT_FIELD_LEVELS_H_

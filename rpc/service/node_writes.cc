@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "rpc/client/field_levels.h"
 #include "rpc/service/change_requests.h"
 #include "rpc/service/specs.h"
 #include "rpc/service/write_head.h"
@@ -74,6 +75,7 @@ absl::Status Convert(const v1::UpdateNodeRequest& message, std::string& body,
     }
     if (absl::Status valid = AppendTraits(node, traits); !valid.ok()) return valid;
     update.traits = traits;
+    request.replace_rules.kept_traits = ComputeKeptFields(*v1::UpdateNodeRequest::descriptor());
   }
   if (message.has_cordoned()) update.cordoned = message.cordoned();
   scheduler::EncodeNodeUpdate(update, body);

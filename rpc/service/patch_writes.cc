@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "rpc/client/field_levels.h"
 #include "rpc/service/change_requests.h"
 #include "rpc/service/specs.h"
 #include "rpc/service/write_head.h"
@@ -117,6 +118,8 @@ absl::Status Convert(const v1::PatchNodeRequest& message, std::string& body,
                      scheduler::Request& request) {
   request = HeadOf(scheduler::RequestOp::kPatchNode, message);
   request.name = message.name();
+  if (message.has_replace_traits())
+    request.replace_rules.kept_traits = ComputeKeptFields(*v1::PatchNodeRequest::descriptor());
   absl::Status status = CheckTraits(message.replace_traits());
   status.Update(CheckIndexes("failed_gpus", message.failed_gpus(), scheduler::kMaxDevices));
   status.Update(

@@ -161,26 +161,39 @@ std::vector<uint32_t> MatchDeviceCells(const NodeSpec& before, const NodeSpec& n
   return cells;
 }
 
+// The field numbers of the API's NodeTraits.
+enum class TraitField : uint8_t {
+  kReserved = 8,
+  kFailedGpus = 9,
+  kDiskUnknown = 10,
+  kTenants = 11,
+  kCellResources = 12,
+  kGpuCells = 13,
+};
+
 }  // namespace
 
 void KeepNewerAttributes(const NodeSpec& before, const Replacement& write, NodeSpec& node) {
-  if (write.level < 3) {
-    if (node.reserved == Resources{}) node.reserved = before.reserved;
-    if (node.tenants.empty()) node.tenants = before.tenants;
-    node.disk_unknown |= before.disk_unknown;
-    if (node.failed_devices == 0)
-      node.failed_devices = before.failed_devices & ((1U << ListDeviceModels(node).size()) - 1);
-  }
+  const auto keeps = [&]<class Value>(TraitField field, const Value& stated) {
+    return (write.kept_traits & (1U << static_cast<int>(field))) != 0 && stated == Value{};
+  };
+  if (keeps(TraitField::kReserved, node.reserved)) node.reserved = before.reserved;
+  if (keeps(TraitField::kTenants, node.tenants)) node.tenants = before.tenants;
+  if (keeps(TraitField::kDiskUnknown, node.disk_unknown)) node.disk_unknown = before.disk_unknown;
+  if (keeps(TraitField::kFailedGpus, node.failed_devices))
+    node.failed_devices = before.failed_devices & ((1U << ListDeviceModels(node).size()) - 1);
   if (write.cells != before.cells.size()) return;
-  if (node.device_cells.empty()) node.device_cells = MatchDeviceCells(before, node);
-  if (!node.cell_resources.empty()) return;
+  if (keeps(TraitField::kGpuCells, node.device_cells))
+    node.device_cells = MatchDeviceCells(before, node);
+  if (!keeps(TraitField::kCellResources, node.cell_resources)) return;
   for (const CellResource& each : before.cell_resources) {
     if (std::ranges::count(node.others, each.name, &NamedAmount::name) == 0)
       node.cell_resources.push_back(each);
   }
 }
 
-absl::Status ApplyPatch(const NodePatch& patch, uint16_t used_devices, NodeSpec& node) {
+absl::Status ApplyPatch(const NodePatch& patch, const ReplaceRules& rules, uint16_t used_devices,
+                        NodeSpec& node) {
   if (patch.replace_traits) {
     const NodeSpec before = std::exchange(node, *patch.replace_traits);
     node.name = before.name;
@@ -188,7 +201,7 @@ absl::Status ApplyPatch(const NodePatch& patch, uint16_t used_devices, NodeSpec&
     node.cordoned = node.cordoned || before.cordoned;
     const size_t cells =
         patch.cells.empty() ? patch.even_cells.value_or(node.cells.size()) : patch.cells.size();
-    KeepNewerAttributes(before, {.level = 3, .cells = cells}, node);
+    KeepNewerAttributes(before, {.kept_traits = rules.kept_traits, .cells = cells}, node);
   }
   node.cordoned = patch.cordoned.value_or(node.cordoned);
   Patch(patch.labels, &Label::key, node.labels);

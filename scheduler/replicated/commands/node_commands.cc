@@ -86,7 +86,10 @@ Result UpdateNode(Editor& editor) {
     const NodeSpec before = std::exchange(node, {.name = node.name, .capacity = node.capacity});
     const absl::Status valid = DecodeTraits(*update->traits, node);
     if (!valid.ok()) return ResultOfUpdate(valid);
-    KeepNewerAttributes(before, {.level = 1, .cells = node.cells.size()}, node);
+    KeepNewerAttributes(
+        before,
+        {.kept_traits = editor.request().replace_rules.kept_traits, .cells = node.cells.size()},
+        node);
   }
   if (const absl::Status owned =
           SettleOwner(editor, {}, editor.fleet().spec(id).labels, node.labels);
@@ -102,7 +105,8 @@ Result PatchNode(Editor& editor) {
   const NodeId id = editor.fleet().Find(editor.request().name);
   if (id == kNoNode) return {.code = OutcomeCode::kNotFound};
   NodeSpec node = editor.fleet().spec(id);
-  absl::Status status = ApplyPatch(*patch, UsedDevices(editor.fleet().ComputeUsage(id)), node);
+  absl::Status status = ApplyPatch(*patch, editor.request().replace_rules,
+                                   UsedDevices(editor.fleet().ComputeUsage(id)), node);
   status.Update(
       SettleOwner(editor, OwnerChangeOf(*patch), editor.fleet().spec(id).labels, node.labels));
   if (status.ok()) status = StoreNode(editor, id, node);

@@ -59,6 +59,15 @@ constexpr bool HasBody(RequestOp op) {
   return op >= RequestOp::kAddNode && op <= RequestOp::kLifecycle;
 }
 
+// What the service has derived from the API message of a replacing write. Like a precondition, it
+// is in no log entry and no fingerprint, because older replicas must agree on those.
+struct ReplaceRules {
+  uint32_t kept_traits = 0;    // bit n: field n of NodeTraits keeps its value if it is unset
+  bool may_take_over = false;  // the labels may name another manifest of the same scope
+
+  friend bool operator==(const ReplaceRules&, const ReplaceRules&) = default;
+};
+
 struct Request {
   RequestOp op = RequestOp::kCreateVm;
   RequestId id{};
@@ -72,6 +81,7 @@ struct Request {
   uint64_t scoped_client_id = 0;
   // None, or one for each object that the request names (precondition.h); not owned.
   absl::string_view preconditions{};
+  ReplaceRules replace_rules{};
 };
 
 // What a replica takes in one request: a batch of 1,000 VMs with long names has a third of it.
@@ -83,7 +93,8 @@ absl::Status ValidateRequest(const Request& request);
 // op, client_id, sequence, length of the name, name, for those that have them resources, and if the
 // client gives terms these. With a body: op, client_id, sequence, terms, tenant (1 + n), name
 // (1 + n), resources, body (4 + n). A scoped client ID follows the op and sets its top bit.
-// Preconditions (4 + n) follow that and set the next bit. This bounds a request with none of these.
+// Preconditions (4 + n) follow that and set the next bit, and ReplaceRules (5) the third.
+// This bounds a request with none of these.
 inline constexpr size_t kMaxRequestBytes = 1 + 8 + 8 + 1 + kMaxNameBytes + 3 * 4 + 2 + 8;
 
 size_t EncodedRequestBytes(const Request& request);

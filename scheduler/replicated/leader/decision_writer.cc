@@ -117,6 +117,7 @@ void DecisionWriter::Decide(Request request, size_t max_bytes) {
   request.scoped_client_id = 0;
   if (state_.Recall(identity)) {
     request.preconditions = {};
+    request.replace_rules = {};
     return EncodeRequest(request, decision.mutable_retry());
   }
   if (!state_.HasRoom(max_remembered_))

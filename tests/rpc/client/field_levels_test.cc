@@ -109,5 +109,16 @@ TEST(FieldLevelsTest, EmptyMessagesAndIgnorableOrEarlyFieldsDoNotCount) {
   EXPECT_EQ(LevelOfText<v1::CreateVmRequest>("tenant: 'a' needs {cells: 1}"), 0U);
 }
 
+TEST(FieldLevelsTest, ReplacingWriteKeepsTheFieldsAboveItsLevel) {
+  constexpr uint32_t kOfLevel1 = 1U << v1::NodeTraits::kLabelsFieldNumber;
+  constexpr uint32_t kOfLevel3 = 1U << v1::NodeTraits::kTenantsFieldNumber;
+  constexpr uint32_t kOfLevel5 = 1U << v1::NodeTraits::kGpuCellsFieldNumber;
+  constexpr uint32_t kSamples = kOfLevel1 | kOfLevel3 | kOfLevel5;
+  EXPECT_EQ(ComputeKeptFields(*v1::UpdateNodeRequest::descriptor()) & kSamples,
+            kOfLevel3 | kOfLevel5);
+  EXPECT_EQ(ComputeKeptFields(*v1::PatchNodeRequest::descriptor()) & kSamples, kOfLevel5);
+  EXPECT_EQ(ComputeKeptFields(*v1::RegisterNodeRequest::descriptor()), 0U);
+}
+
 }  // namespace
 }  // namespace blixard::rpc

@@ -17,7 +17,8 @@ std::string Call::Encode(const RequestId& id) const {
                  .name = name,
                  .resources = resources,
                  .tenant = tenant,
-                 .body = body},
+                 .body = body,
+                 .replace_rules = replace_rules},
                 &bytes);
   return bytes;
 }

@@ -24,6 +24,7 @@ struct Call {
   std::string tenant{};
   Resources resources{};
   std::string body{};
+  ReplaceRules replace_rules{};
 
   std::string Encode(const RequestId& id) const;
 };

@@ -27,6 +27,11 @@ Request WithTerms(Request request) {
   return request;
 }
 
+Request WithReplaceRules(Request request) {
+  request.replace_rules = {.kept_traits = 0x3000, .may_take_over = true};
+  return request;
+}
+
 std::string Encode(const Request& request) {
   std::string bytes;
   EncodeRequest(request, &bytes);
@@ -39,10 +44,12 @@ void ExpectSame(const Request& left, const Request& right) {
   EXPECT_EQ(left.name, right.name);
   EXPECT_EQ(left.resources, right.resources);
   EXPECT_EQ(left.terms, right.terms);
+  EXPECT_EQ(left.replace_rules, right.replace_rules);
 }
 
 TEST(RequestTest, ComesBackAsItWasWritten) {
   std::vector<Request> requests = Samples();
+  requests.push_back(WithReplaceRules(Samples().front()));
   for (const Request& request : Samples()) requests.push_back(WithTerms(request));
   for (const Request& request : requests) {
     const std::string bytes = Encode(request);
@@ -96,6 +103,7 @@ TEST(RequestTest, EveryTruncationIsRefused) {
 
 TEST(RequestTest, FlippedBytesAreRefusedOrDecodeToAValidRequest) {
   std::vector<Request> requests = Samples();
+  requests.push_back(WithReplaceRules(Samples().front()));
   requests.push_back(WithTerms(Samples().front()));
   for (const Request& request : requests) {
     const std::string good = Encode(request);

@@ -55,6 +55,7 @@ VM_STATE_STOPPED: VmState
 VM_STATE_STOPPING: VmState
 VM_STATE_UNSPECIFIED: VmState
 ignorable: _descriptor.FieldDescriptor
+replaces_through_level: _descriptor.FieldDescriptor
 since_level: _descriptor.FieldDescriptor
 
 class CellResource(_message.Message):
