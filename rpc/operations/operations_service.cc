@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "rpc/client/field_levels.h"
 #include "rpc/client/operations_methods.h"
 #include "rpc/operations/lifecycle_outcomes.h"
 #include "rpc/operations/lifecycle_writes.h"
@@ -38,11 +39,12 @@ bool IsServedByLeader(const RequestGate& gate, ServerCall& call,
          !gate.ForwardOrRefuse(call, request, response);
 }
 
-// Removes the versions that level 6 has added, since older replicas could not confirm them.
+// Removes what level 6 has added, since a write that passes it back would fail below that level.
 template <class Response>
-void HideNewVersions(Response& response) {
+void HideLevel6Fields(Response& response) {
   if constexpr (std::is_same_v<Response, v1::GetSettingsResponse>) {
     response.clear_version();
+    ClearNewerFields(scheduler::kAutomationLevel, *response.mutable_settings());
   } else if constexpr (std::is_same_v<Response, v1::ListPendingVmsResponse>) {
     for (v1::Vm& vm : *response.mutable_vms()) vm.clear_version();
   } else if constexpr (std::is_same_v<Response, v1::ListPoolsResponse>) {
@@ -158,7 +160,7 @@ void OperationsService::Read(ServerCall& call, const Request& request, Response&
       return ReadState(state, request, response);
     };
     const absl::Status status = parts_.planner.applied().Read(read);
-    if (parts_.planner.applied().level() < scheduler::kSafetyLevel) HideNewVersions(response);
+    if (parts_.planner.applied().level() < scheduler::kSafetyLevel) HideLevel6Fields(response);
     call.Finish(ToGrpcStatus(status));
   });
 }
