@@ -2,12 +2,15 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "rpc/client/field_levels.h"
+#include "rpc/service/apply_requests.h"
 #include "rpc/service/change_requests.h"
 #include "rpc/service/specs.h"
 #include "rpc/service/write_head.h"
+#include "scheduler/replicated/format/manifest_owner.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/format/updates.h"
 
@@ -35,6 +38,7 @@ absl::Status Convert(const v1::RegisterNodeRequest& message, std::string& body,
   scheduler::NodeSpec node = {.name = message.name(), .capacity = request.resources};
   if (absl::Status valid = CheckTraits(message.traits()); !valid.ok()) return valid;
   TakeTraits(message.traits(), node);
+  if (!MaySetOwner(message)) std::erase_if(node.labels, scheduler::IsOwnerLabel);
   absl::Status status = AppendTraits(node, body);
   request.body = body;
   return status;

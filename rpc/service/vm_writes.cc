@@ -54,10 +54,7 @@ class VmEncoder {
     AssignNeeds(vm.resources(), vm.needs(), *config_);
     AssignLabels(vm.labels(), *config_);
     // No manifest has created an adopted VM, wherever its labels were copied from.
-    if (is_adopted)
-      std::erase_if(config_->labels, [](const scheduler::Label& label) {
-        return label.key == scheduler::kOwnerLabel;
-      });
+    if (is_adopted) std::erase_if(config_->labels, scheduler::IsOwnerLabel);
     absl::Status status = EncodeConfig();
     // Only validation bounds the size, so the pool must not keep the memory of an invalid VM.
     if (!status.ok()) (void)std::exchange(*config_, scheduler::VmConfig());

@@ -1,4 +1,5 @@
 """The programs of 0.3.0 beside the current ones."""
+import json
 import os
 import shutil
 import subprocess
@@ -13,6 +14,7 @@ from cluster import LARGE, ClusterTest
 from blixard import precondition
 
 RELEASE = Path(os.environ.get("BLIXARD_RELEASED", ""), "9bf1152/bin/programs.tar.zst")
+OWNER = "apply/manifest"
 
 
 @unittest.skipUnless(RELEASE.exists() and shutil.which("zstd"), "needs zstd, and the programs in BLIXARD_RELEASED")
@@ -30,6 +32,39 @@ class ReleasedProgramsTest(ClusterTest):
         self.kill(address)
         self.replicas[address] = self.enterContext(subprocess.Popen([program, *self.flags, "--hold-level"]))
         self.addCleanup(self.replicas[address].kill)
+
+    def use_released_cli(self) -> None:
+        self.start(1)
+        self.enterContext(mock.patch.dict(os.environ, BLIXARDCTL=self.released["blixardctl"]))
+
+    def apply(self, name: str) -> None:
+        size = {"vcpu": 1, "memory": 1}
+        self.ctl("apply -f -", stdin=json.dumps({
+            "name": name, "nodes": [{"name": "a", "vcpu": 8, "memory": 8}],
+            "vms": [{"name": "v", **size}, {"name": "w", "stopped": True, **size}]}))
+
+    def owners(self) -> dict[str, str]:
+        return {each.name: each.manifest for each in (*self.client.list_nodes(), *self.client.list_vms())}
+
+    def test_only_apply_changes_the_owner(self) -> None:
+        self.use_released_cli()
+        self.apply("first")
+        for command in "vm update v", "vm update v --vcpu 2", "vm set v", "node update a", "node set a":
+            self.ctl(f"{command} --label {OWNER}=other", "read-only", code=2)
+        for command in "vm update v", "node update a":
+            self.ctl(f"{command} --label {OWNER}=first")
+            self.ctl(f"{command} --label x=y")
+        self.assertEqual(self.owners(), dict.fromkeys("avw", "first"))
+        self.apply("second")
+        self.assertEqual(self.owners(), dict.fromkeys("avw", "second"))
+
+    def test_imports_and_adoption_do_not_copy_the_owner(self) -> None:
+        self.use_released_cli()
+        self.ctl("node import -", stdin=f"name,vcpu,memory_gib,labels\na,8,8,{OWNER}=app\n")
+        rows = "".join(f"{row},1,1,{OWNER}=app\n" for row in ("u,a,running", "v,a,stopped", "w,,stopped"))
+        self.ctl("vm import - --keep-stopped", stdin="name,node,state,vcpu,memory_gib,labels\n" + rows)
+        self.ctl(f"vm adopt x --node a --vcpu 1 --memory 1 --label {OWNER}=app")
+        self.assertEqual(self.owners(), dict.fromkeys("auvwx", ""))
 
     def test_reads_and_retries_span_an_upgrade_and_its_rollback(self) -> None:
         with mock.patch.dict(os.environ, BLIXARDD=self.released["blixardd"]):

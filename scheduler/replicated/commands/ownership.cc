@@ -9,32 +9,12 @@
 namespace blixard::scheduler::commands {
 namespace {
 
-bool IsOwnerLabel(const Label& label) { return label.key == kOwnerLabel; }
-
 std::optional<std::string> FindOwnerLabel(const std::vector<Label>& labels) {
   const auto found = std::ranges::find_if(labels, IsOwnerLabel);
   return found == labels.end() ? std::nullopt : std::optional(found->value);
 }
 
-bool RemovesOwnerLabel(const ListPatch<Label>& labels) {
-  return std::count(labels.remove.begin(), labels.remove.end(), kOwnerLabel) > 0;
-}
-
 }  // namespace
-
-OwnerChange OwnerChangeOf(const VmPatch& patch) {
-  return {.manifest = patch.manifest,
-          .removes_label = RemovesOwnerLabel(patch.labels),
-          .is_legacy_apply = patch.if_version != 0 && patch.labels.remove_all};
-}
-
-// Unlike node update, apply of 0.3.0 always states disk_unknown.
-OwnerChange OwnerChangeOf(const NodePatch& patch) {
-  return {.manifest = patch.manifest,
-          .removes_label = RemovesOwnerLabel(patch.labels),
-          .is_legacy_apply = patch.if_version != 0 && patch.replace_traits.has_value() &&
-                             patch.disk_unknown.has_value()};
-}
 
 absl::Status SettleOwner(const Editor& editor, const OwnerChange& change,
                          const std::vector<Label>& before, std::vector<Label>& after) {
@@ -43,7 +23,7 @@ absl::Status SettleOwner(const Editor& editor, const OwnerChange& change,
   const std::optional<std::string> stated = FindOwnerLabel(after);
   if (!change.manifest) {
     if (stated == current) return absl::OkStatus();
-    if (change.is_legacy_apply && stated && current &&
+    if (editor.request().replace_rules.may_take_over && stated && current &&
         ScopeOfOwner(*stated) == ScopeOfOwner(*current))
       return absl::OkStatus();
     // If this were ignored, the caller would think that the old owner can no longer prune it.

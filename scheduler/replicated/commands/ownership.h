@@ -3,6 +3,7 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_COMMANDS_OWNERSHIP_H_
 #define BLIXARD_SCHEDULER_REPLICATED_COMMANDS_OWNERSHIP_H_
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,7 +11,7 @@
 #include "absl/status/status.h"
 #include "scheduler/model/labels.h"
 #include "scheduler/replicated/commands/commands.h"
-#include "scheduler/replicated/format/patches.h"
+#include "scheduler/replicated/format/manifest_owner.h"
 
 namespace blixard::scheduler::commands {
 
@@ -18,11 +19,14 @@ namespace blixard::scheduler::commands {
 struct OwnerChange {
   std::optional<std::string> manifest{};
   bool removes_label = false;
-  // It replaces all labels of a given version, which is how apply of 0.3.0 takes over an object.
-  bool is_legacy_apply = false;
 };
-OwnerChange OwnerChangeOf(const VmPatch& patch);
-OwnerChange OwnerChangeOf(const NodePatch& patch);
+
+// `patch` is a VmPatch or a NodePatch.
+OwnerChange OwnerChangeOf(const auto& patch) {
+  const std::vector<std::string>& removed = patch.labels.remove;
+  return {.manifest = patch.manifest,
+          .removes_label = std::count(removed.begin(), removed.end(), kOwnerLabel) > 0};
+}
 
 // Puts the owner into `after`, the labels that a write has produced, and sorts them if it changes
 // them. kInvalidArgument if the write tries to change the owner through its label.

@@ -10,11 +10,14 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "scheduler/model/labels.h"
 #include "scheduler/model/names.h"
 
 namespace blixard::scheduler {
 
 inline constexpr char kOwnerLabel[] = "apply/manifest";
+
+inline bool IsOwnerLabel(const Label& label) { return label.key == kOwnerLabel; }
 
 // The tenant, or empty.
 inline absl::string_view ScopeOfOwner(absl::string_view owner) {
