@@ -51,7 +51,7 @@ absl::StatusOr<manifest::ApplyPlan> PlanFiles(manifest::ManifestReader& files,
   if (!plan.ok() || plan->phases[manifest::kSettings].details.empty()) return plan;
   // Only the cluster knows which settings its version accepts.
   manifest::PhasePlan& phase = plan->phases[manifest::kSettings];
-  auto settings = std::get<v1::UpdateSettingsRequest>(phase.plan.changes[0].requests[0]);
+  auto settings = std::get<v1::UpdateSettingsRequest>(phase.FirstRequest(0));
   settings.set_dry_run(true);
   const absl::Status valid = OperationCalls{context}.Ask(settings).status();
   if (absl::IsInvalidArgument(valid)) files.AddError(files.manifest().settings(), valid.message());
@@ -107,7 +107,7 @@ absl::Status AwaitListedVms(const manifest::ApplyPlan& plan, const AwaitFlags& f
 
 struct ApplyOutcome {
   manifest::ApplyPlan plan{};
-  v1::ImportReport report{};
+  ApplyReport report{};
 };
 
 absl::StatusOr<ApplyOutcome> RunManifest(manifest::ManifestReader& files, const ApplyFlags& flags,
@@ -117,7 +117,7 @@ absl::StatusOr<ApplyOutcome> RunManifest(manifest::ManifestReader& files, const 
   const inventory::Warnings warnings = manifest::CheckManifest(files, options.tenant);
   if (absl::Status valid = ReportManifestErrors(files, context); !valid.ok()) return valid;
   ApplyOutcome outcome;
-  inventory::AddToReport(warnings, outcome.report);
+  inventory::AddToReport(warnings, outcome.report.summary);
   if (flags.check) return outcome;
 
   absl::StatusOr<manifest::ApplyPlan> plan = PlanFiles(files, options, context);
@@ -136,7 +136,7 @@ absl::StatusOr<ApplyOutcome> RunManifest(manifest::ManifestReader& files, const 
   };
   const auto run = [&] {
     outcome.report = RunPhases(*plan, options, **client, replan);
-    inventory::AddToReport(warnings, outcome.report);
+    inventory::AddToReport(warnings, outcome.report.summary);
     return absl::OkStatus();
   };
   status = options.dry_run ? run() : WarnOfViolations(context, options.tenant, run);
@@ -145,18 +145,18 @@ absl::StatusOr<ApplyOutcome> RunManifest(manifest::ManifestReader& files, const 
   return outcome;
 }
 
-absl::Status PrintApplyReport(const v1::ImportReport& report, const ApplyFlags& flags,
+absl::Status PrintApplyReport(const ApplyReport& report, const ApplyFlags& flags,
                               const CommandContext& context) {
   constexpr int kMaxListed = 100;
   const bool dry_run = flags.options.dry_run;
   return PrintChangeReport(
-      report,
+      report.summary,
       {.dry_run = dry_run,
-       .lists_changes = dry_run || flags.verbose || report.changes_size() <= kMaxListed,
+       .lists_changes = dry_run || flags.verbose || report.summary.changes_size() <= kMaxListed,
        .verbose = flags.verbose,
        .retry = "applying again is safe",
        .summary = flags.check ? "the manifest is valid" : nullptr},
-      context);
+      context, report.details);
 }
 
 absl::Status ApplyFiles(const ApplyFlags& flags, const CommandContext& context) {
@@ -182,7 +182,7 @@ void DiffFiles(ApplyFlags flags, CommandContext& context) {
     context.Fail(outcome.status());
     context.exit_code = std::max(context.exit_code, kExitUsage);
   } else if (const absl::Status possible = PrintApplyReport(outcome->report, flags, context);
-             !possible.ok() || !outcome->report.changes().empty()) {
+             !possible.ok() || !outcome->report.summary.changes().empty()) {
     context.Fail(absl::FailedPreconditionError(absl::StrCat(
         "the cluster differs from the file", possible.ok() ? "" : "; ", possible.message())));
   }

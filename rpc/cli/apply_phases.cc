@@ -47,45 +47,69 @@ std::set<size_t> FindChangesOfOthers(
   return made;
 }
 
-void ReportPhase(manifest::PhasePlan& phase, const std::vector<absl::Status>& results,
-                 const std::set<size_t>& made_by_others, inventory::Warnings& warnings,
-                 v1::ImportReport& report) {
-  report.set_unchanged(report.unchanged() +
-                       static_cast<double>(phase.plan.unchanged + made_by_others.size()));
-  for (size_t i = 0; i < results.size(); ++i) {
-    manifest::Detail& detail = phase.details[i];
-    if (made_by_others.contains(i)) {
-      detail.set_result("unchanged");
-      continue;
-    }
-    inventory::AddToReport(phase.plan.changes[i], results[i], report);
-    phase.plan.changes[i] = {};  // a large plan and its report need not both be in memory
-    if (!results[i].ok()) {
-      detail.set_result("failed");
-      detail.set_code(absl::StatusCodeToString(results[i].code()));
-      detail.set_message(ValidText(results[i].message()));
-    } else if (const auto doubt = phase.doubts.find(i); doubt != phase.doubts.end()) {
-      detail.set_result("unpredicted");
-      warnings.Add("cannot predict whether these succeed, because " + doubt->second,
-                   manifest::SubjectOf(detail));
-      detail.set_message(std::move(doubt->second));
-    } else {
-      detail.set_result("ok");
+// Builds the report. It consumes each change, so that a large plan is not in memory twice.
+struct PhaseReporter {
+  void Report(const std::vector<absl::Status>& results, const std::set<size_t>& made_by_others) {
+    report.summary.set_unchanged(report.summary.unchanged() +
+                                 static_cast<double>(phase.plan.unchanged + made_by_others.size()));
+    phase.requests.clear();
+    for (size_t i = 0; i < results.size(); ++i) {
+      if (made_by_others.contains(i)) {
+        Finish(i, "unchanged");
+        continue;
+      }
+      manifest::Detail& detail = phase.details[i];
+      inventory::AddToReport(std::exchange(phase.plan.changes[i], {}), results[i], report.summary);
+      if (!results[i].ok()) {
+        detail.set_code(absl::StatusCodeToString(results[i].code()));
+        detail.set_message(ValidText(results[i].message()));
+        Finish(i, "failed");
+      } else if (const auto doubt = phase.doubts.extract(i)) {
+        warnings.Add("cannot predict whether these succeed, because " + doubt.mapped(),
+                     manifest::SubjectOf(detail));
+        detail.set_message(doubt.mapped());
+        Finish(i, "unpredicted");
+      } else {
+        Finish(i, "ok");
+      }
     }
   }
-}
 
-void SkipPhase(manifest::PhasePlan& phase, inventory::Warnings& warnings) {
-  for (manifest::Detail& detail : phase.details) detail.set_result("skipped");
-  for (const inventory::Change& change : phase.plan.changes)
-    warnings.Add("not attempted after the failure", change.text);
+  void Skip() {
+    for (size_t i = 0; i < phase.details.size(); ++i) {
+      warnings.Add("not attempted after the failure", phase.plan.changes[i].text);
+      Finish(i, "skipped");
+    }
+  }
+
+  void Finish(size_t change, const char* result) {
+    if (!options.lists_fields) return;
+    manifest::Detail detail = std::exchange(phase.fields[change], {}).Unpack();
+    detail.MergeFrom(std::exchange(phase.details[change], {}));
+    detail.set_result(result);
+    report.details.push_back(detail.SerializeAsString());
+  }
+
+  manifest::PhasePlan& phase;
+  const manifest::ApplyOptions& options;
+  inventory::Warnings& warnings;
+  ApplyReport& report;
+};
+
+std::vector<absl::Status> SendPhase(const manifest::PhasePlan& phase, PlacementClient& client,
+                                    const std::function<void(size_t, size_t)>& on_progress) {
+  return inventory::SendChanges(
+      phase.plan, client,
+      {.on_progress = on_progress,
+       .describe_no_fit = DescribeNoFit,
+       .requests_of = [&](size_t change) { return phase.requests[change].Unpack(); }});
 }
 
 }  // namespace
 
-v1::ImportReport RunPhases(manifest::ApplyPlan& plan, const manifest::ApplyOptions& options,
-                           PlacementClient& client,
-                           absl::FunctionRef<absl::StatusOr<manifest::ApplyPlan>()> replan) {
+ApplyReport RunPhases(manifest::ApplyPlan& plan, const manifest::ApplyOptions& options,
+                      PlacementClient& client,
+                      absl::FunctionRef<absl::StatusOr<manifest::ApplyPlan>()> replan) {
   size_t total = 0;
   for (const manifest::PhasePlan& phase : plan.phases) total += phase.details.size();
   size_t done = 0;
@@ -94,37 +118,32 @@ v1::ImportReport RunPhases(manifest::ApplyPlan& plan, const manifest::ApplyOptio
   const auto advance = [&](auto...) {
     if (shows_progress) progress.Show(++done, total);
   };
-  v1::ImportReport report;
-  report.set_deleted(0);
+  ApplyReport report;
+  report.summary.set_deleted(0);
   bool is_stopped = false;
   for (size_t id = 0; id < plan.phases.size(); ++id) {
     manifest::PhasePlan& phase = plan.phases[id];
     if (id != manifest::kNewVms && id != manifest::kPruneVms)
-      is_stopped = !report.troubles().empty();
+      is_stopped = !report.summary.troubles().empty();
+    PhaseReporter reporter = {phase, options, plan.warnings, report};
     if (is_stopped) {
-      SkipPhase(phase, plan.warnings);
+      reporter.Skip();
     } else if (options.dry_run) {
       std::vector<absl::Status> results(phase.details.size());
       for (const auto& [change, refusal] : phase.refusals) results[change] = refusal;
-      ReportPhase(phase, results, {}, plan.warnings, report);
+      reporter.Report(results, {});
     } else {
-      const std::vector<absl::Status> results =
-          id == manifest::kNewVms
-              ? CreateNewVms(plan, client, advance)
-              : inventory::SendChanges(phase.plan, client,
-                                       {.on_progress = advance, .describe_no_fit = DescribeNoFit});
-      ReportPhase(phase, results, FindChangesOfOthers(phase, results, replan), plan.warnings,
-                  report);
-    }
-    for (manifest::Detail& detail : phase.details) {
-      if (options.lists_fields) report.add_details()->Swap(&detail);
+      const std::vector<absl::Status> results = id == manifest::kNewVms
+                                                    ? CreateNewVms(plan, client, advance)
+                                                    : SendPhase(phase, client, advance);
+      reporter.Report(results, FindChangesOfOthers(phase, results, replan));
     }
     phase = {};
   }
   if (shows_progress) progress.Finish();
   for (const std::string& veto : plan.vetoes)
-    report.add_troubles(ValidText("apply would refuse the manifest: " + veto));
-  inventory::AddToReport(plan.warnings, report);
+    report.summary.add_troubles(ValidText("apply would refuse the manifest: " + veto));
+  inventory::AddToReport(plan.warnings, report.summary);
   return report;
 }
 

@@ -79,8 +79,7 @@ class RefusalPredictor {
         phase.doubts.emplace(change, obstacle.empty() ? kTooMany : obstacle);
       }
     };
-    for (inventory::Request& request : phase.plan.changes[change].requests)
-      std::visit(send, request);
+    for (inventory::Request& request : phase.requests[change].Unpack()) std::visit(send, request);
   }
 
   // A node may have only one default storage pool.
@@ -90,8 +89,7 @@ class RefusalPredictor {
                           std::ranges::count(plan_.phases[manifest::kDefinitions].details,
                                              std::string("node"), &manifest::Detail::kind) == 0;
     for (size_t i = 0; i < pools.details.size(); ++i) {
-      const bool is_default =
-          std::get<v1::SetPoolRequest>(pools.plan.changes[i].requests[0]).default_storage();
+      const bool is_default = std::get<v1::SetPoolRequest>(pools.FirstRequest(i)).default_storage();
       TryWrites(pools, i, is_alone || !is_default ? "" : AlsoChanges("nodes or other pools"));
     }
   }
@@ -139,6 +137,7 @@ class RefusalPredictor {
 
   // The cluster lacks their new rules. A VM that is refused without them is refused with them too.
   void LeaveChangedGroups(size_t vm) {
+    if (plan_.changed_groups.empty()) return;
     const auto leave = [&](auto& request) {
       if constexpr (requires { request.like(); }) {
         if (!request.vms(0).has_needs()) return;
@@ -150,7 +149,9 @@ class RefusalPredictor {
         }
       }
     };
-    std::visit(leave, new_vms_.plan.changes[vm].requests[0]);
+    std::vector<inventory::Request> requests = new_vms_.requests[vm].Unpack();
+    std::visit(leave, requests[0]);
+    new_vms_.requests[vm] = manifest::PackedRequests(requests);
   }
 
   void DoubtAll(const VmBatch& vms, const std::string& reason) {
@@ -180,13 +181,13 @@ class RefusalPredictor {
   // Finds the VMs of one tenant that fit in their own batch, but not with the others.
   void TryTogether(const std::string& tenant, VmBatch vms) {
     std::erase_if(vms, [&](size_t vm) {
-      return new_vms_.refusals.contains(vm) || manifest::MayWait(new_vms_.plan.changes[vm]);
+      return new_vms_.refusals.contains(vm) || manifest::MayWait(new_vms_.FirstRequest(vm));
     });
     vms.resize(std::min(vms.size(), scheduler::kMaxBatchVms));
     if (vms.empty() || !error_.ok() || !FindEnabler(new_vms_.details[vms[0]]).empty()) return;
     v1::PlaceVmsRequest request;
     request.set_tenant(tenant);
-    for (const size_t vm : vms) *request.add_vms() = manifest::NewVmOf(new_vms_.plan.changes[vm]);
+    for (const size_t vm : vms) *request.add_vms() = manifest::NewVmOf(new_vms_.FirstRequest(vm));
     const auto results = BatchSender{client_, /*dry_run=*/true}.Send(request);
     // Apply does not send this request, so its refusal as a whole predicts nothing.
     if (inventory::IsUnreachable(results.status())) error_ = results.status();

@@ -55,9 +55,10 @@ void PrintReportText(const v1::ImportReport& report, const ReportStyle& style) {
 }  // namespace
 
 absl::Status PrintChangeReport(const v1::ImportReport& report, const ReportStyle& style,
-                               const CommandContext& context) {
+                               const CommandContext& context,
+                               absl::Span<const std::string> details) {
   if (context.json()) {
-    WriteJsonLine(report, std::cout);
+    WriteJsonLine(report, details, std::cout);
   } else {
     PrintReportText(report, style);
   }

@@ -2,7 +2,10 @@
 #ifndef BLIXARD_RPC_CLI_CHANGE_REPORT_H_
 #define BLIXARD_RPC_CLI_CHANGE_REPORT_H_
 
+#include <string>
+
 #include "absl/status/status.h"
+#include "absl/types/span.h"
 #include "rpc/cli/command_context.h"
 #include "rpc/proto/output.pb.h"
 
@@ -16,9 +19,10 @@ struct ReportStyle {
   const char* summary = nullptr;  // replaces the counts
 };
 
-// kFailedPrecondition if any change has failed.
+// kFailedPrecondition if any change has failed. `details` are those of the report, serialized.
 absl::Status PrintChangeReport(const v1::ImportReport& report, const ReportStyle& style,
-                               const CommandContext& context);
+                               const CommandContext& context,
+                               absl::Span<const std::string> details = {});
 
 }  // namespace blixard::rpc
 

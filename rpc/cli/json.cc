@@ -1,9 +1,11 @@
 #include "rpc/cli/json.h"
 
+#include <glog/logging.h>
 #include <google/protobuf/descriptor.h>
 
 #include <cmath>
 #include <cstdlib>
+#include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -152,10 +154,22 @@ std::string ToJson(const Message& message) {
   return EscapeText(json);
 }
 
-void WriteJsonLine(const Message& message, std::ostream& out) {
+void WriteJsonLine(const Message& message, absl::Span<const std::string> last_list,
+                   std::ostream& out) {
   std::string rest;
   AppendMessage(message, rest, &out);
-  out << EscapeText(rest) << "\n";
+  CHECK(rest.ends_with("[]}"));
+  rest.resize(rest.size() - 2);
+  out << EscapeText(rest);
+  const auto& type = *message.GetDescriptor();
+  const std::unique_ptr<Message> holder(message.New());
+  Message& element =
+      *holder->GetReflection()->AddMessage(holder.get(), type.field(type.field_count() - 1));
+  for (size_t i = 0; i < last_list.size(); ++i) {
+    CHECK(element.ParseFromString(last_list[i]));
+    out << (i > 0 ? "," : "") << ToJson(element);
+  }
+  out << "]}\n";
 }
 
 }  // namespace blixard::rpc

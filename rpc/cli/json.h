@@ -7,6 +7,8 @@
 #include <ostream>
 #include <string>
 
+#include "absl/types/span.h"
+
 namespace blixard::rpc {
 
 // A JSON object on one line, with the names of the .proto file. Numbers and texts that are zero or
@@ -14,8 +16,10 @@ namespace blixard::rpc {
 // 64-bit numbers, which are numbers here: exact up to 2^53 - 1.
 std::string ToJson(const google::protobuf::Message& message);
 
-// Writes the same and a newline, without holding the text of long lists in memory.
-void WriteJsonLine(const google::protobuf::Message& message, std::ostream& out);
+// Writes the same and a newline, without holding the text of long lists in memory. `last_list` has
+// the serialized elements of the last field, which must be an empty list of messages.
+void WriteJsonLine(const google::protobuf::Message& message,
+                   absl::Span<const std::string> last_list, std::ostream& out);
 
 }  // namespace blixard::rpc
 

@@ -21,10 +21,10 @@ absl::Status FetchVms(const CommandContext& context, const std::string& tenant,
   std::set<absl::string_view> names;
   for (int i = 0; scope != nullptr && i < scope->vms_size(); ++i)
     names.insert(scope->vms(i).name());
-  const auto add = [&](auto& response) {
-    for (v1::Vm& vm : *response.mutable_vms()) {
+  const auto add = [&](const auto& response) {
+    for (const v1::Vm& vm : response.vms()) {
       if (scope == nullptr || names.contains(vm.name()))
-        live.vms[{inventory::TenantOrDefault(vm.tenant()), vm.name()}].Swap(&vm);
+        live.vms[{inventory::TenantOrDefault(vm.tenant()), vm.name()}] = manifest::Packed(vm);
     }
   };
   v1::ListPendingVmsRequest queue;
@@ -35,7 +35,7 @@ absl::Status FetchVms(const CommandContext& context, const std::string& tenant,
   add(*pending);
   for (auto vm = live.vms.begin(); vm != live.vms.end();) {
     const auto listed = vm++;
-    if (listed->second.has_needs()) continue;  // older servers list no specs
+    if (listed->second.Unpack().has_needs()) continue;  // older servers list no specs
     queue.set_tenant(listed->first.first);
     queue.set_name(listed->first.second);
     live.vms.erase(listed);

@@ -5,6 +5,7 @@
 #include <map>
 #include <mutex>
 #include <string>
+#include <system_error>
 #include <thread>
 #include <utility>
 #include <variant>
@@ -42,18 +43,20 @@ class Executor {
  private:
   void RunStage(const std::vector<size_t>& changes, size_t calls) {
     RunCalls(changes.size(), calls, [&](size_t i) {
-      results_[changes[i]] = Apply(plan_.changes[changes[i]]);
+      results_[changes[i]] = Apply(changes[i]);
       const std::lock_guard lock(progress_mutex_);
       if (options_.on_progress) options_.on_progress(++done_, results_.size());
     });
   }
 
-  absl::Status Apply(const Change& change) {
+  absl::Status Apply(size_t position) {
+    const Change& change = plan_.changes[position];
     // The plan has checked everything else, but only the scheduler knows whether a VM fits
     // somewhere.
     if (options_.dry_run && change.stage != Stage::kPlace) return absl::OkStatus();
     if (is_unreachable_) return NotSentError();
-    for (const Request& request : change.requests) {
+    for (const Request& request :
+         options_.requests_of ? options_.requests_of(position) : change.requests) {
       absl::Status status =
           std::visit([this](const auto& message) { return Send(message); }, request);
       if (IsUnreachable(status)) is_unreachable_ = true;
@@ -140,7 +143,11 @@ void RunCalls(size_t count, size_t calls, absl::FunctionRef<void(size_t)> work) 
   };
   const size_t workers = std::min({kMaxWorkers, count, 1 + calls / kChangesPerWorker});
   std::vector<std::jthread> threads;
-  while (threads.size() + 1 < workers) threads.emplace_back(run);
+  try {
+    while (threads.size() + 1 < workers) threads.emplace_back(run);
+  } catch (const std::system_error&) {  // NOLINT(bugprone-empty-catch): fewer threads suffice
+    // A limit on memory or processes must not abort the work halfway.
+  }
   run();
 }
 

@@ -20,6 +20,8 @@ struct ExecuteOptions {
   // Called after each change, by one thread at a time.
   std::function<void(size_t done, size_t total)> on_progress{};
   std::function<std::string(const v1::NoFit&)> describe_no_fit{};
+  // If set, supplies the requests of each change, by its position. Called concurrently.
+  std::function<std::vector<Request>(size_t)> requests_of{};
 };
 
 // A failed change does not stop the others, unless the cluster has stopped responding. The counts

@@ -55,7 +55,8 @@ void PruneNode(PlanBuilder& builder, const v1::Node& node, uint32_t pruned_vms) 
 
 void PlanPruning(PlanBuilder& builder) {
   std::map<std::string, uint32_t> pruned_by_node;
-  for (const auto& [key, vm] : builder.live.vms) {
+  for (const auto& [key, packed] : builder.live.vms) {
+    const v1::Vm vm = packed.Unpack();
     builder.Begin(MakeDetail("vm", key.first, key.second), nullptr);
     if (!IsDropped(builder, vm.labels())) continue;
     PruneVm(builder, vm);

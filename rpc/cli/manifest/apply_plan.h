@@ -8,11 +8,13 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "rpc/cli/manifest/live_objects.h"
 #include "rpc/cli/manifest/manifest_reader.h"
+#include "rpc/cli/manifest/packed.h"
 #include "rpc/inventory/plan/plan.h"
 #include "rpc/proto/output.pb.h"
 
@@ -47,8 +49,15 @@ using Detail = v1::ImportReport::Detail;
 std::string SubjectOf(const Detail& object);
 
 struct PhasePlan {
-  inventory::Plan plan{};         // only its changes and `unchanged`
-  std::vector<Detail> details{};  // one per change
+  inventory::Request FirstRequest(size_t change) const {
+    return std::move(requests[change].Unpack().front());
+  }
+
+  inventory::Plan plan{};  // only `unchanged`, and the changes without their requests
+  // These have one element per change.
+  std::vector<PackedRequests> requests{};
+  std::vector<Detail> details{};         // only the action and its object
+  std::vector<Packed<Detail>> fields{};  // the location and fields, with ApplyOptions::lists_fields
   // For a dry run, by the position of the change.
   std::map<size_t, absl::Status> refusals{};
   std::map<size_t, std::string> doubts{};  // why it may fail all the same

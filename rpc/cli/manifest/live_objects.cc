@@ -78,7 +78,8 @@ Manifest Export(const LiveObjects& live, const std::string& tenant) {
   for (const auto& [key, group] : live.groups) {
     if (tenant.empty() || key.first == tenant) *manifest.add_groups() = live.DescribeGroup(group);
   }
-  for (const auto& [key, vm] : live.vms) {
+  for (const auto& [key, packed] : live.vms) {
+    const v1::Vm vm = packed.Unpack();
     Vm& added = *manifest.add_vms() = FromApi(vm);
     // In a context with another tenant, the bare name would mean that tenant's VM.
     if (VmName(key.first, key.second) != key.second) added.set_tenant(key.first);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "rpc/cli/manifest/manifest.pb.h"
+#include "rpc/cli/manifest/packed.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/proto/placement.pb.h"
 
@@ -35,8 +36,8 @@ struct LiveObjects {
   std::map<std::string, v1::TenantLimits> limits{};
   std::map<Key, v1::Group> groups{};  // a shared one has an empty tenant
   std::map<Key, v1::DisruptionBudget> budgets{};
-  bool knows_budgets = false;   // a tenant may not list them
-  std::map<Key, v1::Vm> vms{};  // placed or pending; the default tenant is "default"
+  bool knows_budgets = false;           // a tenant may not list them
+  std::map<Key, Packed<v1::Vm>> vms{};  // placed or pending; the default tenant is "default"
   v1::ListProblemsResponse
       problems{};  // empty if the cluster is older, or the caller may not list them
 };

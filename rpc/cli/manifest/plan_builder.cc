@@ -25,7 +25,8 @@ void SignRequest(const std::string& owner, inventory::Request& request) {
 
 void AddChange(PlanBuilder& builder, Phase phase, const std::string& action,
                const std::vector<Detail::Field>& fields, inventory::Change change) {
-  Detail& detail = builder.plan.phases[phase].details.emplace_back(builder.current);
+  PhasePlan& planned = builder.plan.phases[phase];
+  Detail& detail = planned.details.emplace_back(builder.current);
   detail.set_action(action);
   change.text = absl::StrCat(action, " ", SubjectOf(detail));
   const char* separator = ": ";
@@ -35,16 +36,20 @@ void AddChange(PlanBuilder& builder, Phase phase, const std::string& action,
       absl::StrAppend(&change.text, field.has_before() ? field.before() : "(none)", " -> ");
     change.text += field.has_after() ? field.after() : "(none)";
   }
+  Detail listed;
   if (builder.options.lists_fields && builder.source != nullptr) {
     const auto location = builder.files.Locate(*builder.source);
-    detail.set_file(ValidText(location.file));
-    detail.set_line(location.line);
-    detail.mutable_fields()->Add(fields.begin(), fields.end());
+    listed.set_file(ValidText(location.file));
+    listed.set_line(location.line);
+    listed.mutable_fields()->Add(fields.begin(), fields.end());
   }
   if (builder.live.level >= scheduler::kSafetyLevel) {
     for (inventory::Request& request : change.requests) SignRequest(builder.owner, request);
   }
-  builder.plan.phases[phase].plan.changes.push_back(std::move(change));
+  planned.fields.emplace_back(listed);
+  planned.requests.emplace_back(std::exchange(change.requests, {}));
+  change.text.shrink_to_fit();
+  planned.plan.changes.push_back(std::move(change));
 }
 
 Differences CompareAttributes(const Attributes& before, const Attributes& after) {

@@ -18,10 +18,9 @@ constexpr size_t kMaxCountedShapes = 256;  // each query costs the server a copy
 constexpr size_t kMaxPlacementBytes = size_t{240} << 10;
 constexpr size_t kMaxGangBytes = size_t{32} << 10;
 
-decltype(auto) VisitCreation(const inventory::Change& change, const auto& visit) {
-  const inventory::Request& request = change.requests[0];
-  if (const auto* vms = std::get_if<v1::SubmitVmsRequest>(&request)) return visit(*vms);
-  if (const auto* guests = std::get_if<v1::SubmitGuestsRequest>(&request)) return visit(*guests);
+auto VisitCreation(auto&& request, const auto& visit) {
+  if (auto* vms = std::get_if<v1::SubmitVmsRequest>(&request)) return visit(*vms);
+  if (auto* guests = std::get_if<v1::SubmitGuestsRequest>(&request)) return visit(*guests);
   return visit(std::get<v1::PlaceVmsRequest>(request));
 }
 
@@ -32,10 +31,9 @@ int SizeClassOf(const v1::NewVm& vm) {
 }
 
 // Without groups, whose effect depends on the members that are placed first.
-v1::ExplainVmRequest QueryFor(const PhasePlan& phase, size_t position) {
-  const v1::NewVm& vm = NewVmOf(phase.plan.changes[position]);
+v1::ExplainVmRequest QueryFor(const std::string& tenant, const v1::NewVm& vm) {
   v1::ExplainVmRequest query;
-  query.set_tenant(phase.details[position].tenant());
+  query.set_tenant(tenant);
   *query.mutable_vm()->mutable_resources() = vm.resources();
   v1::VmNeeds& needs = *query.mutable_vm()->mutable_needs() = vm.needs();
   needs.clear_groups();
@@ -50,8 +48,9 @@ std::vector<uint32_t> CountFeasibleNodes(
     const PhasePlan& phase, absl::FunctionRef<uint32_t(const v1::ExplainVmRequest&)> count_nodes) {
   std::map<std::tuple<std::string, std::string, int, int>, VmBatch> by_shape;
   for (size_t i = 0; i < phase.details.size(); ++i) {
-    if (!NewVmOf(phase.plan.changes[i]).node().empty()) continue;
-    const v1::ExplainVmRequest query = QueryFor(phase, i);
+    const v1::NewVm vm = NewVmOf(phase.FirstRequest(i));
+    if (!vm.node().empty()) continue;
+    const v1::ExplainVmRequest query = QueryFor(phase.details[i].tenant(), vm);
     by_shape[{query.tenant(), query.vm().needs().SerializeAsString(), SizeClassOf(query.vm()),
               static_cast<int>(std::bit_width(query.vm().resources().disk_gib()))}]
         .push_back(i);
@@ -64,7 +63,8 @@ std::vector<uint32_t> CountFeasibleNodes(
   shapes.resize(std::min(shapes.size(), kMaxCountedShapes));
   std::vector<uint32_t> counts(phase.details.size());
   for (const VmBatch& vms : shapes) {
-    const uint32_t count = count_nodes(QueryFor(phase, vms[0]));
+    const uint32_t count =
+        count_nodes(QueryFor(phase.details[vms[0]].tenant(), NewVmOf(phase.FirstRequest(vms[0]))));
     for (const size_t vm : vms) counts[vm] = count;
   }
   return counts;
@@ -81,25 +81,27 @@ struct RankedVm {
 };
 
 std::vector<RankedVm> RankVms(const ApplyPlan& plan, const std::vector<uint32_t>& feasible) {
-  const std::vector<inventory::Change>& changes = plan.phases[kNewVms].plan.changes;
+  const PhasePlan& phase = plan.phases[kNewVms];
   std::map<std::string, uint32_t> members;
-  for (const inventory::Change& change : changes) {
-    for (const std::string& group : NewVmOf(change).needs().groups())
+  for (size_t i = 0; i < phase.details.size(); ++i) {
+    const v1::NewVm vm = NewVmOf(phase.FirstRequest(i));
+    for (const std::string& group : vm.needs().groups())
       members[group] += plan.strict_groups.count(group);
   }
   std::map<std::string, size_t> kinds;
   std::vector<RankedVm> ranked;
-  for (size_t i = 0; i < changes.size(); ++i) {
-    const v1::NewVm& vm = NewVmOf(changes[i]);
+  for (size_t i = 0; i < phase.details.size(); ++i) {
+    inventory::Request creation = phase.FirstRequest(i);
+    const v1::NewVm vm = NewVmOf(creation);
     uint32_t peers = 0;
     for (const std::string& group : vm.needs().groups()) peers = std::max(peers, members[group]);
     // The members of a strict group take away each other's choices.
     const uint32_t choices = std::min(feasible[i], std::max(2U, feasible[i] / std::max(peers, 1U)));
-    const std::string kind = VisitCreation(changes[i], [](auto request) {
+    const std::string kind = VisitCreation(creation, [](auto& request) {
       request.clear_vms();
       return absl::StrCat(request.GetTypeName(), request.SerializeAsString());
     });
-    ranked.push_back({.rank = {MayWait(changes[i]), choices, peers == 0, -SizeClassOf(vm)},
+    ranked.push_back({.rank = {MayWait(creation), choices, peers == 0, -SizeClassOf(vm)},
                       .kind = kinds.emplace(kind, kinds.size()).first->second,
                       .position = i});
   }
@@ -108,31 +110,31 @@ std::vector<RankedVm> RankVms(const ApplyPlan& plan, const std::vector<uint32_t>
 }
 
 // The end of the batch that starts at `begin`. A gang would wait as a whole, so such VMs go alone.
-size_t FindBatchEnd(const std::vector<inventory::Change>& changes, const std::vector<RankedVm>& vms,
-                    size_t begin) {
+size_t FindBatchEnd(const PhasePlan& phase, const std::vector<RankedVm>& vms, size_t begin) {
   constexpr size_t kEncodingBytes = 96;  // about what the server's encoding adds to a VM
   const bool is_plain =
-      std::holds_alternative<v1::PlaceVmsRequest>(changes[vms[begin].position].requests[0]);
+      std::holds_alternative<v1::PlaceVmsRequest>(phase.FirstRequest(vms[begin].position));
   const size_t limit = std::min(
       vms.size(), begin + (is_plain ? scheduler::kMaxBatchVms : scheduler::kMaxSubmittedVms));
   size_t bytes = 0;
   size_t end = begin;
   for (; end < limit && vms[end].kind == vms[begin].kind; ++end) {
-    const inventory::Change& change = changes[vms[end].position];
-    bytes += NewVmOf(change).ByteSizeLong() + kEncodingBytes;
-    if (MayWait(change) || bytes > (is_plain ? kMaxPlacementBytes : kMaxGangBytes)) break;
+    inventory::Request creation = phase.FirstRequest(vms[end].position);
+    if (MayWait(creation)) break;
+    bytes += NewVmOf(std::move(creation)).ByteSizeLong() + kEncodingBytes;
+    if (bytes > (is_plain ? kMaxPlacementBytes : kMaxGangBytes)) break;
   }
   return std::max(end, begin + 1);
 }
 
 }  // namespace
 
-const v1::NewVm& NewVmOf(const inventory::Change& change) {
-  return *VisitCreation(change, [](const auto& request) { return &request.vms(0); });
+v1::NewVm NewVmOf(inventory::Request creation) {
+  return VisitCreation(creation, [](auto& request) { return std::move(*request.mutable_vms(0)); });
 }
 
-bool MayWait(const inventory::Change& change) {
-  return VisitCreation(change, [](const auto& request) {
+bool MayWait(const inventory::Request& creation) {
+  return VisitCreation(creation, [](const auto& request) {
     if constexpr (requires { request.wait(); }) return request.wait();
     return false;
   });
@@ -145,7 +147,7 @@ std::vector<VmWave> PlanWaves(
   const std::vector<RankedVm> vms = RankVms(plan, CountFeasibleNodes(phase, count_nodes));
   std::vector<VmWave> waves;
   for (size_t next = 0, wave_begin = 0; next < vms.size();) {
-    const size_t end = FindBatchEnd(phase.plan.changes, vms, next);
+    const size_t end = FindBatchEnd(phase, vms, next);
     if (waves.empty() || vms[wave_begin].rank != vms[end - 1].rank) {
       waves.emplace_back();
       wave_begin = next;
@@ -157,9 +159,9 @@ std::vector<VmWave> PlanWaves(
 }
 
 inventory::Request Combine(const PhasePlan& phase, const VmBatch& batch) {
-  return VisitCreation(phase.plan.changes[batch[0]], [&](auto request) -> inventory::Request {
+  return VisitCreation(phase.FirstRequest(batch[0]), [&](auto request) -> inventory::Request {
     request.clear_vms();
-    for (const size_t vm : batch) *request.add_vms() = NewVmOf(phase.plan.changes[vm]);
+    for (const size_t vm : batch) *request.add_vms() = NewVmOf(phase.FirstRequest(vm));
     return request;
   });
 }

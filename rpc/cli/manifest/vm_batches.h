@@ -17,9 +17,9 @@ using VmBatch = std::vector<size_t>;
 // Batches that may run in any order.
 using VmWave = std::vector<VmBatch>;
 
-// The VM of a change of kNewVms, and whether it may join the pending queue.
-const v1::NewVm& NewVmOf(const inventory::Change& change);
-bool MayWait(const inventory::Change& change);
+// The VM of a request of kNewVms, and whether it may join the pending queue.
+v1::NewVm NewVmOf(inventory::Request creation);
+bool MayWait(const inventory::Request& creation);
 
 // Puts the VMs with the fewest feasible nodes first, then the largest, and last those that may
 // wait. `count_nodes` is called for a bounded number of VMs. Those of a batch share a tenant and

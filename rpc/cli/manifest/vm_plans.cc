@@ -179,7 +179,8 @@ void CheckUnknownGuests(PlanBuilder& builder, const std::vector<std::string>& st
 void CheckNullTenant(PlanBuilder& builder, const std::string& name) {
   const auto owns_in = [&](const char* tenant) {
     const auto live = builder.live.vms.find({tenant, name});
-    return live != builder.live.vms.end() && OwnerOf(live->second.labels()) == builder.owner;
+    return live != builder.live.vms.end() &&
+           OwnerOf(live->second.Unpack().labels()) == builder.owner;
   };
   for (const char* const tenant : {"null", "Null", "NULL"}) {
     if (!owns_in(tenant) || owns_in("default")) continue;
@@ -206,8 +207,9 @@ void PlanListedVms(PlanBuilder& builder) {
       is_starting = PlanCreation(builder, stated, wanted);
       if (is_starting) started.push_back(inventory::DisplayName(wanted));
     } else {
-      PlanUpdate(builder, stated, live->second, wanted);
-      const v1::VmStatus& status = live->second.status();
+      const v1::Vm vm = live->second.Unpack();
+      PlanUpdate(builder, stated, vm, wanted);
+      const v1::VmStatus& status = vm.status();
       is_starting =
           status.desired() == v1::VM_STATE_RUNNING && status.observed() != v1::VM_STATE_RUNNING;
     }
