@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "rpc/cli/file_order.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/client/operations_client.h"
 #include "rpc/inventory/executor.h"
@@ -130,11 +131,14 @@ std::vector<manifest::VmWave> OrderNewVms(const manifest::ApplyPlan& plan,
                                           PlacementClient& client) {
   bool is_unreachable = false;
   // An error only spoils the order. The creation reports it.
-  return manifest::PlanWaves(plan, [&](const v1::ExplainVmRequest& query) -> uint32_t {
+  const auto count_nodes = [&](const v1::ExplainVmRequest& query) -> uint32_t {
     if (is_unreachable) return 0;
     const auto response = client.Ask(query);
     is_unreachable = inventory::IsUnreachable(response.status());
     return response.ok() ? response->suitable() : 0;
+  };
+  return manifest::PlanWaves(plan, count_nodes, [&] {
+    return !is_unreachable && FitsInFileOrder(plan.phases[manifest::kNewVms], client);
   });
 }
 

@@ -233,6 +233,24 @@ class PlanningTest(ApplyCase):
         self.assertEqual(self.ctl("export"), exported)
         self.apply(manifest(vm("x", policy="manual")), "needs the key node", code=2)
 
+    def test_ids_follow_the_file_unless_an_earlier_vm_could_displace_a_later_one(self) -> None:
+        self.apply(manifest(name="site", nodes=[node | {"gpus": "T4"} for node in NODES],
+                            tenants=[{"name": "lab", "quota": {"vms": 1}}],
+                            groups=[{"name": "g", "rules": {"apart": "node"}}]))
+        for first, second, order in (
+                ({"wait": True}, {"vcpu": 8}, "xy"),
+                ({"tenant": "shop"}, {"gpus": 1, "groups": "g"}, "xy"),
+                ({"vcpu": 4, "require": "zone=south"}, {"vcpu": 16}, "xy"),
+                ({"vcpu": 9}, {"vcpu": 8}, "yx"),
+                ({"gpus": 1}, {"gpus": 1}, "yx"),
+                ({"groups": "g"}, {"groups": "g"}, "yx"),
+                ({"tenant": "lab", "wait": True}, {"tenant": "lab"}, "y")):
+            self.apply(manifest(vm("x", **first), vm("y", require="zone=north", priority=-1, **second)))
+            placed = sorted(self.client.list_vms(), key=lambda each: each.vm_id)
+            self.assertEqual("".join(each.name for each in placed), order, (first, second))
+            for each in placed:
+                self.client.delete_vm(name=each.name, tenant=each.tenant)
+
     def test_side_effects_and_ignored_keys_are_named(self) -> None:
         self.assertNotIn("warning", self.apply(manifest(vm("v", node="a", template="t"), vm("w", node="a"))))
         self.apply(manifest(vm("v", stopped=True, node="b", template="t", user_data="key")), "vm stop", "vm migrate",

@@ -30,19 +30,6 @@ int SizeClassOf(const v1::NewVm& vm) {
                           std::bit_width(vm.resources().memory_mib()));
 }
 
-// Without groups, whose effect depends on the members that are placed first.
-v1::ExplainVmRequest QueryFor(const std::string& tenant, const v1::NewVm& vm) {
-  v1::ExplainVmRequest query;
-  query.set_tenant(tenant);
-  *query.mutable_vm()->mutable_resources() = vm.resources();
-  v1::VmNeeds& needs = *query.mutable_vm()->mutable_needs() = vm.needs();
-  needs.clear_groups();
-  needs.clear_preferred();
-  needs.clear_lifetime_s();
-  needs.clear_policy();
-  return query;
-}
-
 // For each VM. It is 0 for a VM that names its node, and for the rarest of very many shapes.
 std::vector<uint32_t> CountFeasibleNodes(
     const PhasePlan& phase, absl::FunctionRef<uint32_t(const v1::ExplainVmRequest&)> count_nodes) {
@@ -105,7 +92,6 @@ std::vector<RankedVm> RankVms(const ApplyPlan& plan, const std::vector<uint32_t>
                       .kind = kinds.emplace(kind, kinds.size()).first->second,
                       .position = i});
   }
-  std::sort(ranked.begin(), ranked.end());
   return ranked;
 }
 
@@ -140,11 +126,26 @@ bool MayWait(const inventory::Request& creation) {
   });
 }
 
-std::vector<VmWave> PlanWaves(
-    const ApplyPlan& plan, absl::FunctionRef<uint32_t(const v1::ExplainVmRequest&)> count_nodes) {
+v1::ExplainVmRequest QueryFor(const std::string& tenant, const v1::NewVm& vm) {
+  v1::ExplainVmRequest query;
+  query.set_tenant(tenant);
+  *query.mutable_vm()->mutable_resources() = vm.resources();
+  v1::VmNeeds& needs = *query.mutable_vm()->mutable_needs() = vm.needs();
+  needs.clear_groups();
+  needs.clear_preferred();
+  needs.clear_lifetime_s();
+  needs.clear_policy();
+  return query;
+}
+
+std::vector<VmWave> PlanWaves(const ApplyPlan& plan,
+                              absl::FunctionRef<uint32_t(const v1::ExplainVmRequest&)> count_nodes,
+                              absl::FunctionRef<bool()> fits_in_file_order) {
   const PhasePlan& phase = plan.phases[kNewVms];
   if (phase.details.size() == 1) return {VmWave(1, VmBatch(1, 0))};
-  const std::vector<RankedVm> vms = RankVms(plan, CountFeasibleNodes(phase, count_nodes));
+  std::vector<RankedVm> vms = RankVms(plan, CountFeasibleNodes(phase, count_nodes));
+  if (!std::is_sorted(vms.begin(), vms.end()) && !fits_in_file_order())
+    std::sort(vms.begin(), vms.end());
   std::vector<VmWave> waves;
   for (size_t next = 0, wave_begin = 0; next < vms.size();) {
     const size_t end = FindBatchEnd(phase, vms, next);

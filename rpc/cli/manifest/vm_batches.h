@@ -21,11 +21,16 @@ using VmWave = std::vector<VmBatch>;
 v1::NewVm NewVmOf(inventory::Request creation);
 bool MayWait(const inventory::Request& creation);
 
-// Puts the VMs with the fewest feasible nodes first, then the largest, and last those that may
-// wait. `count_nodes` is called for a bounded number of VMs. Those of a batch share a tenant and
-// options.
+// Asks for the feasible nodes of `vm` without its groups, whose effect depends on the members that
+// are placed first.
+v1::ExplainVmRequest QueryFor(const std::string& tenant, const v1::NewVm& vm);
+
+// Unless they fit in the file's order, puts the VMs with the fewest feasible nodes first, then the
+// largest, and last those that may wait. `count_nodes` is called for a bounded number of VMs. Those
+// of a batch share a tenant and options.
 std::vector<VmWave> PlanWaves(const ApplyPlan& plan,
-                              absl::FunctionRef<uint32_t(const v1::ExplainVmRequest&)> count_nodes);
+                              absl::FunctionRef<uint32_t(const v1::ExplainVmRequest&)> count_nodes,
+                              absl::FunctionRef<bool()> fits_in_file_order);
 
 // One request for all of a batch.
 inventory::Request Combine(const PhasePlan& phase, const VmBatch& batch);
