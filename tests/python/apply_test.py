@@ -251,6 +251,17 @@ class PlanningTest(ApplyCase):
             for each in placed:
                 self.client.delete_vm(name=each.name, tenant=each.tenant)
 
+    def test_empty_text_converges_or_is_refused(self) -> None:
+        self.apply(manifest(vm("local", disk=1, local_disks=True), vm("pooled", disk=1, storage_pool="p"),
+                            nodes=[node | {"disk": 9} for node in NODES],
+                            pools=[{"name": "ceph", "default_storage": True}, {"name": "p"}]))
+        text = manifest(*(vm(name, disk=1, storage_pool="", template="") for name in ("new", "local", "pooled")))
+        self.apply(text, "storage_pool: p -> (none)", "1 created, 1 updated, 1 unchanged")
+        self.apply(text, "3 unchanged")
+        self.assertEqual(self.client.get_vm(name="new").needs.storage_pool, "ceph")
+        self.apply(manifest(vm("v", template="", keep_disks=True),
+                            tenants=[{"name": "shop", "quota": {"memory": "", "disk": ""}}]), "3 errors", code=2)
+
     def test_side_effects_and_ignored_keys_are_named(self) -> None:
         self.assertNotIn("warning", self.apply(manifest(vm("v", node="a", template="t"), vm("w", node="a"))))
         self.apply(manifest(vm("v", stopped=True, node="b", template="t", user_data="key")), "vm stop", "vm migrate",

@@ -145,8 +145,8 @@ void AddOptions(const Vm& vm, Converter& in, v1::VmStatus& status) {
   if (vm.restart_policy() != v1::GuestOptions::ALWAYS)
     status.mutable_guest_options()->set_restart_policy(vm.restart_policy());
   if (vm.keep_disks()) status.mutable_guest_options()->set_keep_disks(true);
-  in.Require(vm.has_template_() || (!status.has_guest_options() && !vm.has_user_data()), "template",
-             "restart_policy, keep_disks and user_data need one");
+  in.Require(!vm.template_().empty() || (!status.has_guest_options() && !vm.has_user_data()),
+             "template", "restart_policy, keep_disks and user_data need one");
   in.Require(vm.user_data().size() <= scheduler::kMaxUserDataBytes, "user_data",
              "want at most 16 KiB");
 }
@@ -200,6 +200,11 @@ absl::StatusOr<v1::TenantAmounts> ToApi(const Tenant::Quota& quota) {
   v1::TenantAmounts result;
   if (quota.has_vms() && quota.vms() != scheduler::kNoLimit) result.set_vms(quota.vms());
   if (quota.has_vcpu()) result.set_vcpu_milli(in.Milli("quota.vcpu", quota.vcpu(), kMax));
+  // As an unset template variable leaves it. Neither 0 nor unlimited is a safe guess.
+  in.Require(!quota.has_memory() || !quota.memory().empty(), "quota.memory",
+             "is empty; remove it, or write a size");
+  in.Require(!quota.has_disk() || !quota.disk().empty(), "quota.disk",
+             "is empty; remove it, or write a size");
   if (quota.has_memory())
     result.set_memory_mib(in.Units("quota.memory", quota.memory(), traces::kMib, kMax));
   if (quota.has_disk())

@@ -50,7 +50,7 @@ bool PlanCreation(PlanBuilder& builder, const Vm& stated, v1::Vm& wanted) {
         absl::InvalidArgumentError("policy: a new VM with the policy manual needs the key node"));
   }
   if (stated.stopped()) shown.set_stopped(true);
-  if (stated.has_exported_id() && stated.has_template_()) {
+  if (stated.has_exported_id() && !stated.template_().empty()) {
     shown.set_stopped(true);
     builder.plan.warnings.Add(
         "created stopped, because disks follow VM IDs and an export is no backup; check the disks, "
@@ -110,13 +110,20 @@ VmGrowth DescribeGrowth(const v1::Vm& live, const v1::Vm& wanted, size_t change)
   return growth;
 }
 
+// An empty storage_pool asks for what a new VM gets, which includes its node's default pool.
+bool KeepsStoragePool(const LiveObjects& live, const Vm& stated, const std::string& pool) {
+  if (!stated.storage_pool().empty() || stated.local_disks()) return false;
+  const auto found = live.pools.find(pool);
+  return !stated.has_storage_pool() || found == live.pools.end() || found->second.default_storage();
+}
+
 void PlanUpdate(PlanBuilder& builder, const Vm& stated, const v1::Vm& live, v1::Vm& wanted) {
   const std::string& template_name = live.status().options().template_name();
   if (!template_name.empty() && template_name != stated.template_())
     builder.Check(absl::InvalidArgumentError(absl::StrCat("template: ", SubjectOf(builder.current),
                                                           " has the template ", template_name,
                                                           ", which cannot change")));
-  if (!stated.has_storage_pool() && !stated.local_disks()) {
+  if (KeepsStoragePool(builder.live, stated, live.needs().storage_pool())) {
     wanted.mutable_needs()->set_storage_pool(live.needs().storage_pool());
     if (!stated.has_local_disks())
       wanted.mutable_needs()->set_local_disks(live.needs().local_disks());
