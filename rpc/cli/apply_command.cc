@@ -64,8 +64,8 @@ absl::StatusOr<manifest::ApplyPlan> PlanFiles(manifest::ManifestReader& files,
 absl::Status ConfirmPruning(const manifest::ApplyPlan& plan, const ApplyFlags& flags,
                             const CommandContext& context) {
   size_t count = 0;
-  for (const manifest::Phase phase :
-       {manifest::kPrunePendingVms, manifest::kPruneVms, manifest::kPruneNodes}) {
+  for (const manifest::Phase phase : {manifest::kPruneUnplacedVms, manifest::kPrunePendingVms,
+                                      manifest::kPruneVms, manifest::kPruneNodes}) {
     count += plan.phases[phase].plan.changes.size();
     for (const inventory::Change& change : plan.phases[phase].plan.changes) {
       if (!flags.confirmation.yes) std::cerr << change.text << "\n";

@@ -11,7 +11,10 @@
 #include "rpc/cli/batch_sender.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/progress.h"
+#include "rpc/client/operations_client.h"
+#include "rpc/client/preconditions.h"
 #include "rpc/inventory/executor.h"
+#include "rpc/inventory/plan/usage.h"
 #include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
@@ -96,13 +99,42 @@ struct PhaseReporter {
   ApplyReport& report;
 };
 
+// The precondition that `pending` meets now, if it was placed and no other writer has changed it.
+absl::StatusOr<v1::Precondition> FollowPlacement(const manifest::PendingVm& pending,
+                                                 PlacementClient& client) {
+  const v1::Vm seen = pending.seen.Unpack();
+  v1::GetVmRequest get;
+  get.set_tenant(inventory::TenantOrDefault(seen.tenant()));
+  get.set_name(seen.name());
+  const auto placed = client.Ask(get);
+  if (!placed.ok()) return placed.status();
+  v1::GetOperationRequest request;
+  request.set_tenant(get.tenant());
+  request.set_id(seen.status().operation());
+  const auto queued = OperationsClient(client).Ask(request);
+  if (!queued.ok()) return queued.status();
+  if (queued->operation().state() != v1::Operation::SUCCEEDED || !pending.Matches(placed->vm()))
+    return absl::AbortedError("the VM was changed or replaced");
+  return PreconditionOf(placed->vm());
+}
+
 std::vector<absl::Status> SendPhase(const manifest::PhasePlan& phase, PlacementClient& client,
                                     const std::function<void(size_t, size_t)>& on_progress) {
-  return inventory::SendChanges(
+  std::vector<absl::Status> results = inventory::SendChanges(
       phase.plan, client,
       {.on_progress = on_progress,
        .describe_no_fit = DescribeNoFit,
        .requests_of = [&](size_t change) { return phase.requests[change].Unpack(); }});
+  for (const auto& [change, pending] : phase.pending) {
+    if (!absl::IsAborted(results[change])) continue;
+    const absl::StatusOr<v1::Precondition> placed = FollowPlacement(pending, client);
+    if (inventory::IsUnreachable(placed.status())) break;
+    if (!placed.ok()) continue;
+    inventory::Plan retry = {.changes = {{.requests = phase.requests[change].Unpack()}}};
+    inventory::AddPreconditions(*placed, retry.changes[0].requests);
+    results[change] = inventory::SendChanges(retry, client, {.describe_no_fit = DescribeNoFit})[0];
+  }
+  return results;
 }
 
 }  // namespace

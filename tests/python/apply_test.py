@@ -208,6 +208,44 @@ class ConcurrencyTest(ApplyCase):
             self.apply(manifest(vm("v", vcpu=n, priority=n, template="t", keep_disks=True, protected=n == 2),
                                 settings={"max_pending": 50 + n}, tenants=[{"name": "default", "max_priority": n}]))
 
+    def test_pending_vms_are_pruned_and_updated_although_the_apply_makes_room(self) -> None:
+        waiting = {"require": "zone=east", "wait": True}
+        self.apply(manifest(vm("dropped", **waiting), vm("changed", **waiting)))
+        self.apply(manifest(vm("changed", vcpu=2, priority=1, **waiting), pools=[{"name": f"p{i}"} for i in range(20)],
+                            nodes=[NODES[0] | {"name": "c", "labels": {"zone": "east"}}]),
+                   "1 updated", "1 deleted", flags="--prune --yes")
+        self.assertEqual(eventually(self.owners), {"changed": "app"})
+        self.assertEqual(self.client.get_vm(name="changed").vm_id, 1)
+
+    def test_placed_vm_is_updated_unless_it_was_also_edited_or_replaced(self) -> None:
+        def pending(*names: str, **keys: Any) -> str:
+            return manifest(*(vm(name, require="zone=east", wait=True, **keys) for name in names))
+        self.apply(manifest(vm("old")))
+        self.apply(pending("placed", "edited", "replaced"))
+        with self.open_prompt(pending("placed", "edited", "replaced", priority=1), "1 updated", "2 failed", code=1):
+            self.client.patch_vm(name="edited", labels={"x": "y"})
+            self.client.delete_vm(name="replaced")
+            self.apply(pending("replaced"))
+            self.client.patch_node(name="a", labels={"zone": "east"})
+            eventually(lambda: len(self.owners()) == 4)
+        self.assertEqual([each.name for each in self.client.list_vms() if each.status.options.priority], ["placed"])
+
+    def test_preempted_vm_is_pruned_after_it_was_placed_again(self) -> None:
+        self.apply(manifest(vm("victim", vcpu=16, require="zone=north", preemptible=True)))
+        self.ctl("vm create urgent --vcpu 16 --memory 1 --require zone=north --priority 9 --preempt --wait")
+        eventually(lambda: list(self.client.list_steps()))
+        self.client.confirm_step(name="victim")
+        eventually(lambda: "urgent" in self.owners())
+        with self.open_prompt(manifest(pools=[{"name": "p"}]), "1 deleted", code=0):
+            self.client.patch_node(name="b", labels={"zone": "north"})
+            eventually(lambda: "victim" in self.owners())
+
+    def test_pending_gang_is_not_pruned_and_blocks_no_other_change(self) -> None:
+        member = {"resources": SMALL | {"vcpu_milli": 99_000}, "labels": {OWNER: "app"}}
+        self.client.submit_vms(vms=[member | {"name": name} for name in "xy"], wait=True)
+        for flags in ("--dry-run", "--yes"):
+            self.apply(manifest(vm("v")), "pending gang", "1 created", flags=f"--prune {flags}", code=1)
+
     def test_await_returns_once_the_vms_run(self) -> None:
         text = manifest(vm("v", require="zone=east", wait=True), vm("idle", stopped=True))
         self.apply(text, "2 created", "pending", flags="--await --max-seconds 1", code=1)

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "rpc/cli/manifest/objects.h"
 #include "rpc/cli/manifest/plan_builder.h"
 #include "rpc/client/preconditions.h"
 #include "rpc/client/vm_name.h"
@@ -27,18 +28,40 @@ bool IsDropped(const PlanBuilder& builder, const LabelMap& labels) {
   return OwnerOf(labels) == builder.owner && !builder.listed.contains(SubjectOf(builder.current));
 }
 
-void PruneVm(PlanBuilder& builder, const v1::Vm& vm) {
+// The operation of each pending VM.
+std::multiset<uint64_t> ListQueue(const LiveObjects& live) {
+  std::multiset<uint64_t> queue;
+  for (const auto& [key, packed] : live.vms) {
+    const v1::Vm vm = packed.Unpack();
+    if (vm.node_name().empty()) queue.insert(vm.status().operation());
+  }
+  return queue;
+}
+
+// Empty if the cluster would delete the VM.
+std::string ExplainUndeletable(const v1::VmStatus& vm, const std::multiset<uint64_t>& queue) {
+  if (vm.options().protected_()) return "it is protected from deletion";
+  if (vm.observed() == v1::VM_STATE_MIGRATING) return "it is migrating";
+  if (vm.observed() == v1::VM_STATE_PENDING && queue.count(vm.operation()) > 1)
+    return absl::StrCat("it is part of a pending gang; cancel operation ", vm.operation());
+  return "";
+}
+
+void PruneVm(PlanBuilder& builder, const v1::Vm& vm, const std::string& refusal) {
   v1::DeleteVmRequest request;
   request.set_tenant(builder.current.tenant());
   request.set_name(vm.name());
   *request.mutable_precondition() = PreconditionOf(vm);
-  // A pending VM would take the room of a deleted one, and then no longer match its precondition.
+  if (vm.vm_id() == 0 && refusal.empty()) {
+    builder.MarkEnabler(builder.current.tenant());  // it frees a place in the queue
+    return builder.Delete(kPruneUnplacedVms, request);
+  }
+  // A pending VM would start in the capacity of a deleted one.
   const Phase phase = vm.node_name().empty() ? kPrunePendingVms : kPruneVms;
   builder.Delete(phase, request);
-  if (vm.status().options().protected_())
-    builder.ExpectRefusal(phase, "it is protected from deletion");
-  if (vm.status().observed() == v1::VM_STATE_MIGRATING)
-    builder.ExpectRefusal(phase, "it is migrating");
+  if (!refusal.empty()) return builder.ExpectRefusal(phase, refusal);
+  if (phase == kPrunePendingVms)
+    builder.NotePending(phase, {.seen = Packed(vm), .wanted = Packed(vm)});
 }
 
 void PruneNode(PlanBuilder& builder, const v1::Node& node, uint32_t pruned_vms) {
@@ -54,12 +77,13 @@ void PruneNode(PlanBuilder& builder, const v1::Node& node, uint32_t pruned_vms) 
 }
 
 void PlanPruning(PlanBuilder& builder) {
+  const std::multiset<uint64_t> queue = ListQueue(builder.live);
   std::map<std::string, uint32_t> pruned_by_node;
   for (const auto& [key, packed] : builder.live.vms) {
     const v1::Vm vm = packed.Unpack();
     builder.Begin(MakeDetail("vm", key.first, key.second), nullptr);
     if (!IsDropped(builder, vm.labels())) continue;
-    PruneVm(builder, vm);
+    PruneVm(builder, vm, ExplainUndeletable(vm.status(), queue));
     ++pruned_by_node[vm.node_name()];
   }
   for (const auto& [name, node] : builder.live.nodes) {
@@ -69,6 +93,15 @@ void PlanPruning(PlanBuilder& builder) {
 }
 
 }  // namespace
+
+bool PendingVm::Matches(const v1::Vm& now) const {
+  const v1::Vm before = seen.Unpack();
+  if (before.vm_id() != 0 && before.vm_id() != now.vm_id()) return false;
+  if (OwnerOf(before.labels()) != OwnerOf(now.labels())) return false;
+  Differences changed = Compare(FromApi(before), FromApi(now));
+  if (before.needs().storage_pool().empty()) changed.keys.erase("storage_pool");  // the default
+  return !Compare(FromApi(wanted.Unpack()), FromApi(now)).HasAny(changed.keys);
+}
 
 std::string SubjectOf(const Detail& object) {
   if (object.name().empty()) return object.kind();

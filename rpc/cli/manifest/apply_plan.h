@@ -29,9 +29,10 @@ struct ApplyOptions {
 };
 
 // A phase starts only if the earlier ones have succeeded. So no VM is placed by rules that could
-// not be changed, and none is deleted while its replacement is missing. For this rule, the two
-// phases that write VMs count as one, and so do the two that delete them.
+// not be changed, and none that may have disks is deleted while its replacement is missing. For
+// this rule, the two phases that write VMs count as one, and so do the two that follow them.
 enum Phase : uint8_t {
+  kPruneUnplacedVms,  // before a change places them, and they get an ID that the user has not seen
   kSettings,
   kDefinitions,
   kPools,
@@ -48,6 +49,16 @@ using Detail = v1::ImportReport::Detail;
 // E.g. "VM shop/web".
 std::string SubjectOf(const Detail& object);
 
+// A VM that was pending when it was read. It gets a new version when it is placed, which an earlier
+// change of the same plan can cause.
+struct PendingVm {
+  // Whether the placed VM `now` differs from `seen` only as the plan wants.
+  bool Matches(const v1::Vm& now) const;
+
+  Packed<v1::Vm> seen{};
+  Packed<v1::Vm> wanted{};
+};
+
 struct PhasePlan {
   inventory::Request FirstRequest(size_t change) const {
     return std::move(requests[change].Unpack().front());
@@ -58,6 +69,7 @@ struct PhasePlan {
   std::vector<PackedRequests> requests{};
   std::vector<Detail> details{};         // only the action and its object
   std::vector<Packed<Detail>> fields{};  // the location and fields, with ApplyOptions::lists_fields
+  std::map<size_t, PendingVm> pending{};  // by the position of the change
   // For a dry run, by the position of the change.
   std::map<size_t, absl::Status> refusals{};
   std::map<size_t, std::string> doubts{};  // why it may fail all the same

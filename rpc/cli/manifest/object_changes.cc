@@ -221,7 +221,9 @@ std::vector<inventory::Request> UpdateVm(const v1::Vm& live, const v1::Vm& wante
   if (wanted.has_manifest()) patch.set_manifest(wanted.manifest());
   PatchSelectors(live.needs(), wanted.needs(), keys, patch);
   PatchResources(live.needs(), wanted.needs(), keys, patch);
-  send_unless_empty(patch);
+  // For a pending VM the patch comes last: it can get the VM placed, and cannot be sent twice.
+  const bool is_pending = live.node_name().empty();
+  if (!is_pending) send_unless_empty(patch);
   send_unless_empty(PatchOptions(wanted.status().options(), keys));
   v1::SetVmTemplateRequest set_template;
   if (keys.contains("template"))
@@ -234,6 +236,7 @@ std::vector<inventory::Request> UpdateVm(const v1::Vm& live, const v1::Vm& wante
   if (keys.contains("keep_disks"))
     guest.mutable_guest_options()->set_keep_disks(options.keep_disks());
   send_unless_empty(guest);
+  if (is_pending) send_unless_empty(patch);
   return requests;
 }
 

@@ -129,6 +129,10 @@ void PlanBuilder::ExpectRefusal(Phase phase, const std::string& message) {
                                       absl::FailedPreconditionError(message));
 }
 
+void PlanBuilder::NotePending(Phase phase, PendingVm vm) {
+  plan.phases[phase].pending.emplace(plan.phases[phase].details.size() - 1, std::move(vm));
+}
+
 void PlanBuilder::Doubt(Phase phase, const std::string& reason) {
   if (options.dry_run)
     plan.phases[phase].doubts.emplace(plan.phases[phase].details.size() - 1, reason);

@@ -41,8 +41,9 @@ struct PlanBuilder {
   void MarkEnabler(const std::string& tenant = "") {
     plan.enablers.emplace(tenant, SubjectOf(current));
   }
-  // These two concern the latest change of `phase`.
+  // These three concern the latest change of `phase`.
   void ExpectRefusal(Phase phase, const std::string& message);
+  void NotePending(Phase phase, PendingVm vm);
   void Doubt(Phase phase, const std::string& reason);
 
   // Decides who owns an existing node or VM, and notes that in `wanted` and `differences`. Returns

@@ -142,6 +142,8 @@ void PlanUpdate(PlanBuilder& builder, const Vm& stated, const v1::Vm& live, v1::
   const bool grows = HasLargerAmount(wanted.resources(), live.resources());
   builder.Update(kVmUpdates, differences, std::move(requests),
                  grows ? inventory::Stage::kGrow : inventory::Stage::kUpdate);
+  if (live.node_name().empty())
+    builder.NotePending(kVmUpdates, {.seen = Packed(live), .wanted = Packed(wanted)});
   if (!builder.options.dry_run) return;
 
   const bool changes_parts =
