@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any
 
 import blixard
@@ -135,6 +136,19 @@ class OwnershipTest(ApplyCase):
                 self.apply(manifest(bare | {key: True}))
                 self.ctl(f"{command} {name}")
                 self.apply(manifest(bare | {key: False}), f"kept {key}", "1 unchanged")
+
+    def test_manifests_without_a_name_are_different_authors(self) -> None:
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+        def apply(file: str, expected: str, **keys: Any) -> None:
+            (directory / file).write_text(text := json.dumps({"vms": [vm("v", **keys)]}))
+            self.ctl(f"apply -f {file if file == '-' else directory / file}", expected, stdin=text)
+        apply("mine", "1 created", protected=True)
+        apply("other", "kept protected")
+        apply("-", "kept protected")
+        apply("mine", "protected: true -> (none)")
+        apply("-", "1 updated", protected=True)
+        apply("-", "kept protected")
 
     def test_only_its_author_removes_a_budget_a_reserve_or_a_mac_prefix(self) -> None:
         group = {"name": "g", "rules": {"apart": "node"}}

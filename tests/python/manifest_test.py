@@ -112,8 +112,8 @@ class ManifestTest(ClusterTest):
             self.ctl("diff -f -", stdin=EVERY_KEY)
 
     def test_dropped_attributes_are_removed(self):
-        self.apply(EVERY_KEY)
-        bare = """
+        self.apply(NAMED + EVERY_KEY)
+        bare = NAMED + """
 settings: {}
 nodes: [{name: a, vcpu: 32, memory: 128, disk: 1TiB, labels: {zone: north}, numa_cells: 2, gpus: ["T4:2"],
          gpu_cells: [0, 1], resources: [licence=4], cell_resources: ["hugepages-2Mi=4096,4096"]}]

@@ -115,11 +115,14 @@ absl::StatusOr<ApplyPlan> PlanApply(ManifestReader& files, const LiveObjects& li
   const Manifest& manifest = files.manifest();
   if (options.take_over && !manifest.has_name())
     return absl::InvalidArgumentError("--take-over needs a manifest with a name");
+  const auto scoped = [&](const std::string& name) {
+    return options.tenant.empty() || name.empty() ? name : absl::StrCat(options.tenant, "/", name);
+  };
   PlanBuilder builder = {.files = files,
                          .live = live,
                          .options = options,
-                         .owner = absl::StrCat(options.tenant, options.tenant.empty() ? "" : "/",
-                                               manifest.has_name() ? manifest.name() : "default")};
+                         .owner = scoped(manifest.has_name() ? manifest.name() : "default"),
+                         .author = scoped(manifest.has_name() ? manifest.name() : files.origin())};
   builder.plan.is_tenant_role = live.is_tenant_role;
   PlanDefinitions(builder);
   PlanListedVms(builder);

@@ -1,12 +1,17 @@
 #include "rpc/cli/manifest/manifest_files.h"
 
+#include <xxhash.h>
+
 #include <algorithm>
 #include <filesystem>
+#include <set>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "rpc/inventory/readers/json_reader.h"
 #include "rpc/inventory/readers/record_file.h"
@@ -68,6 +73,19 @@ absl::StatusOr<inventory::DocumentTree> ParseManifestFile(const std::string& pat
   inventory::DocumentTree yaml = inventory::ParseYaml(*text);
   const bool has_quoted_key = absl::StartsWith(absl::StripLeadingAsciiWhitespace(start), "\"");
   return std::move(yaml.is_stopped() && has_quoted_key ? json : yaml);
+}
+
+std::string IdentifyPaths(const std::vector<std::string>& paths) {
+  std::set<std::string> resolved;
+  for (const std::string& path : paths) {
+    std::error_code error;
+    const fs::path real = fs::canonical(path, error);
+    if (path == "-" || !(fs::is_regular_file(real, error) || fs::is_directory(real, error)))
+      return "";
+    resolved.insert(real.string());
+  }
+  const std::string all = absl::StrJoin(resolved, "\n");
+  return absl::StrCat("file-", absl::Hex(XXH3_64bits(all.data(), all.size())));
 }
 
 }  // namespace blixard::rpc::manifest

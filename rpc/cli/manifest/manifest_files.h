@@ -23,6 +23,10 @@ absl::StatusOr<ManifestFiles> ListManifestFiles(const std::string& path);
 // YAML's flow style, unless the name ends in .json. Fails only if the file is no readable text.
 absl::StatusOr<inventory::DocumentTree> ParseManifestFile(const std::string& path);
 
+// A name that is equal for the same files and directories, in any order. Empty if one of them is
+// neither, such as standard input.
+std::string IdentifyPaths(const std::vector<std::string>& paths);
+
 }  // namespace blixard::rpc::manifest
 
 #endif  // BLIXARD_RPC_CLI_MANIFEST_MANIFEST_FILES_H_

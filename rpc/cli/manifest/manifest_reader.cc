@@ -119,6 +119,7 @@ std::string ManifestError::ToString() const {
 }
 
 void ManifestReader::ReadPaths(const std::vector<std::string>& paths) {
+  origin_ = IdentifyPaths(paths);
   for (const std::string& path : paths) {
     const absl::StatusOr<ManifestFiles> files = ListManifestFiles(path);
     if (!files.ok()) {

@@ -54,6 +54,8 @@ class ManifestReader {
   const absl::Status& completeness() const { return completeness_; }
   // An error only if a file is empty.
   const absl::Status& emptiness() const { return emptiness_; }
+  // Stands for the paths that were read. Empty if one is standard input or a pipe.
+  const std::string& origin() const { return origin_; }
   const inventory::Warnings& warnings() const { return warnings_; }
 
   // For these two, `object` is manifest(), its settings, or an element of one of its sections.
@@ -102,6 +104,7 @@ class ManifestReader {
   void Report(Position at, absl::string_view path, absl::string_view message);
 
   Manifest manifest_;
+  std::string origin_;
   absl::Status completeness_;
   absl::Status emptiness_;
   inventory::Warnings warnings_;

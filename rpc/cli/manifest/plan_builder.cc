@@ -14,11 +14,11 @@ namespace blixard::rpc::manifest {
 namespace {
 
 // In a patch, the field of that name is the object's owner instead.
-void SignRequest(const std::string& owner, inventory::Request& request) {
+void SignRequest(const std::string& author, inventory::Request& request) {
   std::visit(
       [&](auto& message) {
         if constexpr (requires { message.manifest(); } && requires { message.dry_run(); })
-          message.set_manifest(owner);
+          message.set_manifest(author);
       },
       request);
 }
@@ -44,7 +44,7 @@ void AddChange(PlanBuilder& builder, Phase phase, const std::string& action,
     listed.mutable_fields()->Add(fields.begin(), fields.end());
   }
   if (builder.live.level >= scheduler::kSafetyLevel) {
-    for (inventory::Request& request : change.requests) SignRequest(builder.owner, request);
+    for (inventory::Request& request : change.requests) SignRequest(builder.author, request);
   }
   planned.fields.emplace_back(listed);
   planned.requests.emplace_back(std::exchange(change.requests, {}));
@@ -166,9 +166,9 @@ bool PlanBuilder::PlanOwner(const LabelMap& live_labels, LabelMap& wanted,
   return live.level >= scheduler::kSafetyLevel;
 }
 
-bool PlanBuilder::KeepsSafeguard(const std::string& key, const std::string& author,
+bool PlanBuilder::KeepsSafeguard(const std::string& key, const std::string& set_by,
                                  const std::string& command) {
-  if (author == owner) return false;
+  if (!author.empty() && set_by == author) return false;
   Warn(absl::StrCat("kept ", key,
                     ", which is not recorded as set by this manifest; remove it with blixardctl ",
                     command));

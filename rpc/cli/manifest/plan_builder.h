@@ -50,13 +50,15 @@ struct PlanBuilder {
   // whether its patch must set the field `manifest`.
   bool PlanOwner(const LabelMap& live_labels, LabelMap& wanted, Differences& differences);
   // For a safeguard that the file does not ask for. Warns if it stays.
-  bool KeepsSafeguard(const std::string& key, const std::string& author,
+  bool KeepsSafeguard(const std::string& key, const std::string& set_by,
                       const std::string& command);
 
   ManifestReader& files;
   const LiveObjects& live;
   const ApplyOptions& options;
   const std::string owner;  // tenants cannot see each other's names, so each has its own
+  // Of safeguards. Manifests without a name share an owner, but not this. Empty: anonymous.
+  const std::string author;
   ApplyPlan plan{};
   std::set<std::string> listed{};  // subjects
   Detail current{};
