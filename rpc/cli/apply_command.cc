@@ -128,6 +128,7 @@ absl::StatusOr<ApplyOutcome> RunManifest(manifest::ManifestReader& files, const 
   absl::Status status =
       options.dry_run ? PredictRefusals(*plan, **client) : AdmitPlan(*plan, flags, context);
   if (!status.ok()) return status;
+  context.constrained_vms = std::move(plan->constrained_vms);
   const auto replan = [&]() -> absl::StatusOr<manifest::ApplyPlan> {
     auto again =
         PlanFiles(files, {.tenant = options.tenant, .take_over = options.take_over}, context);

@@ -33,6 +33,7 @@ struct CommandContext {
   TlsFiles tls;
   int exit_code = kExitOk;
   mutable std::function<void()> epilogue;  // if set, runs once after all steps of the command
+  mutable std::vector<v1::GetVmRequest> constrained_vms;  // see WatchForMisplacedVms
 
   // What the flags say, and the command has read, of the object that it is working on. Every write
   // without a precondition of its own gets this one.

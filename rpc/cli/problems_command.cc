@@ -98,6 +98,19 @@ void WarnOfMisplacedVms(const CommandContext& context, const v1::ListProblemsRes
   warn("overfull pool ", v1::Problem::OVERFULL_POOL);
 }
 
+void WarnOfConstrainedVms(const CommandContext& context) {
+  for (const v1::GetVmRequest& request : context.constrained_vms) {
+    const auto found = context.Ask(request);
+    if (absl::IsNotFound(found.status())) continue;  // it is pending
+    if (!found.ok())
+      return PrintWarning(
+          absl::StrCat("cannot check the constraints of VMs: ", found.status().message()));
+    if (const v1::Vm& vm = found->vm(); vm.status().has_unmet_constraint())
+      PrintWarning(absl::StrCat("VM ", VmName(vm.tenant(), vm.name()), ": ",
+                                vm.status().unmet_constraint()));
+  }
+}
+
 }  // namespace
 
 absl::Status WatchForMisplacedVms(const CommandContext& context, Overfilling overfilling) {
@@ -106,8 +119,9 @@ absl::Status WatchForMisplacedVms(const CommandContext& context, Overfilling ove
   if (absl::IsUnavailable(before.status()) || absl::IsDeadlineExceeded(before.status()))
     return before.status();
   context.epilogue = [&context, before, overfilling] {
-    if (before.ok() && context.exit_code != kExitUnavailable)
-      WarnOfMisplacedVms(context, *before, overfilling);
+    if (context.exit_code == kExitUnavailable) return;
+    if (before.ok()) return WarnOfMisplacedVms(context, *before, overfilling);
+    WarnOfConstrainedVms(context);
   };
   return absl::OkStatus();
 }

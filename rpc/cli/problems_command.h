@@ -12,8 +12,9 @@ namespace blixard::rpc {
 enum class Overfilling : uint8_t { kIgnore, kWarn };  // of nodes and pools
 
 // Call it before a change of selectors, labels or a VM's node. The command then ends with a warning
-// for each VM that it has misplaced, unless the caller may not list problems. Further calls do
-// nothing. Fails only if the cluster does not respond.
+// for each VM that it has misplaced. If the caller may not list problems, only the context's
+// `constrained_vms` are checked. Further calls do nothing. Fails only if the cluster does not
+// respond.
 absl::Status WatchForMisplacedVms(const CommandContext& context,
                                   Overfilling overfilling = Overfilling::kIgnore);
 

@@ -194,6 +194,9 @@ absl::Status SetVm(const VmSetFlags& flags, const CommandContext& context) {
   const absl::StatusOr<v1::PatchVmRequest> patch = MakePatch(flags);
   if (!patch.ok()) return patch.status();
   if (patch->required_size() + patch->alternatives_size() > 0) {
+    v1::GetVmRequest& vm = context.constrained_vms.emplace_back();
+    vm.set_tenant(flags.vm.tenant);
+    vm.set_name(flags.vm.name);
     if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
   }
   const auto send = [&] { return Send(*patch, flags, context); };

@@ -63,28 +63,6 @@ void AddReportedProblems(const VmRecord& vm, ProblemList& list) {
                                                                  : vm.status().changed_disks());
 }
 
-// Cordons, taints and a node's tenants only keep new VMs away. Groups and capacity have kinds of
-// their own.
-std::string FindUnmetConstraint(const scheduler::Fleet& fleet, scheduler::NodeId node,
-                                const scheduler::VmSpec& vm) {
-  const auto attributes = fleet.attributes(scheduler::Fleet::RowOf(node));
-  for (const scheduler::LabelExpression& expression : vm.required) {
-    if (!attributes.Matches(expression))
-      return absl::StrCat("does not match its selector for the label ", expression.key);
-  }
-  if (!vm.alternatives.empty() && !attributes.MatchesAlternatives(vm))
-    return "matches none of its alternative selectors";
-  const auto reaches = [&](const std::string& name) {
-    const scheduler::PoolId pool = fleet.pools().Find(name);
-    return pool == scheduler::kNoPool ||
-           attributes.MatchesAll(fleet.pools().at(pool).spec.selector);
-  };
-  for (const auto& pool : vm.pools) {
-    if (!reaches(pool.name)) return "does not reach its pool " + pool.name;
-  }
-  return reaches(vm.storage_pool) ? "" : "does not reach its storage pool " + vm.storage_pool;
-}
-
 void AddIfMisplaced(const ClusterState& state, const scheduler::Vm& vm, NeedsByText& decoded,
                     ProblemList& list) {
   if (vm.texts.needs == 0) return;
@@ -106,6 +84,28 @@ std::string DescribeOutage(const ClusterState& state, const scheduler::VmKey& vm
 }
 
 }  // namespace
+
+// Cordons, taints and a node's tenants only keep new VMs away. Groups and capacity have kinds of
+// their own.
+std::string FindUnmetConstraint(const scheduler::Fleet& fleet, scheduler::NodeId node,
+                                const scheduler::VmSpec& vm) {
+  const auto attributes = fleet.attributes(scheduler::Fleet::RowOf(node));
+  for (const scheduler::LabelExpression& expression : vm.required) {
+    if (!attributes.Matches(expression))
+      return absl::StrCat("does not match its selector for the label ", expression.key);
+  }
+  if (!vm.alternatives.empty() && !attributes.MatchesAlternatives(vm))
+    return "matches none of its alternative selectors";
+  const auto reaches = [&](const std::string& name) {
+    const scheduler::PoolId pool = fleet.pools().Find(name);
+    return pool == scheduler::kNoPool ||
+           attributes.MatchesAll(fleet.pools().at(pool).spec.selector);
+  };
+  for (const auto& pool : vm.pools) {
+    if (!reaches(pool.name)) return "does not reach its pool " + pool.name;
+  }
+  return reaches(vm.storage_pool) ? "" : "does not reach its storage pool " + vm.storage_pool;
+}
 
 size_t VmProblems::Scan(Time now, ProblemList* list) {
   ++scans_;

@@ -45,6 +45,10 @@ class VmProblems {
   absl::flat_hash_map<uint64_t, Outage> outages_;  // by VM ID
 };
 
+// Completes a sentence about `node`, which hosts `vm`. Empty if it meets the VM's constraints.
+std::string FindUnmetConstraint(const scheduler::Fleet& fleet, scheduler::NodeId node,
+                                const scheduler::VmSpec& vm);
+
 // Empty unless a rolling maintenance has ended without returning the node to service.
 std::string ExplainFailedMaintenance(const scheduler::ClusterState& state, scheduler::NodeId node);
 

@@ -19,6 +19,7 @@
 #include "scheduler/model/group_name.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/object_version.h"
+#include "scheduler/replicated/format/vm_batch.h"
 #include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/node_failures.h"
@@ -139,6 +140,12 @@ void AddPendingVm(const ClusterState& state, scheduler::VmDetails vm, PendingSpe
   FillIn(vm, &message);
   message.set_version(version);
   AddStatus(state, message);
+  if (spec == PendingSpec::kOmitted) return;
+  for (const scheduler::NewVm& each :
+       scheduler::ReadBatch(state.lifecycle().submission(operation).batch())) {
+    if (each.name == vm.name.view() && !each.node.empty())
+      message.mutable_status()->set_requested_node(std::string(each.node));
+  }
 }
 
 void AddPolicy(const ClusterState& state, const stored::Policy& policy,

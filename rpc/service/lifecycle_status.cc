@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "rpc/monitoring/vm_problems.h"
 #include "rpc/net/mac_address.h"
+#include "rpc/service/specs.h"
 #include "rpc/status/valid_text.h"
 #include "scheduler/model/cpu_features.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
@@ -32,6 +34,14 @@ void AddGuest(const scheduler::lifecycle::VmStatus& found, uint64_t id, v1::VmSt
   v1::GuestStatus& guest = *status.mutable_guest();
   CopyGuestStatus(found.guest, guest, ValidText);
   if (guest.mac_address().empty()) guest.set_mac_address(MacAddressOfVm(id, config.mac_prefix()));
+}
+
+void AddUnmetConstraint(const scheduler::Fleet& fleet, v1::Vm& vm) {
+  if (!vm.has_needs() || !vm.has_status()) return;
+  const std::string unmet = FindUnmetConstraint(fleet, fleet.Find(vm.node_name()),
+                                                ToNeeds(vm.resources(), vm.needs()).vm);
+  if (!unmet.empty())
+    vm.mutable_status()->set_unmet_constraint(ValidText("node " + vm.node_name() + " " + unmet));
 }
 
 void AddHost(const scheduler::stored::HostRecord& record, const std::string& problem,
@@ -108,6 +118,7 @@ void AddStatus(const scheduler::ClusterState& state, v1::Node& node) {
 }
 
 void AddDetails(const scheduler::ClusterState& state, v1::Vm& vm) {
+  AddUnmetConstraint(state.ledger().fleet(), vm);
   const scheduler::LifecycleTable& table = state.lifecycle();
   for (const std::string& feature :
        scheduler::SplitCpuFeatures(table.cpu_features(table.vm(vm.vm_id()))))

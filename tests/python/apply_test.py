@@ -278,6 +278,7 @@ class PlanningTest(ApplyCase):
         self.ctl("vm create m --vcpu 1 --memory 1 --policy manual --node b")
         self.ctl("vm create n --vcpu 2 --memory 8 --policy manual --node a")
         self.ctl("vm create app --vcpu 12 --memory 48")
+        self.apply(manifest(vm("pending", vcpu=16, policy="manual", node="a", wait=True)))
         exported = self.ctl("export")
         self.start(1)
         self.apply(exported, "cannot predict", "node a", flags="--dry-run")
@@ -377,6 +378,13 @@ class RolesTest(ApplyCase):
         self.client.set_vm_options(name="w", tenant="shop", options={"pinned": True})
         self.apply(manifest(vm("w")), "kept pinned", "1 deleted", flags=f"{shop} --prune --yes")
         self.apply(manifest(vm("x", pinned=True)), "role operator", flags=f"{shop} --dry-run", code=1)
+
+    def test_tenant_is_warned_when_its_vm_excludes_its_node(self) -> None:
+        shop = self.credentials(TOKENS["tenant:shop"])
+        self.apply(manifest(vm("v"), vm("w"), vm("x")), flags=shop)
+        self.assertNotIn("warning", self.apply(manifest(vm("v", require="!ssd")), flags=shop))
+        self.apply(manifest(vm("v", require="ssd")), "warning: VM shop/v: node a does not match", flags=shop)
+        self.ctl(f"vm set w x --require ssd {shop}", "VM shop/w: node a does not", "VM shop/x: node a does not")
 
     def test_diff_exits_with_1_only_for_a_difference(self) -> None:
         text = manifest(vm("v", priority=1), vm("huge", vcpu=99, priority=1))

@@ -87,6 +87,7 @@ struct ApplyPlan {
   inventory::Warnings warnings{};
   std::vector<std::string> vetoes{};  // if there are any, apply must change nothing
   std::map<std::string, std::vector<std::string>> starting_vms{};  // names, by tenant
+  std::vector<v1::GetVmRequest> constrained_vms{};  // those whose required selectors change
   std::set<std::string> strict_groups{};  // the names of those with a required (anti-)affinity rule
 
   // For a dry run, which sees the cluster without the earlier changes.

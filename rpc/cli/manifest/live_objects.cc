@@ -88,6 +88,7 @@ Manifest Export(const LiveObjects& live, const std::string& tenant) {
     if (vm.needs().lifetime_s() > 0) added.set_lifetime_s(vm.needs().lifetime_s());
     if (added.policy() == scheduler::kManualPolicy && !vm.node_name().empty())
       added.set_node(vm.node_name());
+    if (vm.status().has_requested_node()) added.set_node(vm.status().requested_node());
     if (added.has_template_()) added.set_exported_id(vm.vm_id());
   }
   return manifest;

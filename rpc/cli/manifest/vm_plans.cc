@@ -144,6 +144,11 @@ void PlanUpdate(PlanBuilder& builder, const Vm& stated, const v1::Vm& live, v1::
                  grows ? inventory::Stage::kGrow : inventory::Stage::kUpdate);
   if (live.node_name().empty())
     builder.NotePending(kVmUpdates, {.seen = Packed(live), .wanted = Packed(wanted)});
+  if (differences.keys.contains("require")) {
+    v1::GetVmRequest& vm = builder.plan.constrained_vms.emplace_back();
+    vm.set_tenant(wanted.tenant());
+    vm.set_name(wanted.name());
+  }
   if (!builder.options.dry_run) return;
 
   const bool changes_parts =
