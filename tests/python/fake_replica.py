@@ -1,25 +1,48 @@
 """A scripted gRPC server, for failures that real replicas do not produce on demand."""
 import contextlib
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import grpc
 from blixard import v1
 
 
-@contextlib.contextmanager
 def fake_replica(**handlers):
     """Serves the named unary methods of Placement on loopback, and provides the address."""
     methods = {name: grpc.unary_unary_rpc_method_handler(handler, getattr(v1, f"{name}Request").FromString,
                                                          lambda response: response.SerializeToString())
                for name, handler in handlers.items()}
-    server = grpc.server(ThreadPoolExecutor(4), [grpc.method_handlers_generic_handler("blixard.v1.Placement", methods)],
-                         options=[("grpc.so_reuseport", 0)])
+    return _serve(grpc.method_handlers_generic_handler("blixard.v1.Placement", methods))
+
+
+@contextlib.contextmanager
+def _serve(handler: grpc.GenericRpcHandler) -> Iterator[str]:
+    server = grpc.server(ThreadPoolExecutor(4), [handler], options=[("grpc.so_reuseport", 0)])
     port = server.add_insecure_port("127.0.0.1:0")
     server.start()
     try:
         yield f"127.0.0.1:{port}"
     finally:
         server.stop(None).wait()
+
+
+@contextlib.contextmanager
+def relay(address: str, after: Callable[[str], None]) -> Iterator[str]:
+    """Passes unary calls on to `address`, and runs `after` with each method's name before it responds."""
+    class Handler(grpc.GenericRpcHandler):
+        def service(self, call: grpc.HandlerCallDetails) -> grpc.RpcMethodHandler:
+            def forward(request: bytes, context: grpc.ServicerContext) -> bytes:
+                try:
+                    response = channel.unary_unary(call.method)(request, timeout=60)
+                except grpc.RpcError as error:
+                    context.set_trailing_metadata(error.trailing_metadata())
+                    context.abort(error.code(), error.details())
+                after(call.method.rpartition("/")[2])
+                return response
+            return grpc.unary_unary_rpc_method_handler(forward)
+
+    with grpc.insecure_channel(address) as channel, _serve(Handler()) as relayed:
+        yield relayed
 
 
 def fail(code, *details):

@@ -14,6 +14,7 @@ from typing import Any
 from unittest import mock
 
 from cluster import LARGE, SMALL, ClusterTest
+from fake_replica import relay
 
 from blixard import errors, precondition, v1
 from blixard._connection import METHODS
@@ -173,6 +174,20 @@ class PreconditionsTest(ClusterTest):
                 self.client.remove_node(name="y")
                 self.client.register_node(name="y", capacity=SMALL)
             self.assertEqual([node.status.state for node in self.client.list_nodes()], [v1.NodeStatus.READY] * 2)
+
+    def test_replay_spares_a_namesake_of_its_vm(self) -> None:
+        replaced = []
+
+        def replace_first(method: str) -> None:
+            if method == "CreateVm" and not replaced:
+                replaced.extend(set(self.names()) - {"x"})
+                self.replace(replaced[0])
+        trace = self.enterContext(tempfile.NamedTemporaryFile("w"))
+        print("vmId,cores,ram,starttime,endtime\n1,1,1,0,1\n2,1,1,2,3", file=trace, flush=True)
+        self.addresses = [self.enterContext(relay(self.addresses[0], replace_first))]
+        self.ctl(f"replay --trace {trace.name} --format azure-packing --uniform-nodes 1:48:768 --outstanding 1",
+                 "was replaced", code=1)
+        self.assertCountEqual(self.names(), ["x", *replaced])
 
     def test_flags_name_the_id_and_the_version(self) -> None:
         old = self.read("vm")
