@@ -29,6 +29,11 @@ class Manifests(Workload):
         for name in untouched, *edits:
             self.cleanup.callback(self._remove, name)
         seen = {name: self.client.api.get_vm(name=name).vm_id for name in listed}
+        if self.random.random() < 0.2:
+            pending = self.cluster.unique_name("app")
+            self.cleanup.callback(self._remove, pending)
+            self._apply(manifest, [pending], require=["host", "nowhere"], wait=True)
+            edits[pending] = "place"
         self.sleep(2)
         if self.random.random() < 0.2:
             self._edit("protect", untouched, manifest, seen)
@@ -69,6 +74,10 @@ class Manifests(Workload):
                     api.submit_guests(vms=[vm], options={"template_name": "shared"})
                 elif edit == "label":
                     api.patch_vm(name=name, labels={"edited": "true"})
+                elif edit == "place":  # it gets a disk, which the user has not agreed to lose
+                    api.patch_vm(name=name, remove_required=["nowhere"])
+                    self.sleep(1)
+                    api.get_vm(name=name)  # fails while it is pending
                 elif edit == "protect":
                     api.set_vm_options(name=name, options={"protected": True})
                 else:
@@ -85,13 +94,13 @@ class Manifests(Workload):
             self.client.api.set_vm_options(name=name, options={"protected": False})
             self._delete(name)
 
-    def _apply(self, manifest: str, names: list[str]) -> None:
-        self.client.ctl("apply", "-f", self._write_manifest(manifest, names))
+    def _apply(self, manifest: str, names: list[str], **keys: object) -> None:
+        self.client.ctl("apply", "-f", self._write_manifest(manifest, names, **keys))
 
-    def _write_manifest(self, manifest: str, names: list[str]) -> str:
+    def _write_manifest(self, manifest: str, names: list[str], **keys: object) -> str:
         """The group keeps the manifest from being empty, which --prune refuses."""
         vms = [{"name": name, "vcpu": 0.1, "memory": "64MiB", "template": "shared", "require": "host", "labels": LABELS}
-               for name in names]
+               | keys for name in names]
         groups = [{"name": "apps", "tenant": "green", "rules": [{"apart": "node"}]}]
         path = self.site.directory / f"{manifest}.json"
         path.write_text(json.dumps({"name": manifest, "groups": groups, "vms": vms}))
