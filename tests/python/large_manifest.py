@@ -15,7 +15,8 @@ class LargeManifestTest(ClusterTest):
     def test_100000_vms_are_created_and_updated_within_512_mib(self) -> None:
         self.start(1)
         for verb, release, code, count in (("diff", "1", 1, "created"), ("apply", "1", 0, "created"),
-                                           ("apply", "2", 0, "updated"), ("diff", "2", 0, "unchanged")):
+                                           ("diff", "2", 1, "updated"), ("apply", "2", 0, "updated"),
+                                           ("diff", "2", 0, "unchanged")):
             done = run("--endpoints", self.addresses[0], "-o", "json", verb, "-f", "-", text=manifest(release),
                        cap_mib=512)
             self.assertEqual(done.returncode, code, done.stderr)
