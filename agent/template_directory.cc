@@ -21,6 +21,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "agent/disk_marks.h"
 #include "agent/disk_report.h"
 #include "agent/libvirt/domain_template.h"
 #include "rpc/program/run_program.h"
@@ -127,9 +128,7 @@ absl::Status TemplateDirectory::Prepare(const Assignment& assignment, const std:
 
 absl::StatusOr<DiskReport> TemplateDirectory::PrepareAndReport(const Assignment& assignment,
                                                                const std::stop_token& stop) {
-  // This also checks that the tenant may use the template.
-  if (absl::Status usable = LoadTemplate(options_.path, assignment).status(); !usable.ok())
-    return usable;
+  if (absl::Status usable = CheckDisks(assignment); !usable.ok()) return usable;
   const auto prepare = [&](absl::string_view input) {
     return CollectDiskReport(
         [&](const std::string& file) { return Run("prepare", assignment, input, stop, file); });
@@ -148,7 +147,24 @@ absl::Status TemplateDirectory::Release(const Assignment& assignment, const std:
   if (assignment.never_ran &&
       absl::IsPermissionDenied(LoadTemplate(options_.path, assignment).status()))
     return absl::OkStatus();
+  absl::Status own = CheckMarks(assignment);
+  // A VM that was refused another cluster's disks has none of its own.
+  if (assignment.never_ran && absl::IsAlreadyExists(own)) return absl::OkStatus();
+  if (!own.ok()) return own;
   return Run("release", assignment, "", stop);
+}
+
+absl::Status TemplateDirectory::CheckDisks(const Assignment& assignment) {
+  // This also checks that the tenant may use the template.
+  if (absl::Status usable = LoadTemplate(options_.path, assignment).status(); !usable.ok())
+    return usable;
+  return CheckMarks(assignment);
+}
+
+absl::Status TemplateDirectory::CheckMarks(const Assignment& assignment) const {
+  constexpr absl::Duration kTimeout = absl::Seconds(20);
+  const absl::StatusOr<std::vector<std::string>> files = ListVmFiles(options_.path, assignment);
+  return files.ok() ? CheckDiskMarks(assignment, *files, kTimeout) : files.status();
 }
 
 absl::Status TemplateDirectory::Run(const char* kind, const Assignment& assignment,

@@ -37,6 +37,7 @@ class TemplateDirectory final : public Templates {
   absl::StatusOr<DiskReport> PrepareAndReport(const Assignment& assignment,
                                               const std::stop_token& stop) override;
   absl::Status Release(const Assignment& assignment, const std::stop_token& stop) override;
+  absl::Status CheckDisks(const Assignment& assignment) override;
 
  private:
   // Of each program at once, so that one that hangs delays no other. The timeout starts with the
@@ -53,6 +54,7 @@ class TemplateDirectory final : public Templates {
   void ReleaseSlot(const std::string& program);
   std::string PathOf(const std::string& name, const char* extension) const;
   TemplateStatus Check(const std::string& name) const;
+  absl::Status CheckMarks(const Assignment& assignment) const;
   absl::Status Run(const char* kind, const Assignment& assignment, absl::string_view input,
                    const std::stop_token& stop, const std::string& report_file = "");
 

@@ -35,11 +35,14 @@ bool AllowsTenant(const XmlNode& domain, const std::string& tenant) {
   });
 }
 
+std::string ExpandText(const XmlNode& node, const Assignment& assignment) {
+  return absl::StrReplaceAll(node.Text(), {{"${id}", absl::StrCat(Number(assignment.vm))},
+                                           {"${mac}", assignment.mac_address}});
+}
+
 absl::Status ExpandVariables(const XmlNode& domain, const Assignment& assignment) {
   for (const XmlNode& node : domain.Select("(//@* | //text())[contains(., '${')]")) {
-    const std::string text = absl::StrReplaceAll(
-        node.Text(),
-        {{"${id}", absl::StrCat(Number(assignment.vm))}, {"${mac}", assignment.mac_address}});
+    const std::string text = ExpandText(node, assignment);
     if (absl::StrContains(text, "${")) {
       return absl::InvalidArgumentError(absl::StrCat("unknown variable in \"", node.Text(),
                                                      "\"; valid variables: ${id}, ${mac}"));
@@ -70,14 +73,21 @@ absl::Status Instantiate(const XmlNode& domain, const Assignment& assignment) {
   return ExpandVariables(domain, assignment);
 }
 
-absl::StatusOr<XmlDocument> Load(const std::string& directory, const Assignment& assignment) {
-  if (!IsValidTemplateName(assignment.template_name)) {
+absl::StatusOr<XmlDocument> ParseTemplate(const std::string& directory, const std::string& name) {
+  if (!IsValidTemplateName(name)) {
     return absl::InvalidArgumentError("names use A-Z a-z 0-9 . _ - and do not start with a dot");
   }
-  const absl::StatusOr<std::string> text =
-      ReadFile(absl::StrCat(directory, "/", assignment.template_name, ".xml"));
+  const absl::StatusOr<std::string> text = ReadFile(absl::StrCat(directory, "/", name, ".xml"));
   if (!text.ok()) return text.status();
-  absl::StatusOr<XmlDocument> document = XmlDocument::Parse(*text);
+  return XmlDocument::Parse(*text);
+}
+
+absl::Status NameTemplate(const absl::Status& error, const std::string& name) {
+  return {error.code(), absl::StrCat("template \"", name, "\": ", error.message())};
+}
+
+absl::StatusOr<XmlDocument> Load(const std::string& directory, const Assignment& assignment) {
+  absl::StatusOr<XmlDocument> document = ParseTemplate(directory, assignment.template_name);
   if (!document.ok()) return document;
   if (absl::Status status = Instantiate(document->root(), assignment); !status.ok()) return status;
   return document;
@@ -92,15 +102,23 @@ absl::StatusOr<XmlDocument> LoadTemplate(const std::string& directory,
   if (status.ok() && !AllowsTenant(document->root(), assignment.tenant))
     status = absl::PermissionDeniedError(
         absl::StrCat("tenant \"", assignment.tenant, "\" may not use it"));
-  if (!status.ok()) {
-    return absl::Status(status.code(), absl::StrCat("template \"", assignment.template_name,
-                                                    "\": ", status.message()));
-  }
+  if (!status.ok()) return NameTemplate(status, assignment.template_name);
   return document;
 }
 
 absl::Status CheckTemplate(const std::string& directory, const std::string& name) {
   return Load(directory, {.template_name = name}).status();
+}
+
+absl::StatusOr<std::vector<std::string>> ListVmFiles(const std::string& directory,
+                                                     const Assignment& assignment) {
+  const absl::StatusOr<XmlDocument> xml = ParseTemplate(directory, assignment.template_name);
+  if (!xml.ok()) return NameTemplate(xml.status(), assignment.template_name);
+  std::vector<std::string> files;
+  for (const XmlNode& path : xml->root().Select(
+           "((devices/disk | os/nvram)/source/@file | os/nvram)[contains(., '${id}')]"))
+    files.push_back(ExpandText(path, assignment));
+  return files;
 }
 
 std::string FindLiteralMac(const std::string& directory, const std::string& name) {

@@ -3,6 +3,7 @@
 #define BLIXARD_AGENT_LIBVIRT_DOMAIN_TEMPLATE_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "agent/libvirt/xml.h"
@@ -19,6 +20,11 @@ absl::StatusOr<XmlDocument> LoadTemplate(const std::string& directory,
 
 // Says why no VM could use the template. Only libvirt can tell whether it accepts the result.
 absl::Status CheckTemplate(const std::string& directory, const std::string& name);
+
+// The paths of the VM's own disks and firmware variables. The template need only be well-formed,
+// since a VM that may no longer use it still has them.
+absl::StatusOr<std::vector<std::string>> ListVmFiles(const std::string& directory,
+                                                     const Assignment& assignment);
 
 // The first MAC address that all VMs of the template would share, in lower case, or empty.
 std::string FindLiteralMac(const std::string& directory, const std::string& name);

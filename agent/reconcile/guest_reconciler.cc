@@ -209,6 +209,11 @@ GuestReconciler::Result GuestReconciler::Start() {
         });
     return {};
   }
+  // It may outlast the lease, so the start is left to the next step.
+  if (!progress_.runs_program && !std::exchange(progress_.checked_disks, true)) {
+    progress_.error = templates_.CheckDisks(assignment_);
+    return {.next = Next::kNow};
+  }
   progress_.prepared = progress_.runs_program && progress_.error.ok();
   // The control plane must know first that the disks may hold data from now on.
   if (progress_.prepared && assignment_.never_ran) return Settled(ReportedState::kUnknown);

@@ -51,6 +51,7 @@ class GuestReconciler {
     bool attempted = false;     // the start, shutdown, transfer or admission check
     bool owns_call = false;     // `call_` is not left over from an earlier generation
     bool runs_program = false;  // `call_` is, or was, the prepare or release program
+    bool checked_disks = false;
     bool prepared = false;
     std::shared_ptr<DiskReport> disks{};  // `call_` writes it, so read it only once `prepared`
     bool resumed = false;

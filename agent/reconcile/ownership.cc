@@ -6,14 +6,15 @@
 
 namespace blixard::agent {
 
+bool IsOwnMark(const Assignment& assignment, const std::string& mark) {
+  return mark == assignment.owner_id ||
+         std::ranges::count(assignment.inherited_owner_ids, mark) > 0;
+}
+
 std::string ExplainForeignGuest(const Assignment& assignment, const Guest& guest) {
   if (guest.state == GuestState::kAbsent || !guest.owner_id) return "";
   const std::string& mark = *guest.owner_id;
-  const bool is_own = mark.empty()
-                          ? assignment.claims_domain
-                          : mark == assignment.owner_id ||
-                                std::ranges::count(assignment.inherited_owner_ids, mark) > 0;
-  if (is_own) return "";
+  if (mark.empty() ? assignment.claims_domain : IsOwnMark(assignment, mark)) return "";
   const bool may_be_restored = !mark.empty() && assignment.claims_domain;
   return absl::StrCat("the host's domain with VM ID ", Number(assignment.vm),
                       " belongs to another cluster", mark.empty() ? "" : ", with owner ID " + mark,

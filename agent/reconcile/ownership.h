@@ -9,6 +9,9 @@
 
 namespace blixard::agent {
 
+// Whether the mark is the cluster's owner ID, or an inherited one.
+bool IsOwnMark(const Assignment& assignment, const std::string& mark);
+
 // Says why a guest with the VM's ID must be left alone, and what to do. Empty if it is the VM's.
 std::string ExplainForeignGuest(const Assignment& assignment, const Guest& guest);
 

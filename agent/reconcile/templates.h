@@ -52,6 +52,8 @@ class Templates {
     if (absl::Status prepared = Prepare(assignment, stop); !prepared.ok()) return prepared;
     return DiskReport{};
   }
+  // Called before each start without Prepare. An error, as for another cluster's disk, fails it.
+  virtual absl::Status CheckDisks(const Assignment&) { return absl::OkStatus(); }
 };
 
 }  // namespace blixard::agent

@@ -53,7 +53,9 @@ class GuestDriver {
   explicit GuestDriver(Hypervisor& hypervisor) : hypervisor_(hypervisor), templates_(no_programs_) {
     RestartAgent();
   }
-  explicit GuestDriver(ScriptedHypervisor& host) : hypervisor_(host), templates_(host) {
+  explicit GuestDriver(ScriptedHypervisor& host) : GuestDriver(host, host) {}
+  GuestDriver(Hypervisor& hypervisor, Templates& templates)
+      : hypervisor_(hypervisor), templates_(templates) {
     RestartAgent();
   }
 

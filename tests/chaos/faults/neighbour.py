@@ -20,6 +20,7 @@ class SecondCluster(Fault):
         endpoints = [self._start_replica()]
         hosts = [self.cluster.add_host(NEIGHBOUR, endpoints=endpoints) for _ in range(2)]
         for host in hosts:
+            host.install_bare_template()
             host.agent.release()
         client = Client(self.site, endpoints=endpoints)
         while self.hold(0.5):
@@ -48,4 +49,5 @@ class SecondCluster(Fault):
                 client.api.delete_vm(name=name)
         if not vms or vms[-1].vm_id < max(used, default=0) + LEAD:
             vm = {"name": self.cluster.unique_name(NEIGHBOUR), "resources": {"vcpu_milli": 100, "memory_mib": 64}}
-            client.api.submit_guests(vms=[vm], options={"template_name": "shared"})
+            is_bare = vms and vms[-1].vm_id + 1 in used and self.random.random() < 0.3
+            client.api.submit_guests(vms=[vm], options={"template_name": "bare" if is_bare else "shared"})

@@ -14,6 +14,7 @@ TEMPLATES = ("local", "shared")  # named after the storage that they use
 DOMAIN_XML = """<domain type='kvm'>
   <metadata><template xmlns='urn:blixard:agent:1'><tenant>*</tenant></template></metadata>
   <os><type>hvm</type></os>
+  <devices><disk type='file'><source file='{mount}/${{id}}.qcow2'/></disk></devices>
 </domain>
 """
 
@@ -42,6 +43,11 @@ class Host:
 
     def issue_certificate(self, seconds: float = YEAR_S) -> None:
         self.site.client_ca.issue(self.directory / "node", self.node, f"blixard:node:{self.node}", seconds)
+
+    def install_bare_template(self) -> None:
+        """Adds a template on the shared storage that has no programs, so only the agent checks the marks."""
+        (self.directory / "mounts/bare").symlink_to("shared")
+        self._define("bare")
 
     def restart_agent(self) -> None:
         self.history.event(Kind.AGENT_RESTART, self.name)
@@ -103,6 +109,10 @@ class Host:
                 if not self.history.holds(kind, subject=self.name):
                     aside.rename(path)
 
+    def _define(self, template: str) -> None:
+        xml = DOMAIN_XML.format(mount=self.directory / "mounts" / template)
+        (self.directory / "templates" / f"{template}.xml").write_text(xml)
+
     def _install(self) -> None:
         root = self.site.directory
         shutil.copytree(root / "shared/images", self.directory / "local/images")
@@ -114,7 +124,7 @@ class Host:
             (self.directory / name).symlink_to(target)
         record = f' && CHAOS_CALLER={self.name} {root}/released "$BLIXARD_VM_NAME#$BLIXARD_VM_ID"'
         for template in TEMPLATES:
-            (self.directory / "templates" / f"{template}.xml").write_text(DOMAIN_XML)
+            self._define(template)
             for kind, epilogue in ("prepare", ""), ("release", record):
                 shipped = shlex.quote(str(Path(self.site.programs.templates, f"cloud-image.{kind}")))
                 program = self.directory / "templates" / f"{template}.{kind}"
