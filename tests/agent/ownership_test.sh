@@ -101,24 +101,24 @@ adopt_a_stopped_guest() {
   expect 0 "is running" "$ctl" vm start late "${await[@]}"
 }
 
+# The template names no disk, and the program checks no mark, so only the cluster can spare the original.
 rehearse() {
   stop "$agent"
   restore new.backup --rehearsal
-  install_programs tests/agent/testdata/0.3.0
-  start_host spare
+  rm t.prepare
+  install "$root/tests/agent/testdata/0.3.0.release" wrapped
+  printf '#!/bin/sh\nexec %s/wrapped\n' "$scratch" >t.release
+  start_host spare 2>spare.log
   eventually "would use the original's disks" vm get db
   eventually "starting on a (restart policy)" vm get db
-  install_programs packaging/agent/cloud-image
-  eventually "$(cat vms/1.owner)" vm get db
   expect 0 "is paused" "$ctl" cluster fencing
-  install_programs tests/agent/testdata/0.3.0
-  eventually "outdated programs" node get a
+  expect 0 "is running" "$ctl" vm create trial "${vm[@]}" "${await[@]}"
   expect 0 "" "$ctl" vm delete db
-  eventually "current release program" operation list
-  install_programs packaging/agent/cloud-image
-  eventually "$(cat vms/1.owner)" operation list
+  eventually "may release the original's disks" operation list
   expect 0 "" test -e vms/1.qcow2
+  expect 1 "" grep 'starting blixard-1$' spare.log
   stop "$agent"
+  install_programs packaging/agent/cloud-image
 }
 
 # A node whose agent is refused is not fenced, unlike a silent one.

@@ -50,9 +50,13 @@ bool IsRehearsal(const LifecycleTable& table) {
   return owner.first_rehearsal_vm() != 0 && owner.inherited_ids().empty();
 }
 
+bool BelongsToOriginal(const LifecycleTable& table, uint64_t vm) {
+  return IsRehearsal(table) && vm < table.cluster().owner().first_rehearsal_vm();
+}
+
 UnmarkedClaims ClaimsOf(const LifecycleTable& table, const Claimant& claimant) {
   const stored::Owner& owner = table.cluster().owner();
-  if (IsRehearsal(table) && claimant.vm < owner.first_rehearsal_vm()) return {};
+  if (BelongsToOriginal(table, claimant.vm)) return {};
   if (owner.id().empty() || claimant.config.claims_unmarked() ||
       claimant.vm < std::max(owner.first_vm(), table.node(claimant.node).first_marked_vm()))
     return {.domain = true, .disks = true};

@@ -25,6 +25,9 @@ bool IsForeignMark(const LifecycleTable& table, absl::string_view mark);
 
 // Whether the cluster was restored for a rehearsal, and has not inherited an owner ID since.
 bool IsRehearsal(const LifecycleTable& table);
+// Whether a rehearsal has copied the VM. It neither starts nor releases its disks, which need not
+// have a mark that would protect them.
+bool BelongsToOriginal(const LifecycleTable& table, uint64_t vm);
 
 // Whether a domain or disk that has the VM's ID and no mark belongs to the VM.
 struct UnmarkedClaims {

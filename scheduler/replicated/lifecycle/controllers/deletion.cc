@@ -15,9 +15,9 @@
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
-#include "scheduler/replicated/lifecycle/editor/rehearsal.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
+#include "scheduler/replicated/store/ownership.h"
 #include "scheduler/replicated/store/record_fields.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -170,9 +170,7 @@ bool AwaitNodes(Editor& editor, uint64_t id, uint64_t vm) {
 
 // A deletion from below level 6 knows only the VM's last node, and none if it was preempted.
 bool MayRelease(const Editor& editor, NodeId node, const stored::Deletion& deletion) {
-  const Claimant claimant = {.vm = deletion.vm(), .node = node, .config = deletion.config()};
-  if (!FindRehearsalHazard(editor.table(), claimant, deletion.template_name()).empty())
-    return false;
+  if (BelongsToOriginal(editor.table(), deletion.vm())) return false;
   const stored::Disks& disks = editor.table().disks(deletion.vm());
   // Local disks stay behind when their node gets another host.
   if (disks.local() && !disks.host_id().empty() &&
@@ -186,6 +184,8 @@ bool MayRelease(const Editor& editor, NodeId node, const stored::Deletion& delet
 
 // Continues "no node".
 std::string DescribeReleaser(const Editor& editor, const stored::Deletion& deletion) {
+  if (BelongsToOriginal(editor.table(), deletion.vm()))
+    return "may release the original's disks in a rehearsal";
   const stored::Disks& disks = editor.table().disks(deletion.vm());
   std::string where;
   if (!disks.pool().empty()) {
@@ -193,8 +193,7 @@ std::string DescribeReleaser(const Editor& editor, const stored::Deletion& delet
   } else if (!disks.node_name().empty()) {
     where = absl::StrCat(" of node \"", disks.node_name(), "\"");
   }
-  return absl::StrCat("has a ", IsRehearsal(editor.table()) ? "current " : "",
-                      "release program for template \"", deletion.template_name(),
+  return absl::StrCat("has a release program for template \"", deletion.template_name(),
                       "\" and is known to reach the disks", where);
 }
 

@@ -15,7 +15,6 @@
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
-#include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -60,7 +59,7 @@ void ApplyStatus(const Reported& reported, stored::VmRecord& vm) {
 stored::HostRecord ForLevel(const Editor& editor, stored::HostRecord host) {
   if (editor.state().level() >= kSafetyLevel) return host;
   for (stored::HostRecord::Template& each : *host.mutable_templates()) {
-    if (!IsRehearsal(editor.table())) each.clear_outdated();  // which needs it at any level
+    each.clear_outdated();
     each.clear_literal_mac();
   }
   return host;

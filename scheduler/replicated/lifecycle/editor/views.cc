@@ -9,8 +9,8 @@
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
-#include "scheduler/replicated/lifecycle/editor/rehearsal.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
+#include "scheduler/replicated/store/ownership.h"
 #include "scheduler/replicated/store/record_fields.h"
 #include "scheduler/replicated/store/shown_node.h"
 
@@ -105,10 +105,8 @@ std::string ExplainState(const ClusterState& state, uint64_t id, const stored::V
   const NodeId node{vm.node()};
   if (const std::string why = FindObstacle(table, node, NeedsToStart(vm)); !why.empty())
     return "its node " + why;
-  const Claimant claimant = {.vm = id, .node = node, .config = vm.config()};
-  if (const std::string why = FindRehearsalHazard(table, claimant, vm.options().template_name());
-      !why.empty())
-    return "its node " + why;
+  if (BelongsToOriginal(table, id) && HasAgent(table.node(node)))
+    return "a rehearsal does not start it, since it would use the original's disks";
   const auto shrink = table.index().shrinks_by_vm.lower_bound({id, 0});
   if (vm.message().empty() && shrink != table.index().shrinks_by_vm.end() && shrink->first == id)
     return "its former size stays booked until it stops";

@@ -8,7 +8,7 @@
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/short_text.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
-#include "scheduler/replicated/lifecycle/editor/rehearsal.h"
+#include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -66,9 +66,7 @@ Action ActionFor(const LifecycleTable& table, uint64_t id, const stored::VmRecor
   if (IsBlocked(vm) && vm.observed() != stored::VM_RUNNING) return Action::kObserve;
   // An older agent would ignore the fields that it does not know.
   if (!FindLack(table, node, NeedsToStart(vm)).empty()) return Action::kObserve;
-  const Claimant claimant = {.vm = id, .node = node, .config = vm.config()};
-  if (!FindRehearsalHazard(table, claimant, vm.options().template_name()).empty())
-    return Action::kObserve;
+  if (BelongsToOriginal(table, id)) return Action::kObserve;
   return table.is_restoring() || FindStrayCopy(table, id) != kNoNode ? Action::kObserve
                                                                      : Action::kRun;
 }
