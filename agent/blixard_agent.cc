@@ -197,6 +197,9 @@ int Serve(CLI::App& app, Flags& flags) {
   LOG_IF(INFO, !host_id.empty()) << "this host's ID is " << host_id;
   LOG_IF(WARNING, host_id.empty()) << "/etc/machine-id is missing or invalid, so a second host "
                                       "with this node name cannot be refused";
+  const std::vector<uint64_t> hardware_ids = ReadHardwareIds("/sys/class/net");
+  LOG_IF(WARNING, hardware_ids.empty())
+      << "no network card has a permanent address, so a clone of this host cannot be refused";
   StartEventLoop();
   LibvirtHypervisor hypervisor(flags.libvirt);
   const auto agent = EmbeddedAgent::Start(**client, hypervisor,
@@ -205,7 +208,8 @@ int Serve(CLI::App& app, Flags& flags) {
                                            .templates = &templates,
                                            .stop_timeout = absl::Seconds(flags.stop_timeout_s),
                                            .stall_timeout = absl::Seconds(flags.stall_timeout_s),
-                                           .host_id = host_id});
+                                           .host_id = host_id,
+                                           .hardware_ids = hardware_ids});
   if (!agent.ok()) return FailUsage(agent.status());
   while (!rpc::AwaitTermination(absl::Hours(1))) {
   }

@@ -50,7 +50,8 @@ class EmbeddedAgent::Parts {
       : control_plane_(client, {.name = options.node,
                                 .migration_address = options.migration_address,
                                 .knows_templates = options.templates != nullptr,
-                                .host_id = options.host_id}),
+                                .host_id = options.host_id,
+                                .hardware_ids = options.hardware_ids}),
         agent_(control_plane_, hypervisor,
                options.templates != nullptr ? *options.templates : no_templates_,
                ToNodeAgentOptions(options)) {}

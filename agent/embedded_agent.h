@@ -2,8 +2,10 @@
 #ifndef BLIXARD_AGENT_EMBEDDED_AGENT_H_
 #define BLIXARD_AGENT_EMBEDDED_AGENT_H_
 
+#include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -25,6 +27,8 @@ struct EmbeddedAgentOptions {
   // A-Z a-z 0-9 . _ - that survive a reboot and come from the host itself. Empty: any host may
   // join.
   std::string host_id{};
+  // Of up to 16 parts of the host. A clone with the same `host_id` and none of them is refused too.
+  std::vector<uint64_t> hardware_ids{};
 };
 
 // Registers the host, keeps its lease, and drives its guests towards their assignments, on threads

@@ -309,6 +309,7 @@ absl::Status GrpcControlPlane::Register(const Host& host) {
   v1::RegisterHostRequest request;
   request.set_node(node_.name);
   request.set_host_id(node_.host_id);
+  request.mutable_hardware_ids()->Add(node_.hardware_ids.begin(), node_.hardware_ids.end());
   request.mutable_capacity()->set_vcpu_milli(host.vcpu_milli);
   request.mutable_capacity()->set_memory_mib(host.memory_mib);
   if (host.reserved_memory_mib > 0)
@@ -357,6 +358,7 @@ absl::StatusOr<std::unique_ptr<Session>> GrpcControlPlane::Join(const HostStatus
   request.set_node(node_.name);
   request.set_boot_id(ReadBootId());
   request.set_host_id(node_.host_id);
+  request.mutable_hardware_ids()->Add(node_.hardware_ids.begin(), node_.hardware_ids.end());
   request.set_checks_owner(true);
   request.set_migration_address(node_.migration_address);
   *request.mutable_host() = ToProto(host, node_);

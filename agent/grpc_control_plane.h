@@ -3,10 +3,12 @@
 #define BLIXARD_AGENT_GRPC_CONTROL_PLANE_H_
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "agent/reconcile/control_plane.h"
 #include "rpc/client/operations_client.h"
@@ -19,6 +21,7 @@ struct NodeIdentity {
   std::string migration_address{};
   bool knows_templates = true;  // otherwise it accepts any, and runs no programs
   std::string host_id{};
+  std::vector<uint64_t> hardware_ids{};
 };
 
 class GrpcControlPlane final : public ControlPlane {

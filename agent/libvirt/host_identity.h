@@ -5,7 +5,9 @@
 #ifndef BLIXARD_AGENT_LIBVIRT_HOST_IDENTITY_H_
 #define BLIXARD_AGENT_LIBVIRT_HOST_IDENTITY_H_
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
 namespace blixard::agent {
 
@@ -18,6 +20,10 @@ struct HostIdSource {
 // machine's system instance, a slash and a hash of its address follow. Empty without a machine ID.
 // Nodes are bound to the result, so it must never change between releases.
 std::string ReadHostId(const HostIdSource& source);
+
+// The lowest 16 permanent addresses of the network cards in `directory`, which is /sys/class/net.
+// Unlike the machine ID, a disk image does not carry them. The SMBIOS UUID would need root.
+std::vector<uint64_t> ReadHardwareIds(const std::string& directory);
 
 }  // namespace blixard::agent
 

@@ -50,6 +50,7 @@ void AddOwnershipProblems(const scheduler::ClusterState& state, scheduler::NodeI
   if (!scheduler::FindRefusedHost(record, state.EstimateTime().value).empty()) {
     list.Add(v1::Problem::CONTESTED_NODE, name,
              absl::StrCat("host ", record.refused_host_id(),
+                          record.refused_host_id() == record.host_id() ? " on other hardware" : "",
                           " is refused; rename it, or if it replaces host ", record.host_id(),
                           ", run blixardctl node rebind ", name));
   }

@@ -116,9 +116,10 @@ absl::Status Translate(const v1::JoinNodeRequest& message, LifecycleWrite& write
   write.command.set_join(message.migration_address());
   write.command.set_boot_id(message.boot_id());
   write.command.set_host_id(message.host_id());
+  *write.command.mutable_hardware_ids() = message.hardware_ids();
   write.command.set_checks_owner(message.checks_owner());
   if (message.has_host()) TranslateHost(message.host(), write.command);
-  return scheduler::ValidateHostId(message.host_id());
+  return scheduler::ValidateHost(scheduler::HostIdentityOf(message));
 }
 
 absl::Status Translate(const v1::ReportGuestsRequest& message, LifecycleWrite& write) {

@@ -278,7 +278,7 @@ absl::Status Translate(const v1::RebindNodeRequest& message, LifecycleWrite& wri
   if (message.host_id().empty()) return absl::InvalidArgumentError("host_id is required");
   write.name = message.name();
   write.command.set_rebind(message.host_id());
-  return scheduler::ValidateHostId(message.host_id());
+  return scheduler::ValidateHost({.id = message.host_id()});
 }
 
 absl::Status Translate(const v1::InheritOwnersRequest& message, LifecycleWrite& write) {

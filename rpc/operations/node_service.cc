@@ -52,7 +52,7 @@ std::optional<scheduler::stored::NodeRecord> FindOtherBinding(
     const scheduler::NodeId node = fleet.Find(request.node());
     const bool is_admitted =
         node == scheduler::kNoNode ||
-        scheduler::AdmitsHost(fleet, state.lifecycle(), node, request.host_id());
+        scheduler::AdmitsHost(fleet, state.lifecycle(), node, scheduler::HostIdentityOf(request));
     return is_admitted ? std::nullopt : std::optional(state.lifecycle().node(node));
   });
 }

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <filesystem>
 #include <fstream>
 #include <string>
 
@@ -133,6 +134,32 @@ TEST(HostIdTest, DependsOnlyOnTheMachineAndTheLibvirtInstance) {
   EXPECT_NE(id("qemu:///system"), system);
   std::ofstream(file) << "uninitialized\n";
   EXPECT_EQ(id("qemu:///system"), "");
+}
+
+TEST(HostIdTest, HardwareIsThePermanentAddressesOfPhysicalCards) {
+  namespace fs = std::filesystem;
+  const fs::path net = ::testing::TempDir() + "/net";
+  fs::remove_all(net);
+  EXPECT_TRUE(ReadHardwareIds(net).empty());
+  int cards = 0;
+  const auto add = [&](const std::string& bus, int assign_type) {
+    fs::path card = net / std::to_string(++cards);
+    fs::create_directories(card / "device");
+    fs::create_directories(card / "bonding_slave");
+    if (!bus.empty()) fs::create_symlink("../bus/" + bus, card / "device/subsystem");
+    std::ofstream(card / "addr_assign_type") << assign_type << "\n";
+    std::ofstream(card / "address") << "0c:00:00:00:00:" << 10 + cards << "\n";
+    return card;
+  };
+  add("pci", 0);
+  std::ofstream(add("pci", 3) / "bonding_slave/perm_hwaddr") << "0c:00:00:00:00:ff\n";
+  fs::create_directory(add("pci", 0) / "device/physfn");
+  add("pci", 1);
+  add("usb", 0);
+  add("", 0);
+  EXPECT_THAT(ReadHardwareIds(net), ::testing::ElementsAre(0x0c0000000011U, 0x0c00000000ffU));
+  while (cards < 30) add("virtio", 0);
+  EXPECT_EQ(ReadHardwareIds(net).size(), 16U);
 }
 
 }  // namespace

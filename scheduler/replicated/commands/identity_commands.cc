@@ -17,8 +17,12 @@ Result RebindNode(Editor& editor, NodeId node) {
     return Refuse(OutcomeCode::kUnsuitable, editor.Describe(node),
                   " has no agent; it is bound to the first host that joins");
   }
+  if (record.host_id() != host) record.clear_hardware_ids();
   record.set_host_id(host);
-  if (record.refused_host_id() == host) record.clear_refused_host_id();
+  if (record.refused_host_id() == host) {
+    *record.mutable_hardware_ids() = record.refused_hardware_ids();
+    record.clear_refused_host_id();
+  }
   editor.Put(node, record);
   return {};
 }

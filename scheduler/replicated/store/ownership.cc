@@ -10,6 +10,7 @@ namespace blixard::scheduler {
 namespace {
 
 constexpr size_t kOwnerIdDigits = 16;
+constexpr size_t kMaxHardwareIds = 16;
 constexpr uint64_t kRefusedHostSeconds = 60;  // a refused agent retries every 8 s
 
 // With its slash.
@@ -72,7 +73,18 @@ bool IsUnaccounted(const LifecycleTable& table, const stored::UnknownGuest& gues
          !table.Has(RecordKind::kVm, guest.vm());
 }
 
-absl::Status ValidateHostId(absl::string_view id) {
+bool IsSameHost(const HostIdentity& one, const HostIdentity& other) {
+  return one.id == other.id &&
+         (one.hardware.empty() || other.hardware.empty() ||
+          std::ranges::find_first_of(one.hardware, other.hardware) != one.hardware.end());
+}
+
+absl::Status ValidateHost(const HostIdentity& host) {
+  if (host.hardware.size() > kMaxHardwareIds) {
+    return absl::InvalidArgumentError(absl::StrCat("hardware_ids: want at most ", kMaxHardwareIds,
+                                                   ", got ", host.hardware.size()));
+  }
+  const absl::string_view id = host.id;
   if (id.empty()) return absl::OkStatus();
   absl::Status valid = ValidateName({.field = "host_id", .value = id.substr(0, id.find('/'))});
   if (const absl::string_view instance = InstanceOf(id); !instance.empty())
@@ -81,9 +93,9 @@ absl::Status ValidateHostId(absl::string_view id) {
 }
 
 bool AdmitsHost(const Fleet& fleet, const LifecycleTable& table, NodeId node,
-                absl::string_view host_id) {
+                const HostIdentity& host) {
   const stored::NodeRecord& record = table.node(node);
-  return host_id.empty() || record.host_id().empty() || host_id == record.host_id() ||
+  return host.id.empty() || record.host_id().empty() || IsSameHost(host, HostIdentityOf(record)) ||
          IsOff(record) || !MayHaveGuests(fleet, table, node);
 }
 

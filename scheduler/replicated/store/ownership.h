@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/state/fleet.h"
 
@@ -45,12 +46,24 @@ UnmarkedClaims ClaimsOf(const LifecycleTable& table, const Claimant& claimant);
 // False for the leftover definition of a VM that the cluster has on another node.
 bool IsUnaccounted(const LifecycleTable& table, const stored::UnknownGuest& guest);
 
-// kInvalidArgument unless it is empty, NAME or NAME/NAME.
-absl::Status ValidateHostId(absl::string_view id);
+// As in JoinNodeRequest.
+struct HostIdentity {
+  absl::string_view id{};
+  absl::Span<const uint64_t> hardware{};
+};
+// Of a request or a node's record, which must outlive the result.
+HostIdentity HostIdentityOf(const auto& message) {
+  return {.id = message.host_id(), .hardware = message.hardware_ids()};
+}
+// A clone has the ID and none of the hardware. One common part suffices, so parts can be replaced.
+bool IsSameHost(const HostIdentity& one, const HostIdentity& other);
+
+// kInvalidArgument unless the ID is empty, NAME or NAME/NAME, and there are at most 16 parts.
+absl::Status ValidateHost(const HostIdentity& host);
 // Whether the host may act as the node. An agent that reports no ID always may.
 bool AdmitsHost(const Fleet& fleet, const LifecycleTable& table, NodeId node,
-                absl::string_view host_id);
-// Whether a refused host seems to be the node's own, with a new machine ID. It is then alive.
+                const HostIdentity& host);
+// Whether a refused host seems to be the node's own, with a new identity. It is then alive.
 bool IsRenamedHost(const stored::NodeRecord& node, absl::string_view host_id, uint64_t boot_id);
 // The host that the node has refused within the last minute; otherwise empty.
 absl::string_view FindRefusedHost(const stored::NodeRecord& node, uint64_t now);

@@ -1,7 +1,7 @@
 // The node agent of a tools/chaos host: EmbeddedAgent on the hypervisor of lab/hypervisor.py.
 //
-// Usage: chaos-agent NODE ENDPOINTS HOST
-// HOST is both the host's ID and its migration address.
+// Usage: chaos-agent NODE ENDPOINTS HOST HOST_ID
+// HOST stands for the hardware, and is the migration address.
 // The working directory holds ca.pem, node.pem, node.key, hypervisor.sock and templates/.
 #include <glog/logging.h>
 #include <sys/socket.h>
@@ -12,6 +12,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <sstream>
 #include <string>
@@ -128,8 +129,8 @@ rpc::ClientOptions MakeClientOptions(const std::string& endpoints) {
 
 // Returns only if the agent cannot start.
 absl::Status Serve(const std::vector<std::string>& arguments) {
-  if (arguments.size() != 3) {
-    return absl::InvalidArgumentError("usage: chaos-agent NODE ENDPOINTS HOST");
+  if (arguments.size() != 4) {
+    return absl::InvalidArgumentError("usage: chaos-agent NODE ENDPOINTS HOST HOST_ID");
   }
   const auto client = rpc::PlacementClient::Create(MakeClientOptions(arguments[1]));
   if (!client.ok()) return client.status();
@@ -137,12 +138,14 @@ absl::Status Serve(const std::vector<std::string>& arguments) {
   TemplateDirectory templates({.path = std::filesystem::absolute("templates"),
                                .timeout = absl::Minutes(5),
                                .fetch_user_data = [](VmId) { return std::string(); }});
-  const auto agent = EmbeddedAgent::Start(**client, hypervisor,
-                                          {.node = arguments[0],
-                                           .migration_address = arguments[2],
-                                           .templates = &templates,
-                                           .stop_timeout = absl::Seconds(3),
-                                           .host_id = arguments[2]});
+  const auto agent =
+      EmbeddedAgent::Start(**client, hypervisor,
+                           {.node = arguments[0],
+                            .migration_address = arguments[2],
+                            .templates = &templates,
+                            .stop_timeout = absl::Seconds(3),
+                            .host_id = arguments[3],
+                            .hardware_ids = {std::hash<std::string>()(arguments[2])}});
   if (!agent.ok()) return agent.status();
   while (true) pause();
 }

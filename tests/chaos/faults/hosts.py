@@ -78,14 +78,14 @@ class LostTemplates(Fault):
 
 
 class CopiedConfiguration(Fault):
-    """Boots another host with the node name and the role of an existing one."""
+    """Boots another host with the node name and the role of an existing one, and often its machine ID."""
 
     duration_s = (15, 50)
     limit = 1
 
     def inject(self) -> None:
         original = self.pick_busy_host()
-        copy = self.cluster.add_host("copy", node=original.node)
+        copy = self.cluster.add_host("copy", node=original.node, host_id=self.random.choice(["", original.host_id]))
         with self.history.during(Kind.COPIED, original.name, copy=copy.name):
             copy.agent.release()
             self.hold()

@@ -93,8 +93,8 @@ class Cluster:
         return f"{prefix}-{next(self._numbers)}"
 
     def add_host(self, prefix: str, node: str = "", libvirt_agent: str = "",
-                 endpoints: list[str] | None = None) -> Host:
-        host = Host(self.site, self.disks, self.unique_name(prefix), node, libvirt_agent, endpoints)
+                 endpoints: list[str] | None = None, host_id: str = "") -> Host:
+        host = Host(self.site, self.disks, self.unique_name(prefix), node, libvirt_agent, endpoints, host_id)
         with self.site.lock:
             self.all_hosts[host.name] = host
         return host

@@ -28,9 +28,10 @@ def create_shared_storage(site: Site) -> None:
 
 class Host:
     def __init__(self, site: Site, disks: Disks, name: str, node: str = "", libvirt_agent: str = "",
-                 endpoints: list[str] | None = None) -> None:
+                 endpoints: list[str] | None = None, host_id: str = "") -> None:
         """The agent starts once it is released. With `libvirt_agent`, that program runs on libvirt's test driver."""
         self.site, self.history, self.name, self.node = site, site.history, name, node or name
+        self.host_id = host_id or name
         self.directory = site.directory / name
         self.ip = site.network.attach(name)
         self._endpoints = endpoints or site.endpoints
@@ -134,6 +135,6 @@ class Host:
     def _agent_command(self, libvirt_agent: str) -> list[str]:
         endpoints = ",".join(self._endpoints)
         if not libvirt_agent:
-            return [self.site.programs.chaos_agent, self.node, endpoints, self.name]
+            return [self.site.programs.chaos_agent, self.node, endpoints, self.name, self.host_id]
         return [libvirt_agent, f"--node={self.node}", f"--endpoints={endpoints}", "--libvirt-uri=test:///default",
                 "--template-dir=.", "--tls-ca=ca.pem", "--tls-cert=node.pem", "--tls-key=node.key"]

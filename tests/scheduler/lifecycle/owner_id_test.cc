@@ -30,10 +30,12 @@ class OwnerIdTest : public LifecycleTest {
   void SetUp() override { AddNodes("ab"); }
 
   // An empty `host` stands for an agent of 0.3.0. Returns whether it was admitted.
-  bool JoinFrom(const std::string& node, const std::string& host) {
+  bool JoinFrom(const std::string& node, const std::string& host,
+                const std::vector<uint64_t>& hardware = {}) {
     return Do(calls::Lifecycle(node, [&](calls::Body& body) {
              body.set_join("");
              body.set_host_id(host);
+             body.mutable_hardware_ids()->Add(hardware.begin(), hardware.end());
              body.set_checks_owner(!host.empty());
            })) != 0;
   }
@@ -184,6 +186,24 @@ TEST_F(OwnerIdTest, FenceOrRebindingAdmitsAnotherHost) {
   EXPECT_FALSE(JoinFrom("a", "spare"));
   EXPECT_TRUE(JoinFrom("a", "host-a"));
   EXPECT_TRUE(JoinFrom("a", ""));
+}
+
+TEST_F(OwnerIdTest, CloneIsAnotherHostButOneWithAReplacedPartIsNot) {
+  JoinFrom("a", "image", {1, 2});
+  Create("web");
+  EXPECT_FALSE(JoinFrom("a", "image", {8, 9}));
+  EXPECT_TRUE(JoinFrom("a", "image", {2, 3}));
+  EXPECT_EQ(FindRefusedHost(Node("a"), state().time().value), "image");
+  EXPECT_TRUE(JoinFrom("a", "image", {3}));
+  EXPECT_TRUE(JoinFrom("a", "image"));
+  RestoreBackup(Snapshot());
+  EXPECT_FALSE(JoinFrom("a", "image", {8, 9}));
+  for (int repeat = 0; repeat < 2; ++repeat)
+    Do(calls::Lifecycle("a", [](calls::Body& body) { body.set_rebind("image"); }));
+  EXPECT_FALSE(JoinFrom("a", "image", {3}));
+  EXPECT_TRUE(JoinFrom("a", "image", {8, 9}));
+  EXPECT_TRUE(ValidateHost({"image", std::vector<uint64_t>(16)}).ok());
+  EXPECT_FALSE(ValidateHost({"image", std::vector<uint64_t>(17)}).ok());
 }
 
 TEST_F(OwnerIdTest, OnlyTheSameKernelAndHypervisorCountAsARenamedHost) {

@@ -26,8 +26,10 @@ void EnsureOwner(Editor& editor) {
 bool BindHost(Editor& editor, NodeId node, stored::NodeRecord& record) {
   if (editor.state().level() < kSafetyLevel) return true;
   const stored::LifecycleRequest& join = editor.command();
-  if (!AdmitsHost(editor.fleet(), editor.table(), node, join.host_id())) {
+  const HostIdentity host = HostIdentityOf(join);
+  if (!AdmitsHost(editor.fleet(), editor.table(), node, host)) {
     record.set_refused_host_id(join.host_id());
+    *record.mutable_refused_hardware_ids() = join.hardware_ids();
     record.set_refused_at(editor.now());
     editor.Put(node, record);
     return false;
@@ -36,9 +38,12 @@ bool BindHost(Editor& editor, NodeId node, stored::NodeRecord& record) {
   if (HasAgent(record) && !record.checks_owner())
     record.set_first_marked_vm(static_cast<uint64_t>(editor.state().next_vm_id()));
   record.set_checks_owner(join.checks_owner());
+  if (!host.hardware.empty() || host.id != record.host_id())
+    *record.mutable_hardware_ids() = join.hardware_ids();
   // An agent without an ID may be on another host, which its upgrade must not lock out.
   record.set_host_id(join.host_id());
-  if (record.refused_host_id() == join.host_id()) record.clear_refused_host_id();
+  if (IsSameHost(host, {record.refused_host_id(), record.refused_hardware_ids()}))
+    record.clear_refused_host_id();
   return true;
 }
 
