@@ -144,7 +144,7 @@ v1::HostStatus ToProto(const HostStatus& host, const NodeIdentity& node) {
     added.set_releases(each.releases);
     added.set_problem(ToMessage(each.problem));
     if (each.is_outdated) added.set_outdated(true);
-    if (!each.literal_mac.empty()) added.set_literal_mac(ToMessage(each.literal_mac));
+    for (const std::string& mac : each.literal_macs) added.add_literal_macs(ToMessage(mac));
   }
   return status;
 }

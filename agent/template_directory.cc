@@ -87,7 +87,7 @@ TemplateStatus TemplateDirectory::Check(const std::string& name) const {
     status.is_outdated |= error.empty() && IsOutdatedExample(PathOf(name, kind));
   }
   if (!status.problem.empty()) return status;
-  status.literal_mac = FindLiteralMac(options_.path, name);
+  status.literal_macs = ListLiteralMacs(options_.path, name);
   LOG_IF(WARNING, status.is_outdated)
       << "template \"" << name
       << "\" has outdated programs, which can remove a disk that is in use or another cluster's; "

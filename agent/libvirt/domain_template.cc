@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 
 namespace blixard::agent {
 namespace {
@@ -121,12 +122,17 @@ absl::StatusOr<std::vector<std::string>> ListVmFiles(const std::string& director
   return files;
 }
 
-std::string FindLiteralMac(const std::string& directory, const std::string& name) {
-  const absl::StatusOr<XmlDocument> xml =
-      XmlDocument::Parse(ReadFile(absl::StrCat(directory, "/", name, ".xml")).value_or(""));
-  if (!xml.ok()) return "";
-  return absl::AsciiStrToLower(
-      xml->root().Text("devices/interface/mac/@address[not(contains(., '${'))]"));
+std::vector<std::string> ListLiteralMacs(const std::string& directory, const std::string& name) {
+  const absl::StatusOr<XmlDocument> xml = ParseTemplate(directory, name);
+  if (!xml.ok()) return {};
+  std::vector<std::string> macs;
+  for (const XmlNode& given :
+       xml->root().Select("devices/interface/mac/@address[not(contains(., '${'))]")) {
+    std::string& mac = macs.emplace_back();
+    for (const absl::string_view byte : absl::StrSplit(absl::AsciiStrToLower(given.Text()), ':'))
+      absl::StrAppend(&mac, mac.empty() ? "" : ":", byte.size() == 1 ? "0" : "", byte);
+  }
+  return macs;
 }
 
 bool AnyTemplateHasHugePages(const std::string& directory) {

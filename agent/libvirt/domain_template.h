@@ -26,8 +26,8 @@ absl::Status CheckTemplate(const std::string& directory, const std::string& name
 absl::StatusOr<std::vector<std::string>> ListVmFiles(const std::string& directory,
                                                      const Assignment& assignment);
 
-// The first MAC address that all VMs of the template would share, in lower case, or empty.
-std::string FindLiteralMac(const std::string& directory, const std::string& name);
+// The MAC addresses that all VMs of the template would share, as libvirt prints them.
+std::vector<std::string> ListLiteralMacs(const std::string& directory, const std::string& name);
 
 // Whether any template backs its guests with huge pages on its own.
 bool AnyTemplateHasHugePages(const std::string& directory);

@@ -19,8 +19,8 @@ struct TemplateStatus {
   bool prepares = false;
   bool releases = false;
   std::string problem{};
-  bool is_outdated = false;   // a program is a copy of an example of 0.3.0
-  std::string literal_mac{};  // an address that every VM of the template would get
+  bool is_outdated = false;                 // a program is a copy of an example of 0.3.0
+  std::vector<std::string> literal_macs{};  // addresses that every VM of the template would get
 
   bool operator==(const TemplateStatus&) const = default;
 };

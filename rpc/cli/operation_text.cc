@@ -44,7 +44,8 @@ std::string DescribeTemplate(const v1::HostStatus::Template& each) {
   if (!each.problem().empty()) notes.push_back("unusable: " + each.problem());
   return absl::StrCat(
       each.name(), notes.empty() ? "" : " (" + absl::StrJoin(notes, ", ") + ")",
-      each.has_literal_mac() ? "; literal MAC address " + each.literal_mac() : "",
+      each.literal_macs().empty() ? "" : "; literal MAC address ",
+      absl::StrJoin(each.literal_macs(), ", "),
       each.outdated() ? "; outdated programs: replace them with the package's examples" : "");
 }
 

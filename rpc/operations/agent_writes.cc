@@ -20,6 +20,7 @@ namespace blixard::rpc {
 namespace {
 
 constexpr size_t kMacAddressBytes = 17;
+constexpr size_t kMaxFurtherMacs = 128;  // of a node, after the first of each template
 
 // A set that is invalid counts as unknown, since refusing it would lose the rest of the report.
 std::string JoinReported(const google::protobuf::RepeatedPtrField<std::string>& features) {
@@ -52,6 +53,7 @@ void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleReque
   const bool runs_programs = (record.capabilities() & scheduler::stored::HostRecord::PROGRAMS) != 0;
   std::set<absl::string_view> names;
   size_t problems = 0;
+  size_t further_macs = 0;
   for (const v1::HostStatus::Template& each : host.templates()) {
     if (names.size() == scheduler::kMaxTemplates) break;
     if (!scheduler::IsValidName(each.name()) || !names.insert(each.name()).second) continue;
@@ -61,7 +63,10 @@ void TranslateHost(const v1::HostStatus& host, scheduler::stored::LifecycleReque
     added.set_releases(runs_programs && each.releases());
     added.set_outdated(each.outdated());
     if (each.problem().empty()) {
-      added.set_literal_mac(each.literal_mac().substr(0, kMacAddressBytes));
+      for (const std::string& mac : each.literal_macs()) {
+        if (added.literal_macs().empty() || ++further_macs <= kMaxFurtherMacs)
+          added.add_literal_macs(mac.substr(0, kMacAddressBytes));
+      }
       continue;
     }
     added.set_problem(++problems <= scheduler::kMaxTemplateProblems

@@ -142,7 +142,7 @@ void AddDetails(const scheduler::ClusterState& state, v1::Node& node) {
     added.set_releases(stored.releases());
     added.set_problem(ValidText(stored.problem()));
     if (stored.outdated()) added.set_outdated(true);
-    if (!stored.literal_mac().empty()) added.set_literal_mac(ValidText(stored.literal_mac()));
+    for (const std::string& mac : stored.literal_macs()) added.add_literal_macs(ValidText(mac));
   }
 }
 

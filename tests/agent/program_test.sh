@@ -134,10 +134,14 @@ expect 1 '5000\nthe cause' "$ctl" vm create wordy "${tiny[@]}" --template wordy 
 expect 0 "8 hanging" wc -c hanging
 await 'copied \(release\); outdated' "$ctl" node get n1
 
-sed "s|</domain>|<devices><interface type='user'><mac address='02:00:00:00:00:AB'/></interface></devices>&|" \
-  small.xml >literal.xml
+with_macs() {
+  sed "s|</domain>|<devices>$(printf "<interface type='user'><mac address='%s'/></interface>" "$@")</devices>&|" small.xml
+}
+with_macs 02:00:00:00:00:01 2:0:0:0:0:ab >overlap.xml
+with_macs 02:00:00:00:00:AB >literal.xml
 expect 0 "is running" "$ctl" vm create first "${tiny[@]}" --template literal --await
 expect 1 "literal MAC address 02:00:00:00:00:ab" "$ctl" vm create second "${tiny[@]}" --template literal
+expect 1 "literal MAC address 02:00:00:00:00:ab" "$ctl" vm create second "${tiny[@]}" --template overlap
 expect 0 "is running" "$ctl" vm restart first --await
 expect 0 "" "$ctl" vm delete h{1..9} wordy first --yes --await
 

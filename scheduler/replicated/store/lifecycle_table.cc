@@ -91,9 +91,10 @@ struct Indexer {
     for (const stored::HostRecord::Template& each : host.templates()) {
       if (each.prepares()) Count(index.preparing_hosts, each.name());
       if (each.releases()) List(index.releasing_hosts, each.name());
-      if (each.literal_mac().empty()) continue;
-      const std::pair key(each.name(), each.literal_mac());
-      if ((index.literal_macs[key] += sign) == 0) index.literal_macs.erase(key);
+      for (const std::string& mac : each.literal_macs()) {
+        const std::pair key(each.name(), mac);
+        if ((index.literal_macs[key] += sign) == 0) index.literal_macs.erase(key);
+      }
     }
   }
   void Visit(const stored::NodeRecord& node) const {

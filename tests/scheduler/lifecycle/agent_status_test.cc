@@ -93,11 +93,12 @@ TEST_F(AgentStatusTest, LiteralMacAddressServesItsVmsAndNoFurtherOne) {
   AddNewHosts("ab");
   BootOn("web", "a");
   BootOn("db", "a");
-  hosts.SetLiteralMac("a", "02:00:00:00:00:09");
+  hosts.AddLiteralMac("a", "02:00:00:00:00:09");
   hosts.Install("b", "copy");
-  hosts.SetLiteralMac("b", "02:00:00:00:00:09");
+  hosts.AddLiteralMac("b", "02:00:00:00:00:01");
+  hosts.AddLiteralMac("b", "02:00:00:00:00:09");
   hosts.Install("b", "other");
-  hosts.SetLiteralMac("b", "02:00:00:00:00:0a");
+  hosts.AddLiteralMac("b", "02:00:00:00:00:0a");
   Wait(2);
   for (const char* name : {"t", "copy"}) {
     ExpectRefused(calls::Submit("x", {.template_name = name}), OutcomeCode::kUnsuitable,

@@ -100,8 +100,8 @@ class SimulatedHosts {
     return absl::string_view("13579").find(vm.back()) != std::string::npos;
   }
   // Of the template that was installed last.
-  void SetLiteralMac(const std::string& host, const std::string& mac) {
-    installed_.at(host).mutable_templates()->rbegin()->set_literal_mac(mac);
+  void AddLiteralMac(const std::string& host, const std::string& mac) {
+    installed_.at(host).mutable_templates()->rbegin()->add_literal_macs(mac);
   }
   void RemoveTemplates(const std::string& host) { installed_[host].clear_templates(); }
   void Downgrade(const std::string& host) {

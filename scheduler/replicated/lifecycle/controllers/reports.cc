@@ -60,7 +60,7 @@ stored::HostRecord ForLevel(const Editor& editor, stored::HostRecord host) {
   if (editor.state().level() >= kSafetyLevel) return host;
   for (stored::HostRecord::Template& each : *host.mutable_templates()) {
     each.clear_outdated();
-    each.clear_literal_mac();
+    each.clear_literal_macs();
   }
   return host;
 }
