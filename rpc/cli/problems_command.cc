@@ -28,15 +28,18 @@ std::string DescribeSubject(v1::Problem::Kind kind, const v1::Problem::Subject& 
                       subject.message().empty() ? "" : ": ", subject.message());
 }
 
+void PrintProblem(const char* prefix, const v1::Problem& problem) {
+  PrintLine(prefix + problem.summary());
+  for (const v1::Problem::Subject& subject : problem.subjects())
+    PrintLine("  " + DescribeSubject(problem.kind(), subject));
+  const uint64_t more = problem.count() - problem.subjects_size();
+  if (!problem.subjects().empty() && more > 0) PrintLine(absl::StrCat("  and ", more, " more"));
+}
+
 void PrintProblems(const v1::ListProblemsResponse& all) {
   if (all.problems().empty()) PrintLine("no problems");
-  for (const v1::Problem& problem : all.problems()) {
-    PrintLine(problem.summary());
-    for (const v1::Problem::Subject& subject : problem.subjects())
-      PrintLine("  " + DescribeSubject(problem.kind(), subject));
-    const uint64_t more = problem.count() - problem.subjects_size();
-    if (!problem.subjects().empty() && more > 0) PrintLine(absl::StrCat("  and ", more, " more"));
-  }
+  for (const v1::Problem& problem : all.problems()) PrintProblem("", problem);
+  for (const v1::Problem& notice : all.notices()) PrintProblem("Notice: ", notice);
 }
 
 absl::Status ListProblems(const ReadFlags& flags, const CommandContext& context) {

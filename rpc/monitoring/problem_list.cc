@@ -97,7 +97,7 @@ void ProblemList::Add(Problem::Kind kind, absl::string_view name, absl::string_v
 void ProblemList::CopyTo(v1::ListProblemsResponse& response) const {
   for (const auto& [kind, found] : problems_) {
     const absl::string_view summary = SummaryOf(kind);
-    Problem& problem = *response.add_problems() = found;
+    Problem& problem = *(IsNotice(kind) ? response.add_notices() : response.add_problems()) = found;
     problem.set_kind(kind);
     problem.set_summary(
         absl::StrCat(summary, summary.back() == ' ' ? absl::StrCat(problem.count()) : "", "."));

@@ -9,6 +9,9 @@
 
 namespace blixard::rpc {
 
+// Whether the kind needs no action, so that it must not fail a health check or raise an alert.
+inline bool IsNotice(int kind) { return kind == v1::Problem::STOPPED_UNKNOWN_GUESTS; }
+
 class ProblemList {
  public:
   // An empty `name` stands for the cluster as a whole. `message` may have any bytes.

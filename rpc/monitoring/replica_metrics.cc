@@ -17,6 +17,7 @@
 #include "raft/core/types.h"
 #include "rpc/monitoring/health.h"
 #include "rpc/monitoring/operation_counts.h"
+#include "rpc/monitoring/problem_list.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
 
 namespace blixard::rpc {
@@ -220,7 +221,7 @@ void AddProblems(const v1::ListProblemsResponse& found, MetricFamilies& all) {
   for (const v1::Problem& problem : found.problems()) counts[problem.kind()] = problem.count();
   Samples samples;
   for (int kind = 0; kind <= v1::Problem::Kind_MAX; ++kind) {
-    if (!v1::Problem::Kind_IsValid(kind)) continue;
+    if (!v1::Problem::Kind_IsValid(kind) || IsNotice(kind)) continue;
     samples.push_back(
         {{{"kind", absl::AsciiStrToLower(v1::Problem::Kind_Name(kind))}}, Number(counts[kind])});
   }

@@ -94,7 +94,8 @@ adopt_a_stopped_guest() {
   expect 0 "is stopped" "$ctl" vm stop late "${await[@]}"
   restore new.backup
   eventually "(default/late, stopped)" node get a
-  expect 1 "stopped unknown guests" "$ctl" cluster problems
+  eventually "no problems" cluster problems
+  expect 0 "stopped unknown guests" "$ctl" cluster problems
   local id
   id=$("$ctl" node get a | awk '/^unknown VMs/ { print $3 }')
   expect 0 "adopted" "$ctl" vm adopt late --node a --id "$id" "${vm[@]}"

@@ -170,7 +170,7 @@ void PlanUpdate(PlanBuilder& builder, const Vm& stated, const v1::Vm& live, v1::
 // After a restore, a VM that the cluster lacks may still run. Creating it would start a second
 // copy.
 void CheckUnknownGuests(PlanBuilder& builder, const std::vector<std::string>& started) {
-  for (const v1::Problem& problem : builder.live.problems.problems()) {
+  for (const v1::Problem& problem : builder.live.problems.notices()) {
     if (problem.kind() == v1::Problem::STOPPED_UNKNOWN_GUESTS) {
       for (const v1::Problem::Subject& node : problem.subjects())
         builder.plan.warnings.Add(
@@ -178,6 +178,8 @@ void CheckUnknownGuests(PlanBuilder& builder, const std::vector<std::string>& st
             "problems",
             "node " + node.name());
     }
+  }
+  for (const v1::Problem& problem : builder.live.problems.problems()) {
     if (problem.kind() != v1::Problem::UNKNOWN_GUESTS &&
         problem.kind() != v1::Problem::UNREPORTED_NODE)
       continue;

@@ -8,8 +8,7 @@ LINGER_S = 5 * LEASE_S  # for which a problem may outlast its cause
 UNHEARD = (Kind.AGENT_DOWN, Kind.ISOLATED, Kind.CERTIFICATE_EXPIRED)
 HOST_TROUBLE = (*UNHEARD, Kind.STORAGE_LOST, Kind.TEMPLATES_LOST, Kind.HYPERVISOR_BROKEN, Kind.COPIED)
 # These also name what is running well.
-WARNINGS = ("EXPIRING_CERTIFICATE", "UNABSORBED_LOSS", "MISPLACED_VM", "CONTESTED_NODE", "STOPPED_UNKNOWN_GUESTS",
-            "OVERLOADED_NODE")
+WARNINGS = ("EXPIRING_CERTIFICATE", "UNABSORBED_LOSS", "MISPLACED_VM", "CONTESTED_NODE", "OVERLOADED_NODE")
 
 
 def is_named(status: Status, name: str, *kinds: str) -> bool:
