@@ -165,12 +165,10 @@ void NodeService::Write(ServerCall& call, const Request& request, Response& resp
   std::string body;
   absl::StatusOr<scheduler::Request> converted = ToLifecycleRequest(request, body);
   if (!converted.ok()) return parts_.calls.RejectInvalid(call, converted.status());
-  // The write may be refused, as on a full disk. If it succeeds, the new incarnation ends this. A
-  // second host is no sign that the first is alive, but a restored binding may be out of date.
+  // The write may be refused, as on a full disk. If it succeeds, the new incarnation ends this.
   if constexpr (kIsJoin) {
     const auto bound = FindOtherBinding(parts_.planner.applied(), request);
-    if (!bound || bound->awaits_report() ||
-        scheduler::IsRenamedHost(*bound, request.host_id(), request.boot_id())) {
+    if (!bound || scheduler::IsSignOfLife(*bound, request.host_id(), request.boot_id())) {
       driver_.OnRefusal(request.node(),
                         bound ? "its host ID has changed" : "the leader has not committed its join",
                         std::chrono::steady_clock::now());

@@ -99,7 +99,8 @@ bool AdmitsHost(const Fleet& fleet, const LifecycleTable& table, NodeId node,
          IsOff(record) || !MayHaveGuests(fleet, table, node);
 }
 
-bool IsRenamedHost(const stored::NodeRecord& node, absl::string_view host_id, uint64_t boot_id) {
+bool IsSignOfLife(const stored::NodeRecord& node, absl::string_view host_id, uint64_t boot_id) {
+  if (node.awaits_report()) return true;
   return boot_id != 0 && boot_id == node.boot_id() &&
          InstanceOf(host_id) == InstanceOf(node.host_id());
 }

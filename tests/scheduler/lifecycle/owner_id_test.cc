@@ -206,14 +206,16 @@ TEST_F(OwnerIdTest, CloneIsAnotherHostButOneWithAReplacedPartIsNot) {
   EXPECT_FALSE(ValidateHost({"image", std::vector<uint64_t>(17)}).ok());
 }
 
-TEST_F(OwnerIdTest, OnlyTheSameKernelAndHypervisorCountAsARenamedHost) {
+TEST_F(OwnerIdTest, RefusedJoinIsASignOfLifeOnlyFromTheSameHypervisorOrAfterARestore) {
   stored::NodeRecord node;
   node.set_host_id("old");
-  EXPECT_FALSE(IsRenamedHost(node, "new", 0));
+  EXPECT_FALSE(IsSignOfLife(node, "new", 0));
   node.set_boot_id(7);
-  EXPECT_TRUE(IsRenamedHost(node, "new", 7));
-  EXPECT_FALSE(IsRenamedHost(node, "new", 8));
-  EXPECT_FALSE(IsRenamedHost(node, "old/second", 7));
+  EXPECT_TRUE(IsSignOfLife(node, "new", 7));
+  EXPECT_FALSE(IsSignOfLife(node, "new", 8));
+  EXPECT_FALSE(IsSignOfLife(node, "old/second", 7));
+  node.set_awaits_report(true);
+  EXPECT_TRUE(IsSignOfLife(node, "new", 8));
 }
 
 TEST_F(OwnerIdTest, StoppedUnknownGuestBlocksNothingAndIsAdoptedAsStopped) {
