@@ -426,15 +426,16 @@ class InheritOwnersRequest(_message.Message):
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., owner_ids: _Optional[_Iterable[str]] = ..., remove: bool = ...) -> None: ...
 
 class JoinNodeRequest(_message.Message):
-    __slots__ = ["boot_id", "checks_owner", "host", "host_id", "migration_address", "node", "request_id"]
+    __slots__ = ["boot_id", "checks_owner", "hardware_ids", "host", "host_id", "migration_address", "node", "request_id"]
     boot_id: int
     checks_owner: bool
+    hardware_ids: _containers.RepeatedScalarFieldContainer[int]
     host: _placement_pb2.HostStatus
     host_id: str
     migration_address: str
     node: str
     request_id: _placement_pb2.RequestId
-    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., migration_address: _Optional[str] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ..., boot_id: _Optional[int] = ..., host_id: _Optional[str] = ..., checks_owner: bool = ...) -> None: ...
+    def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., node: _Optional[str] = ..., migration_address: _Optional[str] = ..., host: _Optional[_Union[_placement_pb2.HostStatus, _Mapping]] = ..., boot_id: _Optional[int] = ..., host_id: _Optional[str] = ..., checks_owner: bool = ..., hardware_ids: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class JoinNodeResponse(_message.Message):
     __slots__ = ["incarnation", "lease_seconds"]
@@ -579,11 +580,12 @@ class ListProblemsRequest(_message.Message):
     def __init__(self, *, consistency: _Optional[_Union[_placement_pb2.Consistency, str]] = ...) -> None: ...
 
 class ListProblemsResponse(_message.Message):
-    __slots__ = ["applied_index", "problems", "unchecked_groups"]
+    __slots__ = ["applied_index", "notices", "problems", "unchecked_groups"]
     applied_index: int
+    notices: _containers.RepeatedCompositeFieldContainer[Problem]
     problems: _containers.RepeatedCompositeFieldContainer[Problem]
     unchecked_groups: int
-    def __init__(self, *, applied_index: _Optional[int] = ..., problems: _Optional[_Iterable[_Union[Problem, _Mapping]]] = ..., unchecked_groups: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, applied_index: _Optional[int] = ..., problems: _Optional[_Iterable[_Union[Problem, _Mapping]]] = ..., unchecked_groups: _Optional[int] = ..., notices: _Optional[_Iterable[_Union[Problem, _Mapping]]] = ...) -> None: ...
 
 class ListStepsRequest(_message.Message):
     __slots__ = ["consistency", "operation", "page_token"]
@@ -836,7 +838,7 @@ class RebindNodeRequest(_message.Message):
     def __init__(self, *, request_id: _Optional[_Union[_placement_pb2.RequestId, _Mapping]] = ..., dry_run: bool = ..., name: _Optional[str] = ..., host_id: _Optional[str] = ..., precondition: _Optional[_Union[_placement_pb2.Precondition, _Mapping]] = ...) -> None: ...
 
 class RegisterHostRequest(_message.Message):
-    __slots__ = ["capacity", "cells", "default_reserved", "gpu_cells", "gpus", "host_id", "huge_pages", "node", "reserved"]
+    __slots__ = ["capacity", "cells", "default_reserved", "gpu_cells", "gpus", "hardware_ids", "host_id", "huge_pages", "node", "reserved"]
     class HugePages(_message.Message):
         __slots__ = ["sizes"]
         class Size(_message.Message):
@@ -851,11 +853,12 @@ class RegisterHostRequest(_message.Message):
     default_reserved: _placement_pb2.Resources
     gpu_cells: _containers.RepeatedScalarFieldContainer[int]
     gpus: _containers.RepeatedCompositeFieldContainer[_placement_pb2.Gpus]
+    hardware_ids: _containers.RepeatedScalarFieldContainer[int]
     host_id: str
     huge_pages: RegisterHostRequest.HugePages
     node: str
     reserved: _placement_pb2.Resources
-    def __init__(self, *, node: _Optional[str] = ..., capacity: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., cells: _Optional[_Iterable[_Union[_placement_pb2.NumaCell, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[_placement_pb2.Gpus, _Mapping]]] = ..., reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., default_reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., gpu_cells: _Optional[_Iterable[int]] = ..., huge_pages: _Optional[_Union[RegisterHostRequest.HugePages, _Mapping]] = ..., host_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, *, node: _Optional[str] = ..., capacity: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., cells: _Optional[_Iterable[_Union[_placement_pb2.NumaCell, _Mapping]]] = ..., gpus: _Optional[_Iterable[_Union[_placement_pb2.Gpus, _Mapping]]] = ..., reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., default_reserved: _Optional[_Union[_placement_pb2.Resources, _Mapping]] = ..., gpu_cells: _Optional[_Iterable[int]] = ..., huge_pages: _Optional[_Union[RegisterHostRequest.HugePages, _Mapping]] = ..., host_id: _Optional[str] = ..., hardware_ids: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class RegisterHostResponse(_message.Message):
     __slots__ = []

@@ -367,14 +367,14 @@ class HostStatus(_message.Message):
     class Capability(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class Template(_message.Message):
-        __slots__ = ["literal_mac", "name", "outdated", "prepares", "problem", "releases"]
-        literal_mac: str
+        __slots__ = ["literal_macs", "name", "outdated", "prepares", "problem", "releases"]
+        literal_macs: _containers.RepeatedScalarFieldContainer[str]
         name: str
         outdated: bool
         prepares: bool
         problem: str
         releases: bool
-        def __init__(self, *, name: _Optional[str] = ..., prepares: bool = ..., releases: bool = ..., problem: _Optional[str] = ..., outdated: bool = ..., literal_mac: _Optional[str] = ...) -> None: ...
+        def __init__(self, *, name: _Optional[str] = ..., prepares: bool = ..., releases: bool = ..., problem: _Optional[str] = ..., outdated: bool = ..., literal_macs: _Optional[_Iterable[str]] = ...) -> None: ...
     CAPABILITY_UNSPECIFIED: HostStatus.Capability
     HUGE_PAGES: HostStatus.Capability
     MAC_PREFIX: HostStatus.Capability
