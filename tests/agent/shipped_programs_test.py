@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import re
 import subprocess
 import tempfile
 import unittest
@@ -131,6 +132,13 @@ class ShippedProgramsTest(unittest.TestCase):
         self.image.unlink()
         qemu_img("create", "-f", "qcow2", self.image, "2M")
         self.call(PREPARE)
+
+    def test_the_backup_recipe_does_not_take_an_earlier_job_for_its_own(self) -> None:
+        blocks = re.findall(r"```sh\n(.*?)```", Path("docs/guests.md").read_text(), re.S)
+        [recipe] = [each.replace("/srv/vms", str(self.root)) for each in blocks if "backup-begin" in each]
+        for code in 0, 1:
+            virsh = f'virsh() {{ [ "$1" != backup-begin ] || return {code}; echo "Job type: Completed"; }}\n'
+            self.assertEqual(subprocess.run(["sh", "-c", virsh + recipe], capture_output=True).returncode, code)
 
     def test_other_users_never_reach_a_disk(self) -> None:
         for directory, disk in (0o755, 0o660), (0o771, 0o660), (0o2770, 0o666):
