@@ -110,6 +110,31 @@ TEST_F(EvictionTest, RunningGuestWaitsForAHostWithItsCpu) {
   EXPECT_EQ(hosts.starts("v0"), 1);
 }
 
+TEST_F(EvictionTest, MigrationAfterARebootWaitsForTheGuestsNewCpu) {
+  hosts.SetCpu("a", "base");
+  BootOnA("v0");
+  MakeAFaster();
+  hosts["a"].PowerOff();
+  hosts["a"].Repair();
+  Wait(1);  // the agent joins
+  const uint64_t id = Do(calls::Migrate("v0", "b"));
+  Wait(10);
+  EXPECT_THAT(Op(id).last_error(), testing::HasSubstr("avx2"));
+  EXPECT_EQ(hosts.incompatible_transfers(), 0U);
+  ExpectRunsOnlyOn("v0", "a");
+}
+
+TEST_F(EvictionTest, CpuIsCheckedUntilTheTransferStarts) {
+  MakeAFaster();
+  BootOnA("v1");
+  hosts["a"].cpus[VmIdOf("v1")] = "avx2,base";  // restarted by hand
+  hosts["b"].is_connected = false;
+  const uint64_t id = Do(calls::Migrate("v1", "b"));
+  Wait(5);
+  EXPECT_THAT(Op(id).last_error(), testing::HasSubstr("avx2"));
+  ExpectRunsOnlyOn("v1", "a");
+}
+
 TEST_F(EvictionTest, FallbackRestartsOnlyWhatCannotMigrate) {
   MakeAFaster();
   BootOnA("v0");

@@ -178,6 +178,15 @@ bool IsCancelled(const Editor& editor, const Migration& migration) {
   return operation.state() == stored::Operation::CANCELLING && !migration.follows_unit();
 }
 
+std::optional<std::string> FindCpuMismatch(const Editor& editor, const PlacedVmRecord& guest) {
+  const absl::string_view missing =
+      FindMissingCpuFeature({.guest = editor.table().cpu_features(guest.record),
+                             .host = editor.fleet().cpu_features(Fleet::RowOf(TargetOf(guest)))});
+  if (missing.empty()) return std::nullopt;
+  return absl::StrCat(editor.Describe(TargetOf(guest)), " has an ",
+                      DescribeReason(Misfit::kCpu, missing));
+}
+
 // The guest may have started, or the hosts changed, since its migration was planned.
 std::optional<std::string> FindReasonNotToSend(const Editor& editor, const PlacedVmRecord& guest) {
   const stored::VmRecord& vm = guest.record;
@@ -188,13 +197,7 @@ std::optional<std::string> FindReasonNotToSend(const Editor& editor, const Place
     return editor.Describe(target) +
            (editor.fleet().is_cordoned(target) ? " was cordoned" : " runs an unknown guest");
   }
-  if (!rules.IsLive(vm)) return std::nullopt;
-  const absl::string_view missing =
-      FindMissingCpuFeature({.guest = editor.table().cpu_features(vm),
-                             .host = editor.fleet().cpu_features(Fleet::RowOf(TargetOf(guest)))});
-  if (missing.empty()) return std::nullopt;
-  return absl::StrCat(editor.Describe(TargetOf(guest)), " has an ",
-                      DescribeReason(Misfit::kCpu, missing));
+  return rules.IsLive(vm) ? FindCpuMismatch(editor, guest) : std::nullopt;
 }
 
 std::optional<std::string> FindReasonToAbort(const Editor& editor, const PlacedVmRecord& guest) {
@@ -213,7 +216,7 @@ std::optional<std::string> FindReasonToAbort(const Editor& editor, const PlacedV
   if (!IsMigrating(guest.record)) return FindReasonNotToSend(editor, guest);
   if (editor.table().node(guest.vm.node).fenced())
     return editor.Describe(guest.vm.node) + " was fenced";
-  return std::nullopt;
+  return migration.phase() == Migration::PREPARE ? FindCpuMismatch(editor, guest) : std::nullopt;
 }
 
 Blocker DescribeWait(const Editor& editor, const PlacedVmRecord& guest) {
@@ -335,7 +338,9 @@ std::optional<Blocker> CheckSource(const Editor& editor, const PlacedVmRecord& g
   if (const std::string obstacle = FindObstacle(table, guest.vm.node, {});
       !obstacle.empty() && !IsHealthy(table.node(guest.vm.node)))
     return BlockedBy(record, editor.Describe(guest.vm.node), " ", obstacle);
-  if (record.observed() != stored::VM_RUNNING && !IsDown(table, record)) {
+  // After a reboot, the guest is gone, or is a new one that may have other CPU features.
+  if ((record.observed() != stored::VM_RUNNING || record.host_rebooted()) &&
+      !IsDown(table, record)) {
     if (record.message().empty() || record.failures() > 0)
       return WaitingFor(record, "its start or stop to be confirmed");
     return BlockedBy(record, "its start or stop is not confirmed: ", record.message());

@@ -88,11 +88,17 @@ void ReportBoot(Editor& editor, NodeId node) {
   if (!HasAgent(editor.table().node(node)) || (after != 0 && after == before)) return;
   for (PlacedVmRecord& guest : editor.VmsOn(node)) {
     if (guest.record.observed() != stored::VM_RUNNING || editor.IsFull()) continue;
-    if (before != 0 && after != 0) CountArrival(editor, node, Arrival::kCrashed);
-    if (!HasBootTime(editor, guest)) continue;
-    guest.record.set_booting(true);
-    guest.record.set_running_since(editor.now());
-    editor.Put(guest);
+    const bool has_rebooted = before != 0 && after != 0;
+    const bool boots = HasBootTime(editor, guest);
+    if (has_rebooted) {
+      CountArrival(editor, node, Arrival::kCrashed);
+      guest.record.set_host_rebooted(true);
+    }
+    if (boots) {
+      guest.record.set_booting(true);
+      guest.record.set_running_since(editor.now());
+    }
+    if (has_rebooted || boots) editor.Put(guest);
   }
 }
 

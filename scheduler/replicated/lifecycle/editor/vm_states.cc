@@ -77,6 +77,7 @@ void Reassign(PowerState guest, stored::VmRecord& vm) {
   vm.clear_resumes();
   if (guest == PowerState::kDown) {
     vm.clear_restarting();
+    vm.clear_host_rebooted();
     vm.clear_cpu();
   }
   if (ShouldRun(vm)) {
@@ -121,6 +122,7 @@ void ApplyReport(const LifecycleTable& table, uint64_t now, stored::VmState repo
     if (vm.observed() != stored::VM_RUNNING) vm.set_running_since(now);
     if (vm.observed() == stored::VM_STARTING && vm.failed_operation() == 0) vm.clear_failed_nodes();
     vm.clear_failed_starts();
+    vm.clear_host_rebooted();
     // A guest that runs against its record, as after a restore, voids any earlier confirmation.
     if (IsAtRest(vm)) return Reassign(PowerState::kRunning, vm);
     if (is_ordered_to_run) vm.set_observed(stored::VM_RUNNING);
