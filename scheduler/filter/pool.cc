@@ -71,8 +71,14 @@ uint64_t WantedAsDefault(const Demand& demand, PoolId pool) {
   return wanted;
 }
 
+bool RefusesUnsizedDisk(const Pool& pool, const Claim& claim) {
+  return claim.makes_unsized_disk && pool.available() < 0;
+}
+
 bool IsFullDefault(const FilterContext& context, PoolId pool) {
-  return !context.fleet().pools().at(pool).HasRoom(WantedAsDefault(context.claim.demand, pool));
+  const Pool& storage = context.fleet().pools().at(pool);
+  return !storage.HasRoom(WantedAsDefault(context.claim.demand, pool)) ||
+         RefusesUnsizedDisk(storage, context.claim);
 }
 
 // Rules out the nodes of one default storage pool that is too full, or of all such if it is
@@ -124,7 +130,8 @@ void AddPoolCapacityConstraints(Constraints& constraints) {
     return;
   PoolTable::ForEachClaim(claim.demand, [&](PoolId id, uint64_t amount) {
     const Pool& pool = constraints.context().fleet().pools().at(id);
-    if (pool.HasRoom(amount)) return;
+    const bool is_storage = id == claim.demand.storage_pool;
+    if (pool.HasRoom(amount) && !(is_storage && RefusesUnsizedDisk(pool, claim))) return;
     const Constraint::Shortfall shortfall = {.wanted = static_cast<int64_t>(amount),
                                              .available = pool.available()};
     constraints.AddHard<FullPool>(Misfit::kPoolCapacity, id, shortfall);

@@ -105,6 +105,8 @@ struct Claim {
   const Exclusion* exclusions = nullptr;
   // True if a DiskBooking counts its disk already, so the tenant's disk quota is not checked.
   bool has_booked_disk = false;
+  // True if it will get a disk of unknown size, so its storage pool must not be overfull.
+  bool makes_unsized_disk = false;
 
   // The one exclusion for held capacity, or null.
   const Exclusion* FindHeldCapacity() const {

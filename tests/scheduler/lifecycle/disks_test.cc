@@ -105,6 +105,20 @@ TEST_F(DisksTest, ExceededQuotaAndPoolStopNoVm) {
   ExpectBooked(150, 150);
 }
 
+TEST_F(DisksTest, OverfullPoolRefusesDisksWithoutASize) {
+  for (const char* host : {"a", "b", "c"}) hosts.Install(host, "made", /*prepares=*/true);
+  BootWith(101);
+  ExpectRefused(calls::Submit("x", {.node = "c", .template_name = "made"}), OutcomeCode::kNoFit,
+                "pool \"north\"");
+  Do(calls::Submit("diskless", {.node = "c", .template_name = "t"}));
+  Boot("elsewhere", {.template_name = "made"});
+  ExpectRunsOnlyOn("elsewhere", "b");
+  Boot("next", {.node = "c", .wait = true, .template_name = "made"});
+  EXPECT_EQ(NodeOf("next"), "");
+  DoAndWait(calls::Delete("db"));
+  ExpectRunsOnlyOn("next", "c");
+}
+
 TEST_F(DisksTest, PreemptedVmKeepsItsBookingAndReturnsBeyondTheQuota) {
   SetDiskQuota(10);
   Do(calls::SetCordoned("c", true));

@@ -99,6 +99,11 @@ void MarkKept(const stored::Deletion& deletion, stored::Disks& disks) {
   disks.mutable_deletion()->clear_retry_at();
 }
 
+bool MakesDisks(const LifecycleTable& table, const stored::Submission& request) {
+  return request.vm() == 0 &&
+         table.index().preparing_hosts.contains(request.options().template_name());
+}
+
 bool HasLocalDisks(const LifecycleTable& table, const VmRef& vm) {
   return (vm.spec != nullptr && vm.spec->local_disks) || table.disks(vm.id).report().local();
 }

@@ -26,6 +26,9 @@ void BookWithoutVm(const Fleet& fleet, stored::Disks& disks);
 void BookWhilePreempted(stored::Disks& disks);
 void MarkKept(const stored::Deletion& deletion, stored::Disks& disks);
 
+// Whether a prepare program will make disks for the request's VMs, even if they ask for none.
+bool MakesDisks(const LifecycleTable& table, const stored::Submission& request);
+
 // By the VM's constraints, or as reported.
 bool HasLocalDisks(const LifecycleTable& table, const VmRef& vm);
 // Whether the node is known to reach the disks, so that finding none there means that they are

@@ -14,6 +14,7 @@
 #include "scheduler/planners/explain.h"
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
@@ -169,8 +170,7 @@ Result CheckQuotaOfUnsizedDisks(const Editor& editor, const stored::Submission& 
                                 absl::Span<const NewVm> vms) {
   const auto* const tenant = editor.state().ledger().tenants().Find(request.tenant());
   if (tenant == nullptr || tenant->used.disk_gib <= tenant->quota.amounts.disk_gib ||
-      request.vm() != 0 || editor.state().level() < kSafetyLevel ||
-      !editor.index().preparing_hosts.contains(request.options().template_name()) ||
+      editor.state().level() < kSafetyLevel || !MakesDisks(editor.table(), request) ||
       std::ranges::any_of(vms, [](const NewVm& vm) { return SizeOf(vm).disk_gib > 0; }))
     return {};
   return Refuse(OutcomeCode::kQuota, "disk quota of tenant \"", tenant->name,

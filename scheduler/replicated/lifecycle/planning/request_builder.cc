@@ -8,6 +8,7 @@
 #include "scheduler/operations/ties.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/replicated/format/feature_levels.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 
@@ -117,6 +118,9 @@ Claim RequestBuilder::Build(memory::Arena& arena, const Claim& booking, const Vm
   }
   claim.has_booked_disk =
       vm.submission != nullptr && editor_.table().Has(RecordKind::kDisks, vm.submission->vm());
+  claim.makes_unsized_disk = vm.submission != nullptr && claim.vm->resources.disk_gib == 0 &&
+                             !purpose_.is_promised && state.level() >= kSafetyLevel &&
+                             MakesDisks(editor_.table(), *vm.submission);
   // A preempted VM has its disks already.
   if (claim.reason != PlacementReason::kPreempted) {
     editor_.fleet().DeferDisk(*claim.vm, claim.demand);
