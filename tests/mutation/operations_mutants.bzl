@@ -710,8 +710,8 @@ OPERATIONS_MUTANTS = [
         "kDiskReleasedAnywhere",
         "a host outside of the disks' pool reports them as released",
         "lifecycle/editor:disks.cc",
-        "if (is_outside(disks.pool())) return false;",
-        "if (!BUG && is_outside(disks.pool())) return false;",
+        "if (is_outside(disks.pool()))",
+        "if (!BUG && is_outside(disks.pool()))",
         test = "DisksTest.OnlyAHostOfThePoolReleases",
     ),
     _mutant(

@@ -65,13 +65,11 @@ Result CheckUnblocked(const stored::VmRecord& vm) {
                 "\": ", lifecycle::ExplainBlock(vm));
 }
 
-// A VM stays on its node when its pool stops selecting that.
 Result CheckReachesDisks(const Editor& editor, const PlacedVmRecord& guest) {
   const std::optional<stored::Disks> disks = editor.FindDisks(guest);
-  if (!disks || lifecycle::ReachesDisks(editor.fleet(), guest.vm.node, *disks)) return {};
-  return Refuse(OutcomeCode::kUnsuitable, "cannot start VM \"", guest.record.name(),
-                "\": ", editor.Describe(guest.vm.node), " does not reach its disks on pool \"",
-                disks->pool(), "\"; migrate the VM, or correct the pool's selector");
+  const std::string why = disks ? lifecycle::ExplainUnreachedDisks(editor.fleet(), *disks) : "";
+  if (why.empty()) return {};
+  return Refuse(OutcomeCode::kUnsuitable, "cannot start VM \"", guest.record.name(), "\": ", why);
 }
 
 // Issues the order for a desired state that a client has asked for.

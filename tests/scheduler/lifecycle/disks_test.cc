@@ -33,6 +33,10 @@ class DisksTest : public LifecycleTest {
                        .capacity = 100,
                        .is_default_storage = true}));
   }
+  void DeletePools() {
+    for (const char* pool : {"north", "south"})
+      Do(calls::Lifecycle(pool, [](calls::Body& body) { body.set_delete_pool(true); }));
+  }
   void SetDiskQuota(uint64_t gib) {
     Call call = {.op = RequestOp::kSetQuota, .name = "default"};
     TenantQuota quota;
@@ -151,6 +155,66 @@ TEST_F(DisksTest, OnlyAHostOfThePoolReleases) {
   StopAndLoseHost();
   DoAndWait(calls::Delete("db"));
   EXPECT_THAT(hosts.releases("db"), ElementsAre("c"));
+}
+
+TEST_F(DisksTest, DisksWithoutAPoolWaitUntilTheyAreDeclaredShared) {
+  DeletePools();
+  const uint64_t id = BootWith(3);
+  StopAndLoseHost();
+  DoAndWait(calls::Delete("db"));
+  ExpectBlocked(table().disks(id).operation(), "db", "--default-storage");
+  SetPool("north", "north");
+  Wait(10);
+  EXPECT_THAT(hosts.releases("db"), ElementsAre("c"));
+  EXPECT_EQ(table().disks(id).state(), stored::Disks::RELEASED);
+}
+
+TEST_F(DisksTest, DisksThatAreReportedAsSharedNeedNoPool) {
+  DeletePools();
+  const uint64_t id = BootWith(3);
+  hosts["a"].details[id].mutable_disks()->set_local(false);
+  StopAndLoseHost();
+  DoAndWait(calls::Delete("db"));
+  EXPECT_EQ(table().disks(id).state(), stored::Disks::RELEASED);
+}
+
+TEST_F(DisksTest, OnlyARunningGuestShowsThatItsNewHostHasTheDisks) {
+  DeletePools();
+  for (const char* vm : {"cold", "live"}) Boot(vm, {.node = "a", .template_name = "t"});
+  DoAndWait(calls::Stop("cold"));
+  for (const char* vm : {"cold", "live"}) {
+    DoAndWait(calls::Migrate(vm, "b"));
+    DoAndWait(calls::Delete(vm));
+  }
+  EXPECT_THAT(hosts.releases("cold"), ElementsAre("a"));
+  EXPECT_THAT(hosts.releases("live"), ElementsAre("b"));
+}
+
+TEST_F(DisksTest, ReleaseOfUnreportedDisksOnAnotherHostProvesNothing) {
+  DeletePools();
+  Boot("db", {.node = "a", .template_name = "t"});
+  const uint64_t id = VmIdOf("db");
+  StopAndLoseHost();
+  DoAndWait(calls::Delete("db"));
+  EXPECT_EQ(table().disks(id).state(), stored::Disks::KEPT);
+  hosts["a"].Repair();
+  Wait(20);
+  DoAndWait(calls::ReleaseDisks(id));
+  EXPECT_THAT(hosts.releases("db"), ElementsAre("b", "a"));
+  EXPECT_EQ(table().disks(id).state(), stored::Disks::RELEASED);
+}
+
+TEST_F(DisksTest, NewHostDoesNotInheritAnOrderToRelease) {
+  hosts["a"] = {.host_id = "first"};
+  Wait(5);
+  const uint64_t id = BootWith(30, {.local_disks = true});
+  DeleteAndKeep();
+  hosts["a"].PowerOff();
+  DoAndWait(calls::ReleaseDisks(id));
+  hosts["a"] = {.host_id = "second"};
+  Wait(10);
+  EXPECT_THAT(hosts.releases("db"), IsEmpty());
+  ExpectBlocked(table().disks(id).operation(), "db", "known to reach");
 }
 
 TEST_F(DisksTest, PoolIsFullUntilTheRelease) {

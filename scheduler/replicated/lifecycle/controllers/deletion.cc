@@ -139,6 +139,21 @@ void Succeed(Editor& editor, uint64_t id, std::string result) {
   Finish(editor, id, Operation::SUCCEEDED, std::move(result));
 }
 
+// A deletion from below level 6 knows only the VM's last node, and none if it was preempted.
+DiskReach ReachOf(const Editor& editor, NodeId node, const stored::Deletion& deletion) {
+  const LifecycleTable& table = editor.table();
+  if (table.Has(RecordKind::kDisks, deletion.vm()))
+    return FindDiskReach(table, editor.fleet(), node, table.disks(deletion.vm()));
+  if (node == NodeId{deletion.node()}) return DiskReach::kKnown;
+  return deletion.node() == 0 && editor.fleet().pools().defaults().size() <= 1 ? DiskReach::kAssumed
+                                                                               : DiskReach::kNone;
+}
+
+bool MayRelease(const Editor& editor, NodeId node, const stored::Deletion& deletion) {
+  if (BelongsToOriginal(editor.table(), deletion.vm())) return false;
+  return ReachOf(editor, node, deletion) != DiskReach::kNone;
+}
+
 // Returns false once no node has an order for the VM that matters, and none reports a copy.
 bool AwaitNodes(Editor& editor, uint64_t id, uint64_t vm) {
   const LifecycleTable& table = editor.table();
@@ -148,6 +163,12 @@ bool AwaitNodes(Editor& editor, uint64_t id, uint64_t vm) {
     const bool is_release = hold.removal() == stored::Hold::RELEASE;
     const bool responds = IsHealthy(table.node(node));
     editor.agenda().WaitFor(NodeTopic(node));
+    // The node may have left the pool, or have another host, since it got the order.
+    if (is_release && table.Has(RecordKind::kDisks, vm) &&
+        !MayRelease(editor, node, table.operation(id).deletion())) {
+      editor.Erase(RecordKind::kHold, each);
+      continue;
+    }
     if (!responds && !IsBooked(hold)) {
       // A release is idempotent, so another node may take over.
       if (is_release) editor.Erase(RecordKind::kHold, each);
@@ -168,20 +189,6 @@ bool AwaitNodes(Editor& editor, uint64_t id, uint64_t vm) {
   return true;
 }
 
-// A deletion from below level 6 knows only the VM's last node, and none if it was preempted.
-bool MayRelease(const Editor& editor, NodeId node, const stored::Deletion& deletion) {
-  if (BelongsToOriginal(editor.table(), deletion.vm())) return false;
-  const stored::Disks& disks = editor.table().disks(deletion.vm());
-  // Local disks stay behind when their node gets another host.
-  if (disks.local() && !disks.host_id().empty() &&
-      disks.host_id() != editor.table().node(node).host_id())
-    return false;
-  if (editor.table().Has(RecordKind::kDisks, deletion.vm()))
-    return ReachesDisks(editor.fleet(), node, disks);
-  return node == NodeId{deletion.node()} ||
-         (deletion.node() == 0 && editor.fleet().pools().defaults().size() <= 1);
-}
-
 // Continues "no node".
 std::string DescribeReleaser(const Editor& editor, const stored::Deletion& deletion) {
   if (BelongsToOriginal(editor.table(), deletion.vm()))
@@ -190,6 +197,13 @@ std::string DescribeReleaser(const Editor& editor, const stored::Deletion& delet
   std::string where;
   if (!disks.pool().empty()) {
     where = absl::StrCat(" on pool \"", disks.pool(), "\"");
+  } else if (const NodeId host = FindDiskHost(editor.table(), editor.fleet(), disks);
+             host != kNoNode) {
+    where =
+        absl::StrCat(" of ", editor.Describe(host),
+                     disks.local() || disks.pinned()
+                         ? ""
+                         : " (if they are shared, declare that with pool set --default-storage)");
   } else if (!disks.node_name().empty()) {
     where = absl::StrCat(" of node \"", disks.node_name(), "\"");
   }
@@ -197,7 +211,7 @@ std::string DescribeReleaser(const Editor& editor, const stored::Deletion& delet
                       "\" and is known to reach the disks", where);
 }
 
-// Prefers the VM's last node, and then those that have not failed. O(unsuitable nodes).
+// Prefers the disks' host, and then those that have not failed. O(unsuitable nodes).
 NodeId ChooseReleaser(const Editor& editor, const stored::Deletion& deletion) {
   const IdIndex<std::string>& hosts = editor.index().releasing_hosts;
   const std::string& name = deletion.template_name();
@@ -209,9 +223,12 @@ NodeId ChooseReleaser(const Editor& editor, const stored::Deletion& deletion) {
   const auto is_untried = [&](uint32_t node) {
     return is_healthy(node) && std::ranges::count(deletion.failed_nodes(), node) == 0;
   };
-  if (is_untried(deletion.node())) return NodeId{deletion.node()};
-  if (editor.table().disks(deletion.vm()).local())
-    return is_healthy(deletion.node()) ? NodeId{deletion.node()} : kNoNode;
+  const stored::Disks& disks = editor.table().disks(deletion.vm());
+  const auto host = static_cast<uint32_t>(FindDiskHost(editor.table(), editor.fleet(), disks));
+  for (const uint32_t node : {host, deletion.node()}) {
+    if (is_untried(node)) return NodeId{node};
+  }
+  if (disks.local()) return is_healthy(host) ? NodeId{host} : kNoNode;
   for (auto at = hosts.lower_bound({name, 0}); at != hosts.end() && at->first == name; ++at) {
     const auto node = static_cast<uint32_t>(at->second);
     if (is_untried(node)) return NodeId{node};
@@ -238,6 +255,13 @@ void OrderRelease(Editor& editor, uint64_t id, NodeId node) {
 }
 
 void RecordRelease(Editor& editor, const stored::Hold& hold) {
+  const NodeId node{hold.node()};
+  if (ReachOf(editor, node, editor.table().operation(hold.operation()).deletion()) !=
+      DiskReach::kKnown) {
+    return Succeed(editor, hold.operation(),
+                   absl::StrCat("its disks count as kept: the release program ran on ",
+                                editor.Describe(node), ", which is not known to reach them"));
+  }
   ChangeDisks(editor, hold.vm(), [](stored::Disks& disks) {
     disks.set_state(stored::Disks::RELEASED);
     disks.clear_quota_gib();

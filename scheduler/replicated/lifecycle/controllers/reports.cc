@@ -66,10 +66,16 @@ stored::HostRecord ForLevel(const Editor& editor, stored::HostRecord host) {
 }
 
 // A report is a fact, so it is booked beyond any quota or capacity.
-void ReportDisks(Editor& editor, const PlacedVmRecord& guest, const stored::DiskReport& report) {
-  std::optional<stored::Disks> disks = editor.FindDisks(guest, report);
-  if (!disks || !(disks->has_report() || disks->local())) return;
-  disks->set_host_id(editor.table().node(guest.vm.node).host_id());
+void ReportDisks(Editor& editor, const PlacedVmRecord& guest, const Reported& reported) {
+  // An agent without a status has no programs, so it could not release them.
+  const bool runs =
+      reported.state() == stored::VM_RUNNING && HasHostStatus(editor.table(), guest.vm.node);
+  if (!reported.has_disks() && !reported.prepared() &&
+      !(runs && editor.table().Has(RecordKind::kDisks, guest.id())))
+    return;
+  std::optional<stored::Disks> disks = editor.FindDisks(guest, reported.disks());
+  if (!disks) return;
+  if (runs) SetDiskHost(editor.table(), *disks);
   const bool was_local = editor.table().disks(guest.id()).local();
   editor.Put(guest.id(), *disks);
   if (disks->local() != was_local) editor.IndexVm(guest);
@@ -130,7 +136,7 @@ void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Report
       record.mutable_status()->clear_console();
       record.mutable_status()->clear_boot_log();
     }
-    if (reported.has_disks() || reported.prepared()) ReportDisks(editor, guest, reported.disks());
+    ReportDisks(editor, guest, reported);
     const auto& cpus = editor.command().report().cpus();
     const auto cpu = static_cast<int>(reported.cpu());
     if (reported.state() == stored::VM_RUNNING && cpu > 0 && cpu <= cpus.size())

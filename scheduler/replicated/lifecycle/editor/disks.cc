@@ -3,24 +3,31 @@
 #include <algorithm>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
 
 std::string DefaultPoolNameOf(const Fleet& fleet, NodeId node) {
-  const PoolId pool = fleet.pools().DefaultOf(Fleet::RowOf(node));
+  const PoolId pool = node == kNoNode ? kNoPool : fleet.pools().DefaultOf(Fleet::RowOf(node));
   return pool == kNoPool ? "" : fleet.pools().at(pool).spec.name;
+}
+
+bool IsOutsidePool(const Fleet& fleet, NodeId node, const std::string& name) {
+  const PoolId pool = fleet.pools().Find(name);
+  return pool != kNoPool &&
+         !fleet.attributes(Fleet::RowOf(node)).MatchesAll(fleet.pools().at(pool).spec.selector);
 }
 
 // A template makes disks on its node's default storage, also for a VM that books no size. They stay
 // there when the VM gets a size, or the node another default.
 std::string LocateDisks(const Fleet& fleet, const VmRef& vm, const stored::Disks& before,
-                        const stored::Disks& after) {
+                        const stored::Disks& after, NodeId host) {
   if (after.local()) return "";
   if (after.claims_pool()) return vm.spec->storage_pool;
   if (!before.claims_pool() && fleet.pools().Find(before.pool()) != kNoPool) return before.pool();
-  return after.requested_gib() == 0 ? DefaultPoolNameOf(fleet, vm.node) : "";
+  return after.requested_gib() == 0 ? DefaultPoolNameOf(fleet, host) : "";
 }
 
 // How much more the node's sum can take without overflowing.
@@ -53,16 +60,21 @@ stored::Disks DisksOf(const LifecycleTable& table, const Fleet& fleet, const VmR
   disks.set_node(static_cast<uint32_t>(vm.node));
   disks.set_node_registration(static_cast<uint64_t>(fleet.registration(vm.node)));
   disks.set_node_name(std::string(fleet.name(vm.node)));
-  const bool has_stayed = FindLastNode(fleet, before) == vm.node && !before.host_id().empty();
-  disks.set_host_id(has_stayed ? before.host_id() : table.node(vm.node).host_id());
   disks.set_pinned(vm.record->options().pinned());
   disks.set_local(disks.report().local() || (vm.spec != nullptr && vm.spec->local_disks));
   disks.set_claims_pool(vm.spec != nullptr && !vm.spec->storage_pool.empty());
-  disks.set_pool(LocateDisks(fleet, vm, before, disks));
+  // An operator moves local disks along with their VM.
+  if (before.has_host() && (!before.local() || FindLastNode(fleet, before) == vm.node)) {
+    *disks.mutable_host() = before.host();
+  } else if (!vm.record->config().never_ran()) {
+    SetDiskHost(table, disks);
+  }
+  const NodeId host = FindDiskHost(table, fleet, disks);
+  disks.set_pool(LocateDisks(fleet, vm, before, disks, host));
   if (vm.spec != nullptr) {
     for (const NamedAmount& pool : vm.spec->pools) disks.add_other_pools(pool.name);
   }
-  if (const std::string likely = DefaultPoolNameOf(fleet, vm.node);
+  if (const std::string likely = DefaultPoolNameOf(fleet, host);
       disks.pool().empty() && !likely.empty())
     disks.add_other_pools(likely);
 
@@ -108,23 +120,49 @@ bool HasLocalDisks(const LifecycleTable& table, const VmRef& vm) {
   return (vm.spec != nullptr && vm.spec->local_disks) || table.disks(vm.id).report().local();
 }
 
-bool ReachesDisks(const Fleet& fleet, NodeId node, const stored::Disks& disks) {
-  const PoolTable& pools = fleet.pools();
-  const auto is_outside = [&](const std::string& name) {
-    const PoolId pool = pools.Find(name);
-    return pool != kNoPool &&
-           !fleet.attributes(Fleet::RowOf(node)).MatchesAll(pools.at(pool).spec.selector);
-  };
-  if (is_outside(disks.pool())) return false;
-  const NodeId last = FindLastNode(fleet, disks);
-  if (node == last) return true;
-  if (disks.local() || std::ranges::any_of(disks.other_pools(), is_outside)) return false;
-  if (!disks.pool().empty()) return pools.Find(disks.pool()) != kNoPool;
-  // Without a pool, only a VM that could move is assumed to have shared disks.
-  if (disks.pinned()) return false;
+void SetDiskHost(const LifecycleTable& table, stored::Disks& disks) {
+  stored::Disks::Host& host = *disks.mutable_host();
+  host.set_node(disks.node());
+  host.set_registration(disks.node_registration());
+  host.set_id(table.node(NodeId{disks.node()}).host_id());
+}
+
+NodeId FindDiskHost(const LifecycleTable& table, const Fleet& fleet, const stored::Disks& disks) {
+  if (!disks.has_host()) return FindLastNode(fleet, disks);  // which may be making them
+  const stored::Disks::Host& host = disks.host();
+  const NodeId node{host.node()};
+  const bool is_same = fleet.Contains(node) &&
+                       fleet.registration(node) == RegistrationId{host.registration()} &&
+                       (host.id().empty() || host.id() == table.node(node).host_id());
+  return is_same ? node : kNoNode;
+}
+
+std::string ExplainUnreachedDisks(const Fleet& fleet, const stored::Disks& disks) {
+  if (!IsOutsidePool(fleet, NodeId{disks.node()}, disks.pool())) return "";
+  return absl::StrCat("node \"", disks.node_name(), "\" does not reach its disks on pool \"",
+                      disks.pool(), "\"; migrate the VM, or correct the pool's selector");
+}
+
+DiskReach FindDiskReach(const LifecycleTable& table, const Fleet& fleet, NodeId node,
+                        const stored::Disks& disks) {
+  const auto is_outside = [&](const std::string& pool) { return IsOutsidePool(fleet, node, pool); };
+  if (is_outside(disks.pool())) return DiskReach::kNone;
+  const NodeId host = FindDiskHost(table, fleet, disks);
+  if (node == host) return DiskReach::kKnown;
+  if (disks.local() || std::ranges::any_of(disks.other_pools(), is_outside))
+    return DiskReach::kNone;
+  if (fleet.pools().Find(disks.pool()) != kNoPool) return DiskReach::kKnown;
+
   const std::string own = DefaultPoolNameOf(fleet, node);
-  if (last != kNoNode) return own == DefaultPoolNameOf(fleet, last);
-  return own.empty() || std::ranges::count(disks.other_pools(), own) > 0;
+  const bool has_same_default =
+      host != kNoNode ? own == DefaultPoolNameOf(fleet, host)
+                      : own.empty() || std::ranges::count(disks.other_pools(), own) > 0;
+  // Only a VM that could move suggests that its disks are shared.
+  const bool may_share = has_same_default && disks.pool().empty() && !disks.pinned();
+  if (may_share && (!own.empty() || disks.report().has_local())) return DiskReach::kKnown;
+  if (!may_share && node != FindLastNode(fleet, disks)) return DiskReach::kNone;
+  // Programs that report nothing expect other hosts to take over, as in 0.3.0.
+  return host == kNoNode || !disks.has_report() ? DiskReach::kAssumed : DiskReach::kNone;
 }
 
 }  // namespace blixard::scheduler::lifecycle

@@ -4,6 +4,7 @@
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_DISKS_H_
 
 #include <cstdint>
+#include <string>
 
 #include "scheduler/replicated/lifecycle/editor/vm_ref.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
@@ -31,9 +32,22 @@ bool MakesDisks(const LifecycleTable& table, const stored::Submission& request);
 
 // By the VM's constraints, or as reported.
 bool HasLocalDisks(const LifecycleTable& table, const VmRef& vm);
-// Whether the node is known to reach the disks, so that finding none there means that they are
-// gone.
-bool ReachesDisks(const Fleet& fleet, NodeId node, const stored::Disks& disks);
+// Records that the present host of the VM's node has the disks.
+void SetDiskHost(const LifecycleTable& table, stored::Disks& disks);
+// The node of that host. kNoNode if there is none, or the node was removed or has another host.
+NodeId FindDiskHost(const LifecycleTable& table, const Fleet& fleet, const stored::Disks& disks);
+
+// Why the VM must not start on its node; otherwise empty. It stays there when its pool stops
+// selecting the node.
+std::string ExplainUnreachedDisks(const Fleet& fleet, const stored::Disks& disks);
+
+enum class DiskReach : uint8_t {
+  kNone,
+  kAssumed,  // the node may try to release them, but would also succeed if it never had them
+  kKnown,    // finding none there means that they are gone
+};
+DiskReach FindDiskReach(const LifecycleTable& table, const Fleet& fleet, NodeId node,
+                        const stored::Disks& disks);
 
 }  // namespace blixard::scheduler::lifecycle
 

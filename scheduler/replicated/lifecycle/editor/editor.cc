@@ -321,6 +321,9 @@ void Editor::MoveVm(PlacedVmRecord& guest, const Holding& to) {
   const stored::VmRecord before = RecordOf(table(), guest.key(), guest.vm);
   if (!is_recorded) Enforce(guest, CheckDeparture(table(), before, to.node));
   recorder_.OnMove(guest.id(), before, to.node);
+  // Without a pool, only a stored record remembers the host that has the disks.
+  if (const auto disks = FindDisks(guest); disks && disks->has_host() && disks->pool().empty())
+    Put(guest.id(), *disks);
   const DecodedVm decoded(guest.vm.resources, guest.vm.needs);
   Transaction transaction(state().engine().journal);
   const Claim claim =
