@@ -247,6 +247,31 @@ TEST_F(DisksTest, NoStartOnAHostThatHasLeftThePool) {
   ExpectRefused(calls::Start("db"), OutcomeCode::kUnsuitable, "does not reach its disks");
 }
 
+TEST_F(DisksTest, CrashedVmWaitsForAHostOfItsPool) {
+  BootWith(3);
+  SetPool("north", "east");
+  Wait(10);
+  ExpectRunsOnlyOn("db", "a");
+  hosts["a"].running.clear();
+  Wait(60);
+  EXPECT_EQ(hosts.starts("db"), 1);
+  EXPECT_THAT(Status("db").message, testing::HasSubstr("does not reach its disks"));
+  AddHost("d", "east");
+  Wait(60);
+  ExpectRunsOnlyOn("db", "d");
+}
+
+TEST_F(DisksTest, UncordonStartsNoVmOutsideItsPool) {
+  BootWith(3, {.eviction = stored::EVICTION_STOP});
+  DoAndWait(calls::Drain("a"));
+  SetPool("north", "east");
+  DoAndWait(calls::SetCordoned("a", false));
+  EXPECT_EQ(hosts.starts("db"), 1);
+  SetPool("north", "north");
+  Wait(60);
+  ExpectRunsOnlyOn("db", "a");
+}
+
 TEST_F(DisksTest, KeptDisksStayBookedUntilTheirRelease) {
   const uint64_t id = BootWith(30, {.disk_gib = 5});
   ExpectRefused(calls::ReleaseDisks(id), OutcomeCode::kUnsuitable, "in use");

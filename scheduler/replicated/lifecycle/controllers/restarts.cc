@@ -1,8 +1,10 @@
 #include "scheduler/replicated/lifecycle/controllers/restarts.h"
 
 #include <cstdint>
+#include <optional>
 
 #include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
@@ -13,9 +15,15 @@ namespace {
 
 constexpr uint32_t kStartsPerNode = 3;
 
+bool IsCutOffFromDisks(const Editor& editor, const PlacedVmRecord& guest) {
+  const std::optional<stored::Disks> disks = editor.FindDisks(guest);
+  return disks && !ExplainUnreachedDisks(editor.fleet(), *disks).empty();
+}
+
 // An owner may keep the VM's disks on its node, so only guests of agents move by themselves.
 bool ShouldMove(const Editor& editor, const PlacedVmRecord& guest) {
   const bool cannot_start =
+      IsCutOffFromDisks(editor, guest) ||
       !FindObstacle(editor.table(), guest.vm.node, NeedsOf(editor.table(), guest.ref())).empty();
   return (cannot_start || guest.record.failed_starts() >= kStartsPerNode) &&
          HasAgent(editor.table().node(guest.vm.node)) &&
@@ -56,9 +64,12 @@ void RestartFailedVm(Editor& editor, uint64_t id) {
     return;
   }
   if (IsUnavailable(table.node(guest.vm.node)) || IsBlocked(record)) return;
+  const NodeId before = guest.vm.node;
   if (ShouldMove(editor, guest)) MoveAway(editor, guest);
+  const bool has_moved = guest.vm.node != before;
   // With an order to run, the VM could no longer leave a node that does not report.
-  if (!table.node(guest.vm.node).problem().empty()) {
+  if (!table.node(guest.vm.node).problem().empty() ||
+      (!has_moved && IsCutOffFromDisks(editor, guest))) {
     if (IsConfirmedDown(table, record))
       editor.agenda().WaitUntil(editor.now() + BackoffSeconds(table, record.failures()));
     return;

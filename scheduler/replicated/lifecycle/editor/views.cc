@@ -37,6 +37,16 @@ std::string FindLackingPages(const ClusterState& state, const VmKey& key, NodeId
   return FindLack(table, node, NeedsOf(table, {.spec = &needs.vm}));
 }
 
+// Empty unless the VM is to start on a node that has left its storage pool.
+std::string FindUnreachedDisks(const ClusterState& state, uint64_t id, const stored::VmRecord& vm) {
+  const Fleet& fleet = state.ledger().fleet();
+  if (!ShouldRun(vm) || vm.observed() == stored::VM_RUNNING || fleet.pools().size() == 0 ||
+      state.level() < kSafetyLevel)
+    return "";
+  const std::optional<stored::Disks> disks = FindDisks(state, id);
+  return disks ? ExplainUnreachedDisks(fleet, *disks) : "";
+}
+
 void AddAssignment(const ClusterState& state, const VmKey& key, NodeId node,
                    std::vector<Assignment>& assignments) {
   const LifecycleTable& table = state.lifecycle();
@@ -54,6 +64,10 @@ void AddAssignment(const ClusterState& state, const VmKey& key, NodeId node,
                  .resumes = record.resumes(),
                  .is_unblocked = record.unblocked()});
   if (assignment.action == Action::kRun && !FindLackingPages(state, key, node).empty())
+    assignment.action = Action::kObserve;
+  // The report that the guest is down counts as a failed start, after which the VM can move.
+  if (assignment.action == Action::kRun &&
+      !FindUnreachedDisks(state, static_cast<uint64_t>(vm->id), record).empty())
     assignment.action = Action::kObserve;
   if (!IsMigrating(record)) return;
   Holding own = vm->holding();
@@ -102,6 +116,7 @@ std::string ExplainState(const ClusterState& state, uint64_t id, const stored::V
   if (table.index().unheard.contains(vm.node()))
     return "its node is unheard, so this state may be outdated";
   if (IsBlocked(vm)) return ExplainBlock(vm);
+  if (std::string why = FindUnreachedDisks(state, id, vm); !why.empty()) return why;
   const NodeId node{vm.node()};
   if (const std::string why = FindObstacle(table, node, NeedsToStart(vm)); !why.empty())
     return "its node " + why;
