@@ -67,7 +67,8 @@ Result CheckUnblocked(const stored::VmRecord& vm) {
 
 Result CheckReachesDisks(const Editor& editor, const PlacedVmRecord& guest) {
   const std::optional<stored::Disks> disks = editor.FindDisks(guest);
-  const std::string why = disks ? lifecycle::ExplainUnreachedDisks(editor.fleet(), *disks) : "";
+  const std::string why =
+      disks ? lifecycle::ExplainUnreachedDisks(editor.fleet(), guest.vm.node, *disks) : "";
   if (why.empty()) return {};
   return Refuse(OutcomeCode::kUnsuitable, "cannot start VM \"", guest.record.name(), "\": ", why);
 }

@@ -272,6 +272,15 @@ TEST_F(DisksTest, UncordonStartsNoVmOutsideItsPool) {
   ExpectRunsOnlyOn("db", "a");
 }
 
+TEST_F(DisksTest, MigrationEndsWhenItsTargetLeavesThePool) {
+  BootWith(3);
+  const uint64_t id = Do(calls::Migrate("db", "c"));
+  SetPool("north", "east");
+  Wait(10);
+  EXPECT_THAT(Op(id).last_error(), testing::HasSubstr("does not reach its disks"));
+  ExpectRunsOnlyOn("db", "a");
+}
+
 TEST_F(DisksTest, KeptDisksStayBookedUntilTheirRelease) {
   const uint64_t id = BootWith(30, {.disk_gib = 5});
   ExpectRefused(calls::ReleaseDisks(id), OutcomeCode::kUnsuitable, "in use");

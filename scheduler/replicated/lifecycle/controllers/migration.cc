@@ -10,6 +10,7 @@
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/lifecycle/controllers/parking.h"
 #include "scheduler/replicated/lifecycle/controllers/returned_hosts.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
@@ -213,6 +214,10 @@ std::optional<std::string> FindReasonToAbort(const Editor& editor, const PlacedV
       IsMigrating(guest.record) ? HostNeeds{} : NeedsOf(editor.table(), guest.ref());
   if (const std::string obstacle = FindObstacle(editor.table(), target, needs); !obstacle.empty())
     return absl::StrCat(editor.Describe(target), " ", obstacle);
+  if (const std::optional<stored::Disks> disks = editor.FindDisks(guest)) {
+    if (std::string why = ExplainUnreachedDisks(editor.fleet(), target, *disks); !why.empty())
+      return why;
+  }
   if (!IsMigrating(guest.record)) return FindReasonNotToSend(editor, guest);
   if (editor.table().node(guest.vm.node).fenced())
     return editor.Describe(guest.vm.node) + " was fenced";

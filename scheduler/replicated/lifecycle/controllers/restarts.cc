@@ -17,7 +17,7 @@ constexpr uint32_t kStartsPerNode = 3;
 
 bool IsCutOffFromDisks(const Editor& editor, const PlacedVmRecord& guest) {
   const std::optional<stored::Disks> disks = editor.FindDisks(guest);
-  return disks && !ExplainUnreachedDisks(editor.fleet(), *disks).empty();
+  return disks && !ExplainUnreachedDisks(editor.fleet(), guest.vm.node, *disks).empty();
 }
 
 // An owner may keep the VM's disks on its node, so only guests of agents move by themselves.

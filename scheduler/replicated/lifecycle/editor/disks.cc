@@ -63,8 +63,8 @@ stored::Disks DisksOf(const LifecycleTable& table, const Fleet& fleet, const VmR
   disks.set_pinned(vm.record->options().pinned());
   disks.set_local(disks.report().local() || (vm.spec != nullptr && vm.spec->local_disks));
   disks.set_claims_pool(vm.spec != nullptr && !vm.spec->storage_pool.empty());
-  // An operator moves local disks along with their VM.
-  if (before.has_host() && (!before.local() || FindLastNode(fleet, before) == vm.node)) {
+  // An operator who declares or moves local disks says that they are on the VM's node.
+  if (before.has_host() && (!disks.local() || NodeId{before.host().node()} == vm.node)) {
     *disks.mutable_host() = before.host();
   } else if (!vm.record->config().never_ran()) {
     SetDiskHost(table, disks);
@@ -137,10 +137,11 @@ NodeId FindDiskHost(const LifecycleTable& table, const Fleet& fleet, const store
   return is_same ? node : kNoNode;
 }
 
-std::string ExplainUnreachedDisks(const Fleet& fleet, const stored::Disks& disks) {
-  if (!IsOutsidePool(fleet, NodeId{disks.node()}, disks.pool())) return "";
-  return absl::StrCat("node \"", disks.node_name(), "\" does not reach its disks on pool \"",
-                      disks.pool(), "\"; migrate the VM, or correct the pool's selector");
+std::string ExplainUnreachedDisks(const Fleet& fleet, NodeId node, const stored::Disks& disks) {
+  if (!IsOutsidePool(fleet, node, disks.pool())) return "";
+  return absl::StrCat("node \"", fleet.name(node), "\" does not reach its disks on pool \"",
+                      disks.pool(),
+                      "\"; migrate the VM to a node that does, or correct the pool's selector");
 }
 
 DiskReach FindDiskReach(const LifecycleTable& table, const Fleet& fleet, NodeId node,

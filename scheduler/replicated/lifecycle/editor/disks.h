@@ -37,9 +37,8 @@ void SetDiskHost(const LifecycleTable& table, stored::Disks& disks);
 // The node of that host. kNoNode if there is none, or the node was removed or has another host.
 NodeId FindDiskHost(const LifecycleTable& table, const Fleet& fleet, const stored::Disks& disks);
 
-// Why the VM must not start on its node; otherwise empty. It stays there when its pool stops
-// selecting the node.
-std::string ExplainUnreachedDisks(const Fleet& fleet, const stored::Disks& disks);
+// Why the VM must not run on the node, which its storage pool no longer selects; otherwise empty.
+std::string ExplainUnreachedDisks(const Fleet& fleet, NodeId node, const stored::Disks& disks);
 
 enum class DiskReach : uint8_t {
   kNone,

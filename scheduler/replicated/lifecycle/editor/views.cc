@@ -44,7 +44,7 @@ std::string FindUnreachedDisks(const ClusterState& state, uint64_t id, const sto
       state.level() < kSafetyLevel)
     return "";
   const std::optional<stored::Disks> disks = FindDisks(state, id);
-  return disks ? ExplainUnreachedDisks(fleet, *disks) : "";
+  return disks ? ExplainUnreachedDisks(fleet, NodeId{vm.node()}, *disks) : "";
 }
 
 void AddAssignment(const ClusterState& state, const VmKey& key, NodeId node,
