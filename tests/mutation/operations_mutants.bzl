@@ -1,5 +1,6 @@
 """Mutants of the rules of cluster operations, each of which the operations simulator must notice."""
 
+_DISKS = "OperationsSimulationTest.DisksAreWhereTheClusterSays"
 _GUARANTEES = "GuaranteesTest.OnlyKnownViolationsOccur"
 
 def _mutant(name, says, file, text, instead, test = "OperationsSimulationTest.NoVmRunsTwiceAndEveryOperationEnds"):
@@ -713,6 +714,62 @@ OPERATIONS_MUTANTS = [
         "if (is_outside(disks.pool()))",
         "if (!BUG && is_outside(disks.pool()))",
         test = "DisksTest.OnlyAHostOfThePoolReleases",
+    ),
+    _mutant(
+        "kDiskAssumedShared",
+        "a host that never had the disks reports them as released",
+        "lifecycle/editor:disks.cc",
+        "if (may_share && (",
+        "if (may_share && (BUG || ",
+        test = _DISKS,
+    ),
+    _mutant(
+        "kDiskFollowsStoppedVm",
+        "a stopped VM's new node counts as the host of its disks",
+        "lifecycle/editor:disks.cc",
+        "if (before.has_host() && ",
+        "if (!BUG && before.has_host() && ",
+        test = _DISKS,
+    ),
+    _mutant(
+        "kDiskOutOfReachAtStart",
+        "a VM starts on a node that has left its pool",
+        "lifecycle/editor:disks.cc",
+        "if (!IsOutsidePool(",
+        "if (BUG || !IsOutsidePool(",
+        test = _DISKS,
+    ),
+    _mutant(
+        "kDiskBeyondPool",
+        "an overfull pool admits a disk without a size",
+        "lifecycle/planning:request_builder.cc",
+        "claim.makes_unsized_disk = ",
+        "claim.makes_unsized_disk = !BUG && ",
+        test = _DISKS,
+    ),
+    _mutant(
+        "kDiskBeyondQuota",
+        "an exceeded quota admits a disk without a size",
+        "lifecycle/planning:attempt.cc",
+        "if (tenant == nullptr || ",
+        "if (BUG || tenant == nullptr || ",
+        test = _DISKS,
+    ),
+    _mutant(
+        "kDiskUsedByRehearsal",
+        "a rehearsal uses the original's disks",
+        "store:ownership.cc",
+        "return owner.first_rehearsal_vm() != 0",
+        "return !BUG && owner.first_rehearsal_vm() != 0",
+        test = _DISKS,
+    ),
+    _mutant(
+        "kRestoreFencesNewHost",
+        "a host that has replaced the one in the backup is fenced",
+        "store:ownership.cc",
+        "if (node.awaits_report())",
+        "if (!BUG && node.awaits_report())",
+        test = _DISKS,
     ),
     _mutant(
         "kH18RestoreEndsMovedGuest",

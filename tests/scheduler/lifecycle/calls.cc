@@ -106,6 +106,14 @@ Call Adopt(const std::string& vm, const std::string& node) {
   return call;
 }
 
+Call SetDiskQuota(const std::string& tenant, uint64_t gib) {
+  Call call = {.op = RequestOp::kSetQuota, .name = tenant};
+  TenantQuota quota;
+  quota.amounts.disk_gib = gib;
+  EncodeQuota(quota, call.body);
+  return call;
+}
+
 Call SetVmQuota(const std::string& tenant, uint64_t vms) {
   Call call = {.op = RequestOp::kSetQuota, .name = tenant};
   TenantQuota quota;

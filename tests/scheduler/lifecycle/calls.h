@@ -73,6 +73,7 @@ Call Resize(const std::string& vm, const Resources& size);
 Call Relabel(const std::string& vm);
 Call Adopt(const std::string& vm, const std::string& node);
 Call SetVmQuota(const std::string& tenant, uint64_t vms);
+Call SetDiskQuota(const std::string& tenant, uint64_t gib);
 Call SetPriorityCap(const std::string& tenant, int32_t cap);
 Call SetPriority(const std::string& vm, int32_t priority);
 Call SetProtected(const std::string& vm, bool is_protected);

@@ -37,13 +37,7 @@ class DisksTest : public LifecycleTest {
     for (const char* pool : {"north", "south"})
       Do(calls::Lifecycle(pool, [](calls::Body& body) { body.set_delete_pool(true); }));
   }
-  void SetDiskQuota(uint64_t gib) {
-    Call call = {.op = RequestOp::kSetQuota, .name = "default"};
-    TenantQuota quota;
-    quota.amounts.disk_gib = gib;
-    EncodeQuota(quota, call.body);
-    Do(call);
-  }
+  void SetDiskQuota(uint64_t gib) { Do(calls::SetDiskQuota("default", gib)); }
   // The VM "db" on host a. Returns its ID.
   uint64_t BootWith(uint32_t reported_gib, Wish wish = {}) {
     wish.node = "a";

@@ -19,6 +19,7 @@
 #include "scheduler/state/rule_violations.h"
 #include "tests/raft/runtime/memory_stream.h"
 #include "tests/scheduler/lifecycle/datacenter.h"
+#include "tests/scheduler/lifecycle/disk_simulation.h"
 #include "tests/scheduler/lifecycle/drills.h"
 #include "tests/scheduler/lifecycle/invariants.h"
 #include "tests/scheduler/lifecycle/seed_range.h"
@@ -226,6 +227,17 @@ TEST(OperationsSimulationTest, NoVmRunsTwiceAndEveryOperationEnds) {
           << kind << " " << state;
     }
   }
+}
+
+TEST(OperationsSimulationTest, DisksAreWhereTheClusterSays) {
+  const SeedRange seeds = SeedRange::FromEnvironment();
+  uint64_t destroyed = 0;
+  for (uint64_t seed = seeds.first; seed < seeds.end() && !HasFailure(); ++seed) {
+    std::cerr << "seed " << seed << "\n";
+    destroyed += SimulateDisks(seed);
+  }
+  if (seeds.count < SeedRange::kDefaultCount || HasFailure()) return;
+  EXPECT_GT(destroyed, seeds.count);
 }
 
 }  // namespace

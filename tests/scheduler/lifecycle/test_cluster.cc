@@ -109,7 +109,8 @@ void TestCluster::Restart(const std::string& snapshot) {
                       (uint64_t{2} << 32) + machine_.applied_index().value);
 }
 
-void TestCluster::RestoreBackup(const std::string& snapshot) {
+void TestCluster::RestoreBackup(const std::string& snapshot,
+                                std::optional<uint64_t> rehearsal_owner) {
   raft::MemorySource source{snapshot};
   RestoredState backup =
       ReadState(source, {.limits = kSmallMachine.limits,
@@ -118,6 +119,7 @@ void TestCluster::RestoreBackup(const std::string& snapshot) {
   const raft::LogIndex first_index = machine_.applied_index() + (uint64_t{1} << 47);
   PrepareRestoredState(*backup.cluster, first_index);
   backup.cluster->SkipNumbers();
+  if (rehearsal_owner) PrepareRehearsal(*backup.cluster, *rehearsal_owner);
   raft::MemorySink sink;
   CHECK(WriteState({.cluster = backup.cluster->Freeze(),
                     .checkpoints = backup.checkpoints,

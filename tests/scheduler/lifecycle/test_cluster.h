@@ -52,7 +52,7 @@ class TestCluster : private raft::OutcomeSink {
   // Replaces the leader by one that has only a snapshot of the state.
   void Elect() { Restart(Snapshot()); }
   std::string Snapshot() const;
-  void RestoreBackup(const std::string& snapshot);
+  void RestoreBackup(const std::string& snapshot, std::optional<uint64_t> rehearsal_owner = {});
   // After a restore, a VM follows its guest even into the capacity of one that was deleted since.
   void AllowOverfullNodes() { allows_overfull_nodes_ = true; }
 

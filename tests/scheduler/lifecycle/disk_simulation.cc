@@ -1,0 +1,251 @@
+#include "tests/scheduler/lifecycle/disk_simulation.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <iterator>
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "memory_optimization/split_mix.h"
+#include "scheduler/replicated/store/ownership.h"
+#include "tests/scheduler/lifecycle/test_cluster.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+class DiskSimulation final : private HostEnvironment {
+ public:
+  explicit DiskSimulation(uint64_t seed) : random_(seed) {
+    hosts_.set_environment(*this);
+    cluster_.Do(calls::Configure([](stored::Settings& settings) {
+      settings.set_lease_seconds(kLease);
+      settings.set_restart_backoff_seconds(1);
+    }));
+    for (const std::string& name : mounted_) {
+      cluster_.Do(calls::AddNode(
+          {.name = name, .capacity = {16'000, 16'384, 1000}, .labels = {{"name", name}}}));
+      hosts_.Install(name, "t", /*prepares=*/true);
+      hosts_[name].host_id = name;
+    }
+    if (has_pool_) DeclarePool();
+    if (!has_pool_ && !OneIn(3)) mounted_.clear();
+    cluster_.Do(calls::SetDiskQuota("default", quota_gib_));
+    Wait(2);
+  }
+
+  uint64_t Run() {
+    for (int step = 0; step < 50 && !testing::Test::HasFailure(); ++step) {
+      if (step == 35 && OneIn(4)) Rehearse();
+      if (vms_.empty() || OneIn(5)) Create();
+      if (!vms_.empty()) ChangeVm();
+      if (OneIn(2)) ChangeHost(AnyHost());
+      Wait(OneIn(2) ? 1 : 2 * kLease);
+    }
+    RestoreAfterReplacing(AnyHost());
+    return destroyed_;
+  }
+
+ private:
+  static constexpr int kLease = 4;
+  static constexpr uint32_t kImageGib = 3;
+  static constexpr uint32_t kPoolGib = 8;
+  static constexpr char kShared[] = "san";
+
+  struct Vm {
+    std::string name{};
+    bool is_local = false;  // by its request
+    bool is_reported = false;
+    bool is_deleted = false;
+    bool may_be_released = false;
+    bool is_copied = false;  // by a rehearsal
+    std::string disk{};      // kShared or a host ID; empty if there is none
+  };
+
+  bool OneIn(uint64_t n) { return random_.Below(n) == 0; }
+  std::string AnyHost() { return absl::StrCat("h", random_.Below(3)); }
+  bool Try(const Call& call) { return cluster_.Try(call).code == OutcomeCode::kOk; }
+  const stored::NodeRecord& RecordOf(const std::string& node) const {
+    return cluster_.table().node(cluster_.state().ledger().fleet().Find(node));
+  }
+  // Where the host's programs look for the disk.
+  std::string StorageOf(const GuestOnHost& guest) {
+    return mounted_.contains(guest.host) && !vms_.at(guest.id).is_local
+               ? kShared
+               : hosts_[guest.host].host_id;
+  }
+
+  void DeclarePool() {
+    cluster_.Do(calls::SetPool(
+        {.name = kShared,
+         .selector = {{"name", LabelOperator::kIn, {mounted_.begin(), mounted_.end()}}},
+         .capacity = kPoolGib,
+         .is_default_storage = true}));
+    is_pool_new_ = true;
+  }
+
+  void Wait(int seconds) {
+    for (; seconds > 0; --seconds) {
+      cluster_.Wait(1);
+      is_pool_new_ = false;
+    }
+    for (const auto& [id, vm] : vms_) {
+      if (vm.disk.empty()) continue;
+      EXPECT_EQ(cluster_.table().disks(id).name(), vm.name) << "its disk is not listed";
+      EXPECT_NE(cluster_.table().disks(id).state(), stored::Disks::RELEASED)
+          << "the disk of " << vm.name << " is still on " << vm.disk;
+    }
+  }
+
+  void Create() {
+    const Vm vm = {
+        .name = absl::StrCat("vm", vms_.size()), .is_local = OneIn(6), .is_reported = !OneIn(4)};
+    const Wish wish = {.node = AnyHost(),
+                       .template_name = "t",
+                       .eviction = OneIn(3) ? stored::EVICTION_STOP : stored::EVICTION_MIGRATE,
+                       .disk_gib = OneIn(3) ? 1U : 0U,
+                       .local_disks = vm.is_local};
+    if ((has_pool_ && !mounted_.contains(wish.node)) || !Try(calls::Submit(vm.name, wish))) return;
+    uint64_t total_gib = 0;
+    uint64_t shared_gib = 0;
+    for (const auto& [id, other] : vms_) {
+      if (!other.is_reported || other.disk.empty()) continue;
+      if (!other.may_be_released) total_gib += kImageGib;
+      if (other.disk == kShared) shared_gib += kImageGib;
+    }
+    EXPECT_LE(total_gib, quota_gib_) << vm.name << " was admitted beyond the quota";
+    EXPECT_TRUE(!has_pool_ || vm.is_local || shared_gib <= kPoolGib)
+        << vm.name << " was admitted to an overfull pool";
+    vms_[static_cast<uint64_t>(cluster_.state().FindVm({"", vm.name}).value_or(VmPlacement{}).id)] =
+        vm;
+  }
+
+  void ChangeVm() {
+    auto& [id, vm] = *std::next(vms_.begin(), static_cast<int>(random_.Below(vms_.size())));
+    if (vm.is_deleted) {
+      vm.may_be_released |= Try(calls::ReleaseDisks(id));
+    } else if (OneIn(6)) {
+      const bool keeps = id % 3 == 0 && Try(calls::KeepDisks(vm.name));
+      vm.is_deleted = Try(calls::Delete(vm.name));
+      vm.may_be_released = vm.is_deleted && !keeps;
+    } else if (OneIn(3)) {
+      Try(calls::Migrate(vm.name));
+    } else if (OneIn(3)) {
+      for (auto& [name, host] : hosts_.all()) host.running.erase(id);
+    } else {
+      Try(OneIn(2) ? calls::Stop(vm.name) : calls::Start(vm.name));
+    }
+  }
+
+  void ChangeHost(const std::string& name) {
+    switch (random_.Below(10)) {
+      case 0:
+        hosts_[name].is_connected = false;
+        return;
+      case 1:
+        hosts_[name].fails_releases = true;
+        return;
+      case 2:
+        return Replace(name);
+      case 3:
+        Try(calls::Drain(name));
+        return;
+      case 4:
+      case 5:
+        if (!has_pool_) return;
+        if (!mounted_.insert(name).second && mounted_.size() > 1) mounted_.erase(name);
+        return DeclarePool();
+      default:
+        hosts_[name].Repair();
+        Try(calls::SetCordoned(name, false));
+    }
+  }
+
+  void Replace(const std::string& name) {
+    hosts_[name].PowerOff();
+    cluster_.Do(calls::Fence(name, RecordOf(name).incarnation()));
+    hosts_[name].host_id += "x";
+    hosts_[name].Repair();
+  }
+
+  void Rehearse() {
+    cluster_.RestoreBackup(cluster_.Snapshot(), /*rehearsal_owner=*/1);
+    for (auto& [id, vm] : vms_) vm.is_copied = true;
+    for (auto& [name, host] : hosts_.all()) {
+      host.PowerOff();
+      host.Repair();
+    }
+  }
+
+  // The backup binds the node to its former host, and so refuses a healthy one.
+  void RestoreAfterReplacing(const std::string& name) {
+    for (auto& [each, host] : hosts_.all()) host.Repair();
+    Wait(2 * kLease);
+    const std::string backup = cluster_.Snapshot();
+    Replace(name);
+    cluster_.RestoreBackup(backup);
+    for (int second = 0; second < 5 * kLease; ++second) {
+      // As NodeService does for a join.
+      if (IsSignOfLife(RecordOf(name), hosts_[name].host_id, hosts_[name].boot_id))
+        cluster_.RefuseAgent(name);
+      Wait(1);
+      ASSERT_FALSE(cluster_.NextToFence()) << "a healthy host would be fenced";
+    }
+  }
+
+  bool Start(const GuestOnHost& guest) override {
+    Vm& vm = vms_.at(guest.id);
+    EXPECT_FALSE(vm.is_copied) << "a rehearsal boots the original's disk of " << vm.name;
+    EXPECT_TRUE(!has_pool_ || vm.is_local || mounted_.contains(guest.host))
+        << vm.name << " starts on " << guest.host << ", which has left the pool";
+    if (vm.disk.empty()) vm.disk = StorageOf(guest);
+    if (vm.disk != StorageOf(guest)) return false;
+    calls::Body::Report::Guest& report = hosts_[guest.host].details[guest.id];
+    report.set_prepared(true);
+    if (vm.is_reported) report.mutable_disks()->set_size_gib(kImageGib);
+    return true;
+  }
+
+  bool Receive(const GuestOnHost& guest) override {
+    EXPECT_TRUE(!has_pool_ || is_pool_new_ || mounted_.contains(guest.host))
+        << guest.vm << " migrates to " << guest.host << ", which has left the pool";
+    return vms_.at(guest.id).disk == StorageOf(guest);
+  }
+
+  // Like the shipped program, it succeeds if it finds no disk.
+  bool Release(const GuestOnHost& guest) override {
+    Vm& vm = vms_.at(guest.id);
+    EXPECT_TRUE(vm.may_be_released && !vm.is_copied) << "the disk of " << vm.name << " must stay";
+    if (vm.disk != StorageOf(guest)) return true;
+    vm.disk.clear();
+    ++destroyed_;
+    return true;
+  }
+
+  // There is no rolling maintenance, and no host runs a replica.
+  void Stop(const GuestOnHost& /*guest*/) override {}
+  void StartCommand(const std::string& /*host*/) override {}
+  CommandState PollCommand(const std::string& /*host*/) const override {
+    return CommandState::kFailed;
+  }
+  Replicas ListReplicas() const override { return {}; }
+  void TransferLeadership() override {}
+
+  memory::SplitMix random_;
+  const bool has_pool_ = OneIn(2);
+  const uint64_t quota_gib_ = OneIn(3) ? 7 : 1000;
+  SimulatedHosts hosts_;
+  TestCluster cluster_{hosts_};
+  std::set<std::string> mounted_ = {"h0", "h1", "h2"};  // the hosts that reach the shared storage
+  bool is_pool_new_ = false;  // no agent can have reacted to its change yet
+  std::map<uint64_t, Vm> vms_;
+  uint64_t destroyed_ = 0;
+};
+
+}  // namespace
+
+uint64_t SimulateDisks(uint64_t seed) { return DiskSimulation(seed).Run(); }
+
+}  // namespace blixard::scheduler::lifecycle
