@@ -24,6 +24,7 @@
 #include "scheduler/replicated/lifecycle/controllers/operations.h"
 #include "scheduler/replicated/lifecycle/controllers/protection.h"
 #include "scheduler/replicated/lifecycle/controllers/submission.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/user_data.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
@@ -67,12 +68,27 @@ Result CheckKeepsParts(const Fleet& fleet, const Claim& from, const Holding& hel
   return {};
 }
 
+// The record books the disks where they really are, which the VM itself need not claim.
+std::optional<Decision> RefuseUnclaimedGrowth(const Fleet& fleet, const stored::Disks& disks,
+                                              const VmSpec& to) {
+  const int64_t growth = int64_t{to.resources.disk_gib} - lifecycle::BookedGibOf(disks);
+  if (growth <= 0 || to.local_disks) return std::nullopt;
+  const PoolId pool = disks.claims_pool() ? kNoPool : fleet.pools().Find(disks.pool());
+  if (to.storage_pool.empty() && pool != kNoPool && !fleet.pools().at(pool).HasRoom(growth))
+    return Decision{.misfit = Misfit::kPoolCapacity, .pool = pool};
+  if (!to.storage_pool.empty() && disks.report().local() &&
+      growth > fleet.room(Fleet::RowOf(NodeId{disks.node()})).free[/*disk*/ 2])
+    return Decision{.misfit = Misfit::kDisk};
+  return std::nullopt;
+}
+
 // As PlanResize, but both sizes count as at least that of the disks that exist. So a VM can always
 // grow into those, and another pool must have room for all of them.
 Decision PlanResizeWithDisks(const Editor& editor, const KnownVm& vm, const Claim& from,
                              const Claim& to) {
   Engine& engine = editor.state().engine();
   const stored::Disks& disks = editor.table().disks(static_cast<uint64_t>(vm.id));
+  if (const auto refusal = RefuseUnclaimedGrowth(editor.fleet(), disks, *to.vm)) return *refusal;
   if (disks.quota_gib() == 0 && disks.report().size_gib() <= to.vm->resources.disk_gib)
     return PlanResize(engine, from, vm.holding(), to, NewConstraints::kIgnore);
   const auto with_real_size = [&](Claim claim, VmSpec& spec) {

@@ -83,6 +83,24 @@ TEST_F(DisksTest, ShrinkFreesNothing) {
   ExpectBooked(95, 95);
 }
 
+TEST_F(DisksTest, GrowthMustFitAPoolThatTheVmHasNotJoined) {
+  DeletePools();
+  BootWith(3);
+  SetPool("north", "north");
+  DoAndWait(calls::Restart("db"));
+  Boot("other", {.node = "c", .disk_gib = 90});
+  EXPECT_EQ(Try(SetDisk(11)).code, OutcomeCode::kNoFit);
+  Do(SetDisk(10));
+}
+
+TEST_F(DisksTest, GrowthMustFitTheNodeOfDisksThatAreReportedAsLocal) {
+  const uint64_t id = BootWith(3);
+  hosts["a"].details[id].mutable_disks()->set_local(true);
+  Boot("other", {.node = "a", .disk_gib = 90, .local_disks = true});
+  EXPECT_EQ(Try(SetDisk(11)).code, OutcomeCode::kNoFit);
+  Do(SetDisk(10));
+}
+
 TEST_F(DisksTest, UnreportedDisksCountAsRequested) {
   Boot("db", {.node = "a", .template_name = "t", .disk_gib = 90});
   Do(SetDisk(1));
