@@ -27,7 +27,7 @@ v1::Disks DescribeDisks(uint64_t vm, const scheduler::stored::Disks& disks) {
   message.set_requested_gib(disks.requested_gib());
   if (disks.report().has_size_gib()) message.set_reported_gib(disks.report().size_gib());
   message.set_pool(disks.pool());
-  message.set_node(disks.node_name());
+  message.set_node(disks.has_host() ? disks.host().node_name() : disks.node_name());
   message.set_local(disks.local());
   message.set_location(ValidText(disks.report().location()));
   message.set_operation(disks.operation());

@@ -62,6 +62,17 @@ class DisksTest(ClusterTest):
         self.ctl("events --vm shop/v", "disks kept", "disks forgotten")
         self.assertEqual(list(self.client.list_disks()), [])
 
+    def test_moving_a_stopped_vm_does_not_move_its_disks(self) -> None:
+        self.start(1)
+        self.add_host()
+        self.ctl("vm create v --vcpu 1 --memory-gib 1 --template t")
+        self.follow()
+        self.ctl("vm stop v")
+        self.follow()
+        self.client.register_node(name="b", capacity=LARGE)
+        self.ctl("vm migrate v --to b", "succeeded")
+        self.ctl("disk list", "reached from a")
+
     def test_exceeded_quota_refuses_a_disk_without_a_size(self) -> None:
         self.start(1)
         self.add_host()

@@ -205,7 +205,8 @@ std::string DescribeReleaser(const Editor& editor, const stored::Deletion& delet
                          ? ""
                          : " (if they are shared, declare that with pool set --default-storage)");
   } else if (!disks.node_name().empty()) {
-    where = absl::StrCat(" of node \"", disks.node_name(), "\"");
+    where = absl::StrCat(" of node \"",
+                         disks.has_host() ? disks.host().node_name() : disks.node_name(), "\"");
   }
   return absl::StrCat("has a release program for template \"", deletion.template_name(),
                       "\" and is known to reach the disks", where);

@@ -123,6 +123,7 @@ bool HasLocalDisks(const LifecycleTable& table, const VmRef& vm) {
 void SetDiskHost(const LifecycleTable& table, stored::Disks& disks) {
   stored::Disks::Host& host = *disks.mutable_host();
   host.set_node(disks.node());
+  host.set_node_name(disks.node_name());
   host.set_registration(disks.node_registration());
   host.set_id(table.node(NodeId{disks.node()}).host_id());
 }
