@@ -116,7 +116,7 @@ absl::Status ForgetDisks(const DiskFlags& flags, const CommandContext& context) 
 void AddDiskCommand(CLI::App& app, CommandContext& context) {
   const auto flags = std::make_shared<DiskFlags>();
   CLI::App& disk = *app.add_subcommand("disk", "List disks, and release or forget kept ones");
-  disk.footer("Example:\n  blixardctl disk list --state kept");
+  disk.footer("Example:\n  blixardctl disk list");
   disk.require_subcommand(1);
   const auto add = [&](const char* verb, const char* what, const char* footer,
                        auto step) -> CLI::App& {
