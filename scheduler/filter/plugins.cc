@@ -117,7 +117,7 @@ const PluginRequest& PluginCalls::request() {
 }
 
 // Whatever the plug-in throws passes through.
-PluginResults::Result PluginCalls::Call(size_t plugin, size_t row) {
+[[gnu::always_inline]] inline PluginResults::Result PluginCalls::Call(size_t plugin, size_t row) {
   float score = 0;
   if (!is_named(plugin)) {
     for (const CustomScore& each : plugins_.unnamed) {
@@ -137,19 +137,26 @@ PluginResults::Result PluginCalls::Call(size_t plugin, size_t row) {
   return {.score = score, .reads_usage = node.has_shown_usage_};
 }
 
-float PluginCalls::CallOrFail(size_t plugin, size_t row) {
+// A search may call this for every node, so only a failure builds a message.
+[[gnu::always_inline]] inline float PluginCalls::CallOrFail(size_t plugin, size_t row) {
   float score = 0;
-  const auto call = [&] { score = Call(plugin, row).score; };
-  std::optional<std::string> error;
-  if (is_named(plugin) || plugins_.catches_unnamed) {
-    error = CatchException(call);
-  } else {
-    call();
+  try {
+    score = Call(plugin, row).score;
+  } catch (...) {
+    if (!is_named(plugin) && !plugins_.catches_unnamed) throw;
+    return FailOnNode(plugin, row, CatchException([] { throw; }).value_or(""));
   }
-  if (std::isnan(score)) error = "its score is NaN";
-  if (score < 0 && is_named(plugin)) error = absl::StrCat("its score is negative: ", score);
-  if (!error) return score;
-  Fail(plugin, absl::StrCat("on node \"", ledger_.fleet().name(Fleet::IdOfRow(row)), "\""), *error);
+  return score >= 0 ? score : CheckOddScore(plugin, row, score);
+}
+
+[[gnu::cold]] float PluginCalls::CheckOddScore(size_t plugin, size_t row, float score) {
+  if (std::isnan(score)) return FailOnNode(plugin, row, "its score is NaN");
+  if (!is_named(plugin)) return score;
+  return FailOnNode(plugin, row, absl::StrCat("its score is negative: ", score));
+}
+
+float PluginCalls::FailOnNode(size_t plugin, size_t row, absl::string_view why) {
+  Fail(plugin, absl::StrCat("on node \"", ledger_.fleet().name(Fleet::IdOfRow(row)), "\""), why);
   return kInfeasible;
 }
 
@@ -199,8 +206,13 @@ bool PluginCalls::Rejects(size_t plugin, size_t row) {
 }
 
 float PluginCalls::SumAboveFloors(size_t row) {
+  if (has_failed_) return kInfeasible;
   float sum = 0;
   for (size_t plugin = 0; plugin < size_ && sum < kInfeasible; ++plugin) {
+    if (!is_cached(plugin)) {
+      sum += CallOrFail(plugin, row);
+      continue;
+    }
     const float score = Score(plugin, row);
     const PluginResults* const tiers = has_tiers(plugin) ? &results(plugin) : nullptr;
     sum += tiers != nullptr ? score - tiers->floor(tiers->TierOf(row)) : score;

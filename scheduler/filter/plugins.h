@@ -110,6 +110,8 @@ class PluginCalls {
   const PluginRequest& request();
   PluginResults::Result Call(size_t plugin, size_t row);
   float CallOrFail(size_t plugin, size_t row);
+  float CheckOddScore(size_t plugin, size_t row, float score);
+  float FailOnNode(size_t plugin, size_t row, absl::string_view why);
   void Fail(size_t plugin, absl::string_view where, absl::string_view why);
 
   Plugins& plugins_;

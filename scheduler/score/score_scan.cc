@@ -1,6 +1,5 @@
 #include "scheduler/score/score_scan.h"
 
-#include <bit>
 #include <cstdint>
 
 #include "scheduler/model/custom_score.h"
@@ -30,7 +29,7 @@ HWY_INLINE void ScoreBlock(TermList<Terms...> /*terms*/, const FeatureColumns& c
 }
 
 void ScanBlocks(Bitmap set, const FeatureColumns& columns, const ScoreInput& input,
-                absl::FunctionRef<float(size_t, float)> visit) {
+                absl::FunctionRef<float(const ScoredBlock&)> visit) {
   namespace hn = hwy::HWY_NAMESPACE;
   const hn::CappedTag<float, 16> lanes;
   float cutoff = kInfeasible;
@@ -46,10 +45,9 @@ void ScanBlocks(Bitmap set, const FeatureColumns& columns, const ScoreInput& inp
       hn::StoreMaskBits(lanes, hn::Lt(hn::Load(lanes, scores + i), hn::Set(lanes, cutoff)), mask);
       hits |= (mask[0] | uint64_t{mask[1]} << 8) << i;
     }
-    for (hits &= set[block]; hits != 0; hits &= hits - 1) {
-      const auto i = static_cast<size_t>(std::countr_zero(hits));
-      if (scores[i] < cutoff) cutoff = visit(block * kBlockRows + i, scores[i]);
-    }
+    hits &= set[block];
+    if (hits != 0)
+      cutoff = visit({.first_row = block * kBlockRows, .hits = hits, .scores = scores});
   }
 }
 
@@ -62,7 +60,7 @@ namespace blixard::scheduler {
 HWY_EXPORT(ScanBlocks);
 
 void ScanBaseScores(const NodeSet& set, const FeatureColumns& columns, const ScoreInput& input,
-                    absl::FunctionRef<float(size_t, float)> visit) {
+                    absl::FunctionRef<float(const ScoredBlock&)> visit) {
   HWY_DYNAMIC_DISPATCH(ScanBlocks)(set.words, columns, input, visit);
 }
 

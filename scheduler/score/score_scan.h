@@ -3,6 +3,7 @@
 #define BLIXARD_SCHEDULER_SCORE_SCORE_SCAN_H_
 
 #include <cstddef>
+#include <cstdint>
 
 #include "absl/functional/function_ref.h"
 #include "scheduler/index/node_columns.h"
@@ -11,10 +12,17 @@
 
 namespace blixard::scheduler {
 
-// Calls `visit(row, score)` in row order for the members of `set` whose base score is below the
-// cutoff. `visit` returns the new cutoff; the first is infinite.
+// The base scores of kBlockRows consecutive rows.
+struct ScoredBlock {
+  size_t first_row = 0;
+  uint64_t hits = 0;  // a bit for each member of the set whose score is below the cutoff
+  const float* scores = nullptr;
+};
+
+// Calls `visit` in row order for the blocks with hits. It returns the new cutoff; the first is
+// infinite.
 void ScanBaseScores(const NodeSet& set, const FeatureColumns& columns, const ScoreInput& input,
-                    absl::FunctionRef<float(size_t, float)> visit);
+                    absl::FunctionRef<float(const ScoredBlock&)> visit);
 
 }  // namespace blixard::scheduler
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <ranges>
 
@@ -32,18 +33,13 @@ class Shortlist {
         heap_(AllocateArray<Candidate>(query.engine().scratch, ShortlistSize(query.input()))) {}
 
   // A node must score below this to get in.
-  float cutoff() const { return size_ < heap_.size() ? kInfeasible : heap_[0].score; }
+  float cutoff() const { return cutoff_; }
 
   // Rows must be offered in ascending order.
-  void Offer(size_t row, float base) {
+  [[gnu::always_inline]] void Offer(size_t row, float base) {
     ++query_.engine().work;
-    if (base >= cutoff() || !PassesPerNodeChecks(query_, row)) return;
-    const float score = base + query_.Custom(row);
-    if (!(score < cutoff())) return;
-    const auto is_better = [](const Candidate& a, const Candidate& b) { return a.IsBetterThan(b); };
-    if (size_ == heap_.size()) std::pop_heap(heap_.begin(), heap_.begin() + size_--, is_better);
-    heap_[size_++] = {score, row};
-    std::push_heap(heap_.begin(), heap_.begin() + size_, is_better);
+    if (base >= cutoff_ || (has_checks_ && !PassesPerNodeChecks(query_, row))) return;
+    if (const float score = base + query_.Custom(row); score < cutoff_) Insert({score, row});
   }
 
   Candidate FindBest() const {
@@ -57,9 +53,19 @@ class Shortlist {
   }
 
  private:
+  void Insert(const Candidate& candidate) {
+    const auto is_better = [](const Candidate& a, const Candidate& b) { return a.IsBetterThan(b); };
+    if (size_ == heap_.size()) std::pop_heap(heap_.begin(), heap_.begin() + size_--, is_better);
+    heap_[size_++] = candidate;
+    std::push_heap(heap_.begin(), heap_.begin() + size_, is_better);
+    if (size_ == heap_.size()) cutoff_ = heap_[0].score;
+  }
+
   const Query& query_;
+  const bool has_checks_ = !query_.per_node_constraints().empty();
   const absl::Span<Candidate> heap_;
   size_t size_ = 0;
+  float cutoff_ = kInfeasible;
 };
 
 // Every member must meet the thresholds, at least roughly.
@@ -86,8 +92,12 @@ Candidate ScoreBlocks(const Query& query, const NodeSet& set) {
   if (set.count <= set.words.size()) return ScoreMembers(query, set);
   engine.work += set.words.size();
   Shortlist shortlist(query);
-  ScanBaseScores(set, engine.index.columns(), query.input(), [&](size_t row, float base) {
-    if (HasAmounts(query, row)) shortlist.Offer(row, base);
+  ScanBaseScores(set, engine.index.columns(), query.input(), [&](const ScoredBlock& block) {
+    for (uint64_t hits = block.hits; hits != 0; hits &= hits - 1) {
+      const auto i = static_cast<size_t>(std::countr_zero(hits));
+      if (block.scores[i] < shortlist.cutoff() && HasAmounts(query, block.first_row + i))
+        shortlist.Offer(block.first_row + i, block.scores[i]);
+    }
     return shortlist.cutoff();
   });
   return shortlist.FindBest();
