@@ -302,8 +302,10 @@ void MeasurePlacement(uint32_t nodes, Results& results) {
     is_on ? churn.MeasureLoad(++interval)
           : churn.scheduler.SetPlacementLoad(std::nullopt).IgnoreError();
   };
-  results.push_back(CompareSpeed(absl::StrCat("remove + place by measured load, ", nodes, " nodes"),
-                                 churn, set_load, 3));
+  Result& load = results.emplace_back(CompareSpeed(
+      absl::StrCat("remove + place by measured load, ", nodes, " nodes"), churn, set_load, 3));
+  load.target = ">= 0.2 times";
+  load.reached = load.ratio >= 0.2;
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <bit>
 #include <cstring>
 
+#include "scheduler/index/set_kernels.h"
 #include "scheduler/model/load.h"
 
 namespace blixard::scheduler {
@@ -49,17 +50,62 @@ uint64_t PackBits(const std::array<uint8_t, 64>& flags) {
 
 }  // namespace
 
+// Without a branch, so that ComputeWord is vectorized.
+inline uint8_t LoadColumns::IsInTier(const TierKey& key, size_t row) const {
+  const auto holds = [&](size_t i) -> uint8_t {
+    return spare_[i][row] + kAllowedSteps[key.max_violations][i] * step_[i][row] >= key.load[i];
+  };
+  return holds(0) & (holds(1) | static_cast<uint8_t>(unbooked_[row] > key.memory_mib));
+}
+
+uint64_t LoadColumns::ComputeWord(const TierKey& key, size_t word) const {
+  std::array<uint8_t, 64> flags;
+  for (size_t i = 0; i < flags.size(); ++i) flags[i] = IsInTier(key, word * 64 + i);
+  return PackBits(flags);
+}
+
+Bitmap LoadColumns::FindTier(const Fleet& fleet, const TierKey& key, Bitmap wanted) {
+  const size_t stride = wanted.size() + (wanted.size() + 63) / 64;
+  if (tier_words_.size() != kMaxTiers * stride) {
+    tier_words_.resize(kMaxTiers * stride);
+    tiers_ = {};
+  }
+  auto* tier = std::ranges::find(tiers_, key, &Tier::key);
+  if (tier == tiers_.end()) tier = std::ranges::min_element(tiers_, {}, &Tier::last_use);
+  const auto own = absl::MakeSpan(tier_words_).subspan((tier - tiers_.begin()) * stride, stride);
+  const absl::Span<uint64_t> rows = own.first(wanted.size());
+  const absl::Span<uint64_t> missing = own.subspan(wanted.size());
+  // One changed row costs about as much as a word of a scan.
+  if (tier->last_use == 0 || tier->key != key ||
+      fleet.log().IsOverrun(tier->changes_seen, rows.size() + 16)) {
+    std::ranges::fill(missing, UINT64_MAX);
+  } else {
+    fleet.log().Replay(tier->changes_seen, fleet.rows(),
+                       [&](size_t row) { SetBit(rows, row, IsInTier(key, row) != 0); });
+  }
+  *tier = {.key = key, .changes_seen = fleet.log().end(), .last_use = ++tier_uses_};
+  for (size_t i = 0; i < missing.size(); ++i) {
+    for (uint64_t bits = missing[i]; bits != 0; bits &= bits - 1) {
+      const size_t word = i * 64 + std::countr_zero(bits);
+      if (word >= rows.size() || wanted[word] == 0) continue;
+      rows[word] = ComputeWord(key, word);
+      SetBit(missing, word, false);
+    }
+  }
+  return rows;
+}
+
 class LoadPenalty final : public Constraint {
  public:
-  LoadPenalty(const FilterContext& context, const LoadColumns& columns)
+  LoadPenalty(const FilterContext& context, LoadColumns* columns)
       : Constraint(context),
-        columns_(columns),
+        columns_(*columns),
         load_(ExpectedLoad(context.claim)),
         memory_mib_(static_cast<float>(context.claim.demand.resources.memory_mib)) {}
 
   uint32_t Violations(size_t row) const override {
     uint32_t violations = 0;
-    while (violations < kAllowedSteps.size() && !IsWithin(row, kAllowedSteps[violations]))
+    while (violations < kAllowedSteps.size() && !columns_.IsInTier(KeyOf(violations), row))
       ++violations;
     return violations;
   }
@@ -70,30 +116,17 @@ class LoadPenalty final : public Constraint {
 
   NodeSet Keep(const NodeSet& set, uint32_t limit) const override {
     if (limit >= kAllowedSteps.size()) return set;
-    const absl::Span<uint64_t> words = PadBitmap(set.words, set.words.size(), context_.arena);
-    const std::array<float, 2> steps = kAllowedSteps[limit];
-    size_t count = 0;
-    for (size_t word = 0; word < words.size(); ++word) {
-      if (words[word] == 0) continue;
-      std::array<uint8_t, 64> flags;
-      for (size_t i = 0; i < flags.size(); ++i) flags[i] = IsWithin(word * 64 + i, steps);
-      words[word] &= PackBits(flags);
-      count += std::popcount(words[word]);
-    }
-    context_.work += words.size();
-    return {.words = words, .count = count};
+    context_.work += set.words.size();  // also for a kept tier, so that no decision depends on that
+    return Intersect(set, columns_.FindTier(context_.fleet(), KeyOf(limit), set.words),
+                     context_.arena);
   }
 
  private:
-  // Without a branch, so that Keep is vectorized.
-  uint8_t IsWithin(size_t row, const std::array<float, 2>& steps) const {
-    const auto holds = [&](size_t i) -> uint8_t {
-      return columns_.spare_[i][row] + steps[i] * columns_.step_[i][row] >= load_[i];
-    };
-    return holds(0) & (holds(1) | static_cast<uint8_t>(columns_.unbooked_[row] > memory_mib_));
+  LoadColumns::TierKey KeyOf(uint32_t max_violations) const {
+    return {.load = load_, .memory_mib = memory_mib_, .max_violations = max_violations};
   }
 
-  const LoadColumns& columns_;
+  LoadColumns& columns_;
   const std::array<float, 2> load_;
   const float memory_mib_;
 };
@@ -146,12 +179,13 @@ void LoadColumns::Sync(const Fleet& fleet, const std::shared_ptr<const LoadSumma
   unbooked_.resize(spare_[0].size());
   if (summary == summary_) return fleet.log().Replay(changes_seen_, fleet.rows(), update);
   summary_ = summary;
+  tiers_ = {};
   changes_seen_ = fleet.log().end();
   for (size_t row = 0; row < fleet.rows(); ++row) update(row);
 }
 
-void AddLoadPenalty(Constraints& constraints, const LoadColumns& columns) {
-  constraints.AddSoft<LoadPenalty>(columns);
+void AddLoadPenalty(Constraints& constraints, LoadColumns& columns) {
+  constraints.AddSoft<LoadPenalty>(&columns);
 }
 
 }  // namespace blixard::scheduler

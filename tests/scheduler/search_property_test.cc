@@ -208,6 +208,33 @@ TEST(SearchPropertyTest, DecisionsDoNotDependOnTheHistoryOfIndexOrCache) {
   });
 }
 
+// A few sizes recur, and the others displace their tiers.
+TEST(SearchPropertyTest, KeptTiersOfTheLoadEqualTheirDefinition) {
+  RandomCluster random(1);
+  Scheduler scheduler;
+  random.Populate(scheduler, 250);
+  Engine engine(scheduler.ledger(), {});
+  for (int step = 0; step < 1500; ++step) {
+    if (step % 400 == 0) engine.policy_state.load = DrawLoad(scheduler.fleet(), random);
+    if (step % 10 == 0) {
+      ASSERT_TRUE(
+          scheduler.AddNode({.name = absl::StrCat("new", step), .capacity = {9000, 9000}}).ok());
+    }
+    random.Change(scheduler);
+    const VmSpec vm = {.resources = {step % 3 == 0 ? 1 + random.Below(9000) : 2000, 1000}};
+    const Claim claim = {.vm = &vm, .demand = scheduler.fleet().Count(vm)};
+    const Query query(engine, claim);
+    const Constraint& load = *query.constraints().soft().back();
+    std::vector<uint64_t> words(engine.index.words());
+    for (uint64_t& word : words) word = random.Below(2) == 0 ? 0 : UINT64_MAX;
+    const NodeSet set = Intersect(engine.index.schedulable(), words, engine.scratch);
+    const uint32_t limit = random.Below(3);
+    const NodeSet kept = load.Keep(set, limit);
+    for (size_t row = 0; row < scheduler.fleet().rows(); ++row)
+      ASSERT_EQ(kept.Contains(row), set.Contains(row) && load.Violations(row) <= limit) << step;
+  }
+}
+
 TEST(SearchPropertyTest, CustomScoresAndFiltersAreExact) {
   ForRandomRequests([](Engine& engine, Transaction& transaction, const Claim& claim) {
     const auto custom = [](const Fleet&, NodeId node, const VmSpec& vm) {
