@@ -94,9 +94,9 @@ void PrintPlan(v1::RebalanceGoal goal, const v1::PlanRebalanceResponse& plan) {
                           plan.violations_after()));
   }
   if (plan.vms_without_history() > 0) {
-    PrintLine(
-        fmt::format("waiting for the load history of {} running VMs, which do not move for load",
-                    plan.vms_without_history()));
+    PrintLine(fmt::format(
+        "waiting for the load history of {} running VMs, which {}", plan.vms_without_history(),
+        goal == v1::REBALANCE_GOAL_LOAD ? "do not move for load" : "count as fully busy"));
   }
   if (plan.resting_vms() > 0)
     PrintLine(fmt::format("{} VMs rest after a migration", plan.resting_vms()));

@@ -139,6 +139,10 @@ grpc::Status Plan(const scheduler::PlacementPlanner& planner, const CallContext&
   response.set_violations_before(plan->violations_before);
   response.set_violations_after(plan->violations_after);
   response.set_truncated(plan->is_truncated);
+  if (sandbox.engine().policy_state.load != nullptr) {
+    response.set_vms_without_history(static_cast<uint32_t>(std::ranges::count_if(
+        vms, [](const auto& vm) { return !vm.is_stopped && vm.claim.load[0] == 0; })));
+  }
   if (request.goal() == v1::REBALANCE_GOAL_DEFRAGMENT) {
     ToMessage(plan->large_vm.resources, response.mutable_large_vm());
   }

@@ -238,7 +238,8 @@ class Scheduler {
   absl::Status RecordLoad(const PlacedVm& vm, uint32_t interval, const LoadSample& sample);
   // Makes placement and the plans of migrations, drains and failovers prefer nodes that stay below
   // the threshold, by the histories as they are now. Call it again in each interval, or with
-  // nullopt to turn it off. O(VMs). kInvalidArgument.
+  // nullopt to turn it off. They then take no node past 100 % of its measured memory. O(VMs).
+  // kInvalidArgument.
   absl::Status SetPlacementLoad(const std::optional<LoadOptions>& options);
 
   // Planning changes nothing, costs at least O(VMs), and treats moving VMs as pinned.

@@ -71,6 +71,7 @@ void Draft::CopyLoadSummary(const LoadSummary& summary) {
   for (size_t row = 0; row < nodes_.size(); ++row)
     summary_->nodes.push_back(summary.Extrapolate(fleet(), row));
   engine_.policy_state.load = summary_;
+  engine_.policy_state.limits_memory = false;  // AcceptsReleased does
 }
 
 // In the summary, the source keeps its load, because the VM's peaks may not have been the node's.
@@ -135,7 +136,11 @@ Penalties Draft::Penalty(const Claim& claim, size_t row) {
   return ComputePenalties(engine_, claim, Fleet::IdOfRow(row));
 }
 
-float Draft::ComputeLoadPenalty(uint32_t vm, size_t row) {
+float Draft::ComputeWaivedPenalty(uint32_t vm, size_t row) {
+  if (is_urgent_) {
+    const Claim& claim = vms_[vm].claim;
+    return std::max(0.0F, Penalty(claim, row).preferences - Penalty(claim, source(vm)).preferences);
+  }
   return summary_ && repairing_ != kNoIndex ? Penalty(vms_[vm].claim, row).load : 0;
 }
 
@@ -197,6 +202,7 @@ bool Draft::AcceptsReleased(uint32_t vm, const Claim& claim, size_t row) {
   }
   const auto [penalty, overload] = Penalty(claim, row);
   if (overload > 0) return false;
+  if (is_urgent_) return penalty < kInfeasible;
   const bool is_least = penalty == 0 && engine_.plugins.unnamed.empty();  // those may be negative
   return is_least || (penalty < kInfeasible && penalty <= Penalty(claim, source(vm)).preferences);
 }

@@ -95,8 +95,11 @@ class Draft {
 
   // While set, `vm` moves only if that reduces a violation, and preferences do not count.
   void SetRepairing(uint32_t vm) { repairing_ = vm; }
-  // What PolicyState::load says against an accepted target. 0 except for a repair.
-  float ComputeLoadPenalty(uint32_t vm, size_t row);
+  // While set, preferences are a cost instead of a veto, because guests are about to be killed.
+  void SetUrgent(bool is_urgent) { is_urgent_ = is_urgent; }
+  // The cost of what would otherwise reject an accepted target: PolicyState::load for a repair, and
+  // preferences for an urgent move.
+  float ComputeWaivedPenalty(uint32_t vm, size_t row);
   void Close(size_t row) { ++nodes_[row].closures; }
   void Reopen(size_t row) { --nodes_[row].closures; }
 
@@ -156,6 +159,7 @@ class Draft {
   size_t shape_count_ = 0;
   Demand large_;
   uint32_t repairing_ = kNoIndex;
+  bool is_urgent_ = false;
   std::vector<Entry> moves_;
 
   uint64_t work_ = 0;

@@ -10,6 +10,7 @@
 #include "absl/types/span.h"
 #include "scheduler/operations/amounts.h"
 #include "scheduler/operations/ties.h"
+#include "scheduler/search/memory_limit.h"
 #include "scheduler/state/transaction.h"
 
 namespace blixard::scheduler {
@@ -46,6 +47,14 @@ Relocation Evict(Engine& engine, absl::Span<const ResidentVm> vms,
   });
 }
 
+// Whether only the memory limit keeps the members from migrating.
+bool CanLeaveByBookings(Engine& engine, absl::Span<const ResidentVm> vms,
+                        absl::Span<const uint32_t> closure, NodeId node) {
+  Transaction trial(engine.journal);
+  return LiftMemoryLimit(engine, trial) &&
+         Evict(engine, vms, closure, node, EvictionStrategy::kMigrate).ok();
+}
+
 }  // namespace
 
 Relocation PlanMigration(Engine& engine, absl::Span<const ResidentVm> vms, size_t vm,
@@ -77,13 +86,16 @@ DrainPlan PlanDrain(Engine& engine, absl::Span<const ResidentVm> vms, NodeId nod
     if (planned.contains(vms[vm].id)) continue;
     for (const uint32_t i : ties.closure(vm)) planned[vms[i].id] = &vms[i].claim;
     Relocation step = Evict(engine, vms, ties.closure(vm), node, EvictionStrategy::kMigrate);
-    if (step.blocked && fallback == EvictionStrategy::kRestart)
+    const bool falls_back =
+        step.blocked && !CanLeaveByBookings(engine, vms, ties.closure(vm), node);
+    if (falls_back && fallback == EvictionStrategy::kRestart)
       step = Evict(engine, vms, ties.closure(vm), node, fallback);
     std::optional<BlockedVm> blocked;
     for (const uint32_t i : ties.closure(vm)) {
       const bool asks_to_stop = vms[i].eviction == EvictionStrategy::kStop;
       if (!is_on_node(i) || (step.ok() && !asks_to_stop)) continue;
-      if (!vms[i].can_stop || !(asks_to_stop || fallback == EvictionStrategy::kStop)) {
+      if (!vms[i].can_stop ||
+          !(asks_to_stop || (falls_back && fallback == EvictionStrategy::kStop))) {
         blocked = step.blocked.value_or(BlockedVm{.vm = vms[i].id});
       } else if (!vms[i].is_stopped) {
         plan.stops.push_back(vms[i].id);

@@ -88,13 +88,15 @@ class LoadSearch {
 
   // The VMs that leave the candidate's node.
   VmList ListLeaving(const Candidate& candidate) const {
-    if (candidate.means != Means::kWithTies) return {candidate.vm};
-    VmList tied;
-    for (const uint32_t vm : draft_.ties().closure(candidate.vm)) {
+    const absl::Span<const uint32_t> unit = candidate.means == Means::kWithTies
+                                                ? draft_.ties().closure(candidate.vm)
+                                                : absl::MakeConstSpan(&candidate.vm, 1);
+    VmList leaving;
+    for (const uint32_t vm : unit) {
       if (draft_.source(vm) == draft_.source(candidate.vm) && draft_.CanMove(vm))
-        tied.push_back(vm);
+        leaving.push_back(vm);
     }
-    return tied;
+    return leaving;
   }
 
   double ComputeMostProfit(const Candidate& candidate) {
@@ -135,6 +137,7 @@ class LoadSearch {
     if (!draft_.CanMove(candidate.vm)) return;
     const size_t start = draft_.moves().size();
     const uint64_t cuts = draft_.cuts();
+    draft_.SetUrgent(load_.nodes()[draft_.source(candidate.vm)].IsRunningOutOfMemory());
     Search(candidate);
     if (draft_.cuts() > cuts || draft_.MustStop())
       unfinished_[draft_.source(candidate.vm)] =
@@ -191,7 +194,8 @@ class LoadSearch {
       const float cost = deferred_.contains(move.vm)
                              ? kAnyCost
                              : load_.ComputeCost(load_.Describe({move.vm}), row);
-      step.profit += WorthOf(relief) - cost - load_.Price({move.vm});
+      step.profit += WorthOf(relief) - cost - load_.Price({move.vm}) -
+                     draft_.ComputeWaivedPenalty(move.vm, row);
       step.gains.push_back(relief.total() - cost);
       rule_lead -= cost + WorthOf(relief);
       has_history &= load_.HasHistory(move.vm);

@@ -143,6 +143,20 @@ NodeLoad::Score NodeLoad::ComputeHighestScoreWith(const Load& arriving) const {
                        .memory_mib = load_.unknown_memory_mib + arriving.unknown_memory_mib});
 }
 
+bool NodeLoad::IsRunningOutOfMemory() const {
+  constexpr float kSevereMemory = 0.95F;  // balancing stops a little above the threshold
+  return memory() > kSevereMemory && ComputeLeastScore().memory > 0;
+}
+
+float NodeLoad::ComputeBurstVariance() const {
+  float sum = 0;
+  for (size_t i = kHalfHour; i < load_.cores.size(); ++i) {
+    const float change = load_.cores[i] - load_.cores[i - kHalfHour];
+    sum += change * change;
+  }
+  return sum / (2 * (LoadHistory::kIntervals - kHalfHour));
+}
+
 float NodeLoad::ComputeLowestCpu(size_t latest_intervals) const {
   return std::ranges::min(absl::MakeConstSpan(load_.cores).last(latest_intervals)) / cores_;
 }
@@ -173,26 +187,23 @@ std::vector<NodeLoad> SumNodeLoads(const Fleet& fleet, absl::Span<const Resident
 
 std::vector<Overload> FindOverloads(absl::Span<const NodeLoad> nodes) {
   constexpr size_t kLastingIntervals = 3;
-  constexpr float kAllCores = 1.01F;      // histories are rounded
-  constexpr float kSevereMemory = 0.95F;  // balancing stops a little above the threshold
+  constexpr float kAllCores = 1.01F;  // histories are rounded
   std::vector<Overload> overloads;
   for (size_t row = 0; row < nodes.size(); ++row) {
     const NodeLoad& node = nodes[row];
     const bool is_of_memory = node.ComputeLeastScore().memory > 0;
     if (!is_of_memory && node.ComputeLowestCpu(1) <= node.threshold()) continue;
     const float lasting = node.ComputeLowestCpu(kLastingIntervals);
-    overloads.push_back(
-        {.node = Fleet::IdOfRow(row),
-         .is_of_memory = is_of_memory,
-         .is_lasting = is_of_memory || lasting > node.threshold(),
-         .is_severe = (is_of_memory && node.memory() > kSevereMemory) || lasting > kAllCores});
+    overloads.push_back({.node = Fleet::IdOfRow(row),
+                         .is_of_memory = is_of_memory,
+                         .is_lasting = is_of_memory || lasting > node.threshold(),
+                         .is_severe = node.IsRunningOutOfMemory() || lasting > kAllCores});
   }
   return overloads;
 }
 
-std::shared_ptr<const LoadSummary> SummarizeLoad(const Fleet& fleet,
-                                                 absl::Span<const ResidentVm> vms,
-                                                 const LoadOptions& options) {
+std::shared_ptr<LoadSummary> SummarizeLoad(const Fleet& fleet, absl::Span<const ResidentVm> vms,
+                                           const LoadOptions& options) {
   const auto summary = std::make_shared<LoadSummary>();
   summary->threshold = static_cast<float>(options.threshold_percent) / 100;
   for (const ResidentVm& vm : vms) {
@@ -201,9 +212,10 @@ std::shared_ptr<const LoadSummary> SummarizeLoad(const Fleet& fleet,
     summary->vms.push_back(
         {.id = vm.id,
          .load = {static_cast<uint32_t>(1000 * ComputeBusyLevel(load.cores)) + 1,
-                  static_cast<uint32_t>(load.memory_mib + load.unknown_memory_mib) + 1}});
+                  std::max(static_cast<uint32_t>(load.memory_mib + load.unknown_memory_mib), 1U)}});
   }
-  if (summary->vms.empty()) return nullptr;
+  summary->has_samples = !summary->vms.empty();
+  if (!summary->has_samples) return summary;
   summary->vms.shrink_to_fit();
   std::ranges::sort(summary->vms, {}, &LoadSummary::Vm::id);
   const std::vector<NodeLoad> nodes = SumNodeLoads(fleet, vms, options);
@@ -216,7 +228,9 @@ std::shared_ptr<const LoadSummary> SummarizeLoad(const Fleet& fleet,
         .registration = room.registration,
         .busy = {1000 * (ComputeBusyLevel(load.cores) + load.unknown_cores),
                  load.memory_mib + load.unknown_memory_mib},
-        .booked = {room.promised[0] - room.free[0], room.promised[1] - room.free[1]}};
+        .booked = {room.promised[0] - room.free[0], room.promised[1] - room.free[1]},
+        .has_memory_samples = load.memory_mib > 0};
+    summary->expects_memory_samples |= load.memory_mib > 0;
   }
   return summary;
 }

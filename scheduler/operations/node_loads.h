@@ -63,6 +63,9 @@ class NodeLoad {
   float spare_memory_mib() const {
     return memory_mib_ - load_.memory_mib - load_.unknown_memory_mib;
   }
+  bool IsRunningOutOfMemory() const;
+  // In cores squared: the variance of the part of its demand that changes within half an hour.
+  float ComputeBurstVariance() const;
   bool overcommits_memory() const { return overcommits_memory_; }
 
   // These are shares of the node's physical amounts.
@@ -101,10 +104,9 @@ struct Overload {
 std::vector<Overload> FindOverloads(absl::Span<const NodeLoad> nodes);
 
 // For PolicyState::load. A node or VM counts with the level that the same weighted replay exceeds
-// for a twentieth of the time. Returns null if no VM is measured.
-std::shared_ptr<const LoadSummary> SummarizeLoad(const Fleet& fleet,
-                                                 absl::Span<const ResidentVm> vms,
-                                                 const LoadOptions& options);
+// for a twentieth of the time.
+std::shared_ptr<LoadSummary> SummarizeLoad(const Fleet& fleet, absl::Span<const ResidentVm> vms,
+                                           const LoadOptions& options);
 
 }  // namespace blixard::scheduler
 

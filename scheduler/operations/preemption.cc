@@ -16,6 +16,7 @@
 #include "scheduler/operations/ties.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/operations/victim_search.h"
+#include "scheduler/search/memory_limit.h"
 #include "scheduler/search/query.h"
 
 namespace blixard::scheduler {
@@ -44,7 +45,7 @@ class Attempt {
   Decision Place(const Preemptor& vm, const GroupIds& spared) {
     const Decision decision =
         PlanPlacement(engine_, transaction_, {.claim = vm.claim, .node = vm.node});
-    if (decision.verdict != Verdict::kNoFit) return decision;
+    if (decision.verdict != Verdict::kNoFit || FitsByBookings(vm)) return decision;
     const auto may_evict = [&](const ResidentVm& victim, const Victims& chosen) {
       return victim.priority < vm.priority && !victims_.contains(victim.id) &&
              !IsInAny(victim.claim, spared) && IsAllowed(victim, chosen);
@@ -89,6 +90,13 @@ class Attempt {
   }
 
  private:
+  // Whether only the memory limit is in the way.
+  bool FitsByBookings(const Preemptor& vm) {
+    Transaction trial(engine_.journal);
+    return LiftMemoryLimit(engine_, trial) &&
+           PlanPlacement(engine_, trial, {.claim = vm.claim, .node = vm.node}).is_placed();
+  }
+
   // Whether sparing the victim would cost held capacity or the failover reserve, which the
   // preemptor must leave free.
   bool TakesWhatIsSetAside(const Claim& preemptor, const ResidentVm& victim) {
@@ -133,8 +141,10 @@ class Attempt {
     const NodeSet compliant = keep(eligible, true);
     std::vector<uint32_t> rows;
     rows.reserve(eligible.count);
+    const bool is_limited = HasMemoryLimit(engine_);  // a victim may be using no memory
     eligible.ForEach([&, end = index_.rows()](size_t row) {
       if (row >= end || (vm.node != kNoNode && row != Fleet::RowOf(vm.node))) return;
+      if (is_limited && ExceedsMemoryLimit(engine_, vm.claim, row)) return;
       if (compliant.Contains(row) || bounds.MayShareGroup(row, vm.claim)) {
         rows.push_back(static_cast<uint32_t>(row));
       }

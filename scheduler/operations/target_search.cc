@@ -50,7 +50,7 @@ size_t TargetSearch::FindBest(const Wanted& wanted, absl::FunctionRef<bool(size_
         arrival ? load->ComputeCost(*arrival, row, best_score) : Score(node, node.usable - size);
     if (score >= best_score || !accepts(row)) return;
     if (weights_.spoiled > 0 && draft_.SpoilsSlot(vm, row)) score += weights_.spoiled;
-    score += draft_.ComputeLoadPenalty(vm, row);
+    score += draft_.ComputeWaivedPenalty(vm, row);
     if (score >= best_score) return;
     best_score = score;
     best = row;

@@ -13,6 +13,7 @@
 #include "scheduler/index/node_set.h"
 #include "scheduler/planners/batch.h"
 #include "scheduler/planners/explain.h"
+#include "scheduler/search/memory_limit.h"
 #include "scheduler/state/cell_locality.h"
 
 namespace blixard::scheduler {
@@ -68,6 +69,8 @@ BlockedVm ExplainCheck(Engine& engine, uint64_t vm, const Claim& claim,
     if (rule->reason == misfit && rule->Contains(Fleet::RowOf(verdict.node)))
       return {vm, misfit, DescribeReason(misfit, rule->name)};
   }
+  if (misfit == Misfit::kFilter && ExceedsMemoryLimit(engine, claim, Fleet::RowOf(verdict.node)))
+    return {vm, misfit, DescribeFilter(kMemoryLimitName)};
   if (misfit != Misfit::kPoolReach && misfit != Misfit::kPoolCapacity && misfit != Misfit::kCpu) {
     return ExplainCheck(engine, vm, misfit);
   }

@@ -28,6 +28,7 @@ struct PolicyState {
   size_t next_row = 0;  // of the round_robin policy
   memory::SplitMix random{1};
   std::shared_ptr<const LoadSummary> load{};  // null: placement ignores measured load
+  bool limits_memory = true;                  // see LiftMemoryLimit
 };
 
 // Not thread-safe.

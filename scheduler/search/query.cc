@@ -6,6 +6,7 @@
 #include "scheduler/filter/filters.h"
 #include "scheduler/score/lifetime.h"
 #include "scheduler/search/affinity_room.h"
+#include "scheduler/search/memory_limit.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -26,6 +27,8 @@ const Constraint* AddConstraints(Engine& engine, CheckFor purpose, Constraints& 
     if (purpose == CheckFor::kPlacement || filter->limits_resize) filter->add(constraints);
   }
   if (engine.policy_state.load == nullptr) return nullptr;
+  if (purpose == CheckFor::kPlacement) AddMemoryLimit(engine, constraints);
+  if (!engine.policy_state.load->has_samples) return nullptr;
   engine.load_columns.Sync(engine.ledger.fleet(), engine.policy_state.load);
   AddLoadPenalty(constraints, engine.load_columns);
   return constraints.soft().back();

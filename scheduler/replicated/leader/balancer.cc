@@ -72,8 +72,10 @@ class Balancer::Round {
   const PlannedState& state() const { return sandbox_.state(); }
   const stored::Settings& settings() const { return state().lifecycle().settings(); }
 
-  std::shared_ptr<const LoadSummary> Summarize() const {
-    return SummarizeLoad(state().ledger().fleet(), vms_, options_);
+  std::shared_ptr<const LoadSummary> Summarize(Time::duration in_office) const {
+    const auto summary = SummarizeLoad(state().ledger().fleet(), vms_, options_);
+    summary->expects_memory_samples |= AwaitsSamples(in_office);
+    return summary;
   }
 
   absl::StatusOr<LoadPlan> Plan(uint32_t max_moves, absl::FunctionRef<bool()> is_cancelled) {
@@ -113,8 +115,7 @@ class Balancer::Round {
     const std::vector<Overload> overloads =
         FindOverloads(SumNodeLoads(state().ledger().fleet(), vms_, options_));
     findings.overloads = overloads;
-    if (in_office <
-        LoadHistory::kMaxAge * std::chrono::seconds(settings().load_interval_seconds())) {
+    if (AwaitsSamples(in_office)) {
       for (const ResidentVm& vm : vms_) {
         if (!vm.is_stopped && (vm.load == nullptr || !vm.load->FindLatest(options_.now)))
           findings.awaiting_samples.insert(vm.holding.node);
@@ -124,6 +125,11 @@ class Balancer::Round {
   }
 
  private:
+  bool AwaitsSamples(Time::duration in_office) const {
+    return in_office <
+           LoadHistory::kMaxAge * std::chrono::seconds(settings().load_interval_seconds());
+  }
+
   Sandbox sandbox_;
   std::vector<ResidentVm> vms_;
   std::deque<LoadHistory> histories_;
@@ -145,7 +151,9 @@ std::optional<std::string> Balancer::Poll(Time now, absl::FunctionRef<bool()> is
       std::get<0>(settings) != stored::Settings::OFF || std::get<1>(settings) || HasOverloads();
   if (term != term_.load() || settings != settings_) {
     has_proposed_ &= term == term_.load();
-    if (term_.exchange(term) != term) term_start_ = now;
+    // Another interval discards the samples too.
+    if (term_.exchange(term) != term || std::get<2>(settings) != std::get<2>(settings_))
+      term_start_ = now;
     mark_requests_.clear();
     settings_ = settings;
     next_round_ = next_sweep_ = now;
@@ -192,12 +200,12 @@ void Balancer::RefreshSummary(const LoadClock& clock) {
   });
   next_summary_ = clock.now + std::chrono::milliseconds(kSummaryPhase * clock.seconds);
   if (std::exchange(summarized_moves_, moves) != moves)
-    planner_.SetLoad(Round(*this, clock.now).Summarize());
+    planner_.SetLoad(Round(*this, clock.now).Summarize(clock.now - term_start_));
 }
 
 std::optional<std::string> Balancer::RunRound(Time now, absl::FunctionRef<bool()> is_cancelled) {
   Round round(*this, now);
-  if (round.settings().load_aware_placement()) planner_.SetLoad(round.Summarize());
+  if (round.settings().load_aware_placement()) planner_.SetLoad(round.Summarize(now - term_start_));
   if (round.settings().balancer_mode() == stored::Settings::OFF) {
     mark_requests_ = round.ListMarks({}, term(), now - term_start_);
     return std::nullopt;

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "scheduler/replicated/leader/dry_run.h"
+#include "scheduler/replicated/leader/sandbox.h"
 #include "scheduler/replicated/lifecycle/controllers/controllers.h"
+#include "scheduler/search/memory_limit.h"
 
 namespace blixard::scheduler {
 
@@ -27,6 +29,7 @@ void PlacementPlanner::BeginTerm(raft::Term term) {
   CHECK_GT(term, raft::Term{});
   const std::lock_guard lock(mutex_);
   planned_.CopyApplied();
+  AwaitLoadSummary(planned_);
   planned_.engine().index.Sync();
   term_ = term;
   controllers_->Reset(term_);
@@ -62,6 +65,7 @@ size_t PlacementPlanner::Plan(raft::LogIndex index, absl::Span<const absl::strin
 
 void PlacementPlanner::SetLoad(std::shared_ptr<const LoadSummary> load) {
   const std::lock_guard lock(mutex_);
+  if (HasMemoryLimit(planned_.engine()) && !controllers_->IsIdle()) controllers_->WakeAll();
   planned_.engine().policy_state.load.swap(load);
 }
 

@@ -111,7 +111,10 @@ std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
                                                     ? PlacementReason::kRebalance
                                                     : PlacementReason::kRecovery,
                                       .stage = lifecycle::MoveRules::Stage::kForecast};
-  if (purpose == Purpose::kRebalance) UpdateHeldRoom(editor, lifecycle::Tier::kRebalance);
+  if (purpose == Purpose::kRebalance) {
+    UpdateHeldRoom(editor, lifecycle::Tier::kRebalance);
+    AwaitLoadSummary(parts_->state);
+  }
   lifecycle::RequestBuilder& requests = parts_->requests.emplace_back(
       editor, lifecycle::PlacementPurpose{.move = rules,
                                           .ignores_held_room = purpose != Purpose::kRebalance});
@@ -164,6 +167,16 @@ std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
 VmKey Sandbox::KeyOf(uint64_t resident) const {
   const Vm& vm = parts_->frozen->vms.at(parts_->slots.at(resident));
   return {parts_->tenants.at(vm.texts.tenant), vm.name.view()};
+}
+
+void AwaitLoadSummary(PlannedState& state) {
+  const stored::Settings& settings = state.lifecycle().settings();
+  std::shared_ptr<const LoadSummary>& load = state.engine().policy_state.load;
+  if (load != nullptr || !settings.load_aware_placement()) return;
+  load = std::make_shared<LoadSummary>(
+      LoadSummary{.threshold = static_cast<float>(settings.load_threshold_percent()) / 100,
+                  .has_samples = false,
+                  .expects_memory_samples = true});
 }
 
 stored::LifecycleRequest::Plan ToPlan(absl::Span<const Move> moves) {

@@ -45,6 +45,9 @@ class Sandbox {
   const std::unique_ptr<Parts> parts_;
 };
 
+// If placement is load-aware and `state` has no summary yet, makes all load count as unknown.
+void AwaitLoadSummary(PlannedState& state);
+
 // The moves of a sandbox's residents, in the form that the command ApplyPlan takes.
 stored::LifecycleRequest::Plan ToPlan(absl::Span<const Move> moves);
 

@@ -1,8 +1,10 @@
 // The balancer, placement by load and the failover reserve in a replicated cluster.
 #include <string>
 
+#include "scheduler/operations/rebalance.h"
 #include "scheduler/replicated/format/updates.h"
 #include "scheduler/replicated/leader/overload_marks.h"
+#include "scheduler/replicated/leader/sandbox.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -182,6 +184,53 @@ TEST_F(BalancerTest, PlacementAndRecoveryCanUseTheLoad) {
   Boot("new", {});
   EXPECT_EQ(NodeOf("lost"), "b");
   EXPECT_EQ(NodeOf("new"), "b");
+}
+
+// Either host has the bookings for both VMs, but not the memory.
+class UnmeasuredClusterTest : public LifecycleTest {
+ protected:
+  static constexpr int kInterval = 30;
+
+  UnmeasuredClusterTest() {
+    for (const std::string node : {"a", "b"}) {
+      Do(calls::AddNode(
+          {.name = node, .capacity = Size(8), .overcommit = {.vcpu = 2000, .memory = 2000}}));
+      hosts[node] = {};
+      Wait(2);
+      Boot("on-" + node, {.vcpus = 6, .node = node});
+    }
+    Do(calls::Configure([](Settings& settings) {
+      settings.set_load_interval_seconds(kInterval);
+      settings.set_load_aware_placement(true);
+    }));
+    Elect();
+  }
+};
+
+TEST_F(UnmeasuredClusterTest, NewLeaderDoesNotConsolidateByBookings) {
+  for (const int seconds : {0, 5 * kInterval}) {
+    Wait(seconds);
+    Sandbox sandbox(planner());
+    const auto vms = sandbox.ListResidents(Sandbox::Purpose::kRebalance);
+    EXPECT_THAT(PlanRebalance(sandbox.engine(), vms, {}, [] { return false; })->moves, SizeIs(0));
+  }
+}
+
+TEST_F(UnmeasuredClusterTest, DrainAwaitsSamplesForThreeIntervalsWithoutItsFallback) {
+  const uint64_t drain = Do(calls::Drain("a", stored::EVICTION_STOP));
+  Wait(kInterval);
+  ExpectBlocked(drain, "on-a", "measured memory use");
+  ExpectRunsOnlyOn("on-a", "a");
+  Wait(4 * kInterval);
+  ExpectRunsOnlyOn("on-a", "b");
+}
+
+TEST_F(UnmeasuredClusterTest, RecoveryAwaitsSamplesForThreeIntervals) {
+  const uint64_t recovery = PowerOffAndFence("a");
+  Wait(2 * kInterval);
+  ExpectBlocked(recovery, "on-a", "measured memory use");
+  Wait(3 * kInterval);
+  ExpectRunsOnlyOn("on-a", "b");
 }
 
 using FailoverReserveTest = LifecycleTest;

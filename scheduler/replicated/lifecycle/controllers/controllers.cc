@@ -137,6 +137,10 @@ ControllerState& Controllers::controller_state() {
 
 void Controllers::RefreshPlugins() {
   state_.engine().plugins.Refresh();
+  WakeAll();
+}
+
+void Controllers::WakeAll() {
   if (!is_up_to_date()) return;
   controller_state_->OutdateHeldRoom();
   controller_state_->agenda.WakeAll();

@@ -28,6 +28,7 @@ class Controllers {
 
   // Drops the plug-ins' cached results, and wakes everything that waits.
   void RefreshPlugins();
+  void WakeAll();
 
   // Whether nothing is waiting or in progress.
   bool IsIdle() const;

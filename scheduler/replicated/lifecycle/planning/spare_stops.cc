@@ -8,6 +8,7 @@
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
+#include "scheduler/search/memory_limit.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -63,6 +64,12 @@ std::optional<Blocker> FindPassingShortage(const Editor& editor, uint64_t drain,
   const stored::Operation& rollout = table.operation(table.FindMaintenance());
   editor.agenda().WaitFor(OperationTopic(table.FindMaintenance()));
   editor.agenda().WaitFor(kAnyNodeTopic);
+  Transaction trial(editor.state().engine().journal);
+  if (LiftMemoryLimit(editor.state().engine(), trial) &&
+      !PlanMove(editor, {PlacementReason::kDrain}, guest, kNoNode).blocker) {
+    return BlockedBy(guest.record, "no other node fits by its ", kMemoryLimitName,
+                     ", which is no reason for a fallback; free memory, or stop the VM");
+  }
   std::map<NodeId, Blocker> absent;
   for (const stored::Maintenance::Node& node : rollout.maintenance().nodes()) {
     if (node.drain() == drain && rollout.series() == 0) return std::nullopt;
@@ -88,7 +95,6 @@ std::optional<Blocker> FindPassingShortage(const Editor& editor, uint64_t drain,
                                " is not heard; bring it back, or cordon or fence it");
     }
   }
-  Transaction trial(editor.state().engine().journal);
   for (const auto& [node, why] : absent) AssumeInService(editor, trial, node);
   if (!AssumeDepartures(editor, trial) && absent.empty()) return std::nullopt;
   const MoveGroup later = PlanMove(editor, {PlacementReason::kDrain}, guest, kNoNode);

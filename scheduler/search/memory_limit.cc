@@ -1,0 +1,64 @@
+#include "scheduler/search/memory_limit.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "scheduler/search/load_penalty.h"
+
+namespace blixard::scheduler {
+namespace {
+
+// LoadPenalty ranks the violating nodes last, so a search rarely meets one.
+class MemoryLimit final : public Constraint {
+ public:
+  MemoryLimit(const FilterContext& context, const Engine& engine)
+      : Constraint(context), engine_(engine) {}
+
+  uint32_t Violations(size_t row) const override {
+    return ExceedsMemoryLimit(engine_, context_.claim, row);
+  }
+  absl::string_view name() const override { return kMemoryLimitName; }
+
+ private:
+  const Engine& engine_;
+};
+
+// A rebalancing plan has added up the use of its VMs, which is more exact (see Draft). The memory
+// of a reservation counts as used already.
+bool IsExemptFromMemoryLimit(const Claim& claim) {
+  return claim.reason == PlacementReason::kRebalance || claim.demand.resources.memory_mib == 0 ||
+         (claim.source == kNoNode && claim.may_use_failover_reserve);
+}
+
+}  // namespace
+
+bool HasMemoryLimit(const Engine& engine) {
+  return engine.policy_state.load != nullptr && engine.policy_state.limits_memory &&
+         engine.ledger.fleet().least_physical_limit(1) != kMaxAmount;
+}
+
+bool ExceedsMemoryLimit(const Engine& engine, const Claim& claim, size_t row) {
+  if (!HasMemoryLimit(engine) || IsExemptFromMemoryLimit(claim)) return false;
+  const Fleet& fleet = engine.ledger.fleet();
+  const LoadSummary& summary = *engine.policy_state.load;
+  const LoadSummary::Node node = summary.Extrapolate(fleet, row);
+  // A move can wait for samples. A new VM is refused only on evidence.
+  if (!node.has_memory_samples && (claim.source == kNoNode || !summary.expects_memory_samples))
+    return false;
+  float used = node.busy[1];
+  if (node.has_memory_samples)  // the VMs that have left may have been idle
+    used = std::max(used, std::min(summary.nodes[row].busy[1], static_cast<float>(node.booked[1])));
+  return used + ExpectedLoad(claim)[1] > static_cast<float>(fleet.physical_limit(row, 1));
+}
+
+void AddMemoryLimit(const Engine& engine, Constraints& constraints) {
+  if (HasMemoryLimit(engine)) constraints.AddHard<MemoryLimit>(Misfit::kFilter, engine);
+}
+
+bool LiftMemoryLimit(Engine& engine, Transaction& trial) {
+  if (!HasMemoryLimit(engine)) return false;
+  trial.Save(engine.policy_state.limits_memory) = false;
+  return true;
+}
+
+}  // namespace blixard::scheduler

@@ -1,0 +1,30 @@
+// The hard constraint that keeps a VM off a node whose overcommitted memory it could exhaust.
+//
+// It also holds for a recovery without another target: a VM that stays down does less harm than one
+// that gets healthy guests killed. It is only an estimate, so no VM is stopped or evicted for it.
+#ifndef BLIXARD_SCHEDULER_SEARCH_MEMORY_LIMIT_H_
+#define BLIXARD_SCHEDULER_SEARCH_MEMORY_LIMIT_H_
+
+#include <cstddef>
+
+#include "absl/strings/string_view.h"
+#include "scheduler/filter/constraint.h"
+#include "scheduler/search/engine.h"
+#include "scheduler/state/transaction.h"
+
+namespace blixard::scheduler {
+
+// Refusals count it as Misfit::kFilter, with this name.
+inline constexpr absl::string_view kMemoryLimitName = "measured memory use";
+
+// Whether the limit can reject any node.
+bool HasMemoryLimit(const Engine& engine);
+bool ExceedsMemoryLimit(const Engine& engine, const Claim& claim, size_t row);
+void AddMemoryLimit(const Engine& engine, Constraints& constraints);
+
+// Lifts the limit until `trial` is rolled back. Returns whether there was one.
+bool LiftMemoryLimit(Engine& engine, Transaction& trial);
+
+}  // namespace blixard::scheduler
+
+#endif  // BLIXARD_SCHEDULER_SEARCH_MEMORY_LIMIT_H_
