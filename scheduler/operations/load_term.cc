@@ -17,6 +17,20 @@ constexpr float kRuleWorth = 60;
 constexpr float kMeanLoadWeight = 0.01F;
 constexpr size_t kMaxDecoded = 1024;
 
+// Where demand comes in bursts, a small gain mostly reflects which of them happened to coincide on
+// the day before. So the price grows with their variance on the average busy node.
+float ComputeBurstFactor(absl::Span<const NodeLoad> nodes) {
+  constexpr float kUsualVariance = 3;  // in cores squared
+  constexpr float kMaxFactor = 4;
+  float sum = 0;
+  float cores = 0;
+  for (const NodeLoad& node : nodes) {
+    sum += node.load().mean_cores * node.ComputeBurstVariance();
+    cores += node.load().mean_cores;
+  }
+  return cores > 0 ? std::clamp(sum / cores / kUsualVariance, 1.0F, kMaxFactor) : 1;
+}
+
 }  // namespace
 
 LoadTerm::LoadTerm(const Ledger& ledger, absl::Span<const ResidentVm> vms,
@@ -26,6 +40,7 @@ LoadTerm::LoadTerm(const Ledger& ledger, absl::Span<const ResidentVm> vms,
       options_(options),
       work_(work),
       nodes_(SumNodeLoads(ledger.fleet(), vms, options)),
+      burst_factor_(ComputeBurstFactor(nodes_)),
       decoded_(std::min(vms.size(), kMaxDecoded)) {
   for (const NodeLoad& node : nodes_) highest_.push_back(node.ComputeHighestScore());
 }
@@ -42,7 +57,10 @@ float LoadTerm::Price(Vms vms) const {
     const Demand& demand = vms_[vm].claim.demand;
     const auto memory =
         static_cast<float>(std::max(demand.resources.memory_mib, demand.huge_memory_mib));
-    price += kFixedPrice + (1 - kFixedPrice) * memory / kReferenceMemoryMib;
+    const bool is_raised =
+        burst_factor_ > 1 && highest_[source(vm)].memory == 0 && ComputeMostRuleGain(vm) == 0;
+    price += (is_raised ? burst_factor_ : 1) *
+             (kFixedPrice + (1 - kFixedPrice) * memory / kReferenceMemoryMib);
   }
   return price * static_cast<float>(options_.min_gain);
 }

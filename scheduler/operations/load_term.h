@@ -80,6 +80,7 @@ class LoadTerm {
   const LoadOptions& options_;
   uint64_t& work_;
   std::vector<NodeLoad> nodes_;
+  const float burst_factor_;              // of the price of a move for CPU load
   std::vector<NodeLoad::Score> highest_;  // by row
   std::vector<Decoded> decoded_;          // a direct-mapped cache
 };

@@ -278,6 +278,50 @@ TEST_F(LoadTest, NoGoalTakesANodePastTheThreshold) {
   }
 }
 
+TEST_F(LoadTest, ConsolidationWithoutAnySampleCountsVmsAsBusy) {
+  for (const char* node : {"a", "b"}) Adopt({.vm = {Size(4)}, .node = node});
+  EXPECT_THAT(scheduler_.PlanRebalance({})->moves, SizeIs(1));
+  ASSERT_TRUE(scheduler_.SetPlacementLoad(LoadOptions{.now = kToday}).ok());
+  EXPECT_THAT(scheduler_.PlanRebalance({})->moves, IsEmpty());
+}
+
+TEST_F(LoadTest, PreferredRuleYieldsOnlyToAShortageOfMemory) {
+  AddOvercommitted("c", 2000);
+  DefineGroup({{.kind = GroupRuleKind::kApart, .required = false}});
+  for (const char* node : {"a", "b"}) Pin(Adopt(Member(1, node)));
+  Measure(Adopt({.vm = {Size(8, 32)}, .groups = {"g"}, .node = "c"}), Steady(5000), kDay, 30'000);
+  for (const size_t moves : {0, 1}) {
+    const PlacedVm other = Adopt({.vm = {Size(8, 32)}, .node = "c"});
+    Pin(other);
+    Measure(other, Steady(5000), kDay, 17'700);
+    EXPECT_THAT(Plan().moves, SizeIs(moves));
+  }
+}
+
+TEST_F(LoadTest, VmLeavesAShortageOfMemoryForTheNodeThatItPrefersMost) {
+  const NodeId c = AddOvercommitted("c", 2000);
+  const NodeId forbidden = AddOvercommitted("d");
+  scheduler_.AddScore([&](const Fleet&, NodeId node, const VmSpec&) {
+    if (node == forbidden) return kInfeasible;
+    return node == c ? 0.0F : 10.0F + static_cast<float>(node == a_);
+  });
+  for (int i = 0; i < 3; ++i)
+    Measure(Adopt({.vm = {Size(1, 32)}, .node = "c"}), Steady(10), kDay, 22 * 1024);
+  EXPECT_EQ(Plan().moves.at(0).to.node, b_);
+  for (const NodeId node : {a_, b_}) scheduler_.SetCordoned(node, true);
+  EXPECT_THAT(Plan().moves, IsEmpty());
+}
+
+TEST_F(LoadTest, BurstsRaiseThePriceOfAMove) {
+  for (int i = 0; i < 2; ++i) Run("a", Steady(3600));
+  EXPECT_THAT(Plan().moves, SizeIs(1));
+  Add({.name = "c", .capacity = Size(32, 64)});
+  Run("c", [](uint32_t i) { return i / 6 % 2 * 8000; });
+  EXPECT_THAT(Plan().moves, IsEmpty());
+  Run("a", Steady(800));
+  EXPECT_THAT(Plan().moves, SizeIs(1));
+}
+
 TEST_F(LoadTest, RepairPrefersANodeBelowTheThreshold) {
   const NodeId c = AddOvercommitted("c");
   DefineGroup({{.kind = GroupRuleKind::kApart}});
@@ -373,7 +417,7 @@ TEST_F(LoadTest, PlacementAndDrainsAvoidALoadedNode) {
   expect_targets(a_);
   ASSERT_TRUE(scheduler_.SetPlacementLoad(LoadOptions{.now = kToday}).ok());
   expect_targets(b_);
-  // New VMs count as busy, and load refuses none.
+  // New VMs count as busy, and CPU load refuses none.
   for (int i = 0; i < 12; ++i) ASSERT_TRUE(scheduler_.Place({.vm = {Size(4)}}).ok());
   for (const NodeId node : {a_, b_, c}) EXPECT_GE(scheduler_.VmsOn(node).size(), 3U);
 }
