@@ -28,8 +28,22 @@ HWY_INLINE void ScoreBlock(TermList<Terms...> /*terms*/, const FeatureColumns& c
   (AddTerm<Terms>(columns, input, first, scores), ...);
 }
 
+// Bit i: values[i] < limit, for one block.
+template <class T>
+HWY_INLINE uint64_t FindBelow(const T* values, T limit) {
+  namespace hn = hwy::HWY_NAMESPACE;
+  const hn::CappedTag<T, 16> lanes;
+  uint64_t bits = 0;
+  for (size_t i = 0; i < kBlockRows; i += hn::Lanes(lanes)) {
+    uint8_t mask[8] = {};
+    hn::StoreMaskBits(lanes, hn::Lt(hn::LoadU(lanes, values + i), hn::Set(lanes, limit)), mask);
+    bits |= (mask[0] | uint64_t{mask[1]} << 8) << i;
+  }
+  return bits;
+}
+
 void ScanBlocks(Bitmap set, const FeatureColumns& columns, const ScoreInput& input,
-                absl::FunctionRef<float(const ScoredBlock&)> visit) {
+                const Thresholds& thresholds, absl::FunctionRef<float(const ScoredBlock&)> visit) {
   namespace hn = hwy::HWY_NAMESPACE;
   const hn::CappedTag<float, 16> lanes;
   float cutoff = kInfeasible;
@@ -39,13 +53,11 @@ void ScanBlocks(Bitmap set, const FeatureColumns& columns, const ScoreInput& inp
     for (size_t i = 0; i < kBlockRows; i += hn::Lanes(lanes))
       hn::Store(hn::Zero(lanes), lanes, scores + i);
     ScoreBlock(BaseScore{}, columns, input, block * kBlockRows, scores);
-    uint64_t hits = 0;
-    for (size_t i = 0; i < kBlockRows; i += hn::Lanes(lanes)) {
-      uint8_t mask[8] = {};
-      hn::StoreMaskBits(lanes, hn::Lt(hn::Load(lanes, scores + i), hn::Set(lanes, cutoff)), mask);
-      hits |= (mask[0] | uint64_t{mask[1]} << 8) << i;
+    uint64_t hits = set[block] & FindBelow(scores, cutoff);
+    for (size_t i = 0; hits != 0 && i < kDimensions.size(); ++i) {
+      if (const int32_t wanted = thresholds.amounts[i]; wanted != Thresholds::kAny)
+        hits &= ~FindBelow(&columns.maxima[i][block * kBlockRows], wanted);
     }
-    hits &= set[block];
     if (hits != 0)
       cutoff = visit({.first_row = block * kBlockRows, .hits = hits, .scores = scores});
   }
@@ -60,8 +72,9 @@ namespace blixard::scheduler {
 HWY_EXPORT(ScanBlocks);
 
 void ScanBaseScores(const NodeSet& set, const FeatureColumns& columns, const ScoreInput& input,
+                    const Thresholds& thresholds,
                     absl::FunctionRef<float(const ScoredBlock&)> visit) {
-  HWY_DYNAMIC_DISPATCH(ScanBlocks)(set.words, columns, input, visit);
+  HWY_DYNAMIC_DISPATCH(ScanBlocks)(set.words, columns, input, thresholds, visit);
 }
 
 }  // namespace blixard::scheduler

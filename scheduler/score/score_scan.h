@@ -20,8 +20,9 @@ struct ScoredBlock {
 };
 
 // Calls `visit` in row order for the blocks with hits. It returns the new cutoff; the first is
-// infinite.
+// infinite. A row that lacks the vCPU, memory or disk of `thresholds` is no hit.
 void ScanBaseScores(const NodeSet& set, const FeatureColumns& columns, const ScoreInput& input,
+                    const Thresholds& thresholds,
                     absl::FunctionRef<float(const ScoredBlock&)> visit);
 
 }  // namespace blixard::scheduler

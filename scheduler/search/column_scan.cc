@@ -92,14 +92,15 @@ Candidate ScoreBlocks(const Query& query, const NodeSet& set) {
   if (set.count <= set.words.size()) return ScoreMembers(query, set);
   engine.work += set.words.size();
   Shortlist shortlist(query);
-  ScanBaseScores(set, engine.index.columns(), query.input(), [&](const ScoredBlock& block) {
+  const auto offer = [&](const ScoredBlock& block) {
     for (uint64_t hits = block.hits; hits != 0; hits &= hits - 1) {
       const auto i = static_cast<size_t>(std::countr_zero(hits));
-      if (block.scores[i] < shortlist.cutoff() && HasAmounts(query, block.first_row + i))
+      if (block.scores[i] < shortlist.cutoff())
         shortlist.Offer(block.first_row + i, block.scores[i]);
     }
     return shortlist.cutoff();
-  });
+  };
+  ScanBaseScores(set, engine.index.columns(), query.input(), query.thresholds(), offer);
   return shortlist.FindBest();
 }
 
