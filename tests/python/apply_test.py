@@ -256,7 +256,7 @@ class ConcurrencyTest(ApplyCase):
 
     def test_pending_gang_is_not_pruned_and_blocks_no_other_change(self) -> None:
         member = {"resources": SMALL | {"vcpu_milli": 99_000}, "labels": {OWNER: "app"}}
-        self.client.submit_vms(vms=[member | {"name": name} for name in "xy"], wait=True)
+        self.client.submit_vms(vms=[member | {"name": name} for name in "xy"], wait=True, manifest="app")
         for flags in ("--dry-run", "--yes"):
             self.apply(manifest(vm("v")), "pending gang", "1 created", flags=f"--prune {flags}", code=1)
 
