@@ -190,7 +190,7 @@ class Scenarios:
         vm.do("stop")
         vm.says("into the template")
         copy_template("moved", "${id}.qcow2", "copy-${id}.qcow2")
-        shell("blixardctl vm unblock db --yes")
+        wait_for("the block to end", lambda: not vm.guest().get("changed_disks"))
         vm.do("start")
         vm.expect_no_loss()
         vm.delete()
