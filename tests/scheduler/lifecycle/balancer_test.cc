@@ -192,9 +192,10 @@ class UnmeasuredClusterTest : public LifecycleTest {
   static constexpr int kInterval = 30;
 
   UnmeasuredClusterTest() {
+    Resources capacity = Size(8);
+    capacity.vcpu_milli *= 2;
     for (const std::string node : {"a", "b"}) {
-      Do(calls::AddNode(
-          {.name = node, .capacity = Size(8), .overcommit = {.vcpu = 2000, .memory = 2000}}));
+      Do(calls::AddNode({.name = node, .capacity = capacity, .overcommit = {.memory = 2000}}));
       hosts[node] = {};
       Wait(2);
       Boot("on-" + node, {.vcpus = 6, .node = node});
