@@ -209,7 +209,10 @@ class DiskSimulation final : private HostEnvironment {
   }
 
   bool Receive(const GuestOnHost& guest) override {
-    EXPECT_TRUE(!has_pool_ || is_pool_new_ || mounted_.contains(guest.host))
+    // A transfer can finish before the source's agent has heard of the abort.
+    const bool is_aborted =
+        cluster_.table().vm(guest.id).migration().phase() == stored::Migration::SETTLE_SOURCE;
+    EXPECT_TRUE(!has_pool_ || is_pool_new_ || is_aborted || mounted_.contains(guest.host))
         << guest.vm << " migrates to " << guest.host << ", which has left the pool";
     return vms_.at(guest.id).disk == StorageOf(guest);
   }
