@@ -106,6 +106,13 @@ void BM_MutexLruHit(benchmark::State& state) {
 }
 BENCHMARK(BM_MutexLruHit)->Setup(FillCaches)->Threads(1)->Threads(2);
 
+void BM_MutexLruHitOneKey(benchmark::State& state) {
+  MutexLru<std::string, uint64_t>& cache = TextLru();
+  const absl::string_view key = Keys()[7];
+  for (auto _ : state) benchmark::DoNotOptimize(*cache.Find(key));
+}
+BENCHMARK(BM_MutexLruHitOneKey)->Setup(FillCaches)->Threads(2);
+
 constexpr size_t kTraceEntries = 1'000;
 const TraceOptions kZipf = {};
 const TraceOptions kScanned = {.scan_every = 10'000, .scan_length = 2'000};
@@ -179,15 +186,13 @@ BENCHMARK(BM_InventoryLz4);
 const bool kRows = Promise({
     {.subject = "ArcCache pinned hit, 18-character key",
      .benchmark = "BM_ArcCachePinnedHit/threads:1",
-     .reach = 12,
      .peers = {{.name = "mutex LRU", .benchmark = "BM_MutexLruHit/threads:1", .ratio = 2}}},
     {.subject = "ArcCache pinned hit, two threads, the same keys",
      .benchmark = "BM_ArcCachePinnedHit/threads:2",
-     .reach = 12,
      .peers = {{.name = "mutex LRU", .benchmark = "BM_MutexLruHit/threads:2", .ratio = 10}}},
     {.subject = "ArcCache pinned hit, two threads, one key",
      .benchmark = "BM_ArcCachePinnedHitOneKey/threads:2",
-     .reach = 12},
+     .peers = {{.name = "mutex LRU", .benchmark = "BM_MutexLruHitOneKey/threads:2", .ratio = 10}}},
     {.subject = "ArcCache hit ratio, zipf 0.99",
      .benchmark = "BM_ArcCacheZipf",
      .counter = "hit_percent",

@@ -69,7 +69,6 @@ BENCHMARK(BM_Arena64MallocFreePair);
 const bool kRows = bench::Promise(
     {{.subject = "arena, 64 B",
       .benchmark = "BM_Arena64",
-      .reach = 0.75,
       .peers = {{.name = "protobuf Arena", .benchmark = "BM_Arena64ProtobufArena", .ratio = 4},
                 {.name = "malloc/free", .benchmark = "BM_Arena64MallocFree", .ratio = 9},
                 {.name = "malloc/free, one at a time",

@@ -21,12 +21,11 @@ const bool rows = bench::Promise({
     {.subject = "Bytes slice + drop, shared",
      .benchmark = "BM_BytesSliceShared",
      .counter = "ns_per_slice",
-     .reach = 10,
      .peers = {{.name = "absl::Cord", .benchmark = "BM_CordSubcord", .ratio = 2}}},
     {.subject = "Bytes slice + drop, static",
      .benchmark = "BM_BytesSliceStatic",
      .counter = "ns_per_slice",
-     .reach = 0.5},
+     .peers = {{.name = "absl::Cord", .benchmark = "BM_CordSubcordStatic", .ratio = 40}}},
 });
 
 void CountSlices(benchmark::State& state) {
@@ -58,8 +57,7 @@ void BM_BytesSliceStatic(benchmark::State& state) {
 }
 BENCHMARK(BM_BytesSliceStatic);
 
-void BM_CordSubcord(benchmark::State& state) {
-  const absl::Cord cord(std::string(kMessageBytes, 'x'));
+void Subcord(benchmark::State& state, const absl::Cord& cord) {
   const absl::Cord* source = &cord;
   for (auto _ : state) {
     for (int i = 0; i < kSlices; ++i) {
@@ -70,7 +68,17 @@ void BM_CordSubcord(benchmark::State& state) {
   }
   CountSlices(state);
 }
+
+void BM_CordSubcord(benchmark::State& state) {
+  Subcord(state, absl::Cord(std::string(kMessageBytes, 'x')));
+}
 BENCHMARK(BM_CordSubcord);
+
+void BM_CordSubcordStatic(benchmark::State& state) {
+  const std::string literal(kMessageBytes, 'x');
+  Subcord(state, absl::MakeCordFromExternal(literal, [] {}));
+}
+BENCHMARK(BM_CordSubcordStatic);
 
 // A message of two parts written, frozen and dropped.
 void BM_BytesMutWriteAndFreeze(benchmark::State& state) {

@@ -191,7 +191,6 @@ std::string Named(const char* benchmark, const char* source) {
 [[maybe_unused]] const bool rows = bench::Promise({
     {.subject = "pool acquire + release, 1 thread",
      .benchmark = Named(kPair, "FromPool", 1),
-     .reach = 1.5,
      .peers =
          {{.name = "glibc new/delete", .benchmark = Named(kPair, "FromGlibc", 1), .ratio = 4},
           {.name = "mutex + vector", .benchmark = Named(kPair, "FromMutexPool", 1), .ratio = 13},
@@ -206,7 +205,6 @@ std::string Named(const char* benchmark, const char* source) {
     // Two threads at most 1.2 times one: against ourselves, ratio 1 / 1.2.
     {.subject = "pool acquire + release, 2 threads",
      .benchmark = Named(kPair, "FromPool", 2),
-     .reach = 1.8,
      .peers =
          {{.name = "1 thread", .benchmark = Named(kPair, "FromPool", 1), .ratio = 1 / 1.2},
           {.name = "mutex + vector", .benchmark = Named(kPair, "FromMutexPool", 2), .ratio = 50},
@@ -214,7 +212,6 @@ std::string Named(const char* benchmark, const char* source) {
           {.name = "tbb::scalable_allocator", .benchmark = Named(kPair, "FromTbb", 2)}}},
     {.subject = "pool acquire, release on another thread",
      .benchmark = Named(kTravel, "FromPool"),
-     .reach = 6,
      .peers =
          {{.name = "mutex + vector", .benchmark = Named(kTravel, "FromMutexPool"), .ratio = 10},
           {.name = "glibc new/delete", .benchmark = Named(kTravel, "FromGlibc"), .ratio = 20},

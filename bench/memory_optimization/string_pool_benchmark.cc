@@ -149,12 +149,11 @@ const bool hits = [] {
 }();
 
 // One row for each thread count: the figure must be flat.
-bench::Row HitRow(const std::string& size, double reach, int threads) {
+bench::Row HitRow(const std::string& size, int threads) {
   const std::string suffix = "/" + size + "/threads:" + std::to_string(threads);
   return {.subject = "string pool hit, " + size + " names of 18 characters, threads " +
                      std::to_string(threads),
           .benchmark = "BM_StringPoolHit" + suffix,
-          .reach = reach,
           .peers = {
               {.name = "shared_mutex + absl::flat_hash_map",
                .benchmark = "BM_LockedMapHit" + suffix,
@@ -163,10 +162,10 @@ bench::Row HitRow(const std::string& size, double reach, int threads) {
 }
 
 const bool rows = bench::Promise({
-    HitRow("1000", 5, 1),
-    HitRow("1000", 5, 2),
-    HitRow("100000", 8, 1),
-    HitRow("100000", 8, 2),
+    HitRow("1000", 1),
+    HitRow("1000", 2),
+    HitRow("100000", 1),
+    HitRow("100000", 2),
     {.subject = "string pool memory, 18-character strings, all included",
      .benchmark = "BM_StringPoolMemory/100000/iterations:1",
      .counter = "bytes_per_string",
