@@ -308,11 +308,12 @@ void* MagazineDepot::PopIdle() {
 
 // Items outside the depot are live or in a magazine; each magazine held at least its `lowest`.
 uint64_t MagazineDepot::ComputePeak() const {
+  const uint64_t outside = items_ - idle_.size();
+  if (outside <= peak_) return peak_;  // spares a cache miss in every other thread's magazine
   uint64_t in_magazines = 0;
   for (const Magazine* m = magazines_; m != nullptr; m = m->next_of_depot) {
     in_magazines += m->slots.lowest();
   }
-  const uint64_t outside = items_ - idle_.size();
   return std::max(peak_, outside - std::min(outside, in_magazines));
 }
 
