@@ -64,8 +64,8 @@ struct GroupHubCounters {
 // other groups (tick_grid.h), so the heartbeats of an interval come together. The groups share
 // a limit on their outgoing snapshot transfers, per peer and in total.
 //
-// A thread of another group is never lent: CarryOut does nothing, so that a slow disk of one group
-// holds up no other. Thread-safe. One thread.
+// CarryOut never writes or applies, so a slow disk of one group holds up no other. At most, it runs
+// one protocol round of a MultiRaft group. Thread-safe. One thread.
 class GroupHub final : public MessageReceiver {
  public:
   // Members of all groups together, this process included: a transport has room for no more.
@@ -101,8 +101,8 @@ class GroupHub final : public MessageReceiver {
   // Of MessageReceiver, for the wire.
   absl::Status CheckAddress(const Message& message) const override;
   void Receive(memory::Pooled<Message> message) override;
-  void Deliver(memory::Pooled<Message> message) override { Receive(std::move(message)); }
-  void CarryOut() override {}
+  void Deliver(memory::Pooled<Message> message) override;
+  void CarryOut() override;
   void ReceiveFrame(absl::string_view frame) override;
   void ReportDropped() override;
   void ReportUnreachable(ReplicaId peer) override;

@@ -21,6 +21,9 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
+// Lasts from a transport thread's first Deliver until its CarryOut.
+thread_local std::optional<WorkerPool::Burst> delivery_burst;
+
 void CountOne(std::atomic<uint64_t>& counter) { counter.fetch_add(1, std::memory_order_relaxed); }
 
 void EraseGroup(ClusterId group, auto& by_member) {
@@ -213,6 +216,16 @@ void GroupHub::Receive(memory::Pooled<Message> message) {
   const auto group = groups_.find(message->cluster);
   if (group == groups_.end() || group->second->replica == nullptr) return CountOne(unknown_group_);
   group->second->replica->Receive(std::move(message));
+}
+
+void GroupHub::Deliver(memory::Pooled<Message> message) {
+  if (!delivery_burst.has_value()) delivery_burst.emplace();
+  Receive(std::move(message));
+}
+
+void GroupHub::CarryOut() {
+  if (delivery_burst.has_value()) delivery_burst->RunLoneStep();
+  delivery_burst.reset();
 }
 
 void GroupHub::ReceiveFrame(absl::string_view frame) {

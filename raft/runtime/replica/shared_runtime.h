@@ -33,7 +33,11 @@ struct SharedRuntime {
       : log_budget(options.max_log_bytes),
         balances_leaders(options.balances_leaders),
         spare_apply_threads(static_cast<int>(options.apply_threads) - 1),
-        protocol(options.protocol_threads),
+        // A slow round holds up all groups on the transport's thread, as on the only protocol
+        // thread. With more of those, it must not.
+        protocol(options.protocol_threads, options.protocol_threads == 1
+                                               ? WorkerPool::RunsOn::kWorkersOrWaker
+                                               : WorkerPool::RunsOn::kWorkers),
         log(options.log_threads),
         apply(options.apply_threads),
         snapshots(options.snapshot_threads),

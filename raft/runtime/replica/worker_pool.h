@@ -3,8 +3,11 @@
 #ifndef BLIXARD_RAFT_RUNTIME_REPLICA_WORKER_POOL_H_
 #define BLIXARD_RAFT_RUNTIME_REPLICA_WORKER_POOL_H_
 
+#include <semaphore.h>
+
 #include <condition_variable>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <list>
 #include <memory>
@@ -21,8 +24,10 @@ class Job;
 // Allocates nothing once it is constructed.
 class WorkerPool {
  public:
+  enum class RunsOn : uint8_t { kWorkers, kWorkersOrWaker };  // see Burst::RunLoneStep
+
   // Throws std::system_error if a thread cannot be started.
-  explicit WorkerPool(size_t threads);
+  explicit WorkerPool(size_t threads, RunsOn runs_on = RunsOn::kWorkers);
   ~WorkerPool() { Stop(); }
 
   WorkerPool(const WorkerPool&) = delete;
@@ -41,6 +46,10 @@ class WorkerPool {
     Burst(const Burst&) = delete;
     Burst& operator=(const Burst&) = delete;
 
+    // If the pool allows it, is idle and has only one job queued, runs that step on this thread,
+    // which saves a wake-up. The caller holds no lock that a step may take.
+    void RunLoneStep();
+
    private:
     friend class Job;
 
@@ -53,9 +62,16 @@ class WorkerPool {
   friend class Job;
 
   void Run();
+  void RunNextStep(std::unique_lock<std::mutex>& lock);
+  // Wakes a worker if a job is queued.
+  void UnlockAndWake(std::unique_lock<std::mutex>& lock);
 
+  const size_t size_;
+  const RunsOn runs_on_;
   std::mutex mutex_;
-  std::condition_variable queued_;
+  // The idle workers; guarded by mutex_. The last is woken first, because its caches are warm. A
+  // condition variable would rotate through all, and cost another system call per wake-up.
+  std::vector<sem_t*> sleepers_;
   std::condition_variable finished_;  // the step of a stopped job
   std::list<Job*> queue_;             // guarded by mutex_
   bool stop_ = false;                 // guarded by mutex_

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <initializer_list>
 #include <latch>
 #include <thread>
 #include <vector>
@@ -55,6 +56,68 @@ TEST(WorkerPoolTest, BlockedJobOfABurstDoesNotHoldUpTheNext) {
     releasing.Wake();
   }
   released.wait();
+}
+
+// Records where its steps run.
+class ProbeJob {
+ public:
+  explicit ProbeJob(WorkerPool& pool)
+      : job_(&pool, [this] { ran_on_ = std::this_thread::get_id(); }) {}
+
+  void Wake() {
+    ran_on_ = std::thread::id();
+    job_.Wake();
+  }
+  std::thread::id AwaitStep() const {
+    while (ran_on_.load() == std::thread::id()) std::this_thread::yield();
+    return ran_on_;
+  }
+
+ private:
+  std::atomic<std::thread::id> ran_on_;
+  Job job_;
+};
+
+bool AnyRunsOnWaker(std::initializer_list<ProbeJob*> jobs) {
+  {
+    WorkerPool::Burst burst;
+    for (ProbeJob* job : jobs) job->Wake();
+    burst.RunLoneStep();
+  }
+  bool any = false;
+  for (const ProbeJob* job : jobs) any |= job->AwaitStep() == std::this_thread::get_id();
+  return any;
+}
+
+TEST(WorkerPoolTest, WakerRunsALoneStepButNotSeveral) {
+  WorkerPool pool(1, WorkerPool::RunsOn::kWorkersOrWaker);
+  ProbeJob first(pool);
+  ProbeJob second(pool);
+  while (!AnyRunsOnWaker({&first})) std::this_thread::yield();  // until the worker is idle
+  EXPECT_TRUE(AnyRunsOnWaker({&second}));
+  EXPECT_FALSE(AnyRunsOnWaker({&first, &second}));
+}
+
+TEST(WorkerPoolTest, WakerRunsNoStepUnlessThePoolAllowsIt) {
+  WorkerPool pool(1);
+  ProbeJob job(pool);
+  for (int i = 0; i < 100; ++i) EXPECT_FALSE(AnyRunsOnWaker({&job}));
+}
+
+TEST(WorkerPoolTest, WakeDuringTheWakersStepGoesToAWorker) {
+  WorkerPool pool(1, WorkerPool::RunsOn::kWorkersOrWaker);
+  ProbeJob probe(pool);
+  while (!AnyRunsOnWaker({&probe})) std::this_thread::yield();
+  std::latch repeated(1);
+  int steps = 0;
+  Job job(&pool, [&] { ++steps == 1 ? job.Wake() : repeated.count_down(); });
+  {
+    WorkerPool::Burst burst;
+    job.Wake();
+    burst.RunLoneStep();
+    EXPECT_EQ(steps, 1);
+  }
+  repeated.wait();
 }
 
 TEST(WorkerPoolTest, StopDropsAQueuedStepWithoutWaitingForAThread) {

@@ -327,6 +327,28 @@ TEST_F(MultiRaftTest, BlockedGroupsDoNotStopTheOthers) {
   EXPECT_TRUE(Commit(2, "last"));
 }
 
+// A read ends in the round that a peer's message starts, which must not block the transport.
+TEST_F(MultiRaftTest, BlockedRoundDoesNotStopTheOthersWithTwoProtocolThreads) {
+  struct BlockingListener : raft::ReadListener {
+    void OnReadEnd(uint64_t, raft::ReadEnd, raft::LogIndex) override {
+      entered.Notify();
+      released.WaitForNotification();
+    }
+    absl::Notification entered;
+    absl::Notification released;
+  } listener;
+  options_.protocol_threads = 2;
+  StartHosts(2);
+  AddEverywhere(2);
+  ASSERT_TRUE(Commit(1, "x"));
+  ASSERT_TRUE(Eventually([&] { return raft::AwaitReadable(*Find(0, 1), absl::Seconds(1)).ok(); }));
+  ASSERT_EQ(Find(0, 1)->Read({.listener = &listener}), absl::OkStatus());
+  listener.entered.WaitForNotification();
+  EXPECT_TRUE(Commit(2, "x"));
+  listener.released.Notify();
+  hosts_.clear();
+}
+
 TEST_F(MultiRaftTest, FailedGroupStopsAloneAndCanBeRemoved) {
   StartHosts(1);
   AddEverywhere(2);
