@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/synchronization/mutex.h"
 #include "rpc/cli/help_format.h"
 #include "rpc/cli/usage_error.h"
 
@@ -55,6 +56,8 @@ void AddCommonFlags(CLI::App& app) {
 int Run(CLI::App& app, const Arguments& arguments, const int& command_exit_code) {
   // gRPC's threads may still be inside OpenSSL when the process exits.
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+  // Debian builds Abseil without NDEBUG, so each of gRPC's locks would update a global lock graph.
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   const int exit_code = Parse(app, arguments, command_exit_code);
   const absl::Status written = FlushOutput();
   if (written.ok()) return exit_code;
