@@ -28,10 +28,18 @@ const Heaptrack& TheHeaptrack() {
   return heaptrack;
 }
 
+// Valgrind's other tools do not answer this request. They ignore the annotations too, and a profile
+// should show the path that pools take in production.
+bool RunsUnderMemcheck() {
+  const char byte = 0;
+  char validity = 0;
+  return VALGRIND_GET_VBITS(&byte, &validity, 1) == 1;
+}
+
 }  // namespace
 
 bool MemoryToolWatches() {
-  static const bool watches = RUNNING_ON_VALGRIND != 0 || TheHeaptrack().malloc != nullptr;
+  static const bool watches = RunsUnderMemcheck() || TheHeaptrack().malloc != nullptr;
   return watches;
 }
 

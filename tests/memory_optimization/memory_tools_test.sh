@@ -19,6 +19,9 @@ if command -v valgrind >/dev/null; then
   expect "valgrind lists an object that is out, with who acquired it" $?
   [ -z "$(listed well)" ]
   expect "valgrind lists nothing of a pool that has all its objects" $?
+  valgrind --quiet --tool=callgrind --callgrind-out-file=profile "$program" well &&
+    grep -q MemoryToolWatches profile && ! grep -q NoteLive profile
+  expect "callgrind profiles a pool that records nothing, as in production" $?
 else
   echo "skipped: no valgrind here"
 fi
