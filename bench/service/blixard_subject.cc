@@ -1,5 +1,7 @@
 #include <grpcpp/grpcpp.h>
 
+#include <csignal>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <random>
@@ -19,9 +21,18 @@
 namespace blixard::bench {
 namespace {
 
-absl::Status RegisterNodes(const std::vector<std::string>& endpoints) {
+absl::Status RestartWith(rpc::DevCluster& cluster, const std::vector<std::string>& flags) {
+  for (const rpc::DevCluster::Member& member : cluster.members()) {
+    cluster.Signal(member.id, SIGKILL);
+    cluster.Wait(member.id, absl::InfiniteDuration());
+    if (absl::Status started = cluster.Restart(member.id, flags); !started.ok()) return started;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RegisterNodes(const std::vector<std::string>& endpoints, const rpc::TlsFiles& tls) {
   constexpr int kNodes = 1000;
-  const auto client = rpc::PlacementClient::Create({.endpoints = endpoints});
+  const auto client = rpc::PlacementClient::Create({.endpoints = endpoints, .tls = tls});
   if (!client.ok()) return client.status();
   for (int i = 0; i < kNodes; ++i) {
     v1::RegisterNodeRequest node;
@@ -34,10 +45,11 @@ absl::Status RegisterNodes(const std::vector<std::string>& endpoints) {
 }
 
 // Nothing: none leads now.
-std::optional<rpc::DevCluster::Member> FindLeader(const rpc::DevCluster& cluster) {
+std::optional<rpc::DevCluster::Member> FindLeader(const rpc::DevCluster& cluster,
+                                                  const rpc::TlsFiles& tls) {
   for (const rpc::DevCluster::Member& member : cluster.members()) {
-    const auto stub = v1::Cluster::NewStub(
-        grpc::CreateChannel(member.address, grpc::InsecureChannelCredentials()));
+    const auto stub =
+        v1::Cluster::NewStub(grpc::CreateChannel(member.address, rpc::ChannelCredentials(tls)));
     grpc::ClientContext context;
     v1::ReplicaStatus status;
     if (stub->GetStatus(&context, {}, &status).ok() && status.role() == v1::ROLE_LEADER) {
@@ -49,10 +61,24 @@ std::optional<rpc::DevCluster::Member> FindLeader(const rpc::DevCluster& cluster
 
 class Blixard : public Subject {
  public:
-  Blixard(std::unique_ptr<rpc::DevCluster> cluster, const rpc::DevCluster::Member& entry)
-      : cluster_(std::move(cluster)), metrics_(entry.http), vms_(entry.address) {}
+  Blixard(std::unique_ptr<rpc::DevCluster> cluster, const rpc::DevCluster::Member& entry,
+          const rpc::TlsFiles& tls)
+      : cluster_(std::move(cluster)), metrics_(entry.http), vms_(entry.address, tls) {}
   UnaryLoad& load() override { return load_; }
-  std::string metrics() const override { return metrics_; }
+
+  std::vector<pid_t> processes() const override {
+    std::vector<pid_t> pids;
+    for (const auto& member : cluster_->members()) pids.push_back(member.pid);
+    return pids;
+  }
+
+  std::vector<std::string> metrics() const override {
+    std::vector<std::string> addresses = {metrics_};
+    for (const auto& member : cluster_->members()) {
+      if (member.http != metrics_) addresses.push_back(member.http);
+    }
+    return addresses;
+  }
 
  private:
   const std::unique_ptr<rpc::DevCluster> cluster_;
@@ -67,6 +93,7 @@ class Echo : public Subject {
   Echo(rpc::ChildProcess server, const std::string& address)
       : server_(std::move(server)), vms_(address) {}
   UnaryLoad& load() override { return load_; }
+  std::vector<pid_t> processes() const override { return {server_.pid()}; }
 
  private:
   const rpc::ChildProcess server_;
@@ -91,18 +118,25 @@ class EchoService : public v1::Placement::CallbackService {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Subject>> StartBlixard(const std::string& program,
-                                                      const std::string& directory, Entry entry) {
+                                                      const std::string& directory, Entry entry,
+                                                      const Credentials& credentials) {
+  std::filesystem::create_directories(directory);
   auto cluster = rpc::DevCluster::Start(
       {.replicas = 3, .data_directory = directory, .program = program, .has_http = true}, nullptr);
   if (!cluster.ok()) return cluster.status();
+  const rpc::TlsFiles& tls = credentials.client;
+  if (tls.IsSet()) {
+    const absl::Status secured = RestartWith(**cluster, BlixardTlsFlags(credentials));
+    if (!secured.ok()) return secured;
+  }
   std::vector<std::string> endpoints;
   for (const auto& member : (*cluster)->members()) endpoints.push_back(member.address);
-  if (absl::Status registered = RegisterNodes(endpoints); !registered.ok()) return registered;
-  const auto leader = FindLeader(**cluster);
+  if (absl::Status registered = RegisterNodes(endpoints, tls); !registered.ok()) return registered;
+  const auto leader = FindLeader(**cluster, tls);
   if (!leader.has_value()) return absl::UnavailableError("blixardd: no replica leads");
   const rpc::DevCluster::Member follower = (*cluster)->members()[leader->id % 3];
   return std::make_unique<Blixard>(*std::move(cluster),
-                                   entry == Entry::kLeader ? *leader : follower);
+                                   entry == Entry::kLeader ? *leader : follower, tls);
 }
 
 absl::StatusOr<std::unique_ptr<Subject>> StartEcho(const std::string& program,

@@ -12,15 +12,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/service/unary_load.h"
+#include "rpc/net/tls.h"
 #include "rpc/proto/placement.grpc.pb.h"
 
 namespace blixard::bench {
 
 class CreateVmCalls {
  public:
-  explicit CreateVmCalls(const std::string& address)
-      : stub_(v1::Placement::NewStub(
-            grpc::CreateChannel(address, grpc::InsecureChannelCredentials()))) {}
+  explicit CreateVmCalls(const std::string& address, const rpc::TlsFiles& tls = {})
+      : stub_(v1::Placement::NewStub(grpc::CreateChannel(address, rpc::ChannelCredentials(tls)))) {}
 
   void Start(uint64_t number, UnaryLoad::Ended ended) {
     auto* const call = new Call{.ended = std::move(ended)};

@@ -25,13 +25,13 @@
 #include "bench/cpu_time.h"
 #include "bench/result.h"
 #include "bench/service/agent_fleet.h"
+#include "bench/service/credentials.h"
 #include "rpc/client/membership_client.h"
 #include "rpc/client/operations_client.h"
 #include "rpc/client/placement_client.h"
 #include "rpc/client/replica_client.h"
 #include "rpc/daemon/descriptor_limit.h"
 #include "rpc/daemon/dev_cluster.h"
-#include "tests/rpc/net/test_authority.h"
 
 namespace blixard::rpc {
 namespace {
@@ -51,37 +51,29 @@ class SecuredCluster {
  public:
   explicit SecuredCluster(const DevClusterOptions& options)
       : cluster_(DevCluster::Start(options, nullptr).value()),
-        replicas_ca_(options.data_directory, "replicas"),
-        clients_ca_(options.data_directory, "clients"),
-        replica_(replicas_ca_.Issue("replica", "IP:127.0.0.1")),
-        all_cas_(options.data_directory + "/all.pem"),
-        client_(clients_ca_.Issue("client", "URI:blixard:operator")) {
-    std::ofstream(all_cas_) << std::ifstream(replicas_ca_.path()).rdbuf()
-                            << std::ifstream(clients_ca_.path()).rdbuf();
-    client_.authority = replicas_ca_.path();
+        credentials_(bench::IssueCredentials(options.data_directory)) {
     for (const DevCluster::Member& member : cluster_->members()) {
       addresses_.push_back(member.address);
       KillAndRestart(member.id);
     }
-    const auto client = PlacementClient::Create({.endpoints = addresses_, .tls = client_}).value();
+    const auto client =
+        PlacementClient::Create({.endpoints = addresses_, .tls = credentials_.client}).value();
     CHECK(OperationsClient(*client).Ask(v1::UpdateSettingsRequest()).ok());  // waits for the level
     Lead(1);
   }
 
   const std::vector<std::string>& addresses() const { return addresses_; }
-  const TlsFiles& client() const { return client_; }
+  const TlsFiles& client() const { return credentials_.client; }
   pid_t PidOf(uint64_t id) const { return cluster_->members()[id - 1].pid; }
 
   // All agents have one name here, and so one client's limit.
   void KillAndRestart(uint64_t id) {
     cluster_->Signal(id, SIGKILL);
     cluster_->Wait(id, absl::InfiniteDuration());
-    CHECK(cluster_
-              ->Restart(id, {"--tls=only", "--tls-cert=" + replica_.certificate,
-                             "--tls-key=" + replica_.key, "--tls-ca=" + all_cas_,
-                             "--tls-peer-ca=" + replicas_ca_.path(), "--max-connections=16384",
-                             "--client-calls=1000000", "--fence-command=/bin/true"})
-              .ok());
+    std::vector<std::string> flags = bench::BlixardTlsFlags(credentials_);
+    flags.insert(flags.end(), {"--max-connections=16384", "--client-calls=1000000",
+                               "--fence-command=/bin/true"});
+    CHECK(cluster_->Restart(id, flags).ok());
     // Real agents have their own CPUs. Here they would starve, and time out in their own queue.
     for (const auto& task :
          std::filesystem::directory_iterator(absl::StrCat("/proc/", PidOf(id), "/task")))
@@ -89,15 +81,18 @@ class SecuredCluster {
   }
 
   void Lead(uint64_t id) {
-    CHECK(MembershipClient(addresses_, absl::Seconds(30), client_).Transfer(id).ok());
+    CHECK(MembershipClient(addresses_, absl::Seconds(30), credentials_.client).Transfer(id).ok());
   }
 
   uint64_t ReadTerm() const {
-    return ReplicaClient(addresses_[2], absl::Seconds(60), client_).GetStatus().value().term();
+    return ReplicaClient(addresses_[2], absl::Seconds(60), credentials_.client)
+        .GetStatus()
+        .value()
+        .term();
   }
 
   uint64_t ReadLastIndex() const {
-    return ReplicaClient(addresses_[2], absl::Seconds(60), client_)
+    return ReplicaClient(addresses_[2], absl::Seconds(60), credentials_.client)
         .GetStatus()
         .value()
         .last_index();
@@ -105,7 +100,7 @@ class SecuredCluster {
 
   double CountNodes(v1::NodeStatus::State state) const {
     double nodes = 0;
-    CHECK(ReplicaClient(addresses_[2], absl::Seconds(60), client_)
+    CHECK(ReplicaClient(addresses_[2], absl::Seconds(60), credentials_.client)
               .ListNodes([&](const v1::Node& node) { nodes += node.status().state() == state; })
               .ok());
     return nodes;
@@ -128,11 +123,7 @@ class SecuredCluster {
 
  private:
   const std::unique_ptr<DevCluster> cluster_;
-  const TestAuthority replicas_ca_;
-  const TestAuthority clients_ca_;
-  const TlsFiles replica_;
-  const std::string all_cas_;
-  TlsFiles client_;
+  const bench::Credentials credentials_;
   std::vector<std::string> addresses_;
 };
 

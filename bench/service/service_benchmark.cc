@@ -14,6 +14,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "bench/cpu_time.h"
 #include "bench/result.h"
 #include "bench/service/subjects.h"
 #include "tests/rpc/monitoring/http_client.h"
@@ -65,6 +69,29 @@ class Scraper {
   std::thread thread_;
 };
 
+double CpuSecondsOfServers(const Subject& subject) {
+  double seconds = 0;
+  for (const pid_t process : subject.processes()) seconds += CpuSecondsOfProcess(process);
+  return seconds;
+}
+
+// Of all replicas since their start.
+absl::StatusOr<double> ScrapeAllocations(const Subject& subject) {
+  double total = 0;
+  for (const std::string& address : subject.metrics()) {
+    const std::string page = rpc::Fetch(address, "GET /metrics HTTP/1.1\r\n\r\n");
+    double count = 0;
+    for (absl::string_view line : absl::StrSplit(page, '\n')) {
+      if (absl::ConsumePrefix(&line, "blixard_allocations_total ") &&
+          absl::SimpleAtod(line, &count))
+        break;
+    }
+    if (count == 0) return absl::FailedPreconditionError(address + " does not count allocations");
+    total += count;
+  }
+  return total;
+}
+
 // In turns, so that a busy moment of the machine meets all of them.
 absl::Status Measure(std::vector<Server>& servers, int outstanding, int rounds) {
   constexpr std::chrono::seconds kTurn{2};
@@ -77,9 +104,12 @@ absl::Status Measure(std::vector<Server>& servers, int outstanding, int rounds) 
   for (int round = 0; round < rounds; ++round) {
     for (Server& server : servers) {
       std::optional<Scraper> scraper;
-      if (server.is_scraped) scraper.emplace(server.subject->metrics());
-      const absl::StatusOr<Measured> measured = server.subject->load().Run(outstanding, kTurn);
+      if (server.is_scraped) scraper.emplace(server.subject->metrics().front());
+      const double cpu_before = CpuSecondsOfServers(*server.subject);
+      absl::StatusOr<Measured> measured = server.subject->load().Run(outstanding, kTurn);
       if (!measured.ok()) return measured.status();
+      measured->server_cpu_us =
+          (CpuSecondsOfServers(*server.subject) - cpu_before) * 1e6 / measured->calls;
       server.rounds.push_back(*measured);
     }
   }
@@ -102,68 +132,141 @@ Result Compare(const std::string& what, const Server& ours, const Server& peer,
           .peer_value = peer_value,
           .ratio = ratio,
           .target = least == 0 ? "" : fmt::format(">= {:g} times", least),
-          .reached = ratio >= least};
+          .reached = least == 0 ? std::nullopt : std::optional(ratio >= least)};
 }
 
-absl::StatusOr<std::vector<Server>> StartServers(const Options& options,
-                                                 const std::filesystem::path& program) {
-  std::vector<Server> servers;
-  const std::string data = options.directory + "/service_benchmark";
-  std::filesystem::create_directories(data + "/forwarded");
-  const std::string blixardd = program.parent_path() / "../../rpc/daemon/blixardd";
-  auto ours = StartBlixard(blixardd, data, Entry::kLeader);
-  if (!ours.ok()) return ours.status();
-  servers.push_back({"blixardd", *std::move(ours)});
-  servers.push_back({"blixardd, scraped", servers.front().subject, /*is_scraped=*/true});
-  auto echo = StartEcho(program, data);
-  if (!echo.ok()) return echo.status();
-  servers.push_back({"no-op grpc::Server", *std::move(echo)});
-  auto forwarded = StartBlixard(blixardd, data + "/forwarded", Entry::kFollower);
-  if (!forwarded.ok()) return forwarded.status();
-  servers.push_back({"blixardd, through a follower", *std::move(forwarded)});
-  auto etcd = StartEtcd(data);
-  if (absl::IsNotFound(etcd.status())) {
-    fmt::print(stderr, "skipped: {}\n", std::string(etcd.status().message()));
+// Each part has its own servers, which end before the next part starts.
+class ServiceBenchmark {
+ public:
+  ServiceBenchmark(const Options& options, std::filesystem::path program)
+      : program_(std::move(program)),
+        data_(options.directory + "/service_benchmark"),
+        rounds_(options.quick ? 3 : options.rounds) {
+    std::filesystem::create_directories(data_);
+  }
+  ~ServiceBenchmark() { std::filesystem::remove_all(data_); }
+
+  absl::StatusOr<std::vector<Result>> Run() {
+    absl::Status status = MeasurePlaintext();
+    if (status.ok()) status = MeasureMutualTls();
+    if (status.ok()) status = CountForwardingAllocations();
+    if (!status.ok()) return status;
+    return results_;
+  }
+
+ private:
+  enum Position : size_t { kLeader, kScraped, kEcho, kFollower, kEtcd };  // in StartServers' result
+  static constexpr auto kRate = &Measured::calls_per_second;
+
+  std::string PathOf(const char* target) const { return program_.parent_path() / "../.." / target; }
+
+  absl::StatusOr<std::vector<Server>> StartServers() const {
+    std::vector<Server> servers;
+    auto ours = StartBlixard(blixardd_, data_, Entry::kLeader);
+    if (!ours.ok()) return ours.status();
+    servers.push_back({"blixardd", *std::move(ours)});
+    servers.push_back({"blixardd, scraped", servers.front().subject, /*is_scraped=*/true});
+    auto echo = StartEcho(program_, data_);
+    if (!echo.ok()) return echo.status();
+    servers.push_back({"no-op grpc::Server", *std::move(echo)});
+    auto forwarded = StartBlixard(blixardd_, data_ + "/forwarded", Entry::kFollower);
+    if (!forwarded.ok()) return forwarded.status();
+    servers.push_back({"blixardd, through a follower", *std::move(forwarded)});
+    auto etcd = StartEtcd(data_);
+    if (absl::IsNotFound(etcd.status())) {
+      fmt::print(stderr, "skipped: {}\n", std::string(etcd.status().message()));
+      return servers;
+    }
+    if (!etcd.ok()) return etcd.status();
+    servers.push_back({"etcd put", *std::move(etcd)});
     return servers;
   }
-  if (!etcd.ok()) return etcd.status();
-  servers.push_back({"etcd put", *std::move(etcd)});
-  return servers;
-}
 
-absl::StatusOr<std::vector<Result>> MeasureAll(const Options& options,
-                                               const std::filesystem::path& program) {
-  absl::StatusOr<std::vector<Server>> servers = StartServers(options, program);
-  if (!servers.ok()) return servers.status();
-  std::vector<Result> results;
-  for (const int outstanding : {1, 64, 512}) {
-    const absl::Status measured =
-        Measure(*servers, outstanding, options.quick ? 3 : options.rounds);
-    if (!measured.ok()) return measured;
-    const std::string what = fmt::format("CreateVm, {} in flight", outstanding);
-    const Server& ours = servers->front();
-    if (outstanding == 1) {
-      results.push_back(Compare(what, ours, (*servers)[2], &Measured::calls_per_second, 0));
-      results.push_back(Compare(what + ", through a follower", (*servers)[3], ours,
-                                &Measured::calls_per_second, 0));
-      continue;
+  absl::Status MeasurePlaintext() {
+    absl::StatusOr<std::vector<Server>> servers = StartServers();
+    if (!servers.ok()) return servers.status();
+    std::vector<Server> lone = {(*servers)[kLeader], (*servers)[kEcho], (*servers)[kFollower]};
+    if (absl::Status status = Measure(lone, 1, rounds_); !status.ok()) return status;
+    results_.push_back(Compare("CreateVm, 1 in flight", lone[0], lone[1], kRate, 0));
+    results_.push_back(
+        Compare("CreateVm, 1 in flight, through a follower", lone[2], lone[0], kRate, 0));
+    for (const int outstanding : {64, 512}) {
+      if (absl::Status status = Measure(*servers, outstanding, rounds_); !status.ok())
+        return status;
+      const std::string what = fmt::format("CreateVm, {} in flight", outstanding);
+      const Server& ours = (*servers)[kLeader];
+      results_.push_back(Compare(what + ", scraped every second, p99", (*servers)[kScraped], ours,
+                                 &Measured::p99_us, 0.95));
+      results_.push_back(
+          Compare(what, ours, (*servers)[kEcho], kRate, outstanding == 64 ? 0.6 : 0.7));
+      CompareCosts(what + ", through a follower", (*servers)[kFollower], ours, 0.85);
+      if (servers->size() <= kEtcd) continue;
+      CompareCosts(what, ours, (*servers)[kEtcd], outstanding == 64 ? 3 : 2.8);
+      results_.push_back(Compare(what + ", p99", ours, (*servers)[kEtcd], &Measured::p99_us, 1));
     }
-    results.push_back(Compare(what + ", scraped every second, p99", (*servers)[1], ours,
-                              &Measured::p99_us, 0.95));
-    results.push_back(Compare(what, ours, (*servers)[2], &Measured::calls_per_second,
-                              outstanding == 64 ? 0.6 : 0.7));
-    results.push_back(Compare(what + ", through a follower", (*servers)[3], ours,
-                              &Measured::calls_per_second, 0));
-    if (servers->size() < 5) continue;
-    results.push_back(Compare(what, ours, (*servers)[4], &Measured::calls_per_second, 2));
-    results.push_back(Compare(what + ", p99", ours, (*servers)[4], &Measured::p99_us, 1));
+    return absl::OkStatus();
   }
-  return results;
-}
+
+  absl::Status MeasureMutualTls() {
+    const std::string data = data_ + "/tls";
+    std::filesystem::create_directories(data);
+    const Credentials credentials = IssueCredentials(data);
+    auto etcd = StartEtcd(data, credentials);
+    if (!etcd.ok()) return absl::IsNotFound(etcd.status()) ? absl::OkStatus() : etcd.status();
+    auto ours = StartBlixard(blixardd_, data, Entry::kLeader, credentials);
+    if (!ours.ok()) return ours.status();
+    std::vector<Server> servers = {{"blixardd", *std::move(ours)}, {"etcd put", *std::move(etcd)}};
+    for (const int outstanding : {64, 512}) {
+      if (absl::Status status = Measure(servers, outstanding, rounds_); !status.ok()) return status;
+      CompareCosts(fmt::format("CreateVm, {} in flight, mutual TLS", outstanding), servers[0],
+                   servers[1], 0);
+    }
+    return absl::OkStatus();
+  }
+
+  // Uses a build with the allocation hook, which the timed rows do not pay for.
+  absl::Status CountForwardingAllocations() {
+    constexpr int kOutstanding = 512;
+    constexpr std::chrono::seconds kTime{5};  // of the warm-up, and of the count
+    const auto cluster = StartBlixard(PathOf("tests/rpc/dashboard/tracking_blixardd"),
+                                      data_ + "/counted", Entry::kFollower);
+    if (!cluster.ok()) return cluster.status();
+    UnaryLoad& load = (*cluster)->load();
+    if (const auto warm = load.Run(kOutstanding, kTime); !warm.ok()) return warm.status();
+    const absl::StatusOr<double> before = ScrapeAllocations(**cluster);
+    if (!before.ok()) return before.status();
+    const absl::StatusOr<Measured> measured = load.Run(kOutstanding, kTime);
+    if (!measured.ok()) return measured.status();
+    const absl::StatusOr<double> after = ScrapeAllocations(**cluster);
+    if (!after.ok()) return after.status();
+    const double per_call = (*after - *before) / measured->calls;
+    results_.push_back(
+        {.group = "service",
+         .subject =
+             fmt::format("CreateVm, {} in flight, through a follower, allocations", kOutstanding),
+         .value = per_call,
+         .unit = "per call",
+         .target = "<= 1",
+         .reached = per_call <= 1});
+    return absl::OkStatus();
+  }
+
+  // Adds the rate, with the target `least` as in Compare, and the CPU time.
+  void CompareCosts(const std::string& what, const Server& ours, const Server& peer, double least) {
+    results_.push_back(Compare(what, ours, peer, kRate, least));
+    results_.push_back(
+        Compare(what + ", replicas' CPU per call", ours, peer, &Measured::server_cpu_us, 0));
+  }
+
+  const std::filesystem::path program_;
+  const std::string blixardd_ = PathOf("rpc/daemon/blixardd");
+  const std::string data_;
+  const int rounds_;
+  std::vector<Result> results_;
+};
 
 int Run(const Options& options, const std::filesystem::path& program) {
-  const absl::StatusOr<std::vector<Result>> results = MeasureAll(options, program);
-  std::filesystem::remove_all(options.directory + "/service_benchmark");
+  const absl::StatusOr<std::vector<Result>> results = ServiceBenchmark(options, program).Run();
   if (!results.ok()) {
     fmt::print(stderr, "service_benchmark: {}\n", results.status().ToString());
     return 1;

@@ -3,11 +3,15 @@
 #ifndef BLIXARD_BENCH_SERVICE_SUBJECTS_H_
 #define BLIXARD_BENCH_SERVICE_SUBJECTS_H_
 
+#include <sys/types.h>
+
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "bench/service/credentials.h"
 #include "bench/service/unary_load.h"
 
 namespace blixard::bench {
@@ -16,14 +20,17 @@ class Subject {
  public:
   virtual ~Subject() = default;  // ends its processes
   virtual UnaryLoad& load() = 0;
-  virtual std::string metrics() const { return ""; }  // host:port of them; empty: it has none
+  virtual std::vector<pid_t> processes() const = 0;
+  // The host:port of each process's metrics, starting with the one that receives the calls.
+  virtual std::vector<std::string> metrics() const { return {}; }
 };
 
 enum class Entry { kLeader, kFollower };  // the replica that receives the calls
 
 // CreateVm on three replicas of `program`, blixardd, which keep their logs in `directory`.
 absl::StatusOr<std::unique_ptr<Subject>> StartBlixard(const std::string& program,
-                                                      const std::string& directory, Entry entry);
+                                                      const std::string& directory, Entry entry,
+                                                      const Credentials& credentials = {});
 
 // CreateVm answered at once, without anything behind it: `program` runs ServeEcho.
 absl::StatusOr<std::unique_ptr<Subject>> StartEcho(const std::string& program,
@@ -31,7 +38,8 @@ absl::StatusOr<std::unique_ptr<Subject>> StartEcho(const std::string& program,
 void ServeEcho(const std::string& address);  // until the process is ended
 
 // Put on three members of etcd, with a value as long as a CreateVm. kNotFound: it is not installed.
-absl::StatusOr<std::unique_ptr<Subject>> StartEtcd(const std::string& directory);
+absl::StatusOr<std::unique_ptr<Subject>> StartEtcd(const std::string& directory,
+                                                   const Credentials& credentials = {});
 
 }  // namespace blixard::bench
 

@@ -25,8 +25,8 @@ absl::StatusOr<Measured> UnaryLoad::Run(int outstanding, std::chrono::millisecon
   const auto p99 =
       latencies_us_.begin() + static_cast<std::ptrdiff_t>(latencies_us_.size() * 99 / 100);
   std::nth_element(latencies_us_.begin(), p99, latencies_us_.end());
-  return Measured{.calls_per_second = static_cast<double>(latencies_us_.size()) / taken.count(),
-                  .p99_us = *p99};
+  const auto calls = static_cast<double>(latencies_us_.size());
+  return Measured{.calls = calls, .calls_per_second = calls / taken.count(), .p99_us = *p99};
 }
 
 void UnaryLoad::Next() {

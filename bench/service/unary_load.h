@@ -17,8 +17,10 @@
 namespace blixard::bench {
 
 struct Measured {
+  double calls = 0;
   double calls_per_second = 0;
   double p99_us = 0;
+  double server_cpu_us = 0;  // per call; left to the caller, who knows the servers
 };
 
 class UnaryLoad {
