@@ -1,24 +1,25 @@
-"""Three blixardd replicas with mutual TLS and default settings."""
+"""Three blixardd replicas with mutual TLS and default settings.
+
+The C++ client sends the measured calls (load_generator.cc). The Python client sets up and lists the cluster.
+"""
+import subprocess
+import time
 from collections.abc import Sequence
 from pathlib import Path
 
 import blixard
-from blixard import errors, v1
+from blixard import errors
 
-from rounds import call_for_each
-from servers import LOOPBACK, Servers
-from workload import Machine
+from rounds import IN_FLIGHT, call_for_each
+from servers import LOOPBACK, Servers, cpu_seconds_of
+from workload import BenchmarkError, Machine
 
 REPLICAS = 3
 LABELS_LEVEL = 1  # the feature level that node labels and selectors need
 
 
-def resources(machine: Machine) -> dict[str, int]:
-    return {"vcpu_milli": machine.vcpu_milli, "memory_mib": machine.memory_mib}
-
-
 class BlixardSubject:
-    def __init__(self, blixardd: Path, servers: Servers, nodes: Sequence[Machine]) -> None:
+    def __init__(self, blixardd: Path, generator: Path, servers: Servers, nodes: Sequence[Machine]) -> None:
         addresses = [f"{LOOPBACK}:{servers.reserve_port()}" for _ in range(REPLICAS)]
         for replica in range(1, REPLICAS + 1):
             servers.start(blixardd, [
@@ -28,11 +29,23 @@ class BlixardSubject:
                 "--tls-peer-ca=server-ca.pem"], {})
         self._connect(servers, addresses)
         servers.wait_until(self._is_ready, "blixardd")
-        self._connect(servers, [self._client.get_status().leader_address, *addresses])
+        addresses.insert(0, self._client.get_status().leader_address)
+        self._connect(servers, addresses)
         call_for_each(self._register, nodes)
+        self._generator = servers.enter_context(subprocess.Popen(
+            [str(generator), str(IN_FLIGHT), "server-ca.pem", "client.pem", "client.key", *addresses],
+            cwd=servers.directory, env={}, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        servers.callback(self._generator.kill)
 
     def place(self, vms: Sequence[Machine]) -> None:
-        call_for_each(self._create, vms)
+        assert self._generator.stdin and self._generator.stdout
+        lines = "\n".join(f"{vm.name} {vm.zone} {vm.vcpu_milli} {vm.memory_mib}" for vm in vms)
+        print(len(vms), lines, file=self._generator.stdin, flush=True)
+        if (status := self._generator.stdout.readline().strip()) != "OK":
+            raise BenchmarkError(f"creating VMs failed: {status or 'the load generator exited'}")
+
+    def generator_cpu_seconds(self) -> float:
+        return time.process_time() + cpu_seconds_of(self._generator.pid)
 
     def list_hosts(self) -> dict[str, str]:
         return {vm.name: vm.node_name for vm in self._client.list_vms()}
@@ -49,9 +62,6 @@ class BlixardSubject:
             return False
 
     def _register(self, node: Machine) -> None:
-        self._client.register_node(name=node.name, capacity=resources(node),
+        self._client.register_node(name=node.name,
+                                   capacity={"vcpu_milli": node.vcpu_milli, "memory_mib": node.memory_mib},
                                    traits={"labels": {"zone": node.zone, "hostname": node.name}})
-
-    def _create(self, vm: Machine) -> None:
-        self._client.create_vm(name=vm.name, resources=resources(vm),
-                               needs=v1.VmNeeds(required=[v1.LabelExpression(key="zone", values=[vm.zone])]))

@@ -8,7 +8,6 @@ import os
 import signal
 import subprocess
 import sys
-from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from blixard.errors import BlixardError
@@ -17,21 +16,26 @@ import report
 from blixard_subject import BlixardSubject
 from kubernetes_subject import SETUPS, KubernetesSubject
 from programs import ensure_installed
-from rounds import Round, Subject, measure
-from servers import LOOPBACK, Servers
-from workload import TRACE, BenchmarkError, Machine, Workload, read_workload
+from rounds import Round, StartSubject, measure
+from servers import LOOPBACK
+from workload import TRACE, BenchmarkError, Workload, read_workload
 
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--blixardd", type=Path, required=True, help="path of the program")
+    parser.add_argument("--load-generator", type=Path, required=True, help="path of the program")
     parser.add_argument("--traces", type=Path, required=True, help=f"the directory that holds {TRACE}")
     parser.add_argument("--output", choices=("text", "json"), default="text", help="default: text")
-    parser.add_argument("--quick", action="store_true", help="one round of 500 nodes and VMs instead of five of 5,000")
+    parser.add_argument("--rounds", type=int, default=5, help="default: 5")
+    parser.add_argument("--quick", action="store_true", help="one round of 500 nodes and VMs instead of 5,000")
     parser.add_argument("--no-install", action="store_true", help="fail instead of downloading Kubernetes and etcd")
     arguments = parser.parse_args()
-    if not arguments.blixardd.is_file():
-        parser.error(f"--blixardd: {arguments.blixardd} not found")
+    for program in (arguments.blixardd, arguments.load_generator):
+        if not program.is_file():
+            parser.error(f"{program} not found")
+    if arguments.rounds < 1:
+        parser.error(f"--rounds: want at least 1, got {arguments.rounds}")
     if not (arguments.traces / TRACE).is_file():
         parser.error(f"--traces: {TRACE} not found in {arguments.traces}")
     return arguments
@@ -44,9 +48,9 @@ def isolate_client() -> None:
     os.environ["no_grpc_proxy"] = LOOPBACK
 
 
-def run_rounds(blixardd: Path, programs: Path, workload: Workload, count: int) -> dict[str, list[Round]]:
-    systems: dict[str, Callable[[Servers, Sequence[Machine]], Subject]] = {
-        report.BLIXARD: functools.partial(BlixardSubject, blixardd),
+def run_rounds(blixard: StartSubject, programs: Path, workload: Workload, count: int) -> dict[str, list[Round]]:
+    systems: dict[str, StartSubject] = {
+        report.BLIXARD: blixard,
         **{setup.name: functools.partial(KubernetesSubject, programs, setup) for setup in SETUPS}}
     rounds: dict[str, list[Round]] = {name: [] for name in systems}
     for number in range(1, count + 1):
@@ -60,7 +64,7 @@ def run_rounds(blixardd: Path, programs: Path, workload: Workload, count: int) -
 
 def main() -> int:
     arguments = parse_arguments()
-    size, count = (500, 1) if arguments.quick else (5000, 5)
+    size, count = (500, 1) if arguments.quick else (5000, arguments.rounds)
     isolate_client()
     # Unwinding stops the servers.
     for stop in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
@@ -71,8 +75,9 @@ def main() -> int:
     except (BenchmarkError, OSError) as error:
         print(f"kubernetes: {error}", file=sys.stderr)
         return 2
+    blixard = functools.partial(BlixardSubject, arguments.blixardd.resolve(), arguments.load_generator.resolve())
     try:
-        results = report.results_of(run_rounds(arguments.blixardd.resolve(), programs, workload, count))
+        results = report.results_of(run_rounds(blixard, programs, workload, count))
     except (BenchmarkError, BlixardError, OSError, subprocess.CalledProcessError) as error:
         print(f"kubernetes: {error}", file=sys.stderr)
         return 1

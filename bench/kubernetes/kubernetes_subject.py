@@ -1,5 +1,6 @@
 """etcd, kube-apiserver and kube-scheduler with mutual TLS and without rate limits."""
 import json
+import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -64,6 +65,9 @@ class KubernetesSubject:
             if error := self._bindings.get():
                 self._servers.check_alive()
                 raise BenchmarkError(f"only {bound} of {len(vms)} pods are bound: {error}")
+
+    def generator_cpu_seconds(self) -> float:
+        return time.process_time()
 
     def list_hosts(self) -> dict[str, str]:
         return {pod["metadata"]["name"]: pod["spec"].get("nodeName", "") for pod in self._api.get(PODS)["items"]}

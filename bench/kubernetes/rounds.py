@@ -19,8 +19,14 @@ class Subject(Protocol):
     def place(self, vms: Sequence[Machine]) -> None:
         """Sends one create call per VM, and returns when all placements are committed."""
 
+    def generator_cpu_seconds(self) -> float:
+        """Returns the CPU time so far of the processes that send the calls."""
+
     def list_hosts(self) -> dict[str, str]:
         """Returns the name of each VM's node."""
+
+
+StartSubject = Callable[[Servers, Sequence[Machine]], Subject]
 
 
 @dataclass(frozen=True)
@@ -56,7 +62,7 @@ def call_for_each(call: Callable[[Machine], object], machines: Sequence[Machine]
             remaining.clear()
 
 
-def measure(start: Callable[[Servers, Sequence[Machine]], Subject], workload: Workload) -> Round:
+def measure(start: StartSubject, workload: Workload) -> Round:
     """Starts a new cluster, warms it up, times the placements and verifies them."""
     with Servers() as servers:
         servers.create_certificates()
@@ -65,9 +71,9 @@ def measure(start: Callable[[Servers, Sequence[Machine]], Subject], workload: Wo
         time.sleep(SETTLE_S)
 
         before = servers.cpu_seconds()
-        started, generator_before = time.monotonic(), time.process_time()
+        started, generator_before = time.monotonic(), subject.generator_cpu_seconds()
         subject.place(workload.vms)
-        elapsed, generator = time.monotonic() - started, time.process_time() - generator_before
+        elapsed, generator = time.monotonic() - started, subject.generator_cpu_seconds() - generator_before
         after = servers.cpu_seconds()
 
         verify(workload, subject.list_hosts())

@@ -14,6 +14,11 @@ LOOPBACK = "127.0.0.1"
 STARTUP_TIMEOUT_S = 120
 
 
+def cpu_seconds_of(pid: int) -> float:
+    # The ID that clock_getcpuclockid(3) returns on Linux. /proc only counts ticks of 10 ms.
+    return time.clock_gettime(~pid << 3 | 2)
+
+
 class Servers(contextlib.ExitStack):
     """Kills its processes and removes their files on exit."""
 
@@ -69,8 +74,7 @@ class Servers(contextlib.ExitStack):
         self.check_alive()
         seconds: dict[str, float] = {}
         for name, _, process in self._processes:
-            # The ID that clock_getcpuclockid(3) returns on Linux. /proc only counts ticks of 10 ms.
-            seconds[name] = seconds.get(name, 0) + time.clock_gettime(~process.pid << 3 | 2)
+            seconds[name] = seconds.get(name, 0) + cpu_seconds_of(process.pid)
         return seconds
 
     def _issue(self, name: str, *, subject: str, alternative_name: str) -> None:
