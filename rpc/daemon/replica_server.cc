@@ -162,8 +162,16 @@ struct ReplicaServer::Parts {
         .hooks = {.classify = std::bind_front(&Admission::Classify, &*admission),
                   .admit = [this](CallContext& call) { return Admit(call); },
                   .is_write = IsWrite,
-                  .before_requests = [this] { on_disk->replica().Gather(); },
-                  .after_requests = [this] { on_disk->replica().CarryOut(); }},
+                  .before_requests =
+                      [this] {
+                        on_disk->replica().Gather();
+                        forwarder->Gather();
+                      },
+                  .after_requests =
+                      [this] {
+                        forwarder->Flush();
+                        on_disk->replica().CarryOut();
+                      }},
         .load = &admission->load()};
     if (access != nullptr) {
       server_options.accepts_expired_agents = true;
@@ -314,6 +322,7 @@ struct ReplicaServer::Parts {
     reading.server = admission->load().Sample();
     reading.checks = self_check->Results();
     reading.calls = server->CountCalls();
+    reading.forwarding = forwarder->Count();
     reading.dropped_log_lines = DroppedLogLines();
     reading.log_bytes = reading.replica.storage.segments * raft::WalOptions().segment_bytes;
     for (size_t stage = 0; stage < raft::kStages; ++stage) {
@@ -542,6 +551,8 @@ void ReplicaServer::RefreshPlugins() { parts_->planner.RefreshPlugins(); }
 const scheduler::PlacementStateMachine& ReplicaServer::state() const {
   return parts_->state_machine;
 }
+
+ForwardingCounts ReplicaServer::CountForwarded() const { return parts_->forwarder->Count(); }
 
 raft::LogIndex ReplicaServer::applied_index() const {
   return parts_->state_machine.applied_index();

@@ -11,6 +11,7 @@
 #include "raft/runtime/leadership_listener.h"
 #include "rpc/client/placement_client.h"
 #include "rpc/daemon/service_options.h"
+#include "rpc/server/call_counts.h"
 #include "rpc/server/client_limits.h"
 
 namespace blixard::scheduler {
@@ -47,6 +48,7 @@ class ReplicaServer {
 
   const scheduler::PlacementStateMachine& state() const;
   raft::LogIndex applied_index() const;
+  ForwardingCounts CountForwarded() const;
 
  private:
   struct Parts;

@@ -29,6 +29,7 @@ struct Reading {
   ServerLoad server = {};
   SelfCheckResults checks = {};
   std::vector<CallCount> calls = {};
+  ForwardingCounts forwarding = {};
   uint64_t dropped_log_lines = 0;
 };
 

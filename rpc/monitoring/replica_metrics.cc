@@ -334,6 +334,13 @@ void AddCalls(const Reading& reading, MetricFamilies& all) {
   }
   all.push_back(
       CounterOf({"blixard_calls_total", "Finished gRPC calls, by method and status code"}, calls));
+  all.push_back(CounterOf(
+      {"blixard_forwarded_calls_total", "Calls forwarded to the leader, in a batch or singly"},
+      Samples{{{{"mode", "batched"}}, Number(reading.forwarding.batched_calls)},
+              {{{"mode", "single"}}, Number(reading.forwarding.single_calls)}}));
+  all.push_back(
+      CounterOf({"blixard_forwarded_batches_total", "Batches of calls forwarded to the leader"},
+                Number(reading.forwarding.batches)));
   all.push_back(
       GaugeOf({"blixard_connected_agents", "Node agents that wait for assignments at this replica"},
               Number(reading.operations.connected_agents)));

@@ -72,7 +72,7 @@ void Call::Start(Begin begin) {
   input_.SetEncoding(head_.encoding());
   thread_->CountCalls(1);
   EnforceBudget();
-  if (!is_aborted() && kind_ != CallKind::kPeerStream) Admit();
+  if (!is_aborted() && kind_ != CallKind::kPeerStream && kind_ != CallKind::kCarrier) Admit();
   React();
 }
 
@@ -101,6 +101,14 @@ void Call::Receive(absl::string_view bytes) {
 void Call::ReceiveEnd() {
   has_all_input_ = true;
   React();
+}
+
+void Call::ReceiveOnly(absl::string_view request) {
+  std::string prefix;  // too short to allocate
+  AppendPrefix(request.size(), prefix);
+  Receive(prefix);
+  Receive(request);
+  ReceiveEnd();
 }
 
 // Backpressure: the window stays closed while a complete message waits for the handler.
@@ -247,13 +255,21 @@ void Call::Fail(const grpc::Status& status) {
   expires_at = Clock::now() + kAbortGrace;
   input_.Clear();
   input_.Shrink(kSmallCallBytes);
-  UpdateCharge();
-  if (!is_closed()) wire_->Send(*this);
+  NotifyWire();
 }
 
 void Call::Abort(const grpc::Status& status) {
   Fail(status);
   React();
+}
+
+void Call::Expire(Clock::time_point /*now*/) {
+  Abort({grpc::StatusCode::DEADLINE_EXCEEDED, "deadline exceeded"});
+}
+
+void Call::NotifyWire() {
+  UpdateCharge();
+  if (!is_closed()) wire_->Send(*this);
 }
 
 void Call::Close() {

@@ -82,7 +82,10 @@ class Call : public ServerStream {
   void Start(Begin begin);
   void Receive(absl::string_view bytes);
   void ReceiveEnd();
-  void Execute(const CallOps& ops);
+  void ReceiveOnly(absl::string_view request);  // the whole input: one message without its prefix
+  virtual void Execute(const CallOps& ops);
+  // `expires_at` has passed, and the call has not ended.
+  virtual void Expire(Clock::time_point now);
   // Ends the call with `status` and cancels the handler. Does nothing if the call has ended.
   void Abort(const grpc::Status& status);
   // The stream is closed. May release the call.
@@ -101,6 +104,7 @@ class Call : public ServerStream {
   size_t index = 0;
   bool has_sent_headers = false;
   Clock::time_point expires_at{};  // the deadline; after an abort, the time to reset the stream
+  std::shared_ptr<CallOrigin> kept_origin;  // pooled with the call, for CarrierCall to reuse
 
  protected:
   // Advances the handler after any event.
@@ -119,8 +123,17 @@ class Call : public ServerStream {
   bool TakeMessage(google::protobuf::Message& message);
   bool TakeOnlyMessage(google::protobuf::Message& message);
   void FailIfTruncated();
-  void Leave();  // resets and releases the call
+  void Fail(const grpc::Status& status);  // like Abort, without React
+  void Leave();                           // resets and releases the call
 
+  // For a call that has no handler, and writes on the server thread. NotifyWire passes on new
+  // output and a new `expires_at`. The output buffer is emptied only when all of it has been taken.
+  void AppendOutput(const google::protobuf::Message& message) { AppendFramed(message, sending_); }
+  size_t output_buffer_bytes() const { return sending_.size(); }
+  void NotifyWire();
+
+  CallThread& thread() const { return *thread_; }
+  const CallRules& rules() const { return *rules_; }
   bool has_message() const { return input_.has_message(); }
   bool has_all_input() const { return has_all_input_; }
   bool is_closed() const { return wire_ == nullptr; }
@@ -137,7 +150,6 @@ class Call : public ServerStream {
   enum class Turn : uint8_t { kNone, kAwaited, kGranted };
 
   void Admit();
-  void Fail(const grpc::Status& status);
   void Serialize(const google::protobuf::Message& message);
   void QueueOutput();
   void OpenWindow();

@@ -22,6 +22,13 @@ struct CallCount {
   uint64_t count = 0;
 };
 
+// What a follower has sent to the leader.
+struct ForwardingCounts {
+  uint64_t single_calls = 0;
+  uint64_t batched_calls = 0;
+  uint64_t batches = 0;
+};
+
 // The calls of one method. Thread-safe and lock-free.
 class CallCounter {
  public:

@@ -25,8 +25,8 @@ struct CallHooks {
   std::function<grpc::Status(const CallContext&)> recheck_access = nullptr;
   // Returns kClient, kOperator or kPeer, for each call on a reserved connection. Null: kClient.
   std::function<ConnectionClass(const CallOrigin&, const RequestHead&)> classify = nullptr;
-  // Called for each call but peer streams, before its request is read and before make_observer. An
-  // error ends the call.
+  // Called for each call but streams of peers, before its request is read and before make_observer.
+  // An error ends the call.
   std::function<grpc::Status(CallContext&)> admit = nullptr;
   // Whether a call may change state, and so must not fail with BUSY once its handler has a request.
   // Null: none does.

@@ -4,7 +4,6 @@
 #include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
-namespace {
 
 // An unknown method is UNIMPLEMENTED for every caller, because clients fall back on that code.
 Route FindAndAuthorize(const CallRules& rules, const CallOrigin& origin, const RequestHead& head) {
@@ -28,11 +27,9 @@ Route FindAndAuthorize(const CallRules& rules, const CallOrigin& origin, const R
   return {.method = found->second};
 }
 
-}  // namespace
-
 bool IsPeerStream(const CallRules& rules, const CallOrigin& origin, const RequestHead& head) {
   const auto found = rules.methods.find(head.path());
-  return found != rules.methods.end() && found->second->is_peer_stream &&
+  return found != rules.methods.end() && found->second->kind == CallKind::kPeerStream &&
          FindAndAuthorize(rules, origin, head).method != nullptr;
 }
 
@@ -46,6 +43,23 @@ Route RouteCall(const CallRules& rules, std::shared_ptr<const CallOrigin>& origi
   route = FindAndAuthorize(rules, *origin, head);
   if (route.method == nullptr || route.method->unwrap == nullptr) return route;
   return {.status = {grpc::StatusCode::INVALID_ARGUMENT, "a call can be forwarded only once"}};
+}
+
+bool HasRoomForCall(const CallRules& rules, const MemoryAccount& account) {
+  if (!account.IsOverLimit(kSmallCallBytes)) return true;
+  rules.load.CountCallOverBudget();
+  if (&account.budget() == &rules.client_memory &&
+      !account.IsOverConnectionLimit(kSmallCallBytes)) {
+    rules.load.ReportOverload(LoadMeter::Overload::kMemory);
+  }
+  return false;
+}
+
+void CountRejection(const CallRules& rules, const RequestHead& head, const grpc::Status& status) {
+  const auto found = rules.methods.find(head.path());
+  CallCounter& counter =
+      found == rules.methods.end() ? rules.unknown_methods : *found->second->counter;
+  counter.Count(status.error_code());
 }
 
 }  // namespace blixard::rpc

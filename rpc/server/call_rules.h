@@ -39,10 +39,19 @@ struct Route {
 // Whether the call is an authorized peer stream. `head` needs only its path. Thread-safe.
 bool IsPeerStream(const CallRules& rules, const CallOrigin& origin, const RequestHead& head);
 
-// Validates the headers, finds the method and authorizes the caller. For a call through a tunnel,
-// `origin` and `head` become those of the inner call. Thread-safe.
+// Validates the headers, finds the method and authorizes the caller. Thread-safe.
+Route FindAndAuthorize(const CallRules& rules, const CallOrigin& origin, const RequestHead& head);
+
+// Likewise, but for a call through a tunnel, `origin` and `head` become those of the inner call.
+// Thread-safe.
 Route RouteCall(const CallRules& rules, std::shared_ptr<const CallOrigin>& origin,
                 RequestHead& head);
+
+// Whether `account` has room for another call. If not, the load meter is told. Thread-safe.
+bool HasRoomForCall(const CallRules& rules, const MemoryAccount& account);
+
+// Counts a call that ended before it had a Call. Thread-safe.
+void CountRejection(const CallRules& rules, const RequestHead& head, const grpc::Status& status);
 
 }  // namespace blixard::rpc
 

@@ -216,12 +216,10 @@ void Http2Session::BeginCall(int32_t stream) {
   const Route route = RouteCall(rules_, origin, head_);
   if (route.method == nullptr) return RejectCall(stream, route.status);
   const std::shared_ptr<MemoryAccount>& account = AccountFor(*route.method);
-  if (account->IsOverLimit(kSmallCallBytes)) {
-    rules_.load.CountCallOverBudget();
-    if (account == client_account_ && !account->IsOverConnectionLimit(kSmallCallBytes)) {
-      rules_.load.ReportOverload(LoadMeter::Overload::kMemory);
-    }
-    return RejectCall(stream, OverBudgetStatus());
+  if (!HasRoomForCall(rules_, *account)) return RejectCall(stream, OverBudgetStatus());
+  if (route.method->kind == CallKind::kCarrier && std::exchange(has_had_carrier_, true)) {
+    return RejectCall(stream, {grpc::StatusCode::FAILED_PRECONDITION,
+                               "a connection carries only one stream of forwarded calls"});
   }
   Call& call = *route.method->make_call();
   call.index = calls_.size();
@@ -258,15 +256,12 @@ grpc::Status Http2Session::CheckConnection() {
 }
 
 const std::shared_ptr<MemoryAccount>& Http2Session::AccountFor(const Method& method) {
-  if (method.is_peer_stream) return peer_account_;
+  if (method.kind == CallKind::kPeerStream) return peer_account_;
   return absl::StartsWith(method.path, "/grpc.") ? anonymous_account_ : client_account_;
 }
 
 void Http2Session::RejectCall(int32_t stream, const grpc::Status& status) {
-  const auto found = rules_.methods.find(head_.path());
-  CallCounter& counter =
-      found == rules_.methods.end() ? rules_.unknown_methods : *found->second->counter;
-  counter.Count(status.error_code());
+  CountRejection(rules_, head_, status);
   SendTrailersOnly(stream, status);
 }
 
@@ -325,7 +320,7 @@ void Http2Session::ExpireCalls(Clock::time_point now) {
     if (call->expires_at > now) {
       next_expiry_ = std::min(next_expiry_, call->expires_at);
     } else if (!call->has_ended()) {
-      call->Abort({grpc::StatusCode::DEADLINE_EXCEEDED, "deadline exceeded"});
+      call->Expire(now);
     } else {  // the client does not read the response
       call->expires_at = CallContext::kNoDeadline;
       nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call->stream(), NGHTTP2_CANCEL);

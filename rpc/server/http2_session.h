@@ -98,6 +98,7 @@ class Http2Session final : public CallWire {
   Clock::time_point next_expiry_ = CallContext::kNoDeadline;
   bool has_received_settings_ = false;
   bool is_rejected_ = false;
+  bool has_had_carrier_ = false;
   State state_ = State::kNew;
   std::string unread_;  // while it awaits the peer thread
 };

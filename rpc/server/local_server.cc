@@ -135,11 +135,7 @@ void LocalServer::Begin(Exchange& exchange) {
               .account = account_,
               .rules = rules_,
               .counter = method.counter.get()});
-  buffer_.clear();
-  AppendPrefix(client.request.size(), buffer_);
-  call.Receive(buffer_);
-  call.Receive(client.request);
-  call.ReceiveEnd();
+  call.ReceiveOnly(client.request);
 }
 
 void LocalServer::Flush(Exchange& exchange) {

@@ -60,6 +60,8 @@ class MemoryAccount {
  public:
   explicit MemoryAccount(MemoryBudget& budget) : budget_(budget) {}
 
+  const MemoryBudget& budget() const { return budget_; }
+
   // Replaces a charge of `charged_bytes` with one of `bytes`, and updates `charged_bytes`.
   void Recharge(size_t& charged_bytes, size_t bytes);
 

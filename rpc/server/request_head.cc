@@ -13,6 +13,7 @@ namespace blixard::rpc {
 namespace {
 
 constexpr size_t kBytesBesideEach = 32;  // RFC 9113, section 6.5.2
+constexpr std::chrono::nanoseconds kLongestTimeout = std::chrono::years(100);
 
 MessageEncoding EncodingNamed(absl::string_view name) {
   if (name == "identity") return MessageEncoding::kIdentity;
@@ -39,13 +40,12 @@ std::optional<std::chrono::nanoseconds> ParseTimeout(absl::string_view text) {
   using namespace std::chrono_literals;
   constexpr absl::string_view kUnitNames = "HMSmun";
   constexpr std::array<std::chrono::nanoseconds, 6> kUnits = {1h, 1min, 1s, 1ms, 1us, 1ns};
-  constexpr std::chrono::nanoseconds kLongest = std::chrono::years(100);
   if (text.empty() || !absl::ascii_isdigit(text.front())) return std::nullopt;
   const size_t unit = kUnitNames.find(text.back());
   text.remove_suffix(1);
   int64_t count = 0;
   if (unit == absl::string_view::npos || !absl::SimpleAtoi(text, &count)) return std::nullopt;
-  return std::min<int64_t>(count, kLongest / kUnits[unit]) * kUnits[unit];
+  return std::min<int64_t>(count, kLongestTimeout / kUnits[unit]) * kUnits[unit];
 }
 
 }  // namespace
@@ -85,6 +85,10 @@ void RequestHead::Add(absl::string_view name, absl::string_view value) {
       others_.push_back('\0');
     }
   }
+}
+
+void RequestHead::SetTimeout(uint64_t timeout_ns) {
+  timeout_ = std::chrono::nanoseconds(std::min<uint64_t>(timeout_ns, kLongestTimeout.count()));
 }
 
 absl::string_view RequestHead::Find(absl::string_view name) const {

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -22,6 +23,10 @@ class RequestHead {
 
   // One after the other, as they come. What lies beyond kMaxBytes is not kept.
   void Add(absl::string_view name, absl::string_view value);
+
+  // For a call that arrives without HTTP/2 headers.
+  void SetTimeout(uint64_t timeout_ns);
+  void CountBytes(size_t bytes) { bytes_ += bytes; }
 
   const std::string& path() const { return path_; }  // "/blixard.v1.Placement/GetVm"
   MessageEncoding encoding() const { return encoding_; }

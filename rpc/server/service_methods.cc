@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/pool_config.h"
+#include "rpc/server/carrier_call.h"
 #include "rpc/server/stream_call.h"
 #include "rpc/server/unary_call.h"
 
@@ -29,12 +30,18 @@ void ServiceMethods::AddUnary(absl::string_view name, UnaryMethod method,
 
 void ServiceMethods::AddStream(absl::string_view name, StreamMethod method) {
   Method& added = AddPath(name);
-  added.is_peer_stream = method.kind == CallKind::kPeerStream;
+  added.kind = method.kind;
   added.make_call = [method = std::move(method)] { return new StreamCall(method); };
 }
 
 void ServiceMethods::AddTunnel(absl::string_view name, TunnelMethod unwrap) {
   AddPath(name).unwrap = std::move(unwrap);
+}
+
+void ServiceMethods::AddCarrier(absl::string_view name, CarrierMethod method) {
+  Method& added = AddPath(name);
+  added.kind = CallKind::kCarrier;
+  added.make_call = [method = std::move(method)] { return new CarrierCall(method); };
 }
 
 }  // namespace blixard::rpc

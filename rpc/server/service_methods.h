@@ -57,6 +57,8 @@ class ServiceMethods {
 
   // A method that carries a call to another method. The server authorizes both calls.
   void AddTunnel(absl::string_view name, TunnelMethod unwrap);
+  // Likewise for a stream of unary calls.
+  void AddCarrier(absl::string_view name, CarrierMethod method);
 
   const std::string& service() const { return service_; }
   const std::vector<Method>& all() const { return all_; }

@@ -88,6 +88,7 @@ constexpr std::array kMethods = {
     Method{"/blixard.v1.Placement/PlaceVms", Role::kOperator, true},
 
     Method{"/blixard.v1.PeerForwarding/Forward", Role::kReplica},
+    Method{"/blixard.v1.PeerForwarding/ForwardCalls", Role::kReplica},
     Method{"/blixard.v1.PeerHeartbeats/Relay", Role::kReplica},
     Method{"/blixard.v1.PeerTransport/Exchange", Role::kReplica},
 

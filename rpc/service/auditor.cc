@@ -18,7 +18,7 @@
 #include "rpc/proto/output.pb.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/proto/server_messages.pb.h"
-#include "rpc/service/forwarder.h"
+#include "rpc/service/hop_status.h"
 #include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {

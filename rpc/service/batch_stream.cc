@@ -47,7 +47,7 @@ void BatchStream::Dispatch(Batch& batch, StreamPosition position) {
   if (grpc::Status allowed = CheckScope(stream_.context().tenant, *request_); !allowed.ok())
     return batch.Finish(allowed);
   if (grpc::Status level = calls_.CheckLevel(*request_); !level.ok()) return batch.Finish(level);
-  if (is_forwarding_) return forwarder_.Forward(batch, *request_, batch.response, position);
+  if (is_forwarding_) return forwarder_.ForwardSingly(batch, *request_, batch.response, position);
   calls_.Start(batch, *request_, batch.response);
 }
 

@@ -11,11 +11,16 @@
 namespace blixard::rpc {
 
 inline constexpr char kForwardPath[] = "/blixard.v1.PeerForwarding/Forward";
+inline constexpr char kForwardCallsPath[] = "/blixard.v1.PeerForwarding/ForwardCalls";
 inline constexpr char kForwardedHeader[] = "blixard-forwarded";
 
 enum class StreamPosition { kFirst, kContinuation };
 
-// Returns the value of kForwardedHeader that carries `call` to `leader`.
+// Replaces `bytes` with the ForwardedCall that carries `call` to `leader`. Reuses its capacity.
+void SerializeForwardedCall(const CallContext& call, raft::ClusterId cluster,
+                            raft::ReplicaId leader, StreamPosition position, std::string& bytes);
+
+// The same as the value of kForwardedHeader.
 std::string EncodeForwardedCall(const CallContext& call, raft::ClusterId cluster,
                                 raft::ReplicaId leader, StreamPosition position);
 

@@ -1,6 +1,5 @@
 #include "rpc/service/forwarder.h"
 
-#include <glog/logging.h>
 #include <grpcpp/client_context.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
@@ -9,12 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
-#include "rpc/net/certificates.h"
 #include "rpc/net/channel.h"
 #include "rpc/net/deadline.h"
-#include "rpc/service/access.h"
+#include "rpc/service/forward_batcher.h"
+#include "rpc/service/hop_status.h"
 #include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
@@ -23,78 +20,9 @@ namespace {
 using google::protobuf::Message;
 using Clock = std::chrono::steady_clock;
 
-constexpr auto kSweepInterval = std::chrono::milliseconds(500);
-// A deposed leader that is alive responds by itself within this many sweeps.
-constexpr int kMaxSweepsAfterLeaderChange = 2;
 constexpr auto kReconnectInterval = std::chrono::milliseconds(100);
 
-constexpr char kNoLeaderMessage[] =
-    "there is no leader, or leadership is changing; the request was not executed, retry it";
-constexpr char kHopRejectedPrefix[] = "the request was not executed, retry it; ";
-
-grpc::Status NoLeaderStatus() { return {grpc::StatusCode::UNAVAILABLE, kNoLeaderMessage}; }
-
-// The leader rejected this replica's certificate, and never looked at the client's credentials.
-bool IsHopRejected(const grpc::Status& status) {
-  if (FindReason(status) == kNotAReplicaReason) return true;
-  // Up to version 0.3.0, only the words tell.
-  const bool is_denied = status.error_code() == grpc::StatusCode::PERMISSION_DENIED ||
-                         status.error_code() == grpc::StatusCode::UNAUTHENTICATED;
-  return is_denied && (absl::StartsWith(status.error_message(), kChainErrorPrefix) ||
-                       absl::StartsWith(status.error_message(),
-                                        absl::StrCat(kForwardPath, " requires the role")));
-}
-
-// Under TLS, released versions deny an unknown method instead of responding UNIMPLEMENTED.
-bool IsForwardingUnsupported(const grpc::Status& status) {
-  return status.error_code() == grpc::StatusCode::UNIMPLEMENTED ||
-         (status.error_code() == grpc::StatusCode::PERMISSION_DENIED &&
-          absl::StartsWith(status.error_message(), kForwardPath));
-}
-
-// gRPC itself produces these codes when the transport fails (statuscodes.md).
-bool IsOutcomeUnknown(const grpc::Status& status) {
-  switch (status.error_code()) {
-    case grpc::StatusCode::CANCELLED:
-    case grpc::StatusCode::UNKNOWN:
-    case grpc::StatusCode::INTERNAL:
-    case grpc::StatusCode::UNAVAILABLE:
-      return true;
-    case grpc::StatusCode::RESOURCE_EXHAUSTED:
-      return FindReason(status).empty();
-    default:
-      return false;
-  }
-}
-
-// Translates the status of the hop into the status for the client.
-grpc::Status ClientStatus(const grpc::Status& status, const v1::NotLeader& leader,
-                          CallContext& call) {
-  if (IsHopRejected(status)) {
-    const std::string reason =
-        absl::StrCat("replica ", leader.leader_id(),
-                     " rejected the forwarding replica's certificate: ", status.error_message());
-    LOG_EVERY_T(WARNING, 10) << "cannot forward: " << reason;
-    return {grpc::StatusCode::UNAVAILABLE, absl::StrCat(kHopRejectedPrefix, reason)};
-  }
-  if (IsForwardingUnsupported(status)) return NotLeaderStatus(leader);
-  if (FindNotLeader(status).has_value()) return NoLeaderStatus();
-  if (IsOutcomeUnknown(status)) {
-    return {grpc::StatusCode::UNAVAILABLE,
-            absl::StrCat("the outcome of the request forwarded to replica ", leader.leader_id(),
-                         " is unknown; retry with the same request_id: ", status.error_message())};
-  }
-  call.is_audited_by_leader = status.error_code() != grpc::StatusCode::DEADLINE_EXCEEDED;
-  return status;
-}
-
 }  // namespace
-
-bool IsForwardingRefusal(const grpc::Status& status) {
-  return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
-         (status.error_message() == kNoLeaderMessage ||
-          absl::StartsWith(status.error_message(), kHopRejectedPrefix));
-}
 
 struct Forwarder::Hop {
   ServerCall* call = nullptr;  // valid while the hop is in hops_
@@ -104,10 +32,24 @@ struct Forwarder::Hop {
 };
 
 Forwarder::Forwarder(ForwarderOptions options)
-    : options_(std::move(options)), sweeper_(kSweepInterval, [this] {
+    : options_(std::move(options)),
+      batcher_(std::make_unique<ForwardBatcher>(options_.cluster, options_.tls, options_.leader)),
+      sweeper_(kHopSweepInterval, [this] {
         CancelAbandonedHops();
         FollowCertificates();
       }) {}
+
+Forwarder::~Forwarder() = default;
+
+void Forwarder::Gather() { batcher_->Gather(); }
+
+void Forwarder::Flush() { batcher_->Flush(); }
+
+ForwardingCounts Forwarder::Count() const {
+  return {.single_calls = single_calls_,
+          .batched_calls = batcher_->calls(),
+          .batches = batcher_->batches()};
+}
 
 bool Forwarder::MayForward(const CallContext& call) const {
   return (options_.is_enabled || call.origin().is_local) && call.origin().forwarded_by.empty() &&
@@ -174,14 +116,21 @@ grpc::Status Forwarder::CallLeader(const std::string& path, const Message& reque
   return status;
 }
 
-void Forwarder::Forward(ServerCall& call, const Message& request, Message& response,
-                        StreamPosition position) {
+void Forwarder::Forward(ServerCall& call, const Message& request, Message& response) {
+  if (batcher_->TryForward(call, request, response)) return;
+  batcher_->Connect(FindLeader(), call.context().origin());
+  ForwardSingly(call, request, response, StreamPosition::kFirst);
+}
+
+void Forwarder::ForwardSingly(ServerCall& call, const Message& request, Message& response,
+                              StreamPosition position) {
   const CallContext& client = call.context();
   const auto hop = std::make_shared<Hop>();
   hop->call = &call;
   hop->leader = FindLeader();
   const std::string& address = hop->leader.leader_address();
   if (address.empty()) return call.Finish(NoLeaderStatus());
+  ++single_calls_;
   hop->context.AddMetadata(kForwardedHeader,
                            EncodeForwardedCall(client, options_.cluster,
                                                raft::ReplicaId{hop->leader.leader_id()}, position));
@@ -216,6 +165,7 @@ void Forwarder::Complete(Hop& hop, const grpc::Status& status) {
 
 void Forwarder::FollowCertificates() {
   if (!tls_watch_.HasChanged()) return;
+  batcher_->RetireSecuredStream();
   const std::lock_guard lock(mutex_);
   secured_.is_stale = true;
 }

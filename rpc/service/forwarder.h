@@ -6,7 +6,9 @@
 #include <grpcpp/channel.h>
 #include <grpcpp/support/status.h>
 
+#include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -17,13 +19,13 @@
 #include "rpc/monitoring/repeating_thread.h"
 #include "rpc/net/tls.h"
 #include "rpc/proto/cluster.pb.h"
+#include "rpc/server/call_counts.h"
 #include "rpc/server/handler.h"
 #include "rpc/service/forwarded_call.h"
 
 namespace blixard::rpc {
 
-// Whether `status` is an UNAVAILABLE of a Forwarder that rules out that the request was executed.
-bool IsForwardingRefusal(const grpc::Status& status);
+class ForwardBatcher;
 
 struct ForwarderOptions {
   raft::ClusterId cluster{0};
@@ -41,6 +43,7 @@ struct ForwarderOptions {
 class Forwarder {
  public:
   explicit Forwarder(ForwarderOptions options);
+  ~Forwarder();
 
   const ForwarderOptions& options() const { return options_; }
 
@@ -51,9 +54,19 @@ class Forwarder {
 
   // Sends `request` to the leader and finishes `call` with the leader's response. An unknown
   // outcome is UNAVAILABLE. NotLeader means that the leader does not support forwarding.
+  // A unary call joins a batch if the stream to the leader is open and has room.
   void Forward(ServerCall& call, const google::protobuf::Message& request,
-               google::protobuf::Message& response,
-               StreamPosition position = StreamPosition::kFirst);
+               google::protobuf::Message& response);
+  // Likewise, but as a gRPC call of its own, which can also carry a message of a stream.
+  void ForwardSingly(ServerCall& call, const google::protobuf::Message& request,
+                     google::protobuf::Message& response, StreamPosition position);
+
+  // The calls that this thread forwards between these two are written together. Others leave at
+  // once.
+  void Gather();
+  void Flush();
+
+  ForwardingCounts Count() const;
 
   // Calls the leader in this replica's own name, and waits for the result.
   grpc::Status CallLeader(const std::string& path, const google::protobuf::Message& request,
@@ -86,6 +99,8 @@ class Forwarder {
   void FollowCertificates();
 
   const ForwarderOptions options_;
+  const std::unique_ptr<ForwardBatcher> batcher_;
+  std::atomic<uint64_t> single_calls_{0};
   TlsFilesWatch tls_watch_{options_.tls};  // used only by sweeper_
   std::mutex mutex_;
   // Guarded by mutex_.

@@ -15,12 +15,13 @@
 #include "rpc/net/http2_allocator.h"
 #include "rpc/net/http2_header.h"
 #include "rpc/proto/peer.pb.h"
+#include "rpc/server/http2_limits.h"
 #include "rpc/transport/introduction.h"
 
 namespace blixard::rpc {
 namespace {
 
-// The peer sends only a hello of two integers and the status of the call, so HTTP/2's initial
+// A Raft peer sends only a hello of two integers and the status of the call, so HTTP/2's initial
 // window (64 KiB) and frame size (16 KiB) are ample.
 constexpr size_t kMaxHeaderBytes = 8 << 10;  // gRPC's default
 constexpr size_t kMaxResponseBytes = 4 << 10;
@@ -86,7 +87,7 @@ struct GrpcWire::Callbacks {
 
   static int OnData(nghttp2_session*, uint8_t, int32_t, const uint8_t* data, size_t size,
                     void* self) {
-    Of(self).TakeHello({reinterpret_cast<const char*>(data), size});
+    Of(self).TakeData({reinterpret_cast<const char*>(data), size});
     return 0;
   }
 
@@ -161,12 +162,10 @@ void GrpcWire::OpenStream() {
   session_ = NewSession(Callbacks::All(), this);
   const std::string cluster = absl::StrCat(static_cast<uint64_t>(options_.cluster));
   const std::string self = absl::StrCat(static_cast<uint64_t>(options_.self));
-  std::vector<nghttp2_nv> headers = {Http2Header(":method", "POST"),
-                                     Http2Header(":scheme", speaks_tls_ ? "https" : "http"),
-                                     Http2Header(":path", "/blixard.v1.PeerTransport/Exchange"),
-                                     Http2Header(":authority", options_.address),
-                                     Http2Header("te", "trailers"),
-                                     Http2Header("content-type", "application/grpc")};
+  std::vector<nghttp2_nv> headers = {
+      Http2Header(":method", "POST"),      Http2Header(":scheme", speaks_tls_ ? "https" : "http"),
+      Http2Header(":path", options_.path), Http2Header(":authority", options_.address),
+      Http2Header("te", "trailers"),       Http2Header("content-type", "application/grpc")};
   // So that the peer can answer even before the log tells it who this is.
   if (ParseHostPort(options_.own_address).ok()) {
     headers.push_back(Http2Header(kClusterKey, cluster));
@@ -181,7 +180,11 @@ void GrpcWire::OpenStream() {
 
 void GrpcWire::Send(absl::string_view messages, std::string& output) {
   if (session_ == nullptr) return;
-  AppendPeerFrame(messages, frames_);
+  if (options_.responses == nullptr) {
+    AppendPeerFrame(messages, frames_);
+  } else {
+    frames_.append(messages.data(), messages.size());
+  }
   nghttp2_session_resume_data(session_, stream_);  // in vain if it still sends
   FillOutput(output);
 }
@@ -189,9 +192,9 @@ void GrpcWire::Send(absl::string_view messages, std::string& output) {
 absl::Status GrpcWire::Receive(absl::string_view received, std::string& output) {
   if (session_ == nullptr) return failure_;
   keepalive_.OnReceived();
-  std::string text;
-  const bool tls_ended = tls_ != nullptr && !tls_->Decrypt(received, text);
-  if (tls_ != nullptr) received = text;
+  decrypted_.clear();
+  const bool tls_ended = tls_ != nullptr && !tls_->Decrypt(received, decrypted_);
+  if (tls_ != nullptr) received = decrypted_;
   const auto* const bytes = reinterpret_cast<const uint8_t*>(received.data());
   if (const ssize_t read = nghttp2_session_mem_recv(session_, bytes, received.size()); read < 0) {
     Fail(absl::StrCat("HTTP/2: ", nghttp2_strerror(static_cast<int>(read))));
@@ -208,6 +211,10 @@ absl::Status GrpcWire::Receive(absl::string_view received, std::string& output) 
 absl::Status GrpcWire::Tick(std::chrono::steady_clock::time_point now, std::string& output) {
   if (const absl::Status valid = peer_certificate_.Recheck(); !valid.ok()) Fail(valid.message());
   if (!failure_.ok()) return failure_;
+  if (options_.responses != nullptr && tls_ != nullptr &&
+      SSL_get_SSL_CTX(tls_->get()) != context_->Get().get()) {
+    options_.responses->OnOutdated();
+  }
   switch (keepalive_.Tick(now)) {
     case Keepalive::Action::kNone:
       break;
@@ -229,8 +236,22 @@ absl::Status GrpcWire::Tick(std::chrono::steady_clock::time_point now, std::stri
   return failure_;
 }
 
+void GrpcWire::TakeData(absl::string_view bytes) {
+  ResponseListener* const responses = options_.responses;
+  if (was_greeted_) {
+    if (responses != nullptr) responses->OnResponseBytes(bytes);
+    return;
+  }
+  TakeHello(bytes);
+  if (!was_greeted_ || responses == nullptr) return;
+  for (const int32_t stream : {0, stream_}) {
+    nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, stream,
+                                          kPeerStreamWindowBytes);
+  }
+  responses->OnHello();
+}
+
 void GrpcWire::TakeHello(absl::string_view bytes) {
-  if (was_greeted_) return;
   response_bytes_ += bytes.size();
   v1::PeerHello hello;
   const bool fits = response_bytes_ <= kMaxResponseBytes && hello_.Add(bytes).ok();
@@ -259,6 +280,7 @@ void GrpcWire::OnGoaway(const nghttp2_goaway& goaway) {
   reason_ = absl::StrCat("GOAWAY ", nghttp2_http2_strerror(goaway.error_code),
                          debug.empty() ? "" : " ", debug);
   if (goaway.error_code != NGHTTP2_NO_ERROR) EndStream(goaway.error_code);
+  if (options_.responses != nullptr) options_.responses->OnOutdated();
 }
 
 void GrpcWire::Fail(absl::string_view reason) { failure_.Update(absl::UnavailableError(reason)); }

@@ -23,6 +23,16 @@
 
 namespace blixard::rpc {
 
+// The responses of a stream that has more than the hello. Called inside Receive and Tick.
+class ResponseListener {
+ public:
+  virtual ~ResponseListener() = default;
+  virtual void OnHello() = 0;
+  virtual void OnResponseBytes(absl::string_view bytes) = 0;
+  // The stream goes on, but should be replaced: the peer sent GOAWAY, or our certificates changed.
+  virtual void OnOutdated() = 0;
+};
+
 struct GrpcWireOptions {
   raft::ClusterId cluster{0};
   raft::ReplicaId self = raft::kNoReplica;
@@ -30,6 +40,10 @@ struct GrpcWireOptions {
   raft::ReplicaId peer = raft::kNoReplica;
   std::string address = {};  // host:port of the peer, whose certificate has to name the host
   ServerTls tls = {};        // of this replica, which does as it is done to
+  std::string path = "/blixard.v1.PeerTransport/Exchange";
+  // For another method, whose first response reads as a PeerHello. Send then takes gRPC messages
+  // with their prefixes, and only after the hello. Outlives the wire.
+  ResponseListener* responses = nullptr;
 };
 
 class GrpcWire : public PeerWire {
@@ -52,6 +66,7 @@ class GrpcWire : public PeerWire {
 
   void ChooseSecurity();
   void OpenStream();
+  void TakeData(absl::string_view bytes);
   void TakeHello(absl::string_view bytes);
   void EndStream(uint32_t error_code);
   void OnGoaway(const nghttp2_goaway& goaway);
@@ -73,6 +88,7 @@ class GrpcWire : public PeerWire {
   MessageReader hello_;
   size_t response_bytes_ = 0;  // given to hello_
   std::string plain_;          // keeps its memory between two uses
+  std::string decrypted_;      // likewise
   Keepalive keepalive_;
   std::string reason_;    // from the response headers, the trailers or GOAWAY
   absl::Status failure_;  // why the connection has to end

@@ -62,6 +62,16 @@ bool PeerLink::HasRoom(SendQueue::Class traffic) {
 
 void PeerLink::Flush() {
   const std::lock_guard lock(mutex_);
+  WriteUnlessBlocked();
+}
+
+void PeerLink::SendNow(absl::string_view bytes) {
+  const std::lock_guard lock(mutex_);
+  if (state_ == State::kOpen) wire_->Send(bytes, output_);
+  WriteUnlessBlocked();
+}
+
+void PeerLink::WriteUnlessBlocked() {
   if (state_ != State::kOpen || watches_writable_) return;
   const absl::Status written = Write();
   // The poller's thread sees the end and closes the socket; only it may.
@@ -214,7 +224,7 @@ void PeerLink::RecordError(const absl::Status& reason) {
   if (!error_.Set(reason.message(), Clock::now())) return;
   // Replicas start and restart at different times, so a failed connect is routine.
   LOG_AT_LEVEL(state_ == State::kConnecting ? google::GLOG_INFO : google::GLOG_WARNING)
-      << "connection to replica " << options_.peer << " at " << options_.address
+      << options_.name << " to replica " << options_.peer << " at " << options_.address
       << " failed: " << error_.text();
 }
 

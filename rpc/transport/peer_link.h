@@ -30,7 +30,8 @@ struct PeerLinkOptions {
   raft::ReplicaId peer = raft::kNoReplica;
   std::string address = {};  // host:port of the peer
   size_t max_waiting_bytes = kMaxWaitingBytes;
-  bool on_demand = false;  // connects only when there is something to send
+  bool on_demand = false;           // connects only when there is something to send
+  const char* name = "connection";  // in the log
 };
 
 // Send and Flush: any thread; it writes to the socket itself, so that a message crosses no thread
@@ -46,6 +47,8 @@ class PeerLink : public SocketListener {
   void Send(const raft::Message& message);
   void SendFrame(absl::string_view frame);
   void Flush();
+  // Passes `bytes` to the wire at once, past the queue and its limit. Drops them unless connected.
+  void SendNow(absl::string_view bytes);
 
   // What the socket has not taken, nor the peer.
   size_t waiting_bytes() const;
@@ -69,6 +72,7 @@ class PeerLink : public SocketListener {
   // mutex_ is held.
   bool HasRoom(SendQueue::Class traffic);
   size_t buffered() const;
+  void WriteUnlessBlocked();
   absl::Status Read();
   absl::Status Write();
   absl::Status WriteOutput();

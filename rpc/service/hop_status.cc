@@ -1,0 +1,87 @@
+#include "rpc/service/hop_status.h"
+
+#include <glog/logging.h>
+
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "rpc/net/certificates.h"
+#include "rpc/service/access.h"
+#include "rpc/service/forwarded_call.h"
+#include "rpc/status/error_status.h"
+
+namespace blixard::rpc {
+namespace {
+
+constexpr char kNoLeaderMessage[] =
+    "there is no leader, or leadership is changing; the request was not executed, retry it";
+constexpr char kHopRejectedPrefix[] = "the request was not executed, retry it; ";
+
+// Under TLS, released versions deny an unknown method instead of responding UNIMPLEMENTED.
+bool IsForwardingUnsupported(const grpc::Status& status) {
+  return status.error_code() == grpc::StatusCode::UNIMPLEMENTED ||
+         (status.error_code() == grpc::StatusCode::PERMISSION_DENIED &&
+          absl::StartsWith(status.error_message(), kForwardPath));
+}
+
+// gRPC itself produces these codes when the transport fails (statuscodes.md).
+bool IsOutcomeUnknown(const grpc::Status& status) {
+  switch (status.error_code()) {
+    case grpc::StatusCode::CANCELLED:
+    case grpc::StatusCode::UNKNOWN:
+    case grpc::StatusCode::INTERNAL:
+    case grpc::StatusCode::UNAVAILABLE:
+      return true;
+    case grpc::StatusCode::RESOURCE_EXHAUSTED:
+      return FindReason(status).empty();
+    default:
+      return false;
+  }
+}
+
+}  // namespace
+
+grpc::Status NoLeaderStatus() { return {grpc::StatusCode::UNAVAILABLE, kNoLeaderMessage}; }
+
+bool IsHopRejected(const grpc::Status& status) {
+  if (FindReason(status) == kNotAReplicaReason) return true;
+  // Up to version 0.3.0, only the words tell.
+  const bool is_denied = status.error_code() == grpc::StatusCode::PERMISSION_DENIED ||
+                         status.error_code() == grpc::StatusCode::UNAUTHENTICATED;
+  return is_denied && (absl::StartsWith(status.error_message(), kChainErrorPrefix) ||
+                       absl::StartsWith(status.error_message(),
+                                        absl::StrCat(kForwardPath, " requires the role")));
+}
+
+grpc::Status ClientStatus(const grpc::Status& status, const v1::NotLeader& leader,
+                          CallContext& call) {
+  if (status.ok()) {
+    call.is_audited_by_leader = true;
+    return status;
+  }
+  if (IsHopRejected(status)) {
+    const std::string reason =
+        absl::StrCat("replica ", leader.leader_id(),
+                     " rejected the forwarding replica's certificate: ", status.error_message());
+    LOG_EVERY_T(WARNING, 10) << "cannot forward: " << reason;
+    return {grpc::StatusCode::UNAVAILABLE, absl::StrCat(kHopRejectedPrefix, reason)};
+  }
+  if (IsForwardingUnsupported(status)) return NotLeaderStatus(leader);
+  if (FindNotLeader(status).has_value()) return NoLeaderStatus();
+  if (IsOutcomeUnknown(status)) {
+    return {grpc::StatusCode::UNAVAILABLE,
+            absl::StrCat("the outcome of the request forwarded to replica ", leader.leader_id(),
+                         " is unknown; retry with the same request_id: ", status.error_message())};
+  }
+  call.is_audited_by_leader = status.error_code() != grpc::StatusCode::DEADLINE_EXCEEDED;
+  return status;
+}
+
+bool IsForwardingRefusal(const grpc::Status& status) {
+  return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
+         (status.error_message() == kNoLeaderMessage ||
+          absl::StartsWith(status.error_message(), kHopRejectedPrefix));
+}
+
+}  // namespace blixard::rpc

@@ -1,0 +1,34 @@
+// What the result of a hop to the leader means for the client, and when a hop is given up.
+#ifndef BLIXARD_RPC_SERVICE_HOP_STATUS_H_
+#define BLIXARD_RPC_SERVICE_HOP_STATUS_H_
+
+#include <grpcpp/support/status.h>
+
+#include <chrono>
+
+#include "rpc/proto/cluster.pb.h"
+#include "rpc/server/call_context.h"
+
+namespace blixard::rpc {
+
+// Hops are checked this often for cancelled clients and a new leader.
+inline constexpr auto kHopSweepInterval = std::chrono::milliseconds(500);
+// A deposed leader that is alive responds by itself within this many sweeps.
+inline constexpr int kMaxSweepsAfterLeaderChange = 2;
+
+grpc::Status NoLeaderStatus();
+
+// The leader rejected this replica's certificate, and never looked at the client's credentials.
+bool IsHopRejected(const grpc::Status& status);
+
+// Translates the status of the hop into the status for the client, and notes in `call` whether the
+// leader has audited it.
+grpc::Status ClientStatus(const grpc::Status& status, const v1::NotLeader& leader,
+                          CallContext& call);
+
+// Whether `status` is an UNAVAILABLE of a Forwarder that rules out that the request was executed.
+bool IsForwardingRefusal(const grpc::Status& status);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_SERVICE_HOP_STATUS_H_
