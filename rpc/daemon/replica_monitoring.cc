@@ -1,0 +1,149 @@
+// How a ReplicaServer checks itself, and reports its health and metrics.
+#include <glog/logging.h>
+
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "raft/storage/wal_options.h"
+#include "rpc/client/state_differences.h"
+#include "rpc/daemon/process_log.h"
+#include "rpc/daemon/replica_parts.h"
+#include "rpc/monitoring/health.h"
+#include "rpc/net/host_port.h"
+#include "rpc/net/listening.h"
+
+namespace blixard::rpc {
+namespace {
+
+// What is wrong in memory alone is read anew at the next start; what is on the disk comes again.
+absl::Status WrongState(const StateDifference& difference, const std::string& data_directory) {
+  return absl::DataLossError(absl::StrCat(
+      "state divergence: ", ToString(difference),
+      ". Restart the replica once; if it stops again, move ", data_directory,
+      " aside and replace the replica (see \"Replace a failed replica\" in the runbook)"));
+}
+
+}  // namespace
+
+void ReplicaServer::Parts::StartChecks() {
+  const auto find_address = [this](raft::ReplicaId id) { return transport->AddressOf(id); };
+  health.emplace(*server, admission->load());
+  log.emplace(find_address);
+  self_checker.emplace(SelfCheck::kPollInterval, [this] { CheckSelf(); });
+  status_poller.emplace(
+      std::chrono::seconds(1),
+      self_check->watchdog().Watch("the status poller", [this] { PollStatus(); }));
+  CreateDashboard();
+  watch.emplace(
+      [this](v1::ReplicaStatus& status) {
+        cluster_service->Describe(on_disk->replica().Status(), &status);
+      },
+      find_address,
+      [this](const StateDifference& difference) {
+        Fail(WrongState(difference, options.data_directory));
+      },
+      options.tls.ToPeers(),
+      [this](const v1::ReplicaStatus& self, const auto& peers) {
+        lifecycle->Observe(self, peers);
+        if (site.has_value()) site->Observe(self, peers);
+      });
+}
+
+// Raft's status, with the stalls of controllers.
+raft::ReplicaStatus ReplicaServer::Parts::Status() {
+  raft::ReplicaStatus status = on_disk->replica().Status();
+  if (status.stall.empty()) status.stall = self_check->watchdog().FindStall();
+  return status;
+}
+
+// Never logs or reads a file, so that it still runs when one of those hangs.
+void ReplicaServer::Parts::CheckSelf() {
+  raft::Replica& replica = on_disk->replica();
+  const auto now = std::chrono::steady_clock::now();
+  self_check->Poll(replica.leader(), now);
+  const std::string stall = self_check->watchdog().FindStall();
+  if (stall.empty()) return;
+  const absl::Status stalled = absl::UnavailableError(stall);
+  health->Update({.runs = stalled, .reads = stalled, .writes = stalled});  // PollStatus may hang
+  if (replica.leader() != options.id || now < next_transfer_at) return;
+  // Not more often, because the other replicas may be stalled too.
+  next_transfer_at = now + std::chrono::seconds(options.stall_timeout_s);
+  replica.Request({.kind = raft::ReplicaRequest::Kind::kTransfer});
+}
+
+void ReplicaServer::Parts::PollStatus() {
+  raft::ReplicaStatus status = Status();
+  self_check->ObservePeers(status.node, std::chrono::steady_clock::now());
+  health->Update(HealthOf(status, self_check->Results().read));
+  log->Update(std::move(status));
+  self_check->ObserveFiles(ReloadCredentials(options.tls, FileWatch::Reload::kIfDue));
+  ObserveCertificates();
+}
+
+void ReplicaServer::Parts::ObserveCertificates() {
+  if (credentials == nullptr) return;
+  CertificatesInUse now = credentials->InUse();
+  if (now == certificates) return;
+  self_check->ObserveCertificates(
+      ListExpiries(now.chain, now.authorities + "\n" + now.peer_authorities));
+  certificates = std::move(now);
+}
+
+Reading ReplicaServer::Parts::Read() {
+  raft::Replica& replica = on_disk->replica();
+  Reading reading = {.replica = Status(),
+                     .state = state_machine.Summary(),
+                     .changes = &placement_service->change_counts()};
+  reading.operations = lifecycle->Count();
+  reading.server = admission->load().Sample();
+  reading.checks = self_check->Results();
+  reading.calls = server->CountCalls();
+  reading.forwarding = forwarder->Count();
+  reading.dropped_log_lines = DroppedLogLines();
+  reading.log_bytes = reading.replica.storage.segments * raft::WalOptions().segment_bytes;
+  for (size_t stage = 0; stage < raft::kStages; ++stage) {
+    reading.latencies[stage] = replica.Latencies(static_cast<raft::Stage>(stage));
+  }
+  return reading;
+}
+
+// Who may read what a replica tells may read its figures.
+MayRead ReplicaServer::Parts::WhoMayReadMetrics() const {
+  if (access == nullptr) return {};
+  return [this](const std::vector<std::string>& certificate_uris, absl::string_view token) {
+    const absl::StatusOr<CallerView> caller = access->Identify(certificate_uris, token);
+    if (!caller.ok()) return caller.status();
+    const bool may_read = caller->role == Role::kViewer || caller->role == Role::kOperator;
+    return may_read ? absl::OkStatus() : absl::PermissionDeniedError(NameOf(caller->role));
+  };
+}
+
+void ReplicaServer::Parts::CreateDashboard() {
+  if (options.http.empty()) return;
+  const bool relies_on_loopback =
+      options.tls.mode == TlsMode::kOff && IsOnLoopbackOnly(options.http);
+  site.emplace(state_machine, lifecycle->problems(),
+               dashboard::DashboardOptions{.replica = options.id,
+                                           .rejects_host_names = relies_on_loopback,
+                                           .balancer = &lifecycle->balancer()});
+}
+
+absl::Status ReplicaServer::Parts::OpenMonitoring() {
+  if (options.http.empty()) return absl::OkStatus();
+  const bool has_tls = options.tls.mode != TlsMode::kOff;
+  absl::StatusOr<std::unique_ptr<MonitoringPort>> opened = MonitoringPort::Open(
+      {.listen = options.http,
+       .port = options.reuse_port ? TcpSocket::Port::kShared : TcpSocket::Port::kOwn,
+       .tls = options.tls.files},
+      {.port = ParseHostPort(options.listen)->port,
+       .snapshots = options.data_directory + "/snapshots"},
+      WhoMayReadMetrics(), [this] { return Read(); }, *site);
+  if (!opened.ok()) return opened.status();
+  monitoring = *std::move(opened);
+  LOG(INFO) << "dashboard, health and metrics at " << (has_tls ? "https://" : "http://")
+            << options.http;
+  return absl::OkStatus();
+}
+
+}  // namespace blixard::rpc
