@@ -16,6 +16,7 @@
 #include "rpc/net/http2_header.h"
 #include "rpc/net/socket_poller.h"
 #include "rpc/net/tcp_socket.h"
+#include "rpc/proto/forwarding.pb.h"
 #include "rpc/proto/health.pb.h"
 #include "rpc/proto/reflection.pb.h"
 #include "rpc/server/call.h"
@@ -35,7 +36,14 @@ namespace {
 class PlayedThread : public rpc::CallThread {
  public:
   PlayedThread() {
-    for (const rpc::ServiceMethods* service : {&health_methods_, &reflection_methods_}) {
+    // The caller of a carried call is just its path.
+    carrier_methods_.AddCarrier("Calls", {.unwrap = [](absl::string_view caller, const auto&, auto&,
+                                                       rpc::RequestHead& head) {
+                                  head.Add(":path", caller);
+                                  return grpc::Status::OK;
+                                }});
+    for (const rpc::ServiceMethods* service :
+         {&health_methods_, &reflection_methods_, &std::as_const(carrier_methods_)}) {
       for (const rpc::Method& method : service->all()) rules_.methods.emplace(method.path, &method);
     }
   }
@@ -60,6 +68,7 @@ class PlayedThread : public rpc::CallThread {
         bytes.remove_prefix(next.size());
         PCHECK(send(client.fd(), next.data(), next.size(), 0) == static_cast<ssize_t>(next.size()));
         connection.OnSocketEvents(EPOLLIN);
+        connection.ExpireCalls(rpc::Connection::Clock::now() + std::chrono::hours(1));
         CarryOut();
         stands = connection.Flush(*poller_);
       }
@@ -80,6 +89,7 @@ class PlayedThread : public rpc::CallThread {
   rpc::ReflectionService reflection_;
   const rpc::ServiceMethods health_methods_ = health_.Methods();
   const rpc::ServiceMethods reflection_methods_ = reflection_.Methods("v1alpha");
+  rpc::ServiceMethods carrier_methods_{"Carrier"};
   rpc::LoadMeter load_;
   rpc::ConnectionSlots slots_{1, {}, load_};
   rpc::CallRules rules_{.load = load_};
@@ -121,6 +131,21 @@ std::string CallOf(absl::string_view path, std::string message) {
   return sent;
 }
 
+// A call that succeeds, one that expires, one that is cancelled, and one that is not unary.
+std::string CarriedCalls() {
+  std::string bytes;
+  for (const int id : {0, 1, 2, 3}) {
+    v1::BatchedCall call;
+    call.set_id(id);
+    call.set_caller(id == 3 ? "/grpc.health.v1.Health/Watch" : "/grpc.health.v1.Health/Check");
+    call.set_timeout_ns(id == 1 ? 1 : 0);
+    rpc::AppendFramed(call, bytes);
+    call.set_cancel(true);
+    if (id == 2) rpc::AppendFramed(call, bytes);
+  }
+  return bytes;
+}
+
 }  // namespace
 
 void FuzzOne(absl::string_view bytes) {
@@ -137,10 +162,12 @@ std::vector<std::string> Seeds() {
   question.set_file_containing_symbol("grpc.health.v1.Health");
   std::string asked;
   rpc::AppendFramed(question, asked);
-  return {"", CallOf("/grpc.health.v1.Health/Check", checked),
+  return {"",
+          CallOf("/grpc.health.v1.Health/Check", checked),
           CallOf("/grpc.health.v1.Health/Watch", checked),
           CallOf("/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", asked + asked),
-          CallOf("/no.such.Service/Method", checked)};
+          CallOf("/no.such.Service/Method", checked),
+          CallOf("/Carrier/Calls", CarriedCalls())};
 }
 
 }  // namespace blixard::fuzz

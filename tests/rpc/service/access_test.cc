@@ -76,6 +76,12 @@ TEST(AccessTest, EveryMethodIsForSomebodyAndForNobodyElse) {
   }
 }
 
+TEST(AccessTest, OnlyReplicasForwardBatches) {
+  for (const Role role :
+       {Role::kNone, Role::kNode, Role::kTenant, Role::kViewer, Role::kOperator, Role::kReplica})
+    EXPECT_EQ(MayCall(role, "/blixard.v1.PeerForwarding/ForwardCalls"), role == Role::kReplica);
+}
+
 TEST(AccessTest, OnlyReplicasRelayHeartbeats) {
   for (const Role role :
        {Role::kNone, Role::kNode, Role::kTenant, Role::kViewer, Role::kOperator, Role::kReplica})

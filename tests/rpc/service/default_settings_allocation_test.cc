@@ -39,6 +39,8 @@ constexpr size_t kVmsPerWave = 1000;
 // The target is 0.01, but timers and the number of log entries depend on the machine's load. One
 // allocation per log entry would still exceed this.
 constexpr double kMaxPerCall = 0.03;
+// A third of the target for all replicas. In these shorter runs, one snapshot weighs more.
+constexpr double kMaxPerForwardedCall = 0.33;
 // Twice the documented duration of a run. Timers count in full for this long.
 constexpr absl::Duration kCountedTime = absl::Seconds(40);
 
@@ -181,6 +183,8 @@ class DefaultSettingsAllocationTest : public testing::Test {
 TEST_F(DefaultSettingsAllocationTest, Leader) {
   Elect(1);
   EXPECT_LT(MeasureSocket("leader", kMeasuredCalls, 1), kMaxPerCall);
+  EXPECT_LT(MeasureSocket("leader of forwarded calls", kMeasuredCalls / 20, 2),
+            kMaxPerForwardedCall);
 }
 
 TEST_F(DefaultSettingsAllocationTest, LeaderAndItsInProcessClient) {
@@ -191,8 +195,7 @@ TEST_F(DefaultSettingsAllocationTest, LeaderAndItsInProcessClient) {
 TEST_F(DefaultSettingsAllocationTest, Follower) {
   Elect(2);
   EXPECT_LT(MeasureSocket("follower", kMeasuredCalls, 2), kMaxPerCall);
-  // Forwarding uses gRPC's client, which allocates. This bound only catches a regression.
-  EXPECT_LT(MeasureSocket("forwarding follower", kMeasuredCalls / 20, 1), 200);
+  EXPECT_LT(MeasureSocket("forwarding follower", kMeasuredCalls / 20, 1), kMaxPerForwardedCall);
 }
 
 }  // namespace

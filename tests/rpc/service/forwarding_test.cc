@@ -39,12 +39,24 @@ class ForwardingTest : public ServiceCluster {
     return done.get_future().get();
   }
 
+  // Later unary calls through the follower are batched.
+  void OpenStream(const TlsFiles& tls = {}) {
+    const auto stub = Stub(follower(), tls);
+    ASSERT_TRUE(Eventually([&] {
+      grpc::ClientContext context;
+      v1::DeleteVmResponse response;
+      (void)stub->DeleteVm(&context, {}, &response);
+      return servers_[follower()]->CountForwarded().batched_calls > 0;
+    }));
+  }
+
   raft::ClusterId cluster_{1};
 };
 
 TEST_F(ForwardingTest, RetryIsIdempotentOnlyWithARequestId) {
   Start();
   EXPECT_TRUE(Create(follower(), VmNamed("a")).ok());
+  OpenStream();
   EXPECT_EQ(FindReason(Create(follower(), VmNamed("a"))), "ALREADY_EXISTS");
   v1::CreateVmRequest request = VmNamed("b");
   request.mutable_request_id()->set_client_id(7);
@@ -73,6 +85,13 @@ TEST_F(ForwardingTest, StreamKeepsItsOrderAcrossLeaderChanges) {
   EXPECT_TRUE(stream->Finish().ok());
 }
 
+TEST_F(ForwardingTest, StreamOfBatchesTakesNoPlaceOfAClientOnTheFollowersHost) {
+  Start();
+  OpenStream();
+  servers_[leader_]->Change({.calls = 1});
+  EXPECT_TRUE(Eventually([&] { return Create(follower(), VmNamed("a")).ok(); }));
+}
+
 TEST_F(ForwardingTest, DisabledForwardingRespondsNotLeader) {
   options_.no_forwarding = true;
   Start();
@@ -85,6 +104,7 @@ TEST_F(ForwardingTest, LeaderAuditsEachForwardedRequestOnceUnderTheClientsName) 
   Secure();
   Start();
   EXPECT_EQ(Create(follower(), VmNamed("a"), WithToken()).error_message(), "");
+  OpenStream(WithToken());
   EXPECT_TRUE(Create(follower(), VmNamed("b", "red"), WithCertificate("ci", "tenant:red")).ok());
   const auto records = StopAndReadAudit("CreateVm");
   ASSERT_EQ(records.size(), 2u);
@@ -98,6 +118,7 @@ TEST_F(ForwardingTest, LeaderAuditsEachForwardedRequestOnceUnderTheClientsName) 
 TEST_F(ForwardingTest, LeaderAppliesTheClientsRateLimitOncePerStream) {
   Secure();
   Start();
+  OpenStream(WithToken());
   servers_[leader_]->Change({.calls_per_second = 1});
   grpc::Status status;
   ASSERT_TRUE(Eventually([&] {
@@ -105,6 +126,7 @@ TEST_F(ForwardingTest, LeaderAppliesTheClientsRateLimitOncePerStream) {
     return FindReason(status) == "BUSY";
   }));
   EXPECT_THAT(status.error_message(), ::testing::HasSubstr("ann"));
+  EXPECT_TRUE(Create(follower(), VmNamed("c"), WithCertificate("calm", "operator")).ok());
   grpc::ClientContext context;
   const auto stream = Stub(follower(), WithCertificate("other", "operator"))->PlaceVms(&context);
   v1::PlaceVmsResponse response;
