@@ -71,6 +71,7 @@ class Kind(enum.StrEnum):
     RESUME = enum.auto()
 
     # Other things that clients were told.
+    BATCHED = enum.auto()  # calls: the replica has forwarded so many more in batches
     DRAINED = enum.auto()  # from the success of a drain until the operator uncordons the host
     RELEASED = enum.auto()  # the deletion of the VM with this name has released its disks
     LOST_DATA = enum.auto()  # the replica says so after healing

@@ -1,5 +1,6 @@
 """Threads that run throughout, and record what the cluster says and whether the machine keeps up."""
 import contextlib
+import re
 import time
 from collections.abc import Callable
 from typing import Any
@@ -21,6 +22,7 @@ READ_TIMEOUT_S = 3
 # grpc.health.v1, for which Debian has no Python package.
 CHECK_READS = b"\n\x05reads"
 SERVING = b"\x08\x01"
+BATCHED_CALLS = re.compile(r'^blixard_forwarded_calls_total\{.*mode="batched".*\} (\S+)$', re.MULTILINE)
 
 
 def add_element(cluster: Cluster, client: Client) -> None:
@@ -118,6 +120,17 @@ class ReplicaProbe:
                 while self._probe(channel):
                     time.sleep(1)
             time.sleep(1)
+
+    def count_batched_calls(self) -> None:
+        """Shows that the workloads reach the leader through the follower's stream. A restart resets the counter."""
+        last = 0
+        while True:
+            time.sleep(5)
+            if match := BATCHED_CALLS.search(self._client.metrics(self._replica.http_address)):
+                count = int(float(match[1]))
+                if calls := count - last if count >= last else count:
+                    self._history.event(Kind.BATCHED, self._replica.name, calls=calls)
+                last = count
 
     def record_lost_data(self) -> None:
         with self._client.channel(self._replica.address) as channel, contextlib.suppress(grpc.RpcError):

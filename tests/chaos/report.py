@@ -12,7 +12,7 @@ TIMELINE_S = 90  # before a violation
 # A timeline has these only for the subjects of its violation.
 ROUTINE = {Kind.GUEST, Kind.PAUSED, Kind.DISK, Kind.ADD, Kind.READ_SET, Kind.READ, Kind.SWAP, Kind.CREATE, Kind.START,
            Kind.STOP, Kind.RESTART, Kind.MIGRATE, Kind.DELETE, Kind.RELEASED, Kind.RELEASE_PROGRAM, Kind.IMPORT,
-           Kind.EDIT}
+           Kind.EDIT, Kind.BATCHED}
 
 
 def format_timeline(history: History, violation: Violation) -> list[str]:

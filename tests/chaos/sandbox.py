@@ -86,7 +86,9 @@ def start(cluster: Cluster) -> None:
     cluster.start()
     cluster.spawn(StatusObserver(cluster).run, awaited=False)
     for replica in cluster.replicas:
-        cluster.spawn(ReplicaProbe(cluster, replica).run, awaited=False)
+        probe = ReplicaProbe(cluster, replica)
+        cluster.spawn(probe.run, awaited=False)
+        cluster.spawn(probe.count_batched_calls, awaited=False)
     wait_for("the agents to join", lambda: cluster.have_agents_joined() or cluster.errors, SETUP_TIMEOUT_S)
 
 

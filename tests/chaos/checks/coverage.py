@@ -7,6 +7,7 @@ def count_events(history: History) -> dict[str, int]:
     return {
         "writes": sum(each.ok for each in history.find(Kind.ADD, Kind.SWAP)),
         "reads": sum(each.ok for each in history.find(Kind.READ_SET, Kind.READ)),
+        "batched": sum(each["calls"] for each in history.find(Kind.BATCHED)),
         "guests": len(guests),
         "neighbours": sum(guest.subject.startswith(NEIGHBOUR) for guest in guests),
         "migrations": sum(guest["ended_by"] == "migration" for guest in guests),

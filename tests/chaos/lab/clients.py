@@ -1,7 +1,9 @@
 """Clients of the cluster. Each has a certificate of its own, and so its own rate limit."""
 import contextlib
+import http.client
 import itertools
 import json
+import ssl
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -62,6 +64,16 @@ class Client:
         files = (path.read_bytes() for path in (self._ca, self._key, self._certificate))
         return grpc.secure_channel(f"ipv4:{address}", grpc.ssl_channel_credentials(*files),
                                    [("grpc.use_local_subchannel_pool", 1), ("grpc.enable_retries", 0)])
+
+    def metrics(self, address: str) -> str:
+        """Returns a replica's metrics page, or nothing if it does not respond."""
+        context = ssl.create_default_context(cafile=self._ca)
+        context.load_cert_chain(self._certificate, self._key)
+        connection = http.client.HTTPSConnection(address, timeout=self._timeout_s, context=context)
+        with contextlib.closing(connection), contextlib.suppress(OSError, http.client.HTTPException):
+            connection.request("GET", "/metrics")
+            return connection.getresponse().read().decode()
+        return ""
 
     def command(self, *arguments: str, program: str = "") -> list[str]:
         return [program or self._site.programs.blixardctl, f"--endpoints={','.join(self._endpoints)}",

@@ -23,6 +23,7 @@ class Replica:
         self.name = f"replica-{number}"
         self.ip = site.replica_ips[number]
         self.address = f"{self.ip}:{PORT}"
+        self.http_address = f"{self.ip}:{PORT + 1}"
         self.directory = site.directory / self.name
         self.volume = self.directory / "volume"
         self.data = self.volume / "data"
@@ -114,4 +115,4 @@ class Replica:
                 f"--tls-cert={self.directory}/replica.pem", f"--tls-key={self.directory}/replica.key",
                 f"--fence-command={site.directory}/fence", f"--maintenance-command={site.directory}/maintain",
                 f"--client-calls-per-second={CALLS_PER_SECOND}", "--disk-reserve-mib=16", "--slow-disk-s=0",
-                "--tick-ms=100", "--heartbeat-ticks=2"]
+                "--tick-ms=100", "--heartbeat-ticks=2", f"--http={self.http_address}"]
