@@ -16,6 +16,7 @@
 
 #include "rpc/daemon/reserved_port.h"
 #include "rpc/net/watched_file.h"
+#include "rpc/proto/forwarding.pb.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/server/grpc_server.h"
 #include "rpc/service/access.h"
@@ -45,7 +46,9 @@ struct FollowerCall final : ServerCall {
     request.set_name(name);
   }
   CallContext& context() override { return metadata; }
-  void Finish(grpc::Status result) override { finished.set_value(std::move(result)); }
+  void Finish(grpc::Status result) override {
+    std::promise<grpc::Status>(std::move(finished)).set_value(std::move(result));
+  }
   StatusCode AwaitCode() const { return status.get().error_code(); }
 
   RequestHead head;
@@ -54,6 +57,28 @@ struct FollowerCall final : ServerCall {
   v1::CreateVmRequest response;
   std::promise<grpc::Status> finished;
   std::shared_future<grpc::Status> status = finished.get_future();
+};
+
+// A leader that sends its hello, and responds to the first call with `result`.
+struct ScriptedLeader final : StreamHandler {
+  StreamHandler* Open(ServerStream& opened) {
+    if (stream != nullptr) return Reject(opened, grpc::Status::CANCELLED);
+    stream = &opened;
+    hello.set_replica_id(2);
+    stream->StartWrite(hello);
+    stream->StartRead(call);
+    return this;
+  }
+  void OnReadDone(bool ok) override {
+    if (ok) stream->StartWrite(result);
+  }
+  void OnCancel() override { stream->Finish(grpc::Status::CANCELLED); }
+  void OnDone() override { stream = nullptr; }
+
+  ServerStream* stream = nullptr;
+  v1::BatchedCall call;
+  v1::BatchedResult hello;
+  v1::BatchedResult result;
 };
 
 // The leader echoes each request, with the hop's address as the tenant. It holds back those named
@@ -377,6 +402,26 @@ TEST_F(ForwardBatcherTest, RevokedLeaderLosesItsOpenStream) {
   Revoke(tls_.crl, {options_.tls.files.certificate});
   EXPECT_EQ(call.AwaitCode(), StatusCode::UNAVAILABLE);
   EXPECT_THAT(call.status.get().error_message(), HasSubstr("revoked"));
+}
+
+TEST_F(ForwardBatcherTest, MalformedResultIsAnUnknownOutcome) {
+  std::vector<ScriptedLeader> leaders(5);
+  leaders[0].result.set_id(-1);
+  leaders[1].result.set_id(1);
+  leaders[2].result.set_code(99);
+  leaders[3].result.set_response("\xff");
+  leaders[4].result.set_response(std::string(MessageReader::kMaxMessageBytes, 'x'));
+  for (ScriptedLeader& leader : leaders) {
+    ServiceMethods methods("blixard.v1.PeerForwarding");
+    methods.Add("ForwardCalls", leader, &ScriptedLeader::Open);
+    StartLeader(methods);
+    EXPECT_TRUE(
+        Eventually([&] { return Probe().empty() && forwarder_->Count().batched_calls > 0; }));
+    EXPECT_EQ(calls_.back().AwaitCode(), StatusCode::UNAVAILABLE);
+    EXPECT_THAT(calls_.back().status.get().error_message(), HasSubstr("malformed result"));
+    server_.reset();
+    forwarder_.reset();
+  }
 }
 
 TEST_F(ForwardBatcherTest, LeaderRejectsInvalidCallsAndStreams) {
