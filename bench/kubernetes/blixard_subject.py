@@ -34,7 +34,7 @@ class BlixardSubject:
         call_for_each(self._register, nodes)
         self._generator = servers.enter_context(subprocess.Popen(
             [str(generator), str(IN_FLIGHT), "server-ca.pem", "client.pem", "client.key", *addresses],
-            cwd=servers.directory, env={}, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+            cwd=servers.directory, env=dict[str, str](), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
         servers.callback(self._generator.kill)
 
     def place(self, vms: Sequence[Machine]) -> None:
