@@ -11,7 +11,7 @@
 #include "rpc/cli/completion.h"
 #include "rpc/cli/connection_flags.h"
 #include "rpc/cli/conventions.h"
-#include "rpc/cli/node_lifecycle.h"
+#include "rpc/cli/node/node_lifecycle.h"
 #include "rpc/cli/out_of_memory.h"
 
 int main(int argc, char** argv) {

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "rpc/cli/cluster/cluster_survey.h"
 #include "rpc/cli/cluster_health.h"
 #include "rpc/cli/cluster_status.h"
-#include "rpc/cli/cluster_survey.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/text_output.h"

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "absl/time/time.h"
-#include "rpc/cli/failure_tolerance.h"
+#include "rpc/cli/cluster/failure_tolerance.h"
 
 namespace blixard::rpc {
 namespace {

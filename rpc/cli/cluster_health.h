@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "rpc/cli/cluster_survey.h"
+#include "rpc/cli/cluster/cluster_survey.h"
 #include "rpc/proto/cluster.pb.h"
 #include "rpc/proto/output.pb.h"
 

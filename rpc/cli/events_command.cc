@@ -13,7 +13,7 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/name_flag.h"
-#include "rpc/cli/operation_runner.h"
+#include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/patching.h"
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/text_output.h"

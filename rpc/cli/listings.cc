@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/group_rules.h"
-#include "rpc/cli/operation_runner.h"
+#include "rpc/cli/operation/operation_runner.h"
 
 namespace blixard::rpc {
 

@@ -12,7 +12,7 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/choice_flag.h"
 #include "rpc/cli/commands.h"
-#include "rpc/cli/operation_runner.h"
+#include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/cli/text_table.h"

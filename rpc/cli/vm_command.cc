@@ -9,11 +9,11 @@
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
-#include "rpc/cli/vm_delete.h"
+#include "rpc/cli/vm/vm_delete.h"
+#include "rpc/cli/vm/vm_place.h"
+#include "rpc/cli/vm/vm_show.h"
 #include "rpc/cli/vm_flags.h"
-#include "rpc/cli/vm_place.h"
 #include "rpc/cli/vm_questions.h"
-#include "rpc/cli/vm_show.h"
 #include "rpc/proto/placement.pb.h"
 
 namespace blixard::rpc {

@@ -13,8 +13,8 @@
 #include "rpc/cli/read_flags.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/spec_flags.h"
-#include "rpc/cli/submit_flags.h"
 #include "rpc/cli/targets.h"
+#include "rpc/cli/vm/submit_flags.h"
 
 namespace blixard::rpc {
 

@@ -13,7 +13,7 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/label_words.h"
-#include "rpc/cli/node_show.h"
+#include "rpc/cli/node/node_show.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/text_output.h"
 #include "rpc/proto/placement.pb.h"

@@ -14,7 +14,7 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/json.h"
-#include "rpc/cli/operation_text.h"
+#include "rpc/cli/operation/operation_text.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/text_output.h"

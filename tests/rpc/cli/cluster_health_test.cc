@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "rpc/cli/failure_tolerance.h"
+#include "rpc/cli/cluster/failure_tolerance.h"
 
 namespace blixard::rpc {
 namespace {

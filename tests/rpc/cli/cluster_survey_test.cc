@@ -1,5 +1,5 @@
 // cluster health through a single address, against replicas whose responses the test sets.
-#include "rpc/cli/cluster_survey.h"
+#include "rpc/cli/cluster/cluster_survey.h"
 
 #include <gmock/gmock.h>
 #include <grpcpp/support/status.h>

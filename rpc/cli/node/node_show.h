@@ -1,0 +1,27 @@
+// blixardctl node get and node list.
+#ifndef BLIXARD_RPC_CLI_NODE_NODE_SHOW_H_
+#define BLIXARD_RPC_CLI_NODE_NODE_SHOW_H_
+
+#include <CLI/CLI.hpp>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "rpc/cli/command_context.h"
+#include "rpc/proto/placement.pb.h"
+
+namespace blixard::rpc {
+
+void AddNodeGet(CLI::App& node, CommandContext& context);
+void AddNodeList(CLI::App& node, CommandContext& context);
+
+// Reads one node, also from a server without GetNode, whose nodes have no version.
+absl::StatusOr<v1::GetNodeResponse> FindNode(
+    const CommandContext& context, const std::string& name,
+    v1::Consistency consistency = v1::CONSISTENCY_LINEARIZABLE);
+
+// "vCPU x4, memory x1.5". Omits ratios of 1.
+std::string DescribeOvercommit(const v1::Overcommit& overcommit);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_CLI_NODE_NODE_SHOW_H_

@@ -1,0 +1,30 @@
+// Text forms of operations, their steps, and the states of VMs and nodes.
+#ifndef BLIXARD_RPC_CLI_OPERATION_OPERATION_TEXT_H_
+#define BLIXARD_RPC_CLI_OPERATION_OPERATION_TEXT_H_
+
+#include <string>
+
+#include "rpc/proto/operations.pb.h"
+#include "rpc/proto/placement.pb.h"
+
+namespace blixard::rpc {
+
+// "operation 7 (drain n1)".
+std::string NameOperation(const v1::Operation& operation);
+// "running, 2 of 5 done", followed by the VM and the reason if it waits or has failed.
+std::string DescribeProgress(const v1::Operation& operation);
+// "migrate blue/web-1 from n1 to n2".
+std::string DescribeStep(const v1::Step& step);
+std::string DescribePhase(const v1::Maintenance::Node& node);
+
+// "migrating to n2" or "silent". Empty if the server sent no status.
+std::string DescribeState(const v1::Vm& vm);
+std::string DescribeState(const v1::Node& node);
+
+// The status lines of `vm get` and `node get`.
+void PrintStatus(const v1::Vm& vm);
+void PrintStatus(const v1::Node& node);
+
+}  // namespace blixard::rpc
+
+#endif  // BLIXARD_RPC_CLI_OPERATION_OPERATION_TEXT_H_

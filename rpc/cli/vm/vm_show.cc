@@ -1,0 +1,251 @@
+#include "rpc/cli/vm/vm_show.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "rpc/cli/ask.h"
+#include "rpc/cli/commands.h"
+#include "rpc/cli/events_command.h"
+#include "rpc/cli/group_rules.h"
+#include "rpc/cli/label_words.h"
+#include "rpc/cli/listing_flags.h"
+#include "rpc/cli/listings.h"
+#include "rpc/cli/node/node_show.h"
+#include "rpc/cli/operation/operation_runner.h"
+#include "rpc/cli/operation/operation_text.h"
+#include "rpc/cli/patching.h"
+#include "rpc/cli/placement_words.h"
+#include "rpc/cli/resource_flags.h"
+#include "rpc/cli/text_output.h"
+#include "rpc/cli/text_table.h"
+#include "rpc/proto/operations.pb.h"
+#include "scheduler/core/policies.h"
+#include "scheduler/core/tenants.h"
+
+namespace blixard::rpc {
+namespace {
+
+std::vector<std::string> DescribeRequests(const v1::Vm& vm) {
+  const v1::VmNeeds& needs = vm.needs();
+  std::vector<std::string> lines = {Describe(vm.resources())};
+  if (needs.cells() > 0) {
+    lines.push_back(absl::StrCat(needs.cells(), needs.cells() == 1 ? " NUMA cell" : " NUMA cells"));
+  }
+  if (needs.huge_page_mib() > 0)
+    lines.push_back(absl::StrCat("huge pages of ", needs.huge_page_mib(), " MiB"));
+  if (const v1::GpuWish& gpus = needs.gpus(); gpus.count() > 0) {
+    const uint64_t share_milli = gpus.share_milli() == 0 ? 1000 : gpus.share_milli();
+    lines.push_back(absl::StrCat(
+        FormatMilli(gpus.count() * share_milli), gpus.count() == 1 ? " GPU" : " GPUs",
+        gpus.models().empty() ? "" : " of model ", absl::StrJoin(gpus.models(), " or ")));
+    if (needs.gpu_locality() != v1::GPU_LOCALITY_ANY)
+      absl::StrAppend(&lines.back(),
+                      needs.gpu_locality() == v1::GPU_LOCALITY_PREFERRED ? ", preferably" : ",",
+                      " on its own NUMA cells");
+  }
+  for (const v1::NamedAmount& other : needs.others())
+    lines.push_back(absl::StrCat(other.name(), "=", other.amount()));
+  return lines;
+}
+
+std::vector<std::string> DescribeDisks(const v1::Vm& vm) {
+  const v1::DiskReport& reported = vm.status().disks();
+  std::vector<std::string> lines;
+  if (vm.needs().local_disks() || reported.local()) {
+    lines.emplace_back("local");
+  } else if (!vm.needs().storage_pool().empty()) {
+    lines.push_back("on pool " + vm.needs().storage_pool());
+  }
+  if (reported.has_size_gib()) {
+    const bool grows = reported.size_gib() < vm.resources().disk_gib();
+    lines.push_back(absl::StrCat(reported.size_gib(), " GiB reported",
+                                 grows ? "; growth applies at the next start" : ""));
+  }
+  if (!reported.location().empty()) lines.push_back(reported.location());
+  return lines;
+}
+
+void PrintConstraints(const v1::VmNeeds& needs) {
+  std::vector<std::string> pools;
+  for (const v1::NamedAmount& pool : needs.pools())
+    pools.push_back(pool.amount() == 0 ? pool.name()
+                                       : absl::StrCat(pool.name(), "=", pool.amount()));
+  PrintField("pools", absl::StrJoin(pools, ", "));
+  PrintField("groups", absl::StrJoin(needs.groups(), ", "));
+  std::vector<std::string> required;
+  for (const auto& expression : needs.required()) required.push_back(Format(expression));
+  if (!needs.alternatives().empty()) required.push_back(Format(needs.alternatives()));
+  PrintField("requires", required);
+  std::vector<std::string> preferred;
+  for (const v1::Preference& preference : needs.preferred()) {
+    std::string& line = preferred.emplace_back(Format(preference.expression()));
+    if (preference.weight() > 1) absl::StrAppend(&line, " (weight ", preference.weight(), ")");
+  }
+  PrintField("prefers", preferred);
+  std::vector<std::string> tolerated;
+  for (const auto& toleration : needs.tolerations()) tolerated.push_back(Format(toleration));
+  PrintField("tolerates", tolerated);
+  PrintField("policy",
+             needs.policy().empty() ? std::string(scheduler::kDefaultPolicy) : needs.policy());
+  if (needs.lifetime_s() > 0) PrintField("lifetime", absl::StrCat(needs.lifetime_s(), " s"));
+}
+
+void PrintVm(const v1::GetVmResponse& response) {
+  const v1::Vm& vm = response.vm();
+  PrintField("name", vm.name());
+  PrintField("tenant", vm.tenant().empty() ? std::string(scheduler::kDefaultTenant) : vm.tenant());
+  if (vm.vm_id() != 0) PrintField("id", absl::StrCat(vm.vm_id()));
+  if (vm.version() != 0) PrintField("version", absl::StrCat(vm.version()));
+  PrintField("node", DescribeLocation(vm));
+  PrintStatus(vm);
+  PrintField("requests", DescribeRequests(vm));
+  PrintField("labels", FormatLabels(vm.labels()));
+  PrintField("disks", DescribeDisks(vm));
+  PrintConstraints(vm.needs());
+}
+
+struct VmListFlags {
+  std::string tenant;
+  std::string node;
+  std::string group;
+  ListingFlags<v1::Vm> listing;
+  ReadFlags reads;
+};
+
+// A mistyped group must not look empty.
+absl::Status CheckGroupExists(const VmListFlags& flags, const CommandContext& context) {
+  const auto all = ListAllGroups(context, flags.tenant, flags.reads.consistency());
+  if (!all.ok()) return all.status();
+  const bool exists = std::ranges::any_of(all->groups(), [&](const v1::Group& group) {
+    return flags.group == group.name() || flags.group == GroupName(group.tenant(), group.name());
+  });
+  return exists ? absl::OkStatus()
+                : absl::NotFoundError(absl::StrCat("group \"", flags.group, "\" not found"));
+}
+
+std::vector<std::string> StatesOf(const v1::Vm& vm) {
+  if (!vm.has_status()) return {"running"};
+  // The first word of each part, as in "stopped for a drain, blocked".
+  std::vector<std::string> states = absl::StrSplit(DescribeState(vm), ", ");
+  for (std::string& state : states) state.erase(std::min(state.find(' '), state.size()));
+  return states;
+}
+
+TextTable TabulateVms(const v1::ListVmsResponse& all, bool show_labels) {
+  std::vector<std::string> headings = {">id",       "name", ">vCPU", ">memory GiB",
+                                       ">disk GiB", "node", "state"};
+  if (show_labels) headings.emplace_back("labels");
+  TextTable table(headings);
+  for (const v1::Vm& vm : all.vms()) {
+    const v1::Resources& size = vm.resources();
+    table.Add({absl::StrCat(vm.vm_id()), VmName(vm.tenant(), vm.name()),
+               FormatMilli(size.vcpu_milli()), FormatGib(size.memory_mib()),
+               absl::StrCat(size.disk_gib()), DescribeLocation(vm), DescribeState(vm),
+               absl::StrJoin(FormatLabels(vm.labels()), ",")});
+  }
+  return table;
+}
+
+absl::Status ListVms(const VmListFlags& flags, const CommandContext& context) {
+  v1::ListVmsRequest request;
+  request.set_page_size(kListPageSize);
+  request.set_consistency(flags.reads.consistency());
+  if (!flags.tenant.empty()) request.set_tenant(flags.tenant);
+  request.set_node(flags.node);
+  const absl::Status valid = AddExpressions(flags.listing.selectors, request.mutable_labels());
+  if (!valid.ok()) return OfFlag("--label", valid);
+  auto all = AskForAll(context, request);
+  if (!all.ok()) return all.status();
+  auto& vms = *all->mutable_vms();
+  if (vms.empty() && !flags.node.empty()) {  // a mistyped node must not look empty
+    absl::Status found = FindNode(context, flags.node, request.consistency()).status();
+    if (absl::IsNotFound(found)) return found;
+  }
+  const auto is_outside = [&](const v1::Vm& vm) {
+    return !flags.group.empty() &&
+           std::ranges::none_of(vm.needs().groups(), [&](const std::string& group) {
+             return flags.group == group ||
+                    flags.group == GroupName(vm.tenant().empty() ? "default" : vm.tenant(), group);
+           });
+  };
+  vms.erase(std::remove_if(vms.begin(), vms.end(), is_outside), vms.end());
+  if (vms.empty() && !flags.group.empty()) {
+    if (absl::Status found = CheckGroupExists(flags, context); !found.ok()) return found;
+  }
+  flags.listing.Apply(vms, StatesOf);
+  return PrintListing(context, all, [&](const auto& shown) {
+    return TabulateVms(shown, flags.listing.show_labels);
+  });
+}
+
+}  // namespace
+
+absl::Status GetVm(const VmFlags& flags, const CommandContext& context) {
+  return PrintResponse(context, FindVm(flags, context), [&](const v1::GetVmResponse& found) {
+    PrintVm(found);
+    if (found.vm().vm_id() == 0) return;
+    v1::ListEventsRequest events;
+    events.set_consistency(flags.reads.consistency());
+    events.set_tenant(flags.tenant);
+    events.set_vm_id(found.vm().vm_id());
+    PrintLatestEvents(context, events);
+  });
+}
+
+void AddVmList(CLI::App& vm, CommandContext& context) {
+  auto flags = std::make_shared<VmListFlags>();
+  CLI::App& list = *vm.add_subcommand("list", "List VMs");
+  list.add_option("--tenant", flags->tenant, "List only the VMs of this tenant");
+  list.add_option("--node", flags->node, "List only the VMs on this node");
+  list.add_option("--group", flags->group, "List only the members of this placement group");
+  const auto by = [](auto key) { return ListingFlags<v1::Vm>::By(key); };
+  flags->listing.AddTo(
+      list,
+      {"starting", "running", "stopping", "stopped", "migrating", "failed", "paused", "suspended",
+       "blocked"},
+      {{"name", by([](const v1::Vm& each) { return std::tie(each.tenant(), each.name()); })},
+       {"node", by([](const v1::Vm& each) { return std::tie(each.node_name()); })},
+       {"state", by([](const v1::Vm& each) { return DescribeState(each); })},
+       {"vcpu", by([](const v1::Vm& each) { return each.resources().vcpu_milli(); })},
+       {"memory", by([](const v1::Vm& each) { return each.resources().memory_mib(); })},
+       {"disk", by([](const v1::Vm& each) { return each.resources().disk_gib(); })}});
+  flags->reads.AddTo(list);
+  list.footer(
+      "VMs in the pending queue are listed by vm pending.\n\n"
+      "Examples:\n  blixardctl vm list --tenant blue -l app=web\n"
+      "  blixardctl vm list --state failed,paused -o name");
+  RunStep(list, flags, context, ListVms);
+}
+
+absl::StatusOr<v1::GetVmResponse> FindVm(const VmFlags& flags, const CommandContext& context) {
+  v1::GetVmRequest request;
+  request.set_name(flags.name);
+  request.set_tenant(flags.tenant);
+  request.set_consistency(flags.reads.consistency());
+  auto placed = context.Ask(request);
+  if (!absl::IsNotFound(placed.status())) return placed;
+  v1::ListPendingVmsRequest list;
+  list.set_name(flags.name);
+  list.set_tenant(flags.tenant);
+  list.set_consistency(request.consistency());
+  const auto pending = OperationCalls{context}.Ask(list);
+  if (!pending.ok()) return IsUnknownMethod(pending.status()) ? placed.status() : pending.status();
+  // The VM may have left the queue between the two reads.
+  if (pending->vms().empty()) return context.Ask(request);
+  v1::GetVmResponse found;
+  *found.mutable_vm() = pending->vms(0);
+  found.set_applied_index(pending->applied_index());
+  found.set_consistency(request.consistency());
+  return found;
+}
+
+}  // namespace blixard::rpc
