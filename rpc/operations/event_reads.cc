@@ -28,6 +28,15 @@ bool MatchesEvent(const v1::ListEventsRequest& request, const scheduler::stored:
          (request.until_unix_ms() == 0 || event.unix_ms() < request.until_unix_ms());
 }
 
+// The history of one node leaves out the removed nodes that had its name.
+bool IsOfNamesake(const scheduler::Fleet& fleet, const v1::ListEventsRequest& request,
+                  const scheduler::stored::Event& event) {
+  if (!request.nodes_only()) return false;
+  const scheduler::NodeId node = fleet.Find(request.node());
+  return node != scheduler::kNoNode &&
+         event.subject() / 2 != static_cast<uint64_t>(fleet.registration(node));
+}
+
 }  // namespace
 
 v1::Event DescribeEvent(const scheduler::stored::Record& record) {
@@ -59,7 +68,9 @@ absl::Status ReadState(const scheduler::ClusterState& state, const v1::ListEvent
       response.set_next_page_token(record.id());
       return false;
     }
-    if (MatchesEvent(request, record.event())) matches.push_back(&record);
+    if (MatchesEvent(request, record.event()) &&
+        !IsOfNamesake(state.ledger().fleet(), request, record.event()))
+      matches.push_back(&record);
     return true;
   };
   state.lifecycle().records().Scan(scheduler::RecordKind::kEvent, request.page_token(), collect);

@@ -47,6 +47,16 @@ class EventsTest(ClusterTest):
             self.ctl(f"events {flags}", code=2)
         self.assertEqual(Path(log.name).read_text().count(move), 1)
 
+    def test_node_does_not_inherit_the_events_of_a_namesake(self):
+        self.start(1)
+        self.add_nodes()
+        self.client.wait(self.client.drain_node(name="a"))
+        self.client.remove_node(name="a")
+        self.client.register_node(name="a", capacity=LARGE)
+        self.client.wait(self.client.fence_node(name="a"))
+        self.assertNotIn("drained", self.ctl("node get a", "fenced (request"))
+        self.ctl("events --node a", "drained", "fenced")
+
     def test_clean_stop_logs_the_last_events(self):
         log = self.enterContext(tempfile.NamedTemporaryFile("a"))
         self.start(1, log=log)
