@@ -1,8 +1,12 @@
 #include "scheduler/replicated/lifecycle/controllers/evacuation.h"
 
+#include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <utility>
+#include <vector>
 
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
@@ -23,6 +27,28 @@ void WakeStatus(const Editor& editor, uint64_t operation) {
   editor.agenda().Wake({.tier = Tier::kStatus, .operation = operation});
 }
 
+struct OutdatedEvacuees {
+  std::map<uint64_t, Evacuation::Vm> entries{};
+  std::vector<PlacedVmRecord> guests{};  // to list in their place
+};
+
+// Takes only the VMs that have changed, since each departure causes another listing. A VM that has
+// arrived can be found only among all of them.
+OutdatedEvacuees TakeOutdated(const Editor& editor, NodeId node, Evacuation& evacuation) {
+  const auto changed = std::exchange(evacuation.changed, std::set<uint64_t>());
+  const auto is_listed = [&](uint64_t id) { return evacuation.vms.contains(id); };
+  if (!changed || !std::ranges::all_of(*changed, is_listed))
+    return {.entries = std::exchange(evacuation.vms, {}), .guests = editor.VmsOn(node)};
+  OutdatedEvacuees outdated;
+  for (const uint64_t id : *changed) {
+    const Evacuation::Vm& vm = evacuation.vms.at(id);
+    std::optional<PlacedVmRecord> guest = editor.FindPlacedVm({vm.tenant, vm.name});
+    if (guest && guest->vm.node == node) outdated.guests.push_back(std::move(*guest));
+    outdated.entries.insert(evacuation.vms.extract(id));
+  }
+  return outdated;
+}
+
 }  // namespace
 
 void ListEvacuees(Editor& editor, uint64_t operation) {
@@ -30,9 +56,10 @@ void ListEvacuees(Editor& editor, uint64_t operation) {
   Agenda& agenda = editor.agenda();
   agenda.WaitFor(NodeTopic(node));
   agenda.WaitFor(GuestsTopic(node));
-  auto& vms = editor.controller_state().evacuations[operation].vms;
-  auto outdated = std::exchange(vms, {});
-  for (const PlacedVmRecord& guest : editor.VmsOn(node)) {
+  Evacuation& evacuation = editor.controller_state().evacuations[operation];
+  auto& vms = evacuation.vms;
+  auto [outdated, guests] = TakeOutdated(editor, node, evacuation);
+  for (const PlacedVmRecord& guest : guests) {
     const Task task = TaskOf(editor, operation, guest);
     const auto known = outdated.find(guest.id());
     if (known != outdated.end() && known->second.task == task) {

@@ -245,9 +245,10 @@ void UpdateLease(Editor& editor, const stored::LifecycleRequest::Reconcile::Leas
 void AdvanceFence(Editor& editor, NodeId node) {
   const stored::NodeRecord& record = editor.table().node(node);
   if (!record.fenced()) return;
-  editor.agenda().WaitFor(GuestsTopic(node));
   const bool is_back =
       record.incarnation() > record.fenced_incarnation() && record.report_sequence() > 0;
+  // MarkDown is O(VMs), so it must not follow each VM that the recovery takes away.
+  editor.agenda().WaitFor(is_back ? GuestsTopic(node) : FenceTopic(node));
   if (MarkDown(editor, node) && is_back) LiftFence(editor, node);
 }
 

@@ -63,6 +63,8 @@ inline constexpr Topic kHeldRoomTopic = 6;      // the forecast of held_room.h m
 inline Topic VmTopic(uint64_t vm) { return absl::HashOf('v', vm); }
 inline Topic NodeTopic(NodeId node) { return absl::HashOf('n', node); }    // attributes and state
 inline Topic GuestsTopic(NodeId node) { return absl::HashOf('g', node); }  // VMs, holds, reports
+// Those changes of GuestsTopic after which a guest of a fenced node may count as running.
+inline Topic FenceTopic(NodeId node) { return absl::HashOf('f', node); }
 inline Topic SlotTopic(NodeId node) { return absl::HashOf('s', node); }
 inline Topic OperationTopic(uint64_t operation) { return absl::HashOf('o', operation); }
 // The group's members, rules and budget.

@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "absl/strings/string_view.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/store/node_failures.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -30,8 +31,16 @@ Tier TierOf(stored::Operation::Kind kind) {
 void ControllerState::OnVmChange(const KnownVm& vm) {
   OnBooking(vm.node);
   queue.OnPlacement();
-  agenda.Notify(VmTopic(static_cast<uint64_t>(vm.id)));
+  const LifecycleTable& table = state_.lifecycle();
+  const auto id = static_cast<uint64_t>(vm.id);
+  agenda.Notify(VmTopic(id));
   agenda.Notify(GuestsTopic(vm.node));
+  if (!table.index().fenced.empty() && !IsAtRest(table.vm(id))) agenda.Notify(FenceTopic(vm.node));
+  for (const uint64_t operation : IdsOf(table.index().operations_by_node, vm.node)) {
+    const auto found = evacuations.find(operation);
+    if (found == evacuations.end()) continue;
+    if (auto& changed = found->second.changed) changed->insert(id);
+  }
   if (vm.needs == nullptr || vm.needs->groups.empty()) return;
   indexes.disruptions.Invalidate(vm.node);
   for (const std::string& group : vm.needs->groups) OnGroupChange(group);
@@ -137,6 +146,7 @@ void ControllerState::OutdateHeldRoom(HeldRoom::Validity validity) {
 void ControllerState::OnNodeRecordChange(NodeId node, const stored::NodeRecord& before,
                                          const stored::NodeRecord& after) {
   agenda.Notify(GuestsTopic(node));
+  agenda.Notify(FenceTopic(node));
   if (after.report_sequence() > 0 && expected_agents_.erase(node) > 0) OnNodeChange(node);
   const bool has_other_guests = before.awaits_report() != after.awaits_report() ||
                                 OwesReport(before) != OwesReport(after) ||
@@ -173,6 +183,7 @@ void ControllerState::OnVmRecordChange(uint64_t id, const stored::VmRecord& befo
 
 void ControllerState::OnHoldChange(const stored::Hold& hold) {
   agenda.Notify(GuestsTopic(NodeId{hold.node()}));
+  if (IsBooked(hold)) agenda.Notify(FenceTopic(NodeId{hold.node()}));
   if (hold.kind() == stored::Hold::RESERVATION) WakeOperation(hold.operation());
   if (hold.kind() == stored::Hold::TERMINATING) agenda.Notify(VmTopic(hold.vm()));
   queue.OnPlacement();

@@ -60,6 +60,7 @@ struct Evacuation {
     std::optional<Blocker> blocker{};
   };
   std::map<uint64_t, Vm> vms{};
+  std::optional<std::set<uint64_t>> changed{};  // VMs of the node, since they were last listed
   std::optional<Blocker> blocker{};  // of the operation itself; it hides those of the VMs
 };
 
