@@ -199,7 +199,8 @@ int Serve(CLI::App& app, Flags& flags) {
                                       "with this node name cannot be refused";
   const std::vector<uint64_t> hardware_ids = ReadHardwareIds("/sys/class/net");
   LOG_IF(WARNING, hardware_ids.empty())
-      << "no network card has a permanent address, so a clone of this host cannot be refused";
+      << "no network card has a permanent address, so a clone of this host is recognized only if "
+         "both agents run at once";
   StartEventLoop();
   LibvirtHypervisor hypervisor(flags.libvirt);
   const auto agent = EmbeddedAgent::Start(**client, hypervisor,

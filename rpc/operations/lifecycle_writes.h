@@ -32,10 +32,10 @@ BLIXARD_DECLARE_WRITE(JoinNode, false)
 BLIXARD_DECLARE_WRITE(ReportGuests, false)
 #undef BLIXARD_DECLARE_WRITE
 
-// The result points into `message` and `body`.
+// The result points into `message` and `body`. `write` has what the leader adds to the message.
 template <class Message>
-absl::StatusOr<scheduler::Request> ToLifecycleRequest(const Message& message, std::string& body) {
-  LifecycleWrite write;
+absl::StatusOr<scheduler::Request> ToLifecycleRequest(const Message& message, std::string& body,
+                                                      LifecycleWrite write = {}) {
   if constexpr (requires { message.manifest(); }) {
     if (absl::Status valid = scheduler::ValidateOwner(message.manifest()); !valid.ok())
       return valid;

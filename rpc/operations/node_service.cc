@@ -44,16 +44,13 @@ grpc::Status OtherHostStatus(absl::string_view node) {
                    node)));
 }
 
-// Returns the node's record if the applied state would refuse the host.
-std::optional<scheduler::stored::NodeRecord> FindOtherBinding(
-    const scheduler::PlacementStateMachine& machine, const auto& request) {
+bool IsBoundToOtherHost(const scheduler::PlacementStateMachine& machine,
+                        const v1::RegisterHostRequest& request) {
   return machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
     const scheduler::Fleet& fleet = state.ledger().fleet();
     const scheduler::NodeId node = fleet.Find(request.node());
-    const bool is_admitted =
-        node == scheduler::kNoNode ||
-        scheduler::AdmitsHost(fleet, state.lifecycle(), node, scheduler::HostIdentityOf(request));
-    return is_admitted ? std::nullopt : std::optional(state.lifecycle().node(node));
+    return node != scheduler::kNoNode && !scheduler::AdmitsHost(fleet, state.lifecycle(), node,
+                                                                scheduler::HostIdentityOf(request));
   });
 }
 
@@ -165,14 +162,14 @@ void NodeService::Write(ServerCall& call, const Request& request, Response& resp
   std::string body;
   absl::StatusOr<scheduler::Request> converted = ToLifecycleRequest(request, body);
   if (!converted.ok()) return parts_.calls.RejectInvalid(call, converted.status());
-  // The write may be refused, as on a full disk. If it succeeds, the new incarnation ends this.
   if constexpr (kIsJoin) {
-    const auto bound = FindOtherBinding(parts_.planner.applied(), request);
-    if (!bound || scheduler::IsSignOfLife(*bound, request.host_id(), request.boot_id())) {
-      driver_.OnRefusal(request.node(),
-                        bound ? "its host ID has changed" : "the leader has not committed its join",
-                        std::chrono::steady_clock::now());
-    }
+    const absl::StatusOr<bool> is_clone =
+        driver_.OnJoin(request.node(), scheduler::HostIdentityOf(request), request.boot_id(),
+                       std::chrono::steady_clock::now());
+    if (!is_clone.ok()) return call.Finish(ToGrpcStatus(is_clone.status()));
+    LifecycleWrite write;
+    write.command.set_is_clone(*is_clone);
+    if (*is_clone) converted = ToLifecycleRequest(request, body, std::move(write));
   }
   parts_.calls.Propose(*converted,
                        {.call = &call, .response = &response, .answer = AnswerWrite<Response>});
@@ -195,7 +192,7 @@ void NodeService::ProposeHardware(ServerCall& call, const v1::RegisterHostReques
       converted.tenant = scheduler::kRegisteredByAgent;
     parts_.calls.Propose(converted, {.call = &call, .answer = AnswerRegistration});
   };
-  if (FindOtherBinding(parts_.planner.applied(), request))
+  if (IsBoundToOtherHost(parts_.planner.applied(), request))
     return call.Finish(OtherHostStatus(request.node()));
   v1::RegisterHostRequest host = request;
   if (!gate_.CheckLevel(scheduler::kAutomationLevel).ok()) {

@@ -6,6 +6,7 @@ import subprocess
 import tempfile
 from urllib.request import ProxyHandler, build_opener
 
+import grpc
 from blixard import v1
 from cluster import SMALL, ClusterTest, eventually
 
@@ -33,6 +34,30 @@ class ProblemsTest(ClusterTest):
         eventually(lambda: not self.client.list_problems().problems)
         self.ctl("cluster problems", "no problems")
         eventually(lambda: not re.search(r"blixard_problems\S+ [1-9]", self.get("metrics")))
+
+    def test_clone_that_differs_only_in_its_boot_id(self):
+        def join(boot):
+            try:
+                request = v1.JoinNodeRequest(node="a", host_id="image", hardware_ids=[7], boot_id=boot)
+                return self.call(self.addresses[0], "Nodes/JoinNode", request, v1.JoinNodeResponse).incarnation
+            except grpc.RpcError as error:
+                self.assertEqual(error.code(), grpc.StatusCode.FAILED_PRECONDITION)
+                return 0
+
+        def is_refused():
+            self.call(self.addresses[0], "Nodes/Heartbeat", heartbeat, v1.HeartbeatResponse)
+            self.assertEqual(join(2), 0)
+            return v1.Problem.CONTESTED_NODE in [each.kind for each in self.client.list_problems().problems]
+
+        eventually(lambda: self.client.get_feature_level() >= 6)
+        self.ctl("cluster settings --lease-seconds 16")
+        self.client.create_vm(name="v", resources=SMALL, node="a")
+        heartbeat = v1.HeartbeatRequest(node="a", incarnation=join(1))
+        eventually(is_refused)
+        self.expect("CONTESTED_NODE", "blixardctl node rebind a")
+        self.ctl("node rebind a")
+        self.assertNotEqual(join(2), 0)
+        self.ctl("node get a", "host refused", "rebound")
 
     def test_overfull_node(self):
         self.expect_none()

@@ -17,6 +17,14 @@ Result RebindNode(Editor& editor, NodeId node) {
     return Refuse(OutcomeCode::kUnsuitable, editor.Describe(node),
                   " has no agent; it is bound to the first host that joins");
   }
+  // The former host may still send heartbeats, which must not make the new one its clone.
+  if (record.refused_host_id() == host && HasRefusedClone(record)) {
+    record.set_boot_id(*record.clone_boot_ids().rbegin());
+    record.mutable_clone_boot_ids()->RemoveLast();
+  } else if (record.refused_host_id() == host || record.host_id() != host) {
+    record.clear_boot_id();
+    record.clear_clone_boot_ids();
+  }
   if (record.host_id() != host) record.clear_hardware_ids();
   record.set_host_id(host);
   if (record.refused_host_id() == host) {

@@ -1,10 +1,12 @@
 #include "scheduler/replicated/leader/failure_detector.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::scheduler {
 
@@ -22,11 +24,12 @@ void FailureDetector::ForgetNodes() {
 
 void FailureDetector::OnHeartbeat(const Agent& agent, raft::ReplicaId relay,
                                   int64_t certificate_expiry, Time now) {
-  leases_[agent.node] = {.incarnation = agent.incarnation,
-                         .start = StartAt(now),
-                         .heard_at = now,
-                         .relay = relay,
-                         .certificate_expiry = certificate_expiry};
+  Lease& lease = LeaseOf(agent, now);
+  lease.start = StartAt(now);
+  lease.heard_at = now;
+  lease.relay = relay;
+  lease.certificate_expiry = certificate_expiry;
+  lease.refusal.reset();
 }
 
 void FailureDetector::OnRefusal(const Agent& agent, absl::string_view reason, Time now) {
@@ -53,6 +56,17 @@ void FailureDetector::OnAnswers(absl::Span<const raft::ReplicaId> members) {
   std::map<raft::ReplicaId, int> answers;
   for (const raft::ReplicaId member : members) answers[member] = unreported_answers_[member] + 1;
   unreported_answers_ = std::move(answers);
+}
+
+FailureDetector::Boot FailureDetector::OnOtherBoot(const Agent& agent, uint64_t boot_id, Time now) {
+  Lease& lease = LeaseOf(agent, now);
+  auto& boots = lease.other_boots;
+  const Time first = boots.try_emplace(boot_id, now).first->second;
+  if (boots.size() > size_t{kMaxClonesPerNode}) boots.erase(boots.begin());
+  // The last heartbeat from before a reboot may have been delayed.
+  if (lease.heard_at && *lease.heard_at - first > length_ / 4) return Boot::kClone;
+  const Duration wait = Holds(doubt_, now) ? length_ : length_ / 2;
+  return now - std::max(lease.start.real, granted_.real) > wait ? Boot::kReboot : Boot::kUndecided;
 }
 
 void FailureDetector::Tick(Time now) {

@@ -48,6 +48,9 @@ class FailureDetector {
     int64_t certificate_expiry = 0;
   };
 
+  // A host with the identity of a node's host, and another boot ID.
+  enum class Boot : uint8_t { kReboot, kUndecided, kClone };
+
   Duration length() const { return length_; }
   // Gives every node a full lease of `length`, because this replica was not listening, or because
   // the agents still send at the interval of another length.
@@ -64,6 +67,9 @@ class FailureDetector {
   // The members that have just answered and should be reporting. One that answers twice without a
   // report in between causes doubt, until it reports or stops answering.
   void OnAnswers(absl::Span<const raft::ReplicaId> members);
+  // Such a host tries to join. It is a clone if the agent is still heard after its first attempt,
+  // and has rebooted once the agent has not been heard for half a lease, or a whole one in doubt.
+  Boot OnOtherBoot(const Agent& agent, uint64_t boot_id, Time now);
   void Tick(Time now);  // call it more often than kReportTimeout
 
   Verdict Evaluate(NodeId node, const stored::NodeRecord& record, Time now);
@@ -88,7 +94,8 @@ class FailureDetector {
     std::optional<Time> heard_at{};
     raft::ReplicaId relay = raft::kNoReplica;
     int64_t certificate_expiry = 0;
-    std::optional<Doubt> refusal{};  // since the last heartbeat
+    std::optional<Doubt> refusal{};          // since the last heartbeat
+    std::map<uint64_t, Time> other_boots{};  // the first attempt of each
   };
 
   Start StartAt(Time now) const;

@@ -22,6 +22,18 @@ std::chrono::milliseconds LeaseOf(const LifecycleTable& table) {
   return std::chrono::seconds(table.settings().lease_seconds());
 }
 
+// Whether the join is that of the bound host after a reboot, or of a clone, and it matters which.
+// An empty node that is in service can get a VM before the join commits.
+bool IsAmbiguousJoin(const ClusterState& state, NodeId node, HostIdentity host, uint64_t boot_id) {
+  const stored::NodeRecord& record = state.lifecycle().node(node);
+  if (host.id.empty() || !IsSameHost(host, HostIdentityOf(record)) || boot_id == 0 ||
+      record.boot_id() == 0 || boot_id == record.boot_id() || IsOff(record))
+    return false;
+  const Fleet& fleet = state.ledger().fleet();
+  host.is_clone = true;
+  return !fleet.is_cordoned(node) || !AdmitsHost(fleet, state.lifecycle(), node, host);
+}
+
 }  // namespace
 
 absl::StatusOr<std::chrono::seconds> LifecycleDriver::Heartbeat(absl::string_view node,
@@ -51,6 +63,37 @@ void LifecycleDriver::OnRefusal(absl::string_view node, absl::string_view reason
     if (id != kNoNode && HasAgent(state.lifecycle().node(id)))
       detector_.OnRefusal({id, state.lifecycle().node(id).incarnation()}, reason, now);
   });
+}
+
+absl::StatusOr<bool> LifecycleDriver::OnJoin(absl::string_view node, HostIdentity host,
+                                             uint64_t boot_id, Time now) {
+  using Boot = FailureDetector::Boot;
+  const std::lock_guard lock(mutex_);
+  return planner_.applied().Read(
+      [&](const ClusterState& state, raft::LogIndex) -> absl::StatusOr<bool> {
+        const Fleet& fleet = state.ledger().fleet();
+        const NodeId id = fleet.Find(node);
+        const stored::NodeRecord& record = state.lifecycle().node(id);
+        if (id == kNoNode || !HasAgent(record)) return false;
+        const FailureDetector::Agent agent = {id, record.incarnation()};
+        host.is_clone = IsKnownClone(record, boot_id);
+        const Boot boot = IsAmbiguousJoin(state, id, host, boot_id)
+                              ? detector_.OnOtherBoot(agent, boot_id, now)
+                              : Boot::kReboot;
+        host.is_clone |= boot == Boot::kClone;
+        // The write may be refused, as on a full disk. If it succeeds, the new incarnation ends
+        // this.
+        if (AdmitsHost(fleet, state.lifecycle(), id, host)) {
+          detector_.OnRefusal(agent, "the leader has not committed its join", now);
+        } else if (IsSignOfLife(record, host.id, boot_id)) {
+          detector_.OnRefusal(agent, "its host ID has changed", now);
+        }
+        if (boot != Boot::kUndecided || record.silent()) return boot == Boot::kClone;
+        return absl::FailedPreconditionError(
+            absl::StrCat("node \"", node,
+                         "\" has another boot ID, so this host has rebooted or is a clone; it can "
+                         "join once the node's last agent has not been heard for half a lease"));
+      });
 }
 
 void LifecycleDriver::OnRelay(raft::ReplicaId relay, Time now) {

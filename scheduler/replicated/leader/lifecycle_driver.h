@@ -18,6 +18,7 @@
 #include "scheduler/replicated/leader/failure_detector.h"
 #include "scheduler/replicated/leader/placement_planner.h"
 #include "scheduler/replicated/lifecycle/planning/spare_quorum.h"
+#include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::scheduler {
 
@@ -39,6 +40,11 @@ class LifecycleDriver {
 
   // A replica has refused the agent of `node`, or if that is empty, possibly any agent.
   void OnRefusal(absl::string_view node, absl::string_view reason, Time now);
+
+  // Call it before proposing a join. Returns its `is_clone`. Errors: kFailedPrecondition while a
+  // reboot of the node's host cannot be told from the start of a clone; the agent must retry.
+  absl::StatusOr<bool> OnJoin(absl::string_view node, HostIdentity host, uint64_t boot_id,
+                              Time now);
 
   // As OnReport and OnAnswers of FailureDetector.
   void OnRelay(raft::ReplicaId relay, Time now);

@@ -74,9 +74,18 @@ bool IsUnaccounted(const LifecycleTable& table, const stored::UnknownGuest& gues
 }
 
 bool IsSameHost(const HostIdentity& one, const HostIdentity& other) {
-  return one.id == other.id &&
+  return one.id == other.id && one.is_clone == other.is_clone &&
          (one.hardware.empty() || other.hardware.empty() ||
           std::ranges::find_first_of(one.hardware, other.hardware) != one.hardware.end());
+}
+
+bool IsKnownClone(const stored::NodeRecord& node, uint64_t boot_id) {
+  return std::ranges::count(node.clone_boot_ids(), boot_id) > 0;
+}
+
+bool HasRefusedClone(const stored::NodeRecord& node) {
+  return !node.clone_boot_ids().empty() &&
+         IsSameHost({node.refused_host_id(), node.refused_hardware_ids()}, HostIdentityOf(node));
 }
 
 absl::Status ValidateHost(const HostIdentity& host) {

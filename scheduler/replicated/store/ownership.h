@@ -17,6 +17,8 @@ namespace blixard::scheduler {
 // At least. A cluster that has not been restored never gets that far.
 inline constexpr uint64_t kVmIdsSkippedByRestore = uint64_t{1} << 32;
 
+inline constexpr int kMaxClonesPerNode = 64;  // that are remembered
+
 // An owner ID has 16 lowercase hexadecimal digits.
 std::string FormatOwnerId(uint64_t random);
 bool IsValidOwnerId(absl::string_view id);
@@ -50,6 +52,7 @@ bool IsUnaccounted(const LifecycleTable& table, const stored::UnknownGuest& gues
 struct HostIdentity {
   absl::string_view id{};
   absl::Span<const uint64_t> hardware{};
+  bool is_clone = false;  // it is known not to be the bound host, whatever the other fields say
 };
 // Of a request or a node's record, which must outlive the result.
 HostIdentity HostIdentityOf(const auto& message) {
@@ -57,6 +60,10 @@ HostIdentity HostIdentityOf(const auto& message) {
 }
 // A clone has the ID and none of the hardware. One common part suffices, so parts can be replaced.
 bool IsSameHost(const HostIdentity& one, const HostIdentity& other);
+
+bool IsKnownClone(const stored::NodeRecord& node, uint64_t boot_id);
+// Whether nothing but its boot ID tells the latest refused host from the bound one.
+bool HasRefusedClone(const stored::NodeRecord& node);
 
 // kInvalidArgument unless the ID is empty, NAME or NAME/NAME, and there are at most 16 parts.
 absl::Status ValidateHost(const HostIdentity& host);

@@ -187,7 +187,7 @@ class DiskSimulation final : private HostEnvironment {
     Replace(name);
     cluster_.RestoreBackup(backup);
     for (int second = 0; second < 5 * kLease; ++second) {
-      // As NodeService does for a join.
+      // As LifecycleDriver::OnJoin does.
       if (IsSignOfLife(RecordOf(name), hosts_[name].host_id, hosts_[name].boot_id))
         cluster_.RefuseAgent(name);
       Wait(1);

@@ -1,5 +1,6 @@
 #include "scheduler/replicated/lifecycle/controllers/identities.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <random>
 
@@ -26,8 +27,13 @@ void EnsureOwner(Editor& editor) {
 bool BindHost(Editor& editor, NodeId node, stored::NodeRecord& record) {
   if (editor.state().level() < kSafetyLevel) return true;
   const stored::LifecycleRequest& join = editor.command();
-  const HostIdentity host = HostIdentityOf(join);
+  HostIdentity host = HostIdentityOf(join);
+  host.is_clone = join.is_clone() || IsKnownClone(record, join.boot_id());
+  auto& clones = *record.mutable_clone_boot_ids();
+  clones.erase(std::remove(clones.begin(), clones.end(), join.boot_id()), clones.end());
   if (!AdmitsHost(editor.fleet(), editor.table(), node, host)) {
+    if (host.is_clone) clones.Add(join.boot_id());
+    if (clones.size() > kMaxClonesPerNode) clones.erase(clones.begin());
     record.set_refused_host_id(join.host_id());
     *record.mutable_refused_hardware_ids() = join.hardware_ids();
     record.set_refused_at(editor.now());
@@ -42,7 +48,8 @@ bool BindHost(Editor& editor, NodeId node, stored::NodeRecord& record) {
     *record.mutable_hardware_ids() = join.hardware_ids();
   // An agent without an ID may be on another host, which its upgrade must not lock out.
   record.set_host_id(join.host_id());
-  if (IsSameHost(host, {record.refused_host_id(), record.refused_hardware_ids()}))
+  if (IsSameHost(host, {record.refused_host_id(), record.refused_hardware_ids(),
+                        HasRefusedClone(editor.table().node(node))}))
     record.clear_refused_host_id();
   return true;
 }

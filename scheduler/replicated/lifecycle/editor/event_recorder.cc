@@ -148,7 +148,8 @@ void EventRecorder::OnNodeChange(NodeId id, const stored::NodeRecord& after) {
   if (!is_enabled_) return;
   const stored::NodeRecord& before = table().node(id);
   if (!before.host_id().empty() && !after.host_id().empty() &&
-      !IsSameHost(HostIdentityOf(before), HostIdentityOf(after)))
+      (!IsSameHost(HostIdentityOf(before), HostIdentityOf(after)) ||
+       IsKnownClone(before, after.boot_id())))
     Add(Event::REBOUND, CurrentOrigin(), id,
         "from host " + before.host_id() + " to " + after.host_id());
   const uint64_t now = state_.time().value;

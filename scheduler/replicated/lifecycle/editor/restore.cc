@@ -26,6 +26,7 @@ bool Adapt(const LifecycleRecords& all, stored::Record& record) {
     node.set_incarnation(before.incarnation());
     node.set_host_id(before.host_id());
     *node.mutable_hardware_ids() = before.hardware_ids();
+    *node.mutable_clone_boot_ids() = before.clone_boot_ids();
     node.set_checks_owner(before.checks_owner());
     node.set_first_marked_vm(before.first_marked_vm());
     node.set_awaits_report(true);
