@@ -28,7 +28,8 @@ def demo(directory: Path) -> None:
         expect(lab.domain(name) in lab.hosts[after[name]].guest_pids(), f"{name} does not run on {after[name]}")
     expect(not lab.hosts[drained].guest_pids(), f"{drained} still runs a guest")
     moved = sum(before[name] != after[name] for name in lab.ids)
-    print(f"{moved} guests migrated live; no guest restarted, skipped a count or ran twice")
+    print(f"{moved} guests migrated live; no guest restarted, skipped a count or ran twice", flush=True)
+    say("next: run guests yourself with tools/lab and docs/tutorial.md")
 
 
 if __name__ == "__main__":

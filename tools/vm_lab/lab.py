@@ -21,7 +21,7 @@ def free_addresses(count: int) -> list[str]:
 
 class Lab:
     def __init__(self, directory: Path, built: Path, hosts: int = 3, agent_flags: Sequence[str] = (),
-                 replica_flags: Sequence[str] = (), cores: int = 64) -> None:
+                 replica_flags: Sequence[str] = (), cores: int = 64, dashboard: bool = False) -> None:
         """`built` is the directory that tools/build prints."""
         self.directory = directory
         self.built = built
@@ -34,11 +34,13 @@ class Lab:
         give_to_libvirt(self.shared)
 
         say("starting 3 replicas")
-        self.addresses = free_addresses(3)
+        http, *self.addresses = free_addresses(4)
+        self.dashboard_url = f"http://{http}/" if dashboard else ""
         self.peer_flags = [f"--peer={number}={address}" for number, address in enumerate(self.addresses, 1)]
         self.replicas = {
             address: Daemon([built / "rpc/daemon/blixardd", "serve", f"--id={number}", *self.peer_flags,
-                             f"--data-dir={directory}/replica-{number}", *replica_flags],
+                             f"--data-dir={directory}/replica-{number}", *replica_flags,
+                             *([f"--http={http}"] if dashboard and number == 1 else [])],
                             directory / f"replica-{number}.log")
             for number, address in enumerate(self.addresses, 1)}
 
@@ -46,9 +48,10 @@ class Lab:
         say(f"starting libvirtd and blixard-agent for {', '.join(names)}")
         agent = [f"{built}/agent/blixard-agent", "--endpoints", ",".join(self.addresses), f"--vcpu={cores}",
                  "--memory-mib=1024", f"--template-dir={self.shared}", "--stop-timeout-s=1", *agent_flags]
-        self.hosts = {name: Host(directory / name, agent) for name in names}
-        wait_for("the agents to join",
-                 lambda: sum(bool(status.get("incarnation")) for status in self.nodes().values()) == hosts)
+        self.hosts: dict[str, Host] = {}
+        for name in names:  # one at a time, so that node IDs and placements are the same in every run
+            self.hosts[name] = Host(directory / name, agent)
+            wait_for(f"{name} to join", lambda: self.nodes().get(name, {}).get("incarnation"))
 
     def call(self, *arguments: str) -> Any:
         """Runs blixardctl without the user's contexts, and returns its JSON output."""
