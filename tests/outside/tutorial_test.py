@@ -1,72 +1,86 @@
-"""Runs the commands of docs/tutorial.md in one shell, and compares their output with the page's."""
+"""Types the commands of docs/tutorial.md into tools/lab, and compares their output with the page's."""
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
+import time
+import urllib.request
 from pathlib import Path
 from typing import Any
 
 from host import NOBODY, give_to_libvirt
-from supervisor import Failure, expect, say, supervise
+from page import Step, matches, read_files, read_steps
+from supervisor import expect, say, supervise, wait_for
 
-PROGRAMS = ("rpc/daemon/blixardd", "rpc/cli/blixardctl", "agent/blixard-agent")
-TIMEOUT_S = 600
-
-
-def to_script(page: str) -> tuple[str, list[tuple[str, str]]]:
-    """Also returns each console command with the output shown. The script writes its output to output-N."""
-    script = ["set -eu"]
-    shown: list[tuple[str, str]] = []
-    for language, text in re.findall(r"^```(sh|console)\n(.*?)^```", page, re.DOTALL | re.MULTILINE):
-        if language == "sh":
-            script.append(text)
-            continue
-        for step in re.split(r"^\$ ", text, flags=re.MULTILINE)[1:]:
-            command, _, output = step.partition("\n")
-            script.append(f"{command} >output-{len(shown)} 2>&1 || {{ cat output-{len(shown)}; exit 1; }}")
-            shown.append((command, output))
-    return "\n".join(script), shown
+PROGRAMS = ("tools/lab", "rpc/daemon/blixardd", "rpc/cli/blixardctl", "agent/blixard-agent")
+# The page tells its reader to wait before these, so they are repeated until they match.
+READ = re.compile(r"head |blixardctl \w+ (list|problems)")
+PORT = r"(?<=127\.0\.0\.1:)\d+"
 
 
-def matches(shown: str, printed: str) -> bool:
-    """A line of "..." stands for any number of lines. Operation IDs may differ."""
-    shown, printed = (re.sub(r"operation \d+", "operation", text) for text in (shown, printed))
-    pattern = "".join(r"(.*\n)*" if line == "...\n" else re.escape(line) for line in shown.splitlines(keepends=True))
-    return re.fullmatch(pattern, printed) is not None
+class LabShell:
+    def __init__(self, clone: Path) -> None:
+        """Runs as an ordinary user whose environment names another cluster."""
+        self.clone = clone
+        user: dict[str, Any] = {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.getuid() == 0 else {}
+        environment = {"PATH": "/usr/bin:/bin", "HOME": str(clone), "BLIXARD_CONTEXT": "production"}
+        self.process = subprocess.Popen(["tools/lab", "--built", "."], cwd=clone, env=environment, text=True,
+                                        stdin=subprocess.PIPE, **user)
+
+    def run(self, command: str) -> str:
+        output = self.clone / "output"
+        output.unlink(missing_ok=True)
+        print(f"{{ {command}; }} </dev/null >{output}.part 2>&1; mv {output}.part {output}",
+              file=self.process.stdin, flush=True)
+        wait_for(command, lambda: output.exists() or self.process.poll() is not None, seconds=600)
+        expect(output.exists(), f"the lab ended during: {command}")
+        return output.read_text()
+
+    def check(self, step: Step) -> str:
+        """Returns the output if the page shows another."""
+        deadline = time.monotonic() + (120 if READ.match(step.command) else 0)
+        while not matches(step.shown, printed := self.run(step.command), [PORT]):
+            if time.monotonic() >= deadline:
+                return f"$ {step.command}\n{printed}"
+        return ""
 
 
 def make_clone(directory: Path, built: Path) -> None:
-    """Copies what the page uses. Bazel has built the programs, so tools/demo and tools/build are stubs."""
+    """Copies what the lab uses to where an ordinary user can read it."""
     shutil.copytree("tools/vm_lab", directory / "tools/vm_lab")
     for program in PROGRAMS:
-        (directory / program).parent.mkdir(parents=True)
+        (directory / program).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(built / program, directory / program)
-    for name, command in ("demo", "true"), ("build", "pwd"):
-        stub = directory / "tools" / name
-        stub.write_text(f"#!/bin/sh\n{command}\n")
-        stub.chmod(0o755)
     give_to_libvirt(directory)
 
 
 def run(directory: Path) -> None:
-    script, shown = to_script(Path("docs/tutorial.md").read_text("utf-8"))
-    expect(any("vm migrate" in command for command, _ in shown), "the page shows no migration")
-    make_clone(directory, Path(sys.argv[1]))
-    user: dict[str, Any] = {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.getuid() == 0 else {}
-    environment = {"PATH": "/usr/bin:/bin", "HOME": str(directory), "TMPDIR": str(directory)}
-    try:
-        subprocess.run(["bash", "-c", script], cwd=directory, env=environment, stdin=subprocess.DEVNULL,
-                       timeout=TIMEOUT_S, check=True, **user)
-    except subprocess.SubprocessError as error:
-        for log in directory.glob("tmp.*/**/*.log"):
-            say("\n".join([f"--- {log}"] + log.read_text(errors="replace").splitlines()[-20:]))
-        raise Failure("a command of the page failed or timed out") from error
+    page = Path("docs/tutorial.md").read_text("utf-8")
+    steps = read_steps(page)
+    expect(re.findall(r"```sh\n(.*?)```", page, re.DOTALL) == ["tools/lab\n"], "the page needs more than tools/lab")
+    for topic in "apply", "vm explain", "node drain", "node fence":
+        expect(any(topic in step.command for step in steps), f"the page does not show {topic}")
 
-    printed = [(directory / f"output-{number}").read_text() for number in range(len(shown))]
-    wrong = [f"$ {command}\n{got}" for (command, want), got in zip(shown, printed) if not matches(want, got)]
-    expect(not wrong, "the page shows other output than:\n" + "".join(wrong))
-    say(f"the tutorial ran, and {len(shown)} commands printed what it shows")
+    make_clone(directory, Path(sys.argv[1]))
+    shell = LabShell(directory)
+    for name, text in read_files(page).items():
+        shell.run(f"printf %s {shlex.quote(text)} >{name}")
+    if wrong := "".join(map(shell.check, steps)):
+        say(shell.run('tail -n 20 "$LAB"/*.log'))
+    expect(not wrong, f"the page shows other output than:\n{wrong}")
+
+    lab, dashboard = shell.run('echo "$LAB" "$DASHBOARD"').split()
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(dashboard, timeout=60) as response:
+        expect(b"<title>Blixard" in response.read(), f"{dashboard} is not the dashboard")
+    wait_for("web-2 to boot again", lambda: shell.run('grep -c 00000001 "$LAB/shared/2.serial"') == "2\n")
+    expect(shell.run("power off host-4").startswith("usage:"), "power accepts an unknown host")
+
+    shell.process.communicate("exit\n", timeout=120)
+    expect(shell.process.returncode == 0, f"the lab exited with {shell.process.returncode}")
+    expect(not Path(lab).exists(), "the lab left its files behind")
+    say(f"the tutorial ran, and {len(steps)} commands printed what it shows")
 
 
 if __name__ == "__main__":
