@@ -8,8 +8,11 @@ fail() { echo "$*" >&2; exit 1; }
 
 for page in *.md; do
   [ "$page" = README.md ] || grep -qF "]($page" README.md || fail "the index lacks $page"
-  while read -r target; do
-    [ -f "$target" ] || fail "$page links to $target, which is not installed"
-  done < <(sed "/$fence/,/$fence/d" "$page" | grep -oP '\]\(\K[^):#]+(?=[#)])')
+  while IFS='#' read -r target anchor; do
+    [ -f "${target:=$page}" ] || fail "$page links to $target, which is not installed"
+    [ -n "$anchor" ] || continue
+    headings=$(sed -nE '/^#+ /{s/^#+ //; s/[^[:alnum:] _-]//g; s/ /-/g; p}' "$target")
+    grep -qxF -- "$anchor" <<<"${headings,,}" || fail "$page links to $target#$anchor, which is no heading"
+  done < <(sed "/$fence/,/$fence/d" "$page" | grep -oP '\]\(\K[^):]+(?=\))')
 done
 grep -q 'tools/packages.sh. (in the source tree)' building.md || fail "a link to a source file has lost its path"
