@@ -12,7 +12,7 @@
 namespace blixard::raft {
 namespace {
 
-// Scripts go by their file's name, as in docs/raft_regressions.md.
+// Scripts go by their file's name, as in tests/raft_regressions.md.
 std::string ShownTest(absl::string_view test) {
   return absl::ConsumePrefix(&test, "ProtocolScript.") ? absl::StrCat(test, ".txt")
                                                        : std::string(test);

@@ -4,7 +4,7 @@
 set -euo pipefail
 PATH=$PATH:/usr/sbin:${BLIXARD_USER_PATH:-/usr/local/bin}
 for program in grpcurl nginx openssl protoc grpc_python_plugin; do
-  command -v "$program" >/dev/null || { echo "$program is not on PATH; see docs/testing.md" >&2; exit 1; }
+  command -v "$program" >/dev/null || { echo "$program is not on PATH; see tests/README.md" >&2; exit 1; }
 done
 cd "$TEST_SRCDIR/$TEST_WORKSPACE"
 protoc --python_out="$TEST_TMPDIR" --grpc_out="$TEST_TMPDIR" \

@@ -1,4 +1,4 @@
-"""Runs placements, drains, watches and replica restarts against three replicas (docs/testing.md#soak-test).
+"""Runs placements, drains, watches and replica restarts against three replicas (tests/README.md#soak-test).
 
 Passes if no acknowledged write is lost, and if resident memory and disk use level off.
 

@@ -14,7 +14,7 @@ fail() {
 require() {
   local program
   for program in "$@"; do
-    command -v "$program" >/dev/null || fail "$program is not on PATH; see docs/building.md"
+    command -v "$program" >/dev/null || fail "$program is not on PATH; see tests/README.md"
   done
 }
 
