@@ -173,8 +173,8 @@ class MaintainedCluster {
     leader_.Do(calls::Maintain({.parallel = parallel, .runs_command = false}));
     const uint64_t id = table().FindMaintenance();
     while (table().FindMaintenance() != 0) {
-      for (const MaintenanceDriver::Event& event :
-           driver.Poll(leader_.now(), {false, is_running, list_replicas, transfer, kNever})) {
+      for (const MaintenanceDriver::Event& event : driver.Poll(
+               leader_.now(), {false, is_running, list_replicas, transfer, kNever, kNever})) {
         leader_.Do({.name = event.node, .body = event.Encode()});
         if (event.kind == calls::Body::MaintenanceEvent::BEGIN)
           leader_.Do(calls::Steer(calls::Body::MaintenanceEvent::CONFIRM, event.node));

@@ -97,8 +97,8 @@ void ReplicaServer::Parts::CreateServices(const std::string& listen) {
       options.cluster, options.id, replica,
       [this](raft::ReplicaId peer, absl::string_view address) { transport->Learn(peer, address); },
       MessageIntake::Thread::kLent);
-  lifecycle.emplace(
-      ServiceParts{replica, planner, *admission, *forwarder, placement_service->calls()});
+  lifecycle.emplace(ServiceParts{replica, planner, *admission, *forwarder,
+                                 placement_service->calls(), *self_check});
 }
 
 }  // namespace blixard::rpc

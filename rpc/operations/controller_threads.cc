@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 #include <grpcpp/grpcpp.h>
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -69,13 +70,25 @@ void ControllerThreads::RecordOwnRefusals() {
   if (parts_.forwarder.IsLeader()) RecordRefusals(TakeReport(parts_), driver_);
 }
 
+// A survey calls the peers, and only the fence of a replica's host depends on it.
+void ControllerThreads::SurveyReplicas() {
+  const bool is_needed =
+      parts_.planner.applied().Read([](const scheduler::ClusterState& state, raft::LogIndex) {
+        return std::ranges::any_of(state.lifecycle().index().silent, [&](uint64_t id) {
+          const scheduler::NodeId node{static_cast<uint32_t>(id)};
+          return scheduler::lifecycle::ReplicaOn(state.ledger().fleet(), node).has_value();
+        });
+      });
+  driver_.SetReplicas(is_needed ? survey_.Take() : scheduler::lifecycle::Replicas());
+}
+
 // Any delay since the choice, e.g. in logging, may have let the host return or another replica
 // lead.
 bool ControllerThreads::ConfirmFence(const scheduler::LifecycleDriver::FenceTarget& target) {
   const Watchdog::Exemption reading;
   if (!raft::AwaitReadable(parts_.replica, absl::Seconds(3)).ok()) return false;
+  SurveyReplicas();
   RecordOwnRefusals();
-  driver_.SetReplicas(survey_.Take());
   return driver_.IsFenceDue(target, std::chrono::steady_clock::now()) &&
          parts_.forwarder.IsLeader();
 }
@@ -100,7 +113,7 @@ void ControllerThreads::FenceNext() {
     return !state.lifecycle().index().silent.empty();
   };
   if (!parts_.planner.applied().Read(has_silent_node)) return;
-  driver_.SetReplicas(survey_.Take());
+  SurveyReplicas();
   const auto target = driver_.NextToFence(std::chrono::steady_clock::now());
   if (!target.has_value()) return;
   LOG(WARNING) << "node " << target->node << " is silent; running "

@@ -42,6 +42,7 @@ class ControllerThreads {
 
  private:
   void RecordOwnRefusals();
+  void SurveyReplicas();
   bool ConfirmFence(const scheduler::LifecycleDriver::FenceTarget& target);
   void Reconcile();
   void FenceNext();
@@ -56,7 +57,7 @@ class ControllerThreads {
   std::atomic<uint64_t> fences_succeeded_{0};
   std::atomic<uint64_t> fences_failed_{0};
   std::atomic<uint64_t> balancer_moves_{0};
-  ReplicaSurvey survey_{parts_.replica};  // used only by the fencer
+  ReplicaSurvey survey_{parts_};  // used only by the fencer
   // Last, because they use the other members.
   std::optional<RepeatingThread> fencer_;
   Maintainer maintainer_;

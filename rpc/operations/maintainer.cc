@@ -37,11 +37,12 @@ void Maintainer::Poll() {
   const auto is_running = [this](absl::string_view node) { return commands_.contains(node); };
   const auto list_replicas = [this] { return survey_.Take(); };
   const auto transfer = [this] { TransferLeadership(); };
+  const auto is_unready = [this] { return parts_.self_check.Results().is_cut_off; };
   const std::vector<Event> events =
-      is_cancelled()
-          ? std::vector<Event>()
-          : driver_.Poll(std::chrono::steady_clock::now(), {command_.is_enabled(), is_running,
-                                                            list_replicas, transfer, is_cancelled});
+      is_cancelled() ? std::vector<Event>()
+                     : driver_.Poll(std::chrono::steady_clock::now(),
+                                    {command_.is_enabled(), is_running, list_replicas, transfer,
+                                     is_cancelled, is_unready});
   for (const Event& event : events) {
     if (event.kind != StoredEvent::HOLD) survey_.Restart();
     if (ProposeInternally(parts_, event.node, event.Encode()).value_or(0) == 0 ||

@@ -46,7 +46,7 @@ class Maintainer {
 
   // Used only by the thread.
   scheduler::MaintenanceDriver driver_;
-  ReplicaSurvey survey_{parts_.replica};
+  ReplicaSurvey survey_{parts_};
   std::map<std::string, std::shared_future<Event>, std::less<>> commands_;  // by node
 
   RepeatingThread thread_;  // last, because it uses the other members

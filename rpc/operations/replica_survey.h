@@ -3,9 +3,12 @@
 #define BLIXARD_RPC_OPERATIONS_REPLICA_SURVEY_H_
 
 #include <chrono>
+#include <map>
 
+#include "raft/core/node_status.h"
 #include "raft/core/types.h"
-#include "raft/runtime/replica.h"
+#include "rpc/client/replica_client.h"
+#include "rpc/operations/service_parts.h"
 #include "scheduler/replicated/lifecycle/planning/spare_quorum.h"
 
 namespace blixard::rpc {
@@ -13,17 +16,21 @@ namespace blixard::rpc {
 // Not thread-safe.
 class ReplicaSurvey {
  public:
-  // `replica` must outlive this object.
-  explicit ReplicaSurvey(raft::Replica& replica) : replica_(replica) {}
+  explicit ReplicaSurvey(const ServiceParts& parts) : parts_(parts) {}
 
   // A peer is up to date if it has stored what was committed about two seconds ago. Under load it
-  // is always a little behind the present, so call this repeatedly.
+  // is always a little behind the present, so call this repeatedly. It asks each voter that
+  // looks healthy for its status, and waits up to two seconds for each.
   scheduler::lifecycle::Replicas Take();
   // The next survey then asks for everything that is committed by that time.
   void Restart() { sampled_at_ = {}; }
 
  private:
-  raft::Replica& replica_;
+  void Ask(raft::ReplicaId peer, const raft::NodeStatus& leader,
+           scheduler::lifecycle::ReplicaHealth& health);
+
+  const ServiceParts parts_;
+  std::map<raft::ReplicaId, ReplicaClient> clients_;
   std::chrono::steady_clock::time_point sampled_at_;
   raft::LogIndex sample_;   // the commit index at that time
   raft::LogIndex barrier_;  // the sample before it, if that is recent

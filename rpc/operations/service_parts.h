@@ -12,6 +12,7 @@
 #include "rpc/service/placement_calls.h"
 #include "rpc/service/read_queue.h"
 #include "rpc/service/request_gate.h"
+#include "rpc/service/self_check.h"
 #include "scheduler/replicated/leader/placement_planner.h"
 
 namespace blixard::rpc {
@@ -22,6 +23,7 @@ struct ServiceParts {
   Admission& admission;
   Forwarder& forwarder;
   PlacementCalls& calls;
+  const SelfCheck& self_check;
 
   RequestGate gate() const { return {admission, forwarder, planner.applied()}; }
   ReadQueue::Confirm confirm_read() const {

@@ -109,6 +109,9 @@ std::optional<lifecycle::HostWait> MaintenanceDriver::AwaitHandOver(
     const stored::Operation& operation, const NodeView& node, const Owner& owner) {
   if (operation.maintenance().runs_command() && !owner.has_command)
     return lifecycle::HostWait{"the leader has no --maintenance-command"};
+  if (operation.maintenance().runs_command() && owner.is_unready())
+    return lifecycle::HostWait{.reason = "the leader is shutting down or not ready",
+                               .is_passing = true};
   if (owner.is_running_command(node.progress.name()))
     return lifecycle::HostWait{"an earlier maintenance command is still running"};
   if (!node.obstacle.empty()) return lifecycle::HostWait{node.obstacle};

@@ -47,6 +47,7 @@ class MaintenanceDriver {
     absl::FunctionRef<lifecycle::Replicas()> list_replicas;
     absl::FunctionRef<void()> transfer_leadership;  // once no command of this leader is running
     absl::FunctionRef<bool()> is_cancelled;
+    absl::FunctionRef<bool()> is_unready;  // as during a shutdown, which would kill a command
   };
 
   // Both must outlive the driver.

@@ -38,6 +38,24 @@ class KillReplica(Fault):
             self.hold()
 
 
+class StopReplica(Fault):
+    """Sends SIGTERM to a replica, which serves on during a long shutdown delay, and then restarts it."""
+
+    duration_s = (10, 35)
+
+    def inject(self) -> None:
+        replica = self.pick_replica()
+        self.claim(f"the process of {replica.name}")
+        process = replica.service.process
+        if not (replica.delays_shutdown and process and self.hold(5) and replica.service.process is process):
+            raise Skipped("only a replica that has started has a shutdown delay")
+        with self.history.during(Kind.REPLICA_DOWN, replica.name):
+            process.terminate()
+            while replica.service.process is process and self.hold(0.2):
+                pass
+            replica.service.restart()
+
+
 class FreezeReplica(Fault):
     """Pauses a replica with SIGSTOP."""
 

@@ -94,6 +94,18 @@ TEST_F(MaintenanceTest, FinishesOneDomainBeforeTheNext) {
   Finish(id);
 }
 
+TEST_F(MaintenanceTest, FenceOfTheLeadersHostNeedsALinkBetweenTheOtherVoters) {
+  for (const char* node : {"1", "2"}) AddHost(node, {std::string(kReplicaLabel), node});
+  Replicas replicas = {{.id = "1"}, {.id = "2"}, {.id = "3"}};
+  const auto check = [&](const char* node) {
+    return CheckQuorumToFence(state().ledger().fleet(), table(), replicas, IdOf(node));
+  };
+  EXPECT_EQ(check("1"), "");
+  replicas[2].has_broken_link = true;
+  EXPECT_THAT(check("1"), testing::HasSubstr("replica 3 cannot reach another voter"));
+  EXPECT_EQ(check("2"), "");
+}
+
 TEST_F(MaintenanceTest, HostsOfReplicasGoSinglyAndOnlyWhileTheClusterIsHealthy) {
   const std::string label(kReplicaLabel);
   for (const char* node : {"1", "2", "3"}) AddHost(node, {label, node});

@@ -29,7 +29,8 @@ std::vector<std::string> SimulatedAutomation::Step(LifecycleDriver::Time now) {
     if (hosts_.environment() != nullptr) return hosts_.environment()->TransferLeadership();
     std::swap(replicas[0], replicas[1]);
   };
-  std::vector<Event> events = driver_.Poll(now, {true, is_running, list_replicas, transfer, never});
+  std::vector<Event> events =
+      driver_.Poll(now, {true, is_running, list_replicas, transfer, never, never});
   for (const auto& [node, operation] : commands_) {
     const CommandState state = hosts_.PollCommand(node);
     if (state == CommandState::kRunning) continue;

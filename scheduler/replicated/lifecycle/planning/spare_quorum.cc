@@ -38,9 +38,11 @@ std::string DescribeWrongLabel(absl::string_view id) {
 std::string FindReplicaProblem(const Replicas& replicas, absl::string_view id) {
   if (replicas.empty()) return kUnknownHealth;
   const auto found = std::ranges::find(replicas, id, &ReplicaHealth::id);
-  if (found == replicas.end() || !found->is_voter || (found->is_reachable && found->is_up_to_date))
-    return "";
-  return absl::StrCat("replica ", id, found->is_reachable ? " is behind" : " is unreachable");
+  if (found == replicas.end() || !found->is_voter) return "";
+  if (!found->is_reachable) return absl::StrCat("replica ", id, " is unreachable");
+  if (!found->is_up_to_date) return absl::StrCat("replica ", id, " is behind");
+  if (found->not_ready.empty()) return "";
+  return absl::StrCat("replica ", id, " is not ready (", found->not_ready, ")");
 }
 
 std::string CheckQuorumToFence(const Fleet& fleet, const LifecycleTable& table,
@@ -56,6 +58,11 @@ std::string CheckQuorumToFence(const Fleet& fleet, const LifecycleTable& table,
     if (!record.in_maintenance() && !WasPoweredOff(record)) continue;
     doomed[replica] = absl::StrCat("the host of replica ", replica,
                                    record.in_maintenance() ? " is in maintenance" : " is fenced");
+  }
+  // Without the leader, the others need their own links for an election.
+  for (const ReplicaHealth& other : replicas) {
+    if (own == replicas.begin() && other.has_broken_link)
+      doomed.emplace(other.id, absl::StrCat("replica ", other.id, " cannot reach another voter"));
   }
   int remaining = own == replicas.end() ? -1 : 0;  // a mistyped label may stand for any voter
   std::string cause = "there are fewer than three voters";

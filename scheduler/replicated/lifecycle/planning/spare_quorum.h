@@ -25,6 +25,8 @@ struct ReplicaHealth {
   bool is_reachable = true;
   bool is_up_to_date = true;
   bool is_voter = true;
+  std::string not_ready{};       // why it cannot be relied on although it acknowledges entries
+  bool has_broken_link = false;  // to another voter that the leader reaches
 };
 // As the leader sees them, and with the leader first. Empty if it cannot tell.
 using Replicas = std::vector<ReplicaHealth>;
