@@ -159,10 +159,8 @@ Result SetVmState(Editor& editor) {
   const bool stops = editor.command().set_stopped();
   std::optional<PlacedVmRecord> guest = editor.FindPlacedVm(KeyOfRequest(editor));
   if (!guest) {
-    return ChangePendingVm(editor, [&](stored::Submission& request) {
-      request.set_stopped(stops);
-      if (stops) request.clear_groups();  // a VM that was stopped on purpose uses no budget
-    });
+    return ChangePendingVm(editor,
+                           [&](stored::Submission& request) { request.set_stopped(stops); });
   }
   stored::VmRecord& record = guest->record;
   if (stops && record.presumed_ended()) {

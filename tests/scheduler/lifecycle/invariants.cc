@@ -138,6 +138,17 @@ void CheckCapacity(const ClusterState& state) {
   }
 }
 
+void CheckBudgetsOfVictims(const LifecycleTable& table) {
+  table.records().Scan(RecordKind::kSubmission, 0, [](const stored::Record& record) {
+    const stored::Submission& request = record.submission();
+    if (request.vm() == 0 || request.stopped()) return true;
+    const NewVm vm = ReadBatch(request.batch()).at(0);
+    CHECK(std::ranges::equal(request.groups(), StoredNeeds(vm.resources, vm.needs).groups))
+        << vm.name << " is preempted, but does not count against its budgets";
+    return true;
+  });
+}
+
 }  // namespace
 
 void CheckNoNodeIsOverfull(const ClusterState& state) {
@@ -157,6 +168,7 @@ void CheckNoNodeIsOverfull(const ClusterState& state) {
 void CheckInvariants(const ClusterState& state) {
   CheckCapacity(state);
   CheckPools(state);
+  CheckBudgetsOfVictims(state.lifecycle());
   const LifecycleTable& table = state.lifecycle();
   CHECK_EQ(table.index().user_data.size(), table.index().user_data_references.size());
   std::map<uint32_t, uint32_t> transfers;

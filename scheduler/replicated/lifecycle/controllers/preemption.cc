@@ -111,8 +111,6 @@ void Evict(Editor& editor, const PlacedVmRecord& victim) {
   request.set_tenant(victim.record.tenant());
   request.set_vm(victim.id());
   request.set_generation(victim.record.generation() + 1);  // that of its termination
-  if (!request.stopped())
-    request.mutable_groups()->Add(spec.config().groups.begin(), spec.config().groups.end());
   Terminate(editor, victim, victim.vm.holding(), Copy::kDown);
   editor.RemoveVm(victim);
   Enqueue(editor, request);

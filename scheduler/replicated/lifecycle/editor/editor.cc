@@ -190,7 +190,14 @@ void Editor::Put(uint64_t id, const stored::PlannedMove& move) {
   Store(id, &stored::Record::mutable_move, move);
 }
 void Editor::Put(uint64_t id, const stored::Submission& submission) {
-  Store(id, &stored::Record::mutable_submission, submission);
+  if (submission.vm() == 0) return Store(id, &stored::Record::mutable_submission, submission);
+  // A preempted VM counts against the budgets of its groups, unless it was stopped on purpose.
+  stored::Submission victim = submission;
+  victim.clear_groups();
+  const SharedNeeds needs = state().specs().Find(ReadBatch(victim.batch()).at(0).needs);
+  if (needs && !victim.stopped())
+    victim.mutable_groups()->Add(needs->groups.begin(), needs->groups.end());
+  Store(id, &stored::Record::mutable_submission, victim);
 }
 void Editor::Put(uint64_t id, const stored::Policy& policy) {
   Store(id, &stored::Record::mutable_policy, policy);
