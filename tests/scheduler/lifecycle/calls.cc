@@ -146,6 +146,10 @@ Call SetPriority(const std::string& vm, int32_t priority) {
   return Lifecycle(vm, [&](Body& body) { body.mutable_set_options()->set_priority(priority); });
 }
 
+Call SetEviction(const std::string& vm, stored::Eviction eviction) {
+  return Lifecycle(vm, [&](Body& body) { body.mutable_set_options()->set_eviction(eviction); });
+}
+
 Call SetProtected(const std::string& vm, bool is_protected) {
   return Lifecycle(vm,
                    [&](Body& body) { body.mutable_set_options()->set_protected_(is_protected); });

@@ -76,6 +76,7 @@ Call SetVmQuota(const std::string& tenant, uint64_t vms);
 Call SetDiskQuota(const std::string& tenant, uint64_t gib);
 Call SetPriorityCap(const std::string& tenant, int32_t cap);
 Call SetPriority(const std::string& vm, int32_t priority);
+Call SetEviction(const std::string& vm, stored::Eviction eviction);
 Call SetProtected(const std::string& vm, bool is_protected);
 Call Delete(const std::string& vm, const std::string& tenant = "");
 Call KeepDisks(const std::string& vm);

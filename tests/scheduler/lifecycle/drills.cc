@@ -217,6 +217,27 @@ void Drill::DrainNodes() {
   }
 }
 
+void Drill::WithdrawRestarts() {
+  cluster_.Do(calls::AddGroup("drill", {.kind = GroupRuleKind::kApart, .required = false}));
+  cluster_.Do(calls::SetBudget("drill", 1));
+  const Wish wish = {.node = ShuffledHosts()[0],
+                     .group = "drill",
+                     .template_name = "t",
+                     .eviction = stored::EVICTION_RESTART};
+  for (const char* vm : {"member0", "member1", "member2"}) cluster_.Try(calls::Submit(vm, wish));
+  cluster_.Wait(5);
+  cluster_.Do(calls::Drain(wish.node));
+  cluster_.Wait(static_cast<int>(random_.Below(10)));
+  std::map<std::string, int> starts;
+  for (const Vm& vm : ListVms()) {
+    if (vm.node != wish.node || vm.status.observed != stored::VM_RUNNING) continue;
+    cluster_.Do(calls::SetEviction(vm.name, stored::EVICTION_MIGRATE));
+    starts[vm.name] = hosts_.starts(vm.name);
+  }
+  cluster_.Wait(60);
+  for (const auto& [vm, count] : starts) EXPECT_EQ(hosts_.starts(vm), count) << vm << " restarted";
+}
+
 void Drill::Compete() {
   LiftMigrationLimits();
   const std::vector<std::string> nodes = ShuffledHosts();

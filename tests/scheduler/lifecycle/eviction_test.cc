@@ -28,6 +28,13 @@ class EvictionTest : public LifecycleTest {
     wish.template_name = "t";
     Boot(vm, wish);
   }
+  // Their budget lets only one of them be unavailable.
+  void BootPairOnA(Wish wish = {}) {
+    Do(AddGroup("pair", {.kind = GroupRuleKind::kApart, .required = false}));
+    Do(SetBudget("pair", 1));
+    wish.group = "pair";
+    for (const char* vm : {"v0", "v2"}) BootOnA(vm, wish);
+  }
   void MakeAFaster() {
     hosts.SetCpu("a", "avx2,base");
     hosts.SetCpu("b", "base");
@@ -93,6 +100,51 @@ TEST_F(EvictionTest, VmWithLocalDisksIsNeitherDrainedNorRecovered) {
   }));
   Wait(10);
   ExpectRunsOnlyOn("moved", "b");
+}
+
+TEST_F(EvictionTest, QueuedRestartFollowsANewEvictionStrategy) {
+  BootPairOnA({.eviction = stored::EVICTION_RESTART});
+  const uint64_t drain = Do(Drain("a"));
+  ASSERT_NE(Status("v2").target, "");
+  for (const char* vm : {"v0", "v2"}) Do(SetEviction(vm, stored::EVICTION_MIGRATE));
+  Settle();
+  EXPECT_EQ(Op(drain).state(), Operation::SUCCEEDED);
+  EXPECT_EQ(hosts.starts("v0"), 2);  // its stop had been ordered
+  EXPECT_EQ(hosts.starts("v2"), 1);
+}
+
+TEST_F(EvictionTest, QueuedRestartEndsWithItsFallback) {
+  MakeAFaster();
+  BootPairOnA();
+  const uint64_t drain = Do(Drain("a", stored::EVICTION_RESTART));
+  ASSERT_NE(Status("v2").target, "");
+  Do(Drain("a"));
+  Settle();
+  ExpectBlocked(drain, "v2", "avx2");
+  EXPECT_EQ(hosts.starts("v2"), 1);
+}
+
+TEST_F(EvictionTest, QueuedLiveMigrationFollowsANewEvictionStrategy) {
+  BootPairOnA();
+  Do(Drain("a"));
+  ASSERT_NE(Status("v2").target, "");
+  Do(SetEviction("v2", stored::EVICTION_STOP));
+  Settle();
+  EXPECT_EQ(NodeOf("v2"), "a");
+  EXPECT_TRUE(Status("v2").is_parked);
+}
+
+TEST_F(EvictionTest, PreemptedVmUsesItsBudgetWheneverItShouldRun) {
+  BootPairOnA({.vcpus = 4, .priority = -1, .preemptible = true});
+  for (const char* node : {"b", "c"}) Do(SetCordoned(node, true));
+  const Wish urgent = {.vcpus = 4, .preempt = true};
+  Do(Submit("first", urgent));
+  Settle();
+  ASSERT_EQ(NodeOf("v2"), "");
+  Do(Stop("v2"));
+  EXPECT_EQ(DryRun(Submit("second", urgent)).code, kOk);
+  Do(Start("v2"));
+  EXPECT_EQ(Try(Submit("second", urgent)).code, kNoFit);
 }
 
 TEST_F(EvictionTest, RunningGuestWaitsForAHostWithItsCpu) {

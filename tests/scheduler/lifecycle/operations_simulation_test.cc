@@ -127,8 +127,9 @@ void ExpectAntiAffinityHolds(const ClusterState& state) {
 
 void RunDrills(const SimulatedHosts& hosts, const std::string& snapshot, const std::string& backup,
                uint64_t seed, Coverage& coverage) {
-  for (const auto drill : {&Drill::LoseRack, &Drill::DrainNodes, &Drill::Compete,
-                           &Drill::RefuseMigrations, &Drill::RefuseStarts, &Drill::StopAgents})
+  for (const auto drill :
+       {&Drill::LoseRack, &Drill::DrainNodes, &Drill::WithdrawRestarts, &Drill::Compete,
+        &Drill::RefuseMigrations, &Drill::RefuseStarts, &Drill::StopAgents})
     (Drill(hosts, snapshot, seed).*drill)();
   Drill(hosts, snapshot, seed).Restore(seed % 2 == 0 ? backup : "");
   Drill repeated(hosts, snapshot, seed);

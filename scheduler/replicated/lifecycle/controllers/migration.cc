@@ -188,10 +188,20 @@ std::optional<std::string> FindCpuMismatch(const Editor& editor, const PlacedVmR
                       DescribeReason(Misfit::kCpu, missing));
 }
 
-// The guest may have started, or the hosts changed, since its migration was planned.
+// The guest may have started since its migration was planned. The hosts, its eviction strategy or
+// the drain's fallback may have changed.
 std::optional<std::string> FindReasonNotToSend(const Editor& editor, const PlacedVmRecord& guest) {
   const stored::VmRecord& vm = guest.record;
-  const MoveRules rules = {.moved_disks = guest.id(), .stage = MoveRules::Stage::kQueued};
+  const stored::Operation& operation = editor.table().operation(vm.migration().operation());
+  const bool may_restart = vm.options().eviction() == stored::EVICTION_RESTART ||
+                           operation.fallback() == stored::EVICTION_RESTART;
+  if (vm.migration().restarts() && !may_restart && !vm.parked() && !IsAtRest(vm))
+    return "neither its eviction strategy nor the drain allows a restart any more";
+  const bool is_explicit = operation.kind() == stored::Operation::MIGRATE;
+  const MoveRules rules = {
+      .reason = is_explicit ? PlacementReason::kMigrate : PlacementReason::kDrain,
+      .moved_disks = guest.id(),
+      .stage = MoveRules::Stage::kQueued};
   if (const std::optional<Blocker> blocker = FindMoveBlocker(editor.state(), guest.ref(), rules))
     return blocker->reason;
   if (const NodeId target = TargetOf(guest); editor.fleet().room(Fleet::RowOf(target)).cordoned) {
