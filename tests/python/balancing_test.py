@@ -42,6 +42,32 @@ class BalancingTest(ClusterTest):
         self.ctl("cluster balancer", "apply", step.reason)
         eventually(lambda: self.client.get_vm(name=step.vm).status.target == "b")
 
+    def test_waiting_move_does_not_exhaust_memory_that_a_new_vm_has_taken(self) -> None:
+        # The two moves of the plan bring 28 GiB in use, and 56 GiB of bookings.
+        for new_gib, moves in (36, 2), (37, 1):
+            self.start(1)
+            for node in "ab":
+                self.ctl(f"node register {node} --vcpu 16 --memory-gib 64 --overcommit-vcpu 4 --overcommit-memory 2")
+            self.ctl("vm place w x y z --node a --vcpu 8 --memory-gib 28")
+            self.client.report_load(vms=[{"name": vm, "cpu_milli": [6500] * 12, "memory_mib": 14336} for vm in "wxyz"])
+            self.ctl("cluster settings --balancer-mode apply --migrations-per-node 1")
+            [plan] = eventually(lambda: list(self.client.list_operations(kind=v1.Operation.REBALANCE)))
+            self.ctl(f"vm place new --node b --vcpu 1 --memory-gib {new_gib}")
+            self.ctl(f"operation wait {plan.id} --auto-confirm", f"{moves} of 2", code=2 - moves)
+
+    def test_vm_that_a_maintenance_has_stopped_keeps_its_memory(self) -> None:
+        self.start(1)
+        for node in "abc":
+            self.ctl(f"node register {node} --vcpu 16 --memory-gib 64 --overcommit-memory 2")
+        self.ctl("vm create x --node a --vcpu 1 --memory-gib 40 --eviction stop")
+        self.ctl("vm create y --node b --vcpu 1 --memory-gib 40")
+        self.client.report_load(vms=[{"name": vm, "cpu_milli": [100], "memory_mib": 40960} for vm in "xy"])
+        self.ctl("maintenance start --all-nodes --auto-confirm")
+        self.ctl("cluster settings --balancer-mode apply")
+        eventually(lambda: "is maintaining nodes" in str(self.client.get_balancer()))
+        self.ctl("maintenance confirm a --auto-confirm")
+        self.assertEqual(self.client.get_vm(name="y").node_name, "c")
+
     def connect_as(self, role):
         (self.scratch / role).write_text(TOKENS[role])
         return self.connect(tls_ca=self.ca, token_file=self.scratch / role)
@@ -183,6 +209,31 @@ class BalancingTest(ClusterTest):
         eventually(lambda: list(self.scratch.glob("off*")) and v1.Problem.FENCE_AWAITS_QUORUM in [
             each.kind for each in self.client.list_problems().problems])
         self.assertEqual(len(list(self.scratch.glob("off*"))), 1)
+
+    def begin_shutdown(self, address: str) -> None:
+        self.replicas[address].terminate()
+        eventually(lambda: self.call(address, "Cluster/GetStatus", v1.GetStatusRequest(), v1.ReplicaStatus).read_error)
+
+    def test_replica_that_is_shutting_down_holds_a_hand_over_and_a_fence(self) -> None:
+        self.newer_flags = ("--shutdown-delay-ms=600000",)
+        self.start_with_command("", f"--fence-command={self.scratch}/maintain")
+        self.begin_shutdown(self.addresses[2])
+        eventually(lambda: self.leader() != self.addresses[2])
+        self.ctl("maintenance start --all-nodes --run-command --no-wait")
+        eventually(lambda: self.maintained() or "shutting down" in str(list(self.client.list_operations())))
+        self.assertEqual(self.maintained(), [])
+        self.call(self.leader(), "Nodes/JoinNode", v1.JoinNodeRequest(node="2"), v1.JoinNodeResponse)
+        self.ctl("cluster settings --mass-failure-percent 100 --lease-seconds 2")
+        eventually(lambda: self.maintained() or "FENCE_AWAITS_QUORUM" in str(self.client.list_problems()))
+        self.assertEqual(self.maintained(), [])
+
+    def test_leader_that_is_shutting_down_starts_no_command(self) -> None:
+        self.newer_flags = ("--shutdown-delay-ms=600000",)
+        self.start(1, "--maintenance-command=/bin/false")
+        self.ctl("node register a --vcpu 8 --memory-gib 8")
+        self.begin_shutdown(self.addresses[0])
+        self.ctl("maintenance start --all-nodes --run-command --no-wait")
+        eventually(lambda: "the leader is shutting down" in str(list(self.client.list_operations())))
 
     def test_timeout_pauses_and_an_unhealthy_cluster_holds_the_next_host(self):
         self.start_with_command("exec sleep 60", "--maintenance-timeout-s=1")

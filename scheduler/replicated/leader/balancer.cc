@@ -53,8 +53,9 @@ class Balancer::Round {
     for (ResidentVm& vm : vms_) {
       const stored::VmRecord& record = state().lifecycle().vm(vm.id);
       // A guest causes load until it has stopped, whatever is asked of it.
-      vm.is_movable &= vm.is_stopped == lifecycle::IsAtRest(record);
-      vm.is_stopped = lifecycle::IsAtRest(record);
+      // One that will start again by itself, as after a maintenance, counts as unmeasured.
+      vm.is_movable &= IsAtRest(vm) ? record.stopped() : !vm.is_stopped;
+      vm.is_stopped = IsAtRest(vm) && record.stopped();
       const auto is_within = [&](uint64_t rests) {
         return record.last_migration() != 0 &&
                state().time().value <
@@ -64,6 +65,7 @@ class Balancer::Round {
       vm.is_resting = is_within(uint64_t{1} << (2 * std::min(record.failed_balancing(), 4U)));
       if (is_within(1) && record.failed_target() != 0)
         failed_targets_.push_back(NodeId{record.failed_target()});
+      if (IsAtRest(vm)) continue;
       if (std::optional<LoadHistory> history = balancer.loads_.Find(clock, VmId{vm.id}))
         vm.load = &histories_.emplace_back(*history);
     }
@@ -101,7 +103,7 @@ class Balancer::Round {
     for (const StuckNode& stuck : result.plan.stuck_nodes)
       result.stuck_names.emplace_back(fleet.name(stuck.node));
     for (const ResidentVm& vm : vms_) {
-      if (vm.is_stopped) continue;
+      if (IsAtRest(vm)) continue;
       result.vms_without_history += vm.load == nullptr || !vm.load->IsSufficient(options_.now);
       result.resting_vms += vm.is_resting;
     }
@@ -117,7 +119,7 @@ class Balancer::Round {
     findings.overloads = overloads;
     if (AwaitsSamples(in_office)) {
       for (const ResidentVm& vm : vms_) {
-        if (!vm.is_stopped && (vm.load == nullptr || !vm.load->FindLatest(options_.now)))
+        if (!IsAtRest(vm) && (vm.load == nullptr || !vm.load->FindLatest(options_.now)))
           findings.awaiting_samples.insert(vm.holding.node);
       }
     }
@@ -125,6 +127,9 @@ class Balancer::Round {
   }
 
  private:
+  bool IsAtRest(const ResidentVm& vm) const {
+    return lifecycle::IsAtRest(state().lifecycle().vm(vm.id));
+  }
   bool AwaitsSamples(Time::duration in_office) const {
     return in_office <
            LoadHistory::kMaxAge * std::chrono::seconds(settings().load_interval_seconds());

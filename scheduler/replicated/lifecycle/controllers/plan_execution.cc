@@ -1,6 +1,7 @@
 #include "scheduler/replicated/lifecycle/controllers/plan_execution.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -10,8 +11,11 @@
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/store/node_failures.h"
+#include "scheduler/search/load_penalty.h"
+#include "scheduler/search/memory_limit.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -54,6 +58,47 @@ Result Validate(const Editor& editor, const stored::LifecycleRequest::Plan& plan
   return {};
 }
 
+// In MiB. An unmeasured guest uses all of its memory.
+int64_t MemoryUseOf(const Editor& editor, const PlacedVmRecord& guest) {
+  if (IsAtRest(guest.record) && guest.record.stopped()) return 0;
+  Claim claim = ClaimOf(editor, guest);
+  claim.load = editor.state().engine().policy_state.load->FindLoad(guest.id());
+  return static_cast<int64_t>(ExpectedLoad(claim)[1]);
+}
+
+// Includes the guests that are on their way to the node. Other holds count in full.
+int64_t MemoryUseOn(const Editor& editor, NodeId node) {
+  std::vector<PlacedVmRecord> guests = editor.VmsOn(node);
+  for (const uint64_t id : IdsOf(editor.index().holds_by_node, node)) {
+    const stored::Hold& hold = editor.table().hold(id);
+    if (hold.kind() == stored::Hold::MIGRATION) guests.push_back(editor.VmWithRecord(hold.vm()));
+  }
+  int64_t used = editor.fleet().view(node).used.memory_mib;
+  for (const PlacedVmRecord& guest : guests)
+    used += MemoryUseOf(editor, guest) - ClaimOf(editor, guest).demand.resources.memory_mib;
+  return used;
+}
+
+// A waiting step holds no capacity, so other VMs may have taken its target's memory. This adds up
+// the guests as the plan did: the limit of placement counts recent arrivals in full, and would
+// refuse a plan that still holds. Without samples, the plan is the best evidence.
+std::optional<Blocker> CheckMemoryOfTargets(const Editor& editor, const MoveGroup& step) {
+  const Engine& engine = editor.state().engine();
+  if (!HasMemoryLimit(engine) || !engine.policy_state.load->has_samples ||
+      !engine.policy_state.load->expects_memory_samples)
+    return std::nullopt;
+  std::map<NodeId, int64_t> arriving;
+  for (const auto& [guest, target] : step.members) {
+    const int64_t added = arriving[target.node] += MemoryUseOf(editor, guest);
+    const int64_t limit = editor.fleet().physical_limit(Fleet::RowOf(target.node), 1);
+    if (added == 0 || MemoryUseOn(editor, target.node) + added <= limit) continue;
+    editor.agenda().WaitFor(GuestsTopic(target.node));
+    return BlockedBy(guest.record, editor.Describe(target.node), " no longer fits by its ",
+                     kMemoryLimitName);
+  }
+  return std::nullopt;
+}
+
 // Checks the moves with IDs in [first, end).
 MoveGroup CheckStep(const Editor& editor, uint64_t first, uint64_t end) {
   std::vector<Member> members;
@@ -74,7 +119,10 @@ MoveGroup CheckStep(const Editor& editor, uint64_t first, uint64_t end) {
                                   .devices = static_cast<uint16_t>(move.gpus()),
                                   .cells = static_cast<uint8_t>(move.cells())}});
   }
-  return PlanMoveGroup(editor, {PlacementReason::kRebalance}, std::move(members));
+  MoveGroup step = PlanMoveGroup(editor, {PlacementReason::kRebalance}, std::move(members));
+  if (std::optional<Blocker> blocker = CheckMemoryOfTargets(editor, step))
+    return {.blocker = std::move(blocker)};
+  return step;
 }
 
 // The steps that a scan has left waiting.
