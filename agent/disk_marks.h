@@ -1,4 +1,4 @@
-// Reads the ownership marks beside a VM's disks, so that they hold whatever programs a template has
+// The ownership marks of a VM's disks, which hold whatever programs a template has
 // (docs/ownership.md).
 #ifndef BLIXARD_AGENT_DISK_MARKS_H_
 #define BLIXARD_AGENT_DISK_MARKS_H_
@@ -16,6 +16,14 @@ namespace blixard::agent {
 // cluster's mark; kUnavailable if a mark cannot be read within `timeout`.
 absl::Status CheckDiskMarks(const Assignment& assignment, const std::vector<std::string>& files,
                             absl::Duration timeout);
+
+// For disks that no program marks, such as block devices. Atomically writes the owner ID to
+// DIRECTORY/ID.cluster unless that exists, and then checks it as above. A missing directory is an
+// error. Both functions do nothing if `directory` is empty.
+absl::Status ClaimDisks(const Assignment& assignment, const std::string& directory,
+                        absl::Duration timeout);
+// Removes that mark, once ClaimDisks and the release have succeeded.
+absl::Status RemoveDiskClaim(VmId vm, const std::string& directory, absl::Duration timeout);
 
 }  // namespace blixard::agent
 

@@ -30,6 +30,8 @@
 namespace blixard::agent {
 namespace {
 
+constexpr absl::Duration kMarkTimeout = absl::Seconds(20);
+
 // A dangling link counts, so that a program is never skipped silently.
 bool IsPresent(const std::string& path) {
   struct stat file = {};
@@ -43,11 +45,16 @@ size_t HashAttributes(const std::string& path) {
   return absl::HashOf(file.st_ino, file.st_size, file.st_ctim.tv_sec, file.st_ctim.tv_nsec);
 }
 
-// Users edit their copies, so this looks for the names of the examples' files, not for a checksum.
-bool IsOutdatedExample(const std::string& path) {
+std::string ReadProgramStart(const std::string& path) {
   constexpr std::streamsize kMaxBytes = 64 << 10;
   std::string text(kMaxBytes, '\0');
   std::ifstream(path).read(text.data(), kMaxBytes);
+  return text;
+}
+
+// Users edit their copies, so this looks for the names of the examples' files, not for a checksum.
+bool IsOutdatedExample(const std::string& path) {
+  const std::string text = ReadProgramStart(path);
   return (absl::StrContains(text, "$dir/$BLIXARD_VM_ID.qcow2") ||
           absl::StrContains(text, "$BLIXARD_VM_ID.work")) &&
          !absl::StrContains(text, "BLIXARD_OWNER_ID");
@@ -92,6 +99,12 @@ TemplateStatus TemplateDirectory::Check(const std::string& name) const {
       << "template \"" << name
       << "\" has outdated programs, which can remove a disk that is in use or another cluster's; "
          "replace them with the package's examples";
+  LOG_IF(WARNING,
+         !status.is_outdated && LacksMarkDirectory(options_.path, name) &&
+             !absl::StrContains(ReadProgramStart(PathOf(name, "prepare")), "BLIXARD_OWNER_ID"))
+      << "template \"" << name
+      << "\" does not seem to mark its disks, so another cluster on the same storage could boot or "
+         "remove them; add <marks>DIRECTORY</marks> beside <tenant>";
   return status;
 }
 
@@ -147,24 +160,29 @@ absl::Status TemplateDirectory::Release(const Assignment& assignment, const std:
   if (assignment.never_ran &&
       absl::IsPermissionDenied(LoadTemplate(options_.path, assignment).status()))
     return absl::OkStatus();
-  absl::Status own = CheckMarks(assignment);
+  const absl::StatusOr<std::string> marks = AcquireDisks(assignment);
   // A VM that was refused another cluster's disks has none of its own.
-  if (assignment.never_ran && absl::IsAlreadyExists(own)) return absl::OkStatus();
-  if (!own.ok()) return own;
-  return Run("release", assignment, "", stop);
+  if (assignment.never_ran && absl::IsAlreadyExists(marks.status())) return absl::OkStatus();
+  if (!marks.ok()) return marks.status();
+  if (absl::Status released = Run("release", assignment, "", stop); !released.ok()) return released;
+  return RemoveDiskClaim(assignment.vm, *marks, kMarkTimeout);
 }
 
 absl::Status TemplateDirectory::CheckDisks(const Assignment& assignment) {
   // This also checks that the tenant may use the template.
   if (absl::Status usable = LoadTemplate(options_.path, assignment).status(); !usable.ok())
     return usable;
-  return CheckMarks(assignment);
+  return AcquireDisks(assignment).status();
 }
 
-absl::Status TemplateDirectory::CheckMarks(const Assignment& assignment) const {
-  constexpr absl::Duration kTimeout = absl::Seconds(20);
+absl::StatusOr<std::string> TemplateDirectory::AcquireDisks(const Assignment& assignment) const {
   const absl::StatusOr<std::vector<std::string>> files = ListVmFiles(options_.path, assignment);
-  return files.ok() ? CheckDiskMarks(assignment, *files, kTimeout) : files.status();
+  if (!files.ok()) return files.status();
+  if (absl::Status own = CheckDiskMarks(assignment, *files, kMarkTimeout); !own.ok()) return own;
+  absl::StatusOr<std::string> marks = FindMarkDirectory(options_.path, assignment.template_name);
+  if (!marks.ok()) return marks;
+  if (absl::Status own = ClaimDisks(assignment, *marks, kMarkTimeout); !own.ok()) return own;
+  return marks;
 }
 
 absl::Status TemplateDirectory::Run(const char* kind, const Assignment& assignment,

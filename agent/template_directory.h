@@ -54,7 +54,8 @@ class TemplateDirectory final : public Templates {
   void ReleaseSlot(const std::string& program);
   std::string PathOf(const std::string& name, const char* extension) const;
   TemplateStatus Check(const std::string& name) const;
-  absl::Status CheckMarks(const Assignment& assignment) const;
+  // Checks the marks of the VM's disks, and makes the one in <marks>. Returns that directory.
+  absl::StatusOr<std::string> AcquireDisks(const Assignment& assignment) const;
   absl::Status Run(const char* kind, const Assignment& assignment, absl::string_view input,
                    const std::stop_token& stop, const std::string& report_file = "");
 

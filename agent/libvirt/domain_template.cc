@@ -15,6 +15,7 @@ namespace {
 
 constexpr size_t kMaxTemplateBytes = 1 << 20;
 constexpr char kTenants[] = "metadata/blixard:template/blixard:tenant";
+constexpr char kMarks[] = "metadata/blixard:template/blixard:marks";
 
 absl::StatusOr<std::string> ReadFile(const std::string& path) {
   std::error_code error;
@@ -53,10 +54,19 @@ absl::Status ExpandVariables(const XmlNode& domain, const Assignment& assignment
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::string> ReadMarkDirectory(const XmlNode& domain) {
+  const std::vector<XmlNode> marks = domain.Select(kMarks);
+  if (marks.empty()) return std::string();
+  std::string path(absl::StripAsciiWhitespace(marks.front().Text()));
+  if (marks.size() == 1 && path.starts_with('/') && !absl::StrContains(path, "${")) return path;
+  return absl::InvalidArgumentError("<marks> must be one absolute path without variables");
+}
+
 absl::Status Instantiate(const XmlNode& domain, const Assignment& assignment) {
   if (!domain.Has("/domain")) return absl::InvalidArgumentError("the root must be <domain>");
   if (!domain.Has(kTenants))
     return absl::InvalidArgumentError("it lists no tenant, so VMs may not use it");
+  if (absl::Status valid = ReadMarkDirectory(domain).status(); !valid.ok()) return valid;
   const std::vector<XmlNode> shared = domain.Select(
       "devices/disk[source and not(readonly or shareable or transient or @device = 'cdrom' or "
       "source/@*[contains(., '${id}')])]");
@@ -120,6 +130,19 @@ absl::StatusOr<std::vector<std::string>> ListVmFiles(const std::string& director
            "((devices/disk | os/nvram)/source/@file | os/nvram)[contains(., '${id}')]"))
     files.push_back(ExpandText(path, assignment));
   return files;
+}
+
+absl::StatusOr<std::string> FindMarkDirectory(const std::string& directory,
+                                              const std::string& name) {
+  const absl::StatusOr<XmlDocument> xml = ParseTemplate(directory, name);
+  if (!xml.ok()) return NameTemplate(xml.status(), name);
+  return ReadMarkDirectory(xml->root());
+}
+
+bool LacksMarkDirectory(const std::string& directory, const std::string& name) {
+  const absl::StatusOr<XmlDocument> xml = ParseTemplate(directory, name);
+  return xml.ok() && !xml->root().Has(kMarks) &&
+         xml->root().Has("devices/disk/source/@*[contains(., '${id}')]");
 }
 
 std::vector<std::string> ListLiteralMacs(const std::string& directory, const std::string& name) {

@@ -26,6 +26,13 @@ absl::Status CheckTemplate(const std::string& directory, const std::string& name
 absl::StatusOr<std::vector<std::string>> ListVmFiles(const std::string& directory,
                                                      const Assignment& assignment);
 
+// The directory in <marks>, or empty. As above, the template need only be well-formed.
+absl::StatusOr<std::string> FindMarkDirectory(const std::string& directory,
+                                              const std::string& name);
+
+// Whether its VMs have disks of their own, and it has no <marks>.
+bool LacksMarkDirectory(const std::string& directory, const std::string& name);
+
 // The MAC addresses that all VMs of the template would share, as libvirt prints them.
 std::vector<std::string> ListLiteralMacs(const std::string& directory, const std::string& name);
 

@@ -31,6 +31,14 @@ class DiskMarksTest : public ::testing::Test {
     order_.owner_id = "aaaaaaaaaaaaaaaa";
   }
 
+  void UseNetworkDisk(const std::string& marks) const {
+    std::ofstream(root_ + "small.xml")
+        << "<domain><metadata><template xmlns='urn:blixard:agent:1'><tenant>blue</tenant><marks>"
+        << marks
+        << "</marks></template></metadata><devices><disk><source protocol='rbd' name='vms/${id}'/>"
+           "</disk></devices></domain>";
+  }
+
   void Install(const std::string& program) const {
     std::ofstream(root_ + program) << "#!/bin/sh\ntouch '" << root_ << "ran'\n";
     std::filesystem::permissions(root_ + program, std::filesystem::perms::owner_all);
@@ -89,6 +97,46 @@ TEST_F(DiskMarksTest, EmptyMarkRefusesButAnUnmarkedDiskBoots) {
   EXPECT_TRUE(templates_.CheckDisks(order_).ok());
   std::filesystem::remove(mark_);
   EXPECT_EQ(Start(), "running");
+}
+
+TEST_F(DiskMarksTest, NetworkDiskBelongsToTheFirstClusterUntilItsRelease) {
+  UseNetworkDisk(root_);
+  Assignment theirs = order_;
+  theirs.owner_id = kTheirs;
+  ASSERT_TRUE(templates_.CheckDisks(theirs).ok());
+  ExpectNoStart(kTheirs);
+  EXPECT_FALSE(templates_.Release(theirs, {}).ok());  // the program is missing
+  for (const char* const program : {"small.prepare", "small.release"}) Install(program);
+  for (const bool never_ran : {true, false}) {
+    order_.never_ran = never_ran;
+    EXPECT_EQ(templates_.Release(order_, {}).ok(), never_ran);
+  }
+  ExpectNoStart(kTheirs);
+  EXPECT_FALSE(HasRun());
+  EXPECT_TRUE(templates_.Release(theirs, {}).ok());
+  EXPECT_EQ(Start(), "running");
+  EXPECT_FALSE(templates_.CheckDisks(theirs).ok());
+}
+
+TEST_F(DiskMarksTest, ClusterWithoutAnOwnerIdObeysMarksButMakesNone) {
+  UseNetworkDisk(root_);
+  Assignment older = order_;
+  older.owner_id.clear();
+  EXPECT_TRUE(templates_.CheckDisks(older).ok());
+  EXPECT_TRUE(templates_.CheckDisks(order_).ok());
+  EXPECT_FALSE(templates_.CheckDisks(older).ok());
+}
+
+TEST_F(DiskMarksTest, UnusableMarkDirectoryRefuses) {
+  for (const char* const invalid : {"", "relative", "/srv/${id}"}) {
+    UseNetworkDisk(invalid);
+    ExpectNoStart("<marks> must be");
+  }
+  UseNetworkDisk(root_ + "unmounted");
+  ExpectNoStart("cannot write the mark");
+  UseNetworkDisk(root_);
+  std::ofstream(root_ + "1.cluster") << "damaged\n";
+  ExpectNoStart("is unknown");
 }
 
 TEST_F(DiskMarksTest, HungStorageRefuses) {
