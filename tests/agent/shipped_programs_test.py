@@ -34,7 +34,7 @@ class ShippedProgramsTest(unittest.TestCase):
         self.image.parent.mkdir(parents=True)
         qemu_img("create", "-f", "qcow2", self.image, "1M")
 
-    def call(self, program: str, error: str = "", **changes: str) -> None:
+    def call(self, program: str, error: str = "", **changes: str) -> str:
         variables = {"VM_ID": "1", "VM_NAME": "web", "TEMPLATE": "t", "DISK_GIB": "0", "HAS_RUN": "false",
                      "OWNER_ID": OURS, "MAY_CLAIM": "false", "REPORT_FILE": f"{self.root}/report", **changes}
         environment = {f"BLIXARD_{name}": value for name, value in variables.items()}
@@ -42,6 +42,7 @@ class ShippedProgramsTest(unittest.TestCase):
                                 env={"PATH": os.environ["PATH"], "VM_DIR": str(self.vms), **environment})
         self.assertEqual(result.returncode != 0, bool(error), result.stderr)
         self.assertIn(error, result.stderr)
+        return result.stderr
 
     def files(self) -> dict[str, bytes]:
         return {file.name: file.read_bytes() for file in self.vms.glob("1*")}
@@ -83,6 +84,15 @@ class ShippedProgramsTest(unittest.TestCase):
         self.assertEqual(self.files(), before)
         self.call(PREPARE, MAY_CLAIM="true")
         self.assertEqual(self.files(), {**before, "1.owner": f"{OURS}\n".encode()})
+
+    def test_a_disk_that_was_copied_without_its_mark_has_a_remedy(self) -> None:
+        self.call(PREPARE)
+        for program in PREPARE, RELEASE:
+            self.mark.unlink()
+            remedy = self.call(program, "has no mark", HAS_RUN="true").partition("run: ")[2]
+            subprocess.run(["sh", "-c", remedy], check=True)
+            self.call(program, HAS_RUN="true")
+        self.assertEqual(self.files(), {})
 
     def test_old_and_new_programs_use_each_others_disks(self) -> None:
         for programs in (OLD_PREPARE, RELEASE), (PREPARE, OLD_PREPARE, PREPARE, OLD_RELEASE):
