@@ -92,12 +92,44 @@ class DiskWithoutPool final : public Constraint {
   const uint32_t wanted_ = context_.claim.demand.pooled_disk_gib;
 };
 
+// A local disk of unknown size asks for nothing, but must not add to a node that is overfull. A
+// node without any disk capacity has none declared.
+class UnsizedLocalDisk final : public Constraint {
+ public:
+  using Constraint::Constraint;
+
+  uint32_t Violations(size_t row) const override {
+    return Measure(row).available < 0 && context_.fleet().room(row).promised[kDisk] > 0;
+  }
+  Shortfall Measure(size_t row) const override {
+    return {.wanted = 0, .available = context_.fleet().room(row).free[kDisk]};
+  }
+  Stage stage() const override { return Stage::kPrefilter; }
+  NodeSet Keep(const NodeSet& set, uint32_t /*limit*/) const override {
+    memory::Arena& arena = context_.arena;
+    const NodeSet roomy =
+        KeepMeeting(set, context_.index.columns(), Thresholds().AtLeast(Most::kDisk, 1), arena);
+    const absl::Span<uint64_t> overfull = PadBitmap({}, set.words.size(), arena);
+    Subtract(set, roomy.words, arena).ForEach([&](size_t row) {
+      SetBit(overfull, row, Violations(row) > 0);
+    });
+    return Subtract(set, overfull, arena);
+  }
+
+ private:
+  static constexpr auto kDisk = static_cast<size_t>(Most::kDisk);
+};
+
 template <Misfit kReason, Most kFeature>
 void AddCapacityConstraints(Constraints& constraints) {
   constexpr auto kDimension = static_cast<size_t>(kFeature);
   const uint32_t wanted = constraints.claim().demand.resources.*kDimensions[kDimension].amount;
   if (kFeature == Most::kDisk && constraints.claim().demand.storage_pool == kNodesDefaultPool) {
     return constraints.AddHard<DiskWithoutPool>(kReason);
+  }
+  if (kFeature == Most::kDisk && constraints.claim().makes_unsized_disk &&
+      constraints.claim().vm->local_disks) {
+    return constraints.AddHard<UnsizedLocalDisk>(kReason);
   }
   if (wanted == 0 && !constraints.claim().legacy_rules) return;
   constraints.AddHard<Capacity>(kReason, kFeature);

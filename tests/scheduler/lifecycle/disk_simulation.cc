@@ -18,7 +18,8 @@ namespace {
 
 class DiskSimulation final : private HostEnvironment {
  public:
-  explicit DiskSimulation(uint64_t seed) : random_(seed) {
+  explicit DiskSimulation(uint64_t seed)
+      : random_(seed), node_gib_(seed > kLastMutantSeed && seed % 3 == 0 ? 2 : 1000) {
     hosts_.set_environment(*this);
     cluster_.Do(calls::Configure([](stored::Settings& settings) {
       settings.set_lease_seconds(kLease);
@@ -26,7 +27,7 @@ class DiskSimulation final : private HostEnvironment {
     }));
     for (const std::string& name : mounted_) {
       cluster_.Do(calls::AddNode(
-          {.name = name, .capacity = {16'000, 16'384, 1000}, .labels = {{"name", name}}}));
+          {.name = name, .capacity = {16'000, 16'384, node_gib_}, .labels = {{"name", name}}}));
       hosts_.Install(name, "t", /*prepares=*/true);
       hosts_[name].host_id = name;
     }
@@ -49,6 +50,7 @@ class DiskSimulation final : private HostEnvironment {
   }
 
  private:
+  static constexpr uint64_t kLastMutantSeed = 1000;  // mutants rely on the histories up to it
   static constexpr int kLease = 4;
   static constexpr uint32_t kImageGib = 3;
   static constexpr uint32_t kPoolGib = 8;
@@ -110,11 +112,15 @@ class DiskSimulation final : private HostEnvironment {
     if ((has_pool_ && !mounted_.contains(wish.node)) || !Try(calls::Submit(vm.name, wish))) return;
     uint64_t total_gib = 0;
     uint64_t shared_gib = 0;
+    uint64_t local_gib = 0;
     for (const auto& [id, other] : vms_) {
       if (!other.is_reported || other.disk.empty()) continue;
       if (!other.may_be_released) total_gib += kImageGib;
       if (other.disk == kShared) shared_gib += kImageGib;
+      if (other.is_local && other.disk == hosts_[wish.node].host_id) local_gib += kImageGib;
     }
+    EXPECT_TRUE(!vm.is_local || local_gib <= node_gib_)
+        << vm.name << " was admitted to an overfull node";
     EXPECT_LE(total_gib, quota_gib_) << vm.name << " was admitted beyond the quota";
     EXPECT_TRUE(!has_pool_ || vm.is_local || shared_gib <= kPoolGib)
         << vm.name << " was admitted to an overfull pool";
@@ -237,6 +243,7 @@ class DiskSimulation final : private HostEnvironment {
   void TransferLeadership() override {}
 
   memory::SplitMix random_;
+  const uint32_t node_gib_;
   const bool has_pool_ = OneIn(2);
   const uint64_t quota_gib_ = OneIn(3) ? 7 : 1000;
   SimulatedHosts hosts_;

@@ -135,6 +135,21 @@ TEST_F(DisksTest, OverfullPoolRefusesDisksWithoutASize) {
   ExpectRunsOnlyOn("next", "c");
 }
 
+TEST_F(DisksTest, OverfullNodeRefusesLocalDisksWithoutASize) {
+  hosts.Install("a", "made", /*prepares=*/true);
+  BootWith(101, {.local_disks = true});
+  for (const char* node : {"a", ""}) {
+    EXPECT_EQ(
+        Try(calls::Submit("x", {.node = node, .template_name = "made", .local_disks = true})).code,
+        OutcomeCode::kNoFit);
+  }
+  Do(calls::Submit("pooled", {.node = "a", .template_name = "made"}));
+  Boot("next", {.wait = true, .template_name = "made", .local_disks = true});
+  EXPECT_EQ(NodeOf("next"), "");
+  DoAndWait(calls::Delete("db"));
+  ExpectRunsOnlyOn("next", "a");
+}
+
 TEST_F(DisksTest, PreemptedVmKeepsItsBookingAndReturnsBeyondTheQuota) {
   SetDiskQuota(10);
   Do(calls::SetCordoned("c", true));
