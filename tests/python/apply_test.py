@@ -162,6 +162,14 @@ class OwnershipTest(ApplyCase):
         self.ctl("group budget g --max-unavailable 2")
         self.apply(bare, "kept mac_prefix", "kept failover_reserve_percent", "kept max_unavailable", "0 updated")
 
+    def test_manifest_named_default_does_not_prune_those_without_a_name(self) -> None:
+        for scope in ("", "--tenant shop"):
+            self.apply(json.dumps({"vms": [vm("theirs")]}), flags=scope)
+            self.apply(manifest(vm("mine"), name="default"), flags=scope)
+            self.apply(manifest(vm("mine"), name="default"), "choose another", flags=f"{scope} --prune --yes", code=2)
+            self.apply(manifest(vm("mine")), "taken over", flags=f"{scope} --prune --yes")
+        self.assertEqual(len(list(self.client.list_vms())), 4)
+
     def test_protected_vm_is_not_pruned(self) -> None:
         self.apply(manifest(vm("v"), vm("db", protected=True)))
         for flags in ("--dry-run", "--yes"):

@@ -11,6 +11,8 @@
 namespace blixard::rpc::manifest {
 namespace {
 
+constexpr char kUnnamedOwner[] = "default";
+
 absl::Status CheckPrunable(const PlanBuilder& builder) {
   const auto refuse = [](const auto&... parts) {
     return absl::InvalidArgumentError(absl::StrCat("--prune refuses ", parts...));
@@ -21,6 +23,9 @@ absl::Status CheckPrunable(const PlanBuilder& builder) {
     return refuse("a file without objects, which may be empty by mistake");
   if (!builder.files.manifest().has_name())
     return refuse("a manifest without a name, since all such manifests share their objects");
+  if (builder.files.manifest().name() == kUnnamedOwner)
+    return refuse("the name ", kUnnamedOwner,
+                  ", which owns the objects of all manifests without a name; choose another");
   return absl::OkStatus();
 }
 
@@ -121,7 +126,7 @@ absl::StatusOr<ApplyPlan> PlanApply(ManifestReader& files, const LiveObjects& li
   PlanBuilder builder = {.files = files,
                          .live = live,
                          .options = options,
-                         .owner = scoped(manifest.has_name() ? manifest.name() : "default"),
+                         .owner = scoped(manifest.has_name() ? manifest.name() : kUnnamedOwner),
                          .author = scoped(manifest.has_name() ? manifest.name() : files.origin())};
   builder.plan.is_tenant_role = live.is_tenant_role;
   PlanDefinitions(builder);
