@@ -170,6 +170,14 @@ class OwnershipTest(ApplyCase):
             self.apply(manifest(vm("mine")), "taken over", flags=f"{scope} --prune --yes")
         self.assertEqual(len(list(self.client.list_vms())), 4)
 
+    def test_host_of_a_replica_keeps_its_label_until_the_replica_moves(self) -> None:
+        hosts = "node list -l blixard/replica -o name"
+        self.ctl("node set a --label blixard/replica=1")
+        self.apply(manifest(name="site", nodes=[NODES[0] | {"labels": {}}]), "kept the label", "1 updated")
+        self.assertEqual(self.ctl(hosts), "a\n")
+        self.apply(manifest(name="site", nodes=[NODES[0], NODES[1] | {"labels": {"blixard/replica": "1"}}]))
+        self.assertEqual(self.ctl(hosts), "b\n")
+
     def test_protected_vm_is_not_pruned(self) -> None:
         self.apply(manifest(vm("v"), vm("db", protected=True)))
         for flags in ("--dry-run", "--yes"):

@@ -52,6 +52,19 @@ void PlanSettings(PlanBuilder& builder, const v1::ClusterSettings& stated) {
   builder.Update(kSettings, differences, {request});
 }
 
+// Without this label, a fence or a rolling maintenance can end the quorum. It has no recorded
+// author, so it stays unless the manifest gives the replica another host.
+void KeepReplicaLabel(PlanBuilder& builder, const LabelMap& live, LabelMap& wanted) {
+  const std::string key = "blixard/replica";
+  if (!live.contains(key) || wanted.contains(key)) return;
+  const auto is_new_host = [&](const Node& node) {
+    return node.labels().contains(key) && node.labels().at(key) == live.at(key);
+  };
+  if (std::ranges::none_of(builder.files.manifest().nodes(), is_new_host) &&
+      builder.KeepsSafeguard("the label " + key, "", "node set --remove-label"))
+    wanted[key] = live.at(key);
+}
+
 void PlanNode(PlanBuilder& builder, const Node& stated) {
   builder.Begin(MakeDetail("node", "", stated.name()), &stated);
   v1::Node wanted = ToApi(stated).value();
@@ -66,6 +79,7 @@ void PlanNode(PlanBuilder& builder, const Node& stated) {
   if (KeepReportedState(live, stated, wanted))
     builder.plan.warnings.Add(
         "kept the hardware that the agent reports, which differs from the file", stated.name());
+  KeepReplicaLabel(builder, live.traits().labels(), labels);
   Differences differences = Compare(FromApi(live), FromApi(wanted));
   if (!differences.keys.empty()) builder.MarkEnabler();
   if (builder.PlanOwner(live.traits().labels(), labels, differences))
