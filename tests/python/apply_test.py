@@ -45,19 +45,37 @@ class ApplyCase(ClusterTest):
         self.assertEqual(done.returncode, any(each["result"] == "failed" for each in details.values()), done.stderr)
         return details
 
+    def create_with_owner(self, owner: str, **fields: Any) -> None:
+        """As older clients do, which send the label."""
+        request = blixard.v1.CreateVmRequest(resources=SMALL, labels={OWNER: owner}, **fields)
+        self.call(self.addresses[0], "Placement/CreateVm", request, blixard.v1.CreateVmResponse)
+
     def owners(self) -> dict[str, str]:
         return {each.name: each.manifest for each in self.client.list_vms()}
 
 
 class OwnershipTest(ApplyCase):
     def test_owner_cannot_be_copied(self) -> None:
-        self.client.create_vm(name="adopted", resources=SMALL, node="a", runs=True, labels={OWNER: "app"})
+        self.create_with_owner("app", name="adopted", node="a", runs=True)
         self.ctl(f"vm create copy --vcpu 1 --memory 1 --label {OWNER}=app", "dropped the label")
         self.ctl(f"vm set copy --label {OWNER}=app", "read-only", code=2)
         self.assertEqual(self.owners(), {"adopted": "", "copy": ""})
         self.ctl(f"node register c --vcpu 1 --memory 1 --label {OWNER}=app", "dropped the label")
         self.ctl("node import -", "dropped label", stdin=f"name,vcpu,memory_gib,labels\nd,1,1,{OWNER}=app\n")
         self.assertEqual([node.manifest for node in self.client.list_nodes()], ["site", "site", "", ""])
+
+    def test_clones_made_with_the_python_client_are_not_pruned(self) -> None:
+        text = manifest(vm("v", labels={"x": "y"}), name="site", nodes=NODES)
+        self.apply(text)
+        spec: dict[str, Any] = {"resources": SMALL, "labels": self.client.get_vm(name="v").labels}
+        self.client.create_vm(name="created", **spec)
+        self.client.place_vms(vms=[{"name": "placed"}], like=spec)
+        self.client.submit_vms(vms=[spec | {"name": "submitted"}], options={"priority": 1})
+        self.client.submit_guests(vms=[spec | {"name": "guest"}], options={"template_name": "t"})
+        self.client.register_node(name="c", capacity=SMALL, traits={
+            "labels": self.client.get_node(name="a").traits.labels, "overcommit": {"vcpu": 2000}})
+        self.assertNotIn("delete", self.apply(text, flags="--prune --yes"))
+        self.assertEqual(len(self.ctl("vm list -l x=y -o name").split()), 5)
 
     def test_owner_survives_label_changes(self) -> None:
         self.apply(manifest(vm("placed"), vm("pending", vcpu=99, wait=True)))
@@ -84,7 +102,7 @@ class OwnershipTest(ApplyCase):
         self.assertEqual(self.client.get_node(name="a").manifest, "other")
 
     def test_vm_that_an_older_apply_put_in_the_tenant_null_is_not_replaced(self) -> None:
-        self.client.create_vm(name="db", tenant="null", resources=SMALL, labels={OWNER: "app"})
+        self.create_with_owner("app", name="db", tenant="null")
         for flags in ("", "--dry-run", "--prune --yes"):
             self.apply(manifest(vm("db", tenant=None)), "null/db", 'tenant: "null"', flags=flags, code=1)
         self.assertEqual(self.ctl("vm list -o name"), "null/db\n")
@@ -104,7 +122,7 @@ class OwnershipTest(ApplyCase):
         def take_over(owner: str) -> None:
             self.client.patch_vm(name="v", if_version=self.client.get_vm(name="v").version, remove_all_labels=True,
                                  labels={OWNER: owner})
-        self.client.create_vm(name="v", resources=SMALL, labels={OWNER: "old"})
+        self.create_with_owner("old", name="v")
         self.assertEqual(self.owners(), {"v": "old"})
         take_over("app")
         self.assertRaisesRegex(blixard.errors.RpcError, "read-only", take_over, "shop/app")
