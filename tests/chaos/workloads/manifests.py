@@ -21,7 +21,7 @@ class Manifests(Workload):
     chance = 0.3
 
     def step(self) -> None:
-        manifest = self.cluster.unique_name("manifest")
+        manifest = "default" if self.random.random() < 0.1 else self.cluster.unique_name("manifest")
         edits = {self.cluster.unique_name("app"): edit for edit in self.random.sample(EDITS, 3)}
         untouched = self.cluster.unique_name("app")
         listed = [untouched, *(name for name, edit in edits.items() if edit != "add")]
@@ -34,6 +34,10 @@ class Manifests(Workload):
             self.cleanup.callback(self._remove, pending)
             self._apply(manifest, [pending], require=["host", "nowhere"], wait=True)
             edits[pending] = "place"
+        if manifest == "default" or self.random.random() < 0.3:
+            bystander = self.cluster.unique_name("app")
+            self.cleanup.callback(self._remove, bystander)
+            self._edit("add-unnamed" if manifest == "default" else "clone", bystander, manifest, seen)
         self.sleep(2)
         if self.random.random() < 0.2:
             self._edit("protect", untouched, manifest, seen)
@@ -68,8 +72,9 @@ class Manifests(Workload):
             if edit.startswith("replace"):
                 self._delete(name, vm_id=seen[name])
             with operation(self.history, Kind.EDIT, name, edit=edit):
-                if edit == "replace":
-                    vm = {"name": name, "resources": {"vcpu_milli": 100, "memory_mib": 64}, "labels": LABELS,
+                if edit in ("replace", "clone"):
+                    labels = LABELS | ({"apply/manifest": f"green/{manifest}"} if edit == "clone" else {})
+                    vm = {"name": name, "resources": {"vcpu_milli": 100, "memory_mib": 64}, "labels": labels,
                           "needs": {"required": ON_A_HOST}}
                     api.submit_guests(vms=[vm], options={"template_name": "shared"})
                 elif edit == "label":
@@ -80,6 +85,8 @@ class Manifests(Workload):
                     api.get_vm(name=name)  # fails while it is pending
                 elif edit == "protect":
                     api.set_vm_options(name=name, options={"protected": True})
+                elif edit == "add-unnamed":
+                    self._apply("", [name])
                 else:
                     self._apply(f"other-{manifest}" if edit == "take-over" else manifest, [name])
             if edit == "protect":
@@ -102,8 +109,8 @@ class Manifests(Workload):
         vms = [{"name": name, "vcpu": 0.1, "memory": "64MiB", "template": "shared", "require": "host", "labels": LABELS}
                | keys for name in names]
         groups = [{"name": "apps", "tenant": "green", "rules": [{"apart": "node"}]}]
-        path = self.site.directory / f"{manifest}.json"
-        path.write_text(json.dumps({"name": manifest, "groups": groups, "vms": vms}))
+        path = self.site.directory / f"{self.cluster.unique_name('file')}.json"
+        path.write_text(json.dumps({"name": manifest or None, "groups": groups, "vms": vms}))
         return str(path)
 
     def _await_prompt(self, keyboard: int) -> bool:
