@@ -141,6 +141,14 @@ class ImportTest(ClusterTest):
         self.ctl("node import - --column gpus=gpus", code=2, stdin=text)
         self.ctl("node import -", 'ignored column "gpus"', "1 created", stdin=text)
 
+    def test_item_without_a_node_does_not_resize_a_namesake_with_a_template(self) -> None:
+        self.ctl("node register a --vcpu 16 --memory-gib 64")
+        self.ctl("vm create db --vcpu 4 --memory-gib 8 --template t")
+        self.ctl("vm create old --vcpu 4 --memory-gib 8 --stopped")
+        self.ctl("vm import - --keep-stopped", "has a template: db",
+                 stdin="name,vcpu,memory,node,state\ndb,1,1,,stopped\nold,1,1,,stopped\n")
+        self.assertEqual({vm.name: vm.resources.memory_mib for vm in self.client.list_vms()}, {"db": 8192, "old": 1024})
+
     def test_yaml_is_read(self):
         self.ctl("node import -", "detected --format kubectl", stdin="""apiVersion: v1
 kind: List

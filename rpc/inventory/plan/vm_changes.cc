@@ -282,6 +282,12 @@ Change PlanNewVm(Item& item, v1::Vm vm, const v1::Node* node, VmContext& context
 }
 
 Change PlanVmUpdate(Item& item, v1::Vm vm, const v1::Node* node, VmContext& context) {
+  // Without a node, only the name suggests that the item is this VM, whose agent would act on a
+  // change.
+  if (node == nullptr && !vm.status().options().template_name().empty()) {
+    item.Warn("not imported: it is on no node, and the cluster's VM of this name has a template");
+    return {};
+  }
   if (node == nullptr) node = context.nodes.Get(vm.node_name());
   if (node != nullptr) return VmUpdate(item, std::move(vm), *node, context).Run();
   item.Fail("the VM's node was added during the import; repeat the import");
