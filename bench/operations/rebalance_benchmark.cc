@@ -29,7 +29,7 @@ struct Case {
   scheduler::RebalanceGoal goal;
   State state;
   uint32_t max_moves;
-  double bound;   // from a linear program that was solved offline; see docs/rebalancing.md
+  double bound;   // from an offline linear program; see scheduler/operations/README.md
   double target;  // at least the greedy baseline; for copies, that many times its result
 };
 

@@ -1,5 +1,5 @@
 // The cluster states that rebalancing is measured on, built from the traces without the scheduler's
-// policies. See docs/rebalancing.md.
+// policies. See scheduler/operations/README.md.
 #ifndef BLIXARD_BENCH_OPERATIONS_STATES_H_
 #define BLIXARD_BENCH_OPERATIONS_STATES_H_
 

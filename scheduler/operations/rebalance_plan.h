@@ -1,4 +1,4 @@
-// The options and the result of rebalancing. See docs/rebalancing.md.
+// The options and the result of rebalancing. See docs/balancing.md.
 #ifndef BLIXARD_SCHEDULER_OPERATIONS_REBALANCE_PLAN_H_
 #define BLIXARD_SCHEDULER_OPERATIONS_REBALANCE_PLAN_H_
 
