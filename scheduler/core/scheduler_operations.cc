@@ -81,7 +81,7 @@ ResidentVm Scheduler::Parts::Resident(Transaction& transaction, uint32_t slot,
   if (const auto found = loads.find(slot); found != loads.end()) {
     vm.load = &found->second;
     if (engine.policy_state.load != nullptr)
-      vm.claim.load = engine.policy_state.load->FindLoad(slot);
+      vm.claim.load = engine.policy_state.load->FindLoad(vms[slot].generation);
   }
   if (vm.claim.vm->local_disks) {
     vm.is_movable &= reason == PlacementReason::kMigrate && HasMobility(slot) &&
@@ -128,7 +128,23 @@ void Scheduler::Parts::Stamp(std::vector<Move>& moves, PlacementReason reason) c
   }
 }
 
+UnusedMemory::Guest Scheduler::Parts::GuestOf(uint32_t slot) const {
+  const ResidentVm vm = Resident(slot);
+  return {.id = vms[slot].generation,
+          .booked_mib = vm.claim.demand.resources.memory_mib,
+          .is_stopped = vm.is_stopped};
+}
+
+void Scheduler::Parts::TrackUnusedMemory() {
+  engine.unused_memory = UnusedMemory([this](NodeId node) {
+    std::vector<UnusedMemory::Guest> guests;
+    for (const uint32_t slot : by_node.List(node)) guests.push_back(GuestOf(slot));
+    return guests;
+  });
+}
+
 void Scheduler::Parts::Reindex(uint32_t slot) {
+  engine.unused_memory.Invalidate(vms[slot].node());
   const auto found = mobility.find(slot);
   if (found != mobility.end() && found->second.options.is_preemptible &&
       !found->second.is_moving()) {
@@ -196,11 +212,13 @@ absl::Status Scheduler::RecordLoad(const PlacedVm& vm, uint32_t interval,
 
 absl::Status Scheduler::SetPlacementLoad(const std::optional<LoadOptions>& options) {
   if (absl::Status valid = options.value_or(LoadOptions{}).Validate(); !valid.ok()) return valid;
+  parts_->engine.policy_state.load = nullptr;
+  if (!options) return absl::OkStatus();
   Transaction scope(parts_->engine.journal);
-  parts_->engine.policy_state.load =
-      options
-          ? SummarizeLoad(fleet(), parts_->Residents(scope, PlacementReason::kRebalance), *options)
-          : nullptr;
+  std::vector<ResidentVm> vms = parts_->Residents(scope, PlacementReason::kRebalance);
+  // The summary can outlive a VM, whose slot is then reused.
+  for (ResidentVm& vm : vms) vm.id = parts_->vms[vm.id].generation;
+  parts_->engine.policy_state.load = SummarizeLoad(fleet(), vms, *options);
   return absl::OkStatus();
 }
 
@@ -299,6 +317,7 @@ absl::StatusOr<std::vector<Move>> Scheduler::BeginMoves(absl::Span<const Move> s
 absl::StatusOr<PlacedVm> Scheduler::ConfirmMove(const Move& move) {
   if (absl::Status moving = parts_->CheckMoving(move); !moving.ok()) return moving;
   PlacedVm& vm = parts_->vms[move.vm];
+  parts_->engine.unused_memory.Invalidate(vm.node());
   parts_->by_node.Erase(vm.node(), vm.slot);
   parts_->by_node.Insert(move.to.node, vm.slot);
   // Quota is not counted by node, so the two ends can swap roles.

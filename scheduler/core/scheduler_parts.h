@@ -68,10 +68,13 @@ struct Scheduler::Parts : internal::VmRecords {
   using Verdict = Decision::Verdict;
 
   Parts(Ledger& ledger, const SchedulerOptions& options)
-      : options(options), engine(ledger, options) {}
+      : options(options), engine(ledger, options) {
+    TrackUnusedMemory();
+  }
   // `ledger` is a copy of that of `other`.
   Parts(Ledger& ledger, const Parts& other)
       : VmRecords(other), options(other.options), engine(ledger, options, other.engine.plugins) {
+    TrackUnusedMemory();
     engine.policy_state = other.engine.policy_state;
     // Each copy continues at a pseudo-random generation, so that its handles name no VM elsewhere.
     const uint64_t seed = memory::SplitMix(last_generation).Next() + ++other.copies;
@@ -230,6 +233,7 @@ struct Scheduler::Parts : internal::VmRecords {
   }
 
   void Forget(const PlacedVm& vm) {
+    if (!engine.unused_memory.empty()) engine.unused_memory.Count(vm.node(), GuestOf(vm.slot), -1);
     if (HasMobility(vm.slot)) {
       ReleaseTarget(vm.slot);
       mobility.erase(vm.slot);
@@ -324,6 +328,8 @@ struct Scheduler::Parts : internal::VmRecords {
   void AddUnknownBookings(std::vector<ResidentVm>& residents) const;
   void Stamp(std::vector<Move>& moves, PlacementReason reason) const;
   absl::Status BlockedError(const BlockedVm& blocked, const PluginWatch& plugins) const;
+  UnusedMemory::Guest GuestOf(uint32_t slot) const;
+  void TrackUnusedMemory();
   void Reindex(uint32_t slot);
   absl::Status CheckLive(const Move& move) const;
   absl::Status CheckMoving(const Move& move) const;

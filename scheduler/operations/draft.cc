@@ -18,6 +18,7 @@
 #include "scheduler/model/labels.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/operations/work_costs.h"
+#include "scheduler/search/memory_limit.h"
 #include "scheduler/search/query.h"
 #include "scheduler/state/profiles.h"
 #include "scheduler/state/spec_table.h"
@@ -61,15 +62,18 @@ Draft::Draft(const Engine& engine, absl::Span<const ResidentVm> vms,
   if (balancing != nullptr) {
     load_ = std::make_unique<LoadTerm>(ledger_, vms, *balancing, work_);
   } else if (engine.policy_state.load != nullptr) {
-    CopyLoadSummary(*engine.policy_state.load);
+    CopyLoadSummary(engine);
   }
   ClassifyVms();
 }
 
-void Draft::CopyLoadSummary(const LoadSummary& summary) {
+void Draft::CopyLoadSummary(const Engine& engine) {
+  const LoadSummary& summary = *engine.policy_state.load;
   summary_ = std::make_shared<LoadSummary>(LoadSummary{.threshold = summary.threshold});
-  for (size_t row = 0; row < nodes_.size(); ++row)
-    summary_->nodes.push_back(summary.Extrapolate(fleet(), row));
+  for (size_t row = 0; row < nodes_.size(); ++row) {
+    LoadSummary::Node& node = summary_->nodes.emplace_back(summary.Extrapolate(fleet(), row));
+    node.busy[1] = std::max(node.busy[1], ComputeMemoryInUse(engine, row));
+  }
   engine_.policy_state.load = summary_;
   engine_.policy_state.limits_memory = false;  // AcceptsReleased does
 }

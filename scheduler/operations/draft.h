@@ -136,7 +136,7 @@ class Draft {
 
  private:
   void ClassifyVms();
-  void CopyLoadSummary(const LoadSummary& summary);
+  void CopyLoadSummary(const Engine& engine);
   void MoveLoad(const Entry& move, int32_t sign);
   Penalties Penalty(const Claim& claim, size_t row);
   bool AcceptsClaim(uint32_t vm, const Claim& claim, size_t row);

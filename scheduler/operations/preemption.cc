@@ -40,6 +40,11 @@ class Attempt {
         allowance_(allowance),
         budget_(budget),
         transaction_(engine.journal) {}
+  ~Attempt() {
+    for (const auto& [id, vm] : victims_) engine_.unused_memory.Invalidate(vm->holding.node);
+  }
+  Attempt(const Attempt&) = delete;
+  Attempt& operator=(const Attempt&) = delete;
 
   // `spared`: groups whose members are never victims.
   Decision Place(const Preemptor& vm, const GroupIds& spared) {
@@ -57,6 +62,7 @@ class Attempt {
     }
     for (const ResidentVm* victim : search.victims()) {
       transaction_.Release(WithoutQuota(victim->claim), victim->holding);
+      KeepMemoryInUse(*victim);
       victims_[victim->id] = victim;
       for (const auto group : GroupsOf(victim->claim)) ++disrupted_[group];
     }
@@ -90,6 +96,16 @@ class Attempt {
   }
 
  private:
+  // The release of a victim's booking must not hide the members that take its place from the memory
+  // limit. So for this attempt, all of that booking is taken off the node's unused memory.
+  void KeepMemoryInUse(const ResidentVm& victim) {
+    UnusedMemory& unused = engine_.unused_memory;
+    const NodeId node = victim.holding.node;
+    if (!HasMemoryLimit(engine_) || !unused.Find(engine_.policy_state.load, node)) return;
+    unused.Count(node, {.booked_mib = victim.claim.demand.resources.memory_mib, .is_stopped = true},
+                 -1);
+  }
+
   // Whether only the memory limit is in the way.
   bool FitsByBookings(const Preemptor& vm) {
     Transaction trial(engine_.journal);

@@ -16,6 +16,7 @@
 #include "scheduler/model/scheduler_options.h"
 #include "scheduler/score/workload_model.h"
 #include "scheduler/search/load_penalty.h"
+#include "scheduler/search/unused_memory.h"
 #include "scheduler/state/ledger.h"
 #include "scheduler/state/transaction.h"
 
@@ -54,6 +55,7 @@ struct Engine {
   LoadColumns load_columns;
   memory::Arena scratch{{.name = "search", .block_bytes = size_t{64} << 10}};
   uint64_t work = 0;  // of all searches so far
+  mutable UnusedMemory unused_memory;
 };
 
 // Limits the search effort of one request. A unit is about the cost of scoring one node. Planners

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 
 #include "scheduler/search/load_penalty.h"
 
@@ -37,6 +38,15 @@ bool HasMemoryLimit(const Engine& engine) {
          engine.ledger.fleet().least_physical_limit(1) != kMaxAmount;
 }
 
+float ComputeMemoryInUse(const Engine& engine, size_t row) {
+  const Fleet& fleet = engine.ledger.fleet();
+  if (!HasMemoryLimit(engine) || fleet.physical_limit(row, 1) == kMaxAmount) return 0;
+  const std::optional<int64_t> unused =
+      engine.unused_memory.Find(engine.policy_state.load, Fleet::IdOfRow(row));
+  const NodeRoom& room = fleet.room(row);
+  return unused ? static_cast<float>(room.promised[1] - room.free[1] - *unused) : 0;
+}
+
 bool ExceedsMemoryLimit(const Engine& engine, const Claim& claim, size_t row) {
   if (!HasMemoryLimit(engine) || IsExemptFromMemoryLimit(claim)) return false;
   const Fleet& fleet = engine.ledger.fleet();
@@ -48,7 +58,9 @@ bool ExceedsMemoryLimit(const Engine& engine, const Claim& claim, size_t row) {
   float used = node.busy[1];
   if (node.has_memory_samples)  // the VMs that have left may have been idle
     used = std::max(used, std::min(summary.nodes[row].busy[1], static_cast<float>(node.booked[1])));
-  return used + ExpectedLoad(claim)[1] > static_cast<float>(fleet.physical_limit(row, 1));
+  const float allowed = static_cast<float>(fleet.physical_limit(row, 1)) - ExpectedLoad(claim)[1];
+  return used > allowed || (static_cast<float>(node.booked[1]) > allowed &&
+                            ComputeMemoryInUse(engine, row) > allowed);
 }
 
 void AddMemoryLimit(const Engine& engine, Constraints& constraints) {

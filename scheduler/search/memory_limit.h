@@ -19,6 +19,9 @@ inline constexpr absl::string_view kMemoryLimitName = "measured memory use";
 
 // Whether the limit can reject any node.
 bool HasMemoryLimit(const Engine& engine);
+// The MiB that the row's present VMs were last seen to use, plus its other bookings. 0 if the row
+// has no limit, or the engine cannot list its VMs.
+float ComputeMemoryInUse(const Engine& engine, size_t row);
 bool ExceedsMemoryLimit(const Engine& engine, const Claim& claim, size_t row);
 void AddMemoryLimit(const Engine& engine, Constraints& constraints);
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/planned/savepoint.h"
@@ -12,6 +13,23 @@
 #include "scheduler/replicated/store/shown_node.h"
 
 namespace blixard::scheduler {
+namespace {
+
+// A guest that is about to start needs its memory as much as one that runs.
+bool StaysStopped(const stored::VmRecord& vm) {
+  return (vm.stopped() || vm.parked()) &&
+         (vm.observed() == stored::VM_STOPPED || vm.observed() == stored::VM_FAILED);
+}
+
+UnusedMemory::Guest GuestOf(const PlannedState& state, const KnownVm& vm) {
+  const auto id = static_cast<uint64_t>(vm.id);
+  const DecodedVm decoded(vm.resources, vm.needs);
+  return {.id = id,
+          .booked_mib = state.ledger().fleet().Count(decoded.config().spec).resources.memory_mib,
+          .is_stopped = StaysStopped(state.lifecycle().vm(id))};
+}
+
+}  // namespace
 
 PlannedState::PlannedState(const PlacementStateMachine& applied, EngineOptions options)
     : applied_(applied),
@@ -33,6 +51,12 @@ void PlannedState::StartEngine(uint64_t seed) {
   engine_->plugins.named = options_.plugins;
   engine_->plugins.unnamed = options_.scores;
   engine_->plugins.catches_unnamed = true;
+  engine_->unused_memory = UnusedMemory([this](NodeId node) {
+    std::vector<UnusedMemory::Guest> guests;
+    ForEachVmOn(node,
+                [&](const VmKey&, const KnownVm& vm) { guests.push_back(GuestOf(*this, vm)); });
+    return guests;
+  });
 }
 
 void PlannedState::Identify(memory::Arena& arena, absl::string_view name, absl::string_view labels,
@@ -280,6 +304,14 @@ void PlannedState::ForEachVmOn(NodeId node,
 }
 
 SharedRecord PlannedState::ReplaceRecord(uint32_t kind, uint64_t id, SharedRecord record) {
+  if (static_cast<RecordKind>(kind) == RecordKind::kVm && !engine_->unused_memory.empty()) {
+    const stored::VmRecord& from = lifecycle_->vm(id);
+    const stored::VmRecord& to = record ? record->value.vm() : stored::VmRecord::default_instance();
+    if (StaysStopped(from) != StaysStopped(to)) {
+      for (const uint32_t node : {from.node(), to.node()})
+        engine_->unused_memory.Invalidate(NodeId{node});
+    }
+  }
   SharedRecord before = lifecycle_->Replace(static_cast<RecordKind>(kind), id, std::move(record));
   if (savepoint_ != nullptr) savepoint_->records_.push_back({kind, id, before});
   return before;
@@ -288,6 +320,11 @@ SharedRecord PlannedState::ReplaceRecord(uint32_t kind, uint64_t id, SharedRecor
 void PlannedState::SetVm(const VmKey& key, const std::optional<KnownVm>& vm) {
   if (savepoint_ != nullptr)
     savepoint_->vms_.push_back({std::string(key.tenant), std::string(key.name), FindVm(key)});
+  if (UnusedMemory& unused = engine_->unused_memory; !unused.empty()) {
+    if (const std::optional<KnownVm> before = FindVm(key))
+      unused.Count(before->node, GuestOf(*this, *before), -1);
+    if (vm) unused.Count(vm->node, GuestOf(*this, *vm), 1);
+  }
   const VmName name = {.tenant = InlineName(key.tenant), .name = InlineName(key.name)};
   vms_.Set(index_, HashOf(key), name, vm);
   if (frozen_ && vm) arrivals_[vm->node].push_back(name);

@@ -1,6 +1,8 @@
 // The balancer, placement by load and the failover reserve in a replicated cluster.
 #include <string>
+#include <vector>
 
+#include "scheduler/operations/node_loads.h"
 #include "scheduler/operations/rebalance.h"
 #include "scheduler/replicated/format/updates.h"
 #include "scheduler/replicated/leader/overload_marks.h"
@@ -232,6 +234,64 @@ TEST_F(UnmeasuredClusterTest, RecoveryAwaitsSamplesForThreeIntervals) {
   ExpectBlocked(recovery, "on-a", "measured memory use");
   Wait(3 * kInterval);
   ExpectRunsOnlyOn("on-a", "b");
+}
+
+// Node b has 8 GiB, a guest that uses 3 GiB, and an idle one of 8 GiB. Node a has three guests that
+// use 2 GiB each. No further summary of the load arrives.
+class OutdatedSummaryTest : public LifecycleTest {
+ protected:
+  OutdatedSummaryTest() {
+    for (const std::string node : {"a", "b"}) {
+      Do(calls::AddNode({.name = node,
+                         .capacity = {.vcpu_milli = 24000, .memory_mib = 8192},
+                         .overcommit = {.memory = 3000}}));
+      hosts[node] = {};
+    }
+    Wait(2);
+    for (const char* vm : {"x", "y", "z"}) Boot(vm, {.vcpus = 2, .node = "a"});
+    Boot("busy", {.vcpus = 3, .node = "b"});
+    Boot("idle", {.vcpus = 8, .node = "b"});
+  }
+  void Summarize() {
+    Sandbox sandbox(planner());
+    std::vector<ResidentVm> vms = sandbox.ListResidents(Sandbox::Purpose::kRebalance);
+    std::vector<LoadHistory> histories(vms.size());
+    for (size_t i = 0; i < vms.size(); ++i) {
+      const bool is_idle = sandbox.KeyOf(vms[i].id).name == "idle";
+      histories[i].Record(0,
+                          {.memory_mib = is_idle ? 1 : vms[i].claim.demand.resources.memory_mib});
+      vms[i].load = &histories[i];
+    }
+    SetLoad(SummarizeLoad(sandbox.state().ledger().fleet(), vms, {}));
+  }
+  void MoveToB(const char* vm) {
+    Do(calls::Migrate(vm, "b"));
+    Wait(10);
+    ExpectRunsOnlyOn(vm, "b");
+  }
+};
+
+TEST_F(OutdatedSummaryTest, DrainCountsTheVmsThatReplaceAnIdleOne) {
+  Summarize();
+  MoveToB("x");
+  Do(calls::Delete("idle"));
+  Wait(10);
+  MoveToB("y");
+  const uint64_t drain = Do(calls::Drain("a", stored::EVICTION_STOP));
+  Wait(10);
+  ExpectRunsOnlyOn("z", "a");
+  ExpectBlocked(drain, "z", "measured memory use");
+}
+
+TEST_F(OutdatedSummaryTest, RecoveryCountsAVmThatHasStarted) {
+  Do(calls::Stop("busy"));
+  Wait(10);
+  Summarize();
+  for (const char* vm : {"x", "y"}) MoveToB(vm);
+  Do(calls::Start("busy"));
+  const uint64_t recovery = PowerOffAndFence("a");
+  Wait(10);
+  ExpectBlocked(recovery, "z", "measured memory use");
 }
 
 using FailoverReserveTest = LifecycleTest;

@@ -63,6 +63,7 @@ class TestCluster : private raft::OutcomeSink {
   const LifecycleTable& table() const { return state().lifecycle(); }
   const PlacementStateMachine& machine() const { return machine_; }
   const PlacementPlanner& planner() const { return planner_; }
+  void SetLoad(const std::shared_ptr<const LoadSummary>& load) { planner_.SetLoad(load); }
   LifecycleDriver::Time now() const { return now_; }  // also its wall clock
   SimulatedAutomation& automation() { return *automation_; }
   LifecycleDriver& leases() { return *driver_; }

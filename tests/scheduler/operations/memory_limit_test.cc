@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/split_mix.h"
@@ -48,6 +49,44 @@ TEST_F(MemoryLimitTest, DeletingAnIdleVmFreesNothing) {
   Run("a", 60, 60 * 1024);
   scheduler_.Remove(Run("a", 60, 1));
   EXPECT_EQ(Count({.vm = {Size(1, 8)}}), 0U);
+}
+
+TEST_F(MemoryLimitTest, ArrivalsCountAlthoughTheyOnlyRefillTheBookingsOfAnIdleVm) {
+  AddHost("b");
+  for (int i = 0; i < 3; ++i) Run("a", 20, 20 * 1024);
+  Run("b", 30, 30 * 1024);
+  scheduler_.Remove(Run("b", 60, 1));
+  EXPECT_THAT(scheduler_.PlanDrain(a_)->moves, SizeIs(1));
+  EXPECT_EQ(Count({.vm = {Size(1, 8)}, .node = "b"}), 4U);
+  EXPECT_THAT(scheduler_.PlanRebalance({})->moves, IsEmpty());
+}
+
+TEST_F(MemoryLimitTest, ConsolidationCountsAVmThatHasStartedSinceTheSummary) {
+  AddHost("b");
+  const PlacedVm vm = Run("b", 40, 40 * 1024);
+  ASSERT_TRUE(scheduler_.SetOptions(vm, {.is_pinned = true, .is_stopped = true}).ok());
+  Run("a", 40, 40 * 1024);
+  EXPECT_THAT(scheduler_.PlanRebalance({})->moves, SizeIs(1));
+  ASSERT_TRUE(scheduler_.SetOptions(vm, {.is_pinned = true}).ok());
+  EXPECT_THAT(scheduler_.PlanRebalance({})->moves, IsEmpty());
+}
+
+TEST_F(MemoryLimitTest, VmDoesNotInheritTheLoadOfItsSlot) {
+  const NodeId b = AddHost("b");
+  Run("b", 30, 30 * 1024);
+  scheduler_.Remove(Run("a", 1, 1));
+  const PlacedVm vm = Adopt({.vm = {Size(1, 60)}, .node = "a"});
+  ASSERT_TRUE(scheduler_.RecordLoad(vm, 0, {.memory_mib = 60 * 1024}).ok());
+  EXPECT_FALSE(scheduler_.PlanMigration(vm, b).ok());
+}
+
+TEST_F(MemoryLimitTest, MembersOfAGangCountTogetherInPlaceOfTheirVictims) {
+  for (int i = 0; i < 4; ++i)
+    ASSERT_TRUE(scheduler_.SetOptions(Run("a", 32, 1), {.is_preemptible = true}).ok());
+  for (const size_t members : {3U, 2U}) {
+    const std::vector<PlaceRequest> gang(members, {.vm = {Size(1, 30)}});
+    EXPECT_EQ(scheduler_.PlanPreemption(gang, 1).ok(), members == 2);
+  }
 }
 
 TEST_F(MemoryLimitTest, BookingsDecideIfNoVmReportsItsMemory) {
@@ -115,6 +154,71 @@ TEST_F(MemoryLimitTest, RandomDrainsKeepEveryTargetWithinItsMemory) {
   }
   EXPECT_GT(moves, 50U);
   EXPECT_GT(blocked, 20U);
+}
+
+// Knows what each guest really uses, while the scheduler's summary goes out of date.
+class MemoryChurnTest : public MemoryLimitTest {
+ protected:
+  // Returns the node that has got a VM, if any.
+  NodeId Step() {
+    const std::optional<PlacedVm> vm = scheduler_.FindBySlot(random_.Below(24));
+    if (!vm) return Create();
+    const uint64_t action = random_.Below(4);
+    if (action < 2) return Migrate(*vm);
+    if (action == 2) {
+      scheduler_.Remove(*vm);
+    } else {
+      bool& is_stopped = guests_[vm->slot].is_stopped;
+      is_stopped = !is_stopped;
+      EXPECT_TRUE(scheduler_.SetOptions(*vm, {.is_stopped = is_stopped}).ok());
+    }
+    return kNoNode;
+  }
+  NodeId Create() {
+    const PlaceRequest request = {.vm = {Size(1, 16)}};
+    EXPECT_EQ(Scheduler(scheduler_).CountThatFit(request, 99).value(), Count(request));
+    const absl::StatusOr<PlacedVm> vm = scheduler_.Place(request);
+    if (!vm.ok()) return kNoNode;
+    const uint32_t mib = random_.Below(2) == 0 ? 1024 : 16 * 1024;
+    guests_[vm->slot] = {.used_mib = mib};
+    EXPECT_TRUE(scheduler_.RecordLoad(*vm, 0, {.memory_mib = mib}).ok());
+    return measured_[vm->node()] ? vm->node() : kNoNode;
+  }
+  NodeId Migrate(const PlacedVm& vm) {
+    const auto plan = scheduler_.PlanMigration(vm);
+    if (!plan.ok()) return kNoNode;
+    return scheduler_.ConfirmMove(scheduler_.BeginMoves(*plan).value().at(0)).value().node();
+  }
+  uint32_t SumUsedMib(NodeId node) {
+    uint32_t sum = 0;
+    for (const PlacedVm& vm : scheduler_.VmsOn(node))
+      sum += guests_[vm.slot].is_stopped ? 0 : guests_[vm.slot].used_mib;
+    return sum;
+  }
+
+  struct Guest {
+    uint32_t used_mib = 0;
+    bool is_stopped = false;
+  };
+  memory::SplitMix random_{TestSeed()};
+  std::map<uint32_t, Guest> guests_;  // by slot
+  std::map<NodeId, bool> measured_ = {{a_, false}, {AddHost("b"), false}, {AddHost("c"), false}};
+};
+
+TEST_F(MemoryChurnTest, NoArrivalTakesItsNodePastItsMemory) {
+  for (int i = 0; i < 12; ++i) Create();
+  size_t arrivals = 0;
+  for (int round = 0; round < 40; ++round) {
+    ASSERT_TRUE(scheduler_.SetPlacementLoad(LoadOptions{}).ok());
+    for (auto& [node, is_measured] : measured_) is_measured = SumUsedMib(node) > 0;
+    for (int step = 0; step < 40; ++step) {
+      const NodeId target = Step();
+      if (target == kNoNode) continue;
+      ++arrivals;
+      ASSERT_LE(SumUsedMib(target), 65'536U) << "round " << round;
+    }
+  }
+  EXPECT_GT(arrivals, 100U);
 }
 
 }  // namespace
