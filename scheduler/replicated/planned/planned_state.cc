@@ -127,7 +127,9 @@ void PlannedState::CatchUp() {
     // Every entry in flight builds on the one that failed and will fail too. So the applied state
     // is exactly what this entry will meet.
     const raft::LogIndex last_in_flight = index_;
+    auto load = std::move(engine_->policy_state.load);  // without it, memory use has no limit
     CopyApplied();
+    engine_->policy_state.load = std::move(load);
     index_ = copied_at_ = last_in_flight;
   }
   vms_.ForgetThrough(applied);

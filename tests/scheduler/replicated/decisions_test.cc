@@ -152,6 +152,14 @@ TEST_F(DecisionsTest, EntriesBuiltOnAConflictFailAndTheLeaderRecovers) {
   EXPECT_EQ(planner_.planned().ledger().fleet().size(), 1U);
 }
 
+TEST_F(DecisionsTest, TheLeaderKeepsTheMeasuredLoadAfterAConflict) {
+  const auto load = std::make_shared<const LoadSummary>();
+  planner_.SetLoad(load);
+  EXPECT_EQ(Apply(PlanAndEdit(Gang({"a"}), [](stored::Vm& vm) { vm.set_node(2); })), kConflict);
+  EXPECT_EQ(Apply(Plan(Gang({"b"}))), kOk);
+  EXPECT_EQ(planner_.planned().engine().policy_state.load, load);
+}
+
 TEST_F(DecisionsTest, AFailedGangUsesNoVmIds) {
   EXPECT_EQ(Apply(Plan(Gang({"a", "b", "c"}, {.resources = {4, 4}}))), kNoFit);
   EXPECT_EQ(results().at(2).misfit, Misfit::kVcpu);
