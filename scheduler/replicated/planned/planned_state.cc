@@ -17,7 +17,7 @@ namespace {
 
 // A guest that is about to start needs its memory as much as one that runs.
 bool StaysStopped(const stored::VmRecord& vm) {
-  return (vm.stopped() || vm.parked()) &&
+  return vm.stopped() &&
          (vm.observed() == stored::VM_STOPPED || vm.observed() == stored::VM_FAILED);
 }
 
