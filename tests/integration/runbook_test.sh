@@ -42,7 +42,7 @@ section() {
 # Its commands, one a line, from blocks and sentences.
 commands_of() {
   section "$1" | sed -z 's/\\\n *//g' |
-    grep -oE '^ *blixard(ctl|d) .*|`blixard(ctl|d) [^`]+`' | sed 's/^ *//; s/`//g'
+    grep -oE '^[ $]*blixard(ctl|d) .*|`blixard(ctl|d) [^`]+`' | sed 's/^[ $]*//; s/`//g'
 }
 
 # follow HEADING [COMMAND]: types them, up to that one. What serves goes on in the background.

@@ -55,7 +55,8 @@ class PageTest(ClusterTest):
         self._agents: dict[str, subprocess.Popen[bytes]] = {}
         for host in hosts.split():  # in turn, so that the node IDs are fixed
             self.power_on(host)
-            self.wait_for(f"blixardctl node get {host}", "debian")
+            eventually(lambda: any(node.name == host for node in self.client.list_nodes())
+                       and self.client.get_node(name=host).status.host.templates)
 
     def tearDown(self) -> None:
         if self._outputs:

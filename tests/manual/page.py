@@ -12,7 +12,8 @@ VARYING = (
     r"\b\d+ (s|min)\b",
 )
 # Lines that a command prints only if it has to wait.
-_PROGRESS = re.compile(r"^(waiting for operation .*|progress: .*|VM \S+ on \S+ is (starting|stopping))\n", re.MULTILINE)
+_PROGRESS = re.compile(r"^(waiting for operation |progress: |(running|blocked), \d+ of \d+ done"
+                       r"|VM \S+ on \S+ is (starting|stopping)).*\n", re.MULTILINE)
 _BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 _STEP = re.compile(r"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", re.MULTILINE)
 

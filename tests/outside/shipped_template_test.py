@@ -270,7 +270,7 @@ class Scenarios:
         shell(f"blixardctl vm adopt old-1 --node a {SMALL}")
         vm = Vm(self.lab, "old-1")
         shell(f"cd; install -o blixard-agent -m 0666 download.qcow2 {vm.disk}")
-        follow("set-template")
+        follow("vm set old-1")
         vm.count_on()
         expect(vm.disk.with_suffix(".owner").exists(), "the disk must be marked at its first use")
         vm.delete()
