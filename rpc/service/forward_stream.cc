@@ -13,6 +13,8 @@ namespace {
 
 // An older leader rejects every attempt.
 constexpr std::chrono::milliseconds kMaxStreamBackoff = std::chrono::seconds(10);
+// No call overtakes another on the stream, and only one window of this size passes per round trip.
+constexpr size_t kMaxBacklogBytes = size_t{256} << 10;
 constexpr char kMalformedResult[] = "the leader sent a malformed result";
 
 std::unique_ptr<GrpcWire> NewForwardingWire(raft::ClusterId cluster, const v1::NotLeader& leader,
@@ -65,6 +67,11 @@ bool ForwardStream::TryAdd(ServerCall& call, const google::protobuf::Message& re
                          StreamPosition::kFirst, *message_.mutable_caller());
   const size_t bytes = std::max(request_bytes + message_.caller().size(), kMinCallBytes);
   if (bytes > kMaxBatchedCallBytes || bytes_in_flight_ + bytes > kMaxBytesInFlight) return false;
+  // The first test spares most calls the link's lock.
+  if (bytes_in_flight_ > kMaxBacklogBytes &&
+      batch_.size() + link_.waiting_bytes() > kMaxBacklogBytes) {
+    return false;
+  }
   if (free_ids_.empty()) {
     free_ids_.push_back(static_cast<int32_t>(slots_.size()));
     slots_.emplace_back();

@@ -261,8 +261,10 @@ TEST_F(ForwardBatcherTest, FloodIsBoundedAndLeavesOtherCallsAndThePeerThreadFree
   const std::string stream = Open();
   const uint64_t before = forwarder_->Count().batched_calls;
   constexpr size_t kFit = ForwardStream::kMaxBytesInFlight / ForwardStream::kMinCallBytes;
-  for (size_t i = 0; i < kFit; ++i) Send("hold");
-  AwaitHeld(kFit);
+  for (size_t sent = 1; sent <= kFit; ++sent) {
+    Send("hold");
+    if (sent % (kFit / 4) == 0) AwaitHeld(sent);  // so that no backlog forms
+  }
   EXPECT_EQ(CallRaw("", "/blixard.v1.Placement/PlaceVms").outcome, "0");
   EXPECT_NE(call_thread_.load(), peer_thread_.load());
   const FollowerCall& last = calls_.back();
@@ -271,6 +273,18 @@ TEST_F(ForwardBatcherTest, FloodIsBoundedAndLeavesOtherCallsAndThePeerThreadFree
   FinishHeld();
   EXPECT_EQ(last.AwaitCode(), StatusCode::OK);
   EXPECT_EQ(Probe(), stream);
+}
+
+TEST_F(ForwardBatcherTest, CallDoesNotQueueBehindABacklog) {
+  ScriptedLeader leader;  // reads only the first call
+  ServiceMethods methods("blixard.v1.PeerForwarding");
+  methods.Add("ForwardCalls", leader, &ScriptedLeader::Open);
+  methods.AddTunnel("Forward", ForwardingMethods({}, leader_).all().front().unwrap);
+  StartLeader(methods);
+  EXPECT_TRUE(Eventually([&] { return Probe().empty() && forwarder_->Count().batched_calls > 0; }));
+  for (int i = 0; i < 32; ++i) Send(std::string(kBatchLimitBytes - 64, 'x'));
+  EXPECT_LE(forwarder_->Count().batched_calls, 12U) << "about two flow-control windows";
+  server_.reset();
 }
 
 TEST_F(ForwardBatcherTest, CallOverTheLeadersMemoryBudgetFailsAlone) {
