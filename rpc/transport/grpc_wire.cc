@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "rpc/net/host_port.h"
 #include "rpc/net/http2_allocator.h"
 #include "rpc/net/http2_header.h"
@@ -25,6 +26,9 @@ namespace {
 // window (64 KiB) and frame size (16 KiB) are ample.
 constexpr size_t kMaxHeaderBytes = 8 << 10;  // gRPC's default
 constexpr size_t kMaxResponseBytes = 4 << 10;
+// Only a new handshake shows that the peer has renewed its certificate. The expiry of the old one
+// breaks the connection, so the calls on it get this long to finish.
+constexpr absl::Duration kReplaceBeforeExpiry = absl::Minutes(1);
 constexpr std::array<nghttp2_settings_entry, 2> kSettings = {
     {{NGHTTP2_SETTINGS_ENABLE_PUSH, 0}, {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, kMaxHeaderBytes}}};
 
@@ -212,7 +216,8 @@ absl::Status GrpcWire::Tick(std::chrono::steady_clock::time_point now, std::stri
   if (const absl::Status valid = peer_certificate_.Recheck(); !valid.ok()) Fail(valid.message());
   if (!failure_.ok()) return failure_;
   if (options_.responses != nullptr && tls_ != nullptr &&
-      SSL_get_SSL_CTX(tls_->get()) != context_->Get().get()) {
+      (SSL_get_SSL_CTX(tls_->get()) != context_->Get().get() ||
+       absl::Now() + kReplaceBeforeExpiry >= peer_certificate_.expires_at)) {
     options_.responses->OnOutdated();
   }
   switch (keepalive_.Tick(now)) {

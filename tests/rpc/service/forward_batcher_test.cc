@@ -401,6 +401,17 @@ TEST_F(ForwardBatcherTest, NewCrlOrCertificateReopensTheStreamWithoutFailingACal
   EXPECT_EQ(call.AwaitCode(), StatusCode::OK);
 }
 
+TEST_F(ForwardBatcherTest, StreamIsReplacedBeforeTheLeadersCertificateExpires) {
+  Secure();
+  authority_.Issue("leader", "IP:127.0.0.1", /*seconds=*/60);
+  const std::string first = Open();
+  const FollowerCall& call = Send("hold");
+  AwaitHeld();
+  AwaitStream(first);
+  FinishHeld();
+  EXPECT_EQ(call.AwaitCode(), StatusCode::OK);
+}
+
 TEST_F(ForwardBatcherTest, RevokedFollowerIsRejectedOnItsOpenStream) {
   Secure();
   Open();
