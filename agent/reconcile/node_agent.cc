@@ -11,6 +11,8 @@ namespace blixard::agent {
 namespace {
 
 constexpr int kHeartbeatsPerLease = 4;
+// After twice this time without one, the leader would take a clone for this host after a reboot.
+constexpr Clock::duration kMaxHeartbeatInterval = std::chrono::seconds(30);
 // Of the retry interval. Each attempt to register or join may cost a log entry.
 constexpr int kMaxRegisterBackoff = 64;
 constexpr int kMaxJoinBackoff = 8;
@@ -105,7 +107,8 @@ void NodeAgent::SendHeartbeats(Session& session, std::stop_source end) {
     const absl::StatusOr<Clock::duration> lease = session.Heartbeat();
     if (log.Record(lease.status())) reconciler_.RenewLease(sent + *lease);
     if (EndsSession(lease.status())) end.request_stop();
-    next = sent + (lease.ok() ? *lease / kHeartbeatsPerLease : retry_interval_);
+    next = sent + (lease.ok() ? std::min(*lease / kHeartbeatsPerLease, kMaxHeartbeatInterval)
+                              : retry_interval_);
   } while (Sleep(end.get_token(), next - Clock::now()));
 }
 

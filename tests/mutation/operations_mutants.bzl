@@ -484,6 +484,22 @@ OPERATIONS_MUTANTS = [
         test = _GUARANTEES,
     ),
     _mutant(
+        "kS9CloneJoinsAtOnce",
+        "a new boot ID counts as a reboot while the last agent is heard",
+        "leader:lifecycle_driver.cc",
+        "if (boot != Boot::kUndecided ||",
+        "if (BUG || boot != Boot::kUndecided ||",
+        test = "ClonedHostsTest.OnlyTheOriginalJoinsInARandomSchedule",
+    ),
+    _mutant(
+        "kS10LateHeartbeatProvesClone",
+        "a late heartbeat makes a rebooted host a clone",
+        "leader:failure_detector.cc",
+        ">= kHeartbeatsBesideClone",
+        ">= (BUG ? 1 : kHeartbeatsBesideClone)",
+        test = "ClonedHostsTest.RebootJoinsUnfencedInARandomSchedule",
+    ),
+    _mutant(
         "kG3StopsWithoutFallback",
         "a drain without a fallback stops a VM that cannot move",
         "lifecycle/controllers:drain.cc",

@@ -36,12 +36,14 @@ class ProblemsTest(ClusterTest):
         eventually(lambda: not re.search(r"blixard_problems\S+ [1-9]", self.get("metrics")))
 
     def test_clone_that_differs_only_in_its_boot_id(self):
+        codes = []
+
         def join(boot):
             try:
                 request = v1.JoinNodeRequest(node="a", host_id="image", hardware_ids=[7], boot_id=boot)
                 return self.call(self.addresses[0], "Nodes/JoinNode", request, v1.JoinNodeResponse).incarnation
             except grpc.RpcError as error:
-                self.assertEqual(error.code(), grpc.StatusCode.FAILED_PRECONDITION)
+                codes.append(error.code())
                 return 0
 
         def is_refused():
@@ -54,6 +56,8 @@ class ProblemsTest(ClusterTest):
         self.client.create_vm(name="v", resources=SMALL, node="a")
         heartbeat = v1.HeartbeatRequest(node="a", incarnation=join(1))
         eventually(is_refused)
+        self.assertEqual(codes.pop(), grpc.StatusCode.FAILED_PRECONDITION)
+        self.assertEqual(set(codes), {grpc.StatusCode.ABORTED})
         self.expect("CONTESTED_NODE", "blixardctl node rebind a")
         self.ctl("node rebind a")
         self.assertNotEqual(join(2), 0)

@@ -9,11 +9,22 @@
 #include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::scheduler {
+namespace {
+
+// The VMs of a rebooted host are down until it joins, so that wait must not grow with the lease. An
+// agent with a boot ID sends four heartbeats in this time, however long the lease is.
+constexpr FailureDetector::Duration kMaxRebootLease = std::chrono::minutes(2);
+// A stalled replica can deliver heartbeats long after their host has rebooted, and a host that is
+// taken for a clone stays refused.
+constexpr uint64_t kHeartbeatsBesideClone = 3;
+
+}  // namespace
 
 void FailureDetector::GrantLeases(Duration length, Time now) {
   const Duration delay = length < length_ && !leases_.empty() ? length_ / 2 : Duration::zero();
   granted_ = {.real = std::max(granted_.real, now + delay),
               .listening = std::max(granted_.listening, StartAt(now).listening + delay)};
+  boots_wait_from_ = std::min(granted_.real, now + kMaxRebootLease / 4);
   length_ = length;
 }
 
@@ -30,6 +41,9 @@ void FailureDetector::OnHeartbeat(const Agent& agent, raft::ReplicaId relay,
   lease.relay = relay;
   lease.certificate_expiry = certificate_expiry;
   lease.refusal.reset();
+  if (now - lease.counted_at < std::min(length_, kMaxRebootLease) / 8) return;
+  lease.counted_at = now;
+  ++lease.heartbeats;
 }
 
 void FailureDetector::OnRefusal(const Agent& agent, absl::string_view reason, Time now) {
@@ -61,12 +75,12 @@ void FailureDetector::OnAnswers(absl::Span<const raft::ReplicaId> members) {
 FailureDetector::Boot FailureDetector::OnOtherBoot(const Agent& agent, uint64_t boot_id, Time now) {
   Lease& lease = LeaseOf(agent, now);
   auto& boots = lease.other_boots;
-  const Time first = boots.try_emplace(boot_id, now).first->second;
+  const uint64_t before = boots.try_emplace(boot_id, lease.heartbeats).first->second;
   if (boots.size() > size_t{kMaxClonesPerNode}) boots.erase(boots.begin());
-  // The last heartbeat from before a reboot may have been delayed.
-  if (lease.heard_at && *lease.heard_at - first > length_ / 4) return Boot::kClone;
-  const Duration wait = Holds(doubt_, now) ? length_ : length_ / 2;
-  return now - std::max(lease.start.real, granted_.real) > wait ? Boot::kReboot : Boot::kUndecided;
+  if (lease.heartbeats - before >= kHeartbeatsBesideClone) return Boot::kClone;
+  const Duration wait = std::min(length_, kMaxRebootLease) / (Holds(doubt_, now) ? 1 : 2);
+  return now - std::max(lease.start.real, boots_wait_from_) > wait ? Boot::kReboot
+                                                                   : Boot::kUndecided;
 }
 
 void FailureDetector::Tick(Time now) {

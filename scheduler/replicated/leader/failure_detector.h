@@ -67,8 +67,9 @@ class FailureDetector {
   // The members that have just answered and should be reporting. One that answers twice without a
   // report in between causes doubt, until it reports or stops answering.
   void OnAnswers(absl::Span<const raft::ReplicaId> members);
-  // Such a host tries to join. It is a clone if the agent is still heard after its first attempt,
-  // and has rebooted once the agent has not been heard for half a lease, or a whole one in doubt.
+  // Such a host tries to join. It is a clone if the agent keeps being heard after its first
+  // attempt, and has rebooted once the agent has not been heard for half a lease, or a whole one in
+  // doubt. A lease counts as two minutes at most.
   Boot OnOtherBoot(const Agent& agent, uint64_t boot_id, Time now);
   void Tick(Time now);  // call it more often than kReportTimeout
 
@@ -94,8 +95,10 @@ class FailureDetector {
     std::optional<Time> heard_at{};
     raft::ReplicaId relay = raft::kNoReplica;
     int64_t certificate_expiry = 0;
-    std::optional<Doubt> refusal{};          // since the last heartbeat
-    std::map<uint64_t, Time> other_boots{};  // the first attempt of each
+    std::optional<Doubt> refusal{};  // since the last heartbeat
+    uint64_t heartbeats = 0;         // a burst counts as one
+    Time counted_at{};
+    std::map<uint64_t, uint64_t> other_boots{};  // `heartbeats` at the first attempt of each
   };
 
   Start StartAt(Time now) const;
@@ -107,7 +110,8 @@ class FailureDetector {
   void ExtendLeasesOfLostRelays(Time now);
 
   Duration length_{0};
-  Start granted_;  // no lease starts earlier
+  Start granted_;         // no lease starts earlier
+  Time boots_wait_from_;  // likewise for the wait of OnOtherBoot
   absl::flat_hash_map<NodeId, Lease> leases_;
   std::map<raft::ReplicaId, Time> reports_;            // the latest of each
   std::map<raft::ReplicaId, int> unreported_answers_;  // consecutive

@@ -81,18 +81,20 @@ absl::StatusOr<bool> LifecycleDriver::OnJoin(absl::string_view node, HostIdentit
                               ? detector_.OnOtherBoot(agent, boot_id, now)
                               : Boot::kReboot;
         host.is_clone |= boot == Boot::kClone;
-        // The write may be refused, as on a full disk. If it succeeds, the new incarnation ends
-        // this.
-        if (AdmitsHost(fleet, state.lifecycle(), id, host)) {
+        const bool is_admitted = AdmitsHost(fleet, state.lifecycle(), id, host);
+        // The write may fail, as on a full disk. If it succeeds, the new incarnation ends this.
+        if (is_admitted) {
           detector_.OnRefusal(agent, "the leader has not committed its join", now);
         } else if (IsSignOfLife(record, host.id, boot_id)) {
           detector_.OnRefusal(agent, "its host ID has changed", now);
         }
-        if (boot != Boot::kUndecided || record.silent()) return boot == Boot::kClone;
-        return absl::FailedPreconditionError(
+        if (boot != Boot::kUndecided || record.silent() || !is_admitted)
+          return boot == Boot::kClone;
+        // After kFailedPrecondition an agent backs off, which a short lease would take for silence.
+        return absl::AbortedError(
             absl::StrCat("node \"", node,
                          "\" has another boot ID, so this host has rebooted or is a clone; it can "
-                         "join once the node's last agent has not been heard for half a lease"));
+                         "join once the node's last agent has missed two heartbeats"));
       });
 }
 

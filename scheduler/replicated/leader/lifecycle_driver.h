@@ -41,7 +41,7 @@ class LifecycleDriver {
   // A replica has refused the agent of `node`, or if that is empty, possibly any agent.
   void OnRefusal(absl::string_view node, absl::string_view reason, Time now);
 
-  // Call it before proposing a join. Returns its `is_clone`. Errors: kFailedPrecondition while a
+  // Call it before proposing a join. Returns its `is_clone`. Errors: kAborted while a
   // reboot of the node's host cannot be told from the start of a clone; the agent must retry.
   absl::StatusOr<bool> OnJoin(absl::string_view node, HostIdentity host, uint64_t boot_id,
                               Time now);

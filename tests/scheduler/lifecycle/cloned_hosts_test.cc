@@ -31,12 +31,14 @@ class ClonedHostsTest : public LifecycleTest {
   void Step(uint64_t boot, Agent& agent) {
     if (leases().Heartbeat("a", agent.incarnation, now()).ok()) return;
     const absl::StatusOr<bool> is_clone = leases().OnJoin("a", {.id = agent.host}, boot, now());
-    if (!is_clone.ok()) return;
+    if (is_clone.ok()) Join(boot, agent, *is_clone);
+  }
+  void Join(uint64_t boot, Agent& agent, bool is_clone) {
     agent.incarnation = Do(calls::Lifecycle("a", [&](calls::Body& body) {
       body.set_join("");
       body.set_host_id(agent.host);
       body.set_boot_id(boot);
-      body.set_is_clone(*is_clone);
+      body.set_is_clone(is_clone);
     }));
     if (agent.incarnation != 0) ++joins_[boot];
   }
@@ -52,6 +54,14 @@ class ClonedHostsTest : public LifecycleTest {
   void Rebind(const char* host) {
     Do(calls::Lifecycle("a", [&](calls::Body& body) { body.set_rebind(host); }));
     RunAgents(kLease);
+  }
+  void SetLease(uint32_t seconds) {
+    Do(calls::Configure([&](stored::Settings& all) { all.set_lease_seconds(seconds); }));
+    Wait(1);
+  }
+  // As a replica does after a stall.
+  void DeliverLateHeartbeats(uint64_t incarnation) {
+    for (int i = 0; i < 5; ++i) leases().Heartbeat("a", incarnation, now()).IgnoreError();
   }
   bool IsContested() const { return !FindRefusedHost(Node("a"), state().time().value).empty(); }
 
@@ -80,6 +90,52 @@ TEST_F(ClonedHostsTest, RebootIsNoCloneEvenIfAHeartbeatIsLate) {
   StartHost(2);
   EXPECT_EQ(joins_[2], 1);
   EXPECT_FALSE(IsContested());
+}
+
+TEST_F(ClonedHostsTest, RebootJoinsUnfencedInARandomSchedule) {
+  std::mt19937_64 random(TestSeed());
+  for (uint64_t boot = 2; boot < 30; ++boot) {
+    SCOPED_TRACE(boot);
+    const uint64_t former = Node("a").incarnation();
+    agents_ = {{boot, Agent{}}};
+    for (int stalled_replicas = 2; stalled_replicas > 0; --stalled_replicas) {
+      if (random() % 4 == 0) Elect();
+      if (random() % 4 == 0) RefuseAgent("");
+      RunAgents(1 + static_cast<int>(random() % (kLease / 2)));
+      ASSERT_FALSE(Node("a").silent());
+      DeliverLateHeartbeats(former);
+    }
+    RunAgents(kLease);
+    ASSERT_EQ(joins_[boot], 1);
+    ASSERT_FALSE(IsContested());
+  }
+}
+
+TEST_F(ClonedHostsTest, LongLeaseDelaysARebootByAMinute) {
+  SetLease(3600);
+  agents_ = {{2, Agent{}}};
+  RunAgents(62);
+  EXPECT_EQ(joins_[2], 1);
+  SetLease(kLease);
+  agents_ = {{3, Agent{}}};
+  RunAgents(62);
+  EXPECT_EQ(joins_[3], 1);
+}
+
+TEST_F(ClonedHostsTest, CloneIsRefusedUnderALongLease) {
+  SetLease(3600);
+  Agent original = agents_[1];
+  agents_ = {{2, Agent{}}};
+  for (int heartbeat = 0; heartbeat < 4; ++heartbeat, RunAgents(30)) Step(1, original);
+  EXPECT_EQ(joins_[2], 0);
+  EXPECT_TRUE(IsContested());
+}
+
+TEST_F(ClonedHostsTest, JoinInFlightDoesNotUndoARebinding) {
+  StartHost(2);
+  Do(calls::Lifecycle("a", [](calls::Body& body) { body.set_rebind("image"); }));
+  Join(2, agents_[2], /*is_clone=*/true);
+  EXPECT_EQ(joins_[2], 1);
 }
 
 TEST_F(ClonedHostsTest, SlowRebootDoesNotWait) {

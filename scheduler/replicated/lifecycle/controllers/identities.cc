@@ -28,7 +28,9 @@ bool BindHost(Editor& editor, NodeId node, stored::NodeRecord& record) {
   if (editor.state().level() < kSafetyLevel) return true;
   const stored::LifecycleRequest& join = editor.command();
   HostIdentity host = HostIdentityOf(join);
-  host.is_clone = join.is_clone() || IsKnownClone(record, join.boot_id());
+  // A rebinding may have overtaken the leader's verdict.
+  host.is_clone = (join.is_clone() && join.boot_id() != record.boot_id()) ||
+                  IsKnownClone(record, join.boot_id());
   auto& clones = *record.mutable_clone_boot_ids();
   clones.erase(std::remove(clones.begin(), clones.end(), join.boot_id()), clones.end());
   if (!AdmitsHost(editor.fleet(), editor.table(), node, host)) {
