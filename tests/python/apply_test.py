@@ -180,11 +180,13 @@ class OwnershipTest(ApplyCase):
         self.ctl("group budget g --max-unavailable 2")
         self.apply(bare, "kept mac_prefix", "kept failover_reserve_percent", "kept max_unavailable", "0 updated")
 
-    def test_manifest_named_default_does_not_prune_those_without_a_name(self) -> None:
+    def test_manifest_named_default_prunes_with_a_warning(self) -> None:
         for scope in ("", "--tenant shop"):
+            self.apply(manifest(vm("mine"), vm("old"), name="default"), flags=scope)
+            for flag in ("--dry-run", "--yes"):
+                self.apply(manifest(vm("mine"), name="default"), "choose another name", "1 deleted",
+                           flags=f"{scope} --prune {flag}")
             self.apply(json.dumps({"vms": [vm("theirs")]}), flags=scope)
-            self.apply(manifest(vm("mine"), name="default"), flags=scope)
-            self.apply(manifest(vm("mine"), name="default"), "choose another", flags=f"{scope} --prune --yes", code=2)
             self.apply(manifest(vm("mine")), "taken over", flags=f"{scope} --prune --yes")
         self.assertEqual(len(list(self.client.list_vms())), 4)
 

@@ -60,7 +60,7 @@ vms:
     restart_without_fence: true
     eviction: stop
 """
-NAMED = "name: site\n"
+NAMED = "name: default\n"
 
 
 def vms(*names, rest=""):
@@ -177,17 +177,17 @@ vms: [{name: v, tenant: shop, vcpu: 1, memory: 2, disk: 10, numa_cells: 1}]
         self.apply(bomb, "counting each use of an alias", code=2)
 
     def test_a_vm_that_does_not_fit_fails_alone_and_prevents_pruning(self):
-        self.apply(NAMED + NODES + vms("old"))
+        self.apply(NODES + vms("old"))
         self.apply(NAMED + NODES + vms("v") + "  - {name: huge, vcpu: 99, memory: 1}\n", "huge", "insufficient vCPU",
                    "not attempted after the failure: delete VM old", "vcpu: 99 (fails)\n", "vcpu: 1\n",
                    flags="--prune --yes", code=1)
         self.assertEqual(self.names(), ["old", "v"])
 
     def test_prune_deletes_only_what_the_same_manifest_has_created(self):
-        self.apply(NAMED + NODES + vms("kept", "dropped", "moved"))
+        self.apply(NODES + vms("kept", "dropped", "moved"))
         self.client.create_vm(name="manual", resources=SMALL)
         self.apply(vms("manual", rest="labels: {x: y}"), "1 updated")
-        self.apply("name: other\n" + vms("foreign", "moved"), "taken over from the manifest site")
+        self.apply("name: other\n" + vms("foreign", "moved"), "taken over from the manifest default")
         everything = self.names()
         self.apply(NODES + vms("kept"))
         self.apply(NAMED + NODES + vms("kept"), "delete VM dropped", "only with --yes", flags="--prune", code=1)

@@ -23,9 +23,6 @@ absl::Status CheckPrunable(const PlanBuilder& builder) {
     return refuse("a file without objects, which may be empty by mistake");
   if (!builder.files.manifest().has_name())
     return refuse("a manifest without a name, since all such manifests share their objects");
-  if (builder.files.manifest().name() == kUnnamedOwner)
-    return refuse("the name ", kUnnamedOwner,
-                  ", which owns the objects of all manifests without a name; choose another");
   return absl::OkStatus();
 }
 
@@ -134,6 +131,10 @@ absl::StatusOr<ApplyPlan> PlanApply(ManifestReader& files, const LiveObjects& li
   if (options.prune) {
     if (absl::Status allowed = CheckPrunable(builder); !allowed.ok()) return allowed;
     PlanPruning(builder);
+    if (manifest.name() == kUnnamedOwner)
+      builder.plan.warnings.Add(
+          "--prune also covers the objects of all manifests without a name; choose another name",
+          "manifest " + builder.owner);
   }
   return std::move(builder.plan);
 }

@@ -21,7 +21,7 @@ class Manifests(Workload):
     chance = 0.3
 
     def step(self) -> None:
-        manifest = "default" if self.random.random() < 0.1 else self.cluster.unique_name("manifest")
+        manifest = self.cluster.unique_name("manifest")
         edits = {self.cluster.unique_name("app"): edit for edit in self.random.sample(EDITS, 3)}
         untouched = self.cluster.unique_name("app")
         listed = [untouched, *(name for name, edit in edits.items() if edit != "add")]
@@ -34,10 +34,10 @@ class Manifests(Workload):
             self.cleanup.callback(self._remove, pending)
             self._apply(manifest, [pending], require=["host", "nowhere"], wait=True)
             edits[pending] = "place"
-        if manifest == "default" or self.random.random() < 0.3:
+        if self.random.random() < 0.3:
             bystander = self.cluster.unique_name("app")
             self.cleanup.callback(self._remove, bystander)
-            self._edit("add-unnamed" if manifest == "default" else "clone", bystander, manifest, seen)
+            self._edit(self.random.choice(["add-unnamed", "clone"]), bystander, manifest, seen)
         self.sleep(2)
         if self.random.random() < 0.2:
             self._edit("protect", untouched, manifest, seen)
