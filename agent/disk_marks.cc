@@ -88,11 +88,20 @@ absl::Status WriteClaim(const Assignment& assignment, const std::string& directo
   return is_durable ? absl::OkStatus() : absl::ErrnoToStatus(errno, failure);
 }
 
-absl::Status WriteAndCheckClaim(const Assignment& assignment, const std::string& directory) {
+absl::Status WriteAndCheckClaim(const Assignment& assignment, const std::string& directory,
+                                const std::vector<std::string>& new_files) {
   const std::string path = ClaimPathOf(assignment.vm, directory);
   if (access(path.c_str(), F_OK) != 0 && errno == ENOENT) {
     if (assignment.owner_id.empty() && access(directory.c_str(), F_OK) == 0)
       return absl::OkStatus();
+    for (const std::string& file : new_files) {
+      if (access(file.c_str(), F_OK) != 0) continue;
+      return absl::AlreadyExistsError(
+          absl::StrCat(file,
+                       " exists without a mark; delete this VM and create it again, or if the disk "
+                       "is meant for it, write ",
+                       assignment.owner_id, " to ", path));
+    }
     if (absl::Status written = WriteClaim(assignment, directory); !written.ok()) return written;
   }
   const std::string mark = ReadMark(path);
@@ -127,10 +136,10 @@ absl::Status CheckDiskMarks(const Assignment& assignment, const std::vector<std:
 }
 
 absl::Status ClaimDisks(const Assignment& assignment, const std::string& directory,
-                        absl::Duration timeout) {
+                        const std::vector<std::string>& new_files, absl::Duration timeout) {
   if (directory.empty()) return absl::OkStatus();
-  return RunOnStorage(directory, timeout, [assignment, directory] {
-    return WriteAndCheckClaim(assignment, directory);
+  return RunOnStorage(directory, timeout, [assignment, directory, new_files] {
+    return WriteAndCheckClaim(assignment, directory, new_files);
   });
 }
 

@@ -19,9 +19,10 @@ absl::Status CheckDiskMarks(const Assignment& assignment, const std::vector<std:
 
 // For disks that no program marks, such as block devices. Atomically writes the owner ID to
 // DIRECTORY/ID.cluster unless that exists, and then checks it as above. A missing directory is an
-// error. Both functions do nothing if `directory` is empty.
+// error. kAlreadyExists also if there is no mark, but one of `new_files` exists. Both functions do
+// nothing if `directory` is empty.
 absl::Status ClaimDisks(const Assignment& assignment, const std::string& directory,
-                        absl::Duration timeout);
+                        const std::vector<std::string>& new_files, absl::Duration timeout);
 // Removes that mark, once ClaimDisks and the release have succeeded.
 absl::Status RemoveDiskClaim(VmId vm, const std::string& directory, absl::Duration timeout);
 

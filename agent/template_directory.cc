@@ -181,7 +181,12 @@ absl::StatusOr<std::string> TemplateDirectory::AcquireDisks(const Assignment& as
   if (absl::Status own = CheckDiskMarks(assignment, *files, kMarkTimeout); !own.ok()) return own;
   absl::StatusOr<std::string> marks = FindMarkDirectory(options_.path, assignment.template_name);
   if (!marks.ok()) return marks;
-  if (absl::Status own = ClaimDisks(assignment, *marks, kMarkTimeout); !own.ok()) return own;
+  // Another cluster's VM has no mark if it has not started since the template got <marks>.
+  const bool makes_disks =
+      assignment.never_ran && !assignment.claims_disks && HasPrepare(assignment);
+  const std::vector<std::string> new_files = makes_disks ? *files : std::vector<std::string>();
+  if (absl::Status own = ClaimDisks(assignment, *marks, new_files, kMarkTimeout); !own.ok())
+    return own;
   return marks;
 }
 

@@ -127,7 +127,8 @@ absl::StatusOr<std::vector<std::string>> ListVmFiles(const std::string& director
   if (!xml.ok()) return NameTemplate(xml.status(), assignment.template_name);
   std::vector<std::string> files;
   for (const XmlNode& path : xml->root().Select(
-           "((devices/disk | os/nvram)/source/@file | os/nvram)[contains(., '${id}')]"))
+           "((devices/disk | os/nvram)/source/@file | devices/disk/source/@dev | os/nvram)"
+           "[contains(., '${id}')]"))
     files.push_back(ExpandText(path, assignment));
   return files;
 }

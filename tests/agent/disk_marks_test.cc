@@ -32,11 +32,13 @@ class DiskMarksTest : public ::testing::Test {
   }
 
   void UseNetworkDisk(const std::string& marks) const {
+    UseDisk("protocol='rbd' name='vms/${id}'", marks);
+  }
+  void UseDisk(const std::string& source, const std::string& marks) const {
     std::ofstream(root_ + "small.xml")
         << "<domain><metadata><template xmlns='urn:blixard:agent:1'><tenant>blue</tenant><marks>"
-        << marks
-        << "</marks></template></metadata><devices><disk><source protocol='rbd' name='vms/${id}'/>"
-           "</disk></devices></domain>";
+        << marks << "</marks></template></metadata><devices><disk><source " << source
+        << "/></disk></devices></domain>";
   }
 
   void Install(const std::string& program) const {
@@ -116,6 +118,35 @@ TEST_F(DiskMarksTest, NetworkDiskBelongsToTheFirstClusterUntilItsRelease) {
   EXPECT_TRUE(templates_.Release(theirs, {}).ok());
   EXPECT_EQ(Start(), "running");
   EXPECT_FALSE(templates_.CheckDisks(theirs).ok());
+}
+
+TEST_F(DiskMarksTest, NewVmDoesNotClaimADiskThatPredatesTheMarks) {
+  std::filesystem::remove(mark_);
+  std::ofstream(root_ + "1.img") << "data";
+  for (const char* const program : {"small.prepare", "small.release"}) Install(program);
+  order_.claims_disks = false;
+  Assignment theirs = order_;
+  theirs.owner_id = kTheirs;
+  theirs.never_ran = false;
+  order_.never_ran = true;
+  for (const char* const kind : {"dev='", "file='"}) {
+    UseDisk(kind + root_ + "${id}.img'", root_);
+    ExpectNoStart("exists without a mark");
+    EXPECT_TRUE(templates_.Release(order_, {}).ok());
+  }
+  EXPECT_FALSE(HasRun());
+  EXPECT_TRUE(templates_.CheckDisks(theirs).ok());
+  std::ofstream(root_ + "1.cluster") << order_.owner_id;
+  EXPECT_TRUE(templates_.CheckDisks(order_).ok());
+}
+
+TEST_F(DiskMarksTest, DiskThatWasMadeByHandIsClaimed) {
+  std::filesystem::remove(mark_);
+  std::ofstream(root_ + "1.img") << "data";
+  UseDisk("dev='" + root_ + "${id}.img'", root_);
+  order_.claims_disks = false;
+  order_.never_ran = true;
+  EXPECT_EQ(Start(), "running");
 }
 
 TEST_F(DiskMarksTest, ClusterWithoutAnOwnerIdObeysMarksButMakesNone) {
