@@ -15,6 +15,7 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/choice_flag.h"
 #include "rpc/cli/commands.h"
+#include "rpc/cli/manifest/live_objects.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/patching.h"
@@ -234,17 +235,22 @@ void AddClusterSettings(CLI::App& cluster, CommandContext& context) {
        {"recommend", v1::ClusterSettings::RECOMMEND},
        {"apply", v1::ClusterSettings::APPLY}},
       [flags](v1::ClusterSettings::BalancerMode mode) { flags->settings.set_balancer_mode(mode); },
-      "Whether the balancer only recommends moves off overloaded nodes, or makes them");
+      "Whether the balancer only recommends moves off overloaded nodes, or makes them. Initially "
+      "off");
   AddChoice<bool>(
       command, "--load-aware-placement", {{"off", false}, {"on", true}},
       [flags](bool is_on) { flags->settings.set_load_aware_placement(is_on); },
       "Whether placement, drains, recovery and rebalancing avoid nodes by their measured load. "
-      "Default: on in the balancer mode apply");
+      "Initially on in the balancer mode apply");
+  const v1::ClusterSettings defaults = manifest::DefaultSettings();
   for (const Setting& setting : kSettings) {
     const auto set = [flags, &setting](uint32_t value) {
       v1::ClusterSettings::GetReflection()->SetUInt32(&flags->settings, setting.field(), value);
     };
-    command.add_option_function<uint32_t>(absl::StrCat("--", setting.name), set, setting.help);
+    const uint32_t initial =
+        v1::ClusterSettings::GetReflection()->GetUInt32(defaults, setting.field());
+    command.add_option_function<uint32_t>(absl::StrCat("--", setting.name), set,
+                                          absl::StrCat(setting.help, ". Initially ", initial));
   }
   command
       .add_option_function<std::string>(
@@ -253,7 +259,7 @@ void AddClusterSettings(CLI::App& cluster, CommandContext& context) {
             flags->settings.set_mac_prefix(ParseMacPrefix(text).value_or(0));
           },
           "First two bytes of the MAC addresses of new VMs, e.g. 0a:1b, or none; also marks their "
-          "UUIDs. Give each cluster on a network its own")
+          "UUIDs. Give each cluster on a network its own. Initially none")
       ->check([](const std::string& text) {
         return ParseMacPrefix(text) ? "" : "want two bytes, e.g. 0a:1b, or none";
       });
