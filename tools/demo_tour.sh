@@ -24,6 +24,6 @@ add_tenants_and_operations() {
   ctl tenant set shop --vms 20 --vcpu 64
   ctl vm place train-{1..7} --tenant research --vcpu 12 --memory-gib 96 --gpus 1 --numa-cells 1 "${on_gpus[@]}"
   ctl vm place render-{1..6} --tenant shop --vcpu 4 --memory-gib 16 --gpus 0.5 "${on_gpus[@]}"
-  ctl vm create train-large --tenant research --vcpu 32 --memory-gib 256 --gpus 8 --wait "${on_gpus[@]}"
+  ctl vm create train-large --tenant research --vcpu 32 --memory-gib 256 --gpus 8 --queue "${on_gpus[@]}"
   ctl node drain "$(first_used_node)" --no-wait
 }

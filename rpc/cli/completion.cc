@@ -9,6 +9,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_split.h"
+#include "rpc/cli/help_format.h"
 #include "scheduler/model/policy_names.h"
 
 namespace blixard::rpc {
@@ -137,8 +138,7 @@ WordList ListValues(CLI::App& app, const Position& position, const std::string& 
 WordList ListArguments(CLI::App& app, const Position& position) {
   const CLI::App& command = *position.command;
   WordList words;
-  for (const CLI::App* const subcommand :
-       command.get_subcommands([](const CLI::App*) { return true; }))
+  for (const CLI::App* const subcommand : VisibleSubcommands(command))
     words.push_back(subcommand->get_name());
   if (!words.empty()) return words;
   if (const CLI::Option* const shell = command.get_option_no_throw("shell"))

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "rpc/cli/completion.h"
 #include "rpc/cli/usage_error.h"
 
@@ -25,6 +27,23 @@ void AddAliases(CLI::App& parent) {
     CLI::App& command = **std::ranges::find_if(commands, has_verb);
     for (const std::string& verb : verbs) {
       if (verb != command.get_name()) command.alias(verb);
+    }
+  }
+}
+
+// Released commands whose work their object's `set` does. Scripts may still call them.
+void HideReplacedCommands(CLI::App& app) {
+  const std::map<std::string, std::vector<std::string>> replaced = {
+      {"group", {"budget"}},
+      {"node", {"cpu-features", "update"}},
+      {"tenant", {"limits", "quota"}},
+      {"vm", {"cpu-features", "options", "pin", "set-template", "unpin", "update"}}};
+  for (const auto& [object, verbs] : replaced) {
+    for (const std::string& verb : verbs) {
+      CLI::App& command = *app.get_subcommand(object)->get_subcommand(verb);
+      command.group("");
+      command.description(
+          absl::StrCat(command.get_description(), "; replaced by ", object, " set"));
     }
   }
 }
@@ -50,6 +69,7 @@ void AddConventions(CLI::App& app) {
   for (CLI::App* const object : app.get_subcommands([](CLI::App*) { return true; })) {
     if (object->get_name() != "cluster") AddAliases(*object);
   }
+  HideReplacedCommands(app);
   AddCompletionCommand(app);
   const auto words = std::make_shared<std::vector<std::string>>();
   CLI::App& help = *app.add_subcommand("help", "Print the help of a command");

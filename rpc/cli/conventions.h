@@ -8,7 +8,8 @@
 
 namespace blixard::rpc {
 
-// Adds the commands help, version and completion, and the aliases. Call it after all others.
+// Adds the commands help, version and completion, and the aliases, and hides the replaced commands.
+// Call it after all others.
 void AddConventions(CLI::App& app);
 
 // Throws CLI::ValidationError if the parsed command cannot print the chosen output format.

@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -17,6 +19,7 @@
 #include "absl/strings/str_split.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
+#include "rpc/cli/extra_writes.h"
 #include "rpc/cli/group_rules.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
@@ -44,6 +47,8 @@ struct GroupFlags {
   std::string tenant;  // empty: shared
   RuleFlags rules;
   RuleFlags removed;
+  std::optional<uint32_t> max_unavailable;
+  bool remove_budget = false;
   ReadFlags reads;
 };
 
@@ -113,6 +118,17 @@ absl::Status RemoveGroup(const GroupFlags& flags, const CommandContext& context)
   return Send(v1::DeleteGroupRequest(), "removed", flags, context);
 }
 
+ExtraWrites MakeExtraWrites(const GroupFlags& flags, const CommandContext& context) {
+  ExtraWrites writes(context);
+  if (!flags.max_unavailable && !flags.remove_budget) return writes;
+  v1::SetDisruptionBudgetRequest request;
+  request.mutable_budget()->set_group(flags.name);
+  request.mutable_budget()->set_tenant(flags.tenant);
+  if (flags.max_unavailable) request.mutable_budget()->set_max_unavailable(*flags.max_unavailable);
+  writes.Add(flags.remove_budget ? "--remove-max-unavailable" : "--max-unavailable", request);
+  return writes;
+}
+
 absl::Status Set(const GroupFlags& flags, const CommandContext& context) {
   v1::PatchGroupRequest patch;
   absl::Status valid = AddRules(flags.rules, patch.mutable_rules());
@@ -122,17 +138,34 @@ absl::Status Set(const GroupFlags& flags, const CommandContext& context) {
     return absl::InvalidArgumentError(
         "--preferred applies to the rules named by --together, --apart or --spread");
   }
-  if (patch.ByteSizeLong() == 0) return NothingToChangeError();
-  return WarnOfViolations(context, flags.tenant,
-                          [&] { return Send(patch, "updated", flags, context); });
+  const ExtraWrites writes = MakeExtraWrites(flags, context);
+  if (patch.ByteSizeLong() == 0 && writes.empty()) return NothingToChangeError();
+  // Only a patch can check the group's version, even if it changes nothing.
+  const bool has_patch = patch.ByteSizeLong() > 0 || context.precondition.version() != 0;
+  patch.set_name(flags.name);
+  patch.set_tenant(flags.tenant);
+  const ExtraWrites::Patch send = [&] {
+    return WithTenantHint(flags, context.Ask(patch).status());
+  };
+  return WarnOfViolations(context, flags.tenant, [&] {
+    return PrintUpdated(context, writes.SendAfter(has_patch ? send : nullptr),
+                        "group " + GroupName(flags.tenant, flags.name));
+  });
 }
 
-TextTable TabulateGroups(const v1::ListGroupsResponse& all) {
+TextTable TabulateGroups(const v1::ListGroupsResponse& all,
+                         const v1::ListPoliciesResponse& policies) {
+  std::map<std::string, std::string> budgets;
+  for (const v1::DisruptionBudget& budget : policies.budgets()) {
+    budgets[GroupName(budget.tenant(), budget.group())] =
+        absl::StrCat("; max unavailable ", budget.max_unavailable());
+  }
   TextTable table({"name", ">members", "rules"});
   for (const v1::Group& group : all.groups()) {
     std::string rules = absl::StrJoin(
         group.rules(), ", ",
         [](std::string* text, const v1::GroupRule& rule) { *text += DescribeRule(rule); });
+    rules += budgets[GroupName(group.tenant(), group.name())];
     if (group.violated_rules() > 0) {
       rules +=
           fmt::format("; {} violated, see blixardctl group violations", group.violated_rules());
@@ -142,14 +175,23 @@ TextTable TabulateGroups(const v1::ListGroupsResponse& all) {
   return table;
 }
 
+absl::Status PrintGroups(const GroupFlags& flags, const CommandContext& context,
+                         const absl::StatusOr<v1::ListGroupsResponse>& groups) {
+  if (!groups.ok()) return WithTenantHint(flags, groups.status());
+  const auto policies = ListShownPolicies(context, flags.reads.consistency());
+  if (!policies.ok()) return policies.status();
+  return PrintListing(context, groups,
+                      [&](const auto& all) { return TabulateGroups(all, *policies); });
+}
+
 absl::Status ListGroups(const GroupFlags& flags, const CommandContext& context) {
   const auto all = ListAllGroups(context, flags.tenant, flags.reads.consistency());
-  return WithTenantHint(flags, PrintListing(context, all, TabulateGroups));
+  return PrintGroups(flags, context, all);
 }
 
 absl::Status GetGroup(const GroupFlags& flags, const CommandContext& context) {
   const auto found = FindGroup(context, flags.tenant, flags.name, flags.reads.consistency());
-  return WithTenantHint(flags, PrintListing(context, found, TabulateGroups));
+  return PrintGroups(flags, context, found);
 }
 
 void PrintViolations(const v1::ListViolationsResponse& all) {
@@ -196,9 +238,12 @@ void AddNamedCommands(CLI::App& group, CommandContext& context) {
     command->add_option("--tenant", flags->tenant,
                         "Tenant that owns the group. Default: none, even in a context with a "
                         "tenant; the group is shared by all");
-    RunForEach(
-        *command, flags, context, step,
-        {.kind = ObjectKind::kGroup, .name = &flags->name, .tenant = &flags->tenant, .use = use});
+    RunForEach(*command, flags, context, step,
+               {.kind = ObjectKind::kGroup,
+                .name = &flags->name,
+                .tenant = &flags->tenant,
+                .use = use,
+                .check = [flags, &context] { return MakeExtraWrites(*flags, context).Check(); }});
     return command;
   };
   CLI::App& add = *named("add", "Create a placement group; VMs join it with --group", AddGroup,
@@ -208,7 +253,8 @@ void AddNamedCommands(CLI::App& group, CommandContext& context) {
       "Examples:\n"
       "  blixardctl group add db --apart zone\n"
       "  blixardctl group add web --tenant blue --spread zone --spread node:2");
-  CLI::App& set = *named("set", "Add, change or remove rules of a group and keep the rest", Set);
+  CLI::App& set =
+      *named("set", "Change a group's rules or disruption budget and keep the rest", Set);
   AddRuleFlags(set, flags->rules);
   AddKeyList(set, "--remove-together", flags->removed.together,
              "Remove the affinity rule for this label");
@@ -216,10 +262,15 @@ void AddNamedCommands(CLI::App& group, CommandContext& context) {
              "Remove the anti-affinity rule for this label");
   AddKeyList(set, "--remove-spread", flags->removed.spread,
              "Remove the spread rule for this label");
+  set.add_option("--max-unavailable", flags->max_unavailable,
+                 "Disruption budget: the number of members that may be down or migrating at once");
+  set.add_flag("--remove-max-unavailable", flags->remove_budget, "Remove the disruption budget")
+      ->excludes("--max-unavailable");
   set.footer(
       "A rule replaces the one of the same kind and label. Members stay where they are, with a "
-      "warning if they violate a rule. Versions are shown by group list --output json.\n\n"
-      "Example:\n  blixardctl group set db --apart rack --remove-apart zone");
+      "warning if they violate a rule. Versions cover the rules, and are shown by group list "
+      "--output json.\n\n"
+      "Example:\n  blixardctl group set db --apart rack --remove-apart zone --max-unavailable 1");
   named("remove", "Remove an empty placement group", RemoveGroup)
       ->footer("Example:\n  blixardctl group remove db");
   CLI::App& get =

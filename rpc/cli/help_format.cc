@@ -102,7 +102,7 @@ class HelpFormatter : public CLI::Formatter {
       (is_positional ? arguments : options) += OptionRow(*option);
     }
     std::string commands;
-    for (const CLI::App* command : app->get_subcommands([](const CLI::App*) { return true; })) {
+    for (const CLI::App* command : VisibleSubcommands(*app)) {
       commands +=
           FirstColumn(command->get_name()) + Wrap(command->get_description(), kDescriptionColumn);
     }
@@ -118,5 +118,9 @@ class HelpFormatter : public CLI::Formatter {
 }  // namespace
 
 void SetHelpFormat(CLI::App& app) { app.formatter(std::make_shared<HelpFormatter>()); }
+
+std::vector<const CLI::App*> VisibleSubcommands(const CLI::App& app) {
+  return app.get_subcommands([](const CLI::App* command) { return !command->get_group().empty(); });
+}
 
 }  // namespace blixard::rpc

@@ -3,6 +3,7 @@
 #define BLIXARD_RPC_CLI_HELP_FORMAT_H_
 
 #include <CLI/CLI.hpp>
+#include <vector>
 
 namespace blixard::rpc {
 
@@ -10,6 +11,9 @@ namespace blixard::rpc {
 // allowed values, default and environment variable after its description. Indented footer lines are
 // examples and are printed verbatim.
 void SetHelpFormat(CLI::App& app);
+
+// The subcommands that help, errors and completion name. As in CLI11, an empty group hides one.
+std::vector<const CLI::App*> VisibleSubcommands(const CLI::App& app);
 
 }  // namespace blixard::rpc
 

@@ -6,6 +6,8 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/group_rules.h"
 #include "rpc/cli/operation/operation_runner.h"
+#include "rpc/cli/patching.h"
+#include "rpc/client/level_error.h"
 
 namespace blixard::rpc {
 
@@ -59,6 +61,17 @@ absl::StatusOr<v1::ListTenantsResponse> ListAllTenants(const CommandContext& con
   return AskForAllByKey(context, request, [](const v1::ListTenantsResponse& page) {
     return page.tenants().rbegin()->name();
   });
+}
+
+absl::StatusOr<v1::ListPoliciesResponse> ListShownPolicies(const CommandContext& context,
+                                                           v1::Consistency consistency) {
+  if (context.output != "text") return v1::ListPoliciesResponse();
+  v1::ListPoliciesRequest request;
+  request.set_consistency(consistency);
+  auto all = OperationCalls{context}.List(request);
+  if (IsUnknownMethod(all.status()) || IsLevelTooLow(all.status()))
+    return v1::ListPoliciesResponse();
+  return all;
 }
 
 }  // namespace blixard::rpc

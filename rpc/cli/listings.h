@@ -26,6 +26,11 @@ absl::StatusOr<v1::ListPoolsResponse> ListAllPools(const CommandContext& context
 absl::StatusOr<v1::ListTenantsResponse> ListAllTenants(const CommandContext& context,
                                                        v1::Consistency consistency = {});
 
+// The budgets and tenant limits that text output adds to groups and tenants. Empty for other
+// formats, and if the caller may not read them or the cluster has none yet.
+absl::StatusOr<v1::ListPoliciesResponse> ListShownPolicies(const CommandContext& context,
+                                                           v1::Consistency consistency);
+
 }  // namespace blixard::rpc
 
 #endif  // BLIXARD_RPC_CLI_LISTINGS_H_

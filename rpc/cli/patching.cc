@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/text_output.h"
+#include "rpc/client/operations_client.h"
 
 namespace blixard::rpc {
 namespace {
@@ -75,10 +76,29 @@ absl::Status RetryOnConflict(const CommandContext& context,
   }
 }
 
+absl::StatusOr<v1::Vm> FindPlacedSince(PlacementClient& client, const v1::GetVmRequest& vm,
+                                       uint64_t operation) {
+  const auto placed = client.Ask(vm);
+  if (!placed.ok()) return placed.status();
+  v1::GetOperationRequest request;
+  request.set_tenant(vm.tenant());
+  request.set_id(operation);
+  const auto queued = OperationsClient(client).Ask(request);
+  if (!queued.ok()) return queued.status();
+  if (queued->operation().state() == v1::Operation::SUCCEEDED) return placed->vm();
+  return absl::AbortedError("the VM was replaced");
+}
+
 void ReportRemovedLabels(const LabelMap& before, const LabelMap& after, v1::UpdateReport* report) {
   LabelMap removed = before;
   for (const auto& label : after) removed.erase(label.first);
   for (const std::string& label : FormatLabels(removed)) report->add_removed("label " + label);
+}
+
+absl::Status PrintUpdated(const CommandContext& context, absl::Status sent,
+                          const std::string& subject) {
+  if (sent.ok()) PrintLine(context.json() ? "{}" : subject + " updated");
+  return sent;
 }
 
 absl::Status PrintUpdate(const CommandContext& context, const std::string& summary,

@@ -40,8 +40,16 @@ absl::StatusOr<bool> SupportsPatches(const CommandContext& context);
 absl::Status RetryOnConflict(const CommandContext& context,
                              const std::function<absl::Status()>& attempt);
 
+// Reads a VM that was pending with `operation`. kAborted unless that has placed it.
+absl::StatusOr<v1::Vm> FindPlacedSince(PlacementClient& client, const v1::GetVmRequest& vm,
+                                       uint64_t operation);
+
 // Adds the labels of `before` whose keys `after` lacks to report->removed.
 void ReportRemovedLabels(const LabelMap& before, const LabelMap& after, v1::UpdateReport* report);
+
+// Returns `sent`. After a success, prints "<subject> updated", or the empty response as JSON.
+absl::Status PrintUpdated(const CommandContext& context, absl::Status sent,
+                          const std::string& subject);
 
 // Prints the result of a replacing command: `summary`, what it removed, and that
 // `blixardctl <object> set` would have kept that.

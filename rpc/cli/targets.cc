@@ -77,7 +77,7 @@ class TargetRunner {
   absl::Status Run() {
     absl::StatusOr<std::vector<TargetObject>> objects = selectors_.empty() ? ReadNames() : Select();
     if (!objects.ok()) return objects.status();
-    if (only_lists_) return PrintDryRun(*objects);
+    if (only_lists_) return DryRun(*objects);
     // Deleting a placed VM can place a pending one, which is then no longer as it was read.
     if (Prompts()) std::ranges::stable_partition(*objects, &TargetObject::is_pending);
     for (TargetObject& object : *objects) object.seen.MergeFrom(context_.precondition);
@@ -229,13 +229,12 @@ class TargetRunner {
         absl::StrCat("no ", noun(), scope, " matches ", absl::StrJoin(selectors_, ",")));
   }
 
-  absl::Status PrintDryRun(const std::vector<TargetObject>& objects) const {
-    v1::SelectedObjects selected;
-    for (const std::string& name : DisplayNames(objects)) selected.add_names(name);
-    return PrintResponse<v1::SelectedObjects>(context_, selected, [&](const auto& all) {
-      for (const std::string& name : all.names())
-        PrintLine(absl::StrCat("dry run: ", verb(), " ", name));
-    });
+  absl::Status DryRun(const std::vector<TargetObject>& objects) const {
+    if (targets_.check) {
+      absl::Status checked = objects.size() == 1 ? RunStep(objects.front()) : RunSteps(objects);
+      if (!checked.ok()) return checked;
+    }
+    return PrintDryRun(context_, verb(), DisplayNames(objects));
   }
 
   bool Prompts() const {
@@ -259,7 +258,7 @@ class TargetRunner {
     context_.precondition = object.seen;
     *targets_.name = object.name;
     if (has_tenants()) *targets_.tenant = object.tenant;
-    return step_();
+    return only_lists_ ? targets_.check() : step_();
   }
 
   absl::Status RunSteps(const std::vector<TargetObject>& objects) const {
@@ -291,6 +290,15 @@ class TargetRunner {
 };
 
 }  // namespace
+
+absl::Status PrintDryRun(const CommandContext& context, const std::string& verb,
+                         const std::vector<std::string>& names) {
+  v1::SelectedObjects selected;
+  for (const std::string& name : names) selected.add_names(name);
+  return PrintResponse<v1::SelectedObjects>(context, selected, [&](const auto&) {
+    for (const std::string& name : names) PrintLine(absl::StrCat("dry run: ", verb, " ", name));
+  });
+}
 
 void RunForEach(CLI::App& command, CommandContext& context, const Targets& targets,
                 std::function<absl::Status()> step) {

@@ -28,7 +28,12 @@ struct Targets {
   std::string* tenant = nullptr;         // of VMs and groups, also given as TENANT/NAME
   Confirmation* confirmation = nullptr;  // with --yes, several objects are confirmed at once
   Use use = Use::kWrite;
+  std::function<absl::Status()> check{};  // if set, --dry-run runs it in place of the step
 };
+
+// Prints the objects that the command `verb`, e.g. "vm set", would change.
+absl::Status PrintDryRun(const CommandContext& context, const std::string& verb,
+                         const std::vector<std::string>& names);
 
 // Adds the names and -l to `command`, and to a write --if-version, --if-id and --dry-run. Several
 // names are first checked to exist. What that or a selector has read is the context's precondition

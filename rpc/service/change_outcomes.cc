@@ -199,7 +199,7 @@ grpc::Status Describe(OutcomeCode code, const Request& request) {
       return {grpc::StatusCode::NOT_FOUND, "pool not found; see blixardctl pool list"};
     case OutcomeCode::kProtected:
       return {grpc::StatusCode::FAILED_PRECONDITION,
-              "the VM is protected from deletion; see blixardctl vm options --help"};
+              "the VM is protected from deletion; see blixardctl vm set --help"};
     case OutcomeCode::kIdReused:
     case OutcomeCode::kIdAnswered:
       break;  // told with what they name

@@ -9,9 +9,9 @@
 
 #include "absl/time/clock.h"
 #include "rpc/cli/apply/batch_sender.h"
+#include "rpc/cli/patching.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/progress.h"
-#include "rpc/client/operations_client.h"
 #include "rpc/client/preconditions.h"
 #include "rpc/inventory/executor.h"
 #include "rpc/inventory/plan/usage.h"
@@ -106,16 +106,10 @@ absl::StatusOr<v1::Precondition> FollowPlacement(const manifest::PendingVm& pend
   v1::GetVmRequest get;
   get.set_tenant(inventory::TenantOrDefault(seen.tenant()));
   get.set_name(seen.name());
-  const auto placed = client.Ask(get);
+  const auto placed = FindPlacedSince(client, get, seen.status().operation());
   if (!placed.ok()) return placed.status();
-  v1::GetOperationRequest request;
-  request.set_tenant(get.tenant());
-  request.set_id(seen.status().operation());
-  const auto queued = OperationsClient(client).Ask(request);
-  if (!queued.ok()) return queued.status();
-  if (queued->operation().state() != v1::Operation::SUCCEEDED || !pending.Matches(placed->vm()))
-    return absl::AbortedError("the VM was changed or replaced");
-  return PreconditionOf(placed->vm());
+  if (!pending.Matches(*placed)) return absl::AbortedError("the VM was changed or replaced");
+  return PreconditionOf(*placed);
 }
 
 std::vector<absl::Status> SendPhase(const manifest::PhasePlan& phase, PlacementClient& client,

@@ -143,7 +143,7 @@ void PlanGroup(PlanBuilder& builder, const Group& stated) {
     set_budget.mutable_budget()->set_max_unavailable(stated.max_unavailable());
   } else if (live.groups.contains(key) && live.budgets.contains(key) &&
              builder.KeepsSafeguard("max_unavailable", live.budgets.at(key).set_by(),
-                                    "group budget")) {
+                                    "group set --remove-max-unavailable")) {
     wanted.set_max_unavailable(live.budgets.at(key).max_unavailable());
   }
   std::vector<inventory::Request> requests;

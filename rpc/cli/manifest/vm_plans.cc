@@ -65,13 +65,13 @@ void KeepSafeguards(PlanBuilder& builder, const v1::VmStatus& live, v1::VmStatus
   // A tenant may not unpin, even if an operator has applied this manifest for it.
   if (live.options().pinned() && !wanted.options().pinned() &&
       builder.KeepsSafeguard("pinned", builder.live.is_tenant_role ? "" : live.pinned_by(),
-                             "vm unpin"))
+                             "vm set --pinned=false"))
     wanted.mutable_options()->set_pinned(true);
   if (live.options().protected_() && !wanted.options().protected_() &&
-      builder.KeepsSafeguard("protected", live.protected_by(), "vm options"))
+      builder.KeepsSafeguard("protected", live.protected_by(), "vm set --protected=false"))
     wanted.mutable_options()->set_protected_(true);
   if (live.guest_options().keep_disks() && !wanted.guest_options().keep_disks() &&
-      builder.KeepsSafeguard("keep_disks", live.disks_kept_by(), "vm options"))
+      builder.KeepsSafeguard("keep_disks", live.disks_kept_by(), "vm set --keep-disks=false"))
     wanted.mutable_guest_options()->set_keep_disks(true);
 }
 

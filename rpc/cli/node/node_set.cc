@@ -12,10 +12,12 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/cluster/problems_command.h"
 #include "rpc/cli/commands.h"
+#include "rpc/cli/extra_writes.h"
 #include "rpc/cli/group_rules.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/name_flag.h"
+#include "rpc/cli/node/cpu_features.h"
 #include "rpc/cli/node/node_show.h"
 #include "rpc/cli/patching.h"
 #include "rpc/cli/resource_flags.h"
@@ -32,6 +34,8 @@ struct NodeSetFlags {
   ResourceFlags capacity;
   TraitFlags traits;
   HostFlags host;
+  CpuFeatureFlags cpu;
+  const CLI::Option* cordoned = nullptr;
   std::vector<std::string> remove_labels;
   std::vector<std::string> remove_taints;
   std::vector<std::string> remove_gpus;
@@ -65,7 +69,7 @@ void AddRemovals(const NodeSetFlags& flags, v1::PatchNodeRequest* patch) {
   }
 }
 
-// Covers every flag except --remove-taint.
+// Leaves out the node's name and --remove-taint.
 absl::StatusOr<v1::PatchNodeRequest> MakePatch(const NodeSetFlags& flags) {
   v1::PatchNodeRequest patch;
   AddRemovals(flags, &patch);
@@ -79,10 +83,8 @@ absl::StatusOr<v1::PatchNodeRequest> MakePatch(const NodeSetFlags& flags) {
   *patch.mutable_gpus() = traits.gpus();
   *patch.mutable_others() = traits.others();
   if (traits.has_overcommit()) patch.mutable_overcommit()->MergeFrom(traits.overcommit());
-  if (traits.cordoned()) patch.set_cordoned(true);
+  if (flags.cordoned->count() > 0) patch.set_cordoned(traits.cordoned());
   if (flags.traits.numa_cells > 0) patch.set_even_cells(flags.traits.numa_cells);
-  if (patch.ByteSizeLong() == 0 && flags.remove_taints.empty()) return NothingToChangeError();
-  patch.set_name(flags.name);
   return patch;
 }
 
@@ -116,14 +118,24 @@ absl::Status Send(v1::PatchNodeRequest patch, const std::vector<TaintPattern>& r
     if (!found.ok()) return found.status();
     RemoveTaints(removed_taints, found->node(), &patch);
   }
-  return AskAndPrint(context, patch, [&](const v1::PatchNodeResponse&) {
-    return absl::StrCat("node ", patch.name(), " updated\n");
-  });
+  return context.Ask(patch).status();
+}
+
+ExtraWrites MakeExtraWrites(const NodeSetFlags& flags, const CommandContext& context) {
+  ExtraWrites writes(context);
+  v1::SetCpuFeaturesRequest cpu;
+  cpu.set_node(flags.name);
+  flags.cpu.AddWrite(cpu, writes);
+  return writes;
 }
 
 absl::Status SetNode(const NodeSetFlags& flags, const CommandContext& context) {
-  const absl::StatusOr<v1::PatchNodeRequest> patch = MakePatch(flags);
+  absl::StatusOr<v1::PatchNodeRequest> patch = MakePatch(flags);
   if (!patch.ok()) return patch.status();
+  const bool has_patch = patch->ByteSizeLong() > 0 || !flags.remove_taints.empty();
+  ExtraWrites writes = MakeExtraWrites(flags, context);
+  if (!has_patch && writes.empty()) return NothingToChangeError();
+  patch->set_name(flags.name);
   std::vector<TaintPattern> removed_taints;
   for (const std::string& word : flags.remove_taints) {
     const absl::StatusOr<TaintPattern> pattern = ParseToleration(word);
@@ -133,8 +145,17 @@ absl::Status SetNode(const NodeSetFlags& flags, const CommandContext& context) {
   if (patch->labels_size() + patch->remove_labels_size() > 0) {
     if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
   }
-  const auto send = [&] { return Send(*patch, removed_taints, context); };
-  return WarnOfViolations(context, "", [&] { return RetryOnConflict(context, send); });
+  if (has_patch && !writes.empty()) {
+    const auto found = FindNode(context, flags.name);
+    if (!found.ok()) return found.status();
+    writes.BindTo(found->node());
+  }
+  const auto attempt = [&] { return Send(*patch, removed_taints, context); };
+  const ExtraWrites::Patch send = [&] { return RetryOnConflict(context, attempt); };
+  return WarnOfViolations(context, "", [&] {
+    return PrintUpdated(context, writes.SendAfter(has_patch ? send : nullptr),
+                        "node " + flags.name);
+  });
 }
 
 void AddRemovalFlags(CLI::App& set, NodeSetFlags& flags) {
@@ -167,6 +188,11 @@ void AddNodeSet(CLI::App& node, CommandContext& context) {
   flags->traits.AddTo(set);
   flags->host.AddTo(set);
   RemoveDefaultsFromHelp(set);
+  flags->cordoned =
+      set.get_option("--cordoned")
+          ->description(
+              "Mark the node as unschedulable; --cordoned=false lifts that, and cancels its drain");
+  flags->cpu.AddTo(set);
   AddRemovalFlags(set, *flags);
   set.footer(
       "Removals apply first. NUMA cells follow the capacity. VMs stay on the node even if they "
@@ -175,7 +201,10 @@ void AddNodeSet(CLI::App& node, CommandContext& context) {
       "Examples:\n"
       "  blixardctl node set rack1-a --label rack=7 --remove-taint owner\n"
       "  blixardctl node set gpu-1 --failed-gpu 3 --reserved-memory-gib 16");
-  RunForEach(set, flags, context, SetNode, {.kind = ObjectKind::kNode, .name = &flags->name});
+  RunForEach(set, flags, context, SetNode,
+             {.kind = ObjectKind::kNode, .name = &flags->name, .check = [flags, &context] {
+                return MakeExtraWrites(*flags, context).Check();
+              }});
 }
 
 }  // namespace blixard::rpc

@@ -161,8 +161,7 @@ absl::Status Update(const UpdateFlags& flags, const CommandContext& context) {
 
 void AddNodeUpdate(CLI::App& node, CommandContext& context) {
   auto flags = std::make_shared<UpdateFlags>();
-  CLI::App& update =
-      *node.add_subcommand("update", "Resize a node or replace its attributes; see also node set");
+  CLI::App& update = *node.add_subcommand("update", "Resize a node or replace its attributes");
 
   flags->capacity.AddTo(update, ResourceFlags::Asked::kIfWanted);
   flags->traits.AddTo(update);

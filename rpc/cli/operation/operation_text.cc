@@ -49,9 +49,9 @@ std::string DescribeTemplate(const v1::HostStatus::Template& each) {
       each.outdated() ? "; outdated programs: replace them with the package's examples" : "");
 }
 
-void PrintCpu(int features, const char* object) {
+void PrintCpu(int features) {
   if (features > 0)
-    PrintField("CPU features", fmt::format("{}; see blixardctl {} cpu-features", features, object));
+    PrintField("CPU features", fmt::format("{}; --output json lists them", features));
 }
 
 void PrintHost(const v1::HostStatus& host) {
@@ -188,7 +188,7 @@ void PrintStatus(const v1::Vm& vm) {
   PrintField("boot log", on_node(status.guest().boot_log()));
   PrintField("on its host", status.guest().local_state());
   PrintField("cannot migrate", status.guest().migration_blocker());
-  PrintCpu(status.cpu_features_size(), "vm");
+  PrintCpu(status.cpu_features_size());
 }
 
 void PrintStatus(const v1::Node& node) {
@@ -205,7 +205,7 @@ void PrintStatus(const v1::Node& node) {
   PrintField("operations", absl::StrJoin(status.operations(), ", "));
   if (status.holds() > 0) PrintField("holds", absl::StrCat(status.holds()));
   PrintField("unknown VMs", DescribeUnknownGuests(status));
-  PrintCpu(status.cpu_features_size(), "node");
+  PrintCpu(status.cpu_features_size());
   if (status.has_host()) PrintHost(status.host());
 }
 

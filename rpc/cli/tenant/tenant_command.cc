@@ -11,11 +11,13 @@
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/ask.h"
 #include "rpc/cli/commands.h"
+#include "rpc/cli/extra_writes.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/name_flag.h"
 #include "rpc/cli/patching.h"
 #include "rpc/cli/size_flag.h"
+#include "rpc/cli/targets.h"
 #include "rpc/cli/tenant/tenant_show.h"
 #include "rpc/parsing/amount.h"
 #include "rpc/proto/output.pb.h"
@@ -35,6 +37,8 @@ struct QuotaFlags {
   double gpus = 0;
   std::vector<std::string> resources;
   std::vector<std::string> remove_resources;
+  v1::TenantLimits limits;
+  bool dry_run = false;
   const CLI::App* command = nullptr;
 
   bool has(const char* flag) const { return command->count(flag) > 0; }
@@ -72,10 +76,24 @@ absl::Status SetTenant(const QuotaFlags& flags, const CommandContext& context) {
   if (flags.has("--remove-disk-gib")) removed.set_disk_gib(0);
   if (flags.has("--remove-gpus")) removed.set_gpu_milli(0);
   for (const std::string& name : flags.remove_resources) (*removed.mutable_others())[name] = 0;
-  if (patch->quota().ByteSizeLong() + removed.ByteSizeLong() == 0) return NothingToChangeError();
-  return AskAndPrint(context, *patch, [&](const v1::PatchTenantResponse&) {
-    return absl::StrCat("quota of tenant ", flags.name, " updated\n");
-  });
+  const bool has_quota = patch->quota().ByteSizeLong() + removed.ByteSizeLong() > 0;
+  ExtraWrites writes(context);
+  if (flags.limits.ByteSizeLong() > 0) {
+    v1::SetTenantLimitsRequest request;
+    *request.mutable_limits() = flags.limits;
+    request.mutable_limits()->set_tenant(flags.name);
+    writes.Add(NameFlags(flags.limits), request);
+  }
+  if (!has_quota && writes.empty()) return NothingToChangeError();
+  if (flags.dry_run) {
+    const absl::Status checked = writes.Check();
+    return checked.ok() ? PrintDryRun(context, "tenant set", {flags.name}) : checked;
+  }
+  // Only a patch can check the tenant's version, even if it changes nothing.
+  const bool has_patch = has_quota || context.precondition.version() != 0;
+  const ExtraWrites::Patch send = [&] { return context.Ask(*patch).status(); };
+  return PrintUpdated(context, writes.SendAfter(has_patch ? send : nullptr),
+                      (writes.empty() ? "quota of tenant " : "tenant ") + flags.name);
 }
 
 v1::UpdateReport FindRemoved(const v1::Tenant& before, const v1::TenantAmounts& quota) {
@@ -141,9 +159,15 @@ std::shared_ptr<QuotaFlags> AddLimitFlags(CLI::App& command) {
 }
 
 void AddSet(CLI::App& tenant, CommandContext& context) {
-  CLI::App& set = *tenant.add_subcommand(
-      "set", "Change the named limits of a tenant's quota and keep the rest");
+  CLI::App& set =
+      *tenant.add_subcommand("set", "Change the named limits of a tenant and keep the rest");
   const auto flags = AddLimitFlags(set);
+  set.add_option_function<int32_t>(
+      "--max-priority", [flags](int32_t value) { flags->limits.set_max_priority(value); },
+      "Highest priority that the tenant's VMs may request");
+  set.add_option_function<uint32_t>(
+      "--max-pending", [flags](uint32_t value) { flags->limits.set_max_pending(value); },
+      "Maximum number of the tenant's VMs in the pending queue");
   set.add_flag("--remove-vms")->description("Remove the limit on the number of VMs");
   set.add_flag("--remove-vcpu")->description("Remove the limit on vCPUs");
   set.add_flag("--remove-memory-gib")->description("Remove the limit on memory");
@@ -152,15 +176,16 @@ void AddSet(CLI::App& tenant, CommandContext& context) {
   AddKeyList(set, "--remove-resource", flags->remove_resources,
              "Remove the limit on the extended resource with this name");
   AddVersionFlag(set, context);
+  set.add_flag("--dry-run", flags->dry_run, "Check the flags without changing anything");
   set.footer(
-      "Existing VMs are not affected.\n\nExample:\n  blixardctl tenant set blue --gpus 4 "
-      "--remove-vms");
+      "Existing VMs are not affected. VMs created without a tenant belong to the tenant "
+      "\"default\". A tenant's version does not cover --max-priority and --max-pending.\n\n"
+      "Example:\n  blixardctl tenant set blue --gpus 4 --remove-vms --max-priority 100");
   RunStep(set, flags, context, SetTenant);
 }
 
 void AddQuota(CLI::App& tenant, CommandContext& context) {
-  CLI::App& quota =
-      *tenant.add_subcommand("quota", "Replace the quota of a tenant; see also tenant set");
+  CLI::App& quota = *tenant.add_subcommand("quota", "Replace the quota of a tenant");
   quota.footer(
       "An omitted resource becomes unlimited, and removed limits are reported. Existing VMs are "
       "not "

@@ -26,20 +26,29 @@ struct TenantShowFlags {
   ReadFlags reads;
 };
 
-void PrintTenant(const v1::GetTenantResponse& response) {
-  const v1::Tenant& tenant = response.tenant();
+void PrintTenant(const v1::Tenant& tenant, const v1::ListPoliciesResponse& policies) {
   PrintField("name", tenant.name());
   if (tenant.version() != 0) PrintField("version", absl::StrCat(tenant.version()));
   for (const QuotaRow& row : QuotaRows(tenant)) {
     PrintField(row.resource, absl::StrCat(row.used, " used, ",
                                           row.limit.empty() ? "no limit" : "limit ", row.limit));
   }
+  for (const v1::TenantLimits& limits : policies.limits()) {
+    if (limits.tenant() != tenant.name()) continue;
+    PrintField("max priority", absl::StrCat(limits.max_priority()));
+    PrintField("max pending", absl::StrCat(limits.max_pending()));
+  }
 }
 
 absl::Status GetTenant(const TenantShowFlags& flags, const CommandContext& context) {
   std::string name = flags.name.empty() ? context.tenant : flags.name;
   if (name.empty()) name = std::string(scheduler::kDefaultTenant);
-  return PrintResponse(context, FindTenant(context, name, flags.reads.consistency()), PrintTenant);
+  const auto found = FindTenant(context, name, flags.reads.consistency());
+  if (!found.ok()) return found.status();
+  const auto policies = ListShownPolicies(context, flags.reads.consistency());
+  if (!policies.ok()) return policies.status();
+  return PrintResponse(context, found,
+                       [&](const auto& one) { PrintTenant(one.tenant(), *policies); });
 }
 
 TextTable TabulateTenants(const v1::ListTenantsResponse& all) {

@@ -163,10 +163,10 @@ void SubmitFlags::AddForPlacement(CLI::App& command) {
       ->needs("--template");
   await.AddTo(command, "the guest runs");
   CLI::Option* const waits = command.add_flag(
-      "--wait", wait,
+      "--queue,--wait", wait,
       "If no node fits, join the pending queue and exit with code 0; see blixardctl vm pending");
   command
-      .add_option("--wait-seconds", wait_seconds,
+      .add_option("--queue-seconds,--wait-seconds", wait_seconds,
                   "Leave the pending queue after this many seconds. Default: no limit")
       ->needs(waits);
   command.add_flag("--preempt", preempt,
@@ -177,7 +177,7 @@ absl::Status SubmitVms(const CommandContext& context, const SubmitFlags& flags,
                        const v1::PlaceVmsRequest& batch, bool dry_run) {
   if (batch.vms_size() > 1 && batch.at_least() != static_cast<uint32_t>(batch.vms_size())) {
     return absl::InvalidArgumentError(
-        "VMs with --wait, --priority, --template or another lifecycle flag are placed as a gang; "
+        "VMs with --queue, --priority, --template or another lifecycle flag are placed as a gang; "
         "add --all, or create them one at a time");
   }
   if (flags.guest_id != 0) {

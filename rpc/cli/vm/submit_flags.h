@@ -24,7 +24,7 @@ struct SubmitFlags {
   bool preempt = false;
   uint64_t guest_id = 0;  // of an unknown guest to adopt
 
-  void AddOptions(CLI::App& command);       // those that vm options can change
+  void AddOptions(CLI::App& command);       // those that vm set can change
   void AddGuestOptions(CLI::App& command);  // likewise
   void AddForAdoption(CLI::App& command);
   void AddForUnknownGuest(CLI::App& command);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iostream>
 #include <memory>
 #include <string>
 #include <tuple>
@@ -155,6 +156,24 @@ TextTable TabulateVms(const v1::ListVmsResponse& all, bool show_labels) {
   return table;
 }
 
+// The listing has succeeded, so a failed read is no error. Older servers have no queue.
+void NotePendingVms(const VmListFlags& flags, const CommandContext& context) {
+  v1::ListPendingVmsRequest request;
+  request.set_consistency(flags.reads.consistency());
+  if (!flags.tenant.empty()) request.set_tenant(flags.tenant);
+  constexpr int kEnough = 1000;  // a long queue must not slow down every listing
+  int count = 0;
+  do {
+    const auto page = OperationCalls{context}.Ask(request);
+    if (!page.ok()) return;
+    count += page->vms_size();
+    request.set_page_token(page->next_page_token());
+  } while (request.page_token() != 0 && count < kEnough);
+  if (count == 0) return;
+  std::cerr << "note: " << (request.page_token() != 0 ? "at least " : "") << count
+            << (count == 1 ? " VM is" : " VMs are") << " pending; see blixardctl vm pending\n";
+}
+
 absl::Status ListVms(const VmListFlags& flags, const CommandContext& context) {
   v1::ListVmsRequest request;
   request.set_page_size(kListPageSize);
@@ -182,9 +201,11 @@ absl::Status ListVms(const VmListFlags& flags, const CommandContext& context) {
     if (absl::Status found = CheckGroupExists(flags, context); !found.ok()) return found;
   }
   flags.listing.Apply(vms, StatesOf);
-  return PrintListing(context, all, [&](const auto& shown) {
+  absl::Status printed = PrintListing(context, all, [&](const auto& shown) {
     return TabulateVms(shown, flags.listing.show_labels);
   });
+  NotePendingVms(flags, context);
+  return printed;
 }
 
 }  // namespace
@@ -220,7 +241,7 @@ void AddVmList(CLI::App& vm, CommandContext& context) {
        {"disk", by([](const v1::Vm& each) { return each.resources().disk_gib(); })}});
   flags->reads.AddTo(list);
   list.footer(
-      "VMs in the pending queue are listed by vm pending.\n\n"
+      "A note on standard error counts the pending VMs, which vm pending lists.\n\n"
       "Examples:\n  blixardctl vm list --tenant blue -l app=web\n"
       "  blixardctl vm list --state failed,paused -o name");
   RunStep(list, flags, context, ListVms);

@@ -1,4 +1,4 @@
-// blixardctl vm set, which changes only what it names, and vm update, which replaces the labels.
+// blixardctl vm set, which changes only what it names, and the hidden vm update.
 #include <cstdint>
 #include <memory>
 #include <set>
@@ -11,11 +11,13 @@
 #include "rpc/cli/ask.h"
 #include "rpc/cli/cluster/problems_command.h"
 #include "rpc/cli/commands.h"
+#include "rpc/cli/extra_writes.h"
 #include "rpc/cli/group_rules.h"
 #include "rpc/cli/json.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/list_flag.h"
 #include "rpc/cli/name_flag.h"
+#include "rpc/cli/node/cpu_features.h"
 #include "rpc/cli/patching.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/cli/resource_flags.h"
@@ -32,6 +34,8 @@ namespace {
 
 struct VmSetFlags {
   VmFlags vm;
+  std::string template_name;
+  CpuFeatureFlags cpu;
   std::vector<std::string> remove_labels;
   std::vector<std::string> remove_groups;
   std::vector<std::string> remove_resources;
@@ -54,10 +58,11 @@ void WarnOfDiskSize(const VmFlags& flags, const CommandContext& context) {
     PrintWarning(absl::StrCat("VM ", VmName(flags.tenant, flags.name), ": ", warning));
 }
 
-// Prints a v1::PatchVmResponse or v1::UpdateVmResponse. `report` lists what the request removes.
-template <class Response>
-absl::Status PrintResult(const absl::StatusOr<Response>& response, v1::UpdateReport report,
-                         const VmFlags& flags, const CommandContext& context) {
+// Sends a v1::PatchVmRequest or v1::UpdateVmRequest, and notes the VM's placement in `report`.
+template <class Request>
+absl::Status ChangeSpec(const Request& request, const VmFlags& flags, const CommandContext& context,
+                        v1::UpdateReport* report) {
+  const auto response = context.Ask(request);
   if (!response.ok()) return response.status();
   const std::string name = VmName(flags.tenant, flags.name);
   if (response->has_no_fit()) {
@@ -66,9 +71,14 @@ absl::Status PrintResult(const absl::StatusOr<Response>& response, v1::UpdateRep
                                             "\" on its node: ", DescribeNoFit(response->no_fit())));
   }
   if (flags.resources.disk_gib) WarnOfDiskSize(flags, context);
-  const v1::VmPlacement& placement = response->placement();
-  *report.mutable_placement() = placement;
-  std::string summary = absl::StrCat("VM ", name, " updated");
+  *report->mutable_placement() = response->placement();
+  return absl::OkStatus();
+}
+
+absl::Status PrintVmUpdate(const v1::UpdateReport& report, const VmFlags& flags,
+                           const CommandContext& context) {
+  const v1::VmPlacement& placement = report.placement();
+  std::string summary = absl::StrCat("VM ", VmName(flags.tenant, flags.name), " updated");
   // A resize may move the VM to other cells.
   if (!placement.cells().empty() || !placement.gpus().empty())
     summary += "; it is on " + DescribeLocation(placement);
@@ -108,8 +118,10 @@ absl::Status UpdateVm(const VmFlags& flags, const CommandContext& context) {
       ReportRemovedLabels(found->vm().labels(), patch.labels(), &report);
       patch.set_if_version(found->vm().version());  // so that the report is exact
     }
-    if (*supports_patches) return PrintResult(context.Ask(patch), report, flags, context);
-    return PrintResult(context.Ask(ToUpdate(patch, found->vm())), report, flags, context);
+    const absl::Status sent =
+        *supports_patches ? ChangeSpec(patch, flags, context, &report)
+                          : ChangeSpec(ToUpdate(patch, found->vm()), flags, context, &report);
+    return sent.ok() ? PrintVmUpdate(report, flags, context) : sent;
   });
 }
 
@@ -132,7 +144,7 @@ bool ChangesGpuModels(const VmSetFlags& flags) {
   return !flags.vm.needs.gpu_models.empty() || !flags.remove_gpu_models.empty();
 }
 
-// Covers every flag except those for GPU models.
+// Leaves out the VM's name and the GPU models.
 absl::StatusOr<v1::PatchVmRequest> MakePatch(const VmSetFlags& flags) {
   v1::PatchVmRequest patch;
   AddRemovals(flags, &patch);
@@ -158,9 +170,6 @@ absl::StatusOr<v1::PatchVmRequest> MakePatch(const VmSetFlags& flags) {
   if (flags.has("--local-disks")) patch.set_local_disks(needs.local_disks());
   if (flags.has("--gpu-locality")) patch.set_gpu_locality(needs.gpu_locality());
   if (flags.has("--huge-pages")) patch.set_huge_page_mib(needs.huge_page_mib());
-  if (patch.ByteSizeLong() == 0 && !ChangesGpuModels(flags)) return NothingToChangeError();
-  patch.set_name(flags.vm.name);
-  patch.set_tenant(flags.vm.tenant);
   return patch;
 }
 
@@ -180,27 +189,71 @@ absl::Status CompleteGpus(const VmSetFlags& flags, const v1::Vm& vm, v1::PatchVm
   return absl::OkStatus();
 }
 
-absl::Status Send(v1::PatchVmRequest patch, const VmSetFlags& flags,
-                  const CommandContext& context) {
+template <class Request>
+Request AddressedTo(const VmFlags& vm, Request request = {}) {
+  request.set_tenant(vm.tenant);
+  request.set_name(vm.name);
+  return request;
+}
+
+// Disks are kept before a template or the end of protection puts them at risk. The options go last,
+// because they can start a recovery.
+ExtraWrites MakeExtraWrites(const VmSetFlags& flags, const CommandContext& context) {
+  ExtraWrites writes(context);
+  if (const v1::GuestOptions& guest = flags.vm.submit.guest; guest.ByteSizeLong() > 0) {
+    auto request = AddressedTo<v1::SetGuestOptionsRequest>(flags.vm);
+    *request.mutable_guest_options() = guest;
+    writes.Add(NameFlags(guest), request);
+  }
+  if (flags.has("--template")) {
+    auto request = AddressedTo<v1::SetVmTemplateRequest>(flags.vm);
+    request.set_template_name(flags.template_name);
+    writes.Add("--template", request);
+  }
+  v1::SetCpuFeaturesRequest cpu;
+  cpu.set_tenant(flags.vm.tenant);
+  cpu.set_vm(flags.vm.name);
+  flags.cpu.AddWrite(cpu, writes);
+  if (const v1::VmOptions& options = flags.vm.submit.options; options.ByteSizeLong() > 0) {
+    auto request = AddressedTo<v1::SetVmOptionsRequest>(flags.vm);
+    *request.mutable_options() = options;
+    writes.Add(NameFlags(options), request);
+  }
+  return writes;
+}
+
+absl::Status Send(v1::PatchVmRequest patch, const VmSetFlags& flags, const CommandContext& context,
+                  v1::UpdateReport* report) {
   if (patch.gpus().count() > 0 || ChangesGpuModels(flags)) {
     const auto found = FindVm(flags.vm, context);
     if (!found.ok()) return found.status();
     if (absl::Status valid = CompleteGpus(flags, found->vm(), &patch); !valid.ok()) return valid;
   }
-  return PrintResult(context.Ask(patch), {}, flags.vm, context);
+  return ChangeSpec(AddressedTo(flags.vm, patch), flags.vm, context, report);
 }
 
 absl::Status SetVm(const VmSetFlags& flags, const CommandContext& context) {
   const absl::StatusOr<v1::PatchVmRequest> patch = MakePatch(flags);
   if (!patch.ok()) return patch.status();
+  const bool has_patch = patch->ByteSizeLong() > 0 || ChangesGpuModels(flags);
+  ExtraWrites writes = MakeExtraWrites(flags, context);
+  if (!has_patch && writes.empty()) return NothingToChangeError();
+  if (writes.size() + (has_patch ? 1 : 0) > 1) {
+    const auto found = FindVm(flags.vm, context);
+    if (!found.ok()) return found.status();
+    writes.BindTo(found->vm());
+  }
   if (patch->required_size() + patch->alternatives_size() > 0) {
-    v1::GetVmRequest& vm = context.constrained_vms.emplace_back();
-    vm.set_tenant(flags.vm.tenant);
-    vm.set_name(flags.vm.name);
+    context.constrained_vms.push_back(AddressedTo<v1::GetVmRequest>(flags.vm));
     if (absl::Status watched = WatchForMisplacedVms(context); !watched.ok()) return watched;
   }
-  const auto send = [&] { return Send(*patch, flags, context); };
-  const auto change = [&] { return RetryOnConflict(context, send); };
+  v1::UpdateReport report;
+  const auto attempt = [&] { return Send(*patch, flags, context, &report); };
+  const ExtraWrites::Patch send = [&] { return RetryOnConflict(context, attempt); };
+  const auto change = [&] {
+    const absl::Status sent = writes.SendAfter(has_patch ? send : nullptr);
+    return sent.ok() ? PrintVmUpdate(report, flags.vm, context) : sent;
+  };
   if (patch->groups().empty() && patch->remove_groups().empty()) return change();
   return WarnOfViolations(context, flags.vm.tenant, change);
 }
@@ -240,6 +293,14 @@ void AddVmSet(CLI::App& vm, CommandContext& context) {
   flags->vm.needs.AddTo(set);
   RemoveDefaultsFromHelp(set);
   AddList(set, "--label", flags->vm.labels, "VM label, KEY=VALUE, e.g. app=web. Repeatable");
+  flags->vm.submit.AddOptions(set);
+  set.add_flag_function(
+      "--pinned", [flags](int64_t count) { flags->vm.submit.options.set_pinned(count > 0); },
+      "Never migrate the VM, preempt it or restart it elsewhere; --pinned=false lifts that");
+  flags->vm.submit.AddGuestOptions(set);
+  set.add_option("--template", flags->template_name,
+                 "Give this template to a stopped VM that has none");
+  flags->cpu.AddTo(set);
   AddRemovalFlags(set, *flags);
   flags->vm.AddTenant(set);
   set.footer(
@@ -247,16 +308,19 @@ void AddVmSet(CLI::App& vm, CommandContext& context) {
       "Selectors and tolerations replace those with the same key, and need not match the "
       "current node. Joining a group against its rules succeeds with a warning. A disk grows at "
       "the next start, and never shrinks.\n\n"
+      "A refusal changes nothing, or else the error names the flags that were not applied. A VM's "
+      "version covers its size, labels and constraints; --dry-run checks only the other fields.\n\n"
       "Examples:\n"
       "  blixardctl vm set web-1 --memory-gib 8 --label tier=gold --remove-label canary\n"
-      "  blixardctl vm set db-1 --group db");
-  RunForEach(set, flags, context, SetVm, flags->vm.AsTargets());
+      "  blixardctl vm set db-1 --group db --protected --pinned=false");
+  Targets targets = flags->vm.AsTargets();
+  targets.check = [flags, &context] { return MakeExtraWrites(*flags, context).Check(); };
+  RunForEach(set, flags, context, SetVm, targets);
 }
 
 void AddVmUpdate(CLI::App& vm, CommandContext& context) {
   auto flags = std::make_shared<VmFlags>();
-  CLI::App& update =
-      *vm.add_subcommand("update", "Resize a VM in place or replace its labels; see also vm set");
+  CLI::App& update = *vm.add_subcommand("update", "Resize a VM in place or replace its labels");
 
   flags->AddTenant(update);
   flags->resources.AddTo(update, ResourceFlags::Asked::kIfWanted);

@@ -39,5 +39,8 @@ offers 'blixardctl help vm mig' 'migrate'
 offers 'blixardctl vm create web --policy bal' 'balanced'
 offers 'blixardctl vm list --state sto' 'stopping stopped'
 offers 'blixardctl vm list --s' '--state --sort --show-labels --stale'
+offers 'blixardctl tenant ' 'set get list'
+offers 'blixardctl vm create web --qu' '--queue --queue-seconds'
+offers 'blixardctl vm create web --wa' ''
 offers 'blixardctl completion ' 'bash zsh fish'
 exit $((failures > 0))

@@ -1,0 +1,162 @@
+"""One `set` changes every field of its object, and never leaves it half changed in silence."""
+import contextlib
+import json
+import os
+import subprocess
+from collections.abc import Callable, Iterator
+from unittest import mock
+
+from cluster import LARGE, SMALL, TOKENS, ClusterTest, eventually
+from fake_replica import relay
+
+from blixard import v1
+
+REPLACED = {"vm": ["update", "options", "pin", "unpin", "set-template", "cpu-features"],
+            "node": ["update", "cpu-features"], "tenant": ["quota", "limits"], "group": ["budget"]}
+
+
+class SetTest(ClusterTest):
+    def setUp(self) -> None:
+        self.start(1, "--tick-ms=10")
+        self.client.register_node(name="a", capacity=LARGE)
+        self.create("x")
+
+    def create(self, name: str) -> None:
+        self.client.create_vm(name=name, resources=SMALL, labels={"app": "web"})
+
+    def replace(self) -> None:
+        self.client.delete_vm(name="x")
+        self.create("x")
+
+    def vm(self, name: str = "x") -> v1.Vm:
+        return self.client.get_vm(name=name)
+
+    @contextlib.contextmanager
+    def after(self, method: str, action: Callable[[], object]) -> Iterator[None]:
+        """Runs `action` between blixardctl's first call of `method` and its next call."""
+        actions = {method: action}
+        with relay(self.addresses[0], lambda called: actions.pop(called, lambda: None)()) as address:
+            with mock.patch.object(self, "addresses", [address]):
+                yield
+        self.assertFalse(actions)
+
+    def test_vm_set_changes_every_field(self) -> None:
+        output = self.ctl("vm set x --vcpu 2 --priority 3 --pinned --protected --preemptible --eviction stop "
+                          "--restart-without-fence --keep-disks --restart-policy never --cpu-features avx,aes")
+        self.assertEqual(output, "VM x updated\n")
+        options = v1.VmOptions(priority=3, pinned=True, protected=True, preemptible=True, restart_without_fence=True,
+                               eviction="EVICTION_STRATEGY_STOP")
+        vm = self.vm()
+        self.assertEqual((vm.resources.vcpu_milli, vm.status.options, vm.status.cpu_features),
+                         (2000, options, ["aes", "avx"]))
+        self.assertEqual(vm.status.guest_options, v1.GuestOptions(keep_disks=True, restart_policy="NEVER"))
+        json.loads(self.ctl("vm set x --pinned=false --remove-cpu-features -o json"))
+        status = self.vm().status
+        self.assertEqual((status.options.pinned, status.options.protected, status.cpu_features), (False, True, []))
+        self.ctl("vm stop x")
+        self.ctl("vm confirm x")
+        self.ctl("vm set -l app=web --template t --priority 4 --keep-disks=false --label a=b")
+        self.assertEqual((self.vm().status.options.template_name, self.vm().status.options.priority), ("t", 4))
+
+    def test_a_refusal_or_a_dry_run_changes_nothing(self) -> None:
+        self.ctl("tenant set default --max-priority 5")
+        self.ctl("group add g --apart node")
+        before = self.ctl("export")
+        for command, code in (("vm set x --vcpu 2 --keep-disks --priority 6", 1), ("vm set x --vcpu 99 --pinned", 1),
+                              ("vm set x --keep-disks --template t", 1), ("vm set x --priority 6 --dry-run", 1),
+                              ("vm set x --label a=b --template ''", 2), ("vm set x --pinned --vcpu 2 --if-id 9", 1),
+                              ("vm set x --pinned --keep-disks --if-version 9", 1),
+                              ("node set a --label a=b --cpu-features 'a b'", 2),
+                              ("node set a --label a=b --cpu-features avx --if-version 9", 1),
+                              ("tenant set t --max-pending 1 --if-version 9", 1),
+                              ("group set g --max-unavailable 1 --if-version 9", 1)):
+            self.ctl(command, "nothing was changed", code=code)
+        self.ctl("vm set x --pinned --if-version 9", "has changed", code=1)
+        for command in ("vm set x --pinned --vcpu 2", "tenant set t --vms 1 --max-pending 1",
+                        "group set g --max-unavailable 1"):
+            self.ctl(f"{command} --dry-run", "dry run")
+            self.ctl(command.split(" --")[0], "nothing to change", code=2)
+        self.assertEqual(self.ctl("export"), before)
+
+    def test_a_late_refusal_names_the_flags_that_were_not_applied(self) -> None:
+        with self.after("PatchVm", lambda: self.client.set_tenant_limits(limits={"max_priority": 0})):
+            output = self.ctl("vm set x --vcpu 2 --keep-disks --priority 1 --pinned",
+                              "incomplete: applied all flags except --priority, --pinned\n", code=1)
+        self.assertNotIn("updated", output)
+        vm = self.vm()
+        self.assertEqual((vm.resources.vcpu_milli, vm.status.guest_options.keep_disks, vm.status.options.pinned),
+                         (2000, True, False))
+
+    def test_only_the_vm_that_was_read_changes(self) -> None:
+        with self.after("PatchVm", self.replace):
+            self.ctl("vm set x --vcpu 2 --pinned", "was replaced", code=1)
+        with self.after("SetVmOptions", lambda: self.client.patch_vm(name="x", labels={"app": "db"})):
+            self.ctl("vm set -l app=web --vcpu 2 --pinned", "nothing was changed", code=1)
+        self.assertEqual((self.vm().resources.vcpu_milli, self.vm().status.options.pinned), (1000, False))
+        self.ctl(f"vm set x --vcpu 2 --pinned --if-version {self.vm().version}")
+
+    def test_a_pending_vm_is_followed_to_its_node_but_not_to_a_namesake(self) -> None:
+        self.ctl("vm create p --vcpu 64 --memory 1 --queue --queue-seconds 900", "pending")
+        with self.after("PatchVm", lambda: eventually(lambda: not list(self.client.list_pending_vms()))):
+            self.ctl("vm set p --vcpu 1 --priority 2")
+        self.assertEqual(self.vm("p").status.options.priority, 2)
+        self.ctl("vm delete x")
+        self.ctl("vm create x --vcpu 64 --memory 1 --wait --wait-seconds 900", "pending")
+        with self.after("PatchVm", self.replace):
+            self.ctl("vm set x --label a=b --priority 2", "was replaced", code=1)
+        self.assertEqual(self.vm().status.options.priority, 0)
+
+    def test_nodes_tenants_and_groups(self) -> None:
+        self.ctl("node set a --cordoned --cpu-features avx")
+        node = self.client.get_node(name="a")
+        self.assertEqual((node.traits.cordoned, node.status.cpu_features), (True, ["avx"]))
+        self.ctl(f"node set a --cordoned=false --remove-cpu-features --if-version {node.version}")
+        node = self.client.get_node(name="a")
+        self.assertEqual((node.traits.cordoned, node.status.cpu_features), (False, []))
+        self.ctl("tenant set t --vms 3 --max-priority 7")
+        self.ctl(f"tenant set t --max-pending 0 --if-version {self.client.get_tenant(tenant='t').version}")
+        self.assertRegex(self.ctl("tenant get t", "limit 3"), r"max priority: +7\nmax pending: +0\n")
+        self.ctl("group add g --apart node")
+        self.ctl("group add t/g --apart node")
+        self.ctl("group set g t/g --spread zone --max-unavailable 0")
+        self.ctl("group set g t/g --max-unavailable 2")
+        self.ctl("group set g --remove-max-unavailable")
+        self.ctl("group get t/g", "spread by zone; max unavailable 2")
+        self.assertEqual(self.ctl("group list").count("max unavailable"), 1)
+
+    def test_vm_list_notes_pending_vms_on_standard_error(self) -> None:
+        def note(*flags: str) -> str:
+            return subprocess.run([os.environ["BLIXARDCTL"], "--endpoints", self.addresses[0], "vm", "list", *flags],
+                                  check=True, capture_output=True, text=True).stderr
+        self.assertEqual(note(), "")
+        self.ctl("vm create p --vcpu 64 --memory 1 --queue")
+        self.ctl("vm create t/p --vcpu 64 --memory 1 --queue")
+        self.assertEqual(note(), "note: 2 VMs are pending; see blixardctl vm pending\n")
+        self.assertIn("1 VM is pending", note("--tenant=t", "--output=json"))
+        self.assertEqual(note("--tenant=u"), "")
+
+    def test_replaced_commands_and_flags_are_hidden(self) -> None:
+        everything = self.ctl("--help-all", "--queue-seconds")
+        self.assertNotIn("--wait", everything)
+        for kind, verbs in REPLACED.items():
+            offered = self.ctl(f"{kind} unknown", code=2).replace(",", "").split()
+            for verb in verbs:
+                self.assertNotRegex(everything, rf"\b{kind} {verb}\b|\n  {verb} ")
+                self.assertNotIn(verb, offered)
+                self.ctl(f"{kind} {verb} --help", "replaced by")
+
+
+class TenantRoleTest(ClusterTest):
+    def test_a_field_for_operators_stops_the_whole_change(self) -> None:
+        self.start_with_tls()
+        (self.files / "token").write_text(TOKENS["tenant:shop"])
+        tenant = f"--tls-ca {self.ca} --token-file {self.files}/token"
+        self.client.register_node(name="a", capacity=LARGE)
+        self.ctl(f"{tenant} vm create shop/x --vcpu 1 --memory 1")
+        self.ctl(f"{tenant} group add shop/g --apart node")
+        for command in ("vm set x --vcpu 2 --pinned", "group set shop/g --apart zone --max-unavailable 0"):
+            self.ctl(f"{tenant} {command}", "nothing was changed", code=1)
+        self.ctl(f"{tenant} vm set x --memory 2 --protected")
+        self.ctl(f"{tenant} vm get x", "1 vCPU, 2 GiB", "protected")
+        self.assertNotIn("zone", self.ctl(f"{tenant} group get shop/g"))
+        self.ctl(f"{tenant} tenant get", "shop")
