@@ -10,7 +10,7 @@ namespace blixard::scheduler::lifecycle {
 inline Result CheckUnprotected(const VmKey& key, const stored::VmOptions& options) {
   if (!options.protected_()) return {};
   return Refuse(OutcomeCode::kProtected, "cannot delete VM \"", key.name,
-                "\": it is protected; lift that with blixardctl vm options ",
+                "\": it is protected; lift that with blixardctl vm set ",
                 key.tenant.empty() ? kDefaultTenant : key.tenant, "/", key.name,
                 " --protected=false");
 }
