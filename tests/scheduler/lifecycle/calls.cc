@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "glog/logging.h"
 #include "scheduler/operations/rebalance.h"
 #include "scheduler/replicated/format/updates.h"
 #include "scheduler/replicated/format/vm_batch.h"
@@ -63,6 +64,12 @@ Call AddNode(const NodeSpec& node) {
 Call SetCordoned(const std::string& node, bool cordoned) {
   Call call = {.op = RequestOp::kUpdateNode, .name = node};
   EncodeNodeUpdate({.cordoned = cordoned}, call.body);
+  return call;
+}
+
+Call ChangeNode(const std::string& node, const NodePatch& patch) {
+  Call call = {.op = RequestOp::kPatchNode, .name = node};
+  CHECK(EncodePatch(patch, call.body).ok());
   return call;
 }
 

@@ -11,6 +11,7 @@
 #include "absl/functional/function_ref.h"
 #include "scheduler/operations/rebalance_plan.h"
 #include "scheduler/replicated/format/lifecycle.pb.h"
+#include "scheduler/replicated/format/patches.h"
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/leader/placement_planner.h"
@@ -66,6 +67,7 @@ Call Lifecycle(const std::string& name, absl::FunctionRef<void(Body&)> fill);
 
 Call AddNode(const NodeSpec& node);
 Call SetCordoned(const std::string& node, bool cordoned);
+Call ChangeNode(const std::string& node, const NodePatch& patch);
 Call AddGroup(const std::string& name, const GroupRule& rule);
 Call SetPool(const PoolSpec& pool);
 Call Place(const std::string& vm, const Wish& wish = {});  // by PlaceVms

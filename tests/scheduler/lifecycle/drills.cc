@@ -228,10 +228,15 @@ void Drill::WithdrawRestarts() {
   cluster_.Wait(5);
   cluster_.Do(calls::Drain(wish.node));
   cluster_.Wait(static_cast<int>(random_.Below(10)));
+  const bool taints_targets = OneIn(2);
+  for (const auto& [name, host] : hosts_.all()) {
+    if (taints_targets) cluster_.Do(calls::ChangeNode(name, {.taints = {.set = {{"drill"}}}}));
+  }
   std::map<std::string, int> starts;
   for (const Vm& vm : ListVms()) {
     if (vm.node != wish.node || vm.status.observed != stored::VM_RUNNING) continue;
-    cluster_.Do(calls::SetEviction(vm.name, stored::EVICTION_MIGRATE));
+    if (taints_targets && !vm.name.starts_with("member")) continue;  // it may follow its group
+    if (!taints_targets) cluster_.Do(calls::SetEviction(vm.name, stored::EVICTION_MIGRATE));
     starts[vm.name] = hosts_.starts(vm.name);
   }
   cluster_.Wait(60);

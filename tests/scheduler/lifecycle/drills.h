@@ -27,7 +27,8 @@ class Drill {
   // A drain leaves no VM that fits elsewhere. Unless a limit delays a move, it succeeds if its dry
   // run does.
   void DrainNodes();
-  // A drain stops no VM whose owner has withdrawn the permission in time.
+  // A drain stops no VM whose owner has withdrawn the permission in time, or whose target no
+  // longer admits it.
   void WithdrawRestarts();
   // New capacity goes to recoveries, drains and the queue in that order, and within each by
   // priority.

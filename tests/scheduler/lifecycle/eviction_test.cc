@@ -134,6 +134,28 @@ TEST_F(EvictionTest, QueuedLiveMigrationFollowsANewEvictionStrategy) {
   EXPECT_TRUE(Status("v2").is_parked);
 }
 
+TEST_F(EvictionTest, QueuedRestartSparesAGpuThatHasFailed) {
+  for (const char* node : {"a", "b"}) Do(ChangeNode(node, {.devices = {.set = {{"T4", 2}}}}));
+  BootPairOnA({.gpus = 1, .eviction = stored::EVICTION_RESTART});
+  Do(Drain("a"));
+  ASSERT_EQ(Status("v2").target, "b");
+  Do(ChangeNode("b", {.fail_devices = 0b10}));
+  Settle();
+  ExpectRunsOnlyOn("v0", "b");
+  ExpectRunsOnlyOn("v2", "a");
+  EXPECT_EQ(hosts.starts("v2"), 1);
+}
+
+TEST_F(EvictionTest, QueuedMigrationSparesANodeThatWasReserved) {
+  BootPairOnA();
+  const uint64_t drain = Do(Drain("a"));
+  const std::string target = Status("v2").target;
+  Do(ChangeNode(target, {.tenants = {.set = {"blue"}}}));
+  Settle();
+  EXPECT_EQ(Op(drain).state(), Operation::SUCCEEDED);
+  EXPECT_NE(NodeOf("v2"), target);
+}
+
 TEST_F(EvictionTest, PreemptedVmUsesItsBudgetWheneverItShouldRun) {
   BootPairOnA({.vcpus = 4, .priority = -1, .preemptible = true});
   for (const char* node : {"b", "c"}) Do(SetCordoned(node, true));

@@ -188,6 +188,26 @@ std::optional<std::string> FindCpuMismatch(const Editor& editor, const PlacedVmR
                       DescribeReason(Misfit::kCpu, missing));
 }
 
+// What an operator has changed about the target since it was booked.
+std::optional<std::string> FindTargetChange(const Editor& editor, const PlacedVmRecord& guest) {
+  const Fleet& fleet = editor.fleet();
+  const Migration& migration = guest.record.migration();
+  const NodeId target = TargetOf(guest);
+  if (const uint32_t gpus = editor.table().hold(migration.hold()).gpus();
+      gpus != 0 && (gpus & fleet.spec(target).failed_devices) != 0)
+    return "its GPU on " + editor.Describe(target) + " has failed";
+  if (migration.follows_unit()) return std::nullopt;  // as in IsCancelled
+  const DecodedVm decoded(guest.vm.resources, guest.vm.needs);
+  const VmSpec& vm = decoded.config().spec;
+  const ProfileView node = fleet.attributes(Fleet::RowOf(target));
+  const absl::string_view tenant = guest.record.tenant();
+  if (node.MatchesAll(vm.required) && node.MatchesAlternatives(vm) &&
+      node.CountUntolerated(vm.tolerations, TaintEffect::kNoSchedule) == 0 &&
+      node.AdmitsTenant(tenant.empty() ? kDefaultTenant : tenant))
+    return std::nullopt;
+  return "the labels, taints or tenants of " + editor.Describe(target) + " no longer admit it";
+}
+
 // The guest may have started since its migration was planned. The hosts, its eviction strategy or
 // the drain's fallback may have changed.
 std::optional<std::string> FindReasonNotToSend(const Editor& editor, const PlacedVmRecord& guest) {
@@ -208,6 +228,7 @@ std::optional<std::string> FindReasonNotToSend(const Editor& editor, const Place
     return editor.Describe(target) +
            (editor.fleet().is_cordoned(target) ? " was cordoned" : " runs an unknown guest");
   }
+  if (std::optional<std::string> change = FindTargetChange(editor, guest)) return change;
   return rules.IsLive(vm) ? FindCpuMismatch(editor, guest) : std::nullopt;
 }
 
