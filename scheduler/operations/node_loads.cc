@@ -219,16 +219,24 @@ std::shared_ptr<LoadSummary> SummarizeLoad(const Fleet& fleet, absl::Span<const 
   summary->vms.shrink_to_fit();
   std::ranges::sort(summary->vms, {}, &LoadSummary::Vm::id);
   const std::vector<NodeLoad> nodes = SumNodeLoads(fleet, vms, options);
+  std::vector<int32_t> listed_mib(nodes.size());
+  for (const ResidentVm& vm : vms) {
+    listed_mib[Fleet::RowOf(vm.holding.node)] +=
+        static_cast<int32_t>(vm.claim.demand.resources.memory_mib);
+  }
   summary->nodes.resize(nodes.size());
   for (size_t row = 0; row < nodes.size(); ++row) {
     const NodeRoom& room = fleet.room(row);
     if (!room.is_node()) continue;
     const Load& load = nodes[row].load();
+    // Held memory is left to count as booked since. Otherwise it would outlast its hold, and keep
+    // out the very VM that it was held for.
+    const int32_t held_mib = room.promised[1] - room.free[1] - listed_mib[row];
     summary->nodes[row] = {
         .registration = room.registration,
         .busy = {1000 * (ComputeBusyLevel(load.cores) + load.unknown_cores),
-                 load.memory_mib + load.unknown_memory_mib},
-        .booked = {room.promised[0] - room.free[0], room.promised[1] - room.free[1]},
+                 load.memory_mib + load.unknown_memory_mib - static_cast<float>(held_mib)},
+        .booked = {room.promised[0] - room.free[0], listed_mib[row]},
         .has_memory_samples = load.memory_mib > 0};
     summary->expects_memory_samples |= load.memory_mib > 0;
   }

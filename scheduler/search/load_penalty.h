@@ -38,6 +38,8 @@ struct LoadSummary {
   bool has_samples = true;
   // False if no VM reports its memory, and none is about to. Only the bookings then limit it.
   bool expects_memory_samples = false;
+  // True for a few intervals after the samples were lost, as in an election.
+  bool awaits_samples = false;
 };
 
 // What each node has left below the thresholds, in columns that follow the fleet's change log.

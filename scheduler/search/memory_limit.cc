@@ -31,6 +31,12 @@ bool IsExemptFromMemoryLimit(const Claim& claim) {
          (claim.source == kNoNode && claim.may_use_failover_reserve);
 }
 
+// A move can wait for samples. A new VM that cannot is refused only on evidence.
+bool NeedsSamples(const Claim& claim, const LoadSummary& summary) {
+  const bool by_default = claim.source != kNoNode && summary.expects_memory_samples;
+  return summary.awaits_samples ? claim.needs_samples.value_or(by_default) : by_default;
+}
+
 }  // namespace
 
 bool HasMemoryLimit(const Engine& engine) {
@@ -52,15 +58,17 @@ bool ExceedsMemoryLimit(const Engine& engine, const Claim& claim, size_t row) {
   const Fleet& fleet = engine.ledger.fleet();
   const LoadSummary& summary = *engine.policy_state.load;
   const LoadSummary::Node node = summary.Extrapolate(fleet, row);
-  // A move can wait for samples. A new VM is refused only on evidence.
-  if (!node.has_memory_samples && (claim.source == kNoNode || !summary.expects_memory_samples))
-    return false;
+  if (!node.has_memory_samples && !NeedsSamples(claim, summary)) return false;
   float used = node.busy[1];
   if (node.has_memory_samples)  // the VMs that have left may have been idle
     used = std::max(used, std::min(summary.nodes[row].busy[1], static_cast<float>(node.booked[1])));
   const float allowed = static_cast<float>(fleet.physical_limit(row, 1)) - ExpectedLoad(claim)[1];
   return used > allowed || (static_cast<float>(node.booked[1]) > allowed &&
                             ComputeMemoryInUse(engine, row) > allowed);
+}
+
+bool AwaitsMemorySamples(const Engine& engine) {
+  return HasMemoryLimit(engine) && engine.policy_state.load->awaits_samples;
 }
 
 void AddMemoryLimit(const Engine& engine, Constraints& constraints) {

@@ -24,6 +24,8 @@ bool HasMemoryLimit(const Engine& engine);
 float ComputeMemoryInUse(const Engine& engine, size_t row);
 bool ExceedsMemoryLimit(const Engine& engine, const Claim& claim, size_t row);
 void AddMemoryLimit(const Engine& engine, Constraints& constraints);
+// Whether it may reject a node only until that has reported; see Claim::needs_samples.
+bool AwaitsMemorySamples(const Engine& engine);
 
 // Lifts the limit until `trial` is rolled back. Returns whether there was one.
 bool LiftMemoryLimit(Engine& engine, Transaction& trial);

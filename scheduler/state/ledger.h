@@ -107,6 +107,9 @@ struct Claim {
   bool has_booked_disk = false;
   // True if it will get a disk of unknown size, so its storage pool must not be overfull.
   bool makes_unsized_disk = false;
+  // While samples are awaited: whether it stays off unmeasured nodes whose memory it might exhaust.
+  // By default only a move does.
+  std::optional<bool> needs_samples{};
 
   // The one exclusion for held capacity, or null.
   const Exclusion* FindHeldCapacity() const {

@@ -76,7 +76,8 @@ class Balancer::Round {
 
   std::shared_ptr<const LoadSummary> Summarize(Time::duration in_office) const {
     const auto summary = SummarizeLoad(state().ledger().fleet(), vms_, options_);
-    summary->expects_memory_samples |= AwaitsSamples(in_office);
+    summary->awaits_samples = AwaitsSamples(in_office);
+    summary->expects_memory_samples |= summary->awaits_samples;
     return summary;
   }
 

@@ -176,7 +176,8 @@ void AwaitLoadSummary(PlannedState& state) {
   load = std::make_shared<LoadSummary>(
       LoadSummary{.threshold = static_cast<float>(settings.load_threshold_percent()) / 100,
                   .has_samples = false,
-                  .expects_memory_samples = true});
+                  .expects_memory_samples = true,
+                  .awaits_samples = true});
 }
 
 stored::LifecycleRequest::Plan ToPlan(absl::Span<const Move> moves) {

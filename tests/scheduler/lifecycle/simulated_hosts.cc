@@ -292,11 +292,12 @@ std::vector<std::string> SimulatedHosts::HostsOf(const std::string& vm) const {
 void SimulatedHosts::ReportLoad(const LoadClock& clock, LoadStore& loads) const {
   for (const auto& [name, host] : hosts_) {
     for (const auto& [vm, vm_name] : host.running) {
-      if (!host.is_connected || !demands_.contains(vm_name)) continue;
+      if (!host.is_connected || !host.reports_load || !demands_.contains(vm_name)) continue;
       const Resources& size = host.sizes.at(vm);
-      const int32_t demand =
-          std::min<int32_t>(demands_.at(vm_name), static_cast<int32_t>(size.vcpu_milli));
-      CHECK(loads.Record(clock, VmId{vm}, size, {.cpu_milli = {demand}}).ok());
+      const auto& [cpu_milli, memory_mib] = demands_.at(vm_name);
+      const int32_t demand = std::min(cpu_milli, static_cast<int32_t>(size.vcpu_milli));
+      CHECK(loads.Record(clock, VmId{vm}, size, {.cpu_milli = {demand}, .memory_mib = memory_mib})
+                .ok());
     }
   }
 }

@@ -40,6 +40,7 @@ struct Host {
   bool is_on = true;
   bool is_connected = true;
   bool has_joined = false;  // since it was powered on
+  bool reports_load = true;
   bool fails_starts = false;
   bool stalls_stops = false;
   bool fails_transfers = false;               // incoming ones
@@ -65,7 +66,7 @@ struct Host {
 
   void PowerOff() { *this = {.is_on = false, .boot_id = boot_id + 1, .host_id = host_id}; }
   void Repair() {
-    is_on = is_connected = true;
+    is_on = is_connected = reports_load = true;
     reboot_seconds = 0;
     claimed_vm = 0;
     problem.clear();
@@ -112,7 +113,10 @@ class SimulatedHosts {
   void SetTransferSeconds(uint32_t seconds) { transfer_seconds_ = seconds; }
 
   // A guest without a demand is not measured.
-  void SetDemand(const std::string& vm, int32_t cpu_milli) { demands_[vm] = cpu_milli; }
+  void SetDemand(const std::string& vm, int32_t cpu_milli,
+                 std::optional<uint32_t> memory_mib = {}) {
+    demands_[vm] = {cpu_milli, memory_mib};
+  }
   // As the connected agents do once per interval.
   void ReportLoad(const LoadClock& clock, LoadStore& loads) const;
 
@@ -161,7 +165,7 @@ class SimulatedHosts {
   std::map<std::string, int> starts_;
   uint64_t transfers_ = 0;
   uint32_t transfer_seconds_ = 0;
-  std::map<std::string, int32_t> demands_;
+  std::map<std::string, std::pair<int32_t, std::optional<uint32_t>>> demands_;
   std::vector<std::string> maintained_;
   std::set<std::pair<std::string, uint64_t>> maintained_by_;
   uint64_t incompatible_transfers_ = 0;

@@ -15,6 +15,7 @@
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/request_builder.h"
 #include "scheduler/replicated/store/node_failures.h"
+#include "scheduler/search/memory_limit.h"
 #include "scheduler/search/query.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -66,6 +67,7 @@ class Forecaster {
       : editor_(editor), options_(options) {}
 
   Forecast Run() {
+    holds_unmeasured_room_ = AwaitsMemorySamples(engine_);
     const std::vector<ResidentVm> lost = ListLostVms();
     std::vector<ResidentVm> left_over;
     {
@@ -236,6 +238,10 @@ class Forecaster {
       for (VmToPlace& vm : gang) vm.node = kNoNode;
       decisions = PlaceAll(engine_, gang);
     }
+    if (!decisions.back().is_placed() && tier == Tier::kRecovery && holds_unmeasured_room_) {
+      for (VmToPlace& vm : gang) vm.claim.needs_samples = false;
+      decisions = PlaceAll(engine_, gang);
+    }
     if (!decisions.back().is_placed()) return false;
     for (size_t i = 0; i < unit.size(); ++i) {
       forecast_.vms.push_back({.id = unit[i].id,
@@ -272,6 +278,7 @@ class Forecaster {
   std::deque<DecodedVm> specs_;
   Transaction trial_{engine_.journal};
   std::set<uint64_t> nominated_;
+  bool holds_unmeasured_room_ = false;  // for a lost VM that may fit once the samples arrive
   Forecast forecast_;
 };
 

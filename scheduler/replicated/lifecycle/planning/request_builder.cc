@@ -116,6 +116,8 @@ Claim RequestBuilder::Build(memory::Arena& arena, const Claim& booking, const Vm
     AddRulesOfMove(vm, claim);
     return claim;
   }
+  // Otherwise an election would admit all requests that the memory limit has kept waiting.
+  claim.needs_samples = vm.submission != nullptr && vm.submission->wait();
   claim.has_booked_disk =
       vm.submission != nullptr && editor_.table().Has(RecordKind::kDisks, vm.submission->vm());
   claim.makes_unsized_disk = vm.submission != nullptr && claim.vm->resources.disk_gib == 0 &&

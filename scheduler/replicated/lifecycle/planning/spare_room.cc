@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/lifecycle/planning/forecast.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
+#include "scheduler/search/memory_limit.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -75,8 +76,10 @@ void UpdateHeldRoom(const Editor& editor, Tier tier) {
   const bool is_complete = held.forecast().has_drains || !needs_drains;
   if (held.validity == Validity::kCurrent && is_complete) return;
   if (!MayHoldRoom(editor.table())) return held.Replace({.has_drains = true});
-  // The agenda itself orders the VMs of fenced nodes, and those of drains.
+  // The agenda itself orders the VMs of fenced nodes, and those of drains, unless some
+  // wait for samples.
   const bool may_be_outranked = needs_drains || !editor.index().silent.empty() ||
+                                AwaitsMemorySamples(editor.state().engine()) ||
                                 (tier == Tier::kDrain && !editor.index().fenced.empty());
   if (!may_be_outranked && !held.Outranks(RankOf(Tier::kDrain))) return;
   if (!MayForecast(editor) && held.validity == Validity::kStale && is_complete) return;

@@ -1,0 +1,104 @@
+// Recoveries and the queue on hosts that report overcommitted memory. Each seed times the samples,
+// stops and elections differently.
+#include <cstdint>
+#include <string>
+
+#include "memory_optimization/split_mix.h"
+#include "tests/scheduler/lifecycle/fixture.h"
+
+namespace blixard::scheduler::lifecycle {
+namespace {
+
+// Each host has 16 GiB and can book 24. Host b has room for the VM of host a, and little more.
+class MeasuredMemoryTest : public LifecycleTest, public testing::WithParamInterface<uint64_t> {
+ protected:
+  static constexpr int kInterval = 10;
+
+  MeasuredMemoryTest() {
+    for (const std::string node : {"a", "b"}) {
+      Do(calls::AddNode({.name = node,
+                         .capacity = {.vcpu_milli = 64000, .memory_mib = 16384},
+                         .overcommit = {.memory = 1500}}));
+      hosts[node] = {};
+    }
+    Wait(2);
+    Boot("lost", {.vcpus = 8, .node = "a", .priority = 5});
+    Boot("base", {.vcpus = 15, .node = "b"});
+    UseGib("lost", 8);
+    UseGib("base", 4);
+  }
+  void UseGib(const std::string& vm, uint32_t gib) { hosts.SetDemand(vm, 100, gib * 1024); }
+  void WaitIntervals(int at_least) {
+    Wait(at_least * kInterval + static_cast<int>(random_.Below(kInterval)));
+  }
+  void PlaceByLoad() {
+    Do(calls::Configure([](stored::Settings& settings) {
+      settings.set_load_interval_seconds(kInterval);
+      settings.set_load_aware_placement(true);
+    }));
+    WaitIntervals(4);
+  }
+  void ElectWithoutSamplesOfB() {
+    hosts["b"].reports_load = false;
+    Elect();
+    WaitIntervals(0);
+  }
+  void RepairB() {
+    hosts["b"].Repair();
+    WaitIntervals(5);
+  }
+
+  memory::SplitMix random_{GetParam()};
+};
+
+TEST_P(MeasuredMemoryTest, RecoveryPreemptsOnce) {
+  Boot("victim", {.vcpus = 2, .node = "b", .preemptible = true});
+  UseGib("victim", 1);
+  PlaceByLoad();
+  hosts["b"].stalls_stops = true;
+  PowerOffAndFence("a");
+  WaitIntervals(1);
+  if (GetParam() % 2 == 0) ElectWithoutSamplesOfB();
+  hosts["b"].stalls_stops = false;
+  Wait(4);
+  EXPECT_NE(Try(calls::Submit("rival", {.vcpus = 2})).code, OutcomeCode::kOk);
+  RepairB();
+  ExpectRunsOnlyOn("lost", "b");
+  EXPECT_EQ(hosts.starts("victim"), 1);
+}
+
+TEST_P(MeasuredMemoryTest, RecoveryUsesItsReservation) {
+  Do(calls::Reserve(1, {.vcpus = 8, .node = "b", .wait_seconds = 3600}));
+  PlaceByLoad();
+  PowerOffAndFence("a");
+  Wait(4);
+  ExpectRunsOnlyOn("lost", "b");
+}
+
+TEST_P(MeasuredMemoryTest, RecoveryThatAwaitsSamplesKeepsItsRoom) {
+  PlaceByLoad();
+  ElectWithoutSamplesOfB();
+  PowerOffAndFence("a");
+  WaitIntervals(0);
+  EXPECT_THAT(Try(calls::Submit("rival", {.vcpus = 2})).message, testing::HasSubstr("is held"));
+  RepairB();
+  ExpectRunsOnlyOn("lost", "b");
+}
+
+TEST_P(MeasuredMemoryTest, ElectionAdmitsNoRequestThatWaitsForMemory) {
+  UseGib("base", 12);
+  PlaceByLoad();
+  Do(calls::Submit("queued", {.vcpus = 8, .node = "b", .wait = true}));
+  ElectWithoutSamplesOfB();
+  WaitIntervals(0);
+  RepairB();
+  EXPECT_EQ(NodeOf("queued"), "");
+  UseGib("base", 4);
+  WaitIntervals(3);
+  ExpectRunsOnlyOn("queued", "b");
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, MeasuredMemoryTest, testing::Range<uint64_t>(1, 9));
+
+}  // namespace
+}  // namespace blixard::scheduler::lifecycle
