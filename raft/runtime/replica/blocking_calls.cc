@@ -121,6 +121,14 @@ bool AwaitsLearners(const NodeStatus& leader, const ConfigurationChange& change)
   return promotes;
 }
 
+// A deposed leader may not know yet that the members have changed since `term`.
+absl::Status ConfirmLeadership(Replica& replica, Term term, absl::Duration limit) {
+  if (absl::Status confirmed = AwaitReadable(replica, limit); !confirmed.ok()) return confirmed;
+  const NodeStatus node = replica.Status().node;
+  if (node.term == term && node.leader == node.id) return absl::OkStatus();
+  return absl::FailedPreconditionError("this replica is no longer the leader; retry at the leader");
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> ProposeAndWait(Replica& replica, absl::string_view request,
@@ -164,6 +172,8 @@ absl::Status ChangeMembersAndWait(Replica& replica, const ConfigurationChange& c
                                   absl::Duration limit) {
   replica.CheckMayWait("ChangeMembersAndWait");
   ReplicaRequest request = {.kind = ReplicaRequest::Kind::kChangeMembers, .change = change};
+  const auto start = std::chrono::steady_clock::now();
+  std::optional<Term> skipped_in;  // set if nothing was left to commit
   const auto judge = [&](const absl::Status& status) -> std::optional<absl::Status> {
     if (status.ok() || absl::IsInvalidArgument(status)) return status;
     const ReplicaStatus now = replica.Status();
@@ -171,13 +181,19 @@ absl::Status ChangeMembersAndWait(Replica& replica, const ConfigurationChange& c
       std::erase_if(request.change.changes, [&](const MemberChange& one) {
         return !CheckChangesSomething(now.node.configuration, {.changes = {one}}).ok();
       });
-      if (request.change.changes.empty()) return absl::OkStatus();
+      if (request.change.changes.empty()) {
+        skipped_in = now.node.term;
+        return absl::OkStatus();
+      }
     }
     if (now.is_stopped || (absl::IsFailedPrecondition(status) && !AwaitsLearners(now.node, change)))
       return status;
     return std::nullopt;
   };
-  return RepeatRequest(replica, request, limit, judge);
+  absl::Status status = RepeatRequest(replica, request, limit, judge);
+  if (!skipped_in) return status;
+  const absl::Duration spent = absl::FromChrono(std::chrono::steady_clock::now() - start);
+  return ConfirmLeadership(replica, *skipped_in, std::max(limit - spent, absl::ZeroDuration()));
 }
 
 absl::Status TakeLeadershipAndWait(Replica& replica, absl::Duration limit) {

@@ -211,6 +211,18 @@ TEST_F(GroupLifecycleTest, MembershipCallsSkipWhatIsDoneAndRefuseWhatCannotBe) {
   EXPECT_EQ(raft::TakeLeadershipAndWait(*replica).code(), Code::kUnavailable);
 }
 
+TEST_F(GroupLifecycleTest, LeaderWithoutAQuorumDoesNotReportAChangeAsDone) {
+  StartAll(3);
+  Found({1, 2, 3});
+  const raft::ConfigurationChange done = {.changes = {{kRemove, raft::ReplicaId{7}}}};
+  Await([&] {
+    return raft::TakeLeadershipAndWait(*At(1)).ok() &&
+           raft::ChangeMembersAndWait(*At(1), done).ok();
+  });
+  for (const uint64_t host : {2, 3}) ASSERT_TRUE(hosts_[host]->RemoveGroup(kShard).ok());
+  EXPECT_FALSE(raft::ChangeMembersAndWait(*At(1), done).ok());
+}
+
 TEST_F(GroupLifecycleTest, DestroyedGroupIsNeverFoundedAgain) {
   StartAll(1);
   EXPECT_EQ(Reopen(1), Code::kNotFound);
