@@ -222,12 +222,14 @@ void MeasureMaintenance(bool is_packed, Results& results) {
 // A step removes a random VM and places another, on nodes that are 60 % booked.
 class Churn {
  public:
-  explicit Churn(uint32_t nodes) {
+  enum class Memory : uint8_t { kAmple, kOverbooked };
+
+  Churn(uint32_t nodes, Memory kind) : is_overbooked_(kind == Memory::kOverbooked) {
     for (uint32_t i = 0; i < nodes; ++i)
       CHECK(scheduler
                 .AddNode({.name = absl::StrCat("n", i),
-                          .capacity = {16'000, 65'536},
-                          .overcommit = {.vcpu = 2000}})
+                          .capacity = {16'000, is_overbooked_ ? 16'384U : 65'536U},
+                          .overcommit = {.vcpu = 2000, .memory = is_overbooked_ ? 2000U : 1000U}})
                 .ok());
     while (vms.size() < size_t{5} * nodes) vms.push_back(Place());
   }
@@ -245,9 +247,12 @@ class Churn {
 
   void MeasureLoad(uint32_t interval) {
     for (const PlacedVm& vm : vms) {
-      const auto cpu_milli =
-          static_cast<uint32_t>(scheduler.spec(vm).resources.vcpu_milli * random_.Below(60) / 100);
-      CHECK(scheduler.RecordLoad(vm, interval, {.cpu_milli = cpu_milli}).ok());
+      const Resources& size = scheduler.spec(vm).resources;
+      LoadSample sample = {.cpu_milli =
+                               static_cast<uint32_t>(size.vcpu_milli * random_.Below(60) / 100)};
+      if (is_overbooked_)
+        sample.memory_mib = static_cast<uint32_t>(size.memory_mib * (10 + random_.Below(50)) / 100);
+      CHECK(scheduler.RecordLoad(vm, interval, sample).ok());
     }
     CHECK(scheduler.SetPlacementLoad(LoadOptions{.now = interval}).ok());
   }
@@ -260,6 +265,7 @@ class Churn {
     return scheduler.Place({.vm = {.resources = lifecycle::Size(1U << random_.Below(4))}}).value();
   }
 
+  const bool is_overbooked_;
   memory::SplitMix random_{1};
 };
 
@@ -287,8 +293,20 @@ Result CompareSpeed(const std::string& subject, Churn& churn, absl::FunctionRef<
           .ratio = ratios[rounds / 2]};
 }
 
+Result CompareLoadAware(const std::string& fleet, Churn& churn) {
+  uint32_t interval = 0;
+  const auto set_load = [&](bool is_on) {
+    is_on ? churn.MeasureLoad(++interval)
+          : churn.scheduler.SetPlacementLoad(std::nullopt).IgnoreError();
+  };
+  Result load = CompareSpeed("remove + place by measured load, " + fleet, churn, set_load, 3);
+  load.target = ">= 0.2 times";
+  load.reached = load.ratio >= 0.2;
+  return load;
+}
+
 void MeasurePlacement(uint32_t nodes, Results& results) {
-  Churn churn(nodes);
+  Churn churn(nodes, Churn::Memory::kAmple);
   const auto set_reserve = [&](bool is_on) {
     CHECK(churn.scheduler.SetFailoverReserve(is_on ? 20 : 0).ok());
   };
@@ -297,15 +315,9 @@ void MeasurePlacement(uint32_t nodes, Results& results) {
                    set_reserve, 21));
   reserve.target = ">= 0.9 times";
   reserve.reached = reserve.ratio >= 0.9;
-  uint32_t interval = 0;
-  const auto set_load = [&](bool is_on) {
-    is_on ? churn.MeasureLoad(++interval)
-          : churn.scheduler.SetPlacementLoad(std::nullopt).IgnoreError();
-  };
-  Result& load = results.emplace_back(CompareSpeed(
-      absl::StrCat("remove + place by measured load, ", nodes, " nodes"), churn, set_load, 3));
-  load.target = ">= 0.2 times";
-  load.reached = load.ratio >= 0.2;
+  results.push_back(CompareLoadAware(absl::StrCat(nodes, " nodes"), churn));
+  Churn overbooked(nodes, Churn::Memory::kOverbooked);
+  results.push_back(CompareLoadAware(absl::StrCat(nodes, " nodes, overbooked memory"), overbooked));
 }
 
 }  // namespace
