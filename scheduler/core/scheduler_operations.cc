@@ -23,6 +23,7 @@
 #include "scheduler/operations/rebalance.h"
 #include "scheduler/operations/relocation.h"
 #include "scheduler/operations/trial.h"
+#include "scheduler/search/memory_limit.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -136,10 +137,8 @@ UnusedMemory::Guest Scheduler::Parts::GuestOf(uint32_t slot) const {
 }
 
 void Scheduler::Parts::TrackUnusedMemory() {
-  engine.unused_memory = UnusedMemory([this](NodeId node) {
-    std::vector<UnusedMemory::Guest> guests;
-    for (const uint32_t slot : by_node.List(node)) guests.push_back(GuestOf(slot));
-    return guests;
+  engine.unused_memory = UnusedMemory([this](NodeId node, UnusedMemory::Visit visit) {
+    by_node.ForEach(node, [&](uint32_t slot) { visit(GuestOf(slot)); });
   });
 }
 
@@ -219,6 +218,10 @@ absl::Status Scheduler::SetPlacementLoad(const std::optional<LoadOptions>& optio
   // The summary can outlive a VM, whose slot is then reused.
   for (ResidentVm& vm : vms) vm.id = parts_->vms[vm.id].generation;
   parts_->engine.policy_state.load = SummarizeLoad(fleet(), vms, *options);
+  // Fills the cache, which adds little here and would slow down the next placements.
+  for (size_t row = 0; row < fleet().rows(); ++row) {
+    if (fleet().room(row).vms > 0) ComputeMemoryInUse(parts_->engine, row);
+  }
   return absl::OkStatus();
 }
 

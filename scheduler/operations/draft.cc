@@ -72,7 +72,7 @@ void Draft::CopyLoadSummary(const Engine& engine) {
   summary_ = std::make_shared<LoadSummary>(LoadSummary{.threshold = summary.threshold});
   for (size_t row = 0; row < nodes_.size(); ++row) {
     LoadSummary::Node& node = summary_->nodes.emplace_back(summary.Extrapolate(fleet(), row));
-    node.busy[1] = std::max(node.busy[1], ComputeMemoryInUse(engine, row));
+    node.busy[1] = std::max(node.busy[1], static_cast<float>(ComputeMemoryInUse(engine, row)));
   }
   engine_.policy_state.load = summary_;
   engine_.policy_state.limits_memory = false;  // AcceptsReleased does

@@ -157,10 +157,8 @@ class Attempt {
     const NodeSet compliant = keep(eligible, true);
     std::vector<uint32_t> rows;
     rows.reserve(eligible.count);
-    const bool is_limited = HasMemoryLimit(engine_);  // a victim may be using no memory
     eligible.ForEach([&, end = index_.rows()](size_t row) {
       if (row >= end || (vm.node != kNoNode && row != Fleet::RowOf(vm.node))) return;
-      if (is_limited && ExceedsMemoryLimit(engine_, vm.claim, row)) return;
       if (compliant.Contains(row) || bounds.MayShareGroup(row, vm.claim)) {
         rows.push_back(static_cast<uint32_t>(row));
       }
@@ -185,6 +183,7 @@ class Attempt {
           wants_gpus ? AvailableAmounts(fleet, row) : Amounts{{vcpu, memory, disk, 0}};
       if (!(free + bounds->MostFreed(row, max_victims)).Covers(wanted)) continue;
       if (budget_.IsExhausted() || engine_.work > work_limit) return;
+      if (ExceedsMemoryLimit(engine_, vm.claim, row)) continue;  // a victim may be using no memory
       const size_t fewest = search.victims().size();
       search.Consider(row, index_.vms(row));
       if (search.node() == kNoNode) continue;

@@ -44,13 +44,13 @@ bool HasMemoryLimit(const Engine& engine) {
          engine.ledger.fleet().least_physical_limit(1) != kMaxAmount;
 }
 
-float ComputeMemoryInUse(const Engine& engine, size_t row) {
+int64_t ComputeMemoryInUse(const Engine& engine, size_t row) {
   const Fleet& fleet = engine.ledger.fleet();
   if (!HasMemoryLimit(engine) || fleet.physical_limit(row, 1) == kMaxAmount) return 0;
   const std::optional<int64_t> unused =
       engine.unused_memory.Find(engine.policy_state.load, Fleet::IdOfRow(row));
   const NodeRoom& room = fleet.room(row);
-  return unused ? static_cast<float>(room.promised[1] - room.free[1] - *unused) : 0;
+  return unused ? room.promised[1] - room.free[1] - *unused : 0;
 }
 
 bool ExceedsMemoryLimit(const Engine& engine, const Claim& claim, size_t row) {
@@ -64,7 +64,7 @@ bool ExceedsMemoryLimit(const Engine& engine, const Claim& claim, size_t row) {
     used = std::max(used, std::min(summary.nodes[row].busy[1], static_cast<float>(node.booked[1])));
   const float allowed = static_cast<float>(fleet.physical_limit(row, 1)) - ExpectedLoad(claim)[1];
   return used > allowed || (static_cast<float>(node.booked[1]) > allowed &&
-                            ComputeMemoryInUse(engine, row) > allowed);
+                            static_cast<float>(ComputeMemoryInUse(engine, row)) > allowed);
 }
 
 bool AwaitsMemorySamples(const Engine& engine) {

@@ -6,6 +6,7 @@
 #define BLIXARD_SCHEDULER_SEARCH_MEMORY_LIMIT_H_
 
 #include <cstddef>
+#include <cstdint>
 
 #include "absl/strings/string_view.h"
 #include "scheduler/filter/constraint.h"
@@ -21,7 +22,7 @@ inline constexpr absl::string_view kMemoryLimitName = "measured memory use";
 bool HasMemoryLimit(const Engine& engine);
 // The MiB that the row's present VMs were last seen to use, plus its other bookings. 0 if the row
 // has no limit, or the engine cannot list its VMs.
-float ComputeMemoryInUse(const Engine& engine, size_t row);
+int64_t ComputeMemoryInUse(const Engine& engine, size_t row);
 bool ExceedsMemoryLimit(const Engine& engine, const Claim& claim, size_t row);
 void AddMemoryLimit(const Engine& engine, Constraints& constraints);
 // Whether it may reject a node only until that has reported; see Claim::needs_samples.

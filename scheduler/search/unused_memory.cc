@@ -1,6 +1,5 @@
 #include "scheduler/search/unused_memory.h"
 
-#include <algorithm>
 #include <cstddef>
 
 namespace blixard::scheduler {
@@ -16,7 +15,7 @@ std::optional<int64_t> UnusedMemory::Find(const std::shared_ptr<const LoadSummar
   if (id >= sums_.size()) sums_.resize(id + 1);
   if (!sums_[id]) {
     int64_t sum = 0;
-    for (const Guest& guest : list_(node)) sum += ComputeUnused(guest);
+    list_(node, [&](const Guest& guest) { sum += guest.FindUnusedMib(*summary); });
     sums_[id] = sum;
   }
   return sums_[id];
@@ -25,17 +24,17 @@ std::optional<int64_t> UnusedMemory::Find(const std::shared_ptr<const LoadSummar
 void UnusedMemory::Count(NodeId node, const Guest& guest, int32_t sign) {
   const auto id = static_cast<size_t>(node);
   if (id >= sums_.size()) return;
-  if (std::optional<int64_t>& sum = sums_[id]) *sum += sign * ComputeUnused(guest);
+  if (std::optional<int64_t>& sum = sums_[id]) *sum += sign * guest.FindUnusedMib(*summary_);
 }
 
 void UnusedMemory::Invalidate(NodeId node) {
   if (const auto id = static_cast<size_t>(node); id < sums_.size()) sums_[id].reset();
 }
 
-int64_t UnusedMemory::ComputeUnused(const Guest& guest) const {
-  if (guest.is_stopped) return guest.booked_mib;
-  const uint32_t used = summary_->FindLoad(guest.id)[1];
-  return used == 0 ? 0 : guest.booked_mib - std::min(used, guest.booked_mib);
+int64_t UnusedMemory::Guest::FindUsedMib(const LoadSummary& summary) const {
+  if (is_stopped) return 0;
+  const uint32_t measured = summary.FindLoad(id)[1];
+  return measured != 0 ? measured : booked_mib;
 }
 
 }  // namespace blixard::scheduler

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "scheduler/model/types.h"
 #include "scheduler/search/load_penalty.h"
 
@@ -24,8 +25,16 @@ class UnusedMemory {
     uint64_t id = 0;  // as in the summary
     uint32_t booked_mib = 0;
     bool is_stopped = false;
+
+    // An unmeasured guest uses all of its memory, and a measured one may use more.
+    int64_t FindUsedMib(const LoadSummary& summary) const;
+    int64_t FindUnusedMib(const LoadSummary& summary) const {
+      return booked_mib - FindUsedMib(summary);
+    }
   };
-  using ListGuests = std::function<std::vector<Guest>(NodeId)>;
+  using Visit = absl::FunctionRef<void(const Guest&)>;
+  // Placement calls it, so it must not allocate in steady state.
+  using ListGuests = std::function<void(NodeId, Visit)>;
 
   explicit UnusedMemory(ListGuests list = nullptr) : list_(std::move(list)) {}
 
@@ -34,14 +43,12 @@ class UnusedMemory {
 
   // While this is true, changes need not be reported.
   bool empty() const { return sums_.empty(); }
-  // The guest has arrived, or has left if `sign` is -1. Does not allocate.
+  // The guest has arrived, or has left if `sign` is -1.
   void Count(NodeId node, const Guest& guest, int32_t sign);
   // For any other change.
   void Invalidate(NodeId node);
 
  private:
-  int64_t ComputeUnused(const Guest& guest) const;
-
   ListGuests list_;
   std::shared_ptr<const LoadSummary> summary_;
   std::vector<std::optional<int64_t>> sums_;  // by node ID

@@ -26,10 +26,8 @@ void VmsByNode::Erase(NodeId node, uint32_t slot) {
 }
 
 std::vector<uint32_t> VmsByNode::List(NodeId node) const {
-  const auto id = static_cast<uint32_t>(node);
   std::vector<uint32_t> slots;
-  if (id >= heads_.size()) return slots;
-  for (uint32_t slot = heads_[id]; slot != kEnd; slot = links_[slot].next) slots.push_back(slot);
+  ForEach(node, [&](uint32_t slot) { slots.push_back(slot); });
   std::sort(slots.begin(), slots.end());
   return slots;
 }

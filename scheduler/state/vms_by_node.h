@@ -19,6 +19,12 @@ class VmsByNode {
 
   // The slots of the node's VMs in ascending order. O(v log v) for v VMs on the node.
   std::vector<uint32_t> List(NodeId node) const;
+  // Calls `visit(slot)` for the same slots, in no order.
+  void ForEach(NodeId node, const auto& visit) const {
+    const auto id = static_cast<uint32_t>(node);
+    if (id >= heads_.size()) return;
+    for (uint32_t slot = heads_[id]; slot != kEnd; slot = links_[slot].next) visit(slot);
+  }
 
  private:
   static constexpr uint32_t kEnd = UINT32_MAX;

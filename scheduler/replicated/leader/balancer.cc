@@ -55,7 +55,7 @@ class Balancer::Round {
       // A guest causes load until it has stopped, whatever is asked of it.
       // One that will start again by itself, as after a maintenance, counts as unmeasured.
       vm.is_movable &= IsAtRest(vm) ? record.stopped() : !vm.is_stopped;
-      vm.is_stopped = IsAtRest(vm) && record.stopped();
+      vm.is_stopped = StaysStopped(record);
       const auto is_within = [&](uint64_t rests) {
         return record.last_migration() != 0 &&
                state().time().value <

@@ -3,7 +3,6 @@
 #include <glog/logging.h>
 
 #include <algorithm>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -13,23 +12,6 @@
 #include "scheduler/replicated/store/shown_node.h"
 
 namespace blixard::scheduler {
-namespace {
-
-// A guest that is about to start needs its memory as much as one that runs.
-bool StaysStopped(const stored::VmRecord& vm) {
-  return vm.stopped() &&
-         (vm.observed() == stored::VM_STOPPED || vm.observed() == stored::VM_FAILED);
-}
-
-UnusedMemory::Guest GuestOf(const PlannedState& state, const KnownVm& vm) {
-  const auto id = static_cast<uint64_t>(vm.id);
-  const DecodedVm decoded(vm.resources, vm.needs);
-  return {.id = id,
-          .booked_mib = state.ledger().fleet().Count(decoded.config().spec).resources.memory_mib,
-          .is_stopped = StaysStopped(state.lifecycle().vm(id))};
-}
-
-}  // namespace
 
 PlannedState::PlannedState(const PlacementStateMachine& applied, EngineOptions options)
     : applied_(applied),
@@ -51,12 +33,10 @@ void PlannedState::StartEngine(uint64_t seed) {
   engine_->plugins.named = options_.plugins;
   engine_->plugins.unnamed = options_.scores;
   engine_->plugins.catches_unnamed = true;
-  engine_->unused_memory = UnusedMemory([this](NodeId node) {
-    std::vector<UnusedMemory::Guest> guests;
-    ForEachVmOn(node,
-                [&](const VmKey&, const KnownVm& vm) { guests.push_back(GuestOf(*this, vm)); });
-    return guests;
-  });
+  engine_->unused_memory = UnusedMemory(
+      [this, names = std::vector<VmName>()](NodeId node, UnusedMemory::Visit visit) mutable {
+        ForEachVmOn(node, names, [&](const VmKey&, const KnownVm& vm) { visit(GuestOf(vm)); });
+      });
 }
 
 void PlannedState::Identify(memory::Arena& arena, absl::string_view name, absl::string_view labels,
@@ -284,24 +264,55 @@ bool PlannedState::IsNameTaken(const VmKey& key) const {
 
 void PlannedState::ForEachVmOn(NodeId node,
                                absl::FunctionRef<void(const VmKey&, const KnownVm&)> visit) const {
-  std::set<std::pair<std::string, std::string>> candidates;
+  std::vector<VmName> candidates;
+  ForEachVmOn(node, candidates, visit);
+}
+
+void PlannedState::ForEachVmOn(NodeId node, std::vector<VmName>& candidates,
+                               absl::FunctionRef<void(const VmKey&, const KnownVm&)> visit) const {
+  candidates.clear();
   ReadVms([&](const VmTable& vms, const SharedTexts& texts) {
-    for (const uint32_t slot : vms.SlotsOn(node)) {
+    vms.by_node().ForEach(node, [&](uint32_t slot) {
       texts.Read(vms.at(slot).texts.tenant, text_);
-      candidates.emplace(text_, vms.at(slot).name.view());
-    }
+      candidates.push_back({.tenant = InlineName(text_), .name = vms.at(slot).name});
+    });
   });
   if (!frozen_) {
     vms_.ForEach([&](const VmName& key, const std::optional<KnownVm>& vm) {
-      if (vm && vm->node == node) candidates.emplace(key.tenant.view(), key.name.view());
+      if (vm && vm->node == node) candidates.push_back(key);
     });
   } else if (const auto arrived = arrivals_.find(node); arrived != arrivals_.end()) {
-    for (const VmName& key : arrived->second)
-      candidates.emplace(key.tenant.view(), key.name.view());
+    candidates.insert(candidates.end(), arrived->second.begin(), arrived->second.end());
   }
+  std::sort(candidates.begin(), candidates.end(), [](const VmName& a, const VmName& b) {
+    return std::pair(a.tenant.view(), a.name.view()) < std::pair(b.tenant.view(), b.name.view());
+  });
+  candidates.erase(std::unique(candidates.begin(), candidates.end()), candidates.end());
   for (const auto& [tenant, name] : candidates) {
-    const std::optional<KnownVm> vm = FindVm({tenant, name});
-    if (vm && vm->node == node) visit({tenant, name}, *vm);
+    const VmKey key(tenant.view(), name.view());
+    if (const std::optional<KnownVm> vm = FindVm(key); vm && vm->node == node) visit(key, *vm);
+  }
+}
+
+UnusedMemory::Guest PlannedState::GuestOf(const KnownVm& vm) const {
+  const auto id = static_cast<uint64_t>(vm.id);
+  const DecodedVm decoded(vm.resources, vm.needs);
+  return {.id = id,
+          .booked_mib = ledger_.fleet().Count(decoded.config().spec).resources.memory_mib,
+          .is_stopped = StaysStopped(lifecycle_->vm(id))};
+}
+
+void PlannedState::UpdateUnusedMemory(const std::optional<KnownVm>& before,
+                                      const std::optional<KnownVm>& after) {
+  UnusedMemory& unused = engine_->unused_memory;
+  if (before && after) {
+    // A rollback restores the records first, so the guest may differ from the one that was counted.
+    unused.Invalidate(before->node);
+    unused.Invalidate(after->node);
+  } else if (before) {
+    unused.Count(before->node, GuestOf(*before), -1);
+  } else if (after) {
+    unused.Count(after->node, GuestOf(*after), 1);
   }
 }
 
@@ -322,11 +333,7 @@ SharedRecord PlannedState::ReplaceRecord(uint32_t kind, uint64_t id, SharedRecor
 void PlannedState::SetVm(const VmKey& key, const std::optional<KnownVm>& vm) {
   if (savepoint_ != nullptr)
     savepoint_->vms_.push_back({std::string(key.tenant), std::string(key.name), FindVm(key)});
-  if (UnusedMemory& unused = engine_->unused_memory; !unused.empty()) {
-    if (const std::optional<KnownVm> before = FindVm(key))
-      unused.Count(before->node, GuestOf(*this, *before), -1);
-    if (vm) unused.Count(vm->node, GuestOf(*this, *vm), 1);
-  }
+  if (!engine_->unused_memory.empty()) UpdateUnusedMemory(FindVm(key), vm);
   const VmName name = {.tenant = InlineName(key.tenant), .name = InlineName(key.name)};
   vms_.Set(index_, HashOf(key), name, vm);
   if (frozen_ && vm) arrivals_[vm->node].push_back(name);

@@ -149,6 +149,7 @@ class PlannedState {
   bool IsNameTaken(const VmKey& key) const;  // by a placed or pending VM
   // O(the node's VMs + those in flight).
   void ForEachVmOn(NodeId node, absl::FunctionRef<void(const VmKey&, const KnownVm&)> visit) const;
+  UnusedMemory::Guest GuestOf(const KnownVm& vm) const;
   const LifecycleTable& lifecycle() const { return *lifecycle_; }
   // As LifecycleTable::Replace. It does not touch the ledger.
   std::shared_ptr<const LifecycleRecord> ReplaceRecord(
@@ -213,6 +214,11 @@ class PlannedState {
   auto ReadVms(const Visit& visit) const;
   // Also reads one of the VM's texts into text_.
   std::optional<VmPlacement> ReadApplied(const VmKey& key, TextNumber VmTexts::* text) const;
+  // Reuses the capacity of `candidates`.
+  void ForEachVmOn(NodeId node, std::vector<VmName>& candidates,
+                   absl::FunctionRef<void(const VmKey&, const KnownVm&)> visit) const;
+  void UpdateUnusedMemory(const std::optional<KnownVm>& before,
+                          const std::optional<KnownVm>& after);
   void Follow(const ClusterState& state);
   bool CanSkipLevel0(const ClusterState& state) const;
   void StartEngine(uint64_t seed);

@@ -194,6 +194,11 @@ inline bool IsBooked(const stored::Hold& hold) {
 inline uint64_t GenerationOf(const LifecycleTable& table, const stored::VmRecord& vm) {
   return table.cluster().generation_base() + vm.generation() + 1;
 }
+inline bool IsAtRest(const stored::VmRecord& vm) {
+  return vm.observed() == stored::VM_STOPPED || vm.observed() == stored::VM_FAILED;
+}
+// Whether the guest needs no memory. One that will start again by itself does.
+inline bool StaysStopped(const stored::VmRecord& vm) { return vm.stopped() && IsAtRest(vm); }
 inline bool IsMigrating(const stored::VmRecord& vm) {
   return vm.migration().phase() != stored::Migration::QUEUED;
 }

@@ -88,6 +88,7 @@ class VmTable {
 
   // The slots of the VMs on a node, in ascending order.
   std::vector<uint32_t> SlotsOn(NodeId node) const { return by_node_.List(node); }
+  const VmsByNode& by_node() const { return by_node_; }
 
   // Room for `vms` VMs without another allocation.
   void Reserve(size_t vms);

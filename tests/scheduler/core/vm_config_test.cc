@@ -192,6 +192,24 @@ TEST(VmConfigTest, PlaceConfigUsesEveryField) {
   EXPECT_EQ(seen, "default/");
 }
 
+TEST(VmConfigTest, TheMemoryLimitAllocatesNothingAfterASummaryAndAStop) {
+  Scheduler scheduler;
+  ASSERT_TRUE(
+      scheduler.AddNode({.name = "a", .capacity = {8000, 8192}, .overcommit = {.memory = 2000}})
+          .ok());
+  const PlacedVm idle = scheduler.PlaceConfig({.name = "vm", .resources = {1000, 8192}}).value();
+  ASSERT_TRUE(scheduler.RecordLoad(idle, 0, {.memory_mib = 1}).ok());
+  const VmConfig config = {.name = "vm", .resources = {1000, 1024}};
+  const auto churn = [&] {
+    for (int i = 0; i < 2000; ++i) scheduler.Remove(scheduler.PlaceConfig(config).value());
+  };
+  ASSERT_TRUE(scheduler.SetPlacementLoad(LoadOptions{}).ok());
+  churn();
+  ASSERT_TRUE(scheduler.SetPlacementLoad(LoadOptions{}).ok());
+  ASSERT_TRUE(scheduler.SetOptions(idle, {.is_stopped = true}).ok());
+  EXPECT_ALLOCATIONS(0, { churn(); });
+}
+
 TEST(VmConfigTest, PlaceConfigNeedsOneSize) {
   Scheduler scheduler;
   ASSERT_TRUE(scheduler.AddNode({.name = "a", .capacity = {8000, 8192}}).ok());

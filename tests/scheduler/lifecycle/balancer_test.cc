@@ -7,6 +7,8 @@
 #include "scheduler/replicated/format/updates.h"
 #include "scheduler/replicated/leader/overload_marks.h"
 #include "scheduler/replicated/leader/sandbox.h"
+#include "scheduler/replicated/planned/savepoint.h"
+#include "scheduler/search/memory_limit.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -292,6 +294,30 @@ TEST_F(OutdatedSummaryTest, RecoveryCountsAVmThatHasStarted) {
   const uint64_t recovery = PowerOffAndFence("a");
   Wait(10);
   ExpectBlocked(recovery, "z", "measured memory use");
+}
+
+TEST_F(OutdatedSummaryTest, RollbackOfAStopAndAMoveRestoresTheMemoryInUse) {
+  Summarize();
+  Sandbox sandbox(planner());
+  PlannedState& state = sandbox.mutable_state();
+  const NodeId b = state.ledger().fleet().Find("b");
+  const int64_t before = ComputeMemoryInUse(state.engine(), Fleet::RowOf(b));
+  EXPECT_EQ(before, 3 * 1024 + 1);
+  {
+    const Savepoint savepoint(state, Savepoint::Kind::kDryRun);
+    KnownVm vm = state.FindVm("x").value_or(KnownVm{});
+    const auto id = static_cast<uint64_t>(vm.id);
+    const auto record = std::make_shared<LifecycleRecord>();
+    record->value.set_id(id);
+    *record->value.mutable_vm() = state.lifecycle().vm(id);
+    record->value.mutable_vm()->set_stopped(true);
+    record->value.mutable_vm()->set_observed(stored::VM_STOPPED);
+    state.ReplaceRecord(RecordKind::kVm, id, record);
+    vm.node = b;
+    state.SetVm("x", vm);
+    EXPECT_NE(ComputeMemoryInUse(state.engine(), Fleet::RowOf(b)), before);
+  }
+  EXPECT_EQ(ComputeMemoryInUse(state.engine(), Fleet::RowOf(b)), before);
 }
 
 using FailoverReserveTest = LifecycleTest;

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <chrono>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -74,6 +75,36 @@ class SteadyLeader {
     }
   }
 
+  // Replaces the nodes by one whose memory `idle` books in full. Returns their measured load.
+  LoadSummary Overbook(absl::Span<const std::string> idle) {
+    for (uint64_t i = 0; i < kNodes; ++i)
+      Run({RequestBytes(RemoveNode(++sequence_, absl::StrCat("node-", i)))});
+    const auto memory_mib = static_cast<uint32_t>(idle.size()) * kVmSize.memory_mib;
+    const NodeSpec node = {.name = "overbooked",
+                           .capacity = {1'000'000, memory_mib, 1000},
+                           .overcommit = {.memory = 2000}};
+    std::string traits;
+    std::string request;
+    EncodeTraits(node, traits);
+    EncodeRequest({.op = RequestOp::kAddNode,
+                   .id = RequestOf(++sequence_),
+                   .name = node.name,
+                   .resources = node.capacity,
+                   .body = traits},
+                  &request);
+    Run({request});
+    Grow(idle);
+    const Fleet& fleet = planner_.planned().ledger().fleet();
+    const size_t row = Fleet::RowOf(fleet.Find(node.name));
+    LoadSummary load = {.threshold = 1, .nodes = std::vector<LoadSummary::Node>(row + 1)};
+    load.nodes[row] = load.Extrapolate(fleet, row);
+    load.nodes[row].busy[1] = static_cast<float>(idle.size());
+    load.nodes[row].has_memory_samples = true;
+    for (uint64_t id = 1; id <= idle.size(); ++id) load.vms.push_back({.id = id, .load = {1, 1}});
+    return load;
+  }
+
+  PlacementPlanner& planner() { return planner_; }
   StateSummary Summary() const { return machine_.Summary(); }
   const CountingSink& outcomes() const { return sink_; }
 
@@ -171,6 +202,25 @@ TEST(SteadyStateTest, NorDoesItWhenRequestsAreRememberedByTime) {
     EXPECT_GT(leader.outcomes().done(), 500u * 2 * kBatch);
     EXPECT_EQ(leader.outcomes().failed(), 0u);
   }
+}
+
+TEST(SteadyStateTest, TheMemoryLimitAllocatesNothingAfterANewSummary) {
+  SteadyLeader leader(SteadyLeader::Clients::kWithTerms);
+  std::vector<std::string> idle;
+  while (idle.size() < 2 * kBatch) idle.push_back(absl::StrCat(std::string(47, 'z'), idle.size()));
+  const LoadSummary load = leader.Overbook(idle);
+  const std::array loads = {std::make_shared<LoadSummary>(load),
+                            std::make_shared<LoadSummary>(load)};
+  const auto churn = [&] {
+    for (size_t round = 0; round < 100; ++round) {
+      leader.planner().SetLoad(loads[round % 2]);
+      leader.Churn(1);
+    }
+  };
+  churn();
+  EXPECT_ALLOCATIONS(0, { churn(); });
+  EXPECT_FALSE(leader.planner().planned().engine().unused_memory.empty());
+  EXPECT_EQ(leader.outcomes().failed(), 0u);
 }
 
 TEST(SteadyStateTest, AStandingVmCostsNoAllocationOfItsOwn) {

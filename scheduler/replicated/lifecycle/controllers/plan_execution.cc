@@ -1,6 +1,7 @@
 #include "scheduler/replicated/lifecycle/controllers/plan_execution.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <map>
 #include <optional>
 #include <set>
@@ -11,7 +12,6 @@
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
-#include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 #include "scheduler/replicated/store/node_failures.h"
 #include "scheduler/search/load_penalty.h"
@@ -58,25 +58,15 @@ Result Validate(const Editor& editor, const stored::LifecycleRequest::Plan& plan
   return {};
 }
 
-// In MiB. An unmeasured guest uses all of its memory.
-int64_t MemoryUseOf(const Editor& editor, const PlacedVmRecord& guest) {
-  if (IsAtRest(guest.record) && guest.record.stopped()) return 0;
-  Claim claim = ClaimOf(editor, guest);
-  claim.load = editor.state().engine().policy_state.load->FindLoad(guest.id());
-  return static_cast<int64_t>(ExpectedLoad(claim)[1]);
-}
-
-// Includes the guests that are on their way to the node. Other holds count in full.
-int64_t MemoryUseOn(const Editor& editor, NodeId node) {
-  std::vector<PlacedVmRecord> guests = editor.VmsOn(node);
+// The MiB that the guests on their way to the node have booked there, and will not use.
+int64_t SumUnusedByIncoming(const Editor& editor, const LoadSummary& load, NodeId node) {
+  int64_t unused = 0;
   for (const uint64_t id : IdsOf(editor.index().holds_by_node, node)) {
     const stored::Hold& hold = editor.table().hold(id);
-    if (hold.kind() == stored::Hold::MIGRATION) guests.push_back(editor.VmWithRecord(hold.vm()));
+    if (hold.kind() == stored::Hold::MIGRATION)
+      unused += editor.state().GuestOf(editor.VmWithRecord(hold.vm()).vm).FindUnusedMib(load);
   }
-  int64_t used = editor.fleet().view(node).used.memory_mib;
-  for (const PlacedVmRecord& guest : guests)
-    used += MemoryUseOf(editor, guest) - ClaimOf(editor, guest).demand.resources.memory_mib;
-  return used;
+  return unused;
 }
 
 // A waiting step holds no capacity, so other VMs may have taken its target's memory. This adds up
@@ -87,11 +77,15 @@ std::optional<Blocker> CheckMemoryOfTargets(const Editor& editor, const MoveGrou
   if (!HasMemoryLimit(engine) || !engine.policy_state.load->has_samples ||
       !engine.policy_state.load->expects_memory_samples)
     return std::nullopt;
+  const LoadSummary& load = *engine.policy_state.load;
   std::map<NodeId, int64_t> arriving;
   for (const auto& [guest, target] : step.members) {
-    const int64_t added = arriving[target.node] += MemoryUseOf(editor, guest);
-    const int64_t limit = editor.fleet().physical_limit(Fleet::RowOf(target.node), 1);
-    if (added == 0 || MemoryUseOn(editor, target.node) + added <= limit) continue;
+    const size_t row = Fleet::RowOf(target.node);
+    const int64_t added = arriving[target.node] +=
+        editor.state().GuestOf(guest.vm).FindUsedMib(load);
+    const int64_t used =
+        ComputeMemoryInUse(engine, row) - SumUnusedByIncoming(editor, load, target.node);
+    if (added == 0 || used + added <= editor.fleet().physical_limit(row, 1)) continue;
     editor.agenda().WaitFor(GuestsTopic(target.node));
     return BlockedBy(guest.record, editor.Describe(target.node), " no longer fits by its ",
                      kMemoryLimitName);

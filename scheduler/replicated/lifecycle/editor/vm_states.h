@@ -41,10 +41,8 @@ inline stored::VmState ImplicitState(const LifecycleTable& table, NodeId node) {
 stored::VmRecord RecordOf(const LifecycleTable& table, const VmKey& key, const VmPlacement& vm);
 
 using scheduler::GenerationOf;
+using scheduler::IsAtRest;
 
-inline bool IsAtRest(const stored::VmRecord& vm) {
-  return vm.observed() == stored::VM_STOPPED || vm.observed() == stored::VM_FAILED;
-}
 inline bool ShouldRun(const stored::VmRecord& vm) {
   return !vm.stopped() && vm.preempted_by() == 0 && !vm.restarting() && !vm.parked();
 }
