@@ -247,6 +247,12 @@ void Drill::Compete() {
   LiftMigrationLimits();
   const std::vector<std::string> nodes = ShuffledHosts();
   for (const std::string& node : nodes) cluster_.Do(calls::SetCordoned(node, true));
+  for (const Vm& vm : ListVms()) {
+    cluster_.Try(calls::Lifecycle(vm.name, [&](calls::Body& body) {
+      *body.mutable_set_options() = vm.status.options;
+      body.mutable_set_options()->set_priority(static_cast<int32_t>(random_.Below(4)));
+    }));
+  }
   for (int i = 0; i < 4; ++i) {
     cluster_.Do(calls::Submit(absl::StrCat("waiting", i),
                               {.vcpus = 1U << random_.Below(3),
@@ -311,6 +317,37 @@ void Drill::RefuseStarts() {
   hosts_[nodes[0]].running.clear();
   cluster_.Wait(500);
   ExpectNoneCouldLeave(nodes[0], absl::MakeSpan(nodes).subspan(1));
+}
+
+void Drill::DelayMessages() {
+  const std::string node = ShuffledHosts()[0];
+  if (cluster_.Try(calls::Submit("late", {.node = node, .template_name = "t"})).code !=
+      OutcomeCode::kOk)
+    return;
+  const auto id = static_cast<uint64_t>(DescribeVm(cluster_.state(), "late").value().id);
+  cluster_.Wait(10);
+  cluster_.Do(calls::Stop("late"));
+  const uint64_t old_generation = GenerationOf(cluster_.table(), cluster_.table().vm(id));
+  const uint64_t old_incarnation = RecordOf(node).incarnation();
+  cluster_.Wait(10);
+  cluster_.Do(calls::Start("late"));
+  hosts_[node].agent = {};
+  cluster_.Wait(30);
+  const auto observed = [&] { return FindVmStatus(cluster_.state(), "late").value().observed; };
+  ASSERT_EQ(observed(), stored::VM_RUNNING);
+
+  cluster_.Do(calls::Lifecycle(node, [&](calls::Body& body) {
+    calls::Body::Report& report = *body.mutable_report();
+    report.set_incarnation(RecordOf(node).incarnation());
+    report.set_sequence(UINT32_MAX);  // after all of the agent's own
+    calls::Body::Report::Guest& guest = *report.add_guests();
+    guest.set_vm(id);
+    guest.set_generation(old_generation);
+    guest.set_state(stored::VM_STOPPED);
+  }));
+  EXPECT_EQ(observed(), stored::VM_RUNNING);
+  cluster_.Try(calls::Fence(node, old_incarnation));
+  EXPECT_FALSE(RecordOf(node).fenced());
 }
 
 void Drill::StopAgents() {

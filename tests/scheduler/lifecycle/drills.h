@@ -36,6 +36,8 @@ class Drill {
   // No VM keeps trying a host that refuses it while another could take it.
   void RefuseMigrations();
   void RefuseStarts();
+  // A report or a fence that later events have overtaken changes nothing.
+  void DelayMessages();
   // Automatic fencing stops before a bad rollout of agents has powered off most hosts.
   void StopAgents();
   // No VM runs twice after a restore, and the hosts end up running what the backup asks for.

@@ -129,7 +129,7 @@ void RunDrills(const SimulatedHosts& hosts, const std::string& snapshot, const s
                uint64_t seed, Coverage& coverage) {
   for (const auto drill :
        {&Drill::LoseRack, &Drill::DrainNodes, &Drill::WithdrawRestarts, &Drill::Compete,
-        &Drill::RefuseMigrations, &Drill::RefuseStarts, &Drill::StopAgents})
+        &Drill::RefuseMigrations, &Drill::RefuseStarts, &Drill::DelayMessages, &Drill::StopAgents})
     (Drill(hosts, snapshot, seed).*drill)();
   Drill(hosts, snapshot, seed).Restore(seed % 2 == 0 ? backup : "");
   Drill repeated(hosts, snapshot, seed);
