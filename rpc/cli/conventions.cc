@@ -4,6 +4,7 @@
 #include <iostream>
 #include <map>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -48,6 +49,24 @@ void HideReplacedCommands(CLI::App& app) {
   }
 }
 
+std::string CheckBoolean(const std::string& text) {
+  try {
+    CLI::detail::to_flag_value(text);
+  } catch (const std::logic_error&) {
+    return absl::StrCat("want true or false, got \"", text, "\"");
+  }
+  return "";
+}
+
+// CLI11 would abort the program for a value such as --protected=maybe.
+void CheckBooleanFlags(CLI::App& command) {
+  for (CLI::Option* const option : command.get_options()) {
+    if (option->get_expected_max() == 0) option->check(CheckBoolean);
+  }
+  for (CLI::App* const child : command.get_subcommands([](CLI::App*) { return true; }))
+    CheckBooleanFlags(*child);
+}
+
 void PrintHelp(const CLI::App& app, const std::vector<std::string>& words) {
   const CLI::App* command = &app;
   std::string parents;
@@ -70,6 +89,7 @@ void AddConventions(CLI::App& app) {
     if (object->get_name() != "cluster") AddAliases(*object);
   }
   HideReplacedCommands(app);
+  CheckBooleanFlags(app);
   AddCompletionCommand(app);
   const auto words = std::make_shared<std::vector<std::string>>();
   CLI::App& help = *app.add_subcommand("help", "Print the help of a command");

@@ -58,6 +58,15 @@ class SetTest(ClusterTest):
         self.ctl("vm set -l app=web --template t --priority 4 --keep-disks=false --label a=b")
         self.assertEqual((self.vm().status.options.template_name, self.vm().status.options.priority), ("t", 4))
 
+    def test_a_flag_that_is_false_or_mistyped_changes_nothing(self) -> None:
+        for command in "vm set x --protected", "vm set x --pinned", "pool set p --default-storage", "vm delete x --yes":
+            for value in "maybe", "x", "9" * 20:
+                self.ctl(f"{command}={value}", "want true or false", code=2)
+        for command, fields in (("vm set x", "gpus numa-cells storage-pool alternatives"),
+                                ("tenant set t", "vms vcpu memory-gib disk-gib gpus")):
+            flags = " ".join(f"--remove-{field}=false" for field in fields.split())
+            self.ctl(f"{command} {flags}", "nothing to change", code=2)
+
     def test_a_refusal_or_a_dry_run_changes_nothing(self) -> None:
         self.ctl("tenant set default --max-priority 5")
         self.ctl("group add g --apart node")

@@ -42,6 +42,7 @@ struct QuotaFlags {
   const CLI::App* command = nullptr;
 
   bool has(const char* flag) const { return command->count(flag) > 0; }
+  bool is_on(const char* flag) const { return has(flag) && command->get_option(flag)->as<bool>(); }
 };
 
 // Returns a patch that sets the limits named by `flags`.
@@ -70,11 +71,11 @@ absl::Status SetTenant(const QuotaFlags& flags, const CommandContext& context) {
   absl::StatusOr<v1::PatchTenantRequest> patch = MakePatch(flags);
   if (!patch.ok()) return patch.status();
   v1::TenantAmounts& removed = *patch->mutable_remove_quota();
-  if (flags.has("--remove-vms")) removed.set_vms(0);
-  if (flags.has("--remove-vcpu")) removed.set_vcpu_milli(0);
-  if (flags.has("--remove-memory-gib")) removed.set_memory_mib(0);
-  if (flags.has("--remove-disk-gib")) removed.set_disk_gib(0);
-  if (flags.has("--remove-gpus")) removed.set_gpu_milli(0);
+  if (flags.is_on("--remove-vms")) removed.set_vms(0);
+  if (flags.is_on("--remove-vcpu")) removed.set_vcpu_milli(0);
+  if (flags.is_on("--remove-memory-gib")) removed.set_memory_mib(0);
+  if (flags.is_on("--remove-disk-gib")) removed.set_disk_gib(0);
+  if (flags.is_on("--remove-gpus")) removed.set_gpu_milli(0);
   for (const std::string& name : flags.remove_resources) (*removed.mutable_others())[name] = 0;
   const bool has_quota = patch->quota().ByteSizeLong() + removed.ByteSizeLong() > 0;
   ExtraWrites writes(context);

@@ -47,6 +47,7 @@ struct VmSetFlags {
   const CLI::App* command = nullptr;
 
   bool has(const char* flag) const { return command->count(flag) > 0; }
+  bool is_on(const char* flag) const { return has(flag) && command->get_option(flag)->as<bool>(); }
 };
 
 // The change has been made, so a failed read is no error.
@@ -133,11 +134,11 @@ void AddRemovals(const VmSetFlags& flags, v1::PatchVmRequest* patch) {
   AppendTo(patch->mutable_remove_preferred(), flags.remove_preferred);
   for (const std::string& key : flags.remove_tolerations)
     patch->add_remove_tolerations(key == "*" ? "" : key);
-  patch->set_remove_alternatives(flags.has("--remove-alternatives"));
+  patch->set_remove_alternatives(flags.is_on("--remove-alternatives"));
   AppendTo(patch->mutable_remove_pools(), flags.remove_pools);
-  if (flags.has("--remove-storage-pool")) patch->set_storage_pool("");
-  if (flags.has("--remove-gpus")) patch->mutable_gpus()->set_count(0);
-  if (flags.has("--remove-numa-cells")) patch->set_cells(0);
+  if (flags.is_on("--remove-storage-pool")) patch->set_storage_pool("");
+  if (flags.is_on("--remove-gpus")) patch->mutable_gpus()->set_count(0);
+  if (flags.is_on("--remove-numa-cells")) patch->set_cells(0);
 }
 
 bool ChangesGpuModels(const VmSetFlags& flags) {
