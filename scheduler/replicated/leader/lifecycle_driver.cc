@@ -17,6 +17,7 @@ namespace {
 constexpr int kScansPerLease = 20;
 constexpr int kMaxLeasesPerRequest = 1000;
 constexpr int kLeasesPerDecision = 100;  // more may not fit, and the rest must not wait for a scan
+constexpr std::chrono::seconds kRefusedJoinInterval(10);  // the agent's backoff, and a margin
 
 std::chrono::milliseconds LeaseOf(const LifecycleTable& table) {
   return std::chrono::seconds(table.settings().lease_seconds());
@@ -86,7 +87,9 @@ absl::StatusOr<bool> LifecycleDriver::OnJoin(absl::string_view node, HostIdentit
         if (is_admitted) {
           detector_.OnRefusal(agent, "the leader has not committed its join", now);
         } else if (IsSignOfLife(record, host.id, boot_id)) {
-          detector_.OnRefusal(agent, "its host ID has changed", now);
+          // The sign must last until the next attempt, even if the lease is shorter.
+          detector_.OnRefusal(agent, "its host ID has changed",
+                              std::max(now, now + kRefusedJoinInterval - detector_.length()));
         }
         if (boot != Boot::kUndecided || record.silent() || !is_admitted)
           return boot == Boot::kClone;

@@ -138,6 +138,18 @@ TEST_F(ClonedHostsTest, JoinInFlightDoesNotUndoARebinding) {
   EXPECT_EQ(joins_[2], 1);
 }
 
+TEST_F(ClonedHostsTest, BackoffOfAHostWithANewIdIsNoSilenceUnderAShortLease) {
+  SetLease(2);
+  Agent renamed = {.host = "renamed"};
+  for (int attempt = 0; attempt < 6; ++attempt) {
+    Step(1, renamed);
+    Wait(8);
+    ASSERT_FALSE(Node("a").silent());
+  }
+  Wait(10);
+  EXPECT_TRUE(NextToFence());
+}
+
 TEST_F(ClonedHostsTest, SlowRebootDoesNotWait) {
   Wait(kLease / 2 + 1);
   Step(2, agents_[2] = {});
