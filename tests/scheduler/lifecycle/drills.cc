@@ -247,12 +247,8 @@ void Drill::Compete() {
   LiftMigrationLimits();
   const std::vector<std::string> nodes = ShuffledHosts();
   for (const std::string& node : nodes) cluster_.Do(calls::SetCordoned(node, true));
-  for (const Vm& vm : ListVms()) {
-    cluster_.Try(calls::Lifecycle(vm.name, [&](calls::Body& body) {
-      *body.mutable_set_options() = vm.status.options;
-      body.mutable_set_options()->set_priority(static_cast<int32_t>(random_.Below(4)));
-    }));
-  }
+  for (const Vm& vm : ListVms())
+    cluster_.Try(calls::SetPriority(vm.name, static_cast<int32_t>(random_.Below(4))));
   for (int i = 0; i < 4; ++i) {
     cluster_.Do(calls::Submit(absl::StrCat("waiting", i),
                               {.vcpus = 1U << random_.Below(3),
