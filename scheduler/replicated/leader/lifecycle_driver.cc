@@ -70,35 +70,33 @@ absl::StatusOr<bool> LifecycleDriver::OnJoin(absl::string_view node, HostIdentit
                                              uint64_t boot_id, Time now) {
   using Boot = FailureDetector::Boot;
   const std::lock_guard lock(mutex_);
-  return planner_.applied().Read(
-      [&](const ClusterState& state, raft::LogIndex) -> absl::StatusOr<bool> {
-        const Fleet& fleet = state.ledger().fleet();
-        const NodeId id = fleet.Find(node);
-        const stored::NodeRecord& record = state.lifecycle().node(id);
-        if (id == kNoNode || !HasAgent(record)) return false;
-        const FailureDetector::Agent agent = {id, record.incarnation()};
-        host.is_clone = IsKnownClone(record, boot_id);
-        const Boot boot = IsAmbiguousJoin(state, id, host, boot_id)
-                              ? detector_.OnOtherBoot(agent, boot_id, now)
-                              : Boot::kReboot;
-        host.is_clone |= boot == Boot::kClone;
-        const bool is_admitted = AdmitsHost(fleet, state.lifecycle(), id, host);
-        // The write may fail, as on a full disk. If it succeeds, the new incarnation ends this.
-        if (is_admitted) {
-          detector_.OnRefusal(agent, "the leader has not committed its join", now);
-        } else if (IsSignOfLife(record, host.id, boot_id)) {
-          // The sign must last until the next attempt, even if the lease is shorter.
-          detector_.OnRefusal(agent, "its host ID has changed",
-                              std::max(now, now + kRefusedJoinInterval - detector_.length()));
-        }
-        if (boot != Boot::kUndecided || record.silent() || !is_admitted)
-          return boot == Boot::kClone;
-        // After kFailedPrecondition an agent backs off, which a short lease would take for silence.
-        return absl::AbortedError(
-            absl::StrCat("node \"", node,
-                         "\" has another boot ID, so this host has rebooted or is a clone; it can "
-                         "join once the node's last agent has missed two heartbeats"));
-      });
+  return planner_.applied().Read([&](const ClusterState& state,
+                                     raft::LogIndex) -> absl::StatusOr<bool> {
+    const Fleet& fleet = state.ledger().fleet();
+    const NodeId id = fleet.Find(node);
+    const stored::NodeRecord& record = state.lifecycle().node(id);
+    if (id == kNoNode || !HasAgent(record)) return false;
+    const FailureDetector::Agent agent = {id, record.incarnation()};
+    host.is_clone = IsKnownClone(record, boot_id);
+    const Boot boot = IsAmbiguousJoin(state, id, host, boot_id)
+                          ? detector_.OnOtherBoot(agent, boot_id, now)
+                          : Boot::kReboot;
+    host.is_clone |= boot == Boot::kClone;
+    // The write may fail, as on a full disk. If it succeeds, the new incarnation ends this.
+    if (AdmitsHost(fleet, state.lifecycle(), id, host)) {
+      detector_.OnRefusal(agent, "the leader has not committed its join", now);
+    } else if (IsSignOfLife(record, host.id, boot_id)) {
+      // The sign must last until the next attempt, even if the lease is shorter.
+      detector_.OnRefusal(agent, "its host ID has changed",
+                          std::max(now, now + kRefusedJoinInterval - LeaseOf(state.lifecycle())));
+    }
+    if (boot != Boot::kUndecided || record.silent()) return boot == Boot::kClone;
+    // After kFailedPrecondition an agent backs off, which a short lease would take for silence.
+    return absl::AbortedError(
+        absl::StrCat("node \"", node,
+                     "\" has another boot ID, so this host has rebooted or is a clone; it can "
+                     "join once the node's last agent has missed two heartbeats"));
+  });
 }
 
 void LifecycleDriver::OnRelay(raft::ReplicaId relay, Time now) {
