@@ -149,7 +149,8 @@ void Reconciler::Scan() {
     });
     scan_started_ = Clock::now();
     // A complete report must not rest on a scan from before its incarnation.
-    const std::optional<uint64_t> resets = has_listing_ ? std::optional(resets_) : std::nullopt;
+    const bool had_listing = has_listing_;
+    const uint64_t resets = resets_;
     InspectUnknown(lock);
     lock.unlock();
     std::vector<TemplateStatus> templates = templates_.List();
@@ -165,7 +166,7 @@ void Reconciler::Scan() {
              .features = std::move(features)};
     if (host_ != acknowledged_host_) report_ready_.notify_all();
     RecordScan(active, changed);
-    if (active.ok() && resets == resets_) FindUnknown(*active, std::move(defined));
+    if (active.ok() && had_listing && resets == resets_) FindUnknown(*active, std::move(defined));
   } while (!stopped_.wait_for(lock, options_.scan_interval, [this] { return stopping_; }));
 }
 
