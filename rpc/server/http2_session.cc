@@ -163,6 +163,10 @@ Http2Session::~Http2Session() {
 }
 
 bool Http2Session::Receive(absl::string_view bytes) {
+  return idle_resets_.Pass(bytes, [this](absl::string_view piece) { return Parse(piece); });
+}
+
+bool Http2Session::Parse(absl::string_view bytes) {
   if (!awaits_peer_thread()) {
     const ssize_t used = nghttp2_session_mem_recv(
         session_, reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size());
@@ -176,7 +180,7 @@ bool Http2Session::Receive(absl::string_view bytes) {
 bool Http2Session::ResumeOn(CallThread& peer_thread) {
   thread_ = &peer_thread;
   state_ = State::kPeer;
-  return Receive(std::exchange(unread_, {}));
+  return Parse(std::exchange(unread_, {}));
 }
 
 bool Http2Session::AppendOutput(std::string& output, size_t enough_bytes) {

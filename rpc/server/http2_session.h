@@ -17,6 +17,7 @@
 #include "rpc/server/call_context.h"
 #include "rpc/server/call_rules.h"
 #include "rpc/server/connection_slots.h"
+#include "rpc/server/idle_reset_filter.h"
 #include "rpc/server/memory_budget.h"
 #include "rpc/server/request_head.h"
 
@@ -73,6 +74,7 @@ class Http2Session final : public CallWire {
 
   enum class State : uint8_t { kNew, kClient, kAwaitingPeerThread, kPeer };
 
+  bool Parse(absl::string_view bytes);
   bool ChargeRejections();
   void BeginCall(int32_t stream);
   grpc::Status CheckConnection();
@@ -92,6 +94,7 @@ class Http2Session final : public CallWire {
   const std::shared_ptr<MemoryAccount> peer_account_;
   const std::shared_ptr<MemoryAccount> anonymous_account_;
   size_t rejections_charged_bytes_ = 0;
+  IdleResetFilter idle_resets_;
   nghttp2_session* const session_;
   RequestHead head_;  // of the call whose headers are arriving
   std::vector<Call*> calls_;

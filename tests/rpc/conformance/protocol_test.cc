@@ -121,6 +121,17 @@ TEST_P(ProtocolTest, EachRequestGetsItsStatusAndTheConnectionSurvives) {
   }
 }
 
+// gRPC's client does this, and the reset can overtake the headers of earlier calls.
+TEST_P(ProtocolTest, CancellationBeforeTheHeadersFailsNoOtherCall) {
+  Connect();
+  const int32_t open = client_->Start("Unary");
+  client_->Cancel(open + 4);
+  EXPECT_EQ(CallUnary(), "0");
+  client_->SendData(open, Framed(""));
+  client_->HalfClose(open);
+  EXPECT_EQ(client_->Await(open).outcome, "0");
+}
+
 TEST_P(ProtocolTest, ResponseHasTheRequiredHeaders) {
   Connect();
   RawClient::Response response = client_->Call("Unary", Framed(""));
