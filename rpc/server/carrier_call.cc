@@ -25,7 +25,8 @@ void CarrierCall::React() {
   FailIfTruncated();
   if (is_open() && has_all_input() && !has_message() && carried_.empty()) Fail(grpc::Status::OK);
   if (is_open()) return ScheduleResults();
-  ended_.clear();
+  ended_small_.clear();
+  ended_large_.clear();
   for (const auto& [id, call] : std::exchange(carried_, {})) call->Close();
   if (is_closed() && !is_scheduled_) Leave();
 }
@@ -118,22 +119,32 @@ void CarrierCall::Expire(Clock::time_point now) {
 // `call` is still running, so it cannot be closed here. An aborted call comes here twice.
 void CarrierCall::Send(Call& call) {
   if (std::exchange(call.has_sent_headers, true)) return;
-  ended_.push_back(&call);
+  (call.output_bytes() <= kSmallCallBytes ? ended_small_ : ended_large_).push_back(&call);
   ScheduleResults();
 }
 
 void CarrierCall::ScheduleResults() {
-  if (ended_.empty() || !CanWrite() || std::exchange(is_scheduled_, true)) return;
+  const bool has_results = !ended_small_.empty() || !ended_large_.empty();
+  if (!has_results || !CanWrite() || std::exchange(is_scheduled_, true)) return;
   thread().Submit(*this, {});
 }
 
+// Both sizes have a turn in every batch, so a backlog of large responses delays no small one.
 void CarrierCall::Execute(const CallOps& /*ops*/) {
   is_scheduled_ = false;
-  auto next = ended_.begin();
-  while (next != ended_.end() && CanWrite()) EndCarried(**next++);
-  ended_.erase(ended_.begin(), next);
+  if (CanWrite()) {
+    WriteResults(ended_small_);
+    WriteResults(ended_large_);
+  }
   NotifyWire();
   React();
+}
+
+// Writes the first even if the batch is full.
+void CarrierCall::WriteResults(std::vector<Call*>& ended) {
+  auto next = ended.begin();
+  while (next != ended.end() && (next == ended.begin() || CanWrite())) EndCarried(**next++);
+  ended.erase(ended.begin(), next);
 }
 
 void CarrierCall::EndCarried(Call& call) {

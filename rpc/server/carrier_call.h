@@ -42,6 +42,7 @@ class CarrierCall final : public Call, private CallWire {
   Route RouteCarried();
   void StartCarried(const Method& method);
   void ScheduleResults();
+  void WriteResults(std::vector<Call*>& ended);
   void EndCarried(Call& call);
   void AppendResult(int32_t id, const grpc::Status& status);
 
@@ -49,8 +50,10 @@ class CarrierCall final : public Call, private CallWire {
   // Apart from the stream's own, so that a call over the budget fails alone. Null until the hello.
   std::shared_ptr<MemoryAccount> carried_account_;
   absl::flat_hash_map<int32_t, Call*> carried_;  // by ID
-  std::vector<Call*> ended_;                     // of carried_, oldest first
-  bool is_scheduled_ = false;                    // the thread is going to call Execute
+  // Those of carried_ that have ended, by the size of their response. Oldest first.
+  std::vector<Call*> ended_small_;
+  std::vector<Call*> ended_large_;
+  bool is_scheduled_ = false;  // the thread is going to call Execute
 
   // Reused from call to call.
   v1::BatchedCall message_;

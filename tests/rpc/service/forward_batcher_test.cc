@@ -12,6 +12,7 @@
 #include <mutex>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "rpc/daemon/reserved_port.h"
@@ -189,10 +190,12 @@ class ForwardBatcherTest : public ::testing::Test {
     for (ServerCall* call : std::exchange(held_, {})) call->Finish(status);
   }
 
-  std::string EncodeCall(const std::string& name, const std::string& method = "CreateVm") const {
+  std::string EncodeCall(const std::string& name, const std::string& method = "CreateVm",
+                         int32_t id = 0) const {
     FollowerCall call(client_, name);
     call.head.Add(":path", "/blixard.v1.Placement/" + method);
     v1::BatchedCall message;
+    message.set_id(id);
     SerializeForwardedCall(call.metadata, {}, leader_, StreamPosition::kFirst,
                            *message.mutable_caller());
     message.set_request(call.request.SerializeAsString());
@@ -285,6 +288,17 @@ TEST_F(ForwardBatcherTest, CallDoesNotQueueBehindABacklog) {
   for (int i = 0; i < 32; ++i) Send(std::string(kBatchLimitBytes - 64, 'x'));
   EXPECT_LE(forwarder_->Count().batched_calls, 12U) << "about two flow-control windows";
   server_.reset();
+}
+
+TEST_F(ForwardBatcherTest, ResultDoesNotQueueBehindABacklogOfAnotherSize) {
+  StartLeader();
+  for (const auto& [flood, other] : {std::pair("pad 5000", "small"), {"pad 4000", "pad 5000"}}) {
+    std::string calls;
+    for (int32_t id = 1; id <= 12; ++id) calls += EncodeCall(flood, "CreateVm", id);
+    const std::string results = CallRaw(calls + EncodeCall(other)).body;
+    ASSERT_THAT(results, HasSubstr(flood));
+    EXPECT_LT(results.find(other), results.rfind(flood)) << other;
+  }
 }
 
 TEST_F(ForwardBatcherTest, CallOverTheLeadersMemoryBudgetFailsAlone) {
