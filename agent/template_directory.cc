@@ -161,8 +161,10 @@ absl::Status TemplateDirectory::Release(const Assignment& assignment, const std:
       absl::IsPermissionDenied(LoadTemplate(options_.path, assignment).status()))
     return absl::OkStatus();
   const absl::StatusOr<std::string> marks = AcquireDisks(assignment);
-  // A VM that was refused another cluster's disks has none of its own.
-  if (assignment.never_ran && absl::IsAlreadyExists(marks.status())) return absl::OkStatus();
+  // A VM that was refused another cluster's disks has none of its own. But one with a claim may
+  // come from a backup without an owner ID, and have run since.
+  if (assignment.never_ran && !assignment.claims_disks && absl::IsAlreadyExists(marks.status()))
+    return absl::OkStatus();
   if (!marks.ok()) return marks.status();
   if (absl::Status released = Run("release", assignment, "", stop); !released.ok()) return released;
   return RemoveDiskClaim(assignment.vm, *marks, kMarkTimeout);

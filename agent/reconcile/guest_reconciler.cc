@@ -92,7 +92,9 @@ GuestReconciler::Result GuestReconciler::Act(const Guest& guest, Clock::time_poi
 GuestReconciler::Result GuestReconciler::LeaveAlone(const Guest& foreign, std::string why) const {
   if (call_.valid()) return {};
   const Action action = assignment_.action;
-  if (assignment_.removal == Removal::kRelease && assignment_.never_ran) {
+  // A VM with a claim may come from a backup without an owner ID, and have run since.
+  const bool is_new = assignment_.never_ran && !assignment_.claims_domain;
+  if (assignment_.removal == Removal::kRelease && is_new) {
     Result result = Settled(ReportedState::kStopped);
     if (result.report) result.report->released = true;  // it has no disks
     return result;
@@ -102,8 +104,7 @@ GuestReconciler::Result GuestReconciler::LeaveAlone(const Guest& foreign, std::s
     return Settled(ReportedState::kFailed, std::move(why));
   // After a restore, it can be this VM's guest under another owner ID. A report that the VM is down
   // would then start a second copy elsewhere, or one without its latest data.
-  const bool may_be_own =
-      action == Action::kDelete ? assignment_.claims_domain : !assignment_.never_ran;
+  const bool may_be_own = action == Action::kDelete ? assignment_.claims_domain : !is_new;
   if (may_be_own && (HasProcess(foreign) || !foreign.status.changed_disks.empty())) {
     Result result = Settled(ReportedState::kUnknown, std::move(why));
     result.inspected = false;

@@ -72,6 +72,9 @@ TEST_F(DiskMarksTest, ForeignDiskIsNeitherBootedNorPreparedUntilItsIdIsInherited
 
 TEST_F(DiskMarksTest, ForeignDiskIsNotReleased) {
   Install("small.release");
+  order_.never_ran = true;  // as a backup says
+  EXPECT_FALSE(templates_.Release(order_, {}).ok());
+  order_.claims_disks = false;
   for (const bool never_ran : {true, false}) {
     order_.never_ran = never_ran;
     EXPECT_EQ(templates_.Release(order_, {}).ok(), never_ran);
@@ -109,6 +112,7 @@ TEST_F(DiskMarksTest, NetworkDiskBelongsToTheFirstClusterUntilItsRelease) {
   ExpectNoStart(kTheirs);
   EXPECT_FALSE(templates_.Release(theirs, {}).ok());  // the program is missing
   for (const char* const program : {"small.prepare", "small.release"}) Install(program);
+  order_.claims_disks = false;
   for (const bool never_ran : {true, false}) {
     order_.never_ran = never_ran;
     EXPECT_EQ(templates_.Release(order_, {}).ok(), never_ran);

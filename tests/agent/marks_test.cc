@@ -95,6 +95,19 @@ TEST_F(MarksTest, RestoredClusterIsNotToldThatAGuestWithAnotherMarkIsDown) {
   EXPECT_EQ(guest_.Settle(heir), "running");
 }
 
+TEST_F(MarksTest, VmThatHadNeverRunAtItsBackupMayOwnAGuestWithAnotherMark) {
+  ASSERT_EQ(guest_.Settle(OldVm("lost", kRun, 1)), "running");
+  Assignment restored = OldVm("new", kRun, 2);
+  restored.never_ran = true;
+  for (const Action action : {kObserve, kRun, kStop, kDelete}) {
+    restored.action = action;
+    EXPECT_THAT(guest_.Settle(restored), ::testing::MatchesRegex("unknown: .*--inherit lost"));
+  }
+  ASSERT_EQ(guest_.Settle(OldVm("lost", kStop, 3)), "stopped");
+  restored.removal = Removal::kRelease;
+  EXPECT_THAT(guest_.Settle(restored), ::testing::MatchesRegex("failed: .*--inherit lost"));
+}
+
 TEST_F(MarksTest, NoProgramRunsBesideAForeignDomain) {
   ScriptedHypervisor host;
   host.AddPrograms();

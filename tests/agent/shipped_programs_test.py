@@ -63,7 +63,8 @@ class ShippedProgramsTest(unittest.TestCase):
         self.call(RELEASE)
         for owner in OURS, "":
             self.call(PREPARE, f"--inherit {THEIRS}", OWNER_ID=owner, MAY_CLAIM="true")
-            self.call(RELEASE, THEIRS, OWNER_ID=owner, MAY_CLAIM="true", HAS_RUN="true")
+            for has_run in "true", "false":  # a restore sets it back
+                self.call(RELEASE, THEIRS, OWNER_ID=owner, MAY_CLAIM="true", HAS_RUN=has_run)
         self.assertEqual(self.files(), before)
         for program in PREPARE, RELEASE, RELEASE:
             self.call(program, INHERITED_OWNER_IDS=f"{'c' * 16} {THEIRS}", HAS_RUN="true")
