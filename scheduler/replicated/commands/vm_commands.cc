@@ -141,6 +141,13 @@ Result RecordMigration(Editor& editor, PlacedVmRecord guest, NodeId target) {
   }
   const stored::NodeRecord& node = editor.table().node(target);
   if (node.fenced()) return Refuse(OutcomeCode::kUnsuitable, failure, "the node is fenced");
+  // A guest that is superseded is killed, so the VM's own must not give way to a namesake.
+  if (const std::string foreign =
+          lifecycle::DescribeForeignGuest(editor.table(), target, guest.id());
+      !foreign.empty()) {
+    return Refuse(OutcomeCode::kUnsuitable, failure, "the node ", foreign,
+                  "; see blixardctl cluster owner --help");
+  }
   // Otherwise a wrong record would make the agent start a second copy.
   if (HasAgent(node) && !lifecycle::IsDown(editor.table(), guest.record) &&
       lifecycle::FindStrayCopy(editor.table(), guest.id()) != target) {

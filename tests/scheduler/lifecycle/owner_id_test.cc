@@ -245,6 +245,52 @@ TEST_F(OwnerIdTest, ForeignOrLeftoverDefinitionIsNotAdopted) {
   Do(AdoptId(8));
 }
 
+TEST_F(OwnerIdTest, ForeignGuestWithTheSameIdIsNotTakenForACopy) {
+  RestoreAndReport();
+  Create("web");
+  Create("db");
+  ReportAll("a", stored::VM_RUNNING);
+  const uint64_t db = VmIdOf("db");
+  ReportAll("b", stored::VM_STOPPED,
+            {{.vm = VmIdOf("web"), .owner_id = kOtherOwner}, {.vm = db, .owner_id = kOtherOwner}});
+  const auto names_the_owner =
+      testing::AllOf(testing::HasSubstr(kOtherOwner), testing::Not(testing::HasSubstr("remove")));
+  EXPECT_THAT(Status("web").message, names_the_owner);
+  const Call record = calls::Lifecycle("web", [](calls::Body& body) {
+    body.mutable_migrate()->set_target("b");
+    body.mutable_migrate()->set_already_done(true);
+  });
+  ExpectRefused(record, OutcomeCode::kUnsuitable, kOtherOwner);
+
+  Do(calls::Delete("db"));
+  ReportAll("a", stored::VM_STOPPED);
+  EXPECT_THAT(Op(IdsOf(table().index().deletions_by_vm, db).at(0)).reason(), names_the_owner);
+
+  Do(Inherit(kOtherOwner));
+  Do(record);
+  EXPECT_EQ(NodeOf("web"), "b");
+}
+
+TEST_F(OwnerIdTest, RestoredVmFollowsAGuestWithAnotherMarkOnlyOnceThatIsInherited) {
+  JoinBoth();
+  Create("web");
+  ReportAll("a", stored::VM_RUNNING);
+  RestoreBackup(Snapshot());
+  for (int round = 0; round < 3; ++round) {
+    JoinBoth();
+    ReportAll("a", stored::VM_STOPPED);
+    ReportAll("b", stored::VM_STOPPED, {{.vm = VmIdOf("web"), .owner_id = kOtherOwner}});
+  }
+  ASSERT_FALSE(table().is_restoring());
+  EXPECT_EQ(NodeOf("web"), "a");
+  EXPECT_EQ(Status("web").observed, stored::VM_FAILED);
+  EXPECT_THAT(Status("web").message, testing::HasSubstr("cluster owner"));
+  Do(Inherit(kOtherOwner));
+  Wait(1);
+  EXPECT_EQ(NodeOf("web"), "b");
+  EXPECT_EQ(Status("web").observed, stored::VM_RUNNING);
+}
+
 TEST_F(OwnerIdTest, ForeignGuestsDoNotHideAnAdoptableOne) {
   RestoreAndReport();
   std::vector<Found> found;

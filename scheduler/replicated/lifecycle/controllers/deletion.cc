@@ -184,8 +184,12 @@ bool AwaitNodes(Editor& editor, uint64_t id, uint64_t vm) {
   const NodeId stray = FindStrayCopy(table, vm);
   if (stray == kNoNode) return false;
   editor.agenda().WaitFor(kUnknownGuestTopic);
+  const std::string foreign = DescribeForeignGuest(table, stray, vm);
   ShowWait(editor, id,
-           editor.Describe(stray) + " runs a copy without an assignment; remove it there", true);
+           absl::StrCat(editor.Describe(stray), " ",
+                        foreign.empty() ? "runs a copy without an assignment; remove it there"
+                                        : foreign + "; cancel the operation to keep the disks"),
+           true);
   return true;
 }
 

@@ -59,7 +59,8 @@ void RestartFailedVm(Editor& editor, uint64_t id) {
   if (stray != kNoNode) {
     // Any node can claim any ID, so a report alone moves no VM.
     if (table.node(stray).unknown_since_restore() && stray != guest.vm.node &&
-        !record.has_migration() && IsDown(table, record))
+        !record.has_migration() && IsDown(table, record) &&
+        DescribeForeignGuest(table, stray, id).empty())
       FollowGuest(editor, guest, stray, PowerState::kRunning);
     return;
   }

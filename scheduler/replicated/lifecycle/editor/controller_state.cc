@@ -148,6 +148,11 @@ void ControllerState::OnNodeRecordChange(NodeId node, const stored::NodeRecord& 
   agenda.Notify(GuestsTopic(node));
   agenda.Notify(FenceTopic(node));
   if (after.report_sequence() > 0 && expected_agents_.erase(node) > 0) OnNodeChange(node);
+  const auto has_same_owner = [](const auto& one, const auto& other) {
+    return one.vm() == other.vm() && one.owner_id() == other.owner_id();
+  };
+  if (!std::ranges::equal(before.unknown_guests(), after.unknown_guests(), has_same_owner))
+    agenda.Notify(kUnknownGuestTopic);
   const bool has_other_guests = before.awaits_report() != after.awaits_report() ||
                                 OwesReport(before) != OwesReport(after) ||
                                 !std::ranges::equal(before.unknown_vms(), after.unknown_vms());
@@ -246,6 +251,10 @@ void ControllerState::OnRecordChange(const stored::Record& before, const stored:
       if (after.cluster().owner().inherited_ids_size() >
           before.cluster().owner().inherited_ids_size())
         agenda.Notify(kAnyNodeTopic);
+      // It also decides whether an unknown guest is foreign.
+      if (after.cluster().owner().inherited_ids_size() !=
+          before.cluster().owner().inherited_ids_size())
+        agenda.Notify(kUnknownGuestTopic);
       if (before.cluster().released_through() != after.cluster().released_through())
         queue.OnConfigurationChange();
       if (before.cluster().settings().SerializeAsString() ==

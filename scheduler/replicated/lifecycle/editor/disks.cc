@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
+#include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -143,6 +144,15 @@ std::string ExplainUnreachedDisks(const Fleet& fleet, NodeId node, const stored:
   return absl::StrCat("node \"", fleet.name(node), "\" does not reach its disks on pool \"",
                       disks.pool(),
                       "\"; migrate the VM to a node that does, or correct the pool's selector");
+}
+
+std::string DescribeForeignGuest(const LifecycleTable& table, NodeId node, uint64_t vm) {
+  const auto& guests = table.node(node).unknown_guests();
+  const auto guest = std::ranges::find(guests, vm, &stored::UnknownGuest::vm);
+  if (guest == guests.end() || !IsForeignMark(table, guest->owner_id())) return "";
+  return absl::StrCat(
+      "has a guest with the same VM ID, which belongs to the cluster with owner ID ",
+      guest->owner_id());
 }
 
 DiskReach FindDiskReach(const LifecycleTable& table, const Fleet& fleet, NodeId node,

@@ -40,6 +40,11 @@ NodeId FindDiskHost(const LifecycleTable& table, const Fleet& fleet, const store
 // Why the VM must not run on the node, which its storage pool no longer selects; otherwise empty.
 std::string ExplainUnreachedDisks(const Fleet& fleet, NodeId node, const stored::Disks& disks);
 
+// Continues the node's name if it has another cluster's guest with the VM's ID; otherwise empty.
+// That guest holds the VM back like a copy, since both may have the same disks. But it must be
+// neither removed nor taken for the VM.
+std::string DescribeForeignGuest(const LifecycleTable& table, NodeId node, uint64_t vm);
+
 enum class DiskReach : uint8_t {
   kNone,
   kAssumed,  // the node may try to release them, but would also succeed if it never had them

@@ -95,12 +95,24 @@ Assignment DescribeRemoval(const LifecycleTable& table, const stored::Hold& hold
           .expects_guest = hold.expects_guest()};
 }
 
+std::string ExplainStrayCopy(const LifecycleTable& table, NodeId node, uint64_t id) {
+  const std::string foreign = DescribeForeignGuest(table, node, id);
+  if (foreign.empty()) {
+    return "runs a copy without an assignment; remove it there, or record the move with vm "
+           "migrate --already-done";
+  }
+  const bool is_restored = table.cluster().generation_base() != 0;
+  return absl::StrCat(foreign, "; this VM cannot start or move while that guest runs there",
+                      is_restored ? "; if this cluster was restored to replace that one, see "
+                                    "blixardctl cluster owner --help"
+                                  : "");
+}
+
 std::string ExplainState(const ClusterState& state, uint64_t id, const stored::VmRecord& vm) {
   const LifecycleTable& table = state.lifecycle();
   if (const NodeId stray = FindStrayCopy(table, id); stray != kNoNode) {
-    return absl::StrCat("node \"", NodeName(state, stray),
-                        "\" runs a copy without an assignment; remove it there, or record the move "
-                        "with vm migrate --already-done");
+    return absl::StrCat("node \"", NodeName(state, stray), "\" ",
+                        ExplainStrayCopy(table, stray, id));
   }
   if (table.is_restoring() && ShouldRun(vm) && vm.observed() != stored::VM_RUNNING) {
     const NodeId late{static_cast<uint32_t>(*table.unreported_nodes().begin())};
