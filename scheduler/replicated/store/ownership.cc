@@ -13,6 +13,10 @@ constexpr size_t kOwnerIdDigits = 16;
 constexpr size_t kMaxHardwareIds = 16;
 constexpr uint64_t kRefusedHostSeconds = 60;  // a refused agent retries every 8 s
 
+absl::string_view MachineOf(absl::string_view host_id) {
+  return host_id.substr(0, host_id.find('/'));
+}
+
 // With its slash.
 absl::string_view InstanceOf(absl::string_view host_id) {
   return host_id.substr(std::min(host_id.find('/'), host_id.size()));
@@ -95,7 +99,7 @@ absl::Status ValidateHost(const HostIdentity& host) {
   }
   const absl::string_view id = host.id;
   if (id.empty()) return absl::OkStatus();
-  absl::Status valid = ValidateName({.field = "host_id", .value = id.substr(0, id.find('/'))});
+  absl::Status valid = ValidateName({.field = "host_id", .value = MachineOf(id)});
   if (const absl::string_view instance = InstanceOf(id); !instance.empty())
     valid.Update(ValidateName({.field = "host_id", .value = instance.substr(1)}));
   return valid;
@@ -110,8 +114,10 @@ bool AdmitsHost(const Fleet& fleet, const LifecycleTable& table, NodeId node,
 
 bool IsSignOfLife(const stored::NodeRecord& node, absl::string_view host_id, uint64_t boot_id) {
   if (node.awaits_report()) return true;
+  // The agent was restarted with another machine ID, or another address of its hypervisor.
   return boot_id != 0 && boot_id == node.boot_id() &&
-         InstanceOf(host_id) == InstanceOf(node.host_id());
+         (InstanceOf(host_id) == InstanceOf(node.host_id()) ||
+          MachineOf(host_id) == MachineOf(node.host_id()));
 }
 
 absl::string_view FindRefusedHost(const stored::NodeRecord& node, uint64_t now) {

@@ -206,14 +206,16 @@ TEST_F(OwnerIdTest, CloneIsAnotherHostButOneWithAReplacedPartIsNot) {
   EXPECT_FALSE(ValidateHost({"image", std::vector<uint64_t>(17)}).ok());
 }
 
-TEST_F(OwnerIdTest, RefusedJoinIsASignOfLifeOnlyFromTheSameHypervisorOrAfterARestore) {
+TEST_F(OwnerIdTest, RefusedJoinIsASignOfLifeOnlyFromTheSameMachineOrAfterARestore) {
   stored::NodeRecord node;
   node.set_host_id("old");
   EXPECT_FALSE(IsSignOfLife(node, "new", 0));
   node.set_boot_id(7);
   EXPECT_TRUE(IsSignOfLife(node, "new", 7));
   EXPECT_FALSE(IsSignOfLife(node, "new", 8));
-  EXPECT_FALSE(IsSignOfLife(node, "old/second", 7));
+  EXPECT_TRUE(IsSignOfLife(node, "old/second", 7));
+  EXPECT_FALSE(IsSignOfLife(node, "old/second", 8));
+  EXPECT_FALSE(IsSignOfLife(node, "new/second", 7));
   node.set_awaits_report(true);
   EXPECT_TRUE(IsSignOfLife(node, "new", 8));
 }
