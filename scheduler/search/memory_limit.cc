@@ -1,6 +1,7 @@
 #include "scheduler/search/memory_limit.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <optional>
 
@@ -37,6 +38,13 @@ bool NeedsSamples(const Claim& claim, const LoadSummary& summary) {
   return summary.awaits_samples ? claim.needs_samples.value_or(by_default) : by_default;
 }
 
+// `node` is the row's extrapolation. The VMs that have left since the summary may have been idle.
+float EstimateMemoryUse(const LoadSummary& summary, size_t row, const LoadSummary::Node& node) {
+  if (!node.has_memory_samples) return node.busy[1];
+  return std::max(node.busy[1],
+                  std::min(summary.nodes[row].busy[1], static_cast<float>(node.booked[1])));
+}
+
 }  // namespace
 
 bool HasMemoryLimit(const Engine& engine) {
@@ -59,12 +67,21 @@ bool ExceedsMemoryLimit(const Engine& engine, const Claim& claim, size_t row) {
   const LoadSummary& summary = *engine.policy_state.load;
   const LoadSummary::Node node = summary.Extrapolate(fleet, row);
   if (!node.has_memory_samples && !NeedsSamples(claim, summary)) return false;
-  float used = node.busy[1];
-  if (node.has_memory_samples)  // the VMs that have left may have been idle
-    used = std::max(used, std::min(summary.nodes[row].busy[1], static_cast<float>(node.booked[1])));
+  const float used = EstimateMemoryUse(summary, row, node);
   const float allowed = static_cast<float>(fleet.physical_limit(row, 1)) - ExpectedLoad(claim)[1];
   return used > allowed || (static_cast<float>(node.booked[1]) > allowed &&
                             static_cast<float>(ComputeMemoryInUse(engine, row)) > allowed);
+}
+
+std::optional<int64_t> FindSpareMemory(const Engine& engine, size_t row) {
+  const Fleet& fleet = engine.ledger.fleet();
+  if (!HasMemoryLimit(engine) || fleet.physical_limit(row, 1) == kMaxAmount) return std::nullopt;
+  const LoadSummary& summary = *engine.policy_state.load;
+  const LoadSummary::Node node = summary.Extrapolate(fleet, row);
+  if (!node.has_memory_samples && !summary.expects_memory_samples) return std::nullopt;
+  return int64_t{fleet.physical_limit(row, 1)} -
+         std::max(static_cast<int64_t>(std::ceil(EstimateMemoryUse(summary, row, node))),
+                  std::min<int64_t>(node.booked[1], ComputeMemoryInUse(engine, row)));
 }
 
 bool AwaitsMemorySamples(const Engine& engine) {

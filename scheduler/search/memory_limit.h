@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "absl/strings/string_view.h"
 #include "scheduler/filter/constraint.h"
@@ -24,6 +25,9 @@ bool HasMemoryLimit(const Engine& engine);
 // has no limit, or the engine cannot list its VMs.
 int64_t ComputeMemoryInUse(const Engine& engine, size_t row);
 bool ExceedsMemoryLimit(const Engine& engine, const Claim& claim, size_t row);
+// The MiB that a moving VM may use on the row, or nullopt if only the bookings limit that. Negative
+// if the row is past its limit.
+std::optional<int64_t> FindSpareMemory(const Engine& engine, size_t row);
 void AddMemoryLimit(const Engine& engine, Constraints& constraints);
 // Whether it may reject a node only until that has reported; see Claim::needs_samples.
 bool AwaitsMemorySamples(const Engine& engine);

@@ -7,6 +7,7 @@
 #include "scheduler/replicated/leader/dry_run.h"
 #include "scheduler/replicated/leader/sandbox.h"
 #include "scheduler/replicated/lifecycle/controllers/controllers.h"
+#include "scheduler/replicated/lifecycle/planning/spare.h"
 #include "scheduler/search/memory_limit.h"
 
 namespace blixard::scheduler {
@@ -65,8 +66,12 @@ size_t PlacementPlanner::Plan(raft::LogIndex index, absl::Span<const absl::strin
 
 void PlacementPlanner::SetLoad(std::shared_ptr<const LoadSummary> load) {
   const std::lock_guard lock(mutex_);
-  if (HasMemoryLimit(planned_.engine()) && !controllers_->IsIdle()) controllers_->WakeAll();
+  const bool had_limit = HasMemoryLimit(planned_.engine());
   planned_.engine().policy_state.load.swap(load);
+  if (!had_limit && !HasMemoryLimit(planned_.engine())) return;
+  // Room is held for a silent node before any operation starts.
+  if (!controllers_->IsIdle() || lifecycle::MayHoldRoom(planned_.lifecycle()))
+    controllers_->WakeAll();
 }
 
 void PlacementPlanner::TakeRefresh() const {

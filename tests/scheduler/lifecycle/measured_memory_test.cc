@@ -47,6 +47,18 @@ class MeasuredMemoryTest : public LifecycleTest, public testing::WithParamInterf
     hosts["b"].Repair();
     WaitIntervals(5);
   }
+  // Host b then lacks memory before it lacks bookings.
+  void ReplaceBase(uint32_t gib) {
+    Do(calls::Delete("base"));
+    Wait(10);
+    Boot("busy", {.vcpus = gib, .node = "b"});
+    UseGib("busy", gib);
+  }
+  void SilenceA() {
+    hosts["a"].PowerOff();
+    Wait(kLease + 5);
+    ASSERT_TRUE(Node("a").silent());
+  }
 
   memory::SplitMix random_{GetParam()};
 };
@@ -96,6 +108,39 @@ TEST_P(MeasuredMemoryTest, ElectionAdmitsNoRequestThatWaitsForMemory) {
   UseGib("base", 4);
   WaitIntervals(3);
   ExpectRunsOnlyOn("queued", "b");
+}
+
+TEST_P(MeasuredMemoryTest, LaterWorkLeavesTheMemoryThatALostVmNeeds) {
+  ReplaceBase(7);
+  PlaceByLoad();
+  SilenceA();
+  EXPECT_THAT(Try(calls::Submit("large", {.vcpus = 2})).message, testing::HasSubstr("is held"));
+  EXPECT_NE(Try(calls::Resize("busy", Size(9))).code, OutcomeCode::kOk);
+  Do(calls::Submit("queued", {.vcpus = 2, .wait = true}));
+  Boot("small", {.vcpus = 1});
+  UseGib("small", 1);
+  if (GetParam() % 2 == 0) Elect();
+  WaitIntervals(2);
+  PowerOffAndFence("a");
+  WaitIntervals(0);
+  Wait(4);
+  ExpectRunsOnlyOn("lost", "b");
+  EXPECT_EQ(NodeOf("queued"), "");
+}
+
+TEST_P(MeasuredMemoryTest, HeldMemoryFollowsTheSamples) {
+  ReplaceBase(7);
+  UseGib("busy", 1);
+  PlaceByLoad();
+  SilenceA();
+  Boot("first", {.vcpus = 1});
+  UseGib("first", 1);
+  UseGib("busy", 7);
+  WaitIntervals(3);
+  EXPECT_THAT(Try(calls::Submit("second", {.vcpus = 1})).message, testing::HasSubstr("is held"));
+  UseGib("busy", 6);
+  WaitIntervals(3);
+  EXPECT_EQ(Try(calls::Submit("second", {.vcpus = 1})).code, OutcomeCode::kOk);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, MeasuredMemoryTest, testing::Range<uint64_t>(1, 9));

@@ -48,7 +48,8 @@ void ControllerState::OnVmChange(const KnownVm& vm) {
 
 void ControllerState::OnRelease(NodeId node) {
   if (const Forecast& forecast = held_room.forecast();
-      (forecast.is_short || forecast.next_drain != kNoNode || !held_room.verdicts.empty()) &&
+      (forecast.is_short || forecast.next_drain != kNoNode || !held_room.verdicts.empty() ||
+       held_room.HoldsMeasuredMemory(node)) &&
       !IsUnavailable(state_.lifecycle().node(node)))
     OutdateHeldRoom();
   queue.OnRelease();

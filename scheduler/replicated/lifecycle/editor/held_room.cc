@@ -9,6 +9,11 @@
 namespace blixard::scheduler::lifecycle {
 namespace {
 
+// Whether the held VM passes the memory limit if `left` stays unbooked beside it.
+bool HasMeasuredMemory(const Forecast::Vm& vm, const Amounts& left) {
+  return !vm.unbacked_mib || left.of[1] >= *vm.unbacked_mib;
+}
+
 // Whether the row has room for `demand` and for those of its holds that `counts` selects.
 bool FitsWithHolds(const Fleet& fleet, size_t row, const Demand& demand, const Forecast& forecast,
                    const std::vector<size_t>& holds, const auto& counts) {
@@ -19,6 +24,7 @@ bool FitsWithHolds(const Fleet& fleet, size_t row, const Demand& demand, const F
     if (!counts(vm)) continue;
     if (!free.Covers(AmountsOf(vm.demand))) return false;
     free = free - AmountsOf(vm.demand);
+    if (!HasMeasuredMemory(vm, free - AmountsOf(demand))) return false;
     has_parts |= vm.demand.needs_parts();
   }
   if (!free.Covers(AmountsOf(demand))) return false;
@@ -65,8 +71,9 @@ void HeldRoom::Replace(Forecast forecast) {
     Row& row = by_row_[Fleet::RowOf(vm.target.node)];
     row.holds.push_back(i);
     if (!vm.is_standby) row.total = row.total + AmountsOf(vm.demand);
-    row.summed_rank =
-        vm.is_standby || vm.demand.needs_parts() ? INT64_MIN : std::min(row.summed_rank, vm.rank);
+    const bool is_summed =
+        !vm.is_standby && !vm.demand.needs_parts() && vm.unbacked_mib.value_or(0) == 0;
+    row.summed_rank = is_summed ? std::min(row.summed_rank, vm.rank) : INT64_MIN;
     Exclude(rows_, Fleet::RowOf(vm.target.node));
     ranks_.insert(vm.rank);
     CountDisplaced(vm, 1);
@@ -106,13 +113,23 @@ bool HeldRoom::IsNeeded(const Fleet& fleet, size_t row, const Demand& demand, in
   const Amounts left = free - AmountsOf(demand);
   return std::ranges::any_of(held.holds, [&](size_t position) {
     const Forecast::Vm& vm = forecast_.vms[position];
-    return vm.is_standby && vm.rank > rank && !left.Covers(AmountsOf(vm.demand));
+    const Amounts size = AmountsOf(vm.demand);
+    return vm.is_standby && vm.rank > rank &&
+           !(left.Covers(size) && HasMeasuredMemory(vm, left - size));
   });
 }
 
 bool HeldRoom::IsOverdrawn(const Fleet& fleet, NodeId node) const {
   const size_t row = Fleet::RowOf(node);
   return !by_vm_.empty() && !fleet.room(row).cordoned && IsNeeded(fleet, row, {}, INT64_MIN);
+}
+
+bool HeldRoom::HoldsMeasuredMemory(NodeId node) const {
+  if (by_vm_.empty()) return false;
+  const auto found = by_row_.find(Fleet::RowOf(node));
+  return found != by_row_.end() && std::ranges::any_of(found->second.holds, [&](size_t position) {
+           return forecast_.vms[position].unbacked_mib.has_value();
+         });
 }
 
 bool HeldRoom::HasMemberOf(const GroupTable& groups, absl::string_view group) const {

@@ -34,6 +34,9 @@ struct Forecast {
     Demand demand{};
     GroupIds groups{};  // those with a required rule
     Holding target{};
+    // Set if the memory limit holds on the target: the part of its unbooked memory, once the VM is
+    // there, that exists only by overcommit. The VM needs that to stay unbooked too.
+    std::optional<int32_t> unbacked_mib{};
     bool is_displaced = false;  // its node is unschedulable
     // It fits only if a VM of higher rank does not come, so it shares that VM's room.
     bool is_standby = false;
@@ -63,6 +66,8 @@ class HeldRoom final : public HeldCapacity {
   std::array<int64_t, 2> displaced() const override { return displaced_; }
   // Whether the node no longer has what is held on it.
   bool IsOverdrawn(const Fleet& fleet, NodeId node) const;
+  // Whether a hold on the node depends on the memory use of the node's present VMs.
+  bool HoldsMeasuredMemory(NodeId node) const;
   bool HasMemberOf(const GroupTable& groups, absl::string_view group) const;
   // The rows on which a VM of that rank would, by anti-affinity, keep a held VM from its target.
   // Allocates only if there are any.

@@ -244,16 +244,27 @@ class Forecaster {
     }
     if (!decisions.back().is_placed()) return false;
     for (size_t i = 0; i < unit.size(); ++i) {
-      forecast_.vms.push_back({.id = unit[i].id,
-                               .source = unit[i].holding.node,
-                               .rank = RankOf(tier, unit[i].priority),
-                               .demand = unit[i].claim.demand,
-                               .groups = FindBindingGroups(engine_.ledger.groups(), unit[i].claim),
-                               .target = decisions[i].holding,
-                               .is_displaced = unit[i].holding.node != forecast_.next_drain});
+      forecast_.vms.push_back(
+          {.id = unit[i].id,
+           .source = unit[i].holding.node,
+           .rank = RankOf(tier, unit[i].priority),
+           .demand = unit[i].claim.demand,
+           .groups = FindBindingGroups(engine_.ledger.groups(), unit[i].claim),
+           .target = decisions[i].holding,
+           .unbacked_mib = FindUnbackedMemory(unit[i], decisions[i].holding.node),
+           .is_displaced = unit[i].holding.node != forecast_.next_drain});
     }
     move.Commit();
     return true;
+  }
+
+  // `vm` is booked on `target`, and so counts in full, as it will once its samples have expired.
+  std::optional<int32_t> FindUnbackedMemory(const ResidentVm& vm, NodeId target) const {
+    const size_t row = Fleet::RowOf(target);
+    const std::optional<int64_t> spare = FindSpareMemory(engine_, row);
+    if (!spare || vm.claim.demand.resources.memory_mib == 0) return std::nullopt;
+    const int64_t unbooked = editor_.fleet().room(row).free[1];
+    return static_cast<int32_t>(std::max<int64_t>(unbooked - std::max<int64_t>(*spare, 0), 0));
   }
 
   void SetCordoned(NodeId node, bool cordoned) {
