@@ -143,6 +143,19 @@ TEST_P(MeasuredMemoryTest, HeldMemoryFollowsTheSamples) {
   EXPECT_EQ(Try(calls::Submit("second", {.vcpus = 1})).code, OutcomeCode::kOk);
 }
 
+TEST_P(MeasuredMemoryTest, NoFallbackStopsAVmThatLacksMemoryBesideHeldRoom) {
+  ReplaceBase(7);
+  Boot("pinned", {.vcpus = 10, .node = "a", .pinned = true});
+  AddHosts("c", 10);
+  Boot("drained", {.vcpus = 10, .node = "c"});
+  PlaceByLoad();
+  SilenceA();
+  const uint64_t drain = Do(calls::Drain("c", stored::EVICTION_STOP));
+  WaitIntervals(1);
+  ExpectRunsOnlyOn("drained", "c");
+  ExpectBlocked(drain, "drained", "measured memory use");
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, MeasuredMemoryTest, testing::Range<uint64_t>(1, 9));
 
 }  // namespace

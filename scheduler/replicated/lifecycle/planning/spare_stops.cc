@@ -65,10 +65,13 @@ std::optional<Blocker> FindPassingShortage(const Editor& editor, uint64_t drain,
   editor.agenda().WaitFor(OperationTopic(table.FindMaintenance()));
   editor.agenda().WaitFor(kAnyNodeTopic);
   Transaction trial(editor.state().engine().journal);
-  if (LiftMemoryLimit(editor.state().engine(), trial) &&
-      !PlanMove(editor, {PlacementReason::kDrain}, guest, kNoNode).blocker) {
-    return BlockedBy(guest.record, "no other node fits by its ", kMemoryLimitName,
-                     ", which is no reason for a fallback; free memory, or stop the VM");
+  if (LiftMemoryLimit(editor.state().engine(), trial)) {
+    // By its bookings the VM may only have to wait, as for held room.
+    const MoveGroup booked = PlanMove(editor, {PlacementReason::kDrain}, guest, kNoNode);
+    if (!booked.blocker || !booked.blocker->is_blocked) {
+      return BlockedBy(guest.record, "no other node fits by its ", kMemoryLimitName,
+                       ", which is no reason for a fallback; free memory, or stop the VM");
+    }
   }
   std::map<NodeId, Blocker> absent;
   for (const stored::Maintenance::Node& node : rollout.maintenance().nodes()) {
