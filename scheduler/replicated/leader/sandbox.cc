@@ -160,6 +160,8 @@ std::vector<ResidentVm> Sandbox::ListResidents(Purpose purpose) {
          .is_movable = !is_held_by_budget && !FindMoveBlocker(parts_->state, vm, rules),
          .previous_node = NodeId{record.rebalanced_from()},
          .is_stopped = !lifecycle::ShouldRun(record)});
+    // A dead host sends no samples, and an election or a late fence loses those that it has sent.
+    if (purpose == Purpose::kFailover) residents.back().claim.load[1] = 0;
   }
   return residents;
 }

@@ -4,6 +4,8 @@
 #include <string>
 
 #include "memory_optimization/split_mix.h"
+#include "scheduler/operations/failover.h"
+#include "scheduler/replicated/leader/sandbox.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -154,6 +156,23 @@ TEST_P(MeasuredMemoryTest, NoFallbackStopsAVmThatLacksMemoryBesideHeldRoom) {
   WaitIntervals(1);
   ExpectRunsOnlyOn("drained", "c");
   ExpectBlocked(drain, "drained", "measured memory use");
+}
+
+TEST_P(MeasuredMemoryTest, AbsorbedLossIsRecoveredWithoutTheSamplesOfTheLostVm) {
+  const auto used_gib = static_cast<uint32_t>(4 + GetParam());
+  UseGib("base", used_gib);
+  UseGib("lost", 2);
+  PlaceByLoad();
+  Sandbox sandbox(planner());
+  const auto vms = sandbox.ListResidents(Sandbox::Purpose::kFailover);
+  const bool is_absorbed =
+      PlanFailover(sandbox.engine(), vms, "", [] { return false; }).value().at(0).is_absorbed();
+  EXPECT_EQ(is_absorbed, used_gib <= 8);
+  SilenceA();
+  WaitIntervals(1);
+  PowerOffAndFence("a");
+  Wait(4);
+  EXPECT_EQ(NodeOf("lost"), is_absorbed ? "b" : "a");
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, MeasuredMemoryTest, testing::Range<uint64_t>(1, 9));
