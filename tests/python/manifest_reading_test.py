@@ -112,6 +112,14 @@ class ReadingTest(ClusterTest):
         self.ctl("diff -f -", stdin=json.dumps({"name": "app", "nodes": None, "vms": [VM]}))
         self.ctl("apply -f -", "create VM null/db", stdin=one_vm("tenant: 'null'"))
 
+    def test_null_document_stops_a_prune_but_an_empty_one_does_not(self) -> None:
+        first, second = (json.dumps({"name": "app", "vms": [{**VM, "name": name}]}) for name in "vw")
+        self.ctl("apply -f -", "2 created", stdin=first + second)
+        for text in f"{first}\nnull\n", f"{first}\n---\nnull\n", f"~\n---\n{first}":
+            self.ctl("apply -f - --prune --yes", "the document is null", code=2, stdin=text)
+            self.ctl("apply -f -", "1 unchanged", stdin=text)
+        self.ctl("apply -f - --prune --yes", "1 deleted", stdin=f"---\n---\n{first}\n---\n{{}}\n---\n")
+
     def test_import_does_not_take_null_for_a_name(self) -> None:
         self.ctl("node import -", "name: the value is missing", code=1,
                  stdin="- {name: b, vcpu: 1, memory: 1}\n- {name: NULL, vcpu: 1, memory: 1}\n")

@@ -150,6 +150,9 @@ void ManifestReader::ReadFile(const std::string& path) {
     Report(PositionOf({.line = line}), "", message);
   bool is_empty = true;
   tree->documents().ForEachChild([&](const Value& document) {
+    // As jq prints for a missing key. An empty document is only a spare separator.
+    if (document.kind == ValueKind::kNull)
+      completeness_.Update(ErrorInFile(document.line, "the document is null; write {} for none"));
     if (document.is_absent()) return;
     is_empty = false;
     ReadDocument(document);
