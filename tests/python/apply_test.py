@@ -73,7 +73,8 @@ class OwnershipTest(ApplyCase):
         self.client.submit_vms(vms=[spec | {"name": "submitted"}], options={"priority": 1})
         self.client.submit_guests(vms=[spec | {"name": "guest"}], options={"template_name": "t"})
         self.client.register_node(name="c", capacity=SMALL, traits={
-            "labels": self.client.get_node(name="a").traits.labels, "overcommit": {"vcpu": 2000}})
+            "labels": self.client.get_node(name="a").traits.labels,
+            "overcommit": {"vcpu": 2000, "memory": 1000, "disk": 1000}})
         self.assertNotIn("delete", self.apply(text, flags="--prune --yes"))
         self.assertEqual(len(self.ctl("vm list -l x=y -o name").split()), 5)
 
@@ -367,6 +368,36 @@ class PlanningTest(ApplyCase):
                              ["update", "vm", 4, "RESOURCE_EXHAUSTED",
                               [{"path": "vcpu", "before": "1", "after": "16"}]])
             self.assertEqual(self.details(manifest(vm("v", vcpu=15)), flags)["v"]["result"], "ok")
+
+    def results(self, *vms: dict[str, Any]) -> list[str]:
+        """The predicted and the real result for the VM v."""
+        return [self.details(manifest(*vms), flags)["v"]["result"] for flags in ("--dry-run", "")]
+
+    def test_disk_that_predates_the_default_pool_grows_on_its_node(self) -> None:
+        self.ctl("node set a --disk 100")
+        self.apply(manifest(vm("v", disk=10, node="a")))
+        self.ctl("pool set ceph --default-storage")
+        self.assertEqual(self.results(vm("v", disk=101)), ["failed", "failed"])
+        self.ctl("pool set ceph --capacity 5")
+        self.assertEqual(self.results(vm("v", disk=100)), ["ok", "ok"])
+        self.assertEqual(self.results(vm("v", disk=100, vcpu=2)), ["ok", "ok"])
+
+    def test_growth_beside_a_reservation_is_not_promised(self) -> None:
+        self.apply(manifest(vm("v", node="a")))
+        self.ctl("reservation create r --tenant shop --vcpu 1 --memory 1 --require zone=north --seconds 900")
+        self.assertEqual(self.results(vm("v", vcpu=2)), ["ok", "ok"])
+        self.ctl("reservation create r --vcpu 8 --memory 1 --require zone=north --seconds 900")
+        self.assertEqual(self.results(vm("v", vcpu=8)), ["unpredicted", "failed"])
+
+    def test_resize_that_depends_on_the_guest_is_not_promised(self) -> None:
+        self.ctl("node set a --disk 100 --resource hugepages-1Gi=8")
+        guest = vm("v", template="t", memory=4, huge_pages="1GiB", disk=10, node="a")
+        join = blixard.v1.JoinNodeRequest(node="a", host={"capabilities": ["HUGE_PAGES"], "more_templates": True})
+        self.call(self.addresses[0], "Nodes/JoinNode", join, blixard.v1.JoinNodeResponse)
+        self.apply(manifest(guest))
+        self.assertEqual(self.results(guest | {"memory": 2}), ["unpredicted", "failed"])
+        self.ctl("pool set ceph --capacity 20 --default-storage")
+        self.assertEqual(self.results(guest | {"disk": 30})[0], "unpredicted")
 
     def test_quota_is_predicted_across_batches(self) -> None:
         self.apply(manifest(tenants=[{"name": "default", "quota": {"vms": 1}}]))

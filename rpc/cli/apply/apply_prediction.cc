@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "rpc/cli/apply/batch_sender.h"
+#include "rpc/cli/ask.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/client/operations_client.h"
 #include "rpc/inventory/executor.h"
@@ -114,6 +115,16 @@ class RefusalPredictor {
     return absl::OkStatus();
   }
 
+  // True also if that cannot be read.
+  bool MayHaveReservation(const std::string& tenant) {
+    v1::ListOperationsRequest request;
+    request.set_tenant(tenant);
+    request.set_kind(v1::Operation::RESERVE);
+    OperationsClient operations(client_);
+    const auto all = AskForAll(operations, request);
+    return !all.ok() || !all->operations().empty();
+  }
+
   void PredictGrowth(const manifest::VmGrowth& growth) {
     const auto doubt = [&](const std::string& reason) {
       updates_.doubts.emplace(growth.change, reason);
@@ -125,6 +136,9 @@ class RefusalPredictor {
     if (grown.ok()) {
       if (plan_.is_tenant_role) doubt("the role tenant cannot see their nodes");
       if (plan_.growths.size() > 1) doubt("each was tried without the other VMs that grow");
+      // The query lets the VM use its tenant's reserved slots, as a new one could.
+      if (!updates_.doubts.contains(growth.change) && MayHaveReservation(growth.query.tenant()))
+        doubt("their tenant has a reservation, into which no VM can grow");
       return;
     }
     // A resize ignores a cordon, and an excess of an amount that does not grow.

@@ -12,6 +12,7 @@
 #include "rpc/inventory/plan/usage.h"
 #include "rpc/inventory/plan/vm_changes.h"
 #include "scheduler/model/policies.h"
+#include "scheduler/replicated/format/feature_levels.h"
 
 namespace blixard::rpc::manifest {
 namespace {
@@ -96,8 +97,9 @@ bool HasLargerAmount(const v1::Resources& a, const v1::Resources& b) {
 }
 
 // A patch checks only amounts, so the query keeps the VM's present constraints.
-VmGrowth DescribeGrowth(const v1::Vm& live, const v1::Vm& wanted, size_t change) {
-  VmGrowth growth = {.change = change, .node = live.node_name()};
+VmGrowth DescribeGrowth(const PlanBuilder& builder, const v1::Vm& live, const v1::Vm& wanted) {
+  VmGrowth growth = {.change = builder.plan.phases[kVmUpdates].details.size() - 1,
+                     .node = live.node_name()};
   growth.query.set_tenant(wanted.tenant());
   v1::NewVm& vm = *growth.query.mutable_vm();
   vm.set_name(wanted.name());
@@ -107,7 +109,28 @@ VmGrowth DescribeGrowth(const v1::Vm& live, const v1::Vm& wanted, size_t change)
   *needs.mutable_alternatives() = live.needs().alternatives();
   *needs.mutable_tolerations() = live.needs().tolerations();
   needs.clear_groups();
+  // Unlike a new VM, a resized one does not join its node's default storage pool.
+  if (needs.storage_pool().empty() && vm.resources().disk_gib() > 0 &&
+      builder.live.level >= scheduler::kAutomationLevel)
+    needs.set_local_disks(true);
   return growth;
+}
+
+// A resize also depends on what the guest really uses, which a query for its new size cannot see.
+void DoubtResize(PlanBuilder& builder, const v1::Vm& live, const Differences& differences) {
+  const v1::VmNeeds& needs = live.needs();
+  const bool has_local_parts = needs.huge_page_mib() > 0 ||
+                               needs.gpu_locality() != v1::GPU_LOCALITY_ANY ||
+                               (needs.cells() > 0 && !needs.others().empty());
+  if (has_local_parts && differences.HasAny({"vcpu", "memory"}) &&
+      live.status().observed() != v1::VM_STATE_STOPPED)
+    builder.Doubt(kVmUpdates, "a guest keeps its huge pages, NUMA cells and GPUs until it stops");
+  const bool may_have_pools = !builder.live.knows_pools || !builder.live.pools.empty();
+  const bool is_elsewhere = needs.storage_pool().empty() ? may_have_pools && !needs.local_disks()
+                                                         : live.status().disks().local();
+  if (is_elsewhere && differences.keys.contains("disk") &&
+      !live.status().options().template_name().empty())
+    builder.Doubt(kVmUpdates, "their disks may be on storage that they do not claim");
 }
 
 // An empty storage_pool asks for what a new VM gets, which includes its node's default pool.
@@ -161,9 +184,9 @@ void PlanUpdate(PlanBuilder& builder, const Vm& stated, const v1::Vm& live, v1::
     builder.Doubt(kVmUpdates, "a change of devices, NUMA cells or pools has no dry run");
   } else if (live.status().operation() != 0) {
     builder.Doubt(kVmUpdates, "they are pending or being moved");
-  } else if (grows) {
-    builder.plan.growths.push_back(
-        DescribeGrowth(live, wanted, builder.plan.phases[kVmUpdates].details.size() - 1));
+  } else {
+    DoubtResize(builder, live, differences);
+    if (grows) builder.plan.growths.push_back(DescribeGrowth(builder, live, wanted));
   }
 }
 
