@@ -18,9 +18,10 @@ inline bool MayTakeOver(const v1::PatchNodeRequest& patch) {
   return patch.if_version() != 0 && patch.has_replace_traits() && patch.has_disk_unknown();
 }
 
-// apply always sends `overcommit`, and an import only if it has ratios.
+// apply always sends all three ratios, and an import only those that its flags name.
 inline bool MaySetOwner(const v1::RegisterNodeRequest& request) {
-  return request.traits().has_overcommit();
+  const v1::Overcommit& ratios = request.traits().overcommit();
+  return ratios.vcpu() != 0 && ratios.memory() != 0 && ratios.disk() != 0;
 }
 
 // For SubmitVms and SubmitGuests. apply always sends `options`, and an import never.

@@ -61,10 +61,11 @@ class ReleasedProgramsTest(ClusterTest):
     def test_imports_and_adoption_do_not_copy_the_owner(self) -> None:
         self.use_released_cli()
         self.ctl("node import -", stdin=f"name,vcpu,memory_gib,labels\na,8,8,{OWNER}=app\n")
+        self.ctl("node import - --overcommit-vcpu 4", stdin=f"name,vcpu,memory_gib,labels\nb,8,8,{OWNER}=app\n")
         rows = "".join(f"{row},1,1,{OWNER}=app\n" for row in ("u,a,running", "v,a,stopped", "w,,stopped"))
         self.ctl("vm import - --keep-stopped", stdin="name,node,state,vcpu,memory_gib,labels\n" + rows)
         self.ctl(f"vm adopt x --node a --vcpu 1 --memory 1 --label {OWNER}=app")
-        self.assertEqual(self.owners(), dict.fromkeys("auvwx", ""))
+        self.assertEqual(self.owners(), dict.fromkeys("abuvwx", ""))
 
     def test_reads_and_retries_span_an_upgrade_and_its_rollback(self) -> None:
         with mock.patch.dict(os.environ, BLIXARDD=self.released["blixardd"]):
