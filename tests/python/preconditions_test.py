@@ -286,7 +286,7 @@ class CurrentServerTest(ClusterTest):
         self.ctl("vm update blue/db --label app=db")
         self.ctl("vm options blue/db --priority -1")
         self.assertRaises(errors.ProtectedError, self.client.delete_vm, name="db", tenant="blue")
-        self.ctl("vm delete blue/db --keep-disks", "protected", code=1)
+        self.ctl("vm delete blue/db --keep-disks", "vm set blue/db --protected=false", code=1)
         self.assertFalse(self.client.get_vm(name="db", tenant="blue").status.guest_options.keep_disks)
         self.ctl("vm get blue/db", "protected")
         self.ctl(self.ctl("vm delete -l app=db --tenant blue", code=1).split("with blixardctl")[1])

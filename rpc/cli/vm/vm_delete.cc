@@ -28,7 +28,7 @@ absl::Status ConfirmDelete(const VmFlags& flags, const CommandContext& context) 
   if (status.options().protected_()) {
     return absl::FailedPreconditionError(
         fmt::format("cannot delete VM \"{0}\": it is protected; lift that with blixardctl vm "
-                    "options {0} --protected=false",
+                    "set {0} --protected=false",
                     VmName(flags.tenant, flags.name)));
   }
   if (!flags.confirmation.IsWanted()) return absl::OkStatus();
