@@ -77,7 +77,7 @@ std::vector<Workload> AllWorkloads() {
           {"numa_cells", kNumaCells},
           {"any_memory", kHosts | kAnyMemory},
           {"one_zone", kAzureSizes | kOneZone},
-          {"custom_score", kCustomScore},
+          {.name = "custom_score", .features = kCustomScore, .target = 0.25},  // scores every node
           {"cached_plugin", kCachedPlugin},
           {"cached_plugin_distinct", kCachedPlugin | kDistinctScores},
           {.name = "spread_node_cordons", .features = kCordons | kOneGroup, .rule = {{kSpread}}},

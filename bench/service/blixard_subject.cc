@@ -62,9 +62,19 @@ std::optional<rpc::DevCluster::Member> FindLeader(const rpc::DevCluster& cluster
 class Blixard : public Subject {
  public:
   Blixard(std::unique_ptr<rpc::DevCluster> cluster, const rpc::DevCluster::Member& entry,
-          const rpc::TlsFiles& tls)
-      : cluster_(std::move(cluster)), metrics_(entry.http), vms_(entry.address, tls) {}
+          Entry role, const rpc::TlsFiles& tls)
+      : cluster_(std::move(cluster)),
+        metrics_(entry.http),
+        role_(role),
+        tls_(tls),
+        vms_(entry.address, tls) {}
   UnaryLoad& load() override { return load_; }
+
+  absl::Status CheckRole() const override {
+    const auto leader = FindLeader(*cluster_, tls_);
+    if (leader && (leader->http == metrics_) == (role_ == Entry::kLeader)) return absl::OkStatus();
+    return absl::AbortedError("blixardd: the leader has changed during the measurement");
+  }
 
   std::vector<pid_t> processes() const override {
     std::vector<pid_t> pids;
@@ -83,6 +93,8 @@ class Blixard : public Subject {
  private:
   const std::unique_ptr<rpc::DevCluster> cluster_;
   const std::string metrics_;
+  const Entry role_;
+  const rpc::TlsFiles tls_;
   CreateVmCalls vms_;
   UnaryLoad load_{
       [this](uint64_t number, UnaryLoad::Ended ended) { vms_.Start(number, std::move(ended)); }};
@@ -136,7 +148,7 @@ absl::StatusOr<std::unique_ptr<Subject>> StartBlixard(const std::string& program
   if (!leader.has_value()) return absl::UnavailableError("blixardd: no replica leads");
   const rpc::DevCluster::Member follower = (*cluster)->members()[leader->id % 3];
   return std::make_unique<Blixard>(*std::move(cluster),
-                                   entry == Entry::kLeader ? *leader : follower, tls);
+                                   entry == Entry::kLeader ? *leader : follower, entry, tls);
 }
 
 absl::StatusOr<std::unique_ptr<Subject>> StartEcho(const std::string& program,

@@ -113,6 +113,9 @@ absl::Status Measure(std::vector<Server>& servers, int outstanding, int rounds) 
       server.rounds.push_back(*measured);
     }
   }
+  for (const Server& server : servers) {
+    if (absl::Status unchanged = server.subject->CheckRole(); !unchanged.ok()) return unchanged;
+  }
   return absl::OkStatus();
 }
 

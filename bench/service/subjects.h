@@ -23,6 +23,8 @@ class Subject {
   virtual std::vector<pid_t> processes() const = 0;
   // The host:port of each process's metrics, starting with the one that receives the calls.
   virtual std::vector<std::string> metrics() const { return {}; }
+  // Fails if the replica that receives the calls has gained or lost the leadership.
+  virtual absl::Status CheckRole() const { return absl::OkStatus(); }
 };
 
 enum class Entry { kLeader, kFollower };  // the replica that receives the calls
