@@ -71,7 +71,7 @@ absl::Status ValidateHost(const HostIdentity& host);
 bool AdmitsHost(const Fleet& fleet, const LifecycleTable& table, NodeId node,
                 const HostIdentity& host);
 // Whether a refused join may come from the node's own host, which must then not be fenced: it has
-// the same kernel and hypervisor, or the binding is from a backup and may be out of date.
+// the same kernel, and the same machine ID or hypervisor; or the binding is from a backup.
 bool IsSignOfLife(const stored::NodeRecord& node, absl::string_view host_id, uint64_t boot_id);
 // The host that the node has refused within the last minute; otherwise empty.
 absl::string_view FindRefusedHost(const stored::NodeRecord& node, uint64_t now);
