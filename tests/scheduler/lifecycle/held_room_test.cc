@@ -65,6 +65,25 @@ TEST_F(HeldRoomTest, NewVmsGetOnlyWhatASilentNodeLeaves) {
   EXPECT_EQ(NodeOf("lost"), "b");
 }
 
+TEST_F(HeldRoomTest, NoFallbackStopsAVmThatFitsHeldRoomAfterADeletion) {
+  AddHostsWithTemplate("abc");
+  Boot("lost", {.vcpus = 6, .node = "a"});
+  Boot("leaving", {.vcpus = 2, .node = "b"});
+  Boot("drained", {.vcpus = 7, .node = "c", .template_name = "t"});
+  Silence("a");
+  hosts["b"].stalls_stops = true;
+  Do(calls::Delete("leaving"));
+  const uint64_t drain = Do(calls::Drain("c", stored::EVICTION_STOP));
+  Wait(4);
+  ExpectRunsOnlyOn("drained", "c");
+  ExpectWaitsFor(drain, "a");
+  hosts["a"].Repair();
+  hosts["b"].Repair();
+  Wait(kLease);
+  ExpectRunsOnlyOn("drained", "b");
+  EXPECT_EQ(hosts.starts("drained"), 1);
+}
+
 TEST_F(HeldRoomTest, HoldSurvivesAnElectionAndThenLapses) {
   AddHosts("ab");
   Boot("lost", {.vcpus = 8, .node = "a"});

@@ -101,7 +101,8 @@ std::optional<Blocker> FindPassingShortage(const Editor& editor, uint64_t drain,
   for (const auto& [node, why] : absent) AssumeInService(editor, trial, node);
   if (!AssumeDepartures(editor, trial) && absent.empty()) return std::nullopt;
   const MoveGroup later = PlanMove(editor, {PlacementReason::kDrain}, guest, kNoNode);
-  if (later.blocker) return std::nullopt;
+  // The VM may then still have to wait, as for held room.
+  if (later.blocker) return later.blocker->is_blocked ? std::nullopt : later.blocker;
   for (const Member& member : later.members)
     editor.agenda().WaitFor(GuestsTopic(member.target.node));
   const NodeId target = later.members[0].target.node;
