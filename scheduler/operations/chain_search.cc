@@ -138,11 +138,14 @@ ChainSearch::Chain ChainSearch::FindChain(uint32_t vm, size_t max_cost, float li
     return true;
   };
   EjectionSearch search(draft_, arriving.size, cost_of, visit);
+  bool is_complete = true;
   const auto search_row = [&](size_t row) {
-    if (!arrival || LacksOnlyRoom(vm, *arrival, row, limit)) search.Run(row, best.ejection.cost);
+    if (arrival && !LacksOnlyRoom(vm, *arrival, row, limit)) return;
+    if (!search.Run(row, best.ejection.cost) && row != rejected_row) is_complete = false;
   };
   targets_.Scan(
       search_row, [&] { return best.row != kNoRow; }, arrival ? SIZE_MAX : kMaxChainNodes);
+  if (arrival && best.row == kNoRow && !is_complete) draft_.NoteCut();
   return best;
 }
 

@@ -30,7 +30,8 @@ class EjectionSearch {
   EjectionSearch(Draft& draft, const Amounts& wanted, const CostOf& cost_of, const Visit& visit)
       : draft_(draft), wanted_(wanted), cost_of_(cost_of), visit_(visit) {}
 
-  void Run(size_t row, size_t max_cost, size_t spare_steps = kSpareSteps) {
+  // Returns false if it has reached its step limit.
+  bool Run(size_t row, size_t max_cost, size_t spare_steps = kSpareSteps) {
     const Draft::Node& node = draft_.nodes()[row];
     row_ = row;
     max_cost_ = std::min(max_cost, kMaxCost);
@@ -43,6 +44,7 @@ class EjectionSearch {
     current_.usable = node.usable;
     Extend(node.residents, rest);
     draft_.Charge(kScoreWork + node.residents.size() + kEjectionStepWork * (steps - steps_left_));
+    return steps_left_ > 0;
   }
 
  private:

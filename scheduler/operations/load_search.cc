@@ -19,8 +19,6 @@ constexpr size_t kMaxTiedLoadMoves = 16;
 // Per MiB. Running out of memory kills guests, so it outweighs any CPU load.
 constexpr double kShortageWeight = 1e8;
 constexpr const char* kCutShort = "the search was cut short";
-constexpr const char* kChainsCutShort =
-    "no VM can move directly, and the search for VMs that could make room was cut short";
 
 double WorthOf(const NodeLoad::Score& relief) {
   return relief.total() + kShortageWeight * relief.shortage_mib;

@@ -75,7 +75,10 @@ std::vector<StuckNode> ExplainStuckNodes(Draft& draft, absl::Span<const Overload
   std::vector<StuckNode> stuck;
   for (const auto& [node, vms] : residents) {
     const char* const reason = unfinished[Fleet::RowOf(node)];
-    const Obstacles obstacles = reason != nullptr ? Obstacles{reason} : FindObstacles(draft, vms);
+    Obstacles obstacles;
+    if (reason == nullptr || absl::string_view(reason) == kChainsCutShort)
+      obstacles = FindObstacles(draft, vms);
+    if (reason != nullptr) obstacles.insert(reason);
     stuck.push_back({.node = node,
                      .reason = obstacles.empty() ? "no move would gain more than its price"
                                                  : absl::StrJoin(obstacles, "; "),

@@ -11,6 +11,9 @@
 
 namespace blixard::scheduler {
 
+// The one reason that leaves no doubt about the direct moves, whose obstacles are listed too.
+inline constexpr char kChainsCutShort[] = "the search for VMs that could make room was cut short";
+
 // Returns those of `overloads` that no move of the draft leaves. `unfinished` has, by row, null or
 // the reason why the search has not tried everything. Scans the nodes once for each of the others.
 std::vector<StuckNode> ExplainStuckNodes(Draft& draft, absl::Span<const Overload> overloads,

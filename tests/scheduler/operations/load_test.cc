@@ -240,6 +240,18 @@ TEST_F(LoadTest, SaysWhyNothingMoves) {
   EXPECT_THAT(cut->stuck_nodes.at(0).reason, HasSubstr("cut short"));
 }
 
+TEST_F(LoadTest, SaysThatTooManySetsOfVmsCouldMakeRoom) {
+  Run("a", Steady(6000), 32);
+  Pin(Run("a", Steady(6000), 32));
+  AddOvercommitted("c", 2000);
+  Pin(Run("b", Steady(10), 40));
+  for (uint32_t i = 0; i < 30; ++i) {
+    const Resources size = {.vcpu_milli = 1000, .memory_mib = 2000 + i};
+    Measure(Adopt({.vm = {size}, .node = "c"}), Steady(10), kDay, 2000);
+  }
+  EXPECT_THAT(WhyStuck(a_), AllOf(HasSubstr("too little free memory"), HasSubstr("cut short")));
+}
+
 TEST_F(LoadTest, RestoresPreferredRulesIfThatIsWorthThePrice) {
   for (const GroupRuleKind kind :
        {GroupRuleKind::kApart, GroupRuleKind::kSpread, GroupRuleKind::kTogether}) {
