@@ -129,6 +129,12 @@ class ReadingTest(ClusterTest):
         self.ctl("apply -f -", "2 created", stdin=text)
         self.assertEqual(self.client.get_vm(name="w").labels["x"], "\U0001F680")
 
+    def test_json_number_keeps_its_spelling_as_text(self) -> None:
+        text = '{"vms": [{"name": "v", "vcpu": 1, "memory": 1, "labels": {"a": -0, "b": 0, "c": 1.10}}]}'
+        self.ctl("apply -f -", "1 created", stdin=text)
+        labels = self.client.get_vm(name="v").labels
+        self.assertEqual([labels[key] for key in "abc"], ["-0", "0", "1.10"])
+
     def test_directory_is_one_manifest(self) -> None:
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.ctl(f"apply -f {directory}", "has no .yaml", code=2)

@@ -167,7 +167,10 @@ class JsonTreeParser final : public Json::json_sax_t, private std::streambuf {
 
   bool null() override { return Add("null", Kind::kNull); }
   bool boolean(bool value) override { return Add(value ? "true" : "false"); }
-  bool number_integer(int64_t value) override { return Add(absl::StrCat(value)); }
+  // Only numbers with a sign come here, and "-0" can be a name.
+  bool number_integer(int64_t value) override {
+    return Add(value == 0 ? "-0" : absl::StrCat(value));
+  }
   bool number_unsigned(uint64_t value) override { return Add(absl::StrCat(value)); }
   bool number_float(double, const std::string& text) override { return Add(text); }
   bool string(std::string& text) override { return Add(text); }
