@@ -47,6 +47,19 @@ TEST_F(QueueTest, ReleaseWakesOnlyRequestsThatCouldUseIt) {
   EXPECT_EQ(Op(request).state(), Operation::SUCCEEDED);
 }
 
+TEST_F(QueueTest, RequestGetsACurrentReasonWhenItBecomesTheOldest) {
+  AddNodes("a");
+  Do(Place("full", {.vcpus = 8}));
+  Do(Submit("first", {.wait = true}));
+  const uint64_t second = Do(Submit("second", {.wait = true}));
+  Wait(1);
+  Do(calls::SetCordoned("a", true));
+  Wait(1);
+  Do(Delete("first"));
+  Wait(1);
+  ExpectBlocked(second, "second", "cordoned");
+}
+
 TEST_F(QueueTest, RequestOverQuotaWaitsForItsTenant) {
   AddNodes("a");
   Call quota = {.op = RequestOp::kSetQuota, .name = "t"};

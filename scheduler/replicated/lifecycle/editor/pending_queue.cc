@@ -63,12 +63,17 @@ void PendingQueue::Remove(uint64_t id) {
   if (!found) return;
   const Classes::iterator members = found.mapped();
   const bool is_awake = awake_.erase(AwakeKey(members)) > 0;
+  const bool was_oldest = *members->second.requests.begin() == id;
   members->second.requests.erase(id);
   if (members->second.requests.empty()) {
     --counts_[static_cast<size_t>(members->second.wake_on)];
     classes_.erase(members);
   } else if (is_awake) {
     awake_[AwakeKey(members)] = &members->second;
+  } else if (was_oldest) {
+    // The next request still shows the reason of its own last attempt, which can be long past.
+    SetWakeOn(members->second, WakeOn::kConfiguration);
+    Wake(members);
   }
 }
 
