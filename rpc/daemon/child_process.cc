@@ -33,6 +33,14 @@ constexpr absl::Duration kPollInterval = absl::Milliseconds(5);
   ::_exit(kCannotRun);
 }
 
+// SIGSTOP wakes one thread, and the others keep running until that thread gets a CPU. The parent
+// is notified once all have stopped. WNOWAIT leaves the status for later waits.
+void AwaitStopOrExit(pid_t pid) {
+  siginfo_t info;
+  while (::waitid(P_PID, pid, &info, WSTOPPED | WEXITED | WNOWAIT) < 0 && errno == EINTR) {
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<ChildProcess> ChildProcess::Start(const std::vector<std::string>& command,
@@ -67,7 +75,8 @@ ChildProcess::~ChildProcess() {
 }
 
 void ChildProcess::Signal(int signal) const {
-  if (pid_ != 0 && !exit_code_.has_value()) ::kill(pid_, signal);
+  if (pid_ == 0 || exit_code_.has_value()) return;
+  if (::kill(pid_, signal) == 0 && signal == SIGSTOP) AwaitStopOrExit(pid_);
 }
 
 std::optional<int> ChildProcess::Wait(absl::Duration timeout) {

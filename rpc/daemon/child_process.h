@@ -25,7 +25,8 @@ class ChildProcess {
 
   pid_t pid() const { return pid_; }
 
-  // Sends a signal; nothing when it has ended.
+  // Sends a signal, unless the process has ended. With SIGSTOP, waits until all threads have
+  // stopped.
   void Signal(int signal) const;
 
   // Its exit code (128 + signal for a killed one) once it has ended; nothing if it still runs after

@@ -36,6 +36,26 @@ TEST(ChildProcessTest, KilledChildSaysWhichSignal) {
   EXPECT_EQ(child->Wait(absl::Seconds(30)), 128 + SIGKILL);
 }
 
+TEST(ChildProcessTest, SigstopHasTakenEffectWhenSignalReturns) {
+  absl::StatusOr<ChildProcess> child = ChildProcess::Start({"/bin/sleep", "1000"}, Log("stopped"));
+  ASSERT_TRUE(child.ok());
+  const std::string status = "/proc/" + std::to_string(child->pid()) + "/status";
+  for (int round = 0; round < 100; ++round) {
+    child->Signal(SIGSTOP);
+    ASSERT_NE(ReadFile(status).find("State:\tT"), std::string::npos) << "round " << round;
+    child->Signal(SIGSTOP);  // must not wait for a second stop
+    child->Signal(SIGCONT);
+  }
+}
+
+TEST(ChildProcessTest, SigstopKeepsTheExitCodeOfADeadChild) {
+  absl::StatusOr<ChildProcess> child = ChildProcess::Start({"/bin/sleep", "1000"}, Log("dead"));
+  ASSERT_TRUE(child.ok());
+  child->Signal(SIGKILL);
+  child->Signal(SIGSTOP);
+  EXPECT_EQ(child->Wait(absl::Seconds(30)), 128 + SIGKILL);
+}
+
 TEST(ChildProcessTest, MissingProgramEndsWith127) {
   absl::StatusOr<ChildProcess> child = ChildProcess::Start({"/no/such/program"}, Log("missing"));
   ASSERT_TRUE(child.ok());
