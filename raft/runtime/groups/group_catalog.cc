@@ -147,17 +147,27 @@ absl::StatusOr<GroupCatalog::Record> GroupCatalog::Admit(ClusterId id, Record wa
   std::error_code error;
   wanted.directory = std::filesystem::absolute(wanted.directory, error);
   if (error) return absl::InvalidArgumentError("directory: " + error.message());
-  const State state = Find(id).value_or(Record{}).state;
+  absl::StatusOr<Record> known = Find(id);
+  const State state = known.ok() ? known->state : State::kActive;
   if (state == State::kDestroying)
     return absl::FailedPreconditionError(NameOfGroup(id) +
                                          " is only partly destroyed; destroy it again");
   if (state == State::kDestroyed && !wanted.voters.empty())
     return absl::FailedPreconditionError(
         NameOfGroup(id) + " was destroyed here; to join it again, add it without voters");
-  if (state != State::kActive) wanted = {.state = State::kRejoined, .directory = wanted.directory};
-  if (!wanted.voters.empty() && Find(id).ok()) {
-    if (absl::Status found = CheckHasLog(id, wanted.directory); !found.ok()) return found;
+  if (known.ok() && state == State::kActive) {
+    absl::Status status;
+    if (!wanted.voters.empty()) {
+      status = CheckHasLog(id, wanted.directory);
+    } else if (!known->voters.empty()) {
+      known->state = State::kRejoined;
+      status = Put(id, *known);  // before a new log exists, which would pass for the lost one
+    }
+    if (!status.ok()) return status;
   }
+  if (known.ok() && known->state != State::kActive) wanted.state = State::kRejoined;
+  if (known.ok() && (known->state == State::kRejoined || known->voters.empty()))
+    wanted.voters = known->voters;
   const std::lock_guard lock(mutex_);
   for (const auto& [other, record] : records_) {
     if (other != id && record.state != State::kDestroyed && record.directory == wanted.directory)
@@ -165,6 +175,15 @@ absl::StatusOr<GroupCatalog::Record> GroupCatalog::Admit(ClusterId id, Record wa
           absl::StrCat(wanted.directory, " belongs to ", NameOfGroup(other)));
   }
   return wanted;
+}
+
+// The lost disk may have returned, and a founder's log needs the voters until its first snapshot.
+absl::StatusOr<std::vector<ReplicaId>> GroupCatalog::ComputeVoters(const Record& admitted) {
+  if (admitted.state == State::kActive || admitted.voters.empty()) return admitted.voters;
+  const absl::StatusOr<InspectedWal> log =
+      InspectWal(files_, memory::BufferPool::Default(), admitted.directory + "/wal", nullptr);
+  if (!log.ok() && !absl::IsNotFound(log.status())) return log.status();
+  return log.ok() && log->last.index > LogIndex{0} ? admitted.voters : std::vector<ReplicaId>();
 }
 
 absl::StatusOr<GroupCatalog::Record> GroupCatalog::FindIntact(ClusterId id) {

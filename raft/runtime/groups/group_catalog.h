@@ -25,7 +25,7 @@ class GroupCatalog {
  public:
   enum class State : uint8_t {
     kActive,
-    kRejoined,    // active again after its destruction, so it must never found the group
+    kRejoined,    // active again after its log was destroyed or lost, so it must never found
     kDestroying,  // its files may still exist
     kDestroyed,
   };
@@ -50,8 +50,11 @@ class GroupCatalog {
 
   // The record with which the group may start, given the one that its owner wants.
   // kFailedPrecondition if it would found a destroyed group again or use another group's directory,
-  // and kDataLoss if it would found an active one again.
+  // and kDataLoss if it would found an active one again. A replica that has joined gets no new
+  // voters. A founder that is admitted without voters is durably kRejoined when this returns.
   absl::StatusOr<Record> Admit(ClusterId id, Record wanted);
+  // The voters to start with: none for a rejoined replica whose log is empty.
+  absl::StatusOr<std::vector<ReplicaId>> ComputeVoters(const Record& admitted);
   // The record of a group whose log exists. kNotFound, kFailedPrecondition or kDataLoss otherwise.
   absl::StatusOr<Record> FindIntact(ClusterId id);
   // Durable when it returns.

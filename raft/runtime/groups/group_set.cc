@@ -111,12 +111,16 @@ absl::StatusOr<std::shared_ptr<Replica>> GroupSet::Start(
     std::function<void(const absl::Status&)> on_failure) {
   absl::StatusOr<GroupCatalog::Record> record =
       GroupCatalog::Record{.voters = config.voters, .directory = disk.directory};
-  if (catalog_ != nullptr) record = catalog_->Admit(config.cluster, *record);
-  if (!record.ok()) {
-    Settle(config.cluster, nullptr);
-    return record.status();
+  absl::StatusOr<std::vector<ReplicaId>> voters = config.voters;
+  if (catalog_ != nullptr) {
+    record = catalog_->Admit(config.cluster, *record);
+    voters = record.ok() ? catalog_->ComputeVoters(*record) : record.status();
   }
-  config.voters = record->voters;
+  if (!voters.ok()) {
+    Settle(config.cluster, nullptr);
+    return voters.status();
+  }
+  config.voters = *std::move(voters);
   config.async_tasks = true;
   // With one seed, all groups would campaign at the same tick and elect the same process.
   config.seed += static_cast<uint64_t>(config.cluster) * 0x9e3779b97f4a7c15;

@@ -246,6 +246,50 @@ TEST_F(GroupLifecycleTest, DestroyedGroupIsNeverFoundedAgain) {
   EXPECT_TRUE(At(1)->Status().node.configuration.IsEmpty());
 }
 
+TEST_F(GroupLifecycleTest, ReplicaThatHasJoinedNeverBecomesAFounder) {
+  StartAll(1);
+  Found({1});
+  Restart(1);
+  std::filesystem::remove_all(Path(1));
+  for (const raft::ClusterId group : {kShard, raft::ClusterId{2}}) {  // a lost log, and a new one
+    const std::vector<raft::ReplicaId> founders = std::exchange(config_.voters, {});
+    ASSERT_EQ(Add(1, group), Code::kOk);
+    Restart(1);
+    config_.voters = founders;
+    ASSERT_EQ(Add(1, group), Code::kOk);
+    EXPECT_TRUE(At(1, group)->Status().node.configuration.IsEmpty()) << group;
+  }
+}
+
+TEST_F(GroupLifecycleTest, InterruptedJoinDoesNotPassForTheFoundersLog) {
+  StartAll(1);
+  Found({1});
+  Restart(1);
+  std::filesystem::remove_all(Path(1));
+  std::filesystem::create_directory(Path(1));
+  std::ofstream(Path(1) + "/snapshots") << "fails the start once the new log exists";
+  config_.voters.clear();
+  ASSERT_NE(Add(1), Code::kOk);
+  std::filesystem::remove(Path(1) + "/snapshots");
+  Restart(1);
+  ASSERT_EQ(Reopen(1), Code::kOk);
+  EXPECT_TRUE(At(1)->Status().node.configuration.IsEmpty());
+}
+
+TEST_F(GroupLifecycleTest, FounderReopensWhenItsDiskReturnsAfterAJoin) {
+  StartAll(1);
+  Found({1});
+  Restart(1);
+  std::filesystem::rename(Path(1), Path(9));
+  config_.voters.clear();
+  ASSERT_EQ(Add(1), Code::kOk);
+  Restart(1);
+  std::filesystem::remove_all(Path(1));
+  std::filesystem::rename(Path(9), Path(1));
+  ASSERT_EQ(Reopen(1), Code::kOk);
+  Write();
+}
+
 TEST_F(GroupLifecycleTest, InterruptedDestructionIsFinishedAndSparesOtherFiles) {
   StartAll(1);
   Found({1});
