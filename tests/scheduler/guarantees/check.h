@@ -96,6 +96,8 @@ std::unique_ptr<Check> MakePredictionCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeWaitCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeEventsCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeProblemsCheck(const Check::Context& context);
+// Checks nothing, and logs each change of a node or an operation.
+std::unique_ptr<Check> MakeStatusLog(const Check::Context& context);
 
 }  // namespace blixard::scheduler::lifecycle::guarantees
 

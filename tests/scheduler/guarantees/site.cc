@@ -28,6 +28,7 @@ Site::Site(NameMap<HostTruth> hosts, Random& random, History& history)
         ", templates ", absl::StrJoin(host.templates, ","),
         host.replica.empty() ? "" : ", replica ", host.replica);
   }
+  if (history_.prints_events) checks_.push_back(MakeStatusLog({truth_, view_, history_}));
   for (const auto make : {MakeDiskCheck, MakeFenceCheck, MakeStopCheck, MakeMaintenanceCheck,
                           MakeRecoveryCheck, MakeHeldRoomCheck, MakePredictionCheck,
                           MakeProblemsCheck, MakeWaitCheck, MakeEventsCheck, MakeProtectionCheck})
