@@ -20,7 +20,9 @@ bool GroundTruth::IsSettled(const std::string& host) const {
 }
 
 bool GroundTruth::IsOverdue(const std::string& host) const {
-  return std::min(hosts.at(host).unheard_seconds, leader_seconds) > kLeaseSeconds + 3;
+  const HostTruth& each = hosts.at(host);
+  return std::min({each.unheard_seconds, now - each.heartbeat_at, leader_seconds}) >
+         kLeaseSeconds + 3;
 }
 
 bool GroundTruth::HasDamage(const std::string& host, Damage damage) const {

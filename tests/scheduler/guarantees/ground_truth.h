@@ -50,6 +50,7 @@ struct HostTruth {
   int command_ends_at = 0;
   bool command_fails = false;
 
+  int heartbeat_at = 0;  // its latest, also if the agent then had to join again
   // Consecutive seconds with and without a heartbeat. Those without a leader count as neither.
   int heard_seconds = 0;
   int unheard_seconds = 0;

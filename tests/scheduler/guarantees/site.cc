@@ -41,9 +41,15 @@ void Site::Tick() {
   for (const auto& [name, host] : truth_.hosts) ApplyFaults(name);
   if (!UpdateLeader()) return cluster_.Sleep(1);
   ReportRefusals();
+  const auto sends_heartbeats = [&](const std::string& name) {
+    return hosts_[name].is_connected && hosts_[name].agent.incarnation != 0;
+  };
+  for (auto& [name, host] : truth_.hosts) {
+    if (sends_heartbeats(name)) host.heartbeat_at = truth_.now;
+  }
   cluster_.Wait(1);
   for (auto& [name, host] : truth_.hosts) {
-    const bool is_heard = hosts_[name].is_connected && hosts_[name].agent.incarnation != 0;
+    const bool is_heard = sends_heartbeats(name);
     if (is_heard && host.unheard_seconds > kLeaseSeconds) Log(name, " is back");
     host.heard_seconds = is_heard ? host.heard_seconds + 1 : 0;
     host.unheard_seconds = is_heard ? 0 : host.unheard_seconds + 1;
