@@ -331,6 +331,25 @@ TEST_F(RolloutSafetyTest, DrainThatYieldsHasStoppedNothing) {
   EXPECT_EQ(hosts.starts("large") + hosts.starts("small"), 2);
 }
 
+TEST_F(RolloutSafetyTest, DrainThatAnOperatorTakesOverKeepsItsTurn) {
+  Add("first", {.vcpus = 4, .node = "a"});
+  Add("moving", {.node = "a"});
+  Add("on-b", {.vcpus = 7, .node = "b"});
+  Add("on-c", {.vcpus = 8, .node = "c"});
+  Add("pinned", {.node = "d", .pinned = true});
+  hosts["a"].stalls_transfers = true;
+  const uint64_t rollout = Do(calls::Maintain(
+      {.selector = {{std::string(kReplicaLabel), LabelOperator::kNotIn, {"2", "3"}}},
+       .parallel = 2,
+       .fallback = kStop}));
+  WaitUntil([&] { return IsCordoned("d"); });
+  const uint64_t drain = Do(calls::Drain("a", kStop));
+  hosts["a"].stalls_transfers = false;
+  AwaitSuccess(drain);
+  ExpectRunsOnlyOn("first", "d");
+  EXPECT_EQ(Op(rollout).state(), stored::Operation::RUNNING);
+}
+
 TEST_F(RolloutSafetyTest, FallbackWaitsForRoomThatIsOnItsWay) {
   for (const std::string node : {"a", "b", "c", "d"}) Add("on-" + node, {.vcpus = 8, .node = node});
   hosts["d"].stalls_stops = true;

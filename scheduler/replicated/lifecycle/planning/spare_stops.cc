@@ -1,4 +1,5 @@
 // Tells a shortage that passes from one that justifies a fallback.
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -73,6 +74,9 @@ std::optional<Blocker> FindPassingShortage(const Editor& editor, uint64_t drain,
                        ", which is no reason for a fallback; free memory, or stop the VM");
     }
   }
+  // This also holds for an operator's drain of a node whose turn it is.
+  const bool is_step = std::ranges::count(rollout.maintenance().nodes(), drain,
+                                          &stored::Maintenance::Node::drain) > 0;
   std::map<NodeId, Blocker> absent;
   for (const stored::Maintenance::Node& node : rollout.maintenance().nodes()) {
     if (node.drain() == drain && rollout.series() == 0) return std::nullopt;
@@ -84,6 +88,7 @@ std::optional<Blocker> FindPassingShortage(const Editor& editor, uint64_t drain,
       absent[NodeId{node.id()}] = AwaitReturn(guest, node);
       continue;
     }
+    if (is_step) return AwaitReturn(guest, node);
     // A blocked drain may need this very node, so it is not waited for.
     editor.agenda().WaitFor(OperationTopic(node.drain()));
     if (!table.operation(node.drain()).blocked())
