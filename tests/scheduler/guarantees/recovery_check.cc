@@ -198,9 +198,8 @@ class RecoveryCheck final : public Check {
     const bool is_foreseen =
         view_.Node(dead).fenced() ||
         (view_.Node(dead).silent() && truth_.hosts.at(dead).unheard_seconds < kRecoverySeconds);
-    if (!is_foreseen || IsDeferred(dead) || view_.Status(vm).is_parked ||
-        !view_.Status(vm).target.empty() || !truth_.IsSettled(host) ||
-        !truth_.IsCompatible(vm, host))
+    if (!is_foreseen || view_.Status(vm).is_parked || !view_.Status(vm).target.empty() ||
+        !truth_.IsSettled(host) || !truth_.IsCompatible(vm, host))
       return false;
     const auto could_preempt = [&](const auto& other) {
       const Wish& spec = truth_.specs.at(other.first);
@@ -225,7 +224,7 @@ class RecoveryCheck final : public Check {
       // One member's placement proves that the group's rule allowed the host.
       if (!needs.group.empty() && needs.group != spec.group) continue;
       if (needs.priority <= spec.priority || view_.FreeVcpus(host) + spec.vcpus < needs.vcpus ||
-          !NeedsRoomOn(lost, host))
+          !NeedsRoomOn(lost, host) || IsDeferred(truth_.guests.at(lost).host))
         continue;
       Report(6, kUnknownCause, vm, " took the room on ", host, " that ", lost,
              " of higher priority needs");

@@ -323,6 +323,24 @@ TEST_F(HeldRoomTest, RolloutWaitsOnlyForAVmThatCanUseTheRoom) {
   EXPECT_THAT(hosts.maintained(), testing::ElementsAre("a", "b"));
 }
 
+TEST_F(HeldRoomTest, RolloutLeavesTheOnlyRoomInAMassFailure) {
+  SetMassFailurePercent(40);
+  AddHosts("abcd");
+  Boot("lost", {.vcpus = 8, .node = "c"});
+  Boot("other", {.vcpus = 8, .node = "d"});
+  Do(calls::Maintain());
+  for (int i = 0; i < 20 && hosts.maintained().empty(); ++i) Wait(1);
+  Do(calls::Steer(calls::Body::MaintenanceEvent::PAUSE));
+  Wait(120);
+  Silence("cd");
+  const uint64_t id = Do(calls::Steer(calls::Body::MaintenanceEvent::RESUME));
+  Wait(kHoldSeconds - 20);
+  EXPECT_THAT(hosts.maintained(), testing::ElementsAre("a"));
+  EXPECT_THAT(Op(id).reason(), testing::HasSubstr("needs the capacity of node \"b\""));
+  Wait(25);
+  EXPECT_THAT(hosts.maintained(), testing::ElementsAre("a", "b"));
+}
+
 TEST_F(HeldRoomTest, RolloutLeavesANodeOnWhichARecoveryIsPreempting) {
   AddHosts("abc");
   Boot("lost", {.vcpus = 8, .node = "c", .priority = 1});

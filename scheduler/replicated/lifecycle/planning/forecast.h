@@ -21,9 +21,10 @@ struct ForecastOptions {
   bool keeps_targets = false;  // each VM first tries its node of the current forecast
 };
 
-// Both change nothing but HeldRoom::effort.
+// Both change nothing but HeldRoom::effort and HeldRoom::expires.
 Forecast ComputeForecast(const Editor& editor, const ForecastOptions& options);
-// The most urgent VM of a failed node that fits `node`, cordoned or not, and no other.
+// The most urgent VM of a failed node that fits `node`, cordoned or not, and no other. Unlike a
+// forecast, it also counts the VMs of a mass failure.
 std::optional<PlacedVmRecord> FindVmThatNeeds(const Editor& editor, NodeId node);
 
 }  // namespace blixard::scheduler::lifecycle

@@ -146,7 +146,8 @@ std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node) {
   const auto is_on_node = [&](const Forecast::Vm& vm) {
     return vm.target.node == node && vm.rank > RankOf(Tier::kDrain);
   };
-  if (!held.forecast().is_short && std::ranges::none_of(held.forecast().vms, is_on_node))
+  if (!held.forecast().is_short && std::ranges::none_of(held.forecast().vms, is_on_node) &&
+      !editor.controller_state().HasMassFailure())
     return std::nullopt;
   const auto [verdict, is_new] = held.verdicts.try_emplace(node);
   if (!is_new) return verdict->second;
