@@ -38,9 +38,36 @@ PreemptibleIndex& EnsureIndex(const Editor& editor) {
   return *index;
 }
 
-Nomination Nominate(const Editor& editor, absl::Span<const Preemptor> preemptors) {
+// The rows on which the preemptors would take measured memory that is held for a higher rank. A
+// victim may be using none of its memory, so they must fit beside the holds before any eviction.
+std::vector<uint64_t> FindHeldMemory(const Editor& editor, absl::Span<const Preemptor> preemptors) {
+  std::vector<uint64_t> rows;
+  const Exclusion* rule = preemptors.empty() ? nullptr : preemptors[0].claim.FindHeldCapacity();
+  if (rule == nullptr) return rows;
+  uint64_t mib = 0;
+  for (const Preemptor& vm : preemptors) mib += vm.claim.demand.resources.memory_mib;
+  const Demand memory = {
+      .resources = {.memory_mib = static_cast<uint32_t>(std::min<uint64_t>(mib, kMaxAmount))}};
+  const HeldRoom& held = editor.controller_state().held_room;
+  for (const Forecast::Vm& vm : held.forecast().vms) {
+    const size_t row = Fleet::RowOf(vm.target.node);
+    if (vm.unbacked_mib && vm.rank > rule->rank && held.Find(vm.id) != nullptr &&
+        held.IsNeeded(editor.fleet(), row, memory, rule->rank))
+      Exclude(rows, row);
+  }
+  return rows;
+}
+
+Nomination Nominate(const Editor& editor, std::vector<Preemptor> preemptors) {
   PreemptibleIndex& index = EnsureIndex(editor);
   if (index.size() == 0) return {};
+  const std::vector<uint64_t> held_rows = FindHeldMemory(editor, preemptors);
+  std::vector<Exclusion> rules(held_rows.empty() ? 0 : preemptors.size());
+  for (size_t i = 0; i < rules.size(); ++i) {
+    rules[i] = {.name = kHeldRoomRule,
+                .rows = &held_rows,
+                .next = std::exchange(preemptors[i].claim.exclusions, &rules[i])};
+  }
   const auto allowance = [&](GroupTable::GroupId group) { return ComputeAllowance(editor, group); };
   Transaction trial(editor.state().engine().journal);
   const Preemption plan =
@@ -160,7 +187,7 @@ std::optional<Nomination> FindVictims(const Editor& editor, const stored::Submis
   for (const VmToPlace& vm : gang.vms())
     preemptors.push_back(
         {.claim = vm.claim, .priority = request.options().priority(), .node = vm.node});
-  Nomination nomination = Nominate(editor, preemptors);
+  Nomination nomination = Nominate(editor, std::move(preemptors));
   // Or each of many requests would pass the quota alone, and evict VMs for nothing.
   for (stored::Hold& hold : nomination.holds) {
     hold.set_tenant(request.tenant());
