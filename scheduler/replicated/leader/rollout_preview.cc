@@ -16,6 +16,7 @@
 #include "scheduler/replicated/lifecycle/controllers/maintenance_requests.h"
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
+#include "scheduler/search/memory_limit.h"
 
 namespace blixard::scheduler {
 namespace {
@@ -107,6 +108,7 @@ class RolloutPlayer {
 
   void OnVmChange(uint64_t id, const stored::VmRecord& vm) {
     changed_vms_.insert(id);
+    if (has_load_) changed_nodes_.insert(NodeId{vm.node()});
     if (!vm.parked()) parked_.erase(id);
     if (!vm.parked() || vm.stopped() || !parked_.insert(id).second) return;
     if (VmId{id} < first_new_vm_) preview_.stops.insert(id);
@@ -130,13 +132,26 @@ class RolloutPlayer {
     }
     if (is_random_ && random_.Below(delays_guests_ ? 8 : 3) == 0 && PlayOperator()) return true;
     if (delays_guests_ && PlaySomeAgents()) return true;
-    if (Edit([&](Editor& editor) { PlayAgents(editor); }) || PlayOperator()) {
+    if (Edit([&](Editor& editor) { PlayAgents(editor); }) || PlayLoad() || PlayOperator()) {
       idle_hours_ = 0;
       return true;
     }
     // Backoffs and holds end with time.
     state_.AdvanceTo(raft::LogTime{state_.time().value + 3600});
     return !rollout().blocked() && ++idle_hours_ < 3;
+  }
+
+  // Otherwise each moved VM would count with its full size for the rest of the operation. A summary
+  // is as large as the cluster, so there it waits for more changes unless a drain needs it.
+  bool PlayLoad() {
+    constexpr size_t kNodesPerChange = 256;
+    const bool is_needed =
+        std::ranges::any_of(rollout().maintenance().nodes(),
+                            [&](const Node& node) { return node.phase() == Node::DRAINING; });
+    if (changed_nodes_.size() <= (is_needed ? 0 : fleet().size() / kNodesPerChange)) return false;
+    Edit([&](Editor& editor) { FollowLoad(editor, std::exchange(changed_nodes_, {})); });
+    if (HasMemoryLimit(state_.engine())) controllers_.WakeAll();
+    return true;
   }
 
   // Leaves about half of the VMs' steps for later. Returns false if there were none.
@@ -248,6 +263,9 @@ class RolloutPlayer {
   uint64_t id_ = 0;
   int idle_hours_ = 0;
   std::set<uint64_t> changed_vms_;  // they may have a step to complete
+  const bool has_load_ = state_.engine().policy_state.load != nullptr &&
+                         state_.engine().policy_state.load->has_samples;
+  std::set<NodeId> changed_nodes_;  // since the last load summary
   std::set<uint64_t> parked_;
   std::string first_wait_;
   RolloutPreview preview_;

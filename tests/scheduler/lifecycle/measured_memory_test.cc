@@ -130,6 +130,43 @@ TEST_P(MeasuredMemoryTest, LaterWorkLeavesTheMemoryThatALostVmNeeds) {
   EXPECT_EQ(NodeOf("queued"), "");
 }
 
+TEST_P(MeasuredMemoryTest, PreemptorLeavesTheMemoryThatALostVmNeeds) {
+  ReplaceBase(6);
+  Boot("idle", {.vcpus = 10, .node = "b", .preemptible = true});
+  UseGib("idle", 1);
+  PlaceByLoad();
+  SilenceA();
+  Do(calls::Submit("rival", {.vcpus = 9, .priority = 1, .wait = true, .preempt = true}));
+  UseGib("rival", 9);
+  WaitIntervals(2);
+  ExpectRunsOnlyOn("idle", "b");
+  if (GetParam() % 2 == 0) {
+    PowerOffAndFence("a");
+    Wait(4);
+    return ExpectRunsOnlyOn("lost", "b");
+  }
+  Do(calls::Stop("lost"));
+  WaitIntervals(2);
+  ExpectRunsOnlyOn("rival", "b");
+}
+
+// The VMs use 8 or 20 GiB together, and must all move to host a.
+TEST_P(MeasuredMemoryTest, RolloutIsRefusedOnlyIfTheMeasuredMemoryDoesNotFit) {
+  const bool fits = GetParam() % 2 == 0;
+  for (const std::string vm : {"base", "lost"}) Do(calls::Delete(vm));
+  Wait(10);
+  for (const std::string vm : {"w", "x", "y", "z"}) {
+    Boot(vm, {.vcpus = 5, .node = "b"});
+    UseGib(vm, fits ? 2 : 5);
+  }
+  PlaceByLoad();
+  const uint64_t id = Do(calls::Maintain());
+  for (int i = 0; i < 600 && !IsFinished(Op(id)); ++i) Wait(1);
+  EXPECT_EQ(Op(id).state(), fits ? stored::Operation::SUCCEEDED : stored::Operation::FAILED)
+      << Op(id).reason();
+  EXPECT_EQ(hosts.maintained().size(), fits ? 2U : 0U);
+}
+
 TEST_P(MeasuredMemoryTest, HeldMemoryFollowsTheSamples) {
   ReplaceBase(7);
   UseGib("busy", 1);
