@@ -94,6 +94,12 @@ class OwnerIdTest : public LifecycleTest {
       body.mutable_adopt_guest()->mutable_options()->set_template_name("t");
     });
   }
+  static Call RecordOnB(const std::string& vm) {
+    return calls::Lifecycle(vm, [](calls::Body& body) {
+      body.mutable_migrate()->set_target("b");
+      body.mutable_migrate()->set_already_done(true);
+    });
+  }
   static Call Inherit(const std::string& id) {
     return calls::Lifecycle("cluster",
                             [&](calls::Body& body) { body.mutable_inherit_owners()->add_ids(id); });
@@ -258,10 +264,7 @@ TEST_F(OwnerIdTest, ForeignGuestWithTheSameIdIsNotTakenForACopy) {
   const auto names_the_owner =
       testing::AllOf(testing::HasSubstr(kOtherOwner), testing::Not(testing::HasSubstr("remove")));
   EXPECT_THAT(Status("web").message, names_the_owner);
-  const Call record = calls::Lifecycle("web", [](calls::Body& body) {
-    body.mutable_migrate()->set_target("b");
-    body.mutable_migrate()->set_already_done(true);
-  });
+  const Call record = RecordOnB("web");
   ExpectRefused(record, OutcomeCode::kUnsuitable, kOtherOwner);
 
   Do(calls::Delete("db"));
@@ -271,6 +274,30 @@ TEST_F(OwnerIdTest, ForeignGuestWithTheSameIdIsNotTakenForACopy) {
   Do(Inherit(kOtherOwner));
   Do(record);
   EXPECT_EQ(NodeOf("web"), "b");
+}
+
+TEST_F(OwnerIdTest, UnmarkedGuestIsACopyOnlyOfAVmWithAClaim) {
+  JoinFrom("a", "");
+  Create("old");
+  ReportAll("a", stored::VM_RUNNING);
+  JoinBoth();
+  Create("new");
+  ReportAll("a", stored::VM_RUNNING);
+  ReportAll("b", stored::VM_STOPPED, {{.vm = VmIdOf("old")}, {.vm = VmIdOf("new")}});
+  EXPECT_THAT(Status("new").message, testing::Not(testing::HasSubstr("remove")));
+  ExpectRefused(RecordOnB("new"), OutcomeCode::kUnsuitable, "without an owner ID");
+  Do(RecordOnB("old"));
+}
+
+TEST_F(OwnerIdTest, ManyDefinitionsDoNotHideTheOwnerOfARunningGuest) {
+  JoinBoth();
+  Create("web");
+  ReportAll("a", stored::VM_RUNNING);
+  std::vector<Found> found = {{.vm = VmIdOf("web"), .owner_id = kOtherOwner}};
+  while (found.size() < kMaxUnknownGuests)
+    found.push_back({.vm = VmIdOf("web") + found.size(), .stopped = true});
+  ReportAll("b", stored::VM_STOPPED, found);
+  ExpectRefused(RecordOnB("web"), OutcomeCode::kUnsuitable, kOtherOwner);
 }
 
 TEST_F(OwnerIdTest, RestoredVmFollowsAGuestWithAnotherMarkOnlyOnceThatIsInherited) {
@@ -323,7 +350,8 @@ TEST_F(OwnerIdTest, GuestThatArrivesAfterItsTargetHasReportedDoesNotStartTwice) 
   EXPECT_THAT(Status("web").message, testing::HasSubstr("waiting for node \"b\""));
   ASSERT_TRUE(MustJoinAgain(state(), IdOf("b")));
   JoinFrom("b", "host-b");
-  ReportAll("b", stored::VM_STOPPED, {{.vm = VmIdOf("web")}});
+  ReportAll("b", stored::VM_STOPPED,
+            {{.vm = VmIdOf("web"), .owner_id = table().cluster().owner().id()}});
   EXPECT_EQ(NodeOf("web"), "b");
   EXPECT_EQ(Status("web").observed, stored::VM_RUNNING);
 }

@@ -51,6 +51,10 @@ void StoreUnknownGuests(const LifecycleTable& table, std::vector<UnknownGuest> g
   std::ranges::stable_partition(guests, [&](const UnknownGuest& guest) {
     return IsUnaccounted(table, guest) && !IsForeignMark(table, guest.owner_id());
   });
+  // A running guest without a description counts as a copy of the VM with its ID.
+  std::ranges::stable_partition(guests, [&](const UnknownGuest& guest) {
+    return !guest.stopped() && table.Has(RecordKind::kVm, guest.vm());
+  });
   record.clear_unknown_guests();
   size_t bytes = 0;
   for (UnknownGuest& guest : guests) {

@@ -36,6 +36,15 @@ uint32_t DiskHeadroomOf(const Fleet& fleet, NodeId node) {
   return kMaxAmount - fleet.view(node).used.disk_gib;
 }
 
+// The agent applies the same rule once the VM is assigned to it. The VM may have been deleted.
+bool ClaimsUnmarkedDomain(const LifecycleTable& table, NodeId node, uint64_t vm) {
+  const auto deletions = IdsOf(table.index().deletions_by_vm, vm);
+  const stored::GuestConfig& config =
+      deletions.empty() ? table.vm(vm).config() : table.operation(deletions[0]).deletion().config();
+  return !table.node(node).checks_owner() ||
+         ClaimsOf(table, {.vm = vm, .node = node, .config = config}).domain;
+}
+
 }  // namespace
 
 uint32_t BookedGibOf(const stored::Disks& disks) {
@@ -149,7 +158,10 @@ std::string ExplainUnreachedDisks(const Fleet& fleet, NodeId node, const stored:
 std::string DescribeForeignGuest(const LifecycleTable& table, NodeId node, uint64_t vm) {
   const auto& guests = table.node(node).unknown_guests();
   const auto guest = std::ranges::find(guests, vm, &stored::UnknownGuest::vm);
-  if (guest == guests.end() || !IsForeignMark(table, guest->owner_id())) return "";
+  if (guest == guests.end()) return "";
+  if (guest->owner_id().empty() && !ClaimsUnmarkedDomain(table, node, vm))
+    return "has a guest with the same VM ID, which belongs to a cluster without an owner ID";
+  if (!IsForeignMark(table, guest->owner_id())) return "";
   return absl::StrCat(
       "has a guest with the same VM ID, which belongs to the cluster with owner ID ",
       guest->owner_id());
