@@ -60,6 +60,19 @@ class DisksTest : public LifecycleTest {
     hosts["a"].is_connected = false;
     Wait(kLease + 10);
   }
+  // Backs up the stopped VM "db" on host a, and restores it after `host` has had its guest.
+  uint64_t RestoreAfterRunOn(const std::string& host) {
+    DoAndWait(calls::Stop("db"));
+    RestoreBackup(Snapshot());
+    if (!host.empty()) {
+      stored::UnknownGuest& guest = hosts[host].definitions[VmIdOf("db")];
+      guest.set_vm(VmIdOf("db"));
+      guest.set_stopped(true);
+      guest.set_owner_id(table().cluster().owner().id());
+    }
+    Wait(20);
+    return VmIdOf("db");
+  }
   static Call SetDisk(uint32_t gib) { return calls::Resize("db", {1000, 1024, gib}); }
   // Also after a snapshot.
   void ExpectBooked(uint64_t quota, uint64_t north, uint32_t on_a = 0) {
@@ -384,6 +397,30 @@ TEST_F(DisksTest, CancellationAndRestoreLeaveKeptDisks) {
   Wait(20);
   DoAndWait(calls::ReleaseDisks(id));
   EXPECT_THAT(hosts.releases("db"), ElementsAre("a"));
+}
+
+TEST_F(DisksTest, BackupDoesNotProveThatAVmHasNeverRun) {
+  for (const std::string host : {"", "a", "b", "c"}) {
+    SCOPED_TRACE(host);
+    Do(calls::Submit("db", {.node = "a", .template_name = "t"}));
+    const uint64_t id = RestoreAfterRunOn(host);
+    EXPECT_EQ(Status("db").config.never_ran(), host.empty());
+    DoAndWait(calls::Delete("db"));
+    EXPECT_EQ(table().disks(id).state(),
+              host == "a" || host == "c" ? stored::Disks::RELEASED : stored::Disks::KEPT);
+  }
+  Do(calls::Submit("new", {.node = "a", .template_name = "t"}));
+  const uint64_t id = VmIdOf("new");
+  DoAndWait(calls::Delete("new"));
+  EXPECT_EQ(table().disks(id).state(), stored::Disks::RELEASED);
+}
+
+TEST_F(DisksTest, LocalDisksThatHaveMovedSinceTheBackupAreNotReportedReleased) {
+  BootWith(30, {.local_disks = true});
+  const uint64_t id = RestoreAfterRunOn("c");
+  DoAndWait(calls::Delete("db"));
+  EXPECT_EQ(table().disks(id).state(), stored::Disks::KEPT);
+  EXPECT_THAT(Op(table().disks(id).operation()).reason(), testing::HasSubstr("node \"c\""));
 }
 
 TEST_F(DisksTest, KeptDisksOfAGuestThatHasLeftAreNotReleased) {

@@ -206,12 +206,16 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
     report.set_complete(is_healthy && !sends_unknown);
     AddStatus(name, body);
     report.mutable_unknown_vms()->Add(unknown.begin(), unknown.end());
+    for (const auto& [vm, definition] : host.definitions) {
+      if (!states.contains(vm)) *report.add_unknown_guests() = definition;
+    }
     for (const auto& [vm, state] : states) {
       if (vm == 0 ||
           (agent.request == 0 && agent.acknowledged[vm] == state && !host.details.contains(vm)))
         continue;
       calls::Body::Report::Guest& guest = *report.add_guests();
       if (host.details.contains(vm)) guest = host.details[vm];
+      if (host.definitions.contains(vm)) guest.mutable_status();
       guest.set_vm(vm);
       guest.set_generation(state.first);
       guest.set_state(state.second);

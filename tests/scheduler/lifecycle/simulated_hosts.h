@@ -63,6 +63,8 @@ struct Host {
   // By VM ID: the holds of shrinks whose guests the agent has stopped.
   std::map<uint64_t, uint64_t> ended_shrinks{};
   std::string host_id{};  // that its agent joins with
+  // By VM ID. The agent describes those without an assignment, and has a status for the others.
+  std::map<uint64_t, stored::UnknownGuest> definitions{};
 
   void PowerOff() { *this = {.is_on = false, .boot_id = boot_id + 1, .host_id = host_id}; }
   void Repair() {

@@ -11,6 +11,7 @@
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/format/spec_codec.h"
+#include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
 #include "scheduler/replicated/lifecycle/editor/blocker.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
@@ -259,14 +260,44 @@ void OrderRelease(Editor& editor, uint64_t id, NodeId node) {
   editor.Put(editor.NextId(), hold);
 }
 
-void RecordRelease(Editor& editor, const stored::Hold& hold) {
-  const NodeId node{hold.node()};
-  if (ReachOf(editor, node, editor.table().operation(hold.operation()).deletion()) !=
-      DiskReach::kKnown) {
-    return Succeed(editor, hold.operation(),
-                   absl::StrCat("its disks count as kept: the release program ran on ",
-                                editor.Describe(node), ", which is not known to reach them"));
+// A node that has a definition of the VM, and may have other storage. O(nodes + unknown guests).
+NodeId FindHostSinceBackup(const Editor& editor, const stored::Deletion& deletion) {
+  const LifecycleTable& table = editor.table();
+  NodeId found = kNoNode;
+  table.records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
+    const NodeId node{static_cast<uint32_t>(record.id())};
+    const auto& guests = record.node().unknown_guests();
+    if (std::ranges::count(guests, deletion.vm(), &stored::UnknownGuest::vm) > 0 &&
+        DescribeForeignGuest(table, node, deletion.vm()).empty() &&
+        ReachOf(editor, node, deletion) != DiskReach::kKnown)
+      found = node;
+    return found == kNoNode;
+  });
+  return found;
+}
+
+// Why the disks may still exist although the node has reported their release; otherwise empty.
+std::string ExplainUnprovenRelease(const Editor& editor, NodeId node,
+                                   const stored::Deletion& deletion) {
+  if (ReachOf(editor, node, deletion) != DiskReach::kKnown) {
+    return absl::StrCat("the release program ran on ", editor.Describe(node),
+                        ", which is not known to reach them");
   }
+  if (!PredatesRestore(editor, deletion.vm())) return "";
+  if (const NodeId host = FindHostSinceBackup(editor, deletion); host != kNoNode) {
+    return absl::StrCat("the release program ran on ", editor.Describe(node), ", but ",
+                        editor.Describe(host), " has had the guest since the backup");
+  }
+  // The agent and its program succeed for such a VM if they find disks that it may not claim.
+  if (!deletion.config().never_ran()) return "";
+  return "the VM had not run before the backup, so the release program may have missed disks that "
+         "were made since; remove any by hand, and run disk forget";
+}
+
+void RecordRelease(Editor& editor, const stored::Hold& hold) {
+  const std::string doubt = ExplainUnprovenRelease(
+      editor, NodeId{hold.node()}, editor.table().operation(hold.operation()).deletion());
+  if (!doubt.empty()) return Succeed(editor, hold.operation(), "its disks count as kept: " + doubt);
   ChangeDisks(editor, hold.vm(), [](stored::Disks& disks) {
     disks.set_state(stored::Disks::RELEASED);
     disks.clear_quota_gib();

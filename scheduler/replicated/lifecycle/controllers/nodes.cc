@@ -152,6 +152,7 @@ Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Repor
   }
   record.set_storage_lost(HasLostStorage(editor, node, report));
   editor.Put(node, record);
+  if (report.complete()) NoteRunsSinceBackup(editor, node);
   return {};
 }
 

@@ -11,6 +11,7 @@
 #include "scheduler/replicated/lifecycle/controllers/migration.h"
 #include "scheduler/replicated/lifecycle/controllers/preemption.h"
 #include "scheduler/replicated/lifecycle/controllers/returned_hosts.h"
+#include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
@@ -53,6 +54,14 @@ void ApplyStatus(const Reported& reported, stored::VmRecord& vm) {
   if (BlocksOf(status) != BlocksOf(vm.status())) vm.clear_unblocked();
   if (status.pause() == 0) vm.clear_resumes();
   *vm.mutable_status() = std::move(status);
+}
+
+// A status that the backup lacks comes from a domain that was defined since. Later reports prove
+// nothing, because an embedded hypervisor may have a status for a VM that has only moved to it.
+bool HasRunSinceBackup(const Editor& editor, const PlacedVmRecord& guest,
+                       const Reported& reported) {
+  return guest.record.config().never_ran() && !guest.record.has_status() && reported.has_status() &&
+         editor.table().node(guest.vm.node).awaits_report() && PredatesRestore(editor, guest.id());
 }
 
 // An agent reports all that it knows, whatever the feature level.
@@ -131,6 +140,7 @@ void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Report
   if (reported.state() == stored::VM_RUNNING && !editor.table().node(node).checks_owner())
     ClaimUnmarked(editor, record);
   if (node == guest.vm.node && editor.state().level() >= kAutomationLevel) {
+    if (HasRunSinceBackup(editor, guest, reported)) record.mutable_config()->clear_never_ran();
     ApplyStatus(reported, record);
     if (record.has_status() && editor.state().level() < kSafetyLevel) {
       record.mutable_status()->clear_console();

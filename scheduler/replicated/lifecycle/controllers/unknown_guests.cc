@@ -8,6 +8,7 @@
 
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
+#include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/store/ownership.h"
 
@@ -107,6 +108,26 @@ void ApplyCompleteReport(const Editor& editor, const stored::LifecycleRequest::R
   if (record.awaits_report() && record.checks_owner() && has_peers)
     record.set_second_report(NodeRecord::AFTER_NEXT_JOIN);
   record.clear_awaits_report();
+}
+
+bool PredatesRestore(const Editor& editor, uint64_t vm) {
+  return vm + kVmIdsSkippedByRestore < static_cast<uint64_t>(editor.state().next_vm_id());
+}
+
+void NoteRunsSinceBackup(Editor& editor, NodeId node) {
+  const LifecycleTable& table = editor.table();
+  std::vector<uint64_t> vms;
+  for (const UnknownGuest& guest : table.node(node).unknown_guests()) {
+    if (table.vm(guest.vm()).config().never_ran() && PredatesRestore(editor, guest.vm()) &&
+        DescribeForeignGuest(table, node, guest.vm()).empty())
+      vms.push_back(guest.vm());
+  }
+  for (const uint64_t vm : vms) {
+    if (editor.IsFull()) return;
+    PlacedVmRecord guest = editor.VmWithRecord(vm);
+    guest.record.mutable_config()->clear_never_ran();
+    editor.Put(guest);
+  }
 }
 
 Result PrepareAdoption(const Editor& editor, NodeId node, stored::Submission& request) {

@@ -21,6 +21,11 @@ void ApplyCompleteReport(const Editor& editor, const stored::LifecycleRequest::R
                          absl::FunctionRef<bool(uint64_t vm)> is_assigned,
                          stored::NodeRecord& record);
 
+// Whether the VM comes from a backup. It may then have run or moved without its records saying so.
+bool PredatesRestore(const Editor& editor, uint64_t vm);
+// Clears `never_ran` of each such VM for which the node's stored record lists a guest.
+void NoteRunsSinceBackup(Editor& editor, NodeId node);
+
 // Checks that the node's guest with the ID `request.vm()` can become a VM, and gives the request
 // the guest's state.
 Result PrepareAdoption(const Editor& editor, NodeId node, stored::Submission& request);
