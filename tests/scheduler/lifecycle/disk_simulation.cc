@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <iterator>
 #include <map>
@@ -47,6 +48,15 @@ class DiskSimulation final : private HostEnvironment {
     }
     RestoreAfterReplacing(AnyHost());
     return destroyed_;
+  }
+
+  // These need healthy hosts, so they run on a cluster of their own.
+  void RunDrills() {
+    while (vms_.empty()) Create();
+    auto& [id, vm] = *vms_.begin();
+    if (OneIn(2)) return RestoreFromBeforeFirstRun(id, vm);
+    Wait(kLease);
+    OneIn(2) ? MeetNamesake(id, vm) : ChangeHostId(hosts_.HostsOf(vm.name).at(0));
   }
 
  private:
@@ -192,6 +202,17 @@ class DiskSimulation final : private HostEnvironment {
     const std::string backup = cluster_.Snapshot();
     Replace(name);
     cluster_.RestoreBackup(backup);
+    ExpectNoFenceWhileRefused(name);
+  }
+
+  // The agent restarts with another machine ID or libvirt address, while its guests run.
+  void ChangeHostId(const std::string& name) {
+    hosts_[name].host_id += OneIn(2) ? "x" : "/socket";
+    hosts_[name].agent = {};
+    ExpectNoFenceWhileRefused(name);
+  }
+
+  void ExpectNoFenceWhileRefused(const std::string& name) {
     for (int second = 0; second < 5 * kLease; ++second) {
       // As LifecycleDriver::OnJoin does.
       if (IsSignOfLife(RecordOf(name), hosts_[name].host_id, hosts_[name].boot_id))
@@ -199,6 +220,63 @@ class DiskSimulation final : private HostEnvironment {
       Wait(1);
       ASSERT_FALSE(cluster_.NextToFence()) << "a healthy host would be fenced";
     }
+  }
+
+  stored::UnknownGuest& Define(const std::string& host, uint64_t id) {
+    stored::UnknownGuest& guest = hosts_[host].definitions[id];
+    guest.set_vm(id);
+    guest.set_owner_id(cluster_.table().cluster().owner().id());
+    return guest;
+  }
+
+  void RestoreFromBeforeFirstRun(uint64_t id, Vm& vm) {
+    const auto perform = [&](const Call& call) {
+      Try(call);
+      Wait(kLease);
+    };
+    perform(calls::Stop(vm.name));
+    const std::string backup = cluster_.Snapshot();
+    if (OneIn(2)) perform(calls::Migrate(vm.name));
+    perform(calls::Start(vm.name));
+    const std::string host = hosts_.HostsOf(vm.name).at(0);
+    perform(calls::Stop(vm.name));
+    hosts_[host].details.clear();
+    const bool keeps_domain = !OneIn(3);
+    if (keeps_domain) Define(host, id).set_stopped(true);
+    cluster_.RestoreBackup(backup);
+    cluster_.Wait(3 * kLease);
+    EXPECT_FALSE(keeps_domain && cluster_.table().vm(id).config().never_ran())
+        << vm.name << " would get an empty disk, or be refused its own";
+    vm.may_be_released = Try(calls::Delete(vm.name));
+    Wait(2 * kLease);
+  }
+
+  // Another cluster's guest has the VM's ID. That of a 0.3.0 cluster has no mark.
+  void MeetNamesake(uint64_t id, const Vm& vm) {
+    const std::string own = hosts_.HostsOf(vm.name).at(0);
+    const std::string other = own == "h0" ? "h1" : "h0";
+    hosts_[other].claimed_vm = id;
+    Define(other, id).set_owner_id(OneIn(2) ? FormatOwnerId(1) : "");
+    if (OneIn(2)) {
+      hosts_[own].running.clear();
+      cluster_.RestoreBackup(cluster_.Snapshot());
+    }
+    Wait(3 * kLease);
+    Try(calls::Lifecycle(vm.name, [&](calls::Body& body) {
+      body.mutable_migrate()->set_target(other);
+      body.mutable_migrate()->set_already_done(true);
+    }));
+    EXPECT_EQ(cluster_.table().disks(id).node_name(), own)
+        << vm.name << " has followed another cluster's guest";
+  }
+
+  // As the shipped release program does. The programs of 0.3.0 neither report nor mark a disk.
+  bool LeavesUnmarkedDisk(const GuestOnHost& guest) {
+    const auto& orders = hosts_[guest.host].agent.assignments;
+    return orders && !vms_.at(guest.id).is_reported &&
+           std::ranges::any_of(*orders, [&](const Assignment& each) {
+             return each.vm.id == VmId{guest.id} && each.config.never_ran() && !each.claims.disks;
+           });
   }
 
   bool Start(const GuestOnHost& guest) override {
@@ -227,7 +305,7 @@ class DiskSimulation final : private HostEnvironment {
   bool Release(const GuestOnHost& guest) override {
     Vm& vm = vms_.at(guest.id);
     EXPECT_TRUE(vm.may_be_released && !vm.is_copied) << "the disk of " << vm.name << " must stay";
-    if (vm.disk != StorageOf(guest)) return true;
+    if (vm.disk != StorageOf(guest) || LeavesUnmarkedDisk(guest)) return true;
     vm.disk.clear();
     ++destroyed_;
     return true;
@@ -256,6 +334,9 @@ class DiskSimulation final : private HostEnvironment {
 
 }  // namespace
 
-uint64_t SimulateDisks(uint64_t seed) { return DiskSimulation(seed).Run(); }
+uint64_t SimulateDisks(uint64_t seed) {
+  DiskSimulation(seed).RunDrills();
+  return DiskSimulation(seed).Run();
+}
 
 }  // namespace blixard::scheduler::lifecycle
