@@ -35,6 +35,22 @@ bool IsAmbiguousJoin(const ClusterState& state, NodeId node, HostIdentity host, 
   return !fleet.is_cordoned(node) || !AdmitsHost(fleet, state.lifecycle(), node, host);
 }
 
+// The last leader may have taken a refused join for a sign of life. Under a short lease, the fence
+// would be due before that host's next attempt reaches the new leader.
+void AwaitRefusedJoins(const ClusterState& state, FailureDetector::Time now,
+                       FailureDetector& detector) {
+  const auto extension = kRefusedJoinInterval - LeaseOf(state.lifecycle());
+  if (extension.count() <= 0) return;
+  state.lifecycle().records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
+    const stored::NodeRecord& node = record.node();
+    if (!node.silent() && !FindRefusedHost(node, state.time().value).empty()) {
+      detector.OnRefusal({NodeId{static_cast<uint32_t>(record.id())}, node.incarnation()},
+                         "its host ID may have changed", now + extension);
+    }
+    return true;
+  });
+}
+
 }  // namespace
 
 absl::StatusOr<std::chrono::seconds> LifecycleDriver::Heartbeat(absl::string_view node,
@@ -144,6 +160,7 @@ std::optional<std::string> LifecycleDriver::Poll(Time now, int64_t unix_seconds)
     if (length != detector_.length()) next_scan_ = now;
     if (controllers.term != term_ || now - last_poll_ > length / 2 || length != detector_.length())
       detector_.GrantLeases(length, now);
+    if (controllers.term != term_) AwaitRefusedJoins(state, now, detector_);
     term_ = controllers.term;
     last_poll_ = now;
     unix_seconds_ = unix_seconds;

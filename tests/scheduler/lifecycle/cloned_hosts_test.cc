@@ -150,6 +150,21 @@ TEST_F(ClonedHostsTest, BackoffOfAHostWithANewIdIsNoSilenceUnderAShortLease) {
   EXPECT_TRUE(NextToFence());
 }
 
+TEST_F(ClonedHostsTest, HostWithANewIdIsNotFencedInARandomScheduleOfElections) {
+  std::mt19937_64 random(TestSeed());
+  SetLease(2);
+  Agent renamed = {.host = "renamed"};
+  for (int second = 0; second < 400; ++second) {
+    if (second % 8 == 0) Step(1, renamed);
+    if (random() % 10 == 0) Elect();
+    Wait(1);
+    ASSERT_FALSE(NextToFence()) << second;
+  }
+  Elect();
+  Wait(20);
+  EXPECT_TRUE(NextToFence());
+}
+
 TEST_F(ClonedHostsTest, SlowRebootDoesNotWait) {
   Wait(kLease / 2 + 1);
   Step(2, agents_[2] = {});
