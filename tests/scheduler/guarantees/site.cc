@@ -24,6 +24,7 @@ Site::Site(NameMap<HostTruth> hosts, Random& random, History& history)
     if (!host.replica.empty())
       node.labels.insert(node.labels.begin(), {std::string(kReplicaLabel), host.replica});
     cluster_.Do(calls::AddNode(node));
+    hosts_[name].autostarts_guests = host.rack == "0";
     Log(name, ": ", host.vcpus, " vCPUs (", host.cpu, "), rack ", host.rack, ", ", host.storage,
         ", templates ", absl::StrJoin(host.templates, ","),
         host.replica.empty() ? "" : ", replica ", host.replica);

@@ -127,7 +127,10 @@ stored::VmState SimulatedHosts::Execute(const std::string& name, Host& host,
       // As in GuestReconciler::NoteDeparture. A transfer can outlast a restore.
       if (host.agent.expected.contains(vm) && host.departed.contains(vm))
         return stored::VM_UNSPECIFIED;
-      if (is_first_attempt() && !host.running.contains(vm)) {
+      // As in GuestReconciler::Run, a missing guest that was running has failed.
+      if (const bool may_start = !host.agent.expected.contains(vm) ||
+                                 (host.autostarts_guests && !host.attempted.contains(vm));
+          is_first_attempt() && !host.running.contains(vm) && may_start) {
         ++starts_[vm_name];
         host.sizes[vm] = assignment.vm.resources;
         if (StoredNeeds(assignment.vm.resources, assignment.vm.needs).vm.huge_page_mib != 0)

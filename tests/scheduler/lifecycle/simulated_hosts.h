@@ -41,6 +41,7 @@ struct Host {
   bool is_connected = true;
   bool has_joined = false;  // since it was powered on
   bool reports_load = true;
+  bool autostarts_guests = true;  // after a reboot, those that were running
   bool fails_starts = false;
   bool stalls_stops = false;
   bool fails_transfers = false;               // incoming ones
