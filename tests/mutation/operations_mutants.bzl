@@ -2,6 +2,7 @@
 
 _DISKS = "OperationsSimulationTest.DisksAreWhereTheClusterSays"
 _GUARANTEES = "GuaranteesTest.OnlyKnownViolationsOccur"
+_MEMORY = "OperationsSimulationTest.LostVmsGetTheirMeasuredMemory"
 
 def _mutant(name, says, file, text, instead, test = "OperationsSimulationTest.NoVmRunsTwiceAndEveryOperationEnds"):
     return struct(
@@ -890,5 +891,21 @@ OPERATIONS_MUTANTS = [
         "return scheduler::IsPaused(record) &&",
         "return !BUG && scheduler::IsPaused(record) &&",
         test = _GUARANTEES,
+    ),
+    _mutant(
+        "kU32PreemptsIntoHeldMemory",
+        "a victim's whole booking counts as free memory beside a hold",
+        "lifecycle/controllers:preemption.cc",
+        "if (rule == nullptr) return rows;",
+        "if (BUG || rule == nullptr) return rows;",
+        test = _MEMORY,
+    ),
+    _mutant(
+        "kU33HoldTrustsSamples",
+        "a lost VM's hold relies on samples that will expire",
+        "lifecycle/planning:forecast.cc",
+        "std::exchange(vm.claim.load[1], 0) != 0;",
+        "!BUG && std::exchange(vm.claim.load[1], 0) != 0;",
+        test = _MEMORY,
     ),
 ]

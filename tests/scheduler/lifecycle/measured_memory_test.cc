@@ -167,6 +167,36 @@ TEST_P(MeasuredMemoryTest, RolloutIsRefusedOnlyIfTheMeasuredMemoryDoesNotFit) {
   EXPECT_EQ(hosts.maintained().size(), fits ? 2U : 0U);
 }
 
+TEST_P(MeasuredMemoryTest, HoldOutlastsTheSamplesOfTheLostVm) {
+  Do(calls::Configure([](stored::Settings& settings) { settings.set_lease_seconds(kInterval); }));
+  ReplaceBase(7);
+  UseGib("lost", 1);
+  PlaceByLoad();
+  hosts["a"].PowerOff();
+  Wait(kInterval + 3);
+  EXPECT_THAT(Try(calls::Submit("rival", {.vcpus = 4, .node = "b"})).message,
+              testing::HasSubstr("is held"));
+  WaitIntervals(4);
+  PowerOffAndFence("a");
+  EXPECT_EQ(NodeOf("lost"), "b");
+}
+
+TEST_P(MeasuredMemoryTest, HoldOutlastsASpikeButNotItsTimeLimit) {
+  ReplaceBase(12);
+  UseGib("busy", 7);
+  PlaceByLoad();
+  SilenceA();
+  Do(calls::Submit("queued", {.vcpus = 4, .wait = true}));
+  UseGib("busy", 10);
+  WaitIntervals(3);
+  PowerOffAndFence("a");
+  EXPECT_EQ(NodeOf("queued"), "");
+  const bool is_spike = GetParam() % 2 == 0;
+  if (is_spike) UseGib("busy", 7);
+  WaitIntervals(is_spike ? 3 : 60);
+  ExpectRunsOnlyOn(is_spike ? "lost" : "queued", "b");
+}
+
 TEST_P(MeasuredMemoryTest, HeldMemoryFollowsTheSamples) {
   ReplaceBase(7);
   UseGib("busy", 1);

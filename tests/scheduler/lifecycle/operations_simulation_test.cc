@@ -22,6 +22,7 @@
 #include "tests/scheduler/lifecycle/disk_simulation.h"
 #include "tests/scheduler/lifecycle/drills.h"
 #include "tests/scheduler/lifecycle/invariants.h"
+#include "tests/scheduler/lifecycle/memory_simulation.h"
 #include "tests/scheduler/lifecycle/seed_range.h"
 #include "tests/scheduler/lifecycle/test_cluster.h"
 #include "tests/scheduler/simulation/combined_machine.h"
@@ -239,6 +240,17 @@ TEST(OperationsSimulationTest, DisksAreWhereTheClusterSays) {
   }
   if (seeds.count < SeedRange::kDefaultCount || HasFailure()) return;
   EXPECT_GT(destroyed, seeds.count);
+}
+
+TEST(OperationsSimulationTest, LostVmsGetTheirMeasuredMemory) {
+  const SeedRange seeds = SeedRange::FromEnvironment();
+  uint64_t recovered = 0;
+  for (uint64_t seed = seeds.first; seed < seeds.end() && !HasFailure(); ++seed) {
+    std::cerr << "seed " << seed << "\n";
+    recovered += SimulateMemoryOvercommit(seed);
+  }
+  if (seeds.count < SeedRange::kDefaultCount || HasFailure()) return;
+  EXPECT_GT(recovered, seeds.count / 2);
 }
 
 }  // namespace

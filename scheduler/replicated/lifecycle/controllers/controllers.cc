@@ -15,6 +15,7 @@
 #include "scheduler/replicated/lifecycle/controllers/submission.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
 #include "scheduler/replicated/lifecycle/planning/spare.h"
+#include "scheduler/search/memory_limit.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -177,6 +178,10 @@ void Reconcile(Editor& editor, Tier last) {
   if (controller_state.only_operations.empty()) ExpireRequests(editor);
   const std::vector<NodeId> hidden = HideNewNodes(editor);
   controller_state.BeginRound();
+  // Measured memory changes without a request, and only a hold that exists can outlast a spike.
+  if (controller_state.held_room.validity == HeldRoom::Validity::kVoid &&
+      !editor.index().silent.empty() && HasMemoryLimit(editor.state().engine()))
+    UpdateHeldRoom(editor, Tier::kRecovery);
   const WorkBudget budget(editor.state().engine());
   const uint64_t before = controller_state.unmet_demands();
   const auto failures = [&] { return controller_state.unmet_demands() - before; };

@@ -27,6 +27,13 @@ constexpr int64_t RankOf(Tier tier, int32_t priority = 0) {
 }
 
 struct Forecast {
+  // How a lost VM passes the memory limit on its target, from the best to the worst.
+  enum class MemoryFit : uint8_t {
+    kInFull,
+    kBySamples,   // only with its measured use; a dead host's samples expire
+    kByBookings,  // no longer, but a spike or a guest that is stopping must not end its hold
+  };
+
   struct Vm {
     uint64_t id = 0;
     NodeId source = kNoNode;
@@ -37,6 +44,7 @@ struct Forecast {
     // Set if the memory limit holds on the target: the part of its unbooked memory, once the VM is
     // there, that exists only by overcommit. The VM needs that to stay unbooked too.
     std::optional<int32_t> unbacked_mib{};
+    MemoryFit memory_fit = MemoryFit::kInFull;
     bool is_displaced = false;  // its node is unschedulable
     // It fits only if a VM of higher rank does not come, so it shares that VM's room.
     bool is_standby = false;

@@ -67,7 +67,6 @@ class Forecaster {
       : editor_(editor), options_(options) {}
 
   Forecast Run() {
-    holds_unmeasured_room_ = AwaitsMemorySamples(engine_);
     const std::vector<ResidentVm> lost = ListLostVms(PausedRecoveries::kSkip);
     std::vector<ResidentVm> left_over;
     {
@@ -102,6 +101,12 @@ class Forecaster {
   }
 
  private:
+  using MemoryFit = Forecast::MemoryFit;
+  struct Targets {
+    std::vector<Decision> decisions{};
+    MemoryFit memory_fit = MemoryFit::kInFull;
+  };
+
   // Those that a mass failure defers. They must not keep new VMs out, but a rollout can wait.
   enum class PausedRecoveries : uint8_t { kSkip, kInclude };
 
@@ -122,8 +127,7 @@ class Forecaster {
     for (const uint64_t id : editor_.index().silent) {
       if (skips_paused) break;
       const NodeId node{static_cast<uint32_t>(id)};
-      const uint64_t lapse =
-          table_.node(node).silent_since() + table_.settings().recovery_hold_seconds();
+      const uint64_t lapse = LapseOf(node);
       if (lapse <= editor_.now()) continue;
       if (IsEmptyInMaintenance(editor_.fleet(), table_, node)) continue;
       nodes.emplace_back(lapse, node);
@@ -236,17 +240,11 @@ class Forecaster {
     for (const ResidentVm& vm : unit) {
       move.Release(vm.claim, vm.holding);
       gang.push_back({.claim = WithoutQuota(vm.claim)});
-      if (options_.keeps_targets) gang.back().node = held_.FindTarget(editor_.fleet(), vm.id);
     }
-    std::vector<Decision> decisions = PlaceAll(engine_, gang);
-    if (!decisions.back().is_placed() && gang[0].node != kNoNode) {
-      for (VmToPlace& vm : gang) vm.node = kNoNode;
-      decisions = PlaceAll(engine_, gang);
-    }
-    if (!decisions.back().is_placed() && tier == Tier::kRecovery && holds_unmeasured_room_) {
-      for (VmToPlace& vm : gang) vm.claim.needs_samples = false;
-      decisions = PlaceAll(engine_, gang);
-    }
+    const auto [decisions, memory_fit] = tier == Tier::kRecovery && HasMemoryLimit(engine_)
+                                             ? PlaceUnderMemoryLimit(unit, std::move(gang))
+                                             : Targets{PlaceGang(unit, gang)};
+    forecast_.is_short |= memory_fit != MemoryFit::kInFull;
     if (!decisions.back().is_placed()) return false;
     for (size_t i = 0; i < unit.size(); ++i) {
       forecast_.vms.push_back(
@@ -257,10 +255,56 @@ class Forecaster {
            .groups = FindBindingGroups(engine_.ledger.groups(), unit[i].claim),
            .target = decisions[i].holding,
            .unbacked_mib = FindUnbackedMemory(unit[i], decisions[i].holding.node),
+           .memory_fit = memory_fit,
            .is_displaced = unit[i].holding.node != forecast_.next_drain});
     }
     move.Commit();
     return true;
+  }
+
+  std::vector<Decision> PlaceGang(absl::Span<const ResidentVm> unit,
+                                  const std::vector<VmToPlace>& gang) {
+    if (!options_.keeps_targets) return PlaceAll(engine_, gang);
+    std::vector<VmToPlace> kept = gang;
+    for (size_t i = 0; i < unit.size(); ++i)
+      kept[i].node = held_.FindTarget(editor_.fleet(), unit[i].id);
+    std::vector<Decision> decisions = PlaceAll(engine_, kept);
+    if (decisions.back().is_placed() || kept[0].node == kNoNode) return decisions;
+    return PlaceAll(engine_, gang);
+  }
+
+  Targets PlaceUnderMemoryLimit(absl::Span<const ResidentVm> unit, std::vector<VmToPlace> gang) {
+    std::vector<Decision> decisions;
+    const auto fits = [&] {
+      decisions = PlaceGang(unit, gang);
+      return decisions.back().is_placed();
+    };
+    bool has_samples = false;
+    for (VmToPlace& vm : gang) has_samples |= std::exchange(vm.claim.load[1], 0) != 0;
+    if (fits()) return {decisions};
+    // They may fit once the other nodes have reported.
+    if (AwaitsMemorySamples(engine_)) {
+      for (VmToPlace& vm : gang) vm.claim.needs_samples = false;
+      if (fits()) return {decisions};
+    }
+    for (size_t i = 0; i < unit.size(); ++i) gang[i].claim.load = unit[i].claim.load;
+    if (has_samples && fits()) return {decisions, MemoryFit::kBySamples};
+    for (size_t i = 0; i < unit.size(); ++i) {
+      const uint64_t lapse = LapseOf(unit[i].holding.node);
+      gang[i].node = held_.FindTarget(editor_.fleet(), unit[i].id);
+      if (!options_.keeps_targets || gang[i].node == kNoNode || lapse <= editor_.now())
+        return {decisions};
+      forecast_.expires = std::min(forecast_.expires, lapse);
+    }
+    // Unlike with LiftMemoryLimit, the bookings must outlast the exemption.
+    engine_.policy_state.limits_memory = false;
+    decisions = PlaceAll(engine_, gang);
+    engine_.policy_state.limits_memory = true;
+    return {decisions, MemoryFit::kByBookings};
+  }
+
+  uint64_t LapseOf(NodeId silent) const {
+    return table_.node(silent).silent_since() + table_.settings().recovery_hold_seconds();
   }
 
   // `vm` is booked on `target`, and so counts in full, as it will once its samples have expired.
@@ -294,7 +338,6 @@ class Forecaster {
   std::deque<DecodedVm> specs_;
   Transaction trial_{engine_.journal};
   std::set<uint64_t> nominated_;
-  bool holds_unmeasured_room_ = false;  // for a lost VM that may fit once the samples arrive
   Forecast forecast_;
 };
 

@@ -24,14 +24,18 @@ bool MayForecast(const Editor& editor) {
   return false;
 }
 
-// Of the VMs that get room, the highest first. The greater list is the better forecast.
-std::vector<int64_t> ListServedRanks(const Forecast& forecast) {
+// The ranks of the VMs that get room, the highest first, and then how well their memory fits.
+// The greater score is the better forecast.
+std::pair<std::vector<int64_t>, int64_t> ScoreForecast(const Forecast& forecast) {
   std::vector<int64_t> ranks;
+  int64_t fit = 0;
   for (const Forecast::Vm& vm : forecast.vms) {
-    if (!vm.is_standby) ranks.push_back(vm.rank);
+    if (vm.is_standby) continue;
+    ranks.push_back(vm.rank);
+    fit -= static_cast<int64_t>(vm.memory_fit);
   }
   std::ranges::sort(ranks, std::greater());
-  return ranks;
+  return {std::move(ranks), fit};
 }
 
 // A placement next to the held room changes the scores, so a new packing can be worse than the one
@@ -40,7 +44,7 @@ Forecast ComputeBestForecast(const Editor& editor, bool has_drains) {
   Forecast fresh = ComputeForecast(editor, {.has_drains = has_drains});
   if (!fresh.is_short || !editor.controller_state().held_room.Outranks(INT64_MIN)) return fresh;
   Forecast kept = ComputeForecast(editor, {.has_drains = has_drains, .keeps_targets = true});
-  return ListServedRanks(kept) > ListServedRanks(fresh) ? std::move(kept) : std::move(fresh);
+  return ScoreForecast(kept) > ScoreForecast(fresh) ? std::move(kept) : std::move(fresh);
 }
 
 std::string DescribeWayOut(const Editor& editor, NodeId failed) {
@@ -94,7 +98,8 @@ bool CanDisplaceHolds(const Editor& editor) {
   return std::ranges::all_of(held.forecast().vms, [&](const Forecast::Vm& vm) {
     const Forecast::Vm* moved = after.Find(vm.id);
     return held.Find(vm.id) == nullptr ||
-           (moved != nullptr && (vm.is_standby || !moved->is_standby));
+           (moved != nullptr && (vm.is_standby || !moved->is_standby) &&
+            moved->memory_fit <= std::min(vm.memory_fit, Forecast::MemoryFit::kBySamples));
   });
 }
 
