@@ -33,12 +33,11 @@ class HeldRoomCheck final : public Check {
   void CheckWait(uint64_t id) {
     const stored::Operation& operation = view_.Operation(id);
     const std::string& reason = operation.reason();
-    const bool is_rollout = absl::StrContains(reason, "needs the capacity of");
-    const bool is_for_room = is_rollout || absl::StrContains(reason, "capacity that is held");
+    const bool is_for_room = absl::StrContains(reason, "capacity that is held") ||
+                             absl::StrContains(reason, "needs the capacity of");
     if (is_for_room) ++history_.coverage["seconds waited for held room"];
     const auto is_cause = [&](const auto& host) {
-      return absl::StrContains(reason, "\"" + host.first + "\", which") &&
-             (MayHoldRoom(host.first) || (is_rollout && IsInMassFailure(host.first)));
+      return absl::StrContains(reason, "\"" + host.first + "\", which") && MayHoldRoom(host.first);
     };
     const bool is_unexplained =
         is_for_room ? std::ranges::none_of(truth_.hosts, is_cause)
@@ -47,20 +46,13 @@ class HeldRoomCheck final : public Check {
       Report(6, kUnknownCause, "operation ", id, " waits without a valid reason: ", reason);
   }
 
-  // Like every time bound, this one starts again with a new leader.
-  bool IsNewlySilent(const std::string& host) const {
-    return silent_.Get(host) > 0 &&
-           std::min(silent_.Get(host), truth_.leader_seconds) <= kRecoveryHoldSeconds;
-  }
-
-  bool IsInMassFailure(const std::string& host) const {
-    return view_.problems().has_mass_failure && (view_.Node(host).fenced() || IsNewlySilent(host));
-  }
-
   bool MayHoldRoom(const std::string& host) const {
     // A fenced host's VMs wait only for the reports after a restore, or for a silent host's.
     if (view_.Node(host).fenced()) return view_.problems().has_unreported_node;
-    if (silent_.Get(host) > 0) return IsNewlySilent(host) && !view_.problems().has_mass_failure;
+    // Like every time bound, this one starts again with a new leader.
+    if (silent_.Get(host) > 0)
+      return std::min(silent_.Get(host), truth_.leader_seconds) <= kRecoveryHoldSeconds &&
+             !view_.problems().has_mass_failure;
     if (truth_.intent.drains.contains(host)) return true;
     if (!truth_.IsInRollout(host)) return false;
     const stored::Operation& rollout = view_.Operation(truth_.rollout->operation);

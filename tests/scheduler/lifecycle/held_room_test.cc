@@ -334,10 +334,11 @@ TEST_F(HeldRoomTest, RolloutLeavesTheOnlyRoomInAMassFailure) {
   Wait(120);
   Silence("cd");
   const uint64_t id = Do(calls::Steer(calls::Body::MaintenanceEvent::RESUME));
-  Wait(kHoldSeconds - 20);
+  Wait(2 * kHoldSeconds);
   EXPECT_THAT(hosts.maintained(), testing::ElementsAre("a"));
-  EXPECT_THAT(Op(id).reason(), testing::HasSubstr("needs the capacity of node \"b\""));
-  Wait(25);
+  ExpectBlocked(id, "", "node \"b\" stays in service during a mass failure");
+  hosts["d"].Repair();
+  Wait(20);
   EXPECT_THAT(hosts.maintained(), testing::ElementsAre("a", "b"));
 }
 

@@ -103,14 +103,11 @@ void ControllerState::OnDeparture(uint64_t vm, NodeId target) {
 }
 
 void ControllerState::OnSourceChange(NodeId node) {
-  // In a mass failure, a verdict can depend on nodes for which nothing is held.
-  if (held_room.forecast().sources.contains(node) ||
-      (!held_room.verdicts.empty() && IsUnavailable(state_.lifecycle().node(node))))
-    OutdateHeldRoom();
+  if (held_room.forecast().sources.contains(node)) OutdateHeldRoom();
 }
 
 void ControllerState::OnBooking(NodeId node) {
-  if (held_room.forecast().sources.empty() && held_room.verdicts.empty()) return;
+  if (held_room.forecast().sources.empty()) return;
   if (node == held_room.forecast().next_drain || !held_room.verdicts.empty() ||
       (held_room.validity == HeldRoom::Validity::kCurrent &&
        held_room.IsOverdrawn(state_.ledger().fleet(), node)))

@@ -21,9 +21,6 @@
 namespace blixard::scheduler::lifecycle {
 namespace {
 
-// A mass failure can end without an event, when fences stop being recent.
-constexpr uint64_t kMassFailureRecheckSeconds = 60;
-
 bool RunsAfterFence(stored::VmRecord vm) {
   if (!IsAtRest(vm)) {
     ApplyRestartPolicy(kUnknownExit, vm);
@@ -67,7 +64,7 @@ class Forecaster {
       : editor_(editor), options_(options) {}
 
   Forecast Run() {
-    const std::vector<ResidentVm> lost = ListLostVms(PausedRecoveries::kSkip);
+    const std::vector<ResidentVm> lost = ListLostVms();
     std::vector<ResidentVm> left_over;
     {
       Transaction moves(engine_.journal);
@@ -86,8 +83,7 @@ class Forecaster {
   }
 
   std::optional<PlacedVmRecord> FindVmThatNeeds(NodeId node) {
-    const std::vector<ResidentVm> lost = ListLostVms(PausedRecoveries::kInclude);
-    held_.expires = std::min(held_.expires, forecast_.expires);
+    const std::vector<ResidentVm> lost = ListLostVms();
     SetCordoned(node, true);
     const std::vector<ResidentVm> left_over = Move(lost, Tier::kRecovery);
     SetCordoned(node, false);
@@ -107,25 +103,21 @@ class Forecaster {
     MemoryFit memory_fit = MemoryFit::kInFull;
   };
 
-  // Those that a mass failure defers. They must not keep new VMs out, but a rollout can wait.
-  enum class PausedRecoveries : uint8_t { kSkip, kInclude };
-
   // Fenced nodes go first, and then those that will be fenced first.
-  std::vector<ResidentVm> ListLostVms(PausedRecoveries paused) {
+  std::vector<ResidentVm> ListLostVms() {
     const bool is_mass_failure = editor_.controller_state().HasMassFailure();
     if (is_mass_failure) forecast_.expires = editor_.now() + kMassFailureRecheckSeconds;
-    const bool skips_paused = is_mass_failure && paused == PausedRecoveries::kSkip;
     std::vector<std::pair<uint64_t, NodeId>> nodes;
     for (const auto& [node, id] : editor_.index().operations_by_node) {
       if (!IsRunning(id, stored::Operation::RECOVER)) continue;
       for (const uint64_t hold : IdsOf(editor_.index().holds_by_operation, id))
         nominated_.insert(table_.hold(hold).vm());
       const stored::NodeRecord& record = table_.node(node);
-      if (record.fenced() && !(skips_paused && record.fenced_automatically()))
+      if (record.fenced() && !(is_mass_failure && record.fenced_automatically()))
         nodes.emplace_back(0, node);
     }
     for (const uint64_t id : editor_.index().silent) {
-      if (skips_paused) break;
+      if (is_mass_failure) break;
       const NodeId node{static_cast<uint32_t>(id)};
       const uint64_t lapse = LapseOf(node);
       if (lapse <= editor_.now()) continue;

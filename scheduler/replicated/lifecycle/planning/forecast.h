@@ -16,15 +16,17 @@ namespace blixard::scheduler::lifecycle {
 // turn as those VMs leave.
 inline constexpr size_t kMaxForecastVms = 4096;
 
+// A mass failure can end without an event, when fences stop being recent.
+inline constexpr uint64_t kMassFailureRecheckSeconds = 60;
+
 struct ForecastOptions {
   bool has_drains = false;
   bool keeps_targets = false;  // each VM first tries its node of the current forecast
 };
 
-// Both change nothing but HeldRoom::effort and HeldRoom::expires.
+// Both change nothing but HeldRoom::effort.
 Forecast ComputeForecast(const Editor& editor, const ForecastOptions& options);
-// The most urgent VM of a failed node that fits `node`, cordoned or not, and no other. Unlike a
-// forecast, it also counts the VMs of a mass failure.
+// The most urgent VM of a failed node that fits `node`, cordoned or not, and no other.
 std::optional<PlacedVmRecord> FindVmThatNeeds(const Editor& editor, NodeId node);
 
 }  // namespace blixard::scheduler::lifecycle

@@ -34,7 +34,8 @@ std::string AwaitHeldRoom(const Editor& editor);
 NodeId FindDeletedClaim(const Editor& editor, absl::string_view pool);
 
 // Says why a rollout must leave the node in service, or return it: a VM of a failed node fits only
-// there. The running task then waits for the answer to change. Not within a trial.
+// there, or there is a mass failure. The running task then waits for the answer to change. Not
+// within a trial.
 std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node);
 
 // Stops (spare_stops.cc). For a running VM of that drain which fits no other node: names a cause of

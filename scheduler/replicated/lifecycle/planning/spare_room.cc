@@ -144,6 +144,13 @@ NodeId FindDeletedClaim(const Editor& editor, absl::string_view pool) {
 std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node) {
   editor.agenda().WaitFor(kAnyNodeTopic);
   if (editor.index().silent.empty() && editor.index().fenced.empty()) return std::nullopt;
+  // Nothing is held then, so any drain could take the room that the lost VMs will need.
+  if (editor.controller_state().HasMassFailure()) {
+    editor.agenda().WaitUntil(editor.now() + kMassFailureRecheckSeconds);
+    return Blocker{.reason = absl::StrCat(editor.Describe(node),
+                                          " stays in service during a mass failure; bring back or "
+                                          "fence the nodes that are silent or unheard")};
+  }
   if (std::optional<Blocker> waiting = AwaitPreemptingRecovery(editor, node)) return waiting;
   UpdateHeldRoom(editor, Tier::kDrain);
   editor.agenda().WaitFor(kHeldRoomTopic);
@@ -151,8 +158,7 @@ std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node) {
   const auto is_on_node = [&](const Forecast::Vm& vm) {
     return vm.target.node == node && vm.rank > RankOf(Tier::kDrain);
   };
-  if (!held.forecast().is_short && std::ranges::none_of(held.forecast().vms, is_on_node) &&
-      !editor.controller_state().HasMassFailure())
+  if (!held.forecast().is_short && std::ranges::none_of(held.forecast().vms, is_on_node))
     return std::nullopt;
   const auto [verdict, is_new] = held.verdicts.try_emplace(node);
   if (!is_new) return verdict->second;
