@@ -31,6 +31,7 @@ class DiskSimulation final : private HostEnvironment {
           {.name = name, .capacity = {16'000, 16'384, node_gib_}, .labels = {{"name", name}}}));
       hosts_.Install(name, "t", /*prepares=*/true);
       hosts_[name].host_id = name;
+      hosts_[name].autostarts_guests = false;
     }
     if (has_pool_) DeclarePool();
     if (!has_pool_ && !OneIn(3)) mounted_.clear();

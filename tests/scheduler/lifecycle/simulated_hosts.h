@@ -67,7 +67,11 @@ struct Host {
   // By VM ID. The agent describes those without an assignment, and has a status for the others.
   std::map<uint64_t, stored::UnknownGuest> definitions{};
 
-  void PowerOff() { *this = {.is_on = false, .boot_id = boot_id + 1, .host_id = host_id}; }
+  void PowerOff() {
+    Host off = {.is_on = false, .boot_id = boot_id + 1, .host_id = host_id};
+    off.autostarts_guests = autostarts_guests;
+    *this = off;
+  }
   void Repair() {
     is_on = is_connected = reports_load = true;
     reboot_seconds = 0;
