@@ -156,6 +156,14 @@ class OwnershipTest(ApplyCase):
                 self.ctl(f"{command} {name}")
                 self.apply(manifest(bare | {key: False}), f"kept {key}", "1 unchanged")
 
+    def test_failed_exchange_of_safeguards_leaves_one(self) -> None:
+        self.ctl("tenant set default --max-priority 0")
+        self.apply(manifest(vm("v", protected=True), vm("w", template="t", keep_disks=True)))
+        self.apply(manifest(vm("v", template="t", keep_disks=True), vm("w", template="t", protected=True, priority=1)),
+                   "2 failed", code=1)
+        for each in self.client.list_vms():
+            self.assertTrue(each.status.options.protected or each.status.guest_options.keep_disks, each.name)
+
     def test_manifests_without_a_name_are_different_authors(self) -> None:
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
 

@@ -96,6 +96,12 @@ class SetTest(ClusterTest):
         self.assertEqual((vm.resources.vcpu_milli, vm.status.guest_options.keep_disks, vm.status.options.pinned),
                          (2000, True, False))
 
+    def test_a_late_refusal_of_protection_keeps_the_disks(self) -> None:
+        self.ctl("vm set x --keep-disks")
+        with self.after("PatchVm", lambda: self.client.set_tenant_limits(limits={"max_priority": 0})):
+            self.ctl("vm set x --vcpu 2 --keep-disks=false --protected --priority 1", "incomplete", code=1)
+        self.assertTrue(self.vm().status.guest_options.keep_disks)
+
     def test_only_the_vm_that_was_read_changes(self) -> None:
         with self.after("PatchVm", self.replace):
             self.ctl("vm set x --vcpu 2 --pinned", "was replaced", code=1)

@@ -224,18 +224,21 @@ std::vector<inventory::Request> UpdateVm(const v1::Vm& live, const v1::Vm& wante
   // For a pending VM the patch comes last: it can get the VM placed, and cannot be sent twice.
   const bool is_pending = live.node_name().empty();
   if (!is_pending) send_unless_empty(patch);
-  send_unless_empty(PatchOptions(wanted.status().options(), keys));
-  v1::SetVmTemplateRequest set_template;
-  if (keys.contains("template"))
-    set_template.set_template_name(wanted.status().options().template_name());
-  send_unless_empty(set_template);
   v1::SetGuestOptionsRequest guest;
   const v1::GuestOptions& options = wanted.status().guest_options();
   if (keys.contains("restart_policy"))
     guest.mutable_guest_options()->set_restart_policy(options.restart_policy());
   if (keys.contains("keep_disks"))
     guest.mutable_guest_options()->set_keep_disks(options.keep_disks());
-  send_unless_empty(guest);
+  // Any write can fail, so a safeguard is added before another is removed.
+  const bool stops_keeping_disks = keys.contains("keep_disks") && !options.keep_disks();
+  if (!stops_keeping_disks) send_unless_empty(guest);
+  send_unless_empty(PatchOptions(wanted.status().options(), keys));
+  v1::SetVmTemplateRequest set_template;
+  if (keys.contains("template"))
+    set_template.set_template_name(wanted.status().options().template_name());
+  send_unless_empty(set_template);
+  if (stops_keeping_disks) send_unless_empty(guest);
   if (is_pending) send_unless_empty(patch);
   return requests;
 }

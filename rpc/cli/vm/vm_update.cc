@@ -198,14 +198,15 @@ Request AddressedTo(const VmFlags& vm, Request request = {}) {
 }
 
 // Disks are kept before a template or the end of protection puts them at risk. The options go last,
-// because they can start a recovery.
+// because they can start a recovery. Only --keep-disks=false waits for --protected.
 ExtraWrites MakeExtraWrites(const VmSetFlags& flags, const CommandContext& context) {
   ExtraWrites writes(context);
-  if (const v1::GuestOptions& guest = flags.vm.submit.guest; guest.ByteSizeLong() > 0) {
-    auto request = AddressedTo<v1::SetGuestOptionsRequest>(flags.vm);
-    *request.mutable_guest_options() = guest;
-    writes.Add(NameFlags(guest), request);
-  }
+  const v1::GuestOptions& guest = flags.vm.submit.guest;
+  auto set_guest = AddressedTo<v1::SetGuestOptionsRequest>(flags.vm);
+  *set_guest.mutable_guest_options() = guest;
+  const bool awaits_protection =
+      guest.has_keep_disks() && !guest.keep_disks() && flags.vm.submit.options.protected_();
+  if (guest.ByteSizeLong() > 0 && !awaits_protection) writes.Add(NameFlags(guest), set_guest);
   if (flags.has("--template")) {
     auto request = AddressedTo<v1::SetVmTemplateRequest>(flags.vm);
     request.set_template_name(flags.template_name);
@@ -220,6 +221,7 @@ ExtraWrites MakeExtraWrites(const VmSetFlags& flags, const CommandContext& conte
     *request.mutable_options() = options;
     writes.Add(NameFlags(options), request);
   }
+  if (awaits_protection) writes.Add(NameFlags(guest), set_guest);
   return writes;
 }
 
