@@ -389,6 +389,41 @@ class PlanningTest(ApplyCase):
         self.ctl("pool set ceph --capacity 5")
         self.assertEqual(self.results(vm("v", disk=100)), ["ok", "ok"])
         self.assertEqual(self.results(vm("v", disk=100, vcpu=2)), ["ok", "ok"])
+        self.ctl("pool set ceph --capacity 500")
+        self.ctl("node set a --disk 50")
+        self.assertEqual(self.results(vm("v", disk=100, vcpu=3)), ["ok", "ok"])
+
+    def test_measured_memory_limits_new_vms_but_no_resize(self) -> None:
+        self.ctl("node set a --overcommit-memory 2")
+        self.apply(manifest(vm("v", node="a"), vm("busy", node="a", memory=60)))
+        self.client.report_load(vms=[{"name": "busy", "cpu_milli": [100] * 12, "memory_mib": 61440}])
+
+        def predict(**sections: Any) -> str:
+            text = manifest(vm("new", memory=30, require="zone=north"), **sections)
+            return self.details(text, "--dry-run")["new"]["result"]
+        self.assertEqual(predict(settings={"migrations_per_node": 3}), "ok")
+        for settings in {"load_aware_placement": True}, {"balancer_mode": "apply"}:
+            with self.subTest(settings):
+                self.assertEqual(predict(settings=settings), "unpredicted")
+        self.ctl("cluster settings --load-aware-placement on")
+        eventually(lambda: predict() == "failed")
+        self.assertEqual(self.results(vm("v", memory=30)), ["unpredicted", "ok"])
+
+    def test_removal_of_reserved_hardware_is_not_promised(self) -> None:
+        self.ctl("node set a --gpu T4")
+        self.ctl("reservation create r --vcpu 1 --memory 1 --gpus 1 --seconds 900")
+        text = manifest(name="site", nodes=NODES)
+        self.assertEqual([self.details(text, flags)["a"]["result"] for flags in ("--dry-run", "")],
+                         ["unpredicted", "failed"])
+
+    def test_prune_of_a_node_that_a_pending_vm_awaits_is_not_promised(self) -> None:
+        def prune(flag: str) -> str:
+            return self.details(manifest(name="site", nodes=NODES[:1]), f"--prune {flag}")["b"]["result"]
+        whole_node: dict[str, Any] = {"vcpu": 16, "require": "zone=south"}
+        self.apply(manifest(vm("v", **whole_node), vm("own", wait=True, **whole_node), name="site"))
+        self.assertEqual(prune("--dry-run"), "ok")
+        self.apply(manifest(vm("other", wait=True, **whole_node)))
+        self.assertEqual([prune("--dry-run"), prune("--yes")], ["unpredicted", "failed"])
 
     def test_growth_beside_a_reservation_is_not_promised(self) -> None:
         self.apply(manifest(vm("v", node="a")))

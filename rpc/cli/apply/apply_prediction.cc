@@ -96,6 +96,7 @@ class RefusalPredictor {
   }
 
   // Whether the VM of `query` would get `node`. A tenant learns only whether it would get any.
+  // kUnknown: a named filter refuses it, and a resize ignores some, such as the measured memory.
   absl::Status ExplainOnNode(v1::ExplainVmRequest query, const std::string& node) {
     query.set_page_size(10'000);
     do {
@@ -104,6 +105,13 @@ class RefusalPredictor {
       if (!response->over_quota().empty())
         return absl::FailedPreconditionError(response->over_quota());
       const auto own = std::ranges::find(response->nodes(), node, &v1::NodeVerdict::node_name);
+      const bool is_filtered =
+          own != response->nodes().end()
+              ? own->reason() == v1::REASON_FILTER
+              : response->suitable() == 0 &&
+                    std::ranges::count(response->others().filters(), v1::REASON_FILTER,
+                                       &v1::NodesByFilter::reason) > 0;
+      if (is_filtered) return absl::UnknownError("a filter refuses new VMs of their size");
       if (own != response->nodes().end() && own->reason() != v1::REASON_NONE)
         return absl::ResourceExhaustedError("the VM does not fit: " +
                                             Words(own->reason(), own->filter()));
@@ -141,6 +149,7 @@ class RefusalPredictor {
         doubt("their tenant has a reservation, into which no VM can grow");
       return;
     }
+    if (absl::IsUnknown(grown)) return doubt(std::string(grown.message()));
     // A resize ignores a cordon, and an excess of an amount that does not grow.
     v1::ExplainVmRequest present = growth.query;
     present.mutable_vm()->clear_resources();

@@ -81,16 +81,22 @@ void PruneNode(PlanBuilder& builder, const v1::Node& node, uint32_t pruned_vms) 
 void PlanPruning(PlanBuilder& builder) {
   const std::multiset<uint64_t> queue = ListQueue(builder.live);
   std::map<std::string, uint32_t> pruned_by_node;
+  bool keeps_pending_vms = false;
   for (const auto& [key, packed] : builder.live.vms) {
     const v1::Vm vm = packed.Unpack();
     builder.Begin(MakeDetail("vm", key.first, key.second), nullptr);
-    if (!IsDropped(builder, vm.labels())) continue;
+    if (!IsDropped(builder, vm.labels())) {
+      keeps_pending_vms = keeps_pending_vms || vm.node_name().empty();
+      continue;
+    }
     PruneVm(builder, vm, ExplainUndeletable(vm.status(), queue));
     ++pruned_by_node[vm.node_name()];
   }
   for (const auto& [name, node] : builder.live.nodes) {
     builder.Begin(MakeDetail("node", "", name), nullptr);
-    if (IsDropped(builder, node.traits().labels())) PruneNode(builder, node, pruned_by_node[name]);
+    if (!IsDropped(builder, node.traits().labels())) continue;
+    PruneNode(builder, node, pruned_by_node[name]);
+    if (keeps_pending_vms) builder.Doubt(kPruneNodes, "pending VMs may be placed there");
   }
 }
 

@@ -46,8 +46,9 @@ void PlanSettings(PlanBuilder& builder, const v1::ClusterSettings& stated) {
     if (!differences.keys.contains(std::string(field->name())))
       v1::ClusterSettings::GetReflection()->ClearField(&wanted, field);
   }
-  if (differences.HasAny(
-          {"failover_reserve_percent", "max_pending", "mac_prefix", "recovery_hold_seconds"}))
+  if (differences.HasAny({"failover_reserve_percent", "max_pending", "mac_prefix",
+                          "recovery_hold_seconds", "load_aware_placement",
+                          "load_interval_seconds"}))
     builder.MarkEnabler();
   builder.Update(kSettings, differences, {request});
 }
@@ -88,9 +89,10 @@ void PlanNode(PlanBuilder& builder, const Node& stated) {
   std::vector<inventory::Request> requests = {UpdateNode(live, wanted)};
   inventory::AddPreconditions(PreconditionOf(live), requests);
   builder.Update(kDefinitions, differences, std::move(requests));
-  if (live.vms() > 0 && differences.HasAny({"numa_cells", "cells", "gpus", "gpu_cells", "resources",
-                                            "cell_resources"}))
-    builder.Doubt(kDefinitions, "VMs may use the hardware that changes");
+  const bool is_used = live.vms() > 0 || live.status().holds() > 0;
+  if (is_used && differences.HasAny(
+                     {"numa_cells", "cells", "gpus", "gpu_cells", "resources", "cell_resources"}))
+    builder.Doubt(kDefinitions, "VMs or held capacity may use the hardware that changes");
 }
 
 void PlanTenant(PlanBuilder& builder, const Tenant& stated) {

@@ -109,6 +109,10 @@ VmGrowth DescribeGrowth(const PlanBuilder& builder, const v1::Vm& live, const v1
   *needs.mutable_alternatives() = live.needs().alternatives();
   *needs.mutable_tolerations() = live.needs().tolerations();
   needs.clear_groups();
+  // The node's disk may be overfull, which matters only to a disk that grows.
+  if (needs.storage_pool().empty() && !needs.local_disks() &&
+      wanted.resources().disk_gib() <= live.resources().disk_gib())
+    vm.mutable_resources()->clear_disk_gib();
   // Unlike a new VM, a resized one does not join its node's default storage pool.
   if (needs.storage_pool().empty() && vm.resources().disk_gib() > 0 &&
       builder.live.level >= scheduler::kAutomationLevel)
