@@ -229,12 +229,12 @@ class TargetRunner {
         absl::StrCat("no ", noun(), scope, " matches ", absl::StrJoin(selectors_, ",")));
   }
 
-  absl::Status DryRun(const std::vector<TargetObject>& objects) const {
-    if (targets_.check) {
-      absl::Status checked = objects.size() == 1 ? RunStep(objects.front()) : RunSteps(objects);
-      if (!checked.ok()) return checked;
-    }
-    return PrintDryRun(context_, verb(), DisplayNames(objects));
+  absl::Status DryRun(const std::vector<TargetObject>& objects) {
+    if (!targets_.check) return PrintDryRun(context_, verb(), DisplayNames(objects));
+    // The real command changes the other objects despite a refusal.
+    absl::Status checked = objects.size() == 1 ? RunStep(objects.front()) : RunSteps(objects);
+    if (!accepted_.empty()) checked.Update(PrintDryRun(context_, verb(), DisplayNames(accepted_)));
+    return checked;
   }
 
   bool Prompts() const {
@@ -254,14 +254,17 @@ class TargetRunner {
     return answer;
   }
 
-  absl::Status RunStep(const TargetObject& object) const {
+  absl::Status RunStep(const TargetObject& object) {
     context_.precondition = object.seen;
     *targets_.name = object.name;
     if (has_tenants()) *targets_.tenant = object.tenant;
-    return only_lists_ ? targets_.check() : step_();
+    if (!only_lists_) return step_();
+    absl::Status checked = targets_.check();
+    if (checked.ok()) accepted_.push_back(object);
+    return checked;
   }
 
-  absl::Status RunSteps(const std::vector<TargetObject>& objects) const {
+  absl::Status RunSteps(const std::vector<TargetObject>& objects) {
     const std::vector<std::string> names = DisplayNames(objects);
     size_t failed = 0;
     for (size_t i = 0; i < objects.size(); ++i) {
@@ -287,6 +290,7 @@ class TargetRunner {
   std::vector<std::string> words_;
   std::vector<std::string> selectors_;
   bool only_lists_ = false;
+  std::vector<TargetObject> accepted_;  // by the check of a dry run
 };
 
 }  // namespace

@@ -49,8 +49,10 @@ void AddVmCommand(CLI::App& app, CommandContext& context) {
       "  blixardctl vm create db-1 --vcpu 8 --memory-gib 32 --numa-cells 1 --require zone=north "
       "--group db\n\n"
       "Exits with code 1 if no node fits.");
-  CLI::App* const remove =
-      named("delete", "Delete VMs and release their resources", DeleteVm, Targets::Use::kWrite);
+  CLI::App* const remove = vm->add_subcommand("delete", "Delete VMs and release their resources");
+  Targets deleted = flags->AsTargets();
+  deleted.check = [flags, &context] { return CheckVmUnprotected(*flags, context); };
+  RunForEach(*remove, flags, context, DeleteVm, deleted);
   remove->footer(
       "If the VM's template has a release program, that destroys its disks. A protected VM is "
       "refused.\n\n"

@@ -102,6 +102,16 @@ class SetTest(ClusterTest):
             self.ctl("vm set x --vcpu 2 --keep-disks=false --protected --priority 1", "incomplete", code=1)
         self.assertTrue(self.vm().status.guest_options.keep_disks)
 
+    def test_a_dry_run_lists_exactly_the_vms_that_would_change(self) -> None:
+        self.ctl("vm set x --protected")
+        self.ctl("vm create y --vcpu 1 --memory 1 --stopped --label app=web")
+        for verb, flags in ("set", "--template t"), ("delete", ""):
+            with self.subTest(verb):
+                output = self.ctl(f"vm {verb} -l app=web {flags} --dry-run", f"dry run: vm {verb} y\n", code=1)
+                self.assertNotIn(f"dry run: vm {verb} x", output)
+                self.ctl(f"vm {verb} x {flags} --dry-run", code=1)
+                self.ctl(f"vm {verb} -l app=web {flags}", "1 of 2 failed", code=1)
+
     def test_only_the_vm_that_was_read_changes(self) -> None:
         with self.after("PatchVm", self.replace):
             self.ctl("vm set x --vcpu 2 --pinned", "was replaced", code=1)

@@ -18,6 +18,13 @@
 namespace blixard::rpc {
 namespace {
 
+absl::Status ProtectedVmError(const VmFlags& flags) {
+  return absl::FailedPreconditionError(
+      fmt::format("cannot delete VM \"{0}\": it is protected; lift that with blixardctl vm "
+                  "set {0} --protected=false",
+                  VmName(flags.tenant, flags.name)));
+}
+
 // Reads the VM if anything precedes its deletion, so that all steps concern that VM.
 absl::Status ConfirmDelete(const VmFlags& flags, const CommandContext& context) {
   if (!flags.confirmation.IsWanted() && !flags.submit.guest.keep_disks()) return absl::OkStatus();
@@ -25,12 +32,7 @@ absl::Status ConfirmDelete(const VmFlags& flags, const CommandContext& context) 
   if (!found.ok()) return found.status();
   const v1::VmStatus& status = found->vm().status();
   context.Expect(PreconditionOf(found->vm()));
-  if (status.options().protected_()) {
-    return absl::FailedPreconditionError(
-        fmt::format("cannot delete VM \"{0}\": it is protected; lift that with blixardctl vm "
-                    "set {0} --protected=false",
-                    VmName(flags.tenant, flags.name)));
-  }
+  if (status.options().protected_()) return ProtectedVmError(flags);
   if (!flags.confirmation.IsWanted()) return absl::OkStatus();
   const bool may_lose_disks = !status.options().template_name().empty() &&
                               !status.guest_options().keep_disks() &&
@@ -84,6 +86,12 @@ absl::Status AwaitDeletion(const VmFlags& flags, const CommandContext& context, 
 }
 
 }  // namespace
+
+absl::Status CheckVmUnprotected(const VmFlags& flags, const CommandContext& context) {
+  const auto found = FindVm(flags, context);
+  if (!found.ok()) return found.status();
+  return found->vm().status().options().protected_() ? ProtectedVmError(flags) : absl::OkStatus();
+}
 
 absl::Status DeleteVm(const VmFlags& flags, const CommandContext& context) {
   if (absl::Status wanted = ConfirmDelete(flags, context); !wanted.ok()) return wanted;

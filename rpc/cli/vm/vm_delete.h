@@ -10,6 +10,9 @@ namespace blixard::rpc {
 
 absl::Status DeleteVm(const VmFlags& flags, const CommandContext& context);
 
+// The check of its dry run.
+absl::Status CheckVmUnprotected(const VmFlags& flags, const CommandContext& context);
+
 }  // namespace blixard::rpc
 
 #endif  // BLIXARD_RPC_CLI_VM_VM_DELETE_H_
