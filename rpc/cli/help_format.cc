@@ -97,6 +97,7 @@ class HelpFormatter : public CLI::Formatter {
     std::string arguments;
     std::string options;
     for (const CLI::Option* option : app->get_options()) {
+      if (option->get_group() == kHiddenFlags) continue;
       const bool is_positional = !option->nonpositional();
       if (is_positional) absl::StrAppend(&usage, " ", make_option_usage(option));
       (is_positional ? arguments : options) += OptionRow(*option);

@@ -7,6 +7,10 @@
 
 namespace blixard::rpc {
 
+// The group of flags that help and completion omit. In CLI11's own hidden group, errors would lack
+// the flag's name.
+inline constexpr char kHiddenFlags[] = "Hidden";
+
 // Wraps the help of `app` and of subcommands added later at 100 columns, and lists each option's
 // allowed values, default and environment variable after its description. Indented footer lines are
 // examples and are printed verbatim.

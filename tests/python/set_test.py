@@ -160,6 +160,14 @@ class SetTest(ClusterTest):
         self.assertIn("1 VM is pending", note("--tenant=t", "--output=json"))
         self.assertEqual(note("--tenant=u"), "")
 
+    def test_errors_name_the_queue_flag_that_was_typed(self) -> None:
+        for flag in "--queue", "--wait":
+            for flags, error in ((f"{flag}-seconds 3", f"{flag}-seconds requires {flag}\n"),
+                                 (f"{flag} {flag}-seconds x", f"{flag}-seconds: want"), (flag, f"VMs with {flag},")):
+                self.ctl(f"vm place p q --vcpu 1 --memory 1 {flags}", error, code=2)
+        offered = subprocess.check_output([os.environ["BLIXARDCTL"], "__complete", "vm", "create", "--"], text=True)
+        self.assertEqual({"--queue", "--wait", ""} & set(offered.splitlines()), {"--queue"})
+
     def test_replaced_commands_and_flags_are_hidden(self) -> None:
         everything = self.ctl("--help-all", "--queue-seconds")
         self.assertNotIn("--wait", everything)

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "rpc/cli/choice_flag.h"
+#include "rpc/cli/help_format.h"
 #include "rpc/cli/operation/operation_runner.h"
 #include "rpc/cli/placement_words.h"
 #include "rpc/proto/operations.pb.h"
@@ -162,13 +163,19 @@ void SubmitFlags::AddForPlacement(CLI::App& command) {
       ->check([](const std::string& path) { return path.empty() ? "the path is empty" : ""; })
       ->needs("--template");
   await.AddTo(command, "the guest runs");
-  CLI::Option* const waits = command.add_flag(
-      "--queue,--wait", wait,
-      "If no node fits, join the pending queue and exit with code 0; see blixardctl vm pending");
-  command
-      .add_option("--queue-seconds,--wait-seconds", wait_seconds,
-                  "Leave the pending queue after this many seconds. Default: no limit")
-      ->needs(waits);
+  // The released names are hidden flags, because the errors of an alias would name the new flag.
+  for (const std::string name : {"--queue", "--wait"}) {
+    CLI::Option* const queues = command.add_flag(
+        name, wait,
+        "If no node fits, join the pending queue and exit with code 0; see blixardctl vm pending");
+    CLI::Option* const seconds =
+        command.add_option(name + "-seconds", wait_seconds,
+                           "Leave the pending queue after this many seconds. Default: no limit");
+    seconds->needs(queues);
+    if (name == "--queue") continue;
+    queues->group(kHiddenFlags)->each([this](const std::string&) { queue_flag = "--wait"; });
+    seconds->group(kHiddenFlags);
+  }
   command.add_flag("--preempt", preempt,
                    "If no node fits, evict preemptible VMs of lower priority");
 }
@@ -177,7 +184,8 @@ absl::Status SubmitVms(const CommandContext& context, const SubmitFlags& flags,
                        const v1::PlaceVmsRequest& batch, bool dry_run) {
   if (batch.vms_size() > 1 && batch.at_least() != static_cast<uint32_t>(batch.vms_size())) {
     return absl::InvalidArgumentError(
-        "VMs with --queue, --priority, --template or another lifecycle flag are placed as a gang; "
+        "VMs with " + flags.queue_flag +
+        ", --priority, --template or another lifecycle flag are placed as a gang; "
         "add --all, or create them one at a time");
   }
   if (flags.guest_id != 0) {
