@@ -50,6 +50,9 @@ grpc::Status ToGrpcStatus(const absl::Status& status) {
 }
 
 absl::Status FromGrpcStatus(const grpc::Status& status) {
+  // As version 0.1.0 responds to an unknown method.
+  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED && status.error_message().empty())
+    return absl::UnimplementedError("the replica does not support this method");
   return absl::Status(static_cast<absl::StatusCode>(status.error_code()), status.error_message());
 }
 
