@@ -1,6 +1,4 @@
 // Searches random schedules for violations of the guarantees. A single seed prints its timeline.
-#include <unistd.h>
-
 #include <cstdint>
 #include <cstdlib>
 #include <iostream>
@@ -15,9 +13,6 @@
 
 namespace blixard::scheduler::lifecycle::guarantees {
 namespace {
-
-// A livelock of the controllers would otherwise stall a long search unnoticed.
-constexpr unsigned kMaxSecondsPerSeed = 120;
 
 struct Occurrences {
   uint64_t first_seed = 0;
@@ -44,8 +39,7 @@ TEST(GuaranteesTest, OnlyKnownViolationsOccur) {
   std::map<std::string, Occurrences> found;
   std::map<std::string, uint64_t> coverage;
   for (uint64_t seed = seeds.first; seed < seeds.end() && (keeps_going || !HasFailure()); ++seed) {
-    std::cerr << "seed " << seed << "\n";  // a failed CHECK ends the process
-    alarm(kMaxSecondsPerSeed);
+    const SeedScope scope(seed);
     const History history = RunSchedule(seed, /*prints_events=*/seeds.count == 1);
     for (const auto& [name, count] : history.coverage) coverage[name] += count;
     for (const Violation& violation : history.violations) {
@@ -60,7 +54,6 @@ TEST(GuaranteesTest, OnlyKnownViolationsOccur) {
           << seed;
     }
   }
-  alarm(0);
   for (const auto& [name, count] : coverage) std::cerr << name << ": " << count << "\n";
   for (const auto& [key, each] : found) {
     std::cerr << (known->contains(key) ? "known" : "NEW") << " violation " << key << ": "

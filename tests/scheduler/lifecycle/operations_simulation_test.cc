@@ -196,7 +196,7 @@ TEST(OperationsSimulationTest, NoVmRunsTwiceAndEveryOperationEnds) {
   uint64_t transfers = 0;
   uint64_t reboots = 0;
   for (uint64_t seed = seeds.first; seed < seeds.end() && !HasFailure(); ++seed) {
-    std::cerr << "seed " << seed << "\n";  // a failed CHECK ends the process
+    const SeedScope scope(seed);
     Shared shared = {.datacenter = Datacenter(seed), .entries_until_backup = 1 + seed % 97};
     const auto make = [&](raft::ReplicaId, uint32_t) { return std::make_unique<Replica>(shared); };
     const raft::WorldResult result =
@@ -235,7 +235,7 @@ TEST(OperationsSimulationTest, DisksAreWhereTheClusterSays) {
   const SeedRange seeds = SeedRange::FromEnvironment();
   uint64_t destroyed = 0;
   for (uint64_t seed = seeds.first; seed < seeds.end() && !HasFailure(); ++seed) {
-    std::cerr << "seed " << seed << "\n";
+    const SeedScope scope(seed);
     destroyed += SimulateDisks(seed);
   }
   if (seeds.count < SeedRange::kDefaultCount || HasFailure()) return;
@@ -246,7 +246,7 @@ TEST(OperationsSimulationTest, LostVmsGetTheirMeasuredMemory) {
   const SeedRange seeds = SeedRange::FromEnvironment();
   uint64_t recovered = 0;
   for (uint64_t seed = seeds.first; seed < seeds.end() && !HasFailure(); ++seed) {
-    std::cerr << "seed " << seed << "\n";
+    const SeedScope scope(seed);
     recovered += SimulateMemoryOvercommit(seed);
   }
   if (seeds.count < SeedRange::kDefaultCount || HasFailure()) return;

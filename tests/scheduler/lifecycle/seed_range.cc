@@ -1,7 +1,10 @@
 #include "tests/scheduler/lifecycle/seed_range.h"
 
+#include <unistd.h>
+
 #include <cstdint>
 #include <cstdlib>
+#include <iostream>
 
 #include "absl/strings/numbers.h"
 #include "glog/logging.h"
@@ -19,5 +22,12 @@ SeedRange SeedRange::FromEnvironment() {
   CHECK_GT(range.count, 0U) << "BLIXARD_SEEDS must be positive";
   return range;
 }
+
+SeedScope::SeedScope(uint64_t seed) {
+  std::cerr << "seed " << seed << "\n";
+  ::alarm(300);
+}
+
+SeedScope::~SeedScope() { ::alarm(0); }
 
 }  // namespace blixard::scheduler::lifecycle

@@ -20,6 +20,16 @@ struct SeedRange {
   uint64_t count = kDefaultCount;
 };
 
+// Prints the seed, since a failed CHECK ends the process. SIGALRM ends it too if the seed takes
+// five minutes, so that a livelock cannot stall a long search unnoticed.
+class SeedScope {
+ public:
+  explicit SeedScope(uint64_t seed);
+  ~SeedScope();
+  SeedScope(const SeedScope&) = delete;
+  SeedScope& operator=(const SeedScope&) = delete;
+};
+
 }  // namespace blixard::scheduler::lifecycle
 
 #endif  // BLIXARD_TESTS_SCHEDULER_LIFECYCLE_SEED_RANGE_H_
