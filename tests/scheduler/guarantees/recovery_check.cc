@@ -214,7 +214,8 @@ class RecoveryCheck final : public Check {
     const Wish& spec = truth_.specs.at(vm);
     // After a restore, the booking follows a running guest.
     if (truth_.IsRunning(vm)) return;
-    if (failing_storage_.Get(host) > kReactionSeconds && truth_.HasLostStorage(host))
+    if (failing_storage_.Get(host) > kReactionSeconds && truth_.HasLostStorage(host) &&
+        !truth_.GuestsOn(host).empty())
       Report(6, kUnknownCause, vm, " is placed on ", host, ", where every guest has I/O errors");
     const bool is_recovery = !previous.empty() && view_.Node(previous).fenced();
     // A VM with affinity may be pulled along, and an operator's migration ranks first.
