@@ -121,6 +121,24 @@ TEST_F(RolloutSafetyTest, PausesForALostTemplate) {
   AwaitSuccess(id);
 }
 
+TEST_F(RolloutSafetyTest, ChecksAHostThatAnOperatorUncordonsBeforeItIsBack) {
+  Add("v", {.node = "d"});
+  AddHosts("e");
+  const uint64_t id = Do(calls::Maintain(
+      {.selector = {{std::string(kReplicaLabel), LabelOperator::kNotIn, {"1", "2", "3"}}},
+       .runs_command = false}));
+  AwaitHandOver("d");
+  hosts["d"].PowerOff();
+  Do(calls::Steer(Steering::CONFIRM, "d"));
+  Do(calls::SetCordoned("d", false));
+  Wait(5);
+  hosts.RemoveTemplates("d");
+  hosts["d"].Repair();
+  Wait(kLease);
+  ExpectBlocked(id, "", R"(node "d" lacks template "t")");
+  EXPECT_FALSE(IsCordoned("e"));
+}
+
 TEST_F(RolloutSafetyTest, PausesOnlyForACpuFeatureThatItsGuestsUsed) {
   Add("baseline1", {.node = "a"});
   const uint64_t harmless = Do(calls::Maintain());

@@ -242,8 +242,11 @@ class Rollout {
     editor_.agenda().WaitFor(GuestsTopic(id));
     const bool awaits_replica = has_series() && HostsReplica(id) && !is_stopping();
     const bool settles = HasAgent(record) || (has_series() && state_.runs_command());
-    // An operator's uncordon has cleared the mark.
-    if (!node.is_back() && (settles || awaits_replica) && record.in_maintenance()) {
+    // An operator's uncordon clears the mark, but only the agent can tell what the patch has
+    // broken.
+    const bool is_awaited =
+        record.in_maintenance() || (has_series() && HasAgent(record) && !is_stopping());
+    if (!node.is_back() && (settles || awaits_replica) && is_awaited) {
       const uint64_t overdue =
           node.since() + kReturnSeconds + editor_.table().settings().host_settle_seconds();
       if (editor_.now() < overdue) {
