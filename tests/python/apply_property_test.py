@@ -7,7 +7,7 @@ import re
 import subprocess
 from typing import Any
 
-from cluster import ClusterTest
+from cluster import TINY, ClusterTest
 
 SEED = int(os.environ.get("BLIXARD_TEST_SEED") or 1)
 CLUSTERS = 4
@@ -94,6 +94,13 @@ class ApplyPropertyTest(ClusterTest):
         return {vm.name for vm in self.client.list_vms()
                 if vm.status.options.protected or vm.status.guest_options.keep_disks}
 
+    def settle(self) -> None:
+        """A new operation runs the controllers, which could otherwise place a pending VM after the next dry run."""
+        if list(self.client.list_pending_vms()):
+            self.client.register_node(name="barrier", capacity=TINY)
+            self.client.wait(self.client.drain_node(name="barrier"))
+            self.client.remove_node(name="barrier")
+
     def check_edit(self, manifest: Object) -> bool:
         """Returns whether the manifest was applied in full."""
         safe = {vm["name"] for vm in manifest["vms"] if vm.get("protected") or vm.get("keep_disks")}
@@ -105,6 +112,7 @@ class ApplyPropertyTest(ClusterTest):
                 self.assertEqual("failed" in promises, "failed" in results, f"\n{predicted}\n{real}")
         with self.subTest():
             self.assertLessEqual(safe, self.safeguarded(), f"\n{real}")
+        self.settle()
         return results <= {"ok"}
 
     def test_predictions_come_true(self) -> None:

@@ -1,5 +1,6 @@
 """A scripted gRPC server, for failures that real replicas do not produce on demand."""
 import contextlib
+import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
@@ -29,15 +30,20 @@ def _serve(handler: grpc.GenericRpcHandler) -> Iterator[str]:
 @contextlib.contextmanager
 def relay(address: str, after: Callable[[str], None]) -> Iterator[str]:
     """Passes unary calls on to `address`, and runs `after` with each method's name before it responds."""
+    one_at_a_time = threading.Lock()  # or the retry of a call that timed out would overtake `after`
+
     class Handler(grpc.GenericRpcHandler):
         def service(self, call: grpc.HandlerCallDetails) -> grpc.RpcMethodHandler:
             def forward(request: bytes, context: grpc.ServicerContext) -> bytes:
+                if call.method.endswith("/ListMembers"):  # a retry would go to the real address
+                    context.abort(grpc.StatusCode.UNIMPLEMENTED, "not relayed")
                 try:
                     response = channel.unary_unary(call.method)(request, timeout=60)
                 except grpc.RpcError as error:
                     context.set_trailing_metadata(error.trailing_metadata())
                     context.abort(error.code(), error.details())
-                after(call.method.rpartition("/")[2])
+                with one_at_a_time:
+                    after(call.method.rpartition("/")[2])
                 return response
             return grpc.unary_unary_rpc_method_handler(forward)
 
