@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/configuration_codec.h"
+#include "raft/runtime/replica/initial_voters.h"
 #include "raft/runtime/replica/log_marker.h"
 #include "raft/runtime/replica/running_replica.h"
 #include "raft/runtime/replica/shortage.h"
@@ -90,6 +91,13 @@ absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> ReplicaOnDisk::Make(
   auto snapshots = OpenSnapshots(made->files_, config, disk, shared != nullptr);
   if (!snapshots.ok()) return snapshots.status();
   made->snapshots_ = *std::move(snapshots);
+  ReplicaConfig resolved = config;
+  if (!made->snapshots_->newest().has_value()) {
+    auto voters = ResolveInitialVoters(made->files_, LogOptions(config, disk).directory,
+                                       log->recovered, config.voters);
+    if (!voters.ok()) return voters.status();
+    resolved.voters = *std::move(voters);
+  }
   Planner& planner = parts.planner != nullptr ? *parts.planner : made->pass_through_;
   const ReplicaParts all = {.storage = *made->wal_,
                             .transport = parts.transport,
@@ -97,10 +105,10 @@ absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> ReplicaOnDisk::Make(
                             .state_machine = parts.state_machine,
                             .snapshots = made->snapshots_.get(),
                             .leadership = parts.leadership};
-  auto replica = shared == nullptr
-                     ? Replica::Start(config, all, std::move(log->recovered), std::move(on_failure))
-                     : RunningReplica::Make(config, all, std::move(log->recovered),
-                                            std::move(on_failure), shared);
+  auto replica = shared == nullptr ? Replica::Start(resolved, all, std::move(log->recovered),
+                                                    std::move(on_failure))
+                                   : RunningReplica::Make(resolved, all, std::move(log->recovered),
+                                                          std::move(on_failure), shared);
   if (!replica.ok()) return replica.status();
   made->replica_ = *std::move(replica);
   return made;

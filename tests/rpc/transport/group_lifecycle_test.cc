@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,6 +23,7 @@
 #include "rpc/transport/multi_raft.h"
 #include "tests/raft/runtime/replica_group.h"
 #include "tests/raft/storage/volatile_directory.h"
+#include "tests/seed.h"
 
 namespace blixard::rpc {
 namespace {
@@ -362,6 +364,127 @@ TEST_F(GroupLifecycleTest, FormerLeaderIsToldWhileAMemberThatItNeverKnewLeads) {
   Await([&] { return raft::TakeLeadershipAndWait(*At(4)).ok(); });
   ASSERT_EQ(Reopen(1), Code::kOk);
   Await([&] { return shards_[1].back().is_removed.load(); });
+}
+
+TEST_F(GroupLifecycleTest, VotersCanBeCorrectedOnlyWhileTheLogIsEmpty) {
+  StartAll(3);
+  const std::vector<raft::ReplicaId> founders = config_.voters;
+  config_.voters.pop_back();
+  ASSERT_EQ(Add(1), Code::kOk);
+  Restart(1);
+  config_.voters = founders;
+  Found({1, 3});
+  Restart(1);
+  config_.voters.resize(1);
+  ASSERT_EQ(Add(1), Code::kOk);
+  EXPECT_EQ(At(1)->Status().node.configuration.voters, founders);
+}
+
+TEST_F(GroupLifecycleTest, RecordOfTheVotersIsRefusedIfCorruptAndWrittenIfMissing) {
+  StartAll(1);
+  Found({1});
+  Restart(1);
+  const std::string record = Path(1) + "/wal/INITIAL_VOTERS";
+  std::fstream(record) << "2";
+  ASSERT_EQ(Reopen(1), Code::kDataLoss);
+  std::filesystem::remove(record);  // as in a log of 0.3.0
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_EQ(Add(1), Code::kOk);
+    EXPECT_EQ(At(1)->Status().node.configuration.voters.size(), 1u);
+    Restart(1);
+    config_.voters.push_back(raft::ReplicaId{2});
+  }
+}
+
+// Process 1 founds a group alone. Whatever follows, its replica has either that membership and all
+// writes, or no membership. The founder's disk can be reopened until the group is destroyed.
+class GroupCatalogPropertyTest : public GroupLifecycleTest {
+ protected:
+  enum class Disk : uint8_t { kMounted, kUnmounted, kErased };
+
+  void FoundAgain() {
+    hosts_.clear();
+    for (const std::string& path : {Path(1), Path(9), options_.catalog_directory})
+      std::filesystem::remove_all(path);
+    Restart(1);
+    config_.voters = founders_;
+    Found({1});
+    written_ = 1;
+    disk_ = Disk::kMounted;
+    was_destroyed_ = false;
+  }
+
+  void Step() {
+    hosts_[1]->RemoveGroup(kShard).IgnoreError();
+    if (random_() % 4 == 0) Restart(1);
+    config_.voters = {raft::ReplicaId{1}, raft::ReplicaId{2}};
+    config_.voters.resize(random_() % 3);
+    const auto choice = random_() % 16;
+    if (choice < 1) return Destroy();
+    if (choice < 5) return ChangeDisk();
+    if (choice < 8) return FailOnceTheLogExists();
+    const Code started = choice < 11 ? Reopen(1) : Add(1);
+    if (started == Code::kOk) return CheckReplica();
+    EXPECT_TRUE(disk_ != Disk::kMounted || was_destroyed_) << started;
+  }
+
+ private:
+  void Destroy() {
+    EXPECT_EQ(hosts_[1]->DestroyGroup(kShard), absl::OkStatus());
+    EXPECT_FALSE(std::filesystem::exists(Path(1)));
+    was_destroyed_ = true;
+    if (disk_ == Disk::kMounted) disk_ = Disk::kErased;
+  }
+
+  void ChangeDisk() {
+    if (disk_ == Disk::kMounted) {
+      std::filesystem::rename(Path(1), Path(9));
+      disk_ = Disk::kUnmounted;
+      return;
+    }
+    std::filesystem::remove_all(Path(1));
+    if (disk_ == Disk::kErased || random_() % 3 == 0) return;
+    std::filesystem::rename(Path(9), Path(1));
+    disk_ = Disk::kMounted;
+  }
+
+  void FailOnceTheLogExists() {
+    const std::string snapshots = Path(1) + "/snapshots";
+    std::filesystem::create_directory(Path(1));
+    std::filesystem::remove(snapshots);
+    std::ofstream(snapshots) << "not a directory";
+    EXPECT_NE(Add(1), Code::kOk);
+    std::filesystem::remove(snapshots);
+    if (std::filesystem::is_empty(Path(1))) std::filesystem::remove(Path(1));
+  }
+
+  void CheckReplica() {
+    const raft::NodeStatus node = At(1)->Status().node;
+    if (disk_ != Disk::kMounted) {
+      EXPECT_TRUE(node.configuration.IsEmpty());
+      return;
+    }
+    ASSERT_EQ(node.configuration.voters, founders_);
+    Write();
+    EXPECT_GE(shards_[1].back().state.journal().size(), ++written_);
+  }
+
+  const std::vector<raft::ReplicaId> founders_ = {raft::ReplicaId{1}};
+  std::mt19937 random_{TestSeed()};
+  Disk disk_ = Disk::kMounted;
+  bool was_destroyed_ = false;
+  size_t written_ = 0;
+};
+
+TEST_F(GroupCatalogPropertyTest, NoHistoryFoundsASecondGroupOrLosesTheFirst) {
+  config_.tick = absl::Milliseconds(1);
+  config_.election_ticks = 10;
+  StartAll(1);
+  for (int round = 0; round < 30 && !HasFailure(); ++round) {
+    SCOPED_TRACE(absl::StrCat("seed ", TestSeed(), ", round ", round));
+    FoundAgain();
+    for (int i = 0; i < 12 && !HasFailure(); ++i) Step();
+  }
 }
 
 }  // namespace

@@ -1,0 +1,30 @@
+// The durable record of the voters with which a log began.
+//
+// The log holds only changes of the membership, so until the first snapshot its meaning depends on
+// ReplicaConfig::voters. With another list, a replica would count another quorum than its group.
+// The file INITIAL_VOTERS in the log's directory has two lines: the IDs separated by commas, and
+// their CRC32C in decimal. Releases up to 0.3.0 ignore it.
+#ifndef BLIXARD_RAFT_RUNTIME_REPLICA_INITIAL_VOTERS_H_
+#define BLIXARD_RAFT_RUNTIME_REPLICA_INITIAL_VOTERS_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "raft/core/types.h"
+#include "raft/storage/file.h"
+#include "raft/storage/log_storage.h"
+
+namespace blixard::raft {
+
+// The voters with which a replica without a snapshot starts on `log`, which is open in `directory`.
+// `configured` is recorded while the log is empty or has no record. After that, the record takes
+// precedence. kDataLoss if it is corrupt.
+absl::StatusOr<std::vector<ReplicaId>> ResolveInitialVoters(FileSystem& files,
+                                                            const std::string& directory,
+                                                            const RecoveredLog& log,
+                                                            std::vector<ReplicaId> configured);
+
+}  // namespace blixard::raft
+
+#endif  // BLIXARD_RAFT_RUNTIME_REPLICA_INITIAL_VOTERS_H_
