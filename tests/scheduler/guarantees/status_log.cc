@@ -28,11 +28,11 @@ class StatusLog final : public Check {
  private:
   std::string DescribeNode(const std::string& name) const {
     const stored::NodeRecord& node = view_.Node(name);
-    std::string text = absl::StrCat(
-        view_.IsCordoned(name) ? "cordoned, " : "", node.silent() ? "silent, " : "",
-        node.unheard() ? "unheard, " : "", node.fenced() ? "fenced, " : "",
-        StateOf(node) == NodeState::kUnhealthy ? "unhealthy, " : "", view_.FreeVcpus(name),
-        " vCPUs free;");
+    std::string text =
+        absl::StrCat(view_.IsCordoned(name) ? "cordoned, " : "", node.silent() ? "silent, " : "",
+                     node.unheard() ? "unheard, " : "", node.fenced() ? "fenced, " : "",
+                     StateOf(node) == NodeState::kUnhealthy ? "unhealthy, " : "",
+                     view_.FreeVcpus(name), " vCPUs free;");
     for (const auto& [vm, should_run] : truth_.intent.should_run) {
       if (view_.NodeOf(vm) != name) continue;
       const VmStatus& status = view_.Status(vm);
