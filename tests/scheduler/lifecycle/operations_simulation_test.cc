@@ -23,6 +23,7 @@
 #include "tests/scheduler/lifecycle/drills.h"
 #include "tests/scheduler/lifecycle/invariants.h"
 #include "tests/scheduler/lifecycle/memory_simulation.h"
+#include "tests/scheduler/lifecycle/rollout_simulation.h"
 #include "tests/scheduler/lifecycle/seed_range.h"
 #include "tests/scheduler/lifecycle/test_cluster.h"
 #include "tests/scheduler/simulation/combined_machine.h"
@@ -251,6 +252,17 @@ TEST(OperationsSimulationTest, LostVmsGetTheirMeasuredMemory) {
   }
   if (seeds.count < SeedRange::kDefaultCount || HasFailure()) return;
   EXPECT_GT(recovered, seeds.count / 2);
+}
+
+TEST(OperationsSimulationTest, RolloutLeavesRoomForLostVms) {
+  const SeedRange seeds = SeedRange::FromEnvironment();
+  uint64_t drains = 0;
+  for (uint64_t seed = seeds.first; seed < seeds.end() && !HasFailure(); ++seed) {
+    const SeedScope scope(seed);
+    drains += SimulateRolloutWithDeadHost(seed);
+  }
+  if (seeds.count < SeedRange::kDefaultCount || HasFailure()) return;
+  EXPECT_GT(drains, seeds.count);
 }
 
 }  // namespace

@@ -57,18 +57,31 @@ NodeId FindNextDrain(const Editor& editor, uint64_t id) {
   return next < order.size() ? NodeId{order[next] / 2} : kNoNode;
 }
 
+// With kKept, each VM first tries its node of the current forecast.
+enum class Packing : uint8_t { kFresh, kKept };
+
+struct PlayedForecast {
+  Forecast forecast;
+  // The most urgent lost VM that gets no room, but fits ForecastOptions::without_node.
+  std::optional<PlacedVmRecord> stranded;
+};
+
 // Its transaction rolls back on destruction.
 class Forecaster {
  public:
-  Forecaster(const Editor& editor, const ForecastOptions& options)
-      : editor_(editor), options_(options) {}
+  Forecaster(const Editor& editor, const ForecastOptions& options, Packing packing)
+      : editor_(editor), options_(options), keeps_targets_(packing == Packing::kKept) {
+    if (options.without_node != kNoNode) SetCordoned(options.without_node, true);
+    if (options.with_node != kNoNode) SetCordoned(options.with_node, false);
+  }
 
-  Forecast Run() {
+  PlayedForecast Run() {
     const std::vector<ResidentVm> lost = ListLostVms();
     std::vector<ResidentVm> left_over;
     {
       Transaction moves(engine_.journal);
       left_over = Move(lost, Tier::kRecovery);
+      if (options_.without_node != kNoNode) FindStranded(left_over);
       if (options_.has_drains) {
         Move(ListDrainedVms(), Tier::kDrain);
         PlayNextDrain();
@@ -79,21 +92,7 @@ class Forecaster {
       if (Place({vm}, Tier::kRecovery)) forecast_.vms.back().is_standby = true;
     }
     forecast_.has_drains = options_.has_drains;
-    return std::move(forecast_);
-  }
-
-  std::optional<PlacedVmRecord> FindVmThatNeeds(NodeId node) {
-    const std::vector<ResidentVm> lost = ListLostVms();
-    SetCordoned(node, true);
-    const std::vector<ResidentVm> left_over = Move(lost, Tier::kRecovery);
-    SetCordoned(node, false);
-    for (const ResidentVm& vm : left_over) {
-      Transaction alone(engine_.journal);
-      alone.Release(vm.claim, vm.holding);
-      if (CheckNode(engine_, WithoutQuota(vm.claim), node, CheckFor::kPlacement) == Misfit::kNone)
-        return *std::ranges::find(guests_, vm.id, &PlacedVmRecord::id);
-    }
-    return std::nullopt;
+    return {std::move(forecast_), std::move(stranded_)};
   }
 
  private:
@@ -102,6 +101,21 @@ class Forecaster {
     std::vector<Decision> decisions{};
     MemoryFit memory_fit = MemoryFit::kInFull;
   };
+
+  void FindStranded(const std::vector<ResidentVm>& left_over) {
+    const NodeId node = options_.without_node;
+    engine_.ledger.SetCordoned(node, false);
+    for (const ResidentVm& vm : left_over) {
+      Transaction alone(engine_.journal);
+      alone.Release(vm.claim, vm.holding);
+      Claim claim = WithoutQuota(vm.claim);
+      claim.needs_samples = false;  // it may fit once the node has reported to a new leader
+      if (CheckNode(engine_, claim, node, CheckFor::kPlacement) != Misfit::kNone) continue;
+      stranded_ = *std::ranges::find(guests_, vm.id, &PlacedVmRecord::id);
+      break;
+    }
+    engine_.ledger.SetCordoned(node, true);
+  }
 
   // Fenced nodes go first, and then those that will be fenced first.
   std::vector<ResidentVm> ListLostVms() {
@@ -256,7 +270,7 @@ class Forecaster {
 
   std::vector<Decision> PlaceGang(absl::Span<const ResidentVm> unit,
                                   const std::vector<VmToPlace>& gang) {
-    if (!options_.keeps_targets) return PlaceAll(engine_, gang);
+    if (!keeps_targets_) return PlaceAll(engine_, gang);
     std::vector<VmToPlace> kept = gang;
     for (size_t i = 0; i < unit.size(); ++i)
       kept[i].node = held_.FindTarget(editor_.fleet(), unit[i].id);
@@ -274,18 +288,17 @@ class Forecaster {
     bool has_samples = false;
     for (VmToPlace& vm : gang) has_samples |= std::exchange(vm.claim.load[1], 0) != 0;
     if (fits()) return {decisions};
-    // They may fit once the other nodes have reported.
+    // They may fit once the other nodes have reported, which is as uncertain as their own samples.
     if (AwaitsMemorySamples(engine_)) {
       for (VmToPlace& vm : gang) vm.claim.needs_samples = false;
-      if (fits()) return {decisions};
+      if (fits()) return {decisions, MemoryFit::kBySamples};
     }
     for (size_t i = 0; i < unit.size(); ++i) gang[i].claim.load = unit[i].claim.load;
     if (has_samples && fits()) return {decisions, MemoryFit::kBySamples};
     for (size_t i = 0; i < unit.size(); ++i) {
       const uint64_t lapse = LapseOf(unit[i].holding.node);
       gang[i].node = held_.FindTarget(editor_.fleet(), unit[i].id);
-      if (!options_.keeps_targets || gang[i].node == kNoNode || lapse <= editor_.now())
-        return {decisions};
+      if (!keeps_targets_ || gang[i].node == kNoNode || lapse <= editor_.now()) return {decisions};
       forecast_.expires = std::min(forecast_.expires, lapse);
     }
     // Unlike with LiftMemoryLimit, the bookings must outlast the exemption.
@@ -318,6 +331,7 @@ class Forecaster {
 
   const Editor& editor_;
   const ForecastOptions options_;
+  const bool keeps_targets_;
   const LifecycleTable& table_ = editor_.table();
   Engine& engine_ = editor_.state().engine();
   HeldRoom& held_ = editor_.controller_state().held_room;
@@ -331,16 +345,52 @@ class Forecaster {
   Transaction trial_{engine_.journal};
   std::set<uint64_t> nominated_;
   Forecast forecast_;
+  std::optional<PlacedVmRecord> stranded_;
 };
+
+// The ranks of the lost VMs that get room, the highest first, then how well their memory fits, and
+// then the number of drained VMs that get room. The greater score is the better forecast.
+std::tuple<std::vector<int64_t>, int64_t, size_t> ScoreForecast(const Forecast& forecast) {
+  std::vector<int64_t> ranks;
+  int64_t fit = 0;
+  for (const Forecast::Vm& vm : forecast.vms) {
+    if (vm.is_standby) continue;
+    ranks.push_back(vm.rank);
+    fit -= static_cast<int64_t>(vm.memory_fit);
+  }
+  const size_t drained = std::erase(ranks, RankOf(Tier::kDrain));
+  std::ranges::sort(ranks, std::greater());
+  return {std::move(ranks), fit, drained};
+}
+
+// A placement next to the held room changes the scores, so a new packing can be worse than the one
+// that has been kept free. In a tie the holds stay, or other VMs would be left out each time.
+PlayedForecast PlayBestPacking(const Editor& editor, const ForecastOptions& options) {
+  PlayedForecast fresh = Forecaster(editor, options, Packing::kFresh).Run();
+  if (!fresh.forecast.is_short || !editor.controller_state().held_room.Outranks(INT64_MIN))
+    return fresh;
+  PlayedForecast kept = Forecaster(editor, options, Packing::kKept).Run();
+  return ScoreForecast(kept.forecast) >= ScoreForecast(fresh.forecast) ? std::move(kept)
+                                                                       : std::move(fresh);
+}
 
 }  // namespace
 
 Forecast ComputeForecast(const Editor& editor, const ForecastOptions& options) {
-  return Forecaster(editor, options).Run();
+  return PlayBestPacking(editor, options).forecast;
 }
 
 std::optional<PlacedVmRecord> FindVmThatNeeds(const Editor& editor, NodeId node) {
-  return Forecaster(editor, {}).FindVmThatNeeds(node);
+  const PlayedForecast without = PlayBestPacking(editor, {.without_node = node});
+  if (without.stranded || !without.forecast.is_short) return without.stranded;
+  const Forecast with = ComputeForecast(editor, {.with_node = node});
+  if (ScoreForecast(with) <= ScoreForecast(without.forecast)) return std::nullopt;
+  for (const Forecast::Vm& vm : with.vms) {
+    if (vm.target.node != node || vm.is_standby) continue;
+    const std::vector<PlacedVmRecord> guests = editor.VmsOn(vm.source);
+    return *std::ranges::find(guests, vm.id, &PlacedVmRecord::id);
+  }
+  return std::nullopt;
 }
 
 }  // namespace blixard::scheduler::lifecycle

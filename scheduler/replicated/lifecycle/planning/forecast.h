@@ -21,12 +21,16 @@ inline constexpr uint64_t kMassFailureRecheckSeconds = 60;
 
 struct ForecastOptions {
   bool has_drains = false;
-  bool keeps_targets = false;  // each VM first tries its node of the current forecast
+  // These count as cordoned and as uncordoned, whatever they are.
+  NodeId without_node = kNoNode;
+  NodeId with_node = kNoNode;
 };
 
 // Both change nothing but HeldRoom::effort.
 Forecast ComputeForecast(const Editor& editor, const ForecastOptions& options);
-// The most urgent VM of a failed node that fits `node`, cordoned or not, and no other.
+// A VM of a failed node that must go to `node`, cordoned or not, or else it or another such VM gets
+// no room, or less certain memory. Work that spares the held room does not make a node needed, so a
+// drain cannot cause its own withdrawal.
 std::optional<PlacedVmRecord> FindVmThatNeeds(const Editor& editor, NodeId node);
 
 }  // namespace blixard::scheduler::lifecycle

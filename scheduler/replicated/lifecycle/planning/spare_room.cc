@@ -1,11 +1,9 @@
 // The rules of spare.h that concern capacity.
 #include <algorithm>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/replicated/lifecycle/planning/forecast.h"
@@ -22,29 +20,6 @@ bool MayForecast(const Editor& editor) {
   if (held.effort < kMaxForecastVms) return true;
   held.expires = std::min(held.expires, editor.now() + 1);
   return false;
-}
-
-// The ranks of the VMs that get room, the highest first, and then how well their memory fits.
-// The greater score is the better forecast.
-std::pair<std::vector<int64_t>, int64_t> ScoreForecast(const Forecast& forecast) {
-  std::vector<int64_t> ranks;
-  int64_t fit = 0;
-  for (const Forecast::Vm& vm : forecast.vms) {
-    if (vm.is_standby) continue;
-    ranks.push_back(vm.rank);
-    fit -= static_cast<int64_t>(vm.memory_fit);
-  }
-  std::ranges::sort(ranks, std::greater());
-  return {std::move(ranks), fit};
-}
-
-// A placement next to the held room changes the scores, so a new packing can be worse than the one
-// that has been kept free.
-Forecast ComputeBestForecast(const Editor& editor, bool has_drains) {
-  Forecast fresh = ComputeForecast(editor, {.has_drains = has_drains});
-  if (!fresh.is_short || !editor.controller_state().held_room.Outranks(INT64_MIN)) return fresh;
-  Forecast kept = ComputeForecast(editor, {.has_drains = has_drains, .keeps_targets = true});
-  return ScoreForecast(kept) > ScoreForecast(fresh) ? std::move(kept) : std::move(fresh);
 }
 
 std::string DescribeWayOut(const Editor& editor, NodeId failed) {
@@ -87,14 +62,14 @@ void UpdateHeldRoom(const Editor& editor, Tier tier) {
                                 (tier == Tier::kDrain && !editor.index().fenced.empty());
   if (!may_be_outranked && !held.Outranks(RankOf(Tier::kDrain))) return;
   if (!MayForecast(editor) && held.validity == Validity::kStale && is_complete) return;
-  held.Replace(ComputeBestForecast(editor, needs_drains));
+  held.Replace(ComputeForecast(editor, {.has_drains = needs_drains}));
 }
 
 bool CanDisplaceHolds(const Editor& editor) {
   if (!MayForecast(editor)) return false;
   const HeldRoom& held = editor.controller_state().held_room;
   HeldRoom after;
-  after.Replace(ComputeBestForecast(editor, /*has_drains=*/true));
+  after.Replace(ComputeForecast(editor, {.has_drains = true}));
   return std::ranges::all_of(held.forecast().vms, [&](const Forecast::Vm& vm) {
     const Forecast::Vm* moved = after.Find(vm.id);
     return held.Find(vm.id) == nullptr ||
