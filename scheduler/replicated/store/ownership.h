@@ -14,7 +14,7 @@
 
 namespace blixard::scheduler {
 
-// At least. A cluster that has not been restored never gets that far.
+// At least, by the first restore. A cluster that has not been restored never gets that far.
 inline constexpr uint64_t kVmIdsSkippedByRestore = uint64_t{1} << 32;
 
 inline constexpr int kMaxClonesPerNode = 64;  // that are remembered

@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/split_mix.h"
@@ -58,6 +59,18 @@ class DiskSimulation final : private HostEnvironment {
     if (OneIn(2)) return RestoreFromBeforeFirstRun(id, vm);
     Wait(kLease);
     OneIn(2) ? MeetNamesake(id, vm) : ChangeHostId(hosts_.HostsOf(vm.name).at(0));
+  }
+
+  // Each cluster's new VM would boot the disk of an earlier one with its ID.
+  void RestoreRepeatedly() {
+    std::vector<std::string> backups;
+    for (int round = 0; round < 4; ++round) {
+      const VmId used_below = cluster_.state().next_vm_id();
+      backups.push_back(cluster_.Snapshot());
+      cluster_.RestoreBackup(backups[random_.Below(backups.size())]);
+      EXPECT_GT(cluster_.state().next_vm_id(), used_below) << "a restore reuses VM IDs";
+      cluster_.set_restore_gap(uint64_t{1} << (17 + random_.Below(20)));
+    }
   }
 
  private:
@@ -337,6 +350,7 @@ class DiskSimulation final : private HostEnvironment {
 
 uint64_t SimulateDisks(uint64_t seed) {
   DiskSimulation(seed).RunDrills();
+  DiskSimulation(seed).RestoreRepeatedly();
   return DiskSimulation(seed).Run();
 }
 

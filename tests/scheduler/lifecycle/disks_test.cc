@@ -399,6 +399,37 @@ TEST_F(DisksTest, CancellationAndRestoreLeaveKeptDisks) {
   EXPECT_THAT(hosts.releases("db"), ElementsAre("a"));
 }
 
+TEST_F(DisksTest, RestoresInQuickSuccessionReuseNoVmId) {
+  const std::string first = Snapshot();
+  RestoreBackup(first);
+  set_restore_gap(100'000);
+  const std::string second = Snapshot();
+  uint64_t last = 0;
+  for (const std::string& backup : {second, second, first}) {
+    RestoreBackup(backup);
+    Wait(20);
+    Do(calls::Submit("db", {.node = "a", .template_name = "t"}));
+    EXPECT_GT(VmIdOf("db"), last);  // a guest with a higher ID could not be adopted
+    last = VmIdOf("db");
+  }
+}
+
+TEST_F(DisksTest, OnlyVmsFromBeforeTheLatestRestoreAreInDoubt) {
+  const auto release = [&] {
+    const uint64_t id = VmIdOf("db");
+    DoAndWait(calls::Delete("db"));
+    return table().disks(id).state();
+  };
+  for (int restores = 0; restores < 3; ++restores) {
+    Do(calls::Submit("db", {.node = "a", .template_name = "t"}));
+    EXPECT_EQ(release(), stored::Disks::RELEASED) << restores;
+    Do(calls::Submit("db", {.node = "a", .template_name = "t"}));
+    RestoreAfterRunOn("");
+    EXPECT_EQ(release(), stored::Disks::KEPT) << restores;
+    set_restore_gap(100'000);
+  }
+}
+
 TEST_F(DisksTest, BackupDoesNotProveThatAVmHasNeverRun) {
   for (const std::string host : {"", "a", "b", "c"}) {
     SCOPED_TRACE(host);

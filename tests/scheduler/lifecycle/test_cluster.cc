@@ -116,7 +116,7 @@ void TestCluster::RestoreBackup(const std::string& snapshot,
       ReadState(source, {.limits = kSmallMachine.limits,
                          .checkpoint_interval = kSmallMachine.checkpoint_interval})
           .value();
-  const raft::LogIndex first_index = machine_.applied_index() + (uint64_t{1} << 47);
+  const raft::LogIndex first_index = machine_.applied_index() + restore_gap_;
   PrepareRestoredState(*backup.cluster, first_index);
   backup.cluster->SkipNumbers();
   if (rehearsal_owner) PrepareRehearsal(*backup.cluster, *rehearsal_owner);

@@ -53,6 +53,8 @@ class TestCluster : private raft::OutcomeSink {
   void Elect() { Restart(Snapshot()); }
   std::string Snapshot() const;
   void RestoreBackup(const std::string& snapshot, std::optional<uint64_t> rehearsal_owner = {});
+  // How far each later restore advances the log index, which is 10 us per unit.
+  void set_restore_gap(uint64_t indexes) { restore_gap_ = indexes; }
   // After a restore, a VM follows its guest even into the capacity of one that was deleted since.
   void AllowOverfullNodes() { allows_overfull_nodes_ = true; }
 
@@ -93,6 +95,7 @@ class TestCluster : private raft::OutcomeSink {
   raft::Term term_;
   uint64_t client_id_ = uint64_t{1} << 32;  // differs from those in the snapshot
   uint64_t sequence_ = 0;
+  uint64_t restore_gap_ = uint64_t{1} << 47;
   bool allows_overfull_nodes_ = false;
   std::function<void()> observer_;
   Reply reply_;

@@ -111,7 +111,8 @@ void ApplyCompleteReport(const Editor& editor, const stored::LifecycleRequest::R
 }
 
 bool PredatesRestore(const Editor& editor, uint64_t vm) {
-  return vm + kVmIdsSkippedByRestore < static_cast<uint64_t>(editor.state().next_vm_id());
+  return vm < editor.table().cluster().generation_base() ||
+         vm + kVmIdsSkippedByRestore < static_cast<uint64_t>(editor.state().next_vm_id());
 }
 
 void NoteRunsSinceBackup(Editor& editor, NodeId node) {
