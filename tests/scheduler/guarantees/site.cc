@@ -189,7 +189,14 @@ bool Site::IsAtRest() const {
 void Site::PowerOff(const std::string& host, int seconds) {
   for (const std::string& vm : truth_.GuestsOn(host))
     truth_.guests.at(vm).state = GuestTruth::State::kLostWithHost;
+  const auto details = hosts_[host].details;
   hosts_[host].PowerOff();
+  // Domains outlast a reboot, which matters to a restore only for local disks. Their removal is
+  // left to the disk simulation.
+  for (const auto& [id, report] : details) {
+    if (report.has_status() && (!truth_.disks.contains(id) || truth_.disks.at(id).location == host))
+      hosts_[host].details[id].mutable_status();
+  }
   // A reboot that was scheduled does not survive this.
   if (HostTruth& each = truth_.hosts.at(host); !each.command_fails)
     each.reboot_at = std::min(each.reboot_at, truth_.now);

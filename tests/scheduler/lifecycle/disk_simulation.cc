@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -73,6 +74,33 @@ class DiskSimulation final : private HostEnvironment {
     }
   }
 
+  // The operator leaves a copy on the source. At least one host's domain shows the move.
+  void RestoreFromBeforeDiskMove() {
+    cluster_.Do(calls::Submit("db", {.node = "h0", .template_name = "t", .local_disks = true}));
+    const auto id =
+        static_cast<uint64_t>(cluster_.state().FindVm({"", "db"}).value_or(VmPlacement{}).id);
+    Vm& vm = vms_[id] = {.name = "db", .is_local = true, .is_reported = OneIn(2)};
+    Define("h0", id).set_stopped(true);
+    Wait(kLease);
+    if (OneIn(2)) Try(calls::Stop("db"));
+    Wait(kLease);
+    cluster_.RestoreBackup(cluster_.Snapshot());
+    vm.stale_copy = std::exchange(vm.disk, "h1");
+    hosts_["h0"].running.clear();
+    const uint64_t evidence = random_.Below(3);
+    if (evidence != 0) hosts_["h0"].definitions.clear();
+    if (evidence != 1) Define("h1", id).set_stopped(true);
+    Host& late = hosts_[AnyHost()];
+    late.is_connected = false;
+    for (int second = 0; second < 6 * kLease; ++second) {
+      if (OneIn(4)) Try(OneIn(3) ? calls::Stop("db") : calls::Start("db"));
+      late.is_connected |= second >= kLease || OneIn(2);
+      Wait(1);
+    }
+    vm.may_be_released = Try(calls::Delete("db"));
+    Wait(2 * kLease);
+  }
+
  private:
   static constexpr uint64_t kLastMutantSeed = 1000;  // mutants rely on the histories up to it
   static constexpr int kLease = 4;
@@ -86,8 +114,9 @@ class DiskSimulation final : private HostEnvironment {
     bool is_reported = false;
     bool is_deleted = false;
     bool may_be_released = false;
-    bool is_copied = false;  // by a rehearsal
-    std::string disk{};      // kShared or a host ID; empty if there is none
+    bool is_copied = false;    // by a rehearsal
+    std::string disk{};        // kShared or a host ID; empty if there is none
+    std::string stale_copy{};  // likewise
   };
 
   bool OneIn(uint64_t n) { return random_.Below(n) == 0; }
@@ -298,6 +327,7 @@ class DiskSimulation final : private HostEnvironment {
     EXPECT_FALSE(vm.is_copied) << "a rehearsal boots the original's disk of " << vm.name;
     EXPECT_TRUE(!has_pool_ || vm.is_local || mounted_.contains(guest.host))
         << vm.name << " starts on " << guest.host << ", which has left the pool";
+    EXPECT_NE(vm.stale_copy, StorageOf(guest)) << vm.name << " boots a stale copy of its disk";
     if (vm.disk.empty()) vm.disk = StorageOf(guest);
     if (vm.disk != StorageOf(guest)) return false;
     calls::Body::Report::Guest& report = hosts_[guest.host].details[guest.id];
@@ -351,6 +381,7 @@ class DiskSimulation final : private HostEnvironment {
 uint64_t SimulateDisks(uint64_t seed) {
   DiskSimulation(seed).RunDrills();
   DiskSimulation(seed).RestoreRepeatedly();
+  DiskSimulation(seed).RestoreFromBeforeDiskMove();
   return DiskSimulation(seed).Run();
 }
 

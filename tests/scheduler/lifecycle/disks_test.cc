@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/strings/string_view.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -60,16 +61,18 @@ class DisksTest : public LifecycleTest {
     hosts["a"].is_connected = false;
     Wait(kLease + 10);
   }
+  // Gives the host a stopped domain with the ID of "db".
+  void Define(const std::string& host, absl::string_view mark) {
+    stored::UnknownGuest& guest = hosts[host].definitions[VmIdOf("db")];
+    guest.set_vm(VmIdOf("db"));
+    guest.set_stopped(true);
+    guest.set_owner_id(std::string(mark));
+  }
   // Backs up the stopped VM "db" on host a, and restores it after `host` has had its guest.
   uint64_t RestoreAfterRunOn(const std::string& host) {
     DoAndWait(calls::Stop("db"));
     RestoreBackup(Snapshot());
-    if (!host.empty()) {
-      stored::UnknownGuest& guest = hosts[host].definitions[VmIdOf("db")];
-      guest.set_vm(VmIdOf("db"));
-      guest.set_stopped(true);
-      guest.set_owner_id(table().cluster().owner().id());
-    }
+    if (!host.empty()) Define(host, table().cluster().owner().id());
     Wait(20);
     return VmIdOf("db");
   }
@@ -449,9 +452,73 @@ TEST_F(DisksTest, BackupDoesNotProveThatAVmHasNeverRun) {
 TEST_F(DisksTest, LocalDisksThatHaveMovedSinceTheBackupAreNotReportedReleased) {
   BootWith(30, {.local_disks = true});
   const uint64_t id = RestoreAfterRunOn("c");
+  Try(calls::Unblock("db"));
   DoAndWait(calls::Delete("db"));
   EXPECT_EQ(table().disks(id).state(), stored::Disks::KEPT);
   EXPECT_THAT(Op(table().disks(id).operation()).reason(), testing::HasSubstr("node \"c\""));
+}
+
+TEST_F(DisksTest, RestoredVmWaitsUntilTheMoveOfItsDisksIsRecorded) {
+  BootWith(30, {.local_disks = true});
+  RestoreAfterRunOn("c");
+  ExpectRefused(calls::Start("db"), OutcomeCode::kUnsuitable, "node \"c\"");
+  DoAndWait(calls::Lifecycle("db", [](calls::Body& body) {
+    body.mutable_migrate()->set_target("c");
+    body.mutable_migrate()->set_already_done(true);
+    body.mutable_migrate()->set_disks_moved(true);
+  }));
+  DoAndWait(calls::Start("db"));
+  EXPECT_THAT(hosts.HostsOf("db"), ElementsAre("c"));
+}
+
+TEST_F(DisksTest, DomainBlocksARestoredVmOnlyOnOtherStorageAndOnlyOnce) {
+  BootWith(30);
+  RestoreAfterRunOn("c");
+  DoAndWait(calls::Start("db"));
+  RestoreAfterRunOn("b");
+  ExpectRefused(calls::Start("db"), OutcomeCode::kUnsuitable, "node \"b\"");
+  Do(calls::Unblock("db"));
+  hosts["b"].agent = {};
+  Wait(10);
+  DoAndWait(calls::Start("db"));
+  EXPECT_THAT(hosts.HostsOf("db"), ElementsAre("a"));
+}
+
+TEST_F(DisksTest, LeftoverDomainDoesNotBlockARunningVm) {
+  const uint64_t id = BootWith(30, {.local_disks = true});
+  for (const char* host : {"a", "c"}) Define(host, table().cluster().owner().id());
+  for (const char* late : {"a", "c"}) {
+    hosts[late].is_connected = false;
+    RestoreBackup(Snapshot());
+    Wait(5);
+    hosts[late].is_connected = true;
+    Wait(20);
+    EXPECT_FALSE(IsBlocked(table().vm(id))) << late;
+  }
+}
+
+TEST_F(DisksTest, LocalDisksAreInDoubtIfTheirDomainHasGoneSinceTheBackup) {
+  const uint64_t id = BootWith(30, {.local_disks = true});
+  Define("a", table().cluster().owner().id());
+  RestoreAfterRunOn("a");
+  EXPECT_FALSE(IsBlocked(table().vm(id)));
+  hosts["a"].definitions.clear();
+  RestoreAfterRunOn("");
+  ExpectRefused(calls::Start("db"), OutcomeCode::kUnsuitable, "since the backup");
+  DoAndWait(calls::Delete("db"));
+  EXPECT_EQ(table().disks(id).state(), stored::Disks::KEPT);
+}
+
+TEST_F(DisksTest, ForeignDomainBlocksOnlyARestoredVmWithAClaim) {
+  DeletePools();
+  Do(calls::Submit("db", {.node = "a", .template_name = "t"}));
+  Define("b", "0123456789abcdef");
+  const uint64_t id = RestoreAfterRunOn("");
+  EXPECT_FALSE(IsBlocked(table().vm(id)));
+  // An agent of 0.3.0 gives a claim to all VMs so far.
+  Do(calls::Lifecycle("b", [](calls::Body& body) { body.set_join(""); }));
+  RestoreAfterRunOn("");
+  ExpectRefused(calls::Start("db"), OutcomeCode::kUnsuitable, "node \"b\"");
 }
 
 TEST_F(DisksTest, KeptDisksOfAGuestThatHasLeftAreNotReleased) {

@@ -151,8 +151,11 @@ Result Report(Editor& editor, NodeId node, const stored::LifecycleRequest::Repor
     });
   }
   record.set_storage_lost(HasLostStorage(editor, node, report));
+  const stored::NodeRecord before = editor.table().node(node);
   editor.Put(node, record);
-  if (report.complete()) NoteRunsSinceBackup(editor, node);
+  if (!report.complete()) return {};
+  NoteRunsSinceBackup(editor, node);
+  BlockIfDefinedElsewhere(editor, node, before);
   return {};
 }
 

@@ -132,6 +132,8 @@ void ReportHost(Editor& editor, NodeId node, stored::NodeRecord& record) {
 }
 
 void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Reported& reported) {
+  // A report on an earlier order can end the restore, so it counts for this.
+  if (node == guest.vm.node) BlockIfDomainIsGone(editor, guest, reported);
   if (reported.generation() != GenerationOf(editor.table(), guest.record)) return;
   if (editor.table().node(node).fenced() && reported.state() != stored::VM_STOPPED) return;
   stored::VmRecord& record = guest.record;

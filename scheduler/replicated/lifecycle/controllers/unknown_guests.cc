@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -76,6 +78,29 @@ Result CheckNoCopyRuns(const Editor& editor, uint64_t id) {
                 "cluster problems");
 }
 
+// Whether the stopped domain may have run on newer disks than those that the VM's node has. On
+// storage that is merely not known to be shared, a VM that has run finds its disks or fails.
+bool MayHaveNewerDisks(const Editor& editor, NodeId node, const PlacedVmRecord& guest) {
+  const LifecycleTable& table = editor.table();
+  const stored::GuestConfig& config = guest.record.config();
+  // A VM with a claim may come from a backup without an owner ID, and so have a foreign mark.
+  const bool may_be_own =
+      DescribeForeignGuest(table, node, guest.id()).empty() ||
+      ClaimsOf(table, {.vm = guest.id(), .node = node, .config = config}).domain;
+  const std::optional<stored::Disks> disks = editor.FindDisks(guest);
+  if (!may_be_own || !disks) return false;
+  if (config.never_ran())
+    return FindDiskReach(table, editor.fleet(), node, *disks) != DiskReach::kKnown;
+  return disks->local() || !ExplainUnreachedDisks(editor.fleet(), node, *disks).empty();
+}
+
+// It lasts until the VM is unblocked, changes nodes, or is reported to run on its node.
+void BlockAsDeparted(Editor& editor, PlacedVmRecord& guest, std::string why) {
+  guest.record.mutable_status()->set_departure(std::move(why));
+  guest.record.clear_unblocked();
+  editor.Put(guest);
+}
+
 }  // namespace
 
 void ScheduleSecondReport(const Editor& editor, NodeRecord& joined) {
@@ -129,6 +154,40 @@ void NoteRunsSinceBackup(Editor& editor, NodeId node) {
     guest.record.mutable_config()->clear_never_ran();
     editor.Put(guest);
   }
+}
+
+void BlockIfDefinedElsewhere(Editor& editor, NodeId node, const NodeRecord& before) {
+  const LifecycleTable& table = editor.table();
+  std::set<uint64_t> vms;
+  for (const UnknownGuest& guest : table.node(node).unknown_guests()) {
+    if (guest.stopped() && guest.generation() <= table.cluster().generation_base() &&
+        table.Has(RecordKind::kVm, guest.vm()) && PredatesRestore(editor, guest.vm()))
+      vms.insert(guest.vm());
+  }
+  // Each domain counts once, so that `vm unblock` lasts. The second report finishes a full first.
+  for (const UnknownGuest& guest : before.unknown_guests()) {
+    const bool is_left = OwesReport(before) && table.vm(guest.vm()).status().departure().empty();
+    if (guest.stopped() && !is_left) vms.erase(guest.vm());
+  }
+  for (const uint64_t vm : vms) {
+    if (editor.IsFull()) return;
+    PlacedVmRecord guest = editor.VmWithRecord(vm);
+    const bool runs =
+        guest.record.observed() == stored::VM_RUNNING && !table.node(guest.vm.node).awaits_report();
+    if (runs || !MayHaveNewerDisks(editor, node, guest)) continue;
+    BlockAsDeparted(editor, guest, "the guest has used the storage of " + editor.Describe(node));
+  }
+}
+
+void BlockIfDomainIsGone(Editor& editor, PlacedVmRecord& guest,
+                         const stored::LifecycleRequest::Report::Guest& reported) {
+  // An agent that leaves a foreign domain alone has no status either, but says why.
+  const bool is_gone = reported.state() == stored::VM_STOPPED && !reported.has_status() &&
+                       reported.message().empty();
+  const bool was_there = guest.record.has_status() && guest.record.status().departure().empty();
+  if (is_gone && was_there && OwesReport(editor.table().node(guest.vm.node)) &&
+      HasLocalDisks(editor.table(), guest.ref()))
+    BlockAsDeparted(editor, guest, "the guest has left the host of its disks since the backup");
 }
 
 Result PrepareAdoption(const Editor& editor, NodeId node, stored::Submission& request) {

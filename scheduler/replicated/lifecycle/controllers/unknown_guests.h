@@ -26,6 +26,13 @@ bool PredatesRestore(const Editor& editor, uint64_t vm);
 // Clears `never_ran` of each such VM for which the node's stored record lists a guest.
 void NoteRunsSinceBackup(Editor& editor, NodeId node);
 
+// Disks can be moved by hand after the backup, and a copy can stay behind. These two block such a
+// VM until an operator says where its disks are. The first looks for stopped domains on other
+// storage in the node's stored record, and the second takes a report of the VM's own node.
+void BlockIfDefinedElsewhere(Editor& editor, NodeId node, const stored::NodeRecord& before);
+void BlockIfDomainIsGone(Editor& editor, PlacedVmRecord& guest,
+                         const stored::LifecycleRequest::Report::Guest& reported);
+
 // Checks that the node's guest with the ID `request.vm()` can become a VM, and gives the request
 // the guest's state.
 Result PrepareAdoption(const Editor& editor, NodeId node, stored::Submission& request);

@@ -142,7 +142,7 @@ std::string ExplainBlock(const stored::VmRecord& vm) {
   if (!vm.status().departure().empty()) {
     return absl::StrCat(vm.status().departure(),
                         " and may run elsewhere; record its node with vm migrate --already-done, "
-                        "or run vm unblock if it runs nowhere");
+                        "or run vm unblock if it runs nowhere and its disks have not moved");
   }
   return absl::StrCat("its disks were changed on the host (", vm.status().changed_disks(),
                       "); merge a snapshot with virsh blockcommit --base set to the VM's own disk "
