@@ -7,6 +7,7 @@
 #include "scheduler/operations/failover.h"
 #include "scheduler/replicated/leader/sandbox.h"
 #include "tests/scheduler/lifecycle/fixture.h"
+#include "tests/scheduler/lifecycle/memory_simulation.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
@@ -240,6 +241,11 @@ TEST_P(MeasuredMemoryTest, AbsorbedLossIsRecoveredWithoutTheSamplesOfTheLostVm) 
   PowerOffAndFence("a");
   Wait(4);
   EXPECT_EQ(NodeOf("lost"), is_absorbed ? "b" : "a");
+}
+
+// A deletion keeps one lost VM from its target for a moment, so it takes that of the other.
+TEST(MemorySimulationTest, LostVmsSwapTheirHolds) {
+  EXPECT_EQ(SimulateMemoryOvercommit(714008), 2U);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, MeasuredMemoryTest, testing::Range<uint64_t>(1, 9));

@@ -295,15 +295,16 @@ class Forecaster {
     }
     for (size_t i = 0; i < unit.size(); ++i) gang[i].claim.load = unit[i].claim.load;
     if (has_samples && fits()) return {decisions, MemoryFit::kBySamples};
-    for (size_t i = 0; i < unit.size(); ++i) {
-      const uint64_t lapse = LapseOf(unit[i].holding.node);
-      gang[i].node = held_.FindTarget(editor_.fleet(), unit[i].id);
-      if (!keeps_targets_ || gang[i].node == kNoNode || lapse <= editor_.now()) return {decisions};
+    // Another lost VM may have dodged the spike onto this one's target, so any node will do.
+    for (const ResidentVm& vm : unit) {
+      const uint64_t lapse = LapseOf(vm.holding.node);
+      const bool has_hold = held_.FindTarget(editor_.fleet(), vm.id) != kNoNode;
+      if (!keeps_targets_ || !has_hold || lapse <= editor_.now()) return {decisions};
       forecast_.expires = std::min(forecast_.expires, lapse);
     }
     // Unlike with LiftMemoryLimit, the bookings must outlast the exemption.
     engine_.policy_state.limits_memory = false;
-    decisions = PlaceAll(engine_, gang);
+    decisions = PlaceGang(unit, gang);
     engine_.policy_state.limits_memory = true;
     return {decisions, MemoryFit::kByBookings};
   }
