@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_join.h"
@@ -61,6 +62,8 @@ class MaintenanceCheck final : public Check {
       harmed_.Update(host, !FindVisibleHarm(host).empty());
     }
     if (!truth_.rollout) return former_guests_.clear();
+    if (std::exchange(operation_, truth_.rollout->operation) != truth_.rollout->operation)
+      former_guests_.clear();
     for (const std::string& host : truth_.rollout->hosts) {
       if (!patched_.contains(host) && !view_.IsCordoned(host)) {
         former_guests_[host] = truth_.GuestsOn(host);
@@ -113,6 +116,7 @@ class MaintenanceCheck final : public Check {
     return "";
   }
 
+  uint64_t operation_ = 0;  // a rollout can start in the second in which the last one ends
   int confirmed_at_ = 0;
   int restored_at_ = 0;
   NameMap<std::vector<std::string>> former_guests_;  // by host, before its turn
