@@ -45,12 +45,23 @@ void DiskOperator::Proceed(uint32_t index, const VirtualReplica& leader) {
   }
   // While its disk is in doubt the group must not come to need it.
   const bool sound = machine.disk == Machine::Disk::kSound;
+  if (sound && known_to_deposed_leader_.contains(index) && machine.replica->running() &&
+      machine.replica->node().LostData()) {
+    machine.disk = Machine::Disk::kLost;  // the refusal of its promotion says to replace it
+    return;
+  }
   if (sound && HasCaughtUp(leader, id)) Ask(MemberChangeType::kAddVoter, id);
 }
 
 // What it has received since it came back blank it received as the member it is no more.
 void DiskOperator::Replace(uint32_t index) {
   Machine& machine = room_.at(index);
+  known_to_deposed_leader_.erase(index);
+  for (const Machine& other : room_.machines()) {
+    if (other.replica->running() && other.replica->node().role() == Role::kLeader &&
+        other.replica->node().configuration().HasMember(machine.replica->id()))
+      known_to_deposed_leader_.insert(index);
+  }
   machine.replica->End();
   machine.replica->BeginAnew();
   machine.disk = Machine::Disk::kSound;

@@ -3,6 +3,7 @@
 #define BLIXARD_TESTS_SIMULATION_DISK_OPERATOR_H_
 
 #include <cstdint>
+#include <set>
 
 #include "raft/core/configuration_change.h"
 #include "tests/simulation/agenda.h"
@@ -29,6 +30,9 @@ class DiskOperator {
   MachineRoom& room_;
   Agenda& agenda_;
   Coverage& coverage_;
+  // The machines that were replaced while a deposed leader still had them as members. They reuse
+  // their IDs, so that leader can mark the new replica as having lost data.
+  std::set<uint32_t> known_to_deposed_leader_;
 };
 
 }  // namespace blixard::raft
