@@ -26,7 +26,7 @@ class DiskCheck final : public Check {
     if (!truth_.deleted_vms.contains(guest.vm))
       Report(3, kUnknownCause, "the disk of ", guest.vm,
              " was released, but the VM was not deleted");
-    if (truth_.intent.kept_disks.contains(guest.id))
+    if (truth_.intent.kept_disks.contains(guest.id) && !truth_.released_disks.contains(guest.id))
       Report(3, kUnknownCause, "the kept disk of ", guest.vm, " was released without a request");
     if (disk->location != truth_.DiskLocation(guest.vm, guest.host)) {
       Report(3, kUnknownCause, guest.host, " was told to release the disk of ", guest.vm,

@@ -140,6 +140,7 @@ struct GroundTruth {
   NameMap<GuestTruth> guests{};
   std::map<uint64_t, Disk> disks{};     // by the VM ID in their path
   std::set<std::string> deleted_vms{};  // also in a history that a restore has discarded
+  std::set<uint64_t> released_disks{};  // likewise, the kept ones whose release was requested
   Intent intent{};
   std::optional<RolloutTruth> rollout{};  // the one in progress
 };

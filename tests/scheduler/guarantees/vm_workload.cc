@@ -120,8 +120,9 @@ void VmWorkload::EndKeptDisks() {
   const uint64_t id = *truth_.intent.kept_disks.begin();
   const bool forgets = id % 3 == 0;
   site_.LogChange(forgets ? "disk forget " : "disk release ", id);
-  if (site_.Request(forgets ? calls::ForgetDisks(id) : calls::ReleaseDisks(id)))
-    truth_.intent.kept_disks.erase(id);
+  if (!site_.Request(forgets ? calls::ForgetDisks(id) : calls::ReleaseDisks(id))) return;
+  truth_.intent.kept_disks.erase(id);
+  if (!forgets) truth_.released_disks.insert(id);
 }
 
 void VmWorkload::StopOrStart() {
