@@ -63,6 +63,8 @@ class RolloutPlayer {
       return true;
     });
     Edit(lifecycle::LiftDelays);
+    // The controllers run before the first check, and may start a VM that a drain then stops.
+    while (controllers_.HasWork(state_.time()) && !is_cancelled_()) Step();
     Send(Event::RESUME);
     Send(Event::CHECKED);
     while (table().FindMaintenance() != 0 && !is_cancelled_() && Step()) {

@@ -330,6 +330,17 @@ TEST_F(RolloutSafetyTest, PausesBeforeEachStopThatItsCheckDidNotList) {
   });
 }
 
+TEST_F(RolloutSafetyTest, DryRunListsTheStopOfAVmThatIsAboutToResume) {
+  Add("v", {.node = "a", .pinned = true});
+  AwaitSuccess(Do(calls::Drain("a", kStop)));
+  Do(calls::SetCordoned("a", false));
+  ASSERT_TRUE(Status("v").is_parked);
+  const std::string request = calls::Maintain({.fallback = kStop}).Encode({1, 1});
+  const Prediction prediction =
+      PredictMaintenance(planner(), DecodeRequest(request).value(), [] { return false; }).value();
+  EXPECT_THAT(prediction.effects, testing::Contains(testing::Field(&Prediction::Effect::vm, "v")));
+}
+
 TEST_F(RolloutSafetyTest, ParallelDrainsTakeTurnsInsteadOfFallingBack) {
   for (const std::string node : {"a", "c", "d"}) Add("on-" + node, {.vcpus = 8, .node = node});
   AwaitSuccess(Do(calls::Maintain({.parallel = 2, .fallback = kStop})));
