@@ -408,8 +408,8 @@ OPERATIONS_MUTANTS = [
         "kG1ReusesVmIds",
         "a restored cluster gives a new VM the ID, and so the disk, of a lost one",
         "store:cluster_state.cc",
-        "next_vm_id_ = VmId{std::max(",
-        "if (!BUG) next_vm_id_ = VmId{std::max(",
+        "next_vm_id_ = VmId{follows_clock",
+        "if (!BUG) next_vm_id_ = VmId{follows_clock",
         test = _GUARANTEES,
     ),
     _mutant(
