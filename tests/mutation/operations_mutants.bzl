@@ -696,8 +696,8 @@ OPERATIONS_MUTANTS = [
         "kH14RolloutTakesNeededHost",
         "a rollout takes down the only host that has room for a lost VM",
         "lifecycle/planning:forecast.cc",
-        "if (CheckNode(engine_,",
-        "if (!BUG && CheckNode(engine_,",
+        "const PlayedForecast without =",
+        "if (BUG) return std::nullopt; const PlayedForecast without =",
         test = "HeldRoomTest.RolloutWaitsOnlyForAVmThatCanUseTheRoom",
     ),
     _mutant(
