@@ -244,14 +244,17 @@ TEST(OperationsSimulationTest, DisksAreWhereTheClusterSays) {
 }
 
 TEST(OperationsSimulationTest, LostVmsGetTheirMeasuredMemory) {
+  constexpr uint64_t kSchedulesPerSeed = 4;
   const SeedRange seeds = SeedRange::FromEnvironment();
   uint64_t recovered = 0;
   for (uint64_t seed = seeds.first; seed < seeds.end() && !HasFailure(); ++seed) {
     const SeedScope scope(seed);
-    recovered += SimulateMemoryOvercommit(seed);
+    // A schedule is short, and few of them have a preemption beside a hold.
+    for (uint64_t i = 0; i < kSchedulesPerSeed; ++i)
+      recovered += SimulateMemoryOvercommit(kSchedulesPerSeed * seed + i);
   }
   if (seeds.count < SeedRange::kDefaultCount || HasFailure()) return;
-  EXPECT_GT(recovered, seeds.count / 2);
+  EXPECT_GT(recovered, kSchedulesPerSeed * seeds.count / 2);
 }
 
 TEST(OperationsSimulationTest, RolloutLeavesRoomForLostVms) {
