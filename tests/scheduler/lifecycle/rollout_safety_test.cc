@@ -161,6 +161,26 @@ TEST_F(RolloutSafetyTest, PausesForAHostThatCannotReceiveAndDoesNotCountItAsFini
   EXPECT_EQ(Preview({.skips_finished = true}).total(), 4U);
 }
 
+TEST_F(RolloutSafetyTest, GuestThatOvertakesTheTargetsOrderIsNoFailure) {
+  Add("v", {.node = "b"});
+  hosts["b"].stalls_transfers = true;
+  const uint64_t id = Do(calls::Maintain());
+  const auto phase = [&] { return table().vm(VmIdOf("v")).migration().phase(); };
+  WaitUntil([&] { return phase() == stored::Migration::TRANSFER; });
+  Do(calls::Lifecycle("a", [&](calls::Body& body) {
+    calls::Body::Report& report = *body.mutable_report();
+    report.set_incarnation(Node("a").incarnation());
+    report.set_sequence(Node("a").report_sequence() + 1);
+    calls::Body::Report::Guest& guest = *report.add_guests();
+    guest.set_vm(VmIdOf("v"));
+    guest.set_generation(GenerationOf(table(), table().vm(guest.vm())));
+    guest.set_state(stored::VM_FAILED);
+    guest.set_message("the guest is already active on the target");
+  }));
+  EXPECT_EQ(phase(), stored::Migration::SETTLE_SOURCE);
+  EXPECT_EQ(Op(id).maintenance().probations(0).failures(), 0U);
+}
+
 TEST_F(RolloutSafetyTest, PausesForAHostWhoseMigrationsTimeOut) {
   Do(calls::Configure(
       [](stored::Settings& settings) { settings.set_migration_timeout_seconds(20); }));

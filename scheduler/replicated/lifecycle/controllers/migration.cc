@@ -413,7 +413,10 @@ void ReportMigration(Editor& editor, PlacedVmRecord guest, NodeId node, stored::
     if (is_awaited && (state == stored::VM_RUNNING || state == stored::VM_STOPPED))
       Settle(editor, guest, state);
   } else if (state == stored::VM_FAILED) {
-    CountArrival(editor, TargetOf(guest), Arrival::kReceiveFailed);
+    // A target that gets the transfer's order late finds the guest running, and reports that as a
+    // failure. A target that is really broken also fails to prepare for the retry.
+    if (is_awaited || phase != Migration::TRANSFER)
+      CountArrival(editor, TargetOf(guest), Arrival::kReceiveFailed);
     AbortMigration(editor, guest,
                    absl::StrCat("the migration failed on ", editor.Describe(node), ": ",
                                 guest.record.message()));
