@@ -295,7 +295,7 @@ class Forecaster {
     }
     for (size_t i = 0; i < unit.size(); ++i) gang[i].claim.load = unit[i].claim.load;
     if (has_samples && fits()) return {decisions, MemoryFit::kBySamples};
-    // Another lost VM may have dodged the spike onto this one's target, so any node will do.
+    // Another lost VM may have taken this VM's target, so the hold may move to any feasible node.
     for (const ResidentVm& vm : unit) {
       const uint64_t lapse = LapseOf(vm.holding.node);
       const bool has_hold = held_.FindTarget(editor_.fleet(), vm.id) != kNoNode;
