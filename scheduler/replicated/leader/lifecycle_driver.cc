@@ -58,17 +58,21 @@ absl::StatusOr<std::chrono::seconds> LifecycleDriver::Heartbeat(absl::string_vie
                                                                 raft::ReplicaId relay,
                                                                 int64_t certificate_expiry) {
   const std::lock_guard lock(mutex_);
-  return planner_.applied().Read(
-      [&](const ClusterState& state, raft::LogIndex) -> absl::StatusOr<std::chrono::seconds> {
-        const NodeId id = state.ledger().fleet().Find(node);
-        if (id == kNoNode)
-          return absl::NotFoundError(absl::StrCat("node \"", node, "\" not found"));
-        if (absl::Status valid = lifecycle::CheckIncarnation(state.lifecycle(), id, incarnation);
-            !valid.ok())
-          return valid;
-        detector_.OnHeartbeat({id, incarnation}, relay, certificate_expiry, now);
-        return std::chrono::seconds(state.lifecycle().settings().lease_seconds());
-      });
+  return planner_.applied().Read([&](const ClusterState& state,
+                                     raft::LogIndex) -> absl::StatusOr<std::chrono::seconds> {
+    const NodeId id = state.ledger().fleet().Find(node);
+    if (id == kNoNode) return absl::NotFoundError(absl::StrCat("node \"", node, "\" not found"));
+    if (absl::Status valid = lifecycle::CheckIncarnation(state.lifecycle(), id, incarnation);
+        !valid.ok()) {
+      // A restore outdates every agent's incarnation, which says nothing about its host.
+      const stored::NodeRecord& record = state.lifecycle().node(id);
+      if (HasAgent(record) && record.incarnation() <= state.lifecycle().cluster().generation_base())
+        detector_.OnRefusal({id, record.incarnation()}, "it has not joined since the restore", now);
+      return valid;
+    }
+    detector_.OnHeartbeat({id, incarnation}, relay, certificate_expiry, now);
+    return std::chrono::seconds(state.lifecycle().settings().lease_seconds());
+  });
 }
 
 void LifecycleDriver::OnRefusal(absl::string_view node, absl::string_view reason, Time now) {

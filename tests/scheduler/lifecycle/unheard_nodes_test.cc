@@ -54,6 +54,18 @@ TEST_F(UnheardNodesTest, SilentNodeIsOnlyUnheardWhileItIsRefused) {
   EXPECT_EQ(StateOf(Node("a")), NodeState::kSilent);
 }
 
+TEST_F(UnheardNodesTest, HeartbeatThatARestoreHasOutdatedIsASignOfLife) {
+  const uint64_t incarnation = Node("a").incarnation();
+  hosts["a"].is_connected = false;
+  RestoreBackup(Snapshot());
+  for (int i = 0; i < 3 * kLease; ++i, Wait(1))
+    EXPECT_FALSE(leases().Heartbeat("a", incarnation, now()).ok());
+  EXPECT_EQ(StateOf(Node("a")), NodeState::kUnheard);
+  EXPECT_FALSE(NextToFence());
+  Wait(2 * kLease + 3);
+  EXPECT_TRUE(NextToFence());
+}
+
 TEST_F(UnheardNodesTest, NewLeaderKeepsTheReasonsUntilItKnowsBetter) {
   hosts["a"].is_connected = false;
   RefuseFor(kLease + 3, "a");
