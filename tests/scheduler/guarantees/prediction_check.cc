@@ -38,6 +38,7 @@ class PredictionCheck final : public Check {
   void OnStop(const GuestOnHost& guest) override {
     if (!IsOpen()) return;
     const Promise& promise = open_->promise;
+    if (IsPreemptedByOtherRequest(guest.vm)) return;
     const bool lists_stops =
         promise.kind == Promise::Kind::kDrain || promise.kind == Promise::Kind::kPlacement;
     if (lists_stops && promise.hosts.contains(guest.host) && !promise.stops.contains(guest.vm))
@@ -70,6 +71,16 @@ class PredictionCheck final : public Check {
   bool IsOpen() const { return open_.has_value() && open_->changes == truth_.changes; }
   int age() const { return truth_.now - open_->made_at; }
 
+  // Room that the predicted command frees can let a queued VM preempt.
+  bool IsPreemptedByOtherRequest(const std::string& vm) const {
+    if (open_->promise.kind != Promise::Kind::kPlacement) return false;
+    const uint64_t preemptor = view_.Status(vm).operation;
+    return preemptor != 0 && std::ranges::any_of(open_->nodes, [&](const auto& other) {
+             return other.first != open_->promise.vm && other.second.empty() &&
+                    view_.Status(other.first).operation == preemptor;
+           });
+  }
+
   void CheckResult() {
     const bool is_drain = open_->promise.kind == Promise::Kind::kDrain;
     for (const std::string& host : open_->promise.hosts) {
@@ -90,7 +101,10 @@ class PredictionCheck final : public Check {
 
   void CheckFailover() {
     const std::set<std::string>& hosts = open_->promise.hosts;
-    if (truth_.IsOn(*hosts.begin())) return open_.reset();
+    const auto is_back = [&](const std::string& host) {
+      return truth_.IsOn(host) || truth_.hosts.at(host).heard_seconds > 0;
+    };
+    if (std::ranges::any_of(hosts, is_back)) return open_.reset();
     for (const auto& [vm, node] : open_->nodes) {
       if (!hosts.contains(node) || !truth_.ShouldRun(vm) ||
           truth_.guests.at(vm).state != GuestTruth::State::kLostWithHost)

@@ -26,7 +26,7 @@ class RecoveryCheck final : public Check {
     for (const auto& [name, host] : truth_.hosts) {
       silent_.Update(name, view_.Node(name).silent());
       failing_storage_.Update(name, truth_.HasLostStorage(name) && host.heard_seconds > 0 &&
-                                        truth_.GuestsOn(name).size() > 1);
+                                        CountAssignedGuests(name) > 1);
     }
     for (const auto& [vm, should_run] : truth_.intent.should_run) {
       const bool is_down = should_run && !truth_.IsRunning(vm);
@@ -83,6 +83,14 @@ class RecoveryCheck final : public Check {
   }
 
  private:
+  // An agent reports the I/O errors of these only. A restore can leave it with others.
+  int64_t CountAssignedGuests(const std::string& host) const {
+    return std::ranges::count_if(truth_.GuestsOn(host), [&](const std::string& vm) {
+      return view_.NodeOf(vm) == host ||
+             (!view_.NodeOf(vm).empty() && view_.Status(vm).target == host);
+    });
+  }
+
   // Of a migration from a host that is not heard. The fence completes it, in the same entry as the
   // recoveries.
   std::string FindOperatorsTarget(const std::string& vm) const {
@@ -163,6 +171,7 @@ class RecoveryCheck final : public Check {
   bool IsRecoveryDue(const std::string& vm) const {
     const std::string& dead = truth_.guests.at(vm).host;
     if (!IsUnconstrained(vm) || IsDeferred(dead)) return false;
+    if (truth_.hosts.at(dead).heard_seconds > 0) return false;  // it was back within this second
     // The room may be held for another host that has not been fenced yet.
     for (const auto& [other, should_run] : truth_.intent.should_run) {
       const std::string& node = view_.NodeOf(other);

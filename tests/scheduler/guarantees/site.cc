@@ -103,8 +103,10 @@ bool Site::IsRefused(const std::string& name) const {
 // As the replicas' reports, and the leader's polls of the members.
 void Site::ReportRefusals() {
   const int now = truth_.now;
+  // The cluster's clock has yet to advance to this second.
+  const LifecycleDriver::Time refused_at = cluster_.now() + std::chrono::seconds(1);
   for (const auto& [name, host] : truth_.hosts) {
-    if (IsRefused(name)) cluster_.RefuseAgent(name);
+    if (IsRefused(name)) cluster_.leases().OnRefusal(name, "replica 2 refuses it", refused_at);
   }
   const bool is_overloaded = now < truth_.overloaded_until ||
                              (now < truth_.bursts_until && now % (3 * kLeaseSeconds / 2) == 0);
