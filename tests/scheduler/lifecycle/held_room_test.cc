@@ -169,6 +169,20 @@ TEST_F(HeldRoomTest, NodesThatAreFencedOneByOneArePackedTogether) {
   EXPECT_EQ(NodeOf("x") + NodeOf("y") + NodeOf("z"), "ddc");
 }
 
+// A former leader may have kept exactly this much free. Greedy placement does not fill it.
+TEST_F(HeldRoomTest, NewLeaderFindsATightPackingOfTheLostVms) {
+  AddHosts("a", 12);
+  AddHosts("b", 7);
+  AddHosts("c", 5);
+  Boot("urgent", {.vcpus = 2, .node = "a", .priority = 1});
+  Boot("one", {.vcpus = 5, .node = "a"});
+  Boot("two", {.vcpus = 5, .node = "a"});
+  Silence("a");
+  Elect();
+  PowerOffAndFence("a");
+  for (const char* vm : {"urgent", "one", "two"}) EXPECT_NE(NodeOf(vm), "a") << vm;
+}
+
 TEST_F(HeldRoomTest, FallbackStopsNoVmForHeldRoom) {
   AddHostsWithTemplate("abc");
   Boot("lost", {.vcpus = 8, .node = "a"});

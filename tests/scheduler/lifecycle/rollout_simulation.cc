@@ -143,8 +143,6 @@ class RolloutSimulation {
   void PlayOperator() {
     if (OneIn(6)) {
       Log("election");
-      // A new leader may not find the packing that the drains have spared.
-      must_recover_ &= drains_.empty();
       cluster_.Elect();
       Wait(1);
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <functional>
+#include <map>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -10,6 +11,7 @@
 
 #include "scheduler/operations/ties.h"
 #include "scheduler/operations/trial.h"
+#include "scheduler/planners/gang.h"
 #include "scheduler/planners/place.h"
 #include "scheduler/replicated/lifecycle/editor/move_blocker.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
@@ -57,8 +59,17 @@ NodeId FindNextDrain(const Editor& editor, uint64_t id) {
   return next < order.size() ? NodeId{order[next] / 2} : kNoNode;
 }
 
-// With kKept, each VM first tries its node of the current forecast.
-enum class Packing : uint8_t { kFresh, kKept };
+// Which node a VM tries before those that its policy prefers.
+enum class Packing : uint8_t {
+  kFresh,     // none
+  kKept,      // that of the current forecast
+  kSearched,  // that of a gang search over the lost VMs
+};
+
+// The search recurses once per VM, and rarely succeeds for more.
+constexpr size_t kMaxSearchedVms = 256;
+// Per search and not per second, so that the same state always gives the same packing.
+constexpr size_t kMaxSearchSteps = 2048;
 
 struct PlayedForecast {
   Forecast forecast;
@@ -70,13 +81,14 @@ struct PlayedForecast {
 class Forecaster {
  public:
   Forecaster(const Editor& editor, const ForecastOptions& options, Packing packing)
-      : editor_(editor), options_(options), keeps_targets_(packing == Packing::kKept) {
+      : editor_(editor), options_(options), packing_(packing) {
     if (options.without_node != kNoNode) SetCordoned(options.without_node, true);
     if (options.with_node != kNoNode) SetCordoned(options.with_node, false);
   }
 
   PlayedForecast Run() {
     const std::vector<ResidentVm> lost = ListLostVms();
+    if (packing_ == Packing::kSearched && !SearchPacking(lost)) return {};
     std::vector<ResidentVm> left_over;
     {
       Transaction moves(engine_.journal);
@@ -101,6 +113,32 @@ class Forecaster {
     std::vector<Decision> decisions{};
     MemoryFit memory_fit = MemoryFit::kInFull;
   };
+
+  // Looks for nodes for all of the VMs that fit alone, at their full memory.
+  bool SearchPacking(const std::vector<ResidentVm>& lost) {
+    if (lost.size() > kMaxSearchedVms) return false;
+    Transaction search(engine_.journal);
+    for (const ResidentVm& vm : lost) search.Release(vm.claim, vm.holding);
+    std::vector<uint64_t> ids;
+    std::vector<VmToPlace> gang;
+    for (const ResidentVm& vm : lost) {
+      VmToPlace member = {.claim = WithoutQuota(vm.claim)};
+      member.claim.load[1] = 0;
+      if (AwaitsMemorySamples(engine_)) member.claim.needs_samples = false;
+      Transaction alone(engine_.journal);
+      if (!PlanPlacement(engine_, alone, member).is_placed()) continue;
+      ids.push_back(vm.id);
+      gang.push_back(member);
+    }
+    if (gang.empty()) return false;
+    size_t steps = 0;
+    const GangPlan plan =
+        PlanGang(engine_, search, gang, gang.size(), [&] { return ++steps > kMaxSearchSteps; });
+    held_.effort += steps / 2;  // it asks about twice per placement
+    for (size_t i = 0; i < plan.decisions.size(); ++i)
+      searched_[ids[i]] = plan.decisions[i].holding.node;
+    return plan.end == GangPlan::End::kPlaced;
+  }
 
   void FindStranded(const std::vector<ResidentVm>& left_over) {
     const NodeId node = options_.without_node;
@@ -268,12 +306,17 @@ class Forecaster {
     return true;
   }
 
+  NodeId FindFirstChoice(uint64_t vm) const {
+    if (packing_ == Packing::kKept) return held_.FindTarget(editor_.fleet(), vm);
+    const auto found = searched_.find(vm);
+    return found == searched_.end() ? kNoNode : found->second;
+  }
+
   std::vector<Decision> PlaceGang(absl::Span<const ResidentVm> unit,
                                   const std::vector<VmToPlace>& gang) {
-    if (!keeps_targets_) return PlaceAll(engine_, gang);
+    if (packing_ == Packing::kFresh) return PlaceAll(engine_, gang);
     std::vector<VmToPlace> kept = gang;
-    for (size_t i = 0; i < unit.size(); ++i)
-      kept[i].node = held_.FindTarget(editor_.fleet(), unit[i].id);
+    for (size_t i = 0; i < unit.size(); ++i) kept[i].node = FindFirstChoice(unit[i].id);
     std::vector<Decision> decisions = PlaceAll(engine_, kept);
     if (decisions.back().is_placed() || kept[0].node == kNoNode) return decisions;
     return PlaceAll(engine_, gang);
@@ -299,7 +342,7 @@ class Forecaster {
     for (const ResidentVm& vm : unit) {
       const uint64_t lapse = LapseOf(vm.holding.node);
       const bool has_hold = held_.FindTarget(editor_.fleet(), vm.id) != kNoNode;
-      if (!keeps_targets_ || !has_hold || lapse <= editor_.now()) return {decisions};
+      if (packing_ != Packing::kKept || !has_hold || lapse <= editor_.now()) return {decisions};
       forecast_.expires = std::min(forecast_.expires, lapse);
     }
     // Unlike with LiftMemoryLimit, the bookings must outlast the exemption.
@@ -332,7 +375,7 @@ class Forecaster {
 
   const Editor& editor_;
   const ForecastOptions options_;
-  const bool keeps_targets_;
+  const Packing packing_;
   const LifecycleTable& table_ = editor_.table();
   Engine& engine_ = editor_.state().engine();
   HeldRoom& held_ = editor_.controller_state().held_room;
@@ -345,6 +388,7 @@ class Forecaster {
   std::deque<DecodedVm> specs_;
   Transaction trial_{engine_.journal};
   std::set<uint64_t> nominated_;
+  std::map<uint64_t, NodeId> searched_;  // by VM
   Forecast forecast_;
   std::optional<PlacedVmRecord> stranded_;
 };
@@ -366,13 +410,22 @@ std::tuple<std::vector<int64_t>, int64_t, size_t> ScoreForecast(const Forecast& 
 
 // A placement next to the held room changes the scores, so a new packing can be worse than the one
 // that has been kept free. In a tie the holds stay, or other VMs would be left out each time.
-PlayedForecast PlayBestPacking(const Editor& editor, const ForecastOptions& options) {
+PlayedForecast PlayGreedyPacking(const Editor& editor, const ForecastOptions& options) {
   PlayedForecast fresh = Forecaster(editor, options, Packing::kFresh).Run();
   if (!fresh.forecast.is_short || !editor.controller_state().held_room.Outranks(INT64_MIN))
     return fresh;
   PlayedForecast kept = Forecaster(editor, options, Packing::kKept).Run();
   return ScoreForecast(kept.forecast) >= ScoreForecast(fresh.forecast) ? std::move(kept)
                                                                        : std::move(fresh);
+}
+
+// Holds are not replicated, so a new leader must search for the packing that was kept free.
+PlayedForecast PlayBestPacking(const Editor& editor, const ForecastOptions& options) {
+  PlayedForecast greedy = PlayGreedyPacking(editor, options);
+  if (std::ranges::none_of(greedy.forecast.vms, &Forecast::Vm::is_standby)) return greedy;
+  PlayedForecast searched = Forecaster(editor, options, Packing::kSearched).Run();
+  if (ScoreForecast(searched.forecast) > ScoreForecast(greedy.forecast)) return searched;
+  return greedy;
 }
 
 }  // namespace

@@ -55,11 +55,10 @@ void UpdateHeldRoom(const Editor& editor, Tier tier) {
   const bool is_complete = held.forecast().has_drains || !needs_drains;
   if (held.validity == Validity::kCurrent && is_complete) return;
   if (!MayHoldRoom(editor.table())) return held.Replace({.has_drains = true});
-  // The agenda itself orders the VMs of fenced nodes, and those of drains, unless some
-  // wait for samples.
+  // The agenda itself orders the VMs of drains, unless some wait for samples.
   const bool may_be_outranked = needs_drains || !editor.index().silent.empty() ||
                                 AwaitsMemorySamples(editor.state().engine()) ||
-                                (tier == Tier::kDrain && !editor.index().fenced.empty());
+                                !editor.index().fenced.empty();
   if (!may_be_outranked && !held.Outranks(RankOf(Tier::kDrain))) return;
   if (!MayForecast(editor) && held.validity == Validity::kStale && is_complete) return;
   held.Replace(ComputeForecast(editor, {.has_drains = needs_drains}));
