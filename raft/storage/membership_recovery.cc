@@ -11,6 +11,7 @@
 #include "raft/core/configuration_change.h"
 #include "raft/core/configuration_codec.h"
 #include "raft/core/entry.h"
+#include "raft/storage/initial_voters.h"
 #include "raft/storage/log_continuation.h"
 #include "raft/storage/wal.h"
 #include "raft/storage/wal_inspection.h"
@@ -205,6 +206,8 @@ absl::StatusOr<MembershipRecovery> RecoverMembership(FileSystem& files,
   if (!opened.ok()) return opened.status();
   const EntryId start = options.start.last;
   status = CheckStart(opened->recovered, start);
+  if (status.ok() && start.index == LogIndex{0})
+    status = CheckInitialVoters(files, options.directory, options.start.configuration.voters);
   if (!status.ok()) return status;
   absl::StatusOr<Configuration> before = ConfigurationAtEnd(opened->recovered, options.start);
   if (!before.ok()) return before.status();

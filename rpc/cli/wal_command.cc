@@ -15,6 +15,7 @@
 #include "raft/core/configuration.h"
 #include "raft/core/snapshot_meta.h"
 #include "raft/core/types.h"
+#include "raft/storage/directory_path.h"
 #include "raft/storage/file.h"
 #include "raft/storage/membership_recovery.h"
 #include "raft/storage/posix_file.h"
@@ -103,11 +104,14 @@ std::vector<raft::ReplicaId> Ids(std::vector<uint64_t> numbers) {
 // Where the replica's history starts: its newest snapshot, or else the group's beginning. Only
 // looks: what to do about damaged and unfinished snapshots is decided when the replica starts.
 absl::StatusOr<raft::SnapshotMeta> FindStart(raft::FileSystem& files, const RecoveryFlags& flags) {
-  if (!flags.snapshots.empty()) {
-    const absl::StatusOr<raft::InspectedWal> wal = Inspect(flags.directory, nullptr);
-    if (!wal.ok()) return wal.status();
-    const absl::StatusOr<std::optional<raft::SnapshotMeta>> newest = raft::NewestWholeSnapshot(
-        {.files = files, .path = flags.snapshots, .cluster = wal->cluster});
+  const absl::StatusOr<raft::InspectedWal> wal = Inspect(flags.directory, nullptr);
+  if (!wal.ok()) return wal.status();
+  // The replica will start from its snapshot, whether or not the flag names it.
+  const std::string snapshots =
+      flags.snapshots.empty() ? raft::ParentOf(flags.directory) + "/snapshots" : flags.snapshots;
+  if (!flags.snapshots.empty() || !absl::IsNotFound(files.List(snapshots).status())) {
+    const absl::StatusOr<std::optional<raft::SnapshotMeta>> newest =
+        raft::NewestWholeSnapshot({.files = files, .path = snapshots, .cluster = wal->cluster});
     if (!newest.ok()) return newest.status();
     if (newest->has_value()) return **newest;
   }
@@ -170,7 +174,7 @@ void AddRecovery(CLI::App* wal, CommandContext& context) {
       ->check(WrongMemberId)
       ->required();
   recover->add_option("--snapshots", flags->snapshots,
-                      "Snapshot directory of the replica: snapshots/ in its data directory");
+                      "Snapshot directory of the replica. Default: snapshots/ beside DIR");
   recover
       ->add_option("--initial-voters", flags->initial_voters,
                    "Comma-separated IDs of the voters that bootstrapped the cluster; needed if the "

@@ -8,11 +8,11 @@
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/configuration_codec.h"
-#include "raft/runtime/replica/initial_voters.h"
 #include "raft/runtime/replica/log_marker.h"
 #include "raft/runtime/replica/running_replica.h"
 #include "raft/runtime/replica/shortage.h"
 #include "raft/storage/directory_path.h"
+#include "raft/storage/initial_voters.h"
 
 namespace blixard::raft {
 namespace {

@@ -1,4 +1,4 @@
-#include "raft/runtime/replica/initial_voters.h"
+#include "raft/storage/initial_voters.h"
 
 #include <glog/logging.h>
 
@@ -22,6 +22,7 @@
 namespace blixard::raft {
 namespace {
 
+constexpr char kVotersFile[] = "/INITIAL_VOTERS";
 constexpr size_t kMaxVotersFileBytes = 4096;
 
 std::string JoinVoters(const std::vector<ReplicaId>& voters) {
@@ -72,7 +73,7 @@ absl::StatusOr<std::vector<ReplicaId>> ResolveInitialVoters(FileSystem& files,
   if (log.base.index > LogIndex{0} || (configured.empty() && !log.entries.empty()))
     return configured;
   std::ranges::sort(configured);
-  const std::string path = directory + "/INITIAL_VOTERS";
+  const std::string path = directory + kVotersFile;
   absl::StatusOr<std::vector<ReplicaId>> recorded = ReadVotersFile(files, path);
   if (recorded.ok() && *recorded == configured) return recorded;
   const bool has_record = !absl::IsNotFound(recorded.status());
@@ -87,6 +88,19 @@ absl::StatusOr<std::vector<ReplicaId>> ResolveInitialVoters(FileSystem& files,
   // A replica must be able to start on a full disk. The next start tries again.
   if (written.ok() || (!has_record && absl::IsResourceExhausted(written))) return configured;
   return written;
+}
+
+absl::Status CheckInitialVoters(FileSystem& files, const std::string& directory,
+                                const std::vector<ReplicaId>& voters) {
+  const std::string path = directory + kVotersFile;
+  const absl::StatusOr<std::vector<ReplicaId>> recorded = ReadVotersFile(files, path);
+  if (absl::IsNotFound(recorded.status())) return absl::OkStatus();
+  if (!recorded.ok()) return recorded.status();
+  // A replica that has joined knows them only from its snapshot.
+  if (recorded->empty() || *recorded == voters) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("the initial voters [", JoinVoters(voters), "] are wrong: ", path,
+                   " shows that the log began with [", JoinVoters(*recorded), "]"));
 }
 
 }  // namespace blixard::raft

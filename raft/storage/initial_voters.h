@@ -4,12 +4,13 @@
 // ReplicaConfig::voters. With another list, a replica would count another quorum than its group.
 // The file INITIAL_VOTERS in the log's directory has two lines: the IDs separated by commas, and
 // their CRC32C in decimal. Releases up to 0.3.0 ignore it.
-#ifndef BLIXARD_RAFT_RUNTIME_REPLICA_INITIAL_VOTERS_H_
-#define BLIXARD_RAFT_RUNTIME_REPLICA_INITIAL_VOTERS_H_
+#ifndef BLIXARD_RAFT_STORAGE_INITIAL_VOTERS_H_
+#define BLIXARD_RAFT_STORAGE_INITIAL_VOTERS_H_
 
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "raft/core/types.h"
 #include "raft/storage/file.h"
@@ -25,6 +26,11 @@ absl::StatusOr<std::vector<ReplicaId>> ResolveInitialVoters(FileSystem& files,
                                                             const RecoveredLog& log,
                                                             std::vector<ReplicaId> configured);
 
+// kInvalidArgument if the log in `directory` is known to have begun with other voters than the
+// sorted `voters`. kDataLoss if the record is corrupt.
+absl::Status CheckInitialVoters(FileSystem& files, const std::string& directory,
+                                const std::vector<ReplicaId>& voters);
+
 }  // namespace blixard::raft
 
-#endif  // BLIXARD_RAFT_RUNTIME_REPLICA_INITIAL_VOTERS_H_
+#endif  // BLIXARD_RAFT_STORAGE_INITIAL_VOTERS_H_
