@@ -67,7 +67,8 @@ class ReplicaOnDisk {
   ReplicaOnDisk() = default;
   static absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> Make(
       const ReplicaConfig& config, const DiskOptions& disk, const ReplicaOnDiskParts& parts,
-      std::function<void(const absl::Status&)> on_failure, SharedRuntime* shared);
+      std::function<void(const absl::Status&)> on_failure, SharedRuntime* shared,
+      FileSystem* snapshot_files = nullptr);
 
   PosixFileSystem files_;
   std::unique_ptr<Wal> wal_;

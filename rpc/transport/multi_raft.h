@@ -83,6 +83,7 @@ class MultiRaft {
   // with its errors. `config.id` must be `self`, and `async_tasks` is always on. kAlreadyExists;
   // kResourceExhausted beyond 4,096 groups, or if fewer than 128 file descriptors would stay free.
   // kDataLoss if it has voters, and the catalog knows the group but the directory has no log.
+  // kDataLoss also for a log that the catalog knows to have been replaced.
   //
   // The handle stays valid for ever; after the removal it behaves as a stopped replica.
   absl::StatusOr<std::shared_ptr<raft::Replica>> AddGroup(

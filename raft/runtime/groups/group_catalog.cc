@@ -26,6 +26,7 @@
 #include "absl/strings/strip.h"
 #include "memory_optimization/buffer_pool.h"
 #include "raft/core/checksum.h"
+#include "raft/runtime/groups/log_generation.h"
 #include "raft/storage/directory_path.h"
 #include "raft/storage/segment_list.h"
 #include "raft/storage/wal_inspection.h"
@@ -41,21 +42,29 @@ std::string EncodeGroupRecord(const GroupCatalog::Record& record) {
   const auto format = [](std::string* text, ReplicaId id) {
     absl::StrAppend(text, static_cast<uint64_t>(id));
   };
-  const std::string body =
-      absl::StrCat(absl::StrJoin(record.voters, ",", format), "\n", record.directory, "\n");
+  const std::string body = absl::StrCat(absl::StrJoin(record.voters, ",", format), "\n",
+                                        record.generation, "\n", record.directory, "\n");
   return absl::StrCat("blixard-group 1\n", PayloadCrc32c(body), "\n", body);
 }
 
 std::optional<GroupCatalog::Record> DecodeGroupRecord(absl::string_view text) {
-  const std::vector<absl::string_view> lines = absl::StrSplit(text, absl::MaxSplits('\n', 3));
-  if (lines.size() != 4) return std::nullopt;
-  GroupCatalog::Record record = {.directory = std::string(absl::StripSuffix(lines[3], "\n"))};
+  const std::vector<absl::string_view> lines = absl::StrSplit(text, absl::MaxSplits('\n', 4));
+  if (lines.size() != 5) return std::nullopt;
+  GroupCatalog::Record record = {.directory = std::string(absl::StripSuffix(lines[4], "\n"))};
+  if (!absl::SimpleAtoi(lines[3], &record.generation)) return std::nullopt;
   for (const absl::string_view word : absl::StrSplit(lines[2], ',', absl::SkipEmpty())) {
     uint64_t id = 0;
     if (absl::SimpleAtoi(word, &id)) record.voters.push_back(ReplicaId{id});
   }
   if (EncodeGroupRecord(record) != text) return std::nullopt;
   return record;
+}
+
+absl::StatusOr<bool> HasLogEntries(FileSystem& files, const std::string& directory) {
+  const absl::StatusOr<InspectedWal> log =
+      InspectWal(files, memory::BufferPool::Default(), directory + "/wal", nullptr);
+  if (!log.ok() && !absl::IsNotFound(log.status())) return log.status();
+  return log.ok() && log->last.index > LogIndex{0};
 }
 
 // Leaves the files that the group's owner has put there.
@@ -168,6 +177,9 @@ absl::StatusOr<GroupCatalog::Record> GroupCatalog::Admit(ClusterId id, Record wa
   if (known.ok() && known->state != State::kActive) wanted.state = State::kRejoined;
   if (known.ok() && (known->state == State::kRejoined || known->voters.empty()))
     wanted.voters = known->voters;
+  const absl::StatusOr<uint64_t> generation = AdmitLog(id, wanted.directory);
+  if (!generation.ok()) return generation.status();
+  wanted.generation = *generation;
   const std::lock_guard lock(mutex_);
   for (const auto& [other, record] : records_) {
     if (other != id && record.state != State::kDestroyed && record.directory == wanted.directory)
@@ -180,10 +192,34 @@ absl::StatusOr<GroupCatalog::Record> GroupCatalog::Admit(ClusterId id, Record wa
 // The lost disk may have returned, and a founder's log needs the voters until its first snapshot.
 absl::StatusOr<std::vector<ReplicaId>> GroupCatalog::ComputeVoters(const Record& admitted) {
   if (admitted.state == State::kActive || admitted.voters.empty()) return admitted.voters;
-  const absl::StatusOr<InspectedWal> log =
-      InspectWal(files_, memory::BufferPool::Default(), admitted.directory + "/wal", nullptr);
-  if (!log.ok() && !absl::IsNotFound(log.status())) return log.status();
-  return log.ok() && log->last.index > LogIndex{0} ? admitted.voters : std::vector<ReplicaId>();
+  const absl::StatusOr<bool> has_entries = HasLogEntries(files_, admitted.directory);
+  if (!has_entries.ok()) return has_entries.status();
+  return *has_entries ? admitted.voters : std::vector<ReplicaId>();
+}
+
+// Returns the generation to record. The log's is higher if the record was lost, or after a crash.
+absl::StatusOr<uint64_t> GroupCatalog::AdmitLog(ClusterId id, const std::string& directory) {
+  const uint64_t latest = Find(id).value_or(Record{}).generation;
+  absl::StatusOr<uint64_t> found = ReadLogGeneration(files_, directory);
+  if (!found.ok() || *found >= latest) return found;
+  absl::StatusOr<bool> has_data = HasSnapshotFile(files_, directory);
+  if (has_data.ok() && !*has_data) has_data = HasLogEntries(files_, directory);
+  if (!has_data.ok()) return has_data.status();
+  if (!*has_data) return latest;
+  return absl::DataLossError(
+      absl::StrCat("the log of ", NameOfGroup(id), " in ", directory,
+                   " was replaced, and may lack acknowledged writes; mount the newer disk, or add "
+                   "the group without voters in an empty directory"));
+}
+
+std::unique_ptr<FileSystem> GroupCatalog::WatchJoin(ClusterId id, const Record& admitted) {
+  if (HasSnapshotFile(files_, admitted.directory).value_or(false)) return nullptr;
+  Record joined = admitted;
+  ++joined.generation;
+  return GateFirstSnapshot([this, id, joined] {
+    const absl::Status marked = WriteLogGeneration(files_, joined.directory, joined.generation);
+    return marked.ok() ? Put(id, joined) : marked;
+  });
 }
 
 absl::StatusOr<GroupCatalog::Record> GroupCatalog::FindIntact(ClusterId id) {
@@ -214,7 +250,8 @@ absl::Status GroupCatalog::WriteFile(const std::string& path, const Record& reco
 absl::Status GroupCatalog::Put(ClusterId id, const Record& record) {
   const Record old = Find(id).value_or(Record{});
   absl::Status status;
-  if (old.voters != record.voters || old.directory != record.directory)
+  if (old.voters != record.voters || old.directory != record.directory ||
+      old.generation != record.generation)
     status = WriteFile(PathOf(id, old.state), record);
   if (status.ok() && old.state != record.state)
     status = files_.Rename({.from = PathOf(id, old.state), .to = PathOf(id, record.state)});

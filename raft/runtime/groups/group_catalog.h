@@ -1,8 +1,8 @@
 // The durable record of the groups that a process has, and of those that it has destroyed.
 //
 // Each group has one file, named "ID.STATE", so that a change of state is a rename and works on a
-// full disk. The file has four lines: "blixard-group 1", the CRC32C of the rest in decimal, the
-// initial voters separated by commas, and the absolute data directory.
+// full disk. The file has five lines: "blixard-group 1", the CRC32C of the rest in decimal, the
+// initial voters separated by commas, the log's generation, and the absolute data directory.
 #ifndef BLIXARD_RAFT_RUNTIME_GROUPS_GROUP_CATALOG_H_
 #define BLIXARD_RAFT_RUNTIME_GROUPS_GROUP_CATALOG_H_
 
@@ -33,6 +33,7 @@ class GroupCatalog {
     State state = State::kActive;
     std::vector<ReplicaId> voters{};
     std::string directory{};
+    uint64_t generation = 0;  // of the latest log that got data; see log_generation.h
 
     bool is_tombstone() const { return state >= State::kDestroying; }
     bool operator==(const Record&) const = default;
@@ -50,11 +51,15 @@ class GroupCatalog {
 
   // The record with which the group may start, given the one that its owner wants.
   // kFailedPrecondition if it would found a destroyed group again or use another group's directory,
-  // and kDataLoss if it would found an active one again. A replica that has joined gets no new
-  // voters. A founder that is admitted without voters is durably kRejoined when this returns.
+  // and kDataLoss if it would found an active one again or use a replaced log. A replica that has
+  // joined gets no new voters. A founder that is admitted without voters is durably kRejoined when
+  // this returns.
   absl::StatusOr<Record> Admit(ClusterId id, Record wanted);
   // The voters to start with: none for a rejoined replica whose log is empty.
   absl::StatusOr<std::vector<ReplicaId>> ComputeVoters(const Record& admitted);
+  // The disk for the snapshots of a replica that starts without voters, or null if it has joined
+  // already. Its first snapshot makes all earlier logs invalid, and counts as a call for the group.
+  std::unique_ptr<FileSystem> WatchJoin(ClusterId id, const Record& admitted);
   // The record of a group whose log exists. kNotFound, kFailedPrecondition or kDataLoss otherwise.
   absl::StatusOr<Record> FindIntact(ClusterId id);
   // Durable when it returns.
@@ -69,6 +74,7 @@ class GroupCatalog {
   std::string PathOf(ClusterId id, State state) const;
   absl::StatusOr<Record> Find(ClusterId id) const;
   absl::Status CheckHasLog(ClusterId id, const std::string& directory);
+  absl::StatusOr<uint64_t> AdmitLog(ClusterId id, const std::string& directory);
   absl::Status Load(const std::string& name);
   absl::Status WriteFile(const std::string& path, const Record& record);
   absl::StatusOr<std::unique_ptr<DirectoryLock>> LockOwnLog(ClusterId id,

@@ -124,13 +124,16 @@ absl::StatusOr<std::shared_ptr<Replica>> GroupSet::Start(
   config.async_tasks = true;
   // With one seed, all groups would campaign at the same tick and elect the same process.
   config.seed += static_cast<uint64_t>(config.cluster) * 0x9e3779b97f4a7c15;
+  std::unique_ptr<FileSystem> snapshot_files;
+  if (catalog_ != nullptr && config.voters.empty())
+    snapshot_files = catalog_->WatchJoin(config.cluster, *record);
   auto member = ShortageAsStatus(NameOfGroup(config.cluster), [&] {
     return ReplicaOnDisk::Make(config, disk,
                                {.transport = hub_.Join(config.cluster),
                                 .state_machine = parts.state_machine,
                                 .planner = parts.planner,
                                 .leadership = parts.leadership},
-                               std::move(on_failure), runtime_.get());
+                               std::move(on_failure), runtime_.get(), snapshot_files.get());
   });
   if (member.ok() && catalog_ != nullptr) {
     if (absl::Status recorded = catalog_->Put(config.cluster, *record); !recorded.ok())
@@ -141,8 +144,8 @@ absl::StatusOr<std::shared_ptr<Replica>> GroupSet::Start(
     Settle(config.cluster, nullptr);
     return member.status();
   }
-  const auto group =
-      std::make_shared<Group>(Group{runtime_, *std::move(member), record->directory});
+  const auto group = std::make_shared<Group>(
+      Group{runtime_, std::move(snapshot_files), *std::move(member), record->directory});
   Settle(config.cluster, group);
   return std::shared_ptr<Replica>(group, &group->member->replica());
 }

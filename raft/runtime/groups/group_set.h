@@ -57,6 +57,7 @@ class GroupSet {
   // A caller's handle keeps it alive.
   struct Group {
     std::shared_ptr<SharedRuntime> runtime{};
+    std::unique_ptr<FileSystem> snapshot_files{};  // of `member`; may be null
     std::unique_ptr<ReplicaOnDisk> member{};
     std::string directory{};
   };

@@ -81,14 +81,16 @@ absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> ReplicaOnDisk::Start(
 
 absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> ReplicaOnDisk::Make(
     const ReplicaConfig& config, const DiskOptions& disk, const ReplicaOnDiskParts& parts,
-    std::function<void(const absl::Status&)> on_failure, SharedRuntime* shared) {
+    std::function<void(const absl::Status&)> on_failure, SharedRuntime* shared,
+    FileSystem* snapshot_files) {
   if (absl::Status valid = Validate(config, disk); !valid.ok()) return valid;
   std::unique_ptr<ReplicaOnDisk> made(new ReplicaOnDisk);
   if (absl::Status there = MakeDirectories(made->files_, disk.directory); !there.ok()) return there;
   absl::StatusOr<OpenedWal> log = OpenLog(made->files_, config, disk, shared != nullptr);
   if (!log.ok()) return log.status();
   made->wal_ = std::move(log->wal);
-  auto snapshots = OpenSnapshots(made->files_, config, disk, shared != nullptr);
+  if (snapshot_files == nullptr) snapshot_files = &made->files_;
+  auto snapshots = OpenSnapshots(*snapshot_files, config, disk, shared != nullptr);
   if (!snapshots.ok()) return snapshots.status();
   made->snapshots_ = *std::move(snapshots);
   ReplicaConfig resolved = config;

@@ -111,6 +111,12 @@ class GroupLifecycleTest : public testing::Test {
     Write();
   }
 
+  // Makes a voter that runs on an empty disk a member again.
+  void Readmit(uint64_t host) const {
+    for (const auto type : {kRemove, kAddLearner, kAddVoter})
+      Change({.changes = {{type, raft::ReplicaId{host}}}});
+  }
+
   void AddThirty(uint64_t host) {
     for (uint64_t group = 1; group <= 30; ++group)
       ASSERT_EQ(Add(host, raft::ClusterId{group}), Code::kOk);
@@ -290,6 +296,62 @@ TEST_F(GroupLifecycleTest, FounderReopensWhenItsDiskReturnsAfterAJoin) {
   std::filesystem::rename(Path(9), Path(1));
   ASSERT_EQ(Reopen(1), Code::kOk);
   Write();
+}
+
+TEST_F(GroupLifecycleTest, ReplacedDiskCannotOutvoteAnAcknowledgedWrite) {
+  StartAll(3);
+  Found({1, 2, 3});
+  Await([&] { return raft::AwaitReadable(*At(1)).ok(); });
+  Restart(1);
+  std::filesystem::rename(Path(1), Path(9));
+  config_.voters.clear();
+  ASSERT_EQ(Add(1), Code::kOk);
+  Readmit(1);
+  Await([&] { return raft::AwaitReadable(*At(3)).ok(); });
+  Restart(3);
+  Write();
+  Await([&] { return raft::AwaitReadable(*At(2)).ok(); });
+  const size_t written = shards_[2].back().state.journal().size();
+  for (const uint64_t host : {1, 2}) Restart(host);
+  std::filesystem::rename(Path(1), Path(8));
+  std::filesystem::rename(Path(9), Path(1));
+  EXPECT_EQ(Reopen(1), Code::kDataLoss);
+  if (At(1) == nullptr) {
+    std::filesystem::remove_all(Path(1));
+    std::filesystem::rename(Path(8), Path(1));
+    ASSERT_EQ(Reopen(1), Code::kOk);
+  }
+  ASSERT_EQ(Reopen(3), Code::kOk);
+  Await([&] { return raft::AwaitReadable(*At(3)).ok(); });
+  EXPECT_GE(shards_[3].back().state.journal().size(), written);
+}
+
+// Process 1 starts on any of its disks. An empty one is readmitted or left empty.
+TEST_F(GroupLifecycleTest, OfAllDisksWithDataOnlyTheLatestStarts) {
+  StartAll(3);
+  Found({1, 2, 3});
+  Await([&] { return raft::AwaitReadable(*At(1)).ok(); });
+  config_.voters.clear();
+  std::mt19937 random(TestSeed());
+  std::vector<uint64_t> filled = {10};  // oldest first; each is at Path(disk) while unmounted
+  uint64_t disk = filled.back();
+  for (int step = 0; step < 30; ++step) {
+    SCOPED_TRACE(absl::StrCat("seed ", TestSeed(), ", step ", step));
+    Restart(1);
+    std::filesystem::rename(Path(1), Path(disk));
+    // The founder's log needs its voters, which a destruction forgets.
+    if (filled.size() > 1 && random() % 4 == 0) {
+      ASSERT_EQ(hosts_[1]->DestroyGroup(kShard), absl::OkStatus());
+    }
+    disk = 10 + random() % 5;
+    std::filesystem::create_directory(Path(disk));
+    std::filesystem::rename(Path(disk), Path(1));
+    const bool is_empty = std::ranges::count(filled, disk) == 0;
+    ASSERT_EQ(Add(1), is_empty || disk == filled.back() ? Code::kOk : Code::kDataLoss);
+    if (!is_empty || random() % 2 == 0) continue;
+    Readmit(1);
+    filled.push_back(disk);
+  }
 }
 
 TEST_F(GroupLifecycleTest, InterruptedDestructionIsFinishedAndSparesOtherFiles) {
