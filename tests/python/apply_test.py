@@ -473,6 +473,24 @@ class PlanningTest(ApplyCase):
         self.assertEqual(seen, {"ok", "failed"})
 
 
+class CountLimitsTest(ApplyCase):
+    def check_limit(self, section: str, limit: int, **keys: Any) -> None:
+        def text(first: int, end: int) -> str:
+            objects: dict[str, Any] = {section: [{"name": f"x{i}"} | keys for i in range(first, end)]}
+            return manifest(**objects)
+
+        self.apply(text(0, limit - 1))
+        self.assertNotIn("cannot predict", self.apply(text(limit - 2, limit), flags="--dry-run"))
+        self.apply(text(limit - 2, limit + 1), "cannot predict", f"limit of {limit} {section}", flags="--dry-run")
+        self.apply(text(limit - 2, limit + 1), "1 created", "1 failed", code=1)
+
+    def test_groups_of_a_tenant(self) -> None:
+        self.check_limit("groups", 1000, tenant="shop", rules={"apart": "node"})
+
+    def test_pools_that_fit_only_singly(self) -> None:
+        self.check_limit("pools", 4096)
+
+
 class RolesTest(ApplyCase):
     def setUp(self) -> None:
         self.start_with_tls()

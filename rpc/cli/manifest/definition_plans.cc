@@ -1,13 +1,21 @@
 // Plans the settings, nodes, tenants, groups and pools of a manifest.
 #include <algorithm>
+#include <cstddef>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "rpc/cli/manifest/object_changes.h"
 #include "rpc/cli/manifest/objects.h"
 #include "rpc/cli/manifest/plan_builder.h"
 #include "rpc/client/preconditions.h"
+#include "scheduler/model/pool_spec.h"
+#include "scheduler/replicated/planned/owned_groups.h"
+#include "scheduler/state/fleet.h"
+#include "scheduler/state/groups.h"
+#include "scheduler/state/tenants.h"
 
 namespace blixard::rpc::manifest {
 namespace {
@@ -189,6 +197,43 @@ void PlanPool(PlanBuilder& builder, const Pool& stated) {
   if (!builder.plan.phases[kPools].details.empty()) builder.MarkEnabler();
 }
 
+// Changes are sent concurrently, so any of those that add an object may be the one too many.
+void DoubtBeyondLimits(PlanBuilder& builder) {
+  const LiveObjects& live = builder.live;
+  // The live tenants include all that get a quota, and each VM can add another.
+  std::map<std::string, size_t> by_kind = {
+      {"node", live.nodes.size()},
+      {"tenant", live.tenants.size() + static_cast<size_t>(builder.files.manifest().vms_size())},
+      {"group", live.groups.size()},
+      {"pool", live.pools.size()}};
+  const std::map<std::string, size_t> limits = {{"node", scheduler::Fleet::kMaxNodes},
+                                                {"tenant", scheduler::kMaxTenants},
+                                                {"group", scheduler::kMaxGroups},
+                                                {"pool", scheduler::kMaxPools}};
+  std::map<std::string, size_t> groups_by_tenant;
+  for (const auto& [key, group] : live.groups) ++groups_by_tenant[key.first];
+  for (const Phase id : {kDefinitions, kPools}) {
+    PhasePlan& phase = builder.plan.phases[id];
+    for (const Detail& change : phase.details) {
+      if (change.action() != "create") continue;
+      ++by_kind[change.kind()];
+      if (change.kind() == "group") ++groups_by_tenant[change.tenant()];
+    }
+    for (size_t i = 0; i < phase.details.size(); ++i) {
+      const Detail& change = phase.details[i];
+      if (change.action() != "create" && change.kind() != "tenant") continue;
+      const auto check = [&](const char* scope, size_t count, size_t limit) {
+        if (count <= limit) return;
+        phase.doubts.emplace(i, absl::StrCat("together they may exceed the ", scope, "'s limit of ",
+                                             limit, " ", change.kind(), "s"));
+      };
+      check("cluster", by_kind[change.kind()], limits.at(change.kind()));
+      if (!change.tenant().empty())
+        check("tenant", groups_by_tenant[change.tenant()], scheduler::kMaxGroupsPerTenant);
+    }
+  }
+}
+
 }  // namespace
 
 void PlanDefinitions(PlanBuilder& builder) {
@@ -199,6 +244,7 @@ void PlanDefinitions(PlanBuilder& builder) {
   for (const auto& [key, group] : builder.live.groups) NoteIfStrict(group, builder.plan);
   for (const Group& group : manifest.groups()) PlanGroup(builder, group);
   for (const Pool& pool : manifest.pools()) PlanPool(builder, pool);
+  if (builder.options.dry_run) DoubtBeyondLimits(builder);
 }
 
 }  // namespace blixard::rpc::manifest
