@@ -35,7 +35,13 @@ bool HasProcess(const Guest& guest) {
 GuestReconciler::Result GuestReconciler::Step(const Assignment& assignment, Clock::time_point now,
                                               const std::function<bool()>& is_current) {
   if (assignment.generation != assignment_.generation || assignment.action != assignment_.action) {
-    progress_ = {};
+    // The order to receive gets the next generation when the source is told to send, so the guest
+    // may be here already. Another migration is at least two generations away.
+    const bool stays_admitted = assignment.action == Action::kReceive &&
+                                assignment_.action == Action::kReceive &&
+                                assignment.generation == assignment_.generation + 1 &&
+                                progress_.attempted && progress_.error.ok();
+    progress_ = {.attempted = stays_admitted};
     caller_.request_stop();
   }
   assignment_ = assignment;
@@ -294,6 +300,7 @@ GuestReconciler::Result GuestReconciler::Receive(const Guest& guest) {
       return AwaitIdle(guest);
     }
     progress_.attempted = true;
+    // The leader knows this message (kGuestHasArrived).
     progress_.error = HasProcess(guest) && guest.state != GuestState::kReceiving
                           ? absl::AlreadyExistsError("the guest is already active on the target")
                           : hypervisor_.CheckReceive(assignment_);

@@ -197,6 +197,22 @@ TEST_F(MigrationTest, TargetRefusesWithAReason) {
   EXPECT_THAT(target_.Step(Order(kReceive, 3)), StartsWith("failed: the guest is already active"));
 }
 
+TEST_F(MigrationTest, TargetAdmitsAGuestOncePerMigration) {
+  uint64_t generation = 0;
+  for (const GuestState state :
+       {GuestState::kAbsent, GuestState::kReceiving, GuestState::kRunning}) {
+    generation += 10;
+    target_host_.Set(kVm, GuestState::kAbsent);
+    EXPECT_EQ(target_.Step(Order(kReceive, generation)), "migrating");
+    target_host_.Set(kVm, state);
+    EXPECT_EQ(target_.Step(Order(kReceive, generation + 1)), "migrating");
+    EXPECT_EQ(target_.report().generation, generation + 1);
+  }
+  EXPECT_EQ(target_host_.count("CheckReceive 1"), 3);
+  EXPECT_THAT(target_.Step(Order(kReceive, generation + 3)),
+              StartsWith("failed: the guest is already active"));
+}
+
 TEST_F(MigrationTest, TransferShowsItsProgressAndIsAbortedOnceItStalls) {
   BeginTransfer();
   const auto pass = [&](int seconds, uint64_t bytes) {
