@@ -268,6 +268,42 @@ TEST(OperationsSimulationTest, RolloutLeavesRoomForLostVms) {
   EXPECT_GT(drains, seeds.count);
 }
 
+// Host b is drained to the returned host a, while both agents are slow at random.
+void ExpectFairProbation(uint64_t seed) {
+  const bool is_broken = seed % 4 == 0;
+  SimulatedHosts hosts(seed);
+  TestCluster cluster(hosts);
+  cluster.Do(calls::Configure([](stored::Settings& all) { all.set_host_settle_seconds(1); }));
+  for (const char* name : {"a", "b"}) {
+    cluster.Do(calls::AddNode({.name = name, .capacity = Size(8)}));
+    hosts.Install(name, "t");
+    hosts[name] = {};
+  }
+  cluster.Wait(30);
+  for (const char* vm : {"watched-x", "watched-y"})
+    cluster.Do(calls::Submit(vm, {.node = "b", .template_name = "t"}));
+  cluster.Wait(30);
+  const uint64_t id = cluster.Do(calls::Maintain());
+  const auto rollout = [&]() -> const Operation& { return cluster.table().operation(id); };
+  for (int second = 0; !IsFinished(rollout()) && !rollout().maintenance().is_paused(); ++second) {
+    ASSERT_LT(second, 300) << rollout().reason();
+    hosts["a"].fails_transfers = hosts["b"].stalls_transfers = is_broken;
+    cluster.Wait(1);
+    for (const auto& probation : rollout().maintenance().probations())
+      ASSERT_TRUE(is_broken || probation.failures() == 0) << "a healthy host is blamed";
+  }
+  EXPECT_EQ(rollout().reason().find("has failed twice") != std::string::npos, is_broken)
+      << rollout().reason();
+}
+
+TEST(OperationsSimulationTest, RolloutBlamesATargetOnlyForFailedTransfers) {
+  const SeedRange seeds = SeedRange::FromEnvironment();
+  for (uint64_t seed = seeds.first; seed < seeds.end() && !HasFailure(); ++seed) {
+    const SeedScope scope(seed);
+    ExpectFairProbation(seed);
+  }
+}
+
 }  // namespace
 
 }  // namespace blixard::scheduler::lifecycle

@@ -145,8 +145,13 @@ stored::VmState SimulatedHosts::Execute(const std::string& name, Host& host,
       if (!host.running.contains(vm)) return stored::VM_STOPPED;
       if (is_first_attempt()) host.sending[vm] = assignment.peer;
       return host.sending.contains(vm) ? stored::VM_MIGRATING : stored::VM_FAILED;
-    case Action::kReceive:
-      return stored::VM_MIGRATING;
+    case Action::kReceive: {
+      // The target of a guest named "watched..." also reports during the transfer: its failure, as
+      // any agent may, and its arrival, as an agent that has just restarted does.
+      if (!vm_name.starts_with("watched")) return stored::VM_MIGRATING;
+      const bool fails = host.fails_transfers && hosts_.at(assignment.peer).sending.contains(vm);
+      return fails || host.running.contains(vm) ? stored::VM_FAILED : stored::VM_MIGRATING;
+    }
     case Action::kStop:
     case Action::kDelete:
       if (host.stalls_stops && host.running.contains(vm)) return stored::VM_STOPPING;
@@ -222,6 +227,9 @@ std::optional<Call> SimulatedHosts::Reconcile(const std::string& name, Host& hos
       guest.set_vm(vm);
       guest.set_generation(state.first);
       guest.set_state(state.second);
+      if (state.second == stored::VM_FAILED && host.running.contains(vm) &&
+          host.running[vm].starts_with("watched"))
+        guest.set_message("the guest is already active on the target");
       if (!installed_.contains(name) || !host.running.contains(vm) || host.cpus[vm].empty())
         continue;
       report.add_cpus(host.cpus[vm]);

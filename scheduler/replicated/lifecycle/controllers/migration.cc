@@ -23,6 +23,9 @@ namespace {
 using stored::Migration;
 
 constexpr char kMigrationTimedOut[] = "the migration timed out";
+// An agent that has just restarted, or one up to 0.3.0, refuses a guest that has arrived before the
+// order for its transfer. Only the message tells that from a failure.
+constexpr char kGuestHasArrived[] = "the guest is already active on the target";
 
 NodeId TargetOf(const PlacedVmRecord& guest) { return NodeId{guest.record.migration().target()}; }
 
@@ -413,9 +416,7 @@ void ReportMigration(Editor& editor, PlacedVmRecord guest, NodeId node, stored::
     if (is_awaited && (state == stored::VM_RUNNING || state == stored::VM_STOPPED))
       Settle(editor, guest, state);
   } else if (state == stored::VM_FAILED) {
-    // A target that gets the transfer's order late finds the guest running, and reports that as a
-    // failure. A target that is really broken also fails to prepare for the retry.
-    if (is_awaited || phase != Migration::TRANSFER)
+    if (phase != Migration::TRANSFER || guest.record.message() != kGuestHasArrived)
       CountArrival(editor, TargetOf(guest), Arrival::kReceiveFailed);
     AbortMigration(editor, guest,
                    absl::StrCat("the migration failed on ", editor.Describe(node), ": ",
