@@ -87,17 +87,20 @@ class DiskSimulation final : private HostEnvironment {
     cluster_.RestoreBackup(cluster_.Snapshot());
     vm.stale_copy = std::exchange(vm.disk, "h1");
     hosts_["h0"].running.clear();
+    if (OneIn(3)) FenceAndRepair("h0");
     const uint64_t evidence = random_.Below(3);
+    Define("h0", id).set_stopped(true);
     if (evidence != 0) hosts_["h0"].definitions.clear();
     if (evidence != 1) Define("h1", id).set_stopped(true);
     Host& late = hosts_[AnyHost()];
     late.is_connected = false;
+    if (OneIn(6)) vm.may_be_released = Try(calls::Delete("db"));
     for (int second = 0; second < 6 * kLease; ++second) {
       if (OneIn(4)) Try(OneIn(3) ? calls::Stop("db") : calls::Start("db"));
       late.is_connected |= second >= kLease || OneIn(2);
       Wait(1);
     }
-    vm.may_be_released = Try(calls::Delete("db"));
+    vm.may_be_released |= Try(calls::Delete("db"));
     Wait(2 * kLease);
   }
 
@@ -222,11 +225,15 @@ class DiskSimulation final : private HostEnvironment {
     }
   }
 
-  void Replace(const std::string& name) {
+  void FenceAndRepair(const std::string& name) {
     hosts_[name].PowerOff();
     cluster_.Do(calls::Fence(name, RecordOf(name).incarnation()));
-    hosts_[name].host_id += "x";
     hosts_[name].Repair();
+  }
+
+  void Replace(const std::string& name) {
+    FenceAndRepair(name);
+    hosts_[name].host_id += "x";
   }
 
   void Rehearse() {
@@ -287,9 +294,12 @@ class DiskSimulation final : private HostEnvironment {
     const bool keeps_domain = !OneIn(3);
     if (keeps_domain) Define(host, id).set_stopped(true);
     cluster_.RestoreBackup(backup);
+    has_lost_first_run_ = true;
     cluster_.Wait(3 * kLease);
     EXPECT_FALSE(keeps_domain && cluster_.table().vm(id).config().never_ran())
         << vm.name << " would get an empty disk, or be refused its own";
+    if (!OneIn(4)) Try(calls::Start(vm.name));
+    cluster_.Wait(kLease);
     vm.may_be_released = Try(calls::Delete(vm.name));
     Wait(2 * kLease);
   }
@@ -329,7 +339,11 @@ class DiskSimulation final : private HostEnvironment {
         << vm.name << " starts on " << guest.host << ", which has left the pool";
     EXPECT_NE(vm.stale_copy, StorageOf(guest)) << vm.name << " boots a stale copy of its disk";
     if (vm.disk.empty()) vm.disk = StorageOf(guest);
-    if (vm.disk != StorageOf(guest)) return false;
+    if (vm.disk != StorageOf(guest)) {
+      EXPECT_FALSE(has_lost_first_run_ && cluster_.table().vm(guest.id).config().never_ran())
+          << vm.name << " gets a second, empty disk";
+      return false;
+    }
     calls::Body::Report::Guest& report = hosts_[guest.host].details[guest.id];
     report.set_prepared(true);
     if (vm.is_reported) report.mutable_disks()->set_size_gib(kImageGib);
@@ -371,7 +385,8 @@ class DiskSimulation final : private HostEnvironment {
   SimulatedHosts hosts_;
   TestCluster cluster_{hosts_};
   std::set<std::string> mounted_ = {"h0", "h1", "h2"};  // the hosts that reach the shared storage
-  bool is_pool_new_ = false;  // no agent can have reacted to its change yet
+  bool is_pool_new_ = false;         // no agent can have reacted to its change yet
+  bool has_lost_first_run_ = false;  // by a restore
   std::map<uint64_t, Vm> vms_;
   uint64_t destroyed_ = 0;
 };

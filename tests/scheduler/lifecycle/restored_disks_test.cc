@@ -165,5 +165,121 @@ TEST_F(RestoredDisksTest, ForeignDomainBlocksOnlyARestoredVmWithAClaim) {
   ExpectRefused(calls::Start("db"), OutcomeCode::kUnsuitable, "node \"b\"");
 }
 
+TEST_F(RestoredDisksTest, FencedHostThatReturnsWithoutTheDomainBootsNoStaleCopy) {
+  BootWith(30, {.local_disks = true});
+  for (const bool has_domain : {true, false}) {
+    RestoreBackup(Snapshot());
+    PowerOffAndFence("a");
+    Wait(20);
+    hosts["a"].Repair();
+    if (has_domain) Define("a", table().cluster().owner().id());
+    Wait(60);
+    EXPECT_EQ(hosts.HostsOf("db").size(), has_domain ? 1U : 0U);
+  }
+}
+
+TEST_F(RestoredDisksTest, LocalDisksWithoutADomainInTheBackupMayHaveMovedAgain) {
+  BootWith(30, {.local_disks = true});
+  DoAndWait(calls::Stop("db"));
+  DoAndWait(calls::Lifecycle("db", [](calls::Body& body) {
+    body.mutable_migrate()->set_target("c");
+    body.mutable_migrate()->set_disks_moved(true);
+  }));
+  // The second backup has the operator's word, which is as old as the backup.
+  for (int restores = 0; restores < 2; ++restores) {
+    RestoreAfterRunOn("");
+    ASSERT_TRUE(IsBlocked(table().vm(VmIdOf("db"))));
+    Do(calls::Unblock("db"));
+  }
+  DoAndWait(calls::Start("db"));
+  ExpectRunsOnlyOn("db", "c");
+}
+
+TEST_F(RestoredDisksTest, DeletionBeforeTheHostsReportProvesAReleaseOnlyInAPool) {
+  for (const std::string storage : {"pool", "local", "undeclared"}) {
+    if (storage == "undeclared") DeletePools();
+    const uint64_t id = BootWith(3, {.local_disks = storage == "local"});
+    DoAndWait(calls::Stop("db"));
+    RestoreBackup(Snapshot());
+    Do(calls::Delete("db"));
+    Wait(30);
+    EXPECT_EQ(table().disks(id).state(),
+              storage == "pool" ? stored::Disks::RELEASED : stored::Disks::KEPT)
+        << storage;
+  }
+}
+
+TEST_F(RestoredDisksTest, HostWithoutTheDomainIsNotKnownToHaveUndeclaredDisks) {
+  DeletePools();
+  for (const std::string evidence : {"none", "domain", "start"}) {
+    BootWith(3);
+    const uint64_t id = RestoreAfterRunOn(evidence == "domain" ? "a" : "");
+    if (evidence == "start") DoAndWait(calls::Start("db"));
+    DoAndWait(calls::Delete("db"));
+    EXPECT_EQ(table().disks(id).state(),
+              evidence == "none" ? stored::Disks::KEPT : stored::Disks::RELEASED)
+        << evidence;
+  }
+}
+
+// The backup has "db" on host a, before its prepare program has run.
+class RestoredNewVmTest : public RestoredDisksTest {
+ protected:
+  void Create() {
+    for (const char* host : {"a", "b", "c"}) hosts.Install(host, "made", /*prepares=*/true);
+    Wait(3);
+    Do(calls::Submit("db", {.node = "a", .template_name = "made"}));
+  }
+};
+
+TEST_F(RestoredNewVmTest, GetsNoSecondDiskWhenItsHostIsFenced) {
+  DeletePools();
+  Create();
+  RestoreBackup(Snapshot());
+  PowerOffAndFence("a");
+  Wait(60);
+  ASSERT_EQ(hosts.starts("db"), 0);
+  DoAndWait(calls::Unblock("db"));
+  EXPECT_EQ(hosts.starts("db"), 1);
+}
+
+TEST_F(RestoredNewVmTest, WaitsUntilAHostReportsItsDomain) {
+  DeletePools();
+  for (const char* host : {"a", "c"}) {
+    Create();
+    RestoreBackup(Snapshot());
+    Wait(60);
+    EXPECT_THAT(Status("db").message, testing::HasSubstr("since the backup"));
+    Define(host, table().cluster().owner().id());
+    hosts[host].agent = {};
+    Wait(60);
+    ExpectRunsOnlyOn("db", "a");
+    DoAndWait(calls::Delete("db"));
+  }
+}
+
+TEST_F(RestoredNewVmTest, StartsIfItsDisksCanBeOnOnlyOnePool) {
+  for (const bool books_pool : {true, false}) {
+    if (!books_pool) DeletePools();
+    Create();
+    if (!books_pool)
+      Do(calls::SetPool({.name = "all", .capacity = 100, .is_default_storage = true}));
+    RestoreBackup(Snapshot());
+    Wait(60);
+    ExpectRunsOnlyOn("db", "a");
+    DoAndWait(calls::Delete("db"));
+  }
+}
+
+TEST_F(RestoredNewVmTest, ClaimsNoUnmarkedDomainWhileItWaits) {
+  DeletePools();
+  Create();
+  RestoreBackup(Snapshot());
+  for (const Call& call : {calls::Stop("db"), calls::Delete("db")}) {
+    Do(call);
+    EXPECT_FALSE(ListAssignments(state(), IdOf("a")).at(0).claims.domain);
+  }
+}
+
 }  // namespace
 }  // namespace blixard::scheduler::lifecycle

@@ -16,6 +16,7 @@
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/move_groups.h"
 #include "scheduler/replicated/store/ownership.h"
@@ -336,7 +337,13 @@ void StartDeletion(Editor& editor, const PlacedVmRecord& guest) {
   SetResources(guest.vm.resources, deletion);
   deletion.set_node(record.node());
   deletion.set_generation(GenerationOf(editor.table(), record) + 1);
-  deletion.set_may_run_elsewhere(!record.status().departure().empty() && !record.unblocked());
+  // The order to remove the domain destroys the evidence that the disks have not moved.
+  const bool is_unseen = PredatesRestore(editor, guest.id()) &&
+                         IsUnseenSinceRestore(editor, editor.table().node(guest.vm.node));
+  if (is_unseen) ForgetHostOfUndeclaredDisks(editor, guest);
+  const bool may_have_left = (!record.status().departure().empty() && !IsFirstRunInDoubt(record)) ||
+                             (is_unseen && HasLocalDisks(editor.table(), guest.ref()));
+  deletion.set_may_run_elsewhere(may_have_left && !record.unblocked());
   deletion.set_unblocked(record.unblocked());
   const std::optional<stored::Disks> disks = editor.FindDisks(guest);
   // The record takes over from the stopping guest's hold, so that the disks count once.

@@ -14,6 +14,7 @@
 #include "scheduler/replicated/lifecycle/controllers/unknown_guests.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/holds.h"
+#include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/lifecycle/planning/disruption.h"
 
@@ -60,6 +61,8 @@ void ApplyStatus(const Reported& reported, stored::VmRecord& vm) {
 // nothing, because an embedded hypervisor may have a status for a VM that has only moved to it.
 bool HasRunSinceBackup(const Editor& editor, const PlacedVmRecord& guest,
                        const Reported& reported) {
+  if (IsFirstRunInDoubt(guest.record))
+    return reported.has_status() || reported.state() == stored::VM_RUNNING;
   return guest.record.config().never_ran() && !guest.record.has_status() && reported.has_status() &&
          editor.table().node(guest.vm.node).awaits_report() && PredatesRestore(editor, guest.id());
 }
@@ -133,7 +136,7 @@ void ReportHost(Editor& editor, NodeId node, stored::NodeRecord& record) {
 
 void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Reported& reported) {
   // A report on an earlier order can end the restore, so it counts for this.
-  if (node == guest.vm.node) BlockIfDomainIsGone(editor, guest, reported);
+  if (node == guest.vm.node) DoubtDisksIfDomainIsGone(editor, guest, reported);
   if (reported.generation() != GenerationOf(editor.table(), guest.record)) return;
   if (editor.table().node(node).fenced() && reported.state() != stored::VM_STOPPED) return;
   stored::VmRecord& record = guest.record;
@@ -142,7 +145,7 @@ void ReportGuest(Editor& editor, NodeId node, PlacedVmRecord guest, const Report
   if (reported.state() == stored::VM_RUNNING && !editor.table().node(node).checks_owner())
     ClaimUnmarked(editor, record);
   if (node == guest.vm.node && editor.state().level() >= kAutomationLevel) {
-    if (HasRunSinceBackup(editor, guest, reported)) record.mutable_config()->clear_never_ran();
+    if (HasRunSinceBackup(editor, guest, reported)) NoteFirstRun(record);
     ApplyStatus(reported, record);
     if (record.has_status() && editor.state().level() < kSafetyLevel) {
       record.mutable_status()->clear_console();

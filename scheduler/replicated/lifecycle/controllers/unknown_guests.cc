@@ -11,6 +11,7 @@
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
+#include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/store/ownership.h"
 
@@ -151,7 +152,7 @@ void NoteRunsSinceBackup(Editor& editor, NodeId node) {
   for (const uint64_t vm : vms) {
     if (editor.IsFull()) return;
     PlacedVmRecord guest = editor.VmWithRecord(vm);
-    guest.record.mutable_config()->clear_never_ran();
+    NoteFirstRun(guest.record);
     editor.Put(guest);
   }
 }
@@ -179,15 +180,33 @@ void BlockIfDefinedElsewhere(Editor& editor, NodeId node, const NodeRecord& befo
   }
 }
 
-void BlockIfDomainIsGone(Editor& editor, PlacedVmRecord& guest,
-                         const stored::LifecycleRequest::Report::Guest& reported) {
+void DoubtDisksIfDomainIsGone(Editor& editor, PlacedVmRecord& guest,
+                              const stored::LifecycleRequest::Report::Guest& reported) {
   // An agent that leaves a foreign domain alone has no status either, but says why.
   const bool is_gone = reported.state() == stored::VM_STOPPED && !reported.has_status() &&
                        reported.message().empty();
-  const bool was_there = guest.record.has_status() && guest.record.status().departure().empty();
-  if (is_gone && was_there && OwesReport(editor.table().node(guest.vm.node)) &&
-      HasLocalDisks(editor.table(), guest.ref()))
+  const stored::VmRecord& vm = guest.record;
+  if (!is_gone || !vm.status().departure().empty() || !PredatesRestore(editor, guest.id())) return;
+  const NodeRecord& node = editor.table().node(guest.vm.node);
+  if (!OwesReport(node) && !node.fenced()) return;  // a fence waives the report
+  if (node.checks_owner()) ForgetHostOfUndeclaredDisks(editor, guest);
+  if (vm.has_status() && HasLocalDisks(editor.table(), guest.ref()))
     BlockAsDeparted(editor, guest, "the guest has left the host of its disks since the backup");
+}
+
+bool IsUnseenSinceRestore(const Editor& editor, const NodeRecord& node) {
+  return OwesReport(node) ||
+         (HasAgent(node) && node.fenced() &&
+          node.fenced_incarnation() <= editor.table().cluster().generation_base());
+}
+
+void ForgetHostOfUndeclaredDisks(Editor& editor, const PlacedVmRecord& guest) {
+  std::optional<stored::Disks> disks = editor.FindDisks(guest);
+  if (!disks || !disks->has_host() || disks->local() || disks->report().has_local() ||
+      !disks->pool().empty() || !disks->other_pools().empty())
+    return;
+  disks->mutable_host()->clear_registration();
+  editor.Put(guest.id(), *disks);
 }
 
 Result PrepareAdoption(const Editor& editor, NodeId node, stored::Submission& request) {

@@ -30,8 +30,13 @@ void NoteRunsSinceBackup(Editor& editor, NodeId node);
 // VM until an operator says where its disks are. The first looks for stopped domains on other
 // storage in the node's stored record, and the second takes a report of the VM's own node.
 void BlockIfDefinedElsewhere(Editor& editor, NodeId node, const stored::NodeRecord& before);
-void BlockIfDomainIsGone(Editor& editor, PlacedVmRecord& guest,
-                         const stored::LifecycleRequest::Report::Guest& reported);
+void DoubtDisksIfDomainIsGone(Editor& editor, PlacedVmRecord& guest,
+                              const stored::LifecycleRequest::Report::Guest& reported);
+// Disks that are declared neither local nor shared block no VM, since any migration removes a
+// domain. But after this, their release is unproven until the guest has run again.
+void ForgetHostOfUndeclaredDisks(Editor& editor, const PlacedVmRecord& guest);
+// Whether the node owes a report after a restore, or was fenced before it had joined.
+bool IsUnseenSinceRestore(const Editor& editor, const stored::NodeRecord& node);
 
 // Checks that the node's guest with the ID `request.vm()` can become a VM, and gives the request
 // the guest's state.

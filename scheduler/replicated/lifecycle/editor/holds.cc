@@ -7,6 +7,7 @@
 #include "scheduler/operations/ties.h"
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/lifecycle/editor/progress.h"
+#include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/store/record_fields.h"
 
@@ -61,7 +62,7 @@ void Terminate(Editor& editor, const PlacedVmRecord& guest, const Holding& from,
   // A VM that has only moved books its pools itself.
   hold.set_keeps_pools(removal.reason != stored::Hold::SUPERSEDED &&
                        editor.state().level() >= kSafetyLevel);
-  hold.set_expects_guest(ExpectsGuest(guest.record));
+  hold.set_expects_guest(ExpectsGuest(guest.record) && !IsFirstRunInDoubt(guest.record));
   hold.set_moved_by(removal.moved_by);
   hold.set_claims_unmarked(guest.record.config().claims_unmarked());
   if (copy == Copy::kDown) hold.clear_vcpu_milli();

@@ -2,17 +2,48 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "glog/logging.h"
 #include "scheduler/replicated/format/lifecycle_limits.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
+#include "scheduler/replicated/lifecycle/editor/views.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
 #include "scheduler/replicated/store/lifecycle_table.h"
 #include "scheduler/replicated/store/ownership.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
+
+// It is stored as the VM's departure, and so must not change.
+constexpr char kMayHaveMadeDisks[] =
+    "the guest may have made its disks on any host since the backup";
+
+// O(nodes) for a VM that has yet to make its disks.
+bool MayHaveDisksElsewhere(const ClusterState& state, uint64_t id, const stored::VmRecord& vm) {
+  const LifecycleTable& table = state.lifecycle();
+  if (!vm.config().never_ran() || vm.has_status() ||
+      !table.index().preparing_hosts.contains(vm.options().template_name()))
+    return false;
+  const std::optional<stored::Disks> disks = FindDisks(state, id);
+  if (!disks || disks->claims_pool()) return false;
+  bool is_shared = true;
+  table.records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
+    const NodeId node{static_cast<uint32_t>(record.id())};
+    is_shared = !HasAgent(record.node()) ||
+                FindDiskReach(table, state.ledger().fleet(), node, *disks) == DiskReach::kKnown;
+    return is_shared;
+  });
+  return !is_shared;
+}
+
+// Whether the VM has not started since its local disks were moved.
+bool HasUnusedLocalDisks(const ClusterState& state, uint64_t id, const stored::VmRecord& vm) {
+  return vm.stopped() && !vm.has_status() && !vm.config().never_ran() &&
+         state.lifecycle().node(NodeId{vm.node()}).checks_owner() &&
+         FindDisks(state, id).value_or(stored::Disks()).local();
+}
 
 // Returns false if the record is to be erased. Migrations and terminations may long be over, and
 // fences lifted. The nodes' reports say where the guests really are.
@@ -34,6 +65,7 @@ bool Adapt(const LifecycleRecords& all, stored::Record& record) {
   if (record.has_vm()) record.mutable_vm()->clear_migration();
   if (record.has_event()) record.mutable_event()->clear_term();
   if (record.has_vm()) record.mutable_vm()->clear_presumed_ended();
+  if (!record.vm().status().departure().empty()) record.mutable_vm()->clear_unblocked();
   const stored::Record* preemptor = all.Find(RecordKind::kOperation, record.vm().preempted_by());
   if (preemptor && preemptor->operation().kind() == stored::Operation::RECOVER) {
     record.mutable_vm()->clear_preempted_by();
@@ -65,6 +97,10 @@ void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index) {
   const LifecycleRecords before = state.lifecycle().records();
   before.ForEach([&](const LifecycleRecord& stored) {
     stored::Record record = stored.value;
+    if (MayHaveDisksElsewhere(state, record.id(), record.vm()))
+      record.mutable_vm()->mutable_status()->set_departure(kMayHaveMadeDisks);
+    // They may have moved again. With a status, the VM is blocked unless its host has a domain.
+    if (HasUnusedLocalDisks(state, record.id(), record.vm())) record.mutable_vm()->mutable_status();
     if (Adapt(before, record)) {
       CHECK(state.PutRecord(record.SerializeAsString()));
     } else {
@@ -76,6 +112,17 @@ void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index) {
   cluster.set_last_id(std::max(cluster.last_id(), first_index.value));
   cluster.set_generation_base(cluster.last_id());
   CHECK(state.PutRecord(record.SerializeAsString()));
+}
+
+bool IsFirstRunInDoubt(const stored::VmRecord& vm) {
+  return vm.status().departure() == kMayHaveMadeDisks;
+}
+
+void NoteFirstRun(stored::VmRecord& vm) {
+  vm.mutable_config()->clear_never_ran();
+  if (!IsFirstRunInDoubt(vm)) return;
+  vm.clear_status();
+  vm.clear_unblocked();
 }
 
 void PrepareRehearsal(ClusterState& state, uint64_t random) {

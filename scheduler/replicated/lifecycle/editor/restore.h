@@ -3,6 +3,7 @@
 #define BLIXARD_SCHEDULER_REPLICATED_LIFECYCLE_EDITOR_RESTORE_H_
 
 #include "scheduler/replicated/store/cluster_state.h"
+#include "scheduler/replicated/store/lifecycle_table.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -10,6 +11,11 @@ namespace blixard::scheduler::lifecycle {
 // and holds back every start until each node with an agent has reported or been fenced.
 // `first_index` must exceed the log indexes of all earlier histories.
 void PrepareRestoredState(ClusterState& state, raft::LogIndex first_index);
+
+// A VM that had not run before the backup may have made its disks since. Unless all hosts would
+// find them, the restore blocks it, so that it gets no empty ones. NoteFirstRun ends that block.
+bool IsFirstRunInDoubt(const stored::VmRecord& vm);
+void NoteFirstRun(stored::VmRecord& vm);
 
 // Gives a restored state, whose VM IDs have skipped ahead, a new owner ID. Its VMs then claim
 // nothing of the original's, its nodes accept other hosts, and automatic fencing is paused.

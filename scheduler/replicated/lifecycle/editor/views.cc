@@ -9,6 +9,7 @@
 #include "scheduler/replicated/format/spec_codec.h"
 #include "scheduler/replicated/lifecycle/editor/disks.h"
 #include "scheduler/replicated/lifecycle/editor/host_fit.h"
+#include "scheduler/replicated/lifecycle/editor/restore.h"
 #include "scheduler/replicated/store/lifecycle_booking.h"
 #include "scheduler/replicated/store/ownership.h"
 #include "scheduler/replicated/store/record_fields.h"
@@ -60,7 +61,7 @@ void AddAssignment(const ClusterState& state, const VmKey& key, NodeId node,
                  .action = ActionFor(table, static_cast<uint64_t>(vm->id), record, node),
                  .template_name = record.options().template_name(),
                  .config = record.config(),
-                 .expects_guest = ExpectsGuest(record),
+                 .expects_guest = ExpectsGuest(record) && !IsFirstRunInDoubt(record),
                  .resumes = record.resumes(),
                  .is_unblocked = record.unblocked()});
   if (assignment.action == Action::kRun && !FindLackingPages(state, key, node).empty())
