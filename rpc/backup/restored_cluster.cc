@@ -142,7 +142,7 @@ absl::StatusOr<BackupSummary> RestoreCluster(raft::FileSystem& files,
   }
 
   scheduler::lifecycle::PrepareRestoredState(*state->cluster, state->applied);
-  state->cluster->SkipNumbers();
+  state->cluster->SkipNumbers(state->applied);
   if (options.rehearsal_owner)
     scheduler::lifecycle::PrepareRehearsal(*state->cluster, *options.rehearsal_owner);
   absl::Status made = raft::MakeDirectories(files, options.directory);

@@ -305,12 +305,12 @@ void ClusterState::RestoreCounters(const ClusterCounters& counters) {
   }
 }
 
-void ClusterState::SkipNumbers() {
+void ClusterState::SkipNumbers(raft::LogIndex first_index) {
   constexpr uint64_t kNodes = uint64_t{1} << 24;  // their numbers have 32 bits
   // Agents name disks by VM ID, so two restores of one backup must differ too, as their bases do.
   // A fixed gap would outrun the clock, and so be the same for all restores of the next 12 hours.
   const auto next = static_cast<uint64_t>(next_vm_id_);
-  const uint64_t base = lifecycle_->cluster().generation_base();
+  const uint64_t base = std::max(first_index.value, lifecycle_->cluster().generation_base());
   const bool follows_clock = next >= kVmIdsSkippedByRestore && base > next;
   next_vm_id_ = VmId{follows_clock ? base : std::max(next + kVmIdsSkippedByRestore, base)};
   const uint64_t last = static_cast<uint64_t>(ledger_.fleet().last_registration());

@@ -215,8 +215,8 @@ class ClusterState {
   absl::Status RestoreRequest(absl::string_view row);  // from level 1 on; kDataLoss
 
   // What is numbered from now on is far above all so far: for a state that may have gone on after
-  // it was written.
-  void SkipNumbers();
+  // it was written. `first_index` is where the restored log starts.
+  void SkipNumbers(raft::LogIndex first_index);
 
  private:
   friend class LegacyMutators;

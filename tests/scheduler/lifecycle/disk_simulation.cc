@@ -13,11 +13,25 @@
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/split_mix.h"
+#include "scheduler/replicated/machine/state_snapshot.h"
 #include "scheduler/replicated/store/ownership.h"
+#include "tests/raft/runtime/memory_stream.h"
 #include "tests/scheduler/lifecycle/test_cluster.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
+
+// Of an empty cluster of 0.2.0.
+std::string MakeBackupWithoutRecords(uint32_t level) {
+  ClusterState state(kSmallMachine.limits, kSmallMachine.cache_bytes);
+  if (level > 0) state.RaiseTo(level);
+  raft::MemorySink sink;
+  EXPECT_TRUE(WriteState({.cluster = state.Freeze(),
+                          .checkpoints = CheckpointRing(kSmallMachine.checkpoint_interval)},
+                         sink)
+                  .ok());
+  return sink.bytes();
+}
 
 class DiskSimulation final : private HostEnvironment {
  public:
@@ -64,7 +78,7 @@ class DiskSimulation final : private HostEnvironment {
 
   // Each cluster's new VM would boot the disk of an earlier one with its ID.
   void RestoreRepeatedly() {
-    std::vector<std::string> backups;
+    std::vector<std::string> backups = {MakeBackupWithoutRecords(OneIn(2) ? 0 : 1)};
     for (int round = 0; round < 4; ++round) {
       const VmId used_below = cluster_.state().next_vm_id();
       backups.push_back(cluster_.Snapshot());

@@ -118,7 +118,7 @@ void TestCluster::RestoreBackup(const std::string& snapshot,
           .value();
   const raft::LogIndex first_index = machine_.applied_index() + restore_gap_;
   PrepareRestoredState(*backup.cluster, first_index);
-  backup.cluster->SkipNumbers();
+  backup.cluster->SkipNumbers(first_index);
   if (rehearsal_owner) PrepareRehearsal(*backup.cluster, *rehearsal_owner);
   raft::MemorySink sink;
   CHECK(WriteState({.cluster = backup.cluster->Freeze(),
