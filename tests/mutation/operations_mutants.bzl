@@ -808,8 +808,8 @@ OPERATIONS_MUTANTS = [
         "kH20HoldsForPinnedVms",
         "room is held for VMs that cannot move",
         "lifecycle/planning:forecast.cc",
-        "FindMoveBlocker(editor_.state(), each.ref(), {reason})",
-        "(!BUG && FindMoveBlocker(editor_.state(), each.ref(), {reason}))",
+        "FindMoveBlocker(editor_.state(), each.ref(), rules)",
+        "(!BUG && FindMoveBlocker(editor_.state(), each.ref(), rules))",
         test = "HeldRoomTest.NothingIsHeldForVmsThatWillNotCome",
     ),
     _mutant(

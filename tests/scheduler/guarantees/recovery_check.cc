@@ -174,7 +174,8 @@ class RecoveryCheck final : public Check {
     if (truth_.hosts.at(dead).heard_seconds > 0) return false;  // it was back within this second
     // The room may be held for another host that has not been fenced yet.
     for (const auto& [other, should_run] : truth_.intent.should_run) {
-      const std::string& node = view_.NodeOf(other);
+      std::string node = view_.NodeOf(other);
+      if (!node.empty() && view_.Node(node).fenced()) node = view_.Status(other).target;
       if (should_run && !node.empty() && node != dead && truth_.hosts.at(node).heard_seconds == 0 &&
           !view_.Node(node).fenced() && silent_.Get(node) <= kRecoveryHoldSeconds &&
           truth_.specs.at(other).priority > truth_.specs.at(vm).priority)

@@ -183,6 +183,20 @@ TEST_F(HeldRoomTest, NewLeaderFindsATightPackingOfTheLostVms) {
   for (const char* vm : {"urgent", "one", "two"}) EXPECT_NE(NodeOf(vm), "a") << vm;
 }
 
+TEST_F(HeldRoomTest, RoomIsHeldForAVmWhoseMigrationHasLostBothEnds) {
+  AddHosts("ab");
+  AddHosts("c", 4);
+  Boot("urgent", {.vcpus = 4, .node = "a", .priority = 1});
+  Boot("other", {.vcpus = 4, .node = "a"});
+  hosts["a"].stalls_transfers = true;
+  Do(calls::Migrate("urgent", "b"));
+  Wait(5);
+  Silence("ab");
+  PowerOffAndFence("a");
+  PowerOffAndFence("b");
+  EXPECT_EQ(NodeOf("urgent"), "c");
+}
+
 TEST_F(HeldRoomTest, FallbackStopsNoVmForHeldRoom) {
   AddHostsWithTemplate("abc");
   Boot("lost", {.vcpus = 8, .node = "a"});

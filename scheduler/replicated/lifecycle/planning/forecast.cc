@@ -240,7 +240,9 @@ class Forecaster {
       const bool will_run =
           is_recovery ? RunsAfterFence(record)
                       : ShouldRun(record) && record.options().eviction() != stored::EVICTION_STOP;
-      if (!will_run || FindMoveBlocker(editor_.state(), each.ref(), {reason})) continue;
+      MoveRules rules = {reason};
+      if (is_recovery && HasLostTarget(record)) rules.stage = MoveRules::Stage::kForecast;
+      if (!will_run || FindMoveBlocker(editor_.state(), each.ref(), rules)) continue;
       if (nominated_.contains(each.id()) || FindStrayCopy(table_, each.id()) != kNoNode) continue;
       const PlacedVmRecord& guest = guests_.emplace_back(std::move(each));
       RequestBuilder& requests = is_recovery ? recoveries_ : drains_;
@@ -249,6 +251,15 @@ class Forecaster {
                      .holding = guest.vm.holding(),
                      .priority = guest.record.options().priority()});
     }
+  }
+
+  // Whether the room that its migration has booked is on a failed node.
+  bool HasLostTarget(const stored::VmRecord& vm) const {
+    if (!vm.has_migration() || vm.preempted_by() != 0) return false;
+    const NodeId target{vm.migration().target()};
+    const stored::NodeRecord& node = table_.node(target);
+    return node.fenced() || (node.silent() && LapseOf(target) > editor_.now() &&
+                             !editor_.controller_state().HasMassFailure());
   }
 
   Claim Resolve(const PlacedVmRecord& guest) {
