@@ -197,6 +197,21 @@ TEST_F(HeldRoomTest, RoomIsHeldForAVmWhoseMigrationHasLostBothEnds) {
   EXPECT_EQ(NodeOf("urgent"), "c");
 }
 
+TEST_F(HeldRoomTest, RolloutDoesNotExpectAMigrationBetweenDeadHostsToEnd) {
+  AddHosts("abcd");
+  Boot("vm", {.vcpus = 4, .node = "a"});
+  hosts["a"].stalls_transfers = true;
+  Do(calls::Migrate("vm", "d"));
+  for (const char* node : {"b", "c"}) Boot(node, {.node = node});
+  Do(calls::Maintain());
+  Wait(5);
+  Silence("ad");
+  Boot("new", {});
+  PowerOffAndFence("a");
+  PowerOffAndFence("d");
+  EXPECT_THAT(NodeOf("vm"), testing::AnyOf("b", "c"));
+}
+
 TEST_F(HeldRoomTest, FallbackStopsNoVmForHeldRoom) {
   AddHostsWithTemplate("abc");
   Boot("lost", {.vcpus = 8, .node = "a"});

@@ -211,7 +211,8 @@ class Forecaster {
       SetCordoned(node, false);
       if (away.phase() > stored::Maintenance::Node::EMPTY) trial_.SetUnavailable(node, false);
       for (const PlacedVmRecord& guest : editor_.VmsOn(node)) {
-        if (guest.record.has_migration()) trial_.Release(Resolve(guest), guest.vm.holding());
+        if (guest.record.has_migration() && !HasLostTarget(guest.record))
+          trial_.Release(Resolve(guest), guest.vm.holding());
       }
     }
     SetCordoned(next, true);
