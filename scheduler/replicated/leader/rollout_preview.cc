@@ -22,8 +22,9 @@ namespace blixard::scheduler {
 namespace {
 
 constexpr char kUnchanged[] = "nothing was changed, because ";
-// The random timings up to this one vary only when hosts return. Later ones also vary how long each
-// migration takes, which decides the outcome only if drains compete for room.
+// The random timings up to this one vary only when hosts return and load summaries arrive. Later
+// ones also vary how long each migration takes, which decides the outcome only if drains compete
+// for room.
 constexpr size_t kMaxHostTimings = 12;
 
 std::string DescribeBlocker(const stored::Operation& operation) {
@@ -46,6 +47,7 @@ class RolloutPlayer {
         random_(timing) {}
 
   bool is_parallel() const { return is_parallel_; }
+  bool depends_on_timing() const { return is_parallel_ || has_load_; }
   bool has_competed() const { return has_competed_; }  // a drain was blocked for a time
 
   RolloutPreview Run(const Request* start) {
@@ -132,6 +134,7 @@ class RolloutPlayer {
       Edit([](Editor& editor) { lifecycle::Reconcile(editor); });
       return true;
     }
+    if (is_random_ && has_load_ && random_.Below(4) == 0 && PlayLoad()) return true;
     if (is_random_ && random_.Below(delays_guests_ ? 8 : 3) == 0 && PlayOperator()) return true;
     if (delays_guests_ && PlaySomeAgents()) return true;
     if (Edit([&](Editor& editor) { PlayAgents(editor); }) || PlayLoad() || PlayOperator()) {
@@ -273,8 +276,9 @@ class RolloutPlayer {
   RolloutPreview preview_;
 };
 
-// Where parallel drains put their VMs depends on which host or migration is first. A dry run
-// promises success, so it samples other timings, as far as the size of the cluster allows.
+// Where parallel drains put their VMs depends on which host or migration is first. With
+// measured load, it also depends on when a summary arrives. A dry run promises success, so it
+// samples other timings, as far as the size of the cluster allows.
 void TryOtherTimings(const PlacementPlanner& planner, const Request& start, size_t nodes,
                      absl::FunctionRef<bool()> is_cancelled, stored::Operation& predicted) {
   constexpr size_t kMaxTimings = 36;
@@ -293,7 +297,7 @@ void TryOtherTimings(const PlacementPlanner& planner, const Request& start, size
     predicted.set_blocked(true);
     predicted.set_reason(absl::StrCat("depending on which host or migration finishes first, ",
                                       absl::StripPrefix(failure, kUnchanged),
-                                      "; try a lower --parallel"));
+                                      player.is_parallel() ? "; try a lower --parallel" : ""));
   }
 }
 
@@ -304,7 +308,7 @@ std::optional<RolloutPreview> PreviewRollout(const PlacementPlanner& planner, co
   Sandbox sandbox(planner);
   RolloutPlayer player(sandbox.mutable_state(), /*timing=*/0, is_cancelled);
   RolloutPreview preview = player.Run(start);
-  if (start != nullptr && player.is_parallel())
+  if (start != nullptr && player.depends_on_timing())
     TryOtherTimings(planner, *start, sandbox.state().ledger().fleet().size(), is_cancelled,
                     preview.prediction.operations[0]);
   if (is_cancelled()) return std::nullopt;

@@ -66,9 +66,10 @@ TEST(GuaranteesTest, OnlyKnownViolationsOccur) {
   ExpectCoverage(coverage, seeds.count);
 }
 
-// In these schedules, a parallel rollout blocks only if its migrations end in a certain order.
+// In these schedules, a rollout blocks only if migrations and load summaries come in a certain
+// order.
 TEST(GuaranteesTest, DryRunVariesTheOrderOfMigrations) {
-  for (const uint64_t seed : {11726, 13530}) {
+  for (const uint64_t seed : {11726, 13530, 654093, 683365}) {
     const History history = RunSchedule(seed);
     for (const Violation& violation : history.violations)
       EXPECT_NE(violation.guarantee, 7) << "seed " << seed << ": " << violation.message;
