@@ -39,9 +39,9 @@ class WaitCheck final : public Check {
         operation.kind() != Operation::RECOVER)
       return;
     const std::string name = absl::StrCat(id);
-    const std::string progress =
-        absl::StrCat(operation.done(), " done, ", operation.failed(),
-                     " failed: ", operation.blocked_vm(), ": ", operation.reason());
+    const std::string progress = absl::StrCat(operation.done(), " done, ", operation.failed(),
+                                              " failed: ", operation.blocked() ? "blocked: " : "",
+                                              operation.blocked_vm(), ": ", operation.reason());
     const int seconds = unchanged_.Update(name, std::exchange(progress_[id], progress) == progress);
     if (seconds == kReactionSeconds && operation.reason().empty())
       Report(5, kUnknownCause, "operation ", id, " waits without a reason");
