@@ -308,7 +308,8 @@ std::optional<RolloutPreview> PreviewRollout(const PlacementPlanner& planner, co
   Sandbox sandbox(planner);
   RolloutPlayer player(sandbox.mutable_state(), /*timing=*/0, is_cancelled);
   RolloutPreview preview = player.Run(start);
-  if (start != nullptr && player.depends_on_timing())
+  const bool is_refused = preview.prediction.operations.empty();
+  if (start != nullptr && !is_refused && player.depends_on_timing())
     TryOtherTimings(planner, *start, sandbox.state().ledger().fleet().size(), is_cancelled,
                     preview.prediction.operations[0]);
   if (is_cancelled()) return std::nullopt;

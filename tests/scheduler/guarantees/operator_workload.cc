@@ -131,6 +131,7 @@ void OperatorWorkload::Uncordon(const std::string& host) {
 }
 
 void OperatorWorkload::StartRollout() {
+  CHECK(view_.DryRunRollout(calls::Maintain({.domain = "typo"})).code != OutcomeCode::kOk);
   if (truth_.rollout) return;
   const std::string skipped_rack =
       random_.OneIn(2) ? random_.Pick(truth_.hosts).second.rack : "none";

@@ -361,6 +361,25 @@ TEST_F(RolloutSafetyTest, DryRunListsTheStopOfAVmThatIsAboutToResume) {
   EXPECT_THAT(prediction.effects, testing::Contains(testing::Field(&Prediction::Effect::vm, "v")));
 }
 
+TEST_F(RolloutSafetyTest, DryRunPredictsARefusalWhileLoadIsMeasured) {
+  Add("v", {.node = "a"});
+  hosts.SetDemand("v", 500);
+  Do(calls::Configure([](stored::Settings& all) {
+    all.set_load_interval_seconds(10);
+    all.set_load_aware_placement(true);
+  }));
+  Wait(50);
+  for (const calls::Rollout& rollout :
+       {calls::Rollout{.parallel = 0}, {.domain = "typo"}, {.skips_finished = true}}) {
+    const Call call = calls::Maintain(rollout);
+    const std::string request = call.Encode({1, 1});
+    const Prediction prediction =
+        PredictMaintenance(planner(), DecodeRequest(request).value(), [] { return false; }).value();
+    EXPECT_NE(prediction.code, OutcomeCode::kOk);
+    ExpectRefused(call, prediction.code, prediction.message);
+  }
+}
+
 TEST_F(RolloutSafetyTest, ParallelDrainsTakeTurnsInsteadOfFallingBack) {
   for (const std::string node : {"a", "c", "d"}) Add("on-" + node, {.vcpus = 8, .node = node});
   AwaitSuccess(Do(calls::Maintain({.parallel = 2, .fallback = kStop})));
