@@ -1,8 +1,10 @@
 // Room that is held for work that is certain to come, and capacity that only looks free.
 #include <string>
+#include <utility>
 
 #include "scheduler/planners/batch.h"
 #include "scheduler/replicated/leader/what_if.h"
+#include "scheduler/replicated/lifecycle/controllers/controllers.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 
 namespace blixard::scheduler::lifecycle {
@@ -181,6 +183,36 @@ TEST_F(HeldRoomTest, NewLeaderFindsATightPackingOfTheLostVms) {
   Elect();
   PowerOffAndFence("a");
   for (const char* vm : {"urgent", "one", "two"}) EXPECT_NE(NodeOf(vm), "a") << vm;
+}
+
+// Otherwise each fence and each deletion would place all the blocked VMs again.
+TEST_F(HeldRoomTest, RecoveryThatIsTooLargeToSearchNeedsNoForecast) {
+  for (const auto& [node, vms] : {std::pair{"a", 8U}, {"b", 600U}}) {
+    AddNodes(node, vms);
+    Call batch = {.op = RequestOp::kPlaceVms, .name = ""};
+    VmBatchWriter writer(vms, vms, batch.body);
+    for (uint32_t i = 0; i < vms; ++i)
+      writer.Add({.name = node + std::to_string(i), .resources = Size(1), .node = node});
+    Do(batch);
+  }
+  for (const std::string node : {"a", "b"}) {
+    Do(calls::Fence(node, 0));
+    Wait(2);
+    Sandbox sandbox(planner());
+    Controllers controllers(sandbox.mutable_state());
+    const Request none{};
+    stored::Decision decision;
+    VmBatchReader reader;
+    const auto never = [] { return false; };
+    const CommandContext context = {
+        none, sandbox.mutable_state(), controllers.controller_state(), decision, reader, never};
+    Editor editor(context, stored::LifecycleRequest::default_instance());
+    editor.Atomically([&] {
+      Reconcile(editor);
+      return Result{};
+    });
+    EXPECT_EQ(editor.controller_state().held_room.effort > 0, node == "a");
+  }
 }
 
 TEST_F(HeldRoomTest, RoomIsHeldForAVmWhoseMigrationHasLostBothEnds) {

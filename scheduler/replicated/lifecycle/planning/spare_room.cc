@@ -22,6 +22,19 @@ bool MayForecast(const Editor& editor) {
   return false;
 }
 
+// Whether a forecast may find a better packing for the VMs of fenced nodes than the agenda does.
+// It searches only among a few hundred, and each fence or deletion would play a larger one again.
+bool IsRecoverySearchable(const Editor& editor) {
+  constexpr size_t kMaxNodesAndVms = 512;
+  if (editor.index().fenced.empty()) return false;
+  size_t count = 0;
+  for (const auto& [node, id] : editor.index().operations_by_node) {
+    if (editor.table().node(node).fenced()) count += editor.fleet().view(node).vm_count;
+    if (++count > kMaxNodesAndVms) return false;
+  }
+  return true;
+}
+
 std::string DescribeWayOut(const Editor& editor, NodeId failed) {
   if (editor.table().node(failed).fenced()) return ", which is being recovered";
   return ", which is silent; fence it, bring it back or lower recovery-hold-seconds";
@@ -55,11 +68,13 @@ void UpdateHeldRoom(const Editor& editor, Tier tier) {
   const bool is_complete = held.forecast().has_drains || !needs_drains;
   if (held.validity == Validity::kCurrent && is_complete) return;
   if (!MayHoldRoom(editor.table())) return held.Replace({.has_drains = true});
-  // The agenda itself orders the VMs of drains, unless some wait for samples.
+  // The agenda itself orders the VMs of fenced nodes, and those of drains, unless some wait for
+  // samples.
   const bool may_be_outranked = needs_drains || !editor.index().silent.empty() ||
                                 AwaitsMemorySamples(editor.state().engine()) ||
-                                !editor.index().fenced.empty();
-  if (!may_be_outranked && !held.Outranks(RankOf(Tier::kDrain))) return;
+                                (tier == Tier::kDrain && !editor.index().fenced.empty());
+  if (!may_be_outranked && !held.Outranks(RankOf(Tier::kDrain)) && !IsRecoverySearchable(editor))
+    return;
   if (!MayForecast(editor) && held.validity == Validity::kStale && is_complete) return;
   held.Replace(ComputeForecast(editor, {.has_drains = needs_drains}));
 }
