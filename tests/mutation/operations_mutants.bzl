@@ -4,12 +4,15 @@ _DISKS = "OperationsSimulationTest.DisksAreWhereTheClusterSays"
 _GUARANTEES = "GuaranteesTest.OnlyKnownViolationsOccur"
 _MEMORY = "OperationsSimulationTest.LostVmsGetTheirMeasuredMemory"
 
-def _mutant(name, says, file, text, instead, test = "OperationsSimulationTest.NoVmRunsTwiceAndEveryOperationEnds"):
+def _mutant(name, says, file, text, instead, test = "OperationsSimulationTest.NoVmRunsTwiceAndEveryOperationEnds", also = []):
     return struct(
         name = name,
         says = says,
         tests = [test],
-        edits = [(file if file.startswith(("rpc/", "scheduler/")) else "scheduler/replicated/" + file, text, instead)],
+        edits = [
+            (path if path.startswith(("rpc/", "scheduler/")) else "scheduler/replicated/" + path, old, new)
+            for path, old, new in [(file, text, instead)] + also
+        ],
         hangs = False,
     )
 
@@ -132,6 +135,16 @@ OPERATIONS_MUTANTS = [
         "lifecycle/controllers:evacuation.cc",
         "UrgencyOf(guest.record.options().priority(),",
         "UrgencyOf(BUG ? 0 : guest.record.options().priority(),",
+        # Held room alone would still keep the capacity for the highest priority.
+        also = [("lifecycle/planning:forecast.cc", "ListLostVms();", "BUG ? std::vector<ResidentVm>() : ListLostVms();")],
+    ),
+    _mutant(
+        "kF8AgendaIgnoresPriority",
+        "recoveries take their turns regardless of priority",
+        "lifecycle/controllers:evacuation.cc",
+        "const Task task = TaskOf(editor, operation, guest);",
+        "Task task = TaskOf(editor, operation, guest); if (BUG) task.urgency = UrgencyOf(0, ClaimOf(editor, guest).demand);",
+        test = "RankingTest.RateLimitGoesToTheHighestPriority",
     ),
     _mutant(
         "kF9QueueGoesFirst",
