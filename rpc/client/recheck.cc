@@ -13,8 +13,6 @@
 namespace blixard::rpc::internal {
 namespace {
 
-using google::protobuf::DynamicCastToGenerated;
-
 // With access control, a server denies a method that it does not know.
 bool MayLackMethod(const absl::Status& status) {
   return absl::IsUnimplemented(status) || absl::IsPermissionDenied(status);
@@ -33,14 +31,14 @@ class Rechecker {
       : client_(client), operations_(client), expected_(expected) {}
 
   absl::Status CheckObjectOf(const google::protobuf::Message& request) {
-    const std::string& type = request.GetDescriptor()->name();
+    const std::string type(request.GetDescriptor()->name());
     const std::string tenant = StringField(request, "tenant");
     const std::string name = StringField(request, "name");
-    if (const auto* set = DynamicCastToGenerated<v1::SetDisruptionBudgetRequest>(&request))
+    if (const auto* set = dynamic_cast<const v1::SetDisruptionBudgetRequest*>(&request))
       return CheckBudget(set->budget());
-    if (const auto* set = DynamicCastToGenerated<v1::SetTenantLimitsRequest>(&request))
+    if (const auto* set = dynamic_cast<const v1::SetTenantLimitsRequest*>(&request))
       return CheckLimits(OrDefault(set->limits().tenant()));
-    if (const auto* set = DynamicCastToGenerated<v1::SetCpuFeaturesRequest>(&request))
+    if (const auto* set = dynamic_cast<const v1::SetCpuFeaturesRequest*>(&request))
       return set->has_vm() ? CheckVm(tenant, set->vm()) : CheckNode(set->node());
     if (type == "PauseFencingRequest") return CheckNode(StringField(request, "node"));
     if (type == "UpdateSettingsRequest") return CheckSettings();
@@ -249,10 +247,10 @@ absl::StatusOr<bool> ChecksPreconditions(PlacementClient& client) {
 }
 
 absl::Status Recheck(PlacementClient& client, google::protobuf::Message& request) {
-  if (auto* drain = DynamicCastToGenerated<v1::DrainNodesRequest>(&request))
+  if (auto* drain = dynamic_cast<v1::DrainNodesRequest*>(&request))
     return RecheckNodes(client, *drain, drain->names_size(),
                         [&](int i) { return drain->names(i); });
-  if (auto* fence = DynamicCastToGenerated<v1::FenceNodesRequest>(&request)) {
+  if (auto* fence = dynamic_cast<v1::FenceNodesRequest*>(&request)) {
     return RecheckNodes(client, *fence, fence->nodes_size(),
                         [&](int i) { return fence->nodes(i).name(); });
   }
