@@ -130,7 +130,8 @@ absl::StatusOr<ApplyPlan> PlanApply(ManifestReader& files, const LiveObjects& li
                          .live = live,
                          .options = options,
                          .owner = scoped(manifest.has_name() ? manifest.name() : kUnnamedOwner),
-                         .author = scoped(manifest.has_name() ? manifest.name() : files.origin())};
+                         .author = scoped(manifest.has_name() ? manifest.name() : files.origin()),
+                         .plan = ApplyPlan()};  // g++ 14 warns about its aggregate initialization
   builder.plan.is_tenant_role = live.is_tenant_role;
   PlanDefinitions(builder);
   PlanListedVms(builder);
