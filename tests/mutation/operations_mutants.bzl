@@ -168,7 +168,7 @@ OPERATIONS_MUTANTS = [
         "lifecycle/planning:spare_quorum.cc",
         "if (2 * remaining >",
         "if (BUG || 2 * remaining >",
-        test = "RolloutSafetyTest.FenceWaitsForTheQuorumAndDelaysNoOther",
+        test = "QuorumSafetyTest.FenceWaitsForTheQuorumAndDelaysNoOther",
     ),
     _mutant(
         "kU2SparesLostVoter",
@@ -176,7 +176,7 @@ OPERATIONS_MUTANTS = [
         "lifecycle/planning:spare_quorum.cc",
         "own->is_reachable))",
         "(BUG || own->is_reachable)))",
-        test = "RolloutSafetyTest.FenceDoesNotCountOnAHostThatIsHandedOver",
+        test = "QuorumSafetyTest.FenceDoesNotCountOnAHostThatIsHandedOver",
     ),
     _mutant(
         "kU3CountsOnHandedOverHost",
@@ -184,7 +184,7 @@ OPERATIONS_MUTANTS = [
         "lifecycle/planning:spare_quorum.cc",
         "doomed.contains(other.id)",
         "!BUG && doomed.contains(other.id)",
-        test = "RolloutSafetyTest.FenceDoesNotCountOnAHostThatIsHandedOver",
+        test = "QuorumSafetyTest.FenceDoesNotCountOnAHostThatIsHandedOver",
     ),
     _mutant(
         "kU4HandOverRacesFence",
@@ -192,7 +192,7 @@ OPERATIONS_MUTANTS = [
         "lifecycle/planning:spare_quorum.cc",
         "&& !has_failed)",
         "&& (BUG || !has_failed))",
-        test = "RolloutSafetyTest.HandOverWaitsForTheHostOfAReplicaThatMayBeFenced",
+        test = "QuorumSafetyTest.HandOverWaitsForTheHostOfAReplicaThatMayBeFenced",
     ),
     _mutant(
         "kU5IgnoresLostTemplate",
@@ -240,7 +240,7 @@ OPERATIONS_MUTANTS = [
         "leader:maintenance_driver.cc",
         "if (problem.empty())",
         "if (BUG || problem.empty())",
-        test = "RolloutSafetyTest.HostReturnsOnlyWithItsReplica",
+        test = "QuorumSafetyTest.HostReturnsOnlyWithItsReplica",
     ),
     _mutant(
         "kU11IgnoresBootTime",
@@ -719,7 +719,7 @@ OPERATIONS_MUTANTS = [
         "lifecycle/controllers:nodes.cc",
         "return paused >=",
         "return !BUG && paused >=",
-        test = "HeldRoomTest.HostWithoutStorageTakesNoVms",
+        test = "UnusableCapacityTest.HostWithoutStorageTakesNoVms",
     ),
     _mutant(
         "kH16TemplateJoinsNoPool",
@@ -727,7 +727,7 @@ OPERATIONS_MUTANTS = [
         "lifecycle/planning:request_builder.cc",
         "return !options.template_name().empty()",
         "return !BUG && !options.template_name().empty()",
-        test = "HeldRoomTest.VmWithATemplateStaysWithinReachOfItsDisks",
+        test = "UnusableCapacityTest.VmWithATemplateStaysWithinReachOfItsDisks",
     ),
     _mutant(
         "kH17DeletionFreesLicence",
@@ -735,7 +735,7 @@ OPERATIONS_MUTANTS = [
         "store:lifecycle_booking.cc",
         "hold.keeps_pools()",
         "(!BUG && hold.keeps_pools())",
-        test = "HeldRoomTest.DeletedVmKeepsItsLicenceUntilItsGuestHasStopped",
+        test = "UnusableCapacityTest.DeletedVmKeepsItsLicenceUntilItsGuestHasStopped",
     ),
     _mutant(
         "kDiskReleasedAnywhere",
@@ -879,7 +879,7 @@ OPERATIONS_MUTANTS = [
         "lifecycle/controllers:preemption.cc",
         "if (pool == booking.",
         "if (BUG || pool == booking.",
-        test = "HeldRoomTest.VmWithATemplateStaysWithinReachOfItsDisks",
+        test = "UnusableCapacityTest.VmWithATemplateStaysWithinReachOfItsDisks",
     ),
     _mutant(
         "kH28IgnoresFailedStart",
@@ -887,7 +887,7 @@ OPERATIONS_MUTANTS = [
         "lifecycle/controllers:nodes.cc",
         "has_failed_start |= ",
         "has_failed_start |= !BUG && ",
-        test = "HeldRoomTest.FailedStartConfirmsThatTheOnlyGuestHasLostItsStorage",
+        test = "UnusableCapacityTest.FailedStartConfirmsThatTheOnlyGuestHasLostItsStorage",
     ),
     _mutant(
         "kH29RolloutEndsPreemption",

@@ -33,6 +33,11 @@ class LifecycleTest : public testing::Test, public WithHosts, public TestCluster
     for (const char letter : letters) hosts[{letter}] = {};
     Wait(2);
   }
+  void AddHostsWithTemplate(const std::string& letters) {
+    AddHosts(letters);
+    for (const char letter : letters) hosts.Install({letter}, "t");
+    Wait(2);
+  }
   void Boot(const std::string& vm, const Wish& wish) {
     Do(calls::Submit(vm, wish));
     Wait(2);

@@ -1,118 +1,11 @@
-// What fences, drains and rollouts check before they take something down.
+// What drains and rollouts check before they take something down.
 #include <cstdint>
-#include <functional>
 #include <string>
 
-#include "scheduler/replicated/leader/maintenance_driver.h"
-#include "tests/scheduler/lifecycle/fixture.h"
+#include "tests/scheduler/lifecycle/rollout_fixture.h"
 
 namespace blixard::scheduler::lifecycle {
 namespace {
-
-// The hosts a, b and c run the replicas 1, 2 and 3.
-class RolloutSafetyTest : public LifecycleTest {
- protected:
-  using Steering = calls::Body::MaintenanceEvent;
-  static constexpr stored::Eviction kStop = stored::EVICTION_STOP;
-
-  RolloutSafetyTest() {
-    for (const std::string name : {"a", "b", "c", "d"}) {
-      NodeSpec node = {.name = name, .capacity = Size(8)};
-      if (name != "d")
-        node.labels = {{std::string(kReplicaLabel), std::to_string(name[0] - 'a' + 1)}};
-      Do(calls::AddNode(node));
-      hosts[name] = {};
-      hosts.Install(name, "t");
-      hosts.SetCpu(name, "avx,base");
-    }
-    Wait(3);
-  }
-
-  void Add(const std::string& vm, Wish wish) {
-    wish.template_name = "t";
-    Boot(vm, wish);
-  }
-  void WaitUntil(const std::function<bool()>& condition) {
-    for (int i = 0; i < 1000 && !condition(); ++i) Wait(1);
-    ASSERT_TRUE(condition()) << Op(table().FindMaintenance()).reason();
-  }
-  void AwaitHandOver(const std::string& node) {
-    WaitUntil([&] { return Node(node).in_maintenance(); });
-  }
-  void AwaitSuccess(uint64_t id) {
-    WaitUntil([&] { return Op(id).state() == stored::Operation::SUCCEEDED; });
-  }
-  bool IsCordoned(const std::string& node) const {
-    return state().ledger().fleet().is_cordoned(IdOf(node));
-  }
-  // The first node for which the fence command starts within five leases, if any.
-  std::string FindFenced() {
-    for (int i = 0; i < 5 * kLease; ++i, Wait(1)) {
-      if (const auto target = NextToFence()) return target->node;
-    }
-    return "";
-  }
-  stored::Operation Preview(const calls::Rollout& rollout) const {
-    const std::string request = calls::Maintain(rollout).Encode({1, 1});
-    return PredictMaintenance(planner(), DecodeRequest(request).value(), [] { return false; })
-        .value()
-        .operations.at(0);
-  }
-  // The second host then awaits its confirmation.
-  uint64_t ReturnFirstHost() {
-    const uint64_t id = Do(calls::Maintain({.runs_command = false}));
-    AwaitHandOver("a");
-    Do(calls::Steer(Steering::CONFIRM, "a"));
-    AwaitHandOver("b");
-    return id;
-  }
-  // Applies `damage` to the first host during its reboot.
-  uint64_t RollOutBadPatch(const std::function<void()>& damage) {
-    for (const std::string node : {"a", "b"}) {
-      for (const char* suffix : {"-x", "-y"}) Add(node + suffix, {.node = node});
-    }
-    const uint64_t id = Do(calls::Maintain());
-    AwaitHandOver("a");
-    damage();
-    Wait(200);
-    EXPECT_THAT(hosts.maintained(), testing::ElementsAre("a"));
-    return id;
-  }
-};
-
-TEST_F(RolloutSafetyTest, FenceWaitsForTheQuorumAndDelaysNoOther) {
-  Do(calls::Configure([](stored::Settings& settings) { settings.set_mass_failure_percent(100); }));
-  automation().replicas[2].is_reachable = false;
-  hosts["b"].is_connected = false;
-  EXPECT_EQ(FindFenced(), "");
-  EXPECT_THAT(Node("b").quorum_wait(), testing::HasSubstr("replica 3 is unreachable"));
-  hosts["c"].PowerOff();
-  EXPECT_EQ(FindFenced(), "c") << "its voter is lost already";
-  automation().replicas[2].is_reachable = true;
-  EXPECT_EQ(FindFenced(), "b");
-  Wait(5);
-  EXPECT_EQ(Node("b").quorum_wait(), "");
-}
-
-TEST_F(RolloutSafetyTest, FenceDoesNotCountOnAHostThatIsHandedOver) {
-  Do(calls::Maintain({.runs_command = false}));
-  AwaitHandOver("a");
-  hosts["c"].is_connected = false;
-  EXPECT_EQ(FindFenced(), "");
-  for (ReplicaHealth& replica : automation().replicas) replica.is_reachable = replica.id != "3";
-  EXPECT_EQ(FindFenced(), "c") << "its voter is lost already";
-}
-
-TEST_F(RolloutSafetyTest, HandOverWaitsForTheHostOfAReplicaThatMayBeFenced) {
-  hosts["c"].is_connected = false;
-  Wait(2 * kLease);
-  EXPECT_TRUE(Preview({}).blocked());
-  const uint64_t id = Do(calls::Maintain());
-  Wait(10);
-  ExpectBlocked(id, "", R"(node "c", which has failed)");
-  hosts["c"].Repair();
-  AwaitSuccess(id);
-}
 
 TEST_F(RolloutSafetyTest, PausesForALostTemplate) {
   const uint64_t id = RollOutBadPatch([&] { hosts.RemoveTemplates("a"); });
@@ -243,13 +136,6 @@ TEST_F(RolloutSafetyTest, FallbackWaitsForAHostThatARolloutIsStillDraining) {
   ExpectRunsOnlyOn("on-d", "a");
 }
 
-TEST_F(RolloutSafetyTest, FenceNamesTheLabelOfARemovedReplica) {
-  automation().replicas.pop_back();
-  hosts["c"].PowerOff();
-  EXPECT_EQ(FindFenced(), "");
-  EXPECT_THAT(Node("c").quorum_wait(), testing::HasSubstr("correct or remove it"));
-}
-
 TEST_F(RolloutSafetyTest, HostSettlesUnlessItHasRebooted) {
   Do(calls::Maintain({.runs_command = false}));
   AwaitHandOver("a");
@@ -263,17 +149,6 @@ TEST_F(RolloutSafetyTest, HostSettlesUnlessItHasRebooted) {
   Do(calls::Steer(Steering::CONFIRM, "b"));
   Wait(6);
   EXPECT_FALSE(IsCordoned("b"));
-}
-
-TEST_F(RolloutSafetyTest, HostReturnsOnlyWithItsReplica) {
-  const uint64_t id = Do(calls::Maintain());
-  AwaitHandOver("a");
-  automation().replicas = {{"2"}, {.id = "1", .is_reachable = false}, {"3"}};
-  Wait(100);
-  EXPECT_TRUE(IsCordoned("a"));
-  EXPECT_FALSE(Op(id).blocked());
-  automation().replicas[1].is_reachable = true;
-  AwaitSuccess(id);
 }
 
 TEST_F(RolloutSafetyTest, BootingMemberUsesItsBudget) {
