@@ -279,10 +279,14 @@ class RolloutPlayer {
 // Where parallel drains put their VMs depends on which host or migration is first. With
 // measured load, it also depends on when a summary arrives. A dry run promises success, so it
 // samples other timings, as far as the size of the cluster allows.
-void TryOtherTimings(const PlacementPlanner& planner, const Request& start, size_t nodes,
-                     absl::FunctionRef<bool()> is_cancelled, stored::Operation& predicted) {
+void TryOtherTimings(const PlacementPlanner& planner, const Request& start,
+                     const PlannedState& played, absl::FunctionRef<bool()> is_cancelled,
+                     stored::Operation& predicted) {
   constexpr size_t kMaxTimings = 36;
   constexpr size_t kMaxPlayedNodes = 400;
+  constexpr size_t kVmsPerPlayedNode = 10;
+  const size_t nodes =
+      std::max(played.ledger().fleet().size(), played.vm_count() / kVmsPerPlayedNode);
   bool has_competed = false;
   for (size_t timing = 1; timing <= std::min(kMaxTimings, kMaxPlayedNodes / nodes); ++timing) {
     if (predicted.state() != stored::Operation::SUCCEEDED) return;
@@ -310,7 +314,7 @@ std::optional<RolloutPreview> PreviewRollout(const PlacementPlanner& planner, co
   RolloutPreview preview = player.Run(start);
   const bool is_refused = preview.prediction.operations.empty();
   if (start != nullptr && !is_refused && player.depends_on_timing())
-    TryOtherTimings(planner, *start, sandbox.state().ledger().fleet().size(), is_cancelled,
+    TryOtherTimings(planner, *start, sandbox.state(), is_cancelled,
                     preview.prediction.operations[0]);
   if (is_cancelled()) return std::nullopt;
   return preview;

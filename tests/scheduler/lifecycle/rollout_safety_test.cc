@@ -255,6 +255,37 @@ TEST_F(RolloutSafetyTest, DryRunPredictsARefusalWhileLoadIsMeasured) {
   }
 }
 
+// Clients wait about a minute for a dry run, and its cost follows the VMs, not the nodes.
+TEST_F(RolloutSafetyTest, DryRunOfManyVmsTriesNoOtherTimings) {
+  constexpr uint32_t kVms = 420;
+  for (const char letter : std::string("qrstuvwxyz")) {
+    const std::string node = {letter};
+    AddHosts(node, 2 * kVms);
+    Call batch = {.op = RequestOp::kPlaceVms, .name = ""};
+    VmBatchWriter writer(kVms, kVms, batch.body);
+    for (uint32_t i = 0; i < kVms; ++i) {
+      writer.Add({.name = node + std::to_string(i), .resources = Size(1), .node = node});
+      hosts.SetDemand(node + std::to_string(i), 300);
+    }
+    Do(batch);
+  }
+  const std::string request = calls::Maintain().Encode({1, 1});
+  size_t steps = 0;
+  const auto ends_within = [&](size_t limit) {
+    steps = 0;
+    const auto is_over = [&] { return ++steps > limit; };
+    return PredictMaintenance(planner(), DecodeRequest(request).value(), is_over).has_value();
+  };
+  Wait(2);
+  ASSERT_TRUE(ends_within(SIZE_MAX));
+  Do(calls::Configure([](stored::Settings& all) {
+    all.set_load_interval_seconds(10);
+    all.set_load_aware_placement(true);
+  }));
+  Wait(50);
+  EXPECT_TRUE(ends_within(2 * steps));
+}
+
 TEST_F(RolloutSafetyTest, ParallelDrainsTakeTurnsInsteadOfFallingBack) {
   for (const std::string node : {"a", "c", "d"}) Add("on-" + node, {.vcpus = 8, .node = node});
   AwaitSuccess(Do(calls::Maintain({.parallel = 2, .fallback = kStop})));
