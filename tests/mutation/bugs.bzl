@@ -1231,4 +1231,10 @@ BUGS = [
             ),
         ],
     ),
+    _bug(
+        "kF4TransferFillsEmptyDisk",
+        "a transfer in progress fills a voter that has lost its disk",
+        tests = ["SnapshotExchangeTest.PeerThatLosesItsDiskRefusesTheTransferInProgress"],
+        edits = [("raft/runtime:snapshots/snapshot_exchange.cc", "if (!is_blank_ ||", "if (BUG || !is_blank_ ||")],
+    ),
 ]

@@ -508,10 +508,15 @@ void VirtualReplica::RunCourier() {
     coverage_.Hit(Rare::kSnapshotSent);
     exchange_->Send(task, events);
   }
+  exchange_->set_is_blank(loop_->is_blank());
   for (const std::string& frame : std::exchange(frames_, {})) exchange_->Receive(frame);
   exchange_->Work(events);
   if (absl::Status status = snapshots_->status(); !status.ok()) return Fail(std::move(status));
   NoteSnapshots();
+  // The next start would make it a voter that has forgotten its vote.
+  if (const auto newest = snapshots_->newest();
+      loop_->is_blank() && newest && newest->configuration.HasVoter(options_.id))
+    checks_.Fail("a replica without data stores a snapshot in which it is a voter");
   if (events.empty()) return;
   for (SnapshotEvent& event : events) {
     if (event.status.ok()) coverage_.Hit(Rare::kSnapshotDelivered);

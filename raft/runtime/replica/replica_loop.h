@@ -81,6 +81,12 @@ class ReplicaLoop {
   ApplyTasks& applies() { return applies_; }
   SnapshotTasks& snapshot_tasks() { return snapshot_tasks_; }
 
+  // The replica has no membership, and takes only a snapshot that a leader sends in that knowledge
+  // (RawNode::HandleSnapshot). On an empty disk, a founder finds that out when it hears a leader.
+  bool is_blank() const {
+    return node_->configuration().IsEmpty() && config_.max_new_voter_lag != kAnyLag;
+  }
+
   // With async_planning: the planner task to execute, or null. Inbox::Batch::planned returns it.
   PlanTask* TakePlanTask();
   // Asks a plan in flight to return early, before the owner waits for it and calls EndAll.

@@ -82,6 +82,8 @@ void RunningReplica::RunRound(Inbox::Batch& batch) {
 void RunningReplica::Publish() {
   if (leader() == config_.id && loop_.node().leader() != config_.id && courier_ != nullptr)
     courier_->CancelSends();
+  // Before the leader, without which no frame is received.
+  if (courier_ != nullptr) courier_->set_is_blank(loop_.is_blank());
   leader_.store(static_cast<uint64_t>(loop_.node().leader()), std::memory_order_release);
   origin_.store(static_cast<uint64_t>(loop_.node().origin()), std::memory_order_relaxed);
 }

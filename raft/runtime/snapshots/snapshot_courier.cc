@@ -53,6 +53,7 @@ void SnapshotCourier::Step() {
   if (cancels) exchange_->CancelSends();
   SnapshotEvents events;
   for (SnapshotTask& task : tasks) exchange_->Send(task, events);
+  exchange_->set_is_blank(is_blank_.load(std::memory_order_relaxed));
   for (const std::string& frame : frames) exchange_->Receive(frame);
   if (ticked) exchange_->Tick();
   exchange_->Work(events);

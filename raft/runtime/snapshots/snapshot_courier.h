@@ -32,6 +32,8 @@ class SnapshotCourier {
   void Send(SnapshotTask task);
   // A peer's frame; dropped when kMaxFrames wait: its sender repeats it.
   void Receive(absl::string_view frame);
+  // As for SnapshotExchange. It applies to the frames that are received afterwards.
+  void set_is_blank(bool is_blank) { is_blank_.store(is_blank, std::memory_order_relaxed); }
   void Tick();
   void CancelSends();  // those requested so far
   // Abandons the transfers.
@@ -52,6 +54,7 @@ class SnapshotCourier {
   std::vector<std::string> frames_;
 
   bool cancels_ = false;  // guarded by mutex_
+  std::atomic<bool> is_blank_ = false;
   std::atomic<bool> ticked_ = false;
   std::atomic<bool> active_ = false;
   Job job_;

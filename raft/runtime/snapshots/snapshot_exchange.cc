@@ -16,6 +16,20 @@ bool IsInBacklog(uint64_t position, const SnapshotBacklog& backlog) {
   return backlog.dequeued_bytes < position && position <= backlog.enqueued_bytes;
 }
 
+// Chunks have no spare field that releases up to 0.3.0 ignore, so a transfer's number carries the
+// message's wants_snapshot: the highest bit says that the lowest is this flag. Those releases count
+// from 1, and only compare the numbers that they receive.
+constexpr uint64_t kHasTransferFlag = uint64_t{1} << 63;
+
+TransferId MakeTransferId(const Message& message, uint64_t sequence) {
+  return {.term = message.term,
+          .number = kHasTransferFlag | sequence << 1 | uint64_t{message.wants_snapshot}};
+}
+
+bool IsForReplicaWithData(const TransferId& transfer) {
+  return (transfer.number & kHasTransferFlag) != 0 && (transfer.number & 1) == 0;
+}
+
 }  // namespace
 
 SnapshotExchange::SnapshotExchange(const Options& options, SnapshotStore& store,
@@ -56,7 +70,7 @@ bool SnapshotExchange::Start(Sending& sending, const EntryId& last, SnapshotEven
     transfer.retry_ticks = std::max(transfer.retry_ticks, transfer.timeout_ticks / 10);
   sending.sender = std::make_unique<SnapshotSender>(
       transfer, SnapshotRoute{.cluster = options_.cluster, .from = options_.self, .to = peer},
-      TransferId{.term = sending.message.term, .number = ++transfers_}, *std::move(reader));
+      MakeTransferId(sending.message, ++transfers_), *std::move(reader));
   return true;
 }
 
@@ -101,7 +115,7 @@ void SnapshotExchange::Receive(absl::string_view frame) {
   SnapshotChunk chunk;
   SnapshotAck ack;
   if (Decode(frame, memory::BufferPool::Default(), chunk).ok()) {
-    receiver_.OnChunk(chunk);
+    OnChunk(chunk);
   } else if (Decode(frame, ack).ok()) {
     const auto sending = sendings_.find(ack.route.from);
     if (sending != sendings_.end() && sending->second.sender != nullptr)
@@ -110,6 +124,14 @@ void SnapshotExchange::Receive(absl::string_view frame) {
     LOG_EVERY_N(WARNING, 100) << "dropped a snapshot frame: " << frame.size()
                               << " bytes that are neither a chunk nor an acknowledgement";
   }
+}
+
+void SnapshotExchange::OnChunk(const SnapshotChunk& chunk) {
+  if (!is_blank_ || !IsForReplicaWithData(chunk.transfer)) return receiver_.OnChunk(chunk);
+  if (chunk.route.cluster != options_.cluster || chunk.route.to != options_.self) return;
+  SendAck({.route = {.cluster = options_.cluster, .from = options_.self, .to = chunk.route.from},
+           .transfer = chunk.transfer,
+           .kind = SnapshotAckKind::kRefused});
 }
 
 void SnapshotExchange::Tick() {
@@ -134,13 +156,15 @@ void SnapshotExchange::Work(SnapshotEvents& events) {
   transport_.Flush();
 }
 
+void SnapshotExchange::SendAck(const SnapshotAck& ack) {
+  frame_.clear();
+  Encode(ack, frame_);
+  transport_.SendFrame(ack.route.to, frame_);
+}
+
 void SnapshotExchange::SendAcks() {
   SnapshotAck ack;
-  while (receiver_.NextAck(ack)) {
-    frame_.clear();
-    Encode(ack, frame_);
-    transport_.SendFrame(ack.route.to, frame_);
-  }
+  while (receiver_.NextAck(ack)) SendAck(ack);
 }
 
 void SnapshotExchange::SendChunks() {

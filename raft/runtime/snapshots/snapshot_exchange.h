@@ -47,6 +47,9 @@ class SnapshotExchange {
 
   // What a peer's exchange gave its transport. Damaged frames and those for others are dropped.
   void Receive(absl::string_view frame);
+  // While ReplicaLoop::is_blank holds, a transfer that was begun for a replica with data is
+  // refused. The core would reject its message, but the next start would install its file.
+  void set_is_blank(bool is_blank) { is_blank_ = is_blank; }
 
   void Tick();
   // Ends all outgoing transfers without an event, for a replica that no longer leads.
@@ -71,6 +74,8 @@ class SnapshotExchange {
   SnapshotBacklog BacklogOf(ReplicaId peer) const;
   void OnReadError(const EntryId& last, const absl::Status& error);
   void SendChunks();
+  void OnChunk(const SnapshotChunk& chunk);
+  void SendAck(const SnapshotAck& ack);
   void SendAcks();
   void EndFinished(SnapshotEvents& events);
   void TellFailure(SnapshotEvents& events);
@@ -82,6 +87,7 @@ class SnapshotExchange {
   SnapshotReceiver receiver_;
   std::map<ReplicaId, Sending> sendings_;  // one per peer
   uint64_t transfers_ = 0;
+  bool is_blank_ = false;
   bool failure_told_ = false;
   std::string frame_;  // reused
 };

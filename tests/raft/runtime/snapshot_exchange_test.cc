@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "raft/storage/snapshot_format.h"
+#include "raft/storage/snapshot_transfer_codec.h"
 #include "tests/raft/storage/memory_file_system.h"
 #include "tests/raft/storage/snapshot_text.h"
 #include "tests/raft/storage/status_matchers.h"
@@ -126,6 +127,50 @@ class SnapshotExchangeTest : public ::testing::Test {
   Side peer_;
   bool cut_ = false;
 };
+
+TEST_F(SnapshotExchangeTest, PeerThatLosesItsDiskRefusesTheTransferInProgress) {
+  Order(5);
+  Tick();
+  Side empty(kPeer, kLeader);
+  empty.exchange->set_is_blank(true);
+  for (uint32_t tick = 0; tick < kTimeoutTicks / 2; ++tick) {
+    TickLeader(1);
+    Carry(leader_, empty);
+    empty.exchange->Tick();
+    empty.exchange->Work(empty.events);
+    Carry(empty, leader_);
+    Carry(peer_, leader_);
+    peer_.exchange->Work(peer_.events);
+  }
+  EXPECT_FALSE(empty.store->newest().has_value());
+  ASSERT_THAT(leader_.events, SizeIs(1));
+  EXPECT_THAT(leader_.events[0].status.message(), testing::HasSubstr("refused"));
+}
+
+TEST_F(SnapshotExchangeTest, BlankPeerTakesATransferThatIsMeantForIt) {
+  peer_.exchange->set_is_blank(true);
+  SnapshotTask task = TaskFor(5);
+  task.message.wants_snapshot = true;
+  leader_.exchange->Send(task, leader_.events);
+  TickUntilEnded();
+  EXPECT_TRUE(peer_.store->newest().has_value());
+}
+
+TEST_F(SnapshotExchangeTest, BlankPeerTakesTheTransfersOfAnOlderRelease) {
+  for (const uint64_t number : {1, 2}) {
+    Side empty(kPeer, kLeader);
+    empty.exchange->set_is_blank(true);
+    SnapshotSender sender({}, {.cluster = kCluster, .from = kLeader, .to = kPeer},
+                          {.term = Term{3}, .number = number},
+                          leader_.store->Open(MetaOf(5).last).value());
+    SnapshotChunk chunk;
+    ASSERT_TRUE(sender.NextChunk(chunk));
+    std::string frame;
+    Encode(chunk, frame);
+    empty.exchange->Receive(frame);
+    EXPECT_TRUE(empty.store->newest().has_value()) << "transfer " << number;
+  }
+}
 
 // The peer's core hears of it only when it could survive a power failure there.
 TEST_F(SnapshotExchangeTest, MessageFollowsWhenTheDataAreDurable) {
