@@ -206,10 +206,10 @@ absl::StatusOr<uint64_t> GroupCatalog::AdmitLog(ClusterId id, const std::string&
   if (has_data.ok() && !*has_data) has_data = HasLogEntries(files_, directory);
   if (!has_data.ok()) return has_data.status();
   if (!*has_data) return latest;
-  return absl::DataLossError(
-      absl::StrCat("the log of ", NameOfGroup(id), " in ", directory,
-                   " was replaced, and may lack acknowledged writes; mount the newer disk, or add "
-                   "the group without voters in an empty directory"));
+  return absl::DataLossError(absl::StrCat(
+      "the log of ", NameOfGroup(id), " in ", directory, " was replaced by generation ", latest,
+      ", and may lack acknowledged writes; mount the newer disk, or add "
+      "the group without voters in an empty directory"));
 }
 
 std::unique_ptr<FileSystem> GroupCatalog::WatchJoin(ClusterId id, const Record& admitted) {
