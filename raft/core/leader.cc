@@ -23,11 +23,13 @@ Leader::Leader(ReplicaState& state)
   const RaftLog& log = state.log;
   uncommitted_bytes_ = log.PayloadBytes({.after = log.commit_index(), .to = log.last_index()});
   // Its predecessor may not have come to confirm the last change.
-  const bool may_be_new = state.configuration_index > log.base().index;
-  state.confirmed_change = may_be_new ? LogIndex{0} : state.configuration_index;
+  state.confirmed_change = LogIndex{0};
   FoundGroupIfNew();
   // Nothing from earlier terms can be committed before something from this one (paper 5.4.2).
   AppendEmpty();
+  // A compacted change needs no further entry: a follower stores this one together with a commit
+  // index that covers the change.
+  if (state.configuration_index <= log.base().index) confirmation_ = log.last_index();
 }
 
 void Leader::Tick() {

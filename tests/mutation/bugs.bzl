@@ -836,6 +836,19 @@ BUGS = [
         ],
     ),
     _bug(
+        "kL6CompactedChangeCountsAsConfirmed",
+        "a new leader takes the change in its snapshot for confirmed",
+        tests = ["MembershipScenariosTest.L6_NewLeaderConfirmsAChangeThatItHasCompacted"],
+        edits = [
+            (
+                "raft/core:leader.cc",
+                "state.confirmed_change = LogIndex{0};",
+                """state.confirmed_change =
+      BUG && state.configuration_index <= log.base().index ? state.configuration_index : LogIndex{0};""",
+            ),
+        ],
+    ),
+    _bug(
         "kL7HeedsEveryCandidate",
         "no leader stickiness",
         tests = [

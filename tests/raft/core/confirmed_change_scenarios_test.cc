@@ -109,6 +109,20 @@ TEST(MembershipScenariosTest, L6_NewLeaderConfirmsAChangeOfItsPredecessor) {
   EXPECT_EQ(node->confirmed_change(), LogIndex{1});
 }
 
+// A snapshot may end with a change that no other voter knows to be committed.
+TEST(MembershipScenariosTest, L6_NewLeaderConfirmsAChangeThatItHasCompacted) {
+  RestoredLog restored = LogOf(3, InTerm(Term{1}, LogIndex{5}), {});
+  restored.snapshot.last = {.term = Term{1}, .index = LogIndex{5}};
+  restored.applied = LogIndex{5};
+  DrivenNode node(ConfigOfOne(), restored);
+  node.Work();
+  node.Lead();
+  EXPECT_EQ(node->confirmed_change(), LogIndex{0});
+  node.Take(Ack({.replica = 2, .term = 2}, LogIndex{6}));
+  EXPECT_EQ(node->confirmed_change(), LogIndex{5});
+  EXPECT_EQ(node->last_index(), LogIndex{6});
+}
+
 // An entry more would only keep who is to lead from being elected.
 TEST(MembershipScenariosTest, L6_NothingIsConfirmedDuringATransfer) {
   DrivenNode node(3);
