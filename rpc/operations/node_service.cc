@@ -241,8 +241,12 @@ void NodeService::Relay(ServerCall& call, const v1::RelayRequest& request,
     const v1::RelayRequest::Heartbeat& heartbeat = request.heartbeats(i);
     const auto lease = driver_.Heartbeat(heartbeat.node(), heartbeat.incarnation(), now, sender,
                                          heartbeat.certificate_expiry());
-    lease.ok() ? response.set_lease_seconds(static_cast<uint32_t>(lease->count()))
-               : response.add_rejected(i);
+    if (!lease.ok()) {
+      response.add_rejected(i);
+    } else if (response.lease_seconds() == 0 || lease->count() < response.lease_seconds()) {
+      // The setting may change within a batch, and no agent may get more than the driver recorded.
+      response.set_lease_seconds(static_cast<uint32_t>(lease->count()));
+    }
   }
   heartbeats_ += request.heartbeats_size() - response.rejected_size();
   if (response.lease_seconds() == 0) return call.Finish(grpc::Status::OK);

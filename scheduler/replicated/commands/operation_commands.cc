@@ -1,10 +1,12 @@
 // The commands on operations and on the cluster as a whole.
 
+#include <algorithm>
 #include <cstdint>
 
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/commands/ownership.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/lifecycle/controllers/controllers.h"
 #include "scheduler/replicated/lifecycle/controllers/identities.h"
 #include "scheduler/replicated/lifecycle/controllers/nodes.h"
@@ -66,6 +68,10 @@ Result UpdateSettings(Editor& editor) {
     return Refuse(OutcomeCode::kBadArgument, problems.front());
   stored::ClusterRecord cluster = editor.table().cluster();
   cluster.mutable_settings()->MergeFrom(changes);
+  const uint32_t former_lease = editor.table().settings().lease_seconds();
+  if (all.lease_seconds() < former_lease && editor.index().agents > 0 &&
+      editor.state().level() >= kSafetyLevel)
+    cluster.set_former_lease_seconds(std::max(cluster.former_lease_seconds(), former_lease));
   if (changes.has_mac_prefix())
     cluster.set_mac_prefix_set_by(AuthorOf(editor, changes.mac_prefix() != 0));
   if (changes.has_failover_reserve_percent())
@@ -81,6 +87,15 @@ Result ReleaseRestoredRequests(Editor& editor) {
   return {};
 }
 
+void FinishLeaseChange(Editor& editor, const Body::Reconcile::LeaseChange& change) {
+  stored::ClusterRecord cluster = editor.table().cluster();
+  if (change.former_seconds() != cluster.former_lease_seconds() ||
+      change.seconds() != editor.table().settings().lease_seconds())
+    return;
+  cluster.clear_former_lease_seconds();
+  editor.Put(cluster);
+}
+
 // Leases and overloads that were measured in another term are ignored.
 Result Reconcile(Editor& editor) {
   const Body::Reconcile& reconcile = editor.command().reconcile();
@@ -90,6 +105,9 @@ Result Reconcile(Editor& editor) {
     *cluster.mutable_replicas() = reconcile.replicas();
     editor.Put(cluster);
   }
+  if (reconcile.has_finished_lease_change() &&
+      reconcile.term() == editor.controller_state().term.value)
+    FinishLeaseChange(editor, reconcile.finished_lease_change());
   for (const Body::Reconcile::Lease& lease : reconcile.leases()) {
     if (reconcile.term() != editor.controller_state().term.value || editor.IsFull()) break;
     lifecycle::UpdateLease(editor, lease);

@@ -14,18 +14,26 @@ namespace {
 // The VMs of a rebooted host are down until it joins, so that wait must not grow with the lease. An
 // agent with a boot ID sends four heartbeats in this time, however long the lease is.
 constexpr FailureDetector::Duration kMaxRebootLease = std::chrono::minutes(2);
-// A stalled replica can deliver heartbeats long after their host has rebooted, and a host that is
-// taken for a clone stays refused.
-constexpr uint64_t kHeartbeatsBesideClone = 3;
+// A stalled replica can deliver heartbeats long after their agent has given up on the response, or
+// their host has rebooted. It takes this many to show that an agent is running and answered.
+constexpr uint64_t kConclusiveHeartbeats = 3;
 
 }  // namespace
 
 void FailureDetector::GrantLeases(Duration length, Time now) {
-  const Duration delay = length < length_ && !leases_.empty() ? length_ / 2 : Duration::zero();
-  granted_ = {.real = std::max(granted_.real, now + delay),
-              .listening = std::max(granted_.listening, StartAt(now).listening + delay)};
-  boots_wait_from_ = std::min(granted_.real, now + kMaxRebootLease / 4);
+  granted_ = {.real = std::max(granted_.real, now),
+              .listening = std::max(granted_.listening, StartAt(now).listening)};
   length_ = length;
+}
+
+void FailureDetector::InheritLease(const Agent& agent, Duration length, Time now) {
+  Lease& lease = LeaseOf(agent, now);
+  if (length > lease.grant.length) lease.grant = {length, StartAt(now), lease.heartbeats};
+}
+
+bool FailureDetector::MayUseLongerLease(const Agent& agent, Time now) const {
+  const Lease* const lease = FindLease(agent);
+  return lease != nullptr && lease->grant.length > length_ && now < StartOf(*lease).real;
 }
 
 void FailureDetector::ForgetNodes() {
@@ -33,7 +41,7 @@ void FailureDetector::ForgetNodes() {
   unreported_answers_.clear();
 }
 
-void FailureDetector::OnHeartbeat(const Agent& agent, raft::ReplicaId relay,
+void FailureDetector::OnHeartbeat(const Agent& agent, Duration length, raft::ReplicaId relay,
                                   int64_t certificate_expiry, Time now) {
   Lease& lease = LeaseOf(agent, now);
   lease.start = StartAt(now);
@@ -41,9 +49,13 @@ void FailureDetector::OnHeartbeat(const Agent& agent, raft::ReplicaId relay,
   lease.relay = relay;
   lease.certificate_expiry = certificate_expiry;
   lease.refusal.reset();
-  if (now - lease.counted_at < std::min(length_, kMaxRebootLease) / 8) return;
-  lease.counted_at = now;
-  ++lease.heartbeats;
+  if (now - lease.counted_at >= std::min(length_, kMaxRebootLease) / 8) {
+    lease.counted_at = now;
+    ++lease.heartbeats;
+  }
+  if (length >= lease.grant.length ||
+      lease.heartbeats - lease.grant.heartbeats >= kConclusiveHeartbeats)
+    lease.grant = {length, lease.start, lease.heartbeats};
 }
 
 void FailureDetector::OnRefusal(const Agent& agent, absl::string_view reason, Time now) {
@@ -77,10 +89,10 @@ FailureDetector::Boot FailureDetector::OnOtherBoot(const Agent& agent, uint64_t 
   auto& boots = lease.other_boots;
   const uint64_t before = boots.try_emplace(boot_id, lease.heartbeats).first->second;
   if (boots.size() > size_t{kMaxClonesPerNode}) boots.erase(boots.begin());
-  if (lease.heartbeats - before >= kHeartbeatsBesideClone) return Boot::kClone;
+  if (lease.heartbeats - before >= kConclusiveHeartbeats) return Boot::kClone;
   const Duration wait = std::min(length_, kMaxRebootLease) / (Holds(doubt_, now) ? 1 : 2);
-  return now - std::max(lease.start.real, boots_wait_from_) > wait ? Boot::kReboot
-                                                                   : Boot::kUndecided;
+  const Time start = StartOf(lease, /*max_delay=*/kMaxRebootLease / 4).real;
+  return now - std::max(start, granted_.real) > wait ? Boot::kReboot : Boot::kUndecided;
 }
 
 void FailureDetector::Tick(Time now) {
@@ -102,7 +114,7 @@ FailureDetector::Verdict FailureDetector::Evaluate(NodeId node, const stored::No
   Verdict verdict = {.certificate_expiry =
                          lease.heard_at ? lease.certificate_expiry : record.certificate_expiry()};
   const bool is_heard = lease.heard_at && now - *lease.heard_at <= length_;
-  const bool is_granted = now - std::max(lease.start.real, granted_.real) <= length_;
+  const bool is_granted = now - std::max(StartOf(lease).real, granted_.real) <= length_;
   if (is_heard || (is_granted && !IsOverdue(record))) return verdict;
   const bool is_alive = lease.refusal && now - lease.refusal->last <= length_;
   verdict.is_silent = (record.silent() && !is_alive) || IsSilentFor(agent, length_, now);
@@ -114,7 +126,8 @@ FailureDetector::Verdict FailureDetector::Evaluate(NodeId node, const stored::No
 bool FailureDetector::IsSilentFor(const Agent& agent, Duration time, Time now) const {
   const Lease* const lease = FindLease(agent);
   if (lease == nullptr || Holds(doubt_, now)) return false;
-  return StartAt(now).listening - std::max(lease->start.listening, granted_.listening) > time;
+  const Time start = std::max(StartOf(*lease).listening, granted_.listening);
+  return StartAt(now).listening - start > time;
 }
 
 absl::StatusOr<std::optional<FailureDetector::Time>> FailureDetector::FindLastHeartbeat(
@@ -131,6 +144,13 @@ absl::StatusOr<std::optional<FailureDetector::Time>> FailureDetector::FindLastHe
 
 FailureDetector::Start FailureDetector::StartAt(Time now) const {
   return {.real = now, .listening = std::max(now, paused_until_) - paused_};
+}
+
+FailureDetector::Start FailureDetector::StartOf(const Lease& lease, Duration max_delay) const {
+  if (lease.grant.length <= length_) return lease.start;
+  const Duration delay = std::min(lease.grant.length / 2, max_delay);
+  return {.real = std::max(lease.start.real, lease.grant.at.real + delay),
+          .listening = std::max(lease.start.listening, lease.grant.at.listening + delay)};
 }
 
 FailureDetector::Lease& FailureDetector::LeaseOf(const Agent& agent, Time now) {
@@ -174,7 +194,7 @@ void FailureDetector::ExtendLeasesOfLostRelays(Time now) {
     for (auto& [node, lease] : leases_) {
       if (lease.relay != relay) continue;
       lease.relay = raft::kNoReplica;
-      if (reported_at - lease.start.real <= length_) lease.start = StartAt(now);
+      if (reported_at - StartOf(lease).real <= length_) lease.start = StartAt(now);
     }
     return true;
   });

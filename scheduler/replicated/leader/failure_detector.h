@@ -5,6 +5,9 @@
 // Could the cluster have heard it? Only that time counts as its silence. A refusal of the node
 // itself shows that it is alive, and restarts its silence. While a replica may be refusing any
 // node, the detector is in doubt: all silences stand still, and continue afterwards.
+//
+// An agent learns of a shorter lease only from its next heartbeat, which is up to a quarter of the
+// former length away. Until it certainly has, its lease starts half of the former length later.
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LEADER_FAILURE_DETECTOR_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LEADER_FAILURE_DETECTOR_H_
 
@@ -52,13 +55,18 @@ class FailureDetector {
   enum class Boot : uint8_t { kReboot, kUndecided, kClone };
 
   Duration length() const { return length_; }
-  // Gives every node a full lease of `length`, because this replica was not listening, or because
-  // the agents still send at the interval of another length.
+  // Gives every node a full lease, because `length` is new or this replica was not listening.
   void GrantLeases(Duration length, Time now);
+  // For a new leader. `length` is the greatest that an earlier one may have told the agent.
+  void InheritLease(const Agent& agent, Duration length, Time now);
+  // Whether the agent may be running, and waiting for the interval of a longer lease.
+  bool MayUseLongerLease(const Agent& agent, Time now) const;
   void ForgetNodes();  // when this replica does not lead
 
-  // `relay` is the replica that received it, if another; call OnReport first.
-  void OnHeartbeat(const Agent& agent, raft::ReplicaId relay, int64_t certificate_expiry, Time now);
+  // `relay` is the replica that received it, if another; call OnReport first. The response must
+  // state `length` or less.
+  void OnHeartbeat(const Agent& agent, Duration length, raft::ReplicaId relay,
+                   int64_t certificate_expiry, Time now);
   void OnRefusal(const Agent& agent, absl::string_view reason, Time now);
   void OnAnonymousRefusal(absl::string_view reason, Time now);
   // Once a replica has not reported for kReportTimeout, the nodes that it served get a full lease,
@@ -89,9 +97,16 @@ class FailureDetector {
     Time real{};
     Time listening{};
   };
+  // The greatest length that the agent may be using, and when it was last told that.
+  struct Grant {
+    Duration length{0};
+    Start at{};
+    uint64_t heartbeats = 0;  // of the lease, by then
+  };
   struct Lease {
     uint64_t incarnation = 0;
     Start start{};
+    Grant grant{};
     std::optional<Time> heard_at{};
     raft::ReplicaId relay = raft::kNoReplica;
     int64_t certificate_expiry = 0;
@@ -102,6 +117,7 @@ class FailureDetector {
   };
 
   Start StartAt(Time now) const;
+  Start StartOf(const Lease& lease, Duration max_delay = Duration::max()) const;
   Lease& LeaseOf(const Agent& agent, Time now);
   const Lease* FindLease(const Agent& agent) const;
   bool Holds(const std::optional<Doubt>& doubt, Time now) const;
@@ -110,8 +126,7 @@ class FailureDetector {
   void ExtendLeasesOfLostRelays(Time now);
 
   Duration length_{0};
-  Start granted_;         // no lease starts earlier
-  Time boots_wait_from_;  // likewise for the wait of OnOtherBoot
+  Start granted_;  // no lease starts earlier
   absl::flat_hash_map<NodeId, Lease> leases_;
   std::map<raft::ReplicaId, Time> reports_;            // the latest of each
   std::map<raft::ReplicaId, int> unreported_answers_;  // consecutive

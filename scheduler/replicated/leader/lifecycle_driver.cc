@@ -35,6 +35,10 @@ bool IsAmbiguousJoin(const ClusterState& state, NodeId node, HostIdentity host, 
   return !fleet.is_cordoned(node) || !AdmitsHost(fleet, state.lifecycle(), node, host);
 }
 
+FailureDetector::Agent AgentOf(const stored::Record& record) {
+  return {NodeId{static_cast<uint32_t>(record.id())}, record.node().incarnation()};
+}
+
 // The last leader may have taken a refused join for a sign of life. Under a short lease, the fence
 // would be due before that host's next attempt reaches the new leader.
 void AwaitRefusedJoins(const ClusterState& state, FailureDetector::Time now,
@@ -44,11 +48,36 @@ void AwaitRefusedJoins(const ClusterState& state, FailureDetector::Time now,
   state.lifecycle().records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
     const stored::NodeRecord& node = record.node();
     if (!node.silent() && !FindRefusedHost(node, state.time().value).empty()) {
-      detector.OnRefusal({NodeId{static_cast<uint32_t>(record.id())}, node.incarnation()},
-                         "its host ID may have changed", now + extension);
+      detector.OnRefusal(AgentOf(record), "its host ID may have changed", now + extension);
     }
     return true;
   });
+}
+
+void InheritLeases(const LifecycleTable& table, FailureDetector::Time now,
+                   FailureDetector& detector) {
+  const std::chrono::seconds length(
+      std::max(table.settings().lease_seconds(), table.cluster().former_lease_seconds()));
+  table.records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
+    if (HasAgent(record.node())) detector.InheritLease(AgentOf(record), length, now);
+    return true;
+  });
+}
+
+// Keeps a later leader from waiting for intervals that no agent uses any more.
+void FinishLeaseChange(const LifecycleTable& table, FailureDetector::Time now,
+                       const FailureDetector& detector,
+                       stored::LifecycleRequest::Reconcile& reconcile) {
+  if (table.cluster().former_lease_seconds() == 0) return;
+  bool is_in_use = false;
+  table.records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
+    is_in_use = !IsOff(record.node()) && detector.MayUseLongerLease(AgentOf(record), now);
+    return !is_in_use;
+  });
+  if (is_in_use) return;
+  auto& change = *reconcile.mutable_finished_lease_change();
+  change.set_former_seconds(table.cluster().former_lease_seconds());
+  change.set_seconds(table.settings().lease_seconds());
 }
 
 }  // namespace
@@ -70,7 +99,8 @@ absl::StatusOr<std::chrono::seconds> LifecycleDriver::Heartbeat(absl::string_vie
         detector_.OnRefusal({id, record.incarnation()}, "it has not joined since the restore", now);
       return valid;
     }
-    detector_.OnHeartbeat({id, incarnation}, relay, certificate_expiry, now);
+    detector_.OnHeartbeat({id, incarnation}, LeaseOf(state.lifecycle()), relay, certificate_expiry,
+                          now);
     return std::chrono::seconds(state.lifecycle().settings().lease_seconds());
   });
 }
@@ -164,7 +194,12 @@ std::optional<std::string> LifecycleDriver::Poll(Time now, int64_t unix_seconds)
     if (length != detector_.length()) next_scan_ = now;
     if (controllers.term != term_ || now - last_poll_ > length / 2 || length != detector_.length())
       detector_.GrantLeases(length, now);
-    if (controllers.term != term_) AwaitRefusedJoins(state, now, detector_);
+    if (controllers.term != term_) {
+      // Another replica may have led since the last poll.
+      if (term_ != raft::Term{}) detector_.ForgetNodes();
+      InheritLeases(state.lifecycle(), now, detector_);
+      AwaitRefusedJoins(state, now, detector_);
+    }
     term_ = controllers.term;
     last_poll_ = now;
     unix_seconds_ = unix_seconds;
@@ -173,13 +208,15 @@ std::optional<std::string> LifecycleDriver::Poll(Time now, int64_t unix_seconds)
     if (term_ == raft::Term{}) return detector_.ForgetNodes();
     if (now < next_scan_) return;
     ScanLeases(state, now, reconcile);
+    FinishLeaseChange(state.lifecycle(), now, detector_, reconcile);
     if (state.level() >= kSafetyLevel) UpdateReplicaNotes(state, now, reconcile);
     // The state of an idle cluster has yet to reach the group's level.
     lacks_owner = planner_.applied().level() >= kSafetyLevel &&
                   state.lifecycle().index().agents > 0 && !state.lifecycle().cluster().has_owner();
   });
   if (!controllers.has_work && !lacks_owner && reconcile.leases().empty() &&
-      !reconcile.has_replicas() && reconcile.quorum_waits().empty())
+      !reconcile.has_replicas() && reconcile.quorum_waits().empty() &&
+      !reconcile.has_finished_lease_change())
     return std::nullopt;
   stored::LifecycleRequest request;
   *request.mutable_reconcile() = std::move(reconcile);
