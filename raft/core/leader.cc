@@ -27,9 +27,6 @@ Leader::Leader(ReplicaState& state)
   FoundGroupIfNew();
   // Nothing from earlier terms can be committed before something from this one (paper 5.4.2).
   AppendEmpty();
-  // A compacted change needs no further entry: a follower stores this one together with a commit
-  // index that covers the change.
-  if (state.configuration_index <= log.base().index) confirmation_ = log.last_index();
 }
 
 void Leader::Tick() {

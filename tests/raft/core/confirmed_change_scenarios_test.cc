@@ -109,7 +109,8 @@ TEST(MembershipScenariosTest, L6_NewLeaderConfirmsAChangeOfItsPredecessor) {
   EXPECT_EQ(node->confirmed_change(), LogIndex{1});
 }
 
-// A snapshot may end with a change that no other voter knows to be committed.
+// A snapshot may end with a change that no other voter knows to be committed. The first entry of
+// the term does not tell them for good, since the commit index that they store with it may lag.
 TEST(MembershipScenariosTest, L6_NewLeaderConfirmsAChangeThatItHasCompacted) {
   RestoredLog restored = LogOf(3, InTerm(Term{1}, LogIndex{5}), {});
   restored.snapshot.last = {.term = Term{1}, .index = LogIndex{5}};
@@ -119,8 +120,9 @@ TEST(MembershipScenariosTest, L6_NewLeaderConfirmsAChangeThatItHasCompacted) {
   node.Lead();
   EXPECT_EQ(node->confirmed_change(), LogIndex{0});
   node.Take(Ack({.replica = 2, .term = 2}, LogIndex{6}));
+  EXPECT_EQ(node->confirmed_change(), LogIndex{0});
+  node.Take(Ack({.replica = 2, .term = 2}, LogIndex{7}));
   EXPECT_EQ(node->confirmed_change(), LogIndex{5});
-  EXPECT_EQ(node->last_index(), LogIndex{6});
 }
 
 // An entry more would only keep who is to lead from being elected.

@@ -132,7 +132,7 @@ TEST(RandomGroupTest, GroupWhoseDisksAreLostOneByOneStaysSafeAndConverges) {
   // Long ones; fewer would say nothing of how often a rare thing is met.
   const uint64_t seeds = std::max(SeedBudget() / 3, uint64_t{20});
   for (const uint64_t voters : {3, 5}) {
-    const Totals totals = RunSeeds({.voters = voters, .loses_disks = true, .steps = 4000}, seeds);
+    const Totals totals = RunSeeds({.voters = voters, .loses_disks = true, .steps = 8000}, seeds);
     if (std::getenv("RAFT_SEED") != nullptr) continue;
     EXPECT_GT(totals.leaders, seeds * 2);
     EXPECT_GT(totals.lost_disks, seeds);
