@@ -2,6 +2,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <optional>
@@ -54,6 +55,12 @@ bool IsBoundToOtherHost(const scheduler::PlacementStateMachine& machine,
   });
 }
 
+uint32_t LeaseSecondsOf(const scheduler::PlacementStateMachine& machine) {
+  return machine.Read([](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
+    return state.lifecycle().settings().lease_seconds();
+  });
+}
+
 template <class Response>
 grpc::Status AnswerWrite(absl::string_view bytes, const scheduler::Request& request,
                          [[maybe_unused]] const scheduler::PlacementStateMachine& machine,
@@ -64,9 +71,7 @@ grpc::Status AnswerWrite(absl::string_view bytes, const scheduler::Request& requ
     if (status.ok() && outcome.created_id() == 0) return OtherHostStatus(request.name);
     auto& response = static_cast<Response&>(*message);
     response.set_incarnation(outcome.created_id());
-    machine.Read([&](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
-      response.set_lease_seconds(state.lifecycle().settings().lease_seconds());
-    });
+    response.set_lease_seconds(LeaseSecondsOf(machine));
   }
   return status;
 }
@@ -220,10 +225,7 @@ void NodeService::Heartbeat(ServerCall& call, const v1::HeartbeatRequest& reques
 }
 
 absl::Time NodeService::FindEarliestExpiry() const {
-  const auto lease = parts_.planner.applied().Read(
-      [](const scheduler::ClusterState& state, raft::LogIndex /*applied*/) {
-        return std::chrono::seconds(state.lifecycle().settings().lease_seconds());
-      });
+  const std::chrono::seconds lease(LeaseSecondsOf(parts_.planner.applied()));
   return parts_.admission.agents().FindEarliestExpiry(std::chrono::steady_clock::now() - lease);
 }
 
@@ -250,19 +252,23 @@ void NodeService::Relay(ServerCall& call, const v1::RelayRequest& request,
   }
   heartbeats_ += request.heartbeats_size() - response.rejected_size();
   if (response.lease_seconds() == 0) return call.Finish(grpc::Status::OK);
-  Acknowledge(call, std::chrono::seconds(response.lease_seconds()));
+  Acknowledge(call, response);
 }
 
 // A leader that hangs does not learn that it was deposed, and would keep its agents from the new
 // one. So it acknowledges heartbeats only shortly after a quorum has confirmed it.
-void NodeService::Acknowledge(ServerCall& call, std::chrono::seconds lease) {
+template <class Response>
+void NodeService::Acknowledge(ServerCall& call, Response& response) {
   const auto now = std::chrono::steady_clock::now();
-  if (now < confirmed_until_.load()) return call.Finish(grpc::Status::OK);
-  const auto until = now + std::chrono::milliseconds(lease) / 8;
-  reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, until] {
+  const std::chrono::milliseconds lease = std::chrono::seconds(response.lease_seconds());
+  if (now - lease / 8 < confirmed_at_.load()) return call.Finish(grpc::Status::OK);
+  reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, &response, now] {
     if (!parts_.forwarder.IsLeader())
       return call.Finish(parts_.forwarder.RefusalStatus(call.context()));
-    confirmed_until_ = until;
+    confirmed_at_ = now;
+    // A new leader may have applied a shorter lease only now.
+    response.set_lease_seconds(
+        std::min(response.lease_seconds(), LeaseSecondsOf(parts_.planner.applied())));
     call.Finish(grpc::Status::OK);
   });
 }
@@ -270,8 +276,7 @@ void NodeService::Acknowledge(ServerCall& call, std::chrono::seconds lease) {
 void NodeService::ServeHeartbeat(ServerCall& call, const v1::HeartbeatRequest& request,
                                  v1::HeartbeatResponse& response) {
   if (gate_.ForwardOrRefuse(call, request, response)) return;
-  if (RenewLease(call.context(), request, response).ok())
-    return Acknowledge(call, std::chrono::seconds(response.lease_seconds()));
+  if (RenewLease(call.context(), request, response).ok()) return Acknowledge(call, response);
   // A new leader may not have applied the node's join yet, so only current state may reject it.
   reads_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, &request, &response] {
     if (!gate_.ForwardOrRefuse(call, request, response))

@@ -56,7 +56,8 @@ class NodeService {
   void ProposeHardware(ServerCall& call, const v1::RegisterHostRequest& request);
   void ServeHeartbeat(ServerCall& call, const v1::HeartbeatRequest& request,
                       v1::HeartbeatResponse& response);
-  void Acknowledge(ServerCall& call, std::chrono::seconds lease);
+  template <class Response>
+  void Acknowledge(ServerCall& call, Response& response);
   absl::Status RenewLease(const CallContext& call, const v1::HeartbeatRequest& request,
                           v1::HeartbeatResponse& response);
 
@@ -65,7 +66,8 @@ class NodeService {
   scheduler::LifecycleDriver& driver_;
   scheduler::Balancer& balancer_;
   std::atomic<uint64_t> heartbeats_{0};
-  std::atomic<std::chrono::steady_clock::time_point> confirmed_until_{};  // its leadership
+  std::atomic<std::chrono::steady_clock::time_point> confirmed_at_{
+      std::chrono::steady_clock::time_point::min()};  // its leadership
   AssignmentPolls polls_;
   ReadQueue reads_;
   HeartbeatRelay relay_;

@@ -28,7 +28,8 @@ void FailureDetector::GrantLeases(Duration length, Time now) {
 
 void FailureDetector::InheritLease(const Agent& agent, Duration length, Time now) {
   Lease& lease = LeaseOf(agent, now);
-  if (length > lease.grant.length) lease.grant = {length, StartAt(now), lease.heartbeats};
+  if (lease.heartbeats < kConclusiveHeartbeats && length > lease.grant.length)
+    lease.grant = {.length = length, .at = StartAt(now)};
 }
 
 bool FailureDetector::MayUseLongerLease(const Agent& agent, Time now) const {
@@ -49,13 +50,15 @@ void FailureDetector::OnHeartbeat(const Agent& agent, Duration length, raft::Rep
   lease.relay = relay;
   lease.certificate_expiry = certificate_expiry;
   lease.refusal.reset();
+  Grant& grant = lease.grant;
+  grant.at = lease.start;
+  if (std::exchange(grant.latest, length) != length) grant.heartbeats = lease.heartbeats;
   if (now - lease.counted_at >= std::min(length_, kMaxRebootLease) / 8) {
     lease.counted_at = now;
     ++lease.heartbeats;
   }
-  if (length >= lease.grant.length ||
-      lease.heartbeats - lease.grant.heartbeats >= kConclusiveHeartbeats)
-    lease.grant = {length, lease.start, lease.heartbeats};
+  if (length > grant.length || lease.heartbeats - grant.heartbeats >= kConclusiveHeartbeats)
+    grant.length = length;
 }
 
 void FailureDetector::OnRefusal(const Agent& agent, absl::string_view reason, Time now) {
@@ -135,6 +138,8 @@ absl::StatusOr<std::optional<FailureDetector::Time>> FailureDetector::FindLastHe
   const Lease* const lease = FindLease(agent);
   const std::optional<Time> heard_at = lease != nullptr ? lease->heard_at : std::nullopt;
   if (heard_at && now - *heard_at < length_ / 4) return heard_at;
+  if (MayUseLongerLease(agent, now))
+    return absl::AbortedError("its agent may not have learned yet that the lease is shorter");
   if (lease != nullptr && Holds(lease->refusal, now))
     return absl::AbortedError("its agent is running, but " + lease->refusal->reason);
   if (Holds(anonymous_refusal_, now))

@@ -57,7 +57,8 @@ class FailureDetector {
   Duration length() const { return length_; }
   // Gives every node a full lease, because `length` is new or this replica was not listening.
   void GrantLeases(Duration length, Time now);
-  // For a new leader. `length` is the greatest that an earlier one may have told the agent.
+  // `length` is the greatest that an earlier leader or the response to its join may have told the
+  // agent. That is of no effect once enough of its heartbeats have arrived here.
   void InheritLease(const Agent& agent, Duration length, Time now);
   // Whether the agent may be running, and waiting for the interval of a longer lease.
   bool MayUseLongerLease(const Agent& agent, Time now) const;
@@ -88,7 +89,7 @@ class FailureDetector {
   const Doubt* FindDoubt(Time now) const { return Holds(doubt_, now) ? &*doubt_ : nullptr; }
   // Whether it has listened for too short a time to know that an earlier doubt has ended.
   bool IsWarmingUp(Time now) const { return now - granted_.real <= length_ / 2; }
-  // Errors: kAborted if a heartbeat is due and may have been refused.
+  // Errors: kAborted if a heartbeat is due and may have been refused, or MayUseLongerLease.
   absl::StatusOr<std::optional<Time>> FindLastHeartbeat(const Agent& agent, Time now) const;
 
  private:
@@ -97,11 +98,12 @@ class FailureDetector {
     Time real{};
     Time listening{};
   };
-  // The greatest length that the agent may be using, and when it was last told that.
+  // What the agent has been told of the lease's length.
   struct Grant {
-    Duration length{0};
-    Start at{};
-    uint64_t heartbeats = 0;  // of the lease, by then
+    Duration length{0};       // the greatest that it may be using
+    Start at{};               // when it last may have begun an interval
+    Duration latest{0};       // in the last response
+    uint64_t heartbeats = 0;  // of the lease, before the first response with `latest`
   };
   struct Lease {
     uint64_t incarnation = 0;

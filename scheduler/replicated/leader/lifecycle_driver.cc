@@ -71,7 +71,8 @@ void FinishLeaseChange(const LifecycleTable& table, FailureDetector::Time now,
   if (table.cluster().former_lease_seconds() == 0) return;
   bool is_in_use = false;
   table.records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
-    is_in_use = !IsOff(record.node()) && detector.MayUseLongerLease(AgentOf(record), now);
+    is_in_use = !IsOff(record.node()) && !record.node().silent() &&
+                detector.MayUseLongerLease(AgentOf(record), now);
     return !is_in_use;
   });
   if (is_in_use) return;
@@ -192,14 +193,14 @@ std::optional<std::string> LifecycleDriver::Poll(Time now, int64_t unix_seconds)
   planner_.applied().Read([&](const ClusterState& state, raft::LogIndex) {
     const std::chrono::milliseconds length = LeaseOf(state.lifecycle());
     if (length != detector_.length()) next_scan_ = now;
-    if (controllers.term != term_ || now - last_poll_ > length / 2 || length != detector_.length())
-      detector_.GrantLeases(length, now);
-    if (controllers.term != term_) {
-      // Another replica may have led since the last poll.
-      if (term_ != raft::Term{}) detector_.ForgetNodes();
+    const bool is_new_term = controllers.term != term_;
+    // Another replica may have led since the last poll.
+    if (is_new_term && term_ != raft::Term{}) detector_.ForgetNodes();
+    if (is_new_term || length < detector_.length())
       InheritLeases(state.lifecycle(), now, detector_);
-      AwaitRefusedJoins(state, now, detector_);
-    }
+    if (is_new_term || now - last_poll_ > length / 2 || length != detector_.length())
+      detector_.GrantLeases(length, now);
+    if (is_new_term) AwaitRefusedJoins(state, now, detector_);
     term_ = controllers.term;
     last_poll_ = now;
     unix_seconds_ = unix_seconds;

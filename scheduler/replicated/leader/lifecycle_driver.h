@@ -55,7 +55,7 @@ class LifecycleDriver {
   void SetExpiring(Certificates certificates);
 
   // When the node's current agent last sent one to this leader, if ever. Errors: kNotFound;
-  // kAborted if one is due and may have been refused.
+  // kAborted if one is due and may have been refused, or if the agent may still use a longer lease.
   absl::StatusOr<std::optional<Time>> FindLastHeartbeat(absl::string_view node);
 
   // Returns the body of a RequestOp::kLifecycle to propose, if there is work. Call it again only

@@ -137,6 +137,19 @@ TEST_F(HeartbeatRelayTest, LeaderWithoutAQuorumAcknowledgesNoHeartbeat) {
             absl::StatusCode::kUnavailable);
 }
 
+TEST_F(HeartbeatRelayTest, LeaderNeedsARecentQuorumAfterTheLeaseIsLowered) {
+  StartEmpty();
+  operator_->Do<v1::UpdateSettingsRequest>("settings { lease_seconds: 3600 }");
+  const std::string a = Join("a");
+  ASSERT_TRUE(Send<v1::HeartbeatRequest>(leader_, a).get().ok());
+  operator_->Do<v1::UpdateSettingsRequest>("settings { lease_seconds: 1 }");
+  absl::SleepFor(absl::Seconds(1) / 8);
+  auto other = std::async(std::launch::async, [this] { servers_[(leader_ + 2) % 3].reset(); });
+  servers_[follower()].reset();
+  other.get();
+  EXPECT_FALSE(Send<v1::HeartbeatRequest>(leader_, a).get().ok());
+}
+
 TEST_F(HeartbeatRelayTest, NoNodeIsFencedWhileAFollowerRejectsConnections) {
   options_.fence_command = "/bin/true";
   options_.max_connections = 16;

@@ -8,6 +8,7 @@
 #include <random>
 #include <string>
 
+#include "absl/status/status.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 #include "tests/seed.h"
 
@@ -26,6 +27,9 @@ class LeaseChangesTest : public LifecycleTest {
       seconds_to_heartbeat_[{letter}] = 0;
     }
     SendHeartbeats();
+  }
+  void Join(const std::string& node) {
+    Do(calls::Lifecycle(node, [](calls::Body& body) { body.mutable_join(); }));
   }
   void SendHeartbeats() {
     for (auto& [name, seconds] : seconds_to_heartbeat_) {
@@ -84,12 +88,52 @@ TEST_F(LeaseChangesTest, LateHeartbeatDoesNotShowThatTheAgentKnowsTheShorterLeas
   RunAgents(kLease);
 }
 
+TEST_F(LeaseChangesTest, SecondChangeCountsFromTheLatestHeartbeat) {
+  SetLease(600);
+  AddAgents("abc");
+  SetLease(500);
+  RunAgents(600 / 4 + 500 / 4 + 1);
+  SetLease(kShortLease);
+  RunAgents(200);
+}
+
+TEST_F(LeaseChangesTest, HeartbeatsBeforeASecondChangeDoNotCountForIt) {
+  SetLease(600);
+  AddAgents("a");
+  SetLease(200);
+  RunAgents(600 / 4 + 200 / 4 + 1);
+  SetLease(kShortLease);
+  RunAgents(1);
+  ASSERT_TRUE(leases().Heartbeat("a", Node("a").incarnation(), now()).ok());  // a late one
+  RunAgents(100);
+}
+
+TEST_F(LeaseChangesTest, FenceByHandWaitsForAnAgentThatMayUseTheLongerLease) {
+  SetLease(120);
+  AddAgents("a");
+  SetLease(kLease);
+  RunAgents(15);
+  EXPECT_TRUE(absl::IsAborted(leases().FindLastHeartbeat("a").status()));
+  seconds_to_heartbeat_.erase("a");
+  RunAgents(120 / 2);
+  EXPECT_TRUE(leases().FindLastHeartbeat("a").ok());
+}
+
+TEST_F(LeaseChangesTest, AgentMayTakeItsFirstIntervalFromTheJoin) {
+  AddNodes("a");
+  Wait(1);
+  Join("a");
+  seconds_to_heartbeat_["a"] = kLease / 4;
+  SetLease(kShortLease);
+  RunAgents(kLease);
+}
+
 TEST_F(LeaseChangesTest, AgentThatJoinsBeforeTheNextPollGetsNoExtension) {
   AddNodes("abc");
   Wait(1);
   SetLease(kShortLease);
   for (const char* node : {"a", "b", "c"}) {
-    Do(calls::Lifecycle(node, [](calls::Body& body) { body.mutable_join(); }));
+    Join(node);
     seconds_to_heartbeat_[node] = 0;
   }
   SendHeartbeats();
@@ -121,19 +165,30 @@ TEST_F(LeaseChangesTest, FencedNodeDoesNotProlongTheExtension) {
   EXPECT_LE(SecondsToFence("a"), 2 * kShortLease + 2);
 }
 
+TEST_F(LeaseChangesTest, SilentNodeDoesNotProlongTheExtension) {
+  AddAgents("abcdef");
+  seconds_to_heartbeat_.erase("f");
+  RunAgents(kLease + 3);
+  ASSERT_TRUE(Node("f").silent());
+  SetLease(kShortLease);
+  Elect();
+  RunAgents(kLease / 4 + kShortLease);
+  EXPECT_EQ(table().cluster().former_lease_seconds(), 0U);
+}
+
 TEST_F(LeaseChangesTest, NoRunningAgentIsOverdueInARandomSchedule) {
-  constexpr std::array kLeases = {kShortLease, 8, kLease, 200};
+  constexpr std::array kLeases = {kShortLease, kLease, 160, 200};
   std::mt19937_64 random(TestSeed());
   AddAgents("abc");
-  for (int step = 0; step < 300 && !HasFailure(); ++step) {
+  for (int step = 0; step < 1000 && !HasFailure(); ++step) {
     SCOPED_TRACE(step);
-    if (random() % 2 == 0) SetLease(kLeases[random() % kLeases.size()]);
-    if (random() % 4 == 0) Elect();
-    if (random() % 4 == 0) {  // an agent restarts
+    if (random() % 4 != 0) SetLease(kLeases[random() % kLeases.size()]);
+    if (random() % 8 == 0) Elect();
+    if (random() % 8 == 0) {  // an agent restarts
       seconds_to_heartbeat_[{static_cast<char>('a' + random() % 3)}] = 0;
       SendHeartbeats();
     }
-    RunAgents(static_cast<int>(random() % (random() % 4 == 0 ? 60 : 3)));
+    RunAgents(static_cast<int>(random() % (random() % 4 == 0 ? 3 : 120)));
   }
 }
 
