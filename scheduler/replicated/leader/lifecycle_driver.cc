@@ -54,25 +54,23 @@ void AwaitRefusedJoins(const ClusterState& state, FailureDetector::Time now,
   });
 }
 
-void InheritLeases(const LifecycleTable& table, FailureDetector::Time now,
-                   FailureDetector& detector) {
-  const std::chrono::seconds length(
-      std::max(table.settings().lease_seconds(), table.cluster().former_lease_seconds()));
+void InheritLeases(const LifecycleTable& table, FailureDetector::Duration length,
+                   FailureDetector::Time now, FailureDetector& detector) {
   table.records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
     if (HasAgent(record.node())) detector.InheritLease(AgentOf(record), length, now);
     return true;
   });
 }
 
-// Keeps a later leader from waiting for intervals that no agent uses any more.
+// Keeps a later leader from waiting for intervals that no agent uses any more. Even a silent node
+// may use one, since its agent may have returned since the last scan.
 void FinishLeaseChange(const LifecycleTable& table, FailureDetector::Time now,
                        const FailureDetector& detector,
                        stored::LifecycleRequest::Reconcile& reconcile) {
   if (table.cluster().former_lease_seconds() == 0) return;
   bool is_in_use = false;
   table.records().Scan(RecordKind::kNode, 0, [&](const stored::Record& record) {
-    is_in_use = !IsOff(record.node()) && !record.node().silent() &&
-                detector.MayUseLongerLease(AgentOf(record), now);
+    is_in_use = !IsOff(record.node()) && detector.MayUseLongerLease(AgentOf(record), now);
     return !is_in_use;
   });
   if (is_in_use) return;
@@ -100,6 +98,7 @@ absl::StatusOr<std::chrono::seconds> LifecycleDriver::Heartbeat(absl::string_vie
         detector_.OnRefusal({id, record.incarnation()}, "it has not joined since the restore", now);
       return valid;
     }
+    if (state.lifecycle().node(id).silent()) next_scan_ = now;
     detector_.OnHeartbeat({id, incarnation}, LeaseOf(state.lifecycle()), relay, certificate_expiry,
                           now);
     return std::chrono::seconds(state.lifecycle().settings().lease_seconds());
@@ -196,8 +195,9 @@ std::optional<std::string> LifecycleDriver::Poll(Time now, int64_t unix_seconds)
     const bool is_new_term = controllers.term != term_;
     // Another replica may have led since the last poll.
     if (is_new_term && term_ != raft::Term{}) detector_.ForgetNodes();
+    const FailureDetector::Duration longest = UpdateLongestLease(state, now);
     if (is_new_term || length < detector_.length())
-      InheritLeases(state.lifecycle(), now, detector_);
+      InheritLeases(state.lifecycle(), longest, now, detector_);
     if (is_new_term || now - last_poll_ > length / 2 || length != detector_.length())
       detector_.GrantLeases(length, now);
     if (is_new_term) AwaitRefusedJoins(state, now, detector_);
@@ -222,6 +222,20 @@ std::optional<std::string> LifecycleDriver::Poll(Time now, int64_t unix_seconds)
   stored::LifecycleRequest request;
   *request.mutable_reconcile() = std::move(reconcile);
   return request.SerializeAsString();
+}
+
+// Returns the greatest length that an agent may be using. Below kSafetyLevel the state does not
+// keep a former one, so each replica remembers it.
+FailureDetector::Duration LifecycleDriver::UpdateLongestLease(const ClusterState& state, Time now) {
+  const LifecycleTable& table = state.lifecycle();
+  if (now - lowered_at_ > former_lease_ / 2) former_lease_ = {};
+  if (state.level() < kSafetyLevel && LeaseOf(table) < detector_.length() &&
+      table.index().agents > 0) {
+    former_lease_ = std::max(former_lease_, detector_.length());
+    lowered_at_ = now;
+  }
+  const std::chrono::seconds stored(table.cluster().former_lease_seconds());
+  return std::max<FailureDetector::Duration>({LeaseOf(table), stored, former_lease_});
 }
 
 bool LifecycleDriver::IsFencingPaused(const ClusterState& state) const {

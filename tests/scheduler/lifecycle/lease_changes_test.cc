@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "tests/scheduler/lifecycle/fixture.h"
 #include "tests/seed.h"
 
@@ -165,15 +166,60 @@ TEST_F(LeaseChangesTest, FencedNodeDoesNotProlongTheExtension) {
   EXPECT_LE(SecondsToFence("a"), 2 * kShortLease + 2);
 }
 
-TEST_F(LeaseChangesTest, SilentNodeDoesNotProlongTheExtension) {
-  AddAgents("abcdef");
-  seconds_to_heartbeat_.erase("f");
-  RunAgents(kLease + 3);
-  ASSERT_TRUE(Node("f").silent());
+TEST_F(LeaseChangesTest, SilentNodeThatHasJustReturnedKeepsTheExtension) {
+  SetLease(600);
+  AddAgents("a");
+  seconds_to_heartbeat_.erase("a");
+  while (!Node("a").silent()) Wait(1);
+  ASSERT_EQ(leases().Heartbeat("a", Node("a").incarnation(), now()).value().count(), 600);
+  Wait(kShortLease + 1);  // less than the interval of the scans
   SetLease(kShortLease);
+  Wait(2);
+  EXPECT_FALSE(Node("a").silent());
+  EXPECT_EQ(table().cluster().former_lease_seconds(), 600U);
   Elect();
-  RunAgents(kLease / 4 + kShortLease);
-  EXPECT_EQ(table().cluster().former_lease_seconds(), 0U);
+  for (int seconds = 0; seconds < 100; ++seconds) {
+    Wait(1);
+    ASSERT_FALSE(NextToFence()) << seconds;
+  }
+}
+
+// Agents lose the network for a while. No fence is due while one waits for its interval, and a node
+// that is cut off is listed within the manual's bound.
+TEST_F(LeaseChangesTest, NoWaitingAgentIsFencedInARandomScheduleOfOutages) {
+  constexpr std::array kLeases = {kShortLease, kLease, 160, 600};
+  std::mt19937_64 random(TestSeed());
+  Do(calls::Configure([&](stored::Settings& all) { all.set_mass_failure_percent(100); }));
+  AddAgents("ab");
+  std::map<std::string, uint64_t> outage;  // seconds left
+  std::map<std::string, int> quiet;        // seconds since a heartbeat, an election or a change
+  int lease = kLease;
+  int busy_seconds = 0;  // changes and elections are frequent just after an agent has returned
+  for (int second = 0; second < 60'000; ++second) {
+    const bool is_busy = busy_seconds-- > 0;
+    if (random() % (is_busy ? 10 : 300) == 0) {
+      SetLease(lease = kLeases[random() % kLeases.size()]);
+      quiet.clear();
+    }
+    if (random() % (is_busy ? 20 : 600) == 0) {
+      Elect();
+      quiet.clear();
+    }
+    Wait(1);
+    for (auto& [name, seconds] : seconds_to_heartbeat_) {
+      const bool is_waiting = --seconds > 0;
+      ASSERT_FALSE(is_waiting && IsFenceDue({name, Node(name).incarnation()})) << second;
+      const bool must_be_listed = ++quiet[name] > kLeases.back() / 2 + lease * 21 / 20 + 3;
+      ASSERT_TRUE(!must_be_listed || IsOverdue(Node(name))) << second;
+      if (outage[name] == 0 && random() % 500 == 0) outage[name] = random() % 1500;
+      if (outage[name] > 0) {
+        if (--outage[name] == 0) busy_seconds = 40;
+      } else if (!is_waiting) {
+        seconds = leases().Heartbeat(name, Node(name).incarnation(), now()).value().count() / 4;
+        quiet[name] = 0;
+      }
+    }
+  }
 }
 
 TEST_F(LeaseChangesTest, NoRunningAgentIsOverdueInARandomSchedule) {
@@ -190,6 +236,28 @@ TEST_F(LeaseChangesTest, NoRunningAgentIsOverdueInARandomSchedule) {
     }
     RunAgents(static_cast<int>(random() % (random() % 4 == 0 ? 3 : 120)));
   }
+}
+
+TEST(LeaseChangesBelowSafetyLevelTest, ReplicaRemembersTheLongerLeaseAcrossTerms) {
+  SimulatedHosts hosts;
+  TestCluster cluster(hosts, "", {}, kAutomationLevel);
+  cluster.Do(calls::AddNode({.name = "a", .capacity = Size(1)}));
+  cluster.Do(calls::Lifecycle("a", [](calls::Body& body) { body.mutable_join(); }));
+  LifecycleDriver driver(cluster.planner());  // unlike the cluster's, it outlives the election
+  const auto seconds_to_silence = [&] {
+    cluster.Elect();
+    for (int seconds = 0;; ++seconds, cluster.Sleep(1)) {
+      calls::Body body;
+      EXPECT_TRUE(body.ParseFromString(driver.Poll(cluster.now()).value_or("")));
+      if (!body.reconcile().leases().empty()) return seconds;
+    }
+  };
+  driver.Poll(cluster.now());
+  cluster.Do(calls::Configure([](stored::Settings& all) { all.set_lease_seconds(4); }));
+  driver.Poll(cluster.now());
+  EXPECT_EQ(cluster.table().cluster().former_lease_seconds(), 0U);
+  EXPECT_EQ(seconds_to_silence(), 40 / 2 + 4 + 1);
+  EXPECT_EQ(seconds_to_silence(), 4 + 1);
 }
 
 }  // namespace

@@ -13,14 +13,14 @@
 namespace blixard::scheduler::lifecycle {
 
 TestCluster::TestCluster(SimulatedHosts& hosts, const std::string& snapshot,
-                         TransitionChecks transitions)
+                         TransitionChecks transitions, uint32_t level)
     : hosts_(hosts),
       planner_(
           machine_,
           {.clock = [this] { return now_; },
            .transitions = std::move(transitions),
            .unix_ms = [this] { return now_.time_since_epoch() / std::chrono::milliseconds(1); }}) {
-  machine_.SetLevel({.raft = 1, .state_machine = kNewestLevel});
+  machine_.SetLevel({.raft = 1, .state_machine = level});
   Restart(snapshot.empty() ? Snapshot() : snapshot);
   client_id_ += machine_.applied_index().value;
   Try({.op = RequestOp::kDeleteVm, .name = "raises-the-level"});

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
+#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/leader/sandbox.h"
 #include "tests/scheduler/lifecycle/simulated_automation.h"
 #include "tests/scheduler/lifecycle/simulated_hosts.h"
@@ -32,7 +33,7 @@ class TestCluster : private raft::OutcomeSink {
 
   // `hosts` must outlive the cluster. Without a snapshot, the cluster starts empty.
   explicit TestCluster(SimulatedHosts& hosts, const std::string& snapshot = "",
-                       TransitionChecks transitions = {});
+                       TransitionChecks transitions = {}, uint32_t level = kNewestLevel);
 
   Reply Try(const Call& call);
   // CHECKs that the call succeeds, and returns the operation's ID.
