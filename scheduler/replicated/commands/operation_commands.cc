@@ -6,7 +6,6 @@
 #include "absl/strings/string_view.h"
 #include "scheduler/replicated/commands/commands.h"
 #include "scheduler/replicated/commands/ownership.h"
-#include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/lifecycle/controllers/controllers.h"
 #include "scheduler/replicated/lifecycle/controllers/identities.h"
 #include "scheduler/replicated/lifecycle/controllers/nodes.h"
@@ -69,8 +68,7 @@ Result UpdateSettings(Editor& editor) {
   stored::ClusterRecord cluster = editor.table().cluster();
   cluster.mutable_settings()->MergeFrom(changes);
   const uint32_t former_lease = editor.table().settings().lease_seconds();
-  if (all.lease_seconds() < former_lease && editor.index().agents > 0 &&
-      editor.state().level() >= kSafetyLevel)
+  if (all.lease_seconds() < former_lease && editor.index().agents > 0)
     cluster.set_former_lease_seconds(std::max(cluster.former_lease_seconds(), former_lease));
   if (changes.has_mac_prefix())
     cluster.set_mac_prefix_set_by(AuthorOf(editor, changes.mac_prefix() != 0));

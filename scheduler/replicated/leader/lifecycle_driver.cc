@@ -224,8 +224,8 @@ std::optional<std::string> LifecycleDriver::Poll(Time now, int64_t unix_seconds)
   return request.SerializeAsString();
 }
 
-// Returns the greatest length that an agent may be using. Below kSafetyLevel the state does not
-// keep a former one, so each replica remembers it.
+// Returns the greatest length that an agent may be using. A leader up to 0.3.0 does not store the
+// former one, so below kSafetyLevel each replica also remembers it.
 FailureDetector::Duration LifecycleDriver::UpdateLongestLease(const ClusterState& state, Time now) {
   const LifecycleTable& table = state.lifecycle();
   if (now - lowered_at_ > former_lease_ / 2) former_lease_ = {};

@@ -16,9 +16,12 @@
 namespace blixard::scheduler::lifecycle {
 namespace {
 
-class LeaseChangesTest : public LifecycleTest {
+// The parameter is the feature level. Elect starts a leader that has only the stored state.
+class LeaseChangesTest : public LifecycleTest, public testing::WithParamInterface<uint32_t> {
  protected:
   static constexpr int kShortLease = 4;
+
+  LeaseChangesTest() : LifecycleTest({}, GetParam()) {}
 
   // Adds an agent for each letter, which sends exactly four heartbeats per lease.
   void AddAgents(const std::string& letters) {
@@ -61,7 +64,7 @@ class LeaseChangesTest : public LifecycleTest {
   std::map<std::string, int64_t> seconds_to_heartbeat_;
 };
 
-TEST_F(LeaseChangesTest, NewLeaderWaitsForAgentsThatStillUseTheLongerLease) {
+TEST_P(LeaseChangesTest, NewLeaderWaitsForAgentsThatStillUseTheLongerLease) {
   AddAgents("abc");
   SetLease(kShortLease);
   RunAgents(1);
@@ -69,7 +72,7 @@ TEST_F(LeaseChangesTest, NewLeaderWaitsForAgentsThatStillUseTheLongerLease) {
   RunAgents(kLease);
 }
 
-TEST_F(LeaseChangesTest, ShorterLeaseAppliesToANodeOnceItsAgentUsesIt) {
+TEST_P(LeaseChangesTest, ShorterLeaseAppliesToANodeOnceItsAgentUsesIt) {
   SetLease(600);
   AddAgents("abc");
   SetLease(kShortLease);
@@ -78,7 +81,7 @@ TEST_F(LeaseChangesTest, ShorterLeaseAppliesToANodeOnceItsAgentUsesIt) {
   EXPECT_LE(SecondsToFence("a"), 2 * kShortLease + 1);
 }
 
-TEST_F(LeaseChangesTest, LateHeartbeatDoesNotShowThatTheAgentKnowsTheShorterLease) {
+TEST_P(LeaseChangesTest, LateHeartbeatDoesNotShowThatTheAgentKnowsTheShorterLease) {
   AddAgents("abc");
   SetLease(kShortLease);
   for (int stalled_replicas = 2; stalled_replicas > 0; --stalled_replicas) {
@@ -89,7 +92,7 @@ TEST_F(LeaseChangesTest, LateHeartbeatDoesNotShowThatTheAgentKnowsTheShorterLeas
   RunAgents(kLease);
 }
 
-TEST_F(LeaseChangesTest, SecondChangeCountsFromTheLatestHeartbeat) {
+TEST_P(LeaseChangesTest, SecondChangeCountsFromTheLatestHeartbeat) {
   SetLease(600);
   AddAgents("abc");
   SetLease(500);
@@ -98,7 +101,7 @@ TEST_F(LeaseChangesTest, SecondChangeCountsFromTheLatestHeartbeat) {
   RunAgents(200);
 }
 
-TEST_F(LeaseChangesTest, HeartbeatsBeforeASecondChangeDoNotCountForIt) {
+TEST_P(LeaseChangesTest, HeartbeatsBeforeASecondChangeDoNotCountForIt) {
   SetLease(600);
   AddAgents("a");
   SetLease(200);
@@ -109,7 +112,7 @@ TEST_F(LeaseChangesTest, HeartbeatsBeforeASecondChangeDoNotCountForIt) {
   RunAgents(100);
 }
 
-TEST_F(LeaseChangesTest, FenceByHandWaitsForAnAgentThatMayUseTheLongerLease) {
+TEST_P(LeaseChangesTest, FenceByHandWaitsForAnAgentThatMayUseTheLongerLease) {
   SetLease(120);
   AddAgents("a");
   SetLease(kLease);
@@ -120,7 +123,7 @@ TEST_F(LeaseChangesTest, FenceByHandWaitsForAnAgentThatMayUseTheLongerLease) {
   EXPECT_TRUE(leases().FindLastHeartbeat("a").ok());
 }
 
-TEST_F(LeaseChangesTest, AgentMayTakeItsFirstIntervalFromTheJoin) {
+TEST_P(LeaseChangesTest, AgentMayTakeItsFirstIntervalFromTheJoin) {
   AddNodes("a");
   Wait(1);
   Join("a");
@@ -129,7 +132,7 @@ TEST_F(LeaseChangesTest, AgentMayTakeItsFirstIntervalFromTheJoin) {
   RunAgents(kLease);
 }
 
-TEST_F(LeaseChangesTest, AgentThatJoinsBeforeTheNextPollGetsNoExtension) {
+TEST_P(LeaseChangesTest, AgentThatJoinsBeforeTheNextPollGetsNoExtensionAtTheSafetyLevel) {
   AddNodes("abc");
   Wait(1);
   SetLease(kShortLease);
@@ -138,16 +141,18 @@ TEST_F(LeaseChangesTest, AgentThatJoinsBeforeTheNextPollGetsNoExtension) {
     seconds_to_heartbeat_[node] = 0;
   }
   SendHeartbeats();
-  EXPECT_LE(SecondsToFence("a"), 2 * kShortLease + 2);
+  // Below kSafetyLevel, an older leader may have lowered it after the joins without storing that.
+  const int extension = GetParam() < kSafetyLevel ? kLease / 2 : 0;
+  EXPECT_LE(SecondsToFence("a"), extension + 2 * kShortLease + 2);
 }
 
-TEST_F(LeaseChangesTest, NodeThatNeverLearnsTheShorterLeaseGetsHalfOfTheLongerOne) {
+TEST_P(LeaseChangesTest, NodeThatNeverLearnsTheShorterLeaseGetsHalfOfTheLongerOne) {
   AddAgents("abc");
   SetLease(kShortLease);
   EXPECT_NEAR(SecondsToFence("a"), 20 + 2 * kShortLease + 1, 1);
 }
 
-TEST_F(LeaseChangesTest, ExtensionEndsOnceAllAgentsHaveLearnedTheShorterLease) {
+TEST_P(LeaseChangesTest, ExtensionEndsOnceAllAgentsHaveLearnedTheShorterLease) {
   SetLease(600);
   AddAgents("abc");
   SetLease(kShortLease);
@@ -156,7 +161,7 @@ TEST_F(LeaseChangesTest, ExtensionEndsOnceAllAgentsHaveLearnedTheShorterLease) {
   EXPECT_LE(SecondsToFence("a"), 2 * kShortLease + 2);
 }
 
-TEST_F(LeaseChangesTest, FencedNodeDoesNotProlongTheExtension) {
+TEST_P(LeaseChangesTest, FencedNodeDoesNotProlongTheExtension) {
   AddAgents("abcdef");
   seconds_to_heartbeat_.erase("f");
   PowerOffAndFence("f");
@@ -166,7 +171,7 @@ TEST_F(LeaseChangesTest, FencedNodeDoesNotProlongTheExtension) {
   EXPECT_LE(SecondsToFence("a"), 2 * kShortLease + 2);
 }
 
-TEST_F(LeaseChangesTest, SilentNodeThatHasJustReturnedKeepsTheExtension) {
+TEST_P(LeaseChangesTest, SilentNodeThatHasJustReturnedKeepsTheExtension) {
   SetLease(600);
   AddAgents("a");
   seconds_to_heartbeat_.erase("a");
@@ -186,7 +191,7 @@ TEST_F(LeaseChangesTest, SilentNodeThatHasJustReturnedKeepsTheExtension) {
 
 // Agents lose the network for a while. No fence is due while one waits for its interval, and a node
 // that is cut off is listed within the manual's bound.
-TEST_F(LeaseChangesTest, NoWaitingAgentIsFencedInARandomScheduleOfOutages) {
+TEST_P(LeaseChangesTest, NoWaitingAgentIsFencedInARandomScheduleOfOutages) {
   constexpr std::array kLeases = {kShortLease, kLease, 160, 600};
   std::mt19937_64 random(TestSeed());
   Do(calls::Configure([&](stored::Settings& all) { all.set_mass_failure_percent(100); }));
@@ -222,7 +227,7 @@ TEST_F(LeaseChangesTest, NoWaitingAgentIsFencedInARandomScheduleOfOutages) {
   }
 }
 
-TEST_F(LeaseChangesTest, NoRunningAgentIsOverdueInARandomSchedule) {
+TEST_P(LeaseChangesTest, NoRunningAgentIsOverdueInARandomSchedule) {
   constexpr std::array kLeases = {kShortLease, kLease, 160, 200};
   std::mt19937_64 random(TestSeed());
   AddAgents("abc");
@@ -238,7 +243,10 @@ TEST_F(LeaseChangesTest, NoRunningAgentIsOverdueInARandomSchedule) {
   }
 }
 
-TEST(LeaseChangesBelowSafetyLevelTest, ReplicaRemembersTheLongerLeaseAcrossTerms) {
+INSTANTIATE_TEST_SUITE_P(Levels, LeaseChangesTest, testing::Values(kAutomationLevel, kNewestLevel),
+                         testing::PrintToStringParamName());
+
+TEST(LeaseChangesByOlderLeaderTest, ReplicaRemembersTheLongerLeaseAcrossTerms) {
   SimulatedHosts hosts;
   TestCluster cluster(hosts, "", {}, kAutomationLevel);
   cluster.Do(calls::AddNode({.name = "a", .capacity = Size(1)}));
@@ -254,6 +262,13 @@ TEST(LeaseChangesBelowSafetyLevelTest, ReplicaRemembersTheLongerLeaseAcrossTerms
   };
   driver.Poll(cluster.now());
   cluster.Do(calls::Configure([](stored::Settings& all) { all.set_lease_seconds(4); }));
+  // A leader of 0.3.0 does not store the former lease.
+  cluster.Do(calls::Lifecycle("a", [&](calls::Body& body) {
+    auto& reconcile = *body.mutable_reconcile();
+    reconcile.set_term(cluster.planner().GetControllerStatus().term.value);
+    reconcile.mutable_finished_lease_change()->set_former_seconds(40);
+    reconcile.mutable_finished_lease_change()->set_seconds(4);
+  }));
   driver.Poll(cluster.now());
   EXPECT_EQ(cluster.table().cluster().former_lease_seconds(), 0U);
   EXPECT_EQ(seconds_to_silence(), 40 / 2 + 4 + 1);
