@@ -235,6 +235,7 @@ FailureDetector::Duration LifecycleDriver::UpdateLongestLease(const ClusterState
     lowered_at_ = now;
   }
   const std::chrono::seconds stored(table.cluster().former_lease_seconds());
+  if (stored >= former_lease_) former_lease_ = {};  // the leader clears that one when it is unused
   return std::max<FailureDetector::Duration>({LeaseOf(table), stored, former_lease_});
 }
 

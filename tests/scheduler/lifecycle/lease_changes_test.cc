@@ -246,33 +246,48 @@ TEST_P(LeaseChangesTest, NoRunningAgentIsOverdueInARandomSchedule) {
 INSTANTIATE_TEST_SUITE_P(Levels, LeaseChangesTest, testing::Values(kAutomationLevel, kNewestLevel),
                          testing::PrintToStringParamName());
 
-TEST(LeaseChangesByOlderLeaderTest, ReplicaRemembersTheLongerLeaseAcrossTerms) {
-  SimulatedHosts hosts;
-  TestCluster cluster(hosts, "", {}, kAutomationLevel);
-  cluster.Do(calls::AddNode({.name = "a", .capacity = Size(1)}));
-  cluster.Do(calls::Lifecycle("a", [](calls::Body& body) { body.mutable_join(); }));
-  LifecycleDriver driver(cluster.planner());  // unlike the cluster's, it outlives the election
-  const auto seconds_to_silence = [&] {
-    cluster.Elect();
-    for (int seconds = 0;; ++seconds, cluster.Sleep(1)) {
+// Unlike the cluster's driver, this one outlives elections, as in a replica that keeps running.
+class RememberedLeaseTest : public LifecycleTest {
+ protected:
+  RememberedLeaseTest() : LifecycleTest({}, kAutomationLevel) {
+    AddNodes("a");
+    Do(calls::Lifecycle("a", [](calls::Body& body) { body.mutable_join(); }));
+    running_driver_.Poll(now());
+    Do(calls::Configure([](stored::Settings& all) { all.set_lease_seconds(4); }));
+  }
+
+  void ClearFormerLease() {
+    Do(calls::Lifecycle("a", [&](calls::Body& body) {
+      auto& reconcile = *body.mutable_reconcile();
+      reconcile.set_term(planner().GetControllerStatus().term.value);
+      reconcile.mutable_finished_lease_change()->set_former_seconds(kLease);
+      reconcile.mutable_finished_lease_change()->set_seconds(4);
+    }));
+    ASSERT_EQ(table().cluster().former_lease_seconds(), 0U);
+  }
+  int SecondsFromElectionToSilence() {
+    Elect();
+    for (int seconds = 0;; ++seconds, Sleep(1)) {
       calls::Body body;
-      EXPECT_TRUE(body.ParseFromString(driver.Poll(cluster.now()).value_or("")));
+      EXPECT_TRUE(body.ParseFromString(running_driver_.Poll(now()).value_or("")));
       if (!body.reconcile().leases().empty()) return seconds;
     }
-  };
-  driver.Poll(cluster.now());
-  cluster.Do(calls::Configure([](stored::Settings& all) { all.set_lease_seconds(4); }));
-  // A leader of 0.3.0 does not store the former lease.
-  cluster.Do(calls::Lifecycle("a", [&](calls::Body& body) {
-    auto& reconcile = *body.mutable_reconcile();
-    reconcile.set_term(cluster.planner().GetControllerStatus().term.value);
-    reconcile.mutable_finished_lease_change()->set_former_seconds(40);
-    reconcile.mutable_finished_lease_change()->set_seconds(4);
-  }));
-  driver.Poll(cluster.now());
-  EXPECT_EQ(cluster.table().cluster().former_lease_seconds(), 0U);
-  EXPECT_EQ(seconds_to_silence(), 40 / 2 + 4 + 1);
-  EXPECT_EQ(seconds_to_silence(), 4 + 1);
+  }
+
+  LifecycleDriver running_driver_{planner()};
+};
+
+TEST_F(RememberedLeaseTest, CoversALoweringThatAnOlderLeaderDidNotStore) {
+  ClearFormerLease();
+  running_driver_.Poll(now());
+  EXPECT_EQ(SecondsFromElectionToSilence(), kLease / 2 + 4 + 1);
+  EXPECT_EQ(SecondsFromElectionToSilence(), 4 + 1);
+}
+
+TEST_F(RememberedLeaseTest, DoesNotOutlastTheStoredOne) {
+  running_driver_.Poll(now());
+  ClearFormerLease();
+  EXPECT_EQ(SecondsFromElectionToSilence(), 4 + 1);
 }
 
 }  // namespace
