@@ -1,6 +1,7 @@
 #include "rpc/cli/conventions.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -49,16 +50,18 @@ void HideReplacedCommands(CLI::App& app) {
   }
 }
 
+// CLI11 2.1 reports an invalid value with an exception, and 2.4 through errno.
 std::string CheckBoolean(const std::string& text) {
+  errno = 0;
   try {
     CLI::detail::to_flag_value(text);
   } catch (const std::logic_error&) {
-    return absl::StrCat("want true or false, got \"", text, "\"");
+    errno = EINVAL;
   }
-  return "";
+  return errno == 0 ? "" : absl::StrCat("want true or false, got \"", text, "\"");
 }
 
-// CLI11 would abort the program for a value such as --protected=maybe.
+// For a value such as --protected=maybe, CLI11 would abort the program or take it for false.
 void CheckBooleanFlags(CLI::App& command) {
   for (CLI::Option* const option : command.get_options()) {
     if (option->get_expected_max() == 0) option->check(CheckBoolean);
