@@ -9,6 +9,7 @@ import unittest
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 PREPARE, RELEASE = "packaging/agent/cloud-image.prepare", "packaging/agent/cloud-image.release"
 OLD_PREPARE, OLD_RELEASE = "tests/agent/testdata/0.3.0.prepare", "tests/agent/testdata/0.3.0.release"
@@ -118,6 +119,14 @@ class ShippedProgramsTest(unittest.TestCase):
         self.disk.write_text("damaged")
         self.call(RELEASE, MAY_CLAIM="true")
         self.assertEqual(self.files(), {})
+
+    def test_says_why_it_keeps_a_disk_whose_mount_is_unknown(self) -> None:
+        self.call(PREPARE)
+        before = self.files()
+        (self.root / "findmnt").symlink_to("/bin/false")  # as in a chroot, where it prints nothing
+        with mock.patch.dict(os.environ, PATH=f"{self.root}:{os.environ['PATH']}"):
+            self.call(RELEASE, "findmnt finds no mount")
+        self.assertEqual(self.files(), before)
 
     def test_does_nothing_without_the_storage(self) -> None:
         self.image.parent.rename(self.root / "away")
