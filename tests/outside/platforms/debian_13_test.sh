@@ -19,11 +19,14 @@ fi
 cp /etc/{hosts,resolv.conf} "$root/etc"
 clone_into "$root/blixard"
 
-# Mounts and processes end with their namespaces.
-cd "$root"
+# Mounts and processes end with their namespaces. The root is a mount point, as on a real host, or findmnt would find
+# no file system for its files.
+# shellcheck disable=SC2016
 in_clean_environment HOME=/root unshare --mount --pid --kill-child sh -ec '
+  mount --bind "$0" "$0"
+  cd "$0"
   mount -t proc proc proc
   mount -t sysfs -o ro sysfs sys
   mount -t tmpfs tmpfs dev/shm
   mount -t devpts devpts dev/pts
-  exec chroot . env -C /blixard tests/outside/platforms/debian_13_steps.sh "$@"' sh "$@"
+  exec chroot . env -C /blixard tests/outside/platforms/debian_13_steps.sh "$@"' "$root" "$@"
