@@ -195,6 +195,34 @@ TEST_F(RestoredDisksTest, LocalDisksWithoutADomainInTheBackupMayHaveMovedAgain) 
   ExpectRunsOnlyOn("db", "c");
 }
 
+// The guest may have run since, and its host would report a new cause in the same words.
+TEST_F(RestoredDisksTest, NoUnblockOutlastsARestore) {
+  for (const std::string cause : {"departure", "changed disks", "local state"}) {
+    const uint64_t id = BootWith(3);
+    stored::GuestStatus& status = *hosts["a"].details[id].mutable_status();
+    if (cause == "departure") status.set_departure("it has left");
+    if (cause == "changed disks") status.set_changed_disks("vda");
+    if (cause == "local state") status.set_local_state("TPM state");
+    DoAndWait(calls::Stop("db"));
+    Do(calls::Unblock("db"));
+    ASSERT_FALSE(IsTiedToNode(table().vm(id))) << cause;
+    RestoreAfterRunOn("");
+    EXPECT_TRUE(IsTiedToNode(table().vm(id))) << cause;
+    DeleteAndKeep();
+  }
+}
+
+TEST_F(RestoredDisksTest, RestoreStopsNoGuestWhoseUnblockItEnds) {
+  const uint64_t id = BootWith(3);
+  hosts["a"].details[id].mutable_status()->set_changed_disks("vda");
+  Wait(3);
+  DoAndWait(calls::Unblock("db"));
+  RestoreBackup(Snapshot());
+  Wait(20);
+  ExpectRunsOnlyOn("db", "a");
+  EXPECT_EQ(hosts.starts("db"), 1);
+}
+
 TEST_F(RestoredDisksTest, DeletionBeforeTheHostsReportProvesAReleaseOnlyInAPool) {
   for (const std::string storage : {"pool", "local", "undeclared"}) {
     if (storage == "undeclared") DeletePools();

@@ -65,7 +65,8 @@ bool Adapt(const LifecycleRecords& all, stored::Record& record) {
   if (record.has_vm()) record.mutable_vm()->clear_migration();
   if (record.has_event()) record.mutable_event()->clear_term();
   if (record.has_vm()) record.mutable_vm()->clear_presumed_ended();
-  if (!record.vm().status().departure().empty()) record.mutable_vm()->clear_unblocked();
+  // The guest may have run since, and a new cause of a block can read just like the former one.
+  if (record.has_vm()) record.mutable_vm()->clear_unblocked();
   const stored::Record* preemptor = all.Find(RecordKind::kOperation, record.vm().preempted_by());
   if (preemptor && preemptor->operation().kind() == stored::Operation::RECOVER) {
     record.mutable_vm()->clear_preempted_by();
