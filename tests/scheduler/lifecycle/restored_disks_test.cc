@@ -5,6 +5,8 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "tests/scheduler/lifecycle/disks_fixture.h"
@@ -221,6 +223,36 @@ TEST_F(RestoredDisksTest, RestoreStopsNoGuestWhoseUnblockItEnds) {
   Wait(20);
   ExpectRunsOnlyOn("db", "a");
   EXPECT_EQ(hosts.starts("db"), 1);
+}
+
+TEST_F(RestoredDisksTest, TemporaryStopIsCancelledForAGuestThatCouldNotStartAgain) {
+  for (const char* host : {"b", "c"}) DoAndWait(calls::Drain(host));
+  const std::vector<std::pair<std::string, Call>> stops = {
+      {"restart", calls::Restart("db")},
+      {"preemption",
+       calls::Submit("high", {.vcpus = 8, .priority = 1, .wait = true, .preempt = true})},
+      {"drain", calls::Drain("a", stored::EVICTION_STOP)}};
+  for (const auto& [cause, stop] : stops) {
+    SCOPED_TRACE(cause);
+    const uint64_t id = BootWith(3, {.preemptible = true});
+    hosts["a"].details[id].mutable_status()->set_changed_disks("vda");
+    Wait(3);
+    DoAndWait(calls::Unblock("db"));
+    hosts["a"].is_connected = false;
+    Do(stop);
+    Wait(1);
+    ASSERT_EQ(table().vm(id).observed(), stored::VM_STOPPING);
+    RestoreBackup(Snapshot());
+    hosts["a"].is_connected = true;
+    Wait(20);
+    EXPECT_TRUE(IsBlocked(table().vm(id)));
+    ExpectRunsOnlyOn("db", "a");
+    if (cause == "preemption") {
+      EXPECT_EQ(Status("high").observed, stored::VM_PENDING);
+      DoAndWait(calls::Delete("high"));
+    }
+    DeleteAndKeep();
+  }
 }
 
 TEST_F(RestoredDisksTest, DeletionBeforeTheHostsReportProvesAReleaseOnlyInAPool) {

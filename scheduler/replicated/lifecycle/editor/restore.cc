@@ -45,6 +45,18 @@ bool HasUnusedLocalDisks(const ClusterState& state, uint64_t id, const stored::V
          FindDisks(state, id).value_or(stored::Disks()).local();
 }
 
+// The guest may have run since, and a new cause of a block can read just like the former one.
+// If that prevents the next start, a stop that was meant to be temporary is cancelled.
+void EndUnblock(stored::VmRecord& vm) {
+  vm.clear_unblocked();
+  if (!IsBlocked(vm) || vm.stopped() || ShouldRun(vm)) return;
+  vm.clear_restarting();
+  vm.clear_parked();
+  vm.clear_preempted_by();
+  vm.clear_message();
+  Reassign(PowerState::kUnknown, vm);
+}
+
 // Returns false if the record is to be erased. Migrations and terminations may long be over, and
 // fences lifted. The nodes' reports say where the guests really are.
 bool Adapt(const LifecycleRecords& all, stored::Record& record) {
@@ -65,8 +77,7 @@ bool Adapt(const LifecycleRecords& all, stored::Record& record) {
   if (record.has_vm()) record.mutable_vm()->clear_migration();
   if (record.has_event()) record.mutable_event()->clear_term();
   if (record.has_vm()) record.mutable_vm()->clear_presumed_ended();
-  // The guest may have run since, and a new cause of a block can read just like the former one.
-  if (record.has_vm()) record.mutable_vm()->clear_unblocked();
+  if (record.vm().unblocked()) EndUnblock(*record.mutable_vm());
   const stored::Record* preemptor = all.Find(RecordKind::kOperation, record.vm().preempted_by());
   if (preemptor && preemptor->operation().kind() == stored::Operation::RECOVER) {
     record.mutable_vm()->clear_preempted_by();
