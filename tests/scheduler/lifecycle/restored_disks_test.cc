@@ -255,6 +255,57 @@ TEST_F(RestoredDisksTest, TemporaryStopIsCancelledForAGuestThatCouldNotStartAgai
   }
 }
 
+// A live migration takes the state along, and leaves no domain behind.
+TEST_F(RestoredDisksTest, FirmwareStateThatMayHaveMovedSinceTheBackupBlocksAStart) {
+  for (const std::string domains : {"a", "c", "ac", ""}) {
+    SCOPED_TRACE(domains);
+    const uint64_t id = BootWith(3);  // hosts a and c share its pool
+    hosts["a"].details[id].mutable_status()->set_local_state("TPM keys");
+    DoAndWait(calls::Stop("db"));
+    RestoreBackup(Snapshot());
+    if (domains.find('a') == std::string::npos) hosts["a"].details.erase(id);
+    for (const char host : domains) Define({host}, table().cluster().owner().id());
+    Wait(20);
+    if (domains != "a") {
+      ExpectRefused(calls::Start("db"), OutcomeCode::kUnsuitable, "vm unblock");
+      Do(calls::Unblock("db"));
+    }
+    DoAndWait(calls::Start("db"));
+    ExpectRunsOnlyOn("db", "a");
+    DeleteAndKeep();
+  }
+}
+
+TEST_F(RestoredDisksTest, RecordedMoveOfFirmwareStateEndsTheBlock) {
+  const uint64_t id = BootWith(3);
+  hosts["a"].details[id].mutable_status()->set_local_state("TPM keys");
+  DoAndWait(calls::Stop("db"));
+  hosts["a"].details.erase(id);
+  RestoreAfterRunOn("c");
+  ExpectRefused(calls::Start("db"), OutcomeCode::kUnsuitable, "node \"c\"");
+  DoAndWait(calls::Lifecycle("db", [](calls::Body& body) {
+    body.mutable_migrate()->set_target("c");
+    body.mutable_migrate()->set_already_done(true);
+  }));
+  DoAndWait(calls::Start("db"));
+  ExpectRunsOnlyOn("db", "c");
+}
+
+TEST_F(RestoredDisksTest, GuestWithFirmwareStateIsRebookedWhereItRuns) {
+  const uint64_t id = BootWith(3);
+  hosts["a"].details[id].mutable_status()->set_local_state("TPM keys");
+  Wait(3);
+  const std::string backup = Snapshot();
+  DoAndWait(calls::Migrate("db", "c"));
+  Wait(10);
+  hosts["a"].details.erase(id);
+  RestoreBackup(backup);
+  Wait(20);
+  ExpectRunsOnlyOn("db", "c");
+  EXPECT_FALSE(IsBlocked(table().vm(id)));
+  EXPECT_EQ(hosts.starts("db"), 1);
+}
+
 TEST_F(RestoredDisksTest, DeletionBeforeTheHostsReportProvesAReleaseOnlyInAPool) {
   for (const std::string storage : {"pool", "local", "undeclared"}) {
     if (storage == "undeclared") DeletePools();

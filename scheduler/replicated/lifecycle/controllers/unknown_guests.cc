@@ -79,6 +79,12 @@ Result CheckNoCopyRuns(const Editor& editor, uint64_t id) {
                 "cluster problems");
 }
 
+// Firmware variables and TPM keys stay with the domain, wherever its disks are. Replicas of earlier
+// levels also store them, but block no VM for them after a restore.
+bool HasLocalState(const Editor& editor, const stored::VmRecord& vm) {
+  return !vm.status().local_state().empty() && editor.state().level() >= kSafetyLevel;
+}
+
 // Whether the stopped domain may have run on newer disks than those that the VM's node has. On
 // storage that is merely not known to be shared, a VM that has run finds its disks or fails.
 bool MayHaveNewerDisks(const Editor& editor, NodeId node, const PlacedVmRecord& guest) {
@@ -89,7 +95,9 @@ bool MayHaveNewerDisks(const Editor& editor, NodeId node, const PlacedVmRecord& 
       DescribeForeignGuest(table, node, guest.id()).empty() ||
       ClaimsOf(table, {.vm = guest.id(), .node = node, .config = config}).domain;
   const std::optional<stored::Disks> disks = editor.FindDisks(guest);
-  if (!may_be_own || !disks) return false;
+  if (!may_be_own) return false;
+  if (HasLocalState(editor, guest.record)) return true;
+  if (!disks) return false;
   if (config.never_ran())
     return FindDiskReach(table, editor.fleet(), node, *disks) != DiskReach::kKnown;
   return disks->local() || !ExplainUnreachedDisks(editor.fleet(), node, *disks).empty();
@@ -190,8 +198,12 @@ void DoubtDisksIfDomainIsGone(Editor& editor, PlacedVmRecord& guest,
   const NodeRecord& node = editor.table().node(guest.vm.node);
   if (!OwesReport(node) && !node.fenced()) return;  // a fence waives the report
   if (node.checks_owner()) ForgetHostOfUndeclaredDisks(editor, guest);
-  if (vm.has_status() && HasLocalDisks(editor.table(), guest.ref()))
+  if (vm.has_status() && HasLocalDisks(editor.table(), guest.ref())) {
     BlockAsDeparted(editor, guest, "the guest has left the host of its disks since the backup");
+  } else if (HasLocalState(editor, vm)) {
+    BlockAsDeparted(editor, guest,
+                    "the guest has left the host of its firmware or TPM state since the backup");
+  }
 }
 
 bool IsUnseenSinceRestore(const Editor& editor, const NodeRecord& node) {

@@ -26,9 +26,10 @@ bool PredatesRestore(const Editor& editor, uint64_t vm);
 // Clears `never_ran` of each such VM for which the node's stored record lists a guest.
 void NoteRunsSinceBackup(Editor& editor, NodeId node);
 
-// Disks can be moved by hand after the backup, and a copy can stay behind. These two block such a
-// VM until an operator says where its disks are. The first looks for stopped domains on other
-// storage in the node's stored record, and the second takes a report of the VM's own node.
+// Disks can be moved by hand after the backup, and a copy can stay behind. Firmware and TPM state
+// moves with a live migration. These two block such a VM until an operator says where its data is.
+// The first looks for stopped domains on other storage in the node's stored record, and the second
+// takes a report of the VM's own node.
 void BlockIfDefinedElsewhere(Editor& editor, NodeId node, const stored::NodeRecord& before);
 void DoubtDisksIfDomainIsGone(Editor& editor, PlacedVmRecord& guest,
                               const stored::LifecycleRequest::Report::Guest& reported);
