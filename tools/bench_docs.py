@@ -31,22 +31,33 @@ HEADLINES: dict[tuple[str, str | None], str] = {
         "Create a VM, 64 calls in flight, p99 latency",
     ("create + delete, five dashboards open, 100,000 nodes", "none open"):
         "Create and delete VMs, 100,000 nodes, five dashboards open",
-    ("remove + place, hosts_azure_zones", "scan"):
+    ("remove + place, hosts_azure_zones", None):
         "Remove and place a VM, 100,000 mixed nodes",
-    ("VMs placed, Huawei C1", "first fit"):
+    ("VMs placed, Huawei C1", None):
         "VMs placed, of 4,998 in a Huawei trace",
     ("empty nodes, W, 600 moves", None):
         "Empty nodes of 1,460, after up to 600 migrations",
     ("Raft commits, TCP, 1 in flight", "C-raft 0.15"):
         "Raft commits over TCP, 1 in flight",
-    ("Raft commits, TCP, 512 in flight", "C-raft 0.15"):
+    ("Raft commits, TCP, 512 in flight", None):
         "Raft commits over TCP, 512 in flight",
-    ("pool acquire + release, 1 thread", "glibc new/delete"):
+    ("pool acquire + release, 1 thread", None):
         "Acquire and release a pooled object, 1 thread",
 }
 
 # Constants that bench/allocations prints; the pages show only measurements.
 UNMEASURED_BASELINES = ("guide's claim, before", "guide's claim, after")
+
+# Comparisons that the pages omit, as patterns of "SUBJECT vs BASELINE". Our
+# own result is still shown.
+UNFAIR_COMPARISONS = (
+    r"in flight.*mutual TLS.* vs etcd",  # etcd 3.4 has a slow path for TLS
+    r" (64|512) in flight.* vs C-raft",  # only our side packs its entries
+    r"^pool acquire.* vs (?!1 thread)",  # only the allocators zero the object
+    r" vs scan$",  # padded rows, and no selectors or booking
+    r" vs (first fit|threshold|identity hash)$",  # weak alternatives
+    r" vs naive",  # makes needless copies
+)
 
 
 class Result(TypedDict):
@@ -73,6 +84,21 @@ def number(value: float | None) -> str:
         return f"{value:,.0f}"
     decimals = max(0, 2 - math.floor(math.log10(abs(value))))
     return f"{value:,.{decimals}f}"
+
+
+def publishable(results: list[Result]) -> list[Result]:
+    """Drops unmeasured and unfair baselines, and multiples of them."""
+    kept: list[Result] = []
+    for result in results:
+        if result["peer"] in UNMEASURED_BASELINES or result["unit"] == "scans":
+            continue
+        comparison = f"{result['subject']} vs {result['peer']}"
+        if any(re.search(unfair, comparison) for unfair in UNFAIR_COMPARISONS):
+            result = result.copy()
+            result["peer"] = result["peer_value"] = result["ratio"] = None
+        if not kept or result_cells(kept[-1]) != result_cells(result) or result["peer"]:
+            kept.append(result)
+    return kept
 
 
 def result_cells(result: Result) -> list[str]:
@@ -126,7 +152,7 @@ def block(name: str, results: list[Result], run: str) -> str:
     group = [r for r in results if r["group"] == name]
     if not group:
         raise ValueError(f'no results for group "{name}"')
-    text = table([r for r in group if r["peer"] not in UNMEASURED_BASELINES])
+    text = table(group)
     return f"{run}\n{text}" if name in OPTIONAL_GROUPS else text
 
 
@@ -142,7 +168,7 @@ def update(root: Path, results: list[Result], run: str) -> None:
     def replace(match: re.Match[str]) -> str:
         if is_kept(match[2], results):
             return match[0]
-        return match[1] + block(match[2], results, run) + match[3]
+        return match[1] + block(match[2], publishable(results), run) + match[3]
 
     texts = {
         page: BLOCK.sub(replace, (root / page).read_text("utf-8"))

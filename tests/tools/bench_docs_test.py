@@ -60,6 +60,15 @@ class UpdateTest(unittest.TestCase):
             self.assertIn(f"| {name} | 1.50 ns |", readme)
             self.assertIn(f"| {subject} |", self.docs.read_text("utf-8"))
 
+    def test_shows_a_result_once_without_its_unfair_baselines(self) -> None:
+        subject = "pool acquire, release on another thread"
+        unfair = [result(subject, peer) for peer in ("glibc new/delete", "tbb")]
+        update(self.root, self.results + unfair, "new\n")
+        self.assertEqual(
+            self.docs.read_text("utf-8"),
+            page("run", "new\n") + page("raft", table(self.results + [result(subject, None)])),
+        )
+
     def test_incomplete_run_changes_nothing(self) -> None:
         for first, missing in ((len(self.results), "raft"), (1, "CreateVm")):
             with self.assertRaisesRegex(ValueError, missing):
