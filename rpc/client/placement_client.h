@@ -31,6 +31,7 @@ namespace blixard::rpc {
 namespace internal {
 
 class LocalClient;
+class RemoteClient;
 struct UntypedCall;
 
 // Which response a request has.
@@ -188,10 +189,9 @@ class PlacementClient {
   template <class Request>
   void AskWithoutCopy(const Request& request, Callback<ResponseTo<Request>> done);
 
-  class Impl;
-  explicit PlacementClient(std::unique_ptr<Impl> impl);
+  explicit PlacementClient(std::unique_ptr<internal::RemoteClient> remote);
   // Exactly one is set. A watch shares it, because `visit` may destroy the client.
-  std::shared_ptr<Impl> impl_;
+  std::shared_ptr<internal::RemoteClient> remote_;
   std::shared_ptr<internal::LocalClient> local_;
   std::atomic<bool> cluster_checks_preconditions_ = false;
 };

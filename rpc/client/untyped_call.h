@@ -47,15 +47,6 @@ struct UntypedCall {
             std::function<void(grpc::Status)> ended) const;
 };
 
-// An UntypedCall that has an ID.
-struct UntypedWrite : UntypedCall {
-  v1::RequestId* mutable_request_id() { return id; }
-  const v1::RequestId& request_id() const { return *id; }
-};
-
-// Stands in for the response, which goes to UntypedCall::response.
-struct NoResponse {};
-
 }  // namespace internal
 
 }  // namespace blixard::rpc
