@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <cstdlib>
+#include <string_view>
 
 #include "absl/strings/numbers.h"
 
@@ -15,6 +16,11 @@ uint32_t TestSeed() {
   uint32_t seed = 0;
   CHECK(absl::SimpleAtoi(text, &seed)) << "BLIXARD_TEST_SEED: want 0 to 4294967295, got " << text;
   return seed;
+}
+
+uint64_t SearchSeeds(uint64_t full) {
+  const char* const text = std::getenv("BLIXARD_SEARCHES");
+  return text != nullptr && std::string_view(text) == "short" ? (full + 19) / 20 : full;
 }
 
 }  // namespace blixard

@@ -55,6 +55,7 @@ void SetEnvironment(const TestOrder& order, const std::string& directory) {
         "TEST_SHARD_STATUS_FILE", "TESTBRIDGE_TEST_ONLY", "GTEST_OUTPUT", "GTEST_FILTER"}) {
     unsetenv(name);
   }
+  setenv("BLIXARD_SEARCHES", "full", 1);  // a mutant may show only in a late seed
   setenv("BLIXARD_MUTATION", absl::StrCat(order.bug).c_str(), 1);
   setenv("TEST_TMPDIR", directory.c_str(), 1);
   for (const auto& [name, value] : order.environment) setenv(name.c_str(), value.c_str(), 1);

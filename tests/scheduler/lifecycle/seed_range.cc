@@ -8,6 +8,7 @@
 
 #include "absl/strings/numbers.h"
 #include "glog/logging.h"
+#include "tests/seed.h"
 
 namespace blixard::scheduler::lifecycle {
 
@@ -16,7 +17,7 @@ SeedRange SeedRange::FromEnvironment() {
     const char* text = std::getenv(name);
     CHECK(text == nullptr || absl::SimpleAtoi(text, &value)) << name << " must be a number";
   };
-  SeedRange range;
+  SeedRange range = {.count = SearchSeeds(kDefaultCount)};
   read("BLIXARD_FIRST_SEED", range.first);
   read("BLIXARD_SEEDS", range.count);
   CHECK_GT(range.count, 0U) << "BLIXARD_SEEDS must be positive";

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "tests/scheduler/simulation/placement_passenger.h"
+#include "tests/seed.h"
 #include "tests/simulation/world.h"
 
 namespace blixard::scheduler {
@@ -18,8 +19,9 @@ constexpr uint64_t kSeeds = 400;
 class PlacementWorldTest : public testing::TestWithParam<uint64_t> {};
 
 TEST_P(PlacementWorldTest, StatesAgreeWhateverHappens) {
+  const uint64_t seeds = SearchSeeds(kSeeds);
   Tally tally;
-  for (uint64_t seed = 1 + GetParam(); seed <= kSeeds; seed += kSlices) {
+  for (uint64_t seed = 1 + GetParam(); seed <= seeds; seed += kSlices) {
     const auto make = [&](raft::ReplicaId id, uint32_t life) {
       return std::make_unique<PlacementPassenger>(
           seed << 32 | static_cast<uint64_t>(id) << 16 | life, tally);
@@ -32,9 +34,10 @@ TEST_P(PlacementWorldTest, StatesAgreeWhateverHappens) {
                                   .old_level = {std::min(old, raft::kNewestRaftLevel), old}}});
     ASSERT_EQ(result.violation, "") << "seed " << seed;
   }
+  EXPECT_EQ(tally[OutcomeCode::kConflict], 0u) << "a planner that plans right never conflicts";
+  if (seeds < kSeeds) return;
   for (const uint64_t entries : tally.entries) EXPECT_GT(entries, 1000u);
   EXPECT_GT(tally.checked_decisions, 1000u);
-  EXPECT_EQ(tally[OutcomeCode::kConflict], 0u) << "a planner that plans right never conflicts";
   for (const OutcomeCode code : {OutcomeCode::kOk, OutcomeCode::kNoFit, OutcomeCode::kInvalid,
                                  OutcomeCode::kQuota, OutcomeCode::kNotFound}) {
     EXPECT_GT(tally[code], 20u) << "nothing came to \"" << OutcomeCodeName(code) << "\"";
