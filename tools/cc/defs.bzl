@@ -1,11 +1,11 @@
 """cc_binary, cc_library and cc_test of this project.
 
-They are Bazel's own rules, with two additions:
+They are Bazel's own rules, with three additions:
 
-- Under --config=opt and --config=quick they use a precompiled header (header_sets.bzl). Under the latter, most
-  tests are not optimized. Targets with their own `copts` are left alone, because the header needs matching flags.
-- `is_small_work = True` marks code that takes far longer to optimize than to run. It is compiled at -O1 instead of -O2,
-  and at -O0 under --config=quick.
+- Under --config=opt and --config=quick they use a precompiled header (header_sets.bzl). Under the latter, only
+  _HOT_CODE is optimized. Targets with their own `copts` are left alone, because the header needs matching flags.
+- `is_small_work = True` marks code that takes far longer to optimize than to run. It is compiled at -O1 instead of -O2.
+- `is_vectorized = True` marks loops over columns. They are compiled at -O3, except under --config=quick.
 """
 
 load("@rules_cc//cc:defs.bzl", _cc_binary = "cc_binary", _cc_library = "cc_library", _cc_test = "cc_test")
@@ -26,30 +26,43 @@ _GCC_OPTIONS = GCC_HEADER_OPTIONS + ["-fno-ipa-icf"]
 _CLANG_DEPENDENCIES = ["-Xclang", "-isysroot", "-Xclang", "."]
 _GCC_DEPENDENCIES = ["-fpch-deps"]
 
-# clang would reject a header that was precompiled at -O1, although it differs only in the macros __OPTIMIZE__ and
-# __NO_INLINE__. Bazel already ensures that the header is up to date.
-_UNOPTIMIZED = ["-O0", "-Xclang", "-fno-validate-pch"]
+# At -O0, clang would reject a header that was precompiled at -O1, although only __OPTIMIZE__ and
+# __NO_INLINE__ differ. Bazel already ensures that the header is up to date.
+_CLANG_OPTIONS = _CLANG_DEPENDENCIES + ["-Xclang", "-fno-validate-pch"]
 
-_TEST_DIRECTORIES = ["bench", "examples", "tests"]
+# g++ vectorizes comparisons only without floating-point traps. Without contraction, every instruction set rounds alike,
+# so scores do not depend on the machine.
+_VECTORIZED = ["-ffp-contract=off", "-fno-trapping-math"]
 
-# Tests that compute for longer than it takes to optimize them.
-_OPTIMIZED_TESTS = (
-    "tests/mutation",
-    "tests/raft/core",
-    "tests/scheduler",
-    "tests/simulation",
+# Prefixes of the targets in which the tests and simulators spend more time than it takes to optimize them.
+_HOT_CODE = (
+    "memory_optimization",
+    "raft/",
+    "rpc/cli:blixardctl",  # first in the link, so its copy of CLI11 is used; tests start it thousands of times
+    "rpc/net:net",
+    "rpc/proto:placement_cc_proto",
+    "rpc/proto:server_messages",
+    "rpc/server:",
+    "rpc/service:",
+    "rpc/transport:",
+    "scheduler/",
+    "tests/raft/core:fixtures",
+    "tests/scheduler/guarantees:fixtures",
+    "tests/scheduler/lifecycle:fixtures",
+    "tests/scheduler/lifecycle:operations_simulation_test",
+    "tests/scheduler/simulation:",
+    "tests/simulation:fixtures",
 )
 
 def _with_options(arguments):
     """Returns a rule's arguments with the compiler options and dependencies that the configuration asks for."""
     is_small_work = arguments.pop("is_small_work", False)
+    is_vectorized = arguments.pop("is_vectorized", False)
     if arguments.get("copts") or not arguments.get("srcs"):
         return arguments
     package = native.package_name()
     deps = arguments.get("deps", [])
-    is_test = package.split("/")[0] in _TEST_DIRECTORIES
-    parses_flags = type(deps) == "list" and "//third_party/system:cli11" in deps  # slow to optimize
-    is_unoptimized = is_small_work or parses_flags or (is_test and not package.startswith(_OPTIMIZED_TESTS))
+    is_hot = ("%s:%s" % (package, arguments["name"])).startswith(_HOT_CODE)
 
     sets = choose_header_sets(package, deps if type(deps) == "list" else [])
     gcc = sets.gcc + "_gcc"
@@ -61,20 +74,23 @@ def _with_options(arguments):
         home = "@blixard" + home
         repository = ""
 
-    # g++ 14 rejects a header of -O2 at -O1, because of -munroll-only-small-loops, and parses its text instead.
-    gcc_options = _GCC_OPTIONS + _GCC_DEPENDENCIES + (["-Wno-invalid-pch"] if is_small_work else [])
-    clang_options = _CLANG_DEPENDENCIES + (_UNOPTIMIZED if is_unoptimized else [])
     directory = "$(BINDIR)/%stools/cc/" % ("external/%s/" % repository if repository else "")
+    clang_options = ["-include-pch", directory + clang + ".pch"] + _CLANG_OPTIONS + ([] if is_hot else ["-O0"])
+    gcc_options = ["-include", directory + gcc + ".flat.h"] + _GCC_OPTIONS + _GCC_DEPENDENCIES
+    level = []
+    if is_vectorized:
+        level = ["-O3"]
+        gcc_options = []  # g++ needs matching flags for a precompiled header
+    elif is_small_work:
+        level = ["-O1"]
+
+        # g++ 14 rejects a header of -O2 at -O1, because of -munroll-only-small-loops, and parses its text instead.
+        gcc_options.append("-Wno-invalid-pch")
     return dict(
         arguments,
-        copts = select({
-            "//tools/cc:optimized": ["-O1"] if is_small_work else [],
-            "//conditions:default": [],
-        }) + select({
-            _WITH_CLANG: ["-include-pch", directory + clang + ".pch"] + clang_options,
-            _WITH_GCC: ["-include", directory + gcc + ".flat.h"] + gcc_options,
-            "//conditions:default": [],
-        }),
+        copts = (_VECTORIZED if is_vectorized else []) +
+                select({"//tools/cc:optimized": level, "//tools/cc:quick": [], "//conditions:default": []}) +
+                select({_WITH_CLANG: clang_options, _WITH_GCC: gcc_options, "//conditions:default": []}),
         deps = deps + select({_WITH_CLANG: [home + clang], _WITH_GCC: [home + gcc], "//conditions:default": []}),
     )
 

@@ -17,6 +17,9 @@ LIBRARIES = {
     "cli": ["//third_party/system:cli11"],
     "gmock": ["//third_party/system:gmock"],
     "grpc": ["//third_party/system:grpc++"],
+    "leader": ["//scheduler/replicated/leader"],
+    "ledger": ["//scheduler/state"],
+    "replica": ["//raft/runtime"],
     "state": ["//scheduler/replicated/machine"],
     "system": ["//third_party/system:absl_base", "//third_party/system:fmt", "//third_party/system:glog"],
 }
@@ -24,22 +27,26 @@ LIBRARIES = {
 # g++ cannot chain them, and its files are too large to be worth more variants.
 GCC_SETS = ["system", "system_grpc", "system_grpc_api"]
 
-CLANG_SETS = [
-    base + state + last
-    for base in GCC_SETS
-    for state in ["", "_state"]
-    for last in ["", "_cli", "_gmock"]
-]
-
 # Prefixes of the labels whose users include the headers. They already depend on the directories above, so a precompiled
 # header cannot break the layering.
 _SERVICE = ("//rpc/dashboard:dashboard.", "//rpc/daemon:daemon.", "//rpc/operations:", "//rpc/service:service.", "//:service.")
 _API = _SERVICE + ("//rpc/client:", "//rpc/proto:operations_", "//rpc/proto:placement_", "//:client.")
-_STATE = _SERVICE + tuple(
-    ["//scheduler/replicated/%s:" % name for name in ["commands", "leader", "machine", "planned"]] +
-    ["//scheduler/replicated/lifecycle/"] +
-    ["//tests/scheduler/%s:" % name for name in ["lifecycle", "replicated", "simulation"]],
-)
+
+# With clang, a target also gets the first of these layers that it uses.
+_LAYERS = {
+    "leader": list(_SERVICE) + ["//scheduler/replicated/leader:"] +
+              ["//tests/scheduler/%s:" % name for name in ["lifecycle", "replicated", "simulation"]],
+    "state": ["//scheduler/replicated/" + name for name in ["commands:", "lifecycle/", "machine:", "planned:"]],
+    "replica": ["//raft/runtime:runtime.", "//:raft."],
+    "ledger": ["//scheduler/state:", "//scheduler/core:core.", "//:scheduler."],
+}
+
+CLANG_SETS = [
+    base + layer + last
+    for base in GCC_SETS
+    for layer in [""] + ["_" + name for name in _LAYERS]
+    for last in ["", "_cli", "_gmock"]
+]
 
 def _full_label(package, label):
     """Spells out the package and the name. A final dot lets a prefix match a whole name."""
@@ -64,7 +71,8 @@ def choose_header_sets(package, deps):
     elif any(["grpc" in label or "proto" in label for label in labels]):
         # These libraries must build without gRPC.
         base += "" if "scheduler" in package or "memory" in package else "_grpc"
-    clang = base + ("_state" if any([label.startswith(_STATE) for label in labels]) else "")
+    layers = [name for name, prefixes in _LAYERS.items() for label in labels if label.startswith(tuple(prefixes))]
+    clang = "_".join([base] + layers[:1])
     if "//third_party/system:cli11" in deps and "//tests:test_main" not in deps:
         clang += "_cli"
     elif package.split("/")[0] == "tests":
