@@ -62,7 +62,7 @@ write_clang_wrapper() {
   echo "$build_cache/cc"
 }
 
-# write_build_cache_settings [LINE]   prints the path of a bazelrc with the cache, the search paths and LINE.
+# write_build_cache_settings [LINE...]   prints the path of a bazelrc with the cache, the search paths and the LINEs.
 write_build_cache_settings() {
   local draft=$build_cache/bazelrc.$$ settings
   mkdir -p "$build_cache"
@@ -73,7 +73,7 @@ $(version_settings)
 $([ -t 2 ] || echo "build --show_progress_rate_limit=10")
 $(blixard_modules | search_path_settings)
 $(compiler_allocator_settings)
-${1:-}
+$(printf '%s\n' "$@")
 RC
   # Named after its content and renamed atomically: concurrent commands may have different search paths.
   settings=$build_cache/$(md5sum <"$draft" | cut -d' ' -f1).bazelrc

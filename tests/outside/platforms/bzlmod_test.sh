@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# examples/embedding with Bazel 7, through bazel_dep and a git override. No Bazel registry is contacted: Bazel comes
-# from conda-forge, and its rule sets are unpacked from the packages of Debian 14 (forky). Arguments go to Bazel.
+# The checkout with Bazel 7, and then examples/embedding through bazel_dep and a git override. No Bazel registry is
+# contacted: Bazel comes from conda-forge, and its rule sets are unpacked from the packages of Debian 14 (forky).
+# Arguments go to the example's `bazel test`.
 set -euo pipefail
 # shellcheck source=tests/outside/platforms/platform.sh
 . "$TEST_SRCDIR/$TEST_WORKSPACE/tests/outside/platforms/platform.sh"
@@ -46,15 +47,20 @@ print_settings() {
 }
 
 bazel7() {
-  in_clean_environment JAVA_HOME="$cache/bazel7/lib/jvm" "$cache/bazel7/bin/bazel" \
-    --nosystem_rc --bazelrc="$work/bazelrc" "$@"
+  in_clean_environment JAVA_HOME="$cache/bazel7/lib/jvm" BAZEL_REAL="$cache/bazel7/bin/bazel" \
+    "${BAZEL_WRAPPER:-$cache/bazel7/bin/bazel}" --nosystem_rc --bazelrc="$work/bazelrc" "$@"
 }
 
-conda_environment "$cache/bazel7" bazel=7.7.1
+conda_environment "$cache/bazel7" bazel="$(sed -n 's/^USE_BAZEL_VERSION=//p' "$checkout/.bazeliskrc")"
 mkdir -p "$work/registry"
 [ -d "$work/rule_sets" ] || unpack_rule_sets
 print_settings >"$work/bazelrc"
 clone_into "$work/blixard"
+
+# The checkout itself, through tools/bazel as Bazelisk runs it.
+cd "$work/blixard"
+BAZEL_WRAPPER=tools/bazel bazel7 --output_base="$work/checkout_output" build --nobuild //...
+BAZEL_WRAPPER=tools/bazel bazel7 --output_base="$work/checkout_output" test //tests/rpc/log/...
 
 rm -rf "$work/program"
 cp -r "$work/blixard/examples/embedding" "$work/program"

@@ -11,12 +11,16 @@ cd "$cache/current-libraries"
 
 run() { in_clean_environment PATH="$prefix/bin:/usr/bin:/bin" PKG_CONFIG_PATH="$prefix/lib/pkgconfig" "$@"; }
 trap 'run bazel shutdown' EXIT
-run tools/demo --no-install
-run tools/demo --no-install --processes
 
-for program in rpc/daemon/blixardd rpc/cli/blixardctl; do
-  libraries=$(ldd "bazel-bin/$program" | grep -E 'lib(grpc|protobuf|absl|glog)')
-  if grep -vF "=> $prefix/" <<<"$libraries"; then fail "$program loads the libraries above from outside $prefix"; fi
-done
+run_demo() {
+  local program libraries
+  run tools/demo --no-install "$@"
+  for program in rpc/daemon/blixardd rpc/cli/blixardctl; do
+    libraries=$(ldd "bazel-bin/$program" | grep -E 'lib(grpc|protobuf|absl|glog)')
+    if grep -vF "=> $prefix/" <<<"$libraries"; then fail "$program loads the libraries above from outside $prefix"; fi
+  done
+}
+run_demo
+run_demo --processes --release
 
 run bazel test --config=opt //tests/public_headers:abseil_log_test

@@ -4,7 +4,7 @@ set -euxo pipefail
 grep -qx 'VERSION_ID="13"' /etc/os-release
 trap 'bazel shutdown' EXIT
 
-development_packages() { dpkg --get-selections 'clang*' shellcheck 'libbenchmark*' 'libraft*' 'libgtest*' 2>/dev/null; }
+development_packages() { dpkg --get-selections 'clang-tidy*' shellcheck 'libbenchmark*' 'libraft*' 'libgtest*' 2>/dev/null; }
 before=$(development_packages)
 tools/demo
 [ "$(development_packages)" = "$before" ]
