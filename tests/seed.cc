@@ -18,7 +18,7 @@ uint32_t TestSeed() {
   return seed;
 }
 
-uint64_t SearchSeeds(uint64_t full) {
+uint64_t SeedCount(uint64_t full) {
   const char* const text = std::getenv("BLIXARD_SEARCHES");
   return text != nullptr && std::string_view(text) == "short" ? (full + 19) / 20 : full;
 }

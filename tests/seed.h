@@ -12,7 +12,7 @@ uint32_t TestSeed();
 
 // The number of seeds for a long search: `full`, or a twentieth if $BLIXARD_SEARCHES is "short", as
 // under `tools/test`. Tag the test "searches", so that CI also runs it in full.
-uint64_t SearchSeeds(uint64_t full);
+uint64_t SeedCount(uint64_t full);
 
 }  // namespace blixard
 

@@ -33,7 +33,7 @@ constexpr uint64_t kSlices = 8;  // as shard_count of the target
 class SimulationTest : public testing::TestWithParam<uint64_t> {};
 
 TEST_P(SimulationTest, HoldsEveryInvariantAndConverges) {
-  const uint64_t seeds = FromEnvironment("BLIXARD_SIMULATION_SEEDS", SearchSeeds(kSeedsByDefault));
+  const uint64_t seeds = FromEnvironment("BLIXARD_SIMULATION_SEEDS", SeedCount(kSeedsByDefault));
   const uint64_t start = FromEnvironment("BLIXARD_SIMULATION_START", 1);
   Coverage coverage;
   uint64_t runs = 0;

@@ -17,7 +17,7 @@ SeedRange SeedRange::FromEnvironment() {
     const char* text = std::getenv(name);
     CHECK(text == nullptr || absl::SimpleAtoi(text, &value)) << name << " must be a number";
   };
-  SeedRange range = {.count = SearchSeeds(kDefaultCount)};
+  SeedRange range = {.count = SeedCount(kDefaultCount)};
   read("BLIXARD_FIRST_SEED", range.first);
   read("BLIXARD_SEEDS", range.count);
   CHECK_GT(range.count, 0U) << "BLIXARD_SEEDS must be positive";

@@ -19,7 +19,7 @@ constexpr uint64_t kSeeds = 400;
 class PlacementWorldTest : public testing::TestWithParam<uint64_t> {};
 
 TEST_P(PlacementWorldTest, StatesAgreeWhateverHappens) {
-  const uint64_t seeds = SearchSeeds(kSeeds);
+  const uint64_t seeds = SeedCount(kSeeds);
   Tally tally;
   for (uint64_t seed = 1 + GetParam(); seed <= seeds; seed += kSlices) {
     const auto make = [&](raft::ReplicaId id, uint32_t life) {
