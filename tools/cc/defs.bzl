@@ -47,6 +47,7 @@ _HOT_CODE = (
     "rpc/transport:",
     "scheduler/",
     "tests/raft/core:fixtures",
+    "tests/scheduler:",
     "tests/scheduler/guarantees:fixtures",
     "tests/scheduler/lifecycle:fixtures",
     "tests/scheduler/lifecycle:operations_simulation_test",
