@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <ostream>
 #include <utility>
 
 #include "absl/strings/string_view.h"
@@ -53,6 +54,9 @@ class InternedString {
   constexpr uint32_t hash() const { return text_ == nullptr ? 0 : text_->hash; }
 
   friend constexpr bool operator==(InternedString, InternedString) = default;
+  friend std::ostream& operator<<(std::ostream& out, InternedString string) {
+    return out << string.view();
+  }
   // By identity: even texts chosen to collide spread.
   template <class H>
   friend H AbslHashValue(H state, InternedString string) {

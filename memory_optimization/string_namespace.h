@@ -19,10 +19,7 @@ class StringNamespace {
  public:
   // As StringPool::Intern. kResourceExhausted names the namespace, the quota and its value; a live
   // string is never evicted.
-  [[gnu::always_inline]] absl::StatusOr<InternedString> Intern(absl::string_view text) {
-    const internal::InternedText* found = table_->LookupUsual(text);
-    if (found != nullptr) [[likely]]
-      return InternedString::FromText(found);
+  absl::StatusOr<InternedString> Intern(absl::string_view text) {
     return table_->Intern(text, account_);
   }
 

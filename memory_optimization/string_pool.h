@@ -45,19 +45,15 @@ class StringPool {
   // is longer than kMaxTextBytes; kResourceExhausted when it is new and a bound is reached;
   // kFailedPrecondition when it is new and the pool is frozen. Texts already present are still
   // found then.
-  [[gnu::always_inline]] absl::StatusOr<InternedString> Intern(absl::string_view text) {
-    const internal::InternedText* found = table_.LookupUsual(text);
-    if (found != nullptr) [[likely]]
-      return InternedString::FromText(found);
-    return InternUnusual(text);
+  absl::StatusOr<InternedString> Intern(absl::string_view text) {
+    return table_.Intern(text, internal::StringTable::kWholePool);
   }
 
   // The handle of `text` if it was interned; never inserts.
-  [[gnu::always_inline]] std::optional<InternedString> Find(absl::string_view text) const {
-    const internal::InternedText* found = table_.LookupUsual(text);
-    if (found != nullptr) [[likely]]
-      return InternedString::FromText(found);
-    return FindUnusual(text);
+  std::optional<InternedString> Find(absl::string_view text) const {
+    const internal::InternedText* found = table_.Lookup(text);
+    if (found == nullptr && !text.empty()) return std::nullopt;
+    return InternedString::FromText(found);
   }
 
   // Half the size of a handle, and back. CHECKs that the handle, and the id, are this pool's as far
@@ -87,10 +83,6 @@ class StringPool {
   StringProbe Probe(absl::string_view text) const { return table_.Probe(text); }
 
  private:
-  // Texts of other lengths, new ones, compile-time constants, crowded buckets.
-  absl::StatusOr<InternedString> InternUnusual(absl::string_view text);
-  std::optional<InternedString> FindUnusual(absl::string_view text) const;
-
   internal::StringTable table_;
   internal::StringPoolSource source_{&table_, internal::TextsAre::kIdle};
   PoolRegistration registration_{&source_};

@@ -9,6 +9,7 @@
 #include "absl/hash/hash.h"
 #include "absl/strings/string_view.h"
 #include "memory_optimization/cache/arc_cache_text.h"
+#include "memory_optimization/text/text_hash.h"
 
 namespace blixard::memory {
 
@@ -39,7 +40,7 @@ struct ArcCacheKeys<std::string> {
   static absl::string_view ViewOf(const Owned& owned) { return owned.view(); }
 
  private:
-  internal::KeyTextHash hash_;
+  TextHash hash_;
 };
 
 }  // namespace blixard::memory

@@ -22,17 +22,6 @@ absl::StatusOr<InternedString> Intern(absl::string_view text) {
   return StringPool::Default().Intern(text);
 }
 
-absl::StatusOr<InternedString> StringPool::InternUnusual(absl::string_view text) {
-  return table_.Intern(text, internal::StringTable::kWholePool);
-}
-
-std::optional<InternedString> StringPool::FindUnusual(absl::string_view text) const {
-  if (text.empty()) return InternedString();
-  const internal::InternedText* found = table_.Lookup(text);
-  if (found == nullptr) return std::nullopt;
-  return InternedString::FromText(found);
-}
-
 absl::Status StringPool::Adopt(absl::Span<const InternedString> constants) {
   for (const InternedString constant : constants) {
     if (constant.empty()) continue;

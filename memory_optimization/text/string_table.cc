@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "memory_optimization/text/text_equal.h"
 
 namespace blixard::memory::internal {
 namespace {
@@ -77,9 +78,12 @@ StringTable::Bucket* StringTable::FirstBuckets() {
   return buckets;
 }
 
-absl::StatusOr<InternedString> StringTable::Intern(absl::string_view text, uint16_t account) {
+[[gnu::flatten]] const InternedText* StringTable::Lookup(absl::string_view text) const {
+  return LookupHashed(text, hash_(text));
+}
+
+absl::StatusOr<InternedString> StringTable::InternAbsent(absl::string_view text, uint16_t account) {
   if (text.empty()) return InternedString();
-  if (const InternedText* found = Lookup(text)) return InternedString::FromText(found);
   const absl::StatusOr<const InternedText*> inserted = Insert(text, account, Hooks());
   if (!inserted.ok()) return inserted.status();
   return InternedString::FromText(*inserted);

@@ -20,7 +20,6 @@
 #include "memory_optimization/text/address_reservation.h"
 #include "memory_optimization/text/string_quota.h"
 #include "memory_optimization/text/text_buckets.h"
-#include "memory_optimization/text/text_equal.h"
 #include "memory_optimization/text/text_hash.h"
 #include "memory_optimization/text/text_store.h"
 #include "memory_optimization/threads/atomics.h"
@@ -81,30 +80,18 @@ class StringTable {
   StringTable(const StringTable&) = delete;
   StringTable& operator=(const StringTable&) = delete;
 
-  // The usual case in straight-line code without a call: a text of 17 to 32 bytes that is there,
-  // where it is looked for first. Null says nothing; ask Lookup() then.
-  [[gnu::always_inline]] const InternedText* LookupUsual(absl::string_view text) const {
-    if (!TextHash::IsUsualLength(text.size())) return nullptr;
-    const InternedText* candidate = nullptr;
-    const bool found = buckets_.FindAtFirst(hash_.OfUsualLength(text), [&](uint32_t reference) {
-      candidate = store_.At(reference);
-      return candidate->length == text.size() &&
-             EqualUsualLength(candidate->characters(), text.data(), text.size());
-    });
-    return found ? candidate : nullptr;
-  }
-
   // Null: not there.
-  const InternedText* Lookup(absl::string_view text) const {
-    return LookupHashed(text, hash_(text));
-  }
+  const InternedText* Lookup(absl::string_view text) const;
 
   // The text, new or not, charged to `account` and to the whole pool if new. Errors: see
   // StringPool.
   absl::StatusOr<const InternedText*> Insert(absl::string_view text, uint16_t account,
                                              const Hooks& hooks);
   // Lookup(), and Insert() if need be, for a table from which nothing is taken out.
-  absl::StatusOr<InternedString> Intern(absl::string_view text, uint16_t account);
+  absl::StatusOr<InternedString> Intern(absl::string_view text, uint16_t account) {
+    if (const InternedText* found = Lookup(text)) return InternedString::FromText(found);
+    return InternAbsent(text, account);
+  }
 
   // Lookups of this very text no longer find it; its place stays as it is. False: it was taken out
   // before.
@@ -146,6 +133,7 @@ class StringTable {
     void Return(uint32_t reference) { store->ReturnBucket(reference); }
   };
 
+  absl::StatusOr<InternedString> InternAbsent(absl::string_view text, uint16_t account);
   const InternedText* LookupHashed(absl::string_view text, uint64_t hash) const;
   bool Matches(uint32_t reference, absl::string_view text, const InternedText*& found) const;
   static const InternedText* ConstantBehind(const InternedText* stand_in);

@@ -41,9 +41,15 @@ struct BucketTags {
 
   // Bit i: slot i has this tag.
   uint32_t Match(uint8_t tag) const {
-    uint32_t match = 0;
-    for (int i = 0; i < kBucketSlots; ++i) match |= uint32_t{this->tag(i) == tag} << i;
-    return match;
+    const uint64_t tags = tag * uint64_t{0x0101010101010101};
+    return (ZeroBytes(low ^ tags) | ZeroBytes(high ^ tags) << 8) & ((1u << kBucketSlots) - 1);
+  }
+
+  // Bit i: byte i is zero. The multiplication gathers the top bits of all bytes in the highest.
+  static uint32_t ZeroBytes(uint64_t word) {
+    constexpr uint64_t kLowBits = 0x7f7f7f7f7f7f7f7f;
+    const uint64_t top_bits = ~(((word & kLowBits) + kLowBits) | word | kLowBits);
+    return static_cast<uint32_t>(top_bits * uint64_t{0x0002040810204081} >> 56);
   }
 };
 

@@ -46,18 +46,6 @@ class TextBuckets {
   TextBuckets(Bucket* buckets, uint32_t count, Spares* spares)
       : buckets_(buckets), spares_(spares), shape_(ShapeFor(count)) {}
 
-  // Whether what Find() would look at first is the one looked for: nearly always, and then at the
-  // price of straight-line code. False says nothing; ask Find() then. Any thread.
-  template <class Matches>
-  bool FindAtFirst(uint64_t hash, const Matches& matches) const {
-    const Bucket& home = buckets_[HomeOf(hash, shape_.load(Rules::kObserve))];
-    const uint32_t match = home.Match(TagOf(hash), Rules::kObserve);
-    if (match == 0) [[unlikely]]
-      return false;
-    const size_t slot = static_cast<size_t>(static_cast<unsigned>(std::countr_zero(match)));
-    return matches(home.references[slot].load(Rules::kObserve));
-  }
-
   // The reference whose text `matches(reference)` says to be the one looked for, or 0. Any thread.
   // `visits(bucket)` is told of every bucket on the way.
   template <class Matches, class Visits = void (*)(const Bucket&)>
@@ -149,15 +137,15 @@ class TextBuckets {
                        const Visits& visits) const {
     for (;;) {
       visits(*bucket);
-      const BucketTags tags = bucket->Tags(Rules::kObserve);
-      for (uint32_t match = tags.Match(tag); match != 0; match &= match - 1) {
+      for (uint32_t match = bucket->Match(tag, Rules::kObserve); match != 0; match &= match - 1) {
         const uint32_t reference =
             bucket->references[static_cast<size_t>(std::countr_zero(match))].load(Rules::kObserve);
         if (matches(reference)) [[likely]]
           return reference;
       }
-      if (tags.next() == 0) return 0;
-      bucket = spares_->At(tags.next());
+      const uint32_t next = bucket->Tags(Rules::kObserve).next();
+      if (next == 0) return 0;
+      bucket = spares_->At(next);
     }
   }
 

@@ -7,10 +7,6 @@
 #include <cstdint>
 #include <cstring>
 
-#if defined(__SSE2__)
-#include <emmintrin.h>
-#endif
-
 namespace blixard::memory::internal {
 
 template <class Word>
@@ -28,24 +24,12 @@ inline Word EndsDiffer(const char* a, const char* b, size_t bytes) {
                            (LoadWord<Word>(a + last) ^ LoadWord<Word>(b + last)));
 }
 
-// For 17 to 32 bytes.
-inline bool EqualUsualLength(const char* a, const char* b, size_t bytes) {
-  const size_t last = bytes - 16;
-#if defined(__SSE2__)
-  const auto load = [](const char* from) {
-    return _mm_loadu_si128(reinterpret_cast<const __m128i*>(from));
-  };
-  const __m128i first_equal = _mm_cmpeq_epi8(load(a), load(b));
-  const __m128i last_equal = _mm_cmpeq_epi8(load(a + last), load(b + last));
-  return _mm_movemask_epi8(_mm_and_si128(first_equal, last_equal)) == 0xFFFF;
-#else
-  return (EndsDiffer<uint64_t>(a, b, 16) | EndsDiffer<uint64_t>(a + last, b + last, 16)) == 0;
-#endif
-}
-
-inline bool EqualBytes(const char* a, const char* b, size_t bytes) {
+[[gnu::always_inline]] inline bool EqualBytes(const char* a, const char* b, size_t bytes) {
   if (bytes > 32) return std::memcmp(a, b, bytes) == 0;
-  if (bytes > 16) return EqualUsualLength(a, b, bytes);
+  if (bytes > 16) {
+    const size_t last = bytes - 16;
+    return (EndsDiffer<uint64_t>(a, b, 16) | EndsDiffer<uint64_t>(a + last, b + last, 16)) == 0;
+  }
   if (bytes >= 8) return EndsDiffer<uint64_t>(a, b, bytes) == 0;
   if (bytes >= 4) return EndsDiffer<uint32_t>(a, b, bytes) == 0;
   if (bytes >= 2) return EndsDiffer<uint16_t>(a, b, bytes) == 0;

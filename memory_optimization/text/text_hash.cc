@@ -17,8 +17,7 @@ TextHash::TextHash(std::optional<uint64_t> seed) {
   for (uint64_t& word : secret_) word = random.Next();
 }
 
-uint64_t TextHash::operator()(absl::string_view text) const {
-  if (IsUsualLength(text.size())) return OfUsualLength(text);
+uint64_t TextHash::WithXxh3(absl::string_view text) const {
   return XXH3_64bits_withSecret(text.data(), text.size(), secret_.data(), sizeof(secret_));
 }
 

@@ -6,10 +6,10 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <optional>
 
 #include "absl/strings/string_view.h"
+#include "memory_optimization/text/text_equal.h"
 
 namespace blixard::memory {
 
@@ -20,19 +20,31 @@ class TextHash {
   // Without a seed the secret comes from the kernel's random source; a seed makes it reproducible.
   explicit TextHash(std::optional<uint64_t> seed = std::nullopt);
 
-  // XXH3 under the secret, but for the usual lengths.
-  uint64_t operator()(absl::string_view text) const;
-
-  // Names of 17 to 32 bytes are hashed inline, with fewer instructions than XXH3: NH (Black,
-  // Halevi, Krawczyk, Krovetz, Rogaway: UMAC, CRYPTO 1999) over the first and the last 16 bytes.
+  // Up to 64 bytes are hashed inline, with fewer instructions than XXH3: NH (Black, Halevi,
+  // Krawczyk, Krovetz, Rogaway: UMAC, CRYPTO 1999) over words from both ends, which may overlap.
   // Over the secrets, two texts of one length have the same NH with a probability of 2^-64,
   // whatever the texts. But NH is linear in each word, so under some secrets sequential keys would
   // cluster in the few bits that a table uses. A final multiplication mixes all bits into those.
-  static constexpr bool IsUsualLength(size_t bytes) { return bytes - 17 < 16; }
-  uint64_t OfUsualLength(absl::string_view text) const {
-    const char* const last = text.data() + text.size() - 16;
-    const Wide sum = Product(text.data(), 0) + Product(last, 2);
-    return Fold(Wide{Fold(sum) + text.size()} * kGoldenRatio);
+  [[gnu::always_inline]] uint64_t operator()(absl::string_view text) const {
+    const size_t size = text.size();
+    const char* const first = text.data();
+    const char* const end = first + size;
+    Wide sum = 0;
+    if (size > 16) {
+      if (size > 64) return WithXxh3(text);
+      sum = Product<uint64_t>(first, first + 8, 0) + Product<uint64_t>(end - 16, end - 8, 2);
+      if (size > 32) {
+        sum +=
+            Product<uint64_t>(first + 16, first + 24, 4) + Product<uint64_t>(end - 32, end - 24, 6);
+      }
+    } else if (size >= 8) {
+      sum = Product<uint64_t>(first, end - 8, 0);
+    } else if (size >= 4) {
+      sum = Product<uint32_t>(first, end - 4, 0);
+    } else {
+      return WithXxh3(text);
+    }
+    return Fold(Wide{Fold(sum) + size} * kGoldenRatio);
   }
 
  private:
@@ -44,11 +56,12 @@ class TextHash {
     return static_cast<uint64_t>(value >> 64) ^ static_cast<uint64_t>(value);
   }
 
-  Wide Product(const char* bytes, size_t secret_word) const {
-    uint64_t words[2];
-    std::memcpy(words, bytes, sizeof(words));
-    return Wide{words[0] + secret_[secret_word]} * (words[1] + secret_[secret_word + 1]);
+  template <class Word>
+  Wide Product(const char* left, const char* right, size_t secret_word) const {
+    return Wide{internal::LoadWord<Word>(left) + secret_[secret_word]} *
+           (internal::LoadWord<Word>(right) + secret_[secret_word + 1]);
   }
+  uint64_t WithXxh3(absl::string_view text) const;
 
   std::array<uint64_t, 24> secret_;  // XXH3's own default secret is as long
 };

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstring>
+#include <sstream>
 #include <string>
 #include <type_traits>
 #include <vector>
@@ -267,6 +268,13 @@ int InternWithoutAddressSpace() {
 // A process at its limit of address space gets errors, not a crash.
 TEST(StringPoolDeathTest, WithoutAddressSpaceNewTextsAreRefused) {
   EXPECT_EXIT(_exit(InternWithoutAddressSpace()), testing::ExitedWithCode(7), "");
+}
+
+TEST(StringPoolTest, HandlesPrintTheirText) {
+  StringPool pool;
+  std::ostringstream out;
+  out << *pool.Intern("eu-west-1a") << '|' << InternedString();
+  EXPECT_EQ(out.str(), "eu-west-1a|");
 }
 
 }  // namespace

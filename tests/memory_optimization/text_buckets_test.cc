@@ -9,6 +9,7 @@
 #include <random>
 #include <vector>
 
+#include "memory_optimization/split_mix.h"
 #include "memory_optimization/text/text_bucket.h"
 #include "memory_optimization/threads/atomics.h"
 
@@ -129,6 +130,21 @@ TEST(TextBucketTest, BothWaysOfMatchingTagsAgree) {
     for (uint8_t tag = 0; tag < 5; ++tag) {
       ASSERT_EQ(bucket.Match(tag, std::memory_order_acquire),
                 bucket.Tags(std::memory_order_acquire).Match(tag));
+    }
+  }
+}
+
+TEST(TextBucketsTest, TagsMatchExactlyTheirSlots) {
+  SplitMix random(1);
+  for (int round = 0; round < 2000; ++round) {
+    // Tags that differ in their lowest or highest bit would expose a carry between bytes.
+    const BucketTags tags{.low = random.Next() & 0x8181818181818181,
+                          .high = random.Next() & 0x8181818181818181};
+    for (const uint8_t tag : {0x00, 0x01, 0x80, 0x81}) {
+      uint32_t want = 0;
+      for (int slot = 0; slot < kBucketSlots; ++slot)
+        want |= uint32_t{tags.tag(slot) == tag} << slot;
+      ASSERT_EQ(tags.Match(tag), want);
     }
   }
 }

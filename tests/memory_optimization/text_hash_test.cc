@@ -10,8 +10,6 @@
 #include <string>
 #include <vector>
 
-#include "memory_optimization/cache/arc_cache_text.h"
-
 namespace blixard::memory {
 namespace {
 
@@ -29,8 +27,7 @@ struct KeyFamily {
 
 // Counts the pairs of keys that agree in the bits a table uses: the low bits, which select the
 // bucket, and the high bits, which form the tag.
-template <class Hash>
-size_t CountCollisions(const Hash& hash, KeyFamily family) {
+size_t CountCollisions(const TextHash& hash, KeyFamily family) {
   std::vector<uint16_t> cells(kCells);
   std::string key(family.bytes, '\0');
   size_t collisions = 0;
@@ -43,11 +40,10 @@ size_t CountCollisions(const Hash& hash, KeyFamily family) {
   return collisions;
 }
 
-template <class Hash>
-void ExpectSequentialKeysSpread() {
+TEST(TextHashTest, SpreadsSequentialKeys) {
   for (uint64_t seed = 0; seed < kSeeds; ++seed) {
-    const Hash hash(seed);
-    for (const size_t bytes : {4u, 8u, 16u, 18u, 32u, 40u}) {
+    const TextHash hash(seed);
+    for (const size_t bytes : {2u, 4u, 6u, 8u, 12u, 16u, 18u, 32u, 40u, 64u, 66u}) {
       for (size_t offset = 0; offset < bytes; offset += 2) {
         ASSERT_LT(CountCollisions(hash, {.bytes = bytes, .offset = offset}), kMaxCollisions)
             << "seed " << seed << ", " << bytes << " bytes, counter at offset " << offset;
@@ -56,10 +52,17 @@ void ExpectSequentialKeysSpread() {
   }
 }
 
-TEST(TextHashTest, StringPoolHashSpreadsSequentialKeys) { ExpectSequentialKeysSpread<TextHash>(); }
-
-TEST(TextHashTest, CacheHashSpreadsSequentialKeys) {
-  ExpectSequentialKeysSpread<internal::KeyTextHash>();
+TEST(TextHashTest, EveryByteAndTheLengthCount) {
+  const TextHash hash(1);
+  for (size_t length = 1; length <= 80; ++length) {
+    const std::string text(length, '\0');
+    EXPECT_NE(hash(text), hash(text.substr(1))) << length;
+    for (size_t i = 0; i < length; ++i) {
+      std::string other = text;
+      other[i] = 1;
+      EXPECT_NE(hash(text), hash(other)) << length << ", byte " << i;
+    }
+  }
 }
 
 }  // namespace
