@@ -1,5 +1,5 @@
 // A cache that really keeps what it caches, for values many threads read: inventories, parsed
-// documents, compiled rules. A hit takes no lock and no atomic read-modify-write and allocates
+// documents, compiled rules. A hit takes no lock, contends for no counter and allocates
 // nothing; a miss is loaded once, however many callers want it.
 //
 //   ArcCache<std::string, Image> images({.max_entries = 1000});
@@ -75,8 +75,8 @@ class ArcCache {
 
   // Values past their time are removed when they are asked for, or here. O(entries).
   void RemoveExpired();
-  // Frees removed values that no longer are pinned. Without it some wait (at most 32, or a
-  // sixteenth of the weight bound) until later calls, because looking at all threads' pins is dear.
+  // A removed value is freed at once, unless it is pinned. Later writes and misses free such values
+  // after their release, a few at a time. Trim frees all of them now.
   void Trim();
 
   ArcCacheStats Stats() const;
@@ -113,11 +113,12 @@ class ArcCache {
     return IsPast(entry.expires_at_ns);
   }
   [[gnu::noinline]] bool IsPast(uint64_t time_ns) const { return time_ns <= options_.clock(); }
+  internal::PinBlock* PrepareThread();
   Pinned<V> FindUnderLock(KeyView key, uint64_t hash);
   template <class Factory>
   absl::StatusOr<Pinned<V>> LoadOrWait(KeyView key, uint64_t hash, Factory& factory,
                                        const LoadWait& wait);
-  Turn TakeTurn(KeyView key, uint64_t hash);
+  Turn TakeTurn(KeyView key, uint64_t hash, bool is_counted);
   template <class Factory>
   absl::StatusOr<Pinned<V>> Load(KeyView key, std::shared_ptr<Flight> flight, Factory& factory);
   std::shared_ptr<Entry> MakeEntry(KeyView key, uint64_t hash, V&& value) const;
@@ -228,7 +229,7 @@ template <class K, class V, class Keys>
 }
 
 template <class K, class V, class Keys>
-inline Pinned<V> ArcCache<K, V, Keys>::Find(KeyView key) {
+[[gnu::always_inline]] inline Pinned<V> ArcCache<K, V, Keys>::Find(KeyView key) {
   const uint64_t hash = keys_.Hash(key);
   if (Pinned<V> hit = FindLockFree(key, hash)) return hit;
   return FindUnderLock(key, hash);
@@ -236,8 +237,8 @@ inline Pinned<V> ArcCache<K, V, Keys>::Find(KeyView key) {
 
 template <class K, class V, class Keys>
 template <class Factory>
-inline absl::StatusOr<Pinned<V>> ArcCache<K, V, Keys>::GetOrCreate(KeyView key, Factory&& factory,
-                                                                   const LoadWait& wait) {
+[[gnu::always_inline]] inline absl::StatusOr<Pinned<V>> ArcCache<K, V, Keys>::GetOrCreate(
+    KeyView key, Factory&& factory, const LoadWait& wait) {
   const uint64_t hash = keys_.Hash(key);
   if (Pinned<V> hit = FindLockFree(key, hash)) return hit;
   return LoadOrWait(key, hash, factory, wait);
@@ -247,9 +248,13 @@ template <class K, class V, class Keys>
 template <class Factory>
 absl::StatusOr<Pinned<V>> ArcCache<K, V, Keys>::LoadOrWait(KeyView key, uint64_t hash,
                                                            Factory& factory, const LoadWait& wait) {
-  if (Pinned<V> hit = FindUnderLock(key, hash)) return hit;
-  for (;;) {
-    Turn turn = TakeTurn(key, hash);
+  // Expiry calls the listener, which must not run between a turn and its load.
+  const bool may_expire = options_.time_to_live.count() > 0;
+  if (may_expire) {
+    if (Pinned<V> hit = FindUnderLock(key, hash)) return hit;
+  }
+  for (bool is_counted = may_expire;; is_counted = true) {
+    Turn turn = TakeTurn(key, hash, is_counted);
     if (turn.part == Turn::Part::kHit) return std::move(turn.hit);
     if (turn.part == Turn::Part::kLoader) return Load(key, std::move(turn.flight), factory);
     Flight& flight = *turn.flight;
@@ -261,12 +266,19 @@ absl::StatusOr<Pinned<V>> ArcCache<K, V, Keys>::LoadOrWait(KeyView key, uint64_t
   }
 }
 
+// Lets this thread's next hit do without the mutex.
+template <class K, class V, class Keys>
+internal::PinBlock* ArcCache<K, V, Keys>::PrepareThread() {
+  internal::PinBlock* block = internal::FindOrAdoptPinBlock();
+  if (block != nullptr) core_.PrepareHitCounter(*block);
+  return block;
+}
+
 // What readers could not find may still be there: being moved, or out of reach of a thread whose
 // slots are all taken. A value past its time goes.
 template <class K, class V, class Keys>
 Pinned<V> ArcCache<K, V, Keys>::FindUnderLock(KeyView key, uint64_t hash) {
-  internal::PinBlock* block = internal::FindOrAdoptPinBlock();
-  if (block != nullptr) core_.PrepareHitCounter(*block);
+  internal::PinBlock* block = PrepareThread();
   internal::RemovedEntries removed;
   Pinned<V> found;
   {
@@ -285,15 +297,16 @@ Pinned<V> ArcCache<K, V, Keys>::FindUnderLock(KeyView key, uint64_t hash) {
 
 // Joining or starting is the last thing done under the mutex, and nothing after it throws.
 template <class K, class V, class Keys>
-typename ArcCache<K, V, Keys>::Turn ArcCache<K, V, Keys>::TakeTurn(KeyView key, uint64_t hash) {
-  auto own = std::make_shared<Flight>(key);
-  own->hash = hash;
+auto ArcCache<K, V, Keys>::TakeTurn(KeyView key, uint64_t hash, bool is_counted) -> Turn {
+  internal::PinBlock* block = PrepareThread();
   const std::lock_guard lock(core_.mutex());
-  if (Entry* entry = FindEntry(key, hash); entry != nullptr) {
-    return {.hit = PinUsed(entry, internal::this_thread_pin_block)};
-  }
+  Entry* entry = FindEntry(key, hash);
+  if (!is_counted) ++(entry != nullptr ? core_.counts.hits : core_.counts.misses);
+  if (entry != nullptr) return {.hit = PinUsed(entry, block)};
   Flight* others = flights_.Find(hash, key);
   if (others == nullptr) {
+    auto own = std::make_shared<Flight>(key);
+    own->hash = hash;
     ++core_.counts.loads;
     flights_.Add(own.get());
     return {.part = Turn::Part::kLoader, .flight = std::move(own)};
@@ -391,7 +404,7 @@ void ArcCache<K, V, Keys>::Clear() {
     const std::lock_guard lock(core_.mutex());
     flights_.RemoveAll();
     core_.RemoveAll(removed);
-    core_.CollectNow(removed);
+    core_.Collect(removed, UINT64_MAX);
   }
   Notify(removed);
 }
@@ -412,7 +425,7 @@ template <class K, class V, class Keys>
 void ArcCache<K, V, Keys>::Trim() {
   internal::RemovedEntries removed;
   const std::lock_guard lock(core_.mutex());
-  core_.CollectNow(removed);
+  core_.Collect(removed, UINT64_MAX);
 }
 
 template <class K, class V, class Keys>
@@ -430,7 +443,9 @@ auto ArcCache<K, V, Keys>::MakeEntry(KeyView key, uint64_t hash, V&& value) cons
     entry->weight = std::max<uint64_t>(1, options_.weigher(key, entry->value));
   }
   if (options_.time_to_live.count() > 0) {
-    entry->expires_at_ns = options_.clock() + static_cast<uint64_t>(options_.time_to_live.count());
+    const uint64_t now_ns = options_.clock();
+    const auto ttl_ns = static_cast<uint64_t>(options_.time_to_live.count());
+    entry->expires_at_ns = now_ns + std::min(ttl_ns, internal::kNeverExpires - now_ns);
   }
   return entry;
 }

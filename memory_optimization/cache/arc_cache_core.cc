@@ -9,9 +9,8 @@ namespace {
 
 using Protocol = PinProtocol<>;
 
-constexpr uint64_t kMinCollectedEntries = 32;
-constexpr uint64_t kCollectedShare = 16;  // one part in sixteen of the weight bound
-constexpr size_t kMaxExamined = 1024;     // candidates looked at before an insertion is refused
+// Pinned candidates in a row after which an insertion is refused.
+constexpr size_t kMaxPinnedInARow = 1024;
 
 std::atomic<uint32_t> last_number = 0;
 
@@ -26,33 +25,28 @@ RemovedEntries::~RemovedEntries() {
   while (CacheEntry* entry = NextWatched()) DropCountedPin(*entry);
   while (free_ != nullptr) {
     const std::shared_ptr<CacheEntry> owner = std::move(free_->self);
-    free_ = owner->next;
+    free_ = owner->next_removed;
   }
 }
 
 void RemovedEntries::TakeOver(CacheEntry* entry) {
-  entry->next = free_;
+  entry->next_removed = free_;
   free_ = entry;
 }
 
 void RemovedEntries::Watch(CacheEntry* entry) {
   AddCountedPins(*entry, 1);
-  entry->previous = watched_;
+  entry->next_removed = watched_;
   watched_ = entry;
 }
 
 CacheEntry* RemovedEntries::NextWatched() {
   CacheEntry* entry = watched_;
-  if (entry != nullptr) watched_ = entry->previous;
+  if (entry != nullptr) watched_ = entry->next_removed;
   return entry;
 }
 
-CacheCore::CacheCore(const CacheCoreOptions& options)
-    : options_(options), number_(NextNumber()), lock_free_(Protocol::Settle()) {
-  if (!lock_free_) table_.CloseForReaders();
-  collect_at_entries_ = kMinCollectedEntries;
-  collect_at_weight_ = std::max<uint64_t>(1, options_.max_weight / kCollectedShare);
-}
+CacheCore::CacheCore(const CacheCoreOptions& options) : options_(options), number_(NextNumber()) {}
 
 CacheCore::~CacheCore() {
   RemovedEntries removed;
@@ -60,13 +54,11 @@ CacheCore::~CacheCore() {
   queues_.ForEach([this](CacheEntry* entry) {
     queues_.Remove(entry);
     table_.Erase(entry);
-    entry->next = std::exchange(detached_, entry);
-    ++detached_entries_;
-    detached_weight_ += entry->weight;
+    detached_.PushNewest(entry);
   });
-  CollectNow(removed);
+  Collect(removed, UINT64_MAX);
   if (held_.is_inherited()) return;  // guards of the parent's other threads are never released
-  CHECK_EQ(detached_entries_, 0u) << "entries are still pinned while their ArcCache is destroyed; "
+  CHECK_EQ(detached_.entries, 0u) << "entries are still pinned while their ArcCache is destroyed; "
                                      "what must outlive the cache calls Share()";
   CHECK_EQ(counted_pins_.load(std::memory_order_relaxed), 0u) << "pins without an entry";
 }
@@ -76,14 +68,9 @@ PinWord* CacheCore::Pin(CacheEntry* entry, PinBlock* block) {
   if (slot == nullptr) {
     AddCountedPins(*entry, 1);
   } else {
-    slot->store(PinOf(entry), PinOrders<MachineAtomics>::kAnnounce);
+    slot->store(PinOf(entry), PinOrders::kPublish);  // the mutex keeps evictors out
   }
   return slot;
-}
-
-bool CacheCore::Fits(uint64_t weight) const {
-  return queues_.entries() < options_.max_entries && weight <= options_.max_weight &&
-         queues_.weight() <= options_.max_weight - weight;
 }
 
 void CacheCore::ReserveOne() {
@@ -102,77 +89,59 @@ bool CacheCore::Insert(CacheEntry* entry, RemovedEntries& removed) {
   return true;
 }
 
-// Evicts a little more than needed, because every round costs a barrier on every thread; more and
-// more while pinned entries stand in the way.
+// Candidates leave the table before their pins are examined. They are evicted only once it is
+// certain that they free enough.
 bool CacheCore::MakeRoom(uint64_t weight, RemovedEntries& removed) {
-  if (weight > options_.max_weight || options_.max_entries == 0) return false;
-  size_t want = std::clamp<size_t>(queues_.entries() / kGroup, 1, kGroup / 2);
-  const size_t limit = std::min<size_t>(kMaxExamined, 4 * queues_.entries());
-  for (size_t examined = 0; !Fits(weight); examined += want) {
-    if (examined > limit) return false;
-    if (!EvictSome(want, weight, removed)) want = std::min(2 * want, kGroup);
+  if (weight > options_.max_weight) return false;
+  EntryQueue victims;
+  EntryQueue spared;
+  const auto fits = [&] {
+    return queues_.entries() + spared.entries < options_.max_entries &&
+           queues_.weight() + spared.weight <= options_.max_weight - weight;
+  };
+  for (size_t pinned = 0; !fits() && pinned < kMaxPinnedInARow;) {
+    CacheEntry* candidate = queues_.TakeVictim();
+    if (candidate == nullptr) break;
+    table_.Erase(candidate);
+    pinned = IsPinned(candidate) ? pinned + 1 : 0;
+    (pinned > 0 ? spared : victims).PushNewest(candidate);
   }
-  return true;
-}
-
-// Looks at `want` candidates. False: none could go.
-bool CacheCore::EvictSome(size_t want, uint64_t weight, RemovedEntries& removed) {
-  std::array<CacheEntry*, kGroup> candidates;
-  size_t count = 0;
-  while (count < want && (candidates[count] = queues_.TakeVictim()) != nullptr) ++count;
-  const Group group(candidates.data(), count);
-  for (CacheEntry* entry : group) table_.Hide(entry);
-  MarkPinned(group);
-  const size_t enough = std::clamp<size_t>(queues_.entries() / kGroup, 1, kGroup / 2);
-  size_t evicted = 0;
-  for (CacheEntry* entry : group) {
-    if (entry->seen_pinned || (evicted >= enough && Fits(weight))) {
-      table_.Unhide(entry);
-      queues_.Spare(entry);
+  const bool has_room = fits();
+  const auto spare = [this](CacheEntry* entry) {
+    table_.Insert(entry);
+    queues_.Spare(entry);
+  };
+  while (CacheEntry* entry = victims.TakeOldest()) {
+    if (!has_room) {
+      spare(entry);
       continue;
     }
-    table_.Erase(entry);
     queues_.Forget(entry);
-    CountRemoval(RemovalReason::kEvicted);
-    entry->reason = RemovalReason::kEvicted;
-    entry->must_notify = options_.has_listener;
+    Retire(entry, RemovalReason::kEvicted);
     removed.TakeOver(entry);
-    ++evicted;
   }
-  return evicted > 0;
+  while (CacheEntry* entry = spared.TakeOldest()) spare(entry);
+  return has_room;
 }
 
-bool CacheCore::Settle() const { return !lock_free_ || Protocol::Settle(); }
-
 // Slots before counts: a guard in a slot may be copied into the count, and only then be released.
-void CacheCore::MarkPinned(Group group) const {
-  const bool settled = Settle();
-  std::array<CacheEntry*, kGroup> sorted;
-  const auto end = std::copy(group.begin(), group.end(), sorted.begin());
-  std::sort(sorted.begin(), end);
-  for (CacheEntry* entry : group) entry->seen_pinned = !settled;
+bool CacheCore::IsPinned(const CacheEntry* entry) const {
+  const uint64_t pin = PinOf(entry);
   for (const PinBlock* block = FirstPinBlock(); block != nullptr; block = block->next) {
-    for (const PinWord& slot : block->slots) {
-      const uint64_t pin = Protocol::Look(slot);
-      if ((pin & ~kEntryMask) != number_) continue;
-      auto* entry = CellArray::EntryOf(pin);
-      if (std::binary_search(sorted.begin(), end, entry)) entry->seen_pinned = true;
+    for (uint32_t i = 0, used = block->used_slots; i < used; ++i) {
+      if (Protocol::Look(block->slots[i]) == pin) return true;
     }
   }
-  for (CacheEntry* entry : group) {
-    if (entry->counted_pins.load(std::memory_order_acquire) > 0) entry->seen_pinned = true;
-  }
+  return entry->counted_pins.load(std::memory_order_acquire) > 0;
 }
 
 void CacheCore::Remove(CacheEntry* entry, RemovalReason reason, RemovedEntries& removed) {
   queues_.Remove(entry);
   table_.Erase(entry);
-  CountRemoval(reason);
-  entry->reason = reason;
-  entry->next = std::exchange(detached_, entry);
-  ++detached_entries_;
-  detached_weight_ += entry->weight;
-  if (options_.has_listener) removed.Watch(entry);
+  Retire(entry, reason);
+  if (!IsPinned(entry)) return removed.TakeOver(entry);
+  detached_.PushNewest(entry);
+  if (std::exchange(entry->must_notify, false)) removed.Watch(entry);
 }
 
 void CacheCore::RemoveAll(RemovedEntries& removed) {
@@ -185,38 +154,16 @@ void CacheCore::RemoveExpired(uint64_t now_ns, RemovedEntries& removed) {
   });
 }
 
-void CacheCore::Collect(RemovedEntries& removed) {
-  if (detached_entries_ < collect_at_entries_ && detached_weight_ < collect_at_weight_) return;
-  CollectNow(removed);
-  collect_at_entries_ = std::max(kMinCollectedEntries, 2 * detached_entries_);
-  collect_at_weight_ =
-      std::max({uint64_t{1}, options_.max_weight / kCollectedShare, 2 * detached_weight_});
-}
-
-void CacheCore::CollectNow(RemovedEntries& removed) {
-  CacheEntry** link = &detached_;
-  while (*link != nullptr) {
-    std::array<CacheEntry*, kGroup> entries;
-    size_t count = 0;
-    for (CacheEntry* entry = *link; entry != nullptr && count < kGroup; entry = entry->next) {
-      entries[count++] = entry;
-    }
-    MarkPinned(Group(entries.data(), count));
-    for (size_t i = 0; i < count; ++i) {
-      CacheEntry* entry = *link;
-      if (entry->seen_pinned) {
-        link = &entry->next;
-        continue;
-      }
-      *link = entry->next;
-      --detached_entries_;
-      detached_weight_ -= entry->weight;
-      removed.TakeOver(entry);
-    }
+void CacheCore::Collect(RemovedEntries& removed, uint64_t limit) {
+  for (uint64_t left = std::min(limit, detached_.entries); left > 0; --left) {
+    CacheEntry* entry = detached_.TakeOldest();
+    IsPinned(entry) ? detached_.PushNewest(entry) : removed.TakeOver(entry);
   }
 }
 
-void CacheCore::CountRemoval(RemovalReason reason) {
+void CacheCore::Retire(CacheEntry* entry, RemovalReason reason) {
+  entry->reason = reason;
+  entry->must_notify = options_.has_listener;
   switch (reason) {
     case RemovalReason::kEvicted:
       ++counts.evictions;
@@ -250,8 +197,8 @@ ArcCacheStats CacheCore::Stats() const {
   stats.entries = queues_.entries();
   stats.weight = queues_.weight();
   stats.pinned = CountSlotPins() + counted_pins_.load(std::memory_order_relaxed);
-  stats.detached = detached_entries_;
-  stats.detached_weight = detached_weight_;
+  stats.detached = detached_.entries;
+  stats.detached_weight = detached_.weight;
   return stats;
 }
 

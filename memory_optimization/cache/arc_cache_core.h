@@ -3,7 +3,6 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_CACHE_ARC_CACHE_CORE_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_CACHE_ARC_CACHE_CORE_H_
 
-#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -11,7 +10,6 @@
 #include <mutex>
 #include <utility>
 
-#include "absl/types/span.h"
 #include "memory_optimization/cache/arc_cache_entry.h"
 #include "memory_optimization/cache/arc_cache_eviction.h"
 #include "memory_optimization/cache/arc_cache_hit_counters.h"
@@ -43,7 +41,7 @@ class RemovedEntries {
       const WatchEnd end{entry};
       tell(*entry);
     }
-    for (CacheEntry* entry = free_; entry != nullptr; entry = entry->next) {
+    for (CacheEntry* entry = free_; entry != nullptr; entry = entry->next_removed) {
       if (std::exchange(entry->must_notify, false)) tell(*entry);
     }
   }
@@ -55,8 +53,9 @@ class RemovedEntries {
   };
   CacheEntry* NextWatched();
 
-  CacheEntry* free_ = nullptr;     // through next
-  CacheEntry* watched_ = nullptr;  // through previous
+  // Both through next_removed.
+  CacheEntry* free_ = nullptr;
+  CacheEntry* watched_ = nullptr;
 };
 
 struct CacheCoreOptions {
@@ -93,46 +92,36 @@ class CacheCore {
   // So that the next Insert cannot throw. May throw std::bad_alloc; then nothing happened.
   void ReserveOne();
   // Puts `entry` into the table, evicting into `removed` what must go. False: it does not fit, and
-  // nothing but evictions happened. May throw std::bad_alloc; then nothing happened.
+  // nothing was evicted. May throw std::bad_alloc; then nothing happened.
   bool Insert(CacheEntry* entry, RemovedEntries& removed);
-  // Out of the table. Freed when nothing pins it and somebody collects.
+  // Out of the table. If the entry is pinned, it stays in memory until a later Collect.
   void Remove(CacheEntry* entry, RemovalReason reason, RemovedEntries& removed);
   void RemoveAll(RemovedEntries& removed);
   void RemoveExpired(uint64_t now_ns, RemovedEntries& removed);
-  // Moves to `removed` what was removed earlier and is not pinned. Collect does nothing while
-  // little waits, because looking at the pins costs a barrier on every thread.
-  void Collect(RemovedEntries& removed);
-  void CollectNow(RemovedEntries& removed);
+  // Examines up to `limit` entries that were removed while pinned, in turn, and moves those that
+  // have been released to `removed`. With the default, collection outpaces removal.
+  void Collect(RemovedEntries& removed, uint64_t limit = 4);
 
   ArcCacheStats Stats() const;
   ArcCacheStats counts = {};  // of the events that happen under the mutex
 
  private:
-  static constexpr size_t kGroup = 64;
-  using Group = absl::Span<CacheEntry*>;
-
-  bool Fits(uint64_t weight) const;
   bool MakeRoom(uint64_t weight, RemovedEntries& removed);
-  bool EvictSome(size_t want, uint64_t weight, RemovedEntries& removed);
-  bool Settle() const;
-  void MarkPinned(Group group) const;
+  // Of an entry that is out of the table.
+  bool IsPinned(const CacheEntry* entry) const;
   uint64_t CountSlotPins() const;
-  void CountRemoval(RemovalReason reason);
+  // Records and counts why the entry left.
+  void Retire(CacheEntry* entry, RemovalReason reason);
 
   const CacheCoreOptions options_;
   const uint64_t number_;  // of this cache, above the address bits
   EntryTable table_;
-  const bool lock_free_;  // the kernel has the barrier that lock-free pins need
   HitCounters hits_;
   std::atomic<uint64_t> counted_pins_ = 0;
 
   mutable std::mutex mutex_;
   S3Fifo queues_;
-  CacheEntry* detached_ = nullptr;  // removed, through CacheEntry::next
-  uint64_t detached_entries_ = 0;
-  uint64_t detached_weight_ = 0;
-  uint64_t collect_at_entries_;  // Collect waits for this many, or this much
-  uint64_t collect_at_weight_;
+  EntryQueue detached_;  // removed while pinned
   const HeldOverFork held_{mutex_};
 };
 

@@ -34,8 +34,8 @@ struct CacheEntry {
 
   CacheEntry* previous = nullptr;
   CacheEntry* next = nullptr;
-  uint64_t weight = 1;  // constant
-  bool seen_pinned = false;
+  CacheEntry* next_removed = nullptr;  // of RemovedEntries
+  uint64_t weight = 1;                 // constant
   bool must_notify = false;
   CacheQueue queue = CacheQueue::kNone;
   RemovalReason reason = RemovalReason::kEvicted;

@@ -58,8 +58,7 @@ CacheEntry* S3Fifo::TakeVictim() {
 
 // Null: the oldest has earned its place and moved to the main queue.
 CacheEntry* S3Fifo::TakeFromSmall() {
-  CacheEntry* entry = small_.oldest;
-  small_.Remove(entry);
+  CacheEntry* entry = small_.TakeOldest();
   if (entry->frequency.load(std::memory_order_relaxed) < kMovesToMainAt) return entry;
   entry->frequency.store(0, std::memory_order_relaxed);
   Enter(main_, entry, CacheQueue::kMain);
@@ -68,8 +67,7 @@ CacheEntry* S3Fifo::TakeFromSmall() {
 
 // Null: the oldest was used, pays with one mark and goes round again.
 CacheEntry* S3Fifo::TakeFromMain(bool by_age) {
-  CacheEntry* entry = main_.oldest;
-  main_.Remove(entry);
+  CacheEntry* entry = main_.TakeOldest();
   const uint8_t frequency = entry->frequency.load(std::memory_order_relaxed);
   if (frequency == 0 || by_age) return entry;
   entry->frequency.store(frequency - 1, std::memory_order_relaxed);

@@ -20,6 +20,12 @@ namespace blixard::memory::internal {
 struct EntryQueue {
   void PushNewest(CacheEntry* entry);
   void Remove(CacheEntry* entry);
+  // Null if the queue is empty.
+  CacheEntry* TakeOldest() {
+    CacheEntry* entry = oldest;
+    if (entry != nullptr) Remove(entry);
+    return entry;
+  }
 
   CacheEntry* newest = nullptr;
   CacheEntry* oldest = nullptr;

@@ -13,7 +13,7 @@ uint32_t GhostHashes::Fingerprint(uint64_t hash) {
 
 GhostHashes::Ghost* GhostHashes::Bucket(std::vector<Ghost>& ghosts, uint32_t fingerprint) {
   const uint64_t buckets = ghosts.size() / kWays;
-  return &ghosts[(fingerprint * uint64_t{0x9E3779B97F4A7C15} >> 32) % buckets * kWays];
+  return &ghosts[(fingerprint * uint64_t{0x9E3779B97F4A7C15} >> 32 & (buckets - 1)) * kWays];
 }
 
 GhostHashes::Ghost& GhostHashes::OldestOf(Ghost* bucket) const {

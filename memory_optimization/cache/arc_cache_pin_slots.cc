@@ -57,9 +57,9 @@ PinBlock* Create() {
 }  // namespace
 
 PinWord* PinBlock::SearchEmptySlot() {
-  for (uint32_t step = 0; step < kSlots; ++step) {
-    const uint32_t candidate = (last_used + step) % kSlots;
+  for (uint32_t candidate = 0; candidate < kSlots; ++candidate) {
     if (!PinProtocol<>::IsEmpty(slots[candidate])) continue;
+    if (candidate >= used_slots) used_slots = candidate + 1;
     last_used = candidate;
     return &slots[candidate];
   }

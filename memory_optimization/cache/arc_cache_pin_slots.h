@@ -26,14 +26,17 @@ struct alignas(64) PinBlock {
   static constexpr size_t kSlots = 32;
   static constexpr uint32_t kFirstGroup = 16;
 
-  std::array<PinWord, kSlots> slots = {};
+  PinBlock* next = nullptr;  // constant once published
+  // Later slots were never used, so an eviction usually reads one cache line per thread. Raised
+  // before the announcement, and as sequentially consistent.
+  std::atomic<uint32_t> used_slots = 1;
   uint32_t last_used = 0;  // owner only
   // Blocks are numbered in the order of creation, and the numbers cut into groups: of kFirstGroup,
   // then twice as many each. So what is kept per block elsewhere grows without moving. Constant.
   uint32_t group = 0;
   uint32_t place_in_group = 0;
-  PinBlock* next = nullptr;  // constant once published
   std::atomic<bool> owned = true;
+  std::array<PinWord, kSlots> slots = {};
 
   // Owner only. The slot to use now, or null if it is taken: then search for another. A slot once
   // seen empty stays so until its owner takes it.

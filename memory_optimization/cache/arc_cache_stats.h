@@ -44,7 +44,7 @@ struct ArcCacheStats {
   uint64_t entries = 0;   // in the cache
   uint64_t weight = 0;    // of them
   uint64_t pinned = 0;    // guards out
-  uint64_t detached = 0;  // removed, yet still in memory: pinned, or not collected (Trim)
+  uint64_t detached = 0;  // removed, yet still in memory: pinned, or released since (Trim)
   uint64_t detached_weight = 0;
 
   double HitRatio() const {

@@ -17,7 +17,7 @@ size_t FirstEmpty(const CellArray& cells, uint64_t hash) {
 
 }  // namespace
 
-EntryTable::EntryTable() : closed_(1) {
+EntryTable::EntryTable() {
   arrays_.push_back(std::make_unique<const CellArray>(kFirstCells));
   current_ = arrays_.back().get();
   for_readers_.store(current_, std::memory_order_release);
@@ -36,7 +36,7 @@ void EntryTable::Grow() {
   }
   current_ = larger.get();
   arrays_.push_back(std::move(larger));
-  if (cells() != &closed_) for_readers_.store(current_, std::memory_order_release);
+  for_readers_.store(current_, std::memory_order_release);
   for (size_t i = 0; i < old.size(); ++i) Protocol::Hide(old[i], 0);
 }
 
@@ -52,7 +52,7 @@ size_t EntryTable::IndexOf(const CacheEntry* entry) const {
   for (;; i = current_->After(i)) {
     const uint64_t cell = (*current_)[i].load(std::memory_order_relaxed);
     CHECK_NE(cell, 0u) << "entry of hash " << entry->hash << " is not in the table";
-    if ((cell & ~CellArray::kHidden) == want) return i;
+    if (cell == want) return i;
   }
 }
 
@@ -63,21 +63,13 @@ void EntryTable::Erase(const CacheEntry* entry) {
   for (size_t i = cells.After(gap);; i = cells.After(i)) {
     const uint64_t cell = cells[i].load(std::memory_order_relaxed);
     if (cell == 0) break;
-    const size_t home = cells.Home(CellArray::EntryOf(cell & ~CellArray::kHidden)->hash);
+    const size_t home = cells.Home(CellArray::EntryOf(cell)->hash);
     const size_t mask = cells.size() - 1;
     if (((i - home) & mask) < ((i - gap) & mask)) continue;  // its home lies behind the gap
     Protocol::Hide(cells[gap], cell);
     gap = i;
   }
   Protocol::Hide(cells[gap], 0);
-}
-
-void EntryTable::Hide(const CacheEntry* entry) {
-  Protocol::Hide((*current_)[IndexOf(entry)], CellArray::CellOf(entry) | CellArray::kHidden);
-}
-
-void EntryTable::Unhide(const CacheEntry* entry) {
-  Protocol::Publish((*current_)[IndexOf(entry)], CellArray::CellOf(entry));
 }
 
 }  // namespace blixard::memory::internal

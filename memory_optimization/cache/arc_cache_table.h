@@ -35,13 +35,9 @@ class CellArray {
     return TagOf(entry->hash) | reinterpret_cast<uint64_t>(entry);
   }
   static uint64_t TagOf(uint64_t hash) { return (hash & ~kEntryMask) | kTaken; }
-  // Also false for a hidden cell.
-  static bool HasTag(uint64_t cell, uint64_t tag) {
-    return (cell & (~kEntryMask | kHidden)) == tag;
-  }
+  static bool HasTag(uint64_t cell, uint64_t tag) { return (cell & ~kEntryMask) == tag; }
 
   static constexpr uint64_t kTaken = uint64_t{1} << 63;
-  static constexpr uint64_t kHidden = 1;  // set while the evictor looks whether it is pinned
 
  private:
   const size_t mask_;
@@ -56,8 +52,6 @@ class EntryTable {
   // For readers. An array stays allocated, empty, when it is outgrown: all together are as large as
   // the current one.
   const CellArray* cells() const { return for_readers_.load(std::memory_order_acquire); }
-  // From now on readers find nothing, so that nothing is pinned without the mutex.
-  void CloseForReaders() { for_readers_.store(&closed_, std::memory_order_release); }
 
   bool HasRoom(size_t entries) const { return entries * 2 <= current_->size(); }
   size_t CountCells() const { return current_->size(); }
@@ -65,8 +59,6 @@ class EntryTable {
   void Grow();
   void Insert(CacheEntry* entry);
   void Erase(const CacheEntry* entry);
-  void Hide(const CacheEntry* entry);
-  void Unhide(const CacheEntry* entry);
 
   // The first entry of `hash` that `is_it` accepts, or null.
   template <class Accept>
@@ -75,7 +67,7 @@ class EntryTable {
     for (size_t i = cells.Home(hash);; i = cells.After(i)) {
       const uint64_t cell = cells[i].load(std::memory_order_relaxed);
       if (cell == 0) return nullptr;
-      CacheEntry* entry = CellArray::EntryOf(cell & ~CellArray::kHidden);
+      CacheEntry* entry = CellArray::EntryOf(cell);
       if (entry->hash == hash && is_it(entry)) return entry;
     }
   }
@@ -83,7 +75,6 @@ class EntryTable {
  private:
   size_t IndexOf(const CacheEntry* entry) const;
 
-  const CellArray closed_;
   std::vector<std::unique_ptr<const CellArray>> arrays_;
   const CellArray* current_;
   std::atomic<const CellArray*> for_readers_;

@@ -43,7 +43,7 @@ TEST(EntryTableTest, HoldsWhatWasInsertedAndNotErasedHoweverHashesCollide) {
   }
 }
 
-TEST(EntryTableTest, AHiddenEntryIsFoundUnderTheMutexAndByNoReader) {
+TEST(EntryTableTest, AnErasedEntryIsFoundByNoReaderUntilItIsInsertedAgain) {
   EntryTable table;
   CacheEntry entry;
   entry.hash = 0x1234'5678'9abc'def0;
@@ -52,10 +52,10 @@ TEST(EntryTableTest, AHiddenEntryIsFoundUnderTheMutexAndByNoReader) {
   const size_t home = cells.Home(entry.hash);
   const uint64_t tag = CellArray::TagOf(entry.hash);
   EXPECT_TRUE(CellArray::HasTag(cells[home].load(), tag));
-  table.Hide(&entry);
+  table.Erase(&entry);
   EXPECT_FALSE(CellArray::HasTag(cells[home].load(), tag));
-  EXPECT_EQ(table.Find(entry.hash, kAny), &entry);
-  table.Unhide(&entry);
+  EXPECT_EQ(table.Find(entry.hash, kAny), nullptr);
+  table.Insert(&entry);
   EXPECT_TRUE(CellArray::HasTag(cells[home].load(), tag));
   table.Erase(&entry);
 }
@@ -69,18 +69,6 @@ TEST(EntryTableTest, AnOutgrownArrayIsEmptyForReadersLeftInIt) {
   table.Grow();
   EXPECT_NE(table.cells(), &old);
   for (size_t i = 0; i < old.size(); ++i) EXPECT_EQ(old[i].load(), 0u);
-  EXPECT_EQ(table.Find(5, kAny), &entry);
-}
-
-TEST(EntryTableTest, ClosedForReadersItStillWorksUnderTheMutex) {
-  EntryTable table;
-  table.CloseForReaders();
-  CacheEntry entry;
-  entry.hash = 5;
-  table.Insert(&entry);
-  table.Grow();
-  EXPECT_EQ((*table.cells())[0].load(), 0u);
-  EXPECT_EQ(table.cells()->size(), 1u);
   EXPECT_EQ(table.Find(5, kAny), &entry);
 }
 

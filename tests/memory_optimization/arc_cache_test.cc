@@ -339,8 +339,53 @@ TEST(ArcCacheTest, RemovedValuesDoNotPileUp) {
   ArcCache<int, std::shared_ptr<int>> cache({.max_entries = 4});
   for (int i = 0; i < 1000; ++i) {
     cache.Put(1, witness);
-    ASSERT_LE(witness.use_count(), 40);
+    ASSERT_EQ(witness.use_count(), 2);
   }
+  for (int i = 0; i < 1000; ++i) {
+    const auto held = cache.Find(1);
+    cache.Put(1, witness);
+    ASSERT_EQ(witness.use_count(), 3) << "only the held value and the new one";
+  }
+}
+
+// Each value is its own weight.
+NumberCache CacheOfWeight(uint64_t max_weight) {
+  return NumberCache({.max_weight = max_weight,
+                      .weigher = [](int, int value) { return static_cast<uint64_t>(value); }});
+}
+
+TEST(ArcCacheTest, ALargeValueEvictsAsManySmallOnesAsItNeeds) {
+  for (const int pinned_every : {2, 1'000'000}) {
+    NumberCache cache = CacheOfWeight(20'000);
+    std::vector<Pinned<int>> held;
+    for (int key = 1; key <= 20'000; ++key) {
+      Pinned<int> value = cache.Put(key, 1);
+      if (key % pinned_every == 0) held.push_back(std::move(value));
+    }
+    cache.Put(0, 5'000);
+    EXPECT_TRUE(cache.Find(0)) << pinned_every;
+    EXPECT_EQ(cache.Stats().evictions, 5'000u);
+  }
+}
+
+TEST(ArcCacheTest, AValueThatCannotFitBesideThePinnedOnesEvictsNothing) {
+  NumberCache cache = CacheOfWeight(100);
+  const Pinned<int> held = cache.Put(0, 50);
+  for (int key = 1; key <= 50; ++key) cache.Put(key, 1);
+  EXPECT_EQ(*cache.Put(100, 51), 51);
+  EXPECT_FALSE(cache.Find(100));
+  for (int key = 1; key <= 50; ++key) EXPECT_TRUE(cache.Find(key)) << key;
+  cache.Put(100, 50);
+  EXPECT_TRUE(cache.Find(100));
+  EXPECT_EQ(cache.Stats().weight, 100u);
+}
+
+TEST(ArcCacheTest, TheLongestTimeToLiveDoesNotOverflow) {
+  NumberCache cache({.max_entries = 1,
+                     .time_to_live = std::chrono::nanoseconds::max(),
+                     .clock = [] { return UINT64_MAX - 1000; }});
+  cache.Put(1, 11);
+  EXPECT_TRUE(cache.Find(1));
 }
 
 TEST(ArcCacheTest, ClearForgetsAll) {

@@ -14,7 +14,7 @@
 namespace blixard::memory::schedules {
 namespace {
 
-using SoundOrders = internal::PinOrders<ModelAtomics>;
+using SoundOrders = internal::PinOrders;
 
 template <class Orders = SoundOrders>
 class Pins {
@@ -102,7 +102,6 @@ class Pins {
   void EvictFrom(Word& cell) {
     const uint64_t entry = cell.load(std::memory_order_relaxed);
     Protocol::Hide(cell, 0);
-    Protocol::Settle();
     const bool pinned = IsPinned(entry);
     Protocol::Publish(cell, pinned ? entry : NewEntry());
     if (!pinned) ModelAtomics::Delete(EntryOf(entry));
@@ -113,7 +112,6 @@ class Pins {
     Protocol::Hide(cells_[0], cells_[1].load(std::memory_order_relaxed));
     Protocol::Hide(cells_[1], 0);
     Protocol::Publish(cells_[1], NewEntry());
-    Protocol::Settle();
     if (!IsPinned(entry)) ModelAtomics::Delete(EntryOf(entry));
   }
   bool IsPinned(uint64_t entry) {
@@ -132,8 +130,11 @@ class Pins {
 struct NoSecondLook : SoundOrders {
   static constexpr bool kLooksAgain = false;
 };
-struct NoBarrier : SoundOrders {
-  static constexpr bool kBarrierStands = false;
+struct ReleasedAnnouncement : SoundOrders {
+  static constexpr std::memory_order kAnnounce = std::memory_order_release;
+};
+struct AcquiredLook : SoundOrders {
+  static constexpr std::memory_order kLook = std::memory_order_acquire;
 };
 struct RelaxedUnpin : SoundOrders {
   static constexpr std::memory_order kUnpin = std::memory_order_relaxed;
@@ -141,27 +142,23 @@ struct RelaxedUnpin : SoundOrders {
 struct RelaxedFindSlot : SoundOrders {
   static constexpr std::memory_order kFindSlot = std::memory_order_relaxed;
 };
-struct RelaxedHide : SoundOrders {
-  static constexpr std::memory_order kHide = std::memory_order_relaxed;
+struct ReleasedHide : SoundOrders {
+  static constexpr std::memory_order kHide = std::memory_order_release;
 };
 
 }  // namespace
 
 Protocol CachePinProtocol() {
-  const Explorer sound = ExplorerOf<Pins<>>();
   return {.name = "cache_pin",
           .claim = "a pinned entry is not freed, whoever releases the pin",
-          .explore = sound,
+          .explore = ExplorerOf<Pins<>>(),
           .bugs = {BrokenScenario<Pins<NoSecondLook>>("the reader does not look again"),
-                   BrokenScenario<Pins<NoBarrier>>("the evictor issues no barrier"),
+                   BrokenScenario<Pins<ReleasedAnnouncement>>("the announcement only releases"),
+                   BrokenScenario<Pins<AcquiredLook>>("the looks only acquire"),
                    BrokenScenario<Pins<RelaxedUnpin>>("unpinning does not release"),
                    BrokenScenario<Pins<RelaxedFindSlot>>(
                        "the owner of a slot does not acquire what ended its last pin"),
-                   BrokenScenario<Pins<RelaxedHide>>("moving an entry does not publish it"),
-                   BrokenAccess("no compiler fence between announcement and look", sound,
-                                {.function = "TryPin",
-                                 .operation = Operation::kCompilerFence,
-                                 .kind = Plant::Kind::kSkip})}};
+                   BrokenScenario<Pins<ReleasedHide>>("hiding an entry only releases")}};
 }
 
 }  // namespace blixard::memory::schedules
