@@ -20,18 +20,9 @@ namespace blixard::memory {
 namespace internal {
 
 // Differs from run to run where programs are loaded at random addresses, so that nobody can prepare
-// colliding keys.
+// colliding keys. It also differs between a program and its plug-ins, so each hasher keeps a copy.
 inline constexpr char kFlatHashAnchor = 0;
 inline uint64_t FlatHashSeed() { return reinterpret_cast<uintptr_t>(&kFlatHashAnchor); }
-
-// Both halves of the 128-bit product (wyhash's and Abseil's mixer). The constant is odd and has
-// about as many ones as zeros: the fractional bits of the golden ratio.
-inline size_t MixWord(uint64_t word) {
-  constexpr uint64_t kMultiplier = 0x9e3779b97f4a7c15u;
-  const unsigned __int128 product =
-      static_cast<unsigned __int128>(word ^ FlatHashSeed()) * kMultiplier;
-  return static_cast<size_t>(product >> 64) ^ static_cast<size_t>(product);
-}
 
 inline std::string_view AsText(const char* text) { return text; }
 template <class Text>
@@ -39,11 +30,17 @@ std::string_view AsText(const Text& text) {
   return {text.data(), text.size()};
 }
 
+// Both halves of the 128-bit product (wyhash's and Abseil's mixer). The constant is odd and has
+// about as many ones as zeros: the fractional bits of the golden ratio.
 struct FlatWordHash {
   template <class Word>
   size_t operator()(Word word) const {
-    return MixWord(static_cast<uint64_t>(word));
+    constexpr uint64_t kMultiplier = 0x9e3779b97f4a7c15u;
+    const unsigned __int128 product =
+        static_cast<unsigned __int128>(static_cast<uint64_t>(word) ^ seed) * kMultiplier;
+    return static_cast<size_t>(product >> 64) ^ static_cast<size_t>(product);
   }
+  uint64_t seed = FlatHashSeed();
 };
 
 struct FlatTextHash {
@@ -51,8 +48,9 @@ struct FlatTextHash {
   template <class Text>
   size_t operator()(const Text& text) const {
     const std::string_view view = AsText(text);
-    return XXH3_64bits_withSeed(view.data(), view.size(), FlatHashSeed());
+    return XXH3_64bits_withSeed(view.data(), view.size(), seed);
   }
+  uint64_t seed = FlatHashSeed();
 };
 
 struct FlatTextEqual {

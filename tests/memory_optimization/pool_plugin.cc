@@ -2,6 +2,7 @@
 #include <string>
 
 #include "memory_optimization/buffer_pool.h"
+#include "memory_optimization/flat_map.h"
 #include "memory_optimization/object_pool.h"
 #include "memory_optimization/scratch.h"
 
@@ -34,4 +35,14 @@ extern "C" int ServeFromScratch(int rounds) {
     served += text->size() == 100 ? 1 : 0;
   }
   return served;
+}
+
+// How many of the numbers below 1,000 are in both of the host's tables.
+extern "C" int CountInBoth(const blixard::memory::FlatSet<int>& numbers,
+                           const blixard::memory::FlatSet<std::string>& texts) {
+  int found = 0;
+  for (int i = 0; i < 1000; ++i) {
+    found += numbers.contains(i) && texts.contains(std::to_string(i)) ? 1 : 0;
+  }
+  return found;
 }

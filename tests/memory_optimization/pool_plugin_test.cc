@@ -7,6 +7,8 @@
 #include <string>
 #include <thread>
 
+#include "memory_optimization/flat_map.h"
+
 namespace {
 
 // `function` of the plug-in, run on a thread that ends after the plug-in was closed.
@@ -35,6 +37,22 @@ TEST(PoolPluginTest, ScratchIsUsableFromAPluginThatIsClosedBeforeItsThreads) {
 
 TEST(PoolPluginTest, PoolsAreUsableFromAPluginThatIsClosedBeforeItsThreads) {
   ServeAndClose("ServeFromPools");
+}
+
+TEST(PoolPluginTest, APluginFindsTheKeysInItsHostsTables) {
+  blixard::memory::FlatSet<int> numbers;
+  blixard::memory::FlatSet<std::string> texts;
+  for (int i = 0; i < 1000; ++i) {
+    numbers.insert(i);
+    texts.insert(std::to_string(i));
+  }
+  void* const plugin = dlopen("tests/memory_optimization/pool_plugin.so", RTLD_NOW | RTLD_LOCAL);
+  ASSERT_NE(plugin, nullptr) << dlerror();
+  using Count = int (*)(const decltype(numbers)&, const decltype(texts)&);
+  const auto count = reinterpret_cast<Count>(dlsym(plugin, "CountInBoth"));
+  ASSERT_NE(count, nullptr) << dlerror();
+  EXPECT_EQ(count(numbers, texts), 1000);
+  EXPECT_EQ(dlclose(plugin), 0) << dlerror();
 }
 
 }  // namespace
