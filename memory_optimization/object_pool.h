@@ -51,7 +51,7 @@ struct ResetOrClear {
 // when the pool is destroyed. Misuse: pool_checks.h.
 //
 // Acquire and release on one thread are plain loads and stores, no atomic read-modify-write; at
-// most kSlots + 1 objects wait with each thread, the others in a depot behind a mutex.
+// most 128 objects wait with each thread, the others in a depot behind a mutex.
 template <class T, class Policy = ResetOrClear>
 class ObjectPool final {
  public:

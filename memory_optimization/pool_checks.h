@@ -2,12 +2,12 @@
 // that were returned.
 //
 // Always on: a guard released twice or detached behind its owner's back, as far as one compare of
-// the object's header and one of the magazine's hot slot can tell; every misuse of Attach.
+// the object's header and one with the object last released can tell; every misuse of Attach.
 // Complete in *checked builds* (no NDEBUG, or AddressSanitizer, or -DBLIXARD_CHECKED_POOLS=1):
 // every guard knows the generation of its object, idle objects are filled with a pattern that is
 // verified before they are checked out again, and the report names the call sites that acquired and
 // released the object last. In other builds PoolConfig::record_call_sites gives all but the
-// generations.
+// generations. PoolConfig::poison_idle_objects exempts objects that are accessed while idle.
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_POOL_CHECKS_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_POOL_CHECKS_H_
 

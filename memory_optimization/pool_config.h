@@ -37,6 +37,10 @@ struct PoolConfig {
   // Every call takes the mutex and notes its call site, so that leaks and misuse are reported with
   // them (pool_checks.h). Always on in checked builds and under Valgrind and heaptrack.
   bool record_call_sites = false;
+  // Checks and memory tools treat any access to an idle object as a bug, and checks overwrite it.
+  // Set this to false if a thread, callback or registry keeps a pointer into idle objects. Types
+  // that cannot be moved are always exempt.
+  bool poison_idle_objects = true;
 };
 
 // A reading. With other threads at work the fields may be apart by the operations under way; with

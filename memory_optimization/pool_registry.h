@@ -3,10 +3,12 @@
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_POOL_REGISTRY_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_POOL_REGISTRY_H_
 
+#include <atomic>
+#include <condition_variable>
 #include <cstddef>
+#include <list>
 #include <mutex>
 #include <string_view>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "memory_optimization/pool_config.h"
@@ -42,18 +44,27 @@ class PoolRegistry {
   // start-up, with all pools warmed. Seal(false) opens them again.
   void Seal(bool sealed = true);
   // TrimIdle of every pool; returns the sum. For the owner of the process to call at intervals.
+  // Holds no lock while it destroys objects, so those may own pools and caches.
   size_t TrimIdle();
 
   size_t size() const;
 
  private:
   friend class PoolRegistration;
+  struct Entry {
+    explicit Entry(PoolStatsSource* pool) : source(pool) {}
+    PoolStatsSource* const source;
+    std::atomic<int> trimmers = 0;  // changed under the mutex; the entry stays while there are any
+  };
+  using Entries = std::list<Entry>;
+
   [[gnu::constructor(internal::kForkHoldsRegistry)]] static void HoldOverForks();
-  void Add(PoolStatsSource* source);
-  void Remove(const PoolStatsSource* source);
+  Entries::iterator Add(PoolStatsSource* source);
+  void Remove(Entries::iterator entry);
 
   mutable std::mutex mutex_;
-  std::vector<PoolStatsSource*> sources_;
+  std::condition_variable trimmed_;
+  Entries entries_;
   bool is_sealed_ = false;
 };
 
@@ -62,12 +73,15 @@ class PoolRegistry {
 class PoolRegistration {
  public:
   explicit PoolRegistration(PoolStatsSource* source);
-  ~PoolRegistration();
+  ~PoolRegistration();  // waits while the registry trims this pool
   PoolRegistration(const PoolRegistration&) = delete;
   PoolRegistration& operator=(const PoolRegistration&) = delete;
 
+  // Whether the registry is trimming this pool.
+  bool is_trimming() const { return entry_->trimmers > 0; }
+
  private:
-  PoolStatsSource* source_;
+  const PoolRegistry::Entries::iterator entry_;
 };
 
 }  // namespace blixard::memory

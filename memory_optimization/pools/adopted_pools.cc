@@ -33,7 +33,7 @@ class AdoptedPools {
     size_t left = 0;
     for (AdoptedPool** link = &first_; *link != nullptr;) {
       AdoptedPool* pool = *link;
-      if (pool->HasLiveObjects()) {
+      if (pool->IsInUse()) {
         ++left;
         link = &pool->next_;
       } else {

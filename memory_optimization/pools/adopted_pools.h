@@ -16,7 +16,7 @@ namespace internal {
 class AdoptedPool {
  public:
   virtual ~AdoptedPool() = default;
-  virtual bool HasLiveObjects() const = 0;
+  virtual bool IsInUse() const = 0;
 
  private:
   friend class AdoptedPools;

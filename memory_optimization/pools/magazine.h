@@ -22,8 +22,7 @@ inline const void* ThisThread() { return __builtin_thread_pointer(); }
 // Belongs to its depot, which hands it to one thread after the other: as many exist as threads ever
 // used the depot at once.
 struct alignas(kCacheLinePairBytes) Magazine {
-  static constexpr uint32_t kSlots = 127;
-  static constexpr uint32_t kCapacity = kSlots + 1;  // with the hot slot
+  static constexpr uint32_t kCapacity = 128;
 
   // Who may put without the mutex: the owner, or nobody when there is none and while somebody
   // waits for an item to come back. Releases on other threads read it too, so what the owner
@@ -38,7 +37,7 @@ struct alignas(kCacheLinePairBytes) Magazine {
   // Under lifetime_mutex (thread_magazines.cc): its place in its thread's table; null: no owner.
   Magazine** entry = nullptr;
 
-  alignas(kCacheLinePairBytes) MagazineSlots<void*, kSlots> slots;
+  alignas(kCacheLinePairBytes) MagazineSlots<void*, kCapacity> slots;
   std::atomic<uint64_t> from_elsewhere = 0;  // items put here that another thread had acquired
 
   bool IsOfThisThread() const { return thread.load(std::memory_order_relaxed) == ThisThread(); }

@@ -20,6 +20,8 @@ constexpr int kSpins = 100;
 void Pause() {
 #if defined(__x86_64__) || defined(__i386__)
   __builtin_ia32_pause();
+#elif defined(__aarch64__)
+  asm volatile("isb");  // `yield` does not delay a core that has one hardware thread
 #endif
 }
 
@@ -40,7 +42,6 @@ MagazineDepot::~MagazineDepot() {
     const auto lock = Lock();
     while (Magazine* magazine = magazines_) {
       SettleOwn(magazine);
-      magazine->slots.StackHot();
       PushColdest(magazine->slots, magazine->slots.stacked());
       magazines_ = magazine->next_of_depot;
       delete magazine;
@@ -205,7 +206,7 @@ Magazine* MagazineDepot::Register() {
   }
   magazine->quota = static_cast<uint32_t>(quota);
   reserved_ += quota;
-  magazine->slots.SetCapacity(magazine->quota - 1);  // and the hot slot
+  magazine->slots.SetCapacity(magazine->quota);
   const size_t depot_limit = options_.max_idle - reserved_ + extra_idle_;
   for (size_t i = 0; i < quota && idle_.size() > depot_limit; ++i) magazine->slots.Push(PopIdle());
   LeaveOwn(magazine);
@@ -248,25 +249,25 @@ MagazineDepot::Grant MagazineDepot::TryGrant(Magazine* own, CallSite site) {
 
 MagazineDepot::Grant MagazineDepot::Wait(std::unique_lock<std::mutex>& lock, CallSite site) {
   using Clock = std::chrono::steady_clock;
-  const Clock::time_point deadline = Clock::now() + options_.wait_at_most;
+  const Clock::time_point start = Clock::now();  // a deadline could overflow
   Grant grant;
   ++waiters_;
-  for (auto now = Clock::now(); grant.is_empty() && now < deadline; now = Clock::now()) {
+  for (Clock::duration waited{}; grant.is_empty() && waited < options_.wait_at_most;
+       waited = Clock::now() - start) {
     DivertPuts();
-    returned_.wait_until(lock, std::min<Clock::time_point>(deadline, now + kLookAgain));
+    returned_.wait_for(lock, std::min<Clock::duration>(options_.wait_at_most - waited, kLookAgain));
     grant = TryGrant(nullptr, site);
   }
   --waiters_;
   return grant;
 }
 
-// What every visit of a magazine's owner does first. The hot slot is empty afterwards.
+// What every visit of a magazine's owner does first.
 void* MagazineDepot::SettleOwn(Magazine* own, const void* returning) {
   if (own == nullptr) return nullptr;
   void* item = own->slots.Settle();
-  CHECK(returning == nullptr || !own->slots.HasHot(returning))
+  CHECK(returning == nullptr || own->slots.top() != returning)
       << "pool \"" << options_.name << "\": double release, object " << returning;
-  own->slots.StackHot();
   own->slots.MarkLowest();
   if (own->quota != 0 && waiters_ == 0) {
     own->thread.store(internal::ThisThread(), std::memory_order_relaxed);
@@ -274,12 +275,9 @@ void* MagazineDepot::SettleOwn(Magazine* own, const void* returning) {
   return item;
 }
 
-// What it does last: `lowest` tells about the idle items from here on. One item too many for the
-// stack goes back into the hot slot, of which `lowest` knows nothing, so not without need.
+// What it does last: `lowest` tells about the idle items from here on.
 void MagazineDepot::LeaveOwn(Magazine* own) {
-  if (own == nullptr) return;
-  if (own->slots.stacked() > own->slots.capacity()) own->slots.TryPut(own->slots.Pop());
-  own->slots.MarkLowest();
+  if (own != nullptr) own->slots.MarkLowest();
 }
 
 size_t MagazineDepot::DepotRoom() const {
@@ -346,10 +344,7 @@ bool MagazineDepot::Keep(void* item, Magazine* own) {
   const uint32_t stacked = own->slots.stacked();
   if (stacked >= own->slots.capacity()) {
     const size_t room = DepotRoom();
-    if (room == 0 && stacked >= own->quota) {
-      LeaveOwn(own);
-      return false;
-    }
+    if (room == 0) return false;
     const size_t half = std::min<size_t>((stacked + 1) / 2, room);
     PushColdest(own->slots, static_cast<uint32_t>(half));
   }

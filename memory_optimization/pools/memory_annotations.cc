@@ -53,10 +53,9 @@ void AnnounceLive(const void* pool, void* object, size_t bytes) {
   if (TheHeaptrack().malloc != nullptr) TheHeaptrack().malloc(object, bytes);
 }
 
-void AnnounceIdle(const void* pool, void* object, size_t bytes) {
+void AnnounceIdle(const void* pool, void* object) {
   if (TheHeaptrack().free != nullptr) TheHeaptrack().free(object);
   VALGRIND_MEMPOOL_FREE(pool, object);
-  ForbidAccess(object, bytes);
 }
 
 void AllowAccess([[maybe_unused]] void* object, [[maybe_unused]] size_t bytes) {

@@ -18,9 +18,9 @@ void RetirePool(const void* pool);
 
 // The object is checked out: its bytes, as they are, may be used.
 void AnnounceLive(const void* pool, void* object, size_t bytes);
-// The object came back: nobody may touch it.
-void AnnounceIdle(const void* pool, void* object, size_t bytes);
-// For the pool's own eyes, while the object is idle.
+// The object came back. Must be followed by one of the two calls below.
+void AnnounceIdle(const void* pool, void* object);
+// Whether an idle object may be accessed.
 void AllowAccess(void* object, size_t bytes);
 void ForbidAccess(void* object, size_t bytes);
 

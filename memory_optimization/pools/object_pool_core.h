@@ -4,16 +4,15 @@
 #define BLIXARD_MEMORY_OPTIMIZATION_POOLS_OBJECT_POOL_CORE_H_
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <cstdio>
 #include <functional>
 #include <memory>
 #include <new>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include "memory_optimization/logging/check.h"
@@ -76,20 +75,22 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
   }
   const MagazineKey& key() const { return depot_.key(); }
 
-  // From a guard on any thread, not in checked builds.
-  static void Release(Taken taken) noexcept {
-    if (!taken.magazine->IsOfThisThread()) [[unlikely]]
-      return ReleaseElsewhere(taken);
-    ObjectHeader* header = HeaderOf(taken.object);
+  // From a guard on any thread, not in checked builds. With a Taken as the parameter, g++ would
+  // pack every guard into a vector register and read it back through the stack.
+  static void Release(T* object, Magazine* magazine) noexcept {
+    if (!magazine->IsOfThisThread()) [[unlikely]]
+      return ReleaseElsewhere(object, magazine);
+    ObjectHeader* header = HeaderOf(object);
     if (header->state.load(std::memory_order_relaxed) != ObjectState::kGuarded) [[unlikely]]
-      return ReportBadRelease(header, taken.object);
-    if (!Reset(taken.object)) [[unlikely]]
-      return CoreOf(header)->depot_.Discard(taken.object);
-    if (!taken.magazine->slots.TryPut(taken.object)) [[unlikely]]
-      CoreOf(header)->depot_.PutIntoDepot(taken.object);
+      return ReportBadRelease(header, object);
+    if (!Reset(object)) [[unlikely]]
+      return CoreOf(header)->depot_.Discard(object);
+    if (!magazine->slots.TryPut(object)) [[unlikely]]
+      CoreOf(header)->depot_.PutIntoDepot(object);
   }
   // The same on other threads than the magazine's.
-  [[gnu::noinline]] static void ReleaseElsewhere(Taken taken) noexcept {
+  [[gnu::noinline]] static void ReleaseElsewhere(T* object, Magazine* magazine) noexcept {
+    const Taken taken{object, magazine};
     ObjectHeader* header = HeaderOf(taken.object);
     ObjectPoolCore* core = CoreOf(header);
     if (core->is_recorded_) [[unlikely]]
@@ -175,7 +176,8 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
     stats.idle_bytes = stats.idle * ObjectBytes();
     return stats;
   }
-  bool HasLiveObjects() const override { return depot_.Stats().live > 0; }
+  // Trimming runs destructors, which may destroy a pool and thereby reclaim the adopted ones.
+  bool IsInUse() const override { return depot_.Stats().live > 0 || registration_.is_trimming(); }
 
   void Ref() { references_.fetch_add(1, std::memory_order_relaxed); }
   // The last one out decides what becomes of objects that are still out under plain guards.
@@ -186,7 +188,9 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
       delete this;
     } else {
       // In a forked child, what other threads of its parent had is no leak of the child's.
-      if (config_.on_leak != OnLeak::kAdopt && !depot_.is_inherited()) ReportLeak(live);
+      if (config_.on_leak != OnLeak::kAdopt && !depot_.is_inherited()) {
+        records_.ReportLeak(name_, live, config_.on_leak);
+      }
       AdoptPool(this);
     }
     ReclaimAdoptedPools();
@@ -267,12 +271,17 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
     T* object = construct_(place);
     auto* header = new (HeaderOf(object)) ObjectHeader{.pool = this};
     if (is_recorded_) {
-      records_.Add(new (RecordOf(object)) ObjectRecord({.pool = this,
-                                                        .pool_name = name_,
-                                                        .header = header,
-                                                        .object = object,
-                                                        .aside = place + sizeof(T),
-                                                        .bytes = sizeof(T)}));
+      // A type usually forbids moves because something points into it, such as a registry.
+      const bool is_poisoned = config_.poison_idle_objects && std::is_move_constructible_v<T>;
+      const bool is_filled = is_poisoned && (kCheckedPools || config_.record_call_sites);
+      records_.Add(new (RecordOf(object))
+                       ObjectRecord({.pool = this,
+                                     .pool_name = name_,
+                                     .header = header,
+                                     .object = object,
+                                     .aside = is_filled ? place + sizeof(T) : nullptr,
+                                     .bytes = sizeof(T),
+                                     .is_poisoned = is_poisoned}));
     }
     memory.release();
     return object;
@@ -292,17 +301,16 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
 
   // False: the policy threw; the object cannot be checked out again.
   static bool Reset(T* object) {
-    if constexpr (noexcept(Policy::Reset(*object))) {
+#ifdef __cpp_exceptions
+    try {
       Policy::Reset(*object);
-      return true;
-    } else {
-      try {
-        Policy::Reset(*object);
-        return true;
-      } catch (...) {
-        return false;
-      }
+    } catch (...) {
+      return false;
     }
+#else
+    Policy::Reset(*object);
+#endif
+    return true;
   }
 
   void Return(Taken taken) {
@@ -323,26 +331,6 @@ class ObjectPoolCore final : public PoolStatsSource, public AdoptedPool {
     const bool detached = header->state.load() == ObjectState::kDetached;
     ReportPoolMisuse(CoreOf(header)->Describe(
         detached ? PoolMisuse::kReleaseOfDetached : PoolMisuse::kDoubleRelease, object));
-  }
-
-  void ReportLeak(uint64_t live) const {
-    try {
-      const std::string sites = is_recorded_
-                                    ? records_.DescribeLive()
-                                    : "record_call_sites (pool_config.h) would tell who has them\n";
-      BLIXARD_CHECK(config_.on_leak != OnLeak::kAbort)
-          << "object pool \"" << name_ << "\" destroyed with " << live << " objects out\n"
-          << sites;
-      BLIXARD_LOG_ERROR() << "object pool \"" << name_ << "\" destroyed with " << live
-                          << " objects out\n"
-                          << sites;
-    } catch (const std::bad_alloc&) {  // no memory to say by whom
-      std::array<char, 80> message;
-      std::snprintf(message.data(), message.size(),
-                    "an object pool was destroyed with %zu objects out", static_cast<size_t>(live));
-      if (config_.on_leak == OnLeak::kAbort) RawLogFatal(message.data());
-      RawLogError(message.data());
-    }
   }
 
   const std::string name_;

@@ -1,11 +1,16 @@
 #include "memory_optimization/pools/object_record.h"
 
 #include <algorithm>
+#include <array>
+#include <cstdio>
 #include <cstring>
 #include <map>
+#include <new>
 #include <sstream>
 #include <tuple>
+#include <utility>
 
+#include "memory_optimization/logging/check.h"
 #include "memory_optimization/pools/memory_annotations.h"
 
 namespace blixard::memory::internal {
@@ -18,11 +23,7 @@ constexpr unsigned char kPattern = 0xdb;
 
 void ObjectRecord::NoteLive(CallSite site) {
   AnnounceLive(place_.pool, place_.object, place_.bytes);
-  if (buried_) {
-    if (!IsPatternWhole()) ReportPoolMisuse(Describe(PoolMisuse::kWriteAfterReturn));
-    std::memcpy(place_.object, place_.aside, place_.bytes);
-    buried_ = false;
-  }
+  RestoreBytes();
   acquired_at_ = site;
   released_at_ = nullptr;
   place_.header->state.store(ObjectState::kGuarded);
@@ -46,18 +47,18 @@ bool ObjectRecord::NoteReturn(uint32_t generation, const void* released_at) {
 
 void ObjectRecord::Bury() {
   place_.header->state.store(ObjectState::kIdle);
-  std::memcpy(place_.aside, place_.object, place_.bytes);
-  std::memset(place_.object, kPattern, place_.bytes);
-  buried_ = true;
-  AnnounceIdle(place_.pool, place_.object, place_.bytes);
+  if (place_.aside != nullptr) {
+    std::memcpy(place_.aside, place_.object, place_.bytes);
+    std::memset(place_.object, kPattern, place_.bytes);
+    buried_ = true;
+  }
+  AnnounceIdle(place_.pool, place_.object);
+  (place_.is_poisoned ? ForbidAccess : AllowAccess)(place_.object, place_.bytes);
 }
 
 void ObjectRecord::Exhume() {
   AllowAccess(place_.object, place_.bytes);
-  if (!buried_) return;
-  if (!IsPatternWhole()) ReportPoolMisuse(Describe(PoolMisuse::kWriteAfterReturn));
-  std::memcpy(place_.object, place_.aside, place_.bytes);
-  buried_ = false;
+  RestoreBytes();
 }
 
 PoolMisuseReport ObjectRecord::Describe(PoolMisuse misuse) const {
@@ -68,9 +69,13 @@ PoolMisuseReport ObjectRecord::Describe(PoolMisuse misuse) const {
           .released_at = released_at_};
 }
 
-bool ObjectRecord::IsPatternWhole() const {
+void ObjectRecord::RestoreBytes() {
+  if (!std::exchange(buried_, false)) return;
   const auto* bytes = static_cast<const unsigned char*>(place_.object);
-  return std::all_of(bytes, bytes + place_.bytes, [](unsigned char b) { return b == kPattern; });
+  if (!std::all_of(bytes, bytes + place_.bytes, [](unsigned char b) { return b == kPattern; })) {
+    ReportPoolMisuse(Describe(PoolMisuse::kWriteAfterReturn));
+  }
+  std::memcpy(place_.object, place_.aside, place_.bytes);
 }
 
 void ObjectRecords::Add(ObjectRecord* record) {
@@ -85,6 +90,25 @@ void ObjectRecords::Remove(ObjectRecord* record) {
   const std::lock_guard lock(mutex_);
   *record->link_ = record->next_;
   if (record->next_ != nullptr) record->next_->link_ = record->link_;
+}
+
+void ObjectRecords::ReportLeak(std::string_view pool, uint64_t live, OnLeak on_leak) const {
+  try {
+    std::string sites = DescribeLive();
+    if (sites.empty()) sites = "record_call_sites (pool_config.h) would tell who has them\n";
+    BLIXARD_CHECK(on_leak != OnLeak::kAbort)
+        << "object pool \"" << pool << "\" destroyed with " << live << " objects out\n"
+        << sites;
+    BLIXARD_LOG_ERROR() << "object pool \"" << pool << "\" destroyed with " << live
+                        << " objects out\n"
+                        << sites;
+  } catch (const std::bad_alloc&) {  // no memory for the call sites
+    std::array<char, 80> message;
+    std::snprintf(message.data(), message.size(),
+                  "an object pool was destroyed with %zu objects out", static_cast<size_t>(live));
+    if (on_leak == OnLeak::kAbort) RawLogFatal(message.data());
+    RawLogError(message.data());
+  }
 }
 
 std::string ObjectRecords::DescribeLive() const {

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "memory_optimization/pool_checks.h"
+#include "memory_optimization/pool_config.h"
 #include "memory_optimization/pools/call_site.h"
 #include "memory_optimization/threads/held_over_fork.h"
 
@@ -31,8 +32,9 @@ struct ObjectHeader {
 };
 static_assert(sizeof(ObjectHeader) == 16);
 
-// Idle objects are moved aside, byte by byte, and their place is filled with a pattern: a write to
-// one is found when it is checked out, and a read sees nothing that looks right.
+// Poisons its object while that is idle. Memory tools then report any access. With a place aside,
+// the bytes are moved there and replaced by a pattern: a write is found at the next acquisition,
+// and a read sees nothing that looks right.
 class ObjectRecord {
  public:
   struct Place {
@@ -40,8 +42,9 @@ class ObjectRecord {
     std::string_view pool_name;
     ObjectHeader* header;
     void* object;
-    void* aside;   // as large as the object
-    size_t bytes;  // of the object
+    void* aside;       // as large as the object; null: its bytes stay in place
+    size_t bytes;      // of the object
+    bool is_poisoned;  // false: the object may be accessed while idle, and `aside` is null
   };
   explicit ObjectRecord(const Place& place) : place_(place) {}
 
@@ -63,7 +66,7 @@ class ObjectRecord {
  private:
   friend class ObjectRecords;
 
-  bool IsPatternWhole() const;
+  void RestoreBytes();
 
   const Place place_;
   std::atomic<uint32_t> generation_ = 1;
@@ -79,10 +82,13 @@ class ObjectRecords {
  public:
   void Add(ObjectRecord* record);
   void Remove(ObjectRecord* record);
+  // Logs, or aborts if `on_leak` says so, with the call sites of the recorded objects in use.
+  void ReportLeak(std::string_view pool, uint64_t live, OnLeak on_leak) const;
+
+ private:
   // "2 acquired at file:line (function)\n" for each call site of objects that are out.
   std::string DescribeLive() const;
 
- private:
   mutable std::mutex mutex_;
   ObjectRecord* first_ = nullptr;
   const HeldOverFork held_{mutex_};

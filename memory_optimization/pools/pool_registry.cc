@@ -1,8 +1,8 @@
 #include "memory_optimization/pool_registry.h"
 
-#include <glog/logging.h>
+#include <new>
 
-#include <algorithm>
+#include "absl/cleanup/cleanup.h"
 
 namespace blixard::memory {
 
@@ -14,50 +14,63 @@ PoolRegistry& PoolRegistry::Global() {
 void PoolRegistry::HoldOverForks() {
   internal::HandleForks({.before = [] { Global().mutex_.lock(); },
                          .in_parent = [] { Global().mutex_.unlock(); },
-                         .in_child = [] { Global().mutex_.unlock(); }});
+                         .in_child =
+                             [] {
+                               // The threads that were trimming or waiting are gone.
+                               for (Entry& entry : Global().entries_) entry.trimmers = 0;
+                               new (&Global().trimmed_) std::condition_variable;
+                               Global().mutex_.unlock();
+                             }});
 }
 
 void PoolRegistry::ForEach(
     absl::FunctionRef<void(std::string_view name, const PoolStats&)> visit) const {
   const std::lock_guard lock(mutex_);
-  for (const PoolStatsSource* source : sources_) visit(source->name(), source->Stats());
+  for (const Entry& entry : entries_) visit(entry.source->name(), entry.source->Stats());
 }
 
 size_t PoolRegistry::size() const {
   const std::lock_guard lock(mutex_);
-  return sources_.size();
+  return entries_.size();
 }
 
 void PoolRegistry::Seal(bool sealed) {
   const std::lock_guard lock(mutex_);
   is_sealed_ = sealed;
-  for (PoolStatsSource* source : sources_) source->Seal(sealed);
+  for (const Entry& entry : entries_) entry.source->Seal(sealed);
 }
 
 size_t PoolRegistry::TrimIdle() {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   size_t freed = 0;
-  for (PoolStatsSource* source : sources_) freed += source->TrimIdle();
+  for (Entry& entry : entries_) {
+    ++entry.trimmers;
+    lock.unlock();
+    const absl::Cleanup relock = [&] {
+      lock.lock();
+      --entry.trimmers;
+      trimmed_.notify_all();
+    };
+    freed += entry.source->TrimIdle();
+  }
   return freed;
 }
 
-void PoolRegistry::Add(PoolStatsSource* source) {
+PoolRegistry::Entries::iterator PoolRegistry::Add(PoolStatsSource* source) {
   const std::lock_guard lock(mutex_);
-  sources_.push_back(source);
   if (is_sealed_) source->Seal(true);
+  return entries_.emplace(entries_.end(), source);
 }
 
-void PoolRegistry::Remove(const PoolStatsSource* source) {
-  const std::lock_guard lock(mutex_);
-  const auto found = std::find(sources_.begin(), sources_.end(), source);
-  CHECK(found != sources_.end()) << "pool \"" << source->name() << "\" was never registered";
-  sources_.erase(found);
+void PoolRegistry::Remove(Entries::iterator entry) {
+  std::unique_lock lock(mutex_);
+  trimmed_.wait(lock, [&] { return entry->trimmers == 0; });
+  entries_.erase(entry);
 }
 
-PoolRegistration::PoolRegistration(PoolStatsSource* source) : source_(source) {
-  PoolRegistry::Global().Add(source_);
-}
+PoolRegistration::PoolRegistration(PoolStatsSource* source)
+    : entry_(PoolRegistry::Global().Add(source)) {}
 
-PoolRegistration::~PoolRegistration() { PoolRegistry::Global().Remove(source_); }
+PoolRegistration::~PoolRegistration() { PoolRegistry::Global().Remove(entry_); }
 
 }  // namespace blixard::memory

@@ -94,7 +94,7 @@ class [[nodiscard]] Pooled {
     if constexpr (kCheckedPools) {
       Core::ReleaseWithCare({object_, magazine_}, generation_.number, at);
     } else {
-      Core::Release({object_, magazine_});
+      Core::Release(object_, magazine_);
     }
   }
   T* Verified() const {

@@ -67,6 +67,23 @@ struct Item {
   void Reset() { text.clear(); }
 };
 
+TEST(ForkTest, AChildDestroysAPoolThatAnotherThreadWasTrimming) {
+  static std::atomic<int> step = 0;
+  struct Slow {
+    ~Slow() {
+      step = 1;
+      Await([] { return step == 2; });
+    }
+  };
+  auto pool = std::make_unique<ObjectPool<Slow>>("slow");
+  pool->Acquire().Reset();
+  std::thread trimmer([] { PoolRegistry::Global().TrimIdle(); });
+  Await([] { return step == 1; });
+  EXPECT_TRUE(ChildDoes([&] { return pool.reset(), true; }));
+  step = 2;
+  trimmer.join();
+}
+
 struct Case {
   std::string name;
   std::function<bool()> work;

@@ -34,19 +34,16 @@ void Fill(MagazineDepot& depot, Numbers& numbers, int count) {
   for (int i = 0; i < count; ++i) depot.Put(numbers.item(i));
 }
 
-// The original's queue handed out the coldest one. Ours is a stack, save for the hot slot, which
-// keeps the first of a run.
 TEST(MagazineDepotTest, HandsOutWhatWasPutBackLast) {
   constexpr int kItems = 500;
   constexpr int kTaken = 100;
-  constexpr int kSlack = 2 * internal::Magazine::kCapacity;
   Numbers numbers;
   MagazineDepot depot(numbers.Options());
   Fill(depot, numbers, kItems);
   std::vector<void*> taken;
   for (int i = 0; i < kTaken; ++i) {
     taken.push_back(depot.Take().item);
-    ASSERT_GE(taken.back(), numbers.item(kItems - kTaken - kSlack)) << "take " << i;
+    ASSERT_EQ(taken.back(), numbers.item(kItems - 1 - i)) << "take " << i;
   }
   for (void* item : taken) depot.Put(item);
 }

@@ -11,6 +11,8 @@ if command -v valgrind >/dev/null; then
   watch() { valgrind --quiet --error-exitcode=99 "$@" >watched 2>&1; }
   watch "$program" well
   expect "valgrind is content with a pool that is used well" $?
+  watch "$program" nested
+  expect "valgrind is content with an idle object that owns a pool" $?
   watch "$program" after-release
   [ $? -eq 99 ] && grep -q "Invalid read of size 1" watched && grep -q ReadReleased watched
   expect "valgrind reports a read after the release, and where" $?
@@ -39,6 +41,9 @@ if command -v heaptrack >/dev/null && command -v heaptrack_print >/dev/null; the
   leak=$(recorded leak)
   [ "${well:-0}" -ge $((${leak:-0} + 900)) ]
   expect "heaptrack counts each of 1000 acquires (${well:-none} against ${leak:-none})" $?
+  written=$(heaptrack --output "$PWD/record" "$program" write-while-idle 2>&1)
+  grep -qx survived <<<"$written"
+  expect "heaptrack leaves idle objects as they are" $?
 else
   echo "skipped: no heaptrack here"
 fi

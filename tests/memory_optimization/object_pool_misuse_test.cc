@@ -153,7 +153,7 @@ TEST_F(ObjectPoolMisuseTest, AForeignObjectIsFound) {
   other_.Attach(job).Reset();
 }
 
-// Without recording too, in every build: the hot slot knows.
+// Without recording too, in every build: the magazine knows its last item.
 TEST_F(ObjectPoolMisuseTest, ADoubleReleaseIsFatalInEveryBuild) {
   SetPoolMisuseHandler(nullptr);
   ObjectPool<Job> pool("unrecorded");

@@ -264,5 +264,16 @@ TEST(ObjectPoolThreadsTest, StatisticsMayBeReadAtAnyTime) {
   EXPECT_EQ(pool.Stats().acquired, 20'000u);
 }
 
+TEST(ObjectPoolThreadsTest, TheLongestWaitDoesNotOverflow) {
+  ObjectPool<int> pool("one", {.max_size = 1,
+                               .on_exhausted = OnExhausted::kWait,
+                               .wait_at_most = std::chrono::nanoseconds::max()});
+  const std::jthread holder([held = pool.Acquire()]() mutable {
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    held.Reset();
+  });
+  EXPECT_TRUE(pool.Acquire());
+}
+
 }  // namespace
 }  // namespace blixard::memory

@@ -9,6 +9,7 @@
 
 #include "memory_optimization/buffer_pool.h"
 #include "memory_optimization/object_pool.h"
+#include "memory_optimization/pools/adopted_pools.h"
 
 namespace blixard::memory {
 namespace {
@@ -69,6 +70,35 @@ TEST(PoolRegistryDeathTest, SealHoldsForPoolsOfNowAndOfLater) {
   PoolRegistry::Global().Seal(false);
   ObjectPool<int> open("open");
   EXPECT_TRUE(open.Acquire());
+}
+
+struct PoolOwner {
+  ObjectPool<int> inner{"inner"};
+};
+
+TEST(PoolRegistryTest, TrimIdleDestroysObjectsThatOwnPoolsInAnAdoptedPool) {
+  Pooled<PoolOwner> late;
+  {
+    ObjectPool<PoolOwner> pool("adopted", {.on_leak = OnLeak::kAdopt});
+    late = pool.Acquire();
+  }
+  late.Reset();
+  EXPECT_GE(PoolRegistry::Global().TrimIdle(), 1u);
+  EXPECT_EQ(Snapshot().count("inner"), 0u);
+  EXPECT_EQ(ReclaimAdoptedPools(), 0u);
+}
+
+TEST(PoolRegistryTest, NestedPoolsMayComeAndGoWhileOthersTrim) {
+  std::atomic<bool> done = false;
+  const auto trim = [&] {
+    while (!done) PoolRegistry::Global().TrimIdle();
+  };
+  const std::jthread trimmers[] = {std::jthread(trim), std::jthread(trim)};
+  for (int i = 0; i < 300; ++i) {
+    ObjectPool<PoolOwner> pool("outer");
+    EXPECT_TRUE(pool.Acquire()->inner.Acquire());
+  }
+  done = true;
 }
 
 TEST(PoolRegistryTest, PoolsMayComeAndGoWhileOthersLook) {

@@ -1,4 +1,4 @@
-// Uses a pool in the way its argument names, for a memory tool to watch. Prints nothing itself.
+// Uses a pool in the way its argument names, for a memory tool to watch.
 #include <cstdio>
 #include <cstring>
 #include <string>
@@ -28,6 +28,25 @@ void UseMany(Pool& pool) {
   for (int i = 0; i < 1000; ++i) std::memset(pool.Acquire()->bytes, i, sizeof(Message));
 }
 
+// The registry reads the inner pool while its owner is idle.
+void UseNested() {
+  struct Owner {
+    Pool inner{"inner"};
+  };
+  blixard::memory::ObjectPool<Owner> owners("owners");
+  owners.Acquire().Reset();
+  blixard::memory::PoolRegistry::Global().TrimIdle();
+  owners.Acquire().Reset();
+  blixard::memory::PoolRegistry::Global().ForEach([](auto, const auto&) {});
+}
+
+// As a keep-alive thread would. A profiler must not turn this into an error.
+void WriteWhileIdle(Pool& pool) {
+  volatile char* bytes = pool.Acquire()->bytes;
+  *bytes = 1;
+  pool.Acquire().Reset();
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -38,10 +57,16 @@ int main(int argc, char** argv) {
     UseMany(pool);
   } else if (use == "after-release") {
     ReadReleased(pool);
+  } else if (use == "nested") {
+    UseNested();
+  } else if (use == "write-while-idle") {
+    if (!blixard::memory::kCheckedPools) WriteWhileIdle(pool);
+    std::puts("survived");
   } else if (use == "leak") {
     LeakOne(pool);
   } else {
-    std::fprintf(stderr, "watched_pool: want well, after-release or leak\n");
+    std::fprintf(stderr,
+                 "watched_pool: want well, after-release, nested, write-while-idle or leak\n");
     return 2;
   }
 }

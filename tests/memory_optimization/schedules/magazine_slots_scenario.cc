@@ -27,8 +27,8 @@ struct Item {
 template <class Orders>
 class Pool {
  public:
-  static constexpr uint32_t kStacked = 2;
-  static constexpr size_t kMaxItems = kStacked + 1;  // and the hot slot
+  static constexpr uint32_t kStacked = 3;
+  static constexpr size_t kMaxItems = kStacked;
 
   explicit Pool(size_t count) : count_(count) {
     if (Execution* run = Execution::Current()) {
@@ -114,14 +114,10 @@ class Pool {
   }
   Item* SettleOwn() {
     Item* item = slots_.Settle();
-    slots_.StackHot();
     slots_.MarkLowest();
     return item;
   }
-  void LeaveOwn() {
-    if (slots_.stacked() > slots_.capacity()) slots_.TryPut(slots_.Pop());
-    slots_.MarkLowest();
-  }
+  void LeaveOwn() { slots_.MarkLowest(); }
   void PushIdle(Item* item) {
     if (depot_count_ == count_) return Expect(false, "the depot holds no more items than exist");
     depot_[depot_count_++] = item;
@@ -213,9 +209,6 @@ struct NoLook : SoundOrders {
 struct NoSettle : SoundOrders {
   static constexpr bool kSettle = false;
 };
-struct ForgetStolenHot : SoundOrders {
-  static constexpr bool kKeepStolenHot = false;
-};
 struct RelaxedPublish : SoundOrders {
   static constexpr std::memory_order kPublish = std::memory_order_relaxed;
 };
@@ -224,20 +217,12 @@ struct RelaxedObserve : SoundOrders {
 };
 
 // Free on x86-64, and needed where a barrier on every thread is not stronger than the fences of
-// P1202; the reasons are why no schedule misses them.
+// P1202; the reason is why no schedule misses it.
 std::vector<SpareOrder> SpareOrders() {
-  return {{.function = "Push",
-           .operation = Operation::kStore,
-           .nth = 0,
-           .reason = "the mutex hands over what is pushed under it"},
-          {.function = "IsShut",
+  return {{.function = "IsShut",
            .operation = Operation::kLoad,
            .nth = 0,
-           .reason = "who sees the slots shut takes the mutex next"},
-          {.function = "TryTakeStacked",
-           .operation = Operation::kStore,
-           .nth = 0,
-           .reason = "a take of the hot item, with its compiler fence, comes between"}};
+           .reason = "who sees the slots shut takes the mutex next"}};
 }
 
 }  // namespace
@@ -250,7 +235,6 @@ Protocol MagazineStealProtocol() {
           .bugs = {BrokenScenario<Steal<NoBarrier>>("the thief issues no barrier"),
                    BrokenScenario<Steal<NoLook>>("the owner does not look whether it is shut"),
                    BrokenScenario<Steal<NoSettle>>("an attempted take always counts"),
-                   BrokenScenario<Steal<ForgetStolenHot>>("the hot item is stolen twice"),
                    BrokenScenario<Steal<RelaxedPublish>>("puts publish nothing"),
                    BrokenScenario<Steal<RelaxedObserve>>("thieves acquire nothing"),
                    BrokenAccess("no compiler fence between take and look", sound,
@@ -261,12 +245,18 @@ Protocol MagazineStealProtocol() {
 }
 
 Protocol MagazineHandOverProtocol() {
+  std::vector<SpareOrder> spare_orders = SpareOrders();
+  spare_orders.push_back(
+      {.function = "TryTake",
+       .operation = Operation::kStore,
+       .nth = 1,
+       .reason = "needed only after five steps of an owner, as in magazine_steal"});
   return {.name = "magazine_hand_over",
           .claim = "a magazine goes from thread to thread with nothing lost",
           .explore = ExplorerOf<HandOver<>>(),
           .bugs = {BrokenScenario<HandOver<NoBarrier>>("the thief issues no barrier"),
                    BrokenScenario<HandOver<NoSettle>>("an attempted take always counts")},
-          .spare_orders = SpareOrders()};
+          .spare_orders = spare_orders};
 }
 
 }  // namespace blixard::memory::schedules
