@@ -41,7 +41,7 @@ HEADLINES: dict[tuple[str, str | None], str] = {
         "Raft commits over TCP, 1 in flight",
     ("Raft commits, TCP, 512 in flight", None):
         "Raft commits over TCP, 512 in flight",
-    ("pool acquire + release, 1 thread", None):
+    ("pool acquire + release, 1 thread", "mimalloc"):
         "Acquire and release a pooled object, 1 thread",
 }
 
@@ -53,9 +53,8 @@ UNMEASURED_BASELINES = ("guide's claim, before", "guide's claim, after")
 UNFAIR_COMPARISONS = (
     r"in flight.*mutual TLS.* vs etcd",  # etcd 3.4 has a slow path for TLS
     r" (64|512) in flight.* vs C-raft",  # only our side packs its entries
-    r"^pool acquire.* vs (?!1 thread)",  # only the allocators zero the object
     r" vs scan$",  # padded rows, and no selectors or booking
-    r" vs (first fit|threshold|identity hash)$",  # weak alternatives
+    r" vs (first fit|threshold)$",  # weak alternatives
     r" vs naive",  # makes needless copies
 )
 

@@ -30,7 +30,7 @@ libabsl-dev              module:absl_base            Status, strings, hash maps,
 libgoogle-glog-dev       header:glog/logging.h       LOG and CHECK
 libisal-dev              module:libisal              CRC32C
 libxxhash-dev            module:libxxhash            string hashes, state digests
-libboost-dev             header:boost/version.hpp    static_vector, benchmark baselines
+libboost-dev             header:boost/version.hpp    static_vector, Asio and Beast
 valgrind                 header:valgrind/memcheck.h  Memcheck annotations in pools, instruction counts
 libmimalloc-dev          header:mimalloc.h           allocator of the binaries
 libcli11-dev             header:CLI/CLI.hpp          command lines

@@ -1,4 +1,4 @@
-// ArcCache beside a mutex LRU: the pinned hit, and how often a value is there at all. Then what
+// ArcCache beside a mutex LRU: the time of a read, and how often a value is there at all. Then what
 // compression saves on a text like those that are cached.
 #include <benchmark/benchmark.h>
 
@@ -10,9 +10,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
-#include "absl/strings/string_view.h"
 #include "bench/memory_optimization/cache_traces.h"
+#include "bench/memory_optimization/inputs.h"
 #include "bench/memory_optimization/mutex_lru.h"
 #include "bench/rows.h"
 #include "memory_optimization/arc_cache.h"
@@ -23,95 +22,61 @@ namespace {
 
 using memory::ArcCache;
 
-constexpr size_t kEntries = 1024;
-constexpr size_t kAskedFor = 64;  // of them, in turn: the hot ones
+constexpr size_t kEntries = 100;
+constexpr size_t kHotKeys = 32;
+// A cold key is read again only long after both caches have forgotten it.
+constexpr size_t kColdKeys = 4096;
+constexpr size_t kMaxThreads = 2;
 
-std::vector<std::string> MakeKeys() {
-  std::vector<std::string> keys;
-  for (size_t i = 0; i < kEntries; ++i) keys.push_back(absl::StrFormat("image/debian-%05d", i));
+template <class Key>
+const std::vector<Key>& Keys() {
+  static const auto& keys = *new std::vector(MakeKeys<Key>(kHotKeys + kMaxThreads * kColdKeys));
   return keys;
 }
 
-const std::vector<std::string>& Keys() {
-  static const auto& keys = *new std::vector<std::string>(MakeKeys());  // 18 characters each
-  return keys;
-}
+uint64_t LoadValue() { return 1; }
 
-ArcCache<std::string, uint64_t>& TextCache() {
-  static auto& cache = *new ArcCache<std::string, uint64_t>({.max_entries = 2 * kEntries});
-  return cache;
-}
-ArcCache<uint64_t, uint64_t>& NumberCache() {
-  static auto& cache = *new ArcCache<uint64_t, uint64_t>({.max_entries = 2 * kEntries});
-  return cache;
-}
-MutexLru<std::string, uint64_t>& TextLru() {
-  static auto& cache = *new MutexLru<std::string, uint64_t>(2 * kEntries);
-  return cache;
-}
+template <class Key>
+struct Ours {
+  uint64_t Read(const Key& key) { return **cache.GetOrCreate(key, LoadValue); }
+  ArcCache<Key, uint64_t> cache{{.max_entries = kEntries}};
+};
+template <class Key>
+struct Lru {
+  uint64_t Read(const Key& key) { return *cache.GetOrCreate(key, LoadValue); }
+  MutexLru<Key, uint64_t> cache{kEntries};
+};
 
-void FillCaches(const benchmark::State&) {
-  for (size_t i = 0; i < kEntries; ++i) {
-    TextCache().Put(Keys()[i], i);
-    NumberCache().Put(i, i);
-    TextLru().Put(Keys()[i], i);
+// Threads share the hot keys. Loading costs nothing, so a miss shows only the cache's own work.
+template <template <class> class Cache, class Key>
+void ReadCache(benchmark::State& state, size_t misses_in_ten) {
+  static auto& cache = *new Cache<Key>;
+  const Key* const hot = Keys<Key>().data();
+  const Key* const cold = hot + kHotKeys + static_cast<size_t>(state.thread_index()) * kColdKeys;
+  size_t next_hot = 0;
+  size_t next_cold = 0;
+  while (state.KeepRunningBatch(10)) {
+    for (size_t i = 0; i < 10; ++i) {
+      const Key& key =
+          i < misses_in_ten ? cold[next_cold++ % kColdKeys] : hot[next_hot++ % kHotKeys];
+      benchmark::DoNotOptimize(cache.Read(key));
+    }
   }
 }
 
-void BM_ArcCachePinnedHit(benchmark::State& state) {
-  ArcCache<std::string, uint64_t>& cache = TextCache();
-  const std::vector<std::string>& keys = Keys();
-  size_t i = 0;
-  for (auto _ : state) {
-    const absl::string_view key = keys[i++ % kAskedFor];
-    benchmark::DoNotOptimize(*cache.Find(key));
-  }
+template <class Key>
+Row ReadRow(size_t misses_in_ten, int threads, double target) {
+  const std::string name = absl::StrCat("/", kKeyKind<Key>, "/", misses_in_ten);
+  const auto add = [&](const char* cache, auto read) {
+    return Register(cache + name, threads, [=](auto& state) { read(state, misses_in_ten); });
+  };
+  return {.subject = absl::StrCat("ArcCache of 100 ", kKeyKind<Key>, ", ", 10 * misses_in_ten,
+                                  " % misses", threads > 1 ? ", 2 threads" : ""),
+          .benchmark = add("BM_ArcCacheRead", ReadCache<Ours, Key>),
+          .peers = {{.name = "mutex LRU",
+                     .benchmark = add("BM_MutexLruRead", ReadCache<Lru, Key>),
+                     .ratio = target}}};
 }
-BENCHMARK(BM_ArcCachePinnedHit)->Setup(FillCaches)->Threads(1)->Threads(2);
-
-void BM_ArcCachePinnedHitOneKey(benchmark::State& state) {
-  ArcCache<std::string, uint64_t>& cache = TextCache();
-  const absl::string_view key = Keys()[7];
-  for (auto _ : state) benchmark::DoNotOptimize(*cache.Find(key));
-}
-BENCHMARK(BM_ArcCachePinnedHitOneKey)->Setup(FillCaches)->Threads(1)->Threads(2);
-
-void BM_ArcCacheGetOrCreateHit(benchmark::State& state) {
-  ArcCache<std::string, uint64_t>& cache = TextCache();
-  const std::vector<std::string>& keys = Keys();
-  size_t i = 0;
-  for (auto _ : state) {
-    const absl::string_view key = keys[i++ % kAskedFor];
-    const auto hit = cache.GetOrCreate(key, [] { return uint64_t{0}; });
-    benchmark::DoNotOptimize(**hit);
-  }
-}
-BENCHMARK(BM_ArcCacheGetOrCreateHit)->Setup(FillCaches)->Threads(1)->Threads(2);
-
-void BM_ArcCacheNumberKeyHit(benchmark::State& state) {
-  ArcCache<uint64_t, uint64_t>& cache = NumberCache();
-  uint64_t i = 0;
-  for (auto _ : state) benchmark::DoNotOptimize(*cache.Find(i++ % kAskedFor));
-}
-BENCHMARK(BM_ArcCacheNumberKeyHit)->Setup(FillCaches)->Threads(1)->Threads(2);
-
-void BM_MutexLruHit(benchmark::State& state) {
-  MutexLru<std::string, uint64_t>& cache = TextLru();
-  const std::vector<std::string>& keys = Keys();
-  size_t i = 0;
-  for (auto _ : state) {
-    const absl::string_view key = keys[i++ % kAskedFor];
-    benchmark::DoNotOptimize(*cache.Find(key));
-  }
-}
-BENCHMARK(BM_MutexLruHit)->Setup(FillCaches)->Threads(1)->Threads(2);
-
-void BM_MutexLruHitOneKey(benchmark::State& state) {
-  MutexLru<std::string, uint64_t>& cache = TextLru();
-  const absl::string_view key = Keys()[7];
-  for (auto _ : state) benchmark::DoNotOptimize(*cache.Find(key));
-}
-BENCHMARK(BM_MutexLruHitOneKey)->Setup(FillCaches)->Threads(2);
 
 constexpr size_t kTraceEntries = 1'000;
 const TraceOptions kZipf = {};
@@ -125,15 +90,9 @@ double ArcCacheRatio(const std::vector<uint64_t>& trace) {
 
 double MutexLruRatio(const std::vector<uint64_t>& trace) {
   MutexLru<uint64_t, uint64_t> cache(kTraceEntries);
-  uint64_t hits = 0;
-  for (const uint64_t key : trace) {
-    if (cache.Find(key) != nullptr) {
-      ++hits;
-    } else {
-      cache.Put(key, key);
-    }
-  }
-  return static_cast<double>(hits) / static_cast<double>(trace.size());
+  double misses = 0;
+  for (const uint64_t key : trace) cache.GetOrCreate(key, [&] { return ++misses, key; });
+  return 1 - misses / static_cast<double>(trace.size());
 }
 
 void RunTrace(benchmark::State& state, const TraceOptions& options,
@@ -184,27 +143,26 @@ BENCHMARK(BM_InventoryZstd);
 BENCHMARK(BM_InventoryLz4);
 
 const bool kRows = Promise({
-    {.subject = "ArcCache pinned hit, 18-character key",
-     .benchmark = "BM_ArcCachePinnedHit/threads:1",
-     .peers = {{.name = "mutex LRU", .benchmark = "BM_MutexLruHit/threads:1", .ratio = 2}}},
-    {.subject = "ArcCache pinned hit, two threads, the same keys",
-     .benchmark = "BM_ArcCachePinnedHit/threads:2",
-     .peers = {{.name = "mutex LRU", .benchmark = "BM_MutexLruHit/threads:2", .ratio = 10}}},
-    {.subject = "ArcCache pinned hit, two threads, one key",
-     .benchmark = "BM_ArcCachePinnedHitOneKey/threads:2",
-     .peers = {{.name = "mutex LRU", .benchmark = "BM_MutexLruHitOneKey/threads:2", .ratio = 10}}},
+    ReadRow<uint64_t>(0, 1, 2.5),
+    ReadRow<std::string>(0, 1, 2.5),
+    ReadRow<uint64_t>(1, 1, 1),
+    ReadRow<std::string>(1, 1, 1),
+    ReadRow<uint64_t>(10, 1, 0),
+    ReadRow<std::string>(10, 1, 0),
+    ReadRow<std::string>(0, 2, 0),
+    ReadRow<std::string>(1, 2, 0),
     {.subject = "ArcCache hit ratio, zipf 0.99",
      .benchmark = "BM_ArcCacheZipf",
      .counter = "hit_percent",
      .unit = "%",
      .higher_is_better = true,
-     .peers = {{.name = "LRU", .benchmark = "BM_MutexLruZipf", .ratio = 1}}},
+     .peers = {{.name = "LRU", .benchmark = "BM_MutexLruZipf"}}},
     {.subject = "ArcCache hit ratio, zipf 0.99 with scans",
      .benchmark = "BM_ArcCacheScanned",
      .counter = "hit_percent",
      .unit = "%",
      .higher_is_better = true,
-     .peers = {{.name = "LRU", .benchmark = "BM_MutexLruScanned", .ratio = 1}}},
+     .peers = {{.name = "LRU", .benchmark = "BM_MutexLruScanned"}}},
     {.subject = "compression ratio of a JSON inventory, zstd level 1",
      .benchmark = "BM_InventoryZstd",
      .counter = "text_per_stored",

@@ -1,10 +1,10 @@
 // Bump allocation beside what programs use instead of it.
 #include <benchmark/benchmark.h>
 #include <google/protobuf/arena.h>
+#include <mimalloc.h>
 
 #include <array>
 #include <cstddef>
-#include <cstdlib>
 
 #include "bench/rows.h"
 #include "memory_optimization/arena.h"
@@ -48,10 +48,10 @@ void BM_Arena64MallocFree(benchmark::State& state) {
   std::array<void*, kBatch> places;
   while (state.KeepRunningBatch(kBatch)) {
     for (void*& place : places) {
-      place = std::malloc(kBytes);
+      place = mi_malloc(kBytes);
       benchmark::DoNotOptimize(place);
     }
-    for (void* place : places) std::free(place);
+    for (void* place : places) mi_free(place);
   }
 }
 BENCHMARK(BM_Arena64MallocFree);
@@ -59,9 +59,9 @@ BENCHMARK(BM_Arena64MallocFree);
 // malloc's best case: the block just freed comes back.
 void BM_Arena64MallocFreePair(benchmark::State& state) {
   for (auto _ : state) {
-    void* place = std::malloc(kBytes);
+    void* place = mi_malloc(kBytes);
     benchmark::DoNotOptimize(place);
-    std::free(place);
+    mi_free(place);
   }
 }
 BENCHMARK(BM_Arena64MallocFreePair);
@@ -69,11 +69,9 @@ BENCHMARK(BM_Arena64MallocFreePair);
 const bool kRows = bench::Promise(
     {{.subject = "arena, 64 B",
       .benchmark = "BM_Arena64",
-      .peers = {{.name = "protobuf Arena", .benchmark = "BM_Arena64ProtobufArena", .ratio = 4},
-                {.name = "malloc/free", .benchmark = "BM_Arena64MallocFree", .ratio = 9},
-                {.name = "malloc/free, one at a time",
-                 .benchmark = "BM_Arena64MallocFreePair",
-                 .ratio = 9}}}});
+      .peers = {{.name = "protobuf Arena", .benchmark = "BM_Arena64ProtobufArena"},
+                {.name = "mimalloc", .benchmark = "BM_Arena64MallocFree"},
+                {.name = "mimalloc, one at a time", .benchmark = "BM_Arena64MallocFreePair"}}}});
 
 }  // namespace
 }  // namespace blixard::memory

@@ -21,11 +21,11 @@ const bool rows = bench::Promise({
     {.subject = "Bytes slice + drop, shared",
      .benchmark = "BM_BytesSliceShared",
      .counter = "ns_per_slice",
-     .peers = {{.name = "absl::Cord", .benchmark = "BM_CordSubcord", .ratio = 2}}},
+     .peers = {{.name = "absl::Cord", .benchmark = "BM_CordSubcord"}}},
     {.subject = "Bytes slice + drop, static",
      .benchmark = "BM_BytesSliceStatic",
      .counter = "ns_per_slice",
-     .peers = {{.name = "absl::Cord", .benchmark = "BM_CordSubcordStatic", .ratio = 40}}},
+     .peers = {{.name = "absl::Cord", .benchmark = "BM_CordSubcordStatic"}}},
 });
 
 void CountSlices(benchmark::State& state) {

@@ -1,49 +1,22 @@
-// Why FlatMap has the hash it has, and when mapping a file pays: shown, nothing promised.
+// When mapping a file pays.
 #include <benchmark/benchmark.h>
 #include <glog/logging.h>
 #include <unistd.h>
 #include <xxhash.h>
 
-#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 #include <fstream>
 #include <random>
 #include <string>
 #include <string_view>
-#include <vector>
 
-#include "absl/container/flat_hash_set.h"
 #include "bench/rows.h"
 #include "memory_optimization/chunk_reader.h"
-#include "memory_optimization/flat_map.h"
 #include "memory_optimization/mapped_file.h"
 
 namespace blixard::memory {
 namespace {
-
-struct IdentityHash {
-  size_t operator()(uint64_t key) const { return key; }
-};
-
-// Finds of keys i << shift, in random order.
-template <class Set>
-void FindShiftedKeys(benchmark::State& state) {
-  constexpr uint64_t kKeys = 4'000;
-  std::vector<uint64_t> keys;
-  for (uint64_t i = 0; i < kKeys; ++i) keys.push_back(i << state.range(0));
-  const Set set(keys.begin(), keys.end());
-  std::shuffle(keys.begin(), keys.end(), std::mt19937_64(1));
-  while (state.KeepRunningBatch(kKeys)) {
-    for (const uint64_t key : keys) benchmark::DoNotOptimize(set.contains(key));
-  }
-}
-void BM_FlatSetFind(benchmark::State& state) { FindShiftedKeys<FlatSet<uint64_t>>(state); }
-BENCHMARK(BM_FlatSetFind)->ArgName("shift")->Arg(0)->Arg(32);
-void BM_FlatSetFindIdentityHash(benchmark::State& state) {
-  FindShiftedKeys<absl::flat_hash_set<uint64_t, IdentityHash>>(state);
-}
-BENCHMARK(BM_FlatSetFindIdentityHash)->ArgName("shift")->Arg(0)->Arg(32);
 
 // A file of 64 MiB that is in the page cache, gone with the process.
 constexpr size_t kFileBytes = size_t{64} << 20;
@@ -116,12 +89,6 @@ void BM_RandomPread(benchmark::State& state) {
 BENCHMARK(BM_RandomPread);
 
 const bool rows = bench::Promise({
-    {.subject = "FlatSet: find one of 4,000 numbers",
-     .benchmark = "BM_FlatSetFind/shift:0",
-     .peers = {{.name = "identity hash", .benchmark = "BM_FlatSetFindIdentityHash/shift:0"}}},
-    {.subject = "FlatSet: find one of 4,000 multiples of 2^32",
-     .benchmark = "BM_FlatSetFind/shift:32",
-     .peers = {{.name = "identity hash", .benchmark = "BM_FlatSetFindIdentityHash/shift:32"}}},
     {.subject = "MappedFile: read 64 MiB once",
      .benchmark = "BM_SequentialMappedFile",
      .peers = {{.name = "ChunkReader", .benchmark = "BM_SequentialChunkReader"}}},

@@ -18,27 +18,22 @@ class MutexLru {
  public:
   explicit MutexLru(size_t max_entries) : max_entries_(max_entries) {}
 
-  // Shared, because the value may be evicted while the caller uses it. Null: not there.
-  template <class Key>
-  std::shared_ptr<const V> Find(const Key& key) {
+  // The value is shared, because it may be evicted while the caller uses it. `factory` runs under
+  // the lock, so a miss takes the lock once.
+  template <class Key, class Factory>
+  std::shared_ptr<const V> GetOrCreate(const Key& key, Factory factory) {
     const std::lock_guard lock(mutex_);
-    const auto found = places_.find(key);
-    if (found == places_.end()) return nullptr;
-    order_.splice(order_.begin(), order_, found->second);
-    return found->second->second;
-  }
-
-  void Put(K key, V value) {
-    const std::lock_guard lock(mutex_);
-    order_.emplace_front(key, std::make_shared<const V>(std::move(value)));
-    const auto [place, is_new] = places_.try_emplace(std::move(key), order_.begin());
-    if (!is_new) {
-      order_.erase(place->second);
-      place->second = order_.begin();
+    if (const auto found = places_.find(key); found != places_.end()) {
+      order_.splice(order_.begin(), order_, found->second);
+      return order_.front().second;
     }
-    if (order_.size() <= max_entries_) return;
-    places_.erase(order_.back().first);
-    order_.pop_back();
+    order_.emplace_front(key, std::make_shared<const V>(factory()));
+    places_.emplace(key, order_.begin());
+    if (order_.size() > max_entries_) {
+      places_.erase(order_.back().first);
+      order_.pop_back();
+    }
+    return order_.front().second;
   }
 
  private:

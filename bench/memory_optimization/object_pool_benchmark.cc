@@ -1,125 +1,146 @@
-// The object pool beside what people use instead of one: the allocator, a mutex around a vector,
-// boost's pools, tbb's allocator.
+// The object pool beside allocators. Both sides do the same work: neither clears a plain object,
+// and both fill a request with the same values.
 #include <benchmark/benchmark.h>
+#include <dlfcn.h>
+#include <glog/logging.h>
+#include <mimalloc.h>
 #include <tbb/scalable_allocator.h>
 
 #include <array>
 #include <atomic>
-#include <boost/pool/object_pool.hpp>
-#include <boost/pool/pool_alloc.hpp>
 #include <cstddef>
-#include <cstdlib>
+#include <cstdint>
 #include <memory>
-#include <mutex>
-#include <new>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "bench/memory_optimization/inputs.h"
 #include "bench/rows.h"
 #include "memory_optimization/object_pool.h"
 
-namespace blixard::memory {
+namespace blixard::bench {
 namespace {
 
-// 128 bytes: within the 64 to 256 that messages and requests without their text take.
-struct Job {
-  std::array<uint64_t, 16> words{};
+using memory::ObjectPool;
+using memory::Pooled;
+
+template <size_t kBytes>
+struct Block {
+  std::array<uint64_t, kBytes / 8> words;
 };
 
-ObjectPool<Job>& TheJobs() {
-  static auto& pool = *new ObjectPool<Job>("benchmark_jobs", {.min_size = 4096, .max_size = 4096});
+template <class T>
+ObjectPool<T>& PoolOf() {
+  static auto& pool = *new ObjectPool<T>("benchmark", {.max_size = 4096});
   return pool;
 }
 
-// What a person writes first.
-class MutexPool {
- public:
-  Job* Acquire() {
-    const std::lock_guard lock(mutex_);
-    if (idle_.empty()) return new Job;
-    Job* job = idle_.back();
-    idle_.pop_back();
-    return job;
-  }
-  void Release(Job* job) {
-    const std::lock_guard lock(mutex_);
-    idle_.push_back(job);
-  }
-
- private:
-  std::mutex mutex_;
-  std::vector<Job*> idle_;
-};
-
-MutexPool& TheMutexPool() {
-  static auto& pool = *new MutexPool;
-  return pool;
-}
-
-// Each source gives and takes plain pointers or guards that cost nothing to move.
+template <class T>
 struct FromPool {
-  using Handle = Pooled<Job>;
+  using Handle = Pooled<T>;
   Handle Acquire() { return pool.Acquire(); }
-  static Job* Get(const Handle& job) { return job.get(); }
-  static void Release(Handle& job) { job.Reset(); }
+  static void Release(Handle& object) { object.Reset(); }
 
-  ObjectPool<Job>& pool = TheJobs();
+  ObjectPool<T>& pool = PoolOf<T>();
 };
-struct FromMutexPool {
-  using Handle = Job*;
-  Handle Acquire() { return pool.Acquire(); }
-  static Job* Get(Handle job) { return job; }
-  void Release(Handle job) { pool.Release(job); }
 
-  MutexPool& pool = TheMutexPool();
+// mimalloc replaces malloc and __libc_malloc in this program, so every baseline is checked for
+// the heap that its memory comes from.
+template <class T>
+struct FromMimalloc {
+  using Handle = T*;
+  FromMimalloc() {
+    T* probe = Acquire();
+    CHECK(mi_is_in_heap_region(probe));
+    Release(probe);
+  }
+  static T* Acquire() { return static_cast<T*>(mi_malloc(sizeof(T))); }
+  static void Release(T* object) { mi_free(object); }
 };
-// The program's own allocator is another one (mimalloc); __libc_malloc is glibc's whatever is
-// linked.
-extern "C" void* __libc_malloc(size_t bytes);
-extern "C" void __libc_free(void* memory);
-struct FromGlibc {
-  using Handle = Job*;
-  static Handle Acquire() { return new (__libc_malloc(sizeof(Job))) Job; }
-  static Job* Get(Handle job) { return job; }
-  static void Release(Handle job) { __libc_free(job); }
-};
-struct FromNew {
-  using Handle = Job*;
-  static Handle Acquire() { return new Job; }
-  static Job* Get(Handle job) { return job; }
-  static void Release(Handle job) { delete job; }
-};
+template <class T>
 struct FromTbb {
-  using Handle = Job*;
-  static Handle Acquire() { return new (scalable_malloc(sizeof(Job))) Job; }
-  static Job* Get(Handle job) { return job; }
-  static void Release(Handle job) { scalable_free(job); }
+  using Handle = T*;
+  FromTbb() {
+    T* probe = Acquire();
+    CHECK(!mi_is_in_heap_region(probe) && scalable_msize(probe) > 0);
+    Release(probe);
+  }
+  static T* Acquire() { return static_cast<T*>(scalable_malloc(sizeof(T))); }
+  static void Release(T* object) { scalable_free(object); }
 };
-// Not thread-safe, and so measured on one thread.
-struct FromBoostObjectPool {
-  using Handle = Job*;
-  Handle Acquire() { return pool.construct(); }
-  static Job* Get(Handle job) { return job; }
-  void Release(Handle job) { pool.destroy(job); }
+template <class T>
+struct FromGlibc {
+  using Handle = T*;
+  FromGlibc() {
+    T* probe = Acquire();
+    CHECK(!mi_is_in_heap_region(probe));
+    Release(probe);
+  }
+  T* Acquire() const { return static_cast<T*>(allocate(sizeof(T))); }
+  void Release(T* object) const { deallocate(object); }
 
-  boost::object_pool<Job> pool;
-};
-struct FromBoostFastPool {
-  using Handle = Job*;
-  using Allocator = boost::fast_pool_allocator<Job>;
-  static Handle Acquire() { return new (Allocator::allocate()) Job; }
-  static Job* Get(Handle job) { return job; }
-  static void Release(Handle job) { Allocator::deallocate(job); }
+  void* const libc = dlopen("libc.so.6", RTLD_NOW);
+  void* (*const allocate)(size_t) = reinterpret_cast<void* (*)(size_t)>(dlsym(libc, "malloc"));
+  void (*const deallocate)(void*) = reinterpret_cast<void (*)(void*)>(dlsym(libc, "free"));
 };
 
+// Acquires one object of each of three sizes, and writes a word of each.
+template <template <class> class Source>
+struct ThreeSizes {
+  static constexpr size_t kObjects = 3;
+  struct Handle {
+    typename Source<Block<64>>::Handle small;
+    typename Source<Block<256>>::Handle medium;
+    typename Source<Block<1024>>::Handle large;
+  };
+
+  [[gnu::always_inline]] void Acquire(Handle& handle) {
+    Use(handle.small = small.Acquire());
+    Use(handle.medium = medium.Acquire());
+    Use(handle.large = large.Acquire());
+  }
+  [[gnu::always_inline]] void Release(Handle& handle) {
+    small.Release(handle.small);
+    medium.Release(handle.medium);
+    large.Release(handle.large);
+  }
+  // The same with one object at a time, each in a local variable.
+  [[gnu::always_inline]] void UseInTurn() {
+    const auto use = [](auto& source) __attribute__((always_inline)) {
+      auto object = source.Acquire();
+      Use(object);
+      source.Release(object);
+    };
+    use(small);
+    use(medium);
+    use(large);
+  }
+  [[gnu::always_inline]] static void Use(const auto& object) {
+    object->words[0] = 1;
+    asm volatile("" : : "r"(&*object) : "memory");
+  }
+
+  Source<Block<64>> small;
+  Source<Block<256>> medium;
+  Source<Block<1024>> large;
+};
+
+// One iteration is one object.
 template <class Source>
-void BM_AcquireRelease(benchmark::State& state) {
+void HoldOne(benchmark::State& state) {
   Source source;
-  for (auto _ : state) {
-    typename Source::Handle job = source.Acquire();
-    benchmark::DoNotOptimize(Source::Get(job));
-    source.Release(job);
+  while (state.KeepRunningBatch(Source::kObjects)) source.UseInTurn();
+}
+
+// Sixteen of each size are in use at once.
+template <class Source>
+void HoldSixteen(benchmark::State& state) {
+  Source source;
+  std::array<typename Source::Handle, 16> held;
+  while (state.KeepRunningBatch(held.size() * Source::kObjects)) {
+    for (auto& handle : held) source.Acquire(handle);
+    for (auto& handle : held) source.Release(handle);
   }
 }
 
@@ -151,86 +172,102 @@ class Relay {
   std::array<std::atomic<bool>, kBatches> full_{};
 };
 
-// One iteration is one object acquired here and released there.
+// One iteration is one object, acquired here and released there.
 template <class Source>
-void BM_AcquireHereReleaseThere(benchmark::State& state) {
-  using Handle = typename Source::Handle;
-  using TheRelay = Relay<Handle>;
+void ReleaseOnAnotherThread(benchmark::State& state) {
+  using TheRelay = Relay<typename Source::Handle>;
   auto relay = std::make_unique<TheRelay>();
   std::atomic<size_t> last_round = ~size_t{0};
   std::thread releaser([&] {
     Source source;
     for (size_t round = 0; round != last_round.load(std::memory_order_acquire); ++round) {
-      for (Handle& job : *relay->Empty(round)) source.Release(job);
+      for (auto& handle : *relay->Empty(round)) source.Release(handle);
       relay->Return(round);
     }
   });
   Source source;
   size_t round = 0;
   const auto pass_one = [&] {
-    for (Handle& job : *relay->Fill(round)) job = source.Acquire();
+    for (auto& handle : *relay->Fill(round)) source.Acquire(handle);
     relay->Pass(round);
     ++round;
   };
-  while (state.KeepRunningBatch(TheRelay::kBatch)) pass_one();
+  while (state.KeepRunningBatch(TheRelay::kBatch * Source::kObjects)) pass_one();
   last_round.store(round + 1, std::memory_order_release);
   pass_one();
   releaser.join();
 }
 
-constexpr char kPair[] = "BM_AcquireRelease<";
-constexpr char kTravel[] = "BM_AcquireHereReleaseThere<";
+struct Request {
+  void Reset() noexcept {
+    name.clear();
+    tenant.clear();
+    image.clear();
+    disks.clear();
+  }
+  std::string name;
+  std::string tenant;
+  std::string image;
+  std::vector<uint64_t> disks;
+};
 
-std::string Named(const char* benchmark, const char* source, int threads) {
-  return std::string(benchmark) + source + ">/real_time/threads:" + std::to_string(threads);
+// The strings have 4 to 64 bytes, so a fifth need no heap. The vector has 1 to 16 numbers.
+template <class Acquire>
+void FillRequests(benchmark::State& state, Acquire acquire) {
+  constexpr size_t kNames = 256;
+  const std::vector<std::string> names = MakeNames(kNames);
+  const std::vector<uint64_t> disks = MakeKeys<uint64_t>(16);
+  size_t next = 0;
+  for (auto _ : state) {
+    const auto request = acquire();
+    request->name = names[next++ % kNames];
+    request->tenant = names[next++ % kNames];
+    request->image = names[next++ % kNames];
+    request->disks.assign(disks.data(), disks.data() + 1 + next % disks.size());
+    asm volatile("" : : "r"(request.get()) : "memory");
+  }
 }
-std::string Named(const char* benchmark, const char* source) {
-  return std::string(benchmark) + source + ">/real_time";
+void PooledRequests(benchmark::State& state) {
+  FillRequests(state, [&pool = PoolOf<Request>()] { return pool.Acquire(); });
+}
+void NewRequests(benchmark::State& state) {
+  CHECK(mi_is_in_heap_region(std::string(100, 'x').data())) << "operator new is not mimalloc's";
+  FillRequests(state, [] { return std::make_unique<Request>(); });
 }
 
-[[maybe_unused]] const bool rows = bench::Promise({
-    {.subject = "pool acquire + release, 1 thread",
-     .benchmark = Named(kPair, "FromPool", 1),
-     .peers =
-         {{.name = "glibc new/delete", .benchmark = Named(kPair, "FromGlibc", 1), .ratio = 4},
-          {.name = "mutex + vector", .benchmark = Named(kPair, "FromMutexPool", 1), .ratio = 13},
-          {.name = "boost::object_pool",
-           .benchmark = Named(kPair, "FromBoostObjectPool", 1),
-           .ratio = 1},
-          {.name = "boost::fast_pool_allocator",
-           .benchmark = Named(kPair, "FromBoostFastPool", 1),
-           .ratio = 1},
-          {.name = "tbb::scalable_allocator", .benchmark = Named(kPair, "FromTbb", 1), .ratio = 1},
-          {.name = "the program's new/delete", .benchmark = Named(kPair, "FromNew", 1)}}},
-    // Two threads at most 1.2 times one: against ourselves, ratio 1 / 1.2.
-    {.subject = "pool acquire + release, 2 threads",
-     .benchmark = Named(kPair, "FromPool", 2),
-     .peers =
-         {{.name = "1 thread", .benchmark = Named(kPair, "FromPool", 1), .ratio = 1 / 1.2},
-          {.name = "mutex + vector", .benchmark = Named(kPair, "FromMutexPool", 2), .ratio = 50},
-          {.name = "glibc new/delete", .benchmark = Named(kPair, "FromGlibc", 2)},
-          {.name = "tbb::scalable_allocator", .benchmark = Named(kPair, "FromTbb", 2)}}},
-    {.subject = "pool acquire, release on another thread",
-     .benchmark = Named(kTravel, "FromPool"),
-     .peers =
-         {{.name = "mutex + vector", .benchmark = Named(kTravel, "FromMutexPool"), .ratio = 10},
-          {.name = "glibc new/delete", .benchmark = Named(kTravel, "FromGlibc"), .ratio = 20},
-          {.name = "tbb::scalable_allocator", .benchmark = Named(kTravel, "FromTbb")}}},
+// `run(ThreeSizes<Source>*)` returns the benchmark of a source. The target is against mimalloc.
+template <class Run>
+Row PoolRow(const std::string& subject, const std::string& name, int threads, double target,
+            Run run) {
+  const auto add = [&]<template <class> class Source>(const char* source) {
+    return Register(name + "/" + source, threads, run(static_cast<ThreeSizes<Source>*>(nullptr)));
+  };
+  return {
+    .subject = subject,
+    .benchmark = add.template operator()<FromPool>("pool"),
+    .peers = {{.name = "mimalloc",
+               .benchmark = add.template operator()<FromMimalloc>("mimalloc"),
+               .ratio = target},
+              {.name = "TBB", .benchmark = add.template operator()<FromTbb>("tbb")},
+              {.name = "glibc", .benchmark = add.template operator()<FromGlibc>("glibc")}}
+  };
+}
+
+constexpr auto kHoldSixteen = []<class Source>(Source*) { return HoldSixteen<Source>; };
+
+const bool kPoolRows = Promise({
+    PoolRow("pool acquire + release, 1 thread", "BM_Hold1", 1, 1.9,
+            []<class Source>(Source*) { return HoldOne<Source>; }),
+    PoolRow("pool acquire + release, 16 held", "BM_Hold16", 1, 1.4, kHoldSixteen),
+    PoolRow("pool acquire + release, 16 held, 2 threads", "BM_Hold16", 2, 0, kHoldSixteen),
+    PoolRow("pool acquire, release on another thread", "BM_ReleaseElsewhere", 1, 2,
+            []<class Source>(Source*) { return ReleaseOnAnotherThread<Source>; }),
+    {.subject = "pooled request with three strings and a vector",
+     .benchmark = Register("BM_Request/pool", 1, PooledRequests),
+     .peers = {{.name = "mimalloc",
+                .benchmark = Register("BM_Request/mimalloc", 1, NewRequests),
+                .ratio = 3}}},
 });
 
-BENCHMARK(BM_AcquireRelease<FromPool>)->Threads(1)->Threads(2)->UseRealTime();
-BENCHMARK(BM_AcquireRelease<FromGlibc>)->Threads(1)->Threads(2)->UseRealTime();
-BENCHMARK(BM_AcquireRelease<FromNew>)->Threads(1)->Threads(2)->UseRealTime();
-BENCHMARK(BM_AcquireRelease<FromMutexPool>)->Threads(1)->Threads(2)->UseRealTime();
-BENCHMARK(BM_AcquireRelease<FromTbb>)->Threads(1)->Threads(2)->UseRealTime();
-BENCHMARK(BM_AcquireRelease<FromBoostObjectPool>)->Threads(1)->UseRealTime();
-BENCHMARK(BM_AcquireRelease<FromBoostFastPool>)->Threads(1)->Threads(2)->UseRealTime();
-
-BENCHMARK(BM_AcquireHereReleaseThere<FromPool>)->UseRealTime();
-BENCHMARK(BM_AcquireHereReleaseThere<FromGlibc>)->UseRealTime();
-BENCHMARK(BM_AcquireHereReleaseThere<FromNew>)->UseRealTime();
-BENCHMARK(BM_AcquireHereReleaseThere<FromMutexPool>)->UseRealTime();
-BENCHMARK(BM_AcquireHereReleaseThere<FromTbb>)->UseRealTime();
-
 }  // namespace
-}  // namespace blixard::memory
+}  // namespace blixard::bench

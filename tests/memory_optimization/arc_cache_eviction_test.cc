@@ -146,11 +146,9 @@ Ratios RunTrace(const bench::TraceOptions& options, size_t entries) {
   uint64_t lru_hits = 0;
   for (const uint64_t key : trace) {
     EXPECT_TRUE(cache.GetOrCreate(key, [key] { return key; }).ok());
-    if (lru.Find(key) != nullptr) {
-      ++lru_hits;
-    } else {
-      lru.Put(key, key);
-    }
+    bool is_hit = true;
+    lru.GetOrCreate(key, [&] { return is_hit = false, key; });
+    lru_hits += is_hit ? 1 : 0;
   }
   return {.arc = cache.Stats().HitRatio(),
           .lru = static_cast<double>(lru_hits) / static_cast<double>(trace.size())};

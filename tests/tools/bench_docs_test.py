@@ -61,8 +61,8 @@ class UpdateTest(unittest.TestCase):
             self.assertIn(f"| {subject} |", self.docs.read_text("utf-8"))
 
     def test_shows_a_result_once_without_its_unfair_baselines(self) -> None:
-        subject = "pool acquire, release on another thread"
-        unfair = [result(subject, peer) for peer in ("glibc new/delete", "tbb")]
+        subject = "VMs placed, Azure"
+        unfair = [result(subject, peer) for peer in ("first fit", "threshold")]
         update(self.root, self.results + unfair, "new\n")
         self.assertEqual(
             self.docs.read_text("utf-8"),
