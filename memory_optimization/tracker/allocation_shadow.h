@@ -1,7 +1,7 @@
 // A note beside every block, found by its address and kept apart from it: nothing is added to a
 // block, its alignment and usable size stay as they are, blocks from before the tracking began
 // simply have none, and a stray write of the program cannot damage it. One note per 16 bytes of
-// address space, in leaves of 32 MiB that cover 32 MiB each; only pages with notes in them take
+// address space, in leaves of 64 MiB that cover 64 MiB each; only pages with notes in them take
 // memory. (The idea of shadow memory: Nethercote and Seward, "How to Shadow Every Byte of Memory
 // Used by a Program", 2007.)
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_TRACKER_ALLOCATION_SHADOW_H_
@@ -76,8 +76,8 @@ class NoteSlot {
 };
 static_assert(sizeof(NoteSlot) == 16);
 
-inline constexpr int kLeafBits = 25;
-inline constexpr int kAddressBits = 47;  // of user space on x86-64
+inline constexpr int kLeafBits = 26;
+inline constexpr int kAddressBits = 48;  // of user space on AArch64; x86-64 has 47
 inline constexpr uint64_t kLeafBytes = uint64_t{1} << kLeafBits;
 
 struct ShadowLeaf {
@@ -91,7 +91,7 @@ extern ShadowLeaf* shadow_leaves[uint64_t{1} << (kAddressBits - kLeafBits)];
 // throws its mapping away.
 ShadowLeaf* AddLeaf(ShadowLeaf*& leaf);
 
-// x86-64 gives programs addresses below 2^47 unless they ask for more, which the allocator beneath
+// Linux gives programs addresses below 2^48 unless they ask for more, which the allocator beneath
 // does not.
 inline uint64_t LeafIndex(const void* block) {
   return reinterpret_cast<uintptr_t>(block) << (64 - kAddressBits) >>
