@@ -14,8 +14,9 @@ struct SiteOptions {
   // distributed distances: a Poisson process, so that the estimates of a report have no bias
   // however regular the program is. Allocations of 0 bytes are never sampled.
   uint64_t mean_sample_bytes = 512 * 1024;
-  // Return addresses kept of a call site, 1 to kMaxSiteFrames; 0: kMaxSiteFrames of a sampled one,
-  // 5 where every allocation pays for the walk. Places that differ further out only are one site.
+  // Return addresses kept of a call site, 1 to kMaxSiteFrames; 0: kMaxSiteFrames when sampling,
+  // otherwise 16, which reaches past an unoptimized standard container. Stacks that differ only
+  // further out are one site.
   int max_frames = 0;
 };
 

@@ -1,10 +1,9 @@
 // The symbols that the hook replaces: operator new and delete in every form and C malloc with its
-// kind. Each jumps through an entry of one table (allocation_entries.h) and leaves no frame of its
-// own: the caller's is what the walk of the stack finds. Linked by --config=allocation-tracking, or
-// as the `malloc` of one test.
+// kind. Each but posix_memalign jumps through an entry of one table (allocation_entries.h) and
+// leaves no frame of its own, so a call site begins at its caller. Linked by
+// --config=allocation-tracking, or as the `malloc` of one test.
 #include <malloc.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -100,6 +99,16 @@ void* aligned_alloc(size_t alignment, size_t size) noexcept {
     return nullptr;
   }
   return Go(entries.c_memalign, alignment, size);
+}
+
+int posix_memalign(void** memory, size_t alignment, size_t size) noexcept {
+  if (!std::has_single_bit(alignment) || alignment % sizeof(void*) != 0) return EINVAL;
+  const int saved_errno = errno;  // reports by its result only
+  void* const found = Go(entries.c_memalign, alignment, size);
+  errno = saved_errno;
+  if (found == nullptr) return ENOMEM;
+  *memory = found;
+  return 0;
 }
 
 void* valloc(size_t size) noexcept {

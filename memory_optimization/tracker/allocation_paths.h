@@ -90,8 +90,9 @@ class AllocatingPaths {
                     });
   }
 
-  [[gnu::always_inline]] static uint64_t Threshold(const ThreadRecord& record) {
-    return watch == Watch::kSampledSites ? record.next_sample : record.next_event;
+  [[gnu::always_inline]] static bool NeedsSlowPath(const ThreadRecord& record, size_t size) {
+    if constexpr (watch != Watch::kSampledSites) return !record.unguarded;
+    return Read(record.bytes) + size >= record.next_sample;  // a size that wraps is refused beneath
   }
 
   // What to ask for beneath.
@@ -102,8 +103,7 @@ class AllocatingPaths {
   template <class Beneath>
   [[gnu::always_inline]] static void* Allocate(const AllocationRequest& request, Beneath beneath) {
     ThreadRecord& record = *this_thread.record;
-    // A size that wraps around is refused beneath.
-    if (Read(record.bytes) + request.size >= Threshold(record)) [[unlikely]] {
+    if (NeedsSlowPath(record, request.size)) [[unlikely]] {
       return AllocateWatched(request.size, request.alignment, request.operator_new, request.frame,
                              beneath);
     }
@@ -113,7 +113,7 @@ class AllocatingPaths {
     Bump(record.allocations, 1);
     Bump(record.bytes, request.size);
     if constexpr (watch == Watch::kAllSites) {
-      NoteBlock(record, memory, request.size, request.frame);
+      NoteBlock(record, memory, request.size, 1, request.frame);
     }
     return memory;
   }
@@ -128,7 +128,7 @@ class AllocatingPaths {
   static void Count(const AllocationRequest& request, const void* memory, uint64_t weight) {
     ThreadRecord& record = *this_thread.record;
     CountAllocation(record, request.size);
-    if (weight != 0) NoteBlockSlowly(record, memory, request.size, weight, request.frame);
+    if (weight != 0) NoteBlock(record, memory, request.size, weight, request.frame);
   }
 
   // The request in registers, not by reference: it would have to be in memory on the fast path too.
@@ -177,23 +177,27 @@ class AllocatingPaths {
 // Where a freed block may have a note.
 enum class Notes : uint8_t { kNowhere, kOnPages, kAnywhere };
 
+// Out of line, so that freeing a block without a note needs no stack frame.
+template <bool count>
+[[gnu::noinline]] void FreeSlowly(void* memory) noexcept {
+  if constexpr (count) CountFree(RegisterThisThread());
+  SettleNote(*this_thread.record, TakeNote(memory));
+  BeneathFree(memory);
+}
+
 template <bool count, Notes notes>
 void FreePath(void* memory) noexcept {
   if (memory == nullptr) return;
-  ThreadRecord& record = *this_thread.record;
   if constexpr (count) {
-    if (record.shared) [[unlikely]] {
-      CountFree(RegisterThisThread());
-    } else {
-      Bump(record.frees, 1);
-    }
+    ThreadRecord& record = *this_thread.record;
+    if (record.shared) [[unlikely]]
+      return FreeSlowly<true>(memory);
+    Bump(record.frees, 1);
   }
-  if constexpr (notes == Notes::kOnPages) {
-    if (reinterpret_cast<uintptr_t>(memory) % kSampledAlignment == 0) [[unlikely]] {
-      SettleNote(*this_thread.record, TakeNote(memory));
-    }
+  const bool begins_page = reinterpret_cast<uintptr_t>(memory) % kSampledAlignment == 0;
+  if (notes == Notes::kAnywhere || (notes == Notes::kOnPages && begins_page)) {
+    return FreeSlowly<false>(memory);
   }
-  if constexpr (notes == Notes::kAnywhere) SettleNote(*this_thread.record, TakeNote(memory));
   BeneathFree(memory);
 }
 

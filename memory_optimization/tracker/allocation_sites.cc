@@ -20,8 +20,22 @@ bool PrepareSites() {
   return true;
 }
 
+void TellPending(SiteBook& book) {
+  const int64_t pending = book.pending.load(std::memory_order_relaxed);
+  const int64_t before = site_totals.live_bytes.fetch_add(pending, std::memory_order_relaxed);
+  const int64_t high = before + book.pending_high;
+  int64_t peak = site_totals.peak_bytes.load(std::memory_order_relaxed);
+  while (peak < high &&
+         !site_totals.peak_bytes.compare_exchange_weak(peak, high, std::memory_order_relaxed)) {
+  }
+  book.pending.store(0, std::memory_order_relaxed);
+  book.pending_high = 0;
+}
+
+namespace {
+
 // The shared record may be opened by two threads at once.
-SiteBook* OpenBook(ThreadRecord& record) {
+[[gnu::noinline]] SiteBook* MapBook(ThreadRecord& record) {
   SiteBook* book = record.published_sites.load(std::memory_order_acquire);
   if (book == nullptr) {
     SiteBook* const mapped = static_cast<SiteBook*>(MapZeroedPages(sizeof(SiteBook)));
@@ -36,43 +50,23 @@ SiteBook* OpenBook(ThreadRecord& record) {
   return book;
 }
 
-uint32_t FindSite(SiteBook& book, uint64_t hash, const void* frame, uintptr_t last) {
+// Null when the kernel has no memory for it.
+SiteBook* OpenBook(ThreadRecord& record) {
+  return record.sites != nullptr ? record.sites : MapBook(record);
+}
+
+// The index of the calling stack in the table of sites.
+uint32_t FindSite(const void* frame, UnwindCache* cache) {
   uintptr_t frames[kMaxSiteFrames];
-  const int capacity = site_settings.max_frames.load(std::memory_order_relaxed);
-  int depth = 0;
-  WalkFrames(frame, last, [&](uintptr_t address) {
-    frames[depth++] = address;
-    return depth < capacity;
-  });
-  const uint32_t site = site_table.load(std::memory_order_acquire)->FindOrAdd(hash, frames, depth);
-  if (site == kNoSite) {
-    site_totals.without_site.fetch_add(1, std::memory_order_relaxed);
-    return site;
-  }
-  if (this_thread.record->sites == &book) {
-    book.cache[hash / kCacheDivisor] = {.hash = hash, .site = site};
-  }
+  const int depth =
+      CaptureStack(frame, frames, site_settings.max_frames.load(std::memory_order_relaxed), cache);
+  uint64_t hash = 0;
+  for (int i = 0; i < depth; ++i) hash = (hash + frames[i]) * 0x9e3779b97f4a7c15;
+  const uint32_t site =
+      site_table.load(std::memory_order_acquire)->FindOrAdd(hash | 1, frames, depth);
+  if (site == kNoSite) site_totals.without_site.fetch_add(1, std::memory_order_relaxed);
   return site;
 }
-
-void TellPending(SiteBook& book) {
-  const int64_t pending = book.pending.load(std::memory_order_relaxed);
-  const int64_t before = site_totals.live_bytes.fetch_add(pending, std::memory_order_relaxed);
-  const int64_t high = before + book.pending_high;
-  int64_t peak = site_totals.peak_bytes.load(std::memory_order_relaxed);
-  while (peak < high &&
-         !site_totals.peak_bytes.compare_exchange_weak(peak, high, std::memory_order_relaxed)) {
-  }
-  book.pending.store(0, std::memory_order_relaxed);
-  book.pending_high = 0;
-}
-
-void RaisePending(SiteBook& book, int64_t pending) {
-  book.pending_high = pending;
-  if (pending > kPendingBytes) TellPending(book);
-}
-
-namespace {
 
 void Add(const ThreadRecord& record, std::atomic<uint64_t>& counter, uint64_t amount) {
   if (record.shared) {
@@ -82,31 +76,29 @@ void Add(const ThreadRecord& record, std::atomic<uint64_t>& counter, uint64_t am
   }
 }
 
-void AddLive(const ThreadRecord& record, SiteBook& book, int64_t bytes) {
+[[gnu::always_inline]] inline void AddLive(const ThreadRecord& record, SiteBook& book,
+                                           int64_t bytes) {
   if (record.shared) {
     site_totals.live_bytes.fetch_add(bytes, std::memory_order_relaxed);
   } else {
     const int64_t pending = book.pending.load(std::memory_order_relaxed) + bytes;
     book.pending.store(pending, std::memory_order_relaxed);
-    if (pending > book.pending_high) RaisePending(book, pending);
-    if (pending < -kPendingBytes) TellPending(book);
+    book.pending_high = std::max(book.pending_high, pending);
+    if (pending > kPendingBytes || pending < -kPendingBytes) TellPending(book);
   }
 }
 
 }  // namespace
 
-void NoteBlockSlowly(ThreadRecord& record, const void* block, size_t size, uint64_t weight,
-                     const void* frame) {
+void NoteBlock(ThreadRecord& record, const void* block, size_t size, uint64_t weight,
+               const void* frame) {
   SiteBook* const book = OpenBook(record);
   NoteSlot* const note = FindOrAddNote(block);
   if (book == nullptr || note == nullptr) {
     site_totals.without_note.fetch_add(weight, std::memory_order_relaxed);
     return;
   }
-  const uintptr_t last = LastFrame(this_thread, frame);
-  const uint64_t hash =
-      HashStack(frame, last, site_settings.max_frames.load(std::memory_order_relaxed));
-  const uint32_t site = FindSite(*book, hash, frame, last);
+  const uint32_t site = FindSite(frame, record.shared ? nullptr : &book->unwind_cache);
   note->Put(BlockNote({.size = size,
                        .site = site,
                        .owner_tag = OwnerTag(record.index, weight),
@@ -121,7 +113,8 @@ void PutNoteBack(const void* block, const BlockNote& taken) {
   if (!taken.empty()) FindNote(block)->Put(taken);
 }
 
-void SettleNoteSlowly(ThreadRecord& record, BlockNote taken) {
+void SettleNote(ThreadRecord& record, BlockNote taken) {
+  if (taken.empty()) return;
   SiteBook* const book = OpenBook(record);
   if (book == nullptr) return;
   const bool own = !record.shared && taken.owner_tag() == OwnerTag(record.index, taken.weight());

@@ -40,21 +40,12 @@ struct alignas(128) SiteCounts {
 };
 static_assert(sizeof(SiteCounts) == 128);
 
-struct CachedSite {
-  uint64_t hash;
-  uint64_t site;
-};
-// Indexed by the highest bits of a hash: multiplication mixes upwards.
-inline constexpr uint64_t kCachedSites = 1024;
-inline constexpr uint64_t kCacheDivisor = (~uint64_t{0} / kCachedSites) + 1;
-
 // The books of one thread record, mapped when it first notes a block.
 struct SiteBook {
   // Change of the live bytes since it was last told to the process, and the highest it was since.
   std::atomic<int64_t> pending;
   int64_t pending_high;
-  // Sites met lately: the way to the common table is taken once per site and thread, mostly.
-  CachedSite cache[kCachedSites];
+  UnwindCache unwind_cache;
   SiteCounts counts[kMaxSites];
 };
 
@@ -84,16 +75,8 @@ extern std::atomic<Sites*> site_table;
 // Maps the table of sites; false when the kernel has no address space for it.
 bool PrepareSites();
 
-// Null when the kernel has no memory for it.
-SiteBook* OpenBook(ThreadRecord& record);
-
-// The index of the site whose return addresses have this hash, from the table of sites.
-uint32_t FindSite(SiteBook& book, uint64_t hash, const void* frame, uintptr_t last);
-
 // Tells the change of the live bytes to the process.
 void TellPending(SiteBook& book);
-// Remembers a new highest change; tells it when it is large.
-void RaisePending(SiteBook& book, int64_t pending);
 
 // How many allocations this one of `size` bytes stands for if it is in the sample, 0 if it is not.
 // The sampled bytes are a Poisson process; the weight of an allocation that is hit is 1 / P(one of
@@ -101,51 +84,10 @@ void RaisePending(SiteBook& book, int64_t pending);
 // counted.
 uint64_t DrawSampleWeight(ThreadRecord& record, size_t size);
 
-// Hash of the return addresses from `frame` on; never 0. Two sites share all 64 bits with a
-// probability of about 2^-64: then, and only then, they are counted as one.
-[[gnu::always_inline]] inline uint64_t HashStack(const void* frame, uintptr_t last,
-                                                 int max_frames) {
-  uint64_t hash = 0;
-  WalkFrames(frame, last, [&](uintptr_t address) {
-    hash = (hash + address) * 0x9e3779b97f4a7c15;
-    return --max_frames != 0;
-  });
-  return hash | 1;
-}
-
 // Writes the note of a block just allocated and counts it for its site; after the thread's own
 // counters.
-void NoteBlockSlowly(ThreadRecord& record, const void* block, size_t size, uint64_t weight,
-                     const void* frame);
-
-// The same with weight 1, where everything is where it was last time: record, book and leaf exist,
-// the site is in the cache. Everything else starts again in NoteBlockSlowly, so that nothing has to
-// be kept across calls here.
-[[gnu::always_inline]] inline void NoteBlock(ThreadRecord& record, const void* block, size_t size,
-                                             const void* frame) {
-  SiteBook* const book = record.sites;
-  NoteSlot* const note = FindNote(block);
-  const bool prepared = book != nullptr && note != nullptr && OnOwnStack(this_thread, frame);
-  if (!prepared) [[unlikely]]
-    return NoteBlockSlowly(record, block, size, 1, frame);
-  const uint64_t hash = HashStack(frame, this_thread.stack_last,
-                                  site_settings.max_frames.load(std::memory_order_relaxed));
-  const CachedSite& cached = book->cache[hash / kCacheDivisor];
-  if (cached.hash != hash) [[unlikely]]
-    return NoteBlockSlowly(record, block, size, 1, frame);
-  note->Put(BlockNote({.size = size,
-                       .site = cached.site,
-                       .owner_tag = record.owner_tag,
-                       .allocations = Read(record.allocations)}));
-  SiteCounts& counts = book->counts[cached.site];
-  Bump(counts.allocations, 1);
-  Bump(counts.bytes, size);
-  const int64_t pending =
-      book->pending.load(std::memory_order_relaxed) + static_cast<int64_t>(size);
-  book->pending.store(pending, std::memory_order_relaxed);
-  if (pending > book->pending_high) [[unlikely]]
-    RaisePending(*book, pending);
-}
+void NoteBlock(ThreadRecord& record, const void* block, size_t size, uint64_t weight,
+               const void* frame);
 
 // Takes the note of a block that is about to be freed; an empty one if it has none.
 [[gnu::always_inline]] inline BlockNote TakeNote(const void* block) {
@@ -156,25 +98,8 @@ void NoteBlockSlowly(ThreadRecord& record, const void* block, size_t size, uint6
 // The block was not freed after all.
 void PutNoteBack(const void* block, const BlockNote& taken);
 
-// Counts a freed block for its site. The first is for any record and note, the second faster for a
-// note of weight 1 that the freeing thread wrote.
-void SettleNoteSlowly(ThreadRecord& record, BlockNote taken);
-
-[[gnu::always_inline]] inline void SettleNote(ThreadRecord& record, BlockNote taken) {
-  if (taken.empty()) return;
-  SiteBook* const book = record.sites;  // null for the shared record
-  if (taken.owner_tag() != record.owner_tag || book == nullptr) [[unlikely]] {
-    return SettleNoteSlowly(record, taken);
-  }
-  SiteCounts& counts = book->counts[taken.site()];
-  Bump(counts.freed_bytes, taken.size());
-  Bump(counts.lifetimes[LifetimeClass(taken.Since(Read(record.allocations)))], 1);
-  const int64_t pending =
-      book->pending.load(std::memory_order_relaxed) - static_cast<int64_t>(taken.size());
-  book->pending.store(pending, std::memory_order_relaxed);
-  if (pending < -kPendingBytes) [[unlikely]]
-    TellPending(*book);
-}
+// Counts a freed block for its site, unless its note is empty.
+void SettleNote(ThreadRecord& record, BlockNote taken);
 
 }  // namespace blixard::memory::internal
 

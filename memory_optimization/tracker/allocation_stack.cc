@@ -1,117 +1,94 @@
 #include "memory_optimization/tracker/allocation_stack.h"
 
-#include <fcntl.h>
-#include <sys/resource.h>
-#include <sys/syscall.h>
-#include <unistd.h>
+#include <link.h>
+#include <unwind.h>
 
-#include <algorithm>
-#include <cerrno>
-#include <cstddef>
-#include <cstdint>
+#include <cstring>
+
+#include "memory_optimization/tracker/allocation_threads.h"
 
 namespace blixard::memory::internal {
 namespace {
 
-struct Mapping {
-  uintptr_t low = 0;
-  uintptr_t high = 0;
+using Slot = UnwindCache::Slot;
+
+// A slot may be part of another object by now.
+[[gnu::no_sanitize_address]] uintptr_t ReadSlot(Slot slot) { return *slot; }
+
+struct Unwinding {
+  Slot first;  // frames below it are the tracker's own
+  uintptr_t* addresses;
+  int capacity;
+  UnwindCache* cache;
+  int depth = 0;
+  Slot previous = nullptr;  // holds addresses[depth - 1]; null if that is stored elsewhere
+
+  void Link(Slot next) const {
+    if (previous == nullptr) return;
+    cache->Add({.slot = previous, .address = addresses[depth - 1], .next = next});
+  }
 };
 
-// Reads "7f01-7f02 rw-p ...\n" line by line, however the reads cut it.
-class MappingParser {
- public:
-  // True when `letter` completed a mapping, which `mapping()` then is.
-  bool Take(char letter) {
-    if (letter == '\n') {
-      part_ = kLow;
-      mapping_ = {};
-      return false;
-    }
-    if (part_ == kRest) return false;
-    if (letter == '-') {
-      part_ = kHigh;
-      return false;
-    }
-    if (letter == ' ') {
-      part_ = kRest;
-      return true;
-    }
-    uintptr_t& value = part_ == kLow ? mapping_.low : mapping_.high;
-    value = value * 16 + static_cast<uintptr_t>(letter <= '9' ? letter - '0' : letter - 'a' + 10);
-    return false;
+_Unwind_Reason_Code TakeFrame(_Unwind_Context* context, void* argument) {
+  Unwinding& unwinding = *static_cast<Unwinding*>(argument);
+  const uintptr_t address = _Unwind_GetIP(context);
+  // A call pushes its return address just below the canonical frame address.
+  const Slot slot = reinterpret_cast<Slot>(_Unwind_GetCFA(context)) - 1;
+  if (address == 0 || (unwinding.depth == 0 && slot < unwinding.first)) return _URC_NO_REASON;
+  const bool cacheable = unwinding.cache != nullptr && ReadSlot(slot) == address;
+  if (cacheable) unwinding.Link(slot);
+  if (unwinding.depth == unwinding.capacity) {
+    unwinding.previous = nullptr;
+    return _URC_END_OF_STACK;
   }
-  const Mapping& mapping() const { return mapping_; }
-
- private:
-  enum Part { kLow, kHigh, kRest };
-  Part part_ = kLow;
-  Mapping mapping_;
-};
-
-Mapping FindMapping(uintptr_t address) {
-  const int maps = open("/proc/self/maps", O_RDONLY | O_CLOEXEC);
-  if (maps < 0) return {};
-  MappingParser parser;
-  Mapping found;
-  char text[1024];
-  ssize_t length = 0;
-  while (found.high == 0 && (length = read(maps, text, sizeof(text))) > 0) {
-    for (ssize_t i = 0; i < length && found.high == 0; ++i) {
-      if (!parser.Take(text[i])) continue;
-      const Mapping& mapping = parser.mapping();
-      if (mapping.low <= address && address < mapping.high) found = mapping;
-    }
-  }
-  close(maps);
-  return found;
+  unwinding.previous = cacheable ? slot : nullptr;
+  unwinding.addresses[unwinding.depth++] = address;
+  return _URC_NO_REASON;
 }
 
-bool IsMainThread() { return syscall(SYS_gettid) == getpid(); }
+// libgcc calls malloc under the lock of its unwinder, for tables that a JIT compiler registered.
+bool IsInLibgcc([[maybe_unused]] uintptr_t address) {
+#ifdef DLFO_STRUCT_HAS_EH_DBASE  // glibc 2.35; dladdr would take the loader's lock
+  dl_find_object object;
+  return _dl_find_object(reinterpret_cast<void*>(address), &object) == 0 &&
+         std::strstr(object.dlfo_link_map->l_name, "libgcc_s.so") != nullptr;
+#else
+  return false;
+#endif
+}
 
-// The main thread's stack grows: what is below its mapping today may be stack tomorrow.
-uintptr_t LowestOfMainStack(const Mapping& mapping) {
-  rlimit limit = {};
-  constexpr uintptr_t kUnlimited = uintptr_t{1} << 30;
-  if (getrlimit(RLIMIT_STACK, &limit) != 0) return mapping.low;
-  const uintptr_t size = std::min<uintptr_t>(limit.rlim_cur, kUnlimited);
-  return std::min(mapping.low, mapping.high > size ? mapping.high - size : 0);
+[[gnu::noinline]] int Unwind(Slot first, uintptr_t* addresses, int capacity, UnwindCache* cache) {
+  addresses[0] = *first;
+  if (this_thread.unwinding || IsInLibgcc(*first)) return 1;
+  Unwinding unwinding = {
+      .first = first, .addresses = addresses, .capacity = capacity, .cache = cache};
+  this_thread.unwinding = true;
+  _Unwind_Backtrace(TakeFrame, &unwinding);
+  this_thread.unwinding = false;
+  unwinding.Link(nullptr);
+  return unwinding.depth == 0 ? 1 : unwinding.depth;
 }
 
 }  // namespace
 
-void FindStackBounds(ThreadState& thread) {
-  const int saved_errno = errno;  // malloc that succeeds leaves errno alone
-  const uintptr_t here = reinterpret_cast<uintptr_t>(__builtin_frame_address(0));
-  const Mapping mapping = FindMapping(here);
-  uintptr_t high = mapping.high;
-  thread.stack_low = mapping.low;
-  if (IsMainThread()) {
-    thread.stack_low = LowestOfMainStack(mapping);
-  } else {
-    // The C library puts a thread's own data at the top of its stack. A mapping behind that may
-    // have merged with the stack's and may go away.
-    const uintptr_t own_data = reinterpret_cast<uintptr_t>(__builtin_thread_pointer());
-    if (here < own_data) high = std::min(high, own_data);
+void UnwindCache::Add(const Step& step) {
+  if (size_ == kSteps / 4 * 3) std::memset(this, 0, sizeof(*this));
+  Step& place = Probe(step.slot, step.address);
+  if (place.slot == nullptr) ++size_;
+  place = step;
+}
+
+int CaptureStack(const void* frame, uintptr_t* addresses, int capacity, UnwindCache* cache) {
+  const Slot first = static_cast<Slot>(frame) + 1;  // above the saved frame pointer
+  if (cache == nullptr) return Unwind(first, addresses, capacity, nullptr);
+  int depth = 0;
+  for (Slot slot = first; slot != nullptr && depth < capacity; ++depth) {
+    addresses[depth] = ReadSlot(slot);
+    const UnwindCache::Step* const step = cache->Find(slot, addresses[depth]);
+    if (step == nullptr) return Unwind(first, addresses, capacity, cache);
+    slot = step->next;
   }
-  // {1, 1} holds no frame: looked up, in vain.
-  if (high == 0) thread.stack_low = 1;
-  thread.stack_last = high == 0 ? 1 : high - sizeof(StackFrame);
-  errno = saved_errno;
-}
-
-uintptr_t LastFrame(ThreadState& thread, const void* frame) {
-  if (thread.stack_last == 0) FindStackBounds(thread);
-  return OnOwnStack(thread, frame) ? thread.stack_last : reinterpret_cast<uintptr_t>(frame);
-}
-
-int CaptureStack(const void* frame, uintptr_t* addresses, int capacity) {
-  int count = 0;
-  WalkFrames(frame, LastFrame(this_thread, frame), [&](uintptr_t address) {
-    addresses[count++] = address;
-    return count < capacity;
-  });
-  return count;
+  return depth;
 }
 
 }  // namespace blixard::memory::internal

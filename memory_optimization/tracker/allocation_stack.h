@@ -1,57 +1,59 @@
-// Return addresses of the calling thread, by following frame pointers (-fno-omit-frame-pointer,
-// which .bazelrc sets): some nanoseconds, no table, no lock, no allocation. A function built
-// without frame pointers hides its caller, and a register reused for data ends the walk; what is
-// never done is to read outside of the thread's own stack.
+// Return addresses of the calling thread. The compiler runtime's unwinder, which C++ exceptions use
+// too, finds them in the unwind tables, so no code needs frame pointers. A function without such a
+// table ends the stack. Called from inside malloc.
 #ifndef BLIXARD_MEMORY_OPTIMIZATION_TRACKER_ALLOCATION_STACK_H_
 #define BLIXARD_MEMORY_OPTIMIZATION_TRACKER_ALLOCATION_STACK_H_
 
 #include <cstdint>
 
-#include "memory_optimization/tracker/allocation_threads.h"
-
 namespace blixard::memory::internal {
 
-// Finds the bounds of the stack that the caller runs on, once per thread. Reads /proc/self/maps
-// with plain system calls: pthread_getattr_np allocates. Without /proc the bounds stay empty and
-// every walk ends after its first address.
-void FindStackBounds(ThreadState& thread);
+// Remembers the unwinder's steps on one thread, because a step costs over 1,000 instructions.
+//
+// A return address and the stack slot that holds it identify a call at one stack position. They
+// determine the slot of the next return address, so a known stack is read slot by slot. Only alloca
+// can move that slot. The old slot then holds no known call, and the unwinder runs again; or it
+// still holds an earlier caller, which is reported instead. Only x86-64 keeps every return address
+// where the unwinder's results locate it. Elsewhere, most stacks are unwound every time.
+//
+// Zero-filled memory is an empty cache. Not thread-safe.
+class UnwindCache {
+ public:
+  using Slot = const uintptr_t*;
+  struct Step {
+    Slot slot;  // null: unused
+    uintptr_t address;
+    Slot next;  // null: the outermost frame
+  };
 
-// What a frame pointer points at.
-struct [[gnu::packed, gnu::may_alias]] StackFrame {
-  uintptr_t caller;
-  uintptr_t return_address;
+  // Returns null if the step is unknown.
+  const Step* Find(Slot slot, uintptr_t address) {
+    const Step& step = Probe(slot, address);
+    return step.slot != nullptr ? &step : nullptr;
+  }
+  // Empties the cache when it is three quarters full.
+  void Add(const Step& step);
+
+ private:
+  static constexpr int kIndexBits = 14;
+  static constexpr uint32_t kSteps = 1 << kIndexBits;
+
+  Step& Probe(Slot slot, uintptr_t address) {
+    const uint64_t hash = (reinterpret_cast<uintptr_t>(slot) << 20 ^ address) * 0x9e3779b97f4a7c15;
+    for (uint64_t index = hash >> (64 - kIndexBits);; index = (index + 1) % kSteps) {
+      Step& step = steps_[index];
+      if ((step.slot == slot && step.address == address) || step.slot == nullptr) return step;
+    }
+  }
+
+  uint32_t size_;
+  Step steps_[kSteps];
 };
 
-// Calls `take(address)` for return addresses, innermost first, until it returns false, the stack
-// ends at `last`, or a frame lies where none can: a caller's frame is above its callee's. `frame`
-// is the frame of a function still running. Data in the register instead of a frame pointer may be
-// unaligned: within the stack that is harmless to read.
-template <class Take>
-[[gnu::always_inline]] inline void WalkFrames(const void* frame, uintptr_t last, Take take) {
-  uintptr_t at = reinterpret_cast<uintptr_t>(frame);
-  while (true) {
-    const StackFrame* const here = reinterpret_cast<const StackFrame*>(at);
-    if (!take(here->return_address)) return;
-    const uintptr_t caller = here->caller;
-    if (caller <= at || caller > last) return;
-    at = caller;
-  }
-}
-
-// Whether the stack that `frame` is on is known to be the thread's own.
-[[gnu::always_inline]] inline bool OnOwnStack(const ThreadState& thread, const void* frame) {
-  const uintptr_t at = reinterpret_cast<uintptr_t>(frame);
-  return at >= thread.stack_low && at <= thread.stack_last;
-}
-
-// Where the last frame of a walk of the calling thread from `frame` may be. On a stack that is not
-// the thread's own (a signal's, a fibre's) that is `frame` itself: nothing tells where such a stack
-// ends.
-// Looks the bounds up if nobody did.
-uintptr_t LastFrame(ThreadState& thread, const void* frame);
-
-// The frames from `frame` on, innermost first; their number, at most `capacity`.
-int CaptureStack(const void* frame, uintptr_t* addresses, int capacity);
+// Writes the return addresses from `frame` on, innermost first, and returns their number, from 1 to
+// `capacity`. `frame` is the __builtin_frame_address(0) of a running function. `cache` may be null.
+int CaptureStack(const void* frame, uintptr_t* addresses, int capacity,
+                 UnwindCache* cache = nullptr);
 
 }  // namespace blixard::memory::internal
 

@@ -29,7 +29,7 @@ absl::Status Check(const SiteOptions& options) {
 
 int FramesFor(AllocationTracking tracking, const SiteOptions& options) {
   if (options.max_frames != 0) return options.max_frames;
-  return tracking == AllocationTracking::kAllSites ? 5 : kMaxSiteFrames;
+  return tracking == AllocationTracking::kAllSites ? 16 : kMaxSiteFrames;
 }
 
 absl::Status UseOptions(AllocationTracking tracking, const SiteOptions& options) {

@@ -10,11 +10,11 @@ namespace internal {
 // Zero-initialised, all of them, so that the table costs address space and no memory until used.
 constinit ThreadRecord thread_records[kMaxTrackedThreads] = {};
 constinit std::atomic<int> used_thread_records = 0;
-// next_event 0: whoever counts here takes the slow path, which tries to find a record of its own.
+// A thread that counts here takes the slow path, which tries to find it a record of its own.
 constinit ThreadRecord shared_record = {.allocations = 0,
                                         .frees = 0,
                                         .bytes = 0,
-                                        .next_event = 0,
+                                        .unguarded = false,
                                         .next_sample = 0,
                                         .sample_at = 0,
                                         .sample_draws = 0,
@@ -22,7 +22,6 @@ constinit ThreadRecord shared_record = {.allocations = 0,
                                         .published_sites = nullptr,
                                         .claimed = true,
                                         .index = kMaxTrackedThreads,
-                                        .owner_tag = OwnerTag(kMaxTrackedThreads, 1),
                                         .shared = true};
 
 BLIXARD_FAST_TLS constinit thread_local ThreadState this_thread = {.record = &shared_record};
@@ -67,7 +66,6 @@ ThreadRecord* ClaimRecord() {
       continue;
     }
     record.index = static_cast<uint32_t>(i);
-    record.owner_tag = OwnerTag(record.index, 1);
     int used = used_thread_records.load(std::memory_order_relaxed);
     while (used <= i && !used_thread_records.compare_exchange_weak(
                             used, i + 1, std::memory_order_release, std::memory_order_relaxed)) {
@@ -91,7 +89,7 @@ ThreadRecord& RegisterThisThread() {
 
 void ExpectEvents(ThreadRecord& record, bool guarded) {
   if (record.shared) return;  // always on the slow path
-  record.next_event = guarded ? 0 : kNoEvent;
+  record.unguarded = !guarded;
   record.next_sample = guarded ? 0 : record.sample_at;
 }
 

@@ -6,7 +6,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <limits>
 
 #include "memory_optimization/allocation_counts.h"
 #include "memory_optimization/threads/tls_model.h"
@@ -16,7 +15,6 @@ namespace blixard::memory::internal {
 class AllocationGuardBase;
 struct SiteBook;
 
-inline constexpr uint64_t kNoEvent = std::numeric_limits<uint64_t>::max();
 // Threads that have a record of their own at one time. Those beyond share one record, with locked
 // instructions: the totals stay exact, but trackers refuse to work there.
 inline constexpr int kMaxTrackedThreads = 4096;
@@ -37,18 +35,16 @@ struct alignas(64) ThreadRecord {
   std::atomic<uint64_t> allocations;
   std::atomic<uint64_t> frees;
   std::atomic<uint64_t> bytes;
-  // The allocation that lifts `bytes` to this value takes the slow path: 0 while a guard watches.
-  uint64_t next_event;
-  // The same for sampling, where the next sample may come first.
+  bool unguarded;  // false: every allocation takes the slow path
+  // When sampling, the allocation that lifts `bytes` to this value does too; 0 while guarded.
   uint64_t next_sample;
   uint64_t sample_at;     // `bytes` of the next sample; 0: not drawn yet
   uint64_t sample_draws;  // random numbers drawn for it so far
   SiteBook* sites;        // created by its thread, read by reports through `published_sites`
   std::atomic<SiteBook*> published_sites;
   std::atomic<bool> claimed;
-  uint32_t index;      // in thread_records, kMaxTrackedThreads for the shared one; set when claimed
-  uint64_t owner_tag;  // OwnerTag(index, 1)
-  bool shared;         // not one thread's: add with locked instructions
+  uint32_t index;  // in thread_records, kMaxTrackedThreads for the shared one; set when claimed
+  bool shared;     // not one thread's: add with locked instructions
 };
 
 // Of one thread. Constant-initialised and trivially destructible, so that it counts from the first
@@ -58,9 +54,7 @@ struct ThreadState {
   ThreadRecord* record;
   AllocationGuardBase* guard = nullptr;  // the innermost
   bool ended = false;                    // the record was returned: the last moments of the thread
-  // Of the thread's stack: its lowest byte (0: not looked up yet) and its highest possible frame.
-  uintptr_t stack_low = 0;
-  uintptr_t stack_last = 0;
+  bool unwinding = false;                // inside the unwinder, which may call malloc itself
 };
 
 extern ThreadRecord shared_record;
@@ -70,7 +64,7 @@ BLIXARD_FAST_TLS extern constinit thread_local ThreadState this_thread;
 // The record is returned when the thread ends.
 ThreadRecord& RegisterThisThread();
 
-// Keeps `next_event` and `next_sample` right after a guard came or went.
+// Keeps `unguarded` and `next_sample` right after a guard came or went.
 void ExpectEvents(ThreadRecord& record, bool guarded);
 
 inline uint64_t Read(const std::atomic<uint64_t>& counter) {

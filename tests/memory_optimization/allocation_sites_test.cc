@@ -14,6 +14,7 @@
 #include "memory_optimization/allocation_report.h"
 #include "memory_optimization/allocation_switch.h"
 #include "memory_optimization/allocation_tracker.h"
+#include "memory_optimization/tracker/allocation_shadow.h"
 #include "memory_optimization/tracker/allocation_symbols.h"
 
 namespace blixard::memory {
@@ -94,12 +95,13 @@ TEST_F(AllocationSitesTest, TheStackLeadsToTheTest) {
   ::operator delete(SiteOfExactCounts(8));
   bool found = false;
   for (const AllocationSite& site : CollectAllocationReport().sites) {
-    if (site.frames.size() < 2) continue;
-    EXPECT_LE(site.frames.size(), 5u);
-    found =
-        found ||
-        (internal::SymbolOf(site.frames[0]).find("SiteOfExactCounts") != std::string::npos &&
-         internal::SymbolOf(site.frames[1]).find("TheStackLeadsToTheTest") != std::string::npos);
+    if (site.frames.size() < 2 ||
+        internal::SymbolOf(site.frames[0]).find("SiteOfExactCounts") == std::string::npos ||
+        internal::SymbolOf(site.frames[1]).find("TheStackLeadsToTheTest") == std::string::npos) {
+      continue;
+    }
+    EXPECT_EQ(site.frames.size(), 3u);
+    found = true;
   }
   EXPECT_TRUE(found);
 }
@@ -268,6 +270,14 @@ TEST_F(AllocationSitesTest, OffCountsNothing) {
   EXPECT_EQ(counts.allocations, 0u);
   EXPECT_FALSE(counts.counted);
   EXPECT_FALSE(AllocationTracker::Counting());
+}
+
+// AArch64 has 48 address bits. Only the addresses are used, so any machine can check this.
+TEST_F(AllocationSitesTest, BlocksThatDifferInOneAddressBitHaveTheirOwnNotes) {
+  const auto note_of = [](uintptr_t address) {
+    return internal::FindOrAddNote(reinterpret_cast<const void*>(address));
+  };
+  for (int bit = 4; bit < 48; ++bit) EXPECT_NE(note_of(uintptr_t{1} << bit), note_of(0)) << bit;
 }
 
 TEST_F(AllocationSitesTest, OptionsOutOfRangeAreRefused) {
