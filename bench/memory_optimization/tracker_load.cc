@@ -3,6 +3,11 @@
 #include <array>
 #include <cstddef>
 #include <cstring>
+#include <map>
+#include <sstream>
+#include <string>
+#include <utility>
+#include <vector>
 
 namespace blixard::bench {
 namespace {
@@ -76,6 +81,27 @@ uint64_t Mix(uint64_t value) {
 }
 
 }  // namespace
+
+size_t RunInventoryLoad(int vms) {
+  std::stringstream csv;
+  for (int vm = 0; vm < vms; ++vm) {
+    csv << "web-frontend-" << std::string(1 + vm % 24, 'x') << vm << ",node-in-rack-and-zone-"
+        << vm % 100 << ",ubuntu-24.04-server\n";
+  }
+  std::vector<std::vector<std::string>> rows;
+  for (std::string line; std::getline(csv, line);) {
+    std::istringstream cells(line);
+    rows.emplace_back();
+    for (std::string cell; std::getline(cells, cell, ',');) rows.back().push_back(std::move(cell));
+  }
+  std::map<std::string, std::vector<std::string>> by_node;
+  for (const std::vector<std::string>& row : rows) by_node[row[1]].push_back(row[0]);
+  std::string report;
+  for (const auto& [node, names] : by_node) {
+    for (const std::string& name : names) report += name + " runs on " + node + "\n";
+  }
+  return report.size();
+}
 
 uint64_t RunTrackerLoad(uint64_t seed) { return Serve(Mix(seed)); }
 

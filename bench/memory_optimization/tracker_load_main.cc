@@ -2,6 +2,9 @@
 // of many short stretches. Started by tracker_overhead, built with the allocation hook and without.
 //
 //   tracker_load MODE MILLISECONDS        MODE: plain, off, counts, sampled, all
+//   tracker_load MODE inventory|requests  runs a fixed amount of that load, for Callgrind
+#include <valgrind/callgrind.h>
+
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
@@ -9,6 +12,7 @@
 #include <cstdlib>
 #include <iostream>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -43,6 +47,24 @@ bool Switch(std::string_view mode) {
   return status.ok();
 }
 
+// mimalloc retires a page when its last block is freed. Without these blocks, that cost would
+// depend on the sizes that each program happens to hold at startup, and exceed the tracker's own.
+std::vector<std::unique_ptr<char[]>> HoldEverySize() {
+  std::vector<std::unique_ptr<char[]>> blocks;
+  for (size_t size = 8; size <= 1024; size += 8) blocks.push_back(std::make_unique<char[]>(size));
+  return blocks;
+}
+
+void RunCounted(std::string_view load) {
+  CALLGRIND_TOGGLE_COLLECT;
+  if (load == "inventory") {
+    for (int i = 0; i < 3; ++i) RunInventoryLoad(5'000);
+  } else {
+    for (int i = 0; i < 20'000; ++i) RunTrackerLoad(i % 64);
+  }
+  CALLGRIND_TOGGLE_COLLECT;
+}
+
 double NanosecondsOfARound(std::chrono::milliseconds time) {
   std::vector<double> stretches;
   stretches.reserve(100'000);
@@ -66,12 +88,18 @@ double NanosecondsOfARound(std::chrono::milliseconds time) {
 
 int main(int argc, char** argv) {
   if (argc != 3) {
-    std::cerr << "usage: tracker_load plain|off|counts|sampled|all MILLISECONDS\n";
+    std::cerr
+        << "usage: tracker_load plain|off|counts|sampled|all MILLISECONDS|inventory|requests\n";
     return 2;
   }
   // The C library leaves lock prefixes out while a process has one thread.
   std::thread([] {}).join();
   if (!blixard::bench::Switch(argv[1])) return 1;
+  const auto blocks = blixard::bench::HoldEverySize();
+  if (const std::string_view load = argv[2]; load == "inventory" || load == "requests") {
+    blixard::bench::RunCounted(load);
+    return 0;
+  }
   const std::chrono::milliseconds time(std::max(1, std::atoi(argv[2])));
   std::printf("%.3f\n", blixard::bench::NanosecondsOfARound(time));
 }

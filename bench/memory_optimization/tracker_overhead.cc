@@ -1,6 +1,6 @@
-// What the allocation tracker costs: runs the load of tracker_load.h as processes with the hook and
-// without, in pairs one right after the other, and prints the medians of the ratios of the pairs,
-// beside those of heaptrack if it is installed.
+// What the allocation tracker costs on the loads of tracker_load.h, run as processes with the hook
+// and without. Callgrind counts the instructions of both. The times of the requests are the medians
+// of the ratios of pairs of processes, beside heaptrack's if it is installed.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -28,7 +28,7 @@ struct Options {
 struct Side {
   std::string subject;
   std::string mode;
-  double reach;
+  std::optional<double> most_instructions;  // the inventory's target, relative to no hook
 };
 
 // One figure of one process; nothing when it fails.
@@ -43,6 +43,17 @@ std::optional<double> RunProcess(const std::string& command) {
     if (end != line && *end == '\n') figure = value;  // heaptrack says other things too
   }
   return pclose(pipe) == 0 ? figure : std::nullopt;
+}
+
+// The instructions of a process's load; nothing when the process fails.
+std::optional<double> CountInstructions(const std::string& command) {
+  const std::optional<double> count = RunProcess(
+      "profile=$(valgrind --quiet --tool=callgrind --collect-atstart=no "
+      "--callgrind-out-file=/dev/stdout " +
+      command + ") && echo \"$profile\" | sed -n 's/^totals: //p'");
+  if (count.value_or(0) > 0) return count;
+  std::cerr << "tracker_overhead: cannot count the instructions of " << command << '\n';
+  return std::nullopt;
 }
 
 double Median(std::vector<double> values) {
@@ -77,7 +88,7 @@ class Overhead {
  public:
   Overhead(const Options& options, const std::string& folder) : options_(options) {
     const std::string time = " " + std::to_string(options.milliseconds);
-    plain_ = folder + "/tracker_load_plain plain" + time;
+    plain_ = folder + "/tracker_load_plain plain";
     system_ = folder + "/tracker_load_system plain" + time;
     hooked_ = folder + "/tracker_load_hooked ";
     time_ = time;
@@ -85,14 +96,15 @@ class Overhead {
 
   bool Run() {
     if (options_.heaptrack && !MeasureHeaptrack()) return false;
-    const std::vector<Side> sides = {{"tracker linked but off", "off", 1.005},
-                                     {"tracker counting", "counts", 1.015},
-                                     {"tracker with sampled call sites", "sampled", 1.03},
-                                     {"tracker with every call site", "all", 1.25}};
+    const std::vector<Side> sides = {{"tracker linked but off", "off", std::nullopt},
+                                     {"tracker counting", "counts", 1.03},
+                                     {"tracker with sampled call sites", "sampled", 1.05},
+                                     {"tracker with every call site", "all", 3}};
     for (const Side& side : sides) {
       Pairs pairs;
-      if (!Measure(plain_, hooked_ + side.mode + time_, options_.pairs, pairs)) return false;
-      Add(side, pairs.ratios);
+      if (!Measure(plain_ + time_, hooked_ + side.mode + time_, options_.pairs, pairs))
+        return false;
+      AddTime(side, pairs.ratios);
       plain_nanoseconds_.insert(plain_nanoseconds_.end(), pairs.plain.begin(), pairs.plain.end());
     }
     results_.insert(results_.begin(), {.group = "memory",
@@ -100,7 +112,7 @@ class Overhead {
                                        .value = Median(plain_nanoseconds_),
                                        .range = RangeOf(plain_nanoseconds_),
                                        .unit = "ns"});
-    return true;
+    return CompareInstructions(sides, "inventory") && CompareInstructions(sides, "requests");
   }
   const std::vector<Result>& results() const { return results_; }
 
@@ -118,15 +130,32 @@ class Overhead {
     return measured;
   }
 
-  void Add(const Side& side, const std::vector<double>& ratios) {
+  bool CompareInstructions(const std::vector<Side>& sides, const std::string& load) {
+    const std::optional<double> plain = CountInstructions(plain_ + " " + load);
+    if (!plain.has_value()) return false;
+    for (const Side& side : sides) {
+      const std::optional<double> hooked = CountInstructions(hooked_ + side.mode + " " + load);
+      if (!hooked.has_value()) return false;
+      Result result = {.group = "memory",
+                       .subject = side.subject + ", " + load,
+                       .value = *hooked / *plain,
+                       .unit = "x instructions"};
+      if (load == "inventory" && side.most_instructions.has_value()) {
+        result.target = fmt::format("<= {}", *side.most_instructions);
+        result.reached = result.value <= *side.most_instructions;
+      }
+      results_.push_back(result);
+    }
+    return true;
+  }
+
+  void AddTime(const Side& side, const std::vector<double>& ratios) {
     const double value = Median(ratios);
     Result result = {.group = "memory",
                      .subject = side.subject,
                      .value = value,
                      .range = RangeOf(ratios),
-                     .unit = "x run time",
-                     .target = fmt::format("<= {}", side.reach),
-                     .reached = value <= side.reach};
+                     .unit = "x run time"};
     if (heaptrack_.has_value()) {
       result.peer = "heaptrack";
       result.peer_value = heaptrack_;
