@@ -55,7 +55,6 @@ UNFAIR_COMPARISONS = (
     r" (64|512) in flight.* vs C-raft",  # only our side packs its entries
     r" vs scan$",  # padded rows, and no selectors or booking
     r" vs (first fit|threshold)$",  # weak alternatives
-    r" vs naive",  # makes needless copies
 )
 
 

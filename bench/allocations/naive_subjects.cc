@@ -1,133 +1,146 @@
-#include <fmt/format.h>
+#include <glog/logging.h>
 
-#include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
+#include "absl/types/span.h"
 #include "bench/allocations/subjects.h"
 #include "memory_optimization/allocation_tracker.h"
-#include "rpc/proto/placement.pb.h"
+#include "memory_optimization/byte_reader.h"
+#include "memory_optimization/byte_writer.h"
+#include "raft/core/checksum.h"
+#include "scheduler/replicated/format/request.h"
 
 namespace blixard::bench {
 namespace {
 
-struct Proposal {
-  std::string id;
+// One allocation of the exact size.
+std::string EncodeCreateVm(size_t i, absl::string_view name) {
   std::string request;
-  std::map<std::string, std::string> metadata;
-  std::function<void(const std::string& outcome)> answer;
-};
-
-struct Vm {
-  std::string name;
-  std::string status = "pending";
-  std::map<std::string, std::string> labels;
-  uint32_t vcpu_milli = 1'000;
-  uint32_t memory_mib = 1'024;
-};
-
-struct Node {
-  std::string name;
-  uint32_t free_vcpu_milli = 4'000;
-  uint32_t free_memory_mib = 8'192;
-};
-
-struct Decision {
-  std::string vm;
-  std::string node;
-  std::string reason;
-  std::vector<std::string> alternatives;
-};
-
-v1::CreateVmRequest RequestFor(size_t i) {
-  v1::CreateVmRequest request;
-  request.mutable_request_id()->set_client_id(7);
-  request.mutable_request_id()->set_sequence(i + 1);
-  request.set_name(VmName(i));
-  request.mutable_resources()->set_vcpu_milli(1'000);
-  request.mutable_resources()->set_memory_mib(1'024);
+  scheduler::EncodeRequest(CreateVmRequest(i, name), &request);
   return request;
 }
 
-std::unique_ptr<Proposal> NewProposal(size_t i, std::string& outcomes) {
-  auto proposal = std::make_unique<Proposal>();
-  proposal->id = fmt::format("proposal-{:08}-{:08}", 7, i);
-  proposal->request = RequestFor(i).SerializeAsString();
-  proposal->metadata["operation"] = "create_vm";
-  proposal->answer = [&outcomes](const std::string& outcome) { outcomes = outcome; };
-  return proposal;
+// On the heap, because it passes to the Raft thread and outlives the call that made it.
+struct NaiveProposal {
+  std::string request;
+  size_t* answers;
+};
+
+// Plans a request into a log entry, and applies the entry. It stores less than the real state
+// machine, and has capacity for all of it.
+class NaiveLeader {
+ public:
+  NaiveLeader() { node_of_vm_.reserve(kVms); }
+
+  // The entry is the best-fitting node's index and the request.
+  std::string Plan(absl::string_view bytes) const {
+    const scheduler::Request request = scheduler::DecodeRequest(bytes).value();
+    CHECK(!node_of_vm_.contains(request.name));
+    uint32_t best = kNodes;
+    for (uint32_t node = 0; node < kNodes; ++node) {
+      const bool fits = free_[node].vcpu_milli >= request.resources.vcpu_milli &&
+                        free_[node].memory_mib >= request.resources.memory_mib &&
+                        free_[node].disk_gib >= request.resources.disk_gib;
+      if (fits && (best == kNodes || free_[node].vcpu_milli < free_[best].vcpu_milli)) best = node;
+    }
+    CHECK_LT(best, kNodes);
+    std::string entry(sizeof(best) + bytes.size(), '\0');
+    memory::ByteWriter writer(absl::MakeSpan(entry));
+    writer.Put(best);
+    writer.PutView(bytes);
+    return entry;
+  }
+
+  // `name` outlives the leader, so that storing it is not counted.
+  void Apply(absl::string_view entry, absl::string_view name) {
+    const auto node = memory::ByteReader(entry).Get<uint32_t>();
+    const scheduler::Request request = scheduler::DecodeRequest(entry.substr(sizeof(node))).value();
+    free_[node].vcpu_milli -= request.resources.vcpu_milli;
+    free_[node].memory_mib -= request.resources.memory_mib;
+    free_[node].disk_gib -= request.resources.disk_gib;
+    CHECK(node_of_vm_.emplace(name, node).second);
+  }
+
+ private:
+  std::vector<scheduler::Resources> free_ = std::vector(kNodes, kNodeCapacity);
+  absl::flat_hash_map<absl::string_view, uint32_t> node_of_vm_;
+};
+
+// Owns its payload, because the log keeps it after the frame is gone.
+struct NaiveEntry {
+  uint64_t term = 0;
+  uint64_t index = 0;
+  uint32_t crc32c = 0;
+  std::string payload;
+};
+
+std::string EncodeBatch(const std::vector<NaiveEntry>& entries) {
+  size_t bytes = sizeof(uint32_t);
+  for (const NaiveEntry& entry : entries) bytes += 2 * 8 + 2 * 4 + entry.payload.size();
+  std::string frame(bytes, '\0');
+  memory::ByteWriter writer(absl::MakeSpan(frame));
+  writer.Put(static_cast<uint32_t>(entries.size()));
+  for (const NaiveEntry& entry : entries) {
+    writer.Put(entry.term);
+    writer.Put(entry.index);
+    writer.Put(entry.crc32c);
+    writer.Put(static_cast<uint32_t>(entry.payload.size()));
+    writer.PutView(entry.payload);
+  }
+  return frame;
 }
 
-Vm NewVm(size_t i) {
-  Vm vm;
-  vm.name = VmName(i);
-  vm.labels["tenant"] = "tenant-of-the-benchmark";
-  return vm;
-}
-
-// Filters, sorts and explains, as a first scheduler does.
-Decision Decide(const Vm& vm, const std::vector<Node>& nodes) {
-  std::vector<Node> candidates;
-  for (const Node& node : nodes) {
-    const bool fits =
-        node.free_vcpu_milli >= vm.vcpu_milli && node.free_memory_mib >= vm.memory_mib;
-    if (fits) candidates.push_back(node);
+std::vector<NaiveEntry> DecodeBatch(absl::string_view frame) {
+  memory::ByteReader reader(frame);
+  std::vector<NaiveEntry> entries(reader.Get<uint32_t>());
+  for (NaiveEntry& entry : entries) {
+    entry.term = reader.Get<uint64_t>();
+    entry.index = reader.Get<uint64_t>();
+    entry.crc32c = reader.Get<uint32_t>();
+    entry.payload = std::string(reader.GetView(reader.Get<uint32_t>(), "payload"));
+    CHECK_EQ(raft::PayloadCrc32c(entry.payload), entry.crc32c);
   }
-  Decision decision;
-  decision.vm = vm.name;
-  decision.node = candidates.front().name;
-  decision.reason = fmt::format("{} of {} nodes fit", candidates.size(), nodes.size());
-  for (size_t i = 1; i < candidates.size() && i <= 3; ++i) {
-    decision.alternatives.push_back(candidates[i].name);
-  }
-  return decision;
-}
-
-void Reserve(const Decision& decision, const Vm& vm, std::vector<Node>& nodes) {
-  for (Node& node : nodes) {
-    if (node.name != decision.node) continue;
-    node.free_vcpu_milli -= vm.vcpu_milli;
-    node.free_memory_mib -= vm.memory_mib;
-    return;
-  }
+  return entries;
 }
 
 }  // namespace
 
 uint64_t CountNaiveProposals() {
-  std::string outcome;
+  const std::vector<std::string> names = VmNames();
+  size_t answers = 0;
+  std::vector<std::unique_ptr<NaiveProposal>> queue;
+  queue.reserve(kProposals);
   memory::AllocationTracker tracker("naive proposals");
-  for (size_t i = 0; i < kProposals; ++i) NewProposal(i, outcome)->answer("");
+  for (size_t i = 0; i < kProposals; ++i) {
+    queue.push_back(std::make_unique<NaiveProposal>(
+        NaiveProposal{.request = EncodeCreateVm(i, names[i % kVms]), .answers = &answers}));
+  }
+  for (const auto& proposal : queue) ++*proposal->answers;
+  CHECK_EQ(answers, kProposals);
   return tracker.Finish().allocations;
 }
 
 uint64_t CountNaiveScheduling() {
-  std::vector<Node> nodes(kNodes);
-  for (size_t i = 0; i < kNodes; ++i) nodes[i].name = NodeName(i);
+  const std::vector<std::string> names = VmNames();
+  NaiveLeader leader;
   memory::AllocationTracker tracker("naive scheduling");
-  for (size_t i = 0; i < kVms; ++i) {
-    Vm vm = NewVm(i);
-    const Decision decision = Decide(vm, nodes);
-    Reserve(decision, vm, nodes);
-    vm.status = fmt::format("running on {}", decision.node);
-  }
+  for (size_t i = 0; i < kVms; ++i)
+    leader.Apply(leader.Plan(EncodeCreateVm(i, names[i])), names[i]);
   return tracker.Finish().allocations;
 }
 
 uint64_t CountNaiveSerialization() {
-  std::vector<v1::CreateVmRequest> requests;
-  for (size_t i = 0; i < kBatchEntries; ++i) requests.push_back(RequestFor(i));
-  memory::AllocationTracker tracker("naive serialization");
-  std::string batch;
-  for (const v1::CreateVmRequest& request : requests) batch += request.SerializeAsString() + '\n';
-  const std::string on_the_wire = batch;
-  // The receiving side.
+  std::vector<NaiveEntry> batch;
   for (size_t i = 0; i < kBatchEntries; ++i) {
-    v1::CreateVmRequest received;
-    received.ParseFromString(requests[i].SerializeAsString());
+    const std::string request = EncodeCreateVm(i, VmName(i));
+    batch.push_back(
+        {.term = 2, .index = i + 1, .crc32c = raft::PayloadCrc32c(request), .payload = request});
   }
+  memory::AllocationTracker tracker("naive serialization");
+  CHECK_EQ(DecodeBatch(EncodeBatch(batch)).size(), kBatchEntries);
   return tracker.Finish().allocations;
 }
 

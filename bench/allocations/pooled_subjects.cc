@@ -25,15 +25,6 @@ namespace {
 using scheduler::RequestOp;
 using scheduler::Resources;
 
-constexpr Resources kVmSize = {.vcpu_milli = 1'000, .memory_mib = 1'024, .disk_gib = 1};
-constexpr Resources kNodeCapacity = {.vcpu_milli = 4'000, .memory_mib = 8'192, .disk_gib = 100};
-
-std::vector<std::string> VmNames(size_t count) {
-  std::vector<std::string> names;
-  for (size_t i = 0; i < count; ++i) names.push_back(VmName(i));
-  return names;
-}
-
 class Answers : public raft::ProposalListener {
  public:
   void OnProposalEnd(const raft::RaftProposal&, raft::ProposalEnd) override { ++count_; }
@@ -47,11 +38,7 @@ void MakeProposals(const std::vector<std::string>& names, Answers& answers) {
   for (size_t i = 0; i < kProposals; ++i) {
     const memory::Pooled<raft::RaftProposal> proposal = raft::AcquireRaftProposal();
     CHECK(proposal) << "no proposal is free";
-    scheduler::EncodeRequest({.op = RequestOp::kCreateVm,
-                              .id = {.client_id = 7, .sequence = i + 1},
-                              .name = names[i % names.size()],
-                              .resources = kVmSize},
-                             &proposal->request);
+    scheduler::EncodeRequest(CreateVmRequest(i, names[i % names.size()]), &proposal->request);
     proposal->listener = &answers;
     raft::EndProposal(*proposal, raft::ProposalEnd::kCommitted);
   }
@@ -106,7 +93,7 @@ class Leader {
        .kept_changes = kVms}};  // which are there once as many have been
   scheduler::PlacementPlanner planner_{machine_};
   OutcomeCounter outcomes_;
-  const std::vector<std::string> names_ = VmNames(kVms);
+  const std::vector<std::string> names_ = VmNames();
   std::string request_ = std::string(scheduler::kMaxRequestBytes, ' ');
   uint64_t sequence_ = 0;
 };
@@ -117,9 +104,7 @@ raft::Message MakeBatch() {
   message.term = {2};
   for (size_t i = 0; i < kBatchEntries; ++i) {
     std::string request;
-    scheduler::EncodeRequest(
-        {.id = {.client_id = 7, .sequence = i + 1}, .name = VmName(i), .resources = kVmSize},
-        &request);
+    scheduler::EncodeRequest(CreateVmRequest(i, VmName(i)), &request);
     raft::Entry& entry = message.entries.emplace_back();
     entry.term = {2};
     entry.index = {i + 1};
@@ -135,9 +120,22 @@ raft::Message MakeBatch() {
 std::string VmName(size_t i) { return fmt::format("virtual-machine-of-a-tenant-{:06}", i); }
 std::string NodeName(size_t i) { return fmt::format("node-in-rack-and-zone-{:06}", i); }
 
+std::vector<std::string> VmNames() {
+  std::vector<std::string> names;
+  for (size_t i = 0; i < kVms; ++i) names.push_back(VmName(i));
+  return names;
+}
+
+scheduler::Request CreateVmRequest(size_t i, absl::string_view name) {
+  return {.op = RequestOp::kCreateVm,
+          .id = {.client_id = 7, .sequence = i + 1},
+          .name = name,
+          .resources = kVmSize};
+}
+
 uint64_t CountPooledProposals() {
   Answers answers;
-  const std::vector<std::string> names = VmNames(kVms);
+  const std::vector<std::string> names = VmNames();
   MakeProposals(names, answers);  // the pool is warm, as in a server that runs
   memory::AllocationTracker tracker("pooled proposals");
   MakeProposals(names, answers);
