@@ -3,6 +3,7 @@
 
 #include <glog/logging.h>
 
+#include <chrono>
 #include <string>
 
 #include "memory_optimization/arc_cache_weak.h"
@@ -12,17 +13,21 @@ using blixard::memory::Pinned;
 using blixard::memory::WeakCache;
 
 int main() {
+  ArcCache<std::string, std::string> images({
+      .name = "images",
+      .max_weight = 64 << 20,
+      .weigher = [](absl::string_view, const std::string& image) { return image.size(); },
+      .time_to_live = std::chrono::minutes(10),
+  });
   int loads = 0;
-  const auto load = [&loads] {
+  const auto load = [&loads]() -> absl::StatusOr<std::string> {
     ++loads;
-    return std::string("contents of debian-12");
+    return "contents of debian-12";
   };
-  ArcCache<std::string, std::string> images({.name = "images", .max_entries = 100});
   for (int i = 0; i < 10; ++i) {
     const absl::StatusOr<Pinned<std::string>> image = images.GetOrCreate("debian-12", load);
-    CHECK(image.ok()) << image.status();
-    CHECK_EQ(**image, "contents of debian-12");
-  }
+    CHECK(image.ok() && **image == "contents of debian-12");
+  }  // unpins the image
   CHECK_EQ(loads, 1);
 
   // One object per key while somebody has it, and no longer: nothing is retained.

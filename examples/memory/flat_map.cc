@@ -3,20 +3,19 @@
 
 #include <glog/logging.h>
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 
 using blixard::memory::FlatMap;
-using blixard::memory::FlatSet;
 
 int main() {
-  FlatMap<std::string, int> ports = {{"web", 80}, {"db", 5432}};
-  const std::string_view asked = "db";
-  CHECK_EQ(ports.find(asked)->second, 5432);  // no std::string is built
-
-  FlatSet<uint64_t> ids;
-  ids.reserve(10'000);                                        // the only allocation
-  for (uint64_t i = 0; i < 10'000; ++i) ids.insert(i << 32);  // no keys are bad keys
-  CHECK(ids.contains(uint64_t{17} << 32));
+  FlatMap<std::string, int> ports;
+  ports.reserve(100);  // the table's only allocation, whatever is erased in between
+  ports["web"] = 80;
+  ports.try_emplace("db", 5432);
+  CHECK_EQ(ports.at(std::string_view("db")), 5432);  // builds no std::string
+  erase_if(ports, [](const auto& entry) { return entry.second < 1024; });
+  CHECK(!ports.contains("web"));
+  ports.clear();  // keeps the capacity
+  CHECK_GE(ports.capacity(), 100u);
 }

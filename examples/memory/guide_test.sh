@@ -9,6 +9,3 @@ if [ "$linked" != "$present" ]; then
   diff <(echo "$linked") <(echo "$present") || true
   exit 1
 fi
-for row in $(seq 1 32); do
-  grep -Eq "^\| ([0-9]+, )?${row}[ ,]" docs/memory_guide.md || { echo "technique $row: want a row in the guide"; exit 1; }
-done

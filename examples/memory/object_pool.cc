@@ -14,18 +14,18 @@ using blixard::memory::Pooled;
 
 struct Request {
   std::string body;
-  void Reset() { body.clear(); }  // run on release: no trace of the last user, capacity kept
+  void Reset() { body.clear(); }  // runs on release, and keeps the capacity
 };
 
 void Serve(ObjectPool<Request>& pool) {
   Pooled<Request> request = pool.Acquire();
-  CHECK(request) << "all of max_size are out: answer \"busy\"";
+  CHECK(request) << "max_size objects are in use";  // a server would respond with "busy"
   request->body.assign(1000, 'x');
 }  // back in the pool
 
 int main() {
   ObjectPool<Request> pool("requests", {.min_size = 2, .max_size = 4});
-  pool.Warm();
+  pool.Warm();  // builds min_size objects
   Serve(pool);
   AllocationTracker tracker("steady requests");
   for (int i = 0; i < 1000; ++i) Serve(pool);
