@@ -56,6 +56,7 @@ void FindInMaps(benchmark::State& state) {
   }
 }
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): the library owns the benchmarks
 template <class Key>
 std::vector<Row> MapRows() {
   using Ours = memory::FlatMap<Key, uint64_t>;
@@ -72,6 +73,7 @@ std::vector<Row> MapRows() {
                       .benchmark = Register("BM_AbseilMapBuild/" + kind, 1, BuildMaps<Abseil>),
                       .ratio = 0.9}}}};
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
 const bool kMapRows = Promise(MapRows<uint64_t>()) && Promise(MapRows<std::string>());
 
