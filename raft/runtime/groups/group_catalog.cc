@@ -67,6 +67,11 @@ absl::StatusOr<bool> HasLogEntries(FileSystem& files, const std::string& directo
   return log.ok() && log->last.index > LogIndex{0};
 }
 
+// Without dots or a final slash. Unlike std::filesystem::canonical, it keeps symbolic links.
+std::filesystem::path NormalizeDirectory(const std::filesystem::path& directory) {
+  return (directory / "").lexically_normal().parent_path();
+}
+
 // Leaves the files that the group's owner has put there.
 absl::Status DeleteReplicaFiles(FileSystem& files, const std::string& directory) {
   std::error_code error;
@@ -102,6 +107,7 @@ absl::StatusOr<std::unique_ptr<GroupCatalog>> GroupCatalog::Open(const std::stri
   if (!names.ok()) return names.status();
   absl::Status loaded = files.SyncDirectory(*path);  // the last process may have ended before that
   for (const std::string& name : *names) loaded.Update(catalog->Load(name));
+  if (loaded.ok()) loaded = catalog->FollowMove();
   if (!loaded.ok()) return loaded;
   for (const auto& [id, record] : catalog->List()) {
     const absl::Status finished =
@@ -125,18 +131,47 @@ absl::Status GroupCatalog::Load(const std::string& name) {
   if (state == kGroupStateNames.end() || !absl::SimpleAtoi(parts.first, &id))
     return absl::OkStatus();
   const std::string path = absl::StrCat(directory_, "/", name);
-  const auto file = files_.Open(path, OpenMode::kReadOnly);
-  if (!file.ok()) return file.status();
-  std::string text(kMaxGroupRecordBytes, '\0');
-  const absl::StatusOr<size_t> size = (*file)->Read(0, absl::MakeSpan(text));
-  if (!size.ok()) return size.status();
-  std::optional<Record> record = DecodeGroupRecord(absl::string_view(text).substr(0, *size));
-  if (!record.has_value() || records_.contains(ClusterId{id}))
-    return absl::DataLossError(
-        absl::StrCat("the group record ", path, " is corrupt or a duplicate"));
+  absl::StatusOr<Record> record = ReadFile(path);
+  if (!record.ok()) return record.status();
+  if (records_.contains(ClusterId{id}))
+    return absl::DataLossError(absl::StrCat("the group record ", path, " is a duplicate"));
   record->state = static_cast<State>(state - kGroupStateNames.begin());
   records_[ClusterId{id}] = *std::move(record);
   return absl::OkStatus();
+}
+
+// PLACE is written last, so that the next start completes an interrupted move.
+absl::Status GroupCatalog::FollowMove() {
+  const std::string path = directory_ + "/PLACE";
+  const std::filesystem::path here = NormalizeDirectory(directory_);
+  const absl::StatusOr<Record> place = ReadFile(path);
+  if (!place.ok() && !absl::IsNotFound(place.status())) return place.status();
+  if (place.ok() && place->directory == here) return absl::OkStatus();
+  for (auto [id, record] : place.ok() ? List() : std::map<ClusterId, Record>()) {
+    const auto relative = NormalizeDirectory(record.directory).lexically_relative(place->directory);
+    record.directory = NormalizeDirectory(here / relative);
+    const absl::StatusOr<bool> has_moved = HasMovedTo(id, record.state, record.directory);
+    absl::Status status = has_moved.value_or(false) ? Put(id, record) : has_moved.status();
+    if (!status.ok()) return status;
+  }
+  const absl::Status written = WriteFile(path, {.directory = here});
+  if (place.ok() || !absl::IsResourceExhausted(written))
+    return written.ok() ? files_.SyncDirectory(directory_) : written;
+  LOG(WARNING) << "do not move or copy the catalog before it has been opened with free disk space: "
+               << written;
+  return absl::OkStatus();
+}
+
+// In doubt it has: otherwise a copy would write to the original, or delete it.
+absl::StatusOr<bool> GroupCatalog::HasMovedTo(ClusterId id, State state,
+                                              const std::string& directory) {
+  if (state == State::kDestroyed) return true;
+  const absl::StatusOr<InspectedWal> log =
+      InspectWal(files_, memory::BufferPool::Default(), directory + "/wal", nullptr);
+  if (absl::IsNotFound(log.status()))
+    return state == State::kDestroying && files_.List(directory).ok();
+  if (!log.ok()) return log.status();
+  return log->replica == kNoReplica || (log->cluster == id && log->replica == self_);
 }
 
 std::map<ClusterId, GroupCatalog::Record> GroupCatalog::List() const {
@@ -237,6 +272,17 @@ absl::Status GroupCatalog::CheckHasLog(ClusterId id, const std::string& director
   if (!names.ok() && !absl::IsNotFound(names.status())) return names.status();
   return absl::DataLossError(absl::StrCat("the log of ", NameOfGroup(id), " is missing from ",
                                           directory, "; mount its disk, or add it without voters"));
+}
+
+absl::StatusOr<GroupCatalog::Record> GroupCatalog::ReadFile(const std::string& path) {
+  const auto file = files_.Open(path, OpenMode::kReadOnly);
+  if (!file.ok()) return file.status();
+  std::string text(kMaxGroupRecordBytes, '\0');
+  const absl::StatusOr<size_t> size = (*file)->Read(0, absl::MakeSpan(text));
+  if (!size.ok()) return size.status();
+  std::optional<Record> record = DecodeGroupRecord(absl::string_view(text).substr(0, *size));
+  if (record.has_value()) return *std::move(record);
+  return absl::DataLossError(absl::StrCat("the catalog file ", path, " is corrupt"));
 }
 
 absl::Status GroupCatalog::WriteFile(const std::string& path, const Record& record) {

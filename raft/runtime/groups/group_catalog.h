@@ -3,6 +3,11 @@
 // Each group has one file, named "ID.STATE", so that a change of state is a rename and works on a
 // full disk. The file has five lines: "blixard-group 1", the CRC32C of the rest in decimal, the
 // initial voters separated by commas, the log's generation, and the absolute data directory.
+//
+// The file PLACE has the same format, and names the catalog's own directory. If the catalog is
+// opened elsewhere, each group whose log is at the same relative path has moved with it. Paths are
+// compared as text, so a symbolic link can be pointed at another disk. Without PLACE the stored
+// paths stay, because releases up to 0.4.0 have kept writing to them after a copy.
 #ifndef BLIXARD_RAFT_RUNTIME_GROUPS_GROUP_CATALOG_H_
 #define BLIXARD_RAFT_RUNTIME_GROUPS_GROUP_CATALOG_H_
 
@@ -39,8 +44,8 @@ class GroupCatalog {
     bool operator==(const Record&) const = default;
   };
 
-  // Creates and locks the directory, and finishes interrupted destructions. kDataLoss if a record
-  // is corrupt.
+  // Creates and locks the directory, follows a move, and finishes interrupted destructions.
+  // kDataLoss if a record is corrupt. Only a move needs free disk space.
   static absl::StatusOr<std::unique_ptr<GroupCatalog>> Open(const std::string& directory,
                                                             ReplicaId self);
 
@@ -76,6 +81,9 @@ class GroupCatalog {
   absl::Status CheckHasLog(ClusterId id, const std::string& directory);
   absl::StatusOr<uint64_t> AdmitLog(ClusterId id, const std::string& directory);
   absl::Status Load(const std::string& name);
+  absl::Status FollowMove();
+  absl::StatusOr<bool> HasMovedTo(ClusterId id, State state, const std::string& directory);
+  absl::StatusOr<Record> ReadFile(const std::string& path);
   absl::Status WriteFile(const std::string& path, const Record& record);
   absl::StatusOr<std::unique_ptr<DirectoryLock>> LockOwnLog(ClusterId id,
                                                             const std::string& directory);
