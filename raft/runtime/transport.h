@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "raft/core/configuration.h"
 #include "raft/core/message.h"
@@ -53,6 +54,12 @@ class Transport {
   // may still come (a replica answers whoever asks). A transport that reaches everybody anyway
   // needs none of it.
   virtual void SetMembers(const Configuration&) {}
+
+  // kInvalidArgument refuses a membership change that would store an address which this transport
+  // cannot parse. Any thread; never blocks.
+  virtual absl::Status CheckMemberAddress(const MemberAddress& /*member*/) const {
+    return absl::OkStatus();
+  }
 
   // Any thread.
   virtual TransportCounters counters() const { return {}; }

@@ -32,9 +32,8 @@ void PeerFlagTransport::LogConflict(const raft::MemberAddress& stored,
                  << "; to store it, run blixardctl cluster add " << stored.id << " " << flag;
   } else {
     LOG(WARNING) << "ignoring --peer " << stored.id << "=" << flag
-                 << " because the membership stores the address " << stored.address
-                 << "; if the replica has moved, use blixardctl cluster add, or "
-                    "--force-peer-addresses if this replica cannot reach a leader";
+                 << " whenever the replica answers at its stored address " << stored.address
+                 << "; if it has moved, run blixardctl cluster add " << stored.id << " " << flag;
   }
 }
 

@@ -1,4 +1,4 @@
-// Decides between a member's address in the log and the one that its --peer flag gives.
+// Logs where a member's stored address and its --peer flag differ, and lets the flag replace it.
 #ifndef BLIXARD_RPC_DAEMON_PEER_FLAG_TRANSPORT_H_
 #define BLIXARD_RPC_DAEMON_PEER_FLAG_TRANSPORT_H_
 
@@ -16,8 +16,8 @@
 namespace blixard::rpc {
 
 enum class AddressPrecedence {
-  kLog,
-  kFlags,  // for a cluster that cannot elect a leader at the addresses in its log
+  kLog,    // the flag is the transport's fallback
+  kFlags,  // the stored address is never tried
 };
 
 // Wraps a transport, which outlives it. It changes only where this replica connects to, never the

@@ -4,45 +4,51 @@
 #include <netdb.h>
 
 #include <optional>
-#include <utility>
 
 namespace blixard::rpc {
 
-ConnectTargets::ConnectTargets(std::string address, NameLookup& lookup)
-    : address_(std::move(address)),
-      lookup_(lookup),
-      is_in_digits_(FindAddresses(address_, AI_NUMERICHOST).ok()) {
-  if (is_in_digits_) known_ = *FindAddresses(address_, AI_NUMERICHOST);
+ConnectTargets::Name::Name(const std::string& host_port)
+    : address(host_port),
+      known(FindAddresses(host_port, AI_NUMERICHOST).value_or(std::vector<SocketAddress>())),
+      is_in_digits(!known.empty()) {}
+
+ConnectTargets::ConnectTargets(const std::string& address, NameLookup& lookup,
+                               const std::string& fallback)
+    : lookup_(lookup), names_{Name(address)} {
+  if (!fallback.empty()) names_.emplace_back(fallback);
 }
 
 const SocketAddress* ConnectTargets::Current() {
-  TakeAnswer();
-  if (!known_.empty()) return &known_[current_];
-  if (question_ == nullptr) question_ = lookup_.Ask(address_);
+  Name& name = names_[turn_];
+  TakeAnswer(name);
+  if (!name.known.empty()) return &name.known[name.current];
+  if (name.question == nullptr) name.question = lookup_.Ask(name.address);
   return nullptr;
 }
 
 void ConnectTargets::TurnToNext() {
-  TakeAnswer();
-  if (++current_ < known_.size()) return;
-  current_ = 0;
-  if (!is_in_digits_ && question_ == nullptr) question_ = lookup_.Ask(address_);
+  Name& name = names_[turn_];
+  TakeAnswer(name);
+  if (++name.current < name.known.size()) return;
+  name.current = 0;
+  if (!name.is_in_digits && name.question == nullptr) name.question = lookup_.Ask(name.address);
+  turn_ = (turn_ + 1) % names_.size();
 }
 
 // What was known stays when nothing is found now: the resolver may be away as well.
-void ConnectTargets::TakeAnswer() {
-  if (question_ == nullptr) return;
-  const std::optional<NameLookup::Answer> answer = lookup_.AnswerTo(*question_);
+void ConnectTargets::TakeAnswer(Name& name) {
+  if (name.question == nullptr) return;
+  const std::optional<NameLookup::Answer> answer = lookup_.AnswerTo(*name.question);
   if (!answer.has_value()) return;
-  question_.reset();
-  lookup_status_ = answer->status();
+  name.question.reset();
+  name.lookup_status = answer->status();
   if (!answer->ok()) {
     LOG_EVERY_N(WARNING, 100) << answer->status();
     return;
   }
-  if (known_ == **answer) return;
-  known_ = **answer;
-  current_ = 0;
+  if (name.known == **answer) return;
+  name.known = **answer;
+  name.current = 0;
 }
 
 }  // namespace blixard::rpc

@@ -15,31 +15,44 @@ namespace blixard::rpc {
 
 // All addresses of a name in turn, for a peer may listen on one of them only; the one that was
 // reached is tried first again. When all have failed the name is looked up anew, and until that is
-// answered the known ones are tried on. Never blocks. Not thread-safe.
+// answered the known ones are tried on. With a fallback, the two names take turns in the same way.
+// Never blocks. Not thread-safe.
 class ConnectTargets {
  public:
-  // `address` is host:port; a host in digits is never looked up. `lookup` outlives this.
-  ConnectTargets(std::string address, NameLookup& lookup);
+  // Both are host:port, and `fallback` may be empty. A host in digits is never looked up. `lookup`
+  // outlives this.
+  ConnectTargets(const std::string& address, NameLookup& lookup, const std::string& fallback = "");
 
   // The one to try now; null while none is known: ask again later.
   const SocketAddress* Current();
 
-  // The current one could not be reached.
+  // The current one could not be reached, or none has become known.
   void TurnToNext();
+  // A connection has ended, so the fallback loses its turn.
+  void Rewind() { turn_ = 0; }
 
-  // The result of the latest name lookup.
-  const absl::Status& lookup_status() const { return lookup_status_; }
+  // The name whose turn it is, and the result of its latest lookup.
+  const std::string& address() const { return names_[turn_].address; }
+  bool is_fallback() const { return turn_ > 0; }
+  const absl::Status& lookup_status() const { return names_[turn_].lookup_status; }
 
  private:
-  void TakeAnswer();
+  struct Name {
+    explicit Name(const std::string& host_port);
 
-  const std::string address_;
+    std::string address;
+    std::vector<SocketAddress> known;
+    bool is_in_digits;
+    absl::Status lookup_status;
+    size_t current = 0;
+    std::shared_ptr<NameLookup::Question> question;  // null: none is open
+  };
+
+  void TakeAnswer(Name& name);
+
   NameLookup& lookup_;
-  const bool is_in_digits_;
-  std::vector<SocketAddress> known_;
-  absl::Status lookup_status_;
-  size_t current_ = 0;
-  std::shared_ptr<NameLookup::Question> question_;  // null: none is open
+  std::vector<Name> names_;
+  size_t turn_ = 0;
 };
 
 }  // namespace blixard::rpc

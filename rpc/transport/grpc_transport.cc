@@ -142,6 +142,10 @@ void GrpcTransport::SetMembers(const raft::Configuration& members) {
   parts_->links.SetMembers(members);
 }
 
+absl::Status GrpcTransport::CheckMemberAddress(const raft::MemberAddress& member) const {
+  return parts_->links.CheckMemberAddress(member);
+}
+
 raft::TransportCounters GrpcTransport::counters() const { return parts_->links.counters(); }
 
 std::optional<raft::SnapshotBacklog> GrpcTransport::snapshot_backlog(raft::ReplicaId peer) const {

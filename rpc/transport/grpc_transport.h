@@ -51,6 +51,7 @@ class GrpcTransport : public raft::Transport {
   void SendFrame(raft::ReplicaId to, absl::string_view frame) override;
   void Flush() override;
   void SetMembers(const raft::Configuration& members) override;
+  absl::Status CheckMemberAddress(const raft::MemberAddress& member) const override;
   raft::TransportCounters counters() const override;
   std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const override;
 

@@ -51,11 +51,13 @@ class GrpcWire : public PeerWire {
   explicit GrpcWire(const GrpcWireOptions& options);
   ~GrpcWire() override;
 
+  void SetAddress(const std::string& address) override { options_.address = address; }
   void Begin(std::string& output) override;
   void Send(absl::string_view messages, std::string& output) override;
   absl::Status Receive(absl::string_view received, std::string& output) override;
   absl::Status Tick(std::chrono::steady_clock::time_point now, std::string& output) override;
   bool is_established() const override { return was_greeted_; }
+  bool has_handshake() const override { return true; }
   bool IsOverdue(std::chrono::steady_clock::time_point now) const override {
     return keepalive_.IsOverdue(now);
   }
@@ -73,7 +75,7 @@ class GrpcWire : public PeerWire {
   void Fail(absl::string_view reason);
   void FillOutput(std::string& output);
 
-  const GrpcWireOptions options_;
+  GrpcWireOptions options_;
   std::unique_ptr<TlsContext> context_;  // null until it is needed
   bool speaks_tls_;
   bool was_greeted_ = true;  // by the last peer that was reached

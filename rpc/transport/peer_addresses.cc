@@ -35,8 +35,14 @@ absl::Status CheckPeers(raft::ReplicaId self,
   return CheckAddresses(peers);
 }
 
-PeerAddresses::PeerAddresses(raft::ReplicaId self, std::map<raft::ReplicaId, std::string> given)
-    : self_(self), given_(std::move(given)) {}
+absl::Status CheckStoredAddress(const raft::MemberAddress& member) {
+  return CheckHostPort(absl::StrCat("address of replica ", static_cast<uint64_t>(member.id)),
+                       member.address);
+}
+
+PeerAddresses::PeerAddresses(raft::ReplicaId self, std::map<raft::ReplicaId, std::string> given,
+                             std::map<raft::ReplicaId, std::string> pinned)
+    : self_(self), given_(std::move(given)), pinned_(std::move(pinned)) {}
 
 void PeerAddresses::SetMembers(const raft::Configuration& members) {
   std::map<raft::ReplicaId, std::string> removed;
@@ -70,6 +76,13 @@ std::string PeerAddresses::Find(raft::ReplicaId id) const {
   return learned != learned_.end() ? learned->second : "";
 }
 
+std::string PeerAddresses::FindFallback(raft::ReplicaId id) const {
+  const std::string stored(members_.AddressOf(id));
+  const auto given = given_.find(id);
+  if (stored.empty() || given == given_.end() || pinned_.contains(id)) return "";
+  return UsualForm(stored) == UsualForm(given->second) ? "" : given->second;
+}
+
 bool PeerAddresses::IsStranger(raft::ReplicaId id) const {
   return members_.IsEmpty() ? given_.count(id) == 0 : !members_.HasMember(id);
 }
@@ -86,7 +99,9 @@ std::map<raft::ReplicaId, PeerAddresses::Peer> PeerAddresses::Wanted() const {
   const auto add = [&](raft::ReplicaId id) {
     std::string address = Find(id);
     if (id == self_ || address.empty()) return;
-    wanted[id] = {.address = std::move(address), .is_stranger = IsStranger(id)};
+    if (pinned_.contains(id)) address = pinned_.at(id);
+    wanted[id] = {
+        .address = std::move(address), .is_stranger = IsStranger(id), .fallback = FindFallback(id)};
   };
   for (const auto& [id, address] : learned_) add(id);
   for (raft::ReplicaId id : members_.Members()) add(id);

@@ -22,17 +22,26 @@ absl::Status CheckAddresses(const std::map<raft::ReplicaId, std::string>& addres
 absl::Status CheckPeers(raft::ReplicaId self,
                         const std::map<raft::ReplicaId, std::string>& addresses);
 
+// As raft::Transport::CheckMemberAddress, for the transports that take host:port.
+absl::Status CheckStoredAddress(const raft::MemberAddress& member);
+
 // The group's log says where its members are. What the operator gave at the start fills the gaps:
 // first voters have no address in the log, and a replica that waits to be added knows no log yet.
 // What peers say of themselves fills the rest: a replica that was away may have to answer a leader
-// that was added meanwhile, before it can read that in the log. Not thread-safe.
+// that was added meanwhile, before it can read that in the log.
+//
+// The log can be outdated, so a stored address falls back to the given one. It never falls back to
+// what a peer says, since a clone of a member says the same. An owner whose own address is to be
+// the only one replaces or omits the stored one before SetMembers. Not thread-safe.
 class PeerAddresses {
  public:
   // Replicas that are no members and of whom an address is kept; further ones get no answer.
   static constexpr size_t kMaxStrangers = 16;
 
-  // `given` may hold `self`, which is passed over in Wanted.
-  PeerAddresses(raft::ReplicaId self, std::map<raft::ReplicaId, std::string> given);
+  // `given` may hold `self`, which is passed over in Wanted. Links to the peers in `pinned` go only
+  // there, which does not affect Find.
+  PeerAddresses(raft::ReplicaId self, std::map<raft::ReplicaId, std::string> given,
+                std::map<raft::ReplicaId, std::string> pinned = {});
 
   // `members` is in force. Who was a member until now becomes a stranger: it may still ask, and an
   // answer tells it that it was removed.
@@ -42,12 +51,14 @@ class PeerAddresses {
   // given are believed more.
   bool Learn(raft::ReplicaId id, absl::string_view address);
 
-  // Empty when it is not known.
+  // The first choice and the second. Empty when there is none.
   std::string Find(raft::ReplicaId id) const;
+  std::string FindFallback(raft::ReplicaId id) const;
 
   struct Peer {
     std::string address;
     bool is_stranger = false;  // to be connected to only when there is something to say
+    std::string fallback = {};
     bool operator==(const Peer&) const = default;
   };
   // Every other replica to which there should be a link.
@@ -59,6 +70,7 @@ class PeerAddresses {
 
   const raft::ReplicaId self_;
   const std::map<raft::ReplicaId, std::string> given_;
+  const std::map<raft::ReplicaId, std::string> pinned_;
   raft::Configuration members_;                     // empty: not known yet
   std::map<raft::ReplicaId, std::string> learned_;  // what peers said, and where members were
 };

@@ -32,7 +32,7 @@ PeerLink::PeerLink(PeerLinkOptions options, std::unique_ptr<PeerWire> wire, Sock
       on_unreachable_(std::move(on_unreachable)),
       wire_(std::move(wire)),
       queue_(options_.max_waiting_bytes),
-      targets_(options_.address, lookup) {}
+      targets_(options_.address, lookup, options_.fallback) {}
 
 void PeerLink::Send(const raft::Message& message) {
   const std::lock_guard lock(mutex_);
@@ -144,6 +144,11 @@ std::string PeerLink::error() const {
   return is_overdue ? "no response to a keepalive probe" : error_.text();
 }
 
+bool PeerLink::uses_fallback() const {
+  const std::lock_guard lock(mutex_);
+  return state_ == State::kOpen && wire_->is_established() && targets_.is_fallback();
+}
+
 absl::Status PeerLink::CheckTimers(Clock::time_point now) {
   if (state_ == State::kConnecting) {
     return now < connected_by_ ? absl::OkStatus()
@@ -173,6 +178,10 @@ bool PeerLink::Connect(Clock::time_point now) {
   const SocketAddress* const target = targets_.Current();
   if (target == nullptr) {
     if (!targets_.lookup_status().ok()) RecordError(targets_.lookup_status());
+    if (now >= reopen_at_ + kConnectWithin) {
+      targets_.TurnToNext();
+      reopen_at_ = now;
+    }
     return true;
   }
   reopen_at_ = now + kReopenAfter;
@@ -187,6 +196,7 @@ bool PeerLink::Connect(Clock::time_point now) {
   socket_.LimitUnsentBytes(kMaxUnsentBytes);
   state_ = State::kConnecting;
   connected_by_ = now + kConnectWithin;
+  wire_->SetAddress(targets_.address());
   wire_->Begin(output_);
   watches_writable_ = true;
   poller_.Add(socket_.fd(), kAlways | EPOLLOUT, *this);
@@ -224,7 +234,7 @@ void PeerLink::RecordError(const absl::Status& reason) {
   if (!error_.Set(reason.message(), Clock::now())) return;
   // Replicas start and restart at different times, so a failed connect is routine.
   LOG_AT_LEVEL(state_ == State::kConnecting ? google::GLOG_INFO : google::GLOG_WARNING)
-      << options_.name << " to replica " << options_.peer << " at " << options_.address
+      << options_.name << " to replica " << options_.peer << " at " << targets_.address()
       << " failed: " << error_.text();
 }
 
@@ -233,10 +243,16 @@ void PeerLink::Break(const absl::Status& reason) {
   if (socket_.is_open()) poller_.Remove(socket_.fd());
   socket_.Close();
   // Each address gets two handshakes, because a wire may alternate between TLS and plaintext.
-  const bool handshake_failed = state_ == State::kOpen && !wire_->is_established();
+  // Without a handshake, an early close may be a rejection or a restart. It must repeat to count
+  // against the first choice, and never delays the return to that.
+  const bool closed_early = Clock::now() < connected_by_ && !targets_.is_fallback();
+  const bool handshake_failed =
+      state_ == State::kOpen && (wire_->has_handshake() ? !wire_->is_established() : closed_early);
   failed_handshakes_ = handshake_failed ? failed_handshakes_ + 1 : 0;
   if (state_ == State::kConnecting || (handshake_failed && failed_handshakes_ % 2 == 0)) {
     targets_.TurnToNext();
+  } else if (!handshake_failed) {
+    targets_.Rewind();
   }
   state_ = State::kAway;
   queue_.Clear();

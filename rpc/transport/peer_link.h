@@ -28,7 +28,8 @@ namespace blixard::rpc {
 
 struct PeerLinkOptions {
   raft::ReplicaId peer = raft::kNoReplica;
-  std::string address = {};  // host:port of the peer
+  std::string address = {};   // host:port of the peer
+  std::string fallback = {};  // tried whenever `address` has failed; may be empty
   size_t max_waiting_bytes = kMaxWaitingBytes;
   bool on_demand = false;           // connects only when there is something to send
   const char* name = "connection";  // in the log
@@ -56,6 +57,9 @@ class PeerLink : public SocketListener {
 
   // Why the link is down. Empty once it is established, and for an on-demand link. Any thread.
   std::string error() const;
+
+  // Whether the link is established, and to the fallback. Any thread.
+  bool uses_fallback() const;
 
   // Reconnects, and runs the connect, handshake and keepalive timers. Call at least once a second,
   // and sooner while it returns true. Never blocks.
@@ -101,8 +105,8 @@ class PeerLink : public SocketListener {
   ConnectTargets targets_;
   unsigned failed_handshakes_ = 0;
   LinkError error_;
-  std::chrono::steady_clock::time_point reopen_at_{};
-  std::chrono::steady_clock::time_point connected_by_{};  // kConnecting: or else it is given up
+  std::chrono::steady_clock::time_point reopen_at_ = std::chrono::steady_clock::now();
+  std::chrono::steady_clock::time_point connected_by_{};  // or else the attempt is given up
 };
 
 }  // namespace blixard::rpc

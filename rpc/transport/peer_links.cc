@@ -17,7 +17,7 @@ PeerLinks::PeerLinks(PeerLinksOptions options, SocketPoller& poller)
     : options_(std::move(options)),
       poller_(poller),
       lookup_(options_.find_addresses),
-      addresses_(options_.self, options_.addresses) {
+      addresses_(options_.self, options_.addresses, options_.link_addresses) {
   FollowAddresses();
 }
 
@@ -87,8 +87,11 @@ void PeerLinks::Learn(raft::ReplicaId peer, absl::string_view address) {
 }
 
 std::string PeerLinks::AddressOf(raft::ReplicaId peer) const {
+  bool uses_fallback = false;
+  links_.With(peer, [&](const PeerLink& link) { uses_fallback = link.uses_fallback(); });
   const std::lock_guard lock(mutex_);
-  return addresses_.Find(peer);
+  const std::string fallback = uses_fallback ? addresses_.FindFallback(peer) : "";
+  return fallback.empty() ? addresses_.Find(peer) : fallback;
 }
 
 void PeerLinks::FollowAddresses() {
@@ -96,10 +99,6 @@ void PeerLinks::FollowAddresses() {
   {
     const std::lock_guard lock(mutex_);
     wanted = addresses_.Wanted();
-  }
-  for (const auto& [peer, address] : options_.link_addresses) {
-    if (const auto found = wanted.find(peer); found != wanted.end())
-      found->second.address = address;
   }
   while (wanted.size() > kMaxLinks) wanted.erase(std::prev(wanted.end()));
   for (const auto& [peer, where] : linked_) {
@@ -112,11 +111,12 @@ void PeerLinks::FollowAddresses() {
     if (same != linked_.end() && same->second == where) continue;
     const PeerLinkOptions link{.peer = peer,
                                .address = where.address,
+                               .fallback = where.fallback,
                                .max_waiting_bytes = options_.max_waiting_bytes,
                                .on_demand = where.is_stranger};
     links_.Add(peer, std::make_unique<PeerLink>(
-                         link, options_.make_wire(peer, where.address), poller_, lookup_,
-                         link_full_, [this, peer = peer] { options_.on_unreachable(peer); }));
+                         link, options_.make_wire(peer), poller_, lookup_, link_full_,
+                         [this, peer = peer] { options_.on_unreachable(peer); }));
   }
   linked_ = std::move(wanted);
 }

@@ -34,8 +34,8 @@ struct PeerLinksOptions {
   size_t max_waiting_bytes = kMaxWaitingBytes;
   // How names of peers are looked up, on a thread of its own.
   NameLookup::Find find_addresses = FindByResolver;
-  // What is spoken with the peer at that address.
-  std::function<std::unique_ptr<PeerWire>(raft::ReplicaId, const std::string& address)> make_wire;
+  // What is spoken with the peer.
+  std::function<std::unique_ptr<PeerWire>(raft::ReplicaId)> make_wire;
   // Called by the poller's thread when a connection breaks.
   std::function<void(raft::ReplicaId)> on_unreachable;
   // Links to these replicas connect here instead. AddressOf is not affected.
@@ -61,7 +61,8 @@ class PeerLinks {
   std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const;
 
   void Learn(raft::ReplicaId peer, absl::string_view address);  // the peer said so itself
-  std::string AddressOf(raft::ReplicaId peer) const;            // empty when it is not known
+  // The fallback while the link uses that, otherwise the first choice. Empty when it is not known.
+  std::string AddressOf(raft::ReplicaId peer) const;
   size_t WaitingBytes(raft::ReplicaId peer) const;
   std::map<raft::ReplicaId, std::string> ConnectionErrors() const;  // see PeerLink::error
 

@@ -14,13 +14,9 @@ PeerLinksOptions LinksOf(raft::ClusterId cluster, raft::ReplicaId self,
                          const std::map<raft::ReplicaId, std::string>& link_addresses) {
   const auto own = addresses.find(self);
   const std::string own_address = own == addresses.end() ? "" : own->second;
-  const auto make_wire = [=](raft::ReplicaId peer, const std::string& address) {
-    return std::make_unique<GrpcWire>(GrpcWireOptions{.cluster = cluster,
-                                                      .self = self,
-                                                      .own_address = own_address,
-                                                      .peer = peer,
-                                                      .address = address,
-                                                      .tls = tls});
+  const auto make_wire = [=](raft::ReplicaId peer) {
+    return std::make_unique<GrpcWire>(GrpcWireOptions{
+        .cluster = cluster, .self = self, .own_address = own_address, .peer = peer, .tls = tls});
   };
   return {.self = self,
           .addresses = addresses,

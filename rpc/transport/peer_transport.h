@@ -12,6 +12,7 @@
 #include <string>
 #include <thread>
 
+#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "raft/core/configuration.h"
 #include "raft/core/message.h"
@@ -42,11 +43,14 @@ class PeerTransport : public raft::Transport {
   }
   void Flush() override { links_.Flush(); }
   void SetMembers(const raft::Configuration& members) override { links_.SetMembers(members); }
+  absl::Status CheckMemberAddress(const raft::MemberAddress& member) const override {
+    return CheckStoredAddress(member);
+  }
 
   // A peer said where it is reached: see PeerService.
   void Learn(raft::ReplicaId peer, absl::string_view address) { links_.Learn(peer, address); }
 
-  // Empty when it is not known.
+  // The stored address, or the configured one while only that works. Empty when it is not known.
   std::string AddressOf(raft::ReplicaId id) const { return links_.AddressOf(id); }
 
   raft::TransportCounters counters() const override { return links_.counters(); }

@@ -17,6 +17,8 @@ class PeerWire {
  public:
   virtual ~PeerWire() = default;
 
+  // The host:port to which the next connection goes.
+  virtual void SetAddress(const std::string& /*address*/) {}
   virtual void Begin(std::string& output) = 0;
 
   // A batch of messages as raft/core/message_codec.h writes them.
@@ -32,6 +34,9 @@ class PeerWire {
 
   // Whether the handshake, if the protocol has one, is complete.
   virtual bool is_established() const { return true; }
+
+  // Without a handshake, a peer can reject a connection only by closing it.
+  virtual bool has_handshake() const { return false; }
 
   // Whether the peer is late to answer a keepalive probe, if the protocol has those.
   virtual bool IsOverdue(std::chrono::steady_clock::time_point /*now*/) const { return false; }

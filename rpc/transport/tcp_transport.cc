@@ -95,7 +95,7 @@ TcpTransport::TcpTransport(const TcpTransportOptions& options, TcpSocket listeni
               .max_waiting_bytes = options.max_waiting_bytes,
               .find_addresses = options.find_addresses,
               .make_wire =
-                  [this](raft::ReplicaId peer, const std::string&) {
+                  [this](raft::ReplicaId peer) {
                     return std::make_unique<TcpWire>(TcpHello{.cluster = options_.cluster,
                                                               .from = options_.self,
                                                               .to = peer,

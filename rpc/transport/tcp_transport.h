@@ -84,6 +84,9 @@ class TcpTransport : public raft::Transport {
   }
   void Flush() override { links_.Flush(); }
   void SetMembers(const raft::Configuration& members) override { links_.SetMembers(members); }
+  absl::Status CheckMemberAddress(const raft::MemberAddress& member) const override {
+    return CheckStoredAddress(member);
+  }
 
   raft::TransportCounters counters() const override { return links_.counters(); }
   std::optional<raft::SnapshotBacklog> snapshot_backlog(raft::ReplicaId peer) const override {

@@ -127,7 +127,6 @@ start_moved() {
 moved=(1 4)
 start_moved
 await grep "ignoring --peer 4=10.0.1.4:7000" "$disk/log1"
-start_moved --force-peer-addresses
 BLIXARD_ENDPOINTS=10.0.1.1:7000 follow "New addresses" "blixardctl cluster health"
 moved=(1 3 4)
 start_moved --force-peer-addresses

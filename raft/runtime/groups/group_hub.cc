@@ -59,6 +59,10 @@ class GroupHub::Group final : public Transport {
     hub_.wire_.SendFrame(to, frame);
   }
   void SetMembers(const Configuration& members) override { hub_.SetMembers(id_, members); }
+  absl::Status CheckMemberAddress(const MemberAddress& member) const override {
+    const bool is_unused = hub_.options_.configured_peers.contains(member.id);
+    return is_unused ? absl::OkStatus() : hub_.wire_.CheckMemberAddress(member);
+  }
   TransportCounters counters() const override { return hub_.wire_.counters(); }
   std::optional<SnapshotBacklog> snapshot_backlog(ReplicaId peer) const override {
     return hub_.wire_.snapshot_backlog(peer);

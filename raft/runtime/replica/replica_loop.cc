@@ -169,6 +169,11 @@ void ReplicaLoop::Execute(ReplicaRequest& request) {
   absl::Status ended;
   switch (request.kind) {
     case ReplicaRequest::Kind::kChangeMembers:
+      for (const MemberChange& one : request.change.changes) {
+        if (!one.address.empty())
+          ended.Update(transport_.CheckMemberAddress({one.id, one.address}));
+      }
+      if (!ended.ok()) break;
       membership_.Take(std::move(request));
       return;
     case ReplicaRequest::Kind::kTransfer:

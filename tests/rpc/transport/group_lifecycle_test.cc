@@ -188,5 +188,18 @@ TEST_F(GroupLifecycleTest, RecordOfTheVotersIsRefusedIfCorruptAndWrittenIfMissin
   }
 }
 
+TEST_F(GroupLifecycleTest, AddressThatWouldBeUsedMustBeOne) {
+  StartAll(2);
+  config_.voters.pop_back();
+  Found({1});
+  const auto add = [&](uint64_t id) {
+    return raft::ChangeMembersAndWait(*At(1),
+                                      {.changes = {{kAddLearner, raft::ReplicaId{id}, "nonsense"}}})
+        .code();
+  };
+  EXPECT_EQ(add(3), Code::kInvalidArgument);
+  EXPECT_EQ(add(2), Code::kOk) << "the configured address overrides it";
+}
+
 }  // namespace
 }  // namespace blixard::rpc

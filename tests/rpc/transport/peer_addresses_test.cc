@@ -59,7 +59,7 @@ TEST(PeerAddressesTest, WhatWasGivenCountsUntilTheLogIsKnown) {
 TEST(PeerAddressesTest, MembersHaveTheAddressOfTheLogOrElseTheGivenOne) {
   PeerAddresses addresses = Given();
   addresses.SetMembers({.voters = {kSelf, kTwo}, .addresses = {{kTwo, "moved:2"}}});
-  EXPECT_EQ(addresses.Wanted(), (Peers{{kTwo, {"moved:2"}}}));  // three is no member
+  EXPECT_EQ(addresses.Wanted(), (Peers{{kTwo, {"moved:2", false, "b:2"}}}));  // three is no member
   addresses.SetMembers({.voters = {kSelf, kTwo, kThree}, .learners = {kFour}});
   EXPECT_EQ(addresses.Wanted(), (Peers{{kTwo, {"b:2"}}, {kThree, {"c:3"}}}));  // four is unknown
 }
@@ -121,6 +121,16 @@ TEST(PeerAddressesTest, StrangersAreBounded) {
   EXPECT_EQ(addresses.Wanted().size(), PeerAddresses::kMaxStrangers);
   addresses.SetMembers({.voters = {kSelf, ReplicaId{99}}});
   EXPECT_TRUE(addresses.Learn(ReplicaId{99}, "s:1"));  // members always find room
+}
+
+TEST(PeerAddressesTest, OnlyAStoredAddressFallsBackAndOnlyToTheGivenOne) {
+  PeerAddresses addresses(kSelf, {{kTwo, "b:2"}, {kThree, "c:3"}}, {{kThree, "raft:3"}});
+  addresses.SetMembers({.voters = {kSelf, kTwo, kThree, kFour},
+                        .addresses = {{kTwo, "http://B:2"}, {kThree, "old:3"}, {kFour, "old:4"}}});
+  addresses.Learn(kFour, "clone:4");
+  EXPECT_EQ(addresses.Wanted(),
+            (Peers{{kTwo, {"http://B:2"}}, {kThree, {"raft:3"}}, {kFour, {"old:4"}}}));
+  EXPECT_EQ(addresses.Find(kThree), "old:3");
 }
 
 }  // namespace
