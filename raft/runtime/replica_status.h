@@ -57,7 +57,8 @@ struct ReplicaStatus {
   // Describes the oldest work that has exceeded ReplicaConfig::stall_timeout; empty if there is
   // none.
   std::string stall = {};
-  // On a leader: the peers that need a snapshot and whose latest transfer failed, with its error.
+  // On a leader: the peers whose latest snapshot transfer failed, or that need one snapshot after
+  // another because the log is compacted faster than they catch up.
   std::map<ReplicaId, std::string> snapshot_errors = {};
   // See LeadershipListener::OnRemoved. `node.configuration` then omits this replica.
   bool is_removed = false;

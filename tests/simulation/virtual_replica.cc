@@ -358,11 +358,43 @@ void VirtualReplica::Round(uint64_t more_ticks) {
   FillBatch();
   const TickCounter::Passed passed = ticks_->CountUntil(LocalNow());
   const bool leased = passed.missed > 0 && loop_->node().LeaseRead().has_value();
+  const bool may_compact = passed.ticks + more_ticks > 0 || !batch_.snapshot_events.empty();
+  const std::optional<Retention> before =
+      may_compact ? std::optional(DescribeRetention()) : std::nullopt;
   absl::Status status = loop_->Round(batch_, passed.ticks + more_ticks, passed.missed);
   if (!status.ok()) return Fail(std::move(status));
+  if (before.has_value()) CheckRetention(*before);
   if (leased && !loop_->node().LeaseRead().has_value()) coverage_.Hit(Rare::kLeaseEndedByStall);
   TakeWork();
   Watch();
+}
+
+VirtualReplica::Retention VirtualReplica::DescribeRetention() const {
+  const RaftLog& log = node().log();
+  Retention retention = {
+      .role = node().role(), .base = log.base().index, .handed_out = log.handed_out_index()};
+  if (retention.role != Role::kLeader) return retention;
+  retention.unneeded = log.last_index();
+  for (const PeerStatus& peer : node().GetStatus().peers)
+    retention.unneeded = std::min(retention.unneeded, peer.match);
+  return retention;
+}
+
+// No peer may be sent a snapshot while the log that it misses fits max_retained_bytes. The fault is
+// caught where the entries are dropped, since a restart or a new member needs a snapshot anyway.
+void VirtualReplica::CheckRetention(const Retention& before) {
+  const RaftLog& log = node().log();
+  const LogIndex base = log.base().index;
+  const bool has_compacted = base > before.base && base <= before.handed_out;  // else installed
+  if (!has_compacted || node().role() != before.role ||
+      base <= std::max(before.unneeded, DescribeRetention().unneeded))
+    return;
+  uint64_t retained = 0;
+  for (LogIndex index = base + 1; index <= log.last_index(); ++index)
+    retained += EntryBytes(log.At(index));
+  // The rest allows for the last entry dropped, and the distance between the marks of LogBytes.
+  if (retained < config_.max_retained_bytes * 3 / 4)
+    checks_.Fail("a peer would need a snapshot although the log that it misses fits");
 }
 
 // Here everything leaves the replica, from its loop and from its log.

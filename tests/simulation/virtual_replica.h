@@ -156,6 +156,13 @@ class VirtualReplica : private LeadershipListener {
   ReplicaId id() const { return options_.id; }
 
  private:
+  struct Retention {
+    Role role = Role::kFollower;
+    LogIndex base = {};
+    LogIndex handed_out = {};
+    LogIndex unneeded = {};  // all peers are known to have the log up to here
+  };
+
   void OnLeadershipChange(const LeadershipEvent&) override {}
   void OnRemoved() override;
   absl::Status Open();
@@ -167,6 +174,8 @@ class VirtualReplica : private LeadershipListener {
   void Watch();
   void WatchMembers(const RawNode& node);
   void CheckPlannerContract();
+  Retention DescribeRetention() const;
+  void CheckRetention(const Retention& before);
   void WatchLimits(const RawNode& node);
   void WatchWindows(const RawNode& node);
   TickCounter::TimePoint LocalNow() const;

@@ -17,6 +17,7 @@ void LogBytes::Add(LogIndex index, uint64_t bytes) {
 }
 
 LogIndex LogBytes::FirstWithin(uint64_t bytes) const {
+  if (held() <= bytes) return LogIndex{0};
   const auto mark = std::find_if(marks_.begin(), marks_.end(),
                                  [&](const Mark& mark) { return total_ - mark.total <= bytes; });
   return mark == marks_.end() ? last_ : mark->index;

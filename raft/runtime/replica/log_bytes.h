@@ -19,8 +19,8 @@ class LogBytes {
   // The entry at `index` weighs `bytes`. Indexes ascend.
   void Add(LogIndex index, uint64_t bytes);
 
-  // The lowest marked index behind which no more than `bytes` follow; the latest one if even the
-  // last mark's stretch is larger.
+  // The index through which to drop so that at most `bytes` are held: 0 if all of them fit, else
+  // the lowest mark that is enough, or the latest index if none is.
   LogIndex FirstWithin(uint64_t bytes) const;
 
   // Forgets what is known of `index` and before.

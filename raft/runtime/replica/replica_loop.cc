@@ -247,6 +247,7 @@ void ReplicaLoop::Send(absl::Span<Message> messages) {
   if (messages.empty()) return;
   for (Message& message : messages) {
     if (StandsForData(message)) {
+      snapshot_retries_.OnTransferBegin(message.to, message.log.index);
       snapshot_tasks_.push_back({.kind = SnapshotTask::Kind::kSend, .message = std::move(message)});
       continue;
     }

@@ -104,7 +104,7 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
       LOG_IF(WARNING, !event.status.ok())
           << "snapshot for replica " << event.peer << ": " << event.status;
       ++(event.status.ok() ? snapshot_counters_.sent : snapshot_counters_.not_sent);
-      if (snapshot_retries_.OnTransferEnd(event.peer, event.status)) {
+      if (snapshot_retries_.OnTransferEnd(event.peer, event.status, node_->last_index())) {
         node_->ReportSnapshot(event.peer, event.status.ok());
       }
       return;
@@ -177,10 +177,11 @@ void ReplicaLoop::CompactLog() {
   const EntryId snapshot = node_->snapshot().last;
   const LogIndex first = node_->log().first_index();
   if (snapshot.index < first) return;
-  LogIndex needed = snapshot.index;
-  const NodeStatus status = node_->GetStatus();
-  if (status.role != Role::kLeader) needed = LogIndex{0};
-  for (const PeerStatus& peer : status.peers) needed = std::min(needed, peer.match);
+  LogIndex needed;
+  if (node_->role() == Role::kLeader) {  // the status allocates
+    needed = snapshot.index;
+    for (const PeerStatus& peer : node_->GetStatus().peers) needed = std::min(needed, peer.match);
+  }
   const LogIndex through =
       std::min(snapshot.index, std::max(needed, log_bytes_.FirstWithin(std::min(
                                                     config_.max_retained_bytes, log_limit_ / 2))));

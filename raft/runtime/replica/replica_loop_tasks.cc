@@ -112,6 +112,7 @@ void ReplicaLoop::SubmitApply(const ReadyApply& apply) {
 void ReplicaLoop::SubmitRestore(OpenedSnapshot&& snapshot) {
   ++snapshot_counters_.received;
   submitted_ = snapshot.last;
+  log_bytes_.DropThrough(submitted_.index);
   snapshot_asked_at_ = submitted_.index;
   snapshot_asked_bytes_ = log_bytes_.total();
   NewApply().restore = std::move(snapshot);

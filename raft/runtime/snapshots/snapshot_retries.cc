@@ -4,8 +4,16 @@
 
 namespace blixard::raft {
 
-bool SnapshotRetries::OnTransferEnd(ReplicaId peer, const absl::Status& result) {
+void SnapshotRetries::OnTransferBegin(ReplicaId peer, LogIndex snapshot) {
+  CatchUp& catch_up = catch_ups_[peer];
+  catch_up.is_outrun |= catch_up.goal.has_value() && snapshot > catch_up.snapshot;
+  catch_up.snapshot = snapshot;
+}
+
+bool SnapshotRetries::OnTransferEnd(ReplicaId peer, const absl::Status& result,
+                                    LogIndex last_index) {
   if (result.ok()) {
+    if (catch_ups_.contains(peer)) catch_ups_[peer].goal = last_index;
     failures_.erase(peer);
     return true;
   }
@@ -22,6 +30,13 @@ std::vector<ReplicaId> SnapshotRetries::Tick(absl::Span<const PeerStatus> peers)
       return peer.id == failure.first && peer.state != ProgressState::kReplicate;
     });
   });
+  // A peer that falls silent has another reason to need the next snapshot.
+  std::erase_if(catch_ups_, [&](const auto& entry) {
+    const auto peer = std::ranges::find(peers, entry.first, &PeerStatus::id);
+    const std::optional<LogIndex>& goal = entry.second.goal;
+    return peer == peers.end() || !peer->recent_active ||
+           (peer->state == ProgressState::kReplicate && peer->match >= goal.value_or(LogIndex{0}));
+  });
   std::vector<ReplicaId> due;
   for (auto& [peer, failure] : failures_) {
     if (failure.ticks_left > 0 && --failure.ticks_left == 0) due.push_back(peer);
@@ -31,6 +46,12 @@ std::vector<ReplicaId> SnapshotRetries::Tick(absl::Span<const PeerStatus> peers)
 
 std::map<ReplicaId, std::string> SnapshotRetries::Errors() const {
   std::map<ReplicaId, std::string> errors;
+  for (const auto& [peer, catch_up] : catch_ups_) {
+    if (!catch_up.is_outrun) continue;
+    errors[peer] =
+        "the entries after the snapshot were compacted before the replica got them; retain more of "
+        "the log, or raise the snapshot rate";
+  }
   for (const auto& [peer, failure] : failures_) errors[peer] = failure.error;
   return errors;
 }

@@ -21,7 +21,8 @@ TEST(LogBytesTest, AnswersAreExactWithAMarkPerEntry) {
   EXPECT_EQ(log.FirstWithin(99), LogIndex{10});
   EXPECT_EQ(log.FirstWithin(100), LogIndex{9});
   EXPECT_EQ(log.FirstWithin(900), LogIndex{1});
-  EXPECT_EQ(log.FirstWithin(UINT64_MAX), LogIndex{1});
+  EXPECT_EQ(log.FirstWithin(999), LogIndex{1});
+  EXPECT_EQ(log.FirstWithin(1000), LogIndex{0}) << "nothing is dropped while everything fits";
 }
 
 TEST(LogBytesTest, WithoutEntriesThereIsNothingBehind) {
@@ -33,9 +34,10 @@ TEST(LogBytesTest, ForgettingTheBeginningChangesNoAnswerBehindIt) {
   for (uint64_t index = 1; index <= 10; ++index) log.Add(LogIndex{index}, 100);
   log.DropThrough(LogIndex{5});
   EXPECT_EQ(log.FirstWithin(300), LogIndex{7});
-  EXPECT_EQ(log.FirstWithin(UINT64_MAX), LogIndex{6}) << "the first that is still known";
+  EXPECT_EQ(log.FirstWithin(499), LogIndex{6});
+  EXPECT_EQ(log.FirstWithin(500), LogIndex{0}) << "what was dropped weighs nothing";
   log.DropThrough(LogIndex{10});
-  EXPECT_EQ(log.FirstWithin(UINT64_MAX), LogIndex{10});
+  EXPECT_EQ(log.FirstWithin(0), LogIndex{0});
   log.Add(LogIndex{11}, 100);
   EXPECT_EQ(log.FirstWithin(0), LogIndex{11});
 }

@@ -48,5 +48,32 @@ TEST_F(SnapshotRetriesTest, PeerIsForgottenOnceItReplicatesOrLeadershipEnds) {
   EXPECT_TRUE(retries_.empty());
 }
 
+TEST_F(SnapshotRetriesTest, PeerThatIsOutrunByCompactionHasAnErrorUntilItCatchesUp) {
+  const auto deliver = [&](uint64_t snapshot) {
+    retries_.OnTransferBegin(peers_[0].id, LogIndex{snapshot});
+    retries_.OnTransferEnd(peers_[0].id, absl::OkStatus(), LogIndex{snapshot + 50});
+    retries_.Tick(peers_);
+    return retries_.Errors().size();
+  };
+  peers_[0].recent_active = true;
+  EXPECT_EQ(deliver(100), 0U);
+  EXPECT_EQ(deliver(100), 0U) << "the same one again";
+  EXPECT_EQ(deliver(200), 1U);
+  EXPECT_FALSE(retries_.has_failures());
+  peers_[0].state = ProgressState::kReplicate;
+  peers_[0].match = LogIndex{249};
+  retries_.Tick(peers_);
+  EXPECT_THAT(retries_.Errors()[peers_[0].id], ::testing::HasSubstr("compacted"));
+  peers_[0].match = LogIndex{250};
+  retries_.Tick(peers_);
+  EXPECT_TRUE(retries_.empty());
+
+  EXPECT_EQ(deliver(300), 0U);
+  peers_[0].recent_active = false;
+  retries_.Tick(peers_);
+  peers_[0].recent_active = true;
+  EXPECT_EQ(deliver(400), 0U) << "it was down meanwhile";
+}
+
 }  // namespace
 }  // namespace blixard::raft
