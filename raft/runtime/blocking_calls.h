@@ -32,7 +32,8 @@ absl::StatusOr<std::string> ProposeAndWait(Replica& replica, absl::string_view r
 absl::Status AwaitReadable(Replica& replica, absl::Duration limit = absl::InfiniteDuration());
 
 // Changes the membership at the leader, and returns once the new members alone can carry on. It
-// waits for another change that is in progress, and for a learner to catch up before its promotion.
+// waits for another change that is in progress, for a learner to catch up before its promotion, and
+// before a removal or demotion for a quorum of the resulting voters to be reachable.
 // It skips the parts that are in force already, so the call can be repeated after any error.
 // As always, kAddLearner demotes a voter.
 //

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "raft/core/configuration.h"
@@ -53,32 +54,13 @@ absl::StatusOr<ReplicaRequest> Plan(const NodeStatus& now,
   return Changing({.type = MemberChangeType::kAddVoter, .id = ReplicaId{id}});
 }
 
-// A removal that leaves too few voters that answer is the last thing the group would decide.
-absl::Status CheckEnoughAreLeft(const NodeStatus& now, uint64_t removed) {
-  size_t left = 0, active = 0;
-  for (ReplicaId voter : now.configuration.voters) {
-    if (voter == ReplicaId{removed}) continue;
-    const PeerStatus* const peer = FindPeer(now, voter);
-    ++left;
-    active += voter == now.id || (peer != nullptr && peer->recent_active && !peer->lost_data);
-  }
-  if (left == 0) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("cannot remove replica ", removed,
-                     ": it is the last voter; add and promote another replica first"));
-  }
-  if (2 * active > left) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat("removing replica ", removed,
-                                             " would lose quorum: only ", active, " of the ", left,
-                                             " remaining voters are reachable; start the others, "
-                                             "or add and promote another replica first"));
-}
-
 absl::StatusOr<ReplicaRequest> Plan(const NodeStatus& now, const v1::RemoveMemberRequest& request) {
   const uint64_t id = request.replica_id();
   if (absl::Status member = CheckMember(now, id); !member.ok()) return member;
-  if (now.configuration.HasVoter(ReplicaId{id})) {
-    if (absl::Status enough = CheckEnoughAreLeft(now, id); !enough.ok()) return enough;
+  if (now.configuration.voters == std::vector{ReplicaId{id}}) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("cannot remove replica ", id,
+                     ": it is the last voter; add and promote another replica first"));
   }
   return Changing({.type = MemberChangeType::kRemove, .id = ReplicaId{id}});
 }

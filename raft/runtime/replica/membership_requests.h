@@ -20,7 +20,8 @@ class MembershipRequests {
  public:
   explicit MembershipRequests(RawNode& node) : node_(node) {}
 
-  // Proposes it, or ends it with the reason why not.
+  // Proposes it, or ends it with the reason why not. Besides the node's errors, kUnavailable if it
+  // removes or demotes a voter and a quorum of the resulting voters is not reachable.
   void Take(ReplicaRequest request);
 
   // To be called after the node was fed: ends what is confirmed; and, without the leadership, what

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "raft/core/message.h"
 #include "raft/core/raw_node.h"
 #include "raft/core/ready_batch.h"
+#include "tests/raft/core/driven_node.h"
 
 namespace blixard::raft {
 namespace {
@@ -205,6 +207,69 @@ TEST_F(MembershipRequestsTest, FollowerRefuses) {
   Depose();
   requests_->Take(Ask(MemberChangeType::kAddLearner, 2));
   EXPECT_THAT(ends_, ElementsAre(absl::StatusCode::kFailedPrecondition));
+}
+
+// Replica 1 leads the voters 1 to 3 and the learners 4 and 5. Only 2 and 4 respond. Returns OK if
+// the change is proposed.
+absl::Status ProposeWithAbsentMembers(const ConfigurationChange& change, uint64_t max_lag) {
+  RawNodeConfig config = ConfigOfOne();
+  config.max_new_voter_lag = max_lag;
+  RestoredLog restored = FirstOf(3);
+  restored.snapshot.configuration.learners = {ReplicaId{4}, ReplicaId{5}};
+  DrivenNode node(config, std::move(restored));
+  node.Lead();
+  for (uint32_t tick = 0; tick <= config.election_ticks; ++tick) {
+    node->Tick();
+    node.Work();
+    for (const uint64_t peer : {2, 4}) {
+      Message reply = From({.replica = peer}, MessageType::kAppendReply);
+      reply.log.index = node->last_index();
+      node.Take(std::move(reply));
+    }
+  }
+  const LogIndex before = node->last_index();
+  absl::Status end;
+  MembershipRequests(*node).Take({.kind = ReplicaRequest::Kind::kChangeMembers,
+                                  .change = change,
+                                  .done = [&](const absl::Status& status) { end = status; }});
+  EXPECT_EQ(node->last_index() > before, end.ok());
+  return end;
+}
+
+TEST(SafeMembershipChangeTest, VoterLeavesOnlyIfAReachableQuorumRemains) {
+  using enum MemberChangeType;
+  using enum absl::StatusCode;
+  struct Case {
+    std::vector<std::pair<MemberChangeType, uint64_t>> changes;
+    absl::StatusCode want;
+    uint64_t max_lag = 10;
+  };
+  for (const Case& one :
+       std::vector<Case>{{{{kRemove, 2}}, kUnavailable},
+                         {{{kRemove, 1}}, kUnavailable},
+                         {{{kAddLearner, 2}}, kUnavailable},
+                         {{{kRemove, 2}}, kUnavailable, kAnyLag},
+                         {{{kAddVoter, 4}, {kRemove, 1}, {kRemove, 2}}, kUnavailable},
+                         {{{kRemove, 3}}, kOk},
+                         {{{kAddLearner, 3}}, kOk},
+                         {{{kRemove, 4}}, kOk},
+                         {{{kRemove, 2}, {kRemove, 3}}, kOk},
+                         {{{kAddVoter, 4}, {kRemove, 2}}, kOk},
+                         {{{kAddVoter, 9}}, kOk, kAnyLag},
+                         {{{kAddVoter, 9}, {kRemove, 2}}, kOk, kAnyLag},
+                         // The node's errors take precedence.
+                         {{{kRemove, 2}, {kRemove, 9}}, kNotFound},
+                         {{{kRemove, 2}, {kAddVoter, 1}}, kAlreadyExists},
+                         {{{kRemove, 1}, {kRemove, 2}, {kRemove, 3}}, kInvalidArgument},
+                         {{{kAddVoter, 9}, {kRemove, 1}, {kRemove, 2}}, kFailedPrecondition},
+                         {{{kAddVoter, 5}, {kRemove, 1}, {kRemove, 2}}, kFailedPrecondition}}) {
+    ConfigurationChange change;
+    for (const auto& [type, id] : one.changes) change.changes.push_back({type, ReplicaId{id}});
+    const absl::Status end = ProposeWithAbsentMembers(change, one.max_lag);
+    EXPECT_EQ(end.code(), one.want) << ToString(change) << ": " << end;
+    EXPECT_EQ(std::string(end.message()).find("would lose quorum") != std::string::npos,
+              one.want == kUnavailable);
+  }
 }
 
 }  // namespace
