@@ -118,10 +118,11 @@ class Replica : public MessageReceiver {
   // CHECKs that this thread is in no callback of the replica, where `call` would wait for itself.
   virtual void CheckMayWait(const char* call) const = 0;
 
-  // If this replica leads, hands the leadership to the voter with most of the log and waits until
-  // another is known to lead; false when that did not come about within `limit`, at once when no
-  // other voter belongs to the group, and after two election timeouts in which none answers. True
-  // at once when this replica does not lead. For a graceful stop: Stop afterwards. Not from a
+  // If this replica leads, transfers leadership as a ReplicaRequest without a target does, and
+  // waits until another is known to lead. It waits for the voters' reports for about half of
+  // `limit` at most. False when no other leads within `limit`, at once when no other voter belongs
+  // to the group, and after two election timeouts in which none answers. True at once when this
+  // replica does not lead. It can be elected again, so Stop it for a graceful stop. Not from a
   // listener or the state machine (CHECKed).
   virtual bool HandOver(absl::Duration limit) = 0;
 

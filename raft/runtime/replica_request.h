@@ -16,9 +16,10 @@ struct ReplicaRequest {
   enum class Kind : uint8_t {
     kChangeMembers,  // `change`; ends when it is in force, joint configurations included, and a
                      // majority of the new voters knows it for good: what it removed may go
-    // To `to`, or kNoReplica: the voter with most of the log; ends when asked for. For kNoReplica:
-    // kFailedPrecondition on a leader that is the only voter, kUnavailable (later it may pass) on a
-    // follower and while no other voter answers.
+    // To `to`; ends when the transfer has begun. With kNoReplica, the leader polls the voters for
+    // up to a third of an election timeout. It prefers one that has applied the log, then the
+    // higher priority, and falls back to the longest log. Then kFailedPrecondition on the only
+    // voter, and kUnavailable (later it may pass) on a follower and while no other voter answers.
     kTransfer,
     kForgetLeader,  // the leader is known to be gone
     kCampaign,      // stand for election now

@@ -177,8 +177,8 @@ void ReplicaLoop::Execute(ReplicaRequest& request) {
       membership_.Take(std::move(request));
       return;
     case ReplicaRequest::Kind::kTransfer:
-      ended = Transfer(request.to);
-      break;
+      succession_.Transfer(std::move(request));
+      return;
     case ReplicaRequest::Kind::kForgetLeader:
       node_->ForgetLeader();
       break;
@@ -194,30 +194,6 @@ void ReplicaLoop::Execute(ReplicaRequest& request) {
       break;
   }
   request.End(ended);
-}
-
-// The voter that has most of the log needs the least to catch up.
-absl::Status ReplicaLoop::Transfer(ReplicaId to) {
-  if (to != kNoReplica) return node_->TransferLeader(to);
-  if (node_->role() != Role::kLeader) {
-    return absl::UnavailableError(
-        "cannot transfer leadership: only the leader can choose the target");
-  }
-  const NodeStatus status = node_->GetStatus();
-  bool alone = true;
-  const PeerStatus* best = nullptr;
-  for (const PeerStatus& peer : status.peers) {
-    if (!peer.is_voter) continue;
-    alone = false;
-    if (!peer.recent_active || peer.lost_data) continue;
-    if (best == nullptr || peer.match > best->match) best = &peer;
-  }
-  if (alone)
-    return absl::FailedPreconditionError("cannot transfer leadership: there is no other voter");
-  if (best == nullptr) {
-    return absl::UnavailableError("cannot transfer leadership: no other voter is reachable");
-  }
-  return node_->TransferLeader(best->id);
 }
 
 void ReplicaLoop::StartReads() {

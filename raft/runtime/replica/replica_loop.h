@@ -131,7 +131,6 @@ class ReplicaLoop {
   void Step(Message& message);
   void StepNote(const Message& message);
   void Execute(ReplicaRequest& request);
-  absl::Status Transfer(ReplicaId to);
   void StartReads();
   void ProcessReady();
   void Send(absl::Span<Message> messages);

@@ -134,9 +134,12 @@ void ReplicaLoop::OnNotWritten(const SnapshotEvent& event) {
   LOG(WARNING) << "cannot take a snapshot at index " << event.meta.last.index << ": "
                << event.status;
   // A peer is waiting for a snapshot, and only another leader has one.
-  if (SnapshotIsLost() && !snapshot_retries_.empty() && Transfer(kNoReplica).ok()) {
-    LOG(WARNING) << "cannot replace the unreadable snapshot; transferring leadership";
-  }
+  if (!SnapshotIsLost() || !snapshot_retries_.has_failures()) return;
+  succession_.Transfer(
+      {.kind = ReplicaRequest::Kind::kTransfer, .done = [](const absl::Status& begun) {
+         LOG_IF(WARNING, begun.ok())
+             << "cannot replace the unreadable snapshot; transferring leadership";
+       }});
 }
 
 void ReplicaLoop::RetrySnapshots() {

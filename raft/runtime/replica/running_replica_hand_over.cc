@@ -25,13 +25,15 @@ Asked Meaning(const absl::Status& answer) {
 }  // namespace
 
 // A transfer that has not succeeded after an election timeout was given up, and one that is refused
-// because no voter has answered of late may pass at the next tick.
+// because no voter has answered of late may pass at the next tick. After half of the limit, a
+// second request ends the first one's wait for the voters' reports.
 bool RunningReplica::HandOver(absl::Duration limit) {
   CheckMayWait("HandOver");
   if (leader() != config_.id) return true;
   const ReplicaDuty::Wait wait;
   if (!wait.is_permitted()) return false;
   const Clock::time_point deadline = DeadlineAfter(limit);
+  const Clock::time_point halfway = DeadlineAfter(limit / 2);
   const uint32_t patience = 2 * config_.election_ticks;  // then a leader without a quorum is none
   const auto asked = std::make_shared<std::atomic<Asked>>(Asked::kNotNow);
   uint32_t ticks_of_try = 0;
@@ -41,13 +43,14 @@ bool RunningReplica::HandOver(absl::Duration limit) {
     if (stopping_.load() || *asked == Asked::kNever) return false;
     const bool leads = now == config_.id;
     idle = leads && *asked != Asked::kNotNow ? 0 : idle + 1;
-    if (leads && (*asked == Asked::kNotNow || ticks_of_try >= config_.election_ticks)) {
+    const bool is_late = *asked == Asked::kNothing && Clock::now() >= halfway;
+    if (leads && (is_late || *asked == Asked::kNotNow || ticks_of_try >= config_.election_ticks)) {
       ticks_of_try = 0;
       *asked = Asked::kNothing;
       Request({.kind = ReplicaRequest::Kind::kTransfer,
                .done = [asked](const absl::Status& answer) { *asked = Meaning(answer); }});
     }
-    absl::SleepFor(std::min(config_.tick, absl::FromChrono(deadline - Clock::now())));
+    absl::SleepFor(std::min({config_.tick, limit / 4, absl::FromChrono(deadline - Clock::now())}));
   }
   return leader() != kNoReplica && leader() != config_.id;
 }

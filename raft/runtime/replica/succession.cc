@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "raft/runtime/replica/successor.h"
 
 namespace blixard::raft {
@@ -34,6 +36,23 @@ Fitness DecodeFitness(const PeerNote& note) {
           .priority = note.flags & (kBalancesFlag - 1U),
           .leaders = note.count,
           .balances = (note.flags & kBalancesFlag) != 0};
+}
+
+// The reachable voter that needs the least to catch up.
+absl::StatusOr<ReplicaId> FindLongestLog(const NodeStatus& status) {
+  if (status.role != Role::kLeader) {
+    return absl::UnavailableError(
+        "cannot transfer leadership: only the leader can choose the target");
+  }
+  const PeerStatus* best = nullptr;
+  for (const PeerStatus& peer : status.peers) {
+    if (!peer.is_voter || !peer.recent_active || peer.lost_data) continue;
+    if (best == nullptr || peer.match > best->match) best = &peer;
+  }
+  if (best != nullptr) return best->id;
+  if (std::ranges::none_of(status.peers, &PeerStatus::is_voter))
+    return absl::FailedPreconditionError("cannot transfer leadership: there is no other voter");
+  return absl::UnavailableError("cannot transfer leadership: no other voter is reachable");
 }
 
 }  // namespace
@@ -90,9 +109,21 @@ void Succession::OnLeadershipChange() {
     cooldown_until_ = now_ + cooldown_ticks_;
   slow_since_.reset();
   reason_ = TransferReason::kNone;
+  EndRequest(absl::UnavailableError("cannot transfer leadership: the leader has changed"));
   unchanged_reviews_ = 0;
   if (node_.leader() != kNoReplica) transfer_until_ = now_ + kReportDelayTicks;
   SetSuccessor(leads() ? kNoReplica : successor_);
+}
+
+void Succession::Transfer(ReplicaRequest request) {
+  const bool was_waiting = request_.has_value();
+  if (was_waiting) Decide();
+  if (request.to != kNoReplica) return request.End(node_.TransferLeader(request.to));
+  const absl::Status possible = FindLongestLog(node_.GetStatus()).status();
+  if (was_waiting || !possible.ok()) return request.End(possible);
+  request_ = std::move(request);
+  Poll(TransferReason::kStopping);
+  if (asked_ == 0) Decide();
 }
 
 void Succession::PrepareToStop() {
@@ -101,6 +132,7 @@ void Succession::PrepareToStop() {
 }
 
 void Succession::End() {
+  EndRequest(absl::UnavailableError("cannot transfer leadership: the replica is shutting down"));
   SetSuccessor(kNoReplica);
   SetCounted(false);
 }
@@ -170,25 +202,48 @@ void Succession::Poll(TransferReason reason) {
 
 void Succession::Decide() {
   const TransferReason reason = std::exchange(reason_, TransferReason::kNone);
-  // Balance can wait for a membership change, which a transfer would interrupt.
-  if (!leads() || (reason == TransferReason::kBalance && node_.IsConfirming())) return;
   for (Fitness& voter : answers_) {
     if (options_.counts != nullptr)
       voter.leaders = options_.counts->Estimate({voter.id, voter.leaders});
   }
+  if (request_.has_value()) return EndRequest(TransferAsRequested());
+  // Balance can wait for a membership change, which a transfer would interrupt.
+  if (!leads() || (reason == TransferReason::kBalance && node_.IsConfirming())) return;
   ReplicaId successor = ChooseSuccessor(reason, Describe(), answers_);
   if (reason == TransferReason::kSlowDisk && !HasBeenSlowForLong(successor)) return;
   constexpr uint32_t kPatientReviews = 4;  // by then, a voter on a slow link has answered too
   const bool is_urgent =
       reason == TransferReason::kStopping || reviews_without_space_ > kPatientReviews;
   if (successor == kNoReplica && is_urgent) successor = FindSilentVoter();
-  if (!node_.IsReplicatingVoter(successor) || !node_.TransferLeader(successor).ok()) return;
-  SetSuccessor(successor);
-  transfer_until_ = now_ + node_.config().election_ticks;
+  if (!node_.IsReplicatingVoter(successor) || !TransferTo(successor).ok()) return;
   LOG_IF(WARNING, reason == TransferReason::kNoSpace || reason == TransferReason::kSlowDisk)
       << "replica " << node_.id() << " of cluster " << node_.config().cluster << ": "
       << (reason == TransferReason::kNoSpace ? "low disk space" : "slow disk")
       << ", transferring leadership to replica " << successor;
+}
+
+absl::Status Succession::TransferAsRequested() {
+  const NodeStatus status = node_.GetStatus();
+  const absl::StatusOr<ReplicaId> longest = FindLongestLog(status);
+  if (!longest.ok()) return longest.status();
+  // A voter that lacks much of the log might not get it before the transfer times out.
+  std::erase_if(answers_, [&](const Fitness& voter) {
+    return !node_.IsReplicatingVoter(voter.id) ||
+           std::ranges::find(status.peers, voter.id, &PeerStatus::id)->match < recent_commits_[0];
+  });
+  const ReplicaId fittest = ChooseSuccessor(TransferReason::kStopping, Describe(), answers_);
+  return TransferTo(fittest != kNoReplica ? fittest : *longest);
+}
+
+absl::Status Succession::TransferTo(ReplicaId successor) {
+  if (absl::Status begun = node_.TransferLeader(successor); !begun.ok()) return begun;
+  SetSuccessor(successor);
+  transfer_until_ = now_ + node_.config().election_ticks;
+  return absl::OkStatus();
+}
+
+void Succession::EndRequest(const absl::Status& status) {
+  if (const auto request = std::exchange(request_, std::nullopt)) request->End(status);
 }
 
 // Older releases do not answer, but can lead.

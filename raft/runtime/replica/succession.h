@@ -1,5 +1,6 @@
 // Transfers leadership when another voter should lead: because this replica has no disk space, has
-// a slow disk or is stopping, or to spread the leaders of many groups over their processes.
+// a slow disk or is stopping, on request, or to spread the leaders of many groups over their
+// processes.
 //
 // A leader reviews its state once per election timeout. If it has a reason, it polls the voters for
 // their Fitness, and chooses when all have answered or it stops waiting for the rest.
@@ -13,12 +14,14 @@
 #include <optional>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "raft/core/raw_node.h"
 #include "raft/runtime/replica/leader_counts.h"
 #include "raft/runtime/replica/peer_note.h"
 #include "raft/runtime/replica/successor.h"
 #include "raft/runtime/replica_config.h"
+#include "raft/runtime/replica_request.h"
 #include "raft/runtime/transport.h"
 
 namespace blixard::raft {
@@ -50,6 +53,9 @@ class Succession {
   void set_lacks_space(bool lacks_space) { lacks_space_ = lacks_space; }
   void set_stalled(bool is_stalled) { is_stalled_ = is_stalled; }
 
+  // Executes a ReplicaRequest::Kind::kTransfer. One without a target waits for a poll, which the
+  // next request cuts short. If no voter reports that it is fit, the longest log decides.
+  void Transfer(ReplicaRequest request);
   // Hands over now, and refuses leadership from now on.
   void PrepareToStop();
   // Whether a poll or a transfer is in progress.
@@ -57,7 +63,7 @@ class Succession {
     return reason_ != TransferReason::kNone ||
            (successor_ != kNoReplica && (leads() || node_.leader() == kNoReplica));
   }
-  // Withdraws the replica from the counts. No other call may follow.
+  // Ends a waiting request, and withdraws the replica from the counts. No other call may follow.
   void End();
 
  private:
@@ -69,6 +75,9 @@ class Succession {
   bool IsFeedingNewMember() const;
   void Poll(TransferReason reason);
   void Decide();
+  absl::Status TransferAsRequested();
+  absl::Status TransferTo(ReplicaId successor);
+  void EndRequest(const absl::Status& status);
   ReplicaId FindSilentVoter() const;
   bool HasBeenSlowForLong(ReplicaId faster);
   void SetSuccessor(ReplicaId successor);
@@ -97,6 +106,7 @@ class Succession {
   uint64_t unchanged_reviews_ = 0;
 
   TransferReason reason_ = TransferReason::kNone;  // of the poll in progress
+  std::optional<ReplicaRequest> request_;          // that waits for it
   uint64_t polled_at_ = 0;
   size_t asked_ = 0;
   std::vector<Fitness> answers_;

@@ -25,7 +25,7 @@ struct Fitness {
   bool balances = false;  // it takes leadership to even those out
 };
 
-// In ascending order of urgency.
+// In ascending order of urgency. A requested transfer counts as kStopping.
 enum class TransferReason : uint8_t { kNone, kBalance, kSlowDisk, kNoSpace, kStopping };
 
 // kNoReplica if no voter is better than the leader.

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <string>
 #include <thread>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "absl/time/time.h"
 #include "raft/core/node_status.h"
 #include "raft/runtime/replica.h"
+#include "raft/runtime/replica/peer_note.h"
 #include "tests/raft/runtime/replica_group.h"
 
 namespace blixard::raft {
@@ -52,6 +54,57 @@ TEST(LeadershipTest, HandOverLeavesAnotherLeaderAndLosesNothing) {
   EXPECT_NE(second, first);
   while (!group.Propose(second, "after", box).ok()) second = group.AwaitLeader();
   EXPECT_EQ(box.Await(2)[1].outcome, "2:after");
+}
+
+TEST(LeadershipTest, HandOverPassesOverAVoterThatHasNotAppliedItsLog) {
+  std::atomic<uint64_t> blocked = 0;
+  std::atomic<size_t> heartbeats = 0;
+  ReplicaGroup group(
+      {.size = 3,
+       .configure = [](ReplicaConfig& config) { config.async_tasks = true; },
+       .on_send =
+           [&](const Message& message) { heartbeats += message.type == MessageType::kHeartbeat; },
+       .before_callback =
+           [&](uint64_t id, Callback callback) {
+             while (callback == Callback::kApply && id == blocked)
+               absl::SleepFor(absl::Milliseconds(1));
+           }});
+  for (uint64_t id : {1, 2, 3}) group.Start(id);
+  const uint64_t first = group.Elect();
+  const uint64_t replaying = blocked = first == 1 ? 2 : 1;  // it would win a tie
+  AnswerBox box;
+  EXPECT_TRUE(group.Propose(first, "x", box).ok());
+  box.Await(1);
+  // A lag of a few ticks does not count.
+  const size_t heartbeats_before = heartbeats;
+  group.Await([&] { return heartbeats > heartbeats_before + 40; }, "some ticks");
+  EXPECT_TRUE(group.replica(first).HandOver(absl::Seconds(20)));
+  EXPECT_NE(group.replica(first).leader(), ReplicaId{replaying});
+  blocked = 0;
+}
+
+// The wait for that voter's report would otherwise take hours.
+TEST(LeadershipTest, HandOverFallsBackWithinItsLimit) {
+  std::atomic<uint64_t> silenced = 0;
+  ReplicaGroup group({.size = 3,
+                      .configure = [](ReplicaConfig& config) { config.election_ticks = 1'000'000; },
+                      .on_send =
+                          [&](const Message& message) {
+                            if (IsPeerNote(message) && message.to == ReplicaId{silenced.load()})
+                              group.Isolate(silenced, true);
+                          }});
+  for (uint64_t id : {1, 2, 3}) group.Start(id);
+  ASSERT_EQ(group.Elect(), 1U);
+  group.Await(
+      [&] {
+        const NodeStatus node = group.replica(1).Status().node;
+        return node.configuration.feature_level.raft > 0 &&
+               std::ranges::count(node.peers, node.last_index, &PeerStatus::match) == 2;
+      },
+      "both followers have the log");
+  silenced = 3;
+  group.replica(1).HandOver(absl::Seconds(1));
+  group.Await([&] { return group.replica(2).leader() == ReplicaId{2}; }, "the transfer");
 }
 
 // Right after an election timeout a leader knows of nobody that answers, and asks again.

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "tests/raft/core/driven_node.h"
 
@@ -59,6 +60,15 @@ class SuccessionTest : public testing::Test, private Transport {
     return static_cast<uint64_t>(Node(1).leader());
   }
 
+  // Asks replica 1.
+  void RequestTransfer(uint64_t to = 0) {
+    members_[1].succession->Transfer(
+        {.kind = ReplicaRequest::Kind::kTransfer,
+         .to = ReplicaId{to},
+         .done = [this](const absl::Status& end) { ends_.push_back(end.code()); }});
+  }
+
+  std::vector<absl::StatusCode> ends_;
   ReplicaConfig config_ = {.tick = absl::Milliseconds(100)};
   std::map<uint64_t, Member> members_;
 
@@ -201,6 +211,54 @@ TEST_F(SuccessionTest, LaggingVoterIsPassedOver) {
   EXPECT_EQ(Node(1).GetStatus().transferee, kNoReplica);
   members_[1].succession->PrepareToStop();
   EXPECT_EQ(LeaderAfter(1), 3U);
+}
+
+TEST_F(SuccessionTest, RequestedTransferRanksTheVotersAndLeavesTheLeaderEligible) {
+  members_[2].priority = 0;
+  Start();
+  RequestTransfer();
+  EXPECT_EQ(LeaderAfter(1), 3U);
+  EXPECT_EQ(ends_, std::vector{absl::StatusCode::kOk});
+  members_[3].succession->PrepareToStop();
+  EXPECT_EQ(LeaderAfter(1), 1U);
+}
+
+TEST_F(SuccessionTest, RequestedTransferFallsBackToTheLongestLog) {
+  members_[3].priority = 0;
+  Start();
+  members_[2].gets_entries = false;
+  ASSERT_TRUE(Node(1).Propose(BufferOf("x")).ok());
+  LeaderAfter(2);
+  RequestTransfer();
+  EXPECT_EQ(LeaderAfter(1), 3U);
+}
+
+TEST_F(SuccessionTest, RequestedTransferReachesVotersOfAnOlderRelease) {
+  Start();
+  members_[2].reads_notes = members_[3].reads_notes = false;
+  RequestTransfer();
+  EXPECT_EQ(LeaderAfter(1), 2U);
+}
+
+TEST_F(SuccessionTest, NextRequestEndsTheWaitForReports) {
+  Start();
+  RequestTransfer();
+  EXPECT_TRUE(ends_.empty());
+  RequestTransfer();
+  EXPECT_EQ(Node(1).GetStatus().transferee, ReplicaId{2});
+  RequestTransfer();
+  RequestTransfer(3);
+  EXPECT_EQ(Node(1).GetStatus().transferee, ReplicaId{3});
+  EXPECT_EQ(ends_, std::vector(4, absl::StatusCode::kOk));
+}
+
+TEST_F(SuccessionTest, WaitingRequestEndsWithTheTermOrTheReplica) {
+  Start();
+  RequestTransfer();
+  members_[1].succession->OnLeadershipChange();
+  RequestTransfer();
+  members_[1].succession->End();
+  EXPECT_EQ(ends_, std::vector(2, absl::StatusCode::kUnavailable));
 }
 
 }  // namespace
