@@ -24,7 +24,7 @@ struct ReplicaConfig {
   ReplicaId id = kNoReplica;
   // How the group began: all its first voters, this replica included, the same at every start of
   // each of them. Empty on a replica that was added later, or that lost its disk and is to be added
-  // anew: it waits for a leader.
+  // anew: it waits for a leader. A ReplicaOnDisk records them, and needs none once it has an entry.
   std::vector<ReplicaId> voters = {};
   uint64_t seed = 0;  // of the election timeouts; mixed with `id`, so it may be the same everywhere
 

@@ -69,9 +69,9 @@ absl::StatusOr<std::vector<ReplicaId>> ResolveInitialVoters(FileSystem& files,
                                                             const std::string& directory,
                                                             const RecoveredLog& log,
                                                             std::vector<ReplicaId> configured) {
-  // RestoreState refuses these, because they need a snapshot.
-  if (log.base.index > LogIndex{0} || (configured.empty() && !log.entries.empty()))
-    return configured;
+  // RestoreState refuses a compacted log, and one that has entries but no voters.
+  if (log.base.index > LogIndex{0}) return configured;
+  if (configured.empty() && !log.entries.empty()) return ReadInitialVoters(files, directory);
   std::ranges::sort(configured);
   const std::string path = directory + kVotersFile;
   absl::StatusOr<std::vector<ReplicaId>> recorded = ReadVotersFile(files, path);
@@ -90,17 +90,21 @@ absl::StatusOr<std::vector<ReplicaId>> ResolveInitialVoters(FileSystem& files,
   return written;
 }
 
+absl::StatusOr<std::vector<ReplicaId>> ReadInitialVoters(FileSystem& files,
+                                                         const std::string& directory) {
+  absl::StatusOr<std::vector<ReplicaId>> recorded = ReadVotersFile(files, directory + kVotersFile);
+  if (absl::IsNotFound(recorded.status())) return std::vector<ReplicaId>();
+  return recorded;
+}
+
 absl::Status CheckInitialVoters(FileSystem& files, const std::string& directory,
                                 const std::vector<ReplicaId>& voters) {
-  const std::string path = directory + kVotersFile;
-  const absl::StatusOr<std::vector<ReplicaId>> recorded = ReadVotersFile(files, path);
-  if (absl::IsNotFound(recorded.status())) return absl::OkStatus();
+  const absl::StatusOr<std::vector<ReplicaId>> recorded = ReadInitialVoters(files, directory);
   if (!recorded.ok()) return recorded.status();
-  // A replica that has joined knows them only from its snapshot.
   if (recorded->empty() || *recorded == voters) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      absl::StrCat("the initial voters [", JoinVoters(voters), "] are wrong: ", path,
-                   " shows that the log began with [", JoinVoters(*recorded), "]"));
+      absl::StrCat("the initial voters [", JoinVoters(voters), "] are wrong: ", directory,
+                   kVotersFile, " shows that the log began with [", JoinVoters(*recorded), "]"));
 }
 
 }  // namespace blixard::raft

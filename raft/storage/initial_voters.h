@@ -19,12 +19,18 @@
 namespace blixard::raft {
 
 // The voters with which a replica without a snapshot starts on `log`, which is open in `directory`.
-// `configured` is recorded while the log is empty or has no record. After that, the record takes
-// precedence. kDataLoss if it is corrupt.
+// Once the log has an entry, the record takes precedence, also over an empty `configured`.
+// Otherwise `configured` is recorded, unless it is empty and the log is not. kDataLoss for a
+// corrupt record.
 absl::StatusOr<std::vector<ReplicaId>> ResolveInitialVoters(FileSystem& files,
                                                             const std::string& directory,
                                                             const RecoveredLog& log,
                                                             std::vector<ReplicaId> configured);
+
+// The recorded voters. Empty if there is no record, or if the replica has joined and so knows them
+// only from its snapshot. kDataLoss if the record is corrupt.
+absl::StatusOr<std::vector<ReplicaId>> ReadInitialVoters(FileSystem& files,
+                                                         const std::string& directory);
 
 // kInvalidArgument if the log in `directory` is known to have begun with other voters than the
 // sorted `voters`. kDataLoss if the record is corrupt.

@@ -17,6 +17,7 @@
 #include "raft/core/types.h"
 #include "raft/storage/directory_path.h"
 #include "raft/storage/file.h"
+#include "raft/storage/initial_voters.h"
 #include "raft/storage/membership_recovery.h"
 #include "raft/storage/posix_file.h"
 #include "raft/storage/snapshot_directory.h"
@@ -115,13 +116,17 @@ absl::StatusOr<raft::SnapshotMeta> FindStart(raft::FileSystem& files, const Reco
     if (!newest.ok()) return newest.status();
     if (newest->has_value()) return **newest;
   }
-  if (flags.initial_voters.empty()) {
+  absl::StatusOr<std::vector<raft::ReplicaId>> voters = Ids(flags.initial_voters);
+  if (voters->empty() && wal->last.index > raft::LogIndex{0})
+    voters = raft::ReadInitialVoters(files, flags.directory);
+  if (!voters.ok()) return voters.status();
+  if (voters->empty()) {
     return absl::InvalidArgumentError(
         "cannot determine the current membership: set --snapshots to a directory with a snapshot, "
         "or --initial-voters to the voters that bootstrapped the cluster");
   }
   raft::SnapshotMeta start;
-  start.configuration.voters = Ids(flags.initial_voters);
+  start.configuration.voters = *std::move(voters);
   absl::Status valid = raft::CheckConfiguration(start.configuration);
   if (!valid.ok()) return valid;
   return start;
@@ -177,8 +182,8 @@ void AddRecovery(CLI::App* wal, CommandContext& context) {
                       "Snapshot directory of the replica. Default: snapshots/ beside DIR");
   recover
       ->add_option("--initial-voters", flags->initial_voters,
-                   "Comma-separated IDs of the voters that bootstrapped the cluster; needed if the "
-                   "replica has no snapshot")
+                   "Comma-separated IDs of the voters that bootstrapped the cluster, for a replica "
+                   "without a snapshot. Default: those recorded in DIR")
       ->delimiter(',')
       ->allow_extra_args(false)
       ->check(WrongMemberId);

@@ -27,12 +27,12 @@ void AddIdentity(CLI::App& command, ServeFlags& flags) {
                      "Replica address, ID=HOST:PORT. Repeat for every replica, including this one. "
                      "Addresses stored in the cluster membership take precedence. Required");
   command.add_flag("--force-peer-addresses", flags.service.force_peer_addresses,
-                   "Prefer --peer to the addresses stored in the cluster membership, after a "
-                   "majority of the replicas has moved. Loses no data. Remove it once blixardctl "
+                   "Never try a replica's stored address if it has a --peer flag, which is "
+                   "otherwise only the fallback. Loses no data. Remove it once blixardctl "
                    "cluster add has stored the new addresses");
   command.add_flag("--join", flags.service.join,
                    "Join an existing cluster instead of bootstrapping: with an empty data "
-                   "directory, wait for blixardctl cluster add. Safe to leave set afterwards");
+                   "directory, wait for blixardctl cluster add. Safe on any replica that has data");
   command.add_flag("--no-forwarding", flags.service.no_forwarding,
                    "Respond NotLeader instead of forwarding writes to the leader");
   command.add_option("--data-dir", flags.service.data_directory,

@@ -64,22 +64,10 @@ std::vector<StatusChange> FindStatusChanges(
     } else if (!last->recent_active && peer.recent_active) {
       changes.push_back({false, absl::StrCat(name, " is reachable")});
     }
-    if (!last->lost_data && peer.lost_data) {
-      changes.push_back({true, absl::StrCat(name, " lost acknowledged log entries")});
-    }
   }
 
   if (is.configuration != was.configuration) {
     changes.push_back({false, absl::StrCat("membership changed to ", ToString(is.configuration))});
-  }
-  if (is.lost_data && !was.lost_data) {
-    changes.push_back(
-        {true, is.configuration.IsEmpty()
-                   ? "this replica has an empty data directory, but the cluster is already "
-                     "initialized, so it neither votes nor replicates; restart it with its "
-                     "original data directory, or remove it and add a replica with a new ID"
-                   : "this replica lost acknowledged log entries and does not vote; remove it and "
-                     "add a replica with a new ID"});
   }
 
   if (now.space.low() != before.space.low()) {

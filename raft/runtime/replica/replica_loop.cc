@@ -66,7 +66,8 @@ absl::Status ReplicaLoop::Round(Inbox::Batch& batch, uint64_t ticks, uint64_t mi
   pipeline_.Run({.applied = applied_.index, .waiting_bytes = unapplied_bytes_});
   membership_.Follow();
   ProcessReady();
-  if (stalled) reads_.RefuseConfirmed();
+  // In both cases, no entry will be applied for them.
+  if (stalled || (node_->LostData() && is_blank())) reads_.RefuseConfirmed();
   HoldOrReleaseApplies();
   TellLeadership();
   return absl::OkStatus();
@@ -122,6 +123,7 @@ void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
     stalls_.Tick();
     succession_.Tick();
     removal_.Tick();
+    warnings_.Tick();
     RetrySnapshots();
     // A restore takes as long as the state is large, and later applies wait for it.
     if (open_restores_ > 0) stalls_.ResetAge(StallDetector::Work::kApply);
@@ -150,6 +152,7 @@ void ReplicaLoop::Step(Message& message) {
     snapshot_tasks_.push_back(std::move(task));
     return;
   }
+  warnings_.OnMessage(message);
   const absl::Status taken = node_->Step(message);
   LOG_IF_EVERY_N(WARNING, !taken.ok(), 1000) << "dropped a message: " << taken;
 }

@@ -21,6 +21,7 @@
 #include "raft/runtime/replica/apply_task.h"
 #include "raft/runtime/replica/inbox.h"
 #include "raft/runtime/replica/log_bytes.h"
+#include "raft/runtime/replica/member_warnings.h"
 #include "raft/runtime/replica/membership_requests.h"
 #include "raft/runtime/replica/plan_task.h"
 #include "raft/runtime/replica/proposal_pipeline.h"
@@ -179,6 +180,7 @@ class ReplicaLoop {
   StallDetector stalls_;
   Succession succession_;
   RemovalDetector removal_{*node_, transport_};
+  MemberWarnings warnings_{config_, *node_};
   const std::function<void()> publish_;
   SnapshotRetries snapshot_retries_{kMaxSnapshotBackoffElections * config_.election_ticks};
 

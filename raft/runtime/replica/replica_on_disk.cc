@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "memory_optimization/buffer_pool.h"
@@ -74,9 +75,11 @@ absl::StatusOr<std::unique_ptr<SnapshotStore>> OpenSnapshots(FileSystem& files,
 absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> ReplicaOnDisk::Start(
     const ReplicaConfig& config, const DiskOptions& disk, const ReplicaOnDiskParts& parts,
     std::function<void(const absl::Status&)> on_failure) {
-  return ShortageAsStatus(absl::StrCat("replica in ", disk.directory), [&] {
-    return Make(config, disk, parts, std::move(on_failure), nullptr);
-  });
+  const std::string name =
+      absl::StrCat("replica ", static_cast<uint64_t>(config.id), " of cluster ",
+                   static_cast<uint64_t>(config.cluster), " in ", disk.directory);
+  return ShortageAsStatus(
+      name, [&] { return Make(config, disk, parts, std::move(on_failure), nullptr); });
 }
 
 absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> ReplicaOnDisk::Make(
@@ -93,13 +96,12 @@ absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> ReplicaOnDisk::Make(
   auto snapshots = OpenSnapshots(*snapshot_files, config, disk, shared != nullptr);
   if (!snapshots.ok()) return snapshots.status();
   made->snapshots_ = *std::move(snapshots);
-  ReplicaConfig resolved = config;
+  absl::StatusOr<std::vector<ReplicaId>> voters = config.voters;
   if (!made->snapshots_->newest().has_value()) {
-    auto voters = ResolveInitialVoters(made->files_, LogOptions(config, disk).directory,
-                                       log->recovered, config.voters);
-    if (!voters.ok()) return voters.status();
-    resolved.voters = *std::move(voters);
+    voters = ResolveInitialVoters(made->files_, LogOptions(config, disk).directory, log->recovered,
+                                  config.voters);
   }
+  if (!voters.ok()) return voters.status();
   Planner& planner = parts.planner != nullptr ? *parts.planner : made->pass_through_;
   const ReplicaParts all = {.storage = *made->wal_,
                             .transport = parts.transport,
@@ -107,10 +109,11 @@ absl::StatusOr<std::unique_ptr<ReplicaOnDisk>> ReplicaOnDisk::Make(
                             .state_machine = parts.state_machine,
                             .snapshots = made->snapshots_.get(),
                             .leadership = parts.leadership};
-  auto replica = shared == nullptr ? Replica::Start(resolved, all, std::move(log->recovered),
-                                                    std::move(on_failure))
-                                   : RunningReplica::Make(resolved, all, std::move(log->recovered),
-                                                          std::move(on_failure), shared);
+  ReplicaConfig configured = config;
+  // MemberWarnings would object to voters that a MultiRaft has taken from its catalog.
+  if (shared != nullptr) configured.voters.clear();
+  auto replica = RunningReplica::Make(configured, all, std::move(log->recovered),
+                                      std::move(on_failure), shared, &*voters);
   if (!replica.ok()) return replica.status();
   made->replica_ = *std::move(replica);
   return made;

@@ -46,8 +46,8 @@ RawNodeConfig CoreConfig(const ReplicaConfig& config, const StateMachine& state_
           .uses_founding_mark = true};
 }
 
-Configuration Bootstrap(const ReplicaConfig& config) {
-  Configuration configuration{.voters = config.voters};
+Configuration Bootstrap(const std::vector<ReplicaId>& voters) {
+  Configuration configuration{.voters = voters};
   std::sort(configuration.voters.begin(), configuration.voters.end());
   return configuration;
 }
@@ -63,7 +63,8 @@ Inbox::Bounds BoundsOf(const ReplicaConfig& config) {
 
 absl::StatusOr<std::unique_ptr<Replica>> RunningReplica::Make(
     const ReplicaConfig& config, const ReplicaParts& parts, RecoveredLog recovered,
-    std::function<void(const absl::Status&)> on_failure, SharedRuntime* shared) {
+    std::function<void(const absl::Status&)> on_failure, SharedRuntime* shared,
+    const std::vector<ReplicaId>* initial_voters) {
   if (absl::Status valid = config.Validate(); !valid.ok()) return valid;
   if (config.max_batch_bytes > parts.storage.max_payload_bytes()) {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -75,7 +76,7 @@ absl::StatusOr<std::unique_ptr<Replica>> RunningReplica::Make(
       .log = std::move(recovered),
       .snapshot = std::nullopt,
       .open_snapshot = [&parts](EntryId last) { return OpenData(*parts.snapshots, last); },
-      .bootstrap = Bootstrap(config)};
+      .bootstrap = Bootstrap(initial_voters != nullptr ? *initial_voters : config.voters)};
   if (parts.snapshots != nullptr) disk.snapshot = parts.snapshots->newest();
   NamedStateMachine state_machine(parts.state_machine, config.cluster, config.id);
   absl::StatusOr<RestoredLog> restored = RestoreState(std::move(disk), state_machine);

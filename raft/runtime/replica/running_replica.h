@@ -59,9 +59,11 @@ class RunningReplica final : public Replica {
  public:
   // As Replica::Start says, but may throw std::bad_alloc and std::system_error. With `shared`, the
   // replica has no thread of its own, and calls Transport::SetMembers in its rounds.
+  // `initial_voters` are those with which the log began, if `config` may have others by now.
   static absl::StatusOr<std::unique_ptr<Replica>> Make(
       const ReplicaConfig& config, const ReplicaParts& parts, RecoveredLog recovered,
-      std::function<void(const absl::Status&)> on_failure, SharedRuntime* shared = nullptr);
+      std::function<void(const absl::Status&)> on_failure, SharedRuntime* shared = nullptr,
+      const std::vector<ReplicaId>* initial_voters = nullptr);
   ~RunningReplica() override;
 
   absl::Status Propose(memory::Pooled<RaftProposal>& proposal) override;

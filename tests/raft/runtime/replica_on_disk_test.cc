@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
@@ -22,6 +23,7 @@
 #include "raft/runtime/blocking_calls.h"
 #include "raft/runtime/local_transport.h"
 #include "raft/runtime/string_state_machine.h"
+#include "tests/raft/runtime/replica_group.h"
 #include "tests/raft/storage/volatile_directory.h"
 
 namespace blixard::raft {
@@ -73,9 +75,9 @@ class ReplicaOnDiskTest : public ::testing::Test {
       Text& text, uint64_t cluster = 1,
       std::function<void(const absl::Status&)> on_failure = nullptr) {
     ReplicaConfig config{.cluster = ClusterId{cluster}, .id = ReplicaId{1}};
-    config.voters = {ReplicaId{1}};
+    config.voters = voters_;
     config.tick = absl::Milliseconds(1);
-    config.snapshot_entries = 3;
+    config.snapshot_entries = snapshot_entries_;
     return ReplicaOnDisk::Start(config, {.directory = directory_, .segment_bytes = segment_bytes_},
                                 {.transport = network_, .state_machine = text},
                                 std::move(on_failure));
@@ -104,6 +106,8 @@ class ReplicaOnDiskTest : public ::testing::Test {
   VolatileDirectory volatile_;
   const std::string directory_ = volatile_.path() + "/replica";
   uint64_t segment_bytes_ = DiskOptions().segment_bytes;
+  uint64_t snapshot_entries_ = 3;
+  std::vector<ReplicaId> voters_ = {ReplicaId{1}};
 };
 
 TEST_F(ReplicaOnDiskTest, StartsInANewDirectoryAndAgainWithWhatItHolds) {
@@ -241,6 +245,88 @@ TEST_F(ReplicaOnDiskTest, RefusesToStartWithoutItsLogUntilTheLogIsBack) {
   EXPECT_THAT(Start(second).status().ToString(), HasSubstr(log + " are missing"));
   std::filesystem::rename(log + ".moved", log);
   EXPECT_EQ(Propose(Start(second).value()->replica(), "b"), "ab");
+}
+
+TEST_F(ReplicaOnDiskTest, FounderRestartsWithoutVotersOnlyByItsRecord) {
+  snapshot_entries_ = 1000;
+  for (const char* expected : {"a", "aa", "aaa"}) {
+    Text text;
+    const auto started = Start(text);
+    ASSERT_TRUE(started.ok()) << started.status();
+    EXPECT_EQ(Propose((*started)->replica(), "a"), expected);
+    voters_.clear();
+  }
+  const std::string record = directory_ + "/wal/INITIAL_VOTERS";
+  std::filesystem::remove(record);
+  Text text;
+  EXPECT_EQ(Start(text).status().code(), absl::StatusCode::kDataLoss);
+  EXPECT_FALSE(std::filesystem::exists(record));
+}
+
+TEST_F(ReplicaOnDiskTest, RecordOfAnEmptyLogMakesNoFounder) {
+  Text text;
+  voters_.push_back(ReplicaId{2});
+  ASSERT_TRUE(Start(text).ok());
+  voters_.clear();
+  EXPECT_TRUE(Start(text).value()->replica().Status().node.configuration.IsEmpty());
+}
+
+TEST_F(ReplicaOnDiskTest, LoneFounderOfAGrownGroupIsWarnedUntilItIsConfiguredToJoin) {
+  snapshot_entries_ = 1000;
+  const auto run = [&](const std::function<void(Replica&)>& step) {
+    const LogLines lines;
+    Text text;
+    const auto started = Start(text).value();
+    Propose(started->replica(), "a");
+    step(started->replica());
+    absl::SleepFor(absl::Milliseconds(5));  // the next round then has a tick
+    Propose(started->replica(), "a");
+    return lines.text();
+  };
+  const auto warns = HasSubstr("would bootstrap a second cluster");
+  EXPECT_THAT(run([](Replica&) {}), Not(warns));
+  EXPECT_THAT(
+      run([](Replica& replica) {
+        EXPECT_TRUE(ChangeMembersAndWait(
+                        replica, {.changes = {{MemberChangeType::kAddLearner, ReplicaId{2}}}})
+                        .ok());
+      }),
+      warns);
+  EXPECT_THAT(run([](Replica&) {}), warns);
+  voters_.clear();
+  EXPECT_THAT(run([](Replica&) {}), Not(warns));
+}
+
+TEST_F(ReplicaOnDiskTest, VoterOnAnEmptyDiskIsLoggedByBothSidesAndRefusesReads) {
+  const LogLines lines;
+  std::array<Text, 4> texts;
+  std::array<std::unique_ptr<ReplicaOnDisk>, 4> members;
+  const auto start = [&](size_t slot, ReplicaId id) {
+    members.at(slot) =
+        ReplicaOnDisk::Start(
+            {.cluster = ClusterId{1},
+             .id = id,
+             .voters = {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}},
+             .tick = absl::Milliseconds(10),
+             .election_ticks = 30,
+             .priority = slot == 0 ? kHighestPriority : 0},
+            {.directory = directory_ + std::to_string(slot), .segment_bytes = 1 << 20},
+            {.transport = network_, .state_machine = texts.at(slot)}, nullptr)
+            .value();
+    network_.Connect(id, members.at(slot)->replica());
+  };
+  for (size_t slot = 0; slot < 3; ++slot) start(slot, ReplicaId{slot + 1});
+  ReplicaGroup::Await(
+      [&] { return members[2]->replica().Status().node.configuration.feature_level.raft > 0; },
+      "level 1");
+  network_.Disconnect(ReplicaId{3});
+  start(3, ReplicaId{3});
+  for (const char* line : {"replica 3 of cluster 1 has an empty data directory",
+                           "replica 3 of cluster 1 lost acknowledged log entries"})
+    ReplicaGroup::Await([&] { return lines.text().find(line) != std::string::npos; }, line);
+  EXPECT_EQ(AwaitReadable(members[3]->replica(), absl::Seconds(30)).code(),
+            absl::StatusCode::kUnavailable);
+  for (const uint64_t id : {1, 2, 3}) network_.Disconnect(ReplicaId{id});
 }
 
 }  // namespace

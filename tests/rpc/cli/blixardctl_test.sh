@@ -266,7 +266,6 @@ wal_expect 2 "no segment files" inspect "$scratch"
 wal_expect 2 "no-such" verify "$scratch/no-such"
 wal_expect 2 "DIR" dump
 wal_expect 2 "--i-accept-data-loss" recover-membership "$wal" --voters 1
-wal_expect 2 "--initial-voters" recover-membership "$wal" --voters 1 --i-accept-data-loss
 wal_expect 3 "$wal" recover-membership "$wal" --voters 1 --initial-voters 1,2,3 --i-accept-data-loss
 wal_expect 3 "stop it and retry" recover-membership "$wal" --voters 1 --initial-voters 1,2,3 --i-accept-data-loss
 wal_expect 2 "--voters: want an ID from 1" recover-membership "$wal" --voters=1,-1 --initial-voters 1 \
@@ -284,6 +283,8 @@ trap remove_scratch EXIT
 # JSON is UTF-8, whatever a directory is called.
 cp -r "$wal" $'caf\xe9'
 wal_expect 0 '"directory":"caf\\xe9"' inspect $'caf\xe9' --output json
+rm $'caf\xe9/INITIAL_VOTERS'  # as in a log of 0.3.0
+wal_expect 2 "--initial-voters" recover-membership $'caf\xe9' --voters 1 --i-accept-data-loss
 wal_expect 2 "must include replica 1" recover-membership "$wal" --voters 2 --initial-voters 1,2,3 \
   --i-accept-data-loss
 wal_expect 2 "replica 7 is not a member" recover-membership "$wal" --voters 1,7 --initial-voters 1,2,3 \
@@ -291,8 +292,7 @@ wal_expect 2 "replica 7 is not a member" recover-membership "$wal" --voters 1,7 
 wal_expect 2 "$scratch/snapshotz" recover-membership "$wal" --voters 1 --snapshots "$scratch/snapshotz" \
   --initial-voters 1,2,3 --i-accept-data-loss
 [ ! -e "$scratch/snapshotz" ] || { echo "FAILED: a mistyped directory was made"; failures=$((failures + 1)); }
-wal_expect 0 "membership after:  voters=(1)" recover-membership "$wal" --voters 1 \
-  --initial-voters 1,2,3 --i-accept-data-loss
+wal_expect 0 "membership after:  voters=(1)" recover-membership "$wal" --voters 1 --i-accept-data-loss
 wal_expect 0 "configuration" dump "$wal"
 printf 'X' | dd of="$wal/0000000000000001.wal" bs=1 seek=200 conv=notrunc 2>/dev/null
 wal_expect 1 "0000000000000001.wal: offset 144" verify "$wal"

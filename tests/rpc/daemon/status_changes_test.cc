@@ -12,9 +12,7 @@ namespace blixard::rpc {
 namespace {
 
 using raft::ReplicaId;
-using ::testing::Contains;
 using ::testing::ElementsAre;
-using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
 // Replica 1 leads 2 and 3, and all is well.
@@ -97,26 +95,14 @@ TEST(StatusChangesTest, AFullDiskIsToldWithItsDirectory) {
       ElementsAre("/data has 900 MiB free and the reserve is 64 MiB: accepting writes again"));
 }
 
-TEST(StatusChangesTest, SnapshotsMembersAndLostDataAreTold) {
+TEST(StatusChangesTest, SnapshotsAndMembersAreTold) {
   raft::ReplicaStatus later = Leading();
   later.node.snapshot_index = raft::LogIndex{60};
   later.counters.snapshots.taken = 1;
   later.node.configuration.learners = {ReplicaId{4}};
-  later.node.peers[1].lost_data = true;
   EXPECT_THAT(Told(Leading(), later),
-              ElementsAre("! replica 3 lost acknowledged log entries",
-                          "membership changed to voters=(1 2 3) learners=(4)",
+              ElementsAre("membership changed to voters=(1 2 3) learners=(4)",
                           "took a snapshot at index 60"));
-}
-
-TEST(StatusChangesTest, AReplicaOnAWrongDiskIsToldFromOneThatLostItsOwn) {
-  raft::ReplicaStatus lost = Leading();
-  lost.node.lost_data = true;
-  EXPECT_THAT(Told(Leading(), lost),
-              ElementsAre(HasSubstr("does not vote; remove it and add a replica with a new ID")));
-  lost.node.configuration = {};
-  EXPECT_THAT(Told(Leading(), lost),
-              Contains(HasSubstr("start it with its original data directory")));
 }
 
 TEST(StatusChangesTest, StallIsLoggedWhenItBeginsAndEnds) {
