@@ -140,25 +140,41 @@ absl::Status GroupCatalog::Load(const std::string& name) {
   return absl::OkStatus();
 }
 
-// PLACE is written last, so that the next start completes an interrupted move.
+// During a move, records are relative to either place. So PLACE lists both until all are rewritten,
+// and the next start completes the move even if the catalog has moved again.
 absl::Status GroupCatalog::FollowMove() {
   const std::string path = directory_ + "/PLACE";
-  const std::filesystem::path here = NormalizeDirectory(directory_);
+  const std::string here = NormalizeDirectory(directory_);
+  const auto write_place = [&](const std::string& places) {
+    const absl::Status written = WriteFile(path, {.directory = places});
+    return written.ok() ? files_.SyncDirectory(directory_) : written;
+  };
   const absl::StatusOr<Record> place = ReadFile(path);
-  if (!place.ok() && !absl::IsNotFound(place.status())) return place.status();
-  if (place.ok() && place->directory == here) return absl::OkStatus();
-  for (auto [id, record] : place.ok() ? List() : std::map<ClusterId, Record>()) {
-    const auto relative = NormalizeDirectory(record.directory).lexically_relative(place->directory);
-    record.directory = NormalizeDirectory(here / relative);
+  if (absl::IsNotFound(place.status())) {
+    absl::Status written = write_place(here);
+    if (!absl::IsResourceExhausted(written)) return written;
+    LOG(WARNING) << "do not move or copy the catalog before it was opened with free disk space: "
+                 << written;
+    return absl::OkStatus();
+  }
+  if (!place.ok() || place->directory == here) return place.status();
+  std::vector<std::string> earlier = absl::StrSplit(place->directory, '\0');
+  absl::Status status;
+  if (std::erase(earlier, here) == 0) status = write_place(place->directory + '\0' + here);
+  for (const std::string& from : earlier) {
+    if (status.ok()) status = RewriteRecords(from);
+  }
+  return status.ok() ? write_place(here) : status;
+}
+
+absl::Status GroupCatalog::RewriteRecords(const std::string& earlier_place) {
+  for (auto [id, record] : List()) {
+    const auto relative = NormalizeDirectory(record.directory).lexically_relative(earlier_place);
+    record.directory = NormalizeDirectory(directory_ / relative);
     const absl::StatusOr<bool> has_moved = HasMovedTo(id, record.state, record.directory);
     absl::Status status = has_moved.value_or(false) ? Put(id, record) : has_moved.status();
     if (!status.ok()) return status;
   }
-  const absl::Status written = WriteFile(path, {.directory = here});
-  if (place.ok() || !absl::IsResourceExhausted(written))
-    return written.ok() ? files_.SyncDirectory(directory_) : written;
-  LOG(WARNING) << "do not move or copy the catalog before it has been opened with free disk space: "
-               << written;
   return absl::OkStatus();
 }
 

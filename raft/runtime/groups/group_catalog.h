@@ -4,10 +4,11 @@
 // full disk. The file has five lines: "blixard-group 1", the CRC32C of the rest in decimal, the
 // initial voters separated by commas, the log's generation, and the absolute data directory.
 //
-// The file PLACE has the same format, and names the catalog's own directory. If the catalog is
-// opened elsewhere, each group whose log is at the same relative path has moved with it. Paths are
-// compared as text, so a symbolic link can be pointed at another disk. Without PLACE the stored
-// paths stay, because releases up to 0.4.0 have kept writing to them after a copy.
+// The file PLACE has the same format, and names the catalog's own directory, or several separated
+// by NUL during a move. If the catalog is opened elsewhere, each group whose log is at the same
+// relative path has moved with it. Paths are compared as text, so a symbolic link can be pointed at
+// another disk. Without PLACE the stored paths stay, because releases up to 0.4.0 have kept writing
+// to them after a copy.
 #ifndef BLIXARD_RAFT_RUNTIME_GROUPS_GROUP_CATALOG_H_
 #define BLIXARD_RAFT_RUNTIME_GROUPS_GROUP_CATALOG_H_
 
@@ -82,6 +83,7 @@ class GroupCatalog {
   absl::StatusOr<uint64_t> AdmitLog(ClusterId id, const std::string& directory);
   absl::Status Load(const std::string& name);
   absl::Status FollowMove();
+  absl::Status RewriteRecords(const std::string& earlier_place);
   absl::StatusOr<bool> HasMovedTo(ClusterId id, State state, const std::string& directory);
   absl::StatusOr<Record> ReadFile(const std::string& path);
   absl::Status WriteFile(const std::string& path, const Record& record);

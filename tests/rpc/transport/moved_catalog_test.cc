@@ -121,6 +121,20 @@ TEST_F(MovedCatalogTest, InterruptedMoveDeletesNothingAndIsCompletedLater) {
   EXPECT_TRUE(HasLog("old/1"));
 }
 
+TEST_F(MovedCatalogTest, InterruptedMoveIsCompletedInAnyOtherPlace) {
+  Copy("old", "new");
+  std::filesystem::create_directory(In("new/catalog/2.active.tmp"));  // fails the second record
+  ASSERT_NE(Open("new/catalog"), Code::kOk);
+  std::filesystem::remove(In("new/catalog/2.active.tmp"));
+  std::filesystem::remove_all(In("old"));
+  for (const std::string root : {"sibling", "much/deeper", "old"}) {
+    Copy("new", root);
+    ASSERT_EQ(Open(root + "/catalog"), Code::kOk);
+    EXPECT_EQ(DirectoryOf(1), In(root + "/1"));
+    EXPECT_EQ(DirectoryOf(2), In(root + "/2"));
+  }
+}
+
 TEST_F(MovedCatalogTest, SymbolicLinksStayInThePaths) {
   std::filesystem::rename(In("old"), In("disk"));
   for (const char* link : {"old", "link"}) {
