@@ -33,7 +33,8 @@ void PeerFlagTransport::LogConflict(const raft::MemberAddress& stored,
   } else {
     LOG(WARNING) << "ignoring --peer " << stored.id << "=" << flag
                  << " whenever the replica answers at its stored address " << stored.address
-                 << "; if it has moved, run blixardctl cluster add " << stored.id << " " << flag;
+                 << "; update the flag, or if the flag is right, run blixardctl cluster add "
+                 << stored.id << " " << flag;
   }
 }
 

@@ -48,6 +48,8 @@ TEST_F(PeerFlagTransportTest, IgnoredFlagIsLoggedOnce) {
   transport.SetMembers(stored_);
   EXPECT_EQ(effective_, stored_);
   EXPECT_THAT(lines_, ::testing::ElementsAre(::testing::StartsWith("ignoring --peer 2=new:2")));
+  // The flag is the outdated one after a move by `cluster add`.
+  EXPECT_THAT(lines_, ::testing::Each(::testing::HasSubstr("update the flag")));
 }
 
 TEST_F(PeerFlagTransportTest, ForcedFlagReplacesOnlyTheAddressThatDiffers) {
