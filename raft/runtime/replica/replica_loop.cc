@@ -66,7 +66,8 @@ absl::Status ReplicaLoop::Round(Inbox::Batch& batch, uint64_t ticks, uint64_t mi
   pipeline_.Run({.applied = applied_.index, .waiting_bytes = unapplied_bytes_});
   membership_.Follow();
   ProcessReady();
-  if (stalled) reads_.RefuseConfirmed();
+  // In both cases, no entry will be applied for them.
+  if (stalled || (node_->LostData() && is_blank())) reads_.RefuseConfirmed();
   HoldOrReleaseApplies();
   TellLeadership();
   return absl::OkStatus();
@@ -122,6 +123,7 @@ void ReplicaLoop::Accept(Inbox::Batch& batch, uint64_t ticks) {
     stalls_.Tick();
     succession_.Tick();
     removal_.Tick();
+    warnings_.Tick();
     RetrySnapshots();
     // A restore takes as long as the state is large, and later applies wait for it.
     if (open_restores_ > 0) stalls_.ResetAge(StallDetector::Work::kApply);
@@ -150,6 +152,7 @@ void ReplicaLoop::Step(Message& message) {
     snapshot_tasks_.push_back(std::move(task));
     return;
   }
+  warnings_.OnMessage(message);
   const absl::Status taken = node_->Step(message);
   LOG_IF_EVERY_N(WARNING, !taken.ok(), 1000) << "dropped a message: " << taken;
 }
@@ -169,11 +172,16 @@ void ReplicaLoop::Execute(ReplicaRequest& request) {
   absl::Status ended;
   switch (request.kind) {
     case ReplicaRequest::Kind::kChangeMembers:
+      for (const MemberChange& one : request.change.changes) {
+        if (!one.address.empty())
+          ended.Update(transport_.CheckMemberAddress({one.id, one.address}));
+      }
+      if (!ended.ok()) break;
       membership_.Take(std::move(request));
       return;
     case ReplicaRequest::Kind::kTransfer:
-      ended = Transfer(request.to);
-      break;
+      succession_.Transfer(std::move(request));
+      return;
     case ReplicaRequest::Kind::kForgetLeader:
       node_->ForgetLeader();
       break;
@@ -189,30 +197,6 @@ void ReplicaLoop::Execute(ReplicaRequest& request) {
       break;
   }
   request.End(ended);
-}
-
-// The voter that has most of the log needs the least to catch up.
-absl::Status ReplicaLoop::Transfer(ReplicaId to) {
-  if (to != kNoReplica) return node_->TransferLeader(to);
-  if (node_->role() != Role::kLeader) {
-    return absl::UnavailableError(
-        "cannot transfer leadership: only the leader can choose the target");
-  }
-  const NodeStatus status = node_->GetStatus();
-  bool alone = true;
-  const PeerStatus* best = nullptr;
-  for (const PeerStatus& peer : status.peers) {
-    if (!peer.is_voter) continue;
-    alone = false;
-    if (!peer.recent_active || peer.lost_data) continue;
-    if (best == nullptr || peer.match > best->match) best = &peer;
-  }
-  if (alone)
-    return absl::FailedPreconditionError("cannot transfer leadership: there is no other voter");
-  if (best == nullptr) {
-    return absl::UnavailableError("cannot transfer leadership: no other voter is reachable");
-  }
-  return node_->TransferLeader(best->id);
 }
 
 void ReplicaLoop::StartReads() {
@@ -242,6 +226,7 @@ void ReplicaLoop::Send(absl::Span<Message> messages) {
   if (messages.empty()) return;
   for (Message& message : messages) {
     if (StandsForData(message)) {
+      snapshot_retries_.OnTransferBegin(message.to, message.log.index);
       snapshot_tasks_.push_back({.kind = SnapshotTask::Kind::kSend, .message = std::move(message)});
       continue;
     }

@@ -104,7 +104,7 @@ void ReplicaLoop::Handle(SnapshotEvent& event) {
       LOG_IF(WARNING, !event.status.ok())
           << "snapshot for replica " << event.peer << ": " << event.status;
       ++(event.status.ok() ? snapshot_counters_.sent : snapshot_counters_.not_sent);
-      if (snapshot_retries_.OnTransferEnd(event.peer, event.status)) {
+      if (snapshot_retries_.OnTransferEnd(event.peer, event.status, node_->last_index())) {
         node_->ReportSnapshot(event.peer, event.status.ok());
       }
       return;
@@ -134,9 +134,12 @@ void ReplicaLoop::OnNotWritten(const SnapshotEvent& event) {
   LOG(WARNING) << "cannot take a snapshot at index " << event.meta.last.index << ": "
                << event.status;
   // A peer is waiting for a snapshot, and only another leader has one.
-  if (SnapshotIsLost() && !snapshot_retries_.empty() && Transfer(kNoReplica).ok()) {
-    LOG(WARNING) << "cannot replace the unreadable snapshot; transferring leadership";
-  }
+  if (!SnapshotIsLost() || !snapshot_retries_.has_failures()) return;
+  succession_.Transfer(
+      {.kind = ReplicaRequest::Kind::kTransfer, .done = [](const absl::Status& begun) {
+         LOG_IF(WARNING, begun.ok())
+             << "cannot replace the unreadable snapshot; transferring leadership";
+       }});
 }
 
 void ReplicaLoop::RetrySnapshots() {
@@ -177,10 +180,11 @@ void ReplicaLoop::CompactLog() {
   const EntryId snapshot = node_->snapshot().last;
   const LogIndex first = node_->log().first_index();
   if (snapshot.index < first) return;
-  LogIndex needed = snapshot.index;
-  const NodeStatus status = node_->GetStatus();
-  if (status.role != Role::kLeader) needed = LogIndex{0};
-  for (const PeerStatus& peer : status.peers) needed = std::min(needed, peer.match);
+  LogIndex needed;
+  if (node_->role() == Role::kLeader) {  // the status allocates
+    needed = snapshot.index;
+    for (const PeerStatus& peer : node_->GetStatus().peers) needed = std::min(needed, peer.match);
+  }
   const LogIndex through =
       std::min(snapshot.index, std::max(needed, log_bytes_.FirstWithin(std::min(
                                                     config_.max_retained_bytes, log_limit_ / 2))));
