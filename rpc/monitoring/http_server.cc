@@ -270,10 +270,14 @@ struct HttpServer::Parts {
   }
 
   static void Run(asio::io_context& work) {
-    // Whatever comes here has to wait for requests to the replica.
-    setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), kNiceness);
     const auto guard = asio::make_work_guard(work);
     work.run();
+  }
+
+  // Only for the worker: a probe that is slower than the service would take the replica out of use.
+  static void RunAtLowPriority(asio::io_context& work) {
+    setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), kNiceness);
+    Run(work);
   }
 
   const HttpServerOptions options;
@@ -308,7 +312,8 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(
     }
     for (TcpSocket& socket : *sockets) parts->Listen(std::move(socket));
     parts->thread = std::thread(Parts::Run, std::ref(parts->io));
-    if (options.may_block) parts->worker = std::thread(Parts::Run, std::ref(parts->worker_io));
+    if (options.may_block)
+      parts->worker = std::thread(Parts::RunAtLowPriority, std::ref(parts->worker_io));
     return std::unique_ptr<HttpServer>(new HttpServer(std::move(parts)));
   };
   return raft::ShortageAsStatus(absl::StrCat("http at ", options.listen), start);

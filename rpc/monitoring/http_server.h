@@ -38,13 +38,13 @@ struct HttpServerOptions {
   size_t max_connections = 64;
   // Of one connection, from its acceptance until its answer has been read.
   std::chrono::milliseconds time_limit = std::chrono::seconds(10);
-  // Selects requests that may block. A second low-priority thread answers them one at a time, so
-  // that they never delay a probe. With `max_blocking` in flight, further ones get 503.
+  // Selects requests that may block. A second thread, of low priority, answers them one at a time,
+  // so that they never delay a probe. With `max_blocking` in flight, further ones get 503.
   std::function<bool(const HttpRequest&)> may_block = nullptr;
   size_t max_blocking = 32;
 };
 
-// One thread, of low priority, does everything, and each connection is for one request: neither a
+// One thread does all network I/O, and each connection is for one request: neither a
 // flood nor a client that hangs costs others more than a part of one processor.
 class HttpServer {
  public:

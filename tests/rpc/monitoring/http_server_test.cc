@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
+#include <unistd.h>
 
 #include <chrono>
 #include <deque>
@@ -92,6 +94,22 @@ TEST_F(HttpServerTest, BlockedRequestDelaysNoProbeAndItsQueueIsBounded) {
   released.set_value();
   EXPECT_THAT(blocked.ReadAll(), EndsWith("\r\n\r\nfirst"));
   EXPECT_THAT(Ask("GET /slow HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 200"));
+}
+
+TEST_F(HttpServerTest, OnlyBlockingRequestsRunAtLowPriority) {
+  const auto niceness = [] { return getpriority(PRIO_PROCESS, static_cast<id_t>(gettid())); };
+  const int own = niceness();
+  if (own >= 10) GTEST_SKIP() << "the test itself runs at low priority";
+  const HttpServerOptions options = {
+      .listen = address(),
+      .port = TcpSocket::Port::kShared,
+      .may_block = [](const HttpRequest& request) { return request.path == "/query"; }};
+  const auto answer = [&](const HttpRequest&) {
+    return HttpAnswer{.text = absl::StrCat("niceness ", niceness())};
+  };
+  const auto server = HttpServer::Start(options, answer).value();
+  EXPECT_THAT(Ask("GET /healthz HTTP/1.1\r\n\r\n"), EndsWith(absl::StrCat("niceness ", own)));
+  EXPECT_THAT(Ask("GET /query HTTP/1.1\r\n\r\n"), EndsWith("niceness 10"));
 }
 
 TEST_F(HttpServerTest, SaysWhatIsWrongWithARequest) {
