@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "rpc/client/level_error.h"
 #include "rpc/proto/membership.grpc.pb.h"
+#include "rpc/proto/operations.pb.h"
 #include "rpc/proto/placement.grpc.pb.h"
 #include "rpc/status/error_status.h"
 
@@ -108,8 +109,17 @@ RemoteClient::RemoteClient(const ClientOptions& options)
       endpoints_(options.endpoints, options.tls, SeedFor(options.routing)),
       open_(options.call_timeout) {}
 
+// An agent may stay at one replica while all the others are replaced, so heartbeats name the
+// members.
 absl::Status RemoteClient::Invoke(const UntypedCall& call) {
-  return BlockingRemoteCall(*this, call).Run();
+  absl::Status status = BlockingRemoteCall(*this, call).Run();
+  const auto* const heartbeat =
+      google::protobuf::DynamicCastToGenerated<v1::HeartbeatResponse>(call.response);
+  if (status.ok() && heartbeat != nullptr && !heartbeat->member_addresses().empty()) {
+    endpoints_.FollowMembers(
+        {heartbeat->member_addresses().begin(), heartbeat->member_addresses().end()});
+  }
+  return status;
 }
 
 absl::Status RemoteClient::Watch(v1::WatchRequest request,
@@ -149,21 +159,24 @@ absl::Status RemoteClient::Watch(v1::WatchRequest request,
   return WatchCancelledError();
 }
 
-// Keeps the cluster reachable after all of the configured endpoints have been replaced.
+// Keeps the cluster reachable after all of the configured endpoints have been replaced. A move to
+// another replica may mean that the previous one was removed.
 void RemoteClient::LearnMembers(const Endpoints::Endpoint& endpoint, absl::Duration interval) {
-  {
-    std::lock_guard lock(mutex_);
-    if (TimeUntil(learn_at_) > absl::ZeroDuration()) return;
+  std::unique_lock lock(mutex_);
+  const bool is_due = TimeUntil(learn_at_) <= absl::ZeroDuration();
+  if (!is_due && (&endpoint == listed_at_ || &endpoint != endpoints_.Leader())) return;
+  listed_at_ = &endpoint;
+  if (is_due)
     learn_at_ = After(seeks_leader() ? interval : kSpreadEvery / 2 + RandomUpTo(kSpreadEvery));
-  }
+  lock.unlock();
   open_.BeginCall();
   auto* const listing = new Listing(options_.attempt_timeout);
   if (seeks_leader()) listing->context.get()->AddMetadata(kNoForwardHeader, "1");
   endpoint.membership->async()->ListMembers(
       listing->context.get(), &listing->request, &listing->response,
-      [this, listing](const grpc::Status& status) {
+      [this, listing, is_due](const grpc::Status& status) {
         if (status.ok()) endpoints_.FollowMembers(AddressesOf(listing->response));
-        if (status.ok() && !seeks_leader())
+        if (status.ok() && is_due && !seeks_leader())
           endpoints_.PreferAmong(ServingAddressesOf(listing->response));
         delete listing;
         open_.EndCall();

@@ -57,7 +57,9 @@ class RemoteClient {
   std::atomic<uint64_t> retries_{0};
   std::atomic<uint64_t> redirects_{0};
   std::mutex mutex_;
-  SteadyTime learn_at_{};  // guarded by mutex_
+  // Guarded by mutex_.
+  SteadyTime learn_at_{};
+  const Endpoints::Endpoint* listed_at_ = nullptr;  // the replica of the latest listing
 };
 
 // The retry loop of one call. It knows no message type, so that it is compiled only once.

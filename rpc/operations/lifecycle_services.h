@@ -40,6 +40,7 @@ class LifecycleServices {
 
   void Observe(const v1::ReplicaStatus& self, absl::Span<const v1::ReplicaStatus> peers) {
     RecordStatuses(parts_, self, peers, driver_);
+    nodes_.SetMembers(self.members());
   }
 
   const scheduler::Balancer& balancer() const { return balancer_; }

@@ -221,7 +221,22 @@ void NodeService::Heartbeat(ServerCall& call, const v1::HeartbeatRequest& reques
       expiry != absl::InfiniteFuture())
     parts_.admission.agents().RecordHeartbeat(request.node(), expiry,
                                               std::chrono::steady_clock::now());
+  {
+    const std::lock_guard lock(mutex_);
+    *response.mutable_member_addresses() = member_addresses_;
+  }
   if (!relay_.Add({&call, &request, &response})) ServeHeartbeat(call, request, response);
+}
+
+void NodeService::SetMembers(const v1::MemberIds& members) {
+  const std::lock_guard lock(mutex_);
+  member_addresses_.Clear();
+  for (const auto* ids : {&members.voters(), &members.learners()}) {
+    for (const uint64_t id : *ids) {
+      const std::string address = parts_.forwarder.options().find_address(raft::ReplicaId{id});
+      if (!address.empty()) *member_addresses_.Add() = address;
+    }
+  }
 }
 
 absl::Time NodeService::FindEarliestExpiry() const {

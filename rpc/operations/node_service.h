@@ -5,6 +5,8 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <mutex>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -12,6 +14,7 @@
 #include "rpc/operations/assignment_polls.h"
 #include "rpc/operations/heartbeat_relay.h"
 #include "rpc/operations/service_parts.h"
+#include "rpc/proto/cluster.pb.h"
 #include "rpc/proto/forwarding.pb.h"
 #include "rpc/proto/operations.pb.h"
 #include "rpc/server/handler.h"
@@ -31,6 +34,7 @@ class NodeService {
   ServiceMethods Methods();
   ServiceMethods RelayMethods();  // the leader's end of HeartbeatRelay
   void StopRelay() { relay_.Stop(); }
+  void SetMembers(const v1::MemberIds& members);  // for the responses to heartbeats
 
   uint64_t heartbeats() const { return heartbeats_.load(); }  // that renewed a lease here
   size_t CountAgents() const { return polls_.size(); }        // each keeps one poll open
@@ -68,6 +72,8 @@ class NodeService {
   std::atomic<uint64_t> heartbeats_{0};
   std::atomic<std::chrono::steady_clock::time_point> confirmed_at_{
       std::chrono::steady_clock::time_point::min()};  // its leadership
+  std::mutex mutex_;
+  google::protobuf::RepeatedPtrField<std::string> member_addresses_;  // guarded by mutex_
   AssignmentPolls polls_;
   ReadQueue reads_;
   HeartbeatRelay relay_;

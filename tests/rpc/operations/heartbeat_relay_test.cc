@@ -170,6 +170,21 @@ TEST_F(HeartbeatRelayTest, NoNodeIsFencedWhileAFollowerRejectsConnections) {
   EXPECT_TRUE(Reaches("a", v1::NodeStatus::FENCED));
 }
 
+TEST_F(HeartbeatRelayTest, EveryReplicaNamesTheMembersInItsResponse) {
+  StartEmpty();
+  const std::string heartbeat = Join("a");
+  for (size_t replica = 0; replica < 3; ++replica) {
+    v1::HeartbeatResponse response;
+    ASSERT_TRUE(Eventually([&] {
+      response = Send<v1::HeartbeatRequest>(replica, heartbeat).get().value_or(response);
+      return !response.member_addresses().empty();
+    }));
+    EXPECT_THAT(response.member_addresses(),
+                ::testing::UnorderedElementsAre(ports_[0].address(), ports_[1].address(),
+                                                ports_[2].address()));
+  }
+}
+
 TEST(FrozenFollowerTest, ItsAgentMovesAndItsNodeIsNotFenced) {
   const VolatileDirectory directory;
   const auto cluster =

@@ -413,9 +413,10 @@ class HeartbeatRequest(_message.Message):
     def __init__(self, *, node: _Optional[str] = ..., incarnation: _Optional[int] = ...) -> None: ...
 
 class HeartbeatResponse(_message.Message):
-    __slots__ = ["lease_seconds"]
+    __slots__ = ["lease_seconds", "member_addresses"]
     lease_seconds: int
-    def __init__(self, *, lease_seconds: _Optional[int] = ...) -> None: ...
+    member_addresses: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, *, lease_seconds: _Optional[int] = ..., member_addresses: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class InheritOwnersRequest(_message.Message):
     __slots__ = ["dry_run", "owner_ids", "remove", "request_id"]
