@@ -44,7 +44,8 @@ void ReplicaServer::Parts::StartChecks() {
         Fail(WrongState(difference, options.data_directory));
       },
       options.tls.ToPeers(),
-      [this](const v1::ReplicaStatus& self, const auto& peers) {
+      [this](const v1::ReplicaStatus& self, const auto& peers, bool missed_leader) {
+        CheckLeader(self, peers, missed_leader);
         lifecycle->Observe(self, peers);
         if (site.has_value()) site->Observe(self, peers);
       });
@@ -70,6 +71,22 @@ void ReplicaServer::Parts::CheckSelf() {
   // Not more often, because the other replicas may be stalled too.
   next_transfer_at = now + std::chrono::seconds(options.stall_timeout_s);
   replica.Request({.kind = raft::ReplicaRequest::Kind::kTransfer});
+}
+
+// Raft itself replaces a leader that has only one address.
+void ReplicaServer::Parts::CheckLeader(const v1::ReplicaStatus& self,
+                                       const std::vector<v1::ReplicaStatus>& peers,
+                                       bool missed_leader) {
+  const raft::ReplicaId leader{self.leader_id()};
+  const raft::ReplicaId successor = unreachable_leader.Observe(
+      self, peers, missed_leader && options.raft_addresses.contains(leader),
+      std::chrono::steady_clock::now());
+  cluster_service->set_unreachable_leader_term(unreachable_leader.reported_term());
+  if (successor == raft::kNoReplica || on_disk->replica().leader() != leader) return;
+  LOG(WARNING) << "a majority cannot reach the leader, replica " << self.leader_id() << ", at "
+               << self.leader_address() << "; transferring leadership to replica "
+               << static_cast<uint64_t>(successor);
+  on_disk->replica().Request({.kind = raft::ReplicaRequest::Kind::kTransfer, .to = successor});
 }
 
 void ReplicaServer::Parts::PollStatus() {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "memory_optimization/buffer_pool.h"
 #include "raft/runtime/replica.h"
@@ -18,6 +19,7 @@
 #include "rpc/daemon/replica_server.h"
 #include "rpc/daemon/state_watch.h"
 #include "rpc/daemon/status_log.h"
+#include "rpc/daemon/unreachable_leader.h"
 #include "rpc/dashboard/dashboard.h"
 #include "rpc/monitoring/monitoring_port.h"
 #include "rpc/monitoring/reading.h"
@@ -60,6 +62,8 @@ struct ReplicaServer::Parts {
   void StartChecks();
   raft::ReplicaStatus Status();
   void CheckSelf();
+  void CheckLeader(const v1::ReplicaStatus& self, const std::vector<v1::ReplicaStatus>& peers,
+                   bool missed_leader);
   void PollStatus();
   void ObserveCertificates();
   Reading Read();
@@ -112,6 +116,7 @@ struct ReplicaServer::Parts {
   std::optional<StatusLog> log;
   std::optional<RepeatingThread> status_poller;  // updates health and log
   std::optional<dashboard::Dashboard> site;      // only with an HTTP port
+  UnreachableLeader unreachable_leader;          // only used by watch
   std::optional<StateWatch> watch;
   std::unique_ptr<MonitoringPort> monitoring;
 };

@@ -51,8 +51,8 @@ StateWatch::StateWatch(std::function<void(v1::ReplicaStatus&)> get_status,
 void StateWatch::Look() {
   self_.Clear();
   get_status_(self_);
-  AskPeers(self_);
-  if (!thread_.stopping()) on_polled_(self_, peers_);
+  const bool missed_leader = AskPeers(self_);
+  if (!thread_.stopping()) on_polled_(self_, peers_, missed_leader);
   peers_.emplace_back().Swap(&self_);
   std::vector<StateDifference> found = FindStateDifferences(peers_.back(), peers_);
   self_.Swap(&peers_.back());
@@ -66,9 +66,10 @@ void StateWatch::Look() {
   }
 }
 
-void StateWatch::AskPeers(const v1::ReplicaStatus& self) {
+bool StateWatch::AskPeers(const v1::ReplicaStatus& self) {
   if (tls_watch_.HasChanged()) clients_.clear();
   size_t answers = 0;
+  bool missed_leader = false;
   std::map<std::string, std::unique_ptr<ReplicaClient>> clients;
   const v1::MemberIds& members = self.members();
   for (const auto* ids : {&members.voters(), &members.outgoing_voters(), &members.learners()}) {
@@ -81,6 +82,8 @@ void StateWatch::AskPeers(const v1::ReplicaStatus& self) {
       if (thread_.stopping()) continue;
       if (answers == peers_.size()) peers_.push_back(MakeRoomyStatus());
       const absl::Status asked = client->GetStatusNow(peers_[answers]);
+      if (id == self.leader_id())
+        missed_leader = absl::IsUnavailable(asked) || absl::IsDeadlineExceeded(asked);
       if (asked.ok()) {
         ++answers;
       } else if (absl::IsPermissionDenied(asked) || absl::IsUnauthenticated(asked)) {
@@ -92,6 +95,7 @@ void StateWatch::AskPeers(const v1::ReplicaStatus& self) {
   }
   clients_ = std::move(clients);
   peers_.resize(answers);
+  return missed_leader;
 }
 
 }  // namespace blixard::rpc

@@ -25,8 +25,10 @@ namespace blixard::rpc {
 // process.
 class StateWatch {
  public:
-  using OnPolled = std::function<void(const v1::ReplicaStatus& self,
-                                      const std::vector<v1::ReplicaStatus>& peers)>;
+  // `missed_leader`: the leader's address gave no response at all, not even an error.
+  using OnPolled =
+      std::function<void(const v1::ReplicaStatus& self, const std::vector<v1::ReplicaStatus>& peers,
+                         bool missed_leader)>;
 
   // All are called from that thread until the destructor returns. `get_status` fills an empty
   // message with the status of this replica, `address_of` says where a member is reached (empty =
@@ -40,7 +42,7 @@ class StateWatch {
 
  private:
   void Look();
-  void AskPeers(const v1::ReplicaStatus& self);
+  bool AskPeers(const v1::ReplicaStatus& self);  // returns `missed_leader`
 
   const std::function<void(v1::ReplicaStatus&)> get_status_;
   const std::function<std::string(raft::ReplicaId)> address_of_;

@@ -8,7 +8,6 @@
 #include "rpc/monitoring/watchdog.h"
 
 namespace blixard::rpc {
-namespace {
 
 // These are the voters that `cluster health` does not count. The texts are logged when they change,
 // so they contain no measurement.
@@ -17,8 +16,6 @@ std::string ExplainNotReady(const v1::ReplicaStatus& status) {
   if (!status.stall().empty()) return "it is stalled";
   return status.disk().free_bytes() < status.disk().reserve_bytes() ? "its disk is full" : "";
 }
-
-}  // namespace
 
 // A stopping replica acknowledges entries until it exits. The periodic poll of the statuses can
 // miss its whole shutdown delay.

@@ -4,14 +4,19 @@
 
 #include <chrono>
 #include <map>
+#include <string>
 
 #include "raft/core/node_status.h"
 #include "raft/core/types.h"
 #include "rpc/client/replica_client.h"
 #include "rpc/operations/service_parts.h"
+#include "rpc/proto/cluster.pb.h"
 #include "scheduler/replicated/lifecycle/planning/spare_quorum.h"
 
 namespace blixard::rpc {
+
+// Empty if the replica is ready.
+std::string ExplainNotReady(const v1::ReplicaStatus& status);
 
 // Not thread-safe.
 class ReplicaSurvey {

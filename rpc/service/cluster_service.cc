@@ -201,6 +201,7 @@ void ClusterService::Describe(const raft::ReplicaStatus& status,
   response->set_stall(status.stall);
   if (self_check_ != nullptr) FillIn(self_check_->Results(), response);
   response->set_is_open(is_open_);
+  response->set_unreachable_leader_term(unreachable_leader_term_);
   response->set_overload(std::string(admission_.load().Sample().overload.message()));
   const v1::NotLeader leader = find_leader_();
   response->set_leader_id(leader.leader_id());

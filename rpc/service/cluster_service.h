@@ -2,6 +2,7 @@
 #ifndef BLIXARD_RPC_SERVICE_CLUSTER_SERVICE_H_
 #define BLIXARD_RPC_SERVICE_CLUSTER_SERVICE_H_
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -44,6 +45,8 @@ class ClusterService {
   // What GetStatus answers, without the pools, when the replica says `status` of itself.
   void Describe(const raft::ReplicaStatus& status, v1::ReplicaStatus* response) const;
 
+  void set_unreachable_leader_term(uint64_t term) { unreachable_leader_term_ = term; }
+
  private:
   void GetStatus(ServerCall& call, const v1::GetStatusRequest& request,
                  v1::ReplicaStatus& response);
@@ -56,6 +59,7 @@ class ClusterService {
   Admission& admission_;
   const FindPeerErrors find_peer_errors_;
   const SelfCheck* const self_check_;
+  std::atomic<uint64_t> unreachable_leader_term_{0};
 };
 
 }  // namespace blixard::rpc

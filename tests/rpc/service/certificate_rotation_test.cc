@@ -121,7 +121,7 @@ TEST_F(CertificateRotationTest, ForwardingAndStatusPollsFollowTheReplicaCa) {
       [&](v1::ReplicaStatus& status) { status = self; },
       [&](raft::ReplicaId) { return ports_[leader_].address(); }, [](const StateDifference&) {},
       options_.tls.ToPeers(),
-      [&](const v1::ReplicaStatus&, const auto& peers) { polls += peers.empty() ? 0 : 1; });
+      [&](const v1::ReplicaStatus&, const auto& peers, bool) { polls += peers.empty() ? 0 : 1; });
   const auto old_connection = Channel(leader_, options_.tls.ToPeers());
   ASSERT_TRUE(GetStatus(old_connection).ok());
   ASSERT_TRUE(can_forward());

@@ -11,6 +11,7 @@
 #include "rpc/net/channel.h"
 #include "rpc/net/tls.h"
 #include "rpc/proto/cluster.grpc.pb.h"
+#include "rpc/proto/membership.grpc.pb.h"
 #include "tests/rpc/service/service_cluster.h"
 
 namespace blixard::rpc {
@@ -70,6 +71,34 @@ TEST_F(RaftAddressTest, PeersConnectOnlyToTheRaftAddress) {
   EXPECT_THAT(std::string(options_.Validate().message()), ::testing::HasSubstr("raft-listen"));
   options_.raft_addresses[raft::ReplicaId{1}] = "no port";
   EXPECT_THAT(std::string(options_.Validate().message()), ::testing::HasSubstr("raft-address"));
+}
+
+TEST_F(RaftAddressTest, LeaderWithoutItsClientAddressIsReplaced) {
+  UseRaftPorts(3);
+  Start();
+  const size_t cut_off = follower();
+  servers_[cut_off].reset();
+  options_.id = raft::ReplicaId{cut_off + 1};
+  options_.data_directory = directory_.path() + "/" + std::to_string(cut_off);
+  const ReservedPort unknown_to_peers = ReservedPort::Take().value();
+  options_.listen = unknown_to_peers.address();
+  servers_[cut_off] = ReplicaServer::Start(options_, nullptr).value();
+  v1::TransferLeadershipRequest request;
+  request.set_replica_id(cut_off + 1);
+  ASSERT_TRUE(Eventually([&] {
+    if (servers_[leader_]->leader() == options_.id) return true;
+    grpc::ClientContext context;
+    v1::TransferLeadershipResponse response;
+    (void)v1::Membership::NewStub(Channel(leader_))
+        ->TransferLeadership(&context, request, &response);
+    return false;
+  }));
+
+  EXPECT_TRUE(Eventually([&] {
+    const grpc::Status status = Create(leader_, VmNamed("v"));
+    return status.ok() || status.error_code() == grpc::StatusCode::ALREADY_EXISTS;
+  }));
+  EXPECT_NE(servers_[leader_]->leader(), options_.id);
 }
 
 }  // namespace
