@@ -29,7 +29,7 @@ struct HealthCheck {
 // gRPC itself also reports RESOURCE_EXHAUSTED, e.g. for an oversized response. Only a replica
 // attaches a reason.
 bool IsRejection(const grpc::Status& error) {
-  return FindNotLeader(error).has_value() ||
+  return FindNotLeader(error).has_value() || IsNotExecuted(error) ||
          (error.error_code() == grpc::StatusCode::RESOURCE_EXHAUSTED && !FindReason(error).empty());
 }
 
@@ -73,8 +73,9 @@ std::string WriteOutcome::Describe(const LastAnswer& last_answer) const {
   constexpr char kRejected[] = "this attempt was rejected";
   return absl::StrCat(
       "the outcome is unknown; ",
-      absl::StrReplaceAll(last_answer.ToString(),
-                          {{"nothing was done", kRejected}, {"nothing was changed", kRejected}}));
+      absl::StrReplaceAll(last_answer.ToString(), {{"nothing was done", kRejected},
+                                                   {"the request was not executed", kRejected},
+                                                   {"nothing was changed", kRejected}}));
 }
 
 absl::Status WriteOutcome::Qualify(const absl::Status& error) const {

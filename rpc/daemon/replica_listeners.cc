@@ -10,6 +10,7 @@
 #include "rpc/net/listening.h"
 #include "rpc/service/access_tokens.h"
 #include "rpc/service/forwarded_call.h"
+#include "rpc/status/error_status.h"
 
 namespace blixard::rpc {
 namespace {
@@ -64,6 +65,15 @@ grpc::Status ReplicaServer::Parts::Admit(CallContext& call) {
   return admitted;
 }
 
+// Hides a change of leader from clients that do not track it. Only the first replica holds a call.
+std::chrono::nanoseconds ReplicaServer::Parts::HoldLimit(const CallContext& call,
+                                                         const grpc::Status& status) const {
+  if (!IsNotExecuted(status) || !call.origin().forwarded_by.empty() ||
+      !call.head().Find(kNoForwardHeader).empty() || failed || running_replica == nullptr)
+    return {};
+  return absl::ToChronoNanoseconds(raft_config.election_ticks * raft_config.tick);
+}
+
 GrpcServerOptions ReplicaServer::Parts::ServerOptions(const std::string& listen) {
   GrpcServerOptions server_options = {
       .listen = listen,
@@ -74,6 +84,7 @@ GrpcServerOptions ReplicaServer::Parts::ServerOptions(const std::string& listen)
       .hooks = {.classify = std::bind_front(&Admission::Classify, &*admission),
                 .admit = [this](CallContext& call) { return Admit(call); },
                 .is_write = IsWrite,
+                .hold_limit = std::bind_front(&Parts::HoldLimit, this),
                 .before_requests =
                     [this] {
                       on_disk->replica().Gather();

@@ -54,6 +54,7 @@ struct ReplicaServer::Parts {
   // replica_listeners.cc: the gRPC ports and their access rules.
   absl::Status SetUpAccess();
   grpc::Status Admit(CallContext& call);
+  std::chrono::nanoseconds HoldLimit(const CallContext& call, const grpc::Status& status) const;
   GrpcServerOptions ServerOptions(const std::string& listen);
   absl::Status OpenListeners(const std::string& listen);
   absl::Status OpenRaftListener();

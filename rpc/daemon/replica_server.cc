@@ -106,6 +106,7 @@ void ReplicaServer::Stop() {
   parts_->status_poller.reset();
   parts_->self_checker.reset();
   parts_->monitoring.reset();
+  parts_->running_replica = nullptr;  // no call is held from now on
   // The replica ends the open calls, so that the server has nothing left to wait for.
   parts_->on_disk->replica().Stop();
   // The controllers wait for `fence` and `maintain`, whose calls would retry until they time out.

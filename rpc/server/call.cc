@@ -267,6 +267,12 @@ void Call::Expire(Clock::time_point /*now*/) {
   Abort({grpc::StatusCode::DEADLINE_EXCEEDED, "deadline exceeded"});
 }
 
+bool Call::ExpireAt(Clock::time_point time) {
+  if (!wire_->SetTimer(time)) return false;
+  expires_at = time;
+  return true;
+}
+
 void Call::NotifyWire() {
   UpdateCharge();
   if (!is_closed()) wire_->Send(*this);

@@ -48,6 +48,8 @@ class CallWire {
   virtual ~CallWire() = default;
   virtual void Send(Call& call) = 0;  // the call has output or a status
   virtual void OpenWindow(int32_t stream, size_t bytes) = 0;
+  // Notes a new `expires_at` and sends nothing. Returns false if this wire has no such timer.
+  virtual bool SetTimer(CallContext::Clock::time_point /*expires_at*/) { return false; }
 };
 
 // BUSY, for a call that has changed nothing.
@@ -131,6 +133,10 @@ class Call : public ServerStream {
   void AppendOutput(const google::protobuf::Message& message) { AppendFramed(message, sending_); }
   size_t output_buffer_bytes() const { return sending_.size(); }
   void NotifyWire();
+
+  // For running the handler again. Without CallWire::SetTimer, ExpireAt returns false.
+  bool ExpireAt(Clock::time_point time);
+  void ClearStatus() { status_ = {}; }
 
   CallThread& thread() const { return *thread_; }
   const CallRules& rules() const { return *rules_; }

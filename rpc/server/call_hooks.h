@@ -4,6 +4,7 @@
 
 #include <grpcpp/support/status.h>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -31,6 +32,10 @@ struct CallHooks {
   // Whether a call may change state, and so must not fail with BUSY once its handler has a request.
   // Null: none does.
   std::function<bool(const RequestHead&)> is_write = nullptr;
+  // For how long a unary call that its handler has failed with this status may be held, and the
+  // handler run again. Zero: the client gets the status now.
+  std::function<std::chrono::nanoseconds(const CallContext&, const grpc::Status&)> hold_limit =
+      nullptr;
   // May return null. The context outlives the observer.
   std::function<std::unique_ptr<CallObserver>(CallContext&)> make_observer = nullptr;
   // Before and after a thread takes requests, as many as have come: for services that do better

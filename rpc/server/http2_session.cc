@@ -315,6 +315,12 @@ void Http2Session::OpenWindow(int32_t stream, size_t bytes) {
   on_output_();
 }
 
+bool Http2Session::SetTimer(Clock::time_point expires_at) {
+  next_expiry_ = std::min(next_expiry_, expires_at);
+  on_output_();  // the thread reads next_expiry() when it flushes
+  return true;
+}
+
 // A scan is cheaper than a timer per call: almost all calls end long before their deadline, so the
 // scan runs about once per timeout, and starting a call costs one comparison.
 void Http2Session::ExpireCalls(Clock::time_point now) {

@@ -49,6 +49,7 @@ class Http2Session final : public CallWire {
 
   void Send(Call& call) override;
   void OpenWindow(int32_t stream, size_t bytes) override;
+  bool SetTimer(Clock::time_point expires_at) override;
 
   // Ends the calls whose deadline has passed. No call expires before next_expiry().
   void ExpireCalls(Clock::time_point now);

@@ -1,5 +1,7 @@
 #include "rpc/server/unary_call.h"
 
+#include <algorithm>
+#include <chrono>
 #include <string>
 #include <utility>
 
@@ -31,7 +33,38 @@ void UnaryCall::Finish(grpc::Status status) {
   FinishWith(response_.Get(*method_->response));
 }
 
+void UnaryCall::Execute(const CallOps& ops) {
+  const bool has_failed = ops.finishes && ops.written == nullptr;
+  if (!has_failed || !Hold()) Call::Execute(ops);
+}
+
+// Leaves half of the deadline, so that the client gets the status instead of an unknown outcome.
+bool UnaryCall::Hold() {
+  constexpr Clock::duration kMinPause = std::chrono::milliseconds(10);
+  if (rules().hooks.hold_limit == nullptr || is_closed() || is_aborted()) return false;
+  const Clock::time_point now = Clock::now();
+  const Clock::time_point since = failed_at_.emplace(failed_at_.value_or(now));
+  const Clock::duration limit =
+      std::min(rules().hooks.hold_limit(context(), status()), (context().deadline() - since) / 2);
+  const Clock::time_point next = now + std::max((now - since) / 4, kMinPause);
+  is_held_ = next <= since + limit && ExpireAt(next);
+  return is_held_;
+}
+
+void UnaryCall::Expire(Clock::time_point now) {
+  if (!is_held_ || now >= context().deadline()) return Call::Expire(now);
+  is_held_ = false;
+  ExpireAt(context().deadline());
+  ClearStatus();
+  response_.Clear();
+  method_->handler(*this, request_.Get(*method_->request), response_.Get(*method_->response));
+}
+
 void UnaryCall::React() {
+  if (is_held_ && (is_closed() || is_aborted())) {
+    is_held_ = false;
+    thread().Submit(*this, {.finishes = true});
+  }
   if (!has_started_ && !is_closed() && !has_ended() && has_all_input() && AwaitTurn()) {
     google::protobuf::Message& request = request_.Get(*method_->request);
     has_started_ = TakeOnlyMessage(request);
@@ -55,6 +88,7 @@ void UnaryCall::LimitKeptRequest() {
 
 void UnaryCall::Reset() {
   has_started_ = false;
+  failed_at_.reset();
   request_.Clear();
   response_.Clear();
 }

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <optional>
 #include <string_view>
 
 #include "memory_optimization/object_pool.h"
@@ -13,7 +14,8 @@
 
 namespace blixard::rpc {
 
-// Runs the handler once the whole request has arrived.
+// Runs the handler once the whole request has arrived, and again while CallHooks::hold_limit
+// allows.
 class UnaryCall final : public Call {
  public:
   // Serves one method. The size of a request is not known when its call begins, so a call is roomy
@@ -32,6 +34,8 @@ class UnaryCall final : public Call {
   static UnaryCall* Acquire(const UnaryMethod& method, Pool* pool);
 
   void Finish(grpc::Status status) override;
+  void Execute(const CallOps& ops) override;
+  void Expire(Clock::time_point now) override;
 
   void Reset();  // for the pool
 
@@ -39,13 +43,16 @@ class UnaryCall final : public Call {
   void React() override;
   void Release() override;
 
+  bool Hold();
   bool is_roomy() const { return kept_bytes_ > kSmallCallBytes; }
   void LimitKeptRequest();
 
   const UnaryMethod* method_ = nullptr;
   Pool* pool_ = nullptr;
-  bool has_started_ = false;     // the handler has been called
-  size_t unmeasured_bytes_ = 0;  // parsed into request_ since its size was checked
+  bool has_started_ = false;  // the handler has been called
+  bool is_held_ = false;      // it has failed the call, and runs again at `expires_at`
+  std::optional<Clock::time_point> failed_at_;  // for the first time
+  size_t unmeasured_bytes_ = 0;                 // parsed into request_ since its size was checked
   ReusedMessage request_;
   ReusedMessage response_;
 };

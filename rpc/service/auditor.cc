@@ -18,7 +18,7 @@
 #include "rpc/proto/output.pb.h"
 #include "rpc/proto/placement.pb.h"
 #include "rpc/proto/server_messages.pb.h"
-#include "rpc/service/hop_status.h"
+#include "rpc/status/error_status.h"
 #include "rpc/status/valid_text.h"
 
 namespace blixard::rpc {
@@ -83,7 +83,7 @@ std::string CallerName(const Access* access, const CallContext& call) {
 }
 
 bool MayHaveExecuted(const grpc::Status& status) {
-  if (IsForwardingRefusal(status)) return false;
+  if (IsNotExecuted(status)) return false;
   return status.ok() || status.error_code() == grpc::StatusCode::UNAVAILABLE ||
          status.error_code() == grpc::StatusCode::CANCELLED ||
          status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED;

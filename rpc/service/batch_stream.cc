@@ -101,9 +101,12 @@ void BatchStream::EndWhenDrained(const grpc::Status& status) {
   has_finished_ = true;
   for (size_t i = 0; i < count_; ++i)
     stream_.context().unsent_results.push_back({at(i).status, &at(i).response});
-  // NotLeader promises that no batch without a response was executed.
-  for (size_t i = 1; i < count_ && FindNotLeader(status).has_value(); ++i) {
-    if (FindNotLeader(at(i).status).has_value()) continue;
+  // These errors promise that no batch without a response was executed.
+  const auto is_refusal = [](const grpc::Status& ended) {
+    return FindNotLeader(ended).has_value() || IsNotExecuted(ended);
+  };
+  for (size_t i = 1; i < count_ && is_refusal(status); ++i) {
+    if (is_refusal(at(i).status)) continue;
     return stream_.Finish({grpc::StatusCode::UNAVAILABLE,
                            "leadership changed during the stream; retry the batches without a "
                            "response with the same request_id"});

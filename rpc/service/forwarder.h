@@ -37,9 +37,9 @@ struct ForwarderOptions {
   std::function<std::string(raft::ReplicaId)> find_address;  // empty: unknown
 };
 
-// A call is forwarded at most once and never retried. The hop uses TLS exactly if the client does,
-// so the leader applies the same rules as to a direct call. The connection is replaced when the TLS
-// files change or the leader rejects it. Thread-safe; outlives the server.
+// A call takes at most one hop, which is never retried here. The hop uses TLS exactly if the client
+// does, so the leader applies the same rules as to a direct call. The connection is replaced when
+// the TLS files change or the leader rejects it. Thread-safe; outlives the server.
 class Forwarder {
  public:
   explicit Forwarder(ForwarderOptions options);
@@ -73,7 +73,7 @@ class Forwarder {
                           google::protobuf::Message& response, std::chrono::nanoseconds timeout);
 
   // The status for a call that this replica did not execute because it does not lead: NotLeader if
-  // the call may not be forwarded, otherwise UNAVAILABLE, which plain clients retry.
+  // the call may not be forwarded, otherwise NOT_EXECUTED, which the server holds.
   grpc::Status RefusalStatus(const CallContext& call) const;
 
   v1::NotLeader FindLeader() const;

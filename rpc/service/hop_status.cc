@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "rpc/client/handshake_probe.h"
 #include "rpc/net/certificates.h"
 #include "rpc/service/access.h"
 #include "rpc/service/forwarded_call.h"
@@ -16,7 +17,7 @@ namespace {
 
 constexpr char kNoLeaderMessage[] =
     "there is no leader, or leadership is changing; the request was not executed, retry it";
-constexpr char kHopRejectedPrefix[] = "the request was not executed, retry it; ";
+constexpr char kNotExecutedPrefix[] = "the request was not executed, retry it; ";
 
 // Under TLS, released versions deny an unknown method instead of responding UNIMPLEMENTED.
 bool IsForwardingUnsupported(const grpc::Status& status) {
@@ -42,7 +43,7 @@ bool IsOutcomeUnknown(const grpc::Status& status) {
 
 }  // namespace
 
-grpc::Status NoLeaderStatus() { return {grpc::StatusCode::UNAVAILABLE, kNoLeaderMessage}; }
+grpc::Status NoLeaderStatus() { return NotExecutedStatus(kNoLeaderMessage); }
 
 bool IsHopRejected(const grpc::Status& status) {
   if (FindReason(status) == kNotAReplicaReason) return true;
@@ -65,8 +66,15 @@ grpc::Status ClientStatus(const grpc::Status& status, const v1::NotLeader& leade
         absl::StrCat("replica ", leader.leader_id(),
                      " rejected the forwarding replica's certificate: ", status.error_message());
     LOG_EVERY_T(WARNING, 10) << "cannot forward: " << reason;
-    return {grpc::StatusCode::UNAVAILABLE, absl::StrCat(kHopRejectedPrefix, reason)};
+    return NotExecutedStatus(absl::StrCat(kNotExecutedPrefix, reason));
   }
+  // gRPC gives this error only to a call that it has not put on any connection.
+  if (status.error_code() == grpc::StatusCode::UNAVAILABLE &&
+      IsConnectError(status.error_message())) {
+    return NotExecutedStatus(absl::StrCat(kNotExecutedPrefix, "cannot reach the leader, replica ",
+                                          leader.leader_id(), ": ", status.error_message()));
+  }
+  if (IsNotExecuted(status)) return status;
   if (IsForwardingUnsupported(status)) return NotLeaderStatus(leader);
   if (FindNotLeader(status).has_value()) return NoLeaderStatus();
   if (IsOutcomeUnknown(status)) {
@@ -76,12 +84,6 @@ grpc::Status ClientStatus(const grpc::Status& status, const v1::NotLeader& leade
   }
   call.is_audited_by_leader = status.error_code() != grpc::StatusCode::DEADLINE_EXCEEDED;
   return status;
-}
-
-bool IsForwardingRefusal(const grpc::Status& status) {
-  return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
-         (status.error_message() == kNoLeaderMessage ||
-          absl::StartsWith(status.error_message(), kHopRejectedPrefix));
 }
 
 }  // namespace blixard::rpc

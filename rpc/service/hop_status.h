@@ -26,9 +26,6 @@ bool IsHopRejected(const grpc::Status& status);
 grpc::Status ClientStatus(const grpc::Status& status, const v1::NotLeader& leader,
                           CallContext& call);
 
-// Whether `status` is an UNAVAILABLE of a Forwarder that rules out that the request was executed.
-bool IsForwardingRefusal(const grpc::Status& status);
-
 }  // namespace blixard::rpc
 
 #endif  // BLIXARD_RPC_SERVICE_HOP_STATUS_H_

@@ -17,9 +17,9 @@ namespace {
 constexpr size_t kPooledReads = 16'384;
 
 grpc::Status UnconfirmedReadStatus() {
-  return {grpc::StatusCode::UNAVAILABLE,
-          "no leader confirmed the read in time, or this replica cannot catch up. Retry here or on "
-          "another replica, or allow a stale read (--stale, CONSISTENCY_STALE)"};
+  return NotExecutedStatus(
+      "no leader confirmed the read in time, or this replica cannot catch up. Retry here or on "
+      "another replica, or allow a stale read (--stale, CONSISTENCY_STALE)");
 }
 
 grpc::Status RefusedReadStatus(const absl::Status& refused) {

@@ -11,6 +11,7 @@ namespace {
 constexpr char kNotLeaderUrl[] = "type.googleapis.com/blixard.v1.NotLeader";
 constexpr char kErrorInfoUrl[] = "type.googleapis.com/google.rpc.ErrorInfo";
 constexpr char kRetryInfoUrl[] = "type.googleapis.com/google.rpc.RetryInfo";
+constexpr char kNotExecutedReason[] = "NOT_EXECUTED";
 
 // `status` with one detail more.
 template <class Message>
@@ -89,6 +90,15 @@ grpc::Status WithReason(const grpc::Status& status, absl::string_view reason,
 grpc::Status BusyStatus(absl::string_view message, absl::Duration retry_delay) {
   return WithReason({grpc::StatusCode::RESOURCE_EXHAUSTED, std::string(message)}, "BUSY",
                     retry_delay);
+}
+
+grpc::Status NotExecutedStatus(absl::string_view message) {
+  return WithReason({grpc::StatusCode::UNAVAILABLE, std::string(message)}, kNotExecutedReason);
+}
+
+bool IsNotExecuted(const grpc::Status& status) {
+  return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
+         FindReason(status) == kNotExecutedReason;
 }
 
 std::string FindReason(const grpc::Status& status) {

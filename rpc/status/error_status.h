@@ -29,6 +29,10 @@ grpc::Status WithReason(const grpc::Status& status, absl::string_view reason,
 grpc::Status BusyStatus(absl::string_view message,
                         absl::Duration retry_delay = absl::Milliseconds(100));
 
+// UNAVAILABLE with the reason NOT_EXECUTED: the call has changed nothing, and may be sent again.
+grpc::Status NotExecutedStatus(absl::string_view message);
+bool IsNotExecuted(const grpc::Status& status);
+
 // Empty or 0 for a status without.
 std::string FindReason(const grpc::Status& status);
 absl::Duration FindRetryDelay(const grpc::Status& status);

@@ -51,12 +51,22 @@ class RetryTest(unittest.TestCase):
     def test_every_documented_reason_has_its_own_exception(self):
         reasons = re.findall(r"^\| `([A-Z_]+)` \| `([A-Z_]+)` \|", Path("docs/calling.md").read_text(), re.MULTILINE)
         self.assertGreaterEqual(len(reasons), 14)
+        reasons.remove(("NOT_EXECUTED", "UNAVAILABLE"))  # retried until the timeout, as the next test shows
         for reason, code in reasons:
             with self.subTest(reason):
                 error = self.error_after(
                     fail(code, v1.ErrorInfo(reason=reason), v1.RetryInfo(retry_delay={"seconds": 3600})))
                 self.assertEqual((type(error).reason, error.code.name, error.outcome_unknown), (reason, code, False))
                 self.assertIn(f"| `{type(error).__name__}` | `{reason}`", Path("docs/python.md").read_text())
+
+    def test_write_that_was_not_executed_is_retried_and_its_outcome_is_known(self):
+        refused = fail("UNAVAILABLE", v1.ErrorInfo(reason="NOT_EXECUTED"))
+        for steps, expected, unknown in [
+            ((refused,), errors.BusyError, False),
+            ((fail("UNAVAILABLE"), refused), errors.DeadlineExceededError, True),
+        ]:
+            error = self.error_after(*steps, BUSY_FOR_AN_HOUR)
+            self.assertEqual((type(error), error.outcome_unknown), (expected, unknown))
 
     def test_unknown_reason_is_kept_even_through_pickling(self):
         error = pickle.loads(pickle.dumps(self.error_after(fail("ABORTED", v1.ErrorInfo(reason="NEW")))))

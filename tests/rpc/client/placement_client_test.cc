@@ -14,6 +14,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "rpc/client/write_outcome.h"
 #include "rpc/proto/placement.grpc.pb.h"
 #include "rpc/status/error_status.h"
 
@@ -191,6 +192,15 @@ TEST_F(PlacementClientTest, AChangeThatWasRefusedEachTimeIsKnownNotToBeDone) {
   });
   EXPECT_THAT(std::string(unknown.message()), HasSubstr("the outcome is unknown"));
   EXPECT_THAT(unknown.ToString(), ::testing::Not(HasSubstr("nothing was done")));
+}
+
+TEST_F(PlacementClientTest, UnavailableLeavesTheOutcomeUnknownUnlessTheWriteWasNotExecuted) {
+  WriteOutcome outcome;
+  outcome.RecordAttempt(NotExecutedStatus("no leader"));
+  EXPECT_FALSE(outcome.may_be_applied());
+  outcome.RecordAttempt(kUnavailable);
+  outcome.RecordAttempt(NotExecutedStatus("no leader"));
+  EXPECT_TRUE(outcome.may_be_applied());
 }
 
 TEST_F(PlacementClientTest, AChangeThatReachedNobodyIsKnownNotToBeDone) {

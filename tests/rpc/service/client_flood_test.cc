@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <cstddef>
 #include <fstream>
+#include <future>
 #include <iterator>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "rpc/daemon/replica_server.h"
@@ -141,8 +143,11 @@ TEST_F(ClientFloodTest, AuditLogSamplesRejectionsForLackOfALeader) {
   ASSERT_TRUE(Eventually([&] { return servers_[follower()]->leader() == raft::kNoReplica; }));
   constexpr size_t kCalls = 3 * size_t{DenialSampler::kMaxPerHost};
   const auto stub = Stub(follower(), WithToken());
-  for (size_t i = 0; i < kCalls; ++i)
-    ASSERT_EQ(CreateOn(*stub, "").error_code(), grpc::StatusCode::UNAVAILABLE);
+  // All at once, because each is held for an election timeout.
+  std::vector<std::future<grpc::Status>> calls(kCalls);
+  for (auto& call : calls)
+    call = std::async(std::launch::async, [&] { return CreateOn(*stub, ""); });
+  for (auto& call : calls) ASSERT_EQ(call.get().error_code(), grpc::StatusCode::UNAVAILABLE);
   EXPECT_LT(StopAndReadAudit("CreateVm").size(), kCalls);
 }
 

@@ -54,7 +54,8 @@ TEST(ErrorTableTest, NamesEveryReasonWithItsStatus) {
   }
   Add(ToGrpcStatus(absl::InvalidArgumentError("")), given);
   Add(ToGrpcStatus(absl::ResourceExhaustedError("")), given);
-  EXPECT_EQ(given.size(), 17u);
+  Add(NotExecutedStatus(""), given);
+  EXPECT_EQ(given.size(), 18u);
   EXPECT_EQ(ReadTable(), given);
 }
 

@@ -358,7 +358,7 @@ TEST_F(ForwardBatcherTest, LeaderChangeEndsAHangingCall) {
   const FollowerCall& call = Send("hold");
   AwaitHeld();
   leader_ = raft::ReplicaId{3};
-  EXPECT_TRUE(IsForwardingRefusal(Send("a").status.get())) << "replica 2 is not the recipient";
+  EXPECT_TRUE(IsNotExecuted(Send("a").status.get())) << "replica 2 is not the recipient";
   EXPECT_THAT(call.status.get().error_message(), HasSubstr("is unknown"));
 }
 

@@ -95,6 +95,7 @@ TEST_F(ForwarderTest, RejectedReplicaCertificateIsRetriableAndNotBlamedOnTheClie
         {StatusCode::UNAUTHENTICATED, std::string(kChainErrorPrefix) + "was revoked"}}) {
     const grpc::Status result = StatusIfLeaderResponds(status);
     EXPECT_EQ(result.error_code(), StatusCode::UNAVAILABLE);
+    EXPECT_EQ(FindReason(result), "NOT_EXECUTED");
     EXPECT_THAT(result.error_message(), ::testing::HasSubstr("forwarding replica's certificate"));
   }
   EXPECT_EQ(StatusIfLeaderResponds({StatusCode::UNAUTHENTICATED, "invalid token"}).error_code(),
@@ -109,6 +110,21 @@ TEST_F(ForwarderTest, DeposedLeaderAndTransportErrorsYieldUnavailable) {
     EXPECT_EQ(StatusIfLeaderResponds(status).error_code(), StatusCode::UNAVAILABLE);
   }
   EXPECT_EQ(FindReason(StatusIfLeaderResponds(BusyStatus("busy"))), "BUSY");
+}
+
+TEST_F(ForwarderTest, OnlyARefusedOrUnsentCallIsCalledNotExecuted) {
+  EXPECT_TRUE(IsNotExecuted(StatusIfLeaderResponds(NotLeaderStatus({}))));
+  EXPECT_TRUE(IsNotExecuted(StatusIfLeaderResponds(NotExecutedStatus("an unconfirmed read"))));
+  EXPECT_EQ(FindReason(StatusIfLeaderResponds({StatusCode::UNAVAILABLE, "leadership was lost"})),
+            "");
+  EXPECT_EQ(FindReason(StatusIfLeaderResponds(grpc::Status::CANCELLED)), "");
+}
+
+TEST_F(ForwarderTest, CallWithoutAConnectionToTheLeaderIsNotExecuted) {
+  server_.reset();
+  Forward();
+  const grpc::Status status = status_.get();
+  EXPECT_TRUE(IsNotExecuted(status)) << status.error_message();
 }
 
 TEST_F(ForwarderTest, LeaderChangeEndsAHangingHopWithAnUnknownOutcome) {

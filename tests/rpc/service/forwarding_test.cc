@@ -4,9 +4,14 @@
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <future>
+#include <stop_token>
 #include <string>
+#include <thread>
+#include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "rpc/service/forwarded_call.h"
 #include "rpc/status/error_status.h"
@@ -50,6 +55,22 @@ class ForwardingTest : public ServiceCluster {
     }));
   }
 
+  // Writes and reads once. Runs `check` with each status and the time that it took.
+  static void WriteAndRead(v1::Placement::Stub& stub, const std::string& name, const auto& check,
+                           const std::string& header = "other") {
+    for (const bool writes : {true, false}) {
+      grpc::ClientContext context;
+      context.AddMetadata(header, "1");
+      v1::CreateVmResponse created;
+      v1::ListNodesResponse listed;
+      const auto start = std::chrono::steady_clock::now();
+      const grpc::Status status = writes ? stub.CreateVm(&context, VmNamed(name), &created)
+                                         : stub.ListNodes(&context, {}, &listed);
+      check(status, std::chrono::steady_clock::now() - start);
+    }
+  }
+
+  static constexpr std::chrono::seconds kMostOfAnElectionTimeout{1};
   raft::ClusterId cluster_{1};
 };
 
@@ -63,6 +84,47 @@ TEST_F(ForwardingTest, RetryIsIdempotentOnlyWithARequestId) {
   EXPECT_EQ(FindReason(Create(follower(), request)), "INVALID") << "half an ID";
   request.mutable_request_id()->set_sequence(1);
   for (size_t replica = 0; replica < 3; ++replica) EXPECT_TRUE(Create(replica, request).ok());
+}
+
+// On a busy machine, a transfer may outlast the hold, or leave the outcome of a write unknown.
+TEST_F(ForwardingTest, TransferDelaysCallsInsteadOfRefusingThem) {
+  Start();
+  const auto check = [](const grpc::Status& status, auto took) {
+    if (status.ok()) return;
+    EXPECT_EQ(status.error_code(), StatusCode::UNAVAILABLE) << status.error_message();
+    EXPECT_TRUE(took >= kMostOfAnElectionTimeout ||
+                absl::StrContains(status.error_message(), "same request_id"))
+        << status.error_message();
+  };
+  std::vector<std::jthread> clients;
+  for (size_t replica = 0; replica < 3; ++replica) {
+    clients.emplace_back([&, replica](const std::stop_token& stop) {
+      const auto stub = Stub(replica);
+      for (int i = 0; !stop.stop_requested(); ++i)
+        WriteAndRead(*stub, absl::StrCat("vm-", replica, "-", i), check);
+    });
+  }
+  for (int i = 0; i < 4; ++i) TransferLeadership(follower());
+}
+
+TEST_F(ForwardingTest, WithoutALeaderCallsAreHeldUnlessTheyAskNotToBeForwarded) {
+  Start();
+  servers_[1].reset();
+  servers_[2].reset();
+  ASSERT_TRUE(Eventually([&] { return servers_[0]->leader() == raft::kNoReplica; }));
+  const auto stub = Stub(0);
+  WriteAndRead(*stub, "a", [](const grpc::Status& status, auto took) {
+    EXPECT_EQ(FindReason(status), "NOT_EXECUTED");
+    EXPECT_GE(took, kMostOfAnElectionTimeout);
+  });
+  EXPECT_TRUE(Eventually([&] {
+    bool is_prompt = true;
+    const auto check = [&](const grpc::Status& status, auto took) {
+      is_prompt = is_prompt && !status.ok() && took < kMostOfAnElectionTimeout;
+    };
+    WriteAndRead(*stub, "a", check, kNoForwardHeader);
+    return is_prompt;
+  }));
 }
 
 TEST_F(ForwardingTest, StreamKeepsItsOrderAcrossLeaderChanges) {
