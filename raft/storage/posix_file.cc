@@ -96,11 +96,21 @@ std::string NameOf(int fd, const std::string& opened_as) {
   return unknown ? opened_as : name.string();
 }
 
-// What is written to a file without a name is gone with its last descriptor, synced or not.
-absl::Status CheckHasName(int fd, const std::string& opened_as) {
+// Since Linux 6.13, reading a file's times makes its next write dirty the inode, which a sync may
+// then have to write too. So fstat is only for sandboxes that lack statx.
+absl::StatusOr<uint64_t> CountLinks(int fd, const std::string& opened_as) {
+  struct statx links;
+  if (statx(fd, "", AT_EMPTY_PATH, STATX_NLINK, &links) == 0 && (links.stx_mask & STATX_NLINK) != 0)
+    return links.stx_nlink;
   struct stat facts;
   if (fstat(fd, &facts) != 0) return SystemError(errno, opened_as, "stat");
-  if (facts.st_nlink > 0) return absl::OkStatus();
+  return facts.st_nlink;
+}
+
+// What is written to a file without a name is gone with its last descriptor, synced or not.
+absl::Status CheckHasName(int fd, const std::string& opened_as) {
+  const absl::StatusOr<uint64_t> links = CountLinks(fd, opened_as);
+  if (!links.ok() || *links > 0) return links.status();
   return absl::DataLossError(
       absl::StrCat(NameOf(fd, opened_as), ": the file was deleted while in use; its data is lost"));
 }
