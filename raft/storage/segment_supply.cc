@@ -42,7 +42,7 @@ absl::Status SegmentSupply::AdoptFree(const std::string& name) {
   if (!file.ok()) return file.status();
   const absl::StatusOr<uint64_t> size = (*file)->Size();
   if (!size.ok()) return size.status();
-  if (*size != bytes_ || ready() >= options_.max_free_segments) {
+  if (*size != bytes_ || !KeepsAnother()) {
     return files_.Remove(path);
   }
   // Whether it was ever used cannot be seen from its name.
@@ -92,9 +92,16 @@ std::optional<uint64_t> SegmentSupply::TakeRetired() {
   return retired;
 }
 
+// Beyond the default number, free segments must not be what keeps the disk below its reserve.
+bool SegmentSupply::KeepsAnother() const {
+  if (ready() >= options_.max_free_segments) return false;
+  return ready() < WalOptions().max_free_segments ||
+         files_.FreeBytes(options_.directory).value_or(UINT64_MAX) >= options_.reserve_bytes;
+}
+
 // What fails here leaves a file too many: the next start finds it and gives it back.
 absl::Status SegmentSupply::GiveBack(uint64_t sequence) {
-  if (ready() < options_.max_free_segments) return Recycle(sequence);
+  if (KeepsAnother()) return Recycle(sequence);
   return files_.Remove(SegmentPath(options_, sequence));
 }
 

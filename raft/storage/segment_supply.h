@@ -80,6 +80,7 @@ class SegmentSupply {
   std::string PathOf(const std::string& name) const;
   absl::Status AdoptFree(const std::string& name);
   std::optional<uint64_t> TakeRetired();
+  bool KeepsAnother() const;
   absl::Status GiveBack(uint64_t sequence);
   absl::Status Recycle(uint64_t sequence);
   absl::Status Fill();

@@ -91,6 +91,23 @@ TEST_F(WalCompactionTest, FreeSegmentsAreBoundedAndKeptOverARestart) {
   EXPECT_EQ(Names(".free").size(), 1u);
 }
 
+TEST_F(WalCompactionTest, DiskBelowItsReserveKeepsOnlyTwoFreeSegments) {
+  options_.max_free_segments = 6;
+  options_.reserve_bytes = 1 << 20;
+  Start();
+  Fill(30);
+  files_.set_capacity_bytes(files_.used_bytes() + options_.reserve_bytes - 1 -
+                            2 * options_.segment_bytes);
+  ASSERT_TRUE(wal_->space_is_low());
+  CompactThrough(16);
+  Prepare();
+  EXPECT_EQ(Names(".free").size(), 2u);
+  EXPECT_FALSE(wal_->space_is_low());
+  CompactThrough(29);
+  Prepare();
+  EXPECT_EQ(Names(".free").size(), 6u);
+}
+
 TEST_F(WalCompactionTest, FreeSegmentsOfAnotherSizeAreNotUsed) {
   Start();
   Fill(9);
