@@ -40,10 +40,16 @@ absl::Status Validate(const ReplicaConfig& config, const DiskOptions& disk) {
 absl::StatusOr<OpenedWal> OpenLog(FileSystem& files, const ReplicaConfig& config,
                                   const DiskOptions& disk, bool is_shared) {
   constexpr uint64_t kFirstSharedSegmentBytes = 64 << 10;
+  constexpr uint64_t kMaxSegmentsPerSnapshot = 4;  // each free segment holds a descriptor
   if (absl::Status found = CheckLogIsPresent(files, disk.directory); !found.ok()) return found;
   WalOptions options = LogOptions(config, disk);
-  if (is_shared)
+  if (is_shared) {
     options.first_segment_bytes = std::min(kFirstSharedSegmentBytes, disk.segment_bytes);
+  } else {
+    // What a snapshot releases is kept, because a new segment must be filled with zeros first.
+    options.max_free_segments +=
+        std::min(config.snapshot_bytes / disk.segment_bytes, kMaxSegmentsPerSnapshot);
+  }
   absl::StatusOr<OpenedWal> log = Wal::Open(files, memory::BufferPool::Default(), options);
   if (!log.ok()) return log;
   if (absl::Status marked = WriteLogMarker(files, disk.directory); !marked.ok()) return marked;
