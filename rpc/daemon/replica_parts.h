@@ -9,7 +9,6 @@
 #include <optional>
 #include <string>
 
-#include "memory_optimization/buffer_pool.h"
 #include "raft/runtime/replica.h"
 #include "raft/runtime/replica_on_disk.h"
 #include "rpc/daemon/health_report.h"
@@ -76,10 +75,6 @@ struct ReplicaServer::Parts {
   const EmbeddedServiceOptions options;
   const std::function<void(const absl::Status&)> on_failure;
   const raft::ReplicaConfig raft_config = RaftConfigOf(options);
-  // The log's buffers are reused after a snapshot. Each is up to twice as large as its entry.
-  const memory::BufferReserve log_buffers{
-      memory::BufferPool::Default(),
-      2 * (raft_config.snapshot_bytes + raft_config.max_retained_bytes)};
   bool has_started = false;
   bool has_stopped = false;
   std::atomic<bool> failed{false};

@@ -63,6 +63,7 @@ bool Inbox::PushMessageQuietly(memory::Pooled<Message> message) {
   if (HasNoRoomForMessages()) return false;
   waiting_.messages.push_back(std::move(message));
   outside_.store(true, std::memory_order_relaxed);
+  if (waiting_.messages.size() > kFewToLend) WakeTaker(lock);
   return true;
 }
 

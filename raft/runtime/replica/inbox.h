@@ -63,7 +63,7 @@ class Inbox {
   Push PushRequest(ReplicaRequest& request);
   // False: full; the message is dropped.
   bool PushMessage(memory::Pooled<Message> message);
-  // Wakes nobody: TryTake must follow.
+  // Wakes nobody unless too many wait to be lent: TryTake must follow.
   bool PushMessageQuietly(memory::Pooled<Message> message);
   void PushUnreachable(ReplicaId peer);
   // Completions are always taken; their number is bounded by what the loop submitted. `tasks` comes

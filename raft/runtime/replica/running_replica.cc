@@ -59,6 +59,13 @@ Inbox::Bounds BoundsOf(const ReplicaConfig& config) {
           .requests = kMaxQueuedRequests};
 }
 
+// The log's buffers are reused after a snapshot. Each is up to twice as large as its entry.
+size_t LogBufferBytes(const ReplicaConfig& config) {
+  constexpr uint64_t kMaxBytes = uint64_t{1} << 40;  // the options may be "unlimited"
+  return 2 * (std::min(config.snapshot_bytes, kMaxBytes) +
+              std::min(config.max_retained_bytes, kMaxBytes));
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Replica>> RunningReplica::Make(
@@ -103,6 +110,8 @@ RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& 
       shared_(shared),
       on_failure_(std::move(on_failure)),
       storage_(parts.storage),
+      log_buffers_(memory::BufferPool::Default(),
+                   shared == nullptr && parts.snapshots != nullptr ? LogBufferBytes(config) : 0),
       disk_(parts.storage, parts.snapshots,
             config.async_tasks ? DiskMonitor::Mode::kBackground : DiskMonitor::Mode::kInline,
             PoolOf(&SharedRuntime::background)),
@@ -128,7 +137,7 @@ RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& 
       apply_lane_(
           [this](ApplyTasks& tasks) {
             const ReplicaDuty duty = BeginApplyDuty();
-            for (std::unique_ptr<ApplyTask>& task : tasks) applier_.Run(*task);
+            Apply(tasks);
           },
           [this](ApplyTasks& tasks) {
             ReturnFromLane([&](Inbox::Waking waking) { inbox_.PushApplied(tasks, waking); });

@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "memory_optimization/buffer_pool.h"
 #include "memory_optimization/object_pool.h"
 #include "raft/core/message.h"
 #include "raft/core/raw_node.h"
@@ -113,6 +114,8 @@ class RunningReplica final : public Replica {
   Inbox::Waking WhomToWake() const;
   void RunRound(Inbox::Batch& batch);
   bool Dispatch(Inbox::Batch& batch);
+  bool IsQuick(const ApplyTasks& tasks) const;
+  void Apply(ApplyTasks& tasks);
   void DispatchPlan();
   void DispatchSnapshots();
   template <class Push>
@@ -141,6 +144,7 @@ class RunningReplica final : public Replica {
   SharedRuntime* const shared_;
   const std::function<void(const absl::Status&)> on_failure_;
   LogStorage& storage_;
+  const memory::BufferReserve log_buffers_;
   DiskMonitor disk_;
   NamedStateMachine state_machine_;
   ProposalShare share_;  // outlives the proposals, which are in what follows
@@ -170,6 +174,7 @@ class RunningReplica final : public Replica {
   std::atomic<uint64_t> reads_refused_{0};       // by the full queue
   std::atomic<uint64_t> dropped_queue_full_{0};  // messages of peers
   std::atomic<uint64_t> dropped_no_memory_{0};   // the same
+  std::atomic<uint64_t> quick_apply_bytes_{0};   // by the speed of the latest apply
   std::atomic<bool> found_disk_full_{false};     // by a write since the last tick
   std::atomic<bool> is_disk_full_{false};        // as of the last write
   std::atomic<bool> prepares_to_stop_{false};

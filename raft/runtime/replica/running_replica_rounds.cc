@@ -15,30 +15,33 @@ using Clock = std::chrono::steady_clock;
 // Entries up to this many bytes are applied by whoever runs the protocol when nothing else waits.
 constexpr size_t kAloneBytes = 4096;
 constexpr size_t kAloneEntries = 4;
+// So are more, if the state machine's latest speed says that they take no longer than a disk write.
+constexpr uint64_t kQuickApplyNs = 500'000;
 
 // What a thread of a transport may be kept with.
 constexpr int kMaxLentRounds = 4;
-constexpr size_t kMaxLentBytes = 4096;  // of a message's payloads
+constexpr size_t kMaxLentBytes = 64 << 10;  // of the entries of a message or a write
 
 // For whom this thread gathers what it brings.
 thread_local const RunningReplica* gathering_replica = nullptr;
 
-bool IsSmall(const ApplyTasks& tasks) {
+size_t PayloadBytes(absl::Span<const Entry> entries) {
   size_t bytes = 0;
-  for (const std::unique_ptr<ApplyTask>& task : tasks) {
-    if (task->restore.has_value() || task->freeze || task->items.size() > kAloneEntries)
-      return false;
-    bytes += task->payload_bytes;
-  }
-  return bytes <= kAloneBytes;
+  for (const Entry& entry : entries) bytes += entry.payload.size();
+  return bytes;
+}
+
+// A leader's sockets do not take more than this at once, and the rest needs the transport's thread.
+bool IsSmall(const AppendTasks& tasks) {
+  size_t bytes = 0;
+  for (const std::unique_ptr<AppendTask>& task : tasks) bytes += PayloadBytes(task->entries);
+  return bytes <= kMaxLentBytes;
 }
 
 }  // namespace
 
 void RunningReplica::Deliver(memory::Pooled<Message> message) {
-  size_t bytes = 0;
-  for (const Entry& entry : message->entries) bytes += entry.payload.size();
-  if (bytes > kMaxLentBytes) return Receive(std::move(message));
+  if (PayloadBytes(message->entries) > kMaxLentBytes) return Receive(std::move(message));
   if (inbox_.PushMessageQuietly(std::move(message))) return;
   dropped_queue_full_.fetch_add(1, std::memory_order_relaxed);
 }
@@ -61,7 +64,7 @@ void RunningReplica::RunTurn(int max_rounds) {
   do {
     RunRound(lent_batch_);
     if (shared_ != nullptr && failure_.ok()) failure_ = TendAfterTick();
-    if (config_.async_tasks) background_.WakeIfWanted();
+    background_.WakeIfWanted();
     AnswerStatus();
     if (!failure_.ok()) failure_job_ ? failure_job_->Wake() : inbox_.Wake();  // either ends it
   } while (inbox_.TakeMore(loop_.wants(), failure_.ok() && ++rounds < max_rounds, lent_batch_));
@@ -98,7 +101,8 @@ bool RunningReplica::Dispatch(Inbox::Batch& batch) {
       return writer_.Write(tasks) == LogWriter::Outcome::kDone;
     };
     const bool is_spared = !inbox_.busy() && loop_.appends_are_alone() && writer_.is_quick();
-    if (may_inline && is_spared && storage_lane_.TryRunHere(appends, write)) {
+    const bool holds_up_sends = loop_.node().role() == Role::kLeader && !IsSmall(appends);
+    if (may_inline && is_spared && !holds_up_sends && storage_lane_.TryRunHere(appends, write)) {
       batch.appended.swap(appends);
     } else {
       storage_lane_.Submit(appends);
@@ -107,10 +111,10 @@ bool RunningReplica::Dispatch(Inbox::Batch& batch) {
   ApplyTasks& applies = loop_.applies();
   if (!applies.empty()) {
     const auto apply = [this](ApplyTasks& tasks) {
-      for (std::unique_ptr<ApplyTask>& task : tasks) applier_.Run(*task);
+      Apply(tasks);
       return true;
     };
-    if (may_inline && IsSmall(applies) && loop_.applies_are_alone() &&
+    if (may_inline && IsQuick(applies) && loop_.applies_are_alone() &&
         apply_lane_.TryRunHere(applies, apply)) {
       batch.applied.swap(applies);
     } else {
@@ -119,6 +123,30 @@ bool RunningReplica::Dispatch(Inbox::Batch& batch) {
   }
   DispatchSnapshots();
   return !batch.appended.empty() || !batch.applied.empty();
+}
+
+// While other work waits, the lane's thread applies in parallel with it.
+bool RunningReplica::IsQuick(const ApplyTasks& tasks) const {
+  size_t bytes = 0;
+  bool are_few = true;
+  for (const std::unique_ptr<ApplyTask>& task : tasks) {
+    if (task->restore.has_value() || task->freeze) return false;
+    are_few &= task->items.size() <= kAloneEntries;
+    bytes += task->payload_bytes;
+  }
+  if (are_few && bytes <= kAloneBytes) return true;
+  return !inbox_.busy() && bytes < quick_apply_bytes_.load(std::memory_order_relaxed);
+}
+
+void RunningReplica::Apply(ApplyTasks& tasks) {
+  const uint64_t begun_ns = clock_.NowNanoseconds();
+  uint64_t bytes = 0;
+  for (std::unique_ptr<ApplyTask>& task : tasks) {
+    applier_.Run(*task);
+    bytes += task->payload_bytes;
+  }
+  const uint64_t took_ns = clock_.NowNanoseconds() - begun_ns + 1;
+  quick_apply_bytes_.store(bytes * kQuickApplyNs / took_ns, std::memory_order_relaxed);
 }
 
 void RunningReplica::DispatchPlan() {

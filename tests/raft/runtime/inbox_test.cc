@@ -230,6 +230,20 @@ TEST(InboxTest, ManyAreLeftToTheTakersOwnThread) {
   EXPECT_EQ(taker.messages(), taken_before + Inbox::kFewToLend + 1);
 }
 
+TEST(InboxTest, ManyThatAreBroughtQuietlyWakeTheTakerBeforeTheyOverflow) {
+  Inbox inbox({.proposals = 8, .reads = 8, .messages = 2 * Inbox::kFewToLend, .requests = 8});
+  WaitingTaker taker(inbox);
+  Inbox::Batch batch;
+  ASSERT_TRUE(BringAndTake(inbox, batch));
+  EXPECT_FALSE(inbox.TakeMore({}, /*stay=*/false, batch));
+  const size_t taken_before = taker.messages();
+  for (size_t i = 0; i <= Inbox::kFewToLend; ++i) inbox.PushMessageQuietly(AcquireMessage());
+  for (int i = 0; i < 120000 && taker.messages() == taken_before; ++i) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
+  EXPECT_GT(taker.messages(), taken_before);
+}
+
 TEST(InboxTest, WhatIsBroughtQuietlyIsTakenByWhoBroughtIt) {
   Inbox inbox({.proposals = 8, .reads = 8, .messages = 8, .requests = 8});
   WaitingTaker taker(inbox);

@@ -19,9 +19,11 @@
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "memory_optimization/buffer_pool.h"
 #include "raft/runtime/blocking_calls.h"
 #include "raft/runtime/local_transport.h"
 #include "raft/runtime/string_state_machine.h"
+#include "tests/raft/runtime/stateless_machine.h"
 #include "tests/raft/storage/volatile_directory.h"
 
 namespace blixard::raft {
@@ -105,6 +107,39 @@ class ReplicaOnDiskTest : public ::testing::Test {
   const std::string directory_ = volatile_.path() + "/replica";
   uint64_t segment_bytes_ = DiskOptions().segment_bytes;
 };
+
+TEST_F(ReplicaOnDiskTest, KeepsTheSegmentsAndBuffersThatASnapshotReleases) {
+  class Forgetful : public StatelessMachine {
+    void Apply(EntryId /*id*/, absl::string_view /*payload*/, OutcomeSink& /*outcomes*/) override {}
+  } state_machine;
+  constexpr size_t kSnapshotBytes = 8 << 20;
+  ReplicaConfig config{.cluster = ClusterId{1}, .id = ReplicaId{1}, .voters = {ReplicaId{1}}};
+  config.tick = absl::Milliseconds(1);
+  config.max_request_bytes = 30'000;
+  config.snapshot_bytes = kSnapshotBytes;
+  config.max_retained_bytes = kSnapshotBytes / 8;
+  auto started =
+      ReplicaOnDisk::Start(config, {.directory = directory_, .segment_bytes = kSnapshotBytes / 4},
+                           {.transport = network_, .state_machine = state_machine}, nullptr);
+  ASSERT_TRUE(started.ok()) << started.status();
+  memory::BufferPool& buffers = memory::BufferPool::Default();
+  buffers.TrimIdle();
+  const size_t usual_idle_bytes = buffers.options().max_retained_bytes + (1 << 20);
+  const std::string request(config.max_request_bytes, 'x');
+  bool keeps_buffers = false;
+  bool keeps_segments = false;
+  for (int i = 0; i < 3000 && !(keeps_buffers && keeps_segments); ++i) {
+    ASSERT_EQ(Propose((*started)->replica(), request), "");
+    keeps_buffers |= buffers.Stats().idle_bytes > usual_idle_bytes;
+    size_t free_segments = 0;
+    for (const auto& file : std::filesystem::directory_iterator(directory_ + "/wal")) {
+      if (file.path().extension() == ".free") ++free_segments;
+    }
+    keeps_segments |= free_segments >= 4;
+  }
+  EXPECT_TRUE(keeps_buffers);
+  EXPECT_TRUE(keeps_segments);
+}
 
 TEST_F(ReplicaOnDiskTest, StartsInANewDirectoryAndAgainWithWhatItHolds) {
   for (const char* expected : {"a", "aa", "aaa", "aaaa", "aaaaa", "aaaaaa"}) {
