@@ -112,13 +112,13 @@ absl::string_view SendQueue::Lane::TakeTurn() {
   }
   credit_bytes = std::min<int64_t>(credit_bytes, 0);  // an idle class saves nothing up
   segments.erase(segments.begin(), next);
-  return absl::string_view(buffer).substr(start - buffer_start, dequeued - start);
+  return absl::string_view(buffer).substr(kPaddingBytes + start - buffer_start, dequeued - start);
 }
 
 // Moves no more bytes than have left since the last time.
 void SendQueue::Lane::Compact() {
   if (dequeued - buffer_start < bytes()) return;
-  buffer.erase(0, dequeued - buffer_start);
+  buffer.erase(kPaddingBytes, dequeued - buffer_start);
   buffer_start = dequeued;
 }
 

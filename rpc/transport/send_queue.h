@@ -65,9 +65,14 @@ class SendQueue {
     std::optional<AppendId> last_append;
   };
 
+  // Unused at the front of a lane's buffer. Large buffers are page-aligned, and a wire copies each
+  // batch behind a short header. On AMD Zen, memcpy can be 15 times slower when the target's offset
+  // in its page is just above the source's.
+  static constexpr size_t kPaddingBytes = 256;
+
   // Positions count all bytes that were ever pushed.
   struct Lane {
-    uint64_t end() const { return buffer_start + buffer.size(); }
+    uint64_t end() const { return buffer_start + buffer.size() - kPaddingBytes; }
     size_t bytes() const { return end() - dequeued; }
     void CloseFullSegment(const std::optional<AppendId>& last_append);
     absl::string_view TakeTurn();
@@ -75,7 +80,7 @@ class SendQueue {
 
     int64_t quantum_bytes = 0;
     int64_t credit_bytes = 0;  // negative after a turn that exceeded the quantum
-    std::string buffer = {};
+    std::string buffer = std::string(kPaddingBytes, 0);
     uint64_t buffer_start = 0;
     uint64_t dequeued = 0;
     std::vector<Segment> segments = {};  // the bytes after the last one form an open segment
