@@ -35,12 +35,16 @@ size_t FrameBytes(absl::string_view bytes) {
 }  // namespace
 
 absl::Status MessageIntake::Take(absl::string_view bytes) {
-  absl::Status status = TakeAll(bytes);
-  if (thread_ == Thread::kLent) receiver_.CarryOut();
+  absl::Status status = Deliver(bytes);
+  CarryOut();
   return status;
 }
 
-absl::Status MessageIntake::TakeAll(absl::string_view bytes) {
+void MessageIntake::CarryOut() {
+  if (thread_ == Thread::kLent) receiver_.CarryOut();
+}
+
+absl::Status MessageIntake::Deliver(absl::string_view bytes) {
   while (!bytes.empty()) {
     if (const size_t length = FrameBytes(bytes); length > 0) {
       receiver_.ReceiveFrame(bytes.substr(0, length));

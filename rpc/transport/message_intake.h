@@ -23,9 +23,11 @@ class MessageIntake {
   // Raft that is a lost message.
   absl::Status Take(absl::string_view bytes);
 
- private:
-  absl::Status TakeAll(absl::string_view bytes);
+  // Take in two steps, so that batches which arrived together share one write of the log.
+  absl::Status Deliver(absl::string_view bytes);
+  void CarryOut();
 
+ private:
   raft::MessageReceiver& receiver_;
   const Thread thread_;
 };

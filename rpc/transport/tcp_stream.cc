@@ -33,6 +33,12 @@ TcpStream::TcpStream(TcpSocket socket, raft::ClusterId cluster, raft::ReplicaId 
 }
 
 absl::Status TcpStream::OnReadable() {
+  absl::Status status = Read();
+  intake_.CarryOut();
+  return status;
+}
+
+absl::Status TcpStream::Read() {
   for (size_t reads = 0; reads < kReadsPerTurn; ++reads) {
     const absl::StatusOr<size_t> wanted = BytesWanted();
     if (!wanted.ok()) return wanted.status();
@@ -79,7 +85,8 @@ absl::Status TcpStream::TakeBatches() {
     const absl::StatusOr<size_t> wanted = BytesWanted();
     if (!wanted.ok()) return wanted.status();
     if (*wanted == kLengthBytes || unread().size() < *wanted) return absl::OkStatus();
-    const absl::Status taken = intake_.Take(unread().substr(kLengthBytes, *wanted - kLengthBytes));
+    const absl::Status taken =
+        intake_.Deliver(unread().substr(kLengthBytes, *wanted - kLengthBytes));
     if (!taken.ok()) return taken;
     begin_ += *wanted;
   }

@@ -33,6 +33,7 @@ class TcpStream {
   int fd() const { return socket_.fd(); }
 
  private:
+  absl::Status Read();
   absl::Status TakeHello();
   absl::Status TakeBatches();
   // Bytes that are needed before anything further can be taken.

@@ -2,7 +2,9 @@
 #include "rpc/transport/message_intake.h"
 
 #include <gtest/gtest.h>
+#include <sys/socket.h>
 
+#include <array>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +15,9 @@
 #include "raft/core/message_codec.h"
 #include "raft/runtime/message_receiver.h"
 #include "raft/runtime/replica.h"
+#include "rpc/net/tcp_socket.h"
+#include "rpc/transport/tcp_stream.h"
+#include "rpc/transport/tcp_wire.h"
 
 namespace blixard::rpc {
 namespace {
@@ -48,6 +53,33 @@ TEST(MessageIntakeTest, EveryMessageIsHandedOver) {
   EXPECT_EQ(replica.received, 2);
   EXPECT_EQ(replica.carried_out, 1);
   EXPECT_EQ(replica.dropped, 0);
+}
+
+TEST(MessageIntakeTest, BatchesThatArriveTogetherOverTcpAreCarriedOutTogether) {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()), 0);
+  const TcpSocket sender(ends[0]);
+  Counting replica;
+  MessageIntake intake(replica, MessageIntake::Thread::kLent);
+  const TcpHello hello = {
+      .cluster = raft::ClusterId{1}, .from = raft::ReplicaId{1}, .to = raft::ReplicaId{2}};
+  TcpStream stream(TcpSocket(ends[1]), hello.cluster, hello.to, intake, [](const TcpHello&) {});
+  TcpWire wire(hello);
+  std::string bytes;
+  wire.Begin(bytes);
+  for (int i = 0; i < 3; ++i) wire.Send(TwoMessages(), bytes);
+  ASSERT_EQ(send(sender.fd(), bytes.data(), bytes.size(), 0), std::ssize(bytes));
+  EXPECT_TRUE(stream.OnReadable().ok());
+  EXPECT_EQ(replica.delivered, 6);
+  EXPECT_EQ(replica.carried_out, 1);
+
+  bytes.clear();
+  wire.Send(TwoMessages(), bytes);
+  wire.Send("damage", bytes);
+  ASSERT_EQ(send(sender.fd(), bytes.data(), bytes.size(), 0), std::ssize(bytes));
+  EXPECT_FALSE(stream.OnReadable().ok());
+  EXPECT_EQ(replica.delivered, 8);
+  EXPECT_EQ(replica.carried_out, 2) << "what came before the damage must not wait";
 }
 
 TEST(MessageIntakeTest, ReceiverIsToldWhenNoMessageIsLeft) {
