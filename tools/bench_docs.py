@@ -39,7 +39,7 @@ HEADLINES: dict[tuple[str, str | None], str] = {
         "Empty nodes of 1,460, after up to 600 migrations",
     ("Raft commits, TCP, 1 in flight", "C-raft 0.15"):
         "Raft commits over TCP, 1 in flight",
-    ("Raft commits, TCP, 512 in flight", None):
+    ("Raft commits, TCP, 512 in flight", "C-raft 0.15"):
         "Raft commits over TCP, 512 in flight",
     ("pool acquire + release, 1 thread", None):
         "Acquire and release a pooled object, 1 thread",
@@ -52,7 +52,6 @@ UNMEASURED_BASELINES = ("guide's claim, before", "guide's claim, after")
 # own result is still shown.
 UNFAIR_COMPARISONS = (
     r"in flight.*mutual TLS.* vs etcd",  # etcd 3.4 has a slow path for TLS
-    r" (64|512) in flight.* vs C-raft",  # only our side packs its entries
     r"^pool acquire.* vs (?!1 thread)",  # only the allocators zero the object
     r" vs scan$",  # padded rows, and no selectors or booking
     r" vs (first fit|threshold|identity hash)$",  # weak alternatives

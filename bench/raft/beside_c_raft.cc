@@ -11,12 +11,15 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <random>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "bench/raft/load_command.h"
 #include "bench/raft/process_group.h"
 #include "bench/result.h"
+#include "raft/runtime/replica_config.h"
 
 namespace blixard::bench {
 namespace {
@@ -25,8 +28,8 @@ struct Options {
   std::string directory = std::filesystem::temp_directory_path();
   std::string output = "text";
   uint64_t milliseconds = 250;
-  size_t turns = 8;
-  int rounds = 7;
+  size_t turns = 3;
+  int rounds = 5;
   bool quick = false;
   bool tmpfs = false;
   std::optional<uint64_t> spin_microseconds;  // nothing: as the transport has it
@@ -36,20 +39,73 @@ struct Options {
   }
 };
 
-// Proposals outstanding, and how many times the peer's rate is wanted.
-struct Window {
-  size_t outstanding;
-  double ratio;
+// How many times better than the peer our TCP side is to be; 0: only shown.
+struct Targets {
+  double rate = 0;
+  double cpu = 0;
 };
-constexpr Window kWindows[] = {{1, 1.0}, {64, 2.0}, {512, 3.0}};
+
+struct Workload {
+  size_t outstanding = 0;
+  size_t payload_bytes = kLoadPayloadBytes;
+  uint64_t per_second = 0;  // of random arrivals, which only our side is given
+  Targets on_disk = {};
+  Targets on_tmpfs = {};
+
+  std::string name() const {
+    if (per_second > 0) return fmt::format("{} random arrivals/s", per_second);
+    if (payload_bytes == kLoadPayloadBytes) return fmt::format("{} in flight", outstanding);
+    return fmt::format("{} KiB, {} in flight", payload_bytes >> 10, outstanding);
+  }
+};
+constexpr Workload kWorkloads[] = {
+    {.outstanding = 1},
+    {.outstanding = 64, .on_disk = {.rate = 1.0, .cpu = 1.0}, .on_tmpfs = {.rate = 1.4}},
+    {.outstanding = 512, .on_disk = {.rate = 1.3, .cpu = 1.3}, .on_tmpfs = {.rate = 1.8}},
+    {.outstanding = 64, .payload_bytes = 4096},
+    {.per_second = 10'000}};
+
+// The peer's proposals in flight are packed into this many entries. Each row takes the best choice.
+constexpr size_t kPeerEntriesInFlight[] = {1, 2, 4, 8};
+constexpr char kPeer[] = "C-raft 0.15";
+
+// Logs have their full length, and reuse their files and memory, after this many snapshots.
+constexpr uint64_t kWarmUpSnapshots = 2;
 
 // A kind of replica under measurement.
 struct Side {
   std::string name;  // in the subjects
-  std::vector<std::string> program;
-  bool promised = true;                                    // has targets
-  std::map<size_t, std::vector<LoadResult>> results = {};  // by outstanding, one of each round
+  std::unique_ptr<ProcessGroup> group;
+  bool promised = false;   // has targets
+  double cpu_seconds = 0;  // of the group, at the end of its latest turn
 };
+
+struct Round {
+  double per_second = 0;
+  double cpu_us = 0;  // of the three processes, per commit
+  double p99_us = 0;
+};
+
+// A side with one batch size, under one workload.
+struct Series {
+  Side* side = nullptr;
+  size_t batch = 1;
+  std::vector<LoadResult> turns = {};  // of the current round
+  double cpu_seconds = 0;              // likewise
+  std::vector<Round> rounds = {};
+};
+
+// What a row shows of the rounds.
+struct Metric {
+  const char* suffix;
+  const char* unit;
+  double Round::* field;
+  double scale = 1;
+  bool more_is_better = false;
+};
+constexpr Metric kRate = {"", "thousand/s", &Round::per_second, 1e-3, true};
+constexpr Metric kCpu = {", CPU per commit", "us", &Round::cpu_us};
+constexpr Metric kP99 = {", p99", "us", &Round::p99_us};
 
 template <class Figure>
 double Median(size_t count, const Figure& figure) {
@@ -77,158 +133,198 @@ Spread SpreadOf(size_t count, const Figure& figure) {
   return spread;
 }
 
-LoadResult MedianOf(const std::vector<LoadResult>& turns) {
-  return {.per_second = Median(turns.size(), [&](size_t i) { return turns[i].per_second; }),
-          .p50_us = Median(turns.size(), [&](size_t i) { return turns[i].p50_us; }),
-          .p99_us = Median(turns.size(), [&](size_t i) { return turns[i].p99_us; })};
+double MedianOf(const Series& series, const Metric& metric) {
+  return Median(series.rounds.size(),
+                [&](size_t i) { return series.rounds[i].*metric.field * metric.scale; });
+}
+
+// Rate and CPU are means, so that they include the turns with a snapshot or a new log file.
+void EndRound(Series& series, uint64_t turn_milliseconds) {
+  const std::vector<LoadResult> turns = std::exchange(series.turns, {});
+  double rates = 0;
+  for (const LoadResult& turn : turns) rates += turn.per_second;
+  const double commits = std::max(1.0, rates * static_cast<double>(turn_milliseconds) / 1000);
+  series.rounds.push_back(
+      {.per_second = rates / static_cast<double>(turns.size()),
+       .cpu_us = std::exchange(series.cpu_seconds, 0) * 1e6 / commits,
+       .p99_us = Median(turns.size(), [&](size_t i) { return turns[i].p99_us; })});
+}
+
+// The peer's series that is best by this metric; null if it has none.
+const Series* FindBestOfPeer(const std::vector<Series>& all, const Metric& metric) {
+  const auto score = [&](const Series& series) {
+    return metric.more_is_better ? MedianOf(series, metric) : -MedianOf(series, metric);
+  };
+  const Series* best = nullptr;
+  for (const Series& series : all) {
+    if (series.side->name != kPeer) continue;
+    if (best == nullptr || score(series) > score(*best)) best = &series;
+  }
+  return best;
+}
+
+Result RowOf(const Workload& workload, const Metric& metric, const Series& ours,
+             const std::vector<Series>& all, double target) {
+  const Series* const peer = FindBestOfPeer(all, metric);
+  Result result = {.group = "raft",
+                   .subject = fmt::format("Raft commits, {}, {}{}", ours.side->name,
+                                          workload.name(), metric.suffix),
+                   .value = MedianOf(ours, metric),
+                   .range = RangeOf(ours.rounds, metric.field, metric.scale),
+                   .unit = metric.unit};
+  if (peer == nullptr) return result;
+  const Spread ratio = SpreadOf(ours.rounds.size(), [&](size_t i) {
+    const double own = ours.rounds[i].*metric.field;
+    const double other = peer->rounds[i].*metric.field;
+    return metric.more_is_better ? own / other : other / own;
+  });
+  result.peer = kPeer;
+  result.peer_value = MedianOf(*peer, metric);
+  result.ratio = ratio.median;
+  result.lowest_ratio = ratio.lowest;
+  result.highest_ratio = ratio.highest;
+  if (target == 0) return result;
+  result.target = fmt::format(">= {} times", target);
+  result.reached = ratio.median >= target;
+  return result;
 }
 
 class Comparison {
  public:
   Comparison(const Options& options, const std::string& folder)
       : options_(options),
-        scratch_(fmt::format("{}/beside_c_raft.{}", options.directory, getpid())),
-        sides_({{.name = "C-raft 0.15", .program = {folder + "/c_raft_process"}},
-                {.name = "TCP", .program = {folder + "/replica_process", options.tcp()}},
-                {.name = "gRPC",
-                 .program = {folder + "/replica_process", "grpc"},
-                 .promised = false}}) {
-    if (!options.tmpfs) return;
-    sides_.pop_back();
-    sides_.back().name = "TCP, tmpfs";
+        scratch_(fmt::format("{}/beside_c_raft.{}", options.directory, getpid())) {
+    AddSide(kPeer, {folder + "/c_raft_process"});
+    AddSide(options.tmpfs ? "TCP, tmpfs" : "TCP", {folder + "/replica_process", options.tcp()});
+    sides_.back().promised = true;
+    if (!options.tmpfs) AddSide("gRPC", {folder + "/replica_process", "grpc"});
   }
-  ~Comparison() { std::filesystem::remove_all(scratch_); }
-
-  bool Run() {
-    const uint64_t stretches = std::size(kWindows) * sides_.size() * options_.turns;
-    fmt::print(stderr, "beside_c_raft: {} rounds of {} stretches of {} ms: {:.0f} s and more\n",
-               options_.rounds, stretches, options_.milliseconds,
-               static_cast<double>(options_.rounds * stretches * options_.milliseconds) / 1000);
-    bool done = true;
-    for (int round = 0; done && round < options_.rounds; ++round) done = RunRound(round);
-    ShowProgress("");
-    return done;
+  ~Comparison() {
+    sides_.clear();
+    std::filesystem::remove_all(scratch_);
   }
 
-  std::vector<Result> Results() const {
-    std::vector<Result> results;
-    for (size_t side = 1; side < sides_.size(); ++side) {
-      for (const Window& window : kWindows) {
-        results.push_back(RateOf(window, sides_[side]));
-        results.push_back(LatencyOf(window, sides_[side]));
+  // Nothing if a side failed.
+  std::optional<std::vector<Result>> Run() {
+    for (const Workload& workload : kWorkloads) {
+      for (Side& side : sides_) {
+        if (!WarmUp(side, workload)) return {};
       }
+      std::vector<Series> all = SeriesOf(workload);
+      for (int round = 0; round < options_.rounds; ++round) {
+        if (!RunRound(workload, all)) return {};
+      }
+      AddRows(workload, all);
     }
+    std::vector<Result> results;
+    for (const Side& side : sides_)
+      std::ranges::move(rows_[side.name], std::back_inserter(results));
     return results;
   }
 
  private:
-  // New groups every round: none ages. Within it the sides take short turns, so that a machine
-  // that grows faster or slower meanwhile does so for all of them.
-  bool RunRound(int round) {
-    const std::string directory = fmt::format("{}/{}", scratch_, round);
-    std::vector<std::unique_ptr<ProcessGroup>> groups;
-    for (size_t i = 0; i < sides_.size(); ++i) {
-      groups.push_back(
-          std::make_unique<ProcessGroup>(sides_[i].program, fmt::format("{}/{}", directory, i)));
-    }
-    for (const Window& window : kWindows) {
-      ShowProgress(fmt::format("round {} of {}: {} outstanding", round + 1, options_.rounds,
-                               window.outstanding));
-      if (!TakeTurns(groups, window)) return false;
-    }
-    groups.clear();
-    std::filesystem::remove_all(directory);
-    return true;
+  void AddSide(const std::string& name, const std::vector<std::string>& program) {
+    const std::string directory = fmt::format("{}/{}", scratch_, sides_.size());
+    sides_.push_back({.name = name, .group = std::make_unique<ProcessGroup>(program, directory)});
   }
 
-  // Each turn begins with another side.
-  bool TakeTurns(const std::vector<std::unique_ptr<ProcessGroup>>& groups, const Window& window) {
-    std::vector<std::vector<LoadResult>> turns(sides_.size());
-    for (size_t turn = 0; turn < options_.turns; ++turn) {
-      for (size_t i = 0; i < sides_.size(); ++i) {
-        const size_t side = (i + turn) % sides_.size();
-        const std::optional<LoadResult> result = groups[side]->Load(
-            {.outstanding = window.outstanding, .milliseconds = options_.milliseconds});
-        if (!result.has_value()) {
-          fmt::print(stderr, "beside_c_raft: {} did not get through {} outstanding\n",
-                     sides_[side].name, window.outstanding);
-          return false;
-        }
-        turns[side].push_back(*result);
-      }
-    }
-    for (size_t i = 0; i < sides_.size(); ++i) {
-      sides_[i].results[window.outstanding].push_back(MedianOf(turns[i]));
-    }
-    return true;
-  }
-
-  // On a terminal only, in place of what it showed before.
-  void ShowProgress(const std::string& text) const {
-    if (isatty(STDERR_FILENO) != 0) fmt::print(stderr, "\r\033[K{}", text);
-  }
-
-  const std::vector<LoadResult>& PeerAt(const Window& window) const {
-    return sides_.front().results.at(window.outstanding);
-  }
-
-  Result RateOf(const Window& window, const Side& side) const {
-    const auto& ours = side.results.at(window.outstanding);
-    const auto& theirs = PeerAt(window);
-    const size_t count = ours.size();
-    const Spread ratio =
-        SpreadOf(count, [&](size_t i) { return ours[i].per_second / theirs[i].per_second; });
-    Result result = {
-        .group = "raft",
-        .subject = fmt::format("Raft commits, {}, {} in flight", side.name, window.outstanding),
-        .value = Median(count, [&](size_t i) { return ours[i].per_second / 1000; }),
-        .range = RangeOf(ours, &LoadResult::per_second, 1e-3),
-        .unit = "thousand/s",
-        .peer = sides_.front().name,
-        .peer_value = Median(count, [&](size_t i) { return theirs[i].per_second / 1000; }),
-        .ratio = ratio.median,
-        .lowest_ratio = ratio.lowest,
-        .highest_ratio = ratio.highest};
-    if (side.promised) {
-      result.target = fmt::format(">= {} times", window.ratio);
-      result.reached = *result.ratio >= window.ratio;
-    }
+  std::optional<LoadResult> Load(Side& side, const LoadCommand& command) const {
+    const std::optional<LoadResult> result = side.group->Load(command);
+    if (!result.has_value())
+      fmt::print(stderr, "beside_c_raft: {} failed at: {}", side.name, ToLine(command));
     return result;
   }
 
-  Result LatencyOf(const Window& window, const Side& side) const {
-    const auto& ours = side.results.at(window.outstanding);
-    const auto& theirs = PeerAt(window);
-    const size_t count = ours.size();
-    const Spread ratio =
-        SpreadOf(count, [&](size_t i) { return theirs[i].p99_us / ours[i].p99_us; });
-    return {.group = "raft",
-            .subject =
-                fmt::format("Raft commits, {}, {} in flight, p99", side.name, window.outstanding),
-            .value = Median(count, [&](size_t i) { return ours[i].p99_us; }),
-            .range = RangeOf(ours, &LoadResult::p99_us),
-            .unit = "us",
-            .peer = sides_.front().name,
-            .peer_value = Median(count, [&](size_t i) { return theirs[i].p99_us; }),
-            .ratio = ratio.median,
-            .lowest_ratio = ratio.lowest,
-            .highest_ratio = ratio.highest};
+  // Lone proposals would take minutes to reach a snapshot, so they get one turn.
+  bool WarmUp(Side& side, const Workload& workload) const {
+    if (workload.per_second > 0) return true;
+    const LoadCommand command = {.outstanding = workload.outstanding,
+                                 .milliseconds = 250,
+                                 .payload_bytes = workload.payload_bytes,
+                                 .batch = workload.outstanding};
+    const uint64_t bytes = kWarmUpSnapshots * raft::ReplicaConfig().snapshot_bytes;
+    const uint64_t commits = workload.outstanding > 1 ? bytes / workload.payload_bytes : 1;
+    for (double done = 0; done < static_cast<double>(commits);) {
+      const std::optional<LoadResult> result = Load(side, command);
+      if (!result.has_value()) return false;
+      done += result->per_second * static_cast<double>(command.milliseconds) / 1000;
+    }
+    return true;
+  }
+
+  // Also starts counting CPU time. The peer has no series under random arrivals.
+  std::vector<Series> SeriesOf(const Workload& workload) {
+    std::vector<Series> all;
+    for (Side& side : sides_) {
+      side.cpu_seconds = side.group->CpuSeconds();
+      if (side.name != kPeer) all.push_back({.side = &side});
+    }
+    for (const size_t entries : kPeerEntriesInFlight) {
+      if (entries > workload.outstanding) break;
+      all.push_back({.side = &sides_.front(), .batch = workload.outstanding / entries});
+    }
+    return all;
+  }
+
+  // The series take short turns, so that a machine that grows faster or slower meanwhile does so
+  // for all of them. What a group does between its turns counts towards its CPU time.
+  bool RunRound(const Workload& workload, std::vector<Series>& all) {
+    for (size_t turn = 0; turn < options_.turns; ++turn) {
+      std::vector<Series*> order;
+      for (Series& series : all) order.push_back(&series);
+      std::ranges::shuffle(order, random_);
+      for (Series* series : order) {
+        Side& side = *series->side;
+        const std::optional<LoadResult> result =
+            Load(side, {.outstanding = workload.outstanding,
+                        .milliseconds = options_.milliseconds,
+                        .payload_bytes = workload.payload_bytes,
+                        .batch = series->batch,
+                        .per_second = workload.per_second});
+        if (!result.has_value()) return false;
+        series->turns.push_back(*result);
+        const double before = std::exchange(side.cpu_seconds, side.group->CpuSeconds());
+        series->cpu_seconds += side.cpu_seconds - before;
+      }
+    }
+    for (Series& series : all) EndRound(series, options_.milliseconds);
+    return true;
+  }
+
+  void AddRows(const Workload& workload, const std::vector<Series>& all) {
+    for (const Series& series : all) {
+      if (series.side->name == kPeer) {
+        fmt::print(stderr, "{}, {}, {} per entry: {:.1f} thousand/s, {:.1f} us of CPU each\n",
+                   kPeer, workload.name(), series.batch, MedianOf(series, kRate),
+                   MedianOf(series, kCpu));
+        continue;
+      }
+      Targets targets;
+      if (series.side->promised) targets = options_.tmpfs ? workload.on_tmpfs : workload.on_disk;
+      std::vector<Result>& rows = rows_[series.side->name];
+      if (workload.per_second == 0)
+        rows.push_back(RowOf(workload, kRate, series, all, targets.rate));
+      if (series.side->promised) rows.push_back(RowOf(workload, kCpu, series, all, targets.cpu));
+      rows.push_back(RowOf(workload, kP99, series, all, 0));
+    }
   }
 
   const Options options_;
   const std::string scratch_;
   std::vector<Side> sides_;  // the peer first
+  std::mt19937 random_{1};
+  std::map<std::string, std::vector<Result>> rows_;  // by side
 };
 
 int Run(Options options, const std::string& folder) {
   if (options.quick) {
     options.rounds = 3;  // the fewest of which a median says something
-    options.turns = 3;
+    options.turns = 1;
   }
   Comparison comparison(options, folder);
-  if (!comparison.Run()) return 1;
-  const std::vector<Result> results = comparison.Results();
-  options.output == "json" ? PrintJson(results, stdout) : PrintText(results, stdout);
+  const std::optional<std::vector<Result>> results = comparison.Run();
+  if (!results.has_value()) return 1;
+  options.output == "json" ? PrintJson(*results, stdout) : PrintText(*results, stdout);
   return 0;
 }
 
@@ -253,13 +349,12 @@ int main(int argc, char** argv) {
       ->check(CLI::IsMember({"text", "json"}));
   app.add_option("--milliseconds", options.milliseconds, "a turn of one side")
       ->check(CLI::Range(50, 600'000));
-  app.add_option("--turns", options.turns, "of each side at each load; a round is their median")
-      ->check(CLI::Range(1, 1000));
-  app.add_option("--rounds", options.rounds, "with new groups; medians are over the rounds")
+  app.add_option("--turns", options.turns, "of each side in a round")->check(CLI::Range(1, 1000));
+  app.add_option("--rounds", options.rounds, "at each load; medians are over the rounds")
       ->check(CLI::Range(1, 1000));
   app.add_option("--spin-microseconds", options.spin_microseconds,
                  "how long our TCP transport may look before it sleeps; 0: never");
-  app.add_flag("--quick", options.quick, "3 rounds of 3 turns, for a first look");
+  app.add_flag("--quick", options.quick, "3 rounds of 1 turn, for a first look");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

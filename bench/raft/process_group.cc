@@ -12,6 +12,8 @@
 #include <filesystem>
 #include <thread>
 
+#include "bench/cpu_time.h"
+
 namespace blixard::bench {
 namespace {
 
@@ -67,6 +69,12 @@ double ProcessGroup::LargestResidentMiB() const {
   double largest = 0;
   for (const auto& process : processes_) largest = std::max(largest, process->ResidentMiB());
   return largest;
+}
+
+double ProcessGroup::CpuSeconds() const {
+  double seconds = 0;
+  for (const auto& process : processes_) seconds += CpuSecondsOfProcess(process->pid());
+  return seconds;
 }
 
 }  // namespace blixard::bench

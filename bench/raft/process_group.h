@@ -30,6 +30,7 @@ class ProcessGroup {
   std::optional<LoadResult> Load(const LoadCommand& command);
 
   double LargestResidentMiB() const;
+  double CpuSeconds() const;  // of all processes, since their start
 
  private:
   std::vector<std::unique_ptr<MeasuredProcess>> processes_;

@@ -2,11 +2,13 @@
 #ifndef BLIXARD_BENCH_RAFT_PROPOSAL_LOAD_H_
 #define BLIXARD_BENCH_RAFT_PROPOSAL_LOAD_H_
 
+#include <chrono>
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <mutex>
 #include <optional>
+#include <random>
 #include <string>
 
 #include "bench/raft/load_command.h"
@@ -16,8 +18,8 @@
 
 namespace blixard::bench {
 
-// Every answer is followed by the next proposal, from the thread that brought the answer. The
-// replica, not owned, must be stopped before this is destroyed.
+// Every answer is followed by the next proposal, from the thread that brought the answer, unless
+// arrivals are random. The replica, not owned, must be stopped before this is destroyed.
 class ProposalLoad : public raft::ProposalListener {
  public:
   explicit ProposalLoad(raft::Replica& replica) : replica_(replica) {}
@@ -29,10 +31,13 @@ class ProposalLoad : public raft::ProposalListener {
   void OnProposalEnd(const raft::RaftProposal& proposal, raft::ProposalEnd end) override;
 
  private:
+  void ProposeAtRandomUntil(std::chrono::steady_clock::time_point end);
   bool Propose();
   void EndOne(bool lost);
 
   raft::Replica& replica_;
+  LoadCommand command_;  // written only while no proposal is open
+  std::mt19937_64 random_{1};
   std::mutex mutex_;
   std::condition_variable ended_;
   // All guarded by mutex_.

@@ -1,5 +1,5 @@
-// One replica of ours as a process, for measuring: write-ahead log with fsync, gRPC or plain TCP
-// between peers, proposals issued inside the leading process. Commands on standard input:
+// One replica of ours as a process, for measuring: a ReplicaOnDisk with default settings, gRPC or
+// plain TCP between peers, proposals issued inside the leading process. Commands on standard input:
 // load_command.h.
 #include <glog/logging.h>
 
@@ -17,12 +17,9 @@
 #include "bench/raft/counting_state_machine.h"
 #include "bench/raft/load_command.h"
 #include "bench/raft/proposal_load.h"
-#include "memory_optimization/buffer_pool.h"
-#include "raft/runtime/pass_through_planner.h"
 #include "raft/runtime/replica.h"
+#include "raft/runtime/replica_on_disk.h"
 #include "raft/runtime/transport.h"
-#include "raft/storage/posix_file.h"
-#include "raft/storage/wal.h"
 #include "rpc/transport/grpc_transport.h"
 #include "rpc/transport/tcp_transport.h"
 
@@ -102,44 +99,34 @@ class Process {
  public:
   Process(const Options& options, std::unique_ptr<Network> network)
       : options_(options), network_(std::move(network)) {
-    absl::StatusOr<raft::OpenedWal> opened = raft::Wal::Open(
-        files_, memory::BufferPool::Default(),
-        {.directory = options.directory, .cluster = kCluster, .replica = options.id});
-    CHECK(opened.ok()) << opened.status();
-    wal_ = std::move(opened->wal);
-    auto replica = raft::Replica::Start(ConfigOf(options_),
-                                        {.storage = *wal_,
-                                         .transport = network_->transport(),
-                                         .planner = planner_,
-                                         .state_machine = state_machine_},
-                                        std::move(opened->recovered),
-                                        [](const absl::Status& failure) { LOG(FATAL) << failure; });
-    CHECK(replica.ok()) << replica.status();
-    replica_ = *std::move(replica);
-    network_->Serve(*replica_);
+    auto started = raft::ReplicaOnDisk::Start(
+        ConfigOf(options_), {.directory = options.directory},
+        {.transport = network_->transport(), .state_machine = state_machine_},
+        [](const absl::Status& failure) { LOG(FATAL) << failure; });
+    CHECK(started.ok()) << started.status();
+    on_disk_ = *std::move(started);
+    network_->Serve(on_disk_->replica());
   }
 
   // Until standard input ends.
   void Run() {
-    ProposalLoad load(*replica_);
+    raft::Replica& replica = on_disk_->replica();
+    ProposalLoad load(replica);
     for (std::string line; std::getline(std::cin, line);) {
       const std::optional<LoadCommand> command = ParseLoadCommand(line);
       CHECK(command.has_value()) << "not a command: " << line;
-      const bool leads = replica_->leader() == options_.id;
+      const bool leads = replica.leader() == options_.id;
       std::cout << (leads ? load.Run(*command).value_or(kNotLeading) : kNotLeading) << std::endl;
     }
-    replica_->Stop();
+    replica.Stop();
     network_->Stop();
   }
 
  private:
   const Options options_;
-  raft::PosixFileSystem files_;
-  raft::PassThroughPlanner planner_;
   CountingStateMachine state_machine_;
-  std::unique_ptr<raft::Wal> wal_;
   const std::unique_ptr<Network> network_;
-  std::unique_ptr<raft::Replica> replica_;
+  std::unique_ptr<raft::ReplicaOnDisk> on_disk_;
 };
 
 std::unique_ptr<Network> MakeNetwork(const std::string& name, Options options) {
