@@ -44,6 +44,13 @@ struct SpareBlockAllocator {
     kIsOverAligned ? ::operator delete(memory, std::align_val_t{alignof(T)})
                    : ::operator delete(memory);
   }
+
+  // Relocates an element of a map whose pairs are not standard-layout. The default would copy the
+  // key, which may throw. Abseil destroys `from` next.
+  template <class Key, class Value>
+  static void construct(std::pair<const Key, Value>* to, std::pair<const Key, Value>&& from) {
+    std::construct_at(to, std::move(const_cast<Key&>(from.first)), std::move(from.second));
+  }
 };
 
 // A flat_hash_map or flat_hash_set (20220623) that never grows by itself and never builds an

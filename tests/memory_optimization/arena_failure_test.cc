@@ -5,6 +5,7 @@
 #include <array>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <iterator>
 #include <memory>
 #include <string>
@@ -230,6 +231,17 @@ TEST(ArenaFailureTest, FlatMapOfAnySizeIsAsBefore) {
         (FailureWalk<WithMap>{.setup = setup,
                               .operation = [](WithMap& state) { state.map.reserve(1000); },
                               .check = &ExpectMapIsWhole}));
+  }
+}
+
+// Abseil would copy the keys of this map when it moves elements, and a failed copy corrupts it.
+TEST(ArenaFailureTest, FlatMapMovesItsKeysWhateverTheLayoutOfTheValues) {
+  FlatMap<std::string, std::function<void()>> map;  // the values are not standard-layout
+  for (size_t length = 100; length < 150; ++length) map.try_emplace(std::string(length, 'x'));
+  EXPECT_ALLOCATIONS(1, { map.reserve(1000); });
+  EXPECT_ALLOCATIONS(0, { map.insert(map.extract(map.begin())); });
+  for (size_t length = 100; length < 150; ++length) {
+    EXPECT_TRUE(map.contains(std::string(length, 'x'))) << length;
   }
 }
 
