@@ -22,7 +22,10 @@ namespace internal {
 // Differs from run to run where programs are loaded at random addresses, so that nobody can prepare
 // colliding keys. It also differs between a program and its plug-ins, so each hasher keeps a copy.
 inline constexpr char kFlatHashAnchor = 0;
-inline uint64_t FlatHashSeed() { return reinterpret_cast<uintptr_t>(&kFlatHashAnchor); }
+struct FlatHashSeed {
+  uint64_t value() const { return reinterpret_cast<uintptr_t>(anchor); }
+  const char* anchor = &kFlatHashAnchor;  // a pointer, so that a hasher can be constexpr
+};
 
 inline std::string_view AsText(const char* text) { return text; }
 template <class Text>
@@ -37,10 +40,10 @@ struct FlatWordHash {
   size_t operator()(Word word) const {
     constexpr uint64_t kMultiplier = 0x9e3779b97f4a7c15u;
     const unsigned __int128 product =
-        static_cast<unsigned __int128>(static_cast<uint64_t>(word) ^ seed) * kMultiplier;
+        static_cast<unsigned __int128>(static_cast<uint64_t>(word) ^ seed.value()) * kMultiplier;
     return static_cast<size_t>(product >> 64) ^ static_cast<size_t>(product);
   }
-  uint64_t seed = FlatHashSeed();
+  FlatHashSeed seed;
 };
 
 struct FlatTextHash {
@@ -48,9 +51,9 @@ struct FlatTextHash {
   template <class Text>
   size_t operator()(const Text& text) const {
     const std::string_view view = AsText(text);
-    return XXH3_64bits_withSeed(view.data(), view.size(), seed);
+    return XXH3_64bits_withSeed(view.data(), view.size(), seed.value());
   }
-  uint64_t seed = FlatHashSeed();
+  FlatHashSeed seed;
 };
 
 struct FlatTextEqual {

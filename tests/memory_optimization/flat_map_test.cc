@@ -20,6 +20,13 @@ namespace {
 
 enum class Color : uint8_t { kRed, kGreen };
 
+TEST(FlatMapTest, HashersCanBeConstants) {
+  constexpr FlatHash<int> kWordHash{};
+  constexpr FlatHash<std::string> kTextHash{};
+  EXPECT_EQ(kWordHash(7), FlatSet<int>().hash_function()(7));
+  EXPECT_EQ(kTextHash("seven"), FlatSet<std::string>().hash_function()("seven"));
+}
+
 TEST(FlatMapTest, HoldsWordsTextsAndEverythingAbslHashes) {
   FlatMap<int, int> numbers = {{-1, 1}, {2, 2}};
   EXPECT_EQ(numbers[-1], 1);
