@@ -117,12 +117,13 @@ void MagazineDepot::Discard(void* item) {
   returned_.notify_one();
 }
 
-size_t MagazineDepot::Shrink(size_t max_items) {
+size_t MagazineDepot::Shrink(size_t max_items, size_t min_items) {
   size_t gone = 0;
   for (; gone < max_items; ++gone) {
     void* item = nullptr;
     {
       const auto lock = Lock();
+      if (items_ <= min_items) break;  // another thread may be shrinking too
       NotePeak();
       if (idle_.empty()) StealFromOthers(nullptr, max_items - gone);
       item = PopIdle();
@@ -136,7 +137,7 @@ size_t MagazineDepot::Shrink(size_t max_items) {
 
 size_t MagazineDepot::Trim(size_t min_items) {
   const size_t items = CountItems();
-  return items > min_items ? Shrink(items - min_items) : 0;
+  return items > min_items ? Shrink(items - min_items, min_items) : 0;
 }
 
 void MagazineDepot::SetExtraIdle(size_t items) {

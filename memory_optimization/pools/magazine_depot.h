@@ -100,8 +100,9 @@ class MagazineDepot {
   bool AddIdle(void* item, size_t limit);
   // Disposes of an item that is out, in place of putting it back.
   void Discard(void* item);
-  // Disposes of up to `max_items` idle items wherever they wait; returns how many.
-  size_t Shrink(size_t max_items);
+  // Disposes of up to `max_items` idle items wherever they wait, as long as more than `min_items`
+  // exist; returns how many.
+  size_t Shrink(size_t max_items, size_t min_items = 0);
   // Disposes of idle items until only `min_items` exist; returns how many.
   size_t Trim(size_t min_items);
 

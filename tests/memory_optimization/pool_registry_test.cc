@@ -2,10 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <atomic>
 #include <map>
 #include <string>
 #include <thread>
+#include <utility>
 
 #include "memory_optimization/buffer_pool.h"
 #include "memory_optimization/object_pool.h"
@@ -86,6 +88,25 @@ TEST(PoolRegistryTest, TrimIdleDestroysObjectsThatOwnPoolsInAnAdoptedPool) {
   EXPECT_GE(PoolRegistry::Global().TrimIdle(), 1u);
   EXPECT_EQ(Snapshot().count("inner"), 0u);
   EXPECT_EQ(ReclaimAdoptedPools(), 0u);
+}
+
+TEST(PoolRegistryTest, OverlappingTrimsKeepTheMinimum) {
+  static bool starts_another_trim = false;
+  struct Object {
+    ~Object() {
+      if (!std::exchange(starts_another_trim, false)) return;
+      std::thread([] { PoolRegistry::Global().TrimIdle(); }).join();
+    }
+  };
+  ObjectPool<Object> pool("trimmed twice", {.min_size = 4});
+  {
+    std::array<Pooled<Object>, 10> objects;
+    for (Pooled<Object>& object : objects) object = pool.Acquire();
+  }
+  starts_another_trim = true;
+  PoolRegistry::Global().TrimIdle();
+  EXPECT_FALSE(starts_another_trim);
+  EXPECT_EQ(pool.Stats().idle, 4u);
 }
 
 TEST(PoolRegistryTest, NestedPoolsMayComeAndGoWhileOthersTrim) {
