@@ -41,7 +41,7 @@ struct ArcCacheOptions {
   // throws reaches that call's caller; the cache stays right. Not called by the destructor.
   std::function<void(KeyView key, const V& value, RemovalReason reason)> on_removal = {};
   // Of the hash of text keys; empty: from the kernel's random source.
-  std::optional<uint64_t> hash_seed = std::nullopt;
+  std::optional<uint64_t> hash_seed = {};  // with std::nullopt, g++ 12 may fail to link
 };
 
 }  // namespace blixard::memory
