@@ -12,9 +12,10 @@ namespace blixard::memory::internal {
 //
 // A return address and the stack slot that holds it identify a call at one stack position. They
 // determine the slot of the next return address, so a known stack is read slot by slot. Only alloca
-// can move that slot. The old slot then holds no known call, and the unwinder runs again; or it
-// still holds an earlier caller, which is reported instead. Only x86-64 keeps every return address
-// where the unwinder's results locate it. Elsewhere, most stacks are unwound every time.
+// and over-aligned locals can move that slot. The old slot then holds no known call, and the
+// unwinder runs again; or it still holds an earlier caller, which is reported instead. Only x86-64
+// keeps every return address where the unwinder's results locate it. Elsewhere, most stacks are
+// unwound every time.
 //
 // Zero-filled memory is an empty cache. Not thread-safe.
 class UnwindCache {
