@@ -1,6 +1,5 @@
-// One replica of ours as a process, for measuring: a ReplicaOnDisk with default settings, gRPC or
-// plain TCP between peers, proposals issued inside the leading process. Commands on standard input:
-// load_command.h.
+// One replica of ours as a process, for measuring: a ReplicaOnDisk, gRPC or plain TCP between
+// peers, proposals issued inside the leading process. Commands on standard input: load_command.h.
 #include <glog/logging.h>
 
 #include <chrono>
@@ -46,6 +45,7 @@ raft::ReplicaConfig ConfigOf(const Options& options) {
   config.seed = static_cast<uint64_t>(options.id);
   config.tick = kTick;
   config.election_ticks = kElectionTicks;
+  config.inline_applies = true;  // as C-raft applies in its event loop
   for (const auto& [id, address] : options.addresses) config.voters.push_back(id);
   return config;
 }

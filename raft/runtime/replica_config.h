@@ -80,6 +80,10 @@ struct ReplicaConfig {
   // A leader hands over once its log writes have been slow for this long: 20 ms on average, and
   // five times as long as another voter's. May be infinite.
   absl::Duration slow_disk_timeout = absl::Seconds(30);
+  // Also runs large applies inline while nothing else waits, which saves each batch two wake-ups.
+  // Only for a state machine that is always quick: heartbeats wait for up to max_unapplied_bytes of
+  // entries. async_tasks overrides it.
+  bool inline_applies = false;
 
   // InvalidArgument naming the field, what is wanted and what was given.
   absl::Status Validate() const;

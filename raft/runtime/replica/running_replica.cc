@@ -137,7 +137,7 @@ RunningReplica::RunningReplica(const ReplicaConfig& config, const ReplicaParts& 
       apply_lane_(
           [this](ApplyTasks& tasks) {
             const ReplicaDuty duty = BeginApplyDuty();
-            Apply(tasks);
+            for (std::unique_ptr<ApplyTask>& task : tasks) applier_.Run(*task);
           },
           [this](ApplyTasks& tasks) {
             ReturnFromLane([&](Inbox::Waking waking) { inbox_.PushApplied(tasks, waking); });

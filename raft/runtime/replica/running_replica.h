@@ -114,8 +114,6 @@ class RunningReplica final : public Replica {
   Inbox::Waking WhomToWake() const;
   void RunRound(Inbox::Batch& batch);
   bool Dispatch(Inbox::Batch& batch);
-  bool IsQuick(const ApplyTasks& tasks) const;
-  void Apply(ApplyTasks& tasks);
   void DispatchPlan();
   void DispatchSnapshots();
   template <class Push>
@@ -174,7 +172,6 @@ class RunningReplica final : public Replica {
   std::atomic<uint64_t> reads_refused_{0};       // by the full queue
   std::atomic<uint64_t> dropped_queue_full_{0};  // messages of peers
   std::atomic<uint64_t> dropped_no_memory_{0};   // the same
-  std::atomic<uint64_t> quick_apply_bytes_{0};   // by the speed of the latest apply
   std::atomic<bool> found_disk_full_{false};     // by a write since the last tick
   std::atomic<bool> is_disk_full_{false};        // as of the last write
   std::atomic<bool> prepares_to_stop_{false};

@@ -15,8 +15,6 @@ using Clock = std::chrono::steady_clock;
 // Entries up to this many bytes are applied by whoever runs the protocol when nothing else waits.
 constexpr size_t kAloneBytes = 4096;
 constexpr size_t kAloneEntries = 4;
-// So are more, if the state machine's latest speed says that they take no longer than a disk write.
-constexpr uint64_t kQuickApplyNs = 500'000;
 
 // What a thread of a transport may be kept with.
 constexpr int kMaxLentRounds = 4;
@@ -29,6 +27,17 @@ size_t PayloadBytes(absl::Span<const Entry> entries) {
   size_t bytes = 0;
   for (const Entry& entry : entries) bytes += entry.payload.size();
   return bytes;
+}
+
+bool IsQuick(const ApplyTasks& tasks, bool at_any_size) {
+  size_t bytes = 0;
+  bool are_few = true;
+  for (const std::unique_ptr<ApplyTask>& task : tasks) {
+    if (task->restore.has_value() || task->freeze) return false;
+    are_few &= task->items.size() <= kAloneEntries;
+    bytes += task->payload_bytes;
+  }
+  return at_any_size || (are_few && bytes <= kAloneBytes);
 }
 
 // A leader's sockets do not take more than this at once, and the rest needs the transport's thread.
@@ -111,10 +120,12 @@ bool RunningReplica::Dispatch(Inbox::Batch& batch) {
   ApplyTasks& applies = loop_.applies();
   if (!applies.empty()) {
     const auto apply = [this](ApplyTasks& tasks) {
-      Apply(tasks);
+      for (std::unique_ptr<ApplyTask>& task : tasks) applier_.Run(*task);
       return true;
     };
-    if (may_inline && IsQuick(applies) && loop_.applies_are_alone() &&
+    // While other work waits, the lane's thread applies in parallel with it.
+    const bool at_any_size = config_.inline_applies && !inbox_.busy();
+    if (may_inline && IsQuick(applies, at_any_size) && loop_.applies_are_alone() &&
         apply_lane_.TryRunHere(applies, apply)) {
       batch.applied.swap(applies);
     } else {
@@ -123,30 +134,6 @@ bool RunningReplica::Dispatch(Inbox::Batch& batch) {
   }
   DispatchSnapshots();
   return !batch.appended.empty() || !batch.applied.empty();
-}
-
-// While other work waits, the lane's thread applies in parallel with it.
-bool RunningReplica::IsQuick(const ApplyTasks& tasks) const {
-  size_t bytes = 0;
-  bool are_few = true;
-  for (const std::unique_ptr<ApplyTask>& task : tasks) {
-    if (task->restore.has_value() || task->freeze) return false;
-    are_few &= task->items.size() <= kAloneEntries;
-    bytes += task->payload_bytes;
-  }
-  if (are_few && bytes <= kAloneBytes) return true;
-  return !inbox_.busy() && bytes < quick_apply_bytes_.load(std::memory_order_relaxed);
-}
-
-void RunningReplica::Apply(ApplyTasks& tasks) {
-  const uint64_t begun_ns = clock_.NowNanoseconds();
-  uint64_t bytes = 0;
-  for (std::unique_ptr<ApplyTask>& task : tasks) {
-    applier_.Run(*task);
-    bytes += task->payload_bytes;
-  }
-  const uint64_t took_ns = clock_.NowNanoseconds() - begun_ns + 1;
-  quick_apply_bytes_.store(bytes * kQuickApplyNs / took_ns, std::memory_order_relaxed);
 }
 
 void RunningReplica::DispatchPlan() {

@@ -32,7 +32,7 @@ class InlineWorkTest : public ::testing::Test, public Transport, public Stateles
     bool apply = false;
   };
 
-  void SetUp() override {
+  void Start(bool inline_applies) {
     auto opened = Wal::Open(files_, memory::BufferPool::Default(),
                             {.directory = "/log", .cluster = kCluster, .replica = kFollower});
     ASSERT_TRUE(opened.ok()) << opened.status();
@@ -41,7 +41,8 @@ class InlineWorkTest : public ::testing::Test, public Transport, public Stateles
         {.cluster = kCluster,
          .id = kFollower,
          .voters = {kLeader, kFollower},
-         .tick = absl::Hours(1)},
+         .tick = absl::Hours(1),
+         .inline_applies = inline_applies},
         {.storage = *wal_, .transport = *this, .planner = planner_, .state_machine = *this},
         std::move(opened->recovered), nullptr);
     ASSERT_TRUE(replica.ok()) << replica.status();
@@ -76,8 +77,6 @@ class InlineWorkTest : public ::testing::Test, public Transport, public Stateles
             .apply = applier_ == std::this_thread::get_id()};
   }
 
-  void set_apply_time(absl::Duration time) { apply_time_ = time; }
-
  private:
   static constexpr ClusterId kCluster{1};
   static constexpr ReplicaId kLeader{1};
@@ -90,12 +89,10 @@ class InlineWorkTest : public ::testing::Test, public Transport, public Stateles
   void Flush() override {}
 
   void Apply(EntryId id, absl::string_view /*payload*/, OutcomeSink& /*outcomes*/) override {
-    absl::SleepFor(apply_time_);
     applier_ = std::this_thread::get_id();
     applied_ = id.index.value;
   }
 
-  absl::Duration apply_time_;
   EntryId last_;
   std::atomic<std::thread::id> writer_;
   std::atomic<std::thread::id> applier_;
@@ -106,19 +103,24 @@ class InlineWorkTest : public ::testing::Test, public Transport, public Stateles
   std::unique_ptr<Replica> replica_;
 };
 
-TEST_F(InlineWorkTest, PackedEntryOfAQuickStateMachineWakesNoThread) {
+TEST_F(InlineWorkTest, PackedEntryWakesNoThreadWithInlineApplies) {
+  Start(/*inline_applies=*/true);
   Inline done;
   for (int i = 0; i < 1000 && !(done.write && done.apply); ++i) done = Replicate(1, 16 << 10);
   EXPECT_TRUE(done.write);
   EXPECT_TRUE(done.apply);
 }
 
-TEST_F(InlineWorkTest, SlowStateMachineDoesNotHoldUpTheProtocol) {
-  set_apply_time(absl::Milliseconds(2));
-  for (int i = 0; i < 20; ++i) EXPECT_FALSE(Replicate(1, 16 << 10).apply) << "entry " << i;
+TEST_F(InlineWorkTest, QuickAppliesDoNotBringALargeOneOntoTheProtocolsThread) {
+  Start(/*inline_applies=*/false);
+  for (int i = 0; i < 20; ++i) {
+    Replicate(1, 4000);
+    EXPECT_FALSE(Replicate(1, 16 << 10).apply) << "entry " << i;
+  }
 }
 
 TEST_F(InlineWorkTest, TransportGoesOnReadingWhileALargeMessageIsWritten) {
+  Start(/*inline_applies=*/true);
   for (int i = 0; i < 20; ++i) EXPECT_FALSE(Replicate(3, 32 << 10).write) << "message " << i;
 }
 
