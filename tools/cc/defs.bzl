@@ -40,6 +40,7 @@ _HOT_CODE = (
     "raft/",
     "rpc/cli:blixardctl",  # first in the link, so its copy of CLI11 is used; tests start it thousands of times
     "rpc/net:net",
+    "rpc/net:sockets",
     "rpc/proto:placement_cc_proto",
     "rpc/proto:server_messages",
     "rpc/server:",

@@ -7,7 +7,7 @@ load("//memory_optimization:allocation_test.bzl", "WITH_HOOK")
 load(":defs.bzl", "cc_binary", "cc_library", "cc_test")
 load(":units.bzl", "find_files", "unity_sources")
 
-def directory_library(name, files = ["*"], exclude = [], units = [], public = [], srcs = [], **kwargs):
+def directory_library(name, files = ["*"], exclude = [], units = [], public = [], exports = [], srcs = [], **kwargs):
     """A cc_library of the directory's headers and sources, apart from *_test.cc.
 
     Args:
@@ -16,13 +16,14 @@ def directory_library(name, files = ["*"], exclude = [], units = [], public = []
       exclude: files that belong to another target.
       units: a list of files for each extra translation unit. All other sources are compiled as one.
       public: headers that outside projects may include. Each gets a public target of its name, which links the library.
+      exports: files of a library in `deps` whose headers this library's users may include too.
       srcs: generated sources, which are compiled alone.
       **kwargs: passed to cc_library.
     """
     cc_library(
         name = name,
         srcs = srcs + unity_sources(name, find_files(files, ".cc", exclude + ["*_test"]), units),
-        hdrs = find_files(files, ".h", exclude),
+        hdrs = depset(find_files(files, ".h", exclude) + find_files(exports, ".h")).to_list(),
         features = ["layering_check", "parse_headers"],
         **kwargs
     )
