@@ -1,7 +1,8 @@
 """cc_binary, cc_library and cc_test of this project.
 
-They are Bazel's own rules, with three additions:
+They are Bazel's own rules, with these additions:
 
+- Floating-point operations are never fused, so that scores and plans do not depend on the machine.
 - Under --config=opt and --config=quick they use a precompiled header (header_sets.bzl). Under the latter, only
   _HOT_CODE is optimized. Targets with their own `copts` are left alone, because the header needs matching flags.
 - `is_small_work = True` marks code that takes far longer to optimize than to run. It is compiled at -O1 instead of -O2.
@@ -15,7 +16,7 @@ _WITH_CLANG = "//tools/cc:headers_are_precompiled"
 _WITH_GCC = "//tools/cc:headers_are_precompiled_by_gcc"
 
 # g++ ignores a precompiled header that was made with other macros, and by default does so silently.
-GCC_HEADER_OPTIONS = ["-DGLOG_USE_GLOG_EXPORT", "-Winvalid-pch"]
+GCC_HEADER_OPTIONS = ["-DGLOG_USE_GLOG_EXPORT", "-Winvalid-pch", "-ffp-contract=off"]
 
 # In a large unit, g++ 12 folds identical functions of different template instances, and then reports -Warray-bounds
 # with the wrong instance's size.
@@ -30,9 +31,11 @@ _GCC_DEPENDENCIES = ["-fpch-deps"]
 # __NO_INLINE__ differ. Bazel already ensures that the header is up to date.
 _CLANG_OPTIONS = _CLANG_DEPENDENCIES + ["-Xclang", "-fno-validate-pch"]
 
-# g++ vectorizes comparisons only without floating-point traps. Without contraction, every instruction set rounds alike,
-# so scores do not depend on the machine.
-_VECTORIZED = ["-ffp-contract=off", "-fno-trapping-math"]
+# g++ vectorizes comparisons only without floating-point traps.
+_VECTORIZED = ["-fno-trapping-math"]
+
+# The quick build has this flag from .bazelrc, which also reaches its precompiled headers.
+_UNFUSED = select({_WITH_CLANG: [], "//conditions:default": ["-ffp-contract=off"]})
 
 # Prefixes of the targets in which the tests and simulators spend more time than it takes to optimize them.
 _HOT_CODE = (
@@ -60,8 +63,14 @@ def _with_options(arguments):
     """Returns a rule's arguments with the compiler options and dependencies that the configuration asks for."""
     is_small_work = arguments.pop("is_small_work", False)
     is_vectorized = arguments.pop("is_vectorized", False)
-    if arguments.get("copts") or not arguments.get("srcs"):
+    repository = native.repository_name()[1:]  # empty in this workspace
+    if repository:
+        # A library that a project supplies need not have its headers in a direct dependency of ours.
+        arguments["features"] = arguments.get("features", []) + ["-layering_check"]
+    if not arguments.get("srcs"):
         return arguments
+    if arguments.get("copts"):
+        return dict(arguments, copts = arguments["copts"] + _UNFUSED)
     package = native.package_name()
     deps = arguments.get("deps", [])
     is_hot = ("%s:%s" % (package, arguments["name"])).startswith(_HOT_CODE)
@@ -70,7 +79,6 @@ def _with_options(arguments):
     gcc = sets.gcc + "_gcc"
     clang = sets.clang
 
-    repository = native.repository_name()[1:]  # empty in this workspace
     home = "//tools/cc:"
     if repository.endswith("planted_bugs"):  # a copy of this workspace, which shares its precompiled headers
         home = "@blixard" + home
@@ -90,7 +98,7 @@ def _with_options(arguments):
         gcc_options.append("-Wno-invalid-pch")
     return dict(
         arguments,
-        copts = (_VECTORIZED if is_vectorized else []) +
+        copts = (_VECTORIZED if is_vectorized else []) + _UNFUSED +
                 select({"//tools/cc:optimized": level, "//tools/cc:quick": [], "//conditions:default": []}) +
                 select({_WITH_CLANG: clang_options, _WITH_GCC: gcc_options, "//conditions:default": []}),
         deps = deps + select({_WITH_CLANG: [home + clang], _WITH_GCC: [home + gcc], "//conditions:default": []}),
