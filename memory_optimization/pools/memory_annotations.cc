@@ -1,12 +1,24 @@
 #include "memory_optimization/pools/memory_annotations.h"
 
 #include <dlfcn.h>
-#include <valgrind/memcheck.h>
 
 #include "memory_optimization/threads/sanitizers.h"
 
 #ifdef BLIXARD_ADDRESS_SANITIZER
 #include <sanitizer/asan_interface.h>
+#endif
+
+// Without Valgrind's header, Memcheck cannot tell idle objects from live ones.
+#if __has_include(<valgrind/memcheck.h>)
+#include <valgrind/memcheck.h>
+#else
+#define VALGRIND_GET_VBITS(...) [](auto...) { return 0; }(__VA_ARGS__)
+#define VALGRIND_CREATE_MEMPOOL VALGRIND_GET_VBITS
+#define VALGRIND_DESTROY_MEMPOOL VALGRIND_GET_VBITS
+#define VALGRIND_MEMPOOL_ALLOC VALGRIND_GET_VBITS
+#define VALGRIND_MEMPOOL_FREE VALGRIND_GET_VBITS
+#define VALGRIND_MAKE_MEM_DEFINED VALGRIND_GET_VBITS
+#define VALGRIND_MAKE_MEM_NOACCESS VALGRIND_GET_VBITS
 #endif
 
 namespace blixard::memory::internal {
