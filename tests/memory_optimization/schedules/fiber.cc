@@ -14,13 +14,13 @@
 #include <sanitizer/tsan_interface.h>
 #endif
 
-#ifndef __x86_64__
-#error "fiber.cc: the switch is written for x86-64 only"
-#endif
-
 // What a call must preserve goes onto the stack left behind; swapcontext(3) would add two system
 // calls to every step.
 extern "C" void BlixardSwitchStacks(void** save, void* load);
+#if defined(__x86_64__)
+// In words from the top of a new stack: where the switch returns to, and the stack pointer.
+constexpr int kReturnAddressWord = 2;
+constexpr int kSavedWords = 8;
 asm(R"(
 .text
 .globl BlixardSwitchStacks
@@ -45,6 +45,46 @@ BlixardSwitchStacks:
 .section .note.GNU-stack, "", @progbits
 .text
 )");
+#elif defined(__aarch64__)
+constexpr int kReturnAddressWord = 1;
+constexpr int kSavedWords = 20;
+// It returns through x17, so that Begin starts with a null return address, which ends a backtrace.
+asm(R"(
+.text
+.balign 4
+.globl BlixardSwitchStacks
+.type BlixardSwitchStacks, %function
+BlixardSwitchStacks:
+  stp x29, x30, [sp, -16]!
+  stp x27, x28, [sp, -16]!
+  stp x25, x26, [sp, -16]!
+  stp x23, x24, [sp, -16]!
+  stp x21, x22, [sp, -16]!
+  stp x19, x20, [sp, -16]!
+  stp d14, d15, [sp, -16]!
+  stp d12, d13, [sp, -16]!
+  stp d10, d11, [sp, -16]!
+  stp d8, d9, [sp, -16]!
+  mov x9, sp
+  str x9, [x0]
+  mov sp, x1
+  ldp d8, d9, [sp], 16
+  ldp d10, d11, [sp], 16
+  ldp d12, d13, [sp], 16
+  ldp d14, d15, [sp], 16
+  ldp x19, x20, [sp], 16
+  ldp x21, x22, [sp], 16
+  ldp x23, x24, [sp], 16
+  ldp x25, x26, [sp], 16
+  ldp x27, x28, [sp], 16
+  ldp x29, x17, [sp], 16
+  mov x30, 0
+  ret x17
+.size BlixardSwitchStacks, . - BlixardSwitchStacks
+)");
+#else
+#error "fiber.cc: the switch is written for x86-64 and AArch64 only"
+#endif
 
 namespace blixard::memory::schedules {
 namespace {
@@ -67,11 +107,10 @@ Fiber::Fiber(Entry entry, void* argument) : entry_(entry), argument_(argument) {
   PCHECK(mprotect(stack_, 4096, PROT_NONE) == 0) << "guard page of a fiber's stack";
   stack_bottom_ = stack_;
   stack_bytes_ = kStackBytes;
-  // As if Begin had been called: a return address under it, six registers above.
+  // As if Begin had been called, from address 0: a new mapping holds zeros.
   auto* top = reinterpret_cast<uintptr_t*>(static_cast<char*>(stack_) + kStackBytes);
-  top[-1] = 0;
-  top[-2] = reinterpret_cast<uintptr_t>(&Fiber::Begin);
-  stack_pointer_ = top - 8;
+  top[-kReturnAddressWord] = reinterpret_cast<uintptr_t>(&Fiber::Begin);
+  stack_pointer_ = top - kSavedWords;
 #ifdef BLIXARD_THREAD_SANITIZER
   shadow_ = __tsan_create_fiber(0);
 #endif
