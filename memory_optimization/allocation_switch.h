@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "memory_optimization/allocation_tracking.h"
+#include "memory_optimization/linking/abseil_guard.h"
 
 namespace blixard::memory {
 

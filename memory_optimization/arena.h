@@ -23,6 +23,7 @@
 #include "absl/status/status.h"
 #include "memory_optimization/arenas/arena_pages.h"
 #include "memory_optimization/arenas/arena_poison.h"
+#include "memory_optimization/linking/abseil_guard.h"
 #include "memory_optimization/logging/check.h"
 
 namespace blixard::memory {

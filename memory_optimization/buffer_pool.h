@@ -18,6 +18,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "memory_optimization/linking/abseil_guard.h"
 #include "memory_optimization/logging/check.h"
 #include "memory_optimization/pool_config.h"
 #include "memory_optimization/pool_registry.h"

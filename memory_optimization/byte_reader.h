@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "memory_optimization/linking/abseil_guard.h"
 
 namespace blixard::memory {
 

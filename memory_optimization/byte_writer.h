@@ -12,6 +12,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "memory_optimization/linking/abseil_guard.h"
 
 namespace blixard::memory {
 

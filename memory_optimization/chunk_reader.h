@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "memory_optimization/linking/abseil_guard.h"
 
 namespace blixard::memory {
 

@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "absl/types/span.h"
+#include "memory_optimization/linking/abseil_guard.h"
 
 namespace blixard::memory {
 

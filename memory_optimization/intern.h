@@ -8,6 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "memory_optimization/interned_constant.h"
 #include "memory_optimization/interned_string.h"
+#include "memory_optimization/linking/abseil_guard.h"
 
 namespace blixard::memory {
 

@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "memory_optimization/linking/abseil_guard.h"
 
 namespace blixard::memory {
 

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "memory_optimization/linking/abseil_guard.h"
 #include "memory_optimization/pool_config.h"
 
 namespace blixard::memory {

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "agent/reconcile/assignment.h"
 #include "agent/reconcile/host.h"
+#include "memory_optimization/linking/abseil_guard.h"
 
 namespace blixard::agent {
 

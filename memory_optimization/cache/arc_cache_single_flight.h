@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "memory_optimization/linking/abseil_guard.h"
 #include "memory_optimization/threads/held_over_fork.h"
 
 namespace blixard::memory {

@@ -13,6 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "memory_optimization/linking/abseil_guard.h"
 #include "memory_optimization/threads/held_over_fork.h"
 
 struct ZSTD_CCtx_s;

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "absl/strings/string_view.h"
+#include "memory_optimization/linking/abseil_guard.h"
 
 namespace blixard::memory {
 

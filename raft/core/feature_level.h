@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
+#include "memory_optimization/linking/abseil_guard.h"
 
 namespace blixard::raft {
 

@@ -23,6 +23,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "memory_optimization/linking/abseil_guard.h"
 #include "raft/runtime/repeat_terms.h"
 #include "raft/runtime/request_id.h"
 

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "memory_optimization/linking/abseil_guard.h"
 
 namespace blixard::raft {
 

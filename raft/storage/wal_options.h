@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "memory_optimization/linking/abseil_guard.h"
 #include "raft/core/types.h"
 
 namespace blixard::raft {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "memory_optimization/linking/abseil_guard.h"
 
 namespace grpc {
 class ChannelCredentials;
