@@ -67,6 +67,8 @@ clang-tidy-19            program:clang-tidy-19       tools/lint
 shellcheck               program:shellcheck          tools/lint
 LIST
   [[ ${1:-all} != @(test|chaos) ]] || cat <<'LIST'
+cmake                    program:cmake               tools/check_cmake
+make                     program:make                tools/check_cmake
 python3-grpcio           python:grpc                 tests of the Python client
 python3-protobuf         python:google.protobuf      tests of the Python client
 openssl                  program:openssl             test certificates
