@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "memory_optimization/no_destructor.h"
 #include "scheduler/core/scheduler_parts.h"
 #include "scheduler/filter/filters.h"
 #include "scheduler/model/cpu_features.h"
@@ -316,7 +317,9 @@ void Scheduler::AddScore(CustomScore score) {
 }
 
 const VmSpec& Scheduler::spec(const PlacedVm& vm) const {
-  return parts_->specs.at(parts_->IsLive(vm) ? parts_->vms[vm.slot].shape : vm.shape);
+  static const memory::NoDestructor<VmSpec> unknown;  // for a handle of another scheduler
+  const ShapeId shape = parts_->IsLive(vm) ? parts_->vms[vm.slot].shape : vm.shape;
+  return parts_->specs.Contains(shape) ? parts_->specs.at(shape) : *unknown;
 }
 
 size_t Scheduler::ComputeCacheBytes() const {

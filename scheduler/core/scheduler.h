@@ -6,6 +6,11 @@
 //   absl::StatusOr<PlacedVm> vm = scheduler.Place({.vm = {.resources = {...}}});
 //   ...
 //   scheduler.Remove(*vm);
+//
+// Replicate decisions, not requests. Decisions also depend on learnt state (the request mix, load
+// histories, a cursor and a random generator) that cannot be saved, so replicas that each call
+// Place diverge after a restart. Place on the leader, send the result of GetRecord, and call
+// Restore on every replica, as examples/cluster_daemon does.
 #ifndef BLIXARD_SCHEDULER_CORE_SCHEDULER_H_
 #define BLIXARD_SCHEDULER_CORE_SCHEDULER_H_
 
@@ -82,7 +87,8 @@ struct PlaceConfigOptions {
 };
 
 // The handle of a placed VM, 64 bytes. It names the VM until that is removed, and is stale from
-// then on. The other fields are a snapshot: the scheduler goes by its own record.
+// then on. The other fields are a snapshot: the scheduler goes by its own record. Do not store
+// handles, moves or NodeIds, which are positions in one Scheduler: store `id` and node names.
 struct PlacedVm {
   Holding holding{};
   ShapeId shape{};
@@ -91,7 +97,7 @@ struct PlacedVm {
   uint32_t group_count = 0;
   std::array<GroupTable::GroupId, kMaxGroupsOfAVm + 1> groups{};
   uint32_t slot = 0;        // unique among the placed VMs; reused
-  uint64_t generation = 0;  // never reused
+  uint64_t generation = 0;  // never reused; in no order
   uint64_t id = 0;          // PlaceRequest::id
 
   NodeId node() const { return holding.node; }
@@ -125,8 +131,11 @@ class Scheduler {
   absl::StatusOr<NodeId> AddNode(const NodeSpec& node) { return ledger_.AddNode(node); }
   absl::Status UpdateNode(const NodeSpec& node) { return ledger_.UpdateNode(node); }
   absl::Status ReconfigureNode(const NodeSpec& node) { return ledger_.ReconfigureNode(node); }
-  void SetCordoned(NodeId node, bool cordoned) { ledger_.SetCordoned(node, cordoned); }
   absl::Status RemoveNode(NodeId node) { return ledger_.RemoveNode(node); }
+  // Does nothing if the node does not exist.
+  void SetCordoned(NodeId node, bool cordoned) {
+    if (fleet().Contains(node)) ledger_.SetCordoned(node, cordoned);
+  }
 
   // What the host's CPU offers, e.g. {"avx2", "aes"}. None means unknown, which restricts nothing.
   // kNotFound; kInvalidArgument.
@@ -230,8 +239,29 @@ class Scheduler {
     std::vector<std::string> cpu_features{};
     // Lets PlanMigration and BeginMoves move a VM with local disks. Confirming the move clears it.
     bool disks_moved = false;
+
+    friend bool operator==(const VmOptions&, const VmOptions&) = default;
   };
   absl::Status SetOptions(const PlacedVm& vm, const VmOptions& options);
+
+  // Everything that is booked for one VM, by name, for a log entry or a snapshot.
+  struct VmRecord {
+    PlaceRequest request{};  // `node`, `devices` and `cells` are those that the VM has
+    // The same for the target of a move in flight. The node is empty if there is none.
+    std::string target_node{};
+    uint16_t target_devices = 0;
+    uint8_t target_cells = 0;
+    VmOptions options{};
+
+    friend bool operator==(const VmRecord&, const VmRecord&) = default;
+  };
+  // Overwrites `record` and reuses its memory, so it does not allocate for a VM like the last one.
+  absl::Status GetRecord(const PlacedVm& vm, VmRecord& record) const;
+  // Books exactly the record: no rule, quota, capacity or default pool applies, and no cell or GPU
+  // is chosen. In steady state, it does not allocate. Add the nodes, pools and groups first.
+  // kNotFound: one of those; kAlreadyExists: the ID; kFailedPrecondition: a node lacks the cells,
+  // GPUs or extended resources; kInvalidArgument.
+  absl::StatusOr<PlacedVm> Restore(const VmRecord& record);
 
   // Adds to the VM's history, for RebalanceGoal::kLoad and SetPlacementLoad. kInvalidArgument: the
   // sample is implausible.

@@ -169,6 +169,12 @@ absl::Status Scheduler::Parts::CheckMoving(const Move& move) const {
       absl::StrCat("this move of the VM in slot ", move.vm, " is not in progress"));
 }
 
+void Scheduler::Parts::BookTarget(uint32_t slot, const Holding& target) {
+  engine.ledger.Restore(WithoutQuota(Resident(slot).claim), target);
+  mobility[slot].target = target;
+  Reindex(slot);
+}
+
 void Scheduler::Parts::ReleaseTarget(uint32_t slot) {
   Mobility& state = mobility[slot];
   if (state.is_moving()) engine.ledger.Leave(WithoutQuota(Resident(slot).claim), state.target);
@@ -179,12 +185,12 @@ absl::Status Scheduler::SetOptions(const PlacedVm& vm, const VmOptions& options)
   if (absl::Status found = parts_->CheckLive(vm); !found.ok()) return found;
   if (options.eviction > EvictionStrategy::kStop)
     return absl::InvalidArgumentError("eviction: unknown strategy");
-  const absl::StatusOr<std::string> features = JoinCpuFeatures(options.cpu_features);
-  if (!features.ok()) return features.status();
+  std::string& features = parts_->joined_features;
+  if (absl::Status valid = JoinCpuFeaturesInto(options.cpu_features, features); !valid.ok())
+    return valid;
   Parts::Mobility& state = parts_->mobility[vm.slot];
-  state.options = options;
-  state.options.cpu_features = std::vector<std::string>();
-  state.cpu_features = features->empty() ? PooledName() : PooledName(*features);
+  Parts::CopyWithoutFeatures(options, state.options);
+  state.cpu_features = features.empty() ? PooledName() : PooledName(features);
   parts_->Reindex(vm.slot);
   return absl::OkStatus();
 }
@@ -309,10 +315,7 @@ absl::StatusOr<std::vector<Move>> Scheduler::BeginMoves(absl::Span<const Move> s
   if (checked.blocked) return parts_->BlockedError(*checked.blocked, plugins);
   if (!step.empty()) parts_->Stamp(checked.moves, step[0].reason);
   for (size_t i = 0; i < unit.size(); ++i) {
-    const auto slot = static_cast<uint32_t>(unit[i].vm.id);
-    ledger_.Restore(WithoutQuota(unit[i].vm.claim), checked.moves[i].to);
-    parts_->mobility[slot].target = checked.moves[i].to;
-    parts_->Reindex(slot);
+    parts_->BookTarget(static_cast<uint32_t>(unit[i].vm.id), checked.moves[i].to);
   }
   return std::move(checked.moves);
 }

@@ -200,13 +200,24 @@ struct Scheduler::Parts : internal::VmRecords {
                  .group_count = vm.claim.group_count,
                  .groups = vm.claim.groups,
                  .slot = slot,
-                 .generation = ++last_generation,
+                 .generation = NextGeneration(id, decision.holding.node, request.vm.resources),
                  .id = id};
     if (id != 0) slot_by_id[id] = slot;
     metadata.Insert(slot, request.name, request.labels);
     by_node.Insert(decision.holding.node, slot);
     transaction.OnRollback([this, slot] { Forget(vms[slot]); });
     return vms[slot];
+  }
+
+  // Slots and the counter start again in a rebuilt scheduler. Mixing in what identifies the VM
+  // keeps older handles and moves from naming another one there.
+  uint64_t NextGeneration(uint64_t id, NodeId node, const Resources& size) {
+    uint64_t hash = ++last_generation;
+    for (const uint64_t word : {id, uint64_t{static_cast<uint32_t>(node)},
+                                uint64_t{size.vcpu_milli} << 32 | size.memory_mib}) {
+      hash = memory::SplitMix(hash).Next() ^ word;
+    }
+    return std::max<uint64_t>(hash, 1);
   }
 
   // Valid until the next call.
@@ -301,6 +312,20 @@ struct Scheduler::Parts : internal::VmRecords {
     return absl::OkStatus();
   }
 
+  // Plain assignment would allocate for the CPU features, which Mobility keeps interned.
+  static void CopyWithoutFeatures(const VmOptions& from, VmOptions& to) {
+    const auto& [priority, is_preemptible, is_pinned, eviction, is_stopped, can_migrate_live,
+                 features, disks_moved] = from;
+    to = {priority,
+          is_preemptible,
+          is_pinned,
+          eviction,
+          is_stopped,
+          can_migrate_live,
+          std::move(to.cpu_features),
+          disks_moved};
+  }
+
   bool HasMobility(uint32_t slot) const { return !mobility.empty() && mobility.contains(slot); }
   bool IsTaken(uint64_t slot) const {
     return slot < vms.size() && slots.Contains(static_cast<uint32_t>(slot));
@@ -310,6 +335,7 @@ struct Scheduler::Parts : internal::VmRecords {
   bool IsLive(const PlacedVm& vm) const {
     if (!IsTaken(vm.slot)) return false;
     const PlacedVm& own = vms[vm.slot];
+    if (vm.id != 0 && vm.id != own.id) return false;
     if (vm.generation != 0) return vm.generation == own.generation;
     return vm.node() == own.node() && vm.shape == own.shape && vm.tenant == own.tenant;
   }
@@ -333,6 +359,7 @@ struct Scheduler::Parts : internal::VmRecords {
   void Reindex(uint32_t slot);
   absl::Status CheckLive(const Move& move) const;
   absl::Status CheckMoving(const Move& move) const;
+  void BookTarget(uint32_t slot, const Holding& target);
   void ReleaseTarget(uint32_t slot);
   // Releases the victims and books the gang within `transaction`, and fills in `preemptors`.
   absl::StatusOr<Preemption> MakeRoom(Transaction& transaction, absl::Span<const PlaceRequest> gang,
@@ -341,8 +368,9 @@ struct Scheduler::Parts : internal::VmRecords {
                                       std::vector<Preemptor>& preemptors);
 
   mutable std::atomic<uint64_t> copies{0};
-  VmConfig in_pool;  // the buffer of InPool
-  VmConfig sized;    // the buffer of SpecOf
+  VmConfig in_pool;             // the buffer of InPool
+  VmConfig sized;               // the buffer of SpecOf
+  std::string joined_features;  // the buffer of SetOptions
   const SchedulerOptions options;
   Engine engine;
 };

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <set>
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -24,18 +24,27 @@ absl::string_view TakeName(absl::string_view& joined) {
 }  // namespace
 
 absl::StatusOr<std::string> JoinCpuFeatures(absl::Span<const std::string> names) {
+  std::string joined;
+  if (absl::Status valid = JoinCpuFeaturesInto(names, joined); !valid.ok()) return valid;
+  return joined;
+}
+
+absl::Status JoinCpuFeaturesInto(absl::Span<const std::string> names, std::string& joined) {
   size_t bytes = 0;
   for (const std::string& name : names) bytes += name.size() + 1;
   if (bytes > kMaxCpuFeatureBytes) {
     return absl::InvalidArgumentError(
         absl::StrCat("cpu_features: want at most ", kMaxCpuFeatureBytes, " bytes, got ", bytes));
   }
-  std::string joined;
-  for (const absl::string_view name : std::set<absl::string_view>(names.begin(), names.end())) {
+  absl::InlinedVector<absl::string_view, 512> sorted(names.begin(), names.end());
+  std::sort(sorted.begin(), sorted.end());
+  sorted.erase(std::unique(sorted.begin(), sorted.end()), sorted.end());
+  joined.clear();
+  for (const absl::string_view name : sorted) {
     if (!IsValidResourceName(name)) return ValidateResourceName("cpu_features", name);
     absl::StrAppend(&joined, joined.empty() ? "" : ",", name);
   }
-  return joined;
+  return absl::OkStatus();
 }
 
 std::vector<std::string> SplitCpuFeatures(absl::string_view joined) {

@@ -19,6 +19,8 @@ inline constexpr size_t kMaxCpuFeatureBytes = 8192;  // of a joined set
 
 // Names are like label keys. Duplicates are dropped. Errors: kInvalidArgument.
 absl::StatusOr<std::string> JoinCpuFeatures(absl::Span<const std::string> names);
+// The same into a buffer. Allocates only if that grows, or for more names than any real CPU has.
+absl::Status JoinCpuFeaturesInto(absl::Span<const std::string> names, std::string& joined);
 std::vector<std::string> SplitCpuFeatures(absl::string_view joined);
 
 // The first feature of `guest` that `host` lacks; empty if the guest can migrate there.

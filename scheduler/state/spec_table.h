@@ -29,6 +29,7 @@ class SpecTable {
   void AddReferences(ShapeId id, uint32_t count) { entries_[Index(id)]->references += count; }
   void Release(ShapeId id);
 
+  bool Contains(ShapeId id) const { return Index(id) < entries_.size(); }
   // Valid while the spec is referenced.
   const VmSpec& at(ShapeId id) const { return entries_[Index(id)]->spec; }
 

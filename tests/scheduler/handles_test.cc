@@ -142,6 +142,65 @@ TEST_F(HandlesTest, LaterHandlesAreStaleInCopies) {
   EXPECT_EQ(UsedVcpus(a_), 2U);
 }
 
+TEST_F(HandlesTest, HandlesAndMovesNameNoOtherVmOfARebuiltScheduler) {
+  struct Case {
+    const char* name;
+    PlaceRequest old_vm, new_vm;  // each is the first of its scheduler
+  };
+  const std::vector<Case> cases = {
+      {"other ID",
+       {.vm = {Size(2)}, .node = "a", .id = 1},
+       {.vm = {Size(2)}, .node = "a", .id = 2}},
+      {"other node", {.vm = {Size(2)}, .node = "a"}, {.vm = {Size(2)}, .node = "b"}},
+      {"other size", {.vm = {Size(2)}, .node = "a"}, {.vm = {Size(4)}, .node = "a"}}};
+  Add({.name = "b", .capacity = Size(16, 64)});
+  for (const Case& c : cases) {
+    SCOPED_TRACE(c.name);
+    Scheduler before(scheduler_.ledger()), after(scheduler_.ledger());
+    PlacedVm old = before.Place(c.old_vm).value();
+    const std::vector<Move> plan = before.PlanMigration(old).value();
+    const PlacedVm other = after.Adopt(c.new_vm).value();
+    ASSERT_EQ(other.slot, old.slot);
+    EXPECT_TRUE(absl::IsNotFound(after.BeginMoves(plan).status()));
+    ASSERT_TRUE(after.BeginMoves(after.PlanMigration(other).value()).ok());
+    EXPECT_TRUE(absl::IsNotFound(after.ConfirmMove(plan[0]).status()));
+    EXPECT_TRUE(absl::IsNotFound(after.AbortMove(plan[0])));
+    EXPECT_TRUE(absl::IsNotFound(after.Change(old, {Size(1)})));
+    EXPECT_TRUE(absl::IsNotFound(after.TryRemove(old)));
+    EXPECT_TRUE(after.TryRemove(other).ok());
+  }
+}
+
+TEST_F(HandlesTest, HandleWithoutGenerationMustHaveTheVmsId) {
+  PlacedVm vm = Place(2, 7);
+  vm.generation = 0;
+  vm.id = 8;
+  EXPECT_TRUE(absl::IsNotFound(scheduler_.TryRemove(vm)));
+  vm.id = 7;
+  EXPECT_TRUE(scheduler_.TryRemove(vm).ok());
+}
+
+TEST_F(HandlesTest, SpecOfAHandleOfAnotherSchedulerIsEmpty) {
+  EXPECT_TRUE(Scheduler().spec(Place(2)) == VmSpec{});
+}
+
+TEST_F(HandlesTest, EveryMethodToleratesANodeThatIsGone) {
+  const PlacedVm vm = Place(2);
+  const NodeId removed = Add({.name = "b", .capacity = Size(16, 64)});
+  ASSERT_TRUE(scheduler_.RemoveNode(removed).ok());
+  for (const NodeId node : {removed, NodeId{1000}, kNoNode}) {
+    scheduler_.SetCordoned(node, true);
+    EXPECT_TRUE(scheduler_.VmsOn(node).empty());
+    EXPECT_TRUE(absl::IsNotFound(scheduler_.RemoveNode(node)));
+    EXPECT_TRUE(absl::IsNotFound(scheduler_.SetCpuFeatures(node, {})));
+    EXPECT_TRUE(absl::IsNotFound(scheduler_.PlanDrain(node).status()));
+    EXPECT_TRUE(absl::IsNotFound(scheduler_.ExplainNode({.vm = {Size(1)}}, node).status()));
+    EXPECT_TRUE(absl::IsNotFound(scheduler_.ScorePieces({.vm = {Size(1)}}, node).status()));
+    EXPECT_FALSE(scheduler_.PlanMigration(vm, node).ok());
+  }
+  EXPECT_FALSE(fleet_.is_cordoned(Add({.name = "c", .capacity = Size(16, 64)})));
+}
+
 TEST_F(HandlesTest, BookingsOfALedgerBlockInsteadOfBeingOverlooked) {
   Place(16);
   Add({.name = "b", .capacity = Size(16, 64)});
