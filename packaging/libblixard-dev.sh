@@ -28,10 +28,13 @@ install -D -m 0644 -t "$libraries/pkgconfig" "$built"/packaging/*.pc
 install -D -m 0644 -t "$libraries/cmake/blixard" "$built"/packaging/*.cmake "$root"/packaging/blixard-config*.cmake
 sed -i "s/@VERSION@/$version/" "$libraries"/{pkgconfig,cmake/blixard}/*
 
-for example in embedding place_vm scheduler_embed service_embed; do
+for example in cluster_daemon embedding place_vm scheduler_embed service_embed; do
   install -D -m 0644 -t "$documents/examples/$example" "$root/examples/$example"/*.cc
 done
-install -m 0644 -t "$documents/examples/embedding" "$root/examples/embedding"/{CMakeLists.txt,*.h}
+for example in cluster_daemon embedding; do
+  install -m 0644 -t "$documents/examples/$example" "$root/examples/$example"/{CMakeLists.txt,*.h}
+done
+install -m 0755 -t "$documents/examples/cluster_daemon" "$root/examples/cluster_daemon/run.sh"
 
 # Debian's packages that have what was included, and what is linked.
 {
