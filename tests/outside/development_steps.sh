@@ -51,7 +51,7 @@ fails cmake -B wanted -D version=999 -D part=raft
 
 # The scheduler alone, with pkg-config.
 g++ $examples/scheduler_embed/scheduler_embed.cc $(pkg-config --cflags --libs blixard_scheduler) -o scheduler_embed
-printf 'node n1 4 8 a\nvm web 2 4\nvm huge 8 4\n' | ./scheduler_embed | tee placed
+./scheduler_embed | tee placed
 grep -qx 'web runs on n1' placed
 fails grep 'huge runs' placed
 

@@ -1,5 +1,5 @@
-// The memory module as a cluster daemon uses it: interned strings, pooled proposals and VM
-// configurations, a collection with headroom, a cache, and the tracker that checks the result.
+// Sizes, exhausts and trims the process-wide pools of proposals and VM configurations, and checks
+// that using them with interned strings, a collection with headroom and a cache allocates nothing.
 #include <glog/logging.h>
 
 #include <string>
