@@ -7,4 +7,4 @@ set -euo pipefail
 . "$TEST_SRCDIR/$TEST_WORKSPACE/tests/outside/new_debian.sh"
 run_in_new_debian "$TEST_SRCDIR/$TEST_WORKSPACE/tests/outside/development_steps.sh" \
   "$(build_package)" "$(build_package --development)" "$TEST_SRCDIR/$TEST_WORKSPACE"/packaging/*.headers \
-  "$TEST_SRCDIR/$TEST_WORKSPACE"/tests/outside/shared_object*
+  "$TEST_SRCDIR/$TEST_WORKSPACE"/tests/outside/{shared_object*,core/own_abseil/open_file.cc}

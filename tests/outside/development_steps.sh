@@ -39,6 +39,22 @@ cmake --build embedding --parallel "$(nproc)"
 # Bazel's variables name files to GoogleTest that this system does not have.
 env --ignore-environment PATH="$PATH" ctest --test-dir embedding --output-on-failure
 
+# The cluster daemon, which needs no gRPC.
+cmake -S $examples/cluster_daemon -B cluster_daemon
+cmake --build cluster_daemon --parallel "$(nproc)"
+$examples/cluster_daemon/run.sh cluster_daemon/cluster_daemon
+ldd cluster_daemon/cluster_daemon >loaded
+fails grep -E 'lib(grpc|protobuf|ssl)' loaded
+
+# Another Abseil, as far as a linker can tell, fails the link of a program and of a shared object.
+mkdir -p other/absl/base
+sed 's/\(define ABSL_OPTION_INLINE_NAMESPACE_NAME\).*/\1 other/' /usr/include/absl/base/options.h >other/absl/base/options.h
+for kind in -pie -shared; do
+  g++ $kind -fPIC /packages/open_file.cc $(pkg-config --cflags --libs blixard_memory_optimization)
+  fails g++ $kind -fPIC -I other /packages/open_file.cc $(pkg-config --cflags --libs blixard_memory_optimization) 2>errors
+  grep must_use_the_same_Abseil errors
+done
+
 # A part that there is, and its neighbours.
 cat >CMakeLists.txt <<'TEXT'
 cmake_minimum_required(VERSION 3.25)

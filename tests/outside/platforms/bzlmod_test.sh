@@ -62,9 +62,23 @@ cd "$work/blixard"
 BAZEL_WRAPPER=tools/bazel bazel7 --output_base="$work/checkout_output" build --nobuild //...
 BAZEL_WRAPPER=tools/bazel bazel7 --output_base="$work/checkout_output" test //tests/rpc/log/...
 
-rm -rf "$work/program"
-cp -r "$work/blixard/examples/embedding" "$work/program"
-cd "$work/program"
-sed -i "s|/path/to/blixard|$work/blixard|; s|COMMIT|$(git -C "$work/blixard" rev-parse HEAD)|" MODULE.bazel
+enter_example() {
+  cd "$work"
+  rm -rf program
+  cp -r "blixard/examples/$1" program
+  cd program
+  sed -i "s|/path/to/blixard|$work/blixard|; s|COMMIT|$(git -C "$work/blixard" rev-parse HEAD)|" MODULE.bazel
+}
+
+# With a library of the project's in place of each of the core's, nothing is left to take from the system.
+enter_example cluster_daemon
+echo 'load("@rules_cc//cc:defs.bzl", "cc_library")
+cc_library(name = "own", visibility = ["//visibility:public"])' | install -D /dev/stdin own/BUILD.bazel
+from_system() { bazel7 aquery "$@" 'mnemonic(PkgConfig, deps(//:cluster_daemon))'; }
+[ -n "$(from_system)" ]
+left=$(from_system --@blixard//third_party/system:{abseil,boost,fmt,glog,highway,isal,lz4,mimalloc,valgrind,xxhash,zstd}=//own)
+[ -z "$left" ] || fail "still from the system: $left"
+
+enter_example embedding
 bazel7 build --nobuild //... @blixard//:all
 bazel7 test --keep_going "$@" //...
