@@ -35,7 +35,7 @@ struct ReplicaOnDiskParts {
 struct DiskOptions {
   // Of this replica alone; made if missing. A relative one is looked up at the start, and never
   // again.
-  std::string directory;
+  std::string directory{};
   // With less room proposals are refused, with less than half of it snapshots wait.
   uint64_t reserve_bytes = WalOptions().reserve_bytes;
   // Of each file of the log, two of which stand there as soon as the replica runs: a multiple of

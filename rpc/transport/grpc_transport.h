@@ -25,7 +25,7 @@ struct GrpcTransportOptions {
   raft::ReplicaId self = raft::kNoReplica;
   // host:port of this replica, where it listens and its peers reach it, and of those that are known
   // before the log says more (peer_addresses.h).
-  std::map<raft::ReplicaId, std::string> addresses;
+  std::map<raft::ReplicaId, std::string> addresses{};
   // Mutual TLS, as between the replicas of blixardd. Changed files are reloaded. No tokens.
   ServerTls tls = {};
 };

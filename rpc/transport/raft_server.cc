@@ -15,6 +15,7 @@ absl::Status RaftServer::Complete(RaftServerOptions& options) {
     return absl::InvalidArgumentError(absl::StrCat(
         "peers: no address for this replica, whose id is ", static_cast<uint64_t>(options.id)));
   }
+  if (options.directory.empty()) return absl::InvalidArgumentError("directory: required");
   if (options.join && !config.voters.empty()) {
     return absl::InvalidArgumentError("join and config.voters are both set; set only one of them");
   }

@@ -41,7 +41,7 @@ struct TcpTransportOptions {
   raft::ReplicaId self = raft::kNoReplica;
   // host:port of this replica, where it listens and its peers reach it, and of those that are known
   // before the log says more (peer_addresses.h).
-  std::map<raft::ReplicaId, std::string> addresses;
+  std::map<raft::ReplicaId, std::string> addresses{};
   size_t max_waiting_bytes = kMaxWaitingBytes;
   // How long the transport's thread may look for messages before it sleeps, where they follow each
   // other so closely that sleeping would cost them more, and the processor has nothing else to do;

@@ -60,8 +60,7 @@ class RaftServerTest : public ::testing::Test {
     return {.id = raft::ReplicaId{id},
             .peers = peers_,
             .directory = absl::StrCat(directory_.path(), "/", id),
-            .disk = {.reserve_bytes = 0, .segment_bytes = 1 << 20},
-            .handover_timeout = absl::Seconds(60)};
+            .disk = {.reserve_bytes = 0, .segment_bytes = 1 << 20}};
   }
   void Start(const RaftServerOptions& options) {
     Member& member = members_[static_cast<uint64_t>(options.id)];
@@ -103,6 +102,7 @@ TEST_F(RaftServerTest, DestructorHandsOver) {
   for (const uint64_t id : {1, 2, 3}) {
     RaftServerOptions options = Options(id);
     options.config.election_ticks = 100'000;  // no replica campaigns by itself
+    options.handover_timeout = id == 1 ? absl::Seconds(60) : absl::ZeroDuration();
     Start(options);
   }
   ASSERT_TRUE(WaitFor([&] {
@@ -171,9 +171,10 @@ TEST_F(RaftServerTest, FailedStartLeavesNoFilesAndFreesThePort) {
 TEST_F(RaftServerTest, GrpcTransportCommitsOverMutualTls) {
   const TestAuthority authority(directory_.path(), "authority");
   for (const uint64_t id : {1, 2}) {
-    const ServerTls tls = {.mode = TlsMode::kOnly,
-                           .files = authority.Issue(absl::StrCat("replica", id), "IP:127.0.0.1"),
-                           .peer_authority = authority.path()};
+    ServerTls tls = {.mode = TlsMode::kOnly,
+                     .files = authority.Issue(absl::StrCat("replica", id), "IP:127.0.0.1"),
+                     .peer_authority = authority.path()};
+    tls.files.authority = authority.path();
     members_[id].server =
         RaftServer::Start<GrpcTransport>(Options(id), members_[id].state, {.tls = tls}).value();
   }
