@@ -149,20 +149,22 @@ TEST_F(RecordsTest, InvalidRecordChangesNothing) {
 
 // The records are restored in another order, after nodes, pools and quotas have changed.
 TEST(RandomRecordsTest, RestoreBooksWhatWasBooked) {
+  size_t moves = 0;
   for (uint64_t seed = TestSeed(); seed < TestSeed() + 8; ++seed) {
     SCOPED_TRACE(seed);
     RandomCluster random(seed, /*has_pools=*/true);
     Scheduler original;
-    random.Populate(original, 40);
-    for (int i = 0; i < 800; ++i) random.Change(original);
-    size_t moves = 0;
+    random.Populate(original, 150);
+    for (int i = 0; i < 800; ++i) {
+      random.Change(original);
+      if (i % 2 == 0) random.Place(original, random.Request()).IgnoreError();
+    }
     for (const PlacedVm& vm : random.vms()) {
       if (random.Below(3) != 0) continue;
       ASSERT_TRUE(original.SetOptions(vm, {.priority = 1, .is_preemptible = true}).ok());
       if (const auto plan = original.PlanMigration(vm); plan.ok())
         moves += original.BeginMoves(*plan).ok();
     }
-    EXPECT_GT(moves, 0U);
 
     Scheduler restored = original;
     std::vector<Record> records;
@@ -179,6 +181,7 @@ TEST(RandomRecordsTest, RestoreBooksWhatWasBooked) {
     }
     EXPECT_EQ(DescribeBookings(restored, vms), DescribeBookings(original, random.vms()));
   }
+  EXPECT_GT(moves, 20U);
 }
 
 }  // namespace
