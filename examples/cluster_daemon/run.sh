@@ -99,15 +99,15 @@ start "$killed"
 echo "restarted replica $killed"
 for id in 1 2 3; do compare $id; done
 
-# The log grows until its first snapshot. After that, only snapshots, new log files, elections and new peaks of the pools
-# allocate, so a round is repeated if one of those falls into it.
+# The log grows until its first snapshot. After that, only snapshots, new log files, elections and new peaks of the
+# pools and queues allocate, so a round is repeated if one of those falls into it.
 churn 1000
 echo "warm-up: $allocations allocations in 1000 placements and removals, on all threads of all replicas"
 if [[ $response == 'not counted'* ]]; then
   echo "allocations are not counted, because the allocation hook is not linked"
   exit 0
 fi
-for ((round = 1; round <= 20; round++)); do
+for ((round = 1; round <= 40; round++)); do
   churn 200
   echo "round $round: $allocations allocations in 200 placements and removals"
   ((allocations > 0)) || break
