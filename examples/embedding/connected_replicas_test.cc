@@ -1,9 +1,9 @@
 // A program of somebody else: its replicas would run on three machines, and reach each other over
-// gRPC. Here they share one.
+// TCP or gRPC. Here they share one.
 #include <gtest/gtest.h>
 
-#include <array>
-#include <cstdlib>
+#include <cstdint>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -19,14 +19,14 @@
 #include "free_address.h"
 #include "raft/core/types.h"
 #include "raft/runtime/blocking_calls.h"
-#include "raft/runtime/replica_on_disk.h"
 #include "raft/runtime/string_state_machine.h"
 #include "rpc/transport/grpc_transport.h"
+#include "rpc/transport/raft_server.h"
 
 namespace {
 
 namespace raft = blixard::raft;
-using blixard::rpc::GrpcTransport;
+namespace rpc = blixard::rpc;
 
 // The last text that was proposed. Answers with the one before.
 class LastText final : public raft::StringStateMachine {
@@ -49,61 +49,83 @@ class LastText final : public raft::StringStateMachine {
   }
 
   mutable std::mutex mutex_;
-  std::string text_;  // guarded by mutex_: the test reads it
+  std::string text_;  // guarded by mutex_: other threads read it
 };
 
+using Peers = std::map<raft::ReplicaId, std::string>;  // the host:port of each replica
+
 struct Member {
-  absl::Status Start(raft::ReplicaId id, const std::map<raft::ReplicaId, std::string>& addresses) {
-    raft::ReplicaConfig config{.cluster = raft::ClusterId{7}, .id = id};
-    for (const auto& [peer, address] : addresses) config.voters.push_back(peer);
-    auto listening =
-        GrpcTransport::Listen({.cluster = config.cluster, .self = id, .addresses = addresses});
-    if (!listening.ok()) return listening.status();
-    transport = *std::move(listening);
-    const std::string directory =
-        absl::StrCat(::testing::TempDir(), "/connected-", static_cast<uint64_t>(id));
-    auto started = raft::ReplicaOnDisk::Start(
-        config, {.directory = directory}, {.transport = *transport, .state_machine = state},
-        [](const absl::Status&) { std::abort(); });  // its disk is not to be trusted
-    if (!started.ok()) return started.status();
-    on_disk = *std::move(started);
-    transport->Serve(on_disk->replica());
-    return absl::OkStatus();
+  absl::Status Start(raft::ReplicaId id, const Peers& peers, const std::string& directory) {
+    auto started =
+        rpc::RaftServer::Start({.id = id, .peers = peers, .directory = directory}, state);
+    if (started.ok()) server = *std::move(started);
+    return started.status();
   }
-  ~Member() {
-    if (transport != nullptr) transport->Stop();  // before the replica that it serves
+
+  // On the leader; the others return kFailedPrecondition. kUnknown: it may have been applied.
+  absl::StatusOr<std::string> Write(absl::string_view text) {
+    return raft::ProposeAndWait(server->replica(), text);
+  }
+
+  // On any replica, linearizable.
+  absl::StatusOr<std::string> Read() {
+    if (absl::Status read = raft::AwaitReadable(server->replica()); !read.ok()) return read;
+    return state.text();
   }
 
   LastText state;
-  std::unique_ptr<GrpcTransport> transport;
-  std::unique_ptr<raft::ReplicaOnDisk> on_disk;  // after what it uses
+  std::unique_ptr<rpc::RaftServer> server;  // last, so that it hands over and stops first
 };
 
-TEST(ConnectedReplicasTest, WhatOneProposesAllHave) {
-  std::map<raft::ReplicaId, std::string> addresses;
-  for (uint64_t id : {1, 2, 3}) addresses[raft::ReplicaId{id}] = FreeAddress();
-  std::array<Member, 3> members;
-  for (uint64_t id : {1, 2, 3}) {
-    const absl::Status started = members[id - 1].Start(raft::ReplicaId{id}, addresses);
-    ASSERT_TRUE(started.ok()) << started;
+class ConnectedReplicasTest : public ::testing::Test {
+ protected:
+  ConnectedReplicasTest() {
+    for (uint64_t id : {1, 2, 3}) peers_[raft::ReplicaId{id}] = FreeAddress();
   }
-  // Whichever leads takes it; the others answer kFailedPrecondition.
-  const auto propose = [&](absl::string_view text) {
+
+  static std::string EmptyDirectory(raft::ReplicaId id) {
+    std::string directory =
+        absl::StrCat(::testing::TempDir(), "/connected-", static_cast<uint64_t>(id));
+    std::filesystem::remove_all(directory);
+    return directory;
+  }
+
+  // Tries each member until one leads, and returns the text before.
+  std::string Write(absl::string_view text) {
     for (const absl::Time end = absl::Now() + absl::Seconds(60); absl::Now() < end;) {
-      for (Member& member : members) {
-        const auto before = raft::ProposeAndWait(member.on_disk->replica(), text);
-        if (before.ok()) return *before;
+      for (auto& [id, member] : members_) {
+        if (const auto before = member.Write(text); before.ok()) return *before;
       }
       absl::SleepFor(absl::Milliseconds(10));
     }
-    return std::string("no leader");
-  };
-  EXPECT_EQ(propose("first"), "");
-  EXPECT_EQ(propose("second"), "first");
-  for (Member& member : members) {
-    EXPECT_TRUE(raft::AwaitReadable(member.on_disk->replica()).ok());
-    EXPECT_EQ(member.state.text(), "second");
+    return "no leader";
   }
+
+  void ExpectReplication() {
+    EXPECT_EQ(Write("first"), "");
+    EXPECT_EQ(Write("second"), "first");
+    for (auto& [id, member] : members_) EXPECT_EQ(member.Read().value_or("no read"), "second");
+  }
+
+  Peers peers_;
+  std::map<raft::ReplicaId, Member> members_;
+};
+
+TEST_F(ConnectedReplicasTest, ReplicatesOverTcp) {
+  for (const auto& [id, address] : peers_) {
+    ASSERT_EQ(members_[id].Start(id, peers_, EmptyDirectory(id)), absl::OkStatus());
+  }
+  ExpectReplication();
+}
+
+TEST_F(ConnectedReplicasTest, ReplicatesOverGrpc) {
+  for (const auto& [id, address] : peers_) {
+    auto started = rpc::RaftServer::Start<rpc::GrpcTransport>(
+        {.id = id, .peers = peers_, .directory = EmptyDirectory(id)}, members_[id].state);
+    ASSERT_EQ(started.status(), absl::OkStatus());
+    members_[id].server = *std::move(started);
+  }
+  ExpectReplication();
 }
 
 }  // namespace
