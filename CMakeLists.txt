@@ -71,7 +71,7 @@ function(blixard_library name)
   target_compile_definitions(${target} PUBLIC
     BLIXARD_CHECKED_POOLS=$<BOOL:${BLIXARD_CHECKED_POOLS}> BLIXARD_DYNAMIC_TLS GLOG_USE_GLOG_EXPORT)
   # Without contraction, scores and plans do not depend on the machine. The parent's warnings are not for our files.
-  target_compile_options(${target} PRIVATE -ffp-contract=off -fexceptions -w ${arg_OPTIONS})
+  target_compile_options(${target} PRIVATE -ffp-contract=off -fexceptions -w -Wno-psabi ${arg_OPTIONS})
   target_include_directories(${target} SYSTEM PUBLIC ${PROJECT_SOURCE_DIR})
   target_link_libraries(${target} PUBLIC ${arg_LINK})
 endfunction()

@@ -48,10 +48,12 @@ fails grep -E 'lib(grpc|protobuf|ssl)' loaded
 
 # Another Abseil, as far as a linker can tell, fails the link of a program and of a shared object.
 mkdir -p other/absl/base
-sed 's/\(define ABSL_OPTION_INLINE_NAMESPACE_NAME\).*/\1 other/' /usr/include/absl/base/options.h >other/absl/base/options.h
+sed 's/\(define ABSL_OPTION_INLINE_NAMESPACE_NAME\).*/\1 other/' /usr/include/absl/base/options.h \
+  >other/absl/base/options.h
+flags="-fPIC /packages/open_file.cc $(pkg-config --cflags --libs blixard_memory_optimization)"
 for kind in -pie -shared; do
-  g++ $kind -fPIC /packages/open_file.cc $(pkg-config --cflags --libs blixard_memory_optimization)
-  fails g++ $kind -fPIC -I other /packages/open_file.cc $(pkg-config --cflags --libs blixard_memory_optimization) 2>errors
+  g++ $kind $flags
+  fails g++ $kind -I other $flags 2>errors
   grep must_use_the_same_Abseil errors
 done
 

@@ -3,7 +3,8 @@
 def _umbrella_header_impl(ctx):
     headers = [header for dep in ctx.attr.deps for header in dep[CcInfo].compilation_context.direct_public_headers]
     ctx.actions.write(ctx.outputs.out, "".join(['#include "%s"\n' % header.short_path for header in headers]))
-    sources = [header for dep in ctx.attr.deps for header in dep[CcInfo].compilation_context.headers.to_list() if header.is_source]
+    reached = depset(transitive = [dep[CcInfo].compilation_context.headers for dep in ctx.attr.deps])
+    sources = [header for header in reached.to_list() if header.is_source]
     return [DefaultInfo(runfiles = ctx.runfiles(files = [ctx.outputs.out] + sources))]
 
 umbrella_header = rule(

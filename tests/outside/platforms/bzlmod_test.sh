@@ -76,7 +76,8 @@ echo 'load("@rules_cc//cc:defs.bzl", "cc_library")
 cc_library(name = "own", visibility = ["//visibility:public"])' | install -D /dev/stdin own/BUILD.bazel
 from_system() { bazel7 aquery "$@" 'mnemonic(PkgConfig, deps(//:cluster_daemon))'; }
 [ -n "$(from_system)" ]
-left=$(from_system --@blixard//third_party/system:{abseil,boost,fmt,glog,highway,isal,lz4,mimalloc,valgrind,xxhash,zstd}=//own)
+flags=(--@blixard//third_party/system:{abseil,boost,fmt,glog,highway,isal,lz4,mimalloc,valgrind,xxhash,zstd}'=//own')
+left=$(from_system "${flags[@]}")
 [ -z "$left" ] || fail "still from the system: $left"
 
 enter_example embedding
