@@ -74,11 +74,11 @@ enter_example() {
 enter_example cluster_daemon
 echo 'load("@rules_cc//cc:defs.bzl", "cc_library")
 cc_library(name = "own", visibility = ["//visibility:public"])' | install -D /dev/stdin own/BUILD.bazel
-from_system() { bazel7 aquery "$@" 'mnemonic(PkgConfig, deps(//:cluster_daemon))'; }
-[ -n "$(from_system)" ]
+print_link() { bazel7 aquery "$@" 'mnemonic(CppLink, //:cluster_daemon)'; }
 flags=(--@blixard//third_party/system:{abseil,boost,fmt,glog,highway,isal,lz4,mimalloc,valgrind,xxhash,zstd}'=//own')
-left=$(from_system "${flags[@]}")
-[ -z "$left" ] || fail "still from the system: $left"
+[[ $(print_link) == *system_absl_status_link_flags* ]] || fail "the system's Abseil is not the default"
+link=$(print_link "${flags[@]}")
+[[ $link == *libtcp* && $link != *_link_flags* ]] || fail "want no library of the system in: $link"
 
 enter_example embedding
 bazel7 build --nobuild //... @blixard//:all
