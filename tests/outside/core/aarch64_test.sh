@@ -42,4 +42,5 @@ with_tools cmake -S "$blixard/tests/outside/core/aarch64" -B build -D BLIXARD_GI
 with_tools cmake --build build --parallel "$(nproc)"
 
 with_tools "$blixard/examples/cluster_daemon/run.sh" qemu-aarch64 -L "$sysroot" build/example/cluster_daemon
-with_tools env -C "$blixard" qemu-aarch64 -L "$sysroot" "$work/build/sample_tests"
+# An emulated program cannot execute itself, as death tests do, and the emulator keeps memory for each ended thread.
+with_tools qemu-aarch64 -L "$sysroot" build/sample_tests --gtest_filter='-*DeathTest.*:*LeaveMemoryFlat'

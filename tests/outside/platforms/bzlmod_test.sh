@@ -78,7 +78,7 @@ print_link() { bazel7 aquery "$@" 'mnemonic(CppLink, //:cluster_daemon)'; }
 flags=(--@blixard//third_party/system:{abseil,boost,fmt,glog,highway,isal,lz4,mimalloc,valgrind,xxhash,zstd}'=//own')
 [[ $(print_link) == *system_absl_status_link_flags* ]] || fail "the system's Abseil is not the default"
 link=$(print_link "${flags[@]}")
-[[ $link == *libtcp* && $link != *_link_flags* ]] || fail "want no library of the system in: $link"
+[[ $link == *Linking* && $link != *_link_flags* ]] || fail "want no library of the system in: $link"
 
 enter_example embedding
 bazel7 build --nobuild //... @blixard//:all

@@ -13,8 +13,8 @@ set(tests
   memory_optimization/schedules/litmus_test    # fibers
   memory_optimization/text_buckets_test        # matching tags
   raft/core/checksum_test                      # ISA-L
-  scheduler/search_property_test               # vectorized scores against a plain scan
-  scheduler/random_cluster scheduler/reference_filter seed)
+  scheduler/filters_and_scores_test            # vectorized scores
+  seed)
 set(schedules execution execution_memory explore fiber memory_model policy site)
 list(TRANSFORM schedules PREPEND memory_optimization/schedules/)
 list(APPEND tests ${schedules})
