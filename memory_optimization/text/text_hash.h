@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "absl/strings/string_view.h"
+#include "memory_optimization/linking/abseil_guard.h"
 #include "memory_optimization/text/text_equal.h"
 
 namespace blixard::memory {
