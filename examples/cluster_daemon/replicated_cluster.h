@@ -14,8 +14,6 @@
 
 class ReplicatedCluster final : public blixard::raft::Planner, public blixard::raft::StateMachine {
  public:
-  ReplicatedCluster() : lists_({.name = "lists", .max_entries = 100}) {}
-
   // As Cluster::List, of the applied state. Thread-safe.
   blixard::memory::Pinned<std::string> List(const std::string& tenant);
 
@@ -37,7 +35,7 @@ class ReplicatedCluster final : public blixard::raft::Planner, public blixard::r
   std::mutex mutex_;
   Cluster applied_;  // guarded by mutex_
   // A list takes O(VMs) under the mutex, so each tenant's is kept until its VMs change.
-  blixard::memory::ArcCache<std::string, std::string> lists_;
+  blixard::memory::ArcCache<std::string, std::string> lists_{{.name = "lists", .max_entries = 100}};
 };
 
 #endif  // CLUSTER_DAEMON_REPLICATED_CLUSTER_H_
