@@ -68,6 +68,11 @@ void StateWatch::Look() {
 
 bool StateWatch::AskPeers(const v1::ReplicaStatus& self) {
   if (tls_watch_.HasChanged()) clients_.clear();
+  // A member that responds without reporting pauses failure detection, because agents may be using
+  // it. An old connection does not show that they can: it outlives the member's certificate.
+  for (const v1::PeerProgress& peer : self.peers()) {
+    if (!peer.active()) clients_.erase(address_of_(raft::ReplicaId{peer.replica_id()}));
+  }
   size_t answers = 0;
   bool missed_leader = false;
   std::map<std::string, std::unique_ptr<ReplicaClient>> clients;

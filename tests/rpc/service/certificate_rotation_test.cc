@@ -135,6 +135,26 @@ TEST_F(CertificateRotationTest, ForwardingAndStatusPollsFollowTheReplicaCa) {
   EXPECT_TRUE(Eventually([&] { return polls > polls_before + 1; }));
 }
 
+// Otherwise a member that no agent can use would pause failure detection.
+TEST_F(CertificateRotationTest, InactiveMemberRespondsOnlyIfANewConnectionWorks) {
+  Start();
+  TlsFiles client = SecondClient("watch");
+  client.authority = directory_.path() + "/first.pem";
+  Replace(client.authority, first_cas_);
+  std::atomic<bool> responds = false;
+  v1::ReplicaStatus self;
+  self.mutable_members()->add_voters(leader_ + 1);
+  self.add_peers()->set_replica_id(leader_ + 1);
+  const StateWatch watch(
+      [&](v1::ReplicaStatus& status) { status = self; },
+      [&](raft::ReplicaId) { return ports_[leader_].address(); }, [](const StateDifference&) {},
+      client,
+      [&](const v1::ReplicaStatus&, const auto& peers, bool) { responds = !peers.empty(); });
+  ASSERT_TRUE(Eventually([&] { return responds.load(); }));
+  second_replicas_.Issue("replica", "IP:127.0.0.1");
+  EXPECT_TRUE(Eventually([&] { return !responds; }));
+}
+
 TEST_F(CertificateRotationTest, ForwardingKeepsThePreviousContentsOfInvalidFiles) {
   const std::string peer_ca = directory_.path() + "/peers.pem";
   const std::string unrelated = Read(second_replicas_.path());
