@@ -181,12 +181,15 @@ void Connection::CheckLifetime(Clock::time_point now) {
   const ShownCertificate& certificate = session_->origin().certificate;
   const bool is_trusted =
       absl::Now() + absl::Seconds(3) < certificate.expires_at && certificate.Recheck().ok();
-  // Only a new handshake shows that a node has renewed its certificate, which ends the problem.
-  // Certificates are issued in batches, so the descriptor spreads those handshakes.
+  // Only a new handshake shows that a node has renewed its certificate. One is due just before the
+  // warning, and then regularly. Certificates come in batches, so the descriptor spreads them.
   const auto is_node = [](const std::string& uri) { return uri.starts_with("blixard:node:"); };
-  if (!renew_at_ && absl::Now() >= certificate.warn_at &&
-      std::ranges::any_of(certificate.uris, is_node))
-    renew_at_ = now + rules_.timeouts.idle * (256 + fd() % 256) / 256;
+  const absl::Duration left = certificate.warn_at - absl::Seconds(3 + fd() % 8) - absl::Now();
+  if (!renew_at_ && left < absl::Minutes(1) && std::ranges::any_of(certificate.uris, is_node)) {
+    renew_at_ =
+        now + (left > absl::ZeroDuration() ? absl::ToChronoMilliseconds(left)
+                                           : rules_.timeouts.idle * (256 + fd() % 256) / 256);
+  }
   if (now - used_at_ < rules_.timeouts.idle && is_trusted && (!renew_at_ || now < *renew_at_))
     return;
   AnnounceLeave();

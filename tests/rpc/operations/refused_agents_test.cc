@@ -6,6 +6,7 @@
 #include <fstream>
 #include <list>
 #include <string>
+#include <thread>
 
 #include "absl/strings/match.h"
 #include "rpc/monitoring/repeating_thread.h"
@@ -167,6 +168,24 @@ TEST_F(RefusedAgentsTest, CertificatesThatExpireSoonAreProblemsUntilRenewed) {
   }
   EXPECT_TRUE(GetsListed(v1::Problem::EXPIRING_CERTIFICATE,
                          absl::StrCat("replica ", follower() + 1), "CA \"brief\""));
+}
+
+TEST_F(RefusedAgentsTest, CertificateThatWasRenewedInTimeIsNoProblem) {
+  constexpr long kSeconds = 2 * 3600 + 25;  // the warning begins two hours before the end
+  StartFencing();
+  operator_->Do<v1::UpdateSettingsRequest>("settings { lease_seconds: 40 }");
+  for (const std::string node : {"renewed", "forgotten"}) {
+    const std::string heartbeat = Join(node);
+    TextClient& agent = Connect(follower(), WithCertificate(node, "node:" + node, kSeconds));
+    ASSERT_TRUE(Eventually([&] { return agent.Try<v1::HeartbeatRequest>(heartbeat).ok(); }));
+    senders_.emplace_back(std::chrono::milliseconds(200), [&agent, heartbeat] {
+      agent.Try<v1::HeartbeatRequest>(heartbeat).IgnoreError();
+    });
+  }
+  WithCertificate("renewed", "node:renewed");
+  std::this_thread::sleep_for(std::chrono::seconds(26));
+  EXPECT_TRUE(GetsListed(v1::Problem::EXPIRING_CERTIFICATE, "forgotten", ""));
+  EXPECT_FALSE(IsListed(v1::Problem::EXPIRING_CERTIFICATE, "renewed", ""));
 }
 
 }  // namespace
