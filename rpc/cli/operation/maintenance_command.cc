@@ -30,6 +30,18 @@ struct RolloutFlags {
   RunFlags run;
 };
 
+absl::Status WarnOfUnlabelledReplicas(const CommandContext& context) {
+  v1::ListNodesRequest request;
+  AddExpressions({"blixard/replica"}, request.mutable_labels()).IgnoreError();
+  const auto hosts = AskForAll(context, request);
+  if (hosts.ok() && hosts->nodes().empty()) {
+    PrintWarning(
+        "no node has the label blixard/replica=ID; set it on any host of a replica to protect the "
+        "quorum");
+  }
+  return hosts.status();
+}
+
 absl::Status StartRollout(const RolloutFlags& flags, const CommandContext& context) {
   if (flags.selectors.empty() && !flags.all_nodes)
     return absl::InvalidArgumentError("--nodes or --all-nodes is required");
@@ -38,6 +50,7 @@ absl::Status StartRollout(const RolloutFlags& flags, const CommandContext& conte
           AddExpressions(flags.selectors, request.mutable_selector()->mutable_expressions());
       !valid.ok())
     return OfFlag("--nodes", valid);
+  if (absl::Status listed = WarnOfUnlabelledReplicas(context); !listed.ok()) return listed;
 
   request.set_parallel(flags.parallel);
   request.set_domain_label(flags.domain);

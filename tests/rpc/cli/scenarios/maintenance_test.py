@@ -28,6 +28,15 @@ class MaintenanceTest(ClusterTest):
         self.ctl("node fence a b", "2 nodes fenced")
         self.assertEqual(self.node_of("u"), "c")
 
+    def test_rollout_warns_until_a_node_has_the_replica_label(self):
+        warning = "warning: no node has the label blixard/replica"
+        self.ctl("maintenance start --all-nodes --dry-run", warning)
+        self.assertIn("operation", self.json("maintenance start --nodes zone=a --dry-run"))
+        self.ctl("maintenance start --nodes zone=a", warning)
+        self.ctl("maintenance confirm a")
+        self.ctl("node set c --label blixard/replica=1")
+        self.assertNotIn("warning", self.ctl("maintenance start --nodes zone=b"))
+
     def test_migrating_members_count_once(self):
         self.ctl("group add t --together node")
         self.ctl(f"vm place x y --group t {SMALL}")
