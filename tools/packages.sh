@@ -73,6 +73,9 @@ openssl                  program:openssl             test certificates
 qemu-utils               program:qemu-img            the shipped template programs
 genisoimage              program:genisoimage         the shipped template programs
 LIST
+  [ "${1:-all}" != test ] || cat <<'LIST'
+fence-agents             -                           tests of blixard-fence
+LIST
   [ "${1:-all}" != chaos ] || cat <<'LIST'
 python3-cryptography     python:cryptography         certificates that expire within seconds
 iproute2                 program:ip                  the network of tools/chaos

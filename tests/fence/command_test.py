@@ -1,0 +1,158 @@
+"""blixard-fence by itself."""
+import os
+import signal
+import subprocess
+import time
+from pathlib import Path
+
+from cluster import eventually
+from rack import DUMMY, FENCE, HANG, RackTest
+
+
+def has_ended(pid):
+    try:
+        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "Z"
+    except OSError:
+        return True
+
+
+class ProbeTest(RackTest):
+    def test_one_answer_spares_the_host_with_a_constant_reason(self):
+        addresses = [self.host(kind) for kind in ("hung", "refusing", "answering", "answering")]
+        reasons = set()
+        for probe in addresses[:3], addresses[3:]:
+            self.configure([self.device("bmc")], probe=probe, power_on=False)
+            reasons.add(self.fence("a 7", "blixard-fence --no-probe a 7", "node fence a --incarnation 7", code=1))
+        self.assertEqual(len(reasons), 1)
+        self.fence("--probe a", "answers", code=1)
+        self.assertEqual(self.log(), [])
+        self.fence("--no-probe a 7")
+        self.assertEqual(self.states("bmc"), ["off"])
+
+    def test_the_kernel_alone_is_no_answer(self):
+        self.configure([self.device("bmc")], probe=map(self.host, ("hung", "closing", "refusing")), power_on=False)
+        self.fence("a 1")
+        self.assertEqual(self.states("bmc"), ["off"])
+
+    def test_host_that_cannot_be_asked_is_spared(self):
+        self.configure([self.device("bmc")], probe=["empty..label:22"])  # fails without a DNS query
+        self.fence("a 1", "cannot look up", "--no-probe", code=1)
+        self.assertEqual(self.log(), [])
+
+    def test_probe_alone_needs_no_devices(self):
+        self.configure(nodes={"b": {"probe": [self.host("refusing")]}})
+        self.fence("--probe a")
+        self.fence("--probe b")
+        self.fence("--probe c", "not listed", code=2)
+        self.fence("b 1", "has no levels", code=2)
+
+
+class PowerTest(RackTest):
+    def test_level_is_cut_confirmed_and_turned_on_after_a_pause(self):
+        self.configure([self.device("left"), self.device("right", "off")], [self.device("unused")])
+        start = time.monotonic()
+        self.fence("a 1", "a was powered off and on again")
+        self.assertGreaterEqual(time.monotonic() - start, 5)
+        self.assertEqual([line.split()[0] for line in self.log()], ["off", "off", "status", "status", "on", "on"])
+        self.assertEqual(self.states("left", "right"), ["on", "on"])
+
+    def test_agent_is_a_name_or_a_path(self):
+        self.configure([self.device("named", agent="fence_dummy"), self.device("path", agent=DUMMY)], power_on=False)
+        self.fence("a 1")
+        self.assertEqual(self.states("named", "path"), ["off", "off"])
+
+    def test_failed_level_is_restored_and_the_next_one_tried(self):
+        self.configure([self.device("left"), self.device("stuck", before_off="exit 0")],
+                       [self.device("missing", agent="./absent")], [self.device("pdu")], power_on=False)
+        self.fence("a 1", "stuck: is still on", "level 2: absent")
+        self.assertEqual(self.states("left", "stuck", "pdu"), ["on", "on", "off"])
+
+    def test_only_a_confirmed_off_succeeds(self):
+        for name, faults in {"silent": {"before_status": "exit 1"}, "killed": {"before_status": "kill -INT $$"},
+                             "broken": {"before_off": "exit 2", "before_status": "exit 2"}}.items():
+            self.configure([self.device(name, **faults)])
+            self.fence("a 1", f"{name}: ", code=1)
+            self.assertEqual(self.states(name), ["on"])
+
+    def test_hung_agent_is_killed_with_its_children_and_leaves_time_for_the_next_level(self):
+        self.configure([self.device("bmc", before_off=HANG, before_on="exit 1")], [self.device("pdu")], timeout_s=24,
+                       power_on=False)
+        self.fence("a 1", "off timed out")
+        self.assertEqual(self.states("pdu"), ["off"])
+        eventually(lambda: has_ended(int((self.rack / "bmc.pid").read_text())))
+
+    def test_run_after_a_kill_at_any_step_finishes_the_work(self):
+        steps = [f"{when}_{action}" for action in ("off", "status", "on") for when in ("before", "after")]
+        self.configure(nodes={step: {"probe": [], "levels": [[self.device(step, **{step: HANG})]]} for step in steps})
+
+        def start(step):
+            return self.enterContext(subprocess.Popen([FENCE, step, "1"], process_group=0))
+        for step, run in [(step, start(step)) for step in steps]:
+            eventually((self.rack / f"{step}.pid").exists)
+            os.killpg(run.pid, signal.SIGKILL)
+            eventually(lambda: has_ended(int((self.rack / f"{step}.pid").read_text())))
+            (self.rack / f"{step}.{step.replace('_', '-')}").unlink()
+        self.assertEqual(self.states(*steps), ["on", "off", "off", "off", "off", "on"])
+        self.assertEqual([run.wait() for run in list(map(start, steps))], [0] * len(steps))
+        self.assertEqual(self.states(*steps), ["on"] * len(steps))
+
+    def test_password_is_only_on_standard_input(self):
+        for key, leak in [("password", 'echo "$options" | tr "\\n" " "'), ("pasword", "echo ERROR: bad xyzzy%27pl"),
+                          ("community", 'echo "$options" | grep community')]:
+            secret = {key: "xyzzy'plugh"}
+            record = f'echo "$@" "$(env)" >"$device.seen"; {leak}; exit 1'
+            self.configure([self.device("bmc", before_off=record, before_status=record, before_on="exit 0") | secret])
+            self.assertNotIn("xyzzy", self.fence("a 1", "hidden", code=1) + self.fence("--check", "hidden", code=1))
+            self.assertNotIn("xyzzy", self.states("bmc.seen")[0])
+        self.configure([self.device("bmc", before_off="echo 12:00 ERROR: no route; exit 1") | secret])
+        self.fence("a 1", "off exited with code 1: no route", code=1)
+
+
+class ConfigurationTest(RackTest):
+    def test_bad_entry_is_refused_and_touches_nothing(self):
+        good = self.device("bmc")
+        renamed = self.script("renamed", "#!/bin/sh\necho action=metadata | exec /usr/sbin/fence_brocade\n")
+        for level, text in [([], "a level is empty"), (good, "list of lists"), ([{"plug": 1}], "with an agent"),
+                            *(([good | {key: "on"}], f'"{key}" is not allowed') for key in ("action", "method")),
+                            ([good | {"network-fencing": 1}], "is not allowed"),
+                            ([good | {"password": "xyzzy\naction=on"}], "one line"),
+                            ([good | {"password": ["xyzzy"]}], "one line"),
+                            ([good | {" action": "on"}], "name of an option"),
+                            *(([{"agent": agent}], "not the agent of a power device")
+                              for agent in ("fence_scsi", "/usr/sbin/fence_ifmib", "fence_kdump", renamed))]:
+            with self.subTest(level):
+                self.configure([good], level)
+                self.assertNotIn("xyzzy", self.fence("a 1", text, code=2))
+        self.assertEqual(self.log(), [])
+
+    def test_bad_file_or_usage_is_refused(self):
+        for text, message in [("[", "fence.toml"), ("power_on = false", "unknown key"), ("timeout-s = 1", "want 10"),
+                              ('power-on = "no"', "true or false"), ("", 'node "a" is not listed'),
+                              ("[nodes.a]\nlevels = []", "probe must be"), ("[nodes.a]\nprobes = []", "unknown key"),
+                              ('[nodes.a]\nprobe = ["127.0.0.1"]', "HOST:PORT"), ("nodes.a = 1", "must be a table")]:
+            self.config.write_text(text)
+            self.fence("a 1", message, code=2)
+        self.config.unlink()
+        self.fence("--probe a", "No such file", code=2)
+        for arguments in "", "a", "a b", "--probe a 1", "--check --no-probe a":
+            self.fence(arguments, "usage:", code=2)
+
+    def test_mistake_in_another_entry_prevents_no_fence(self):
+        self.configure([self.device("bmc")], nodes={"b": {"levels": [[]]}}, power_on=False)
+        self.fence("a 1")
+
+    def test_check_reports_each_problem_and_changes_nothing(self):
+        def node(*devices, probe=()):
+            return {"probe": list(probe), "levels": [list(devices)]}
+        pdu = {"agent": self.script("pdu", "#!/bin/sh\n"), "ip": "127.0.0.1"}
+        self.configure([self.device("bmc")], [pdu | {"plug": 1}], probe=[self.host("answering")], nodes={
+            "b": node(pdu | {"plug": "2,3"}, self.device("dark", "off"), probe=[self.host("refusing")]),
+            "c": node({"agent": pdu["agent"], "ipaddr": "127.0.0.1", "port": 3, "password": "other"}),
+            "d": node(pdu | {"plug": 4}, pdu | {"plug": 4}, self.device("dead", before_status="exit 1"))})
+        self.assertEqual(self.fence("--check a"), "a: ok\n")
+        self.fence("--check a e", "e: is not listed", code=1)
+        self.fence("--check c", "is shared with b", code=1)
+        self.config.chmod(0o644)
+        self.fence("--check", "a: ok", "b: probe 127.0.0.1", "dark: is off", "is shared with c", "twice in level 1",
+                   "dead: status exited with code 1", "warning: other users can read", code=1)
+        self.assertEqual({line.split()[0] for line in self.log()}, {"status"})

@@ -1,0 +1,54 @@
+"""blixard-fence as the fence command of real replicas. A node's agent joins, and is never heard again."""
+import time
+
+from blixard import v1
+from cluster import ClusterTest, eventually
+from rack import FENCE, HANG, RackTest
+
+LEASE_S = 3
+
+
+class ServiceTest(RackTest, ClusterTest):
+    def start_fencing(self, replicas, *flags):
+        self.start(replicas, f"--fence-command={FENCE}", *flags)
+        eventually(lambda: self.client.get_feature_level() >= 6)
+        self.ctl(f"cluster settings --lease-seconds {LEASE_S}")
+        self.ctl("node register a --vcpu 8 --memory-gib 8")
+
+    def join(self):
+        self.call(self.leader(), "Nodes/JoinNode", v1.JoinNodeRequest(node="a"), v1.JoinNodeResponse)
+
+    def is_fenced(self):
+        return self.client.get_node(name="a").status.state == v1.NodeStatus.FENCED
+
+    def test_host_that_answers_is_a_problem_whose_remedy_works(self):
+        self.configure([self.device("bmc")], probe=[self.host("answering")], power_on=False)
+        self.start_fencing(1)
+        self.join()
+        eventually(lambda: v1.Problem.FAILED_FENCE in [each.kind for each in self.client.list_problems().problems])
+        self.ctl("cluster problems", "blixard-fence --no-probe a 1 && blixardctl node fence a --incarnation 1", code=1)
+        self.assertEqual(self.log(), [])
+        self.fence("--no-probe a 1")
+        self.ctl("node fence a --incarnation 1 --yes")
+        self.assertTrue(self.is_fenced())
+
+    def test_slowly_booting_host_is_cut_once_even_if_on_hangs(self):
+        self.configure([self.device("bmc", after_on=HANG)], probe=[self.host("refusing")], timeout_s=20)
+        self.start_fencing(1, "--fence-timeout-s=30")
+        self.join()
+        eventually(self.is_fenced)
+        time.sleep(2 * LEASE_S)  # a retry would come after one
+        self.assertEqual(self.log(), ["off bmc", "status bmc", "on bmc"])
+        self.assertEqual(self.states("bmc"), ["on"])
+
+    def test_next_leader_finishes_the_fence_of_the_leaders_own_host(self):
+        self.start_fencing(3)
+        leader = self.leader()
+        power_loss = f'rm "$device.after-off"; kill -KILL {self.replicas[leader].pid}; sleep 600'
+        self.configure([self.device("bmc", after_off=power_loss)])
+        self.ctl(f"node set a --label blixard/replica={self.addresses.index(leader) + 1}")
+        self.join()
+        self.replicas[leader].wait(60)
+        eventually(self.is_fenced)
+        self.assertEqual(self.log()[:2], ["off bmc", "off bmc"])
+        self.assertEqual(self.states("bmc"), ["on"])
