@@ -1,21 +1,26 @@
 # shellcheck shell=bash
 # Shared by the packages that contain programs.
 
-# install_programs TREE VERSION PROGRAM...   installs them stripped, each with its help as a manual page.
-install_programs() {
-  local tree=$1 version=$2 program name
-  shift 2
+# install_manual_page TREE VERSION PROGRAM HELP_FLAG   installs its help as a manual page.
+install_manual_page() {
+  local tree=$1 version=$2 program=$3 name=${3##*/}
   mkdir -p "$tree/usr/share/man/man1"
+  {
+    printf '.TH %s 1 "" "blixard %s"\n.SH NAME\n%s \\- ' "${name^^}" "$version" "$name"
+    "$program" --help | sed '/^usage:/,/^$/d' | sed -n 1p
+    printf '.SH DESCRIPTION\n.nf\n'
+    "$program" "$4" | sed 's/\\/\\e/g; s/-/\\-/g; s/^\([.'"'"']\)/\\\&\1/'
+    printf '.fi\n'
+  } | gzip -9n >"$tree/usr/share/man/man1/$name.1.gz"
+}
+
+# install_programs TREE VERSION PROGRAM...   installs them stripped, each with its manual page.
+install_programs() {
+  local tree=$1 version=$2 program
+  shift 2
   for program in "$@"; do
-    name=${program##*/}
     install -D -s -m 0755 -t "$tree/usr/bin" "$program"
-    {
-      printf '.TH %s 1 "" "blixard %s"\n.SH NAME\n%s \\- ' "${name^^}" "$version" "$name"
-      "$program" --help | sed -n 1p
-      printf '.SH DESCRIPTION\n.nf\n'
-      "$program" --help-all | sed 's/\\/\\e/g; s/-/\\-/g; s/^\([.'"'"']\)/\\\&\1/'
-      printf '.fi\n'
-    } | gzip -9n >"$tree/usr/share/man/man1/$name.1.gz"
+    install_manual_page "$tree" "$version" "$program" --help-all
   done
 }
 
