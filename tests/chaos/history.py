@@ -36,14 +36,16 @@ class Kind(enum.StrEnum):
     POWER_OFF = enum.auto()  # by, guests, replica
     AGENT_DOWN = enum.auto()  # also while the power is off
     AGENT_RESTART = enum.auto()
-    ISOLATED = enum.auto()
+    HUNG = enum.auto()  # no program answers, but the guests run on
+    ISOLATED = enum.auto()  # fully: also from the probes of blixard-fence
     STORAGE_LOST = enum.auto()  # guests
     TEMPLATES_LOST = enum.auto()
     HYPERVISOR_BROKEN = enum.auto()
     CERTIFICATE_EXPIRED = enum.auto()
+    CREDENTIALS_LOST = enum.auto()  # its agent's certificate is from an unknown CA
     NODE_BURST = enum.auto()  # a client with its certificate exceeded the rate limit
     COPIED = enum.auto()  # copy: that host has the same node name
-    FENCE_COMMAND = enum.auto()  # caller
+    FENCE_COMMAND = enum.auto()  # caller, probes (it is blixard-fence), spared (the host has greeted it)
     MAINTENANCE_COMMAND = enum.auto()  # caller, patch, code
 
     # The subject is a VM's identity, NAME#ID.
@@ -187,6 +189,12 @@ class History:
             history.add(Span(Kind(span["kind"]), span["subject"], span["start"], span["end"], span["detail"]))
         history.statuses = [Status(**status) for status in stored["statuses"]]
         return history
+
+
+def answers(history: History, host: str, start: float, end: float) -> bool:
+    """Whether the host would have answered a probe throughout."""
+    troubles = history.find(Kind.POWER_OFF, Kind.HUNG, Kind.ISOLATED, subject=host, start=start, end=end)
+    return all(each.kind == Kind.ISOLATED and not each["fully"] for each in troubles)
 
 
 def name_of(identity: str) -> str:

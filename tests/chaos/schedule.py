@@ -39,7 +39,8 @@ class Schedule:
                    [Injection(**each) for each in stored["injections"]])
 
     def __str__(self) -> str:
-        lines = [f"seed {self.seed}: {self.seconds} s of {', '.join(self.workloads)}"]
+        fence = "blixard-fence" if self.layout.uses_blixard_fence else "a plain fence command"
+        lines = [f"seed {self.seed}: {self.seconds} s of {', '.join(self.workloads)}, with {fence}"]
         lines += [f"{each.at_s:7.1f}  {each.fault} for {each.seconds:.1f} s" for each in self.injections]
         return "\n".join(lines)
 
@@ -58,16 +59,16 @@ def draw(seed: int, seconds: int, only_faults: list[str] | None = None,
         only_workloads = [name for name, kind in WORKLOADS.items() if stream(f"enable {name}").random() < kind.chance]
     enabled = {*only_workloads, *(need for name in only_faults for need in FAULTS[name].needs)}
     injections = [each for name in set(only_faults) for each in draw_injections(stream(name), name, seconds)]
-    return Schedule(seed, seconds, draw_layout(stream("layout")),
+    return Schedule(seed, seconds, draw_layout(stream("layout"), uses_blixard_fence=seed % 2 == 1),
                     {name: stream(name).getrandbits(32) for name in sorted(enabled)}, sorted(injections))
 
 
-def draw_layout(rng: random.Random) -> Layout:
+def draw_layout(rng: random.Random, uses_blixard_fence: bool) -> Layout:
     busy = rng.sample(range(HOSTS), 3)
     weight = rng.choice([1, 4, 8])
     return Layout(rng.getrandbits(32), [weight if index in busy else 1 for index in range(HOSTS)],
                   rng.choice([[], busy, rng.sample(range(HOSTS), 3)]), rng.choice([40, 100]),
-                  rng.choice([[], FREQUENT_SNAPSHOTS]))
+                  rng.choice([[], FREQUENT_SNAPSHOTS]), uses_blixard_fence)
 
 
 def draw_injections(rng: random.Random, name: str, seconds: int) -> list[Injection]:

@@ -7,7 +7,7 @@ from .violation import Violation
 SAFETY_CHECKS = [consistency.check_set, consistency.check_register, consistency.check_vm_records,
                  guests.check_single_copy, guests.check_boots, guests.check_destruction, guests.check_releases,
                  deletions.check_edited_vms, consistency.check_crashes]
-TIMED_CHECKS = [consistency.check_availability, automation.check_fences,
+TIMED_CHECKS = [consistency.check_availability, automation.check_fences, automation.check_probes,
                 automation.check_quorum, automation.check_stops, automation.check_hand_overs, automation.check_rollouts,
                 status.check_detection, status.check_recovery, status.check_down_vms, status.check_lost_storage,
                 status.check_readiness, status.check_tolerance, status.check_lost_data]

@@ -1,7 +1,8 @@
 """Guarantees 4 and 5: automation fences no healthy host, costs no quorum and stops no VM without consent."""
+import math
 from collections.abc import Iterator
 
-from ..history import FOREVER, LEASE_S, History, Kind, Outcome, Span, name_of
+from ..history import FOREVER, LEASE_S, History, Kind, Outcome, Span, answers, name_of
 from .guests import accepts_two_copies
 from .problems import UNHEARD
 from .violation import REPLICA_LOST, REPLICA_TROUBLE, Violation, shares_node_name
@@ -14,8 +15,8 @@ NOTICE_S = 5  # for the leader to notice a lost voter, or to act on a decision
 
 
 def was_healthy(history: History, host: str, since: float, until: float) -> bool:
-    """Whether its agent was running and connected to the network throughout."""
-    return not (history.find(Kind.AGENT_DOWN, Kind.CRASH, subject=host, start=since, end=until)
+    """Whether its agent was running, trusted and connected to the network throughout."""
+    return not (history.find(Kind.AGENT_DOWN, Kind.CRASH, Kind.CREDENTIALS_LOST, subject=host, start=since, end=until)
                 or history.find(Kind.ISOLATED, subject=host, start=since - RECONNECT_S, end=until)
                 or len(history.find(Kind.AGENT_RESTART, subject=host, start=since, end=until)) > 1)
 
@@ -61,6 +62,20 @@ def check_fences(history: History) -> Iterator[Violation]:
         yield Violation(4, cause, at, f"{fence['caller']} fenced {host}, {fact}")
 
 
+def find_probing_command(history: History, power_off: Span) -> list[Span]:
+    """The run of blixard-fence that has cut the power, if any."""
+    commands = history.find(Kind.FENCE_COMMAND, subject=power_off.subject, end=power_off.start)
+    return [each for each in commands[-1:] if each["probes"] and power_off["by"] == "fence"]
+
+
+def check_probes(history: History) -> Iterator[Violation]:
+    for off in history.find(Kind.POWER_OFF):
+        for command in find_probing_command(history, off):
+            if answers(history, off.subject, command.start, math.nextafter(off.start, 0)):
+                yield Violation(4, "unexplained-fence-of-answering-host", off.start,
+                                f"blixard-fence powered off {off.subject}, which answered")
+
+
 def find_early_return(history: History, power_off: Span) -> list[Span]:
     """The maintenance commands that had already returned when they caused this reboot."""
     commands = history.find(Kind.MAINTENANCE_COMMAND, subject=power_off.subject, start=power_off.start - 15,
@@ -87,7 +102,8 @@ def check_quorum(history: History) -> Iterator[Violation]:
     for off in history.find(Kind.POWER_OFF):
         if off["by"] not in ("fence", "maintenance") or not off["replica"]:
             continue
-        decided = min(each.start for each in [off, *find_early_return(history, off)])
+        commands = find_early_return(history, off) + find_probing_command(history, off)
+        decided = min(each.start for each in [off, *commands])
         since = decided - NOTICE_S
         lost = find_lost_voters(history, since, off.start)
         troubled = {each.subject for each in history.find(*REPLICA_TROUBLE, start=since, end=off.start)

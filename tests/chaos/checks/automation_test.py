@@ -11,6 +11,16 @@ class FenceTest(CheckTest):
         self.quiet(self.fence, span(Kind.AGENT_DOWN, "a", 38, 49))
         self.quiet(self.fence, span(Kind.ISOLATED, "a", 20, 35))
 
+    def test_blixard_fence_spares_a_host_that_answers(self) -> None:
+        command = span(Kind.FENCE_COMMAND, "a", 50, 61, caller="r1", probes=True)
+        off = span(Kind.POWER_OFF, "a", 55, by="fence")
+        for silence in Kind.AGENT_DOWN, Kind.CREDENTIALS_LOST, Kind.ISOLATED:
+            self.fires("4 unexplained-fence-of-answering-host", command, off, span(silence, "a", 30))
+            self.quiet(command, span(silence, "a", 30))
+            self.quiet(self.fence, off, span(silence, "a", 30))
+        self.quiet(command, off, span(Kind.AGENT_DOWN, "a", 30), span(Kind.HUNG, "a", 30))
+        self.quiet(command, off, span(Kind.ISOLATED, "a", 30, fully=True))
+
     def test_fence_waits_for_two_leases_of_silence(self) -> None:
         self.fires("4 unexplained-early-fence", self.fence, span(Kind.AGENT_DOWN, "a", 49))
         self.fires("4 unexplained-early-fence", self.fence, span(Kind.AGENT_DOWN, "a", 38.5, 39))

@@ -11,7 +11,8 @@ def count_events(history: History) -> dict[str, int]:
         "guests": len(guests),
         "neighbours": sum(guest.subject.startswith(NEIGHBOUR) for guest in guests),
         "migrations": sum(guest["ended_by"] == "migration" for guest in guests),
-        "fences": len(history.find(Kind.FENCE_COMMAND)),
+        "fences": sum(not each["spared"] for each in history.find(Kind.FENCE_COMMAND)),
+        "spared": sum(bool(each["spared"]) for each in history.find(Kind.FENCE_COMMAND)),
         "recoveries": sum(later["host"] != guest["host"] for guest in guests if guest["ended_by"] == "power"
                           for later in history.find(Kind.GUEST, subject=guest.subject, start=guest.end)[1:2]),
         "releases": len(history.find(Kind.RELEASED)),

@@ -5,7 +5,7 @@ from ..history import LEASE_S, History, Kind, Status
 from .violation import REPLICA_TROUBLE
 
 LINGER_S = 5 * LEASE_S  # for which a problem may outlast its cause
-UNHEARD = (Kind.AGENT_DOWN, Kind.ISOLATED, Kind.CERTIFICATE_EXPIRED)
+UNHEARD = (Kind.AGENT_DOWN, Kind.ISOLATED, Kind.CERTIFICATE_EXPIRED, Kind.CREDENTIALS_LOST)
 HOST_TROUBLE = (*UNHEARD, Kind.STORAGE_LOST, Kind.TEMPLATES_LOST, Kind.HYPERVISOR_BROKEN, Kind.COPIED)
 # These also name what is running well.
 WARNINGS = ("EXPIRING_CERTIFICATE", "UNABSORBED_LOSS", "MISPLACED_VM", "CONTESTED_NODE", "OVERLOADED_NODE")
@@ -25,6 +25,9 @@ def is_deferred(history: History, status: Status, host: str) -> bool:
         return True
     if host in problems.get("REFUSED_NODE", {}) and history.find(Kind.NODE_BURST, Kind.CERTIFICATE_EXPIRED,
                                                                  subject=host, start=start, end=end):
+        return True
+    if host in problems.get("FAILED_FENCE", {}) and any(
+            each["spared"] for each in history.find(Kind.FENCE_COMMAND, subject=host, start=start, end=end)):
         return True
     has_own_trouble = history.find(*REPLICA_TROUBLE, start=start, end=end)
     if "MASS_FAILURE" in problems:

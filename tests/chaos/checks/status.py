@@ -9,6 +9,7 @@ from .violation import REPLICA_LOST, REPLICA_TROUBLE, Violation, find_sustained,
 # The loss of the replica that relays a node's heartbeats adds one lease to each of the first two.
 DETECTION_S = 3 * LEASE_S
 RECOVERY_S = 4 * LEASE_S
+FENCE_COMMAND_S = 12  # blixard-fence probes for 5 s, and leaves the power off for 5 s
 PROBLEM_S = 3 * LEASE_S
 STEP_S = 300 + PROBLEM_S  # for a VM whose start, stop or migration is in progress
 STALE_STATUS_S = 12  # for which readiness and failure tolerance may lag behind
@@ -41,6 +42,13 @@ def check_detection(history: History) -> Iterator[Violation]:
                             f"{host} is still ready, although it has been unreachable since {down.start:.1f} s")
 
 
+def measure_fence_commands(history: History, down: Span) -> float:
+    """A fence waits for its own command, and for those of other hosts."""
+    commands = history.find(Kind.FENCE_COMMAND, start=down.start, end=down.end)
+    own = [each for each in commands if each.subject == down.subject]
+    return sum(min(each.end - each.start, FENCE_COMMAND_S) for each in commands if each not in own[:-1])
+
+
 def check_recovery(history: History) -> Iterator[Violation]:
     """A dead host that had guests is fenced, and then its VMs leave, unless a problem defers either."""
     for down in history.find(Kind.AGENT_DOWN):
@@ -50,7 +58,8 @@ def check_recovery(history: History) -> Iterator[Violation]:
             def is_stranded(status: Status) -> bool:
                 return (lasts(down, status) and (state_of(status, host) == "FENCED") == is_fenced
                         and awaits_recovery(history, status, guest))
-            for first, last in find_sustained(history, RECOVERY_S, is_stranded):
+            bound = RECOVERY_S + (0 if is_fenced else measure_fence_commands(history, down))
+            for first, last in find_sustained(history, bound, is_stranded):
                 yield Violation(6, "unexplained-missing-recovery", last.end,
                                 f"{guest.subject} is still on {host}, which is {state_of(last, host)} and has been "
                                 f"dead since {down.start:.1f} s; no problem defers its recovery",

@@ -34,6 +34,18 @@ class DeadHostTest(CheckTest):
         self.quiet(*self.outage, waiting, span(Kind.REPLICA_DOWN, "r2", 5))
         self.fires("6 unexplained-missing-recovery", *self.outage, waiting, span(Kind.LOG_BLOCKED, "r2", 5))
 
+    def test_failed_fence_defers_only_if_the_host_has_answered(self) -> None:
+        failed = statuses(10, 45, node=SILENT, vm={}, SILENT_NODE=["a"], FAILED_FENCE=["a"])
+        self.fires("6 unexplained-missing-recovery", *self.outage, failed,
+                   span(Kind.FENCE_COMMAND, "a", 25, 26, caller="r1"))
+        self.quiet(*self.outage, failed, span(Kind.FENCE_COMMAND, "a", 25, 26, caller="r1", spared=True))
+
+    def test_recovery_waits_for_the_fence_command(self) -> None:
+        command = span(Kind.FENCE_COMMAND, "a", 25, caller="r1")
+        self.quiet(*self.outage, command, statuses(10, 40, node=SILENT, vm={}, SILENT_NODE=["a"]))
+        self.fires("6 unexplained-missing-recovery", *self.outage, command,
+                   statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a"]))
+
     def test_wait_for_the_quorum_defers_no_other_fence(self) -> None:
         self.fires("6 unexplained-missing-recovery", *self.outage, span(Kind.REPLICA_DOWN, "r2", 5),
                    statuses(10, 50, node=SILENT, vm={}, SILENT_NODE=["a"], FENCE_AWAITS_QUORUM=["b"]))

@@ -39,7 +39,7 @@ class NodeBursts(Fault):
         replica, host = self.pick_replica(), self.random.choice(self.cluster.hosts)
         client, request = Client(self.site, f"node:{host.node}"), v1.GetUserDataRequest(node=host.node)
         while self.hold(self.random.uniform(2, 4)):
-            if not self.history.holds(Kind.POWER_OFF, Kind.ISOLATED, subject=host.name):
+            if not self.history.holds(Kind.POWER_OFF, Kind.HUNG, Kind.ISOLATED, subject=host.name):
                 with self.history.during(Kind.NODE_BURST, host.name):
                     burst(client, replica.address, "Nodes/GetUserData", request.SerializeToString())
 
@@ -58,6 +58,24 @@ class ExpiredCertificate(Fault):
         host.restart_agent()
         self.hold(self.VALID_S - 1)  # the expiry is rounded down to a second
         with self.history.during(Kind.CERTIFICATE_EXPIRED, host.name):
+            self.hold()
+            host.issue_certificate()
+            host.restart_agent()
+
+
+class LostCredentials(Fault):
+    """An agent has a certificate that the replicas do not trust, as after a CA rotation that has missed it."""
+
+    duration_s = (15, 50)
+    weight = 3
+    limit = 2
+
+    def inject(self) -> None:
+        host = self.pick_busy_host()
+        self.claim(f"the certificate of {host.name}")
+        with self.history.during(Kind.CREDENTIALS_LOST, host.name):
+            host.issue_certificate(ca=self.site.unknown_ca)
+            host.restart_agent()
             self.hold()
             host.issue_certificate()
             host.restart_agent()

@@ -37,6 +37,19 @@ class DeadAgent(Fault):
             self.hold()
 
 
+class HungHost(Fault):
+    """A host accepts connections but answers none until it is power-cycled, while its guests run on."""
+
+    duration_s = (15, 60)
+    weight = 3
+
+    def inject(self) -> None:
+        host, since = self.pick_busy_host(), self.history.now()
+        with host.hung():
+            while not self.history.find(Kind.POWER_OFF, subject=host.name, start=since) and self.hold(0.5):
+                pass
+
+
 class RestartAgents(Fault):
     """Restarts one agent after another, as a package upgrade does."""
 
@@ -52,10 +65,10 @@ class RestartAgents(Fault):
 
 
 class IsolateHost(Fault):
-    """Partitions an agent from all replicas, while its guests run on."""
+    """Partitions an agent from all replicas, and often its host from their probes, while its guests run on."""
 
     def inject(self) -> None:
-        with self.pick_busy_host().isolated():
+        with self.pick_busy_host().isolated(fully=self.random.random() < 0.5):
             self.hold()
 
 

@@ -35,6 +35,7 @@ class Layout:
     replica_hosts: list[int]  # the index of each replica's host; empty: they have machines of their own
     mass_failure_percent: int
     replica_flags: list[str]
+    uses_blixard_fence: bool  # otherwise the fence command only powers the host off
 
 
 class Cluster:
@@ -68,10 +69,11 @@ class Cluster:
     def configure(self, client: Client) -> bool:
         """Gives a new cluster its settings and nodes. Idempotent; returns whether it has succeeded."""
         with client.attempt():
-            client.api.update_settings(settings={
-                "lease_seconds": LEASE_S, "restart_backoff_seconds": 1, "failover_reserve_percent": 0,
-                "host_settle_seconds": 15,  # all hosts share one boot ID, and a late reboot comes within 12 s
-                "mass_failure_percent": self.layout.mass_failure_percent})
+            settings = {"lease_seconds": LEASE_S, "restart_backoff_seconds": 1, "failover_reserve_percent": 0,
+                        "mass_failure_percent": self.layout.mass_failure_percent}
+            if self.site.programs.version >= [0, 4]:
+                settings["host_settle_seconds"] = 15  # all hosts share one boot ID; a late reboot comes within 12 s
+            client.api.update_settings(settings=settings)
             registered = {node.name for node in client.api.list_nodes()}
             if REGISTER not in registered:
                 client.api.register_node(name=REGISTER, capacity=TINY, traits={"labels": {"value": "0"}})
@@ -121,7 +123,7 @@ class Cluster:
         self.spawn(leave)
 
     def fence(self, host: Host, caller: str) -> int:
-        """The fence command. An operator powers the host on again later."""
+        """The plain fence command. An operator powers the host on again later."""
         self.history.event(Kind.FENCE_COMMAND, host.name, caller=caller)
         self.keep(host.powered_off("fence"), self._random.uniform(5, 30))
         return 0

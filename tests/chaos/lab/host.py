@@ -8,7 +8,7 @@ from pathlib import Path
 from ..history import Kind
 from .hypervisor import Disks, Hypervisor
 from .replica import Replica
-from .site import YEAR_S, Service, Site, execute
+from .site import YEAR_S, Authority, Service, Site, execute
 
 TEMPLATES = ("local", "shared")  # named after the storage that they use
 DOMAIN_XML = """<domain type='kvm'>
@@ -42,8 +42,8 @@ class Host:
         self.agent = Service(site, name, Kind.AGENT_DOWN, self._agent_command(libvirt_agent),
                              site.directory / f"{name}.log", cwd=self.directory)
 
-    def issue_certificate(self, seconds: float = YEAR_S) -> None:
-        self.site.client_ca.issue(self.directory / "node", self.node, f"blixard:node:{self.node}", seconds)
+    def issue_certificate(self, seconds: float = YEAR_S, ca: Authority | None = None) -> None:
+        (ca or self.site.client_ca).issue(self.directory / "node", self.node, f"blixard:node:{self.node}", seconds)
 
     def install_bare_template(self) -> None:
         """Adds a template on the shared storage that has no programs, so only the agent checks the marks."""
@@ -74,9 +74,16 @@ class Host:
                     service.release()
 
     @contextlib.contextmanager
-    def isolated(self) -> Iterator[None]:
+    def hung(self) -> Iterator[None]:
+        """Stops all of the host's programs but its guests."""
+        with self.history.during(Kind.HUNG, self.name), self.agent.killed():
+            with self.replica.service.killed() if self.replica else contextlib.nullcontext():
+                yield
+
+    @contextlib.contextmanager
+    def isolated(self, fully: bool) -> Iterator[None]:
         """Cuts the agent off from the replicas. Storage, migrations and the host's replica use other networks."""
-        with self.history.during(Kind.ISOLATED, self.name), self.site.network.cut(self.ip):
+        with self.history.during(Kind.ISOLATED, self.name, fully=fully), self.site.network.cut(self.ip):
             yield
 
     @contextlib.contextmanager

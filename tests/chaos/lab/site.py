@@ -9,7 +9,7 @@ import subprocess
 import threading
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, ClassVar
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
@@ -31,6 +31,7 @@ class Programs:
     templates: str  # the directory of cloud-image.prepare and cloud-image.release
     libvirt_agents: list[str]  # released builds of blixard-agent
     previous_blixardctl: str  # empty: none
+    version: list[int]  # of blixardd
 
 
 def execute(*command: str | Path, stdin: str = "") -> None:
@@ -77,14 +78,15 @@ class Network:
 class Authority:
     """A CA. Unlike `openssl x509`, it can issue a certificate that expires in seconds."""
 
+    _leaf_keys: ClassVar[dict[Path, ec.EllipticCurvePrivateKey]] = {}
+
     def __init__(self, certificate: Path) -> None:
         self.certificate = certificate
         self._key = ec.generate_private_key(ec.SECP256R1())
-        self._leaf_keys: dict[Path, ec.EllipticCurvePrivateKey] = {}
         certificate.write_bytes(self._sign(certificate.stem, self._key, x509.BasicConstraints(True, None), YEAR_S))
 
     def issue(self, stem: Path, name: str, identity: str, seconds: float = YEAR_S) -> None:
-        """Writes STEM.pem and STEM.key for a role's URI or an IP address. A renewal keeps the key."""
+        """Writes STEM.pem and STEM.key for a role's URI or an IP address. A renewal by any CA keeps the key."""
         if stem not in self._leaf_keys:
             self._leaf_keys[stem] = ec.generate_private_key(ec.SECP256R1())
             stem.with_suffix(".key").write_bytes(self._leaf_keys[stem].private_bytes(
@@ -115,6 +117,7 @@ class Site:
         self.network = Network()
         self.replica_ca = Authority(directory / "replica-ca.pem")
         self.client_ca = Authority(directory / "client-ca.pem")
+        self.unknown_ca = Authority(directory / "unknown-ca.pem")
         self.ca_bundle = directory / "ca-bundle.pem"
         self.ca_bundle.write_text(self.replica_ca.certificate.read_text() + self.client_ca.certificate.read_text())
         self.replica_ips = {number: self.network.attach(f"replica-{number}") for number in (1, 2, 3)}
