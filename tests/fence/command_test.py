@@ -2,11 +2,27 @@
 import os
 import signal
 import subprocess
+import sys
 import time
 from pathlib import Path
 
 from cluster import eventually
 from rack import DUMMY, FENCE, HANG, RackTest
+
+# Runs the command with a resolver that needs nearly all of the probe's time.
+SLOW_LOOKUP = """import runpy, socket, sys, time
+look_up = socket.getaddrinfo
+socket.getaddrinfo = lambda *arguments, **options: time.sleep(4.5) or look_up(*arguments, **options)
+runpy.run_path(sys.argv.pop(1), run_name="__main__")
+"""
+# `off` ends at a fixed time after the test's start, however busy the machine is.
+SLOW_AGENT = """#!/bin/sh
+case $(cat) in
+  *action=off) printf off >"$0.state"; while [ "$(date +%s%N)" -lt {off_until_ns} ]; do sleep 0.1; done ;;
+  *action=status) exit 2 ;;
+  *action=on) sleep 5.5; printf on >"$0.state" ;;
+esac
+"""
 
 
 def has_ended(pid):
@@ -39,6 +55,12 @@ class ProbeTest(RackTest):
         self.fence("a 1", "cannot look up", "--no-probe", code=1)
         self.assertEqual(self.log(), [])
 
+    def test_slow_lookup_is_not_taken_for_silence(self):
+        self.configure([self.device("bmc")], probe=[self.host("hung")], power_on=False)  # it might yet have greeted
+        done = subprocess.run([sys.executable, "-c", SLOW_LOOKUP, FENCE, "a", "1"], capture_output=True, text=True)
+        self.assertEqual(self.log(), [])
+        self.assertIn("cannot look up", done.stderr)
+
     def test_probe_alone_needs_no_devices(self):
         self.configure(nodes={"b": {"probe": [self.host("refusing")]}})
         self.fence("--probe a")
@@ -55,6 +77,12 @@ class PowerTest(RackTest):
         self.assertGreaterEqual(time.monotonic() - start, 5)
         self.assertEqual([line.split()[0] for line in self.log()], ["off", "off", "status", "status", "on", "on"])
         self.assertEqual(self.states("left", "right"), ["on", "on"])
+
+    def test_pause_leaves_a_slow_device_time_to_turn_on(self):
+        slow = self.script("slow", SLOW_AGENT.format(off_until_ns=time.time_ns() + 11 * 10**9))
+        self.configure([self.device("slow.state", agent=slow)], timeout_s=21)
+        self.fence("a 1", "off and on again")
+        self.assertEqual(self.states("slow.state"), ["on"])
 
     def test_agent_is_a_name_or_a_path(self):
         self.configure([self.device("named", agent="fence_dummy"), self.device("path", agent=DUMMY)], power_on=False)
@@ -113,7 +141,9 @@ class ConfigurationTest(RackTest):
         good = self.device("bmc")
         renamed = self.script("renamed", "#!/bin/sh\necho action=metadata | exec /usr/sbin/fence_brocade\n")
         for level, text in [([], "a level is empty"), (good, "list of lists"), ([{"plug": 1}], "with an agent"),
-                            *(([good | {key: "on"}], f'"{key}" is not allowed') for key in ("action", "method")),
+                            *(([good | {key: "on"}], f'"{key}" is not allowed')
+                              for key in ("action", "method", "version", "help")),
+                            ([good | {"plug": 1.10}], "plug must be"),
                             ([good | {"network-fencing": 1}], "is not allowed"),
                             ([good | {"password": "xyzzy\naction=on"}], "one line"),
                             ([good | {"password": ["xyzzy"]}], "one line"),
@@ -136,6 +166,19 @@ class ConfigurationTest(RackTest):
         self.fence("--probe a", "No such file", code=2)
         for arguments in "", "a", "a b", "--probe a 1", "--check --no-probe a":
             self.fence(arguments, "usage:", code=2)
+
+    def test_file_may_have_a_byte_order_mark_and_crlf(self):
+        self.configure([self.device("bmc")], power_on=False)
+        self.config.write_text(self.config.read_text(), encoding="utf-8-sig", newline="\r\n")
+        self.fence("--check", "a: ok")
+
+    def test_misplaced_device_shows_no_password(self):
+        self.configure(probe=[[self.device("bmc") | {"password": "xyzzy"}]])
+        self.assertNotIn("xyzzy", self.fence("a 1", "probe must be", code=2))
+
+    def test_unquoted_name_with_dots_gets_a_hint(self):
+        self.config.write_text("[nodes.a.lab]\nprobe = []")
+        self.fence("--check a.lab", 'write [nodes."a.lab"]', code=1)
 
     def test_mistake_in_another_entry_prevents_no_fence(self):
         self.configure([self.device("bmc")], nodes={"b": {"levels": [[]]}}, power_on=False)
