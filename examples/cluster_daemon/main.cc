@@ -29,7 +29,9 @@ Requests to any replica: list [TENANT], leader, allocations
 Exit codes: 1 if the replica fails, 2 for bad arguments.
 )";
 
-constexpr uint64_t kSnapshotEntries = 2000;  // few, so that a short run sees a snapshot
+// The log in memory grows up to these limits. They are small, so that a short run reaches them.
+constexpr uint64_t kSnapshotEntries = 2000;
+constexpr uint64_t kRetainedBytes = 64 << 10;  // for followers that lag behind a snapshot
 
 // Like raft::ProposeAndWait, but it does not allocate. For one thread.
 class Proposer final : public raft::ProposalListener {
@@ -116,6 +118,7 @@ int main(int argc, char** argv) {
       .id = raft::ReplicaId{id}, .directory = argv[2], .planner = &cluster};
   for (int i = 3; i < argc; ++i) options.peers[raft::ReplicaId{options.peers.size() + 1}] = argv[i];
   options.config.snapshot_entries = kSnapshotEntries;
+  options.config.max_retained_bytes = kRetainedBytes;
   options.on_failure = [](const absl::Status& failure) {
     LOG(ERROR) << "the replica has stopped: " << failure;
     std::_Exit(1);
