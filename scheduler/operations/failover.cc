@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -16,8 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "scheduler/model/labels.h"
-#include "scheduler/operations/amounts.h"
-#include "scheduler/operations/ties.h"
+#include "scheduler/operations/lost_vms.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/planners/place.h"
 #include "scheduler/state/transaction.h"
@@ -48,21 +45,8 @@ std::map<std::string, Domain> FindDomains(const Fleet& fleet, absl::Span<const R
   return domains;
 }
 
-// Places tied VMs as a gang. If that fails, it saves as many of them as it can.
-void Restart(Engine& engine, Transaction& transaction, absl::Span<const ResidentVm> vms,
-             absl::Span<const uint32_t> unit, DomainLoss& loss) {
-  std::vector<VmToPlace> gang;
-  for (const uint32_t i : unit) gang.push_back({.claim = WithoutQuota(vms[i].claim)});
-  if (gang.size() > 1 && PlaceAll(engine, gang).back().is_placed()) return;
-  for (size_t i = 0; i < gang.size(); ++i) {
-    const Decision decision = PlanPlacement(engine, transaction, gang[i]);
-    if (decision.is_placed()) continue;
-    loss.left_over.push_back(ExplainSearch(engine, vms[unit[i]].id, gang[i].claim, decision));
-  }
-}
-
-// Returns nullopt if cancelled.
-std::optional<DomainLoss> PlanLoss(Engine& engine, const Domain& domain,
+// Returns nullopt if cancelled. `search_effort` is as in PackLostVms.
+std::optional<DomainLoss> PlanLoss(Engine& engine, const Domain& domain, size_t* search_effort,
                                    absl::FunctionRef<bool()> is_cancelled) {
   DomainLoss loss = {.nodes = static_cast<uint32_t>(domain.nodes.size()),
                      .vms = static_cast<uint32_t>(domain.vms.size())};
@@ -71,21 +55,25 @@ std::optional<DomainLoss> PlanLoss(Engine& engine, const Domain& domain,
   std::vector<ResidentVm> vms;
   for (const ResidentVm* vm : domain.vms) {
     if (vm->is_movable) {
-      transaction.Release(vm->claim, vm->holding);
       vms.push_back(*vm);
       vms.back().claim.cpu_features = {};  // it boots again
     } else {
       loss.left_over.push_back(ExplainImmovable(*vm));
     }
   }
-  std::ranges::sort(vms, std::greater(), [](const ResidentVm& vm) {
-    return std::tuple(!vm.is_stopped, UrgencyOf(vm.priority, vm.claim.demand), UINT64_MAX - vm.id);
-  });
-  const Ties ties(engine.ledger.groups(), vms);
-  for (size_t i = 0; i < vms.size(); ++i) {
-    if (is_cancelled()) return std::nullopt;
-    if (ties.closure(i).front() == i) Restart(engine, transaction, vms, ties.closure(i), loss);
-  }
+  bool was_cancelled = false;
+  std::map<uint64_t, BlockedVm> reasons;
+  const auto place = [&](absl::Span<const ResidentVm> unit, const std::vector<VmToPlace>& gang) {
+    was_cancelled = was_cancelled || is_cancelled();
+    if (was_cancelled) return true;
+    const Decision decision = PlacePreferring(engine, gang).back();
+    if (!decision.is_placed() && unit.size() == 1)
+      reasons[unit[0].id] = ExplainSearch(engine, unit[0].id, gang[0].claim, decision);
+    return decision.is_placed();
+  };
+  for (const ResidentVm& vm : PackLostVms(engine, std::move(vms), place, search_effort))
+    loss.left_over.push_back(reasons.at(vm.id));
+  if (was_cancelled) return std::nullopt;
   std::ranges::sort(loss.left_over, {}, &BlockedVm::vm);
   return loss;
 }
@@ -96,9 +84,13 @@ absl::StatusOr<std::vector<DomainLoss>> PlanFailover(Engine& engine,
                                                      absl::Span<const ResidentVm> vms,
                                                      absl::string_view label,
                                                      absl::FunctionRef<bool()> is_cancelled) {
+  // In a large and full cluster, every domain would need a search.
+  constexpr size_t kMaxSearchEffort = 65'536;
+  size_t effort = 0;
   std::vector<DomainLoss> losses;
   for (const auto& [name, domain] : FindDomains(engine.ledger.fleet(), vms, label)) {
-    std::optional<DomainLoss> loss = PlanLoss(engine, domain, is_cancelled);
+    std::optional<DomainLoss> loss =
+        PlanLoss(engine, domain, effort < kMaxSearchEffort ? &effort : nullptr, is_cancelled);
     if (!loss) return absl::CancelledError("the failover check was cancelled");
     loss->domain = name;
     losses.push_back(*std::move(loss));

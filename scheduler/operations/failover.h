@@ -15,9 +15,9 @@
 namespace blixard::scheduler {
 
 // For each value of the node label `label`, or each node if it is empty: takes those nodes out of
-// service and places their VMs elsewhere, running ones first and then by Urgency. Pinned VMs are
-// always left over, and nodes without the label are never lost. An absorbed loss is proven by a
-// placement; a better packing may exist for one that is not.
+// service and moves their VMs by PackLostVms. Pinned VMs are always left over, and nodes without
+// the label are never lost. An absorbed loss is proven by a placement; a better packing may exist
+// for one that is not.
 //
 // Returns the domains by name, or kCancelled once `is_cancelled` returns true. Changes nothing.
 absl::StatusOr<std::vector<DomainLoss>> PlanFailover(Engine& engine,

@@ -661,8 +661,8 @@ OPERATIONS_MUTANTS = [
         "kH7RecoversHostByHost",
         "a recovery ignores how later ones will be packed",
         "lifecycle/controllers:recovery.cc",
-        "if (gang[i].node == kNoNode) return {};",
-        "if (BUG || gang[i].node == kNoNode) return {};",
+        ".node = editor.controller_state().held_room.FindTarget(",
+        ".node = BUG ? kNoNode : editor.controller_state().held_room.FindTarget(",
         test = "HeldRoomTest.NodesThatAreFencedOneByOneArePackedTogether",
     ),
     _mutant(
@@ -853,8 +853,8 @@ OPERATIONS_MUTANTS = [
         "kH23HoldsNoStandby",
         "nothing is held for a VM that fits if another's node returns",
         "lifecycle/planning:forecast.cc",
-        "if (Place({vm}, Tier::kRecovery))",
-        "if (!BUG && Place({vm}, Tier::kRecovery))",
+        "if (Move({vm}, Tier::kRecovery).empty())",
+        "if (!BUG && Move({vm}, Tier::kRecovery).empty())",
         test = "HeldRoomTest.RoomIsHeldForAVmThatFitsOnlyIfAnotherReturns",
     ),
     _mutant(

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/operations/lost_vms.h"
 #include "scheduler/operations/trial.h"
 #include "scheduler/replicated/lifecycle/controllers/evacuation.h"
 #include "scheduler/replicated/lifecycle/controllers/pending_requests.h"
@@ -86,21 +87,7 @@ bool MayRestartElsewhere(const Editor& editor, const PlacedVmRecord& guest) {
   return node.fenced() || (node.silent() && guest.record.options().restart_without_fence());
 }
 
-// Books the nodes on which room is held for the VMs, if those still fit. Other nodes might leave
-// less for the VMs of nodes that are fenced later.
-std::vector<Decision> PlaceAsForecast(const Editor& editor, const std::vector<Member>& lost,
-                                      std::vector<VmToPlace> gang) {
-  for (size_t i = 0; i < gang.size(); ++i) {
-    gang[i].node =
-        editor.controller_state().held_room.FindTarget(editor.fleet(), lost[i].guest.id());
-    if (gang[i].node == kNoNode) return {};
-  }
-  std::vector<Decision> decisions = PlaceAll(editor.state().engine(), gang);
-  if (!decisions.back().is_placed()) decisions.clear();
-  return decisions;
-}
-
-// By the rules of PlanFailover: the lost VMs that affinity ties together leave their groups, and
+// By the rules of PackLostVms: the lost VMs that affinity ties together leave their groups, and
 // get nodes as a gang or else one by one. They are down, so they need not move in one step.
 MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
   Engine& engine = editor.state().engine();
@@ -113,12 +100,14 @@ MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
     const Claim claim =
         transaction.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
     transaction.Release(claim, guest.vm.holding());
-    gang.push_back({.claim = WithoutQuota(requests.Build(transaction.arena(), claim, guest))});
+    // Other nodes than the held ones might leave less for the VMs of nodes that are fenced later.
+    gang.push_back(
+        {.claim = WithoutQuota(requests.Build(transaction.arena(), claim, guest)),
+         .node = editor.controller_state().held_room.FindTarget(editor.fleet(), guest.id())});
   }
-  std::vector<Decision> decisions = PlaceAsForecast(editor, lost, gang);
-  if (decisions.empty() && gang.size() > 1) decisions = PlaceAll(engine, gang);
-  if (decisions.empty() || !decisions.back().is_placed())
-    decisions = {PlanPlacement(engine, transaction, gang[0])};
+  std::vector<Decision> decisions = PlacePreferring(engine, gang);
+  if (!decisions.back().is_placed() && gang.size() > 1)
+    decisions = PlacePreferring(engine, {gang[0]});
   if (!decisions[0].is_placed()) {
     MoveGroup none =
         NoNodeFits(editor, lost[0].guest, ExplainSearch(engine, 0, gang[0].claim, decisions[0]));

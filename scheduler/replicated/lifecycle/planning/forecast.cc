@@ -3,15 +3,14 @@
 #include <algorithm>
 #include <deque>
 #include <functional>
-#include <map>
 #include <set>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "scheduler/operations/lost_vms.h"
 #include "scheduler/operations/ties.h"
 #include "scheduler/operations/trial.h"
-#include "scheduler/planners/gang.h"
 #include "scheduler/planners/place.h"
 #include "scheduler/replicated/lifecycle/editor/move_blocker.h"
 #include "scheduler/replicated/lifecycle/editor/vm_states.h"
@@ -66,11 +65,6 @@ enum class Packing : uint8_t {
   kSearched,  // that of a gang search over the lost VMs
 };
 
-// The search recurses once per VM, and rarely succeeds for more.
-constexpr size_t kMaxSearchedVms = 256;
-// Per search and not per second, so that the same state always gives the same packing.
-constexpr size_t kMaxSearchSteps = 2048;
-
 struct PlayedForecast {
   Forecast forecast;
   // The most urgent lost VM that gets no room, but fits ForecastOptions::without_node.
@@ -88,7 +82,6 @@ class Forecaster {
 
   PlayedForecast Run() {
     const std::vector<ResidentVm> lost = ListLostVms();
-    if (packing_ == Packing::kSearched && !SearchPacking(lost)) return {};
     std::vector<ResidentVm> left_over;
     {
       Transaction moves(engine_.journal);
@@ -101,9 +94,10 @@ class Forecaster {
     }
     for (const ResidentVm& vm : left_over) {
       Transaction alone(engine_.journal);
-      if (Place({vm}, Tier::kRecovery)) forecast_.vms.back().is_standby = true;
+      if (Move({vm}, Tier::kRecovery).empty()) forecast_.vms.back().is_standby = true;
     }
     forecast_.has_drains = options_.has_drains;
+    held_.effort += effort_;
     return {std::move(forecast_), std::move(stranded_)};
   }
 
@@ -113,32 +107,6 @@ class Forecaster {
     std::vector<Decision> decisions{};
     MemoryFit memory_fit = MemoryFit::kInFull;
   };
-
-  // Looks for nodes for all of the VMs that fit alone, at their full memory.
-  bool SearchPacking(const std::vector<ResidentVm>& lost) {
-    if (lost.size() > kMaxSearchedVms) return false;
-    Transaction search(engine_.journal);
-    for (const ResidentVm& vm : lost) search.Release(vm.claim, vm.holding);
-    std::vector<uint64_t> ids;
-    std::vector<VmToPlace> gang;
-    for (const ResidentVm& vm : lost) {
-      VmToPlace member = {.claim = WithoutQuota(vm.claim)};
-      member.claim.load[1] = 0;
-      if (AwaitsMemorySamples(engine_)) member.claim.needs_samples = false;
-      Transaction alone(engine_.journal);
-      if (!PlanPlacement(engine_, alone, member).is_placed()) continue;
-      ids.push_back(vm.id);
-      gang.push_back(member);
-    }
-    if (gang.empty()) return false;
-    size_t steps = 0;
-    const GangPlan plan =
-        PlanGang(engine_, search, gang, gang.size(), [&] { return ++steps > kMaxSearchSteps; });
-    held_.effort += steps / 2;  // it asks about twice per placement
-    for (size_t i = 0; i < plan.decisions.size(); ++i)
-      searched_[ids[i]] = plan.decisions[i].holding.node;
-    return plan.end == GangPlan::End::kPlaced;
-  }
 
   void FindStranded(const std::vector<ResidentVm>& left_over) {
     const NodeId node = options_.without_node;
@@ -177,8 +145,7 @@ class Forecaster {
       nodes.emplace_back(lapse, node);
       forecast_.expires = std::min(forecast_.expires, lapse);
     }
-    held_.effort +=
-        (editor_.index().operations_by_node.size() + editor_.index().silent.size()) / 16;
+    effort_ += (editor_.index().operations_by_node.size() + editor_.index().silent.size()) / 16;
     std::ranges::sort(nodes);
     std::vector<ResidentVm> vms;
     for (const auto& [lapse, node] : nodes) List(node, PlacementReason::kRecovery, vms);
@@ -217,12 +184,12 @@ class Forecaster {
     }
     SetCordoned(next, true);
     forecast_.next_drain = next;
-    Move(std::move(vms), Tier::kDrain);
+    Move(vms, Tier::kDrain);
     for (size_t row = 0; row < fleet.rows(); ++row) {
       if (fleet.room(row).is_node() && !fleet.room(row).cordoned)
         forecast_.free_after_drain = Max(forecast_.free_after_drain, AvailableAmounts(fleet, row));
     }
-    held_.effort += fleet.rows() / 256;
+    effort_ += fleet.rows() / 256;
   }
 
   bool IsRunning(uint64_t id, stored::Operation::Kind kind) const {
@@ -234,9 +201,9 @@ class Forecaster {
   void List(NodeId node, PlacementReason reason, std::vector<ResidentVm>& vms) {
     if (guests_.size() >= kMaxForecastVms || !forecast_.sources.insert(node).second) return;
     const bool is_recovery = reason == PlacementReason::kRecovery;
-    ++held_.effort;
+    ++effort_;
     for (PlacedVmRecord& each : editor_.VmsOn(node)) {
-      ++held_.effort;
+      ++effort_;
       const stored::VmRecord& record = each.record;
       const bool will_run =
           is_recovery ? RunsAfterFence(record)
@@ -268,38 +235,29 @@ class Forecaster {
     return trial_.Resolve(spec.For(guest.record.tenant(), guest.vm.until)).value();
   }
 
-  // In the order of the agenda, and tied VMs together if possible. Returns those that fit nowhere.
-  std::vector<ResidentVm> Move(std::vector<ResidentVm> vms, Tier tier) {
-    std::ranges::sort(vms, std::greater(), [](const ResidentVm& vm) {
-      return std::tuple(UrgencyOf(vm.priority, vm.claim.demand), UINT64_MAX - vm.id);
-    });
-    const Ties ties(engine_.ledger.groups(), vms);
-    std::vector<ResidentVm> left_over;
-    for (size_t i = 0; i < vms.size(); ++i) {
-      if (ties.closure(i).front() != i) continue;
-      std::vector<ResidentVm> unit;
-      for (const uint32_t member : ties.closure(i)) unit.push_back(vms[member]);
-      if (Place(unit, tier)) continue;
-      for (const ResidentVm& vm : unit) {
-        if (unit.size() == 1 || !Place({vm}, tier)) left_over.push_back(vm);
-      }
-    }
+  // Returns the VMs that fit nowhere.
+  std::vector<ResidentVm> Move(const std::vector<ResidentVm>& vms, Tier tier) {
+    const bool searches = packing_ == Packing::kSearched && tier == Tier::kRecovery;
+    const auto earlier = std::ssize(forecast_.vms);
+    const auto place = [&](absl::Span<const ResidentVm> unit, std::vector<VmToPlace> gang) {
+      return Place(unit, std::move(gang), tier);
+    };
+    std::vector<ResidentVm> left_over =
+        PackLostVms(engine_, vms, place, searches ? &effort_ : nullptr);
+    // Only the last packing counts.
+    forecast_.vms.erase(forecast_.vms.begin() + earlier,
+                        forecast_.vms.end() - (std::ssize(vms) - std::ssize(left_over)));
     forecast_.is_short |= !left_over.empty();
     return left_over;
   }
 
-  // Moves all of the VMs or none.
-  bool Place(absl::Span<const ResidentVm> unit, Tier tier) {
+  bool Place(absl::Span<const ResidentVm> unit, std::vector<VmToPlace> gang, Tier tier) {
     if (budget_.IsExhausted()) return false;
-    Transaction move(engine_.journal);
-    std::vector<VmToPlace> gang;
-    for (const ResidentVm& vm : unit) {
-      move.Release(vm.claim, vm.holding);
-      gang.push_back({.claim = WithoutQuota(vm.claim)});
-    }
+    for (size_t i = 0; i < unit.size() && packing_ == Packing::kKept; ++i)
+      gang[i].node = held_.FindTarget(editor_.fleet(), unit[i].id);
     const auto [decisions, memory_fit] = tier == Tier::kRecovery && HasMemoryLimit(engine_)
                                              ? PlaceUnderMemoryLimit(unit, std::move(gang))
-                                             : Targets{PlaceGang(unit, gang)};
+                                             : Targets{PlacePreferring(engine_, gang)};
     forecast_.is_short |= memory_fit != MemoryFit::kInFull;
     if (!decisions.back().is_placed()) return false;
     for (size_t i = 0; i < unit.size(); ++i) {
@@ -314,30 +272,13 @@ class Forecaster {
            .memory_fit = memory_fit,
            .is_displaced = unit[i].holding.node != forecast_.next_drain});
     }
-    move.Commit();
     return true;
-  }
-
-  NodeId FindFirstChoice(uint64_t vm) const {
-    if (packing_ == Packing::kKept) return held_.FindTarget(editor_.fleet(), vm);
-    const auto found = searched_.find(vm);
-    return found == searched_.end() ? kNoNode : found->second;
-  }
-
-  std::vector<Decision> PlaceGang(absl::Span<const ResidentVm> unit,
-                                  const std::vector<VmToPlace>& gang) {
-    if (packing_ == Packing::kFresh) return PlaceAll(engine_, gang);
-    std::vector<VmToPlace> kept = gang;
-    for (size_t i = 0; i < unit.size(); ++i) kept[i].node = FindFirstChoice(unit[i].id);
-    std::vector<Decision> decisions = PlaceAll(engine_, kept);
-    if (decisions.back().is_placed() || kept[0].node == kNoNode) return decisions;
-    return PlaceAll(engine_, gang);
   }
 
   Targets PlaceUnderMemoryLimit(absl::Span<const ResidentVm> unit, std::vector<VmToPlace> gang) {
     std::vector<Decision> decisions;
     const auto fits = [&] {
-      decisions = PlaceGang(unit, gang);
+      decisions = PlacePreferring(engine_, gang);
       return decisions.back().is_placed();
     };
     bool has_samples = false;
@@ -359,7 +300,7 @@ class Forecaster {
     }
     // Unlike with LiftMemoryLimit, the bookings must outlast the exemption.
     engine_.policy_state.limits_memory = false;
-    decisions = PlaceGang(unit, gang);
+    decisions = PlacePreferring(engine_, gang);
     engine_.policy_state.limits_memory = true;
     return {decisions, MemoryFit::kByBookings};
   }
@@ -400,7 +341,7 @@ class Forecaster {
   std::deque<DecodedVm> specs_;
   Transaction trial_{engine_.journal};
   std::set<uint64_t> nominated_;
-  std::map<uint64_t, NodeId> searched_;  // by VM
+  size_t effort_ = 0;
   Forecast forecast_;
   std::optional<PlacedVmRecord> stranded_;
 };

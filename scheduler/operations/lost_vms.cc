@@ -1,0 +1,105 @@
+#include "scheduler/operations/lost_vms.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "scheduler/operations/amounts.h"
+#include "scheduler/operations/ties.h"
+#include "scheduler/operations/trial.h"
+#include "scheduler/planners/gang.h"
+#include "scheduler/search/memory_limit.h"
+
+namespace blixard::scheduler {
+namespace {
+
+// The search recurses once per VM, and rarely succeeds for more.
+constexpr size_t kMaxSearchedVms = 256;
+// Per search and not per second, so that the same state always gives the same packing.
+constexpr size_t kMaxSearchSteps = 2048;
+
+using NodesByVm = std::map<uint64_t, NodeId>;
+
+// Looks for nodes for all running VMs that fit alone, at their full memory. Empty if it fails.
+NodesByVm SearchPacking(Engine& engine, absl::Span<const ResidentVm> vms, size_t& effort) {
+  Transaction search(engine.journal);
+  for (const ResidentVm& vm : vms) search.Release(vm.claim, vm.holding);
+  std::vector<uint64_t> ids;
+  std::vector<VmToPlace> gang;
+  for (const ResidentVm& vm : vms) {
+    VmToPlace member = {.claim = WithoutQuota(vm.claim)};
+    member.claim.load[1] = 0;
+    if (AwaitsMemorySamples(engine)) member.claim.needs_samples = false;
+    Transaction alone(engine.journal);
+    if (vm.is_stopped || !PlanPlacement(engine, alone, member).is_placed()) continue;
+    ids.push_back(vm.id);
+    gang.push_back(member);
+  }
+  effort += vms.size();
+  if (gang.empty()) return {};
+  size_t steps = 0;
+  const GangPlan plan =
+      PlanGang(engine, search, gang, gang.size(), [&] { return ++steps > kMaxSearchSteps; });
+  effort += steps / 2;  // it asks about twice per placement
+  NodesByVm nodes;
+  for (size_t i = 0; i < plan.decisions.size(); ++i) nodes[ids[i]] = plan.decisions[i].holding.node;
+  return nodes;
+}
+
+std::vector<ResidentVm> PackInOrder(Engine& engine, absl::Span<const ResidentVm> vms,
+                                    const NodesByVm& nodes, PlaceUnit place) {
+  const Ties ties(engine.ledger.groups(), vms);
+  std::vector<ResidentVm> left_over;
+  for (size_t first = 0; first < vms.size(); ++first) {
+    if (ties.closure(first).front() != first) continue;
+    Transaction move(engine.journal);
+    std::vector<ResidentVm> unit;
+    std::vector<VmToPlace> gang;
+    for (const uint32_t member : ties.closure(first)) {
+      const ResidentVm& vm = unit.emplace_back(vms[member]);
+      move.Release(vm.claim, vm.holding);
+      gang.push_back({.claim = WithoutQuota(vm.claim),
+                      .node = nodes.contains(vm.id) ? nodes.at(vm.id) : kNoNode});
+    }
+    const size_t earlier = left_over.size();
+    const bool is_together = unit.size() > 1 && place(unit, gang);
+    for (size_t i = 0; i < unit.size() && !is_together; ++i) {
+      if (!place({unit[i]}, {gang[i]})) left_over.push_back(unit[i]);
+    }
+    if (left_over.size() - earlier == unit.size()) continue;
+    for (const ResidentVm& vm : absl::MakeSpan(left_over).subspan(earlier))
+      move.Allocate(vm.claim, vm.holding);
+    move.Commit();
+  }
+  return left_over;
+}
+
+}  // namespace
+
+std::vector<ResidentVm> PackLostVms(Engine& engine, std::vector<ResidentVm> vms, PlaceUnit place,
+                                    size_t* search_effort) {
+  std::ranges::sort(vms, std::greater(), [](const ResidentVm& vm) {
+    return std::tuple(!vm.is_stopped, UrgencyOf(vm.priority, vm.claim.demand), UINT64_MAX - vm.id);
+  });
+  {
+    Transaction greedy(engine.journal);
+    std::vector<ResidentVm> left_over = PackInOrder(engine, vms, {}, place);
+    if (search_effort == nullptr || vms.size() > kMaxSearchedVms ||
+        std::ranges::all_of(left_over, &ResidentVm::is_stopped)) {
+      greedy.Commit();
+      return left_over;
+    }
+  }
+  return PackInOrder(engine, vms, SearchPacking(engine, vms, *search_effort), place);
+}
+
+std::vector<Decision> PlacePreferring(Engine& engine, std::vector<VmToPlace> gang) {
+  std::vector<Decision> decisions = PlaceAll(engine, gang);
+  bool names_node = false;
+  for (VmToPlace& vm : gang) names_node |= std::exchange(vm.node, kNoNode) != kNoNode;
+  return decisions.back().is_placed() || !names_node ? decisions : PlaceAll(engine, gang);
+}
+
+}  // namespace blixard::scheduler
