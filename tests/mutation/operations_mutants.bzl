@@ -645,8 +645,8 @@ OPERATIONS_MUTANTS = [
         "kH5HoldsAgainstOperator",
         "held room stops an operator's migration",
         "lifecycle/planning:request_builder.cc",
-        "if (reason == PlacementReason::kMigrate)",
-        "if (!BUG && reason == PlacementReason::kMigrate)",
+        "TierOf(claim.reason,",
+        "TierOf(BUG && claim.reason == PlacementReason::kMigrate ? PlacementReason::kCreate : claim.reason,",
         test = "HeldRoomTest.HoldMovesAsideForAVmThatNamesItsNode",
     ),
     _mutant(

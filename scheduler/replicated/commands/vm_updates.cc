@@ -164,8 +164,8 @@ Result Resize(Editor& editor, const DecodedVm& after, bool runs_on_agent, KnownV
   if (!decision.is_placed()) return {.code = lifecycle::CodeOf(decision.verdict)};
   // A forecast for the VM's own node would still read its old size.
   if (!was_overdrawn && held.IsOverdrawn(editor.fleet(), vm.node) &&
-      (held.validity != lifecycle::HeldRoom::Validity::kCurrent ||
-       held.forecast().sources.contains(vm.node) || !lifecycle::CanDisplaceHolds(editor))) {
+      (!held.is_current() || held.forecast().sources.contains(vm.node) ||
+       !lifecycle::CanDisplaceHolds(editor))) {
     Refusal refusal = {.nodes = 1};
     refusal.reasons[static_cast<size_t>(Misfit::kFilter)] = 1;
     refusal.filters = {{.name = std::string(lifecycle::kHeldRoomRule), .nodes = 1}};

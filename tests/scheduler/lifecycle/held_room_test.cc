@@ -206,7 +206,7 @@ TEST_F(HeldRoomTest, RecoveryThatIsTooLargeToSearchNeedsNoForecast) {
       Reconcile(editor);
       return Result{};
     });
-    EXPECT_EQ(editor.controller_state().held_room.effort > 0, node == "a");
+    EXPECT_EQ(!editor.controller_state().held_room.is_void(), node == "a");
   }
 }
 

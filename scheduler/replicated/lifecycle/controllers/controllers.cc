@@ -143,7 +143,7 @@ void Controllers::RefreshPlugins() {
 
 void Controllers::WakeAll() {
   if (!is_up_to_date()) return;
-  controller_state_->OutdateHeldRoom();
+  controller_state_->OnRulesChange();
   controller_state_->agenda.WakeAll();
   controller_state_->queue.WakeAll();
 }
@@ -169,7 +169,7 @@ bool Controllers::HasBacklog(raft::LogTime now) const {
   return controller_state_->agenda.HasWork(now.value) || controller_state_->queue.HasAwake() ||
          FindExpiredRequest(index, *controller_state_, now.value) != 0 ||
          (!IsIdle() && (controller_state_->HasOverdueAgent(now.value) ||
-                        controller_state_->held_room.expires <= now.value));
+                        controller_state_->held_room.HasExpired(now.value)));
 }
 
 void Reconcile(Editor& editor, Tier last) {
@@ -179,8 +179,8 @@ void Reconcile(Editor& editor, Tier last) {
   const std::vector<NodeId> hidden = HideNewNodes(editor);
   controller_state.BeginRound();
   // Measured memory changes without a request, and only a hold that exists can outlast a spike.
-  if (controller_state.held_room.validity == HeldRoom::Validity::kVoid &&
-      !editor.index().silent.empty() && HasMemoryLimit(editor.state().engine()))
+  if (controller_state.held_room.is_void() && !editor.index().silent.empty() &&
+      HasMemoryLimit(editor.state().engine()))
     UpdateHeldRoom(editor, Tier::kRecovery);
   const WorkBudget budget(editor.state().engine());
   const uint64_t before = controller_state.unmet_demands();

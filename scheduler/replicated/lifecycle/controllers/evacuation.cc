@@ -15,9 +15,9 @@ namespace blixard::scheduler::lifecycle {
 namespace {
 
 Task TaskOf(const Editor& editor, uint64_t operation, const PlacedVmRecord& guest) {
-  Tier tier = ShouldRun(guest.record) ? Tier::kRecovery : Tier::kStoppedRecovery;
-  if (editor.table().operation(operation).kind() == stored::Operation::DRAIN) tier = Tier::kDrain;
-  return {.tier = tier,
+  const bool is_drain = editor.table().operation(operation).kind() == stored::Operation::DRAIN;
+  return {.tier = TierOf(is_drain ? PlacementReason::kDrain : PlacementReason::kRecovery,
+                         ShouldRun(guest.record)),
           .urgency = UrgencyOf(guest.record.options().priority(), ClaimOf(editor, guest).demand),
           .id = guest.id(),
           .operation = operation};

@@ -269,7 +269,6 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmReco
   MoveGroup move_group = PlanRecovery(editor, guest);
   if (!move_group.blocker) Restart(editor, id, move_group, counted_vm);
   if (!move_group.misfit) return move_group.blocker;
-  if (nomination != 0) editor.controller_state().OutdateHeldRoom();  // the forecast left it out
   const bool is_urgent = ShouldRun(guest.record);
   if (is_urgent && RestartInReservation(editor, id, guest, counted_vm)) return std::nullopt;
   // No VM is stopped for a shortage that may pass.

@@ -20,6 +20,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/hash/hash.h"
 #include "absl/strings/string_view.h"
+#include "scheduler/model/vm_identity.h"
 #include "scheduler/operations/amounts.h"
 #include "scheduler/replicated/lifecycle/editor/released_capacity.h"
 
@@ -38,6 +39,15 @@ enum class Tier : uint8_t {
   kRebalance,
   kStatus,  // sums up the VMs of a drain or recovery
 };
+
+// The tier of a VM's task, and through RankOf the rank of its placement request. A failed VM's
+// request counts as a recovery.
+constexpr Tier TierOf(PlacementReason reason, bool should_run) {
+  if (reason == PlacementReason::kMigrate) return Tier::kOperation;
+  if (reason == PlacementReason::kDrain) return Tier::kDrain;
+  if (reason != PlacementReason::kRecovery) return Tier::kQueue;
+  return should_run ? Tier::kRecovery : Tier::kStoppedRecovery;
+}
 
 struct Task {
   Tier tier = Tier::kOperation;

@@ -21,7 +21,7 @@ auto AvailabilityOf(const stored::NodeRecord& node) {
                     node.fenced_automatically(), node.fenced_incarnation(), ProblemOf(node));
 }
 
-Tier TierOf(stored::Operation::Kind kind) {
+Tier TierOfOperation(stored::Operation::Kind kind) {
   if (kind == stored::Operation::RESERVE) return Tier::kReservation;
   return kind == stored::Operation::REBALANCE ? Tier::kRebalance : Tier::kOperation;
 }
@@ -47,10 +47,7 @@ void ControllerState::OnVmChange(const KnownVm& vm) {
 }
 
 void ControllerState::OnRelease(NodeId node) {
-  if (const Forecast& forecast = held_room.forecast();
-      (forecast.is_short || forecast.next_drain != kNoNode || !held_room.verdicts.empty() ||
-       held_room.HoldsMeasuredMemory(node)) &&
-      !IsUnavailable(state_.lifecycle().node(node)))
+  if (held_room.DependsOnRelease(node) && !IsUnavailable(state_.lifecycle().node(node)))
     OutdateHeldRoom();
   queue.OnRelease();
   OnPoolRelease();
@@ -108,10 +105,7 @@ void ControllerState::OnSourceChange(NodeId node) {
 
 void ControllerState::OnBooking(NodeId node) {
   if (held_room.forecast().sources.empty()) return;
-  if (node == held_room.forecast().next_drain || !held_room.verdicts.empty() ||
-      (held_room.validity == HeldRoom::Validity::kCurrent &&
-       held_room.IsOverdrawn(state_.ledger().fleet(), node)))
-    OutdateHeldRoom();
+  if (held_room.DependsOnBooking(state_.ledger().fleet(), node)) OutdateHeldRoom();
 }
 
 // New work must have its room before the next request runs.
@@ -129,16 +123,10 @@ void ControllerState::OnOperationChange(const stored::Operation& before,
 }
 
 void ControllerState::OutdateHeldRoom(HeldRoom::Validity validity) {
-  if (held_room.expires <= state_.time().value) {
-    held_room.expires = UINT64_MAX;
-    validity = HeldRoom::Validity::kVoid;
-  }
   // A rollout's own step outdates the forecast that it then waits on.
   agenda.Notify(kHeldRoomTopic);
   // Other work that has asked since has either replaced the forecast or set its expiry.
-  if (validity <= held_room.validity) return;
-  held_room.validity = validity;
-  if (held_room.rows().empty()) return;
+  if (!held_room.Outdate(validity, state_.time().value) || held_room.rows().empty()) return;
   queue.OnRelease();
   if (held_room.Outranks(RankOf(Tier::kDrain)))
     agenda.OfferCapacity(released, [](const Shape&) { return true; });
@@ -226,6 +214,9 @@ void ControllerState::OnRecordChange(const stored::Record& before, const stored:
           hold.kind() == stored::Hold::MIGRATION || hold.kind() == stored::Hold::NOMINATION) {
         if (!before.has_hold()) OnDeparture(hold.vm(), NodeId{hold.node()});
       }
+      // The forecast leaves out a lost VM while it is preempting.
+      if (before.hold().kind() == stored::Hold::NOMINATION && before.hold().vm() != 0)
+        OutdateHeldRoom();
       if (after.has_hold()) OnBooking(NodeId{after.hold().node()});
       if (IsBooked(before.hold())) OnRelease(NodeId{before.hold().node()});
       return OnHoldChange(either.hold());
@@ -295,7 +286,7 @@ void ControllerState::ForgetOverdueAgents() {
 }
 
 void ControllerState::WakeOperation(uint64_t id) {
-  agenda.Wake({.tier = TierOf(state_.lifecycle().operation(id).kind()), .operation = id});
+  agenda.Wake({.tier = TierOfOperation(state_.lifecycle().operation(id).kind()), .operation = id});
 }
 
 // A preemptor with a nomination waits for its own victims, and a request from a backup for the
@@ -327,7 +318,7 @@ void ControllerState::CountFailedRetries(uint64_t count) {
 void ControllerState::BeginRound() {
   has_mass_failure_.reset();
   agenda.WakeDue(state_.time().value);
-  if (held_room.expires <= state_.time().value) OutdateHeldRoom();
+  ExpireHeldRoom();
   if (!HasEvents()) return;
   released.Measure(state_.ledger().fleet());
   if (has_new_capacity_ || has_new_victims_) {

@@ -82,8 +82,11 @@ class ControllerState {
   void OnDeparture(uint64_t vm, NodeId target);
   // For a change of the node's VMs that a forecast has not foreseen.
   void OnSourceChange(NodeId node);
-  // Also wakes what may be waiting for the held room.
-  void OutdateHeldRoom(HeldRoom::Validity validity = HeldRoom::Validity::kStale);
+  // For a change that may affect any placement: of a definition, a plug-in or the measured load.
+  void OnRulesChange() { OutdateHeldRoom(); }
+  void ExpireHeldRoom() {
+    if (held_room.HasExpired(state_.time().value)) OutdateHeldRoom();
+  }
 
   // Until its agent has reported, a new node looks like one that an owner manages, and like one
   // without guests. The controllers leave it alone until then, or for a few seconds.
@@ -155,6 +158,8 @@ class ControllerState {
   void OnDisksChange(uint64_t vm, const stored::Disks& before, const stored::Disks& after);
   void OnHoldChange(const stored::Hold& hold);
   void OnBooking(NodeId node);
+  // Also wakes what may be waiting for the held room.
+  void OutdateHeldRoom(HeldRoom::Validity validity = HeldRoom::Validity::kStale);
   void OnOperationChange(const stored::Operation& before, const stored::Operation& after);
 
   const PlannedState& state_;

@@ -85,7 +85,7 @@ stored::Definition& Editor::LogDefinition(stored::Definition::Kind kind, absl::s
   SetText(name, record.mutable_name());
   SetText(value, record.mutable_value());
   controller_state().queue.OnConfigurationChange();
-  controller_state().OutdateHeldRoom();
+  controller_state().OnRulesChange();
   if (kind == stored::Definition::GROUP) controller_state().OnGroupChange(name);
   return record;
 }

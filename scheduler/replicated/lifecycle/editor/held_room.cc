@@ -55,9 +55,9 @@ void ExcludeDomainOf(const GroupTable::RuleView& rule, size_t row, std::vector<u
 
 void HeldRoom::Replace(Forecast forecast) {
   forecast_ = std::move(forecast);
-  validity = Validity::kCurrent;
-  expires = forecast_.expires;
-  verdicts.clear();
+  validity_ = Validity::kCurrent;
+  expires_ = forecast_.expires;
+  verdicts_.clear();
   by_vm_.clear();
   by_row_.clear();
   by_group_.clear();
@@ -81,6 +81,25 @@ void HeldRoom::Replace(Forecast forecast) {
   if (forecast_.next_drain == kNoNode) return;
   Exclude(rows_, Fleet::RowOf(forecast_.next_drain));
   ranks_.insert(RankOf(Tier::kDrain));
+}
+
+bool HeldRoom::MayForecast(uint64_t now) {
+  if (std::exchange(effort_time_, now) != now) effort_ = 0;
+  if (effort_ >= kMaxForecastVms) expires_ = std::min(expires_, now + 1);
+  return effort_ < kMaxForecastVms;
+}
+
+std::optional<Blocker> HeldRoom::FindVerdict(NodeId node,
+                                             absl::FunctionRef<std::optional<Blocker>()> compute) {
+  return verdicts_.contains(node) ? verdicts_[node] : verdicts_[node] = compute();
+}
+
+bool HeldRoom::Outdate(Validity validity, uint64_t now) {
+  if (HasExpired(now)) {
+    expires_ = UINT64_MAX;
+    validity = Validity::kVoid;
+  }
+  return std::exchange(validity_, std::max(validity_, validity)) < validity;
 }
 
 bool HeldRoom::Consume(uint64_t vm, NodeId target) {
@@ -124,7 +143,14 @@ bool HeldRoom::IsOverdrawn(const Fleet& fleet, NodeId node) const {
   return !by_vm_.empty() && !fleet.room(row).cordoned && IsNeeded(fleet, row, {}, INT64_MIN);
 }
 
-bool HeldRoom::HoldsMeasuredMemory(NodeId node) const {
+bool HeldRoom::DependsOnBooking(const Fleet& fleet, NodeId node) const {
+  return node == forecast_.next_drain || !verdicts_.empty() ||
+         (is_current() && IsOverdrawn(fleet, node));
+}
+
+// A hold of measured memory depends on the memory use of the node's present VMs.
+bool HeldRoom::DependsOnRelease(NodeId node) const {
+  if (forecast_.is_short || forecast_.next_drain != kNoNode || !verdicts_.empty()) return true;
   if (by_vm_.empty()) return false;
   const auto found = by_row_.find(Fleet::RowOf(node));
   return found != by_row_.end() && std::ranges::any_of(found->second.holds, [&](size_t position) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "scheduler/operations/amounts.h"
 #include "scheduler/operations/ties.h"
@@ -60,23 +61,32 @@ struct Forecast {
   uint64_t expires = UINT64_MAX;
 };
 
-// Not thread-safe.
+// A forecast takes no further nodes once it has this many VMs that can move. The others get their
+// turn as those VMs leave.
+inline constexpr size_t kMaxForecastVms = 4096;
+
+// Planners and controllers ask it questions. Only the editor, through its ControllerState, tells it
+// of changes. Not thread-safe.
 class HeldRoom final : public HeldCapacity {
  public:
-  // A stale forecast may serve for the rest of a second, and a void one must be replaced.
-  enum class Validity : uint8_t { kCurrent, kStale, kVoid };
-
   void Replace(Forecast forecast);
-  // Ends the VM's hold. Returns whether it has gone where the forecast said.
-  bool Consume(uint64_t vm, NodeId target);
+  // A forecast that is neither current nor void may serve for the rest of a second.
+  bool is_current() const { return validity_ == Validity::kCurrent; }
+  bool is_void() const { return validity_ == Validity::kVoid; }
+  bool HasExpired(uint64_t now) const { return expires_ <= now; }
+  // Clients can outdate the forecast with every request, so the VMs that forecasts consider in a
+  // second of log time are limited. After a refusal, the forecast expires with that second.
+  bool MayForecast(uint64_t now);
+  void Charge(size_t vms) { effort_ += vms; }
+  // Why the node must stay in service. Calls `compute` once per node and forecast.
+  std::optional<Blocker> FindVerdict(NodeId node,
+                                     absl::FunctionRef<std::optional<Blocker>()> compute);
 
   bool IsNeeded(const Fleet& fleet, size_t row, const Demand& demand, int64_t rank) const override;
   std::array<int64_t, 2> displaced() const override { return displaced_; }
   // Whether the node no longer has what is held on it.
   bool IsOverdrawn(const Fleet& fleet, NodeId node) const;
-  // Whether a hold on the node depends on the memory use of the node's present VMs.
-  bool HoldsMeasuredMemory(NodeId node) const;
-  bool HasMemberOf(const GroupTable& groups, absl::string_view group) const;
+
   // The rows on which a VM of that rank would, by anti-affinity, keep a held VM from its target.
   // Allocates only if there are any.
   std::vector<uint64_t> FindHeldDomains(const GroupTable& groups, const Claim& claim,
@@ -87,14 +97,9 @@ class HeldRoom final : public HeldCapacity {
   const Forecast& forecast() const { return forecast_; }       // with the consumed holds
   const std::vector<uint64_t>& rows() const { return rows_; }  // a bitmap
 
-  Validity validity = Validity::kVoid;
-  uint64_t expires = UINT64_MAX;
-  // The VMs that forecasts have considered in one second of log time.
-  uint64_t effort_time = 0;
-  size_t effort = 0;
-  std::map<NodeId, std::optional<Blocker>> verdicts;  // of CheckRoomToTakeDown, until Replace
-
  private:
+  friend class ControllerState;
+  enum class Validity : uint8_t { kCurrent, kStale, kVoid };
   struct Row {
     std::vector<size_t> holds{};
     // `total` alone decides for ranks below `summed_rank`, which saves a pass over the holds.
@@ -102,9 +107,22 @@ class HeldRoom final : public HeldCapacity {
     int64_t summed_rank = INT64_MAX;
   };
 
+  // Returns whether the validity has fallen. An expired forecast becomes void.
+  bool Outdate(Validity validity, uint64_t now);
+  // Ends the VM's hold. Returns whether it has gone where the forecast said.
+  bool Consume(uint64_t vm, NodeId target);
+  // Whether such a change on the node, or in the group, may change the forecast.
+  bool DependsOnRelease(NodeId node) const;
+  bool DependsOnBooking(const Fleet& fleet, NodeId node) const;
+  bool HasMemberOf(const GroupTable& groups, absl::string_view group) const;
   void CountDisplaced(const Forecast::Vm& vm, int64_t sign);
 
   Forecast forecast_;
+  Validity validity_ = Validity::kVoid;
+  uint64_t expires_ = UINT64_MAX;
+  uint64_t effort_time_ = 0;
+  size_t effort_ = 0;
+  std::map<NodeId, std::optional<Blocker>> verdicts_;
   // Positions in the forecast.
   absl::flat_hash_map<uint64_t, size_t> by_vm_;
   absl::flat_hash_map<size_t, Row> by_row_;

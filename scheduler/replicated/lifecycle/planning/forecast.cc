@@ -97,7 +97,7 @@ class Forecaster {
       if (Move({vm}, Tier::kRecovery).empty()) forecast_.vms.back().is_standby = true;
     }
     forecast_.has_drains = options_.has_drains;
-    held_.effort += effort_;
+    held_.Charge(effort_);
     return {std::move(forecast_), std::move(stranded_)};
   }
 

@@ -12,10 +12,6 @@
 
 namespace blixard::scheduler::lifecycle {
 
-// A forecast takes no further nodes once it has this many VMs that can move. The others get their
-// turn as those VMs leave.
-inline constexpr size_t kMaxForecastVms = 4096;
-
 // A mass failure can end without an event, when fences stop being recent.
 inline constexpr uint64_t kMassFailureRecheckSeconds = 60;
 
@@ -26,7 +22,7 @@ struct ForecastOptions {
   NodeId with_node = kNoNode;
 };
 
-// Both change nothing but HeldRoom::effort.
+// Both change nothing, apart from HeldRoom::Charge.
 Forecast ComputeForecast(const Editor& editor, const ForecastOptions& options);
 // A VM of a failed node that must go to `node`, cordoned or not, or else it or another such VM gets
 // no room, or less certain memory. Work that spares the held room does not make a node needed, so a

@@ -66,15 +66,6 @@ bool HasUnsizedDisks(const Fleet& fleet, const VmRef& vm, const Claim& claim) {
          !(vm.spec != nullptr && vm.spec->local_disks);
 }
 
-// A VM's place in the order of work. Restarts of failed VMs rank as recoveries.
-int64_t RankOfRequest(PlacementReason reason, const VmRef& vm) {
-  if (reason == PlacementReason::kMigrate) return RankOf(Tier::kOperation);
-  if (reason == PlacementReason::kDrain) return RankOf(Tier::kDrain);
-  if (reason != PlacementReason::kRecovery) return RankOf(Tier::kQueue);
-  return RankOf(ShouldRun(*vm.record) ? Tier::kRecovery : Tier::kStoppedRecovery,
-                vm.record->options().priority());
-}
-
 // Names a node with that lack, or if it is empty, an unhealthy one. Empty if there is none.
 std::string DescribeUnfitNode(const Editor& editor, absl::string_view lack, const VmRef& vm) {
   if (lack.empty() && editor.index().unhealthy.empty()) return "";
@@ -190,7 +181,8 @@ void RequestBuilder::FollowMigratingGroups(Claim& claim) {
 
 void RequestBuilder::SpareHeldRoom(const VmRef& vm, Claim& claim) {
   const HeldRoom& held = editor_.controller_state().held_room;
-  const int64_t rank = RankOfRequest(claim.reason, vm);
+  const stored::VmRecord& record = vm.record ? *vm.record : stored::VmRecord::default_instance();
+  const int64_t rank = RankOf(TierOf(claim.reason, ShouldRun(record)), record.options().priority());
   if (purpose_.ignores_held_room || !held.Outranks(rank)) return;
   Exclusion rule = {.name = kHeldRoomRule, .rows = &held.rows(), .held = &held, .rank = rank};
   const std::vector<uint64_t> domains =

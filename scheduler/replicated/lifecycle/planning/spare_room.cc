@@ -13,15 +13,6 @@
 namespace blixard::scheduler::lifecycle {
 namespace {
 
-// Clients can outdate the forecast with every request, so its cost per second is limited.
-bool MayForecast(const Editor& editor) {
-  HeldRoom& held = editor.controller_state().held_room;
-  if (std::exchange(held.effort_time, editor.now()) != editor.now()) held.effort = 0;
-  if (held.effort < kMaxForecastVms) return true;
-  held.expires = std::min(held.expires, editor.now() + 1);
-  return false;
-}
-
 // Whether a forecast may find a better packing for the VMs of fenced nodes than the agenda does.
 // It searches only among a few hundred, and each fence or deletion would play a larger one again.
 bool IsRecoverySearchable(const Editor& editor) {
@@ -60,13 +51,11 @@ bool MayHoldRoom(const LifecycleTable& table) {
 }
 
 void UpdateHeldRoom(const Editor& editor, Tier tier) {
-  using Validity = HeldRoom::Validity;
-  ControllerState& controller_state = editor.controller_state();
-  HeldRoom& held = controller_state.held_room;
-  if (held.expires <= editor.now()) controller_state.OutdateHeldRoom();
+  editor.controller_state().ExpireHeldRoom();
+  HeldRoom& held = editor.controller_state().held_room;
   const bool needs_drains = tier > Tier::kDrain;
   const bool is_complete = held.forecast().has_drains || !needs_drains;
-  if (held.validity == Validity::kCurrent && is_complete) return;
+  if (held.is_current() && is_complete) return;
   if (!MayHoldRoom(editor.table())) return held.Replace({.has_drains = true});
   // The agenda itself orders the VMs of fenced nodes, and those of drains, unless some wait for
   // samples.
@@ -75,13 +64,13 @@ void UpdateHeldRoom(const Editor& editor, Tier tier) {
                                 (tier == Tier::kDrain && !editor.index().fenced.empty());
   if (!may_be_outranked && !held.Outranks(RankOf(Tier::kDrain)) && !IsRecoverySearchable(editor))
     return;
-  if (!MayForecast(editor) && held.validity == Validity::kStale && is_complete) return;
+  if (!held.MayForecast(editor.now()) && !held.is_void() && is_complete) return;
   held.Replace(ComputeForecast(editor, {.has_drains = needs_drains}));
 }
 
 bool CanDisplaceHolds(const Editor& editor) {
-  if (!MayForecast(editor)) return false;
-  const HeldRoom& held = editor.controller_state().held_room;
+  HeldRoom& held = editor.controller_state().held_room;
+  if (!held.MayForecast(editor.now())) return false;
   HeldRoom after;
   after.Replace(ComputeForecast(editor, {.has_drains = true}));
   return std::ranges::all_of(held.forecast().vms, [&](const Forecast::Vm& vm) {
@@ -149,14 +138,13 @@ std::optional<Blocker> CheckRoomToTakeDown(const Editor& editor, NodeId node) {
   };
   if (!held.forecast().is_short && std::ranges::none_of(held.forecast().vms, is_on_node))
     return std::nullopt;
-  const auto [verdict, is_new] = held.verdicts.try_emplace(node);
-  if (!is_new) return verdict->second;
-  if (const std::optional<PlacedVmRecord> lost = FindVmThatNeeds(editor, node)) {
-    verdict->second = WaitingFor(
-        lost->record, "its recovery, which needs the capacity of ", editor.Describe(node),
-        "; it is on ", editor.Describe(lost->vm.node), DescribeWayOut(editor, lost->vm.node));
-  }
-  return verdict->second;
+  return held.FindVerdict(node, [&]() -> std::optional<Blocker> {
+    const std::optional<PlacedVmRecord> lost = FindVmThatNeeds(editor, node);
+    if (!lost) return std::nullopt;
+    return WaitingFor(lost->record, "its recovery, which needs the capacity of ",
+                      editor.Describe(node), "; it is on ", editor.Describe(lost->vm.node),
+                      DescribeWayOut(editor, lost->vm.node));
+  });
 }
 
 }  // namespace blixard::scheduler::lifecycle
