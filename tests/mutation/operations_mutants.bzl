@@ -693,8 +693,8 @@ OPERATIONS_MUTANTS = [
         "kH11DrainHoldsNothing",
         "the queue takes the room of a drain that waits for a slot",
         "lifecycle/planning:forecast.cc",
-        "Move(ListDrainedVms(), Tier::kDrain);",
-        "if (!BUG) Move(ListDrainedVms(), Tier::kDrain);",
+        "Move(ListDrainedVms(Scope::kDrains), Tier::kDrain);",
+        "if (!BUG) Move(ListDrainedVms(Scope::kDrains), Tier::kDrain);",
         test = "HeldRoomTest.DrainKeepsItsRoomWhileItWaitsForASlot",
     ),
     _mutant(
@@ -837,8 +837,8 @@ OPERATIONS_MUTANTS = [
         "kH21HoldsNoDomain",
         "an anti-affine VM takes the only domain that a lost one could use",
         "lifecycle/editor:held_room.cc",
-        "if (member.rank > rank)",
-        "if (!BUG && member.rank > rank)",
+        "if (member.Outranks(rank))",
+        "if (!BUG && member.Outranks(rank))",
         test = "HeldRoomTest.AntiAffineVmLeavesTheDomainThatALostOneNeeds",
     ),
     _mutant(

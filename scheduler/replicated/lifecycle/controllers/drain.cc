@@ -57,6 +57,18 @@ Obstacle Immovable(std::optional<Blocker> blocker) {
   return {.blocker = std::move(blocker), .is_immovable = lasts};
 }
 
+// Another node than the held one might leave too little for the VMs that follow.
+MoveGroup PlanIntoHeldRoom(const Editor& editor, const MoveRules& rules,
+                           const PlacedVmRecord& guest) {
+  const Forecast::Vm* held = editor.controller_state().held_room.Find(guest.id());
+  if (held != nullptr && held->rank == RankOf(Tier::kDrain) &&
+      editor.fleet().Contains(held->target.node)) {
+    MoveGroup move_group = PlanMoveGroup(editor, rules, {{.guest = guest, .target = held->target}});
+    if (!move_group.blocker) return move_group;
+  }
+  return PlanMove(editor, rules, guest, kNoNode);
+}
+
 // `cause` is set for a fallback, and says why the VM cannot leave by its own strategy.
 Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest, const MoveRules& rules,
                   const std::optional<Blocker>& cause = std::nullopt) {
@@ -84,7 +96,7 @@ Obstacle MoveAway(Editor& editor, uint64_t id, const PlacedVmRecord& guest, cons
       blocker && (blocker->is_blocked || !keeps_order))
     return {blocker};
   MoveGroup move_group = has_failed ? PlanAvoidingFailures(editor, rules, guest)
-                                    : PlanMove(editor, rules, guest, kNoNode);
+                                    : PlanIntoHeldRoom(editor, rules, guest);
   WaitForNode(editor, guest, move_group, Preempts::kNo);
   if (move_group.blocker) {
     Obstacle obstacle = Immovable(move_group.blocker);

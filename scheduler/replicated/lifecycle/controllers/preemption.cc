@@ -51,7 +51,7 @@ std::vector<uint64_t> FindHeldMemory(const Editor& editor, absl::Span<const Pree
   const HeldRoom& held = editor.controller_state().held_room;
   for (const Forecast::Vm& vm : held.forecast().vms) {
     const size_t row = Fleet::RowOf(vm.target.node);
-    if (vm.unbacked_mib && vm.rank > rule->rank && held.Find(vm.id) != nullptr &&
+    if (vm.unbacked_mib && vm.Outranks(rule->rank) && held.Find(vm.id) != nullptr &&
         held.IsNeeded(editor.fleet(), row, memory, rule->rank))
       Exclude(rows, row);
   }

@@ -113,7 +113,9 @@ MoveGroup PlanRestart(const Editor& editor, std::vector<Member> lost) {
         NoNodeFits(editor, lost[0].guest, ExplainSearch(engine, 0, gang[0].claim, decisions[0]));
     const std::optional<Claim> unheld = requests.Without(kHeldRoomRule, gang[0].claim);
     if (unheld && PlanPlacement(engine, transaction, {.claim = *unheld}).is_placed())
-      none.blocker = WaitingFor(lost[0].guest.record, AwaitHeldRoom(editor));
+      none.blocker = WaitingFor(
+          lost[0].guest.record,
+          AwaitHeldRoom(editor, TierOf(kRecoveryRules.reason, ShouldRun(lost[0].guest.record))));
     return none;
   }
   // With resize, g++ 14 warns about the growth that never happens.

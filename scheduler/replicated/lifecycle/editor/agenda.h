@@ -32,7 +32,9 @@ enum class Tier : uint8_t {
   kOperation,        // advances migrations, and lists the VMs that must leave a node
   kRecovery,         // one VM of a failed node that should run
   kStoppedRecovery,  // one that should not
-  kDrain,            // one VM of a drained node
+  kDrain,            // one VM of a drained node that should run
+  kStoppedDrain,     // one that should not
+  kNextDrain,        // has no tasks; it ranks the room for a rolling maintenance's next node
   kReservation,      // moves slots off a drained node
   kQueue,            // the pending queue, which orders its own requests (pending_queue.h)
   kRestart,          // one failed VM
@@ -44,7 +46,7 @@ enum class Tier : uint8_t {
 // request counts as a recovery.
 constexpr Tier TierOf(PlacementReason reason, bool should_run) {
   if (reason == PlacementReason::kMigrate) return Tier::kOperation;
-  if (reason == PlacementReason::kDrain) return Tier::kDrain;
+  if (reason == PlacementReason::kDrain) return should_run ? Tier::kDrain : Tier::kStoppedDrain;
   if (reason != PlacementReason::kRecovery) return Tier::kQueue;
   return should_run ? Tier::kRecovery : Tier::kStoppedRecovery;
 }

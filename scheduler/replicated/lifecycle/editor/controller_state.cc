@@ -128,7 +128,7 @@ void ControllerState::OutdateHeldRoom(HeldRoom::Validity validity) {
   // Other work that has asked since has either replaced the forecast or set its expiry.
   if (!held_room.Outdate(validity, state_.time().value) || held_room.rows().empty()) return;
   queue.OnRelease();
-  if (held_room.Outranks(RankOf(Tier::kDrain)))
+  if (held_room.Outranks(RankOf(Tier::kStoppedDrain)))
     agenda.OfferCapacity(released, [](const Shape&) { return true; });
 }
 

@@ -71,8 +71,8 @@ void HeldRoom::Replace(Forecast forecast) {
     Row& row = by_row_[Fleet::RowOf(vm.target.node)];
     row.holds.push_back(i);
     if (!vm.is_standby) row.total = row.total + AmountsOf(vm.demand);
-    const bool is_summed =
-        !vm.is_standby && !vm.demand.needs_parts() && vm.unbacked_mib.value_or(0) == 0;
+    const bool is_summed = !vm.is_standby && !vm.is_blocked && !vm.demand.needs_parts() &&
+                           vm.unbacked_mib.value_or(0) == 0;
     row.summed_rank = is_summed ? std::min(row.summed_rank, vm.rank) : INT64_MIN;
     Exclude(rows_, Fleet::RowOf(vm.target.node));
     ranks_.insert(vm.rank);
@@ -80,7 +80,7 @@ void HeldRoom::Replace(Forecast forecast) {
   }
   if (forecast_.next_drain == kNoNode) return;
   Exclude(rows_, Fleet::RowOf(forecast_.next_drain));
-  ranks_.insert(RankOf(Tier::kDrain));
+  ranks_.insert(RankOf(Tier::kNextDrain));
 }
 
 bool HeldRoom::MayForecast(uint64_t now) {
@@ -117,7 +117,7 @@ bool HeldRoom::Consume(uint64_t vm, NodeId target) {
 }
 
 bool HeldRoom::IsNeeded(const Fleet& fleet, size_t row, const Demand& demand, int64_t rank) const {
-  if (Fleet::IdOfRow(row) == forecast_.next_drain && rank < RankOf(Tier::kDrain) &&
+  if (Fleet::IdOfRow(row) == forecast_.next_drain && rank < RankOf(Tier::kNextDrain) &&
       !forecast_.free_after_drain.Covers(AmountsOf(demand)))
     return true;
   const auto found = by_row_.find(row);
@@ -126,26 +126,28 @@ bool HeldRoom::IsNeeded(const Fleet& fleet, size_t row, const Demand& demand, in
   const Amounts free = AvailableAmounts(fleet, row);
   if (rank < held.summed_rank)
     return !free.Covers(held.total) || !(free - held.total).Covers(AmountsOf(demand));
-  const auto counts = [&](const Forecast::Vm& vm) { return vm.rank > rank && !vm.is_standby; };
+  const auto counts = [&](const Forecast::Vm& vm) { return vm.Outranks(rank) && !vm.is_standby; };
   if (!FitsWithHolds(fleet, row, demand, forecast_, held.holds, counts)) return true;
   // Each standby counts alone.
   const Amounts left = free - AmountsOf(demand);
   return std::ranges::any_of(held.holds, [&](size_t position) {
     const Forecast::Vm& vm = forecast_.vms[position];
     const Amounts size = AmountsOf(vm.demand);
-    return vm.is_standby && vm.rank > rank &&
+    return vm.is_standby && vm.Outranks(rank) &&
            !(left.Covers(size) && HasMeasuredMemory(vm, left - size));
   });
 }
 
-bool HeldRoom::IsOverdrawn(const Fleet& fleet, NodeId node) const {
+bool HeldRoom::IsOverdrawn(const Fleet& fleet, NodeId node, Tier tier) const {
   const size_t row = Fleet::RowOf(node);
-  return !by_vm_.empty() && !fleet.room(row).cordoned && IsNeeded(fleet, row, {}, INT64_MIN);
+  return !by_vm_.empty() && !fleet.room(row).cordoned && IsNeeded(fleet, row, {}, RankOf(tier));
 }
 
 bool HeldRoom::DependsOnBooking(const Fleet& fleet, NodeId node) const {
   return node == forecast_.next_drain || !verdicts_.empty() ||
-         (is_current() && IsOverdrawn(fleet, node));
+         (is_current() &&
+          (IsOverdrawn(fleet, node) ||
+           (HoldsFor(Tier::kDrain) && IsOverdrawn(fleet, node, Tier::kStoppedDrain))));
 }
 
 // A hold of measured memory depends on the memory use of the node's present VMs.
@@ -174,7 +176,7 @@ std::vector<uint64_t> HeldRoom::FindHeldDomains(const GroupTable& groups, const 
       if (!view.rule.required || view.rule.kind != GroupRuleKind::kApart) continue;
       for (const size_t position : members->second) {
         const Forecast::Vm& member = forecast_.vms[position];
-        if (member.rank > rank) ExcludeDomainOf(view, Fleet::RowOf(member.target.node), rows);
+        if (member.Outranks(rank)) ExcludeDomainOf(view, Fleet::RowOf(member.target.node), rows);
       }
     }
   }
@@ -193,7 +195,7 @@ NodeId HeldRoom::FindTarget(const Fleet& fleet, uint64_t vm) const {
 }
 
 void HeldRoom::CountDisplaced(const Forecast::Vm& vm, int64_t sign) {
-  if (!vm.is_displaced || vm.is_standby) return;
+  if (!vm.is_displaced || vm.is_standby || vm.is_blocked) return;
   displaced_[0] += sign * vm.demand.resources.vcpu_milli;
   displaced_[1] += sign * vm.demand.resources.memory_mib;
 }

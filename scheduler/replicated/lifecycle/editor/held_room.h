@@ -28,6 +28,9 @@ constexpr int64_t RankOf(Tier tier, int32_t priority = 0) {
 }
 
 struct Forecast {
+  // The work that it covers. Each value includes the earlier ones.
+  enum class Scope : uint8_t { kRecoveries, kDrains, kBlockedDrains };
+
   // How a lost VM passes the memory limit on its target, from the best to the worst.
   enum class MemoryFit : uint8_t {
     kInFull,
@@ -49,6 +52,12 @@ struct Forecast {
     bool is_displaced = false;  // its node is unschedulable
     // It fits only if a VM of higher rank does not come, so it shares that VM's room.
     bool is_standby = false;
+    // Its drain may stay blocked for days, so it holds room only against drains of stopped VMs.
+    bool is_blocked = false;
+
+    bool Outranks(int64_t other) const {
+      return rank > other && (!is_blocked || other == RankOf(Tier::kStoppedDrain));
+    }
   };
 
   std::vector<Vm> vms{};
@@ -56,8 +65,8 @@ struct Forecast {
   // A VM that is placed on a rollout's next node must fit what that node's drain leaves free.
   NodeId next_drain = kNoNode;
   Amounts free_after_drain{};
-  bool has_drains = false;  // otherwise it covers only recoveries
-  bool is_short = false;    // more capacity would help some VM
+  Scope scope = Scope::kRecoveries;
+  bool is_short = false;  // more capacity would help some VM
   uint64_t expires = UINT64_MAX;
 };
 
@@ -84,14 +93,15 @@ class HeldRoom final : public HeldCapacity {
 
   bool IsNeeded(const Fleet& fleet, size_t row, const Demand& demand, int64_t rank) const override;
   std::array<int64_t, 2> displaced() const override { return displaced_; }
-  // Whether the node no longer has what is held on it.
-  bool IsOverdrawn(const Fleet& fleet, NodeId node) const;
+  // Whether the node no longer has what is held on it against that tier.
+  bool IsOverdrawn(const Fleet& fleet, NodeId node, Tier tier = Tier::kQueue) const;
 
   // The rows on which a VM of that rank would, by anti-affinity, keep a held VM from its target.
   // Allocates only if there are any.
   std::vector<uint64_t> FindHeldDomains(const GroupTable& groups, const Claim& claim,
                                         int64_t rank) const;
   bool Outranks(int64_t rank) const { return !ranks_.empty() && *ranks_.rbegin() > rank; }
+  bool HoldsFor(Tier tier) const { return ranks_.contains(RankOf(tier)); }
   const Forecast::Vm* Find(uint64_t vm) const;                 // null if nothing is held for it
   NodeId FindTarget(const Fleet& fleet, uint64_t vm) const;    // kNoNode also for a standby
   const Forecast& forecast() const { return forecast_; }       // with the consumed holds

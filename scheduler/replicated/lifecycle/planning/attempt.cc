@@ -84,7 +84,8 @@ Attempt ExplainNoFit(const Editor& editor, const stored::Submission& request, co
   const bool has_node = vm.node != kNoNode;
   const bool is_held = std::ranges::count(refusal.filters, kHeldRoomRule, &FilterCount::name) > 0;
   if (is_held && (!has_node || on_its_node == Misfit::kFilter)) {
-    return {.result = Refuse(OutcomeCode::kNoFit, "it would take ", AwaitHeldRoom(editor)),
+    return {.result =
+                Refuse(OutcomeCode::kNoFit, "it would take ", AwaitHeldRoom(editor, Tier::kQueue)),
             .wake_on = WakeOn::kAnyChange,
             .is_specific = true};
   }

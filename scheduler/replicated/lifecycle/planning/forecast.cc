@@ -87,8 +87,9 @@ class Forecaster {
       Transaction moves(engine_.journal);
       left_over = Move(lost, Tier::kRecovery);
       if (options_.without_node != kNoNode) FindStranded(left_over);
-      if (options_.has_drains) {
-        Move(ListDrainedVms(), Tier::kDrain);
+      if (options_.scope >= Scope::kDrains) {
+        Move(ListDrainedVms(Scope::kDrains), Tier::kDrain);
+        if (options_.scope == Scope::kBlockedDrains) PlayBlockedDrains();
         PlayNextDrain();
       }
     }
@@ -96,13 +97,14 @@ class Forecaster {
       Transaction alone(engine_.journal);
       if (Move({vm}, Tier::kRecovery).empty()) forecast_.vms.back().is_standby = true;
     }
-    forecast_.has_drains = options_.has_drains;
+    forecast_.scope = options_.scope;
     held_.Charge(effort_);
     return {std::move(forecast_), std::move(stranded_)};
   }
 
  private:
   using MemoryFit = Forecast::MemoryFit;
+  using Scope = Forecast::Scope;
   struct Targets {
     std::vector<Decision> decisions{};
     MemoryFit memory_fit = MemoryFit::kInFull;
@@ -152,14 +154,25 @@ class Forecaster {
     return vms;
   }
 
-  std::vector<ResidentVm> ListDrainedVms() {
+  // Of the drains that this scope adds.
+  std::vector<ResidentVm> ListDrainedVms(Scope scope) {
     std::vector<ResidentVm> vms;
     for (const auto& [node, id] : editor_.index().operations_by_node) {
-      if (IsRunning(id, stored::Operation::DRAIN) && !table_.operation(id).blocked() &&
+      if (IsRunning(id, stored::Operation::DRAIN) &&
+          table_.operation(id).blocked() == (scope == Scope::kBlockedDrains) &&
           IsHealthy(table_.node(node)))
         List(node, PlacementReason::kDrain, vms);
     }
     return vms;
+  }
+
+  // No work spares both their room and that of the next drain, so the two may overlap.
+  void PlayBlockedDrains() {
+    const std::vector<ResidentVm> vms = ListDrainedVms(Scope::kBlockedDrains);
+    const Transaction moves(engine_.journal);
+    const size_t earlier = forecast_.vms.size();
+    Move(vms, Tier::kDrain);
+    for (Forecast::Vm& vm : absl::MakeSpan(forecast_.vms).subspan(earlier)) vm.is_blocked = true;
   }
 
   // That drain can count on the nodes that the rollout will have returned by then.
@@ -184,7 +197,7 @@ class Forecaster {
     }
     SetCordoned(next, true);
     forecast_.next_drain = next;
-    Move(vms, Tier::kDrain);
+    Move(vms, Tier::kNextDrain);
     for (size_t row = 0; row < fleet.rows(); ++row) {
       if (fleet.room(row).is_node() && !fleet.room(row).cordoned)
         forecast_.free_after_drain = Max(forecast_.free_after_drain, AvailableAmounts(fleet, row));
@@ -356,7 +369,8 @@ std::tuple<std::vector<int64_t>, int64_t, size_t> ScoreForecast(const Forecast& 
     ranks.push_back(vm.rank);
     fit -= static_cast<int64_t>(vm.memory_fit);
   }
-  const size_t drained = std::erase(ranks, RankOf(Tier::kDrain));
+  const size_t drained =
+      std::erase(ranks, RankOf(Tier::kDrain)) + std::erase(ranks, RankOf(Tier::kNextDrain));
   std::ranges::sort(ranks, std::greater());
   return {std::move(ranks), fit, drained};
 }

@@ -16,7 +16,7 @@ namespace blixard::scheduler::lifecycle {
 inline constexpr uint64_t kMassFailureRecheckSeconds = 60;
 
 struct ForecastOptions {
-  bool has_drains = false;
+  Forecast::Scope scope = Forecast::Scope::kRecoveries;
   // These count as cordoned and as uncordoned, whatever they are.
   NodeId without_node = kNoNode;
   NodeId with_node = kNoNode;

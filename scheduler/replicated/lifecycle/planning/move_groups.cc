@@ -99,7 +99,10 @@ MoveGroup PlanMoveGroup(const Editor& editor, const MoveRules& rules, std::vecto
                         const std::vector<uint64_t>* excluded) {
   std::vector<DecodedVm> specs;
   std::vector<VmToMove> move_group;
-  RequestBuilder requests(editor, {.move = rules, .failed_rows = excluded});
+  const bool has_running =
+      std::ranges::any_of(members, [](const Member& each) { return ShouldRun(each.guest.record); });
+  RequestBuilder requests(
+      editor, {.move = rules, .failed_rows = excluded, .moves_running_vm = has_running});
   Transaction transaction(editor.state().engine().journal);
   for (const auto& [guest, target] : members) {
     std::optional<Blocker> blocker = FindMoveBlocker(editor.state(), guest.ref(), rules);
@@ -117,9 +120,10 @@ MoveGroup PlanMoveGroup(const Editor& editor, const MoveRules& rules, std::vecto
     const auto& [guest, target] = members[relocation.blocked->vm];
     const BlockedVm& blocked = *relocation.blocked;
     if (FitsHeldRoom(editor, requests, move_group)) {
-      return {.blocker = WaitingFor(guest.record, AwaitHeldRoom(editor)),
-              .misfit = blocked.misfit,
-              .rules = rules};
+      const Tier tier = TierOf(rules.reason, has_running);
+      Blocker blocker = WaitingFor(guest.record, AwaitHeldRoom(editor, tier));
+      blocker.is_blocked = IsHeldForBlockedDrains(editor, tier);
+      return {.blocker = std::move(blocker), .misfit = blocked.misfit, .rules = rules};
     }
     if (target.node == kNoNode) {
       MoveGroup none = NoNodeFits(editor, guest, blocked);
@@ -185,7 +189,8 @@ void WaitForNode(const Editor& editor, const PlacedVmRecord& guest, const MoveGr
                                        guest.record.options().priority(), host.template_name,
                                        host.capabilities, guest.record.cpu(),
                                        guest.record.options().eviction(), guest.record.observed(),
-                                       move_group.rules.reason, move_group.rules.restarts_on),
+                                       ShouldRun(guest.record), move_group.rules.reason,
+                                       move_group.rules.restarts_on),
                  .size = size,
                  .may_preempt = preempts == Preempts::kYes};
   if (editor.state().has_plugins()) shape.topic = absl::HashOf(shape.topic, guest.id());

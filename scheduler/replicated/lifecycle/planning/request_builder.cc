@@ -182,7 +182,8 @@ void RequestBuilder::FollowMigratingGroups(Claim& claim) {
 void RequestBuilder::SpareHeldRoom(const VmRef& vm, Claim& claim) {
   const HeldRoom& held = editor_.controller_state().held_room;
   const stored::VmRecord& record = vm.record ? *vm.record : stored::VmRecord::default_instance();
-  const int64_t rank = RankOf(TierOf(claim.reason, ShouldRun(record)), record.options().priority());
+  const int64_t rank = RankOf(TierOf(claim.reason, purpose_.moves_running_vm || ShouldRun(record)),
+                              record.options().priority());
   if (purpose_.ignores_held_room || !held.Outranks(rank)) return;
   Exclusion rule = {.name = kHeldRoomRule, .rows = &held.rows(), .held = &held, .rank = rank};
   const std::vector<uint64_t> domains =

@@ -36,6 +36,8 @@ struct PlacementPurpose {
   const std::vector<uint64_t>* failed_rows = nullptr;  // a bitmap of nodes not to try again
   // Otherwise the VMs leave the room that is held for a higher rank, as of UpdateHeldRoom.
   bool ignores_held_room = false;
+  // Stopped VMs then rank as running ones, or they would wait for the room of their own group.
+  bool moves_running_vm = false;
 };
 
 inline PlacementPurpose PurposeOf(const stored::Submission& request) {

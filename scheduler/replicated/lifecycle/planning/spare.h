@@ -28,7 +28,9 @@ bool CanDisplaceHolds(const Editor& editor);
 
 // For a VM that fits only held room, e.g. `capacity that is held for the VMs of node "a" ...`. The
 // running task then waits for the holds to change. Such a shortage passes, so no fallback applies.
-std::string AwaitHeldRoom(const Editor& editor);
+std::string AwaitHeldRoom(const Editor& editor, Tier tier);
+// The exception: all room that is held against the tier is for drains that need an operator.
+bool IsHeldForBlockedDrains(const Editor& editor, Tier tier);
 
 // The node of a deleted VM that still claims the pool, if possible a healthy one, or kNoNode.
 NodeId FindDeletedClaim(const Editor& editor, absl::string_view pool);

@@ -13,6 +13,13 @@
 namespace blixard::scheduler::lifecycle {
 namespace {
 
+// Other work may have taken all but the room of a drain, which must then follow the forecast.
+Forecast::Scope ScopeFor(const HeldRoom& held, Tier tier) {
+  if (tier == Tier::kStoppedDrain) return Forecast::Scope::kBlockedDrains;
+  if (tier == Tier::kDrain && held.HoldsFor(tier)) return held.forecast().scope;
+  return tier > Tier::kDrain ? Forecast::Scope::kDrains : Forecast::Scope::kRecoveries;
+}
+
 // Whether a forecast may find a better packing for the VMs of fenced nodes than the agenda does.
 // It searches only among a few hundred, and each fence or deletion would play a larger one again.
 bool IsRecoverySearchable(const Editor& editor) {
@@ -53,35 +60,36 @@ bool MayHoldRoom(const LifecycleTable& table) {
 void UpdateHeldRoom(const Editor& editor, Tier tier) {
   editor.controller_state().ExpireHeldRoom();
   HeldRoom& held = editor.controller_state().held_room;
-  const bool needs_drains = tier > Tier::kDrain;
-  const bool is_complete = held.forecast().has_drains || !needs_drains;
+  const Forecast::Scope scope = ScopeFor(held, tier);
+  const bool is_complete = held.forecast().scope >= scope;
   if (held.is_current() && is_complete) return;
-  if (!MayHoldRoom(editor.table())) return held.Replace({.has_drains = true});
+  if (!MayHoldRoom(editor.table())) return held.Replace({.scope = Forecast::Scope::kBlockedDrains});
   // The agenda itself orders the VMs of fenced nodes, and those of drains, unless some wait for
   // samples.
-  const bool may_be_outranked = needs_drains || !editor.index().silent.empty() ||
+  const bool may_be_outranked = scope > Forecast::Scope::kRecoveries ||
+                                !editor.index().silent.empty() ||
                                 AwaitsMemorySamples(editor.state().engine()) ||
                                 (tier == Tier::kDrain && !editor.index().fenced.empty());
   if (!may_be_outranked && !held.Outranks(RankOf(Tier::kDrain)) && !IsRecoverySearchable(editor))
     return;
   if (!held.MayForecast(editor.now()) && !held.is_void() && is_complete) return;
-  held.Replace(ComputeForecast(editor, {.has_drains = needs_drains}));
+  held.Replace(ComputeForecast(editor, {.scope = scope}));
 }
 
 bool CanDisplaceHolds(const Editor& editor) {
   HeldRoom& held = editor.controller_state().held_room;
   if (!held.MayForecast(editor.now())) return false;
   HeldRoom after;
-  after.Replace(ComputeForecast(editor, {.has_drains = true}));
+  after.Replace(ComputeForecast(editor, {.scope = Forecast::Scope::kDrains}));
   return std::ranges::all_of(held.forecast().vms, [&](const Forecast::Vm& vm) {
     const Forecast::Vm* moved = after.Find(vm.id);
-    return held.Find(vm.id) == nullptr ||
+    return held.Find(vm.id) == nullptr || vm.is_blocked ||
            (moved != nullptr && (vm.is_standby || !moved->is_standby) &&
             moved->memory_fit <= std::min(vm.memory_fit, Forecast::MemoryFit::kBySamples));
   });
 }
 
-std::string AwaitHeldRoom(const Editor& editor) {
+std::string AwaitHeldRoom(const Editor& editor, Tier tier) {
   editor.agenda().WaitFor(kHeldRoomTopic);
   const HeldRoom& held = editor.controller_state().held_room;
   // The hold that lasts longest: of a silent node, a fenced one, or a drain.
@@ -91,7 +99,8 @@ std::string AwaitHeldRoom(const Editor& editor) {
   };
   NodeId source = kNoNode;
   for (const Forecast::Vm& vm : held.forecast().vms) {
-    if (vm.source == source || held.Find(vm.id) == nullptr) continue;
+    if (vm.source == source || !vm.Outranks(RankOf(tier, INT32_MIN)) || held.Find(vm.id) == nullptr)
+      continue;
     if (source == kNoNode || duration(vm.source) > duration(source)) source = vm.source;
     if (duration(source) == 2) break;
   }
@@ -101,6 +110,14 @@ std::string AwaitHeldRoom(const Editor& editor) {
   return what + (source == held.forecast().next_drain
                      ? ", which is maintained next; wait, or pause the maintenance"
                      : ", which is being drained; wait, or cancel the drain");
+}
+
+bool IsHeldForBlockedDrains(const Editor& editor, Tier tier) {
+  const HeldRoom& held = editor.controller_state().held_room;
+  return tier == Tier::kStoppedDrain &&
+         std::ranges::all_of(held.forecast().vms, [&](const Forecast::Vm& vm) {
+           return vm.is_blocked || !vm.Outranks(RankOf(tier)) || held.Find(vm.id) == nullptr;
+         });
 }
 
 NodeId FindDeletedClaim(const Editor& editor, absl::string_view pool) {
