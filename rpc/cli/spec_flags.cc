@@ -133,7 +133,7 @@ void NeedFlags::AddTo(CLI::App& command) {
       ->check(CLI::Range(1, 8));
   command.add_option("--policy", policy,
                      absl::StrCat("Placement policy: ", scheduler::PolicyNames(),
-                                  ". Default: ", scheduler::kDefaultPolicy));
+                                  ". Default: the cluster's default-policy"));
   command.add_option(
       "--lifetime-s", lifetime_s,
       "Expected lifetime of the VM in seconds, for the lifetime_aware policy. Default: unknown");

@@ -2,6 +2,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <optional>
@@ -39,12 +40,14 @@ bool IsServedByLeader(const RequestGate& gate, ServerCall& call,
          !gate.ForwardOrRefuse(call, request, response);
 }
 
-// Removes what level 6 has added, since a write that passes it back would fail below that level.
+// Removes what later levels have added, since a write that passes it back would fail.
 template <class Response>
-void HideLevel6Fields(Response& response) {
+void HideNewerFields(uint32_t level, Response& response) {
+  if constexpr (std::is_same_v<Response, v1::GetSettingsResponse>)
+    ClearNewerFields(std::max(level, scheduler::kAutomationLevel), *response.mutable_settings());
+  if (level >= scheduler::kSafetyLevel) return;
   if constexpr (std::is_same_v<Response, v1::GetSettingsResponse>) {
     response.clear_version();
-    ClearNewerFields(scheduler::kAutomationLevel, *response.mutable_settings());
   } else if constexpr (std::is_same_v<Response, v1::ListPendingVmsResponse>) {
     for (v1::Vm& vm : *response.mutable_vms()) vm.clear_version();
   } else if constexpr (std::is_same_v<Response, v1::ListPoolsResponse>) {
@@ -160,7 +163,7 @@ void OperationsService::Read(ServerCall& call, const Request& request, Response&
       return ReadState(state, request, response);
     };
     const absl::Status status = parts_.planner.applied().Read(read);
-    if (parts_.planner.applied().level() < scheduler::kSafetyLevel) HideLevel6Fields(response);
+    HideNewerFields(parts_.planner.applied().level(), response);
     call.Finish(ToGrpcStatus(status));
   });
 }

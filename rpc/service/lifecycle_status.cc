@@ -82,6 +82,9 @@ void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm) {
   if (found->options.ByteSizeLong() > 0) CopyVmOptions(found->options, *status.mutable_options());
   if (!found->message.empty()) status.set_message(ValidText(found->message));
   if (!found->target.empty()) status.set_target(found->target);
+  if (const auto policy = state.lifecycle().default_policy().name;
+      policy != scheduler::kDefaultPolicy)
+    status.set_default_policy(std::string(policy));
   AddGuest(*found, vm.vm_id(), status);
   const scheduler::stored::DiskReport& disks = state.lifecycle().disks(vm.vm_id()).report();
   if (disks.has_size_gib()) status.mutable_disks()->set_size_gib(disks.size_gib());

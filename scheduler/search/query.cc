@@ -60,7 +60,7 @@ ScoreInput InputOf(const Engine& engine, const Claim& claim, const Policy& polic
 Query::Query(Engine& engine, const Claim& claim)
     : engine_(engine),
       scope_(engine.scratch),
-      policy_(*FindPolicy(claim.vm->policy)),
+      policy_(claim.policy()),
       plugins_(engine.plugins, engine.ledger, claim, &engine.sets),
       constraints_(ContextOf(engine, claim, plugins_)) {
   engine.index.Sync();

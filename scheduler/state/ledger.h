@@ -110,6 +110,12 @@ struct Claim {
   // While samples are awaited: whether it stays off unmeasured nodes whose memory it might exhaust.
   // By default only a move does.
   std::optional<bool> needs_samples{};
+  // Scores the nodes if the spec names no policy. It must not be one that groups a tenant's VMs.
+  const Policy* default_policy = kPolicies.data();
+
+  const Policy& policy() const {
+    return vm->policy.empty() ? *default_policy : *FindPolicy(vm->policy);
+  }
 
   // The one exclusion for held capacity, or null.
   const Exclusion* FindHeldCapacity() const {

@@ -105,6 +105,9 @@ void PrintSettings(const v1::GetSettingsResponse& response) {
                             response.settings().balancer_mode()))));
   PrintLine(fmt::format("{:<26} {}", "load-aware-placement",
                         response.settings().load_aware_placement() ? "on" : "off"));
+  PrintLine(fmt::format("{:<26} {}", "default-policy",
+                        absl::AsciiStrToLower(v1::ClusterSettings::DefaultPolicy_Name(
+                            response.settings().default_policy()))));
   PrintReserve(response);
   if (response.mass_failure())
     PrintWarning("mass failure: automatic fencing and recovery are paused");
@@ -242,6 +245,13 @@ void AddClusterSettings(CLI::App& cluster, CommandContext& context) {
       [flags](bool is_on) { flags->settings.set_load_aware_placement(is_on); },
       "Whether placement, drains, recovery and rebalancing avoid nodes by their measured load. "
       "Initially on in the balancer mode apply");
+  AddChoice<v1::ClusterSettings::DefaultPolicy>(
+      command, "--default-policy",
+      {{"balanced", v1::ClusterSettings::BALANCED},
+       {"most_available", v1::ClusterSettings::MOST_AVAILABLE}},
+      [flags](auto policy) { flags->settings.set_default_policy(policy); },
+      "Policy of VMs that name none; most_available spreads them, which suits small clusters. "
+      "Initially balanced");
   const v1::ClusterSettings defaults = manifest::DefaultSettings();
   for (const Setting& setting : kSettings) {
     const auto set = [flags, &setting](uint32_t value) {

@@ -55,8 +55,8 @@ void PlanSettings(PlanBuilder& builder, const v1::ClusterSettings& stated) {
       v1::ClusterSettings::GetReflection()->ClearField(&wanted, field);
   }
   if (differences.HasAny({"failover_reserve_percent", "max_pending", "mac_prefix",
-                          "recovery_hold_seconds", "load_aware_placement",
-                          "load_interval_seconds"}))
+                          "recovery_hold_seconds", "load_aware_placement", "load_interval_seconds",
+                          "default_policy"}))
     builder.MarkEnabler();
   builder.Update(kSettings, differences, {request});
 }

@@ -7,7 +7,6 @@
 #include "absl/strings/str_join.h"
 #include "rpc/cli/label_words.h"
 #include "rpc/cli/manifest/objects.h"
-#include "scheduler/model/policies.h"
 
 namespace blixard::rpc::manifest {
 namespace {
@@ -94,8 +93,7 @@ void SetNeeds(const v1::VmNeeds& needs, Vm& result) {
     result.set_gpu_locality(static_cast<Vm::GpuLocality>(needs.gpu_locality()));
   if (needs.cells() > 0) result.set_numa_cells(needs.cells());
   if (needs.huge_page_mib() > 0) result.set_huge_pages(FromMib(needs.huge_page_mib()));
-  if (!needs.policy().empty() && needs.policy() != scheduler::kDefaultPolicy)
-    result.set_policy(needs.policy());
+  if (!needs.policy().empty()) result.set_policy(needs.policy());
   SetSorted(needs.pools(), result.mutable_pools());
   if (!needs.storage_pool().empty()) result.set_storage_pool(needs.storage_pool());
   if (needs.local_disks()) result.set_local_disks(true);

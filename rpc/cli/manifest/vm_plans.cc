@@ -17,6 +17,17 @@
 namespace blixard::rpc::manifest {
 namespace {
 
+// Naming `balanced` makes no difference while that is the cluster's default, and older exports
+// leave it out.
+bool HasEquivalentPolicy(const PlanBuilder& builder, const Vm& stated, const v1::Vm& live) {
+  const auto is_balanced = [](const std::string& policy) {
+    return policy.empty() || policy == scheduler::kDefaultPolicy;
+  };
+  return is_balanced(stated.policy()) && is_balanced(live.needs().policy()) &&
+         is_balanced(live.status().default_policy()) &&
+         builder.files.manifest().settings().default_policy() == v1::ClusterSettings::BALANCED;
+}
+
 void CheckReferences(PlanBuilder& builder, const v1::Vm& vm) {
   const LiveObjects& live = builder.live;
   const auto report = [&](const char* what, const std::string& name) {
@@ -155,6 +166,8 @@ void PlanUpdate(PlanBuilder& builder, const Vm& stated, const v1::Vm& live, v1::
     if (!stated.has_local_disks())
       wanted.mutable_needs()->set_local_disks(live.needs().local_disks());
   }
+  if (HasEquivalentPolicy(builder, stated, live))
+    wanted.mutable_needs()->set_policy(live.needs().policy());
   KeepSafeguards(builder, live.status(), *wanted.mutable_status());
   WarnOfIgnoredKeys(builder, stated, live);
   Differences differences = Compare(FromApi(live), FromApi(wanted));

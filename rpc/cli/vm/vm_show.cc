@@ -75,7 +75,15 @@ std::vector<std::string> DescribeDisks(const v1::Vm& vm) {
   return lines;
 }
 
-void PrintConstraints(const v1::VmNeeds& needs) {
+std::string DescribePolicy(const v1::Vm& vm) {
+  if (!vm.needs().policy().empty()) return vm.needs().policy();
+  return vm.status().has_default_policy()
+             ? vm.status().default_policy() + " (the cluster's default)"
+             : std::string(scheduler::kDefaultPolicy);
+}
+
+void PrintConstraints(const v1::Vm& vm) {
+  const v1::VmNeeds& needs = vm.needs();
   std::vector<std::string> pools;
   for (const v1::NamedAmount& pool : needs.pools())
     pools.push_back(pool.amount() == 0 ? pool.name()
@@ -95,8 +103,7 @@ void PrintConstraints(const v1::VmNeeds& needs) {
   std::vector<std::string> tolerated;
   for (const auto& toleration : needs.tolerations()) tolerated.push_back(Format(toleration));
   PrintField("tolerates", tolerated);
-  PrintField("policy",
-             needs.policy().empty() ? std::string(scheduler::kDefaultPolicy) : needs.policy());
+  PrintField("policy", DescribePolicy(vm));
   if (needs.lifetime_s() > 0) PrintField("lifetime", absl::StrCat(needs.lifetime_s(), " s"));
 }
 
@@ -111,7 +118,7 @@ void PrintVm(const v1::GetVmResponse& response) {
   PrintField("requests", DescribeRequests(vm));
   PrintField("labels", FormatLabels(vm.labels()));
   PrintField("disks", DescribeDisks(vm));
-  PrintConstraints(vm.needs());
+  PrintConstraints(vm);
 }
 
 struct VmListFlags {

@@ -85,10 +85,7 @@ bool HasLevel5Fields(const commands::Body& body, SpecCache& specs, VmBatchReader
                       batch) >= kAutomationLevel;
 }
 
-}  // namespace
-
-uint32_t RequiredLevel(const Request& request, SpecCache& specs, VmBatchReader& batch) {
-  if (!request.preconditions.empty()) return kSafetyLevel;
+uint32_t LevelOfBody(const Request& request, SpecCache& specs, VmBatchReader& batch) {
   switch (request.op) {
     case RequestOp::kAddNode:
       return LevelOfTraits(request.body);
@@ -108,6 +105,7 @@ uint32_t RequiredLevel(const Request& request, SpecCache& specs, VmBatchReader& 
   if (request.op == RequestOp::kLifecycle &&
       !body.ParseFromArray(request.body.data(), static_cast<int>(request.body.size())))
     body.Clear();
+  if (body.set_settings().has_default_policy()) return kConfirmationLevel;
   if (body.submit().options().has_protected_() || body.set_options().has_protected_() ||
       body.adopt_guest().options().has_protected_())
     return kSafetyLevel;
@@ -118,6 +116,13 @@ uint32_t RequiredLevel(const Request& request, SpecCache& specs, VmBatchReader& 
   if (HasLevel5Fields(request) || HasLevel5Fields(body, specs, batch)) return kAutomationLevel;
   const commands::Row* command = commands::Find(request.op, body.command_case());
   return command == nullptr ? kNewestLevel + 1 : command->level;
+}
+
+}  // namespace
+
+uint32_t RequiredLevel(const Request& request, SpecCache& specs, VmBatchReader& batch) {
+  return std::max(LevelOfBody(request, specs, batch),
+                  request.preconditions.empty() ? 0 : kSafetyLevel);
 }
 
 uint32_t RequiredLevel(const Request& request) {

@@ -27,6 +27,7 @@ stored::Settings WithDefaults(const stored::Settings& given) {
   settings.set_max_pending(200'000);
   settings.set_host_settle_seconds(30);
   settings.set_guest_boot_seconds(30);
+  settings.set_default_policy(stored::Settings::BALANCED);
   settings.set_failover_reserve_percent(0);
   settings.set_balancer_mode(stored::Settings::OFF);
   settings.set_load_interval_seconds(300);
@@ -260,6 +261,11 @@ std::vector<NewVm> ReadBatch(absl::string_view batch) {
 Resources SizeOf(const NewVm& vm) {
   memory::ByteReader in(vm.needs);
   return vm.needs.empty() ? vm.resources : GetResources(in);
+}
+
+const Policy& LifecycleTable::default_policy() const {
+  const bool spreads = settings().default_policy() == stored::Settings::MOST_AVAILABLE;
+  return spreads ? *scheduler::FindPolicy("most_available") : kPolicies.front();
 }
 
 }  // namespace blixard::scheduler

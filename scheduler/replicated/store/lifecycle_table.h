@@ -11,6 +11,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
+#include "scheduler/model/policies.h"
 #include "scheduler/replicated/format/vm_batch.h"
 #include "scheduler/replicated/store/lifecycle_records.h"
 #include "scheduler/replicated/store/vm_key.h"
@@ -151,6 +152,7 @@ class LifecycleTable {
   const stored::Record& FindPolicy(stored::Policy::Kind kind, absl::string_view name) const;
 
   // Both fill in the defaults.
+  const Policy& default_policy() const;  // of VMs that name none
   const stored::Settings& settings() const { return settings_; }
   stored::Policy TenantPolicy(absl::string_view tenant) const;
 

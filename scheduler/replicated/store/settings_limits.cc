@@ -38,6 +38,8 @@ std::vector<std::string> FindInvalidSettings(const stored::Settings& all) {
                  Fleet::kMaxFailoverReservePercent},
                 {"balancer_mode", static_cast<uint32_t>(all.balancer_mode()), 0,
                  stored::Settings::BalancerMode_MAX},
+                {"default_policy", static_cast<uint32_t>(all.default_policy()), 0,
+                 stored::Settings::DefaultPolicy_MAX},
                 {"load_interval_seconds", all.load_interval_seconds(), 1, 3600},
                 {"load_threshold_percent", all.load_threshold_percent(), 10, 100},
                 {"balancer_min_gain", all.balancer_min_gain(), 1, 100'000},

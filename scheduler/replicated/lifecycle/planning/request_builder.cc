@@ -96,6 +96,7 @@ Claim RequestBuilder::Build(memory::Arena& arena, const Claim& booking, const Vm
   const PlannedState& state = editor_.state();
   Claim claim = booking;
   claim.reason = purpose_.move.reason;
+  claim.default_policy = &editor_.table().default_policy();
   claim.legacy_rules = !HasRecords(state.level());  // a query predicts the legacy planner
   claim.may_use_failover_reserve = purpose_.is_promised;
   if (claim.identity == nullptr) state.Identify(arena, vm.name, vm.labels, claim);
