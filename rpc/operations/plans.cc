@@ -200,8 +200,9 @@ grpc::Status Plan(const scheduler::PlacementPlanner& planner, const CallContext&
   }
   Sandbox sandbox(planner);
   const auto vms = sandbox.ListResidents(Sandbox::Purpose::kFailover);
-  auto losses = scheduler::PlanFailover(sandbox.engine(), vms, request.label(),
-                                        [&] { return call.is_cancelled(); });
+  auto losses = scheduler::PlanFailover(
+      sandbox.engine(), vms, request.label(), [&] { return call.is_cancelled(); },
+      [&](uint64_t /*vm*/) { response.set_vms_without_agent(response.vms_without_agent() + 1); });
   if (!losses.ok()) return ToGrpcStatus(losses.status());
   response.set_applied_index(sandbox.applied_index().value);
   AddLosses(sandbox, *std::move(losses), response);

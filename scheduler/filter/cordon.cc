@@ -27,17 +27,16 @@ class NotCordoned final : public Constraint {
 
 class NotListed final : public Constraint {
  public:
-  NotListed(const FilterContext& context, Bitmap rows, absl::string_view name = {})
-      : Constraint(context), rows_(rows), name_(name) {}
+  NotListed(const FilterContext& context, Bitmap rows, absl::string_view name = {},
+            float penalty = 0)
+      : Constraint(context), rows_(rows), name_(name), penalty_(penalty) {}
 
   absl::string_view name() const override { return name_; }
 
   uint32_t Violations(size_t row) const override {
     return row / 64 < rows_.size() && (rows_[row / 64] >> row % 64 & 1) != 0;
   }
-  // An avoided node loses against a better packing score, but not against measured overload or the
-  // VM's own preferences.
-  float Penalty(uint32_t violations) const override { return violations > 0 ? 1.9F : 0; }
+  float Penalty(uint32_t violations) const override { return violations > 0 ? penalty_ : 0; }
   Stage stage() const override { return Stage::kPrefilter; }
   NodeSet Keep(const NodeSet& set, uint32_t limit) const override {
     if (limit > 0) return set;
@@ -47,6 +46,7 @@ class NotListed final : public Constraint {
  private:
   const Bitmap rows_;
   const absl::string_view name_;
+  const float penalty_;
 };
 
 class SparesHeldCapacity final : public Constraint {
@@ -85,7 +85,12 @@ void AddCordonConstraints(Constraints& constraints) {
   if (claim.excluded_rows)
     constraints.AddHard<NotListed>(Misfit::kCordoned, Bitmap(*claim.excluded_rows));
   AddExclusions(constraints, Misfit::kCordoned);
-  if (claim.avoided_rows) constraints.AddSoft<NotListed>(Bitmap(*claim.avoided_rows));
+  // An avoided node loses against a better packing score, but not against measured overload or the
+  // VM's own preferences.
+  if (claim.avoided_rows) constraints.AddSoft<NotListed>(Bitmap(*claim.avoided_rows), "", 1.9F);
+  // A search tries these nodes last anyway. The penalty is for rebalancing and explanations.
+  if (claim.last_resort_rows)
+    constraints.AddSoft<NotListed>(Bitmap(*claim.last_resort_rows), "", 10 * kPreferencePenalty);
 }
 
 }  // namespace

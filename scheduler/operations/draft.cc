@@ -98,7 +98,7 @@ void Draft::MoveLoad(const Entry& move, int32_t sign) {
 void Draft::ClassifyVms() {
   SpecTable specs;
   std::map<std::tuple<ShapeId, TenantTable::TenantId, float, uint32_t, absl::string_view, uintptr_t,
-                      uintptr_t, uint32_t, uint32_t>,
+                      uintptr_t, uintptr_t, uint32_t, uint32_t>,
            uint32_t>
       shapes;
   for (uint32_t vm = 0; vm < vms_.size(); ++vm) {
@@ -115,6 +115,7 @@ void Draft::ClassifyVms() {
                          is_unique ? vm : kNoIndex, claim.cpu_features,
                          reinterpret_cast<uintptr_t>(claim.excluded_rows),
                          reinterpret_cast<uintptr_t>(claim.exclusions),
+                         reinterpret_cast<uintptr_t>(claim.last_resort_rows),
                          std::bit_floor(claim.load[0]), std::bit_floor(claim.load[1]));
     const uint32_t shape = shapes.try_emplace(key, shapes.size()).first->second;
     residents_.push_back({.size = AmountsOf(claim.demand), .vm = vm, .shape = shape});

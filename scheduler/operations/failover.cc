@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -47,7 +48,8 @@ std::map<std::string, Domain> FindDomains(const Fleet& fleet, absl::Span<const R
 
 // Returns nullopt if cancelled. `search_effort` is as in PackLostVms.
 std::optional<DomainLoss> PlanLoss(Engine& engine, const Domain& domain, size_t* search_effort,
-                                   absl::FunctionRef<bool()> is_cancelled) {
+                                   absl::FunctionRef<bool()> is_cancelled,
+                                   absl::FunctionRef<void(uint64_t)> on_last_resort) {
   DomainLoss loss = {.nodes = static_cast<uint32_t>(domain.nodes.size()),
                      .vms = static_cast<uint32_t>(domain.vms.size())};
   Transaction transaction(engine.journal);
@@ -71,8 +73,22 @@ std::optional<DomainLoss> PlanLoss(Engine& engine, const Domain& domain, size_t*
       reasons[unit[0].id] = ExplainSearch(engine, unit[0].id, gang[0].claim, decision);
     return decision.is_placed();
   };
-  for (const ResidentVm& vm : PackLostVms(engine, std::move(vms), place, search_effort))
+  std::vector<ResidentVm> retried;
+  std::set<uint64_t> last_resorts;
+  for (ResidentVm& vm : PackLostVms(engine, std::move(vms), place, search_effort)) {
+    if (vm.claim.last_resort_rows == nullptr) {
+      loss.left_over.push_back(reasons.at(vm.id));
+      continue;
+    }
+    vm.claim.excluded_rows = vm.claim.last_resort_rows = nullptr;
+    retried.push_back(vm);
+    last_resorts.insert(vm.id);
+  }
+  for (const ResidentVm& vm : PackLostVms(engine, std::move(retried), place)) {
     loss.left_over.push_back(reasons.at(vm.id));
+    last_resorts.erase(vm.id);
+  }
+  std::ranges::for_each(last_resorts, on_last_resort);
   if (was_cancelled) return std::nullopt;
   std::ranges::sort(loss.left_over, {}, &BlockedVm::vm);
   return loss;
@@ -80,17 +96,17 @@ std::optional<DomainLoss> PlanLoss(Engine& engine, const Domain& domain, size_t*
 
 }  // namespace
 
-absl::StatusOr<std::vector<DomainLoss>> PlanFailover(Engine& engine,
-                                                     absl::Span<const ResidentVm> vms,
-                                                     absl::string_view label,
-                                                     absl::FunctionRef<bool()> is_cancelled) {
+absl::StatusOr<std::vector<DomainLoss>> PlanFailover(
+    Engine& engine, absl::Span<const ResidentVm> vms, absl::string_view label,
+    absl::FunctionRef<bool()> is_cancelled, absl::FunctionRef<void(uint64_t)> on_last_resort) {
   // In a large and full cluster, every domain would need a search.
   constexpr size_t kMaxSearchEffort = 65'536;
   size_t effort = 0;
   std::vector<DomainLoss> losses;
   for (const auto& [name, domain] : FindDomains(engine.ledger.fleet(), vms, label)) {
     std::optional<DomainLoss> loss =
-        PlanLoss(engine, domain, effort < kMaxSearchEffort ? &effort : nullptr, is_cancelled);
+        PlanLoss(engine, domain, effort < kMaxSearchEffort ? &effort : nullptr, is_cancelled,
+                 on_last_resort);
     if (!loss) return absl::CancelledError("the failover check was cancelled");
     loss->domain = name;
     losses.push_back(*std::move(loss));

@@ -83,6 +83,10 @@ std::vector<ResidentVm> PackLostVms(Engine& engine, std::vector<ResidentVm> vms,
   std::ranges::sort(vms, std::greater(), [](const ResidentVm& vm) {
     return std::tuple(!vm.is_stopped, UrgencyOf(vm.priority, vm.claim.demand), UINT64_MAX - vm.id);
   });
+  for (ResidentVm& vm : vms) {
+    if (!vm.claim.excluded_rows && !vm.claim.IsLastResort(vm.holding.node))
+      vm.claim.excluded_rows = vm.claim.last_resort_rows;
+  }
   {
     Transaction greedy(engine.journal);
     std::vector<ResidentVm> left_over = PackInOrder(engine, vms, {}, place);

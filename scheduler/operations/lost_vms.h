@@ -20,6 +20,7 @@ using PlaceUnit =
 
 // Moves the VMs within the open transaction, and returns those that fit nowhere. Running VMs go
 // first, and then the most urgent. Tied VMs move together if they can, and otherwise one by one.
+// Nodes of last resort count only for a VM that comes from one.
 //
 // With `search_effort`, a packing that leaves out a running VM is rolled back and repeated after a
 // bounded search for an arrangement of them all. The placements that this costs are added to it.

@@ -168,8 +168,7 @@ size_t FindNextFit(const Query& query, const NodeSet& eligible, size_t start) {
                SIZE_MAX);
 }
 
-size_t FindRow(const Query& query, Transaction& transaction) {
-  const NodeSet eligible = FindEligible(query);
+size_t FindRowAmong(const Query& query, const NodeSet& eligible, Transaction& transaction) {
   if (eligible.count == 0) return kNoRow;
   if (query.policy().order == Order::kBest) return TierSearch(query).Run(eligible);
   PolicyState& state = query.engine().policy_state;
@@ -180,6 +179,16 @@ size_t FindRow(const Query& query, Transaction& transaction) {
   const size_t row = FindNextFit(query, eligible, state.next_row);
   if (row != kNoRow) transaction.Save(state.next_row) = row + 1;
   return row;
+}
+
+size_t FindRow(const Query& query, Transaction& transaction) {
+  const NodeSet eligible = FindEligible(query);
+  if (const auto* last = query.constraints().claim().last_resort_rows; last && eligible.count > 0) {
+    memory::Arena& arena = query.engine().scratch;
+    const NodeSet first = Subtract(eligible, PadBitmap(*last, eligible.words.size(), arena), arena);
+    if (const size_t row = FindRowAmong(query, first, transaction); row != kNoRow) return row;
+  }
+  return FindRowAmong(query, eligible, transaction);
 }
 
 }  // namespace

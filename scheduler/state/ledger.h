@@ -112,11 +112,17 @@ struct Claim {
   std::optional<bool> needs_samples{};
   // Scores the nodes if the spec names no policy. It must not be one that groups a tenant's VMs.
   const Policy* default_policy = kPolicies.data();
+  // Like `excluded_rows`, but these get the VM if no other node fits, whatever the policy.
+  const std::vector<uint64_t>* last_resort_rows = nullptr;
 
   const Policy& policy() const {
     return vm->policy.empty() ? *default_policy : *FindPolicy(vm->policy);
   }
 
+  bool IsLastResort(NodeId node) const {
+    return last_resort_rows != nullptr &&
+           Exclusion{.rows = last_resort_rows}.Contains(Fleet::RowOf(node));
+  }
   // The one exclusion for held capacity, or null.
   const Exclusion* FindHeldCapacity() const {
     const Exclusion* rule = exclusions;

@@ -148,6 +148,7 @@ std::string SummarizeNode(const v1::Node& node) {
     if (!text.empty()) parts.push_back(prefix + text);
   };
 
+  if (node.status().incarnation() != 0) parts.emplace_back("agent");
   add("operation ", absl::StrJoin(node.status().operations(), ","));
 
   if (!traits.taints().empty()) parts.emplace_back("tainted");

@@ -173,6 +173,11 @@ void PrintLosses(const std::string& kind, const v1::CheckCapacityResponse& check
                             vm.message().empty() ? reason : vm.message()));
     }
   }
+  if (checked.has_vms_without_agent()) {
+    PrintWarning(fmt::format(
+        "{} VM(s) would fit only nodes without an agent, and stay down until you start them there",
+        checked.vms_without_agent()));
+  }
   if (checked.losses().empty()) {
     PrintLine(fmt::format("the cluster can absorb the loss of any one {} ({} checked)", kind,
                           checked.domains()));

@@ -90,6 +90,7 @@ struct Indexer {
   void Visit(const stored::HostRecord& host) const {
     index.hosts += sign;
     for (const stored::HostRecord::Template& each : host.templates()) {
+      Count(index.offering_hosts, each.name());
       if (each.prepares()) Count(index.preparing_hosts, each.name());
       if (each.releases()) List(index.releasing_hosts, each.name());
       for (const std::string& mac : each.literal_macs()) {

@@ -46,7 +46,8 @@ struct LifecycleIndexes {
   std::set<uint64_t> overloaded{};
   IdIndex<uint64_t> nodes_by_unknown_vm{};
   int64_t hosts = 0;
-  Counts preparing_hosts{};                // by template
+  Counts offering_hosts{};                 // by template
+  Counts preparing_hosts{};                // likewise
   IdIndex<std::string> releasing_hosts{};  // likewise
   // The number of hosts on which a template (first) has a literal MAC address (second).
   std::map<std::pair<std::string, std::string>, int64_t> literal_macs{};

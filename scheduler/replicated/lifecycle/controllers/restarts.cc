@@ -35,8 +35,8 @@ void MoveAway(Editor& editor, PlacedVmRecord& guest) {
   PlacedVmRecord avoiding = guest;
   RememberFailure(guest.vm.node, *avoiding.record.mutable_failed_nodes());
   const MoveGroup move_group = PlanAvoidingFailures(editor, {PlacementReason::kRecovery}, avoiding);
-  // The VMs that affinity ties to it may be healthy.
-  if (move_group.members.size() != 1) return;
+  // The VMs that affinity ties to it may be healthy, and without an agent nothing would retry.
+  if (move_group.members.size() != 1 || UsesLastResort(editor, move_group)) return;
   Relocate(editor, guest, move_group.members[0].target, Copy::kDown);
   *guest.record.mutable_failed_nodes() = avoiding.record.failed_nodes();
 }

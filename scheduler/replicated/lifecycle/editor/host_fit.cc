@@ -90,6 +90,10 @@ std::string FindObstacle(const LifecycleTable& table, NodeId node, const HostNee
              : FindLack(table, node, needs);
 }
 
+bool IsLastResort(const LifecycleTable& table, NodeId node, const std::string& template_name) {
+  return !HasAgent(table.node(node)) && table.index().offering_hosts.contains(template_name);
+}
+
 std::string FindMacConflict(const LifecycleTable& table, const std::string& template_name,
                             size_t added) {
   const auto& macs = table.index().literal_macs;
@@ -113,15 +117,17 @@ UnfitRows::Rows UnfitRows::Find(const LifecycleTable& table, const Fleet& fleet,
   if (needs.empty() || (needs.capabilities == 0 && table.index().hosts == 0)) return nullptr;
   if (const auto cached = rows_.find(needs); cached != rows_.end()) return cached->second;
   if (rows_.size() >= kMaxCachedNeeds) rows_.clear();
-  std::map<std::string, std::vector<uint64_t>> unfit;
+  Bitmaps unfit;
   for (size_t row = 0; row < fleet.rows(); ++row) {
     if (!fleet.room(row).is_node()) continue;
     const std::string lack = FindLack(table, Fleet::IdOfRow(row), needs);
     // The agent's own words follow the colon, and may differ on every node.
-    if (!lack.empty()) Exclude(unfit[lack.substr(0, lack.find(": "))], row);
+    if (!lack.empty()) Exclude(unfit.by_lack[lack.substr(0, lack.find(": "))], row);
+    if (lack.empty() && IsLastResort(table, Fleet::IdOfRow(row), needs.template_name))
+      Exclude(unfit.last_resorts, row);
   }
-  return rows_[needs] =
-             unfit.empty() ? nullptr : std::make_shared<decltype(unfit)>(std::move(unfit));
+  const bool all_fit = unfit.by_lack.empty() && unfit.last_resorts.empty();
+  return rows_[needs] = all_fit ? nullptr : std::make_shared<Bitmaps>(std::move(unfit));
 }
 
 }  // namespace blixard::scheduler::lifecycle

@@ -34,6 +34,10 @@ std::string FindLack(const LifecycleTable& table, NodeId node, const HostNeeds& 
 // The same, or that the node is unhealthy.
 std::string FindObstacle(const LifecycleTable& table, NodeId node, const HostNeeds& needs);
 
+// Whether the node has no agent, although some agent offers the template. Only an owner could start
+// the VM there.
+bool IsLastResort(const LifecycleTable& table, NodeId node, const std::string& template_name);
+
 // Says why `added` more VMs may not use the template: on some host it has a literal MAC address,
 // which two VMs would then have. Empty if they may.
 std::string FindMacConflict(const LifecycleTable& table, const std::string& template_name,
@@ -43,9 +47,14 @@ std::string FindMacConflict(const LifecycleTable& table, const std::string& temp
 // thread-safe.
 class UnfitRows {
  public:
+  struct Bitmaps {
+    std::map<std::string, std::vector<uint64_t>> by_lack{};
+    std::vector<uint64_t> last_resorts{};  // of the other nodes
+  };
+
   // Null if all nodes fit. O(nodes) for new needs. The result is immutable and shared, since the
   // editor may clear the cache while a claim points to it.
-  using Rows = std::shared_ptr<const std::map<std::string, std::vector<uint64_t>>>;
+  using Rows = std::shared_ptr<const Bitmaps>;
   Rows Find(const LifecycleTable& table, const Fleet& fleet, const HostNeeds& needs);
   void Clear() { rows_.clear(); }
 

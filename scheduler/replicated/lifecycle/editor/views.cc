@@ -135,6 +135,9 @@ std::string ExplainState(const ClusterState& state, uint64_t id, const stored::V
     return "its node " + why;
   if (BelongsToOriginal(table, id) && HasAgent(table.node(node)))
     return "a rehearsal does not start it, since it would use the original's disks";
+  if (vm.observed() == stored::VM_STARTING &&
+      IsLastResort(table, node, vm.options().template_name()))
+    return "its node has no agent; install one, or start the guest yourself and run vm confirm";
   const auto shrink = table.index().shrinks_by_vm.lower_bound({id, 0});
   if (vm.message().empty() && shrink != table.index().shrinks_by_vm.end() && shrink->first == id)
     return "its former size stays booked until it stops";

@@ -64,8 +64,9 @@ bool LacksTemplate(const Editor& editor, const VmRef& vm, NodeId node) {
   const HostNeeds needs = NeedsOf(editor.table(), vm);
   if (needs.template_name.empty()) return false;
   if (node != kNoNode) return !FindLack(editor.table(), node, needs).empty();
-  return editor.controller_state().unfit_rows.Find(editor.table(), editor.fleet(), needs) !=
-         nullptr;
+  const UnfitRows::Rows unfit =
+      editor.controller_state().unfit_rows.Find(editor.table(), editor.fleet(), needs);
+  return unfit != nullptr && !unfit->by_lack.empty();
 }
 
 Attempt ExplainNoFit(const Editor& editor, const stored::Submission& request, const VmToPlace& vm,

@@ -156,6 +156,13 @@ MoveGroup PlanMove(const Editor& editor, const MoveRules& rules, const PlacedVmR
   return all;
 }
 
+bool UsesLastResort(const Editor& editor, const MoveGroup& move_group) {
+  return std::ranges::any_of(move_group.members, [&](const Member& each) {
+    return IsLastResort(editor.table(), each.target.node,
+                        each.guest.record.options().template_name());
+  });
+}
+
 // Halving the list needs only a few plans, and still lets the failed nodes take turns.
 MoveGroup PlanAvoidingFailures(const Editor& editor, const MoveRules& rules,
                                const PlacedVmRecord& guest) {
@@ -164,7 +171,7 @@ MoveGroup PlanAvoidingFailures(const Editor& editor, const MoveRules& rules,
     std::vector<uint64_t> excluded;
     for (const uint32_t node : avoided) Exclude(excluded, Fleet::RowOf(NodeId{node}));
     MoveGroup move_group = PlanMove(editor, rules, guest, kNoNode, &excluded);
-    if (!move_group.blocker) return move_group;
+    if (!move_group.blocker && !UsesLastResort(editor, move_group)) return move_group;
   }
   return PlanMove(editor, rules, guest, kNoNode);
 }
@@ -185,12 +192,12 @@ void WaitForNode(const Editor& editor, const PlacedVmRecord& guest, const MoveGr
   EncodeNeedsOf(spec.config(), needs);
   const Amounts size = AmountsOf(editor.fleet().Count(spec.config().spec));
   const HostNeeds host = NeedsOf(editor.table(), guest.ref());
-  Shape shape = {.topic = absl::HashOf(needs, size.of, guest.record.tenant(), preempts,
-                                       guest.record.options().priority(), host.template_name,
-                                       host.capabilities, guest.record.cpu(),
-                                       guest.record.options().eviction(), guest.record.observed(),
-                                       ShouldRun(guest.record), move_group.rules.reason,
-                                       move_group.rules.restarts_on),
+  Shape shape = {.topic = absl::HashOf(
+                     needs, size.of, guest.record.tenant(), preempts,
+                     guest.record.options().priority(), host.template_name, host.capabilities,
+                     guest.record.cpu(), guest.record.options().eviction(), guest.record.observed(),
+                     ShouldRun(guest.record), HasAgent(editor.table().node(guest.vm.node)),
+                     move_group.rules.reason, move_group.rules.restarts_on),
                  .size = size,
                  .may_preempt = preempts == Preempts::kYes};
   if (editor.state().has_plugins()) shape.topic = absl::HashOf(shape.topic, guest.id());

@@ -39,6 +39,8 @@ MoveGroup PlanMove(const Editor& editor, const MoveRules& rules, const PlacedVmR
 // longest ago, roughly.
 MoveGroup PlanAvoidingFailures(const Editor& editor, const MoveRules& rules,
                                const PlacedVmRecord& guest);
+// Whether the target of any member is a last resort (host_fit.h).
+bool UsesLastResort(const Editor& editor, const MoveGroup& move_group);
 // Moves or adds the node to the end of a bounded list.
 void RememberFailure(NodeId node, google::protobuf::RepeatedField<uint32_t>& nodes);
 

@@ -159,7 +159,8 @@ void RequestBuilder::ExcludeUnfitNodes(const HostNeeds& needs, Claim& claim) {
       editor_.controller_state().unfit_rows.Find(editor_.table(), editor_.fleet(), needs);
   if (unfit == nullptr) return;
   unfit_rows_.insert(unfit);
-  for (const auto& [lack, rows] : *unfit)
+  if (!unfit->last_resorts.empty()) claim.last_resort_rows = &unfit->last_resorts;
+  for (const auto& [lack, rows] : unfit->by_lack)
     Add({.reason = Misfit::kCordoned, .name = lack, .rows = &rows}, claim);
 }
 
@@ -211,8 +212,17 @@ void RequestBuilder::AddRulesOfMove(const VmRef& vm, Claim& claim) {
   claim.may_use_failover_reserve = true;
   if (const auto& load = editor_.state().engine().policy_state.load)
     claim.load = load->FindLoad(vm.id);
-  if (purpose_.move.IsLive(*vm.record))
+  if (purpose_.move.IsLive(*vm.record)) {
     claim.cpu_features = editor_.table().cpu_features(*vm.record);
+    // Only an operator can know that the target's owner is ready for an agent's guest.
+    if (claim.last_resort_rows != nullptr && claim.reason != PlacementReason::kMigrate &&
+        HasAgent(editor_.table().node(vm.node))) {
+      Add({.reason = Misfit::kCordoned,
+           .name = "no agent to receive a live migration",
+           .rows = claim.last_resort_rows},
+          claim);
+    }
+  }
   if (claim.reason == PlacementReason::kDrain) claim.avoided_rows = FindUnmaintainedRows(editor_);
   if (purpose_.failed_rows != nullptr) {
     Add({.reason = Misfit::kCordoned,
