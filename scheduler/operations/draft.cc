@@ -201,6 +201,8 @@ bool Draft::AcceptsReleased(uint32_t vm, const Claim& claim, size_t row) {
   const Misfit misfit = CheckNode(engine_, claim.demand.uses_pools() ? WithoutQuota(claim) : claim,
                                   node, CheckFor::kPlacement);
   if (misfit != Misfit::kNone) return false;
+  // The summary still counts the VMs that have made way, and the recovery checks the memory itself.
+  if (claim.reason == PlacementReason::kRecovery) return true;
   if (repairing_ != kNoIndex) {  // it may overload its target, but must not get guests killed
     return !summary_ || summary_->Extrapolate(fleet(), row).busy[1] + ExpectedLoad(claim)[1] <=
                             static_cast<float>(fleet().physical_limit(row, 1));
@@ -224,7 +226,8 @@ RuleExcess Draft::Excess(uint32_t vm) {
 bool Draft::AcceptsExcess(uint32_t vm, const RuleExcess& before) {
   const RuleExcess after = Excess(vm);
   return std::ranges::equal(after, before, std::less_equal()) &&
-         (vm != repairing_ || after != before);
+         (vm != repairing_ || after != before ||
+          vms_[vm].claim.reason == PlacementReason::kRecovery);
 }
 
 void Draft::Refresh(size_t row) {

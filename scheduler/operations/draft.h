@@ -93,7 +93,8 @@ class Draft {
   bool AcceptsExcess(uint32_t vm, const RuleExcess& before);
   void Refresh(size_t row);
 
-  // While set, `vm` moves only if that reduces a violation, and preferences do not count.
+  // While set, preferences do not count, and `vm` moves only to reduce a violation or if it is
+  // lost.
   void SetRepairing(uint32_t vm) { repairing_ = vm; }
   // While set, preferences are a cost instead of a veto, because guests are about to be killed.
   void SetUrgent(bool is_urgent) { is_urgent_ = is_urgent; }

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <cmath>
 #include <deque>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/operations/node_loads.h"
 #include "scheduler/operations/rebalance.h"
+#include "scheduler/operations/recovery_room.h"
 #include "scheduler/replicated/format/feature_levels.h"
 #include "scheduler/replicated/leader/overload_marks.h"
 #include "scheduler/replicated/leader/sandbox.h"
@@ -37,6 +39,18 @@ std::string DescribeGain(const LoadGain& gain, const LoadPlan::Step& step) {
       gain.is_for_memory ? "the memory use of node \"" : "the peak CPU demand of node \"",
       step.source, "\" goes from ", percent(gain.source_before), " to ", percent(gain.source_after),
       ", and that of node \"", step.target, "\" to ", percent(gain.target_after));
+}
+
+// The recoveries of fenced nodes that cannot go on, with their progress.
+std::map<uint64_t, uint32_t> ListBlockedRecoveries(const LifecycleTable& table) {
+  std::map<uint64_t, uint32_t> done;
+  for (const auto& [node, id] : table.index().operations_by_node) {
+    const stored::Operation& operation = table.operation(id);
+    if (operation.kind() == stored::Operation::RECOVER && operation.blocked() &&
+        table.node(node).fenced())
+      done[id] = operation.done();
+  }
+  return done;
 }
 
 }  // namespace
@@ -92,13 +106,25 @@ class Balancer::Round {
         {.goal = RebalanceGoal::kLoad, .max_moves = max_moves, .load = options_}, is_cancelled);
     if (!plan.ok()) return plan.status();
     LoadPlan result = {.plan = *std::move(plan), .applied_index = sandbox_.applied_index()};
+    // The load is balanced in a later round, once the lost VMs are part of it.
+    const std::vector<MoveForRoom> room = PlanRoom(max_moves, is_cancelled);
+    if (!room.empty()) {
+      result.plan.moves.clear();
+      for (const MoveForRoom& each : room) result.plan.moves.push_back(each.move);
+      result.plan.load_gains.assign(room.size(), {});
+      result.plan.after = result.plan.before;
+      result.plan.violations_after = result.plan.violations_before;
+    }
     for (const Move& move : result.plan.moves) {
       const VmKey key = sandbox_.KeyOf(move.vm);
       LoadPlan::Step step = {.tenant = std::string(key.tenant),
                              .vm = std::string(key.name),
                              .source = std::string(fleet.name(move.from.node)),
                              .target = std::string(fleet.name(move.to.node))};
-      step.reason = DescribeGain(result.plan.load_gains[result.steps.size()], step);
+      const size_t position = result.steps.size();
+      step.reason = room.empty() ? DescribeGain(result.plan.load_gains[position], step)
+                                 : absl::StrCat("it makes room for the recovery of VM \"",
+                                                sandbox_.KeyOf(room[position].lost_vm).name, "\"");
       result.steps.push_back(std::move(step));
     }
     for (const StuckNode& stuck : result.plan.stuck_nodes)
@@ -128,6 +154,29 @@ class Balancer::Round {
   }
 
  private:
+  std::vector<MoveForRoom> PlanRoom(uint32_t max_moves, absl::FunctionRef<bool()> is_cancelled) {
+    const LifecycleTable& table = state().lifecycle();
+    std::set<NodeId> nodes;
+    std::set<uint64_t> preempting;
+    for (const auto& [id, done] : ListBlockedRecoveries(table)) {
+      nodes.insert(NodeId{table.operation(id).node()});
+      for (const uint64_t hold : IdsOf(table.index().holds_by_operation, id))
+        preempting.insert(table.hold(hold).vm());
+    }
+    if (nodes.empty()) return {};
+    std::vector<ResidentVm> vms = sandbox_.ListResidents(Sandbox::Purpose::kFailover);
+    for (size_t i = 0; i < vms.size(); ++i) {
+      ResidentVm& vm = vms[i];
+      const bool needs_room = nodes.contains(vm.holding.node) && !vm.is_stopped &&
+                              !preempting.contains(vm.id) && !table.vm(vm.id).has_migration() &&
+                              lifecycle::FindStrayCopy(table, vm.id) == kNoNode;
+      if (!needs_room) vm = vms_[i];
+      vm.is_movable &= !vm.is_resting;
+      vm.claim.excluded_rows = vm.claim.last_resort_rows;  // a repair ignores mere preferences
+    }
+    return PlanRoomForRecovery(sandbox_.engine(), std::move(vms), max_moves, is_cancelled);
+  }
+
   bool IsAtRest(const ResidentVm& vm) const {
     return lifecycle::IsAtRest(state().lifecycle().vm(vm.id));
   }
@@ -173,7 +222,8 @@ std::optional<std::string> Balancer::Poll(Time now, absl::FunctionRef<bool()> is
     mark_requests_.pop_back();
     return request;
   }
-  const bool is_due = is_on && term != raft::Term{} && now >= next_round_;
+  const bool is_due =
+      is_on && term != raft::Term{} && (now >= next_round_ || HasNewBlockedRecovery(now));
   // The last sweep with samples must not be the last one shown.
   if (is_due || (now >= next_sweep_ && (!loads_.empty() || status().load.measured_vms > 0)))
     Sweep(clock);
@@ -182,10 +232,19 @@ std::optional<std::string> Balancer::Poll(Time now, absl::FunctionRef<bool()> is
     return std::nullopt;
   }
   has_marked_ = false;
-  next_summary_ = now + std::chrono::milliseconds(kSummaryPhase * clock.seconds);
+  next_early_round_ = next_summary_ =
+      now + std::chrono::milliseconds(kSummaryPhase * clock.seconds);
   next_round_ =
       now + clock.Until(clock.Until(kRoundPhase).count() > 0 ? kRoundPhase : 1000 + kRoundPhase);
   return RunRound(now, is_cancelled);
+}
+
+// VMs are down, so their round does not wait for the end of the interval.
+bool Balancer::HasNewBlockedRecovery(Time now) const {
+  if (now < next_early_round_ || std::get<0>(settings_) == stored::Settings::OFF) return false;
+  return planner_.applied().Read([&](const ClusterState& state, raft::LogIndex) {
+    return !std::ranges::includes(planned_recoveries_, ListBlockedRecoveries(state.lifecycle()));
+  });
 }
 
 // They need rounds even while the balancer is off.
@@ -219,6 +278,7 @@ std::optional<std::string> Balancer::RunRound(Time now, absl::FunctionRef<bool()
   std::string waiting_for = lifecycle::FindReasonToYield(round.state());
   std::shared_ptr<const LoadPlan> plan;
   if (waiting_for.empty()) {
+    planned_recoveries_ = ListBlockedRecoveries(round.state().lifecycle());
     absl::StatusOr<LoadPlan> planned =
         round.Plan(ComputeMaxMoves(round.state().ledger().fleet()), is_cancelled);
     waiting_for = std::string(planned.status().message());

@@ -1,5 +1,5 @@
-// The controller that moves VMs off overloaded nodes, marks those that stay overloaded, and tells
-// placement about their load.
+// The controller that moves VMs off overloaded nodes or to make room for a blocked recovery, marks
+// the nodes that stay overloaded, and tells placement about their load.
 //
 // It has no thread or clock. Its owner calls Poll a few times a second on every replica, and
 // proposes the result. A round plans on a copy of the state, so only the resulting moves concern
@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -84,6 +85,7 @@ class Balancer {
 
   void Sweep(const LoadClock& clock);
   bool HasOverloads() const;
+  bool HasNewBlockedRecovery(Time now) const;
   void RefreshSummary(const LoadClock& clock);
   std::optional<std::string> RunRound(Time now, absl::FunctionRef<bool()> is_cancelled);
 
@@ -97,6 +99,8 @@ class Balancer {
   std::vector<std::string> mark_requests_;  // of the last round, still to be proposed
   bool has_marked_ = false;                 // since that round
   Time next_round_;
+  Time next_early_round_;
+  std::map<uint64_t, uint32_t> planned_recoveries_;  // the blocked ones that the last plan knew
   Time next_sweep_;
   Time next_summary_;
   std::pair<uint64_t, size_t> summarized_moves_;

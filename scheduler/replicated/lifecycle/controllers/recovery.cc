@@ -281,6 +281,8 @@ std::optional<Blocker> RecoverVm(Editor& editor, uint64_t id, const PlacedVmReco
     return std::nullopt;
   }
   WaitForNode(editor, guest, move_group, may_preempt ? Preempts::kYes : Preempts::kNo);
+  if (move_group.blocker->is_blocked)
+    move_group.blocker->reason += "; see vm explain, and make room with vm migrate";
   return move_group.blocker;
 }
 
