@@ -201,6 +201,7 @@ class GrpcSession final : public Session {
   absl::StatusOr<Clock::duration> Heartbeat() override {
     const auto response = client_.Ask(NewRequest<v1::HeartbeatRequest>());
     if (!response.ok()) return response.status();
+    leader_term_ = response->term();
     return std::chrono::seconds(response->lease_seconds());
   }
 
@@ -259,6 +260,8 @@ class GrpcSession final : public Session {
     return seconds == 0 ? std::nullopt : std::optional(std::chrono::seconds(seconds));
   }
 
+  uint64_t leader_term() const override { return leader_term_; }
+
   // Returns the term of the first call, so that a change of leader in between is noticed.
   absl::StatusOr<LoadSchedule> ReportLoad(const LoadReport& report) override {
     constexpr size_t kGuestsPerCall = 128;
@@ -301,6 +304,7 @@ class GrpcSession final : public Session {
   uint64_t sequence_ = 0;
   bool records_status_ = false;
   std::atomic<uint32_t> load_interval_seconds_ = 0;
+  std::atomic<uint64_t> leader_term_ = 0;
 };
 
 }  // namespace

@@ -146,10 +146,17 @@ void NodeAgent::SampleLoad(const std::stop_token& stop) {
   RetryLog reporting("reporting the load");
   LoadRecorder recorder;
   std::optional<uint64_t> term;  // whose leader has all samples
+  uint64_t heard_term = 0;
   Clock::time_point next = Clock::time_point::max();
   while (Sleep(stop, std::min(next - Clock::now(), retry_interval_))) {
     const std::chrono::seconds interval = FindLoadInterval().value_or(recorder.interval());
     const bool starts = interval != recorder.interval();
+    // All agents learn of a new leader at once, so the history waits for the next regular report.
+    if (const uint64_t heard = FindLeaderTerm();
+        heard != 0 && std::exchange(heard_term, heard) != heard && heard != term) {
+      if (const LoadReport latest = recorder.Report(1); !latest.guests.empty())
+        reporting.Record(ReportLoad(latest).status());
+    }
     if (!starts && Clock::now() < next) continue;
     recorder.SetInterval(interval);
     const auto usage = hypervisor_.ReadUsage();
@@ -171,6 +178,11 @@ void NodeAgent::SampleLoad(const std::stop_token& stop) {
 std::optional<std::chrono::seconds> NodeAgent::FindLoadInterval() {
   const std::lock_guard lock(session_mutex_);
   return session_ != nullptr ? session_->load_interval() : std::nullopt;
+}
+
+uint64_t NodeAgent::FindLeaderTerm() {
+  const std::lock_guard lock(session_mutex_);
+  return session_ != nullptr ? session_->leader_term() : 0;
 }
 
 absl::StatusOr<LoadSchedule> NodeAgent::ReportLoad(const LoadReport& report) {

@@ -37,6 +37,7 @@ class NodeAgent {
   void SendReports(Session& session, const std::stop_token& stop);
   void SampleLoad(const std::stop_token& stop);
   std::optional<std::chrono::seconds> FindLoadInterval();
+  uint64_t FindLeaderTerm();
   absl::StatusOr<LoadSchedule> ReportLoad(const LoadReport& report);
 
   ControlPlane& control_plane_;

@@ -98,6 +98,7 @@ grpc::Status HeartbeatRelay::Send(absl::Span<const Heartbeat> batch) {
       serve_singly_(batch[i]);
     } else {
       batch[i].response->set_lease_seconds(response.lease_seconds());
+      batch[i].response->set_term(response.term());
       batch[i].call->Finish(grpc::Status::OK);
     }
   }

@@ -274,6 +274,7 @@ void NodeService::Relay(ServerCall& call, const v1::RelayRequest& request,
 // one. So it acknowledges heartbeats only shortly after a quorum has confirmed it.
 template <class Response>
 void NodeService::Acknowledge(ServerCall& call, Response& response) {
+  response.set_term(balancer_.term().value);
   const auto now = std::chrono::steady_clock::now();
   const std::chrono::milliseconds lease = std::chrono::seconds(response.lease_seconds());
   if (now - lease / 8 < confirmed_at_.load()) return call.Finish(grpc::Status::OK);

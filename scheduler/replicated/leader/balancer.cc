@@ -256,7 +256,8 @@ bool Balancer::HasOverloads() const {
   return has_marks || status_.nodes_above_threshold > 0;
 }
 
-// Drains move the load faster than the rounds would notice. Each migration takes a new ID.
+// Drains move the load faster than the rounds would notice. Each migration takes a new ID. After an
+// election, recoveries may also be waiting for the first samples.
 void Balancer::RefreshSummary(const LoadClock& clock) {
   if (clock.now < next_summary_) return;
   const auto moves = planner_.applied().Read([](const ClusterState& state, raft::LogIndex) {
@@ -264,7 +265,11 @@ void Balancer::RefreshSummary(const LoadClock& clock) {
                      state.lifecycle().index().transfers_by_node.size());
   });
   next_summary_ = clock.now + std::chrono::milliseconds(kSummaryPhase * clock.seconds);
-  if (std::exchange(summarized_moves_, moves) != moves)
+  const uint64_t arrivals = loads_.arrivals();
+  const bool has_first_samples =
+      std::exchange(summarized_arrivals_, arrivals) != arrivals &&
+      clock.now - term_start_ < LoadHistory::kMaxAge * std::chrono::seconds(clock.seconds);
+  if (std::exchange(summarized_moves_, moves) != moves || has_first_samples)
     planner_.SetLoad(Round(*this, clock.now).Summarize(clock.now - term_start_));
 }
 

@@ -104,6 +104,7 @@ class Balancer {
   Time next_sweep_;
   Time next_summary_;
   std::pair<uint64_t, size_t> summarized_moves_;
+  uint64_t summarized_arrivals_ = 0;
   bool has_proposed_ = false;  // in this term
 
   std::atomic<raft::Term> term_{};

@@ -63,6 +63,7 @@ absl::Status LoadStore::Record(const LoadClock& clock, VmId vm, const Resources&
     if (!plausible.ok()) continue;
     std::unique_ptr<LoadHistory>& history = histories_[vm];
     if (history == nullptr) history = std::make_unique<LoadHistory>();
+    if (back == 0 && !history->FindLatest(clock.interval())) ++arrivals_;
     history->Record(clock.interval() - back, sample);
   }
   return status;

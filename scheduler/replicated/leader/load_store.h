@@ -3,6 +3,7 @@
 #ifndef BLIXARD_SCHEDULER_REPLICATED_LEADER_LOAD_STORE_H_
 #define BLIXARD_SCHEDULER_REPLICATED_LEADER_LOAD_STORE_H_
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -76,6 +77,8 @@ class LoadStore {
                       const Samples& samples);
 
   bool empty() const;
+  // How often a VM without a current sample has got one.
+  uint64_t arrivals() const { return arrivals_; }
   std::optional<LoadHistory> Find(const LoadClock& clock, VmId vm) const;
   std::optional<LoadSample> FindLatest(const LoadClock& clock, VmId vm) const;
   LoadSum Sum(const LoadClock& clock, const ClusterState& state, NodeId node) const;
@@ -86,6 +89,7 @@ class LoadStore {
  private:
   const LoadHistory* FindLocked(const LoadClock& clock, VmId vm) const;
 
+  std::atomic<uint64_t> arrivals_ = 0;
   mutable std::mutex mutex_;
   // Guarded by mutex_.
   uint32_t seconds_ = 0;
