@@ -18,6 +18,7 @@
 #include "rpc/operations/load_calls.h"
 #include "rpc/operations/operation_reads.h"
 #include "rpc/operations/plans.h"
+#include "rpc/operations/replica_survey.h"
 #include "rpc/status/error_status.h"
 #include "scheduler/replicated/commands/required_level.h"
 #include "scheduler/replicated/store/cluster_state.h"
@@ -149,8 +150,11 @@ void OperationsService::StartDryRun(ServerCall& call, const Request& request,
   plans_.Start(call, v1::CONSISTENCY_LINEARIZABLE, [this, &call, &request, &response] {
     if (!kDryRunNeedsCopy<Request> && gate_.ForwardOrRefuse(call, request, response)) return;
     std::string body;
+    scheduler::lifecycle::Replicas replicas;
+    if constexpr (std::is_same_v<Request, v1::StartMaintenanceRequest>)
+      replicas = ReplicaSurvey(parts_).TakeOnce();
     call.Finish(DryRun(parts_.planner, call.context(), ToLifecycleRequest(request, body).value(),
-                       kDryRunNeedsCopy<Request>, response));
+                       kDryRunNeedsCopy<Request>, replicas, response));
   });
 }
 

@@ -211,6 +211,7 @@ grpc::Status Plan(const scheduler::PlacementPlanner& planner, const CallContext&
 
 grpc::Status DryRun(const scheduler::PlacementPlanner& planner, const CallContext& call,
                     scheduler::Request request, bool runs_on_copy,
+                    const scheduler::lifecycle::Replicas& replicas,
                     v1::OperationResponse& response) {
   // Validation requires an ID, but a dry run is never deduplicated.
   request.id = {.client_id = 1, .sequence = 1};
@@ -222,7 +223,7 @@ grpc::Status DryRun(const scheduler::PlacementPlanner& planner, const CallContex
   scheduler::stored::LifecycleRequest command;
   CHECK(command.ParseFromString(std::string(request.body)));
   if (command.has_start_maintenance()) {
-    prediction = scheduler::PredictMaintenance(planner, request, is_cancelled);
+    prediction = scheduler::PredictMaintenance(planner, request, replicas, is_cancelled);
   } else if (!runs_on_copy) {
     prediction = planner.DryRun(request, is_cancelled);
   }

@@ -10,6 +10,7 @@
 #include "scheduler/replicated/format/request.h"
 #include "scheduler/replicated/leader/balancer.h"
 #include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/lifecycle/planning/spare_quorum.h"
 
 namespace blixard::rpc {
 
@@ -23,10 +24,12 @@ grpc::Status Plan(const scheduler::Balancer& balancer, const CallContext& call,
                   const v1::PlanRebalanceRequest& request, v1::PlanRebalanceResponse& response);
 v1::PlanRebalanceResponse DescribePlan(const scheduler::LoadPlan& plan);
 
-// Runs on the leader's planned state unless `runs_on_copy`.
+// Runs on the leader's planned state unless `runs_on_copy`. Only a maintenance needs `replicas`.
 // A caller that is restricted to a tenant does not see the names of other tenants' VMs.
 grpc::Status DryRun(const scheduler::PlacementPlanner& planner, const CallContext& call,
-                    scheduler::Request request, bool runs_on_copy, v1::OperationResponse& response);
+                    scheduler::Request request, bool runs_on_copy,
+                    const scheduler::lifecycle::Replicas& replicas,
+                    v1::OperationResponse& response);
 
 }  // namespace blixard::rpc
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "rpc/monitoring/watchdog.h"
@@ -62,6 +63,14 @@ scheduler::lifecycle::Replicas ReplicaSurvey::Take() {
       Ask(peer.id, status.node, replicas.back());
   }
   return replicas;
+}
+
+scheduler::lifecycle::Replicas ReplicaSurvey::TakeOnce() {
+  scheduler::lifecycle::Replicas replicas = Take();
+  const auto is_behind = [](const auto& each) { return each.is_reachable && !each.is_up_to_date; };
+  if (!replicas.empty() && std::ranges::none_of(replicas, is_behind)) return replicas;
+  std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  return Take();
 }
 
 }  // namespace blixard::rpc

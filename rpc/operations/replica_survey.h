@@ -27,6 +27,8 @@ class ReplicaSurvey {
   // is always a little behind the present, so call this repeatedly. It asks each voter that
   // looks healthy for its status, and waits up to two seconds for each.
   scheduler::lifecycle::Replicas Take();
+  // For a caller that does not repeat it: gives the peers half a second to catch up.
+  scheduler::lifecycle::Replicas TakeOnce();
   // The next survey then asks for everything that is committed by that time.
   void Restart() { sampled_at_ = {}; }
 

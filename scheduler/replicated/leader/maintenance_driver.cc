@@ -69,7 +69,7 @@ std::vector<MaintenanceDriver::Event> MaintenanceDriver::Poll(Time now, const Ow
 }
 
 std::optional<MaintenanceDriver::Event> MaintenanceDriver::Check(const Owner& owner) const {
-  std::optional<RolloutPreview> preview = PreviewRollout(planner_, nullptr, owner.is_cancelled);
+  std::optional<RolloutPreview> preview = PreviewRollout(planner_, nullptr, {}, owner.is_cancelled);
   if (!preview) return std::nullopt;
   Event event = {.kind = EventRecord::CHECKED,
                  .message = std::move(preview->failure),
@@ -157,8 +157,9 @@ std::optional<MaintenanceDriver::Event> MaintenanceDriver::FindEvent(
 
 std::optional<Prediction> PredictMaintenance(const PlacementPlanner& planner,
                                              const Request& request,
+                                             const lifecycle::Replicas& replicas,
                                              absl::FunctionRef<bool()> is_cancelled) {
-  std::optional<RolloutPreview> preview = PreviewRollout(planner, &request, is_cancelled);
+  std::optional<RolloutPreview> preview = PreviewRollout(planner, &request, replicas, is_cancelled);
   if (!preview) return std::nullopt;
   return std::move(preview->prediction);
 }

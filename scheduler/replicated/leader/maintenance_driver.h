@@ -86,6 +86,7 @@ class MaintenanceDriver {
 // nodes in their order.
 std::optional<Prediction> PredictMaintenance(const PlacementPlanner& planner,
                                              const Request& request,
+                                             const lifecycle::Replicas& replicas,
                                              absl::FunctionRef<bool()> is_cancelled);
 
 }  // namespace blixard::scheduler

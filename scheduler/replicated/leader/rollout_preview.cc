@@ -50,7 +50,8 @@ class RolloutPlayer {
   bool depends_on_timing() const { return is_parallel_ || has_load_; }
   bool has_competed() const { return has_competed_; }  // a drain was blocked for a time
 
-  RolloutPreview Run(const Request* start) {
+  RolloutPreview Run(const Request* start, lifecycle::Replicas replicas = {}) {
+    replicas_ = std::move(replicas);
     if (start != nullptr) {
       lifecycle::Result result = commands::Run(ContextOf(*start), /*max_bytes=*/0);
       if (!result.ok())
@@ -197,8 +198,10 @@ class RolloutPlayer {
     }
     for (const Node& node : state.nodes()) {
       if (node.phase() != Node::EMPTY) continue;
-      const std::string wait =
-          lifecycle::CheckHostsForHandOver(fleet(), table(), rollout(), NodeId{node.id()});
+      const NodeId id{node.id()};
+      std::string wait = lifecycle::CheckHostsForHandOver(fleet(), table(), rollout(), id);
+      if (const auto replica = lifecycle::ReplicaOn(fleet(), id); replica && wait.empty())
+        wait = lifecycle::CheckQuorumToHandOver(replicas_, *replica).reason;
       if (!wait.empty()) NoteWait(absl::StrCat("node \"", node.name(), "\": ", wait));
       if (!Send(Event::BEGIN, node.name())) continue;
       preview_.prediction.effects.push_back(
@@ -272,6 +275,7 @@ class RolloutPlayer {
                          state_.engine().policy_state.load->has_samples;
   std::set<NodeId> changed_nodes_;  // since the last load summary
   std::set<uint64_t> parked_;
+  lifecycle::Replicas replicas_;
   std::string first_wait_;
   RolloutPreview preview_;
 };
@@ -308,10 +312,11 @@ void TryOtherTimings(const PlacementPlanner& planner, const Request& start,
 }  // namespace
 
 std::optional<RolloutPreview> PreviewRollout(const PlacementPlanner& planner, const Request* start,
+                                             const lifecycle::Replicas& replicas,
                                              absl::FunctionRef<bool()> is_cancelled) {
   Sandbox sandbox(planner);
   RolloutPlayer player(sandbox.mutable_state(), /*timing=*/0, is_cancelled);
-  RolloutPreview preview = player.Run(start);
+  RolloutPreview preview = player.Run(start, replicas);
   const bool is_refused = preview.prediction.operations.empty();
   if (start != nullptr && !is_refused && player.depends_on_timing())
     TryOtherTimings(planner, *start, sandbox.state(), is_cancelled,

@@ -13,6 +13,7 @@
 #include "absl/functional/function_ref.h"
 #include "scheduler/replicated/leader/dry_run.h"
 #include "scheduler/replicated/leader/placement_planner.h"
+#include "scheduler/replicated/lifecycle/planning/spare_quorum.h"
 
 namespace blixard::scheduler {
 
@@ -23,8 +24,10 @@ struct RolloutPreview {
 };
 
 // Of the operation that `start` would begin, or if that is null, of the one that awaits its check.
-// Returns nullopt if it was cancelled.
+// The replicas' health affects only the waits of the prediction. Returns nullopt if it was
+// cancelled.
 std::optional<RolloutPreview> PreviewRollout(const PlacementPlanner& planner, const Request* start,
+                                             const lifecycle::Replicas& replicas,
                                              absl::FunctionRef<bool()> is_cancelled);
 
 }  // namespace blixard::scheduler

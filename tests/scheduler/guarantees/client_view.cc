@@ -91,7 +91,7 @@ bool ClientView::AbsorbsLoss(const std::string& label, const std::string& domain
 
 Prediction ClientView::DryRunRollout(const Call& call) const {
   const std::string request = call.Encode({1, 1});
-  return PredictMaintenance(cluster_.planner(), DecodeRequest(request).value(),
+  return PredictMaintenance(cluster_.planner(), DecodeRequest(request).value(), cluster_.replicas(),
                             [] { return false; })
       .value();
 }

@@ -56,7 +56,8 @@ class RolloutSafetyTest : public LifecycleTest {
   }
   stored::Operation Preview(const calls::Rollout& rollout) const {
     const std::string request = calls::Maintain(rollout).Encode({1, 1});
-    return PredictMaintenance(planner(), DecodeRequest(request).value(), [] { return false; })
+    return PredictMaintenance(planner(), DecodeRequest(request).value(), replicas(),
+                              [] { return false; })
         .value()
         .operations.at(0);
   }

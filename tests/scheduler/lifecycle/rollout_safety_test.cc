@@ -232,7 +232,9 @@ TEST_F(RolloutSafetyTest, DryRunListsTheStopOfAVmThatIsAboutToResume) {
   ASSERT_TRUE(Status("v").is_parked);
   const std::string request = calls::Maintain({.fallback = kStop}).Encode({1, 1});
   const Prediction prediction =
-      PredictMaintenance(planner(), DecodeRequest(request).value(), [] { return false; }).value();
+      PredictMaintenance(planner(), DecodeRequest(request).value(), replicas(), [] {
+        return false;
+      }).value();
   EXPECT_THAT(prediction.effects, testing::Contains(testing::Field(&Prediction::Effect::vm, "v")));
 }
 
@@ -249,7 +251,9 @@ TEST_F(RolloutSafetyTest, DryRunPredictsARefusalWhileLoadIsMeasured) {
     const Call call = calls::Maintain(rollout);
     const std::string request = call.Encode({1, 1});
     const Prediction prediction =
-        PredictMaintenance(planner(), DecodeRequest(request).value(), [] { return false; }).value();
+        PredictMaintenance(planner(), DecodeRequest(request).value(), replicas(), [] {
+          return false;
+        }).value();
     EXPECT_NE(prediction.code, OutcomeCode::kOk);
     ExpectRefused(call, prediction.code, prediction.message);
   }
@@ -274,7 +278,8 @@ TEST_F(RolloutSafetyTest, DryRunOfManyVmsTriesNoOtherTimings) {
   const auto ends_within = [&](size_t limit) {
     steps = 0;
     const auto is_over = [&] { return ++steps > limit; };
-    return PredictMaintenance(planner(), DecodeRequest(request).value(), is_over).has_value();
+    return PredictMaintenance(planner(), DecodeRequest(request).value(), replicas(), is_over)
+        .has_value();
   };
   Wait(2);
   ASSERT_TRUE(ends_within(SIZE_MAX));

@@ -69,6 +69,7 @@ class TestCluster : private raft::OutcomeSink {
   void SetLoad(const std::shared_ptr<const LoadSummary>& load) { planner_.SetLoad(load); }
   LifecycleDriver::Time now() const { return now_; }  // also its wall clock
   SimulatedAutomation& automation() { return *automation_; }
+  Replicas replicas() const { return automation_->ListReplicas(); }
   LifecycleDriver& leases() { return *driver_; }
   // An empty `node` is an anonymous refusal.
   void RefuseAgent(absl::string_view node) {

@@ -45,8 +45,8 @@ std::string CheckHostsForHandOver(const Fleet& fleet, const LifecycleTable& tabl
                                   const stored::Operation& rollout, NodeId node) {
   if (rollout.series() != 0 && rollout.maintenance().runs_command() &&
       IsUnavailable(table.node(node)))
-    return "its host may be off, so the command would fail; bring it back, or cancel and continue "
-           "without it";
+    return "its host may be off, so the command would fail; bring it back, or cancel, give the "
+           "node the label skip=yes, and start again with --nodes '!skip' --skip-finished";
   return CheckOtherReplicaHosts(fleet, table, node);
 }
 

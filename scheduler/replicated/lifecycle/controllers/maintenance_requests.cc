@@ -125,7 +125,8 @@ Result ApplyToNode(Editor& editor, uint64_t id, stored::Operation& operation,
   return {.id = id};
 }
 
-// The selected nodes by failure domain and then by name.
+// The selected nodes by failure domain and then by name. Unavailable ones go last, because the
+// operation may block there.
 absl::StatusOr<stored::MaintenanceOrder> OrderNodes(
     const Editor& editor, const stored::LifecycleRequest::StartMaintenance& request) {
   const Fleet& fleet = editor.fleet();
@@ -157,6 +158,9 @@ absl::StatusOr<stored::MaintenanceOrder> OrderNodes(
     return absl::InvalidArgumentError(
         absl::StrCat("node \"", name, "\" lacks the label \"", request.domain_label(), "\""));
   }
+  std::ranges::stable_partition(nodes, [&](const auto& node) {
+    return !IsUnavailable(editor.table().node(Fleet::IdOfRow(std::get<2>(node))));
+  });
   stored::MaintenanceOrder order;
   for (size_t i = 0; i < nodes.size(); ++i) {
     const auto& [domain, name, row] = nodes[i];
