@@ -85,6 +85,9 @@ void AddStatus(const scheduler::ClusterState& state, v1::Vm& vm) {
   if (const auto policy = state.lifecycle().default_policy().name;
       policy != scheduler::kDefaultPolicy)
     status.set_default_policy(std::string(policy));
+  const auto& node = state.lifecycle().node(state.ledger().fleet().Find(vm.node_name()));
+  if (scheduler::IsOverdue(node) && !node.fenced())
+    status.set_node_state(static_cast<v1::NodeStatus::State>(scheduler::StateOf(node)));
   AddGuest(*found, vm.vm_id(), status);
   const scheduler::stored::DiskReport& disks = state.lifecycle().disks(vm.vm_id()).report();
   if (disks.has_size_gib()) status.mutable_disks()->set_size_gib(disks.size_gib());

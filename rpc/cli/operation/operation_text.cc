@@ -150,6 +150,8 @@ std::string DescribeState(const v1::Vm& vm) {
   if (!vm.status().unblocked() && !(guest.changed_disks().empty() && guest.departure().empty()))
     text += ", blocked";
   if (vm.status().stopped_by_drain()) text += " for a drain";
+  if (vm.status().has_node_state())
+    text += ", node " + EnumWords(v1::NodeStatus::State_Name(vm.status().node_state()));
   if (vm.status().target().empty()) return text;
   const bool has_begun = vm.status().observed() == v1::VM_STATE_MIGRATING;
   return absl::StrCat(text, has_begun ? " to " : ", will migrate to ", vm.status().target(),

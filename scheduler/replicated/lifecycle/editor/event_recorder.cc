@@ -91,6 +91,12 @@ void EventRecorder::OnVmChange(uint64_t id, const stored::VmRecord& before,
     Add(EventKindOf(after.observed()), OriginOfState(id, before, after), id, after,
         IsAtRest(after) && !IsAtRest(before) ? after.message() : "");
   }
+  // The state stays `running` if the host is back before its fence.
+  if (after.host_rebooted() != before.host_rebooted() && after.observed() == stored::VM_RUNNING &&
+      before.observed() == stored::VM_RUNNING) {
+    Add(after.host_rebooted() ? Event::FAILED : Event::STARTED, {Event::REPORT}, id, after,
+        after.host_rebooted() ? "its host has rebooted" : "");
+  }
   if (IsPaused(after) != IsPaused(before) && after.observed() == stored::VM_RUNNING && !has_moved)
     Add(IsPaused(after) ? Event::PAUSED : Event::RESUMED, CurrentOrigin(), id, after,
         after.message());
