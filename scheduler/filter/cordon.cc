@@ -99,7 +99,9 @@ void AddExclusions(Constraints& constraints, Misfit reason) {
   for (const Exclusion* rule = constraints.claim().exclusions; rule != nullptr; rule = rule->next) {
     if (rule->reason != reason) continue;
     if (rule->held != nullptr) {
-      constraints.AddHard<SparesHeldCapacity>(reason, rule);
+      // The reserve rejects every node, so it is the reason to report.
+      if (!FindExceededReserve(constraints.context()))
+        constraints.AddHard<SparesHeldCapacity>(reason, rule);
     } else {
       constraints.AddHard<NotListed>(reason, Bitmap(*rule->rows), rule->name);
     }

@@ -36,16 +36,20 @@ class UsesFailoverReserve final : public Constraint {
 };
 
 void AddFailoverReserveConstraints(Constraints& constraints) {
-  if (!constraints.claim().must_spare_failover_reserve()) return;
-  const FilterContext& context = constraints.context();
-  for (size_t i = 0; i < 2 && context.fleet().failover_reserve_percent() > 0; ++i) {
-    const uint32_t wanted = context.claim.demand.resources.*kDimensions[i].amount;
-    if (wanted > 0 && wanted > FreeBeyondReserve(context, i))
-      return constraints.AddHard<UsesFailoverReserve>(Misfit::kFailoverReserve, i);
-  }
+  if (const std::optional<size_t> dimension = FindExceededReserve(constraints.context()))
+    constraints.AddHard<UsesFailoverReserve>(Misfit::kFailoverReserve, *dimension);
 }
 
 }  // namespace
+
+std::optional<size_t> FindExceededReserve(const FilterContext& context) {
+  if (!context.claim.must_spare_failover_reserve()) return std::nullopt;
+  for (size_t i = 0; i < 2 && context.fleet().failover_reserve_percent() > 0; ++i) {
+    const uint32_t wanted = context.claim.demand.resources.*kDimensions[i].amount;
+    if (wanted > 0 && wanted > FreeBeyondReserve(context, i)) return i;
+  }
+  return std::nullopt;
+}
 
 constinit const Filter kFailoverReserveFilter = {.reason = Misfit::kFailoverReserve,
                                                  .message = "would use the failover reserve",

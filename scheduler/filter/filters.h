@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <string>
 
 #include "scheduler/filter/constraint.h"
@@ -41,6 +42,9 @@ static_assert(kFilters.size() + 1 == kMisfits);
 
 // Adds those of Claim::exclusions that have this reason.
 void AddExclusions(Constraints& constraints, Misfit reason);
+
+// The dimension in which the VM would use the failover reserve, if any.
+std::optional<size_t> FindExceededReserve(const FilterContext& context);
 
 // The filter's message, with the name of the plug-in, pool or CPU feature if that is not empty.
 inline std::string DescribeReason(Misfit reason, absl::string_view name) {

@@ -23,6 +23,7 @@
 #include "rpc/cli/resource_flags.h"
 #include "rpc/cli/spec_flags.h"
 #include "rpc/cli/text_output.h"
+#include "rpc/cli/vm/resize_advice.h"
 #include "rpc/cli/vm/vm_show.h"
 #include "rpc/cli/vm_flags.h"
 #include "rpc/client/disk_text.h"
@@ -69,7 +70,8 @@ absl::Status ChangeSpec(const Request& request, const VmFlags& flags, const Comm
   if (response->has_no_fit()) {
     if (context.json()) PrintLine(ToJson(*response));
     return absl::NotFoundError(absl::StrCat("cannot resize VM \"", name,
-                                            "\" on its node: ", DescribeNoFit(response->no_fit())));
+                                            "\" on its node: ", DescribeNoFit(response->no_fit()),
+                                            SuggestNodeForResize(flags, context)));
   }
   if (flags.resources.disk_gib) WarnOfDiskSize(flags, context);
   *report->mutable_placement() = response->placement();
