@@ -77,6 +77,17 @@ TEST_F(NodeAgentTest, ReportsEachChangeOnce) {
   EXPECT_EQ(host_.count("Start 1"), 1);
 }
 
+TEST_F(NodeAgentTest, NewLeaderGetsLoadSamplesOutOfTurn) {
+  Start();
+  Deliver({});
+  for (const uint64_t term : {1, 2}) {
+    plane_.Update([&](State& state) { state.term = term; });
+    ASSERT_TRUE(Eventually([&] { return plane_.state().load_reports.size() == term; }));
+  }
+  Idle();
+  EXPECT_THAT(plane_.state().load_reports, ElementsAre(1, 2));
+}
+
 TEST_F(NodeAgentTest, IgnoresAnOlderGeneration) {
   Start();
   Assign({Order(kStop, 5)});

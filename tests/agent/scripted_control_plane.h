@@ -22,6 +22,7 @@ class ScriptedControlPlane final : public ControlPlane {
     Clock::duration lease = std::chrono::milliseconds(400);
     bool down = false;
     bool loses_responses = false;  // of reports, which still take effect
+    uint64_t term = 0;             // 0: the cluster takes no load samples
     // Set by the agent.
     int registrations = 0;
     int heartbeats = 0;
@@ -29,6 +30,7 @@ class ScriptedControlPlane final : public ControlPlane {
     std::vector<GuestReport> reports{};
     std::vector<std::vector<VmId>> unknown{};
     HostStatus host{};
+    std::vector<uint64_t> load_reports{};  // the term at each
   };
 
   State state() {
@@ -83,6 +85,16 @@ class ScriptedControlPlane final : public ControlPlane {
       if (report.unknown) state_.unknown.push_back(*report.unknown);
       if (report.host) state_.host = *report.host;
       return state_.loses_responses ? absl::DeadlineExceededError("lost") : absl::OkStatus();
+    }
+
+    std::optional<std::chrono::seconds> load_interval() const override {
+      return leader_term() == 0 ? std::nullopt : std::optional(std::chrono::seconds(1));
+    }
+    uint64_t leader_term() const override { return plane_.state().term; }
+    absl::StatusOr<LoadSchedule> ReportLoad(const LoadReport& /*report*/) override {
+      const std::lock_guard lock(plane_.mutex_);
+      state_.load_reports.push_back(state_.term);
+      return LoadSchedule{std::chrono::hours(1), state_.term};
     }
 
     void Cancel() override {

@@ -33,6 +33,9 @@ class ScriptedHypervisor final : public Hypervisor, public Templates {
   void Fail(const std::string& call, absl::Status status);
 
   absl::StatusOr<Host> ReadHost() const override;
+  absl::StatusOr<std::map<VmId, GuestUsage>> ReadUsage() override {
+    return std::map<VmId, GuestUsage>{{VmId{1}, {.memory_mib = 1}}};
+  }
   absl::StatusOr<ActiveGuests> ListActive() override;
   std::vector<VmId> TakeChanged() override;
   absl::StatusOr<Guest> Inspect(const Assignment& assignment) override;

@@ -55,6 +55,8 @@ class Check {
   virtual void OnMaintenanceReboot(const std::string& /*host*/) {}
 
   virtual void OnPromise(const Promise& /*promise*/) {}
+  // The VM is booked on the node without an agent, and is not checked any further.
+  virtual void OnLastResort(const std::string& /*vm*/) {}
   virtual void OnRestore() {}
   virtual void OnEntry() {}   // after each log entry
   virtual void OnSecond() {}  // after each second with a leader
@@ -92,6 +94,7 @@ std::unique_ptr<Check> MakeStopCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeMaintenanceCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeRecoveryCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeHeldRoomCheck(const Check::Context& context);
+std::unique_ptr<Check> MakeSmallClusterCheck(const Check::Context& context);
 std::unique_ptr<Check> MakePredictionCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeWaitCheck(const Check::Context& context);
 std::unique_ptr<Check> MakeEventsCheck(const Check::Context& context);

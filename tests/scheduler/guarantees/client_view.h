@@ -34,6 +34,7 @@ class ClientView {
 
   // `node get`. The bookings have a check of their own, in invariants.h.
   const stored::NodeRecord& Node(const std::string& host) const;
+  bool HasNode(const std::string& node) const { return fleet().Find(node) != kNoNode; }
   bool IsCordoned(const std::string& host) const;
   bool IsSchedulable(const std::string& host) const;
   uint32_t FreeVcpus(const std::string& host) const;

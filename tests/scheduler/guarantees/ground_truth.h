@@ -22,6 +22,11 @@ inline constexpr int kReactionSeconds = 20;
 // Its members are anti-affine, and its disruption budget is 1.
 inline constexpr char kBudgetedGroup[] = "apart";
 
+// The prefix of anti-affine groups with two members and no budget.
+inline constexpr char kPairGroups[] = "pair";
+// A node without an agent, and its rack. It is not among the hosts.
+inline constexpr char kImportedNode[] = "imported";
+
 // What a bad patch breaks.
 enum class Damage : uint8_t { kNone, kHypervisor, kCpuFeature, kTemplates };
 
@@ -83,7 +88,8 @@ struct Intent {
   NameMap<Drain> drains{};     // by host, until the operator uncordons it
   bool pauses_fencing = false;
   std::set<std::string> protected_vms{};
-  std::set<uint64_t> kept_disks{};  // by the ID of the deleted VM
+  std::set<std::string> abandoned_vms{};  // bound for the imported node, and yet to be deleted
+  std::set<uint64_t> kept_disks{};        // by the ID of the deleted VM
 };
 
 struct RolloutTruth {

@@ -26,7 +26,8 @@ void ExpectCoverage(std::map<std::string, uint64_t> coverage, uint64_t seeds) {
     EXPECT_GT(coverage[name], seeds / 2) << name;
   for (const char* name :
        {"drains as predicted", "failovers as predicted", "placements as predicted", "restores",
-        "rollouts as predicted", "deletions of protected VMs refused"})
+        "rollouts as predicted", "deletions of protected VMs refused", "stopped VMs drained",
+        "VMs on the node without an agent"})
     EXPECT_GT(coverage[name], seeds / 20) << name;
   EXPECT_GT(2 * coverage["rollouts succeeded"], coverage["rollouts started"]);
 }

@@ -61,6 +61,20 @@ void OperatorWorkload::Configure() {
   cluster.Do(calls::SetBudget(kBudgetedGroup, 1));
 }
 
+void OperatorWorkload::ConfigureSmallCluster() {
+  if (random_.OneIn(2)) {
+    site_.LogChange("cluster settings: default policy most_available");
+    site_.cluster().Do(calls::Configure([](stored::Settings& settings) {
+      settings.set_default_policy(stored::Settings::MOST_AVAILABLE);
+    }));
+  }
+  if (random_.OneIn(2)) return;
+  site_.LogChange("node import ", kImportedNode);
+  site_.cluster().Do(calls::AddNode({.name = kImportedNode,
+                                     .capacity = Size(random_.Between(2, 8)),
+                                     .labels = {{"rack", kImportedNode}, {"storage", "san1"}}}));
+}
+
 void OperatorWorkload::FollowUp() {
   for (const auto& [name, host] : truth_.hosts) {
     if (truth_.intent.drains.contains(name)) FollowDrain(name);
@@ -135,11 +149,12 @@ void OperatorWorkload::StartRollout() {
   if (truth_.rollout) return;
   const std::string skipped_rack =
       random_.OneIn(2) ? random_.Pick(truth_.hosts).second.rack : "none";
-  RolloutTruth rollout = {.request = {.selector = {{"rack", LabelOperator::kNotIn, {skipped_rack}}},
-                                      .parallel = random_.OneIn(3) ? 2U : 1U,
-                                      .domain = random_.OneIn(3) ? "rack" : "",
-                                      .fallback = AnyFallback()},
-                          .confirmed_at = truth_.now};
+  RolloutTruth rollout = {
+      .request = {.selector = {{"rack", LabelOperator::kNotIn, {skipped_rack, kImportedNode}}},
+                  .parallel = random_.OneIn(3) ? 2U : 1U,
+                  .domain = random_.OneIn(3) ? "rack" : "",
+                  .fallback = AnyFallback()},
+      .confirmed_at = truth_.now};
   rollout.request.skips_finished = may_continue_ && !random_.OneIn(3);
   for (const auto& [name, host] : truth_.hosts) {
     if (host.rack == skipped_rack) continue;

@@ -18,6 +18,8 @@ class OperatorWorkload {
   OperatorWorkload(Site& site, Random& random) : site_(site), random_(random) {}
 
   void Configure();
+  // May choose another default policy, and add the node without an agent.
+  void ConfigureSmallCluster();
   // Attends to earlier work. Call it once per second.
   void FollowUp();
 

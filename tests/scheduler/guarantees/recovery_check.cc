@@ -118,16 +118,24 @@ class RecoveryCheck final : public Check {
 
   bool HasRoom(const std::string& vm, const std::string& host) const {
     return view_.FreeVcpus(host) >= truth_.specs.at(vm).vcpus && view_.IsSchedulable(host) &&
-           truth_.IsCompatible(vm, host) && !(IsAntiAffine(vm) && HasAntiAffineVm(host));
+           truth_.IsCompatible(vm, host) &&
+           !(IsAntiAffine(vm) && HasMember(host, truth_.specs.at(vm).group));
   }
 
   bool IsAntiAffine(const std::string& vm) const {
-    return truth_.specs.at(vm).group == kBudgetedGroup;
+    return truth_.specs.at(vm).group == kBudgetedGroup || IsTwin(vm);
   }
 
-  bool HasAntiAffineVm(const std::string& host) const {
+  bool IsTwin(const std::string& vm) const {
+    return truth_.specs.at(vm).group.starts_with(kPairGroups);
+  }
+
+  bool HasMember(const std::string& host, const std::string& group) const {
     return std::ranges::any_of(truth_.intent.should_run, [&](const auto& vm) {
-      return IsAntiAffine(vm.first) && view_.NodeOf(vm.first) == host;
+      const std::string& node = view_.NodeOf(vm.first);
+      return truth_.specs.at(vm.first).group == group &&
+             (node == host ||
+              (IsTwin(vm.first) && !node.empty() && view_.Status(vm.first).target == host));
     });
   }
 
@@ -170,7 +178,7 @@ class RecoveryCheck final : public Check {
 
   bool IsRecoveryDue(const std::string& vm) const {
     const std::string& dead = truth_.guests.at(vm).host;
-    if (!IsUnconstrained(vm) || IsDeferred(dead)) return false;
+    if (!(IsUnconstrained(vm) || IsTwin(vm)) || IsDeferred(dead)) return false;
     if (truth_.hosts.at(dead).heard_seconds > 0) return false;  // it was back within this second
     // The room may be held for another host that has not been fenced yet.
     for (const auto& [other, should_run] : truth_.intent.should_run) {

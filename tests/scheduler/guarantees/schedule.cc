@@ -23,13 +23,12 @@ constexpr int kMaxCalmSeconds = 300;
 
 using RandomAction = std::function<void()>;
 
-NameMap<HostTruth> AnyHosts(Random& random) {
-  const int count = random.Between(4, 7);
+NameMap<HostTruth> AnyHosts(int count, Random& random) {
   const bool mixes_sizes = random.OneIn(3);
   const bool mixes_storage = random.OneIn(4);
   const bool mixes_cpus = random.OneIn(5);
   const bool mixes_templates = random.OneIn(3);
-  int replicas = random.OneIn(4) ? 0 : 3;
+  int replicas = random.OneIn(4) || count < 3 ? 0 : 3;
   NameMap<HostTruth> hosts;
   for (int i = 0; i < count; ++i) {
     HostTruth host = {.vcpus = mixes_sizes && random.OneIn(2) ? 12U : 8U,
@@ -79,7 +78,9 @@ int AnyPause(Random& random) {
 History RunSchedule(uint64_t seed, bool prints_events) {
   History history = {.prints_events = prints_events};
   Random random(seed);
-  Site site(AnyHosts(random), random, history);
+  const bool is_small = seed % 4 == 3;
+  Site site(AnyHosts(is_small ? random.Between(2, 5) : random.Between(4, 7), random), random,
+            history);
   site.hosts().SetTransferSeconds(random.Between(0, 2));
   VmWorkload vms(site, random);
   OperatorWorkload admin(site, random);
@@ -93,7 +94,11 @@ History RunSchedule(uint64_t seed, bool prints_events) {
 
   admin.Configure();
   wait(kReactionSeconds);
-  vms.Fill(random.Between(35, 85));
+  if (is_small) {
+    admin.ConfigureSmallCluster();
+    vms.AddPairsAndStoppedVms();
+  }
+  vms.Fill(random.Between(is_small ? 60 : 35, 85));
   if (random.OneIn(2)) vms.FillQueue();
   wait(2 * kReactionSeconds);
   const std::vector<RandomAction> actions = ChooseActions(site, vms, admin, random);

@@ -34,7 +34,35 @@ Site::Site(NameMap<HostTruth> hosts, Random& random, History& history)
                           MakeRecoveryCheck, MakeHeldRoomCheck, MakePredictionCheck,
                           MakeProblemsCheck, MakeWaitCheck, MakeEventsCheck, MakeProtectionCheck})
     checks_.push_back(make({truth_, view_, history_}));
-  cluster_.Observe([this] { Notify(&Check::OnEntry); });
+  checks_.push_back(MakeSmallClusterCheck({truth_, view_, history_}));
+  cluster_.Observe([this] {
+    AbandonImportedVms();
+    Notify(&Check::OnEntry);
+  });
+}
+
+// The guarantees cover only nodes with an agent. The owner of the other one deletes what it gets.
+void Site::AbandonImportedVms() {
+  if (!view_.HasNode(kImportedNode)) return;
+  for (const auto& [vm, should_run] : NameMap<bool>(truth_.intent.should_run)) {
+    const std::string& node = view_.NodeOf(vm);
+    if (node.empty() || (node != kImportedNode && view_.Status(vm).target != kImportedNode))
+      continue;
+    LogChange(vm, " goes to the node without an agent");
+    Notify(&Check::OnLastResort, vm);
+    truth_.intent.should_run.erase(vm);
+    truth_.intent.protected_vms.erase(vm);
+    truth_.intent.abandoned_vms.insert(vm);
+    truth_.deleted_vms.insert(vm);
+  }
+}
+
+void Site::DeleteAbandonedVms() {
+  for (const std::string& vm : std::set(truth_.intent.abandoned_vms)) {
+    LogChange("vm delete ", vm);
+    if (!Request(calls::SetProtected(vm, false)) || Request(calls::Delete(vm)))
+      truth_.intent.abandoned_vms.erase(vm);
+  }
 }
 
 void Site::Tick() {
@@ -60,6 +88,7 @@ void Site::Tick() {
   const uint64_t balancing = view_.FindBalancerOperation();
   if (std::exchange(balancing_, balancing) != balancing && balancing != 0)
     LogChange("the balancer starts moving VMs");
+  DeleteAbandonedVms();
   RunFenceCommand();
   view_.TimeSteps();
   Notify(&Check::OnSecond);

@@ -80,6 +80,8 @@ class Site final : private HostEnvironment {
 
   bool Admit(const GuestOnHost& guest, absl::string_view verb);
   void ApplyFaults(const std::string& name);
+  void AbandonImportedVms();
+  void DeleteAbandonedVms();
   bool UpdateLeader();
   bool IsRefused(const std::string& name) const;
   void ReportRefusals();

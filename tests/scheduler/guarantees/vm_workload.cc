@@ -1,5 +1,6 @@
 #include "tests/scheduler/guarantees/vm_workload.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <iterator>
@@ -44,7 +45,9 @@ void VmWorkload::Fill(int percent) {
   for (const auto& [name, host] : truth_.hosts) capacity += host.vcpus;
   // The scheduler packs new VMs, but an older cluster has its free room scattered.
   const bool scatters = random_.OneIn(2);
-  for (uint32_t requested = 0; 100 * requested < percent * capacity;) {
+  uint32_t requested = 0;
+  for (const auto& [vm, spec] : truth_.specs) requested += spec.vcpus;
+  while (100 * requested < percent * capacity) {
     Wish spec = AnySpec();
     if (scatters) {
       spec.vcpus = random_.Between(1, 3);
@@ -53,6 +56,28 @@ void VmWorkload::Fill(int percent) {
     }
     Submit(spec);
     requested += spec.vcpus;
+  }
+}
+
+void VmWorkload::AddPairsAndStoppedVms() {
+  const auto any_small = [&] {
+    return Wish{.vcpus = static_cast<uint32_t>(random_.Between(1, 2)),
+                .priority = random_.Between(-1, 2),
+                .template_name = "common",
+                .disk_gib = 1};
+  };
+  for (size_t i = 0; i < truth_.hosts.size() / 2; ++i) {
+    Wish twin = any_small();
+    twin.group = absl::StrCat(kPairGroups, i);
+    site_.cluster().Do(calls::AddGroup(twin.group, {.kind = GroupRuleKind::kApart}));
+    Submit(twin);
+    Submit(twin);
+  }
+  for (size_t i = 0; i < truth_.hosts.size(); ++i) {
+    const std::string vm = Submit(any_small());
+    site_.LogChange("vm stop ", vm);
+    if (truth_.ShouldRun(vm) && site_.Request(calls::Stop(vm)))
+      truth_.intent.should_run[vm] = false;
   }
 }
 
@@ -85,7 +110,7 @@ std::string VmWorkload::Submit(const Wish& spec) {
   if (!site_.Request(call)) truth_.intent.should_run.erase(vm);
   if (spec.is_protected && truth_.intent.should_run.contains(vm))
     truth_.intent.protected_vms.insert(vm);
-  if (!promise.hosts.empty()) site_.Rely(promise);
+  if (!promise.hosts.empty() && !promise.hosts.contains(kImportedNode)) site_.Rely(promise);
   return vm;
 }
 
@@ -129,7 +154,8 @@ void VmWorkload::StopOrStart() {
   if (truth_.intent.should_run.empty()) return;
   const auto [vm, stops] = random_.Pick(truth_.intent.should_run);
   site_.LogChange(stops ? "vm stop " : "vm start ", vm);
-  if (site_.Request(stops ? calls::Stop(vm) : calls::Start(vm)))
+  if (site_.Request(stops ? calls::Stop(vm) : calls::Start(vm)) &&
+      truth_.intent.should_run.contains(vm))
     truth_.intent.should_run[vm] = !stops;
 }
 
@@ -137,6 +163,10 @@ void VmWorkload::Migrate() {
   if (truth_.intent.should_run.empty()) return;
   const std::string vm = random_.Pick(truth_.intent.should_run).first;
   if (!truth_.IsRunning(vm)) return;
+  if (site_.view().HasNode(kImportedNode) &&
+      std::ranges::count(site_.view().DryRun(calls::Migrate(vm)).effects, kImportedNode,
+                         &Prediction::Effect::target) > 0)
+    return;  // nobody would receive the guest
   site_.LogChange("vm migrate ", vm);
   site_.Request(calls::Migrate(vm));
 }

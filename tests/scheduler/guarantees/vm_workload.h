@@ -15,6 +15,7 @@ class VmWorkload {
 
   // Creates VMs until they ask for this share of the cluster's vCPUs.
   void Fill(int percent);
+  void AddPairsAndStoppedVms();
   // Submits equal VMs of the lowest priority until one has to wait.
   void FillQueue();
 

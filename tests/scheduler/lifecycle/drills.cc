@@ -28,8 +28,8 @@ using stored::Operation;
 // The documented order of work; the lowest goes first.
 std::pair<int, int64_t> RankOf(const VmStatus& vm, bool is_drained) {
   int tier = vm.desired == stored::VM_RUNNING ? 0 : 1;
-  if (is_drained) tier = 2;
-  if (vm.observed == stored::VM_PENDING) tier = 3;
+  if (is_drained) tier += 2;
+  if (vm.observed == stored::VM_PENDING) tier = 4;
   return {tier, -int64_t{vm.options.priority()}};
 }
 

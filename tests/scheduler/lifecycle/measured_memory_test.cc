@@ -82,6 +82,18 @@ TEST_P(MeasuredMemoryTest, RecoveryPreemptsOnce) {
   EXPECT_EQ(hosts.starts("victim"), 1);
 }
 
+TEST_P(MeasuredMemoryTest, RecoveryFollowsTheFirstSamplesOfANewLeader) {
+  PlaceByLoad();
+  Do(calls::Configure([](stored::Settings& all) { all.set_load_interval_seconds(300); }));
+  ElectWithoutSamplesOfB();
+  PowerOffAndFence("a");
+  Wait(20);
+  EXPECT_EQ(NodeOf("lost"), "a");
+  hosts["b"].Repair();
+  Wait(20);
+  ExpectRunsOnlyOn("lost", "b");
+}
+
 TEST_P(MeasuredMemoryTest, RecoveryUsesItsReservation) {
   Do(calls::Reserve(1, {.vcpus = 8, .node = "b", .wait_seconds = 3600}));
   PlaceByLoad();

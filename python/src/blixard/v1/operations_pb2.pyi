@@ -82,7 +82,7 @@ class CheckCapacityRequest(_message.Message):
     def __init__(self, *, consistency: _Optional[_Union[_placement_pb2.Consistency, str]] = ..., label: _Optional[str] = ...) -> None: ...
 
 class CheckCapacityResponse(_message.Message):
-    __slots__ = ["absorbed", "applied_index", "domains", "losses"]
+    __slots__ = ["absorbed", "applied_index", "domains", "losses", "vms_without_agent"]
     class LeftOverVm(_message.Message):
         __slots__ = ["message", "name", "reason", "tenant"]
         message: str
@@ -102,18 +102,24 @@ class CheckCapacityResponse(_message.Message):
     applied_index: int
     domains: int
     losses: _containers.RepeatedCompositeFieldContainer[CheckCapacityResponse.Loss]
-    def __init__(self, *, applied_index: _Optional[int] = ..., domains: _Optional[int] = ..., absorbed: _Optional[int] = ..., losses: _Optional[_Iterable[_Union[CheckCapacityResponse.Loss, _Mapping]]] = ...) -> None: ...
+    vms_without_agent: int
+    def __init__(self, *, applied_index: _Optional[int] = ..., domains: _Optional[int] = ..., absorbed: _Optional[int] = ..., losses: _Optional[_Iterable[_Union[CheckCapacityResponse.Loss, _Mapping]]] = ..., vms_without_agent: _Optional[int] = ...) -> None: ...
 
 class ClusterSettings(_message.Message):
-    __slots__ = ["balancer_min_gain", "balancer_mode", "balancer_rest_seconds", "failover_reserve_percent", "guest_boot_seconds", "host_settle_seconds", "lease_seconds", "load_aware_placement", "load_interval_seconds", "load_threshold_percent", "mac_prefix", "mass_failure_percent", "max_pending", "migration_timeout_seconds", "migrations_per_cluster", "migrations_per_node", "recoveries_per_minute", "recovery_hold_seconds", "restart_backoff_seconds"]
+    __slots__ = ["balancer_min_gain", "balancer_mode", "balancer_rest_seconds", "default_policy", "failover_reserve_percent", "guest_boot_seconds", "host_settle_seconds", "lease_seconds", "load_aware_placement", "load_interval_seconds", "load_threshold_percent", "mac_prefix", "mass_failure_percent", "max_pending", "migration_timeout_seconds", "migrations_per_cluster", "migrations_per_node", "recoveries_per_minute", "recovery_hold_seconds", "restart_backoff_seconds"]
     class BalancerMode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
+    class DefaultPolicy(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
     APPLY: ClusterSettings.BalancerMode
+    BALANCED: ClusterSettings.DefaultPolicy
+    MOST_AVAILABLE: ClusterSettings.DefaultPolicy
     OFF: ClusterSettings.BalancerMode
     RECOMMEND: ClusterSettings.BalancerMode
     balancer_min_gain: int
     balancer_mode: ClusterSettings.BalancerMode
     balancer_rest_seconds: int
+    default_policy: ClusterSettings.DefaultPolicy
     failover_reserve_percent: int
     guest_boot_seconds: int
     host_settle_seconds: int
@@ -130,7 +136,7 @@ class ClusterSettings(_message.Message):
     recoveries_per_minute: int
     recovery_hold_seconds: int
     restart_backoff_seconds: int
-    def __init__(self, *, lease_seconds: _Optional[int] = ..., migrations_per_node: _Optional[int] = ..., migrations_per_cluster: _Optional[int] = ..., migration_timeout_seconds: _Optional[int] = ..., recoveries_per_minute: _Optional[int] = ..., mass_failure_percent: _Optional[int] = ..., restart_backoff_seconds: _Optional[int] = ..., max_pending: _Optional[int] = ..., mac_prefix: _Optional[int] = ..., recovery_hold_seconds: _Optional[int] = ..., failover_reserve_percent: _Optional[int] = ..., balancer_mode: _Optional[_Union[ClusterSettings.BalancerMode, str]] = ..., load_interval_seconds: _Optional[int] = ..., load_threshold_percent: _Optional[int] = ..., balancer_min_gain: _Optional[int] = ..., balancer_rest_seconds: _Optional[int] = ..., load_aware_placement: bool = ..., host_settle_seconds: _Optional[int] = ..., guest_boot_seconds: _Optional[int] = ...) -> None: ...
+    def __init__(self, *, lease_seconds: _Optional[int] = ..., migrations_per_node: _Optional[int] = ..., migrations_per_cluster: _Optional[int] = ..., migration_timeout_seconds: _Optional[int] = ..., recoveries_per_minute: _Optional[int] = ..., mass_failure_percent: _Optional[int] = ..., restart_backoff_seconds: _Optional[int] = ..., max_pending: _Optional[int] = ..., mac_prefix: _Optional[int] = ..., recovery_hold_seconds: _Optional[int] = ..., failover_reserve_percent: _Optional[int] = ..., balancer_mode: _Optional[_Union[ClusterSettings.BalancerMode, str]] = ..., load_interval_seconds: _Optional[int] = ..., load_threshold_percent: _Optional[int] = ..., balancer_min_gain: _Optional[int] = ..., balancer_rest_seconds: _Optional[int] = ..., load_aware_placement: bool = ..., host_settle_seconds: _Optional[int] = ..., guest_boot_seconds: _Optional[int] = ..., default_policy: _Optional[_Union[ClusterSettings.DefaultPolicy, str]] = ...) -> None: ...
 
 class ConfirmMaintenanceRequest(_message.Message):
     __slots__ = ["dry_run", "failed", "id", "message", "node", "request_id"]
@@ -413,10 +419,11 @@ class HeartbeatRequest(_message.Message):
     def __init__(self, *, node: _Optional[str] = ..., incarnation: _Optional[int] = ...) -> None: ...
 
 class HeartbeatResponse(_message.Message):
-    __slots__ = ["lease_seconds", "member_addresses"]
+    __slots__ = ["lease_seconds", "member_addresses", "term"]
     lease_seconds: int
     member_addresses: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, *, lease_seconds: _Optional[int] = ..., member_addresses: _Optional[_Iterable[str]] = ...) -> None: ...
+    term: int
+    def __init__(self, *, lease_seconds: _Optional[int] = ..., member_addresses: _Optional[_Iterable[str]] = ..., term: _Optional[int] = ...) -> None: ...
 
 class InheritOwnersRequest(_message.Message):
     __slots__ = ["dry_run", "owner_ids", "remove", "request_id"]
